@@ -2,76 +2,105 @@ package directory
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// claimTime is how long a join waits for the directory.
-const claimTime = 250 * time.Millisecond
+// retransmitInterval is how often a server is asked until it answers. A relayed frame can be lost without a new link.
+const retransmitInterval = time.Second
 
-// claim is a question that is not answered yet.
+// claim is a lookup whose answer is still [Unknown].
 type claim struct {
-	client *Client
-	room   string
-	id     uint64
-	asked  map[identity.Name]bool // true: said no
-	end    deadline
+	client         *Client
+	room           string
+	id             uint64
+	answered       map[identity.Name]bool // by the servers that were asked
+	retained       bool                   // a server knows the room, but no live holder
+	retransmission deadline
 }
 
-// Claim asks who holds a room. It ends with [Claimed], at the latest by a Tick 250 ms later. While one for the room is
-// under way it does nothing.
+// Claim looks a room up. It has no timeout: it goes on until [Claimed] says that the room exists or is absent, or until
+// [Client.Drop]. While one for the room is under way it does nothing.
 func (c *Client) Claim(now time.Time, room string) []Effect {
 	if c.claims[room] != nil {
 		return nil
 	}
 	// An answer to a claim of a former life of this node must not count.
 	c.lastID = max(c.lastID+1, uint64(max(now.UnixMicro(), 0)))
-	cl := &claim{client: c, room: room, id: c.lastID, asked: map[identity.Name]bool{}}
-	cl.end = deadline{key: "claim " + room, due: func(time.Time) []Effect { return cl.finish(Claimed{Room: room}) }}
+	cl := &claim{client: c, room: room, id: c.lastID, answered: map[identity.Name]bool{}}
 	c.claims[room] = cl
-	c.agenda.set(&cl.end, now.Add(claimTime))
+	cl.retransmission = deadline{key: "claim " + room, due: cl.retransmit}
+	c.agenda.set(&cl.retransmission, now.Add(retransmitInterval))
 	return cl.ask()
 }
 
-// ask asks the servers that were not asked yet, and ends the claim when all have said no.
-func (cl *claim) ask() (out []Effect) {
-	waiting := false
-	for _, n := range Servers(cl.room, cl.client.allowed(cl.room, cl.client.live)) {
-		no, asked := cl.asked[n]
-		if !asked {
-			cl.asked[n] = false
-			out = append(out, Send{n, wire.Claim{Room: cl.room, ID: cl.id}})
-		}
-		waiting = waiting || !no
-	}
-	if !waiting {
-		return cl.finish(Claimed{Room: cl.room})
+func (cl *claim) retransmit(now time.Time) (out []Effect) {
+	cl.client.agenda.set(&cl.retransmission, now.Add(retransmitInterval))
+	for _, n := range cl.client.live {
+		out = append(out, cl.again(n)...)
 	}
 	return out
 }
 
+// ask asks the servers that were not asked yet, and ends the claim if the answers of all of them are conclusive.
+func (cl *claim) ask() (out []Effect) {
+	waiting := false
+	for _, n := range Servers(cl.room, cl.client.allowed(cl.room, cl.client.live)) {
+		answered, asked := cl.answered[n]
+		if !asked {
+			cl.answered[n] = false
+			out = append(out, Send{n, wire.Claim{Room: cl.room, ID: cl.id}})
+		}
+		waiting = waiting || !answered
+	}
+	switch {
+	case waiting:
+		return out
+	case cl.retained:
+		return cl.finish(Claimed{Room: cl.room, Answer: Exists})
+	case cl.client.isCutOff(cl.room):
+		return nil
+	}
+	return cl.finish(Claimed{Room: cl.room, Answer: Absent})
+}
+
+// isCutOff reports whether a room could exist although no live server knows it.
+func (c *Client) isCutOff(room string) bool {
+	dead, live := c.allowed(room, c.dead), c.allowed(room, c.live)
+	return c.joining || len(dead) > len(live) || len(dead) > 0 && !slices.ContainsFunc(Servers(room, slices.Concat(live, dead)), c.alive)
+}
+
 func (cl *claim) again(peer identity.Name) []Effect {
-	if no, asked := cl.asked[peer]; asked && !no {
+	if answered, asked := cl.answered[peer]; asked && !answered {
 		return []Effect{Send{peer, wire.Claim{Room: cl.room, ID: cl.id}}}
 	}
 	return nil
 }
 
 func (cl *claim) answer(from identity.Name, f wire.ClaimAnswer) ([]Effect, error) {
-	if _, asked := cl.asked[from]; !asked {
+	if _, asked := cl.answered[from]; !asked {
 		return nil, fmt.Errorf("unsolicited answer from %s", from)
 	}
-	if f.Known {
-		return cl.finish(Claimed{Room: cl.room, Known: true, Holders: cl.client.others(cl.room, f.Holders), Header: f.Header}), nil
+	cl.answered[from] = true
+	if !f.Known {
+		return cl.ask(), nil
 	}
-	cl.asked[from] = true
-	return cl.ask(), nil
+	if holders := cl.client.others(cl.room, f.Holders); len(holders) > 0 {
+		return cl.finish(Claimed{Room: cl.room, Answer: Exists, Holders: holders, Header: f.Header}), nil
+	}
+	cl.retained = true // another server may know a live holder
+	return append([]Effect{Claimed{Room: cl.room, Header: f.Header}}, cl.ask()...), nil
 }
 
 func (cl *claim) finish(with Claimed) []Effect {
-	cl.client.agenda.remove(&cl.end)
-	delete(cl.client.claims, cl.room)
+	cl.cancel()
 	return []Effect{with}
+}
+
+func (cl *claim) cancel() {
+	cl.client.agenda.remove(&cl.retransmission)
+	delete(cl.client.claims, cl.room)
 }

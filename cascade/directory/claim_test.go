@@ -28,9 +28,9 @@ func claimant(t *testing.T) (c *Client, room string, id uint64) {
 	live := []identity.Name{nodeA, nodeB, nodeC, nodeD, self}
 	room = roomWith(t, live, nodeA, nodeB, nodeC)
 	c = NewClient(self)
-	c.SetLive(at(0), live)
+	c.SetMembership(Membership{Live: live})
 	id, to := asked(t, c.Claim(at(0), room))
-	if len(to) != 3 || c.Next() != at(claimTime) {
+	if len(to) != 3 || c.Next() != at(retransmitInterval) {
 		t.Fatalf("asked %v, next %v", to, c.Next())
 	}
 	return c, room, id
@@ -49,7 +49,7 @@ func TestClaimEndsWithTheFirstYes(t *testing.T) {
 	expect(t, must(t)(c.Handle(at(1), nodeA, no)))
 	// Who is not alive, and the node itself, are not told.
 	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true, Holders: []identity.Name{nodeA, nodeD, self, "zzzzzzzzzz"}, Header: []byte("h")}
-	expect(t, must(t)(c.Handle(at(2), nodeB, yes)), Claimed{room, true, []identity.Name{nodeA, nodeD}, []byte("h")})
+	expect(t, must(t)(c.Handle(at(2), nodeB, yes)), Claimed{room, Exists, []identity.Name{nodeA, nodeD}, []byte("h")})
 	done(t, c)
 	// What comes later is nobody's fault.
 	expect(t, must(t)(c.Handle(at(3), nodeC, yes)))
@@ -62,15 +62,63 @@ func TestClaimEndsWhenAllSayNo(t *testing.T) {
 	for _, from := range []identity.Name{nodeA, nodeC, nodeC} {
 		expect(t, must(t)(c.Handle(at(1), from, no)))
 	}
-	expect(t, must(t)(c.Handle(at(2), nodeB, no)), Claimed{Room: room})
+	expect(t, must(t)(c.Handle(at(2), nodeB, no)), Claimed{Room: room, Answer: Absent})
 	done(t, c)
 }
 
-func TestClaimEndsInTime(t *testing.T) {
-	c, room, _ := claimant(t)
-	expect(t, c.Tick(at(claimTime-1)))
-	expect(t, c.Tick(at(claimTime)), Claimed{Room: room})
+func TestSilenceIsNoAnswer(t *testing.T) {
+	c, room, id := claimant(t)
+	for _, from := range []identity.Name{nodeA, nodeB} {
+		expect(t, must(t)(c.Handle(at(1), from, wire.ClaimAnswer{Room: room, ID: id})))
+	}
+	expect(t, c.Tick(at(time.Hour)), Send{nodeC, wire.Claim{Room: room, ID: id}})
+	expect(t, c.Drop(at(time.Hour), room))
 	done(t, c)
+}
+
+func TestCutOffNodeDoesNotKnow(t *testing.T) {
+	others := []identity.Name{nodeA, nodeB, nodeC, nodeD, "eeeeeeeeee", "ffffffffff"}
+	room := roomWith(t, append(others, self), nodeA, nodeB, nodeC)
+	for name, test := range map[string]struct {
+		Membership
+		want Answer
+	}{
+		"alone":                  {Membership{}, Absent},
+		"joining":                {Membership{Joining: true}, Unknown},
+		"one of two":             {Membership{Dead: others[:1]}, Absent},
+		"in the minority":        {Membership{Live: others[:2], Dead: others[2:]}, Unknown},
+		"two servers are dead":   {Membership{Live: others[2:], Dead: others[:2]}, Absent},
+		"all three of them dead": {Membership{Live: others[3:], Dead: others[:3]}, Unknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, got := NewClient(self), Unknown
+			refuseAll := func(effects []Effect) {
+				for i := 0; i < len(effects); i++ {
+					switch e := effects[i].(type) {
+					case Send:
+						effects = append(effects, must(t)(c.Handle(at(1), e.To, wire.ClaimAnswer{Room: room, ID: c.lastID}))...)
+					case Claimed:
+						got = e.Answer
+					}
+				}
+			}
+			c.SetMembership(test.Membership)
+			if refuseAll(c.Claim(at(0), room)); got != test.want {
+				t.Errorf("answer %d, want %d", got, test.want)
+			}
+			if refuseAll(c.SetMembership(Membership{Live: others})); got != Absent {
+				t.Errorf("answer %d when everybody is heard", got)
+			}
+		})
+	}
+}
+
+func TestRetainedStateHidesNoLiveHolder(t *testing.T) {
+	c, room, id := claimant(t)
+	retained := wire.ClaimAnswer{Room: room, ID: id, Known: true, Header: []byte("old")}
+	expect(t, must(t)(c.Handle(at(1), nodeA, retained)), Claimed{Room: room, Header: []byte("old")})
+	held := wire.ClaimAnswer{Room: room, ID: id, Known: true, Holders: []identity.Name{nodeD}}
+	expect(t, must(t)(c.Handle(at(2), nodeB, held)), Claimed{Room: room, Answer: Exists, Holders: held.Holders})
 }
 
 // TestLastNodeAsksItself: its own service may have the header of a room whose holders have died.
@@ -84,7 +132,7 @@ func TestLastNodeAsksItself(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, effects, Claimed{Room: "r"})
+	expect(t, effects, Claimed{Room: "r", Answer: Absent})
 	done(t, c)
 }
 
@@ -94,7 +142,6 @@ func TestClaimIsMadeOnce(t *testing.T) {
 	if next, _ := asked(t, c.Claim(at(1), room+"2")); next == id {
 		t.Error("two claims with one number")
 	}
-	expect(t, c.Tick(at(claimTime)), Claimed{Room: room})
 }
 
 func TestClaimAsksWhoServesNow(t *testing.T) {
@@ -103,19 +150,19 @@ func TestClaimAsksWhoServesNow(t *testing.T) {
 	must(t)(c.Handle(at(1), nodeA, no))
 	must(t)(c.Handle(at(1), nodeB, no))
 	// nodeC dies: another is asked, which knows.
-	again, to := asked(t, c.SetLive(at(2), []identity.Name{nodeA, nodeB, nodeD, self}))
+	again, to := asked(t, c.SetMembership(Membership{Live: []identity.Name{nodeA, nodeB, nodeD, self}}))
 	if again != id || len(to) != 1 {
 		t.Fatalf("asked %v", to)
 	}
 	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true}
-	expect(t, must(t)(c.Handle(at(3), to[0], yes)), Claimed{Room: room, Known: true})
+	expect(t, must(t)(c.Handle(at(3), to[0], yes)), Claimed{Room: room}, Claimed{Room: room, Answer: Exists})
 
 	// All others die: nobody is left to be asked but the node itself, which says no.
 	c, room, id = claimant(t)
-	if again, to := asked(t, c.SetLive(at(1), nil)); again != id || len(to) != 1 || to[0] != self {
+	if again, to := asked(t, c.SetMembership(Membership{Live: nil})); again != id || len(to) != 1 || to[0] != self {
 		t.Fatalf("asked %v", to)
 	}
-	expect(t, must(t)(c.Handle(at(1), self, wire.ClaimAnswer{Room: room, ID: id})), Claimed{Room: room})
+	expect(t, must(t)(c.Handle(at(1), self, wire.ClaimAnswer{Room: room, ID: id})), Claimed{Room: room, Answer: Absent})
 	done(t, c)
 }
 
@@ -159,7 +206,7 @@ func TestClaimNumbersGoOnAfterARestart(t *testing.T) {
 	ids := map[uint64]bool{}
 	for life := range 3 {
 		c := NewClient(self)
-		c.SetLive(at(0), []identity.Name{nodeA})
+		c.SetMembership(Membership{Live: []identity.Name{nodeA}})
 		for i := range 100 {
 			id, _ := asked(t, c.Claim(at(time.Duration(life)*time.Second), string(nodeName(i))))
 			if ids[id] {

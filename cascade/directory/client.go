@@ -12,13 +12,15 @@ import (
 
 // Client is the asking side of the directory on one node: claims, and the rooms that the node holds.
 type Client struct {
-	self   identity.Name
-	live   []identity.Name // in order, self among them
-	claims map[string]*claim
-	rooms  map[string]*tenure
-	filter Filter // nil: no room is bound
-	lastID uint64
-	agenda agenda
+	self    identity.Name
+	live    []identity.Name // in order, self among them
+	dead    []identity.Name // in order
+	joining bool
+	claims  map[string]*claim
+	rooms   map[string]*tenure
+	filter  Filter // nil: no room is bound
+	lastID  uint64
+	agenda  agenda
 }
 
 // NewClient returns a client that holds nothing and knows of no other member.
@@ -26,14 +28,22 @@ func NewClient(self identity.Name) *Client {
 	return &Client{self: self, live: []identity.Name{self}, claims: map[string]*claim{}, rooms: map[string]*tenure{}}
 }
 
-// SetLive says which members are alive; the node itself always is.
-func (c *Client) SetLive(_ time.Time, names []identity.Name) []Effect {
-	live := slices.Sorted(slices.Values(append(slices.Clone(names), c.self)))
-	live = slices.Compact(live)
-	if slices.Equal(live, c.live) {
+// Membership is the cluster as one node sees it.
+type Membership struct {
+	// Live are the members that are heard, and Dead the others that have not left. The node itself is always alive.
+	Live, Dead []identity.Name
+	// Joining says that the node expects members that it has not met yet.
+	Joining bool
+}
+
+// SetMembership says which members can be asked.
+func (c *Client) SetMembership(m Membership) []Effect {
+	live := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(m.Live), c.self))))
+	dead := slices.Sorted(slices.Values(m.Dead))
+	if slices.Equal(live, c.live) && slices.Equal(dead, c.dead) && m.Joining == c.joining {
 		return nil
 	}
-	c.live = live
+	c.live, c.dead, c.joining = live, dead, m.Joining
 	return c.reassign()
 }
 
@@ -84,7 +94,7 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 	return nil, fmt.Errorf("unexpected %T from %s for a directory client", frame, from)
 }
 
-// Tick ends claims, takes leases again and forgets old lists.
+// Tick retransmits claims, renews leases and forgets old lists.
 func (c *Client) Tick(now time.Time) []Effect { return c.agenda.tick(now) }
 
 // Next returns when Tick is to be called; the zero time says never.
@@ -95,7 +105,7 @@ func (c *Client) Next() time.Time { return c.agenda.next() }
 func (c *Client) Servers() []identity.Name {
 	all := map[identity.Name]bool{}
 	for _, cl := range c.claims {
-		for n := range cl.asked {
+		for n := range cl.answered {
 			all[n] = true
 		}
 	}

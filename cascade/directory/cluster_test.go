@@ -91,7 +91,7 @@ func (c *cluster) agree() {
 
 func (c *cluster) view(n *node, up []identity.Name) {
 	c.carry(n, n.service.SetLive(c.now, up))
-	c.carry(n, n.client.SetLive(c.now, up))
+	c.carry(n, n.client.SetMembership(Membership{Live: up}))
 }
 
 // spread lets every node see the present members at a time of its own.
@@ -124,14 +124,15 @@ func (c *cluster) carry(n *node, effects []Effect) {
 			}
 			n.peers[e.Room] = e.Nodes
 		case Claimed:
-			since, ok := n.asked[e.Room]
-			if !ok {
+			if _, ok := n.asked[e.Room]; !ok {
 				c.t.Errorf("%s is told of a claim that it did not make: %+v", n.name, e)
 			}
-			if took := c.now.Sub(since); took > claimTime {
-				c.t.Errorf("a claim took %v", took)
+			if e.Answer != Unknown {
+				delete(n.asked, e.Room)
 			}
-			delete(n.asked, e.Room)
+			if before := n.claimed[e.Room]; before.Answer == Unknown && e.Header == nil {
+				e.Header = before.Header
+			}
 			n.claimed[e.Room] = e
 		}
 	}
@@ -246,7 +247,7 @@ func (c *cluster) chaos(rooms []string) {
 	case x < 14:
 		c.claim(n, room)
 	case x < 17:
-		c.carry(n, n.client.Update(c.now, room, fmt.Append(nil, "header", c.rng.IntN(1000))))
+		c.carry(n, n.client.Update(c.now, room, fmt.Append(nil, "header", c.rng.IntN(1000)), x == 16))
 	case x < 18:
 		c.crash(n)
 		c.spread()
@@ -268,6 +269,7 @@ func (c *cluster) hold(n *node, room string) {
 func (c *cluster) drop(n *node, room string) {
 	delete(n.held, room)
 	delete(n.peers, room)
+	delete(n.asked, room)
 	c.carry(n, n.client.Drop(c.now, room))
 }
 
@@ -327,7 +329,7 @@ func live(t *testing.T, seed uint64) {
 	c.agree()
 	for _, room := range rooms {
 		for _, name := range c.holders(room) {
-			c.carry(c.nodes[name], c.nodes[name].client.Update(c.now, room, []byte("header of "+room)))
+			c.carry(c.nodes[name], c.nodes[name].client.Update(c.now, room, []byte("header of "+room), false))
 		}
 	}
 	c.run(12 * time.Second)
@@ -351,7 +353,11 @@ func live(t *testing.T, seed uint64) {
 				t.Errorf("holders of room %s as %s knows them: %s", room, name, diff)
 			}
 		}
+	}
+	c.run(retention)
+	for _, room := range rooms {
 		for _, name := range c.up() {
+			delete(c.nodes[name].claimed, room)
 			c.claim(c.nodes[name], room)
 		}
 	}
@@ -359,9 +365,9 @@ func live(t *testing.T, seed uint64) {
 	for _, room := range rooms {
 		holders := c.holders(room)
 		for _, name := range c.up() {
-			want := Claimed{Room: room, Known: len(holders) > 0, Holders: without(holders, name)}
-			if want.Known {
-				want.Header = []byte("header of " + room)
+			want := Claimed{Room: room, Answer: Absent, Holders: without(holders, name)}
+			if len(holders) > 0 {
+				want.Answer, want.Header = Exists, []byte("header of "+room)
 			}
 			if diff := cmp.Diff(want, c.nodes[name].claimed[room]); diff != "" {
 				t.Errorf("%s claims room %s: %s", name, room, diff)
@@ -379,7 +385,7 @@ func live(t *testing.T, seed uint64) {
 			c.drop(c.nodes[name], room)
 		}
 	}
-	c.run(ttl + time.Second)
+	c.run(ttl + retention + time.Second)
 	for _, name := range c.up() {
 		n := c.nodes[name]
 		if s := n.service; len(s.rooms) != 0 || len(s.leases) != 0 || s.headers != 0 || len(s.agenda.list) != 0 || s.Rooms() != 0 {

@@ -22,22 +22,32 @@
 // new servers and then releases those at the former ones. A server sends the list of holders to all holders of a room
 // whenever the list changes, and to a single holder at each of its renewals. Whatever frames are lost, all holders
 // therefore know each other one renewal after the network has recovered. Nothing is persisted, and a lease that is not
-// renewed expires.
+// renewed expires. A server forgets a room with its last lease, but no sooner than 75 s after the end of a lease that
+// was not released: the sessions of that holder can still resume, and need the room's restrictions.
 //
 // A lease carries the incarnation of its holder's shard of the room. A server ignores a lease or release as stale if
 // its incarnation is lower than that of the stored lease.
 //
 // A lease also carries a copy of the room state (Header in the frames) in three cases: when the state has changed since
-// the last copy, at most once a second; when the server may not have it, because the server or the link to it is new;
+// the last copy, at most once a second unless it is urgent; when the server or the link to it is new;
 // and once a minute regardless. A server stores one copy per room, the last that it received, and treats it as opaque.
 // The copy is for the next node that opens the room: that node must know the room's restrictions even when all current
 // holders are unreachable. The answer to a renewal names the checksum of the copy that it brought.
 //
 // # Claims
 //
-// A node that does not hold a room queries the three servers before it admits the first participant. The claim ends
-// with [Claimed] as soon as one server answers that it knows the room, all live servers have answered that they do not,
-// or 250 ms have passed. A node without other live members queries itself.
+// A node that does not hold a room queries the three servers before it admits anybody. There are three answers:
+//
+//	Exists   a server names a live holder, or all live servers have answered and one of them has the room's state
+//	Absent   no live server knows the room, and this node is not cut off
+//	Unknown  anything else, for as long as it lasts. The caller decides how long it waits
+//
+// A node is cut off while it is joining the cluster, while it hears fewer than half of the members, and for a room whose
+// three servers among all members are dead.
+//
+// # Checkpoints
+//
+// [Checkpoints] is every node's memory of how recent meetings stand, against which it checks room tickets.
 //
 // # Merging the lists
 //

@@ -14,10 +14,20 @@ type Send struct {
 	Frame wire.Frame
 }
 
-// Claimed ends a claim.
+// Answer is the result of a lookup.
+type Answer uint8
+
+// The answers. Unknown must never be taken for Absent.
+const (
+	Unknown Answer = iota
+	Exists
+	Absent
+)
+
+// Claimed reports what a claim has found. The claim goes on if the answer is [Unknown].
 type Claimed struct {
 	Room    string
-	Known   bool            // a server knows of holders
+	Answer  Answer
 	Holders []identity.Name // the other nodes that hold it and are alive, in order
 	Header  []byte          // the server's copy of the header, as wire.AppendHeader wrote it; may be missing
 }

@@ -24,6 +24,8 @@ func (s *Service) Forget(match func(room string) bool) {
 		if !match(name) {
 			continue
 		}
+		s.agenda.remove(&e.retained)
+		s.forgetIfUnused(e)
 		for holder := range e.leases {
 			s.end(e, holder)
 		}

@@ -19,6 +19,10 @@ const (
 	maxTTL     = time.Minute
 )
 
+// retention is how long a room's state outlives a lease that was not released. A lease outlives its holder by at least
+// ttl - refresh, and the sum exceeds the 90 s for which a standby keeps that holder's sessions.
+const retention = 75 * time.Second
+
 // ErrFull is the error of a lease that the service has no room for. It is not the sender's fault.
 var ErrFull = errors.New("directory is full")
 
@@ -31,11 +35,12 @@ type Service struct {
 	agenda  agenda
 }
 
-// entry is a room that somebody holds.
+// entry is a room that somebody holds, or whose state is retained.
 type entry struct {
-	name   string
-	leases map[identity.Name]*lease
-	header []byte
+	name     string
+	leases   map[identity.Name]*lease
+	header   []byte
+	retained deadline
 }
 
 type lease struct {
@@ -84,7 +89,7 @@ func (s *Service) Tick(now time.Time) []Effect { return s.agenda.tick(now) }
 // Next returns when Tick is to be called; the zero time says never.
 func (s *Service) Next() time.Time { return s.agenda.next() }
 
-// Rooms returns how many rooms the service has leases for.
+// Rooms returns how many rooms the service knows.
 func (s *Service) Rooms() int { return len(s.rooms) }
 
 func (s *Service) claim(from identity.Name, f wire.Claim) []Effect {
@@ -123,10 +128,15 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 		}
 		l = &lease{expiry: deadline{
 			key: f.Room + "\x00" + string(from),
-			due: func(time.Time) []Effect { return s.end(e, from) },
+			due: func(time.Time) []Effect {
+				s.retain(e, l)
+				return s.end(e, from)
+			},
 		}}
 		s.rooms[f.Room], e.leases[from] = e, l
 		s.leases[from]++
+	} else if f.Incarnation > l.incarnation { // the holder has restarted
+		s.retain(e, l)
 	}
 	l.incarnation = f.Incarnation
 	s.agenda.set(&l.expiry, now.Add(min(f.TTL, maxTTL)))
@@ -153,18 +163,32 @@ func (s *Service) keep(e *entry, header []byte) error {
 	return nil
 }
 
-// end ends a lease, and forgets the room with the last.
+// retain keeps a room's state for the sessions of a holder that has vanished.
+func (s *Service) retain(e *entry, l *lease) {
+	e.retained.key, e.retained.due = e.name, func(time.Time) []Effect {
+		s.forgetIfUnused(e)
+		return nil
+	}
+	if until := l.expiry.at.Add(retention); until.After(e.retained.at) {
+		s.agenda.set(&e.retained, until)
+	}
+}
+
+func (s *Service) forgetIfUnused(e *entry) {
+	if len(e.leases) == 0 && e.retained.index == 0 {
+		s.headers -= len(e.header)
+		delete(s.rooms, e.name)
+	}
+}
+
+// end ends a lease.
 func (s *Service) end(e *entry, holder identity.Name) []Effect {
 	s.agenda.remove(&e.leases[holder].expiry)
 	delete(e.leases, holder)
 	if s.leases[holder]--; s.leases[holder] == 0 {
 		delete(s.leases, holder)
 	}
-	if len(e.leases) == 0 {
-		s.headers -= len(e.header)
-		delete(s.rooms, e.name)
-		return nil
-	}
+	s.forgetIfUnused(e)
 	return s.tell(e, "")
 }
 

@@ -45,6 +45,7 @@ func TestServiceForgetsLeases(t *testing.T) {
 		t.Error("the lease ended early")
 	}
 	expect(t, s.Tick(at(ttl+6*time.Second)))
+	expect(t, s.Tick(at(ttl+6*time.Second+retention)))
 	if s.Rooms() != 0 || !s.Next().IsZero() || s.headers != 0 {
 		t.Errorf("left: %d rooms, %d bytes, next %v", s.Rooms(), s.headers, s.Next())
 	}
@@ -173,5 +174,24 @@ func TestServiceIsBounded(t *testing.T) {
 	take(nodeB, leaseOf("last", 1, "h"))
 	if s.headers > maxHeaders {
 		t.Errorf("%d bytes of headers", s.headers)
+	}
+}
+
+// A holder vanishes just before it would renew its lease. A standby keeps its sessions for 90 s from then.
+func TestStateOutlivesTheSessionsOfAVanishedHolder(t *testing.T) {
+	for name, visitor := range map[string]identity.Name{"another node": nodeB, "the restarted holder": nodeA} {
+		for _, visit := range []time.Duration{15 * time.Second, 40 * time.Second} {
+			s := NewService()
+			must(t)(s.Handle(at(0), nodeA, leaseOf("r", 1, "locked")))
+			s.Tick(at(visit))
+			must(t)(s.Handle(at(visit), visitor, leaseOf("r", 2, "")))
+			must(t)(s.Handle(at(visit), visitor, wire.Release{Room: "r", Incarnation: 2}))
+			last := at(refresh + 90*time.Second)
+			s.Tick(last)
+			expect(t, must(t)(s.Handle(last, nodeC, wire.Claim{Room: "r"})), Send{nodeC, wire.ClaimAnswer{Room: "r", Known: true, Header: []byte("locked")}})
+			if s.Tick(at(ttl + retention)); s.Rooms() != 0 || s.headers != 0 {
+				t.Errorf("after a visit of %s at %v, %d rooms and %d bytes are left", name, visit, s.Rooms(), s.headers)
+			}
+		}
 	}
 }

@@ -60,21 +60,25 @@ func (c *Client) Hold(now time.Time, room string, incarnation uint64, header []b
 	return t.leases(false)
 }
 
-// Update gives the copy of a held room's header to its servers when it changed.
-func (c *Client) Update(now time.Time, room string, header []byte) (out []Effect) {
+// Update gives the copy of a held room's header to its servers when it changed. An urgent change does not wait for
+// the pause between copies.
+func (c *Client) Update(now time.Time, room string, header []byte, urgent bool) (out []Effect) {
 	t := c.rooms[room]
 	if t == nil || !t.setHeader(header) {
 		return nil
 	}
-	if t.copyAt = t.copied.Add(copyPause); !t.copyAt.After(now) {
+	if t.copyAt = t.copied.Add(copyPause); urgent || !t.copyAt.After(now) {
 		out = t.copy(now)
 	}
 	t.schedule()
 	return out
 }
 
-// Drop ends the node's holding of a room.
+// Drop ends the node's holding of a room, and its claim.
 func (c *Client) Drop(_ time.Time, room string) (out []Effect) {
+	if cl := c.claims[room]; cl != nil {
+		cl.cancel()
+	}
 	t := c.rooms[room]
 	if t == nil {
 		return nil

@@ -18,7 +18,7 @@ func holder(t *testing.T, header string) (*Client, string) {
 	t.Helper()
 	room := roomWith(t, members, nodeA, nodeB, nodeC)
 	c := NewClient(self)
-	c.SetLive(at(0), members)
+	c.SetMembership(Membership{Live: members})
 	var h []byte
 	if header != "" {
 		h = []byte(header)
@@ -45,18 +45,18 @@ func TestHolderRefreshes(t *testing.T) {
 
 func TestHeaderIsSentWhenItChanged(t *testing.T) {
 	c, room := holder(t, "h")
-	expect(t, c.Update(at(time.Second), room, []byte("h")))
-	expect(t, c.Update(at(time.Second), room, []byte("i")), toAll(leaseOf(room, 5, "i"))...)
+	expect(t, c.Update(at(time.Second), room, []byte("h"), false))
+	expect(t, c.Update(at(time.Second), room, []byte("i"), false), toAll(leaseOf(room, 5, "i"))...)
 	// Not more often than once a second, and then the last.
-	expect(t, c.Update(at(1500*time.Millisecond), room, []byte("j")))
-	expect(t, c.Update(at(1600*time.Millisecond), room, []byte("k")))
+	expect(t, c.Update(at(1500*time.Millisecond), room, []byte("j"), false))
+	expect(t, c.Update(at(1600*time.Millisecond), room, []byte("k"), false))
 	if got := c.Next(); got != at(2*time.Second) {
 		t.Errorf("next at %v", got.Sub(start))
 	}
 	expect(t, c.Tick(at(2*time.Second)), toAll(leaseOf(room, 5, "k"))...)
 	expect(t, c.Tick(at(refresh)), toAll(leaseOf(room, 5, ""))...)
-	expect(t, c.Update(at(refresh), room, make([]byte, wire.MaxHeader+1)))
-	expect(t, c.Update(at(refresh), "another", []byte("x")))
+	expect(t, c.Update(at(refresh), room, make([]byte, wire.MaxHeader+1), false))
+	expect(t, c.Update(at(refresh), "another", []byte("x"), false))
 }
 
 func TestHolderWithoutAHeaderSendsNone(t *testing.T) {
@@ -64,7 +64,7 @@ func TestHolderWithoutAHeaderSendsNone(t *testing.T) {
 	for range 12 {
 		expect(t, c.Tick(c.Next()), toAll(leaseOf(room, 5, ""))...)
 	}
-	expect(t, c.Update(c.Next(), room, []byte("h")), toAll(leaseOf(room, 5, "h"))...)
+	expect(t, c.Update(c.Next(), room, []byte("h"), false), toAll(leaseOf(room, 5, "h"))...)
 }
 
 func TestHoldAgain(t *testing.T) {
@@ -99,13 +99,13 @@ func TestServersChange(t *testing.T) {
 			fresh = n
 		}
 	}
-	expect(t, c.SetLive(at(11*time.Second), live), Send{fresh, leaseOf(room, 5, "h")})
+	expect(t, c.SetMembership(Membership{Live: live}), Send{fresh, leaseOf(room, 5, "h")})
 	if want := without(slices.Sorted(slices.Values(now)), self); !slices.Equal(c.Servers(), want) {
 		t.Errorf("servers %v, want %v", c.Servers(), want)
 	}
-	expect(t, c.SetLive(at(11*time.Second), live)) // the same again
+	expect(t, c.SetMembership(Membership{Live: live})) // the same again
 	// It comes back, and has forgotten everything; the other gets its lease back.
-	expect(t, c.SetLive(at(12*time.Second), members), Send{nodeB, leaseOf(room, 5, "h")}, Send{fresh, wire.Release{Room: room, Incarnation: 5}})
+	expect(t, c.SetMembership(Membership{Live: members}), Send{nodeB, leaseOf(room, 5, "h")}, Send{fresh, wire.Release{Room: room, Incarnation: 5}})
 	expect(t, c.Tick(at(2*refresh)), toAll(leaseOf(room, 5, ""))...)
 	if n := len(c.rooms[room].servers); n != 3 {
 		t.Errorf("%d servers, one of which never said anything", n)
@@ -131,11 +131,11 @@ func TestHoldersAreMerged(t *testing.T) {
 	expect(t, ok(c.Handle(at(5), nodeB, holders(room, self))), changed(nodeD))
 	// Who is dead is none, and is one again when it is alive again.
 	expect(t, ok(c.Handle(at(6), nodeC, holders(room, nodeD, "zzzzzzzzzz"))))
-	effects := c.SetLive(at(7), append(slices.Clone(members), "zzzzzzzzzz"))
+	effects := c.SetMembership(Membership{Live: append(slices.Clone(members), "zzzzzzzzzz")})
 	if diff := cmp.Diff(changed(nodeD, "zzzzzzzzzz"), effects[len(effects)-1]); diff != "" {
 		t.Error(diff)
 	}
-	effects = c.SetLive(at(8), without(members, nodeD))
+	effects = c.SetMembership(Membership{Live: without(members, nodeD)})
 	if diff := cmp.Diff(Effect(HoldersChanged{Room: room}), effects[len(effects)-1]); diff != "" {
 		t.Error(diff)
 	}
@@ -169,7 +169,7 @@ func TestFormerServersCount(t *testing.T) {
 	}
 	all := append(slices.Clone(members), "eeeeeeeeee", "ffffffffff", "gggggggggg", "hhhhhhhhhh", "iiiiiiiiii", "jjjjjjjjjj")
 	next := Servers(room, all)
-	for _, e := range c.SetLive(at(2), all) {
+	for _, e := range c.SetMembership(Membership{Live: all}) {
 		if h, ok := e.(HoldersChanged); ok {
 			t.Errorf("%+v", h)
 		}
@@ -205,4 +205,10 @@ func TestClientRefuses(t *testing.T) {
 	}
 	// A list that was not asked for changes nothing.
 	expect(t, must(t)(c.Handle(at(1), nodeD, holders(room, nodeD))))
+}
+
+func TestUrgentChangeIsCopiedAtOnce(t *testing.T) {
+	c, room := holder(t, "h")
+	c.Update(at(1), room, []byte("i"), false)
+	expect(t, c.Update(at(2), room, []byte("j"), true), toAll(leaseOf(room, 5, "j"))...)
 }

@@ -26,9 +26,7 @@ func (r *Replica) admissionVector(writes []Write) Vector {
 				if p := r.peers[name]; p != nil && p.context.Has(g.Dot) {
 					continue
 				}
-				if was, ok := g.Shards[name]; !ok {
-					delete(v, name)
-				} else if was.Before(v[name]) {
+				if was := g.Shards[name]; was.Before(v[name]) {
 					v[name] = was
 				}
 			}
@@ -38,7 +36,8 @@ func (r *Replica) admissionVector(writes []Write) Vector {
 	return v
 }
 
-func (r *Replica) isRestricted() bool {
+// IsRestricted reports whether the room state has a restriction.
+func (r *Replica) IsRestricted() bool {
 	return slices.ContainsFunc(r.store.schema.Restricting(), func(key string) bool { return r.store.schema.restricts(key, r.store.value(key)) })
 }
 
@@ -52,7 +51,7 @@ func (r *Replica) readmit(added []Register) {
 		}
 		restricted = true
 		for _, o := range r.local.sorted() {
-			if o.Admitted.Has(g.Dot) || r.local.occupants[o.Endpoint].presentAt(g.Shards[r.config.Self]) {
+			if o.Admitted.Has(g.Dot) || r.local.occupants[o.Endpoint].predates(g, r.config.Self) {
 				continue
 			}
 			r.admissions[o.Endpoint].readmitPending = true
@@ -73,6 +72,15 @@ func (r *Replica) readmit(added []Register) {
 			}
 		}
 	}
+}
+
+// predates reports whether an occupant of a node was in the room before a restriction. A writer that has never heard from
+// that node, because it got the room state from the directory, is taken to have known those who joined before its term.
+func (c record) predates(g Register, node identity.Name) bool {
+	if version, known := g.Shards[node]; known {
+		return c.presentAt(version)
+	}
+	return len(g.Shards) > 0 && c.Joined < g.Dot.Term.Since
 }
 
 // Admit records that a local occupant has passed a [Readmit], so that the next node to serve it does not check again.
@@ -144,7 +152,7 @@ func (r *Replica) checkMovedOccupant(o Occupant) (Context, []Effect) {
 		}
 	}
 	if len(readmits) > 0 {
-		return o.Admitted, readmits
+		return o.Admitted.union(Context{r.store.context.first(): 1}), readmits // the first commit names the meeting
 	}
 	return r.store.context.union(o.Admitted), nil
 }

@@ -9,6 +9,10 @@ import (
 var (
 	// FieldMeeting is the id of the meeting.
 	FieldMeeting = Field[string]{Key: "meeting", Codec: String, Merge: FirstWins}
+	// FieldIdle says that no participant has joined the meeting yet.
+	FieldIdle = Field[bool]{Key: "idle", Codec: Bool}
+	// FieldBegan is when its first participant joined.
+	FieldBegan = Field[Time]{Key: "began", Codec: Codec[Time]{encodeTime, decodeTime}, Merge: FirstWins}
 	// FieldSequencer is the name that a sequencer writes to begin its term.
 	FieldSequencer = Field[string]{Key: "sequencer", Codec: String, Merge: LastWins}
 	// FieldRestored says that the meeting goes on after a restart.
@@ -23,6 +27,13 @@ var (
 	FieldAffiliation = Field[string]{Key: "aff/", Codec: String, Rank: Prefer("none", "member", "admin", "owner", "outcast")}
 	// FieldModerator is an explicit grant of the moderator role to an endpoint.
 	FieldModerator = Field[bool]{Key: "mod/", Codec: Bool, Rank: Prefer(false, true)}
+	// FieldFounder is the bare JID of the meeting's first owner.
+	FieldFounder = Field[string]{Key: "founder", Codec: String, Merge: FirstWins}
+	// FieldStandIn is the bare JID of who moderates because no owner is connected.
+	FieldStandIn = Field[string]{Key: "standin", Codec: String}
+	// FieldInterim marks the key of an affiliation or grant that ends when an owner returns. Its value is the affiliation
+	// to go back to.
+	FieldInterim = Field[string]{Key: "interim/", Codec: String}
 	// FieldKick is the last kick of an endpoint.
 	FieldKick = Field[Kick]{Key: "kick/", Codec: Codec[Kick]{Kick.Value, decodeKick}}
 )
@@ -34,6 +45,7 @@ func coreRules() []Rule {
 	return []Rule{
 		FieldMeeting.Rule(), FieldSequencer.Rule(), FieldRestored.Rule(), FieldDestroyed.Rule(), FieldSubject.Rule(),
 		FieldOpenSubject.Rule(), FieldAffiliation.Rule(), FieldModerator.Rule(), FieldKick.Rule(),
+		FieldIdle.Rule(), FieldBegan.Rule(), FieldFounder.Rule(), FieldStandIn.Rule(), FieldInterim.Rule(),
 	}
 }
 
@@ -73,4 +85,11 @@ func decodeDestruction(value string) (Destruction, bool) {
 func decodeKick(value string) (Kick, bool) {
 	kick, err := ParseKick(value)
 	return kick, err == nil
+}
+
+func encodeTime(t Time) string { return strconv.FormatUint(uint64(t), 10) }
+
+func decodeTime(value string) (Time, bool) {
+	t, err := strconv.ParseUint(value, 10, 64)
+	return Time(t), err == nil
 }

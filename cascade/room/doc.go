@@ -96,14 +96,27 @@
 // A peer that lacks the state of a restricted room gets it before the shard, so that it removes whoever may not be
 // there before it shows them any occupant.
 //
+// # Meetings
+//
+// A room state belongs to one meeting. Two contexts belong to the same meeting if they have a commit in common, and so
+// does an occupant by the context that it was admitted under. Occupants of another meeting are hidden, and its commits
+// are ignored. Of two meetings whose states meet, one replaces the other ([MeetingChanged]). The first of these rules
+// that applies says which stays:
+//
+//  1. one that somebody attends, over a vacant one ([Config].Vacant);
+//  2. of two vacant ones, an idle one ([FieldIdle]), and the later one if neither is idle;
+//  3. of two that were just restored, the later one, unless only that one is provisional ([Restoration]);
+//  4. the one that began first.
+//
+// Nodes of older releases merge the two states instead. The result has commits in common with both, so all nodes follow.
+//
 // # After a restart
 //
-// When all nodes of a room stop, its state survives in saved copies ([Replica.Save]). [Replica.Restore] merges such a
-// copy into the state of a newly created room, as if it came from the other side of a partition. Copies can therefore
-// arrive in any order and at any node, and an outdated one changes nothing. Earlier writes in the new room are undone,
-// and so are later ones when a newer copy names other moderators. Every occupant who joined in the meantime is checked
-// again ([Readmit]). Between copies of two meetings the later meeting wins, unless only that one is provisional
-// ([Restoration]). A copy holds 48 KiB; of a larger state, the Expendable fields are left out first.
+// When all nodes of a room stop, its state survives in saved copies ([Replica.Save]). [Replica.Restore] treats such a
+// copy as if it came from the other side of a partition: it replaces a newly created meeting, and merges with its own.
+// Copies can therefore arrive in any order and at any node, and an outdated one changes nothing. Writes since the
+// restart are undone when a newer copy names other moderators.
+// A copy holds 48 KiB; of a larger state, the Expendable fields are left out first.
 //
 // # Electing the sequencer
 //

@@ -32,6 +32,13 @@ type Groupchat struct {
 // StateChanged lists the sorted keys of the room state whose values have changed.
 type StateChanged struct{ Keys []string }
 
+// MeetingChanged reports that the room state is that of another meeting now. It precedes all effects of that state. The
+// caller must check every local occupant against it, and remove the occupant or call [Replica.Admit].
+type MeetingChanged struct {
+	Former  State
+	Founded bool // at this node, so it has no occupants that are still unknown here
+}
+
 // Readmit reports that a local occupant was admitted without a restriction that turned out to apply. The caller must
 // remove the occupant if the field named by Key does not allow it. There is one Readmit for each write of a
 // restriction.
@@ -67,6 +74,7 @@ func (Changed) effect()          {}
 func (Vanished) effect()         {}
 func (Groupchat) effect()        {}
 func (StateChanged) effect()     {}
+func (MeetingChanged) effect()   {}
 func (Readmit) effect()          {}
 func (Evict) effect()            {}
 func (Stale) effect()            {}

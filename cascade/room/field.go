@@ -54,6 +54,16 @@ type Values map[string]string
 // Value implements [Reader].
 func (v Values) Value(key string) string { return v[key] }
 
+// With applies writes to v, and returns v.
+func (v Values) With(writes ...Write) Values {
+	for _, w := range writes {
+		if v[w.Key] = w.Value; w.Value == "" {
+			delete(v, w.Key)
+		}
+	}
+	return v
+}
+
 // Get returns the value of the field.
 func (f Field[T]) Get(r Reader) T { return f.Decode(r.Value(f.Key)) }
 

@@ -61,6 +61,7 @@ type State struct {
 	Context     Context
 	Part, Parts uint16
 	Registers   []Register
+	Vacant      bool // see [Config].Vacant
 }
 
 // End announces that the sender no longer holds the room.

@@ -211,7 +211,7 @@ func (r *Replica) reply(now time.Time, p *peer) {
 	if p.needsState {
 		p.sentContext, p.sentAt = r.store.context, now
 	}
-	if p.needsState && r.isRestricted() { // the peer removes who may not be there before it shows them anybody
+	if p.needsState && r.IsRestricted() { // the peer removes who may not be there before it shows them anybody
 		r.sendState(p)
 	}
 	if p.needsShard {
@@ -256,7 +256,7 @@ func (r *Replica) sendState(p *peer) {
 		parts = append(parts, nil)
 	}
 	for i, chunk := range parts {
-		r.emit(Send{p.name, State{whole.Context, uint16(i), uint16(len(parts)), chunk}})
+		r.emit(Send{p.name, State{whole.Context, uint16(i), uint16(len(parts)), chunk, r.isVacant()}})
 	}
 }
 

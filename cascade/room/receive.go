@@ -51,7 +51,7 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 	case Commit:
 		err = r.handleCommit(p, m)
 	case State:
-		err = r.handleState(p, m)
+		err = r.handleState(now, p, m)
 	case End:
 		r.handleEnd(now, p, m)
 	}
@@ -226,7 +226,7 @@ func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
 	r.resolveAll(left, Removal{})
 }
 
-func (r *Replica) handleState(p *peer, m State) error {
+func (r *Replica) handleState(now time.Time, p *peer, m State) error {
 	if m.Part == 0 {
 		p.state = stateParts{context: m.Context, parts: m.Parts}
 	}
@@ -247,8 +247,13 @@ func (r *Replica) handleState(p *peer, m State) error {
 	if s.next < s.parts {
 		return nil
 	}
-	registers := s.registers
-	p.state = stateParts{}
-	r.adopt(m.Context, registers)
+	m.Registers = s.registers
+	p.state, p.context = stateParts{}, m.Context
+	foreign := r.IsForeign(m.Context)
+	if !r.merge(now, m) {
+		p.needsState = p.needsState || now.Sub(p.sentAt) >= resendDelay
+	} else if last := m.Context.last().Node; foreign && last != r.config.Self && r.peers[last] == nil && len(r.order) < maxPeers {
+		r.addPeer(now, last) // otherwise this node might take the sequencer's role before it knows the occupants
+	}
 	return nil
 }

@@ -17,6 +17,8 @@ type Config struct {
 	Incarnation uint64
 	// Schema declares the fields of the room state. Nil: the core fields.
 	Schema *Schema
+	// Vacant reports whether nobody attends the meeting, which then yields to any other. Nil means never.
+	Vacant func() bool
 }
 
 // Replica is one node's copy of a room: the local shard, copies of the peers' shards, and the room state.

@@ -20,14 +20,14 @@ const provisionalSuffix = " provisional"
 
 // Restoration is the value of [FieldRestored].
 type Restoration struct {
-	At     Time
+	At     Time   // 0 if the meeting was not interrupted, but has been opened again with its settings
 	Term   Time   // when the last term of the saved state began
 	Grants uint64 // checksum of the moderators in the saved state
-	// Seniority is when the automatic owner of the saved meeting had joined.
+	// Seniority is when the moderator of the saved meeting had joined. It matters only if [FieldFounder] is not set.
 	Seniority Time
 	Meeting   string
-	// Provisional says that the saved meeting had just begun at a node that had just started, so it may have taken the
-	// place of an interrupted one.
+	// Provisional says that the saved meeting may have taken the place of another: its node was cut off, or had just
+	// started.
 	Provisional bool
 }
 
@@ -89,7 +89,7 @@ func (r Register) dropPriority(schema *Schema) int {
 	switch {
 	case !strings.Contains(r.Key, "/"):
 		return 0
-	case r.grantsModerator():
+	case r.grantsModerator(), strings.HasPrefix(r.Key, FieldInterim.Key):
 		return 1
 	case strings.HasPrefix(r.Key, FieldKick.Key):
 		return 2
@@ -111,34 +111,40 @@ func (r *Replica) Restoring(now time.Time) (Restoration, bool) {
 	return s, s != (Restoration{}) && now.Sub(s.At.Clock()) < RestoreWindow
 }
 
-// Restore merges the saved room state of a meeting that no node holds any more. seniority is when that meeting's
-// automatic owner had joined. Any node may call Restore. It does nothing if the room is older than [RestoreWindow], if
-// the room already contains the saved state, or if the saved meeting ranks below one that was restored before.
+// Restore continues a meeting that no node holds any more from its saved room state. Any node may call it. It does
+// nothing if the room is older than [RestoreWindow], if the room already contains the saved state, or if the current
+// meeting takes precedence.
 func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisional bool) []Effect {
 	if r.left || saved.check(now) != nil || !r.fits(saved.Registers) || r.store.context.Covers(saved.Context) {
 		return nil
 	}
 	want, last := saved.store(r.store.schema), saved.Context.last()
-	next := Restoration{
-		At: At(now), Term: last.Since, Grants: mix(uint64(seniority)), Seniority: seniority, Meeting: want.value(FieldMeeting.Key), Provisional: provisional,
-	}
+	next := Restoration{At: At(now), Term: last.Since, Seniority: seniority, Meeting: want.value(FieldMeeting.Key), Provisional: provisional}
 	for _, g := range saved.Registers {
-		if g.grantsModerator() {
+		if g.grantsModerator() && want.value(FieldInterim.Key+g.Key) == "" {
 			next.Grants += mix(fnv(g.Key))
 		}
 	}
-	sameMeeting := next.Meeting == FieldMeeting.Get(r)
 	prior, restoring := r.Restoring(now)
 	switch {
-	case !restoring && (sameMeeting || !r.IsRestorable(now)), restoring && !sameMeeting && !next.outranks(prior):
+	case r.IsForeign(saved.Context):
+		theirs := precedenceOf(now, want, false)
+		theirs.restored = next
+		if !restoring && !r.IsRestorable(now) || !theirs.outranks(precedenceOf(now, &r.store, r.isVacant())) {
+			return nil
+		}
+		r.observeTime(last.Since)
+		r.beginTerm(now)
+		want.commit(Commit{Dot: Dot{r.term, 1}, Seen: want.context, Writes: []Write{FieldRestored.Set(next), FieldSequencer.Set(string(r.config.Self))}})
+		r.replace(now, *want, false)
+		return r.flush(now)
+	case !restoring:
 		return nil
-	case sameMeeting && next.Grants == prior.Grants:
+	case next.Grants == prior.Grants:
 		r.adopt(saved.Context, saved.Registers)
 	default: // whoever wrote since the restart may not have been allowed to
 		void := maps.Clone(r.store.context)
-		maps.DeleteFunc(void, func(t Term, _ uint64) bool {
-			return saved.Context.Has(Dot{t, 1}) || sameMeeting && t.Compare(last) < 0
-		})
+		maps.DeleteFunc(void, func(t Term, _ uint64) bool { return saved.Context.Has(Dot{t, 1}) || t.Compare(last) < 0 })
 		r.adopt(saved.Context, saved.Registers)
 		r.undo(now, void, want, FieldRestored.Set(next))
 	}
@@ -156,64 +162,6 @@ func (r *Replica) IsRestorable(now time.Time) bool {
 	return true
 }
 
-// undoRivals undoes writes that were concurrent with a restored meeting, at nodes that did not know of it: writes in
-// rooms that were created there, and in earlier meetings that were restored there.
-func (r *Replica) undoRivals(now time.Time) {
-	meetings := r.store.registers[FieldMeeting.Key]
-	if len(meetings) < 2 {
-		return
-	}
-	latest, rivals := r.restorations(now)
-	founding := slices.IndexFunc(meetings, func(g Register) bool { return g.Value == latest.Meeting })
-	if founding < 0 {
-		return
-	}
-	var writes []Write
-	if len(rivals) > 0 {
-		for t := range r.store.context {
-			if t.Compare(meetings[founding].Dot.Term) < 0 {
-				rivals = append(rivals, t)
-			}
-		}
-		writes = []Write{FieldMeeting.Set(latest.Meeting), FieldRestored.Set(latest)}
-	}
-	for _, g := range meetings {
-		t := g.Dot.Term
-		if t.Compare(meetings[founding].Dot.Term) > 0 && t.Since <= latest.Term {
-			continue // the saved meeting was created at several nodes at once
-		}
-		if g.Value != latest.Meeting && latest.At.Clock().Sub(t.Since.Clock()) < RestoreWindow {
-			rivals = append(rivals, t)
-		}
-	}
-	void := maps.Clone(r.store.context)
-	maps.DeleteFunc(void, func(t Term, _ uint64) bool { return !slices.Contains(rivals, t) })
-	// A void term must not continue, or it would be undone again.
-	if len(writes) > 0 || void[r.store.context.last()] > 0 || len(r.corrections(void, nil)) > 0 {
-		r.undo(now, void, nil, writes...)
-		r.broadcastState()
-	}
-}
-
-// restorations returns the highest-ranking restoration within the window, and the terms that restored other meetings.
-func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term) {
-	meetings := make(map[Term]string)
-	for _, g := range r.store.registers[FieldRestored.Key] {
-		if s, ok := ParseRestoration(g.Value); ok && now.Sub(s.At.Clock()) < RestoreWindow {
-			meetings[g.Dot.Term] = s.Meeting
-			if latest.Meeting == "" || !latest.outranks(s) {
-				latest = s
-			}
-		}
-	}
-	for t, meeting := range meetings {
-		if meeting != latest.Meeting {
-			rivals = append(rivals, t)
-		}
-	}
-	return latest, rivals
-}
-
 // undo begins a term with a commit that has seen only the void terms. The commit removes their values and leaves the
 // others in place, so that a newer copy of the saved state can still replace those. No occupant predates its
 // restrictions.
@@ -229,20 +177,14 @@ func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) 
 // replaced.
 func (r *Replica) corrections(void Context, want *store) (writes []Write) {
 	keys := maps.Clone(r.store.registers)
-	if want != nil {
-		maps.Copy(keys, want.registers)
-	}
+	maps.Copy(keys, want.registers)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		all, rule := r.store.registers[key], r.store.schema.Rule(key)
 		rest := slices.DeleteFunc(slices.Clone(all), func(g Register) bool { return void.Has(g.Dot) })
 		value := rule.resolve(rest)
 		switch {
 		case key == FieldSequencer.Key, key == FieldRestored.Key:
-		case key == FieldMeeting.Key: // the younger registers stay, because undoRivals finds their terms by them
-			if want != nil && r.store.value(key) != want.value(key) {
-				writes = append(writes, Write{key, want.value(key)})
-			}
-		case want != nil && value != want.value(key):
+		case value != want.value(key):
 			writes = append(writes, Write{key, want.value(key)})
 		case len(rest) < len(all) && rule.keeps(""):
 			writes = append(writes, Write{key, value})

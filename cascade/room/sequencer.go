@@ -82,7 +82,6 @@ func mix(h uint64) uint64 {
 
 // updateSequencer begins a term if this node has become the sequencer, and reports a change of sequencer.
 func (r *Replica) updateSequencer(now time.Time) {
-	r.undoRivals(now)
 	s := r.elect()
 	if s == r.config.Self && r.term != r.store.context.last() && r.hasSynced() {
 		r.beginTerm(now)
@@ -141,13 +140,15 @@ func (r *Replica) compactTerms(now time.Time) {
 	}
 }
 
-// Create creates the room state of a new room. It does nothing if the room already has state.
+// Create creates the room state of a new room, which is idle until its first participant joins. It does nothing if the
+// room already has state.
 func (r *Replica) Create(now time.Time, meeting string) []Effect {
 	if r.left || len(r.store.context) > 0 {
 		return nil
 	}
 	r.beginTerm(now)
-	r.write([]Write{FieldMeeting.Set(meeting), FieldSequencer.Set(string(r.config.Self))})
+	r.write([]Write{FieldIdle.Set(true), FieldMeeting.Set(meeting), FieldSequencer.Set(string(r.config.Self))})
+	r.resolveEveryone()
 	return r.flush(now)
 }
 
@@ -159,7 +160,7 @@ func (r *Replica) Adopt(now time.Time, states []State) []Effect {
 	}
 	for _, s := range states {
 		if s.check(now) == nil && r.fits(s.Registers) {
-			r.adopt(s.Context, s.Registers)
+			r.merge(now, s)
 		}
 	}
 	return r.flush(now)
@@ -223,7 +224,7 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 	switch {
 	case r.store.context.Has(m.Dot):
 		return nil
-	case r.store.lacksDependencies(m):
+	case r.store.lacksDependencies(m), len(m.Seen) == 0 && len(r.store.context) > 0: // the latter creates another meeting
 		p.needsDigest = true
 		return nil
 	case r.store.count+len(m.Writes) > 2*maxRegisters:
@@ -238,6 +239,9 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 	r.observeTime(m.Dot.Term.Since)
 	before := r.valuesOf(m.Writes)
 	r.stateChanged(r.store.commit(m), before, r.valuesOf(m.Writes))
+	if len(m.Seen) == 0 {
+		r.resolveEveryone()
+	}
 	if slices.ContainsFunc(m.Writes, func(w Write) bool { return r.store.schema.Rule(w.Key).Confirmed }) {
 		p.needsDigest = true
 	}
@@ -277,6 +281,10 @@ func (r *Replica) adopt(context Context, registers []Register) {
 	before := r.store.values()
 	added := r.store.join(context, registers)
 	r.stateChanged(added, before, r.store.values())
+	// This is the first state, or one in which a node of an older release has merged two meetings.
+	if slices.ContainsFunc(added, func(g Register) bool { return g.Key == FieldMeeting.Key }) {
+		r.resolveEveryone()
+	}
 }
 
 func (r *Replica) valuesOf(writes []Write) map[string]string {

@@ -193,8 +193,8 @@ func TestOldestMeetingWins(t *testing.T) {
 	}
 	b.settle()
 	told := b.take()
-	b.want(alpha, told[alpha], "state [sequencer]", "sequencer bravoaaaaa")
-	b.want(bravo, told[bravo], "state [meeting]")
+	b.want(alpha, told[alpha])
+	b.want(bravo, told[bravo], "room.MeetingChanged", "state [meeting sequencer]", "sequencer alphaaaaaa")
 	for name, r := range b.rooms {
 		if r.Value(FieldMeeting.Key) != "meeting" {
 			t.Errorf("%s: meeting %s", name, r.Value(FieldMeeting.Key))

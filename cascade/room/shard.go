@@ -243,13 +243,18 @@ func (r *Replica) applyRemoval(now time.Time, s *shard, removal Removal) {
 	r.resolve(removal.Endpoint, removal)
 }
 
+// shards returns the local shard and the copies of the peers' shards.
+func (r *Replica) shards() []*shard {
+	all := []*shard{&r.local}
+	for _, name := range r.order {
+		all = append(all, &r.peers[name].shard)
+	}
+	return all
+}
+
 // expireMoves ends the occupancies of moving occupants who did not appear at another node in time.
 func (r *Replica) expireMoves(now time.Time) {
-	shards := []*shard{&r.local}
-	for _, name := range r.order {
-		shards = append(shards, &r.peers[name].shard)
-	}
-	for _, s := range shards {
+	for _, s := range r.shards() {
 		var expired []Occupant
 		for _, m := range s.moving {
 			if !m.until.After(now) {

@@ -83,13 +83,8 @@ func (w *world) compare(a, b *node) {
 	if s := w.node(b.room.Sequencer()); s == nil || s.room == nil {
 		w.fail("sequencer %q does not hold the room", b.room.Sequencer())
 	}
-	x, y := a.chooseModerator(), b.chooseModerator()
-	owner := false
-	for _, m := range b.room.Occupants() {
-		owner = owner || b.room.Value(FieldAffiliation.Key+m.JID) == "owner"
-	}
-	if x != y || owner != (y == "") {
-		w.fail("moderator of %s is %q, of %s %q; an owner is there: %v", a.name, x, b.name, y, owner)
+	if n := len(b.room.store.registers[FieldMeeting.Key]); n != 1 {
+		w.fail("%s: the room state is that of %d meetings", b.name, n)
 	}
 	for key, registers := range b.room.store.registers {
 		want, got := w.registers(b.room.store.context, key), map[Dot]string{}

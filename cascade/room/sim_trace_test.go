@@ -133,6 +133,9 @@ func (t *trace) check() {
 		w.fail("%s: shows %d occupants, the effects say %d", n.name, len(members), len(t.shown))
 	}
 	for _, m := range members {
+		if m.Node != n.name && t.room.IsForeign(m.Admitted) {
+			w.fail("%s: shows %s, who is in another meeting", n.name, m.Endpoint)
+		}
 		if s := t.shown[m.Endpoint]; s.Node != m.Node || !s.visiblyEqual(m.Occupant) {
 			w.fail("%s: shows %s at %s unlike the effects: %s", n.name, m.Endpoint, m.Node, cmp.Diff(s, m))
 		}
@@ -143,19 +146,6 @@ func (t *trace) check() {
 	if s := t.room.Sequencer(); s != t.sequencer {
 		w.fail("%s: sequencer %q, the effects say %q", n.name, s, t.sequencer)
 	}
-	n.chooseModerator()
-}
-
-func (n *node) chooseModerator() EndpointID {
-	var candidates []Candidate
-	for _, m := range n.room.Occupants() {
-		candidates = append(candidates, Candidate{
-			Endpoint: m.Endpoint, Joined: m.Joined,
-			Appointed: n.room.Value(FieldModerator.Key+string(m.Endpoint)) == "1",
-			Owner:     n.room.Value(FieldAffiliation.Key+m.JID) == "owner",
-		})
-	}
-	return n.moderator.Choose(n.clock(), candidates)
 }
 
 // checkCommit checks that a commit's dot is unique and lies in the last term that its writer knows.

@@ -58,7 +58,6 @@ type node struct {
 	leases         map[identity.Name]time.Duration // when the directory last saw each lease
 	publishedState []State                         // the room state in the node's lease
 	trace          *trace
-	moderator      Moderator
 	todo           []func()
 }
 
@@ -289,7 +288,7 @@ func (n *node) start() {
 	n.alive, n.clients, n.leases, n.reach = true, map[EndpointID]*client{}, map[identity.Name]time.Duration{}, nil
 	n.generation++
 	n.legacy = n.world.rand.IntN(4) == 0
-	n.room, n.moderator = nil, Moderator{}
+	n.room = nil
 	if !n.world.syncedClocks {
 		n.incarnation = 0
 	}
@@ -428,6 +427,8 @@ func (n *node) do(call func() []Effect) {
 			n.world.send(n, e.To, e.Message)
 		case Evict:
 			n.later(room, func() { n.remove(e.Removal) })
+		case MeetingChanged:
+			n.later(room, n.admitAgain)
 		case Readmit:
 			n.checkReadmit(e)
 			n.later(room, func() { n.remove(Removal{Endpoint: e.Endpoint, Cause: Failed, Reason: "password"}) })
@@ -440,6 +441,18 @@ func (n *node) do(call func() []Effect) {
 		next := n.todo[0]
 		n.todo = n.todo[1:]
 		next()
+	}
+}
+
+// admitAgain lets the clients into the meeting that has replaced theirs, unless that is locked.
+func (n *node) admitAgain() {
+	n.world.stats["meetings replaced"]++
+	for _, o := range n.room.local.sorted() {
+		if n.room.IsRestricted() {
+			n.remove(Removal{Endpoint: o.Endpoint, Cause: Kicked})
+		} else {
+			n.do(func() []Effect { return n.room.Admit(n.clock(), o.Endpoint) })
+		}
 	}
 }
 

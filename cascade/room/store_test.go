@@ -211,7 +211,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 		"occupant": Ops{1, 1, []Op{{Put: &Occupant{Endpoint: "00000001", Joined: ahead, Epoch: 1}}}},
 		"snapshot": Snapshot{ShardVersion{1, 1}, 0, 1, []Occupant{{Endpoint: "00000001", Joined: ahead, Epoch: 1}}},
 		"commit":   Commit{Dot{Term{ahead, bravo}, 1}, nil, nil, []Write{{"x", "y"}}},
-		"state":    State{Context{Term{ahead, bravo}: 1}, 0, 1, nil},
+		"state":    State{Context{Term{ahead, bravo}: 1}, 0, 1, nil, false},
 		"digest":   Digest{Context: Context{Term{ahead, bravo}: 1}},
 	} {
 		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
@@ -230,7 +230,7 @@ func TestIncarnationsBeginDistinctTerms(t *testing.T) {
 	var terms []Term
 	for _, incarnation := range []uint64{1, 2} {
 		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: incarnation})
-		r.Adopt(epoch, []State{{Context{Term{At(epoch.Add(time.Second)), bravo}: 1}, 0, 1, nil}})
+		r.Adopt(epoch, []State{{Context{Term{At(epoch.Add(time.Second)), bravo}: 1}, 0, 1, nil, false}})
 		terms = append(terms, r.term)
 	}
 	if terms[0] == terms[1] || terms[0].Node != alpha || terms[1].Node != alpha {

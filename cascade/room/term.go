@@ -90,6 +90,9 @@ func (c Context) floor() (Term, bool) {
 	return Term{}, false
 }
 
+// first returns the lowest term of a context that is not empty.
+func (c Context) first() Term { return slices.MinFunc(slices.Collect(maps.Keys(c)), Term.Compare) }
+
 // last returns the highest term.
 func (c Context) last() Term {
 	var last Term

@@ -36,7 +36,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 	}
 	state := func(change func(*State)) State {
 		term := Term{At(now), bravo}
-		s := State{Context{term: 1}, 0, 1, []Register{{FieldSubject.Key, "x", Dot{term, 1}, nil}}}
+		s := State{Context{term: 1}, 0, 1, []Register{{FieldSubject.Key, "x", Dot{term, 1}, nil}}, false}
 		change(&s)
 		return s
 	}
@@ -221,7 +221,7 @@ func TestArbitraryPeerMessages(t *testing.T) {
 				rapid.SliceOfN(write, 0, 3).Draw(t, "writes"),
 			}
 		case 4:
-			s := State{context.Draw(t, "context"), part.Draw(t, "part"), part.Draw(t, "parts"), nil}
+			s := State{context.Draw(t, "context"), part.Draw(t, "part"), part.Draw(t, "parts"), nil, false}
 			for range rapid.IntRange(0, 4).Draw(t, "registers") {
 				w := write.Draw(t, "field")
 				s.Registers = append(s.Registers, Register{w.Key, w.Value, Dot{term.Draw(t, "term"), seq.Draw(t, "seq")}, vector.Draw(t, "shards")})

@@ -43,7 +43,16 @@ func (r *Replica) resolve(id EndpointID, trigger Removal) {
 			records = append(records, Member{name, c.Occupant})
 		}
 	}
+	_, served := r.local.occupants[id]
+	known := len(records)
+	records = slices.DeleteFunc(records, func(m Member) bool { return r.IsForeign(m.Admitted) && (m.Node != r.config.Self || !served) })
 	s := r.view[id]
+	if s == nil && len(records) == 0 && trigger.Cause == 0 {
+		return
+	}
+	if len(records) < known && trigger.Cause == 0 { // it is in another meeting, and has not lost its session
+		trigger = Removal{Endpoint: id, Cause: Failed}
+	}
 	if s == nil {
 		s = &viewEntry{}
 		if t := r.tombstones[id]; len(records) == 0 || records[0].Joined <= t.Joined { // otherwise it has rejoined

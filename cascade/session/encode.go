@@ -76,6 +76,7 @@ const (
 	tagOccupancyAbsentee
 	tagOccupancyPassed
 	tagOccupancyLobby
+	tagOccupancyMeeting
 )
 
 const (
@@ -281,6 +282,7 @@ func (w *writer) occupancy(o *Occupancy) {
 	w.number(tagOccupancyJoinedCounter, uint64(o.JoinedCounter))
 	w.text(tagOccupancyModerator, string(o.Moderator))
 	w.text(tagOccupancyNode, o.Node)
+	w.text(tagOccupancyMeeting, o.Meeting)
 	w.number(tagOccupancyRemoteOthers, uint64(o.RemoteOthers))
 	for _, d := range o.Passed {
 		w.record(tagOccupancyPassed, func(w *writer) {

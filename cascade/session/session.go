@@ -88,7 +88,8 @@ type Occupancy struct {
 	Presence          []byte // children of the last presence, sanitised, as they are sent to others
 	Joined            time.Time
 	JoinedCounter     uint16          // the logical part of the room.Time of joining
-	Moderator         room.EndpointID // the room's automatic moderator, "" when it has none
+	Moderator         room.EndpointID // the room's first connected owner or its stand-in, "" when it has none
+	Meeting           string          // the id of the meeting, "" from an older release
 	Passed            []room.Dot      // the writes of restrictions that it has passed, or was in at
 	Node              string          // that made the value
 	// Others are who the client has seen in the room, and Seen how far the parts of the room had come that it was told of: what

@@ -48,7 +48,7 @@
 //	50 Seek    51 Sought      52 Keep     53 Wipe    54 Amend 55 Kept
 //	60 ChannelOpen 61 ChannelOpened 62 ChannelText 63 ChannelClosed
 //	70 History 71 Remembered 72 Lost 73 Speaking 74 Departed 75 Done 76 Lobby 77 Attendance
-//	78 Record  79 Recorder 80 Audience
+//	78 Record  79 Recorder 80 Audience 81 Checkpoints
 //
 // These encodings differ from the plain order of their struct:
 //
@@ -99,7 +99,8 @@
 //	version 8  Done, Lobby, Attendance, and the fields of room modules that name this version
 //	version 9  Record, Recorder. The node tells its clients of recordings
 //	version 10 Audience. The node tells its clients of broadcasts
-//	version 11 The node bans users, revokes links to recordings and can require a recording
+//	version 11 Checkpoints, State.Vacant. The node keeps two meetings of one room apart, stores all roles, bans users,
+//	           revokes links to recordings and can require a recording
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -73,6 +73,9 @@ func fill(t *rapid.T, v reflect.Value, path string) {
 	case RecorderStatus:
 		v.SetUint(rapid.Uint64Range(uint64(RecorderReady), uint64(RecorderFailed)).Draw(t, path))
 		return
+	case Phase:
+		v.SetUint(rapid.Uint64Max(uint64(Ended)).Draw(t, path))
+		return
 	case room.Kind:
 		v.SetUint(rapid.Uint64Range(uint64(room.Audio), uint64(room.Video)).Draw(t, path))
 		return
@@ -235,6 +238,8 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case Recorder:
 		f.Room += "r"
+		return f
+	case Checkpoints:
 		return f
 	case Audience:
 		f.Room += "r"

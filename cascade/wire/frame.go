@@ -60,17 +60,18 @@ const (
 	typeTaken         = 45
 	typeDrop          = 46
 
-	typeHistory    = 70
-	typeRemembered = 71
-	typeLost       = 72
-	typeSpeaking   = 73
-	typeDeparted   = 74
-	typeDone       = 75
-	typeLobby      = 76
-	typeAttendance = 77
-	typeRecord     = 78
-	typeRecorder   = 79
-	typeAudience   = 80
+	typeHistory     = 70
+	typeRemembered  = 71
+	typeLost        = 72
+	typeSpeaking    = 73
+	typeDeparted    = 74
+	typeDone        = 75
+	typeLobby       = 76
+	typeAttendance  = 77
+	typeRecord      = 78
+	typeRecorder    = 79
+	typeAudience    = 80
+	typeCheckpoints = 81
 )
 
 // blank has an empty frame of every type.
@@ -130,6 +131,7 @@ var blank = func() map[uint64]Frame {
 		Record{},
 		Recorder{},
 		Audience{},
+		Checkpoints{},
 	} {
 		all[f.frame()] = f
 	}
@@ -280,6 +282,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Recorder:
+		f.fields(c)
+		return f
+	case Checkpoints:
 		f.fields(c)
 		return f
 	case Audience:

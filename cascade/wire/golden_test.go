@@ -58,7 +58,14 @@ func samplesOf(version uint16) []Frame {
 	if version < BroadcastVersion {
 		return all
 	}
-	return append(all, Audience{Room: "r", Viewers: 1000})
+	all = append(all, Audience{Room: "r", Viewers: 1000})
+	if version < MeetingsVersion {
+		return all
+	}
+	return append(all,
+		Checkpoints{List: []Checkpoint{{Meeting: 1 << 63, At: 1 << 50, Phase: Closed, Sum: 7}}},
+		Replica{Room: "r", Message: room.State{Parts: 1, Vacant: true}},
+	)
 }
 
 func firstSamples() []Frame {

@@ -97,6 +97,9 @@ func (c *coder) state(m *room.State) {
 		c.dot(&r.Dot)
 		c.vector(&r.Shards)
 	})
+	if c.version >= MeetingsVersion {
+		c.flag(&m.Vacant)
+	}
 }
 
 func op(c *coder, o *room.Op) {

@@ -22,6 +22,9 @@ const BroadcastVersion = 10
 // RemovalVersion is the first version whose nodes ban users, revoke links to recordings and can require a recording.
 const RemovalVersion = 11
 
+// MeetingsVersion is the first version whose nodes keep two meetings of one room apart, and store all roles.
+const MeetingsVersion = 11
+
 // Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
 func Negotiate(ours, theirs Hello) (uint16, error) {
 	version := min(ours.Newest, theirs.Newest)

@@ -63,6 +63,12 @@ func as(version uint16, f Frame) Frame {
 			f.Build = ""
 		}
 		return f
+	case Replica:
+		if s, ok := f.Message.(room.State); ok && version < MeetingsVersion {
+			s.Vacant = false
+			f.Message = s
+		}
+		return f
 	case LinkState:
 		f.Rows = slices.Clone(f.Rows)
 		for i := range f.Rows {
@@ -201,14 +207,15 @@ func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 		{Replica{"r", room.State{Parts: 1, Registers: []room.Register{{Key: "k", Value: "v", Dot: dot, Shards: room.Vector{node: {Incarnation: 8, Seq: 9}}}}}}, []byte{8, 9}, 4 + 13 + 14},
 		{Replica{"r", room.Snapshot{Parts: 1, Occupants: []room.Occupant{{Endpoint: "0123abcd", JID: "j", Presence: []byte("<p/>")}}}}, []byte("<p/>\x00"), 9 + 2 + 3 + 6},
 	} {
-		b := Append(nil, c.frame, Version)
+		const version = MeetingsVersion - 1 // the last in which a State ends with a record
+		b := Append(nil, c.frame, version)
 		if at := len(b) - c.size - 1; !bytes.HasSuffix(b, c.last) || int(b[at]) != c.size {
 			t.Errorf("%+v: no record of %d bytes at the end of %x", c.frame, c.size, b)
 			continue
 		}
 		b = append(b, "more"...)
 		b[len(b)-4-c.size-1] += 4
-		got, err := Parse(b, Version)
+		got, err := Parse(b, version)
 		if diff := cmp.Diff(c.frame, got, cmpopts.EquateEmpty(), addresses); err != nil || diff != "" {
 			t.Errorf("%v %s", err, diff)
 		}

@@ -35,6 +35,8 @@ type absentees struct {
 	awaited map[room.EndpointID]*absentee
 }
 
+func (as *absentees) count() int { return len(as.awaited) }
+
 // await records that p's client lists an occupant who may resume until a deadline.
 func (as *absentees) await(now time.Time, p *participant, id room.EndpointID, deadline time.Time) {
 	o, known := as.muc.Occupant(string(id))

@@ -37,7 +37,19 @@ type Arrival struct {
 // their transports may be given the clients' packets.
 func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error {
 	done := make(chan error, 1)
-	aborted, err := r.request(jid, true, whenOpen(func(c *Conference, now time.Time) { done <- c.participants.arrivals.adopt(now, arrivals) }))
+	adopt := whenOpen(func(c *Conference, now time.Time) {
+		if ctx.Err() == nil { // otherwise the caller has closed their streams
+			done <- c.participants.arrivals.adopt(now, arrivals)
+		}
+	})
+	aborted, err := r.request(jid, true, func(c *Conference, now time.Time) {
+		for _, a := range arrivals {
+			if a.AfterCrash {
+				c.replication.opening.skip(identity.Name(a.Participant.Occupancy.Node))
+			}
+		}
+		adopt(c, now)
+	})
 	if err != nil {
 		return fmt.Errorf("adopt participants: %w", err)
 	}
@@ -78,6 +90,9 @@ type arrivals struct {
 	}
 	expected interface {
 		remove(time.Time, room.EndpointID)
+	}
+	meeting interface {
+		prepareArrival(time.Time, session.Occupancy) error
 	}
 	catchUp interface{ start(time.Time, Arrival) }
 	standby interface{ pushRecords(time.Time, *participant) }
@@ -155,6 +170,9 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	}
 	if as.isBreakout() != (state.Main != nil) {
 		return errors.New("a breakout room needs the participant's place in the main room")
+	}
+	if err := as.meeting.prepareArrival(now, state.Occupancy); err != nil {
+		return err
 	}
 	as.visitors.expect(a)
 	defer as.visitors.adopted(a.Session)

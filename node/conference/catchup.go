@@ -148,7 +148,7 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 			p.backlog.others = append(p.backlog.others, string(id))
 		}
 	}
-	if before, current := string(o.Moderator), c.muc.AutomaticModerator(); before != current && o.Node != "" {
+	if before, current := string(o.Moderator), c.muc.Moderator(); before != current && o.Node != "" {
 		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool { return nick == before || nick == current }))
 	}
 	c.advance(now, p)

@@ -141,7 +141,7 @@ func (c *Conference) post(t task) {
 
 // sleepTime returns how long the loop may sleep if no event arrives.
 func (c *Conference) sleepTime(now time.Time) time.Duration {
-	if deadline, waiting := c.replication.opening.waitingForPeers(); waiting {
+	if deadline := c.replication.opening.Next(now); !deadline.IsZero() {
 		return max(deadline.Sub(now), time.Millisecond)
 	}
 	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.isHolding() && !c.exchange.receiving()
@@ -169,6 +169,7 @@ func (c *Conference) mayClose(now time.Time) bool {
 // shutdown empties the room because the node stops.
 func (c *Conference) shutdown(now time.Time) {
 	if c.replication.opening.hold(c.shutdown) {
+		c.replication.opening.deadline = now
 		return
 	}
 	c.replication.tickets.catchUp()

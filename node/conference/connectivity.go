@@ -16,7 +16,7 @@ import (
 const (
 	// connectionLostTimeout is how long no packet, not even STUN, must arrive from a participant for its connection to
 	// count as lost. It stays in the room as long as its session lives. Until it is back, it is neither company for
-	// others nor the automatic moderator.
+	// others nor a stand-in for an owner.
 	connectionLostTimeout = 5 * time.Second
 	// connectivityInterval is the minimum time between two checks of all connections.
 	connectivityInterval = 250 * time.Millisecond
@@ -161,7 +161,7 @@ func (c *connectivity) Tick(now time.Time) {
 		c.announced = local
 		c.announce(c.peers.holders...)
 	}
-	c.effects.applyMUC(now, c.muc.ElectOwner(now))
+	c.effects.applyMUC(now, c.muc.ConnectivityChanged(now))
 	c.headcount.update(now)
 }
 

@@ -63,7 +63,7 @@ func TestConnectionLost(t *testing.T) {
 				t.Errorf("after 6 s node %d lists as lost %v", i, got)
 			}
 		}
-		if d.role(a) != "participant" || d.role(b) != "moderator" {
+		if d.role(a) != "moderator" || d.role(b) != "moderator" {
 			t.Errorf("roles while the connection is lost: %q and %q", d.role(a), d.role(b))
 		}
 		wait(20 * time.Second)

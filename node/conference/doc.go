@@ -22,7 +22,7 @@
 //
 //   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over,
 //     the lobby and breakout rooms;
-//   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets, confirmations;
+//   - replication: the meeting, its state, remote occupants, commands to the sequencer, chat history, tickets, confirmations;
 //   - exchange: media subscriptions between nodes;
 //   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes;
 //   - recordings: the choice of their nodes, and this node's receivers for them;
@@ -34,22 +34,37 @@
 // # Other nodes
 //
 // A room may span several nodes, each with its own conference for its own clients. The replica carries what the other
-// nodes must know: the occupants, their sources and messages, and the room state. A conference opens once the mesh has
-// reported what the cluster knows of the room and the nodes that hold it have sent their occupants, or after a quarter
-// of a second at the latest. A node that has just started first waits up to 1.5 s for its links. Client stanzas are held
-// until then.
+// nodes must know: the occupants, their sources and messages, and the room state. A conference opens once the directory
+// has said whether the room exists and the nodes that hold it have sent their state and occupants, or after
+// [mesh.LookupTimeout]. Every entrance waits for that, and for nothing else (opening.go).
 //
 // The replica's room state is authoritative. At the sequencer's node the MUC writes to it. Other nodes forward stanzas
 // that would change it to the sequencer, and answer the client when the change has come back. A node subscribes to
 // remote media (cascade/route) while a local participant wants it, and sends media to the nodes that subscribe.
 //
 // A participant from whom nothing is received for five seconds, or whose node is unreachable or has restarted, stays in
-// the room until its session ends. The others are told that its connection is lost, and it counts neither as company
-// nor as the room's automatic moderator.
+// the room until its session ends. The others are told that its connection is lost, and it is no company. If it is
+// the only owner, another occupant stands in.
 //
 // A client that resumes here after a crash learns within a second who has left at live nodes in the meantime. It keeps
-// listing the other occupants of its crashed node until they resume or their minute is over, and the automatic
-// moderator's role stays reserved for three seconds.
+// listing the other occupants of its crashed node until they resume or their minute is over, and nobody stands in for
+// an owner among them for three seconds.
+//
+// # Meetings
+//
+// A meeting without a participant is vacant, whichever bots, encoders or nodes have stayed. It is over if a node has seen
+// its last participant leave and has said so in a checkpoint (closing.go), and interrupted otherwise. Who enters next
+// decides what becomes of it (meeting.go, ticket_redemption.go):
+//
+//	                           interrupted                            over
+//	a session of the meeting   continues it                           continues it
+//	a ticket of the meeting    continues it                           reopens it, unless it was ended for all
+//	anybody else               must pass its restrictions, and        begins a meeting that inherits nothing
+//	                           begins a meeting that inherits them
+//
+// An interrupted meeting is set aside for two minutes, in which any of its participants brings it back. When one meeting
+// replaces another (cascade/room), the local occupants are admitted again before they are told anything of it. History,
+// commands and waiting guests count only from nodes that hold the same meeting.
 //
 // # Admission
 //
@@ -102,14 +117,11 @@
 // audience (node/internal/audience), which serves them outside the loop. A broadcast counts as company, with or without
 // viewers, and leaves out the same occupants as a recording.
 //
-// A viewer must not be told that a far room is empty. If the directory or the room's nodes have not answered when the
-// conference opens, viewers wait for them until it is 3 s old.
-//
 // # Encoders
 //
 // An encoder ([Rooms.JoinEncoder]) is a participant with a transport but without a stream or a Jingle session. The
 // conference writes its presence, applies a moderator's mute to its sources, and removes it when its stream key is
-// replaced. It receives nothing, has no standby and cannot be handed over. It waits for a far room as a viewer does.
+// replaced. It receives nothing, has no standby and cannot be handed over.
 //
 // # Operators
 //

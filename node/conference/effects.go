@@ -54,6 +54,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			}
 		case muc.Left:
 			c.observer.left(e)
+			r.closing.departed(room.EndpointID(e.Occupant.Nick), room.Cause(e.Cause))
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.
 			if p := c.roster.byJID[e.Occupant.JID]; p != nil {
@@ -94,8 +95,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 	if writeFailed { // another node has become the sequencer
 		r.state.updateSequencer()
 	}
-	// An empty MUC resets its room state, which still applies while guests wait or a recording is active.
-	if writeFailed || emptied && (c.participants.lobby.Waiting() > 0 || c.recordings.isActive()) {
+	if writeFailed || emptied { // an empty MUC has reset its room state, which applies until another meeting begins
 		r.state.syncMUC(now)
 	}
 }
@@ -126,12 +126,16 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 		case room.Vanished:
 			c.rosterChanged()
 			c.observer.vanished(e.Removal)
+			r.closing.departed(e.Endpoint, e.Cause)
 			r.remotes.remove(now, e.Removal)
 		case room.Groupchat:
 			c.applyMUC(now, p.catchUp.withhold(e.Node, c.muc.DeliverGroupchat(now, e.Utterance)))
 		case room.StateChanged:
 			stateChanged = true
 			r.state.changed(now, e.Keys)
+		case room.MeetingChanged:
+			stateChanged = true
+			r.meeting.changed(now, e)
 		case room.Readmit:
 			p.sessions.readmit(now, e.Endpoint, e.Key)
 		case room.Evict:

@@ -68,7 +68,7 @@ func (r *Rooms) JoinEncoder(ctx context.Context, cfg EncoderConfig) (*Encoder, e
 	e := &Encoder{rooms: r, cfg: cfg, endpoint: room.EndpointID(nick), jid: muc.EncoderJID(r.cfg.Domain, cfg.StreamKey, nick), result: make(chan error, 1)}
 	err := r.postJoin(encoderSession{e}, cfg.Room, func(c *Conference, now time.Time) {
 		e.conference = c
-		c.participants.encoders.request(now, e)
+		e.answer(c.participants.encoders.join(now, e))
 	})
 	if err != nil {
 		return nil, fmt.Errorf("join as an encoder: %w", err)

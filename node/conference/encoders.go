@@ -2,6 +2,7 @@ package conference
 
 import (
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -14,6 +15,8 @@ import (
 
 // encoderSilence is how long an encoder must have been silent for another with its name to be its reconnection.
 const encoderSilence = 2 * time.Second
+
+var errUnreachable = errors.New("the nodes that may hold the room cannot be reached")
 
 // encoderSource is a source that an encoder sends, whether or not it is forwarded.
 type encoderSource struct {
@@ -32,70 +35,28 @@ type encoders struct {
 	effects  effectSink
 	sessions interface {
 		handleStanza(time.Time, Session, *stanza.Element)
-		isStopping() bool
 	}
 	jingle  interface{ newReceiver(*participant) *receiver }
 	sources interface {
 		set(time.Time, *participant, []room.Source)
 	}
-	state interface {
-		version() uint64
-		register()
-	}
-	opening    *opening
-	peers      *peers
-	streams    streamIndex
+	state      interface{ version() uint64 }
+	opening    interface{ isProvisional() bool }
+	meeting    interface{ isOver(time.Time) bool }
 	recordings interface{ isActive() bool }
 
-	waiting  []*Encoder // for the state and the occupants of far nodes
 	all      []*participant
 	version  uint64 // of the room state at the last update
 	outdated bool
 }
 
-func (es *encoders) request(now time.Time, e *Encoder) {
-	if !es.mustWait(now, e) {
-		e.answer(es.join(now, e))
-		return
-	}
-	es.waiting = append(es.waiting, e)
-	es.streams.add(e.jid)
-	if es.opening.unanswered && len(es.waiting) == 1 {
-		es.state.register() // the directory tells a holder of the others, however late
-	}
-}
-
-// mustWait reports whether e would be refused only because the room has opened before far nodes have answered. An
-// encoder takes a refusal as final.
-func (es *encoders) mustWait(now time.Time, e *Encoder) bool {
-	o := es.opening
-	isYoung := o.isRecent() && now.Sub(o.enteredAt) < distantRoomTimeout
-	isKnown := es.roster.size() > 0 && module.IsStreamKey(es.replica, e.cfg.StreamKey)
-	return isYoung && !isKnown && (o.unanswered || len(es.peers.holders) > 0) && !es.sessions.isStopping()
-}
-
-func (es *encoders) isWaiting() bool { return len(es.waiting) > 0 }
-
-func (es *encoders) admitWaiting(now time.Time) {
-	waiting := es.waiting
-	es.waiting = nil
-	for _, e := range waiting {
-		switch {
-		case e.left.Load():
-		case es.mustWait(now, e):
-			es.waiting = append(es.waiting, e)
-			continue
-		case es.sessions.isStopping():
-			e.answer(errNoRoom)
-		default:
-			e.answer(es.join(now, e))
-		}
-		es.streams.remove(e.jid)
-	}
-}
-
 func (es *encoders) join(now time.Time, e *Encoder) error {
-	if !module.IsStreamKey(es.replica, e.cfg.StreamKey) {
+	switch {
+	case es.meeting.isOver(now):
+		return ErrStreamKey
+	case es.opening.isProvisional() && !es.muc.HasMedia(): // an encoder takes a refusal of its key as final
+		return errUnreachable
+	case !module.IsStreamKey(es.replica, e.cfg.StreamKey):
 		return ErrStreamKey
 	}
 	e.addSource("-a0", "", e.cfg.Audio)
@@ -103,7 +64,7 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 	former := es.formerSessions(now, e)
 	enter := func() *participant {
 		e.announced = e.sourceInfo(nil)
-		es.sessions.handleStanza(now, encoderSession{e}, es.presence(e).With(stanza.New("http://jabber.org/protocol/muc", "x")))
+		es.sessions.handleStanza(now, encoderSession{e}, es.presence(e).With(stanza.New(nsMUC, "x")))
 		return es.roster.byJID[e.jid]
 	}
 	p := enter() // first, because a room without an occupant would end
@@ -147,17 +108,8 @@ func (es *encoders) mute(e *Encoder, kind room.Kind) {
 	es.outdated = true
 }
 
-// Next implements timer. Events trigger the rest of the work.
-func (es *encoders) Next(time.Time) time.Time {
-	if !es.isWaiting() {
-		return time.Time{}
-	}
-	return es.opening.enteredAt.Add(distantRoomTimeout)
-}
-
-// Tick implements timer.
+// Tick follows the room state.
 func (es *encoders) Tick(now time.Time) {
-	es.admitWaiting(now)
 	es.all = slices.DeleteFunc(es.all, func(p *participant) bool { return p.transport == nil })
 	if !es.outdated && es.version == es.state.version() {
 		return

@@ -112,13 +112,10 @@ func TestEncryptedMeetingSurvivesHandOver(t *testing.T) {
 }
 
 func TestMeetingsOfOneNameMerge(t *testing.T) {
-	for name, test := range map[string]struct {
-		older, younger string
-		olderStays     bool
-	}{
-		"two keys":             {ourCheck, otherCheck, true},
-		"the older encrypts":   {ourCheck, "", true},
-		"the younger encrypts": {"", ourCheck, false},
+	for name, test := range map[string]struct{ older, younger string }{
+		"two keys":             {ourCheck, otherCheck},
+		"the older encrypts":   {ourCheck, ""},
+		"the younger encrypts": {"", ourCheck},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 4, 2, func(t *testing.T, c *cluster) {
@@ -131,10 +128,12 @@ func TestMeetingsOfOneNameMerge(t *testing.T) {
 				}
 				c.net.Heal()
 				wait(time.Minute)
-				if older.sees(older) != test.olderStays || younger.sees(younger) == test.olderStays || older.sees(younger) && older.sees(older) {
+				if !older.sees(older) || younger.sees(younger) || older.sees(younger) {
 					t.Errorf("the older stays: %t, the younger: %t", older.sees(older), younger.sees(younger))
 				}
-				c.wantEncrypted(t, 0, 1)
+				if test.older != "" {
+					c.wantEncrypted(t, 0, 1)
+				}
 			})
 		})
 	}

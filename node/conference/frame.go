@@ -3,6 +3,7 @@ package conference
 import (
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
@@ -11,8 +12,8 @@ import (
 // meshRoom is a conference as the mesh calls it. Every call becomes an event.
 type meshRoom struct{ c *Conference }
 
-func (m meshRoom) Claimed(known bool, state []byte) {
-	m.c.post(func(now time.Time) { m.c.replication.opening.claimed(now, known, state) })
+func (m meshRoom) Claimed(answer directory.Answer, state []byte) {
+	m.c.post(func(now time.Time) { m.c.replication.opening.claimed(now, answer, state) })
 }
 
 func (m meshRoom) Holders(nodes []identity.Name) {
@@ -42,7 +43,7 @@ func (m meshRoom) Frame(from identity.Name, f wire.Frame) {
 
 func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
 	c.replication.peers.holders = nodes
-	c.replication.history.request()
+	c.replication.history.request(now)
 	c.participants.connectivity.holdersChanged()
 	c.participants.lobby.Republish()
 	c.applyReplica(now, c.replica.SetPeers(now, nodes))
@@ -59,7 +60,7 @@ func (c *Conference) reachableChanged(now time.Time, nodes []identity.Name) {
 }
 
 func (c *Conference) linkUp(now time.Time, node identity.Name) {
-	c.replication.history.request()
+	c.replication.history.request(now)
 	c.participants.connectivity.announce(node)
 	c.applyReplica(now, c.replica.LinkUp(now, node))
 	c.exchange.reroute(now)
@@ -74,6 +75,9 @@ func (c *Conference) linkDown(now time.Time, node identity.Name) {
 // handleFrame dispatches a frame from another node. An error means that the node broke the protocol.
 func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame) error {
 	p, r := &c.participants, &c.replication
+	if speaksForOccupants(f) && c.replica.IsRival(from) {
+		return nil
+	}
 	switch f := f.(type) {
 	case wire.Replica:
 		return c.handleReplica(now, from, f.Message)
@@ -94,7 +98,9 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	case wire.Attendance:
 		return r.history.handleAttendance(now, from, f)
 	case wire.Lobby:
-		p.lobby.handleFrame(now, from, f)
+		if c.replica.InSync(from) { // the list is repeated
+			p.lobby.handleFrame(now, from, f)
+		}
 	case wire.Holders:
 		r.confirmations.handleStored(f.Stored)
 	case wire.Remembered:
@@ -129,10 +135,20 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	return nil
 }
 
+// speaksForOccupants reports whether a frame counts only from a node that holds the same meeting.
+func speaksForOccupants(f wire.Frame) bool {
+	switch f.(type) {
+	case wire.Command, wire.Directed, wire.Order, wire.Note, wire.Speaking, wire.Dominant, wire.Audience:
+		return true
+	}
+	return false
+}
+
 func (c *Conference) handleReplica(now time.Time, from identity.Name, m room.Message) error {
 	effects, err := c.replica.Receive(now, from, m)
 	c.applyReplica(now, effects)
 	c.participants.catchUp.Tick(now)
+	c.replication.history.release(now, from)
 	c.replication.opening.received(now, from, m)
 	if d, ok := m.(room.Digest); ok && d.Yours.Incarnation != c.replica.Version().Incarnation {
 		// One of the two nodes has reopened the room.

@@ -6,35 +6,55 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// maxHistoryPeers is how many other nodes are asked for the chat history.
-const maxHistoryPeers = 2
+const (
+	// maxHistoryPeers is how many other nodes are asked for the chat history.
+	maxHistoryPeers = 2
+	// historyWindow is how long a node that has entered a meeting looks for others to ask.
+	historyWindow = 10 * time.Second
+)
 
-// history fetches the chat messages and the attendance from before this node opened the room.
+// history fetches the chat messages and the attendance from before this node entered the meeting.
 type history struct {
 	*env
 	muc     *muc.Room
+	replica *room.Replica
 	effects effectSink
 	peers   *peers
-	opening interface{ isRecent() bool }
 
-	asked []identity.Name
+	until time.Time
+	asked []identity.Name // since the meeting last changed
+	// replies has an entry for every node that was ever asked. A reply waits there until the local occupants have passed
+	// the restrictions that its sender knows.
+	replies map[identity.Name]*historyReply
 }
 
-// request asks other holders for the history while the conference is new. The request precedes the replica's messages,
-// so that the reply is here when the room opens.
-func (h *history) request() {
+type historyReply struct {
+	past      []room.Past
+	attendees []room.Attendee
+}
+
+// request asks other holders for the history. The request precedes the replica's messages, so that the reply is here
+// when the room opens.
+func (h *history) request(now time.Time) {
 	for _, node := range h.peers.holders {
-		if !h.opening.isRecent() || len(h.asked) == maxHistoryPeers {
+		if now.After(h.until) || len(h.asked) == maxHistoryPeers {
 			return
 		}
-		if !slices.Contains(h.asked, node) && h.peers.send(node, wire.History{Room: h.jid}) {
-			h.asked = append(h.asked, node)
+		if !slices.Contains(h.asked, node) && !h.replica.IsRival(node) && h.peers.send(node, wire.History{Room: h.jid}) {
+			h.asked, h.replies[node] = append(h.asked, node), &historyReply{}
 		}
 	}
+}
+
+// restart asks for the history of the meeting that has replaced this node's.
+func (h *history) restart(now time.Time) {
+	h.until, h.asked = now.Add(historyWindow), nil
+	h.request(now)
 }
 
 func (h *history) handleRequest(now time.Time, from identity.Name) {
@@ -45,17 +65,35 @@ func (h *history) handleRequest(now time.Time, from identity.Name) {
 }
 
 func (h *history) handleAttendance(now time.Time, from identity.Name, f wire.Attendance) error {
-	if !slices.Contains(h.asked, from) {
+	if h.replies[from] == nil {
 		return fmt.Errorf("%s sent unrequested attendance", from)
 	}
-	h.muc.MergeAttendees(now, f.Attendees)
+	h.replies[from].attendees = f.Attendees
+	h.release(now, from)
 	return nil
 }
 
 func (h *history) handleReply(now time.Time, from identity.Name, f wire.Remembered) error {
-	if !slices.Contains(h.asked, from) {
+	if h.replies[from] == nil {
 		return fmt.Errorf("%s sent unrequested chat history", from)
 	}
-	h.effects.applyMUC(now, h.muc.MergeHistory(now, f.Past))
+	h.replies[from].past = f.Past
+	h.release(now, from)
 	return nil
+}
+
+// release merges a node's reply once it is known to be of this meeting, and drops that of another.
+func (h *history) release(now time.Time, from identity.Name) {
+	reply := h.replies[from]
+	switch {
+	case reply == nil || len(reply.past)+len(reply.attendees) == 0:
+		return
+	case h.replica.IsRival(from) || !slices.Contains(h.asked, from):
+	case h.replica.InSync(from):
+		h.effects.applyMUC(now, h.muc.MergeHistory(now, reply.past))
+		h.muc.MergeAttendees(now, reply.attendees)
+	default:
+		return
+	}
+	*reply = historyReply{}
 }

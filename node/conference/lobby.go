@@ -32,7 +32,7 @@ type waitingRoom struct {
 // Status implements [lobby.Meeting].
 func (w *waitingRoom) Status() lobby.Status {
 	return lobby.Status{
-		On: w.muc.HasLobby(), Occupied: w.roster.size() > 0,
+		On: w.muc.HasLobby(), Occupied: w.muc.IsOpen() || w.muc.HasMedia(),
 		Password: module.FieldPassword.Get(w.replica), Ended: room.FieldDestroyed.Get(w.replica).At,
 	}
 }

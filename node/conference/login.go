@@ -73,7 +73,7 @@ func (a *access) reportDenied(s Session, st *stanza.Element) {
 	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
 		return
 	}
-	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.roster.size() > 0}) != nil {
+	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.muc.IsOpen()}) != nil {
 		a.cfg.Login.Denied(s.Person(), localPart(a.jid))
 	}
 }
@@ -106,10 +106,10 @@ func (r *Rooms) RefreshRights() {
 	})
 }
 
-// Occupied finds out whether the meeting of a room has an occupant at any node. It calls answer once, from any goroutine.
+// Occupied finds out whether the meeting of a room has a participant at any node. It calls answer once, from any goroutine.
 func (r *Rooms) Occupied(room string, answer func(bool)) {
 	main, _ := mapper.Mapper{Domain: r.cfg.Domain}.Main(room)
-	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.roster.size() > 0) }))
+	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.muc.IsOpen()) }))
 	if err != nil {
 		answer(false)
 	}

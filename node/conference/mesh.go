@@ -3,6 +3,7 @@ package conference
 import (
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/route"
@@ -20,7 +21,10 @@ type Mesh interface {
 	// Misbehaved records that a node broke the protocol.
 	Misbehaved(node identity.Name, err error)
 	// Hold registers the room and its state in the directory.
-	Hold(name string, incarnation uint64, state []byte)
+	Hold(name string, incarnation uint64, state []byte, urgent bool)
+	// Checkpoint returns how a meeting stands, and SetCheckpoint tells all nodes.
+	Checkpoint(now time.Time, meeting uint64) wire.Checkpoint
+	SetCheckpoint(time.Time, wire.Checkpoint)
 	// Send sends a frame about the room, and reports whether it was queued.
 	Send(to identity.Name, f wire.Frame) bool
 	// Plan calls plan with the cluster as the room sees it. Plan must not call the mesh.
@@ -55,12 +59,12 @@ type Mesh interface {
 }
 
 // noMesh is the Mesh of a standalone node.
-type noMesh struct{}
+type noMesh struct{ mesh.Checkpoints }
 
-func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Claimed(false, nil) }
+func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Claimed(directory.Absent, nil) }
 func (*noMesh) Leave(string, mesh.Room)                                  {}
 func (*noMesh) Misbehaved(identity.Name, error)                          {}
-func (*noMesh) Hold(string, uint64, []byte)                              {}
+func (*noMesh) Hold(string, uint64, []byte, bool)                        {}
 func (*noMesh) Send(identity.Name, wire.Frame) bool                      { return false }
 func (*noMesh) Direct(identity.Name) bool                                { return false }
 func (*noMesh) RTT(identity.Name) time.Duration                          { return 0 }

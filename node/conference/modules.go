@@ -48,7 +48,7 @@ func (m *modules) Tick(now time.Time) {
 		m.sendersChanged = false
 		m.applyVetoes(now)
 	}
-	if len(m.roster.remote) == 0 {
+	if len(m.peers.holders) == 0 {
 		return
 	}
 	required := m.muc.RequiredVersion()

@@ -1,46 +1,40 @@
 package conference
 
 import (
+	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-const (
-	// openTimeout is how long a node's first joiner waits in total for the other nodes' occupants.
-	openTimeout = 250 * time.Millisecond
-	// stateTimeout is how long the state of a known room may take to arrive. After that, no node is assumed to have it.
-	stateTimeout = 10 * time.Second
-)
-
-// opening holds a new conference's work back until the cluster has said what it knows of the room and the other
-// holders have sent their occupants. A client then sees the room as it is, and not itself as the first occupant.
+// opening holds back the work of every entrance until the cluster has said whether the room exists, and its other holders
+// have sent their state and occupants. After [mesh.LookupTimeout] the room opens with what is known.
 type opening struct {
 	muc     interface{ SetCreatedHere(bool) }
 	replica *room.Replica
 	effects effectSink
 	peers   *peers
-	state   interface{ updateSequencer() }
+	meeting interface {
+		learn(time.Time, []room.State)
+		opened(time.Time)
+	}
 
-	open       bool
-	unanswered bool // the directory has not answered in time, so the room may exist elsewhere
-	held       []task
-	enteredAt  time.Time                     // when the directory was asked; zero after stateTimeout
-	deadline   time.Time                     // when the room opens regardless; zero until the directory has answered
-	awaited    map[identity.Name]bool        // holders that have not sent their occupants yet
-	digests    map[identity.Name]room.Digest // the room state that each holder has
+	open     bool
+	answer   directory.Answer
+	held     []task
+	deadline time.Time
+	reported map[identity.Name]bool        // holders whose occupants are no longer awaited
+	digests  map[identity.Name]room.Digest // the room state that each holder has
 }
 
 func (o *opening) isOpen() bool { return o.open }
 
-// isRecent reports whether the conference is younger than stateTimeout.
-func (o *opening) isRecent() bool { return !o.enteredAt.IsZero() }
-
-// waitingForPeers reports whether only the other holders' replies are missing, and until when they are awaited.
-func (o *opening) waitingForPeers() (deadline time.Time, waiting bool) {
-	return o.deadline, !o.open && !o.deadline.IsZero()
+// isProvisional reports whether the room's meeting may run at nodes that this one does not reach.
+func (o *opening) isProvisional() bool {
+	return o.answer == directory.Unknown || o.answer == directory.Exists && !slices.ContainsFunc(o.peers.holders, o.replica.InSync)
 }
 
 // hold defers t if the room is not open yet, and reports whether it did.
@@ -54,25 +48,11 @@ func (o *opening) hold(t task) bool {
 	return true
 }
 
-// claimed takes the directory's answer.
-func (o *opening) claimed(now time.Time, known bool, state []byte) {
-	if o.open || !o.deadline.IsZero() {
-		return
-	}
-	states, err := wire.ParseHeader(state)
-	switch {
-	case len(state) > 0 && err == nil:
-		o.effects.applyReplica(now, o.replica.Adopt(now, states))
-	case !known:
-		o.unanswered = now.Sub(o.enteredAt) >= openTimeout
-		o.muc.SetCreatedHere(true)
-		o.effects.applyReplica(now, o.replica.Create(now, randomHex(16)))
-	}
-	o.state.updateSequencer()
-	o.deadline = o.enteredAt.Add(openTimeout)
-	o.awaited, o.digests = make(map[identity.Name]bool), make(map[identity.Name]room.Digest)
-	for _, node := range o.peers.holders {
-		o.awaited[node] = true
+// claimed takes what the directory has found, which may come long after the room has opened.
+func (o *opening) claimed(now time.Time, answer directory.Answer, header []byte) {
+	o.answer = answer
+	if states, err := wire.ParseHeader(header); err == nil {
+		o.meeting.learn(now, states)
 	}
 	o.Tick(now)
 }
@@ -84,54 +64,51 @@ func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
 	}
 	switch m := m.(type) {
 	case room.Digest:
-		if _, known := o.digests[from]; known || o.awaited[from] {
-			o.digests[from] = m
-		}
-	case room.Ops, room.End:
-		delete(o.awaited, from)
+		o.digests[from] = m
+	case room.Ops:
+		o.reported[from] = true
+	case room.End:
+		o.skip(from)
 	case room.Snapshot:
-		if m.Part+1 == m.Parts {
-			delete(o.awaited, from)
-		}
+		o.reported[from] = m.Part+1 == m.Parts
 	}
 	o.Tick(now)
 }
 
+// skip stops waiting for a holder that has left the room or crashed.
+func (o *opening) skip(node identity.Name) {
+	if !o.open {
+		o.reported[node] = true
+		delete(o.digests, node)
+	}
+}
+
 func (o *opening) Next(time.Time) time.Time {
-	if o.enteredAt.IsZero() {
+	if o.open {
 		return time.Time{}
 	}
-	return o.enteredAt.Add(stateTimeout)
+	return o.deadline
 }
 
 // Tick opens the room once it is in sync or the deadline has passed, and creates the room state if no node has sent it.
 func (o *opening) Tick(now time.Time) {
-	if o.open {
-		if isDue(o.Next(now), now) {
-			o.enteredAt = time.Time{}
-			o.effects.applyReplica(now, o.replica.Create(now, randomHex(16)))
-		}
+	if o.open || now.Before(o.deadline) && (o.answer == directory.Unknown || slices.ContainsFunc(o.peers.holders, o.awaits)) {
 		return
 	}
-	if o.deadline.IsZero() || now.Before(o.deadline) && !o.inSync() {
-		return
+	if len(o.replica.Context()) == 0 {
+		o.muc.SetCreatedHere(true)
+		o.effects.applyReplica(now, o.replica.Create(now, newMeetingID()))
 	}
 	held := o.held
-	o.open, o.held, o.awaited, o.digests = true, nil, nil, nil
+	o.open, o.held, o.reported, o.digests = true, nil, nil, nil
+	o.meeting.opened(now)
 	for _, t := range held {
 		t(now)
 	}
 }
 
-// inSync reports whether all holders have sent their occupants and their room state.
-func (o *opening) inSync() bool {
-	if len(o.awaited) > 0 {
-		return false
-	}
-	for _, digest := range o.digests {
-		if !o.replica.Has(digest) {
-			return false
-		}
-	}
-	return true
+// awaits reports whether a holder has yet to send its occupants or its room state.
+func (o *opening) awaits(node identity.Name) bool {
+	digest, known := o.digests[node]
+	return !o.reported[node] || known && !o.replica.Has(digest) && !o.replica.InSync(node)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference/internal/joinqueue"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
+	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -46,13 +47,15 @@ type participants struct {
 
 // pending returns the number of participants that are on their way in.
 func (p *participants) pending() int {
-	return p.expected.count() + p.joins.Len() + p.lobby.Waiting() + len(p.encoders.waiting)
+	return p.expected.count() + p.joins.Len() + p.lobby.Waiting()
 }
 
 // replication are the parts that keep the room consistent with other nodes and across restarts.
 type replication struct {
 	peers         peers
 	opening       opening
+	meeting       meeting
+	closing       closing
 	state         roomState
 	remotes       remotes
 	speakers      speakers
@@ -74,7 +77,10 @@ func newConference(r *Rooms, jid, id string) *Conference {
 	c.main, c.breakout = c.names().Main(jid)
 	c.mailbox = mailbox.New[event](maxQueuedEvents, func() { r.changed.add(c) })
 	c.supervisor = newSupervisor(&r.panics, c.log)
-	c.replica = room.NewReplica(room.Config{Self: c.self, Room: jid, Schema: cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro())})
+	c.replica = room.NewReplica(room.Config{
+		Self: c.self, Room: jid, Schema: cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro()),
+		Vacant: func() bool { return c.muc.IsVacant() },
+	})
 	c.muc = newMUC(c)
 	c.exchange = newExchange(c.self, jid, cfg.Mesh, c.sfu, exchangeHost{
 		roster: c.roster, occupiedNodes: c.participants.connectivity.occupiedNodes,
@@ -110,7 +116,7 @@ func listTimers(c *Conference) []timer {
 		&p.channels,
 		&c.modules,
 		timerFuncs{c.muc.Next, func(now time.Time) { c.applyMUC(now, c.muc.Tick(now)) }},
-		&p.encoders,
+		timerFuncs{tick: p.encoders.Tick},
 		timerFuncs{c.replica.Next, func(now time.Time) { c.applyReplica(now, c.replica.Tick(now)) }},
 		c.exchange,
 		&p.departures,
@@ -125,6 +131,8 @@ func listTimers(c *Conference) []timer {
 		&r.tickets,
 		&p.catchUp,
 		&p.absentees,
+		timerFuncs{tick: r.closing.Tick},
+		&r.meeting,
 		&p.topology,
 		&c.recordings,
 		&c.viewers,
@@ -139,14 +147,15 @@ func listTimers(c *Conference) []timer {
 
 func newMUC(c *Conference) *muc.Room {
 	config := muc.Config{
-		JID:      c.jid,
-		Focus:    "focus@auth." + c.cfg.Domain + "/" + muc.FocusNick,
-		Domain:   c.cfg.Domain,
-		Modules:  c.cfg.Modules,
-		Settings: c.cfg.Settings,
-		Recorder: c.cfg.Recorder.Offer(),
-		Stamp:    c.replica.Stamp,
-		Lost:     func(nick string) bool { return c.participants.connectivity.isLost(room.EndpointID(nick)) },
+		JID:       c.jid,
+		Focus:     "focus@auth." + c.cfg.Domain + "/" + muc.FocusNick,
+		Domain:    c.cfg.Domain,
+		Modules:   c.cfg.Modules,
+		Settings:  c.cfg.Settings,
+		Recorder:  c.cfg.Recorder.Offer(),
+		Stamp:     c.replica.Stamp,
+		MayAssign: c.replication.state.mayAssign,
+		Lost:      func(nick string) bool { return c.participants.connectivity.isLost(room.EndpointID(nick)) },
 	}
 	config.Throttle = func(now time.Time, jid string) muc.Throttle {
 		return c.rooms.guesses.at(now, c.jid, c.roster.session(jid).Network())
@@ -174,7 +183,7 @@ func wireSessions(c *Conference) {
 		env: c.env, muc: c.muc, roster: c.roster, effects: c, caps: &c.rooms.caps, streams: streamIndex{c},
 		access: &p.access, jingle: &p.jingle, headcount: &p.headcount, departures: &p.departures, standby: &p.standby,
 		state: &r.state, tickets: &r.tickets, commands: &r.commands, lobby: &p.lobby, breakouts: &p.breakouts, visitors: &p.visitors,
-		empty: true,
+		meeting: &r.meeting, empty: true,
 	}
 	p.connectivity = connectivity{
 		env: c.env, muc: c.muc, roster: c.roster, effects: c, peers: &r.peers, replica: c.replica, headcount: &p.headcount,
@@ -194,7 +203,7 @@ func wireMedia(c *Conference) {
 	p.encoders = encoders{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c,
 		sessions: &p.sessions, jingle: &p.jingle, sources: &p.sources, state: &r.state, recordings: &c.recordings,
-		opening: &r.opening, peers: &r.peers, streams: streamIndex{c},
+		opening: &r.opening, meeting: &r.meeting,
 	}
 	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
 	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle, recordings: &c.recordings, viewers: &c.viewers}
@@ -225,7 +234,7 @@ func wireHandOver(c *Conference) {
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c,
 		sessions: &p.sessions, jingle: &p.jingle, forwarding: &p.forwarding, headcount: &p.headcount, connectivity: &p.connectivity,
 		expected: &p.expected, catchUp: &p.catchUp, standby: &p.standby, state: &r.state, remotes: &r.remotes, exchange: c.exchange,
-		lobby: &p.lobby, visitors: &p.visitors,
+		lobby: &p.lobby, visitors: &p.visitors, meeting: &r.meeting,
 	}
 	p.catchUp = catchUp{env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, absentees: &p.absentees, lobby: &p.lobby}
 	p.absentees = absentees{muc: c.muc, replica: c.replica, roster: c.roster, effects: c, connectivity: &p.connectivity}
@@ -238,10 +247,21 @@ func wireHandOver(c *Conference) {
 func wireReplication(c *Conference) {
 	p, r := &c.participants, &c.replication
 	r.peers = peers{mesh: c.cfg.Mesh}
-	r.opening = opening{muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, state: &r.state, enteredAt: time.Now()}
+	r.opening = opening{
+		muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, meeting: &r.meeting, deadline: time.Now().Add(mesh.LookupTimeout),
+		reported: make(map[identity.Name]bool), digests: make(map[identity.Name]room.Digest),
+	}
+	r.meeting = meeting{
+		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c,
+		opening: &r.opening, closing: &r.closing, history: &r.history, standby: &p.standby, state: &r.state,
+	}
+	r.closing = closing{
+		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, state: &r.state, sessions: &p.sessions, lobby: &p.lobby, absentees: &p.absentees,
+	}
 	r.state = roomState{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
-		lobby: &p.lobby, encoders: &p.encoders, confirmations: &r.confirmations, recordings: &c.recordings, viewers: &c.viewers, viewerCount: &c.viewerCount,
+		meeting: &r.meeting, opening: &r.opening, sessions: &p.sessions,
+		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings, viewers: &c.viewers, viewerCount: &c.viewerCount,
 	}
 	r.confirmations = confirmations{env: c.env, muc: c.muc, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{
@@ -252,10 +272,13 @@ func wireReplication(c *Conference) {
 	r.commands = commands{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, pending: make(map[uint64]*command),
 	}
-	r.history = history{env: c.env, muc: c.muc, effects: c, peers: &r.peers, opening: &r.opening}
+	r.history = history{
+		env: c.env, muc: c.muc, replica: c.replica, effects: c, peers: &r.peers,
+		until: time.Now().Add(historyWindow), replies: make(map[identity.Name]*historyReply),
+	}
 	r.tickets = tickets{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, authority: c.rooms.tickets,
-		state: &r.state, access: &p.access, sessions: &p.sessions, expected: &p.expected,
+		state: &r.state, access: &p.access, sessions: &p.sessions, expected: &p.expected, meeting: &r.meeting, closing: &r.closing, opening: &r.opening,
 	}
 	if c.isBreakout() { // the tickets of the main room apply
 		r.tickets.authority = nil
@@ -274,7 +297,7 @@ func wireViewers(c *Conference) {
 	p, r := &c.participants, &c.replication
 	c.viewers = viewers{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
-		opening: &r.opening, state: &r.state, headcount: &p.headcount, connectivity: &p.connectivity, supervisor: c.supervisor,
+		state: &r.state, headcount: &p.headcount, connectivity: &p.connectivity, supervisor: c.supervisor,
 		counters: &c.rooms.media.audiences, count: &c.viewerCount, admitted: make(map[*Admission]struct{}),
 	}
 }

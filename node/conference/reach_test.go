@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
@@ -13,12 +14,12 @@ import (
 // countingRoom counts the mesh's reachability notifications.
 type countingRoom struct{ reachable atomic.Int32 }
 
-func (r *countingRoom) Reachable([]identity.Name)     { r.reachable.Add(1) }
-func (*countingRoom) Claimed(bool, []byte)            {}
-func (*countingRoom) Holders([]identity.Name)         {}
-func (*countingRoom) Linked(identity.Name)            {}
-func (*countingRoom) Unlinked(identity.Name)          {}
-func (*countingRoom) Frame(identity.Name, wire.Frame) {}
+func (r *countingRoom) Reachable([]identity.Name)      { r.reachable.Add(1) }
+func (*countingRoom) Claimed(directory.Answer, []byte) {}
+func (*countingRoom) Holders([]identity.Name)          {}
+func (*countingRoom) Linked(identity.Name)             {}
+func (*countingRoom) Unlinked(identity.Name)           {}
+func (*countingRoom) Frame(identity.Name, wire.Frame)  {}
 
 // TestStableLinksCauseNoEvents: rooms are not notified while the links do not change.
 func TestStableLinksCauseNoEvents(t *testing.T) {

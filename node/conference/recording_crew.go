@@ -25,7 +25,7 @@ var failureReasons = map[wire.RecorderStatus]string{
 
 // leadCrew finds and replaces the nodes of a recording, if this node is the sequencer.
 func (rs *recordings) leadCrew(now time.Time, r *recording) {
-	if !r.IsActive() || !rs.replica.MayWrite() || !rs.opening.isOpen() || rs.stopping || rs.roster.size() == 0 {
+	if !r.IsActive() || !rs.replica.MayWrite() || !rs.opening.isOpen() || rs.stopping || !rs.muc.HasMedia() {
 		r.crew = nil
 		return
 	}

@@ -74,7 +74,7 @@ func (rs *recordings) isCapturing() bool {
 // keep a meeting open.
 func (rs *recordings) isHolding() bool {
 	assigned := slices.ContainsFunc(rs.modes[:], func(r recording) bool { return slices.Contains(r.members, rs.self) })
-	return !rs.candidateUntil.IsZero() || assigned && rs.roster.size() > 0
+	return !rs.candidateUntil.IsZero() || assigned && rs.muc.HasMedia()
 }
 
 func (rs *recordings) stateChanged(now time.Time) {
@@ -131,11 +131,11 @@ func (rs *recordings) checkCapture(now time.Time, r *recording) {
 }
 
 func (rs *recordings) followAssignment(now time.Time, r *recording) {
-	hasMedia := rs.reachesParticipants(now) || r.mode == module.Stream && rs.roster.size() > 0 // a stream waits for their return
+	hasMedia := rs.reachesParticipants(now) || r.mode == module.Stream && rs.muc.HasMedia() // a stream waits for their return
 	wanted := r.Status == module.RecordingOn && slices.Contains(r.members, rs.self) && !r.hasFailed(now) &&
 		rs.opening.isOpen() && !rs.stopping && hasMedia && rs.cfg.refusal(rs.jid) == ""
 	if r.capture != nil && (!wanted || r.capture.id != r.ID) {
-		rs.stopCapture(now, r, r.capture.id != r.ID || !r.IsActive() || rs.roster.size() == 0)
+		rs.stopCapture(now, r, r.capture.id != r.ID || !r.IsActive() || !rs.muc.HasMedia())
 	}
 	if wanted && r.capture == nil {
 		rs.candidateUntil = time.Time{}

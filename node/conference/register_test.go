@@ -14,7 +14,7 @@ type observedDirectory struct {
 	onHold func()
 }
 
-func (d *observedDirectory) Hold(string, uint64, []byte) { d.onHold() }
+func (d *observedDirectory) Hold(string, uint64, []byte, bool) { d.onHold() }
 
 // Whoever follows the first joiner at another node must not be told that the room does not exist.
 func TestRoomIsRegisteredBeforeTheFirstJoinerIsWelcomed(t *testing.T) {

@@ -57,14 +57,24 @@ func (r *roster) present() (n int) {
 	return n
 }
 
-// isReached reports whether any participant is here, or has been served by its node within the timeout.
+// isReached reports whether any participant with media is here, or has been served by its node within the timeout.
 func (r *roster) isReached(now time.Time, unservedSince func(room.EndpointID, identity.Name) time.Time, timeout time.Duration) bool {
 	for id, remote := range r.remote {
-		if since := unservedSince(id, remote.node); since.IsZero() || now.Sub(since) < timeout {
+		if since := unservedSince(id, remote.node); !remote.chatOnly && (since.IsZero() || now.Sub(since) < timeout) {
 			return true
 		}
 	}
-	return len(r.local) > 0
+	return r.hasLocalMedia()
+}
+
+// hasLocalMedia reports whether this node serves anybody who does more than chat.
+func (r *roster) hasLocalMedia() bool {
+	for _, p := range r.local {
+		if !isChatOnly(p.session) {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }

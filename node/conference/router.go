@@ -171,7 +171,7 @@ func (r *Router) Closed(s Session, byClient bool) {
 }
 
 func isJoin(st *stanza.Element) bool {
-	return st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
+	return st.Local == "presence" && st.Attr("type") == "" && st.Child(nsMUC, "x") != nil
 }
 
 func isRequest(iq *stanza.Element) bool {

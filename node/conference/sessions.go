@@ -11,6 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
+const nsMUC = "http://jabber.org/protocol/muc"
+
 // sessions follows the XMPP sessions of local clients: it passes their stanzas to the MUC, and creates and removes
 // their participants.
 type sessions struct {
@@ -43,11 +45,12 @@ type sessions struct {
 		publish(time.Time, *participant)
 		admit(time.Time, room.EndpointID)
 		register()
-		syncMUC(time.Time)
 	}
 	tickets interface {
 		redeem(now time.Time, jid string, join *stanza.Element) (muc.Claim, bool)
-		spend(time.Time, *participant, muc.Cause)
+	}
+	meeting interface {
+		prepareJoin(now time.Time, jid string, join *stanza.Element) bool
 	}
 	commands interface{ cancel(jid string) }
 	lobby    interface {
@@ -82,13 +85,24 @@ func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element)
 	jid := from.JID()
 	s.confirmByStanza(now, jid)
 	s.roster.withCaller(from, func() {
-		if claim, ok := s.tickets.redeem(now, jid, st); ok {
-			s.effects.applyMUC(now, s.muc.Redeem(now, jid, st, claim))
+		if s.roster.byJID[jid] == nil && isJoin(st) {
+			s.join(now, jid, st)
 		} else {
 			s.effects.applyMUC(now, s.muc.Handle(now, jid, st))
 		}
 		s.access.reportDenied(from, st)
 	})
+}
+
+func (s *sessions) join(now time.Time, jid string, st *stanza.Element) {
+	claim, holdsTickets := s.tickets.redeem(now, jid, st)
+	switch {
+	case claim.Joined == 0 && !s.meeting.prepareJoin(now, jid, st):
+	case holdsTickets:
+		s.effects.applyMUC(now, s.muc.Redeem(now, jid, st, claim))
+	default:
+		s.effects.applyMUC(now, s.muc.Handle(now, jid, st))
+	}
 }
 
 func (s *sessions) suspended(now time.Time, stream Session) {
@@ -178,7 +192,6 @@ func (s *sessions) leaving(now time.Time, p *participant, e muc.Left) {
 		p.transport.Abandon()
 	}
 	s.jingle.terminate(now, p, "gone")
-	s.tickets.spend(now, p, e.Cause)
 	s.breakouts.leaving(p, e)
 	s.visitors.left(p.jid, e.Cause)
 }
@@ -188,8 +201,6 @@ func (s *sessions) readmit(now time.Time, id room.EndpointID, key string) {
 	s.effects.applyMUC(now, s.muc.Readmit(now, string(id), key))
 	if s.roster.local[id] != nil {
 		s.state.admit(now, id)
-	} else if s.empty { // the empty MUC has reset its room state, which still applies to the next join
-		s.state.syncMUC(now)
 	}
 }
 

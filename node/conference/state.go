@@ -20,7 +20,9 @@ type roomState struct {
 	expected            interface{ count() int }
 	standby             interface{ pushRecords(time.Time, *participant) }
 	lobby               interface{ Waiting() int }
-	encoders            interface{ isWaiting() bool }
+	meeting             interface{ copies() []room.State }
+	opening             interface{ isOpen() bool }
+	sessions            interface{ isStopping() bool }
 	confirmations       interface{ copied(sum uint32) }
 	recordings, viewers interface {
 		stateChanged(time.Time)
@@ -29,6 +31,9 @@ type roomState struct {
 	viewerCount interface{ stateChanged(time.Time) }
 
 	changes, weightyChanges uint64
+	held                    bool // the directory lists this node
+	urgent                  bool // its copy lacks a change that must survive this node
+	refused                 bool // the replica has refused a write since the last change
 }
 
 // version grows with every change of the room state.
@@ -46,7 +51,7 @@ func (s *roomState) isWeighty(key string) bool {
 
 // register tells the directory that this node holds the room, and gives it the room state.
 func (s *roomState) register() {
-	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.encoders.isWaiting() && !s.recordings.isHolding() && !s.viewers.isHolding() {
+	if !s.held && len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.recordings.isHolding() && !s.viewers.isHolding() {
 		return
 	}
 	s.hold()
@@ -54,9 +59,19 @@ func (s *roomState) register() {
 
 // hold registers the room although nobody may be in it yet.
 func (s *roomState) hold() {
-	header := wire.AppendHeader(nil, []room.State{s.replica.Snapshot()})
+	copies := s.meeting.copies()
+	header := wire.AppendHeader(nil, copies)
+	if len(header) == 0 { // too large together
+		header = wire.AppendHeader(nil, copies[:1])
+	}
 	s.confirmations.copied(wire.HeaderSum(header))
-	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, header)
+	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, header, s.urgent)
+	s.held, s.urgent = true, false
+}
+
+// mayAssign implements [muc.Config].MayAssign.
+func (s *roomState) mayAssign() bool {
+	return s.opening.isOpen() && !s.sessions.isStopping() && !s.refused && s.replica.MayWrite()
 }
 
 // updateSequencer tells the MUC whether this node decides about the room state.
@@ -75,6 +90,7 @@ func (s *roomState) write(now time.Time, fields []room.Write) bool {
 		effects, err := s.replica.Write(now, chunk)
 		if err != nil {
 			s.log.Warn("write room state", "error", err)
+			s.refused = true
 			return false
 		}
 		all = append(all, effects...)
@@ -85,8 +101,10 @@ func (s *roomState) write(now time.Time, fields []room.Write) bool {
 // changed applies a change of the replica's room state.
 func (s *roomState) changed(now time.Time, keys []string) {
 	s.changes++
+	s.refused = false
 	if slices.ContainsFunc(keys, s.isWeighty) {
 		s.weightyChanges++
+		s.urgent = true
 	}
 	s.syncMUC(now)
 	s.recordings.stateChanged(now)

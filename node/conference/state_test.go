@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -17,7 +18,7 @@ type staleDirectory struct{ noMesh }
 func (*staleDirectory) Enter(_ string, r mesh.Room) {
 	r.Reachable([]identity.Name{"gone"})
 	r.Holders([]identity.Name{"gone"})
-	r.Claimed(true, nil)
+	r.Claimed(directory.Exists, nil)
 	r.Holders(nil)
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -17,12 +16,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-const (
-	// distantRoomTimeout is how long after a conference has started its viewers wait for the occupants of far nodes.
-	distantRoomTimeout = 3 * time.Second
-	// viewerIsolationTimeout is how long viewers stay at a node that reaches no participant. It outlasts a failover.
-	viewerIsolationTimeout = 10 * time.Second
-)
+// viewerIsolationTimeout is how long viewers stay at a node that reaches no participant. It outlasts a failover.
+const viewerIsolationTimeout = 10 * time.Second
 
 // The reasons why [Rooms.Watch] refuses, besides [module.ErrNoBroadcast] and [module.ErrViewerKey].
 var (
@@ -74,7 +69,7 @@ func (r *Rooms) Watch(ctx context.Context, jid string, v Viewer) (*Admission, er
 	}
 	a := &Admission{viewer: v, rooms: r, jid: jid, verdict: make(chan error, 1)}
 	a.revoked, a.revoke = context.WithCancel(context.WithoutCancel(ctx))
-	aborted, err := r.request(jid, true, whenOpen(func(c *Conference, now time.Time) { c.viewers.request(now, a) }))
+	aborted, err := r.request(jid, true, whenOpen(func(c *Conference, now time.Time) { c.viewers.decide(now, a) }))
 	if err == nil {
 		select {
 		case err = <-a.verdict:
@@ -116,7 +111,6 @@ type viewers struct {
 	effects    effectSink
 	peers      *peers
 	supervisor *supervisor
-	opening    *opening
 	counters   *audience.Counters
 	count      *viewerCount
 	state      interface {
@@ -129,7 +123,6 @@ type viewers struct {
 	}
 
 	broadcast module.Broadcast
-	waiting   []*Admission // for the occupants of far nodes
 	admitted  map[*Admission]struct{}
 	checked   uint64 // the version of the room state that they have passed
 	feed      *feed
@@ -140,7 +133,7 @@ type viewers struct {
 func (vs *viewers) isBroadcasting() bool { return vs.broadcast.On }
 
 // isHolding reports whether this node stays in the room without participants of its own.
-func (vs *viewers) isHolding() bool { return len(vs.admitted)+len(vs.waiting) > 0 }
+func (vs *viewers) isHolding() bool { return len(vs.admitted) > 0 }
 
 func (vs *viewers) isFeeding() bool { return vs.feed != nil }
 
@@ -150,25 +143,6 @@ func (vs *viewers) stateChanged(now time.Time) {
 	if vs.broadcast.On != before.On {
 		vs.headcount.update(now)
 	}
-}
-
-func (vs *viewers) request(now time.Time, a *Admission) {
-	if !vs.awaitsOccupants(now) {
-		vs.decide(now, a)
-		return
-	}
-	vs.waiting = append(vs.waiting, a)
-	if vs.opening.unanswered && len(vs.waiting) == 1 {
-		vs.state.register() // the directory tells a holder of the others, however late
-	}
-}
-
-// awaitsOccupants reports whether the room may only seem empty, because it has opened before far nodes have answered.
-func (vs *viewers) awaitsOccupants(now time.Time) bool {
-	o := vs.opening
-	isYoung := o.isRecent() && now.Sub(o.enteredAt) < distantRoomTimeout
-	isIncomplete := o.unanswered && !vs.broadcast.On || vs.roster.size() == 0 && (o.unanswered || len(vs.peers.holders) > 0)
-	return isYoung && isIncomplete && !vs.stopping
 }
 
 func (vs *viewers) decide(now time.Time, a *Admission) {
@@ -213,13 +187,6 @@ func (vs *viewers) Next(now time.Time) time.Time {
 }
 
 func (vs *viewers) Tick(now time.Time) {
-	if len(vs.waiting) > 0 && !vs.awaitsOccupants(now) {
-		for _, a := range vs.waiting {
-			vs.decide(now, a)
-		}
-		vs.waiting = nil
-	}
-	vs.waiting = slices.DeleteFunc(vs.waiting, func(a *Admission) bool { return a.released.Load() })
 	if vs.feed == nil {
 		return
 	}

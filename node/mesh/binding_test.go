@@ -29,7 +29,7 @@ func holdRoom(m *Mesh, name string) *countingRoom {
 	r := &countingRoom{quietRoom: newQuietRoom()}
 	m.Enter(name, r)
 	<-r.claimed
-	m.Hold(name, 1, []byte("header"))
+	m.Hold(name, 1, []byte("header"), false)
 	return r
 }
 

@@ -29,7 +29,11 @@ type quietRoom struct {
 
 func newQuietRoom() *quietRoom { return &quietRoom{claimed: make(chan struct{}, 1)} }
 
-func (r *quietRoom) Claimed(bool, []byte) { r.claimed <- struct{}{} }
+func (r *quietRoom) Claimed(answer directory.Answer, _ []byte) {
+	if answer != directory.Unknown {
+		r.claimed <- struct{}{}
+	}
+}
 
 func (r *quietRoom) Holders(nodes []identity.Name) {
 	r.mu.Lock()
@@ -135,7 +139,7 @@ func TestFiftyNodes(t *testing.T) {
 			held[name] = append(held[name], r)
 			all[i].Enter(name, r)
 			<-r.claimed
-			all[i].Hold(name, 1, nil)
+			all[i].Hold(name, 1, nil, false)
 			defer all[i].Leave(name, r)
 		}
 	}

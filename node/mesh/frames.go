@@ -22,13 +22,13 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.linked[peer] = hello
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
 	m.sendBindings(peer)
+	m.sendCheckpoints(peer, m.checkpoints.latest(time.Now()))
 	m.directory(m.client.LinkUp(time.Now(), peer))
 	for _, e := range m.rooms {
 		e.room.Linked(peer)
 	}
 	m.reachDue = true
 	m.settle(time.Now())
-	m.finishStartup(time.Now())
 }
 
 func (h handler) LinkDown(peer identity.Name, reason error) {
@@ -110,6 +110,11 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f := f.(type) {
 	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.session(from, f, relayed)
+	case wire.Checkpoints:
+		for _, p := range f.List {
+			m.checkpoints.SetCheckpoint(now, p)
+		}
+		return nil
 	case wire.Bindings:
 		m.learnBindings(now, from, f)
 		return nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -103,20 +104,24 @@ const newcomer = 3 * time.Second
 // live tells the directory who can be asked.
 func (m *Mesh) live(now time.Time) {
 	names := []identity.Name{m.self}
+	var silent []identity.Name
 	for name, one := range m.members {
 		dead, heard := m.dead[name]
 		if dead || !heard && (one.State != member.Alive || now.Sub(m.seen[name]) > newcomer) {
+			silent = append(silent, name)
 			continue
 		}
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	if slices.Equal(names, m.alive) {
-		return
+	if !slices.Equal(names, m.alive) {
+		m.alive = names
+		m.directory(m.service.SetLive(now, names))
+		for _, e := range m.rooms { // a room that is opening has no lease by which the directory would tell it
+			m.hold(e, slices.DeleteFunc(slices.Clone(e.holders), func(n identity.Name) bool { return !slices.Contains(names, n) }))
+		}
 	}
-	m.alive = names
-	m.directory(m.service.SetLive(now, names))
-	m.directory(m.client.SetLive(now, names))
+	m.directory(m.client.SetMembership(directory.Membership{Live: names, Dead: silent, Joining: len(m.members) == 0 && now.Before(m.joinDeadline)}))
 }
 
 // settle tells links and rooms what has changed since it was last called.
@@ -139,10 +144,9 @@ func (m *Mesh) settle(now time.Time) {
 	}
 }
 
-// small is how many nodes are all linked to each other. Each keeps the directory of one room in two or more, and asking it over a
-// link that stands takes one round trip instead of five, which is the difference between a room that is known at the first join
-// and one that has to be merged later.
-const small = 8
+// small is how many nodes are all linked to each other. A node's first join of a room asks a directory server and then the holders,
+// which takes two round trips over links that stand, and up to ten otherwise.
+const small = 16
 
 func samePeer(a, b link.Peer) bool {
 	return a.Name == b.Name && a.Link == b.Link && a.Media == b.Media && slices.Equal(a.Addrs, b.Addrs)

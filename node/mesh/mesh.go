@@ -13,7 +13,7 @@
 // member with the cheapest path. The sender signs it ([wire.Relayed]), so the relay can drop the frame but cannot alter
 // it. Frames are never queued for an unreachable node; replicas recover from the loss by exchanging digests.
 //
-// In a cluster of up to eight nodes, all nodes are linked. In a larger one, two nodes are linked only when they share a
+// In a cluster of up to 16 nodes, all nodes are linked. In a larger one, two nodes are linked only when they share a
 // room or one is a directory server for a room of the other. A link is also opened for a minute on demand ([Mesh.Want])
 // or to relay frames, and to fetch a member's changed region bindings.
 //
@@ -121,6 +121,7 @@ type Mesh struct {
 	out      sinks // by peer and subscription of theirs
 
 	transitPeers transitPeers
+	checkpoints  Checkpoints
 
 	mu       sync.Mutex
 	closed   bool
@@ -144,7 +145,8 @@ type Mesh struct {
 	detours  bool        // some of them are reached over another only
 	peersSet []link.Peer // what the links were told last
 	reachDue bool
-	startup  startup
+	// joinDeadline is until when a node that has met no member yet expects some. After that it takes itself for the first.
+	joinDeadline time.Time
 
 	stop chan struct{}
 	done sync.WaitGroup
@@ -192,7 +194,8 @@ func Start(cfg Config) (*Mesh, error) {
 	}
 	if m.list.ExpectsPeers() {
 		m.mu.Lock()
-		m.startup = startup{deadline: now.Add(startupTimeout), rooms: make(map[string]bool)}
+		m.joinDeadline = now.Add(LookupTimeout)
+		m.live(now)
 		m.mu.Unlock()
 	}
 	m.done.Go(m.run)
@@ -255,7 +258,6 @@ func (m *Mesh) run() {
 func (m *Mesh) tick(now time.Time) {
 	m.mu.Lock()
 	m.live(now)
-	m.finishStartup(now)
 	m.directory(m.service.Tick(now))
 	m.directory(m.client.Tick(now))
 	m.announce(now)

@@ -9,10 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
+// LookupTimeout is how long a room waits for the directory and for its other holders, links that must be opened included.
+const LookupTimeout = 4 * time.Second
+
 // Room is a room at this node. Its methods must not block and must not call back into the mesh.
 type Room interface {
-	// Claimed answers Enter, once: whether the cluster knows the room, and its header as far as the directory has it.
-	Claimed(known bool, header []byte)
+	// Claimed answers Enter, with the room's header as far as the directory has it. It is called until the answer is no longer
+	// unknown, which may be never.
+	Claimed(answer directory.Answer, header []byte)
 	// Holders tells which other nodes hold the room.
 	Holders(nodes []identity.Name)
 	// Reachable tells which nodes can be reached, directly or over one other. It is called whenever ways to them may have changed.
@@ -36,12 +40,10 @@ func (m *Mesh) SetRecorder(r Recorder) { m.recorder.Store(&r) }
 type entry struct {
 	room    Room
 	holders []identity.Name
-	claimed bool
 	held    bool
 }
 
-// Enter says that somebody at this node wants into the room. The room is asked for in the directory; the answer comes
-// within a quarter of a second, or later in the first moments after the start.
+// Enter says that somebody at this node wants into the room. The room is looked up in the directory.
 func (m *Mesh) Enter(name string, r Room) {
 	now := time.Now()
 	m.mu.Lock()
@@ -55,18 +57,18 @@ func (m *Mesh) Enter(name string, r Room) {
 	for peer := range m.linked {
 		r.Linked(peer)
 	}
-	m.claim(now, name)
+	m.directory(m.client.Claim(now, name))
 }
 
-// Hold says that this node holds the room from now on, and what its header is.
-func (m *Mesh) Hold(name string, incarnation uint64, header []byte) {
+// Hold says that this node holds the room from now on, and what its header is. An urgent header is sent at once.
+func (m *Mesh) Hold(name string, incarnation uint64, header []byte, urgent bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.rooms[name]
 	switch {
 	case e == nil:
 	case e.held:
-		m.directory(m.client.Update(time.Now(), name, header))
+		m.directory(m.client.Update(time.Now(), name, header, urgent))
 	default:
 		e.held = true
 		m.directory(m.client.Hold(time.Now(), name, incarnation, header))
@@ -116,10 +118,11 @@ func (m *Mesh) directory(effects []directory.Effect) {
 				m.send(e.To, e.Frame)
 			}
 		case directory.Claimed:
-			if r := m.rooms[e.Room]; r != nil && !r.claimed {
-				r.claimed = true
-				m.hold(r, e.Holders)
-				r.room.Claimed(e.Known, e.Header)
+			if r := m.rooms[e.Room]; r != nil {
+				if !r.held { // otherwise its leases name the holders
+					m.hold(r, e.Holders)
+				}
+				r.room.Claimed(e.Answer, e.Header)
 			}
 		case directory.HoldersChanged:
 			if r := m.rooms[e.Room]; r != nil {

@@ -89,6 +89,16 @@ func New(cfg Config) *Lobby { return &Lobby{cfg: cfg, version: 1} }
 // Waiting returns the number of guests at this node.
 func (l *Lobby) Waiting() int { return len(l.guests) }
 
+// HasGuests reports whether anybody waits at any node.
+func (l *Lobby) HasGuests() bool {
+	for _, list := range l.remote {
+		if len(list.guests) > 0 {
+			return true
+		}
+	}
+	return len(l.guests) > 0
+}
+
 // Next returns when [Lobby.Tick] is due, or the zero time for never. The caller also calls it whenever the room may
 // have changed.
 func (l *Lobby) Next() (next time.Time) {

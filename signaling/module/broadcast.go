@@ -104,7 +104,7 @@ var broadcasts = Module{
 	},
 
 	Next: func(r Room) time.Time {
-		if CurrentBroadcast(r.State).On && (r.IsEncrypted() || r.OnlyChat) { // it has merged with an encrypted meeting, or is over
+		if CurrentBroadcast(r.State).On && r.IsEncrypted() { // a node of an older release has merged it with an encrypted meeting
 			return Immediately
 		}
 		return time.Time{}
@@ -162,8 +162,8 @@ func stopBroadcast(state room.Reader, by string) []room.Write {
 	return []room.Write{FieldBroadcast.Set(Broadcast{Since: b.Since, By: by})}
 }
 
-// ForgetBroadcast returns the writes for a state that may be outdated: the broadcast is off and no key is valid.
-func ForgetBroadcast(state room.Reader) []room.Write {
+// forgetBroadcast returns the writes for a state that may be outdated: the broadcast is off and no key is valid.
+func forgetBroadcast(state room.Reader) []room.Write {
 	writes := stopBroadcast(state, "")
 	for _, field := range keyFields {
 		if field.Get(state).Secret != "" {

@@ -75,7 +75,7 @@ func TestStreamKey(t *testing.T) {
 	want("none")
 	f.request(alice, broadcastRequest("create-keys"), accepted)
 	want("secret4")
-	f.commit(ForgetBroadcast(f.room.State)...)
+	f.commit(forgetBroadcast(f.room.State)...)
 	want("none")
 }
 

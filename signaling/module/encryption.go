@@ -23,8 +23,8 @@ type Encryption struct {
 	Since int64  `json:"since"` // Unix milliseconds
 }
 
-// FieldEncryption is not set in a meeting that runs in clear. When two meetings of one name merge, an encrypted one
-// therefore wins over one in clear. Of two encrypted ones the older wins.
+// FieldEncryption is not set in a meeting that runs in clear. When a node of an older release merges two meetings, an
+// encrypted one therefore wins over one in clear. Of two encrypted ones the older wins.
 var FieldEncryption = room.Field[Encryption]{
 	Key: "e2ee", Codec: jsonCodec[Encryption](), Restricts: true, MinVersion: encryptionVersion,
 	Combine: func(earlier, later Encryption) Encryption {

@@ -163,9 +163,6 @@ var recording = Module{
 		if r.IsEncrypted() && isRecorded(r.State) { // it has merged with a meeting in clear
 			return Immediately
 		}
-		if (isRecorded(r.State) || fieldRecordRule.Get(r.State) != 0) && r.OnlyChat {
-			return Immediately
-		}
 		if isRecordRuleDue(r) {
 			for _, o := range r.Occupants() {
 				if !o.ChatOnly {
@@ -180,10 +177,6 @@ var recording = Module{
 		if r.IsEncrypted() {
 			writes, _ := stopRecordings(now, r, Occupant{}, "")
 			return writes
-		}
-		if r.OnlyChat { // the meeting is over, although a bot keeps the room open for the next one
-			writes, _ := stopRecordings(now, r, Occupant{}, "")
-			return append(writes, fieldRecordRule.Set(0))
 		}
 		writes := []room.Write{fieldRecordRule.Set(now.UnixMilli())}
 		if !CurrentRecording(r.State, File).IsActive() {
@@ -213,9 +206,9 @@ func beginRecording(now time.Time, r Room, mode RecordingMode, by, streamID stri
 	return field.Set(Recording{ID: id, Status: RecordingPending, By: by, Since: now.UnixMilli(), StreamID: streamID})
 }
 
-// ForgetRecordings returns the writes for a state that may be outdated: no recording goes on or is offered as a link, and
+// forgetRecordings returns the writes for a state that may be outdated: no recording goes on or is offered as a link, and
 // the operator's rule applies anew.
-func ForgetRecordings(now time.Time, state room.Reader) (writes []room.Write) {
+func forgetRecordings(now time.Time, state room.Reader) (writes []room.Write) {
 	for _, mode := range RecordingModes {
 		if r := CurrentRecording(state, mode); r.ID != "" {
 			r.Began = false

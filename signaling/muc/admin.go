@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -18,6 +19,7 @@ type adminItem struct {
 	role        string // empty when the item changes the affiliation
 	affiliation string
 	reason      string
+	interim     bool // see [Room.isInterim]
 }
 
 // refusal is the stanza error for an item that is not allowed.
@@ -90,6 +92,10 @@ func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, earlier []admin
 	}
 	if (c.role == roleModerator || c.affiliation == affOwner) && r.isEncoder(c.bare) {
 		return c, &refusal{"cancel", "not-allowed", "an encoder cannot moderate"}
+	}
+	c.interim = r.isInterim(o)
+	if c.interim && r.affectsOwner(c) {
+		return c, &refusal{"cancel", "not-allowed", "a stand-in cannot demote or remove the host"}
 	}
 	if c.role != "" {
 		return c, r.checkRoleChange(o, c, earlier)
@@ -193,28 +199,33 @@ func (r *Room) changePrivileges(effects []Effect, now time.Time, actor string, c
 				}
 			}
 		case roleModerator:
-			r.persistAutoOwner()
-			r.grant(c.target, true)
+			for _, nick := range c.target.nicks() {
+				r.putGrant(room.FieldModerator.Of(nick).Set(true), c.interim)
+			}
 		case roleParticipant:
-			r.grant(c.target, false)
+			r.demote(c.target)
 		}
 		return effects, left
 	}
-	if c.affiliation == affOwner {
-		r.persistAutoOwner()
+	affiliate := func(bare string) {
+		if c.affiliation == affOwner {
+			r.putGrant(room.FieldAffiliation.Of(bare).Set(affOwner), c.interim)
+		} else {
+			r.putAffiliation(bare, c.affiliation)
+		}
 	}
-	r.putAffiliation(c.bare, c.affiliation)
+	affiliate(c.bare)
 	for _, o := range slices.Clone(r.roster.order) {
 		if o.bare != c.bare {
 			continue
 		}
-		r.putAffiliation(bareJID(o.jid), c.affiliation) // for releases without seats
+		affiliate(bareJID(o.jid)) // for releases without seats
 		switch c.affiliation {
 		case affOwner:
 		case affOutcast:
 			expel(o, Banned)
 		default:
-			r.grant(o, false)
+			r.demote(o)
 		}
 	}
 	return effects, left

@@ -43,7 +43,10 @@ func (r *Room) decideJoin(now time.Time, o *occupant, join *stanza.Element, righ
 	})
 }
 
-func (r *Room) isOpenFor(o *occupant) bool { return len(r.roster.order) > 0 || o.isReturning() }
+// isOpenFor lets the holder of a ticket and an encoder that reconnects into a meeting that has no participant.
+func (r *Room) isOpenFor(o *occupant) bool {
+	return r.IsOpen() || o.joined != 0 || r.isEncoder(o.jid) && r.HasMedia()
+}
 
 // throttleOf returns nil for a join that guesses nothing, so that a neighbour's guesses do not keep a ticket's holder out.
 func (r *Room) throttleOf(now time.Time, o *occupant, join *stanza.Element) Throttle {

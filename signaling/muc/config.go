@@ -33,9 +33,11 @@ type Config struct {
 	Stamp func(now time.Time) room.Time
 	// StanzaID generates the id of a groupchat message (XEP-0359). Nil: messages carry none.
 	StanzaID func() string
-	// Lost reports whether an occupant's connection is lost, which disqualifies it as automatic owner. Nil: no
-	// connection is. See [Room.ElectOwner].
+	// Lost reports whether an occupant's connection is lost. Nil: no connection is.
+	// See [Room.ConnectivityChanged].
 	Lost func(nick string) bool
+	// MayAssign reports whether the sequencer knows all occupants and can write their roles. Nil: always.
+	MayAssign func() bool
 	// Rights returns what a local client may do, by its full JID, and whether login is enabled. Nil: login is disabled.
 	Rights func(jid string) (rights Rights, login bool)
 	// Throttle returns the limit on a joining client's guesses of the password. Nil: there is none.

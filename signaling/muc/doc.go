@@ -68,7 +68,8 @@
 // leaves. Every node shows its own.
 //
 // When login is enabled ([Config].Rights), hosts own the room while they are present, and followers never become its
-// automatic owner. A node describes its client's login in the presence (urn:atoll:login, and Jitsi's identity element).
+// founder, nor a stand-in unless an owner has promoted them. A node describes its client's login in the presence
+// (urn:atoll:login, and Jitsi's identity element).
 //
 // An occupant without media ([Rights].ChatOnly) is marked in its presence, with or without login, and is a follower. It
 // is refused a name (XEP-0172) that another occupant has, with conflict.
@@ -78,11 +79,27 @@
 //
 // Rooms are non-anonymous: items carry the real full JID. Owners are affiliations in the room state, by bare JID, and
 // survive a rejoin. A grant of the moderator role alone is a field by nick; it ends when the occupant leaves or is
-// removed, but not when its connection is lost. While no owner is present, one occupant is the automatic owner, without
-// a field: the moderator who joined first or, if there is no moderator, the occupant who joined first. So the first
-// occupant of a room is its owner. [room.Moderator] ensures that all nodes choose the same one, and that the role
-// passes between two present occupants only after two seconds. The first grant that anybody makes turns the automatic
-// owner into an explicit one, because the grant would otherwise displace it.
+// removed, but not when its connection is lost.
+//
+// # Ownership
+//
+// Roles are stored. In a meeting without an owner, the sequencer writes the seat of the first participant as its founder
+// and owner. Every occupant of that seat moderates, also while its connection is lost. Until a founder is written, which
+// a sequencer of an older release never does, each node presumes the first participant to be it.
+//
+// While no owner is connected, the sequencer writes a stand-in: the most senior connected moderator whom an owner has
+// promoted, or else the most senior connected participant. One deadline delays that: 3 seconds after an owner's node has
+// crashed or stopped, and 30 seconds after the room state was restored ([room.Restoration]). The stand-in's role and the
+// roles that it grants are interim: they are ordinary affiliations and grants, which every release reads, with a mark
+// ([room.FieldInterim]), and they end when an owner is connected again. The holder of an interim role cannot demote, kick
+// or ban an owner, nor end the meeting while an owner is in the roster. An owner who returns with a ticket passes the
+// password and the lobby.
+//
+// # Meetings
+//
+// [Room.SetMeeting] replaces the room state by that of another meeting. It removes the local occupants whom that meeting
+// would refuse before it tells anybody anything of it. A room with only bots and encoders is vacant ([Room.IsVacant]);
+// the caller decides what ends then.
 //
 // # Admission
 //
@@ -97,9 +114,6 @@
 // its presence as the occupant id of XEP-0421. The affiliations, grants and kicks of a seat apply to its occupants, and
 // an occupant who returns to a seat keeps its place in the join order. So a return writes nothing, and what a moderator
 // decided in the meantime still applies. A kick ends the seat and its rights.
-//
-// For 30 seconds after the room state was restored ([room.Restoration]), no participant who joined later than the
-// previous automatic owner can become the automatic owner.
 //
 // # Places
 //

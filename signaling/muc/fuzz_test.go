@@ -99,7 +99,11 @@ func FuzzRemoteInput(f *testing.F) {
 		}
 		for _, key := range []string{room.FieldSubject.Key, module.FieldPassword.Key, room.FieldModerator.Key + nick, room.FieldKick.Key + nick, room.FieldAffiliation.Key + jid, text} {
 			values := map[string]string{key: text}
-			apply(r.SetState(fix.now, values))
+			effects := r.SetState(fix.now, values)
+			apply(effects)
+			for _, w := range first[Write](effects).Fields {
+				values[w.Key] = w.Value
+			}
 			if again := r.SetState(fix.now, values); len(again) > 0 {
 				t.Fatalf("%v again: %v", values, again)
 			}

@@ -22,7 +22,7 @@ func (r *Room) Export(jid string) (session.Occupancy, bool) {
 	return session.Occupancy{
 		Nick: o.nick, Role: r.role(o), Affiliation: r.affiliation(o),
 		Presence: bytes.Clone(o.presence), Joined: o.joined.Clock(), JoinedCounter: o.joined.Counter(),
-		Moderator: room.EndpointID(r.AutomaticModerator()),
+		Moderator: room.EndpointID(r.Moderator()), Meeting: room.FieldMeeting.Get(r.state.values),
 	}, true
 }
 
@@ -79,41 +79,19 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 			r.appoint(o.nick, true)
 		}
 	}
-	if c.Affiliation == affOwner && r.autoOwner == "" && r.state.affiliation(o.bare) != affOwner {
-		r.autoOwner = o.nick
-	}
-	if nick := string(c.Moderator); len(r.roster.local) == 0 && nick != "" && nick != o.nick && r.roster.nicks[nick] == nil {
-		r.vacancy = vacancy{strings.Clone(nick), now.Add(maxVacancy)}
+	if len(r.roster.local) == 0 && c.Moderator != "" && r.roster.nicks[string(c.Moderator)] == nil {
+		r.ownership.awaited = strings.Clone(string(c.Moderator))
+		r.ownership.await(now.Add(failoverWait))
 	}
 	delete(r.hidden, o.nick)
 	r.addOccupant(now, o)
-	r.rolesDirtySince = now
+	r.assignRoles(now)
+	r.ownership.unannounced = true
 	if known != nil && known.local {
 		return r.finish([]Effect{Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept)}})
 	}
 	return r.finish([]Effect{Joined{Occupant: r.export(o), Presence: visiblePresence(st, kept)}})
 }
-
-// maxVacancy covers the time between the first and the last resumption after a crash.
-const maxVacancy = 3 * time.Second
-
-// vacancy reserves the role for an automatic moderator whom this node knows only from an occupancy that it took over.
-// Otherwise the first client to resume after a crash would moderate until the moderator has resumed too.
-type vacancy struct {
-	nick  string
-	until time.Time
-}
-
-func (r *Room) isVacant(now time.Time) bool {
-	if !now.Before(r.vacancy.until) || r.roster.nicks[r.vacancy.nick] != nil {
-		r.vacancy = vacancy{}
-	}
-	return r.vacancy.nick != ""
-}
-
-// AutomaticModerator returns the nick of the occupant who moderates because the room has no owner, or for whom that
-// role is reserved. It returns "" if there is none.
-func (r *Room) AutomaticModerator() string { return cmp.Or(r.autoOwner, r.vacancy.nick) }
 
 // VisibleNicks returns the nicks that local occupants see, without the focus.
 func (r *Room) VisibleNicks() []string {

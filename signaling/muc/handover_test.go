@@ -96,7 +96,7 @@ func TestAdmitValidatesInput(t *testing.T) {
 			t.Errorf("%s is kept as %s", payload, o.presence)
 		}
 	}
-	f.wantPresent("aaaaaaaa none/participant")
+	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
 func TestMovedAway(t *testing.T) {
@@ -175,7 +175,7 @@ func TestRoleIsCorrectedAfterMove(t *testing.T) {
 	f.join(alice)
 	f.take(f.room.Admit(f.now, bob, session.Occupancy{Nick: "bbbbbbbb", Role: "moderator", Affiliation: "owner", Joined: f.now}))
 	f.clear()
-	if next := f.room.Next(); next != f.now {
+	if next := f.room.Next(); next.IsZero() || next.After(f.now) {
 		t.Errorf("due %v", next)
 	}
 	f.advance(0)

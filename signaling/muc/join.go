@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -15,12 +14,7 @@ import (
 // join admits the JID from under the nick, or refuses it.
 func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kept []*stanza.Element, payload []byte) []Effect {
 	rights := r.rights(from)
-	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), toAttr: toAttribute(from), presence: payload, local: true}
-	password := childText(x, nsMUC, "password")
-	o.setPassword(password)
-	o.seat, o.check = rights.Seat, checkOf(payload)
-	r.applyClaim(o)
-	o.applyRights(rights)
+	o := r.newOccupant(from, nick, x, payload, rights)
 	if refusal := r.checkAdmission(now, o, st, rights); refusal != nil {
 		return refusal
 	}
@@ -29,9 +23,9 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // the kick must not apply again when the clock is behind
 	}
 	r.addOccupant(now, o)
-	r.chooseAutoOwner(now)
+	r.assignRoles(now)
 	if created {
-		r.reopen(now, o, password)
+		r.reopen(now, o, childText(x, nsMUC, "password"))
 	}
 	o.announced = r.privileges(o)
 	var codes []string
@@ -40,7 +34,16 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	}
 	effects := r.welcome(now, now, o, st, x, codes...)
 	effects = append(effects, Joined{Occupant: r.export(o), Presence: visiblePresence(st, kept)})
-	return r.updateAutoOwner(now, effects, o)
+	return r.updateOwner(now, effects, o)
+}
+
+func (r *Room) newOccupant(from, nick string, x *stanza.Element, payload []byte, rights Rights) *occupant {
+	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), toAttr: toAttribute(from), presence: payload, local: true}
+	o.setPassword(childText(x, nsMUC, "password"))
+	o.seat, o.check = rights.Seat, checkOf(payload)
+	r.applyClaim(o)
+	o.applyRights(rights)
+	return o
 }
 
 // addOccupant adds o to the roster.
@@ -51,9 +54,6 @@ func (r *Room) addOccupant(now time.Time, o *occupant) {
 	r.roster.add(o)
 	r.attendance.enter(now, o)
 	r.summaries.outdate()
-	if first := r.roster.nicks[r.autoOwner]; first != nil && o.isReturning() && o.joined < first.joined && !o.follower {
-		r.moderator = room.Moderator{} // the interim owner returns the role at once
-	}
 }
 
 // checkAdmission returns the error reply for a join, or nil when the join is allowed.

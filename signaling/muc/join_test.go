@@ -11,7 +11,7 @@ func TestJoinBurst(t *testing.T) {
 		"presence focus owner/moderator",
 		"presence aaaaaaaa owner/moderator 201 100 110 stats-id=A",
 		"message room groupchat subject")
-	if j, ok := f.other[0].(Joined); !ok || j.Occupant.Nick != "aaaaaaaa" || childText(j.Presence, nsClient, "stats-id") != "A" {
+	if j, ok := f.other[1].(Joined); !ok || j.Occupant.Nick != "aaaaaaaa" || childText(j.Presence, nsClient, "stats-id") != "A" {
 		t.Errorf("effects: %+v", f.other)
 	}
 	f.join(bob)

@@ -23,10 +23,10 @@ type departure struct {
 // whose node has died.
 const movedGrace = 60 * time.Second
 
-// remove removes a local occupant and updates the automatic owner.
+// remove removes a local occupant and updates the roles.
 func (r *Room) remove(now time.Time, o *occupant, d departure) []Effect {
 	effects := r.reveal(now, r.drop(nil, now, o, d))
-	return r.closeIfEmpty(r.updateAutoOwner(now, effects))
+	return r.closeIfEmpty(r.updateOwner(now, effects))
 }
 
 // drop removes o from the room and notifies the local occupants.

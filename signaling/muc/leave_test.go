@@ -69,8 +69,8 @@ func TestNextModerator(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob, carol)
 	f.send(alice, `<presence to="%s/aaaaaaaa" type="unavailable"/>`, roomJID)
-	f.want(bob, "presence aaaaaaaa unavailable none/none", "presence bbbbbbbb owner/moderator 110")
-	f.want(carol, "presence aaaaaaaa unavailable none/none", "presence bbbbbbbb owner/moderator")
+	f.want(bob, "presence aaaaaaaa unavailable owner/none", "presence bbbbbbbb owner/moderator 110")
+	f.want(carol, "presence aaaaaaaa unavailable owner/none", "presence bbbbbbbb owner/moderator")
 	if count[RoleChanged](f.other) != 1 {
 		t.Errorf("effects %v", f.other)
 	}

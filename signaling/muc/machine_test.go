@@ -146,6 +146,9 @@ func (m *machine) check(t *rapid.T) {
 	if len(nicks) != len(m.present) || len(nicks) > 0 && moderators == 0 {
 		t.Fatalf("%d occupants of %d, %d moderators", len(nicks), len(m.present), moderators)
 	}
+	if m.room.roster.first(m.room.isOwner) != nil && len(m.room.state.interim) > 0 {
+		t.Fatalf("interim roles beside an owner: %v", m.room.state.interim)
+	}
 	for jid, view := range m.sees {
 		if !slices.Contains(m.present, jid) {
 			t.Fatalf("%s was never told that it is out", jid)

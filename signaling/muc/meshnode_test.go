@@ -182,8 +182,8 @@ func (n *meshNode) apply(effects []Effect) {
 			n.dropFields(before)
 			n.broadcast(func(o *meshNode) {
 				o.clock = max(o.clock, e.At)
-				o.dropFields(before)
 				o.apply(o.room.Destroyed(o.now, e.At, e.Reason))
+				o.dropFields(before)
 				o.apply(o.room.SetState(o.now, o.values()))
 			})
 		case Empty:
@@ -193,6 +193,7 @@ func (n *meshNode) apply(effects []Effect) {
 				if others := n.others(); len(others) > 0 {
 					n.mesh.sequencer = others[0].id
 					others[0].room.SetSequencer(true)
+					others[0].apply(others[0].room.Tick(n.now)) // the roles are due at once
 				}
 			}
 		}

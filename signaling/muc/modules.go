@@ -35,7 +35,7 @@ func (r *Room) moduleOccupants() []module.Occupant {
 
 func (r *Room) moduleOccupant(o *occupant) module.Occupant {
 	return module.Occupant{
-		Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
+		Nick: o.nick, Person: o.bare, Affiliation: r.state.lastingAffiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
 		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
 		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly, User: o.user,
 	}
@@ -49,6 +49,9 @@ func (r *Room) commit(effects []Effect, now time.Time, writes []room.Write) []Ef
 	}
 	before := r.state.clone()
 	for _, w := range writes {
+		if r.state.interim[w.Key] != "" { // modules see and write the lasting affiliation
+			w = room.FieldInterim.Of(w.Key).Set(cmp.Or(w.Value, affNone))
+		}
 		r.put(w)
 	}
 	return r.notifyChanges(r.updateRoles(now, effects), before)
@@ -101,6 +104,9 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 		return refuse(from, st, "cancel", "conflict", "in the room at another node")
 	}
 	writes, refusal := m.Handle(now, r.forModules(), r.moduleOccupant(o), st)
+	if slices.ContainsFunc(writes, func(w room.Write) bool { return w.Key == room.FieldDestroyed.Key }) {
+		refusal = r.mayEnd(o)
+	}
 	if refusal == nil && !r.hasSpaceFor(writes) {
 		refusal = module.OverLimit("the room holds too much already")
 	}
@@ -152,6 +158,10 @@ func (r *Room) vetoJoin(o *occupant, join *stanza.Element, throttle Throttle) *m
 	}
 	a.Ahead = r.countPlaces(r.roster.order)
 	a.HasPlace = o.isReturning() && len(r.roster.bares[o.bare]) == 1
+	return r.vetoAll(a)
+}
+
+func (r *Room) vetoAll(a module.Applicant) *module.Refusal {
 	for i := range r.cfg.Modules.Modules {
 		if refusal := r.veto(&r.cfg.Modules.Modules[i], a); refusal != nil {
 			return refusal
@@ -183,6 +193,10 @@ func (r *Room) countPlaces(occupants []*occupant) int {
 
 func (r *Room) applicant(o *occupant) module.Applicant {
 	a := module.Applicant{Occupant: r.moduleOccupant(o), Knows: o.knowsPassword, Asks: func(string) bool { return false }}
+	// No password that was set in its absence locks an owner out. A host shows by its ticket that it was in this meeting.
+	if a.Affiliation == affOwner && (o.joined != 0 || o.isReturning()) || o.host && r.claim != nil && o.joined != 0 {
+		a.Knows = func(string) bool { return true }
+	}
 	if r.isEncoder(o.jid) { // its stream key is a moderator's invitation
 		a.Affiliation, a.Knows = affMember, func(string) bool { return true }
 	}

@@ -94,6 +94,9 @@ func (r *Room) destroy(now time.Time, o *occupant, st, d *stanza.Element) []Effe
 	if len(reason) > r.cfg.Limits.Reason {
 		return refuse(o.jid, st, "modify", "policy-violation", "reason too long")
 	}
+	if refusal := r.mayEnd(o); refusal != nil {
+		return refuseWith(o.jid, st, refusal)
+	}
 	return append(answer(o.jid, stanza.Result(st)), r.end(now, reason)...)
 }
 

@@ -76,7 +76,7 @@ func TestMembersOnlyEnrollmentIsBounded(t *testing.T) {
 	f.room.Handle(f.now, "00000000-1111-4222-8333-444444444444@meet.test/r", f.parse(alice, fmt.Sprintf(
 		`<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">`+
 			`<field var="%s"><value>1</value></field></x></query></iq>`, roomJID, fieldMembersOnly)))
-	if n := len(f.room.state.affiliations); n != module.MaxEnrolled || f.room.state.affiliation("00000000-1111-4222-8333-444444444444@meet.test") != affMember {
+	if n := len(f.room.state.withAffiliation(affMember)); n != module.MaxEnrolled || f.room.state.affiliation("00000001-1111-4222-8333-444444444444@meet.test") != affMember {
 		t.Errorf("%d members", n)
 	}
 }
@@ -120,7 +120,7 @@ func TestDestroy(t *testing.T) {
 	f.want(bob, "iq room error #1 forbidden")
 	f.send(bob, request, "aaaaaaaa", "before")
 	f.send(alice, destroy, roomJID)
-	f.want(alice, "iq room result #1", "presence aaaaaaaa unavailable none/none destroy 110")
+	f.want(alice, "iq room result #1", "presence aaaaaaaa unavailable owner/none destroy 110")
 	f.want(bob, "presence bbbbbbbb unavailable none/none destroy 110")
 	if reason := childText(f.last[bob].Child(nsUser, "x").Child(nsUser, "destroy"), nsUser, "reason"); reason != "over" {
 		t.Errorf("reason %q", reason)

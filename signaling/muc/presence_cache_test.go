@@ -54,7 +54,7 @@ func TestCachedPresenceIsInvalidated(t *testing.T) {
 		"affiliation": {func(f *fixture) {
 			f.admin(alice, `<item nick="bbbbbbbb" affiliation="member"/>`)
 		}, bob, "member/participant " + bob + " <a/>"},
-		"automatic owner": {func(f *fixture) {
+		"stand-in": {func(f *fixture) {
 			f.take(f.room.Remove(f.now, alice, ByItself))
 		}, bob, "owner/moderator " + bob + " <a/>"},
 		"another with the nick": {func(f *fixture) {

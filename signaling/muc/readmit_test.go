@@ -20,7 +20,8 @@ func TestReadmit(t *testing.T) {
 		"wrong password":  {"two", []string{module.FieldPassword.Key, "one"}, locked},
 		"no member":       {"", []string{module.FieldMembersOnly.Key, "1"}, locked},
 		"member":          {"", []string{module.FieldMembersOnly.Key, "1", room.FieldAffiliation.Key + bareJID(bob), "member"}, ""},
-		"member, no pass": {"", []string{module.FieldPassword.Key, "one", room.FieldAffiliation.Key + bareJID(bob), "owner"}, "presence bbbbbbbb unavailable owner/none (the room was locked) 307"},
+		"member, no pass": {"", []string{module.FieldPassword.Key, "one", room.FieldAffiliation.Key + bareJID(bob), "member"}, "presence bbbbbbbb unavailable member/none (the room was locked) 307"},
+		"owner, no pass":  {"", []string{module.FieldPassword.Key, "one", room.FieldAffiliation.Key + bareJID(bob), "owner"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)

@@ -43,7 +43,7 @@ func (r *Room) Appear(now time.Time, x Remote) []Effect {
 	o.presence, o.credentials = r.parseRemotePresence(x)
 	o.bare, o.check = o.person(), checkOf(o.presence)
 	r.hidden[o.nick] = o
-	return r.finish(r.updateAutoOwner(now, r.reveal(now, nil)))
+	return r.finish(r.updateOwner(now, r.reveal(now, nil)))
 }
 
 // Change is [Room.Appear] for a known remote occupant. It ignores any other.
@@ -120,7 +120,7 @@ func (r *Room) reveal(now time.Time, effects []Effect) []Effect {
 		}
 		delete(r.hidden, o.nick)
 		r.addOccupant(now, o)
-		r.chooseAutoOwner(now)
+		r.assignRoles(now)
 		o.announced = r.privileges(o)
 		effects = r.announceOthers(effects, o, "")
 	}
@@ -138,8 +138,11 @@ func (r *Room) Vanish(now time.Time, gone room.Removal) []Effect {
 	if o == nil || o.local {
 		return nil
 	}
+	if gone.Cause == room.Gone && r.isOwner(o) && r.isConnected(o) { // its node has stopped, and it is about to rejoin
+		r.ownership.await(now.Add(failoverWait))
+	}
 	effects := r.drop(nil, now, o, departureOf(gone))
-	return r.finish(r.updateAutoOwner(now, r.reveal(now, effects)))
+	return r.finish(r.updateOwner(now, r.reveal(now, effects)))
 }
 
 // DeliverGroupchat delivers a remote occupant's groupchat message.

@@ -19,8 +19,8 @@ type removals struct {
 }
 
 func (rs *removals) noteDeparture(o *occupant) {
-	if o.user != "" || o.isReturning() {
-		rs.departed = append(rs.departed[max(0, len(rs.departed)-maxDeparted+1):], module.Occupant{JID: o.jid, Person: o.bare, User: o.user})
+	if o.user != "" || o.host || o.isReturning() {
+		rs.departed = append(rs.departed[max(0, len(rs.departed)-maxDeparted+1):], module.Occupant{JID: o.jid, Person: o.bare, User: o.user, Host: o.host})
 	}
 }
 

@@ -15,7 +15,7 @@ type Rights struct {
 	Open  bool // may join an empty room
 	Enter bool // may join a room that has occupants
 	Host  bool // is an owner
-	// Follower says that the client never becomes the automatic owner.
+	// Follower says that the client never becomes the founder or a stand-in.
 	Follower bool
 	// ChatOnly says that the client has no media. It is a follower too, so that a bot does not keep the role from people.
 	ChatOnly bool

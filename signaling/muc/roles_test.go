@@ -14,30 +14,6 @@ func (f *fixture) advance(d time.Duration) {
 	f.take(f.room.Tick(f.now))
 }
 
-// A remote occupant turns out to have joined first. It replaces the current moderator after two seconds.
-func TestAutoOwnerChangeIsDebounced(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
-	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1}))
-	f.want(alice, "presence bbbbbbbb none/participant")
-	start := f.now
-	f.advance(2*time.Second - 1)
-	f.want(alice)
-	if next := f.room.Next(); next != start.Add(2*time.Second) {
-		t.Errorf("due %v", next)
-	}
-	f.advance(1)
-	f.want(alice, "presence aaaaaaaa none/participant 110", "presence bbbbbbbb owner/moderator")
-	if count[RoleChanged](f.other) != 2 {
-		t.Errorf("effects %+v", f.other)
-	}
-	if next := f.room.Next(); !next.IsZero() {
-		t.Errorf("due %v", next)
-	}
-	f.vanish("bbbbbbbb", room.Gone, "", "")
-	f.want(alice, "presence bbbbbbbb unavailable none/none 333", "presence aaaaaaaa owner/moderator 110") // at once
-}
-
 func TestFlappingOccupantDoesNotBecomeOwner(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
@@ -49,17 +25,15 @@ func TestFlappingOccupantDoesNotBecomeOwner(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
-// The automatic owner makes another occupant an owner or moderator, and stays an owner itself.
+// The founder makes another occupant an owner or moderator, and stays an owner itself.
 func TestGrantKeepsTheOwner(t *testing.T) {
 	for name, item := range map[string]string{"owner": `affiliation="owner"`, "moderator": `role="moderator"`} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
-			f.join(alice, bob)
-			f.take(f.room.Remove(f.now, alice, ByItself))
-			f.join(alice, carol)
+			f.join(bob, carol)
 			f.admin(bob, `<item nick="cccccccc" %s/>`, item)
 			w := first[Write](f.other).Fields
-			if len(w) != 2 || w[0] != (room.Write{Key: room.FieldAffiliation.Key + bareJID(bob), Value: affOwner}) {
+			if len(w) != 1 {
 				t.Errorf("writes %v", w)
 			}
 			f.advance(time.Minute)
@@ -98,35 +72,7 @@ func TestOnlyTheSequencerWrites(t *testing.T) {
 	}
 }
 
-// Another occupant is the automatic owner while the first is disconnected. Rights that were granted explicitly stay
-// with their holder.
-func TestDisconnectedOwner(t *testing.T) {
-	lost := map[string]bool{}
-	f := newFixture(t, func(c *Config) { c.Lost = func(nick string) bool { return lost[nick] } })
-	told := func(nicks ...string) {
-		clear(lost)
-		for _, nick := range nicks {
-			lost[nick] = true
-		}
-		f.take(f.room.ElectOwner(f.now))
-		f.advance(3 * time.Second)
-	}
-	f.join(alice, bob, carol)
-	told("aaaaaaaa")
-	f.wantPresent("aaaaaaaa none/participant, bbbbbbbb owner/moderator, cccccccc none/participant")
-	told("aaaaaaaa", "bbbbbbbb", "cccccccc")
-	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
-	if next := f.room.Next(); !next.IsZero() {
-		t.Errorf("due %v", next)
-	}
-	told()
-	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
-	f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
-	told("aaaaaaaa", "bbbbbbbb")
-	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/moderator, cccccccc none/participant")
-}
-
-// The burst already shows the automatic owner demoted, so the joiner is not told again.
+// The burst already shows the stand-in demoted, so the joiner is not told again.
 func TestOwnerReturnsAfterHandOver(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol, bob)

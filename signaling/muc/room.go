@@ -31,24 +31,18 @@ type Room struct {
 	hidden map[string]*occupant
 	movers []*occupant // see pendingMoves
 
-	moderator          room.Moderator
-	candidates         []room.Candidate
-	autoOwner          string   // nick of the occupant who is owner because there is no explicit one
-	autoOwnerChanges   []string // nicks that gained or lost that role since the last announcement
-	vacancy            vacancy
-	rolesDirtySince    time.Time // since when the role of an occupant who moved here awaits its check
-	encoderKickedAt    time.Time // zero unless the stream key is due to be replaced
-	lastStamp          room.Time // used when [Config].Stamp is nil
-	writes             []room.Write
-	claim              *Claim      // of the client whose stanza is being applied
-	ownerReservedUntil time.Time   // see filterReservedCandidates
-	history            []room.Past // oldest first
-	attendance         attendance
-	summaries          summaries
-	removals           removals
-	viewers            int
-	invited            map[string]time.Time // when this sequencer admitted the guests that may still be on their way in
-	mainLobby          bool                 // in a breakout room: the main room's lobby is on
+	ownership       ownership
+	encoderKickedAt time.Time // zero unless the stream key is due to be replaced
+	lastStamp       room.Time // used when [Config].Stamp is nil
+	writes          []room.Write
+	claim           *Claim      // of the client whose stanza is being applied
+	history         []room.Past // oldest first
+	attendance      attendance
+	summaries       summaries
+	removals        removals
+	viewers         int
+	invited         map[string]time.Time // when this sequencer admitted the guests that may still be on their way in
+	mainLobby       bool                 // in a breakout room: the main room's lobby is on
 
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
@@ -77,9 +71,8 @@ func (r *Room) reset() {
 	r.pending = newPendingRequests(r.cfg.Limits)
 	r.removals = removals{}
 	r.hidden = make(map[string]*occupant)
-	r.moderator, r.autoOwner, r.rolesDirtySince, r.ownerReservedUntil = room.Moderator{}, "", time.Time{}, time.Time{}
-	r.vacancy, r.attendance, r.summaries = vacancy{}, attendance{}, summaries{}
-	r.movers, r.autoOwnerChanges, r.writes, r.history = nil, nil, nil, nil
+	r.ownership, r.attendance, r.summaries = ownership{}, attendance{}, summaries{}
+	r.movers, r.writes, r.history = nil, nil, nil
 }
 
 // SetSequencer sets whether this node writes the room state. If it does not, a stanza that would change the state

@@ -106,6 +106,14 @@ func (r *roster) remove(o *occupant) {
 	}
 }
 
+// first returns the earliest occupant who matches, or nil.
+func (r *roster) first(matches func(*occupant) bool) *occupant {
+	if i := slices.IndexFunc(r.order, matches); i >= 0 {
+		return r.order[i]
+	}
+	return nil
+}
+
 func insert(all []*occupant, o *occupant) []*occupant {
 	at, _ := slices.BinarySearchFunc(all, o, compareByJoin)
 	return slices.Insert(all, at, o)

@@ -2,7 +2,6 @@ package muc
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,18 +10,14 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-const (
-	// moderatorWait is how long a restored room waits for its moderators before it chooses a new one.
-	moderatorWait = 30 * time.Second
-	// maxSeatBytes is how much a seat may add to a presence.
-	maxSeatBytes = 512
-)
+// maxSeatBytes is how much a seat may add to a presence.
+const maxSeatBytes = 512
 
 // Claim is what a ticket asserts about its holder. A client that asks for its first ticket has the zero value.
 type Claim struct {
-	Seat   string // bare JID of its first occupancy
-	Nick   string // of the occupancy that got the ticket
-	Joined room.Time
+	Seat   string    // bare JID of its first occupancy
+	Nick   string    // of the occupancy that got the ticket
+	Joined room.Time // 0 if the ticket is from another meeting, and names only the seat
 	// Password is the room's password when the ticket was issued. The holder joined with it, or before it was set.
 	Password string
 }
@@ -47,29 +42,11 @@ func (r *Room) NextClaim(nick string) (Claim, bool) {
 	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: password}, true
 }
 
-// Seniority returns the join time of the automatic owner, or of the one that a restored room waits for. It is 0 when
-// there is none.
-func (r *Room) Seniority() room.Time {
-	if o := r.roster.nicks[r.autoOwner]; o != nil {
-		return o.joined
-	}
-	if !r.ownerReservedUntil.IsZero() {
-		return room.FieldRestored.Get(r.state.values).Seniority
-	}
-	return 0
-}
-
-// WouldOwn reports whether a client that joined now would create the room and become its owner.
-func (r *Room) WouldOwn(jid string) bool {
-	rights := r.rights(jid)
-	return r.createdHere && len(r.roster.order) == 0 && Decide(rights, Meeting{}) == nil && (rights.Host || !rights.Follower)
-}
-
 // applyClaim gives a joining occupant what its ticket claims.
 func (r *Room) applyClaim(o *occupant) {
 	if c := r.claim; c != nil && validSeat(cmp.Or(c.Seat, bareJID(o.jid))) {
 		o.seat = cmp.Or(c.Seat, bareJID(o.jid))
-		if c.Seat != "" {
+		if c.Joined != 0 {
 			o.joined = c.Joined - 1 // ahead of its previous occupancy, which may still be visible
 		}
 		if c.Password == r.cfg.Modules.Credential(r.state.values) {
@@ -92,7 +69,7 @@ func (r *Room) isClaimRevoked(o *occupant) bool {
 // banned.
 func (r *Room) releaseRights(o *occupant) {
 	if _, out := r.expulsion(o); o.seat == "" || out {
-		r.grant(o, false)
+		r.demote(o)
 		if r.state.affiliation(o.seat) == affOwner {
 			r.putAffiliation(o.seat, affNone)
 		}
@@ -120,10 +97,10 @@ func (o *occupant) nicks() []string {
 }
 
 // affiliationOf returns the affiliation of the JID of o, which is the only one that a release without seats writes, or
-// else the affiliation of its seat.
+// else the affiliation of its seat. An invitation of that JID does not demote an owner.
 func (h *state) affiliationOf(o *occupant) string {
 	if o.isReturning() {
-		if a, ok := h.affiliations[bareJID(o.jid)]; ok && h.affiliations[o.seat] != affOutcast {
+		if a, ok := h.affiliations[bareJID(o.jid)]; ok && h.affiliations[o.seat] != affOutcast && (a != affMember || h.affiliations[o.seat] != affOwner) {
 			return a
 		}
 	}
@@ -132,39 +109,6 @@ func (h *state) affiliationOf(o *occupant) string {
 
 func (h *state) appointed(o *occupant) bool {
 	return h.moderators[o.nick] || o.isReturning() && h.moderators[o.seat[:8]]
-}
-
-// addReturningCandidates adds the moderators who returned to their seats to the candidates.
-func (r *Room) addReturningCandidates() {
-	if len(r.state.moderators)+len(r.state.affiliations) == 0 {
-		return
-	}
-	for _, o := range r.roster.order {
-		if o.isReturning() && (r.state.appointed(o) || r.state.affiliationOf(o) == affOwner) {
-			r.addCandidate(o)
-		}
-	}
-}
-
-// reserveOwnership starts the wait for the moderators of a restored room.
-func (r *Room) reserveOwnership(now time.Time) {
-	r.ownerReservedUntil = time.Time{}
-	if until := earlier(room.FieldRestored.Get(r.state.values).At.Clock(), now).Add(moderatorWait); now.Before(until) {
-		r.ownerReservedUntil = until
-	}
-}
-
-// filterReservedCandidates keeps only the candidates who moderated before the restart, while the room waits for them.
-// Otherwise the first client to return could make itself a permanent owner.
-func (r *Room) filterReservedCandidates(now time.Time) {
-	if !now.Before(r.ownerReservedUntil) {
-		r.ownerReservedUntil = time.Time{}
-		return
-	}
-	seniority := room.FieldRestored.Get(r.state.values).Seniority
-	r.candidates = slices.DeleteFunc(r.candidates, func(c room.Candidate) bool {
-		return !c.Owner && !c.Appointed && c.Joined > seniority
-	})
 }
 
 // validSeat reports whether a bare JID begins with an endpoint id and fits into a presence.

@@ -27,12 +27,12 @@ func TestInterruptSends332OnlyToTheOccupant(t *testing.T) {
 	f.want(alice, "presence bbbbbbbb unavailable none/none 333")
 }
 
-func TestReturningOccupantTakesRoleFromItsGhost(t *testing.T) {
+func TestEveryOccupantOfTheFoundersSeatModerates(t *testing.T) {
 	f := newFixture(t)
 	claim := f.redeem(alice, Claim{})
 	f.join(bob)
 	f.redeem(carol, claim)
-	f.wantPresent("cccccccc owner/moderator, aaaaaaaa none/participant, bbbbbbbb none/participant")
+	f.wantPresent("cccccccc owner/moderator, aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 }
 
 func TestKickEndsEveryOccupancyOfASeat(t *testing.T) {

@@ -12,18 +12,20 @@ import (
 // maxKicks is how many kicks the room state keeps.
 const maxKicks = 128
 
-// state is this node's copy of the room state: the resolved value of every field, and decoded indexes of the three
+// state is this node's copy of the room state: the resolved value of every field, and decoded indexes of the
 // families that are read for each occupant.
 type state struct {
 	values       room.Values
 	affiliations map[string]string    // by bare JID: owner, member or outcast
 	moderators   map[string]bool      // nicks with an explicit grant of the role
 	kicks        map[string]room.Kick // by nick
+	interim      map[string]string    // see [room.FieldInterim]
 }
 
 func newState() state {
 	return state{
 		values: make(room.Values), affiliations: make(map[string]string), moderators: make(map[string]bool), kicks: make(map[string]room.Kick),
+		interim: make(map[string]string),
 	}
 }
 
@@ -38,6 +40,9 @@ func (h *state) set(w room.Write) {
 	}
 	if nick, ok := room.FieldModerator.Subject(w.Key); ok {
 		setOrDelete(h.moderators, nick, room.FieldModerator.Decode(w.Value))
+	}
+	if key, ok := room.FieldInterim.Subject(w.Key); ok {
+		setOrDelete(h.interim, key, w.Value)
 	}
 	if nick, ok := room.FieldKick.Subject(w.Key); ok {
 		setOrDelete(h.kicks, nick, room.FieldKick.Decode(w.Value))
@@ -106,16 +111,25 @@ const fieldOverhead = 64
 // It notifies the local occupants of the differences, in this order: kicks and bans, remote occupants who become hidden
 // or visible again, roles and affiliations, settings, subject. It returns nothing when nothing has changed.
 func (r *Room) SetState(now time.Time, values room.Values) []Effect {
-	before := r.state.values
+	return r.finish(r.announceState(now, nil, r.loadState(values)))
+}
+
+func (r *Room) loadState(values room.Values) (before room.Values) {
+	before = r.state.values
 	r.state = newState()
 	for key, value := range values {
 		r.state.set(room.Write{Key: key, Value: value})
 	}
 	r.replicated = true
-	if room.FieldRestored.Get(values) != room.FieldRestored.Get(before) {
-		r.reserveOwnership(now)
+	return before
+}
+
+func (r *Room) announceState(now time.Time, effects []Effect, before room.Values) []Effect {
+	values := r.state.values
+	if restored := room.FieldRestored.Get(values); restored != room.FieldRestored.Get(before) {
+		r.ownership.await(earlier(restored.At.Clock(), now).Add(restartWait))
 	}
-	effects, left := r.removeExpelled(nil, now)
+	effects, left := r.removeExpelled(effects, now)
 	effects = r.updateRoles(now, r.reveal(now, effects))
 	effects = r.notifyChanges(effects, before)
 	if subject := room.FieldSubject.Get(values); subject != room.FieldSubject.Get(before) {
@@ -126,7 +140,7 @@ func (r *Room) SetState(now time.Time, values room.Values) []Effect {
 	if left {
 		effects = r.closeIfEmpty(effects)
 	}
-	return r.finish(effects)
+	return effects
 }
 
 // removeExpelled removes every occupant whom the room state excludes, and reports whether a local one was among them.
@@ -162,6 +176,9 @@ func (r *Room) put(w room.Write) {
 	r.state.set(w)
 	r.writes = slices.DeleteFunc(r.writes, func(other room.Write) bool { return other.Key == w.Key })
 	r.writes = append(r.writes, w)
+	if r.state.interim[w.Key] != "" {
+		r.put(room.FieldInterim.Of(w.Key).Set(""))
+	}
 }
 
 // putAffiliation gives a person an affiliation.
@@ -175,14 +192,14 @@ func (r *Room) putAffiliation(bare, affiliation string) {
 	r.put(room.FieldAffiliation.Of(bare).Set(affiliation))
 }
 
-// grant gives o the moderator role, or revokes it.
-func (r *Room) grant(o *occupant, moderator bool) {
+// demote revokes a grant of the moderator role.
+func (r *Room) demote(o *occupant) {
 	for _, nick := range o.nicks() {
-		r.appoint(nick, moderator)
+		r.appoint(nick, false)
 	}
 }
 
-// appoint is grant for a single nick.
+// appoint grants a nick the moderator role, or revokes it.
 func (r *Room) appoint(nick string, moderator bool) {
 	if r.state.moderators[nick] != moderator {
 		r.put(room.FieldModerator.Of(nick).Set(moderator))
@@ -199,7 +216,7 @@ func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 		r.put(room.FieldKick.Of(nick).Set(kick))
 	}
 	for _, bare := range []string{o.bare, bareJID(o.jid)} {
-		if r.state.affiliation(bare) == affMember { // it must pass the lobby again
+		if r.state.affiliation(bare) != affOutcast { // it must pass the lobby again
 			r.putAffiliation(bare, affNone)
 		}
 	}

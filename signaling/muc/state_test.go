@@ -3,6 +3,7 @@ package muc
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,10 +15,15 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
-// setState replaces the room state with alternating keys and values.
+// setState replaces the room state with alternating keys and values. The founder stays, unless they name an owner.
 func (f *fixture) setState(fields ...string) {
 	f.t.Helper()
 	values := map[string]string{}
+	if slices.Contains(fields, affOwner) && f.room.isSequencer {
+		values[room.FieldFounder.Key] = noFounder
+	} else if founder := room.FieldFounder.Get(f.room.state.values); founder != "" {
+		values = foundedBy(founder)
+	}
 	for i := 0; i < len(fields); i += 2 {
 		values[fields[i]] = fields[i+1]
 	}
@@ -26,6 +32,10 @@ func (f *fixture) setState(fields ...string) {
 	if again := f.room.SetState(f.now, maps.Clone(values)); len(again) != 0 {
 		f.t.Errorf("the same room state again: %+v", again)
 	}
+}
+
+func foundedBy(jid string) room.Values {
+	return room.Values{room.FieldFounder.Key: bareJID(jid), room.FieldAffiliation.Key + bareJID(jid): affOwner}
 }
 
 func TestReplicatedSettings(t *testing.T) {
@@ -168,7 +178,7 @@ func TestWritesAreTheState(t *testing.T) {
 		f := &fixture{t: t, room: r, now: time.Unix(1_700_000_000, 0)}
 		f.join(alice, bob)
 		f.appear(carol, "")
-		values := map[string]string{}
+		values := foundedBy(alice)
 		for range rapid.IntRange(1, 20).Draw(t, "n") {
 			nick := nickOf(rapid.SampledFrom([]string{alice, bob, carol, mallory}).Draw(t, "who"))
 			word := rapid.SampledFrom([]string{"", "x", "a b  c", " "}).Draw(t, "word")

@@ -257,8 +257,8 @@ func TestLaterMeetingReplacesAnEarlierOne(t *testing.T) {
 		earlier.leave()
 		host := c.client("").join(1)
 		c.restart()
-		c.want("status 332, moderator", earlier.join(0), host.join(1))
-		c.want("moderator, participant, participant", host, earlier.join(0), c.client("").join(2))
+		c.want("participant, moderator", earlier.join(0), host.join(1))
+		c.want("moderator, participant, participant", host, earlier.copy().join(0), c.client("").join(2))
 	})
 }
 
@@ -399,13 +399,13 @@ func TestModeratorReloadsAfterAHandOver(t *testing.T) {
 	})
 }
 
-// TestDuplicatedTab: the role of the automatic owner is with the newer tab for as long as that is there.
+// TestDuplicatedTab: the role belongs to the seat, and so to both tabs.
 func TestDuplicatedTab(t *testing.T) {
 	inCluster(t, 3, func(_ *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(1)
 		host.lock("coral")
 		second := host.copy().join(2)
-		c.want("participant, moderator, participant", host, second, guest)
+		c.want("moderator, moderator, participant", host, second, guest)
 		second.leave()
 		c.want("moderator, participant", host, guest)
 		c.want("moderator, participant, participant", host, guest, guest.copy().join(0))

@@ -7,12 +7,12 @@
 //
 //	<x xmlns="http://jabber.org/protocol/muc"><ticket xmlns="urn:atoll:ticket">last ticket, or nothing</ticket></x>
 //
-// The room sends a ticket after the join, whenever the room state or the automatic owner changes, every [Renewal], and
+// The room sends a ticket after the join, whenever the room state changes, every [Renewal], and
 // when the node stops or a panic ends the room:
 //
 //	<message from="bare JID of the room"><ticket xmlns="urn:atoll:ticket">ticket</ticket></message>
 //
-// A ticket is ignored if it cannot be decrypted, has expired, or belongs to another meeting.
+// A ticket is ignored if it cannot be decrypted or has expired. In another meeting it names only the seat.
 //
 // # What a ticket grants
 //
@@ -21,7 +21,7 @@
 // or ban still applies. The ticket replaces the room password for as long as the password is unchanged.
 //
 // A ticket restores its meeting (cascade/room) in a room that is younger than [room.RestoreWindow], provided that the
-// holder has not left normally since the ticket was issued, and that one of these conditions holds:
+// meeting's checkpoint does not say that it is over, and that one of these conditions holds:
 //
 //   - The ticket is final, which means that the issuer interrupted the meeting, and was issued within that window.
 //   - The node that the holder joins started within that window, and the process that issued the ticket is gone.
@@ -29,8 +29,9 @@
 // The holder must also be allowed to enter the room. Once a meeting has been restored, a newer ticket of the same
 // meeting can correct the restored state during the window.
 //
-// A ticket also restores its meeting in a room that nobody has joined yet, if the holder is allowed to create and own
-// that room. Such a holder could set up the same state by hand.
+// A ticket also reopens its meeting in a room that has no other, if the holder is allowed to create and own that room and
+// the meeting was not ended for all. Such a holder could set up the same state by hand. Recordings, the broadcast and the
+// keys return only if the holder moderated and the checkpoint confirms that they have not changed since.
 //
 // # Format
 //
@@ -88,7 +89,7 @@ type Ticket struct {
 	Seat, Nick string
 	Joined     room.Time
 
-	Seniority room.Time // when the automatic owner joined, 0 for nobody
+	Seniority room.Time // not before Joined if the holder moderates
 	Header    room.State
 
 	Final       bool // the issuer interrupted the meeting with the holder in it

@@ -104,8 +104,8 @@ func TestDrainAndFailoverAreNoEvents(t *testing.T) {
 	})
 }
 
-// The directory has forgotten the room by then, so its state starts anew.
-func TestLateResumeContinuesInANewMeeting(t *testing.T) {
+// The lease has expired by then, but the directory has kept the room state.
+func TestLateResumeContinuesTheMeeting(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann := w.join(w.a, "demo")
 		time.Sleep(2 * time.Second)
@@ -116,7 +116,7 @@ func TestLateResumeContinuesInANewMeeting(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(lossTime)
-		w.receiver.want(opened, joined(ann), opened, closed)
+		w.receiver.want(opened, joined(ann))
 	})
 }
 

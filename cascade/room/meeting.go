@@ -1,0 +1,155 @@
+package room
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+)
+
+// isForeign reports whether two contexts belong to different meetings: both have commits, and none in common.
+func (c Context) isForeign(o Context) bool {
+	hasAny := func(a, b Context) bool {
+		for t := range b {
+			if a.Has(Dot{t, 1}) {
+				return true
+			}
+		}
+		return false
+	}
+	return len(c) > 0 && len(o) > 0 && !hasAny(c, o) && !hasAny(o, c)
+}
+
+// IsForeign reports whether a context belongs to another meeting than the room state.
+func (r *Replica) IsForeign(c Context) bool { return r.store.context.isForeign(c) }
+
+// IsRival reports whether a peer is known to hold another meeting.
+func (r *Replica) IsRival(name identity.Name) bool {
+	p := r.peers[name]
+	return p != nil && r.IsForeign(p.context)
+}
+
+// InSync reports whether a peer is known to hold this meeting, and this node has all the state that the peer has reported.
+func (r *Replica) InSync(name identity.Name) bool {
+	p := r.peers[name]
+	return p != nil && len(p.context) > 0 && r.store.context.Covers(p.context)
+}
+
+// precedence is what decides between two meetings of one room.
+type precedence struct {
+	vacant, idle bool
+	restored     Restoration // zero outside the RestoreWindow
+	began        Time
+	first        Term
+}
+
+func precedenceOf(now time.Time, h *store, vacant bool) precedence {
+	p := precedence{vacant: vacant, idle: h.value(FieldIdle.Key) != "", first: h.context.first(), began: h.began()}
+	if s := FieldRestored.Decode(h.value(FieldRestored.Key)); now.Sub(s.At.Clock()) < RestoreWindow {
+		p.restored = s
+	}
+	return p
+}
+
+// began returns when the meeting's first participant joined or, if the state does not say, when it was created.
+func (h *store) began() Time {
+	at := FieldBegan.Decode(h.value(FieldBegan.Key))
+	if created := h.registers[FieldMeeting.Key]; at == 0 && len(created) > 0 {
+		return created[0].Dot.Term.Since
+	}
+	return at
+}
+
+func (a precedence) outranks(b precedence) bool {
+	older := cmp.Or(cmp.Compare(a.began, b.began), a.first.Compare(b.first)) < 0
+	switch {
+	case a.vacant != b.vacant:
+		return b.vacant
+	case a.vacant && a.idle != b.idle: // the room is ready for the next meeting
+		return a.idle
+	case a.vacant && !a.idle: // one has followed the other
+		return !older
+	case a.restored.At != 0 && b.restored.At != 0:
+		return a.restored.outranks(b.restored)
+	}
+	return older
+}
+
+func (r *Replica) isVacant() bool { return r.config.Vacant != nil && r.config.Vacant() }
+
+// merge joins a state of this meeting. The state of another one replaces the room state if it takes precedence, and is
+// ignored otherwise. merge reports whether the room state contains s now.
+func (r *Replica) merge(now time.Time, s State) bool {
+	if !r.IsForeign(s.Context) {
+		r.adopt(s.Context, s.Registers)
+		return true
+	}
+	theirs := s.store(r.store.schema)
+	if !precedenceOf(now, theirs, s.Vacant).outranks(precedenceOf(now, &r.store, r.isVacant())) {
+		return false
+	}
+	r.replace(now, *theirs, false)
+	return true
+}
+
+// Resume makes a meeting that this node had given up as vacant the room's again, because one of its participants is
+// back. It does nothing if the current meeting takes precedence.
+func (r *Replica) Resume(now time.Time, s State) []Effect {
+	s.Vacant = false
+	return r.Adopt(now, []State{s})
+}
+
+// Found begins a meeting with the given fields, among them [FieldMeeting]. It takes the place of the current one.
+func (r *Replica) Found(now time.Time, values Values) []Effect {
+	if r.left {
+		return nil
+	}
+	r.beginTerm(now)
+	writes := []Write{FieldSequencer.Set(string(r.config.Self))}
+	for key, value := range values {
+		if key != FieldSequencer.Key && value != "" {
+			writes = append(writes, Write{key, value})
+		}
+	}
+	founded := store{schema: r.store.schema}
+	founded.commit(Commit{Dot: Dot{r.term, 1}, Writes: writes})
+	r.replace(now, founded, true)
+	return r.flush(now)
+}
+
+// replace discards the room state for that of another meeting. Nobody is in that meeting until its node has admitted it
+// again. The peers get the state at the next tick, when the occupant for whom it was replaced has joined.
+func (r *Replica) replace(now time.Time, with store, founded bool) {
+	former, before := r.Snapshot(), r.store.values()
+	former.Vacant = r.isVacant()
+	r.store = with
+	r.observeTime(with.context.last().Since)
+	for _, a := range r.admissions {
+		a.readmitPending = true
+	}
+	r.emit(MeetingChanged{Former: former, Founded: founded})
+	for _, m := range r.Occupants() {
+		if _, local := r.local.occupants[m.Endpoint]; !local || m.Node != r.config.Self {
+			r.setVisible(r.view[m.Endpoint], nil, Removal{Endpoint: m.Endpoint, Cause: Failed})
+		}
+	}
+	r.stateChanged(nil, before, r.store.values())
+	r.resolveEveryone()
+	for _, p := range r.peers {
+		if !p.ended {
+			p.needsState, p.needsDigest, p.repliedAt = !p.context.Covers(with.context), true, now.Add(-minReplyInterval)
+		}
+	}
+}
+
+// resolveEveryone resolves all endpoints, after a change in which occupants belong to the meeting.
+func (r *Replica) resolveEveryone() {
+	var all []Occupant
+	for _, s := range r.shards() {
+		all = append(all, s.sorted()...)
+		for _, m := range s.moving {
+			all = append(all, m.Occupant)
+		}
+	}
+	r.resolveAll(all, Removal{})
+}

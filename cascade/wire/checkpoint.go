@@ -1,0 +1,38 @@
+package wire
+
+import "github.com/atoll-mesh/atoll/cascade/room"
+
+// MaxCheckpoints is how many checkpoints one frame takes.
+const MaxCheckpoints = 1024
+
+// Phase says whether a meeting goes on.
+type Phase uint8
+
+// The phases of a meeting.
+const (
+	Running Phase = iota
+	Closed        // its last participant has left, perhaps only to reload the page
+	Ended         // a moderator or the operator has ended it
+)
+
+// Checkpoint says how a meeting stands, without naming its room or anybody in it.
+type Checkpoint struct {
+	Meeting uint64 // hash of its id
+	At      room.Time
+	Phase   Phase
+	Sum     uint64 // hash of its recordings, broadcast and keys; 0 if it has none
+}
+
+// Checkpoints goes to all linked nodes when a checkpoint changes, and brings the latest ones over a new link.
+type Checkpoints struct{ List []Checkpoint }
+
+func (Checkpoints) frame() uint64 { return typeCheckpoints }
+
+func (f *Checkpoints) fields(c *coder) {
+	list(c, &f.List, MaxCheckpoints, func(c *coder, p *Checkpoint) {
+		number(c, &p.Meeting, 0, anything)
+		number(c, &p.At, 0, anything)
+		number(c, &p.Phase, 0, uint64(Ended))
+		number(c, &p.Sum, 0, anything)
+	})
+}

@@ -1,0 +1,80 @@
+package conference
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+// closing keeps the meeting's checkpoint up to date. It tells all nodes when the meeting is over, which they cannot tell
+// from an interruption otherwise, and when a recording, a broadcast or a key changes.
+type closing struct {
+	*env
+	muc       *muc.Room
+	replica   *room.Replica
+	roster    *roster
+	state     interface{ weightyVersion() uint64 }
+	sessions  interface{ isStopping() bool }
+	lobby     interface{ HasGuests() bool }
+	absentees interface{ count() int }
+
+	left          bool      // the last one to go has left, and was not lost with its node
+	sessionsUntil time.Time // until when sessions may resume of which this node knows nothing
+	destroyed     room.Time // the end that was reported last
+	version, sum  uint64    // of the room state, and its [module.OutputSum]
+}
+
+// checkpoint returns how the meeting with a state stands, as far as this node has heard.
+func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
+	hash := sha256.Sum256([]byte(room.FieldMeeting.Get(state)))
+	id := binary.BigEndian.Uint64(hash[:])
+	p := c.cfg.Mesh.Checkpoint(now, id)
+	p.Meeting = id
+	return p
+}
+
+// departed must be called while the roster has the occupant.
+func (c *closing) departed(id room.EndpointID, cause room.Cause) {
+	if c.roster.has(id) && !c.roster.isChatOnly(id) {
+		lost := cause == room.Gone || cause == room.Failed
+		c.left = cause != room.Moved && !c.sessions.isStopping() && (!lost || c.roster.local[id] != nil)
+	}
+}
+
+func (c *closing) awaitSessions(until time.Time) { c.sessionsUntil = until }
+
+// restart is called when another meeting has replaced this one.
+func (c *closing) restart() {
+	c.left, c.sessionsUntil, c.destroyed = false, time.Time{}, room.FieldDestroyed.Get(c.replica).At
+}
+
+func (c *closing) Tick(now time.Time) {
+	if c.isBreakout() {
+		return
+	}
+	if version := c.state.weightyVersion(); version != c.version {
+		c.version, c.sum = version, module.OutputSum(c.replica)
+	}
+	last := c.checkpoint(now, c.replica)
+	next := wire.Checkpoint{Meeting: last.Meeting, Sum: c.sum}
+	switch destroyed := room.FieldDestroyed.Get(c.replica).At; {
+	case c.muc.HasMedia():
+		isAttended := last.Phase != wire.Running && c.roster.hasLocalMedia()
+		if !isAttended && (last.Phase != wire.Running || last.Sum == c.sum || !c.replica.MayWrite()) {
+			return
+		}
+	case destroyed != c.destroyed:
+		c.destroyed, next.Phase = destroyed, wire.Ended
+	case c.left && !c.lobby.HasGuests() && c.absentees.count() == 0 && !now.Before(c.sessionsUntil):
+		next.Phase = max(last.Phase, wire.Closed)
+	default:
+		return
+	}
+	c.left, next.At = false, max(c.replica.Stamp(now), last.At+1)
+	c.cfg.Mesh.SetCheckpoint(now, next)
+}

@@ -1,0 +1,59 @@
+package module
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// Inheritance returns the fields that an interrupted meeting passes on to one that begins in its place: its restrictions
+// and bans. While an encoder sends, its key, its broadcast and its live stream go on too, and a recording begins a new file.
+func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
+	values := make(room.Values)
+	keep := func(keys ...string) {
+		for _, key := range keys {
+			values[key] = r.State[key]
+		}
+	}
+	keep(l.Schema.Restricting()...)
+	for key, value := range r.State {
+		_, isRemoval := fieldRemoval.Subject(key)
+		if _, isAffiliation := room.FieldAffiliation.Subject(key); isRemoval || isAffiliation && value == "outcast" {
+			keep(key)
+		}
+	}
+	if hasEncoder {
+		keep(fieldStreamKey.Key, fieldViewerKey.Key, fieldKeyHolders.Key)
+		if CurrentBroadcast(r.State).On { // the field outlasts an end for all, of which the next meeting knows nothing
+			keep(FieldBroadcast.Key)
+		}
+		if CurrentRecording(r.State, Stream).IsActive() {
+			keep(FieldRecording.Of(string(Stream)).Key)
+		}
+		if CurrentRecording(r.State, File).IsActive() {
+			w := beginRecording(now, r, File, "", "")
+			values[w.Key] = w.Value
+		}
+	}
+	return values
+}
+
+// OutputSum returns a hash of what lets a meeting be seen outside its room: its recordings, broadcast and keys. It changes
+// with every start, stop and replacement, and is 0 if there is none of them.
+func OutputSum(state room.Reader) uint64 {
+	file, stream := CurrentRecording(state, File), CurrentRecording(state, Stream)
+	if file.ID == "" && stream.ID == "" && StreamKey(state) == "" && ViewerKey(state) == "" {
+		return 0
+	}
+	sum := sha256.Sum256(fmt.Appendln(nil, room.FieldMeeting.Get(state), file.ID, file.IsActive(), stream.ID, stream.IsActive(),
+		CurrentBroadcast(state).On, StreamKey(state), ViewerKey(state)))
+	return max(binary.BigEndian.Uint64(sum[:]), 1)
+}
+
+// ForgetOutputs returns the writes for a state whose [OutputSum] may be outdated.
+func ForgetOutputs(now time.Time, state room.Reader) []room.Write {
+	return append(forgetRecordings(now, state), forgetBroadcast(state)...)
+}
