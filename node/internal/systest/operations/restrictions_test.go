@@ -180,6 +180,39 @@ var restrictions = []restriction{
 			v.room, v.token, v.payload = either(on, "audit", "minutes")+v.room, v.logIn("eve"), encryptedLink
 		},
 	},
+	{
+		name: "open rule while a bot stays",
+		want: results{notAllowed, notAllowed, notAllowed, askAgain, notAllowed, notAllowed, "401", "409", "409", finished},
+		arrange: func(v *visit, on bool) {
+			v.meet().leaveToBot(on)
+			v.token = ""
+		},
+	},
+	{
+		name: "next meeting while a bot stays",
+		want: results{afresh, afresh, afresh, afresh, afresh, notAllowed, "401", "409", "409", nothing},
+		arrange: func(v *visit, on bool) {
+			v.meet().leaveToBot(on)
+			v.newcomer, v.inside = v.arrive(v.w.b, v.logIn("ned"), ""), recognize
+		},
+	},
+	{
+		name:    "ended, and an old ticket returns",
+		want:    results{afresh, afresh, afresh, afresh, afresh, notAllowed, "401", "409", "409", finished},
+		noLogin: true,
+		arrange: func(v *visit, on bool) {
+			v.succeeds = true
+			if v.meet().hangUp(v.eve); on {
+				v.stopOutputs()
+				v.expect(v.host.set(v.jid(), `<query xmlns="http://jabber.org/protocol/muc#owner"><destroy/></query>`), in)
+			}
+			time.Sleep(5 * time.Second)
+			v.arrive(v.w.b, "", v.eve.ticket())
+			v.inside = recognize
+		},
+	},
+	{name: "lone host reloads", want: results{in, in, in, in, in, in, in, in, in, in}, arrange: reload},
+	{name: "lone host reloads without login", want: results{in, in, in, in, in, in, in, in, in, in}, arrange: reload, noLogin: true},
 }
 
 // Each cell is tried in two meetings, one with the restriction and a control. Eve has moderated at one node, and so has a ticket,
@@ -362,4 +395,28 @@ func (v *visit) stopOutputs() {
 	}
 	v.expect(v.host.record("stop"), in)
 	time.Sleep(time.Second)
+}
+
+// leaveToBot has a bot join and eve leave, and then the host too if the meeting is over.
+func (v *visit) leaveToBot(over bool) {
+	v.expect(v.dialTCP("").join("", "", ""), in)
+	if v.hangUp(v.eve); over {
+		v.hangUp(v.host)
+	}
+	time.Sleep(5 * time.Second)
+}
+
+func reload(v *visit, on bool) {
+	v.succeeds = true
+	if v.meet().hangUp(v.host); on {
+		v.hangUp(v.eve)
+		v.newcomer = v.arrive(v.w.b, v.token, v.eve.ticket())
+		time.Sleep(2 * time.Second)
+	}
+	v.inside = recognize
+}
+
+// recognize tells the meeting that eve opened by its subject, its broadcast or its breakout room.
+func recognize(c *caller) string {
+	return either(c.latest(`(`+agenda+`|recorder-broadcast|@breakout\.)`) != "", in, afresh)
 }
