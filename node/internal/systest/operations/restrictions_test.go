@@ -49,7 +49,7 @@ var restrictions = []restriction{
 	{
 		name:    "login rule",
 		want:    results{notAllowed, notAllowed, notAllowed, askAgain, notAllowed, notAllowed, in, "403", "403", in},
-		arrange: outsiderIn("staff"),
+		arrange: outsiderIn("anns%20office%20private"),
 	},
 	{
 		name: "tenant",
@@ -88,7 +88,7 @@ var restrictions = []restriction{
 	{
 		name:    "lobby",
 		want:    results{knock, knock, knock, knock, in, notAllowed, in, "401", in, in},
-		flags:   []string{"--lobby", "exam*"},
+		flags:   []string{"--lobby", "Exam!*"},
 		arrange: guestInExam,
 	},
 	{
@@ -168,8 +168,8 @@ var restrictions = []restriction{
 		name:    "required recording, stopped",
 		apart:   true,
 		want:    results{notAllowed, notAllowed, void, notAllowed, notAllowed, nothing, in, in, in, in},
-		flags:   []string{"--record", "minutes*", "--record-required", "audit*"},
-		arrange: stopRecordingIn("audit", "minutes"),
+		flags:   []string{"--record", "Minutes (2026)*", "--record-required", "Audit (2026)*"},
+		arrange: stopRecordingIn("audit%202026", "minutes%202026"),
 	},
 	{
 		name:  "required recording, encrypted link",
@@ -237,7 +237,7 @@ func staffLogin(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q},
-		"rooms": [{"name": ["staff*", "Ann's office (private)*"], "enter": "staff"}, {"enter": "everybody"}]}`, secretFile)
+		"rooms": [{"name": ["Ann's office (private)*"], "enter": "staff"}, {"enter": "everybody"}]}`, secretFile)
 }
 
 func (r restriction) check(t *testing.T, w *cluster) {
