@@ -91,18 +91,22 @@ unit-long:
 race: ## run the Go tests with the race detector and shortened simulations
 	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
 
-# The packages whose goroutines share the state of a meeting.
-SHARED := node node/edge node/edge/socket node/internal/store node/handover node/internal/store/mirror node/handover/resume node/internal/proxy node/internal/record node/internal/relay node/internal/sites node/web signaling/bridge signaling/stream turn
-# With the race detector, the simulations in these packages take 15 minutes. CI runs one test for each way in which their goroutines
-# interact, and `make race` runs them all.
-SIMULATED := node/conference cascade/link node/sfu node/mesh
-SIMULATED_RUN := ^Test(Concurrent.*|TablesAreReadWhileTheyGrow|TableGrowsWhileThePacketSideWrites|WhatComesWhileAnArrivalCatchesUp|Sockets|CutWhileBusy|Fallback|ThinLink|Replaced|$\
-	ThreeNodesOneRoom|MoveBetweenNodes|LostNode|TransitNode|TransitBottleneck|FiftyNodes)$$
+# CI runs the race detector on every package of the product that has a goroutine or a lock, except as listed here. `make race` has no exceptions.
+CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
+# Simulations of whole clusters, which take minutes with the race detector.
+RACE_EXCLUDED := cascade/member node/cert/acme node/internal/ticket node/internal/systest/chaos node/internal/systest/hostile
+# An engine with long property tests, and the command, whose tests start the nodes that package node covers.
+RACE_EXCLUDED += cascade/room node/cmd/atoll
+# The simulations in these packages take over 15 minutes, so CI runs one test for each way in which their goroutines interact.
+RACE_SAMPLED := node/conference cascade/link node/sfu node/mesh node/internal/systest/operations
+RACE_SAMPLES := Concurrent.* TablesAreReadWhileTheyGrow TableGrowsWhileThePacketSideWrites PacketDuringCacheReplayIsNotLost
+RACE_SAMPLES += Sockets CutWhileBusy Fallback ThinLink Replaced ThreeNodesOneRoom MoveBetweenNodes LostNode TransitNode TransitBottleneck FiftyNodes
+RACE_SAMPLES += EncoderIsModerated XMPPChatAcrossNodes
 RACE := CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3 -timeout 20m
 
 race-shared:
-	$(RACE) $(addprefix ./,$(SHARED))
-	$(RACE) -run '$(SIMULATED_RUN)' $(addprefix ./,$(SIMULATED))
+	$(RACE) $(addprefix ./,$(filter-out $(RACE_EXCLUDED) $(RACE_SAMPLED),$(CONCURRENT)))
+	$(RACE) -run '^Test($(subst $() ,|,$(RACE_SAMPLES)))$$' $(addprefix ./,$(RACE_SAMPLED))
 
 page-modules: $(PAGE)/node_modules/.package-lock.json
 

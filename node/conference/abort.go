@@ -51,12 +51,18 @@ func (r *Rooms) Panics() uint64 { return r.panics.count.Load() }
 
 // Packages are listed by their path prefix within the module. Room packages hold nothing that other rooms need, or
 // release their locks by defer. Engines have no locks, and their state belongs to their caller.
+// TestPanicListsCoverTheImports keeps the lists complete.
 var (
 	modulePath     = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
-	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/sfu.", "node/sfu/"}
+	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/internal/audience.", "node/sfu.", "node/sfu/"}
 	enginePackages = []string{
+		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
-		"node/internal/binding.", "node/internal/replay.", "node/internal/shed.", "node/internal/ticket.",
+		"node/internal/address.", "node/internal/binding.", "node/internal/jitter.", "node/internal/mix.", "node/internal/opus.",
+		"node/internal/record/compose.", "node/internal/record/crew.", "node/internal/record/timeline.",
+		"node/internal/record/video.", "node/internal/record/vp8.", "node/internal/record/webm.",
+		"node/internal/replay.", "node/internal/shed.", "node/internal/stage.", "node/internal/ticket.",
+		"node/internal/webhook/event.", "node/internal/webhook/lifecycle.", "node/login/throttle.",
 		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/lobby.",
 		"signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
 		"node/internal/systest/", // injects panics through callbacks
