@@ -20,7 +20,7 @@ func TestRemoteMuteNeedsAModerator(t *testing.T) {
 			return target.count(func(st *stanza.Element) bool { return st.Child("*", "mute") != nil })
 		}
 		if mutesAfter(guest) != 0 {
-			t.Fatal("a guest muted a participant at another node")
+			t.Error("a guest muted a participant at another node")
 		}
 		if n := mutesAfter(host); n != 1 {
 			t.Errorf("the moderator's request arrived %d times", n)

@@ -51,7 +51,9 @@ func readGrantees(s *section, key string) []string {
 	}
 	grantees := s.texts(key)
 	if s.has(key) && len(grantees) == 0 {
-		if list, isList := s.values[key].([]any); !isList || len(list) > 0 || key != "moderate" { // [] leaves it to the claims of tokens
+		if list, isList := s.values[key].([]any); isList && len(list) == 0 && key == "moderate" {
+			s.warn(key, "the value is empty, so only tokens that claim it moderate")
+		} else {
 			s.warnEmpty(key, "it names nobody")
 		}
 		return []string{rights.Nobody}

@@ -208,8 +208,8 @@ func TestConclusionNamesModeratorsAndLostLimits(t *testing.T) {
 	if !strings.Contains(result.Access, "claim it moderate") || !strings.HasSuffix(result.Access, ": ENABLE_BREAKOUT_ROOMS, JICOFO_CONF_MAX_VIDEO_SENDERS.") {
 		t.Error(result.Access)
 	}
-	if warnings := strings.Join(cfg.Warnings, "\n"); strings.Contains(warnings, "moderate") {
-		t.Errorf("a node warns of the imported rule: %s", warnings)
+	if warnings := strings.Join(cfg.Warnings, "\n"); strings.Contains(warnings, "remove the key") {
+		t.Errorf("a node advises against the imported rule: %s", warnings)
 	}
 }
 

@@ -20,6 +20,7 @@ func TestWhomLoginRefusesRestoresNothing(t *testing.T) {
 				holder := c.user().join(0)
 				holder.lock("coral")
 				c.restart()
+				c.want("moderator", c.user().join(0)) // an empty room would drop what was restored
 				if name == "guest" {
 					holder.jwt = ""
 				}
