@@ -16,6 +16,7 @@ var fatalPanics = map[string]string{
 	"cascade/member":       "all rooms share the members",
 	"node/internal/record": "all rooms share the recording service",
 	"node/mesh":            "all rooms share the mesh",
+	"node/mesh/checkpoint": "all rooms share the checkpoints",
 }
 
 func TestPanicListsCoverTheImports(t *testing.T) {

@@ -60,6 +60,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -78,12 +79,13 @@ type Node struct {
 	started time.Time
 
 	// Resources, which close releases.
-	folder    *data.Folder
-	listeners *listeners.Set
-	edge      *edge.Edge
-	relay     *relay.Server // nil when TURN is off
-	dns       *dns.Server   // nil when DNS is off
-	mesh      *mesh.Mesh    // nil when the mesh is off
+	folder      *data.Folder
+	checkpoints *checkpoint.Store // open while the folder is
+	listeners   *listeners.Set
+	edge        *edge.Edge
+	relay       *relay.Server // nil when TURN is off
+	dns         *dns.Server   // nil when DNS is off
+	mesh        *mesh.Mesh    // nil when the mesh is off
 
 	// The cluster and the node's place in it.
 	cluster   *cluster.View
@@ -270,6 +272,7 @@ func (n *Node) close() error {
 		errs = append(errs, n.edge.Close())
 	}
 	if n.folder != nil {
+		n.checkpoints.Close()
 		errs = append(errs, n.folder.Close())
 	}
 	return errors.Join(errs...)

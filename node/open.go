@@ -33,6 +33,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 )
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
@@ -87,7 +88,7 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 	if err != nil {
 		return key, flagError("--data", err)
 	}
-	n.folder = folder
+	n.folder, n.checkpoints = folder, checkpoint.Open(folder, n.log)
 	key, keyErr := identity.LoadKey(folder)
 	if keyErr == nil {
 		n.name = key.Name()
@@ -227,7 +228,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 	turnPorts := n.relay.GossipedPorts(n.addresses.Plan())
 	cfg := mesh.Config{
 		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: key, Secret: n.cfg.Secret,
-		Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
+		Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Checkpoints: n.checkpoints, Log: n.log,
 
 		// What the node gossips about itself.
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Build: Version, URL: nodeURL(&n.cfg),

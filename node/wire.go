@@ -48,7 +48,7 @@ var codecs = []focus.Codec{focus.VP8, focus.VP9, focus.H264, focus.AV1}
 func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies, rand func() uint32) {
 	rooms := conference.Config{
 		Domain: n.cfg.Domain, Node: string(n.name), Region: n.cfg.Region, Codecs: codecs, Settings: n.cfg.Modules, Rand: rand, Log: n.log,
-		Key: n.cfg.Secret.Derive("conference id"), TicketKey: n.cfg.Secret.Derive("room ticket"),
+		Key: n.cfg.Secret.Derive("conference id"), TicketKey: n.cfg.Secret.Derive("room ticket"), Checkpoints: n.checkpoints,
 		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
 
 		Media:    n.media,

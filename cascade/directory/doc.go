@@ -45,10 +45,6 @@
 // A node is cut off while it is joining the cluster, while it hears fewer than half of the members, and for a room whose
 // three servers among all members are dead.
 //
-// # Checkpoints
-//
-// [Checkpoints] is every node's memory of how recent meetings stand, against which it checks room tickets.
-//
 // # Merging the lists
 //
 // A holder considers another node a holder of the room while that node is alive and is on the list of at least one

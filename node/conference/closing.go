@@ -33,7 +33,7 @@ type closing struct {
 func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
 	hash := sha256.Sum256([]byte(room.FieldMeeting.Get(state)))
 	id := binary.BigEndian.Uint64(hash[:])
-	p := c.cfg.Mesh.Checkpoint(now, id)
+	p := c.cfg.Checkpoints.Checkpoint(now, id)
 	p.Meeting = id
 	return p
 }
@@ -76,5 +76,6 @@ func (c *closing) Tick(now time.Time) {
 		return
 	}
 	c.left, next.At = false, max(c.replica.Stamp(now), last.At+1)
-	c.cfg.Mesh.SetCheckpoint(now, next)
+	c.cfg.Checkpoints.Add(now, next)
+	c.cfg.Mesh.SendCheckpoint(next)
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
@@ -118,15 +119,16 @@ func (c *cluster) start(n *clusterNode) *clusterNode {
 	if os.Getenv("ATOLL_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", n.host.Addr().String())
 	}
+	checkpoints := new(checkpoint.Store)
 	m, err := mesh.Start(mesh.Config{
 		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Secret: c.secret,
-		Region: cmp.Or(n.region, "r"), Advertise: addresses(n.host), Join: join, Log: log,
+		Region: cmp.Or(n.region, "r"), Advertise: addresses(n.host), Join: join, Checkpoints: checkpoints, Log: log,
 	})
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	n.mesh, n.rig = m, newRig(c.t, string(m.Name()), m)
-	n.rooms.cfg.Policy = m.Policy
+	n.rooms.cfg.Policy, n.rooms.cfg.Checkpoints = m.Policy, checkpoints
 	c.nodes = append(c.nodes, n)
 	return n
 }

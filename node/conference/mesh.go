@@ -22,9 +22,8 @@ type Mesh interface {
 	Misbehaved(node identity.Name, err error)
 	// Hold registers the room and its state in the directory.
 	Hold(name string, incarnation uint64, state []byte, urgent bool)
-	// Checkpoint returns how a meeting stands, and SetCheckpoint tells all nodes.
-	Checkpoint(now time.Time, meeting uint64) wire.Checkpoint
-	SetCheckpoint(time.Time, wire.Checkpoint)
+	// SendCheckpoint tells the other nodes how a meeting stands.
+	SendCheckpoint(wire.Checkpoint)
 	// Send sends a frame about the room, and reports whether it was queued.
 	Send(to identity.Name, f wire.Frame) bool
 	// Plan calls plan with the cluster as the room sees it. Plan must not call the mesh.
@@ -59,12 +58,13 @@ type Mesh interface {
 }
 
 // noMesh is the Mesh of a standalone node.
-type noMesh struct{ mesh.Checkpoints }
+type noMesh struct{}
 
 func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Claimed(directory.Absent, nil) }
 func (*noMesh) Leave(string, mesh.Room)                                  {}
 func (*noMesh) Misbehaved(identity.Name, error)                          {}
 func (*noMesh) Hold(string, uint64, []byte, bool)                        {}
+func (*noMesh) SendCheckpoint(wire.Checkpoint)                           {}
 func (*noMesh) Send(identity.Name, wire.Frame) bool                      { return false }
 func (*noMesh) Direct(identity.Name) bool                                { return false }
 func (*noMesh) RTT(identity.Name) time.Duration                          { return 0 }

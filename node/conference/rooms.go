@@ -20,6 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/internal/record"
 	"github.com/atoll-mesh/atoll/node/internal/webhook/lifecycle"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -97,6 +98,8 @@ type Config struct {
 	Key []byte
 	// TicketKey encrypts room tickets and is the same at every node. Nil disables tickets.
 	TicketKey []byte
+	// Checkpoints says how recent meetings stand, and is shared with the mesh. It may be nil.
+	Checkpoints *checkpoint.Store
 	// Serving reports whether another node serves clients and has not restarted since a time on its own clock. Nil
 	// means that none does.
 	Serving func(node identity.Name, since time.Time) bool
@@ -146,6 +149,9 @@ func NewRooms(cfg Config) *Rooms {
 	}
 	if cfg.Mesh == nil {
 		cfg.Mesh = &noMesh{}
+	}
+	if cfg.Checkpoints == nil {
+		cfg.Checkpoints = new(checkpoint.Store)
 	}
 	if cfg.Recorder == nil {
 		cfg.Recorder = new(record.Service)

@@ -22,7 +22,7 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.linked[peer] = hello
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
 	m.sendBindings(peer)
-	m.sendCheckpoints(peer, m.checkpoints.latest(time.Now()))
+	m.sendCheckpoints(peer, wire.Checkpoints{List: m.checkpoints.Latest(time.Now(), wire.MaxCheckpoints)})
 	m.directory(m.client.LinkUp(time.Now(), peer))
 	for _, e := range m.rooms {
 		e.room.Linked(peer)
@@ -112,7 +112,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		return m.session(from, f, relayed)
 	case wire.Checkpoints:
 		for _, p := range f.List {
-			m.checkpoints.SetCheckpoint(now, p)
+			m.checkpoints.Add(now, p)
 		}
 		return nil
 	case wire.Bindings:

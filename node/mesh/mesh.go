@@ -34,6 +34,7 @@
 package mesh
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,6 +53,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 )
 
 // beat is how often the engines are asked what is due.
@@ -84,6 +86,8 @@ type Config struct {
 	Join        []string
 	Resolver    member.Resolver
 	Folder      member.Folder
+	// Checkpoints takes those of other nodes, and is sent to them over a new link. It may be nil.
+	Checkpoints *checkpoint.Store
 	// Do does what another node asks for ([member.Config]).
 	Do  func(ctx context.Context, from netip.Addr, task []byte) []byte
 	Log *slog.Logger
@@ -121,7 +125,7 @@ type Mesh struct {
 	out      sinks // by peer and subscription of theirs
 
 	transitPeers transitPeers
-	checkpoints  Checkpoints
+	checkpoints  *checkpoint.Store
 
 	mu       sync.Mutex
 	closed   bool
@@ -169,6 +173,7 @@ func Start(cfg Config) (*Mesh, error) {
 		relayed: make(map[identity.Name]relayedFrom),
 		stop:    make(chan struct{}),
 	}
+	m.checkpoints = cmp.Or(cfg.Checkpoints, new(checkpoint.Store))
 	m.table = route.NewTable(m.self)
 	m.service = directory.NewService()
 	m.client = directory.NewClient(m.self)
