@@ -90,6 +90,11 @@ func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 	return r.flush(now)
 }
 
+// IsIncomplete reports whether a peer holds the room whose occupants this node has never seen.
+func (r *Replica) IsIncomplete() bool {
+	return slices.ContainsFunc(r.order, func(name identity.Name) bool { return !r.peers[name].everReceived })
+}
+
 // addPeer registers a new peer and sends it a digest.
 func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
 	p := &peer{name: name, lastContact: now, lastReceived: now, shard: newShard(ShardVersion{})}

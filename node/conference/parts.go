@@ -147,15 +147,16 @@ func listTimers(c *Conference) []timer {
 
 func newMUC(c *Conference) *muc.Room {
 	config := muc.Config{
-		JID:       c.jid,
-		Focus:     "focus@auth." + c.cfg.Domain + "/" + muc.FocusNick,
-		Domain:    c.cfg.Domain,
-		Modules:   c.cfg.Modules,
-		Settings:  c.cfg.Settings,
-		Recorder:  c.cfg.Recorder.Offer(),
-		Stamp:     c.replica.Stamp,
-		MayAssign: c.replication.state.mayAssign,
-		Lost:      func(nick string) bool { return c.participants.connectivity.isLost(room.EndpointID(nick)) },
+		JID:        c.jid,
+		Focus:      "focus@auth." + c.cfg.Domain + "/" + muc.FocusNick,
+		Domain:     c.cfg.Domain,
+		Modules:    c.cfg.Modules,
+		Settings:   c.cfg.Settings,
+		Recorder:   c.cfg.Recorder.Offer(),
+		Stamp:      c.replica.Stamp,
+		Incomplete: c.replica.IsIncomplete,
+		MayAssign:  c.replication.state.mayAssign,
+		Lost:       func(nick string) bool { return c.participants.connectivity.isLost(room.EndpointID(nick)) },
 	}
 	config.Throttle = func(now time.Time, jid string) muc.Throttle {
 		return c.rooms.guesses.at(now, c.jid, c.roster.session(jid).Network())

@@ -92,7 +92,7 @@
 // crashed or stopped, and 30 seconds after the room state was restored ([room.Restoration]). The stand-in's role and the
 // roles that it grants are interim: they are ordinary affiliations and grants, which every release reads, with a mark
 // ([room.FieldInterim]), and they end when an owner is connected again. The holder of an interim role cannot demote, kick
-// or ban an owner, nor end the meeting while an owner is in the roster. An owner who returns with a ticket passes the
+// or ban an owner, nor end the meeting while an owner may be in it. An owner who returns with a ticket passes the
 // password and the lobby.
 //
 // # Meetings

@@ -237,8 +237,8 @@ func (r *Room) affectsOwner(c adminItem) bool {
 
 // mayEnd returns why o may not end the meeting for all, which would remove its owners too.
 func (r *Room) mayEnd(o *occupant) *module.Refusal {
-	if r.isInterim(o) && r.roster.first(r.isOwner) != nil {
-		return &module.Refusal{Type: "cancel", Condition: "not-allowed", Text: "the host is still in the meeting"}
+	if r.isInterim(o) && (r.roster.first(r.isOwner) != nil || r.cfg.Incomplete != nil && r.cfg.Incomplete()) {
+		return &module.Refusal{Type: "cancel", Condition: "not-allowed", Text: "the host may still be in the meeting"}
 	}
 	return nil
 }

@@ -1,7 +1,9 @@
 package ticket_test
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net"
@@ -175,17 +177,18 @@ type client struct {
 	ws    *websocket.Conn
 	read  chan struct{} // closed when the socket has ended
 
-	mu       sync.Mutex
-	ticket   string
-	password string
-	jid      string
-	token    string // resumes the stream
-	handled  int
-	state    string // its role, or why it is not in the room
-	roles    map[string]string
-	subject  string
-	wasOwner bool
-	failures []string // of its requests
+	mu        sync.Mutex
+	ticket    string
+	password  string
+	jid       string
+	token     string // resumes the stream
+	handled   int
+	state     string // its role, or why it is not in the room
+	roles     map[string]string
+	subject   string
+	streamKey string // the last that it was told
+	wasOwner  bool
+	failures  []string // of its requests
 }
 
 func (c *cluster) client(password string) *client {
@@ -307,6 +310,10 @@ func (cl *client) take(st *stanza.Element) {
 			cl.ticket = e.Text
 		} else if e := st.Child("*", "subject"); e != nil {
 			cl.subject = e.Text
+		} else if e := st.Child("*", "json-message"); e != nil {
+			var status struct{ StreamKey string }
+			_ = json.Unmarshal([]byte(e.Text), &status)
+			cl.streamKey = cmp.Or(status.StreamKey, cl.streamKey)
 		}
 	case "presence":
 		if refusal != nil {

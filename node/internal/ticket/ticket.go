@@ -1,4 +1,4 @@
-// Package ticket encrypts and decrypts room tickets. Nodes store nothing about a room on disk, so only the tickets that
+// Package ticket encrypts and decrypts room tickets. Nodes store no room state on disk, so only the tickets that
 // its participants hold let a meeting survive a restart of all its nodes.
 //
 // # Protocol

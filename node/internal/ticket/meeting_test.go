@@ -1,0 +1,176 @@
+package ticket_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+)
+
+// newStreamKey makes or replaces the meeting's stream key.
+func (cl *client) newStreamKey() string {
+	cl.c.t.Helper()
+	before := cl.lastStreamKey()
+	cl.send(`<message to="broadcast.localhost" xmlns="jabber:client"><broadcast xmlns="urn:atoll:broadcast" action="replace-stream-key"/></message>`)
+	if time.Sleep(time.Second); cl.lastStreamKey() == before {
+		cl.c.t.Fatal("no new stream key")
+	}
+	return cl.lastStreamKey()
+}
+
+func (cl *client) lastStreamKey() string {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	return cl.streamKey
+}
+
+// cutOff separates the last node from the others. They notice within 5 s.
+func (c *cluster) cutOff(wait time.Duration) {
+	var all []simnet.Site
+	for _, m := range c.machines {
+		all = append(all, m.host)
+	}
+	c.network.Partition(all[:len(all)-1], all[len(all)-1:])
+	time.Sleep(wait)
+}
+
+func TestOldTicketUndoesNothing(t *testing.T) {
+	for name, between := range map[string]func(*cluster){"at once": func(*cluster) {}, "after a restart": (*cluster).restart} {
+		t.Run(name, func(t *testing.T) {
+			eachSize(t, func(t *testing.T, c *cluster) {
+				host := c.client("").join(0)
+				host.lock("coral")
+				host.newStreamKey()
+				outdated := host.copy()
+				key := host.newStreamKey()
+				host.leave()
+				between(c)
+				host = host.copy().join(1)
+				if c.want("moderator, not-authorized", host, c.client("").join(2)); host.lastStreamKey() != key {
+					t.Error("a reload has voided the key")
+				}
+				host.leave()
+				between(c)
+				if c.want("moderator", outdated.join(2)); outdated.lastStreamKey() != "" {
+					t.Error("a replaced key is back")
+				}
+				outdated.newStreamKey()
+				ended := outdated.copy()
+				outdated.request("owner", "<destroy/>")
+				between(c)
+				if c.want("moderator, participant", ended.join(0), c.client("").join(1)); ended.lastStreamKey() != "" {
+					t.Error("the key of an ended meeting is back")
+				}
+			})
+		})
+	}
+}
+
+func TestCrashRestoresOnlyTheLatestKey(t *testing.T) {
+	inCluster(t, 1, func(t *testing.T, c *cluster) {
+		host := c.client("").join(0)
+		key := host.newStreamKey()
+		c.restart()
+		if host = host.copy().join(0); host.lastStreamKey() != key {
+			t.Error("the crash has voided the key")
+		}
+		outdated := host.copy()
+		host.newStreamKey()
+		c.restart()
+		if outdated.join(0).lastStreamKey() != "" {
+			t.Error("a replaced key is back")
+		}
+	})
+}
+
+func TestInterruptedMeetingTakesItsRoomBack(t *testing.T) {
+	for name, comeBack := range map[string]func(*client, int){"session": (*client).resume, "ticket": func(cl *client, at int) { cl.join(at) }} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 3, func(t *testing.T, c *cluster) {
+				time.Sleep(room.RestoreWindow)
+				host, guest := c.client("").join(0), c.client("").join(0)
+				host.newStreamKey()
+				c.kill(c.machines[0])
+				time.Sleep(40 * time.Second)
+				stranger := c.client("").join(1)
+				stranger.lock("mine")
+				comeBack(host, 2)
+				comeBack(guest, 1)
+				time.Sleep(5 * time.Second)
+				c.want("moderator, participant, participant, participant", host, guest, stranger, c.client("").join(1))
+				if stranger.lastStreamKey() != "" {
+					t.Error("the stranger was told the meeting's key")
+				}
+			})
+		})
+	}
+}
+
+func TestLockOutlastsAVisitToAnInterruptedMeeting(t *testing.T) {
+	inCluster(t, 3, func(_ *testing.T, c *cluster) {
+		host, guest := c.client("").join(0), c.client("").join(0)
+		host.lock("coral")
+		c.kill(c.machines[0])
+		time.Sleep(10 * time.Second)
+		guest.join(1).leave()
+		c.want("not-authorized", c.client("").join(2))
+		host.resume(2)
+		c.want("moderator, not-authorized", host, c.client("").join(1))
+	})
+}
+
+func TestHostReloadsIntoAProvisionalMeeting(t *testing.T) {
+	inCluster(t, 3, func(_ *testing.T, c *cluster) {
+		time.Sleep(room.RestoreWindow)
+		c.cutOff(5 * time.Second)
+		host, guest := c.client("").join(0), c.client("").join(1)
+		host.lock("coral")
+		stranger := c.client("").join(2)
+		time.Sleep(mesh.LookupTimeout)
+		host.leave()
+		c.want("moderator, participant", stranger, host.join(2))
+		c.network.Heal()
+		time.Sleep(20 * time.Second)
+		c.want("moderator, participant, status 307", host, guest, stranger)
+	})
+}
+
+// The guest stands in at a node that has only the directory's copy, and has never heard of the others.
+func TestStandInAtACutOffNodeRemovesNobody(t *testing.T) {
+	for name, act := range map[string]func(*client){
+		"password": func(cl *client) { cl.lock("mine") },
+		"end":      func(cl *client) { cl.request("owner", "<destroy/>") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 3, func(_ *testing.T, c *cluster) {
+				host, guest, other := c.client("").join(0), c.client("").join(0), c.client("").join(1)
+				guest.leave()
+				c.cutOff(5 * time.Second)
+				act(guest.join(2))
+				c.network.Heal()
+				guest.join(2)
+				time.Sleep(20 * time.Second)
+				c.want("moderator, participant, participant", host, other, guest)
+			})
+		})
+	}
+}
+
+// The link outlasts the cut, and delivers what was written meanwhile.
+func TestStandInCannotEndAMeetingThatItHasNotSeen(t *testing.T) {
+	inCluster(t, 3, func(_ *testing.T, c *cluster) {
+		host, guest := c.client("").join(0), c.client("").join(0)
+		guest.leave()
+		c.cutOff(0)
+		guest.join(2)
+		time.Sleep(7 * time.Second)
+		c.want("moderator", guest)
+		guest.send(`<message to="endconference.localhost" xmlns="jabber:client"><end_conference/></message>`)
+		time.Sleep(time.Second)
+		c.network.Heal()
+		time.Sleep(20 * time.Second)
+		c.want("moderator, participant", host, guest)
+	})
+}
