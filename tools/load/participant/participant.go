@@ -49,7 +49,8 @@ type Config struct {
 	Muted bool
 	// Old does not know of ICE restarts that the server asks for, as all clients before August 2026.
 	Old bool
-	// IgnoreStaleAcks keeps the socket open when the node's XEP-0198 counter decreases, as that of release e9af3c33 can after a join.
+	// IgnoreStaleAcks goes on, as the page does, when the XEP-0198 counter of the node decreases: after a resumption beyond a
+	// partition, or after a join at release e9af3c33.
 	IgnoreStaleAcks bool
 	// NoWebSocket never opens the bridge channel's WebSocket, as behind a proxy that blocks it, and accepts an offer of SCTP. Without
 	// it, the participant declines SCTP.

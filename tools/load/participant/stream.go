@@ -25,8 +25,6 @@ const (
 // ErrDenied says that a node answered <failed/>, as it does when it cannot find the session to resume.
 var ErrDenied = errors.New("denied")
 
-var errStaleAck = errors.New("the counter has decreased")
-
 var limits = stanza.Limits{Bytes: 1 << 20, Depth: 64, Attributes: 128, Elements: 8192, Namespaces: 2048}
 
 // Stream is an XMPP client stream over WebSocket (RFC 7395) with stream management (XEP-0198).
@@ -243,7 +241,7 @@ func (s *Stream) handle(ctx context.Context, raw []byte, st *stanza.Element) {
 		s.mu.Unlock()
 		s.write(ctx, fmt.Sprintf(`<a h="%d" xmlns="%s"/>`, h, nsSM))
 	case "a":
-		if err := s.ack(st.Attr("h")); err != nil && !(s.ignoreStaleAcks && errors.Is(err, errStaleAck)) {
+		if err := s.ack(st.Attr("h")); err != nil {
 			_ = s.ws.CloseNow()
 		}
 	case "iq", "message", "presence":
@@ -271,7 +269,10 @@ func (s *Stream) ack(value string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if int32(h-s.acked) < 0 {
-		return fmt.Errorf("%w: h=%d after h=%d", errStaleAck, h, s.acked)
+		if s.ignoreStaleAcks {
+			return nil
+		}
+		return fmt.Errorf("the counter has decreased: h=%d after h=%d", h, s.acked)
 	}
 	if n := h - s.acked; n > uint32(len(s.unacked)) {
 		return fmt.Errorf("h=%d acknowledges more than the %d sent", h, s.sent)

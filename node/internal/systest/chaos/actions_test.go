@@ -33,10 +33,7 @@ var actions = slices.Concat(sourceActions, []action{
 	{"sends NACKs", 8, func(_ *world, c *client) { c.change(func(i *intent) { i.nackUntil = time.Now().Add(5 * time.Second) }) }},
 	{"chats", 2, func(_ *world, c *client) { c.say(fmt.Sprint("at ", time.Now().UnixNano())) }},
 	{"reloads", 1, func(_ *world, c *client) { c.change(func(i *intent) { i.reload = true }) }},
-	{"resumes", 2, func(w *world, c *client) {
-		at := w.machines[w.random.IntN(nodeCount)].socket()
-		c.change(func(i *intent) { i.resumeAt = at })
-	}},
+	{"resumes", 2, (*world).resumeAnywhere},
 })
 
 func (w *world) act() {
@@ -68,7 +65,7 @@ func (w *world) join() {
 	c := w.newClient(w.machines[w.random.IntN(nodeCount)])
 	c.plain = w.random.IntN(5) == 0
 	c.intent.microphone, c.intent.camera = w.random.IntN(4) > 0, w.random.IntN(4) > 0
-	if w.random.IntN(5) == 0 {
+	if w.random.IntN(5) == 0 && w.joined > 1 {
 		c.room = "small"
 	}
 	w.running.Go(c.run)
@@ -85,7 +82,7 @@ func (w *world) newClient(home *machine) *client {
 }
 
 func (w *world) leave(c *client) {
-	if len(w.clients) > minClients {
+	if len(w.clients) > minClients && c != w.founding.witness {
 		w.clients = slices.DeleteFunc(w.clients, func(other *client) bool { return other == c })
 		c.hangUp()
 	}

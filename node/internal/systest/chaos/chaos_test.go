@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"flag"
-	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
@@ -28,34 +27,42 @@ const (
 )
 
 func TestChaos(t *testing.T) {
-	for _, seed := range seeds() {
-		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			inWorld(t, seed, func(w *world) { play(w, seed) })
-		})
-	}
+	playSeeds(t, seeds(8, 100), func(t *testing.T, seed uint64) excuses {
+		return inWorld(t, seed, func(w *world) { play(w, seed) })
+	})
 }
 
-// inWorld runs f on a new cluster, in virtual time. The nodes have further flags.
-func inWorld(t *testing.T, seed uint64, f func(*world), flags ...string) {
+// inWorld runs f on a new cluster of three nodes, in virtual time. The nodes have further flags.
+func inWorld(t *testing.T, seed uint64, f func(*world), flags ...string) excuses {
+	t.Helper()
+	return inCluster(t, seed, topology{nodeCount, 10 * time.Millisecond, 128 * time.Millisecond}, f, flags...)
+}
+
+func inCluster(t *testing.T, seed uint64, cluster topology, f func(*world), flags ...string) excuses {
 	t.Helper()
 	// Virtual time runs one instant after the other: a second processor only adds wake-ups.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	cryptotest.SetGlobalRandom(t, seed) // node names decide who is standby and sequencer
+	used := excuses{}
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, seed, flags)
+		w := newWorld(t, seed, cluster, flags)
+		w.excuses = used
 		defer w.close()
 		f(w)
 	})
+	used.check(t, 1)
+	return used
 }
 
-func seeds() (all []uint64) {
+// seeds returns those that the flags name, or else some fixed ones, or in the long tier some random ones.
+func seeds(fixed, random uint64) (all []uint64) {
 	first, n := max(*seedFlag, 1), max(*seedsFlag, 1)
 	if *seedFlag == 0 && *seedsFlag == 0 {
-		if !tier.Long() {
-			return []uint64{1, 2, 3, 4, 5, 6, 7, 8}
+		n = fixed
+		if tier.Long() {
+			first, n = uint64(rand.Uint32()), random
 		}
-		first, n = uint64(rand.Uint32()), 100
 	}
 	for k := range n {
 		all = append(all, first+k)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
@@ -28,16 +29,18 @@ type client struct {
 	w          *world
 	name, room string
 	host       *simnet.Host
-	plain      bool   // without SSRC rewriting
-	password   string // typed when the room asks for it; belongs to run
-	home       string // the node to try first; belongs to run
+	plain      bool                    // without SSRC rewriting
+	stranger   bool                    // does not know the password, and no moderator admits it
+	password   string                  // typed when the room asks for it; belongs to run
+	home       string                  // the node to try first; belongs to run
+	machine    atomic.Pointer[machine] // where its socket was last
 
-	mu       sync.Mutex
-	intent   intent
-	outbox   []string
-	ticket   string
-	reloaded bool
-	session  *session // nil between two sessions
+	mu      sync.Mutex
+	intent  intent
+	outbox  []string
+	ticket  string
+	refused bool     // by a password or a lobby
+	session *session // nil between two sessions
 }
 
 func (c *client) logf(format string, args ...any) {
@@ -95,7 +98,7 @@ func (c *client) nodes() []string {
 
 func (c *client) run() {
 	for attempt := 0; !c.wants().gone; attempt++ {
-		at := c.nodes()[attempt%nodeCount]
+		at := c.nodes()[attempt%len(c.w.machines)]
 		s, err := c.enter(at)
 		if err != nil {
 			c.logf("cannot join at %s: %s", at, cause(err))
@@ -106,6 +109,7 @@ func (c *client) run() {
 			continue
 		}
 		c.home, attempt = at, -1
+		c.machine.Store(c.w.machineAt(at))
 		c.setSession(s)
 		c.logf("is in %s at %s (plain: %v)", c.room, at, c.plain)
 		s.attend()

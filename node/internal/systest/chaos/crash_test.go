@@ -261,6 +261,7 @@ func TestSenderVisitsForHalfASecond(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		a, b := w.machines[0], w.machines[1]
 		sender := w.meeting(a, b)[0]
+		w.noteFounders(false)
 		sender.c.change(func(i *intent) { i.microphone, i.camera = true, true })
 		time.Sleep(2 * time.Second)
 		sender.resumeAt(b)
@@ -323,6 +324,7 @@ func TestJoinDuringADrain(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		a := w.machines[0]
 		w.meeting(a, w.machines[1])
+		w.noteFounders(false)
 		c := w.newClient(a)
 		w.running.Go(c.run)
 		time.Sleep(100 * time.Millisecond)

@@ -12,8 +12,8 @@
 //
 //   - every roster lists exactly the participants of its room, with their mute state, and shows the same single
 //     moderator;
-//   - the first moderator still has that role, even after reloads and restarts, and a locked room still requires its
-//     password (rights_test.go);
+//   - the first moderator still has that role unless it has hung up, even after reloads and restarts, and a locked room
+//     still requires its password (rights_test.go);
 //   - every participant receives each unmuted microphone, and each video that it requested at the requested height, on
 //     the SSRCs that were signalled to it;
 //   - a NACK is answered, and a chat message reaches every participant exactly once;
@@ -31,11 +31,22 @@
 // TestRecordingChaos (recording_test.go) runs them on a recorded meeting. Everybody must know of the recording, and it
 // must end as one file of about the meeting's length, without spares.
 //
-// crash_test.go injects single failures at chosen moments. hosting_test.go plays single scenarios of the modules.
+// TestAccessChaos (access_test.go) runs a locked meeting on ten nodes with round trips of 10 to 280 ms. It adds
+// partitions between nodes and outages of a node together with its clients, and a fault lasts up to 70 s. Two strangers
+// try one node after the other. They, and guests who stand in for the host, use every moderator's role that they get. An
+// oracle checks each stanza, bridge message and RTP packet against its receiver's right to it (oracle_test.go). In the
+// end the host alone moderates, all members hear each other, and the lock holds. The package uses nothing that release
+// e9af3c33 lacks, so a copy of it shows which faults it finds there.
+//
+// Where a check accepts a lost session, a lingering participant or an early entry, it names an excuse. Excuses are
+// counted, and have a budget for each run and for a series of seeds (excuses_test.go).
+//
+// crash_test.go and recall_test.go inject single failures at chosen moments, and partition_test.go single partitions.
+// hosting_test.go plays single scenarios of the modules.
 //
 // A new feature adds its actions to the table in actions_test.go and its invariants to check_test.go.
 //
-//	go test ./node/internal/systest/chaos                        the fixed seeds; with -tags long, 100 random ones
+//	go test ./node/internal/systest/chaos                        the fixed seeds; with -tags long, 100 or 300 random ones
 //	go test ./node/internal/systest/chaos -chaos.seeds=500       seeds 1 to 500
 //	go test ./node/internal/systest/chaos -chaos.seed=7 -v       one seed, with the log of nodes and clients
 //

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/standby"
+	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
 // fault is what happens to one node, after a pause since the previous fault ended.
@@ -39,10 +42,9 @@ var faultKinds = []struct {
 
 // planFaults draws the faults of one storm. The pauses let a node join the cluster before the next one fails.
 func planFaults(random *rand.Rand) (plan []fault) {
-	between := func(from, to time.Duration) time.Duration { return from + time.Duration(random.Int64N(int64(to-from))) }
 	for left := stormTime; ; {
 		f := fault{
-			pause: between(4*time.Second, 8*time.Second), lasts: between(500*time.Millisecond, 8*time.Second),
+			pause: between(random, 4*time.Second, 8*time.Second), lasts: between(random, 500*time.Millisecond, 8*time.Second),
 			machine: random.IntN(nodeCount), kind: random.IntN(len(faultKinds)),
 		}
 		if left -= f.pause + f.lasts; left < 0 {
@@ -65,17 +67,39 @@ func (w *world) inflict(plan []fault) {
 			w.logf("== over")
 			continue
 		}
-		m, kind := w.machines[f.machine], faultKinds[f.kind]
+		m := w.machines[f.machine]
 		if f.atSequencer {
 			m = cmp.Or(w.sequencer(), m)
 		}
-		w.logf("== %s %s for %v", m.name, kind.name, f.lasts.Round(time.Millisecond))
-		if down := kind.inflict(w, m, f.lasts); down && !f.final {
-			m.host.Open()
-			w.boot(m)
-		}
-		w.logf("== over")
+		w.fail(m, f)
 	}
+}
+
+func (w *world) fail(m *machine, f fault) {
+	kind := faultKinds[f.kind]
+	w.logf("== %s %s for %v", m.name, kind.name, f.lasts.Round(time.Millisecond))
+	if down := kind.inflict(w, m, f.lasts); down && !f.final {
+		m.host.Open()
+		w.boot(m)
+	}
+	w.logf("== over")
+}
+
+// blackout takes a node's power, and the network of the members who use it. The node stays down for another lag.
+// Without one it is back first, and the standbys then drop its outdated records.
+func (w *world) blackout(m *machine, lasts, lag time.Duration) {
+	w.logf("== %s and its clients are offline for %v", m.name, lasts.Round(time.Millisecond))
+	for _, c := range w.clients {
+		if c.machine.Load() == m {
+			c.host.Stall()
+			time.AfterFunc(lasts, c.host.Wake)
+			if s := c.current(); s != nil && (lasts > time.Minute-resumeTimeout || lag == 0 && lasts > standby.Repeat-standbyDelay) {
+				s.expires.Store(true)
+			}
+		}
+	}
+	w.crash(m, m.host.Close, lasts+lag)
+	w.logf("== over")
 }
 
 // sequencer returns the machine whose node finds itself the sequencer of the large room, or nil.
@@ -145,6 +169,38 @@ func (w *world) restart(orderly bool, lasts time.Duration) {
 	}
 }
 
+// partition cuts the links between some nodes and all others. Clients still reach every node.
+func (w *world) partition(side ...*machine) {
+	var one, other []simnet.Site
+	names := ""
+	for _, m := range w.machines {
+		if slices.Contains(side, m) {
+			one, names = append(one, m.host), names+m.name
+		} else {
+			other = append(other, m.host)
+		}
+	}
+	w.logf("== %s cut off", names)
+	w.network.Partition(one, other)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.split = true
+}
+
+func (w *world) heal() {
+	w.logf("== healed")
+	w.network.Heal()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.split, w.healed = false, time.Now()
+}
+
+func (w *world) splitSince(since time.Time) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.split || w.healed.After(since)
+}
+
 // outage is the moment at which a machine went out of service.
 type outage struct {
 	machine *machine // nil: all of them
@@ -163,9 +219,11 @@ func (w *world) anyOutage(matches func(outage) bool) bool {
 	return slices.ContainsFunc(w.outages, matches)
 }
 
-// failedAround reports whether a node went out of service within d of a moment.
-func (w *world) failedAround(at time.Time, d time.Duration) bool {
-	return w.anyOutage(func(o outage) bool { return o.at.Sub(at).Abs() <= d })
+// failedAround reports whether a node with one of the socket URLs went out of service within standbyDelay of a moment.
+func (w *world) failedAround(at time.Time, sockets ...string) bool {
+	return w.anyOutage(func(o outage) bool {
+		return o.machine != nil && slices.Contains(sockets, o.machine.socket()) && o.at.Sub(at).Abs() <= standbyDelay
+	})
 }
 
 // failedSince reports whether the node with a socket URL went out of service after a moment.

@@ -127,19 +127,11 @@ func TestHostAdmitsAGuestAtAnotherNode(t *testing.T) {
 	})
 }
 
-func (w *world) isolate(alone *machine) {
-	for _, m := range w.machines {
-		if m != alone {
-			w.network.Partition([]simnet.Site{alone.host}, []simnet.Site{m.host})
-		}
-	}
-}
-
 // stranger joins with a client that does only what the test tells it.
 func (w *world) stranger(at *machine, cfg participant.Config) *participant.Participant {
 	w.t.Helper()
 	cfg.URL, cfg.Domain, cfg.Room, cfg.Network = at.socket()+"/xmpp-websocket", "localhost", "large", clientNetwork{w.intruder}
-	ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 	defer cancel()
 	p, err := participant.Join(ctx, cfg)
 	if err != nil {
@@ -153,21 +145,21 @@ func TestLobbyStaysShutInAPartition(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
 				w.hostedMeeting(w.machines...)
-				w.isolate(w.machines[alone])
+				w.partition(w.machines[alone])
 				w.intrudeFor(80 * time.Second)
-				w.network.Heal()
+				w.heal()
 				w.intrudeFor(20 * time.Second)
 			})
 		})
 	}
 }
 
-// A node that is cut off and has none of the participants takes the room for a new one.
+// A node that is cut off and has none of the participants opens a provisional meeting, once its copy of the room has expired.
 func TestLobbyRemovesWhoOpenedTheRoomInAPartition(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		all := w.hostedMeeting(w.machines[0], w.machines[1])
-		w.isolate(w.machines[2])
-		time.Sleep(time.Minute)
+		w.partition(w.machines[2])
+		time.Sleep(2 * time.Minute)
 		p := w.stranger(w.machines[2], participant.Config{
 			Name:  "intruder",
 			OnRTP: func(*rtp.Header, []byte, time.Time) { w.errorf("the intruder gets media") },
@@ -181,7 +173,7 @@ func TestLobbyRemovesWhoOpenedTheRoomInAPartition(t *testing.T) {
 		})
 		defer p.Leave()
 		time.Sleep(10 * time.Second)
-		w.network.Heal()
+		w.heal()
 		time.Sleep(20 * time.Second)
 		if _, present := p.State().Occupants[p.Endpoint()]; present {
 			t.Error("the intruder stays in the room")

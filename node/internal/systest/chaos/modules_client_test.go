@@ -165,6 +165,9 @@ func (s *session) moderate(draw uint32) {
 
 // serveLobby admits everybody but the intruder, whom it denies.
 func (s *session) serveLobby() {
+	if o := s.c.w.access; o != nil && (s.c.stranger || !o.lock.isLobby()) {
+		return
+	}
 	s.mu.Lock()
 	joins, knocks := s.modules.moderator && !s.modules.inLobby, s.modules.knocks
 	s.modules.inLobby, s.modules.knocks = s.modules.inLobby || joins, nil
@@ -175,10 +178,10 @@ func (s *session) serveLobby() {
 	for _, knock := range knocks {
 		_, nick, _ := strings.Cut(knock.Attr("from"), "/")
 		switch name := knock.Child("*", "nick").Text; {
-		case name == "intruder" && nick[0] < '8':
+		case strings.HasPrefix(name, "intruder") && nick[0] < '8':
 			s.Stream().Send(`<iq to="large@lobby.localhost" type="set" id="deny" xmlns="jabber:client">` +
 				`<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="` + nick + `" role="none"/></query></iq>`)
-		case name != "intruder":
+		case !strings.HasPrefix(name, "intruder"):
 			s.c.logf("admits %s", name)
 			s.tell(mainRoom, `<x xmlns="`+nsUser+`"><invite to="`+knock.Child(nsUser, "x").Child(nsUser, "item").Attr("jid")+`"/></x>`)
 		}

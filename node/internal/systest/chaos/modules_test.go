@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -21,11 +20,9 @@ const (
 
 // TestModulesChaos is the storm for the room modules: a meeting with a lobby, breakout rooms, polls and moderation.
 func TestModulesChaos(t *testing.T) {
-	for _, seed := range seeds() {
-		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			inWorld(t, seed, func(w *world) { playModules(w, seed) })
-		})
-	}
+	playSeeds(t, seeds(8, 100), func(t *testing.T, seed uint64) excuses {
+		return inWorld(t, seed, func(w *world) { playModules(w, seed) })
+	})
 }
 
 var moduleActions = []action{
@@ -40,10 +37,7 @@ var moduleActions = []action{
 	}},
 	{"invites somebody", 1, func(w *world, _ *client) { w.joinModules(w.machines[w.random.IntN(nodeCount)]) }},
 	{"reloads", 1, func(_ *world, c *client) { c.change(func(i *intent) { i.reload = c.ticket != "" }) }},
-	{"resumes", 1, func(w *world, c *client) {
-		at := w.machines[w.random.IntN(nodeCount)].socket()
-		c.change(func(i *intent) { i.resumeAt = at })
-	}},
+	{"resumes", 1, (*world).resumeAnywhere},
 }
 
 const maxModuleClients = 6
@@ -70,6 +64,7 @@ func (w *world) hostedMeeting(at ...*machine) (all []*session) {
 		time.Sleep(200 * time.Millisecond)
 	}
 	time.Sleep(time.Second)
+	w.noteFounders(false)
 	host := all[0]
 	host.must(mainRoom, lobbyForm(true))
 	host.must("breakout.localhost", breakoutRequest("add", `subject="one"`))
@@ -134,7 +129,9 @@ func (w *world) intrude(ctx context.Context, roams bool) {
 		if err != nil {
 			continue
 		}
-		if !excused() {
+		if excused() {
+			w.excuse(beforeRestore)
+		} else {
 			w.errorf("the intruder has passed the lobby at %s", m.name)
 		}
 		w.expelled(ctx, p)

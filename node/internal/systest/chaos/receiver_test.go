@@ -51,6 +51,18 @@ func (r *receiver) silence() time.Duration {
 	return time.Since(r.heard)
 }
 
+// audible returns how many audio sources are arriving.
+func (r *receiver) audible() (n int) {
+	r.lock.Lock()
+	defer r.lock.Unlock()
+	for _, t := range r.tracks {
+		if !t.video && time.Since(t.lastArrival) < time.Second {
+			n++
+		}
+	}
+	return n
+}
+
 func (r *receiver) onJingle(jingle *stanza.Element) {
 	r.lock.Lock()
 	defer r.lock.Unlock()

@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -24,15 +22,10 @@ const (
 
 // TestRecordingChaos is the storm in a room that a rule records.
 func TestRecordingChaos(t *testing.T) {
-	all := seeds()
-	if !tier.Long() && *seedsFlag == 0 {
-		all = all[:min(len(all), 2)] // mixing audio takes real CPU time
-	}
-	for _, seed := range all {
-		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			inWorld(t, seed, func(w *world) { playRecording(w, seed) }, "--record", "large")
-		})
-	}
+	// Mixing audio takes real CPU time.
+	playSeeds(t, seeds(2, 100), func(t *testing.T, seed uint64) excuses {
+		return inWorld(t, seed, func(w *world) { playRecording(w, seed) }, "--record", "large")
+	})
 }
 
 func playRecording(w *world, seed uint64) {
@@ -48,7 +41,7 @@ func playRecording(w *world, seed uint64) {
 	}
 	w.actions = slices.DeleteFunc(slices.Clone(actions), func(a action) bool { return a.name == "invites somebody" || seed%2 == 0 && a.name == "resumes" })
 	time.Sleep(3 * time.Second)
-	w.noteFounders(false)
+	w.noteFounders(seed%4 >= 2)
 
 	faults := planFaults(rand.New(rand.NewPCG(seed, 1)))
 	w.running.Go(func() { w.inflict(faults) })

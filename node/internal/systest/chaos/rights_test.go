@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,18 +19,21 @@ type founding struct {
 	members   []*client
 	moderator *client
 	locked    bool
-	// tied says that another joined in the same millisecond as the moderator. Either may come first after a reload.
-	tied bool
+	// witness never hangs up, so that the meeting goes on and checkRights has a password or a moderator to check.
+	witness *client
+}
+
+func passwordForm(secret string) string {
+	return `<query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit">` +
+		`<field var="FORM_TYPE"><value>http://jabber.org/protocol/muc#roomconfig</value></field>` +
+		`<field var="muc#roomconfig_roomsecret"><value>` + secret + `</value></field></x></query>`
 }
 
 func lacksPassword(err error) bool { return strings.Contains(err.Error(), "<not-authorized") }
 
 // takeReload reports whether the person has asked for a reload since the last call.
 func (c *client) takeReload() (asked bool) {
-	c.change(func(i *intent) {
-		asked, i.reload = i.reload, false
-		c.reloaded = c.reloaded || asked
-	})
+	c.change(func(i *intent) { asked, i.reload = i.reload, false })
 	return asked
 }
 
@@ -47,40 +49,22 @@ func (w *world) noteFounders(lock bool) {
 			w.founding.moderator = c
 		}
 	}
-	if w.founding.moderator == nil {
-		return
+	f := &w.founding
+	if f.moderator == nil {
+		w.t.Fatalf("none of %d founders moderates", len(f.members))
 	}
-	s := w.founding.moderator.current()
-	w.founding.tied = slices.ContainsFunc(w.founding.members, func(c *client) bool {
-		return c != s.c && c.current().joined.Sub(s.joined).Abs() < time.Millisecond
-	})
-	if !lock {
-		return
+	f.witness, f.locked = f.moderator, lock
+	if lock {
+		f.witness = f.members[len(f.members)-1]
+		f.moderator.current().must(mainRoom, passwordForm(password))
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
-	defer cancel()
-	if _, err := s.Stream().Request(ctx, s.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit">`+
-		`<field var="FORM_TYPE"><value>http://jabber.org/protocol/muc#roomconfig</value></field>`+
-		`<field var="muc#roomconfig_roomsecret"><value>`+password+`</value></field></x></query>`); err != nil {
-		s.errorf("cannot lock the room: %v", err)
-	}
-	w.founding.locked = true
 }
 
-// checkRights wants the password and the moderator of the first meeting, if one of its founders has stayed all the time.
+// checkRights wants the meeting's password, and its first moderator unless that has hung up.
 func (w *world) checkRights() {
 	f := w.founding
-	if !slices.ContainsFunc(f.members, func(c *client) bool {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		return !c.reloaded && !c.intent.gone
-	}) {
-		return
-	}
-	if c := f.moderator; c != nil && !c.wants().gone && !f.tied {
-		if s := c.current(); s != nil {
-			s.wantRole(s, "moderator")
-		}
+	if s := f.moderator.current(); !f.moderator.wants().gone {
+		s.wantRole(s, "moderator")
 	}
 	for _, m := range w.machines {
 		if f.locked && m.process != nil {

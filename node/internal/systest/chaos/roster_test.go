@@ -91,6 +91,9 @@ func (s *session) moderatorsAmong(all []*session) (names []string) {
 // checkModerator wants one moderator among those who are in a room, the same for all of them. A restored room may still wait for its own.
 func checkModerator(all []*session) {
 	want, waits := all[0].moderatorsAmong(all), all[0].c.w.restartedSince(time.Now().Add(-moderatorWait))
+	if len(want) == 0 && waits {
+		all[0].c.w.excuse(moderatorIsLate)
+	}
 	for _, s := range all {
 		if got := s.moderatorsAmong(all); len(got) > 1 || len(got) == 0 && !waits || !slices.Equal(got, want) {
 			s.errorf("shows the moderators %v, %s shows %v", got, all[0].c.name, want)

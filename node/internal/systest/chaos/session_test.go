@@ -7,12 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
@@ -37,10 +40,12 @@ type session struct {
 	*participant.Participant
 	c *client
 	*receiver
-	sender *sender
-	joined time.Time
+	sender     *sender
+	ticketless bool
+	readmitted sync.Once
 
 	channelOpened, thrownOut atomic.Bool
+	expires                  atomic.Bool // its client is offline for longer than it lasts
 
 	mu        sync.Mutex
 	presence  map[string]string // SourceInfo by endpoint
@@ -67,24 +72,35 @@ func (c *client) enter(at string) (*session, error) {
 	c.mu.Lock()
 	ticket := c.ticket
 	c.mu.Unlock()
+	s.ticketless = ticket == ""
 	cfg := participant.Config{
 		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
 		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: clientNetwork{c.host}, SSRCs: ownSSRCs,
-		OnRTP: s.onRTP, OnStanza: s.onStanza, OnRaw: s.onRaw,
-		OnBridge:  func(raw []byte) { s.trace("reads", raw); s.sender.onBridge(raw) },
+		OnStanza: s.onStanza, OnRaw: s.onRaw,
+		OnRTP:     func(h *rtp.Header, packet []byte, at time.Time) { s.audit("media", packet); s.onRTP(h, packet, at) },
+		OnBridge:  func(raw []byte) { s.trace("reads", raw); s.audit("bridge message", raw); s.sender.onBridge(raw) },
 		OnRTCP:    func(compound []byte) { s.touch(); s.sender.onRTCP(compound) },
 		OnChannel: func() { s.c.w.logf("%s has a bridge channel", c.name); s.channelOpened.Store(true) },
 	}
 	if c.plain {
 		cfg.Features = slices.DeleteFunc(slices.Clone(participant.Features), func(f string) bool { return strings.Contains(f, "ssrc-rewriting") })
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
+	timeout := resumeTimeout
+	if c.w.access != nil {
+		timeout = joinTimeout
+		// The standby beyond a partition has an old counter, which the page ignores. The field is set by name so that the
+		// package also builds in releases without it.
+		if field := reflect.ValueOf(&cfg).Elem().FieldByName("IgnoreStaleAcks"); field.IsValid() {
+			field.SetBool(true)
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	var err error
 	if s.Participant, err = participant.Join(ctx, cfg); err != nil && s.endpoint != "" {
 		c.w.vanished(s.endpoint) // the node may have let it in
 	}
-	s.joined, s.arrived, s.pinged = time.Now(), time.Now(), time.Now()
+	s.arrived, s.pinged = time.Now(), time.Now()
 	return s, err
 }
 
@@ -108,6 +124,10 @@ func (s *session) onRaw(sent bool, message []byte) {
 	}
 	if m := boundJID.FindSubmatch(message); m != nil && !sent {
 		s.endpoint = string(m[1])
+		s.c.w.access.register(s)
+	}
+	if !sent {
+		s.audit("stanza", message)
 	}
 	if text := string(message); !sent && strings.HasPrefix(text, "<stream:error") {
 		s.c.w.logf("%s gets %s", s.c.name, text)
@@ -147,7 +167,11 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 		return
 	}
 	if returned := s.roster.update(nick, st); returned && s.c.w.hosted == nil { // there they come back from breakout rooms
-		s.c.w.errorf("%s sees %s leave and come again", s.c.name, nick)
+		if s.ticketless && s.c.w.restartedSince(time.Now().Add(-restoreTime)) {
+			s.readmitted.Do(func() { s.c.w.excuse(beforeRestore) }) // each node admits its occupants to the restored meeting
+		} else {
+			s.c.w.errorf("%s sees %s leave and come again", s.c.name, nick)
+		}
 	}
 	if info := st.Child("jabber:client", "SourceInfo"); info != nil {
 		s.presence[nick] = info.Text
@@ -172,6 +196,9 @@ func (s *session) attend() {
 	for ; !s.c.wants().gone && !s.c.takeReload(); time.Sleep(pollInterval) {
 		if s.thrownOut.Load() {
 			s.lose("is thrown out")
+			if s.c.w.access != nil && !s.c.stranger { // a removed member does not come back by itself
+				s.c.hangUp()
+			}
 			return
 		}
 		if !s.online() && !s.resume() {
@@ -187,25 +214,42 @@ func (s *session) attend() {
 	left, confirmed := time.Now(), s.thrownOut.Load()
 	s.c.w.running.Go(func() {
 		time.Sleep(standbyDelay)
-		if !confirmed || s.c.w.failedAround(left, standbyDelay) {
-			s.c.w.vanished(s.Endpoint())
-		} else {
-			s.c.w.saidGoodbye(s.Endpoint(), left)
+		switch w := s.c.w; {
+		case !confirmed, w.splitSince(left.Add(-mergeTime)):
+			w.vanished(s.Endpoint())
+		case w.failedAround(left, s.at):
+			w.excuse(goodbyeLost)
+			w.vanished(s.Endpoint())
+		default:
+			w.saidGoodbye(s.Endpoint(), left)
 		}
 	})
 }
 
-// lose ends a session that cannot go on. That is a fault, unless its person has left, it had no standby yet, all nodes went down, it
-// got in without the password before the room was restored, or two nodes failed before a client without media noticed the first.
+// lose ends a session that cannot go on. For a member who has not left, that is a fault or needs an excuse.
 func (s *session) lose(how string) {
-	w := s.c.w
-	intruded := s.thrownOut.Load() && s.c.password == "" && w.restartedSince(s.arrived.Add(-maxRosterDelay))
+	w, removed := s.c.w, s.thrownOut.Load()
 	s.mu.Lock()
 	unaware := w.hosted != nil && s.transport == nil && w.outagesSince(s.lastHeard) > 1
 	s.mu.Unlock()
-	if s.c.wants().gone || w.failedAround(s.arrived, standbyDelay) || w.restartedSince(s.arrived) || intruded || unaware {
-		s.c.logf("%s", how)
-	} else {
+	s.c.logf("%s", how)
+	switch {
+	case s.c.wants().gone, s.c.stranger:
+	case w.restartedSince(s.arrived):
+		w.excuse(allRestarted)
+	case removed && s.c.password == "" && w.restartedSince(s.arrived.Add(-maxRosterDelay)):
+		w.excuse(beforeRestore)
+	case removed:
+		s.errorf("%s", how)
+	case w.failedAround(s.arrived, s.at, s.c.home):
+		w.excuse(noStandbyYet)
+	case s.expires.Load():
+		w.excuse(sessionExpired)
+	case w.splitSince(time.Now().Add(-maxResumeDenied * resumeTimeout)):
+		w.excuse(sessionCutOff)
+	case unaware:
+		w.excuse(missedFailures)
+	default:
 		s.errorf("%s", how)
 	}
 	s.c.w.vanished(s.Endpoint())
@@ -252,12 +296,13 @@ func (s *session) resume() bool {
 			return false
 		}
 		time.Sleep(100 * time.Millisecond)
-		at := s.c.nodes()[attempt%nodeCount]
+		at := s.c.nodes()[attempt%len(s.c.w.machines)]
 		ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
 		err := s.Stream().Resume(ctx, at+"/xmpp-websocket")
 		cancel()
 		if err == nil {
 			s.c.logf("has resumed at %s", at)
+			s.c.machine.Store(s.c.w.machineAt(at))
 			if s.silent() {
 				s.reinvite = time.Now().Add(restartTimeout)
 				if at == s.c.home {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -23,6 +24,18 @@ import (
 
 const nodeCount = 3
 
+// topology is the size of a cluster and the range of the round trips between its nodes.
+type topology struct {
+	nodes          int
+	minRTT, maxRTT time.Duration
+}
+
+// delay draws the one-way delay of a link, in whole milliseconds.
+func (t topology) delay(random *rand.Rand) time.Duration {
+	steps := int((t.maxRTT-t.minRTT).Milliseconds()/2) + 1
+	return t.minRTT/2 + time.Duration(random.IntN(steps))*time.Millisecond
+}
+
 // world is one cluster and its clients.
 type world struct {
 	t          *testing.T
@@ -32,11 +45,13 @@ type world struct {
 	flags      []string
 	machines   []*machine
 	clients    []*client // who has not left
-	next       *client   // who acts next, nil for anybody
+	strangers  []*client
+	next       *client // who acts next, nil for anybody
 	joined     int
 	founding   founding
 	actions    []action
 	hosted     *ballots // nil unless the meeting uses the room modules
+	access     *oracle  // nil unless deliveries are checked
 	intruder   *simnet.Host
 	running    sync.WaitGroup
 	faultsOver chan struct{}
@@ -47,6 +62,9 @@ type world struct {
 	ghosts   map[string]time.Time // by endpoint, when it vanished
 	goodbyes map[string]time.Time // by endpoint, when it left in order
 	outages  []outage
+	excuses  excuses
+	split    bool // by a partition
+	healed   time.Time
 }
 
 // machine is a host that runs one node after the other.
@@ -71,17 +89,17 @@ func (p *process) DialContext(ctx context.Context, network, address string) (net
 	return p.Sockets.DialContext(ctx, network, address)
 }
 
-func newWorld(t *testing.T, seed uint64, flags []string) *world {
+func newWorld(t *testing.T, seed uint64, cluster topology, flags []string) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), network: simnet.New(seed), secret: identity.NewSecret().Reveal(),
 		flags: flags, actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
 	}
 	w.network.SetDefault(simnet.Link{Delay: 15 * time.Millisecond})
-	for k := range nodeCount {
+	for k := range cluster.nodes {
 		// Loopback addresses, so that a socket that bypassed the simulation could reach no other machine.
 		m := &machine{name: string(rune('A' + k)), host: w.network.Host(fmt.Sprintf("127.0.1.%d", k+1)), data: t.TempDir()}
 		for _, other := range w.machines {
-			w.network.Connect(m.host, other.host, simnet.Link{Delay: time.Duration(5+w.random.IntN(60)) * time.Millisecond})
+			w.network.Connect(m.host, other.host, simnet.Link{Delay: cluster.delay(w.random)})
 		}
 		w.machines = append(w.machines, m)
 	}
@@ -93,6 +111,10 @@ func newWorld(t *testing.T, seed uint64, flags []string) *world {
 }
 
 func (m *machine) socket() string { return fmt.Sprintf("ws://%s:8080", m.host.Addr()) }
+
+func (w *world) machineAt(socket string) *machine {
+	return w.machines[slices.IndexFunc(w.machines, func(m *machine) bool { return m.socket() == socket })]
+}
 
 func (w *world) boot(m *machine) {
 	ip := m.host.Addr().String()
@@ -136,7 +158,7 @@ func (w *world) stop(m *machine) {
 }
 
 func (w *world) close() {
-	for _, c := range w.clients {
+	for _, c := range slices.Concat(w.clients, w.strangers) {
 		c.hangUp()
 	}
 	if w.t.Failed() || *seedFlag != 0 && *seedsFlag == 0 {
@@ -145,6 +167,12 @@ func (w *world) close() {
 		w.mu.Unlock()
 	}
 	w.running.Wait()
+	for _, m := range w.machines {
+		if len(w.machines) > nodeCount && m.process != nil { // the others would regroup after each stop, at a cost in CPU time
+			m.process.dead.Store(true)
+			m.host.Close()
+		}
+	}
 	for _, m := range w.machines {
 		w.stop(m)
 	}
