@@ -79,7 +79,11 @@ func TestPanicInOneRoom(t *testing.T) {
 		}
 		victim, _ := call("faulty")
 		_, speak := call("other")
-		if heard := speak(victim.RestartSession); heard != 50 {
+		terminate := func() {
+			victim.Transport().Mute() // or its close_notify may end the session before its stanza does
+			victim.RestartSession()
+		}
+		if heard := speak(terminate); heard != 50 {
 			t.Errorf("the other room heard %d of 50 packets", heard)
 		}
 		for _, p := range all[:2] {
