@@ -111,9 +111,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.session(from, f, relayed)
 	case wire.Checkpoints:
-		for _, p := range f.List {
-			m.checkpoints.Add(now, p)
-		}
+		m.learnCheckpoints(now, from, f)
 		return nil
 	case wire.Bindings:
 		m.learnBindings(now, from, f)

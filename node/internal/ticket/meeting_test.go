@@ -174,3 +174,20 @@ func TestStandInCannotEndAMeetingThatItHasNotSeen(t *testing.T) {
 		c.want("moderator, participant", host, guest)
 	})
 }
+
+func TestCheckpointsTakeADetour(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		c.network.Partition([]simnet.Site{c.machines[0].host}, []simnet.Site{c.machines[2].host})
+		time.Sleep(room.RestoreWindow)
+		host := c.client("").join(0)
+		host.lock("coral")
+		key := host.newStreamKey()
+		host.leave()
+		if host = host.copy().join(2); host.lastStreamKey() != key {
+			t.Error("a reload has voided the key")
+		}
+		ended := host.copy()
+		host.request("owner", "<destroy/>")
+		c.want("moderator, participant", ended.join(0), c.client("").join(1))
+	})
+}

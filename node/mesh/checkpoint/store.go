@@ -70,17 +70,19 @@ func (s *Store) Checkpoint(now time.Time, meeting uint64) wire.Checkpoint {
 	return s.table.Get(now, meeting)
 }
 
-// Add stores a checkpoint unless a later one is known.
-func (s *Store) Add(now time.Time, c wire.Checkpoint) {
+// Add stores a checkpoint unless a later one is known, and reports whether it is new.
+func (s *Store) Add(now time.Time, c wire.Checkpoint) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !isVolatile(c) || !isVolatile(s.table.Get(now, c.Meeting)) {
+	before := s.table.Get(now, c.Meeting)
+	if !isVolatile(c) || !isVolatile(before) {
 		select {
 		case s.changed <- struct{}{}:
 		default:
 		}
 	}
 	s.table.Add(now, c)
+	return s.table.Get(now, c.Meeting) != before
 }
 
 // Latest returns up to n of the newest checkpoints, the oldest first.
