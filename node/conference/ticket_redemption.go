@@ -77,7 +77,10 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 	}
 	values := t.Header.Read(ts.cfg.Modules.Schema)
 	isReload := last.Phase == wire.Closed && t.Joined <= t.Seniority && module.OutputSum(values) == last.Sum
-	if ts.isSameMeeting(values) { // somebody has stayed
+	// A directory server that was cut off retains a copy that is older than the ticket.
+	isOutdated := isReload && module.OutputSum(ts.replica) != last.Sum ||
+		!ts.replica.IsForeign(t.Header.Context) && !ts.replica.Context().Covers(t.Header.Context)
+	if ts.isSameMeeting(values) && !isOutdated { // somebody has stayed
 		if isReload {
 			return true
 		}

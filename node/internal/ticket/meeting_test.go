@@ -191,3 +191,20 @@ func TestCheckpointsTakeADetour(t *testing.T) {
 		c.want("moderator, participant", ended.join(0), c.client("").join(1))
 	})
 }
+
+func TestOutdatedDirectoryCopyUndoesNothing(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		host := c.client("").join(0)
+		replaced := host.newStreamKey()
+		c.cutOff(40 * time.Second)
+		key := host.newStreamKey()
+		host.lock("coral")
+		host.leave()
+		c.network.Heal()
+		time.Sleep(15 * time.Second)
+		if host = host.copy().join(0); host.lastStreamKey() != key {
+			t.Errorf("the key is %q, want %q, which has replaced %q", host.lastStreamKey(), key, replaced)
+		}
+		c.want("moderator, not-authorized", host, c.client("").join(1))
+	})
+}
