@@ -93,6 +93,9 @@ func (m *meeting) opened(now time.Time) {
 // prepareJoin begins a new meeting if a join without a ticket finds the last one vacant. It returns false if it has
 // refused the join.
 func (m *meeting) prepareJoin(now time.Time, jid string, join *stanza.Element) bool {
+	if m.interrupted != nil && m.isOver(now) { // its restrictions outlast the meeting that it made way for
+		m.resume(now, "")
+	}
 	switch {
 	case !m.isVacant():
 	case m.isOver(now):

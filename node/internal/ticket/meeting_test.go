@@ -208,3 +208,16 @@ func TestOutdatedDirectoryCopyUndoesNothing(t *testing.T) {
 		c.want("moderator, not-authorized", host, c.client("").join(1))
 	})
 }
+
+func TestLockOutlastsAProvisionalMeeting(t *testing.T) {
+	inCluster(t, 3, func(_ *testing.T, c *cluster) {
+		host := c.client("").join(0)
+		host.lock("coral")
+		c.kill(c.machines[0])
+		time.Sleep(10 * time.Second)
+		c.client("coral").join(1).leave()
+		c.want("not-authorized", c.client("").join(2))
+		host.resume(2)
+		c.want("moderator, not-authorized", host, c.client("").join(1))
+	})
+}
