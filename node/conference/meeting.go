@@ -118,6 +118,10 @@ func (m *meeting) prepareArrival(now time.Time, o session.Occupancy) error {
 	if m.isBreakout() {
 		return nil
 	}
+	isRunning := o.Meeting == room.FieldMeeting.Get(m.replica) && !m.isVacant() // it may have ended on one side of a partition only
+	if !isRunning && m.closing.checkpoint(now, room.Values{room.FieldMeeting.Key: o.Meeting}).Phase == wire.Ended {
+		return errOtherMeeting
+	}
 	m.resume(now, o.Meeting)
 	switch {
 	case m.replica.IsForeign(room.AdmittedUnder(now, o.Passed)):

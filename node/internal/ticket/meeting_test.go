@@ -221,3 +221,19 @@ func TestLockOutlastsAProvisionalMeeting(t *testing.T) {
 		c.want("moderator, not-authorized", host, c.client("").join(1))
 	})
 }
+
+func TestSessionDoesNotResumeAfterTheEnd(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		host, guest := c.client("").join(0), c.client("").join(2)
+		time.Sleep(2 * time.Second)
+		c.kill(c.machines[2])
+		host.request("owner", "<destroy/>")
+		time.Sleep(5 * time.Second)
+		guest.resume(1)
+		time.Sleep(5 * time.Second)
+		next := c.client("").join(0)
+		if c.want("moderator", next); next.roles[guest.nick()] != "" {
+			t.Error("a participant of the ended meeting is in the next one")
+		}
+	})
+}
