@@ -21,7 +21,7 @@ const provisionalSuffix = " provisional"
 // Restoration is the value of [FieldRestored].
 type Restoration struct {
 	At     Time   // 0 if the meeting was not interrupted, but has been opened again with its settings
-	Term   Time   // when the last term of the saved state began
+	Term   Time   // when the last term of the saved state began or, without At, when the meeting was opened again
 	Grants uint64 // checksum of the moderators in the saved state
 	// Seniority is when the moderator of the saved meeting had joined. It matters only if [FieldFounder] is not set.
 	Seniority Time
@@ -138,6 +138,8 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 		want.commit(Commit{Dot: Dot{r.term, 1}, Seen: want.context, Writes: []Write{FieldRestored.Set(next), FieldSequencer.Set(string(r.config.Self))}})
 		r.replace(now, *want, false)
 		return r.flush(now)
+	case prior.At == 0 && now.Sub(prior.Term.Clock()) < RestoreWindow: // an older copy has reopened the meeting
+		r.adopt(saved.Context, saved.Registers)
 	case !restoring:
 		return nil
 	case next.Grants == prior.Grants:

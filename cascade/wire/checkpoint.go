@@ -23,7 +23,7 @@ type Checkpoint struct {
 	Sum     uint64 // hash of its recordings, broadcast and keys; 0 if it has none
 }
 
-// Checkpoints goes to all linked nodes when a checkpoint changes, and brings the latest ones over a new link.
+// Checkpoints is flooded when a checkpoint changes, and brings the latest ones over a new link.
 type Checkpoints struct{ List []Checkpoint }
 
 func (Checkpoints) frame() uint64 { return typeCheckpoints }

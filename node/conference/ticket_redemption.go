@@ -11,6 +11,9 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
+// maxReloadTime is how long after its last participant has left a meeting can go on as the same one.
+const maxReloadTime = time.Minute
+
 // redeem returns the claim of the ticket in a join, and brings the ticket's meeting back where it may. It returns false
 // unless the client asks for tickets.
 func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.Claim, bool) {
@@ -50,8 +53,8 @@ func (ts *tickets) isSameMeeting(saved room.Values) bool {
 	return room.FieldMeeting.Get(saved) == room.FieldMeeting.Get(ts.replica)
 }
 
-// restore continues a meeting that a restart has interrupted. Whatever let the first ticket do so, a newer ticket of the
-// same meeting can correct it.
+// restore continues a meeting that a restart has interrupted. Whatever let the first ticket bring a meeting back, a newer
+// ticket of the same meeting corrects it.
 func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint) {
 	isOther, before := ts.replica.IsForeign(t.Header.Context), module.OutputSum(ts.replica)
 	if isOther && !ts.authority.interrupted(now, t) {
@@ -60,8 +63,7 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint)
 	effects := ts.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
 	ts.effects.applyReplica(now, effects)
 	if sum := module.OutputSum(ts.replica); sum != before && last.At != 0 && sum != last.Sum {
-		ts.effects.applyReplica(now, ts.replica.TakeOver(now))
-		ts.effects.applyMUC(now, ts.muc.Write(now, module.ForgetOutputs(now, ts.replica)...))
+		ts.write(now, module.ForgetOutputs(now, ts.replica))
 	}
 	if isOther && len(effects) > 0 {
 		ts.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.replica) != "")
@@ -69,30 +71,41 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint)
 }
 
 // reopen gives a free room the settings of the ticket's meeting, which a holder who may own the room could also set by
-// hand. They begin a history of their own, so they yield to that meeting if it still runs somewhere. Recordings, the
-// broadcast and the keys return only to a moderator, and only as the checkpoint says that they were last.
+// hand. Unless that meeting has only just closed, they begin a history of their own, which yields to any meeting that a
+// partition hides. Recordings, the broadcast and the keys return only to a moderator, and only as the checkpoint has them.
 func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.Checkpoint) bool {
 	if _, owns := ts.muc.MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.count() > 0 || !ts.meeting.isFree(now) {
 		return false
 	}
-	values := t.Header.Read(ts.cfg.Modules.Schema)
-	isReload := last.Phase == wire.Closed && t.Joined <= t.Seniority && module.OutputSum(values) == last.Sum
-	// A directory server that was cut off retains a copy that is older than the ticket.
-	isOutdated := isReload && module.OutputSum(ts.replica) != last.Sum ||
-		!ts.replica.IsForeign(t.Header.Context) && !ts.replica.Context().Covers(t.Header.Context)
-	if ts.isSameMeeting(values) && !isOutdated { // somebody has stayed
-		if isReload {
-			return true
+	isClosed := last.Phase == wire.Closed
+	corrections := func(state room.Reader) (writes []room.Write) {
+		if t.Joined > t.Seniority || module.OutputSum(state) != last.Sum || !isClosed && ts.opening.isProvisional() {
+			writes = module.ForgetOutputs(now, state)
 		}
-		values = ts.replica.Values()
+		if ts.roster.size() > 0 && room.FieldMeeting.Get(state) == room.FieldMeeting.Get(ts.replica) { // the room has not closed
+			return writes
+		}
+		reopened := room.Restoration{Term: ts.replica.Stamp(now), Seniority: t.Seniority, Meeting: room.FieldMeeting.Get(state)}
+		return append(writes, room.FieldRestored.Set(reopened))
 	}
-	if !isReload {
-		values.With(module.ForgetOutputs(now, values)...)
+	values := t.Header.Read(ts.cfg.Modules.Schema)
+	if !isClosed || now.Sub(last.At.Clock()) >= maxReloadTime {
+		ts.effects.applyReplica(now, ts.replica.Found(now, values.With(corrections(values)...).With(room.FieldBegan.Set(0))))
+		return true
 	}
-	if !isReload || ts.opening.isProvisional() {
-		values.With(room.FieldBegan.Set(0))
+	if !ts.replica.Context().Covers(t.Header.Context) {
+		ts.effects.applyReplica(now, ts.replica.Resume(now, t.Header))
+		ts.muc.SetReopened()
 	}
-	reopened := room.Restoration{Term: ts.replica.Stamp(now), Seniority: t.Seniority, Meeting: room.FieldMeeting.Get(values)}
-	ts.effects.applyReplica(now, ts.replica.Found(now, values.With(room.FieldRestored.Set(reopened))))
-	return true
+	return ts.isSameMeeting(values) && ts.write(now, corrections(ts.replica))
+}
+
+// write changes the room state before the ticket's holder joins, and reports whether it could.
+func (ts *tickets) write(now time.Time, writes []room.Write) bool {
+	if len(writes) == 0 {
+		return true
+	}
+	ts.effects.applyReplica(now, ts.replica.TakeOver(now))
+	ts.effects.applyMUC(now, ts.muc.Write(now, writes...))
+	return ts.replica.MayWrite()
 }

@@ -81,6 +81,10 @@ func (r *Room) SetMeeting(now time.Time, values room.Values, founded bool) []Eff
 	return r.finish(effects)
 }
 
+// SetReopened says that everybody had left the meeting of [Room.SetMeeting]. No owner is awaited, and the next client to
+// join counts as the room's creator.
+func (r *Room) SetReopened() { r.createdHere, r.ownership.deadline = true, time.Time{} }
+
 // checkAgain returns the departure of an occupant whom the room state would not admit as a latecomer.
 func (r *Room) checkAgain(o *occupant) (departure, bool) {
 	if d, out := r.expulsion(o); out {
