@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -89,6 +90,9 @@ func (r *Room) SetReopened() { r.createdHere, r.ownership.deadline = true, time.
 func (r *Room) checkAgain(o *occupant) (departure, bool) {
 	if d, out := r.expulsion(o); out {
 		return d, true
+	}
+	if r.isEncoder(o.jid) && o.jid != EncoderJID(r.cfg.Domain, module.StreamKey(r.state.values), o.nick) {
+		return departure{cause: Kicked}, true
 	}
 	a := r.applicant(o)
 	a.Ahead, a.HasPlace = 1, true

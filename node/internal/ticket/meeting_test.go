@@ -237,3 +237,26 @@ func TestSessionDoesNotResumeAfterTheEnd(t *testing.T) {
 		}
 	})
 }
+
+// The provisional meeting is open, so the session has passed no restriction that would be missed.
+func TestSessionOfAProvisionalMeetingPassesNoLock(t *testing.T) {
+	inCluster(t, 4, func(t *testing.T, c *cluster) {
+		time.Sleep(room.RestoreWindow)
+		m := c.machines
+		c.network.Partition([]simnet.Site{m[0].host, m[1].host}, []simnet.Site{m[2].host, m[3].host})
+		time.Sleep(5 * time.Second)
+		host := c.client("").join(0)
+		host.lock("coral")
+		stranger := c.client("").join(3)
+		c.want("moderator", stranger)
+		c.kill(m[3])
+		c.network.Heal()
+		time.Sleep(10 * time.Second)
+		stranger.resume(2)
+		time.Sleep(5 * time.Second)
+		c.want("moderator", host)
+		if host.roles[stranger.nick()] != "" || stranger.roles[host.nick()] != "" {
+			t.Errorf("the host has seen %v, and the stranger %v", host.roles, stranger.roles)
+		}
+	})
+}
