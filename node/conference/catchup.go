@@ -148,8 +148,9 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 			p.backlog.others = append(p.backlog.others, string(id))
 		}
 	}
-	if before, current := string(o.Moderator), c.muc.Moderator(); before != current && o.Node != "" {
-		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool { return nick == before || nick == current }))
+	// The client may have been told of any role since its standby record was written, and the greeting depends on its own.
+	if before, current := string(o.Moderator), c.muc.Moderator(); a.AfterCrash || before != current && o.Node != "" {
+		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool { return a.AfterCrash || nick == before || nick == current }))
 	}
 	c.advance(now, p)
 }
@@ -188,7 +189,8 @@ func (c *catchUp) advance(now time.Time, p *participant) {
 		case known || node == c.self:
 		case !c.peers.isReachable(node):
 			b.deadline = b.started.Add(resumeTimeout)
-		case !b.mayHaveCrashed(node) && !c.peers.isHolder(node): // the node has left the room
+		// A node that has just fallen silent is no holder either, and still seems reachable through the others.
+		case !b.mayHaveCrashed(node) && !c.peers.isHolder(node) && c.cfg.Mesh.Direct(node): // the node has left the room
 			delete(b.seen, node)
 		}
 	}
@@ -221,7 +223,7 @@ func (c *catchUp) replayShard(now time.Time, p *participant, node identity.Name,
 		if r := c.roster.remote[room.EndpointID(nick)]; r != nil {
 			return r.node == node
 		}
-		return node == c.self
+		return node == c.self && nick != string(p.endpoint)
 	}))
 }
 

@@ -113,7 +113,11 @@ func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []
 	}
 	var effects []Effect
 	for _, o := range r.roster.order {
-		if o == to || o.isAway() || !pick(o.nick) {
+		if o.isAway() || !pick(o.nick) {
+			continue
+		}
+		if o == to {
+			effects = append(effects, r.selfPresence(o, ""))
 			continue
 		}
 		v := r.envelope("presence", o.nick)

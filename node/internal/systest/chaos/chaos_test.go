@@ -32,6 +32,11 @@ func TestChaos(t *testing.T) {
 	})
 }
 
+// In this storm a client moves to a node that has just stopped hearing another holder of its room.
+func TestHolderFallsSilentDuringAMove(t *testing.T) {
+	inWorld(t, 48, func(w *world) { play(w, 48) })
+}
+
 // inWorld runs f on a new cluster of three nodes, in virtual time. The nodes have further flags.
 func inWorld(t *testing.T, seed uint64, f func(*world), flags ...string) excuses {
 	t.Helper()

@@ -39,6 +39,7 @@ type client struct {
 	intent  intent
 	outbox  []string
 	ticket  string
+	reloads []time.Time
 	refused bool     // by a password or a lobby
 	session *session // nil between two sessions
 }

@@ -17,6 +17,8 @@ var (
 	noStandbyYet    = excuse{"a session's node failed before the session had a standby", 4, 0.5}
 	allRestarted    = excuse{"a session ended when all nodes restarted", 2 * maxClients, 2}
 	beforeRestore   = excuse{"somebody entered before a ticket restored the room", 4, 0.3}
+	meetingYielded  = excuse{"newcomers saw each other leave and return when an interrupted meeting came back", maxClients, 0.3}
+	roomTaken       = excuse{"a newcomer opened the room while its last participant reloaded", 2, 0.05}
 	missedFailures  = excuse{"two nodes failed before a client without media noticed", 2, 0.05}
 	sessionExpired  = excuse{"a client was offline until its session or standby record expired", 3, 0.3}
 	sessionCutOff   = excuse{"a client could reach only nodes that were cut off from its session", 3, 0.3}

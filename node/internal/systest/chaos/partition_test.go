@@ -77,6 +77,22 @@ func TestHostOutranksStandIn(t *testing.T) {
 	}
 }
 
+// The standby beyond a partition has a record from before the client was told of a stand-in.
+func TestRolesAreCorrectedBeyondAPartition(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		a, b := w.machines[0], w.machines[1]
+		members := w.lockedMeeting(byPassword, a, b, b)
+		w.partition(b)
+		time.Sleep(10 * time.Second)
+		for _, s := range members[1:] {
+			s.wantRole(members[1], "moderator")
+			s.resumeAt(a)
+		}
+		time.Sleep(maxRosterDelay)
+		w.wantUndisturbed(members)
+	})
+}
+
 func TestLockLastsAsLongAsSessions(t *testing.T) {
 	for _, c := range []struct {
 		lock lock

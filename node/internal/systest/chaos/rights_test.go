@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +34,11 @@ func lacksPassword(err error) bool { return strings.Contains(err.Error(), "<not-
 
 // takeReload reports whether the person has asked for a reload since the last call.
 func (c *client) takeReload() (asked bool) {
-	c.change(func(i *intent) { asked, i.reload = i.reload, false })
+	c.change(func(i *intent) {
+		if asked, i.reload = i.reload, false; asked {
+			c.reloads = append(c.reloads, time.Now())
+		}
+	})
 	return asked
 }
 
@@ -60,9 +65,31 @@ func (w *world) noteFounders(lock bool) {
 	}
 }
 
+func (w *world) noteOpening() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.openings = append(w.openings, time.Now())
+}
+
+// wasOvertaken reports whether a newcomer has found the room empty during one of the client's reloads.
+func (c *client) wasOvertaken() bool {
+	c.mu.Lock()
+	reloads := c.reloads
+	c.mu.Unlock()
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	return slices.ContainsFunc(c.w.openings, func(opened time.Time) bool {
+		return slices.ContainsFunc(reloads, func(left time.Time) bool { return opened.After(left) && opened.Sub(left) < time.Second })
+	})
+}
+
 // checkRights wants the meeting's password, and its first moderator unless that has hung up.
 func (w *world) checkRights() {
 	f := w.founding
+	if f.witness.wasOvertaken() {
+		w.excuse(roomTaken)
+		return
+	}
 	if s := f.moderator.current(); !f.moderator.wants().gone {
 		s.wantRole(s, "moderator")
 	}

@@ -41,6 +41,7 @@ type session struct {
 	c *client
 	*receiver
 	sender     *sender
+	began      time.Time
 	ticketless bool
 	readmitted sync.Once
 
@@ -72,7 +73,7 @@ func (c *client) enter(at string) (*session, error) {
 	c.mu.Lock()
 	ticket := c.ticket
 	c.mu.Unlock()
-	s.ticketless = ticket == ""
+	s.began, s.ticketless = time.Now(), ticket == ""
 	cfg := participant.Config{
 		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
 		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: clientNetwork{c.host}, SSRCs: ownSSRCs,
@@ -126,6 +127,9 @@ func (s *session) onRaw(sent bool, message []byte) {
 		s.endpoint = string(m[1])
 		s.c.w.access.register(s)
 	}
+	if !sent && s.c.room == "large" && s.ticketless && bytes.Contains(message, []byte(`code="201"`)) {
+		s.c.w.noteOpening()
+	}
 	if !sent {
 		s.audit("stanza", message)
 	}
@@ -167,8 +171,8 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 		return
 	}
 	if returned := s.roster.update(nick, st); returned && s.c.w.hosted == nil { // there they come back from breakout rooms
-		if s.ticketless && s.c.w.restartedSince(time.Now().Add(-restoreTime)) {
-			s.readmitted.Do(func() { s.c.w.excuse(beforeRestore) }) // each node admits its occupants to the restored meeting
+		if s.ticketless && s.c.w.outagesSince(s.began.Add(-restoreTime)) > s.c.w.outagesSince(s.began) && time.Since(s.began) < restoreTime {
+			s.readmitted.Do(func() { s.c.w.excuse(meetingYielded) }) // each node admits its occupants to the meeting that stays
 		} else {
 			s.c.w.errorf("%s sees %s leave and come again", s.c.name, nick)
 		}

@@ -62,6 +62,7 @@ type world struct {
 	ghosts   map[string]time.Time // by endpoint, when it vanished
 	goodbyes map[string]time.Time // by endpoint, when it left in order
 	outages  []outage
+	openings []time.Time // of the large room, by somebody without a ticket
 	excuses  excuses
 	split    bool // by a partition
 	healed   time.Time
