@@ -194,6 +194,8 @@ func (o *Occupancy) field(tag uint64, v []byte) error {
 		return add(&o.Passed, maxParts, d)
 	case tagOccupancyMeeting:
 		return text(&o.Meeting, v)
+	case tagOccupancyModeratorSum:
+		return number(&o.ModeratorSum, v)
 	case tagOccupancyLobby:
 		return add(&o.Lobby, maxOthers, room.EndpointID(v))
 	case tagOccupancyAbsentee:

@@ -77,6 +77,7 @@ const (
 	tagOccupancyPassed
 	tagOccupancyLobby
 	tagOccupancyMeeting
+	tagOccupancyModeratorSum
 )
 
 const (
@@ -283,6 +284,7 @@ func (w *writer) occupancy(o *Occupancy) {
 	w.text(tagOccupancyModerator, string(o.Moderator))
 	w.text(tagOccupancyNode, o.Node)
 	w.text(tagOccupancyMeeting, o.Meeting)
+	w.number(tagOccupancyModeratorSum, uint64(o.ModeratorSum))
 	w.number(tagOccupancyRemoteOthers, uint64(o.RemoteOthers))
 	for _, d := range o.Passed {
 		w.record(tagOccupancyPassed, func(w *writer) {

@@ -96,6 +96,8 @@ type Occupancy struct {
 	// came after is made up for where it goes on. Others may include the participant itself.
 	Others []room.EndpointID
 	Seen   []Part
+	// ModeratorSum is a checksum of those whom the client has seen as moderators, 0 from an older release.
+	ModeratorSum uint32
 	// RemoteOthers is how many of Others, the first ones, were not at Node.
 	RemoteOthers uint32
 	// Absent are those of Others whom no node served: theirs had failed, and they had not resumed yet.

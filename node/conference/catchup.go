@@ -59,6 +59,7 @@ type catchUp struct {
 type roomView struct {
 	others       []room.EndpointID // those at other nodes first
 	remoteOthers uint32
+	moderatorSum uint32
 	seen         []session.Part
 }
 
@@ -68,7 +69,7 @@ func (c *catchUp) currentView() roomView {
 }
 
 func (c *catchUp) newView(nicks []string, seen room.Vector) roomView {
-	v := roomView{others: make([]room.EndpointID, 0, len(nicks))}
+	v := roomView{others: make([]room.EndpointID, 0, len(nicks)), moderatorSum: c.muc.ModeratorSum()}
 	var local []room.EndpointID
 	for _, nick := range nicks {
 		if id := room.EndpointID(nick); c.roster.local[id] != nil {
@@ -107,7 +108,7 @@ func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupa
 		}
 		view = c.newView(slices.Compact(slices.Sorted(slices.Values(others))), seen)
 	}
-	o.Others, o.RemoteOthers, o.Seen = view.others, view.remoteOthers, view.seen
+	o.Others, o.RemoteOthers, o.Seen, o.ModeratorSum = view.others, view.remoteOthers, view.seen, view.moderatorSum
 	return o, present
 }
 
@@ -148,11 +149,12 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 			p.backlog.others = append(p.backlog.others, string(id))
 		}
 	}
-	// The client may have been told of any role since its standby record was written, and the greeting depends on its own.
-	if before, current := string(o.Moderator), c.muc.Moderator(); a.AfterCrash || before != current && o.Node != "" {
-		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool { return a.AfterCrash || nick == before || nick == current }))
+	// Roles are in no shard. After a crash the client may also have been told of some that its standby record lacks.
+	refresh := a.AfterCrash || o.ModeratorSum != c.muc.ModeratorSum()
+	if refresh {
+		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(string) bool { return true }))
 	}
-	c.advance(now, p)
+	c.advance(now, p, refresh)
 }
 
 func (c *catchUp) Next(time.Time) time.Time {
@@ -167,12 +169,12 @@ func (c *catchUp) Next(time.Time) time.Time {
 // Tick replays the shards that have arrived in the meantime, and gives up on those that are overdue.
 func (c *catchUp) Tick(now time.Time) {
 	for _, p := range c.roster.local {
-		c.advance(now, p)
+		c.advance(now, p, false)
 	}
 }
 
 // advance replays the shards in which this node has caught up with p's client. After the last one it reports who has left.
-func (c *catchUp) advance(now time.Time, p *participant) {
+func (c *catchUp) advance(now time.Time, p *participant, hasPresence bool) {
 	b := p.backlog
 	if b == nil {
 		return
@@ -184,7 +186,10 @@ func (c *catchUp) advance(now time.Time, p *participant) {
 		case known && !version.Before(since):
 			delete(b.seen, node)
 			if since.Before(version) {
-				c.replayShard(now, p, node, since, version)
+				c.replayMessages(now, p, node, since, version)
+				if !hasPresence {
+					c.replayPresence(now, p, node)
+				}
 			}
 		case known || node == c.self:
 		case !c.peers.isReachable(node):
@@ -206,8 +211,8 @@ func (c *catchUp) advance(now time.Time, p *participant) {
 	b.others = nil
 }
 
-// replayShard replays what happened at one node.
-func (c *catchUp) replayShard(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
+// replayMessages replays what was said at one node.
+func (c *catchUp) replayMessages(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
 	if node == c.self {
 		for _, u := range c.replica.MessagesBetween(since, until) {
 			c.effects.applyMUC(now, c.muc.ReplayGroupchat(now, string(p.endpoint), u))
@@ -219,6 +224,9 @@ func (c *catchUp) replayShard(now time.Time, p *participant, node identity.Name,
 		p.recallDeadlines[node] = now.Add(recallTimeout)
 		c.peers.send(node, wire.Recall{Room: c.jid, To: p.endpoint, Since: since, Until: until})
 	}
+}
+
+func (c *catchUp) replayPresence(now time.Time, p *participant, node identity.Name) {
 	c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool {
 		if r := c.roster.remote[room.EndpointID(nick)]; r != nil {
 			return r.node == node

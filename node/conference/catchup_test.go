@@ -89,3 +89,24 @@ func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
 		}
 	})
 }
+
+func TestRoleChangesDuringAHandOver(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		host, helper, mover := c.at(0), c.at(0), c.at(1)
+		wait(3 * time.Second)
+		released, err := mover.rig.rooms.Release(t.Context(), testRoom, []room.EndpointID{mover.id})
+		if err != nil {
+			t.Fatal(err)
+		}
+		host.send(`<iq id="grant" type="set" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin">` +
+			`<item nick="` + string(helper.id) + `" role="moderator"/></query></iq>`)
+		mover.rig = c.nodes[2].rig
+		if err := mover.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: mover}}); err != nil {
+			t.Fatal(err)
+		}
+		mover.rig.router.Resumed(mover)
+		if wait(time.Second); mover.role(helper) != "moderator" {
+			t.Errorf("the new moderator is shown as a %s", mover.role(helper))
+		}
+	})
+}

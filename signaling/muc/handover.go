@@ -3,6 +3,7 @@ package muc
 import (
 	"bytes"
 	"cmp"
+	"hash/crc32"
 	"strings"
 	"time"
 
@@ -102,6 +103,16 @@ func (r *Room) VisibleNicks() []string {
 		}
 	}
 	return all
+}
+
+// ModeratorSum returns a checksum of the nicks that local occupants see as moderators.
+func (r *Room) ModeratorSum() (sum uint32) {
+	for _, o := range r.roster.order {
+		if r.role(o) == roleModerator && !o.isAway() {
+			sum += crc32.ChecksumIEEE([]byte(o.nick))
+		}
+	}
+	return sum
 }
 
 // CatchUp sends a local occupant who moved in from another node the presence of the occupants that pick selects, and
