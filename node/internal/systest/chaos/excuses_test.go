@@ -20,8 +20,8 @@ var (
 	meetingYielded  = excuse{"newcomers saw each other leave and return when an interrupted meeting came back", maxClients, 0.3}
 	roomTaken       = excuse{"a newcomer opened the room while its last participant reloaded", 2, 0.05}
 	missedFailures  = excuse{"two nodes failed before a client without media noticed", 2, 0.05}
-	sessionExpired  = excuse{"a client was offline until its session or standby record expired", 3, 0.3}
-	sessionCutOff   = excuse{"a client could reach only nodes that were cut off from its session", 3, 0.3}
+	sessionExpired  = excuse{"a client was offline until its session or standby record expired", 3, 0.08}
+	sessionCutOff   = excuse{"a client could reach only nodes that were cut off from its session", 3, 0.08}
 	goodbyeLost     = excuse{"a node failed just as a participant left", 8, 2}
 	moderatorIsLate = excuse{"a restored room still waited for its moderator", 2, 0.1}
 )
