@@ -140,3 +140,32 @@ func TestRoomListIsThrottledAndSkipsThoseInTransit(t *testing.T) {
 		t.Errorf("a timer is due at %v", due)
 	}
 }
+
+// A host who has reloaded resumes at a node that knows only a guest. Before that node's next tick, another guest arrives
+// and returns from a breakout room. The host's role never changes in its record, so nobody would correct the burst.
+func TestReturnRightAfterTheHostHasResumed(t *testing.T) {
+	crashed := newFixture(t, func(c *Config) { c.Domain = "meet.test" })
+	claim := crashed.redeem(mallory, Claim{})
+	crashed.join(bob, carol)
+	crashed.breakoutRequest(mallory, "add")
+	crashed.redeem(alice, claim)
+	crashed.take(crashed.room.Remove(crashed.now, mallory, Gone))
+	crashed.switchRoom(carol)
+	crashed.wantPlace(carol, module.InTransit)
+	guest, _ := crashed.room.OccupantByJID(bob)
+
+	f := newFixture(t)
+	f.now = crashed.now
+	f.room.SetSequencer(false)
+	f.take(f.room.SetState(f.now, crashed.room.state.clone()))
+	f.take(f.room.Appear(f.now, Remote{Nick: guest.Nick, JID: bob, Joined: guest.Joined}))
+	for _, jid := range []string{alice, carol} {
+		occupancy, _ := crashed.room.Export(jid)
+		f.take(f.room.Admit(f.now, jid, occupancy))
+	}
+	f.enter(carol, nickOf(carol), "", "")
+	f.take(f.room.Tick(f.now))
+	if got := f.inbox[carol]; !slices.Contains(got, "presence aaaaaaaa owner/moderator occupant-id") {
+		t.Errorf("the host is not shown as a moderator: %q", got)
+	}
+}
