@@ -48,6 +48,7 @@ type sessions struct {
 	}
 	tickets interface {
 		redeem(now time.Time, jid string, join *stanza.Element) (muc.Claim, bool)
+		spend(time.Time, *participant, muc.Cause)
 	}
 	meeting interface {
 		prepareJoin(now time.Time, jid string, join *stanza.Element) bool
@@ -192,6 +193,7 @@ func (s *sessions) leaving(now time.Time, p *participant, e muc.Left) {
 		p.transport.Abandon()
 	}
 	s.jingle.terminate(now, p, "gone")
+	s.tickets.spend(now, p, e.Cause)
 	s.breakouts.leaving(p, e)
 	s.visitors.left(p.jid, e.Cause)
 }

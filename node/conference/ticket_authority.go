@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -8,12 +9,20 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/ticket"
 )
 
+// maxSpentSeats bounds the seats that a node remembers.
+const maxSpentSeats = 1 << 16
+
 // ticketAuthority is the ticket state that all rooms of a node share.
 type ticketAuthority struct {
 	key     ticket.Key
 	self    identity.Name
 	started time.Time
 	serving func(identity.Name, time.Time) bool
+
+	mu sync.Mutex
+	// spent holds when the holders of seats left: their earlier tickets must not restore a meeting that has ended.
+	// Seats are random, and are forgotten after [room.RestoreWindow].
+	spent map[string]time.Time
 }
 
 func newTicketAuthority(cfg Config) *ticketAuthority {
@@ -22,6 +31,7 @@ func newTicketAuthority(cfg Config) *ticketAuthority {
 	}
 	return &ticketAuthority{
 		key: ticket.NewKey([32]byte(cfg.TicketKey)), self: identity.Name(cfg.Node), started: time.Now(), serving: cfg.Serving,
+		spent: make(map[string]time.Time),
 	}
 }
 
@@ -39,5 +49,23 @@ func (a *ticketAuthority) interrupted(now time.Time, t ticket.Ticket) bool {
 	case t.Issuer != a.self && a.serving != nil && a.serving(t.Issuer, t.Issued):
 		return false
 	}
-	return true
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return t.Issued.After(a.spent[t.Seat])
+}
+
+func (a *ticketAuthority) spend(now time.Time, seat string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if _, known := a.spent[seat]; !known {
+		if len(a.spent) >= maxSpentSeats {
+			return
+		}
+		time.AfterFunc(room.RestoreWindow, func() {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			delete(a.spent, seat)
+		})
+	}
+	a.spent[seat] = now
 }

@@ -37,9 +37,10 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 	last := ts.closing.checkpoint(now, saved)
 	if last.Phase == wire.Running {
 		ts.meeting.resume(now, room.FieldMeeting.Get(saved))
-		ts.restore(now, t, last)
 	}
-	isCurrent := ts.isSameMeeting(saved) && !ts.meeting.isOver(now)
+	// The first to return from a restart may leave again while the others still reconnect.
+	mayRestore := last.Phase == wire.Running || last.Phase == wire.Closed && (t.Final || last.At.Clock().After(ts.authority.started))
+	isCurrent := mayRestore && ts.restore(now, t, last) || ts.isSameMeeting(saved) && !ts.meeting.isOver(now)
 	switch {
 	case isCurrent && t.Joined > room.FieldDestroyed.Get(ts.replica).At, !isCurrent && ts.reopen(now, jid, t, last):
 		return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: ts.cfg.Modules.Credential(saved)}, true
@@ -54,20 +55,22 @@ func (ts *tickets) isSameMeeting(saved room.Values) bool {
 }
 
 // restore continues a meeting that a restart has interrupted. Whatever let the first ticket bring a meeting back, a newer
-// ticket of the same meeting corrects it.
-func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint) {
+// ticket of the same meeting corrects it. restore reports whether it has replaced the room's meeting.
+func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint) bool {
 	isOther, before := ts.replica.IsForeign(t.Header.Context), module.OutputSum(ts.replica)
 	if isOther && !ts.authority.interrupted(now, t) {
-		return
+		return false
 	}
 	effects := ts.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
 	ts.effects.applyReplica(now, effects)
 	if sum := module.OutputSum(ts.replica); sum != before && last.At != 0 && sum != last.Sum {
 		ts.write(now, module.ForgetOutputs(now, ts.replica))
 	}
-	if isOther && len(effects) > 0 {
-		ts.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.replica) != "")
+	if !isOther || len(effects) == 0 {
+		return false
 	}
+	ts.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.replica) != "")
+	return true
 }
 
 // reopen gives a free room the settings of the ticket's meeting, which a holder who may own the room could also set by

@@ -115,3 +115,13 @@ func (ts *tickets) send(p *participant, t ticket.Ticket) int {
 	p.session.Send(b)
 	return len(b)
 }
+
+// spend invalidates p's tickets if it has left for a reason after which no restart should bring it back.
+func (ts *tickets) spend(now time.Time, p *participant, cause muc.Cause) {
+	if p.ticket.sent == nil || cause == muc.Gone || cause == muc.Failed || cause == muc.Moved {
+		return
+	}
+	if p.ticket.sent.Seat != bare(p.jid) || ts.authority.recentlyStarted(now) { // otherwise none of its tickets would restore the room here
+		ts.authority.spend(now, p.ticket.sent.Seat)
+	}
+}

@@ -260,3 +260,14 @@ func TestSessionOfAProvisionalMeetingPassesNoLock(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstToReturnFromARestartLeavesAgain(t *testing.T) {
+	inCluster(t, 1, func(_ *testing.T, c *cluster) {
+		host, guest := c.client("").join(0), c.client("").join(0)
+		host.lock("coral")
+		c.restart()
+		guest.join(0).leave()
+		stranger := c.client("").join(0)
+		c.want("moderator, status 307", host.join(0), stranger)
+	})
+}

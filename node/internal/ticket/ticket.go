@@ -21,7 +21,8 @@
 // or ban still applies. The ticket replaces the room password for as long as the password is unchanged.
 //
 // A ticket restores its meeting (cascade/room) in a room that is younger than [room.RestoreWindow], provided that the
-// meeting's checkpoint does not say that it is over, and that one of these conditions holds:
+// meeting was not ended for all, that the holder has not left normally since the ticket was issued, and that
+// one of these conditions holds:
 //
 //   - The ticket is final, which means that the issuer interrupted the meeting, and was issued within that window.
 //   - The node that the holder joins started within that window, and the process that issued the ticket is gone.
