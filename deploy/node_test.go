@@ -80,7 +80,7 @@ func pair(t *testing.T) (admin string) {
 	receiver := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(receiver.Close)
 	admin = start(t, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
-		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret, "--recordings", t.TempDir(), "--ffmpeg", "true")
+		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret, "--recordings", t.TempDir(), "--ffmpeg", "/bin/true")
 	var cluster struct {
 		Members []struct{ Address string }
 	}
