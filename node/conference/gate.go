@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"context"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/conference/internal/joinqueue"
@@ -53,5 +54,22 @@ func whenOpen(e event) event {
 		if !c.replication.opening.hold(func(now time.Time) { e(c, now) }) {
 			e(c, now)
 		}
+	}
+}
+
+// awaitJoins returns when no stream waits for a room to open any more, or ctx ends.
+func (r *Rooms) awaitJoins(ctx context.Context, jid string) {
+	r.mu.Lock()
+	c := r.rooms[jid]
+	hasStreams := c != nil && len(c.joinedStreams) > 0
+	r.mu.Unlock()
+	open := make(chan struct{})
+	if !hasStreams || !c.mailbox.Put(whenOpen(func(*Conference, time.Time) { close(open) })) {
+		return
+	}
+	select {
+	case <-open:
+	case <-c.supervisor.aborted:
+	case <-ctx.Done():
 	}
 }

@@ -39,3 +39,13 @@ func TestStreamEndsWhileARoomOpens(t *testing.T) {
 		}
 	})
 }
+
+// A drain would take the node for empty, and stop it.
+func TestJoinThatWaitsForItsRoomIsListed(t *testing.T) {
+	inCluster(t, 20, 2, func(t *testing.T, c *cluster) {
+		c.nodes[0].client().join()
+		if all := c.nodes[0].rooms.Participants(t.Context()); len(all) != 1 {
+			t.Errorf("participants: %+v", all)
+		}
+	})
+}

@@ -125,6 +125,7 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 	r.mu.Unlock()
 	var all []ParticipantStatus
 	for _, jid := range jids {
+		r.awaitJoins(ctx, jid)
 		found := make(chan []ParticipantStatus, 1)
 		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var local []ParticipantStatus
