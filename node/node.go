@@ -77,6 +77,7 @@ type Node struct {
 	log     *slog.Logger
 	network member.Network
 	started time.Time
+	applied []any // the values in effect, by index in liveParts; cfg keeps those of the start
 
 	// Resources, which close releases.
 	folder      *data.Folder

@@ -70,7 +70,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		rooms.Observe = n.webhooks.Observe
 	}
 	n.rooms = conference.NewRooms(rooms)
-	n.SetRegions(n.cfg.Regions)
+	_ = n.applyRegions(&n.cfg) // it never fails
 
 	n.offers = &relay.Offers{
 		Name: n.name, Secret: n.cfg.Secret, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,

@@ -21,7 +21,8 @@ type Login struct {
 	Directory *Directory // nil: no LDAP
 	OpenID    []OpenID
 	Rules     rights.Rules
-	Warnings  []string // about doubtful values; [Config.Warnings] has them too
+	OwnRules  *rights.Rules // of this node, which must grant a right too; nil: none; empty: the defaults
+	Warnings  []string      // about doubtful values; [Config.Warnings] has them too
 
 	text string // as JSON
 }

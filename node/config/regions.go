@@ -11,7 +11,8 @@ import (
 
 // Regions binds rooms to regions. It is a section in the file, and JSON elsewhere.
 type Regions struct {
-	Rules binding.Rules
+	Rules binding.Rules // of the cluster
+	Own   binding.Rules // of this node; they bind too
 
 	text string // as JSON
 }

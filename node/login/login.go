@@ -16,7 +16,7 @@
 //
 // # Authorization
 //
-// [rights.Rules] apply equally to all methods. Every node decides alone from its own settings, so a network partition
+// One [rights.Policy] applies to all methods. Every node decides alone from its copy of the rules, so a network partition
 // admits nobody extra. When settings, accounts or groups change, the rights of everybody in a meeting are evaluated
 // again.
 //
@@ -68,7 +68,7 @@ type methods struct {
 	settings config.Login
 	issuers  []issuer
 	accounts *account.File // nil without an accounts file
-	rules    rights.Rules
+	rules    rights.Policy
 
 	directory *ldapauth.Client // nil without LDAP
 	providers []*openid.Provider
@@ -91,7 +91,7 @@ func (s *Service) Set(settings config.Login) error {
 		s.active.Store(nil)
 		return nil
 	}
-	m := &methods{settings: settings, rules: settings.Rules}
+	m := &methods{settings: settings, rules: rights.Policy{Cluster: settings.Rules, Own: settings.OwnRules}}
 	var problems []error
 	for _, one := range settings.Tokens {
 		source, err := s.keySource(one)
@@ -113,7 +113,7 @@ func (s *Service) Set(settings config.Login) error {
 		problems = append(problems, err)
 	}
 	for _, one := range settings.OpenID {
-		provider, err := s.newProvider(one, settings.Rules)
+		provider, err := s.newProvider(one, m.rules.All())
 		problems = append(problems, err)
 		m.providers = append(m.providers, provider)
 	}

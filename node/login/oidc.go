@@ -52,7 +52,7 @@ func (m *methods) providerAccepts(person *rights.Person) bool {
 // sessionIssuer returns the function that issues session tokens after an OIDC login.
 func (m *methods) sessionIssuer(s *Service) openid.IssueFunc {
 	return func(p *rights.Person) (string, error) {
-		m.rules.Truncate(p)
+		m.rules.All().Truncate(p)
 		now := time.Now()
 		p.Since = now.Unix()
 		return s.sessions.Issue(p, now, now.Add(sessionTTL))

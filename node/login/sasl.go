@@ -153,7 +153,7 @@ func (a *passwordExchange) checkPassword(ctx context.Context, name, password str
 	}
 	p, err := a.methods.directory.Check(ctx, name, password, a.charge)
 	if p != nil {
-		a.methods.rules.Truncate(p)
+		a.methods.rules.All().Truncate(p)
 	}
 	return p, err
 }

@@ -17,7 +17,7 @@ import (
 type Trial struct {
 	Person *rights.Person // with all groups, also those that do not fit into a session token
 
-	rules  rights.Rules
+	rules  rights.Policy
 	domain string
 }
 
@@ -101,7 +101,7 @@ func (t *Trial) In(room string) Access {
 // Overview returns the user's rights in the rooms of each rule and in all others; for a token that names a room, in that room.
 func (t *Trial) Overview() []Access {
 	var rooms []string
-	for _, rule := range t.rules {
+	for _, rule := range t.rules.All() {
 		rooms = append(rooms, rule.Rooms...)
 	}
 	room, tenant := "*", ""
@@ -136,7 +136,7 @@ func (t *Trial) access(room string) Access {
 	}
 	p := *t.Person
 	if p.Method == "directory" {
-		t.rules.Truncate(&p)
+		t.rules.All().Truncate(&p)
 	}
 	return Access{room, t.rules.Of(&p, local)}
 }

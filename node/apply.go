@@ -1,0 +1,93 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/web"
+)
+
+// livePart is a part of the node whose settings can change while it runs.
+type livePart struct {
+	name   string
+	values func(*config.Config) any
+	set    func(*Node, *config.Config) error // changes nothing if it fails
+}
+
+// liveParts returns the parts in the order of their update, access rules first.
+func liveParts() []livePart {
+	return []livePart{
+		{"login", func(c *config.Config) any { return c.Login }, (*Node).applyLogin},
+		{"regions", func(c *config.Config) any { return c.Regions }, (*Node).applyRegions},
+		{"origins", func(c *config.Config) any { return []any{c.Origins, c.Embed} }, (*Node).applyOrigins},
+	}
+}
+
+// apply puts the cluster settings of next into effect, without waiting for the network. A part that fails keeps its settings, is named in the
+// error, and is tried again at the next call. Calls must not overlap, and must lie between wiring and Stop. The node keeps the slices and maps
+// of next.
+func (n *Node) apply(next *config.Config) error {
+	parts := liveParts()
+	if n.applied == nil {
+		for _, p := range parts {
+			n.applied = append(n.applied, p.values(&n.cfg))
+		}
+	}
+	var errs []error
+	for i, p := range parts {
+		values := p.values(next)
+		if reflect.DeepEqual(values, n.applied[i]) {
+			continue
+		}
+		if err := p.set(n, next); err != nil {
+			errs = append(errs, fmt.Errorf("apply %s: %w", p.name, err))
+			continue
+		}
+		n.applied[i] = values
+	}
+	return errors.Join(errs...)
+}
+
+// validate finds the problems that package config cannot, such as a key file that holds no key. It uses no network and changes nothing.
+func validate(next *config.Config) error {
+	settings := next.Login
+	settings.Accounts = "" // the cluster's accounts stay in effect whatever the file holds
+	return login.New(next.Domain, nil, slog.New(slog.DiscardHandler)).Set(settings)
+}
+
+// applyLogin also re-evaluates the rights of the current participants.
+func (n *Node) applyLogin(next *config.Config) error {
+	if err := n.access.Set(next.Login); err != nil {
+		return err
+	}
+	if n.mesh != nil {
+		if err := n.mesh.SetLogin(n.login.Active()); err != nil {
+			n.log.Warn("cannot announce to peers whether login is on", "error", err)
+		}
+	}
+	n.rooms.RefreshRights()
+	n.public.update(func(cfg *web.Config) { cfg.Login = n.access.Methods() })
+	return nil
+}
+
+// applyRegions ends the meetings that the rules exclude from this node.
+func (n *Node) applyRegions(next *config.Config) error {
+	if n.mesh == nil {
+		n.cluster.SetStandalonePolicy(binding.NewRegistry(n.name, n.cfg.Region, next.Regions.Rules).Policy())
+		n.rooms.EnforceBindings()
+	} else if err := n.mesh.SetBindings(next.Regions.Rules); err != nil {
+		n.log.Warn("cannot announce the region bindings to peers", "error", err)
+	}
+	return nil
+}
+
+// applyOrigins does not affect open connections and pages.
+func (n *Node) applyOrigins(next *config.Config) error {
+	n.public.update(func(cfg *web.Config) { cfg.Origins, cfg.Embed = next.Origins, next.Embed })
+	return nil
+}
