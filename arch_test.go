@@ -113,10 +113,10 @@ var engineNever = map[string]string{
 	"sync":     "one loop owns an engine; see engineMay",
 }
 
-// engineMay are exceptions from engineNever: the locks of receivers, the one cache of client features that all sessions of a
+// engineMay are exceptions from engineNever: the keyring, the locks of receivers, the one cache of client features that all sessions of a
 // node share, and the buckets (atomics) that all allocations of a user share.
 var engineMay = map[string][]string{
-	"sync": {"node/sfu/...", "signaling/focus", "turn/quota"},
+	"sync": {"cascade/identity", "node/sfu/...", "signaling/focus", "turn/quota"},
 }
 
 // clocks are the functions of package time that read the clock or wait for it.

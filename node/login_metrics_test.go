@@ -26,7 +26,7 @@ func TestRefusedLoginsAreCounted(t *testing.T) {
 		"openid": {"name": "id", "issuer": "http://localhost", "client-id": "atoll"},
 		"rooms": [{"name": "board", "enter": "board"}, {"open": "teachers"}]}`, accounts))
 	now := time.Now()
-	sessionToken, err := token.Sessions{Key: secret.Derive("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann"}, now, now.Add(time.Hour))
+	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann"}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,6 +74,7 @@ var errDraining = errors.New("the node is being drained")
 type Node struct {
 	cfg     config.Config
 	name    identity.Name
+	keyring *identity.Keyring
 	log     *slog.Logger
 	network member.Network
 	started time.Time

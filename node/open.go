@@ -46,8 +46,9 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.addresses, err = discovery.ReadAddresses(addressConfig(&n.cfg))
 	key, folderErr := n.openFolder()
 	err = errors.Join(err, folderErr)
+	n.keyring = identity.NewKeyring(n.cfg.Secrets()...)
 	n.cluster = cluster.NewView(cluster.Config{
-		Name: n.name, Secret: n.cfg.Secret, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
+		Name: n.name, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
 	})
 	if err == nil {
 		hasPeers, err = n.bootstrap()
@@ -75,7 +76,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 	}
 	if err == nil && n.relay != nil {
 		err = flagError("--turn", n.relay.Start(relay.Config{
-			Realm: n.cfg.Domain, Key: relay.CredentialKey(n.cfg.Secret), AllowedPeers: n.cfg.TURNPeers, Listeners: n.listeners, Addresses: n.addresses,
+			Realm: n.cfg.Domain, Keyring: n.keyring, AllowedPeers: n.cfg.TURNPeers, Listeners: n.listeners, Addresses: n.addresses,
 			MediaSocket: n.edge.Addr(), Candidates: n.media.CandidateAddresses, Members: n.cluster.Gossiped, Log: n.log,
 		}))
 	}
@@ -144,7 +145,7 @@ func (n *Node) openStore(hasPeers bool) (err error) {
 
 // openLogin restores the accounts and applies the login settings.
 func (n *Node) openLogin() (err error) {
-	n.login = login.New(n.cfg.Domain, LoginKey(n.cfg.Secret), n.log)
+	n.login = login.New(n.cfg.Domain, n.keyring, n.log)
 	n.access, err = access.Open(access.Config{
 		Name: n.name, Login: n.login, Settings: n.cfg.Login, SettingsFile: n.cfg.File, Folder: n.folder, Store: n.store, Log: n.log,
 		Cluster:          cluster.PeerClient{View: n.cluster},
@@ -227,7 +228,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 	}
 	turnPorts := n.relay.GossipedPorts(n.addresses.Plan())
 	cfg := mesh.Config{
-		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: key, Secret: n.cfg.Secret,
+		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: key, Keyring: n.keyring,
 		Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Checkpoints: n.checkpoints, Log: n.log,
 
 		// What the node gossips about itself.

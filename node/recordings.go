@@ -39,7 +39,7 @@ func (n *Node) openRecordings() (err error) {
 		Store: storeLocation(settings), Spool: filepath.Join(n.cfg.Data, spoolFolder),
 		Site:   linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port()),
 		MaxAge: time.Duration(settings.MaxAge), MaxBytes: int64(settings.MaxSize), LinkLifetime: time.Duration(settings.LinkLifetime),
-		Self: n.name, Secret: n.cfg.Secret, Cluster: n.cluster, Network: n.network, Log: n.log,
+		Self: n.name, Keyring: n.keyring, Cluster: n.cluster, Network: n.network, Log: n.log,
 		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
 	}
 	if n.cfg.FFmpeg != "" {

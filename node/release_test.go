@@ -60,7 +60,7 @@ func TestStartWithAllStateOfTheFirstRelease(t *testing.T) {
 		}
 	}()
 
-	if secret := strings.TrimSpace(readFile(t, filepath.Join(golden, "data/secret"))); n.name != "2xeo7oys6h" || n.cfg.Secret.Reveal() != secret {
+	if secret := strings.TrimSpace(readFile(t, filepath.Join(golden, "data/secret"))); n.name != "2xeo7oys6h" || n.keyring.Primary().Reveal() != secret {
 		t.Errorf("the node is %s now, or has another secret", n.name)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)

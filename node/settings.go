@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
@@ -26,9 +25,6 @@ func CheckData(cfg config.Config) error {
 	}
 	return data.Check(cfg.Data, needed...)
 }
-
-// LoginKey returns the key with which a cluster signs session tokens.
-func LoginKey(secret identity.Secret) []byte { return secret.Derive("login pass") }
 
 // hasPublicDomain reports whether the operator gave a domain that others can resolve.
 func hasPublicDomain(cfg *config.Config) bool {

@@ -48,7 +48,7 @@ var codecs = []focus.Codec{focus.VP8, focus.VP9, focus.H264, focus.AV1}
 func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies, rand func() uint32) {
 	rooms := conference.Config{
 		Domain: n.cfg.Domain, Node: string(n.name), Region: n.cfg.Region, Codecs: codecs, Settings: n.cfg.Modules, Rand: rand, Log: n.log,
-		Key: n.cfg.Secret.Derive("conference id"), TicketKey: n.cfg.Secret.Derive("room ticket"), Checkpoints: n.checkpoints,
+		IDKeys: n.keyring.Keys("conference id"), TicketKeys: n.keyring.Keys("room ticket"), Checkpoints: n.checkpoints,
 		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
 
 		Media:    n.media,
@@ -71,9 +71,10 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	}
 	n.rooms = conference.NewRooms(rooms)
 	_ = n.applyRegions(&n.cfg) // it never fails
+	n.keyring.Watch(n.rooms.RenewTickets)
 
 	n.offers = &relay.Offers{
-		Name: n.name, Secret: n.cfg.Secret, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,
+		Name: n.name, Keyring: n.keyring, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses,
 		SocketURL: func(client string) string {
 			if s := n.streams.Session(client); s != nil {
@@ -88,7 +89,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	})
 	router := conference.NewRouter(n.rooms, server, focus.Desk{Domain: n.cfg.Domain})
 	n.streamProxy = &streamproxy.Proxy{
-		Name: n.name, ClientHeaderKey: n.cfg.Secret.Derive("client introduction"), Network: n.network, Cluster: n.cluster,
+		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,
 		Site: n.sites.Own, Nearest: n.placement.NearestAllowed, Stop: ctx.Done(), Log: n.log,
 	}
 	n.boshProxy = streamproxy.NewBOSH(n.streamProxy, remoteSessions{n}, n.placement.Nodes)
@@ -189,7 +190,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	viewers := n.newWHEP()
 	n.public = newPublicHandler(web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
-		Proxies: n.cfg.Proxies, ClientHeaderKey: n.streamProxy.ClientHeaderKey, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
+		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),

@@ -15,9 +15,8 @@ const pause = 50 * time.Millisecond
 type datagrams struct {
 	net.PacketConn
 
-	s         *Server
-	request   [12]byte // transaction of the datagram that was read last
-	requested bool
+	s       *Server
+	request request
 }
 
 // ReadFrom returns the next datagram that is TURN.
@@ -39,7 +38,7 @@ func (d *datagrams) ReadFrom(p []byte) (int, net.Addr, error) {
 			d.s.stats.limited.Add(1)
 			continue
 		}
-		d.request, d.requested = frame.Allocation(p[:n])
+		d.request.raw = p[:n]
 		return n, from, nil
 	}
 }

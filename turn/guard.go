@@ -10,6 +10,7 @@ import (
 	"github.com/pion/turn/v5"
 
 	"github.com/atoll-mesh/atoll/turn/credential"
+	"github.com/atoll-mesh/atoll/turn/frame"
 	"github.com/atoll-mesh/atoll/turn/quota"
 )
 
@@ -57,7 +58,7 @@ func ownerOf(text string) (user string, from netip.AddrPort, ok bool) {
 // authenticate gives pion the key that a request has to be signed with.
 func (s *Server) authenticate(r *turn.RequestAttributes) (userID string, key []byte, ok bool) {
 	from := clientOf(r.SrcAddr)
-	user, password, err := s.cfg.Key.Check(wall(), r.Username, r.Method == stun.MethodAllocate)
+	user, key, err := s.integrityKey(r)
 	switch {
 	case errors.Is(err, credential.ErrExpired):
 		s.stats.expired.Add(1)
@@ -69,7 +70,7 @@ func (s *Server) authenticate(r *turn.RequestAttributes) (userID string, key []b
 		s.stats.overHeld.Add(1)
 		return "", nil, false
 	}
-	return owner(user, from.AddrPort), turn.GenerateAuthKey(r.Username, s.cfg.Realm, password), true
+	return owner(user, from.AddrPort), key, true
 }
 
 // admit says whether an authentic request may have an allocation. It runs in the goroutine that read the request.
@@ -80,7 +81,7 @@ func (s *Server) admit(userID, _ string, from net.Addr) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if id, known := s.request(from); known {
+	if id, known := frame.Allocation(s.request(from).raw); known {
 		if err := s.book.Request(s.now(), id, at); err != nil {
 			s.stats.replayed.Add(1)
 			return false
@@ -99,17 +100,6 @@ func (s *Server) refuse(err error) {
 	} else {
 		s.stats.overAddress.Add(1)
 	}
-}
-
-// request returns the transaction of the request that a client is being served for. The caller holds mu.
-func (s *Server) request(from net.Addr) (id [12]byte, known bool) {
-	if _, stream := from.(*net.TCPAddr); !stream {
-		return s.packets.request, s.packets.requested
-	}
-	if c := s.conns[from]; c != nil {
-		return c.request, c.requested
-	}
-	return id, false
 }
 
 // permit says whether a client may have a permission for an address (RFC 8656 9).
@@ -165,9 +155,13 @@ func (s *Server) events() turn.EventHandler {
 		},
 		OnAllocationCreated: func(from, _ net.Addr, _, _, _ string, _ net.Addr, _ int) {
 			s.stats.created.Add(1)
+			s.retainGrant(from)
 			s.prove(from, true)
 		},
-		OnAllocationDeleted: func(from, _ net.Addr, _, _, _ string) { s.prove(from, false) },
+		OnAllocationDeleted: func(from, _ net.Addr, _, _, _ string) {
+			s.releaseGrant(from)
+			s.prove(from, false)
+		},
 		OnPermissionCreated: func(from, _ net.Addr, _, _, _ string, _ net.Addr, peer net.IP) {
 			if ip, ok := netip.AddrFromSlice(peer); ok {
 				s.hold(from, func(h *holdings) { h.permissions[ip.Unmap()] = struct{}{} })

@@ -47,7 +47,7 @@ func in(t *testing.T, change func(*Config), f func(w *world)) {
 		member, stranger := w.net.Host(memberAt), w.net.Host(elsewhere)
 		w.media, w.beside, w.stranger = w.packets(member, ":10000"), w.packets(member, ":10001"), w.packets(stranger, ":10000")
 		cfg := Config{
-			Realm: "meet.test", Key: w.key, UDP: w.packets(w.host, ":3478"), TCP: w.streams(":3478"), TLS: w.streams(":443"),
+			Realm: "meet.test", Keys: func() []credential.Key { return []credential.Key{w.key} }, UDP: w.packets(w.host, ":3478"), TCP: w.streams(":3478"), TLS: w.streams(":443"),
 			Relays: []netip.Addr{w.host.Addr()},
 			Listen: func(network, address string) (net.PacketConn, error) { return w.host.ListenPacket(network, address) },
 		}

@@ -58,10 +58,9 @@ type conn struct {
 	remote *net.TCPAddr
 	client client
 
-	buffer    [inbound]byte
-	from, to  int // what of the buffer is not read yet
-	request   [12]byte
-	requested bool
+	buffer   [inbound]byte
+	from, to int // what of the buffer is not read yet
+	request  request
 
 	once   sync.Once
 	proven bool // it has an allocation; Server.mu guards it
@@ -165,7 +164,7 @@ func (c *conn) Read(p []byte) (int, error) {
 			c.s.stats.limited.Add(1)
 			continue
 		}
-		c.request, c.requested = frame.Allocation(whole)
+		c.request.raw = whole
 		return copy(p, whole), nil
 	}
 }

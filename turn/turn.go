@@ -14,6 +14,8 @@
 // Each user and each address has quotas (turn/quota): excess allocations are rejected with error 486, and excess
 // traffic is dropped and counted.
 //
+// A credential whose key has been removed stays valid at a server for as long as it has an allocation there.
+//
 // An allocation lasts at most one hour without a refresh, and cannot be refreshed after its credential's grace period.
 // It has at most 64 permissions and 64 channels. TCP allocations (RFC 6062) are not supported.
 //
@@ -59,7 +61,7 @@ import (
 // Config is what a Server is made of.
 type Config struct {
 	Realm string
-	Key   credential.Key
+	Keys  func() []credential.Key // those that are valid now, at least one
 	// UDP, TCP and TLS are where clients come, each nil for none. TLS gives connections that have shaken hands. The server
 	// closes them. On a machine with several addresses UDP has to answer from the one that was asked; a client has one allocation for a
 	// port of its own, whichever address of the machine it asks.
@@ -118,6 +120,8 @@ type Server struct {
 	conns     map[net.Addr]*conn
 	strangers map[netip.Addr]int // streams without an allocation
 	holdings  map[client]*holdings
+	grants    map[string]*grant   // by username
+	granted   map[net.Addr]*grant // by the address of an allocation, as a pointer
 }
 
 // Start serves until Close. It relays to nobody until SetPeers.
@@ -131,7 +135,7 @@ func Start(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, begun: time.Now(), gate: quota.NewGate(rand.Uint64(), requests, requestBurst), book: quota.NewBook(cfg.Limits),
 		conns: make(map[net.Addr]*conn), strangers: make(map[netip.Addr]int), holdings: make(map[client]*holdings),
-		streamGate: quota.NewGate(rand.Uint64(), requests, streamBurst),
+		streamGate: quota.NewGate(rand.Uint64(), requests, streamBurst), grants: make(map[string]*grant), granted: make(map[net.Addr]*grant),
 	}
 	s.SetAddresses(cfg.Relays, cfg.Own)
 	s.SetPeers(nil)

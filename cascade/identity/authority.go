@@ -25,6 +25,7 @@ var ErrAnotherSecret = errors.New("the peer has a different secret")
 // Authority is the certificate authority of a cluster. It follows from the secret, so every node has it and none must
 // be asked.
 type Authority struct {
+	secret      Secret
 	key         ed25519.PrivateKey
 	certificate *x509.Certificate
 	pool        *x509.CertPool
@@ -55,7 +56,7 @@ func (s Secret) Authority() Authority {
 	}
 	pool := x509.NewCertPool()
 	pool.AddCert(certificate)
-	return Authority{key, certificate, pool}
+	return Authority{s, key, certificate, pool}
 }
 
 // Issue makes a certificate for a node's own key: valid from an hour before now to a day after. See [Stale].

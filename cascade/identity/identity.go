@@ -14,6 +14,11 @@
 // cluster. Guests receive values derived from the secret (TURN passwords, tokens) and can attack them offline, so
 // nothing weaker is accepted: no passphrases, no short values and no bytes with an obvious pattern.
 //
+// # Keyring
+//
+// A node holds its secrets in a [Keyring], which all of its parts share. The first secret signs and all verify, so two nodes work together if
+// each holds the first secret of the other. Logs and reports name a secret by its [Fingerprint].
+//
 // # Key and name
 //
 // A node generates its Ed25519 key at its first start and stores it. The node's name is the first ten characters of the

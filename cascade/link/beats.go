@@ -2,6 +2,7 @@ package link
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,9 +16,9 @@ type beats struct {
 	e        *Endpoint
 	clock    liveness.Clock
 	label    [10]byte
-	opener   *liveness.Sealer // of the socket's goroutine
+	openers  func() []beatKey // of the socket's goroutine
 	opened   liveness.Beat    // the same
-	sealer   *liveness.Sealer // of run
+	sealers  func() []beatKey // of run
 	wake     chan struct{}
 	rejected atomic.Uint64
 	strange  atomic.Uint64
@@ -28,12 +29,23 @@ type beats struct {
 	due time.Time // when run wakes
 }
 
+// beatKey authenticates heartbeats with one secret.
+type beatKey struct {
+	*liveness.Sealer
+	secret identity.Fingerprint
+}
+
+func newBeatKey(s identity.Secret) beatKey {
+	return beatKey{liveness.NewSealer(identity.HeartbeatKey(s)), s.Fingerprint()}
+}
+
 // watched is a peer and what is known of it.
 type watched struct {
-	p     *peer
-	watch *liveness.Watch
-	media int64 // the last that was counted, see peer.heard
-	told  told
+	p       *peer
+	watch   *liveness.Watch
+	media   int64 // the last that was counted, see peer.heard
+	told    told
+	secrets [identity.MaxSecrets]identity.Fingerprint // by the last heartbeat
 }
 
 // told is what the peer was told of its heartbeats.
@@ -52,10 +64,9 @@ func (w *watched) news() told {
 }
 
 func newBeats(e *Endpoint) *beats {
-	key := identity.HeartbeatKey(e.cfg.Secret)
 	return &beats{
 		e: e, clock: liveness.NewClock(e.began), label: liveness.Label(e.self),
-		opener: liveness.NewSealer(key), sealer: liveness.NewSealer(key), wake: make(chan struct{}, 1),
+		openers: identity.Derived(e.cfg.Keyring, newBeatKey), sealers: identity.Derived(e.cfg.Keyring, newBeatKey), wake: make(chan struct{}, 1),
 	}
 }
 
@@ -89,7 +100,9 @@ func (b *beats) poke() {
 
 // receive takes a datagram that is not QUIC. The socket's goroutine calls it.
 func (b *beats) receive(from netip.AddrPort, datagram []byte) {
-	if err := b.opener.Open(datagram, b.label, &b.opened); err != nil {
+	keys := b.openers()
+	signer := slices.IndexFunc(keys, func(k beatKey) bool { return k.Open(datagram, b.label, &b.opened) == nil })
+	if signer < 0 {
 		b.rejected.Add(1)
 		return
 	}
@@ -101,7 +114,10 @@ func (b *beats) receive(from netip.AddrPort, datagram []byte) {
 		b.strange.Add(1)
 		return
 	}
-	w.watch.Receive(now, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), &b.opened)
+	if w.watch.Receive(now, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), &b.opened) {
+		w.secrets[0] = keys[signer].secret
+		copy(w.secrets[1:], b.opened.Secrets[:])
+	}
 	if rtt, _ := w.watch.RTT(now); rtt > 0 {
 		w.p.rtt.Store(int64(rtt))
 	}
@@ -142,8 +158,12 @@ func (b *beats) run() {
 		now := time.Now()
 		var next time.Time
 		letters, turns, next = b.tick(now, letters[:0], turns[:0])
+		keys := b.sealers()
 		for i := range letters {
-			datagram = b.sealer.Append(datagram[:0], &letters[i].beat)
+			for j, k := range keys[1:] {
+				letters[i].beat.Secrets[j] = k.secret
+			}
+			datagram = keys[0].Append(datagram[:0], &letters[i].beat)
 			for _, to := range letters[i].to {
 				_ = b.e.socket.send(datagram, to) // as good as lost
 			}

@@ -45,6 +45,7 @@ type control struct {
 	reason  error
 	running sync.WaitGroup
 	inbound []*quic.Conn // media connections of the peer, oldest first
+	proofs  wire.Proofs  // the latest of the peer
 
 	delivering sync.Mutex // the handler gets one datagram at a time
 }
@@ -92,6 +93,9 @@ func (l *control) serve() {
 	}
 	p.out.empty()
 	p.up.Store(l)
+	if p.e.rekeyed.Load() || len(p.e.cfg.Keyring.Secrets()) > 1 {
+		l.rekey()
+	}
 	p.e.mu.Lock()
 	p.e.announce()
 	p.e.mu.Unlock()
@@ -325,7 +329,11 @@ func (l *control) read(stream *quic.ReceiveStream) {
 		}
 		l.p.tally.framesIn.add(len(frame))
 		f, err := wire.Parse(frame, l.version)
-		switch {
+		switch proofs, isProofs := f.(wire.Proofs); {
+		case isProofs:
+			l.mu.Lock()
+			l.proofs = proofs
+			l.mu.Unlock()
 		case errors.Is(err, wire.ErrUnknown):
 			l.p.tally.unknown.Add(1)
 		case err != nil:

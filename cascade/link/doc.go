@@ -113,4 +113,11 @@
 // The link's goroutines call the [Handler]. Calls are serialised within each lane, within media, and within heartbeats.
 // For each peer, LinkUp comes first and LinkDown last, and frames and datagrams are delivered only between the two. A
 // handler may call any method of the [Endpoint] except Close.
+//
+// # Secrets
+//
+// A link outlives the secret of its handshake. Whenever its keyring changes, and on a new link if it has ever held
+// several secrets, a node sends wire.Proofs: for each secret, an HMAC of keying material that is exported from the
+// control connection for the sender's name. A link ends as soon as the keyring holds neither the secret of the peer's
+// certificate nor one that the peer has proved.
 package link

@@ -25,7 +25,7 @@ import (
 type Config struct {
 	Conn    net.PacketConn // UDP; the endpoint closes it
 	Key     identity.Key
-	Secret  identity.Secret
+	Keyring *identity.Keyring
 	Hello   wire.Hello // Clock is filled in when it is sent
 	Handler Handler
 	Log     *slog.Logger
@@ -70,23 +70,23 @@ const (
 
 // Endpoint is a node's end of all its links.
 type Endpoint struct {
-	cfg       Config
-	self      identity.Name
-	log       *slog.Logger
-	trouble   trouble
-	authority identity.Authority
-	leaf      leaf
-	socket    socket
-	mux       *shimMux
-	direct    server // on the socket
-	repaired  server // on the mux
-	gate      gate
-	dials     [2]chan struct{} // turns to dial those that are not heard, and those that are
-	beats     *beats
-	began     time.Time
-	ctx       context.Context // the endpoint's life
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
+	cfg      Config
+	self     identity.Name
+	log      *slog.Logger
+	trouble  trouble
+	rekeyed  atomic.Bool // the keyring has changed since the start
+	unwatch  func()
+	socket   socket
+	mux      *shimMux
+	direct   server // on the socket
+	repaired server // on the mux
+	gate     gate
+	dials    [2]chan struct{} // turns to dial those that are not heard, and those that are
+	beats    *beats
+	began    time.Time
+	ctx      context.Context // the endpoint's life
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
 
 	peers atomic.Pointer[map[identity.Name]*peer] // replaced, never changed
 
@@ -110,13 +110,12 @@ func Listen(cfg Config) (*Endpoint, error) {
 		return nil, fmt.Errorf("hello names node %s, but the key belongs to %s", cfg.Hello.Name, self)
 	}
 	e := &Endpoint{
-		cfg: cfg, self: self, log: cfg.Log, authority: cfg.Secret.Authority(),
+		cfg: cfg, self: self, log: cfg.Log,
 		changed: make(chan struct{}), began: time.Now(), leaving: make(map[identity.Name]*control),
 	}
 	e.trouble.log = cfg.Log
 	e.dials = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
-	e.leaf = leaf{authority: e.authority, key: cfg.Key}
-	if _, err := e.leaf.at(time.Now()); err != nil {
+	if _, err := e.Certificate(); err != nil {
 		return nil, fmt.Errorf("create the node's certificate: %w", err)
 	}
 	e.peers.Store(&map[identity.Name]*peer{})
@@ -141,6 +140,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 		e.cancel()
 		return nil, errors.Join(fmt.Errorf("listen for QUIC on %v: %w", cfg.Conn.LocalAddr(), err), e.mux.Close())
 	}
+	e.unwatch = cfg.Keyring.Watch(e.rekey)
 	e.running.Go(func() { e.accept(e.direct.listener) })
 	e.running.Go(func() { e.accept(e.repaired.listener) })
 	e.running.Go(e.beats.run)
@@ -156,6 +156,7 @@ func (e *Endpoint) Close() error {
 	}
 	e.closed = true
 	e.mu.Unlock()
+	e.unwatch()
 	e.cancel()
 	err := errors.Join(e.direct.listener.Close(), e.repaired.listener.Close())
 	e.running.Wait()

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"reflect"
 	"runtime"
 	"testing"
 	"testing/synctest"
@@ -76,7 +77,7 @@ func TestGarbageLeavesNothing(t *testing.T) {
 		}
 		before.RTT, after.RTT, before.Loss, after.Loss = 0, 0, 0, 0
 		after.Carrier.Packets = before.Carrier.Packets // keep-alives
-		if before != after || !a.linked(b) {
+		if !reflect.DeepEqual(before, after) || !a.linked(b) {
 			t.Errorf("%+v became %+v", before, after)
 		}
 		if a.logged() != "" {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -55,36 +54,13 @@ var (
 	errMoved    = errors.New("the peer's address has changed")
 )
 
-// leaf is the node's certificate, made anew when it is due.
-type leaf struct {
-	authority identity.Authority
-	key       identity.Key
-
-	mu   sync.Mutex
-	made tls.Certificate
-}
-
-func (l *leaf) at(now time.Time) (*tls.Certificate, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.made.Leaf == nil || identity.Stale(l.made, now) {
-		made, err := l.authority.Issue(l.key, now)
-		if err != nil {
-			return nil, err
-		}
-		l.made = made
-	}
-	made := l.made
-	return &made, nil
-}
-
 func (e *Endpoint) serverTLS(protocols ...string) *tls.Config {
 	base := &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             protocols,
 		ClientAuth:             tls.RequireAnyClientCert, // verified below, for our own words
 		SessionTicketsDisabled: true,
-		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return e.leaf.at(time.Now()) },
+		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return e.Certificate() },
 	}
 	outer := base.Clone()
 	outer.GetConfigForClient = func(info *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -109,12 +85,14 @@ func (e *Endpoint) clientTLS(protocol string) *tls.Config {
 		MinVersion:           tls.VersionTLS13,
 		NextProtos:           []string{protocol},
 		InsecureSkipVerify:   true, // verified in dial
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return e.leaf.at(time.Now()) },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return e.Certificate() },
 	}
 }
 
 // Certificate returns the one by which other nodes know this one.
-func (e *Endpoint) Certificate() (*tls.Certificate, error) { return e.leaf.at(time.Now()) }
+func (e *Endpoint) Certificate() (*tls.Certificate, error) {
+	return e.cfg.Keyring.Certificate(e.cfg.Key, time.Now())
+}
 
 // ClientTLS is for other connections than links, to a server that shows its [Endpoint.Certificate] to who asks for the node's name: only that
 // node is taken.
@@ -137,7 +115,7 @@ func (e *Endpoint) verify(state tls.ConnectionState) (identity.Name, error) {
 	if len(state.PeerCertificates) == 0 {
 		return "", errors.New("the peer sent no certificate")
 	}
-	return e.authority.Verify(state.PeerCertificates[0], time.Now())
+	return e.cfg.Keyring.Verify(state.PeerCertificates[0], time.Now())
 }
 
 func serverConfig() *quic.Config {

@@ -24,6 +24,7 @@ func (l *control) receive(conn *quic.Conn) {
 		_ = replaced.CloseWithError(codeReplaced, "replaced by a newer media connection")
 	}
 	p := l.p
+	p.e.checkMedia(conn) // it may have waited for the link
 	var pieces wire.Pieces
 	<-l.ready
 	for {

@@ -138,9 +138,9 @@ func TestDays(t *testing.T) {
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
 		for range 2 {
-			first, _ := a.e.leaf.at(time.Now())
+			first, _ := a.e.Certificate()
 			time.Sleep(13 * time.Hour)
-			if next, _ := a.e.leaf.at(time.Now()); !next.Leaf.NotAfter.After(first.Leaf.NotAfter) {
+			if next, _ := a.e.Certificate(); !next.Leaf.NotAfter.After(first.Leaf.NotAfter) {
 				t.Error("the certificate was not renewed")
 			}
 			if !a.linked(b) {

@@ -2,6 +2,7 @@ package link
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -24,6 +25,8 @@ type Report struct {
 	Version uint16         // spoken on the link, 0: there is none
 	Region  string         // by the peer's Hello
 	Carrier CarrierReport
+	// Secrets are the peer's, by its last valid heartbeat. The first signed that heartbeat; the others are the peer's claim.
+	Secrets []identity.Fingerprint
 
 	Sent, Dropped       [Classes]Count // media datagrams
 	Repair              Count          // retransmissions and parity
@@ -53,6 +56,7 @@ func (e *Endpoint) Peers() []Report {
 			Received: p.tally.mediaIn.count(), FramesOut: p.tally.framesOut.count(), FramesIn: p.tally.framesIn.count(),
 			Unknown: p.tally.unknown.Load(), Misbehaved: p.tally.refused.Load(), Repair: p.tally.repair.count(),
 		}
+		r.Secrets = slices.DeleteFunc(slices.Clone(w.secrets[:]), func(f identity.Fingerprint) bool { return f == identity.Fingerprint{} })
 		r.Alive = w.watch.Last() == Alive
 		r.RTT, r.MinRTT = w.watch.RTT(now)
 		for c := range Classes {

@@ -126,7 +126,7 @@ func (n *node) startOn(conn net.PacketConn) {
 	var err error
 	n.up = map[identity.Name]int{}
 	n.e, err = Listen(Config{
-		Conn: conn, Key: n.key, Secret: n.secret, Hello: hello, Handler: n,
+		Conn: conn, Key: n.key, Keyring: identity.NewKeyring(n.secret), Hello: hello, Handler: n,
 		Log: slog.New(slog.NewTextHandler(n, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 	"encoding/binary"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -56,17 +55,10 @@ type envelope struct {
 	aead  cipher.AEAD
 }
 
-func newEnvelope(secret identity.Secret) (envelope, error) {
-	block, err := aes.NewCipher(secret.Derive("gossip question"))
-	if err != nil {
-		return envelope{}, err
-	}
-	aead, err := cipher.NewGCM(block)
-	if err != nil {
-		return envelope{}, err
-	}
-	label := hex.EncodeToString(secret.Derive("gossip question label")[:8])
-	return envelope{append([]byte{hasLabel, byte(len(label))}, label...), aead}, nil
+func newEnvelope(secret identity.Secret) envelope {
+	block, _ := aes.NewCipher(secret.Derive("gossip question")) // fails for other lengths only
+	aead, _ := cipher.NewGCM(block)                             // fails for other ciphers only
+	return envelope{labelOf(secret, "gossip question label"), aead}
 }
 
 // write seals a value and writes it. About is what it belongs to: an answer belongs to its question's nonce.
@@ -127,10 +119,7 @@ var (
 // Ask asks the node whose gossip is at an address.
 func Ask(ctx context.Context, network Network, secret identity.Secret, addr netip.AddrPort, q Question) (Answer, error) {
 	var a Answer
-	e, err := newEnvelope(secret)
-	if err != nil {
-		return a, fmt.Errorf("query %v: %w", addr, err)
-	}
+	e := newEnvelope(secret)
 	ctx, cancel := context.WithTimeout(ctx, questionTime)
 	defer cancel()
 	began := time.Now()
@@ -161,7 +150,6 @@ func Ask(ctx context.Context, network Network, secret identity.Secret, addr neti
 
 // clerk answers questions.
 type clerk struct {
-	envelope
 	self   identity.Name
 	domain string
 	do     func(ctx context.Context, from netip.Addr, task []byte) []byte
@@ -169,7 +157,7 @@ type clerk struct {
 }
 
 // serve answers one question. The label has been read.
-func (d *clerk) serve(ctx context.Context, conn net.Conn) error {
+func (d *clerk) serve(ctx context.Context, conn net.Conn, e envelope) error {
 	if d.busy.Add(1) > mostQuestions {
 		d.busy.Add(-1)
 		return errors.New("too many concurrent queries")
@@ -178,7 +166,7 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, questionTime)
 	defer cancel()
 	var q Question
-	nonce, err := d.read(conn, &q, aboutQuestion)
+	nonce, err := e.read(conn, &q, aboutQuestion)
 	if err != nil {
 		return fmt.Errorf("read a query: %w", err)
 	}
@@ -193,6 +181,6 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn) error {
 		a.Done = d.do(ctx, a.You, q.Task)
 	}
 	a.Clock = time.Now().UnixMilli()
-	_, err = d.write(conn, nil, a, append(append([]byte{}, aboutAnswer...), nonce...))
+	_, err = e.write(conn, nil, a, append(append([]byte{}, aboutAnswer...), nonce...))
 	return err
 }

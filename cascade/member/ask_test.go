@@ -18,7 +18,7 @@ import (
 // stranger is a node at 10.7.7.7 that is in no cluster.
 func (w *world) stranger(join ...string) Stranger {
 	return Stranger{
-		Network: simnet.Sockets{Host: w.net.Host("10.7.7.7")}, Name: identity.NewKey().Name(), Secret: w.secret, Join: join,
+		Network: simnet.Sockets{Host: w.net.Host("10.7.7.7")}, Name: identity.NewKey().Name(), Keyring: identity.NewKeyring(w.secret), Join: join,
 		Resolver: noNames{}, Folder: &folder{files: map[string][]byte{}}, Log: slog.New(slog.DiscardHandler),
 	}
 }
@@ -78,7 +78,7 @@ func TestNobodyAnswers(t *testing.T) {
 			t.Errorf("a name that is nothing: %v after %v", err, took)
 		}
 		n := w.prepare("10.0.1.1")
-		n.start(func(c *Config) { c.Secret = identity.NewSecret() })
+		n.start(func(c *Config) { c.Keyring = identity.NewKeyring(identity.NewSecret()) })
 		s.Join = []string{n.address()}
 		if _, err := s.Meet(w.t.Context()); err == nil || !strings.Contains(err.Error(), errOtherSecret.Error()) {
 			t.Errorf("another secret: %v", err)
@@ -97,11 +97,11 @@ func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
 			}
 		})
 		s := w.stranger()
-		a, err := Ask(w.t.Context(), s.Network, s.Secret, n.list.Addr(), Question{From: s.Name, Task: []byte(`"this"`)})
+		a, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{From: s.Name, Task: []byte(`"this"`)})
 		if err != nil || string(a.Done) != `{"did":"this"}` || from != netip.MustParseAddr("10.7.7.7") {
 			t.Errorf("%+v, %v, for %v", a, err, from)
 		}
-		if _, err := Ask(w.t.Context(), s.Network, s.Secret, n.list.Addr(), Question{Task: []byte(`"` + strings.Repeat("x", mostSealed) + `"`)}); err == nil {
+		if _, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{Task: []byte(`"` + strings.Repeat("x", mostSealed) + `"`)}); err == nil {
 			t.Error("too long a task is asked for")
 		}
 	})
@@ -111,10 +111,7 @@ func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
 func TestQuestionsHoldNobodyUp(t *testing.T) {
 	in(t, 1, func(w *world) {
 		n := w.add()
-		e, err := newEnvelope(w.secret)
-		if err != nil {
-			t.Fatal(err)
-		}
+		e := newEnvelope(w.secret)
 		s := w.stranger()
 		for range 2 * mostQuestions {
 			conn, err := s.Network.DialContext(w.t.Context(), "tcp", n.list.Addr().String())
@@ -126,13 +123,13 @@ func TestQuestionsHoldNobodyUp(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Second)
-		if _, err := Ask(w.t.Context(), s.Network, s.Secret, n.list.Addr(), Question{}); err == nil {
+		if _, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{}); err == nil {
 			t.Error("one more is answered")
 		}
 		w.add(n.address())
 		w.within(5*time.Second, "others join meanwhile", one(w.nodes...))
 		time.Sleep(greetTimeout)
-		if _, err := Ask(w.t.Context(), s.Network, s.Secret, n.list.Addr(), Question{}); err != nil {
+		if _, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{}); err != nil {
 			t.Errorf("after their time: %v", err)
 		}
 		w.within(5*time.Second, "no stream is left", func() bool { return streams(n) == 0 })
@@ -142,10 +139,7 @@ func TestQuestionsHoldNobodyUp(t *testing.T) {
 // TestAnAnswerIsToOneQuestion takes an answer for another question's.
 func TestAnAnswerIsToOneQuestion(t *testing.T) {
 	secret := identity.NewSecret()
-	e, err := newEnvelope(secret)
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := newEnvelope(secret)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -187,10 +181,7 @@ func TestAnotherDomainIsSaid(t *testing.T) {
 
 // FuzzQuestion reads what it likes, and seals of it what it likes.
 func FuzzQuestion(f *testing.F) {
-	e, err := newEnvelope(identity.NewSecret())
-	if err != nil {
-		f.Fatal(err)
-	}
+	e := newEnvelope(identity.NewSecret())
 	f.Add([]byte(`{"from":"ubiig7mfa4","task":{}}`), true)
 	f.Add([]byte(`{"task":"`), true)
 	f.Add(append([]byte{questionVersion}, make([]byte, 40)...), false)

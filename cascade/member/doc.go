@@ -14,6 +14,9 @@
 // passes anything to memberlist, and drops traffic with a different label. It answers such a stream with its own label,
 // so that both nodes can report that their secrets differ. It keeps no state for rejected packets or streams.
 //
+// The transport does the encryption, in memberlist's format. It sends under the keyring's primary secret, accepts the
+// labels of all secrets, answers a stream under the secret that opened it, and closes it when that secret is removed.
+//
 // A push/pull carries Atoll's own data beside memberlist's (sizes in bytes): version (1), the sender's clock (8, Unix
 // milliseconds), its name (10) and its domain (the rest). A node logs a different domain, and a clock offset of more
 // than a minute that it sees twice in a row.

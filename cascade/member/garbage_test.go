@@ -41,12 +41,12 @@ func TestGarbageChangesNothing(t *testing.T) {
 				target := nodes[0].list.Addr()
 				packets := must(evil.ListenPacket("udp", ":0"))
 				for range 2000 {
-					must(packets.WriteTo(rubbish(chance, nodes[0].list.transport.label), net.UDPAddrFromAddrPort(target)))
+					must(packets.WriteTo(rubbish(chance, nodes[0].list.transport.ciphers()[0].label), net.UDPAddrFromAddrPort(target)))
 					time.Sleep(time.Millisecond)
 				}
 				for i := range 300 {
 					c := must(evil.Dial("tcp", target.String()))
-					_, _ = c.Write(rubbish(chance, nodes[0].list.transport.label))
+					_, _ = c.Write(rubbish(chance, nodes[0].list.transport.ciphers()[0].label))
 					if i%2 == 0 {
 						_ = c.Close()
 					} // the others stay and say nothing more
@@ -110,7 +110,7 @@ func TestLongStreamIsCutOff(t *testing.T) {
 		n := w.add()
 		w.net.SetDefault(simnet.Link{Delay: time.Millisecond})
 		c := must(w.net.Host("10.66.6.6").Dial("tcp", n.list.Addr().String()))
-		must(c.Write(append(n.list.transport.label, 10, 1, 0x31, 0x2d, 0)))
+		must(c.Write(append(n.list.transport.ciphers()[0].label, 10, 1, 0x31, 0x2d, 0)))
 		sent := 0
 		for b := make([]byte, 1<<14); sent < 20<<20; {
 			k, err := c.Write(b)

@@ -92,7 +92,7 @@ func (n *node) start(change func(*Config)) {
 
 func (n *node) config(change func(*Config)) Config {
 	c := Config{
-		Network: simnet.Sockets{Host: n.host}, Bind: ":7946", Key: n.key, Secret: n.world.secret,
+		Network: simnet.Sockets{Host: n.host}, Bind: ":7946", Key: n.key, Keyring: identity.NewKeyring(n.world.secret),
 		Self:   Meta{Region: "eu", Build: "test", Oldest: 1, Newest: 2, Link: []netip.AddrPort{netip.MustParseAddrPort("0.0.0.0:7947")}},
 		Folder: n.folder, Resolver: noNames{}, Log: slog.New(slog.NewTextHandler(n.lines, nil)),
 		Changed: func(all []Member) {

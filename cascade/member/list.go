@@ -26,7 +26,7 @@ type Config struct {
 	// taken from the bound address, which must then name an IP.
 	Advertise netip.AddrPort
 	Key       identity.Key
-	Secret    identity.Secret
+	Keyring   *identity.Keyring
 	// Self is what the node says of itself at first. Started is set when it is 0.
 	Self Meta
 	// Join are the seeds: addresses or names, with or without port.
@@ -63,7 +63,6 @@ type List struct {
 	self      identity.Name
 	cfg       Config
 	log       *slog.Logger
-	label     string
 	gripes    *complaints
 	table     *table
 	transport *transport
@@ -85,7 +84,7 @@ type List struct {
 
 // Start listens and begins to look for the others. It does not wait for them.
 func Start(cfg Config) (*List, error) {
-	if cfg.Secret.IsZero() {
+	if cfg.Keyring == nil || cfg.Keyring.Primary().IsZero() {
 		return nil, errors.New("start gossip: no secret")
 	}
 	if cfg.Resolver == nil {
@@ -100,8 +99,7 @@ func Start(cfg Config) (*List, error) {
 		restamp: make(chan struct{}, 1), claims: make(chan struct{}, 1),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	l.label = labelOf(cfg.Secret)
-	l.transport, err = openTransport(cfg.Network, cfg.Bind, l.label, l.gripes)
+	l.transport, err = openTransport(cfg.Network, cfg.Bind, cfg.Keyring, l.gripes)
 	if err != nil {
 		l.cancel()
 		return nil, fmt.Errorf("start gossip: %w", err)
@@ -116,9 +114,6 @@ func Start(cfg Config) (*List, error) {
 	}
 	l.table.restamp = l.restamp
 	clerk := &clerk{self: l.self, domain: cfg.Domain, do: cfg.Do}
-	if clerk.envelope, err = newEnvelope(cfg.Secret); err != nil {
-		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
-	}
 	l.transport.clerk.Store(clerk)
 	l.memory = recall(cfg.Folder, l.log)
 	l.expectsPeers = len(seeds) > 0 || len(l.memory.places()) > 0
@@ -143,9 +138,7 @@ func (l *List) settings(e *era) *memberlist.Config {
 	c.Transport = e
 	c.AdvertiseAddr, c.AdvertisePort = e.addr.Addr().String(), int(e.addr.Port())
 	c.BindPort = int(e.addr.Port())
-	c.SecretKey = identity.GossipKey(l.cfg.Secret)
-	c.Label = l.label
-	c.SkipInboundLabelCheck = true // the transport takes the label off
+	c.UDPBufferSize -= labelSize + sealOverhead // the transport labels and encrypts
 	c.ProbeInterval, c.ProbeTimeout = probeInterval, probeTimeout
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = 4, 3
 	c.GossipInterval, c.GossipNodes = gossipInterval, gossipNodes

@@ -16,7 +16,7 @@ import (
 type Stranger struct {
 	Network  Network
 	Name     identity.Name
-	Secret   identity.Secret
+	Keyring  *identity.Keyring
 	Join     []string
 	Resolver Resolver // nil: the system's
 	Folder   Folder   // nil: nothing is remembered
@@ -50,7 +50,7 @@ func (s Stranger) Meet(ctx context.Context) (Answer, error) {
 	ask := func(places []netip.AddrPort) {
 		for _, addr := range places {
 			wait.Go(func() {
-				a, err := Ask(ctx, s.Network, s.Secret, addr, Question{From: s.Name})
+				a, err := Ask(ctx, s.Network, s.Keyring.Primary(), addr, Question{From: s.Name})
 				if err == nil && a.From != s.Name {
 					select {
 					case answers <- a:

@@ -13,7 +13,7 @@ func TestAnotherSecretIsRefusedOnBothSides(t *testing.T) {
 		nodes := w.cluster(3)
 		stranger := w.prepare("10.9.9.9")
 		stranger.start(func(c *Config) {
-			c.Secret = identity.NewSecret()
+			c.Keyring = identity.NewKeyring(identity.NewSecret())
 			c.Join = []string{nodes[0].address(), nodes[1].address()}
 		})
 		time.Sleep(3*time.Minute + 30*time.Second)
@@ -53,7 +53,7 @@ func TestPacketsOfAnotherSecretAreDropped(t *testing.T) {
 	in(t, 1, func(w *world) {
 		nodes := w.cluster(3)
 		nodes[2].stop()
-		nodes[2].start(func(c *Config) { c.Secret = identity.NewSecret() })
+		nodes[2].start(func(c *Config) { c.Keyring = identity.NewKeyring(identity.NewSecret()) })
 		w.within(15*time.Second, "who changed its secret is no member", func() bool { return one(nodes[:2]...)() && one(nodes[2])() })
 		if got := nodes[2].lines.with("uses a different secret", "addr=10.0."); len(got) != 1 {
 			t.Errorf("lines %q", got)
@@ -68,7 +68,7 @@ func TestPacketsOfAnotherSecretAreDropped(t *testing.T) {
 func TestNoSecretIsNoStart(t *testing.T) {
 	in(t, 1, func(w *world) {
 		n := w.prepare("10.0.0.1")
-		if _, err := Start(n.config(func(c *Config) { c.Secret = identity.Secret{} })); err == nil {
+		if _, err := Start(n.config(func(c *Config) { c.Keyring = identity.NewKeyring(identity.Secret{}) })); err == nil {
 			t.Error("no error")
 		}
 	})

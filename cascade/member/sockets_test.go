@@ -27,7 +27,7 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 	used, start := cpu(t), time.Now()
 	for i := range lists {
 		c := Config{
-			Network: Sockets{}, Bind: "127.0.0.1:0", Key: identity.NewKey(), Secret: secret, Self: Meta{Region: "eu", Build: "test"},
+			Network: Sockets{}, Bind: "127.0.0.1:0", Key: identity.NewKey(), Keyring: identity.NewKeyring(secret), Self: Meta{Region: "eu", Build: "test"},
 			Log: slog.New(slog.DiscardHandler),
 		}
 		var once sync.Once
@@ -135,7 +135,7 @@ func (b *busy) ListenPacket(network, address string) (net.PacketConn, error) {
 func TestBothProtocolsHaveOnePort(t *testing.T) {
 	gripes := newComplaints(slog.New(slog.DiscardHandler))
 	b := &busy{taken: 3}
-	tr, err := openTransport(b, "127.0.0.1:0", "0123456789abcdef", gripes)
+	tr, err := openTransport(b, "127.0.0.1:0", identity.NewKeyring(identity.NewSecret()), gripes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,16 +148,16 @@ func TestBothProtocolsHaveOnePort(t *testing.T) {
 	}
 	// A port that is asked for is tried once, and given back.
 	free := freeport.Get(t)
-	if _, err := openTransport(&busy{taken: 1}, free, "0123456789abcdef", gripes); err == nil {
+	if _, err := openTransport(&busy{taken: 1}, free, identity.NewKeyring(identity.NewSecret()), gripes); err == nil {
 		t.Error("no error")
 	}
-	tr, err = openTransport(Sockets{}, free, "0123456789abcdef", gripes)
+	tr, err = openTransport(Sockets{}, free, identity.NewKeyring(identity.NewSecret()), gripes)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_ = tr.Shutdown()
 	for _, bind := range []string{"", "127.0.0.1", "127.0.0.1:x"} {
-		if _, err := openTransport(Sockets{}, bind, "0123456789abcdef", gripes); err == nil {
+		if _, err := openTransport(Sockets{}, bind, identity.NewKeyring(identity.NewSecret()), gripes); err == nil {
 			t.Errorf("bound to %q", bind)
 		}
 	}
@@ -169,7 +169,7 @@ func TestAnotherSecretOverTCP(t *testing.T) {
 	var lists [2]*List
 	for i := range lists {
 		c := Config{
-			Network: Sockets{}, Bind: "127.0.0.1:0", Key: identity.NewKey(), Secret: identity.NewSecret(),
+			Network: Sockets{}, Bind: "127.0.0.1:0", Key: identity.NewKey(), Keyring: identity.NewKeyring(identity.NewSecret()),
 			Log: slog.New(slog.NewTextHandler(out[i], nil)),
 		}
 		if i > 0 {

@@ -1,12 +1,13 @@
 package member
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"net"
 	"slices"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // greetTimeout is how long a stream may take to show its label.
@@ -23,7 +24,8 @@ type stream struct {
 	transport *transport
 	left      int
 	dialled   bool
-	begun     bool // something was read
+	begun     bool            // something was read
+	secret    identity.Secret // zero until the label is known; guarded by the transport's mu
 }
 
 // accept takes the streams of others.
@@ -80,25 +82,27 @@ func (t *transport) answered(s *stream) {
 // greet reads the label of a stream that another opened.
 func (t *transport) greet(s *stream) {
 	_ = s.SetDeadline(time.Now().Add(greetTimeout))
-	head := make([]byte, len(t.label))
+	head := make([]byte, labelSize)
 	_, err := io.ReadFull(s.Conn, head[:1])
 	if err == nil && head[0] == hasLabel {
 		_, err = io.ReadFull(s.Conn, head[1:])
 	}
 	clerk := t.clerk.Load()
+	c, isQuery := t.cipherOf(head)
+	ours := c != nil && t.bind(s, c.secret)
 	switch {
 	case err != nil && head[0] != hasLabel: // nothing came
-	case clerk != nil && bytes.Equal(head, clerk.label):
-		if err := clerk.serve(t.ctx, s); err != nil {
+	case ours && isQuery && clerk != nil:
+		if err := clerk.serve(t.ctx, s, c.query); err != nil {
 			t.gripes.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
 		}
-	case bytes.Equal(head, t.label):
+	case ours && !isQuery:
 		select {
-		case t.accepted <- s:
+		case t.accepted <- &encryptedStream{stream: s, cipher: c}:
 			return
 		case <-t.ctx.Done():
 		}
-	case head[0] == hasLabel && head[1] == t.label[1] && err == nil:
+	case head[0] == hasLabel && head[1] == labelSize-labelHeader && err == nil:
 		t.gripes.say(otherSecret, "addr", s.RemoteAddr().String())
 		t.tellLabel(s)
 	default:
@@ -110,7 +114,7 @@ func (t *transport) greet(s *stream) {
 // tellLabel answers a stream of another secret with our label. What it sent is read for a moment: closing on unread bytes
 // would reset the stream and lose the answer.
 func (t *transport) tellLabel(s *stream) {
-	if _, err := s.Conn.Write(t.label); err != nil {
+	if _, err := s.Conn.Write(t.ciphers()[0].label); err != nil {
 		return
 	}
 	if c, ok := s.Conn.(interface{ CloseWrite() error }); ok {
@@ -139,11 +143,7 @@ func (s *stream) Write(b []byte) (int, error) {
 	if !s.dialled {
 		s.transport.answered(s)
 	}
-	n, err := s.Conn.Write(b)
-	if err != nil && s.dialled {
-		_ = s.Close() // memberlist forgets a stream whose label could not be written
-	}
-	return n, err
+	return s.Conn.Write(b)
 }
 
 // Close closes the stream.

@@ -3,7 +3,6 @@ package member
 import (
 	"bytes"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
@@ -28,16 +27,14 @@ const (
 	pauseLast   = time.Second
 )
 
-func labelOf(secret identity.Secret) string {
-	return hex.EncodeToString(secret.Derive("gossip label")[:8])
-}
-
 // transport carries memberlist's packets and streams, and keeps away those of others.
 type transport struct {
 	network  Network
 	conn     net.PacketConn
 	listener net.Listener
-	label    []byte // with its header
+	keyring  *identity.Keyring
+	ciphers  func() []*gossipCipher
+	unwatch  func()
 	gripes   *complaints
 	clerk    atomic.Pointer[clerk] // nil until somebody can answer questions
 	packets  chan *memberlist.Packet
@@ -54,13 +51,13 @@ type transport struct {
 }
 
 // openTransport listens on the same port for packets and streams.
-func openTransport(network Network, bind, label string, gripes *complaints) (*transport, error) {
+func openTransport(network Network, bind string, keyring *identity.Keyring, gripes *complaints) (*transport, error) {
 	host, port, err := net.SplitHostPort(bind)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %q: %w", bind, err)
 	}
 	t := &transport{
-		network: network, gripes: gripes, label: append([]byte{hasLabel, byte(len(label))}, label...),
+		network: network, gripes: gripes, keyring: keyring, ciphers: identity.Derived(keyring, newGossipCipher),
 		packets: make(chan *memberlist.Packet), accepted: make(chan net.Conn), streams: make(map[*stream]struct{}),
 	}
 	for range portTries {
@@ -83,6 +80,7 @@ func openTransport(network Network, bind, label string, gripes *complaints) (*tr
 		_ = c.SetReadBuffer(readBuffer) // as much as the system gives
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
+	t.unwatch = keyring.Watch(t.closeRemoved)
 	t.done.Go(t.readPackets)
 	t.done.Go(t.accept)
 	return t, nil
@@ -111,23 +109,38 @@ func (t *transport) readPackets() {
 		}
 		pause = pauseFirst
 		now := time.Now()
-		rest, ours := bytes.CutPrefix(b[:n], t.label)
-		if !ours {
+		c, isQuery := t.cipherOf(b[:n])
+		if c == nil || isQuery {
 			t.strange(b[:n], from)
 			continue
 		}
+		plain, err := c.open(nil, b[labelSize:n])
+		if err != nil {
+			t.gripes.say(notGossip, "addr", from.String())
+			continue
+		}
 		select {
-		case t.packets <- &memberlist.Packet{Buf: bytes.Clone(rest), From: from, Timestamp: now}:
+		case t.packets <- &memberlist.Packet{Buf: plain, From: from, Timestamp: now}:
 		case <-t.ctx.Done():
 			return
 		}
 	}
 }
 
+// cipherOf returns the cipher whose label b begins with, or nil.
+func (t *transport) cipherOf(b []byte) (c *gossipCipher, isQuery bool) {
+	for _, c := range t.ciphers() {
+		if isQuery := bytes.HasPrefix(b, c.query.label); isQuery || bytes.HasPrefix(b, c.label) {
+			return c, isQuery
+		}
+	}
+	return nil, false
+}
+
 // strange complains of what came without our label.
 func (t *transport) strange(b []byte, from net.Addr) {
 	kind := notGossip
-	if len(b) > 2 && b[0] == hasLabel && len(b) > 2+int(b[1]) && b[1] == t.label[1] {
+	if len(b) > 2 && b[0] == hasLabel && len(b) > 2+int(b[1]) && b[1] == labelSize-labelHeader {
 		kind = otherSecret
 	}
 	t.gripes.say(kind, "addr", from.String())
@@ -156,7 +169,8 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 		return time.Time{}, fmt.Errorf("send gossip: %w", err)
 	}
 	now := time.Now()
-	_, err = t.conn.WriteTo(b, net.UDPAddrFromAddrPort(to))
+	c := t.ciphers()[0]
+	_, err = t.conn.WriteTo(c.seal(c.label, nil, b), net.UDPAddrFromAddrPort(to))
 	return now, err // unwrapped: memberlist looks for *net.OpError
 }
 
@@ -173,12 +187,17 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
-	s := &stream{Conn: conn, transport: t, left: mostBytes, dialled: true}
+	c := t.ciphers()[0]
+	s := &stream{Conn: conn, transport: t, left: mostBytes, dialled: true, secret: c.secret}
 	if !t.track(s) {
 		return nil, net.ErrClosed
 	}
-	_ = s.SetDeadline(time.Now().Add(streamTimeout)) // memberlist writes the label without one
-	return s, nil
+	_ = s.SetDeadline(time.Now().Add(streamTimeout))
+	if _, err := s.Write(c.label); err != nil {
+		_ = s.Close()
+		return nil, err
+	}
+	return &encryptedStream{stream: s, cipher: c}, nil
 }
 
 // DialAddressTimeout opens a stream.
@@ -188,6 +207,7 @@ func (t *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Dur
 
 // Shutdown closes the sockets and all streams.
 func (t *transport) Shutdown() error {
+	t.unwatch()
 	t.mu.Lock()
 	t.closed = true
 	open := t.streams

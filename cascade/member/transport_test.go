@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
@@ -17,7 +18,7 @@ func TestOnlyPacketsWithTheLabelComeIn(t *testing.T) {
 		defer n.Close()
 		out := &lines{}
 		gripes := newComplaints(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug})))
-		tr := must(openTransport(simnet.Sockets{Host: n.Host("10.0.0.1")}, ":7946", "0123456789abcdef", gripes))
+		tr := must(openTransport(simnet.Sockets{Host: n.Host("10.0.0.1")}, ":7946", identity.NewKeyring(identity.NewSecret()), gripes))
 		other := must(n.Host("10.0.0.2").ListenPacket("udp", ":7"))
 		send := func(s string) { must(other.WriteTo([]byte(s), net.UDPAddrFromAddrPort(tr.addr()))) }
 		for _, s := range []string{
@@ -26,7 +27,9 @@ func TestOnlyPacketsWithTheLabelComeIn(t *testing.T) {
 			send(s)
 		}
 		send("\xf4\x10fedcba9876543210its secret is another")
-		send("\xf4\x100123456789abcdefours")
+		c := tr.ciphers()[0]
+		send(string(c.label) + "\x01our label, but not encrypted with our key")
+		send(string(c.seal(c.label, nil, []byte("ours"))))
 		select {
 		case p := <-tr.PacketCh():
 			if string(p.Buf) != "ours" || p.From.String() != "10.0.0.2:7" || p.Timestamp.IsZero() {

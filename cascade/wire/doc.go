@@ -39,7 +39,7 @@
 //
 // The frame types are
 //
-//	 1 Hello    2 LinkState    3 Relayed
+//	 1 Hello    2 LinkState    3 Relayed   5 Proofs
 //	10 Claim   11 ClaimAnswer 12 Lease    13 Release 14 Holders 15 Bindings
 //	20 Replica 21 Command     22 Refused  23 Deliver 24 Directed 25 Note 26 Order 27 Dominant
 //	28 Recall  29 Recalled
@@ -100,7 +100,7 @@
 //	version 9  Record, Recorder. The node tells its clients of recordings
 //	version 10 Audience. The node tells its clients of broadcasts
 //	version 11 Checkpoints, State.Vacant. The node keeps two meetings of one room apart, stores all roles, bans users,
-//	           revokes links to recordings and can require a recording
+//	           revokes links to recordings and can require a recording. Proofs, which its first release skips
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -239,6 +239,12 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Recorder:
 		f.Room += "r"
 		return f
+	case Proofs:
+		f.MACs = f.MACs[:min(len(f.MACs), maxProofs)]
+		for i, mac := range f.MACs {
+			f.MACs[i] = mac[:min(len(mac), proofSize)]
+		}
+		return f
 	case Checkpoints:
 		return f
 	case Audience:

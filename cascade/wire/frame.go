@@ -15,6 +15,7 @@ const (
 	typeHello     = 1
 	typeLinkState = 2
 	typeRelayed   = 3
+	typeProofs    = 5
 
 	typeClaim       = 10
 	typeClaimAnswer = 11
@@ -81,6 +82,7 @@ var blank = func() map[uint64]Frame {
 		Hello{},
 		LinkState{},
 		Relayed{},
+		Proofs{},
 		Claim{},
 		ClaimAnswer{},
 		Lease{},
@@ -210,6 +212,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Relayed:
+		f.fields(c)
+		return f
+	case Proofs:
 		f.fields(c)
 		return f
 	case Claim:

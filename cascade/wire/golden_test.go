@@ -65,6 +65,7 @@ func samplesOf(version uint16) []Frame {
 	return append(all,
 		Checkpoints{List: []Checkpoint{{Meeting: 1 << 63, At: 1 << 50, Phase: Closed, Sum: 7}}},
 		Replica{Room: "r", Message: room.State{Parts: 1, Vacant: true}},
+		Proofs{MACs: [][]byte{[]byte(strings.Repeat("m", proofSize))}},
 	)
 }
 

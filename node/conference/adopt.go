@@ -39,6 +39,7 @@ func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error
 	done := make(chan error, 1)
 	adopt := whenOpen(func(c *Conference, now time.Time) {
 		if ctx.Err() == nil { // otherwise the caller has closed their streams
+			c.participants.channelAccess.adopted.Store(true)
 			done <- c.participants.arrivals.adopt(now, arrivals)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -62,7 +63,7 @@ func TestReopenedRoomIsBroadcastOnlyForItsHost(t *testing.T) {
 	for _, hostReturns := range []bool{true, false} {
 		inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
 			n := c.nodes[0]
-			n.rooms.tickets = newTicketAuthority(Config{Node: n.rooms.cfg.Node, TicketKey: make([]byte, 32)})
+			n.rooms.tickets = newTicketAuthority(Config{Node: n.rooms.cfg.Node, TicketKeys: identity.FixedKeys(make([]byte, 32))})
 			wait(3 * time.Minute) // a node that has just started takes every ticket for an interrupted meeting's
 			host := n.client().joinWithTicket(nil)
 			wait(time.Second)

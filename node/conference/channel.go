@@ -17,7 +17,7 @@ const channelReconnectTimeout = 8 * time.Second
 
 // Lookup returns the handler of a bridge channel (bridge.Config.Lookup).
 func (r *Rooms) Lookup(conference, endpoint, password string) (bridge.Handler, bool) {
-	c := r.lookupID(conference)
+	c := r.lookupChannel(conference, endpoint, password)
 	if c == nil || !c.participants.channelAccess.verify(room.EndpointID(endpoint), password) {
 		return nil, false
 	}
@@ -26,7 +26,10 @@ func (r *Rooms) Lookup(conference, endpoint, password string) (bridge.Handler, b
 
 // Serving returns the other node that serves an endpoint. The conference is given by its ID in bridge channel URLs.
 func (r *Rooms) Serving(conference, endpoint string) (identity.Name, bool) {
-	c := r.lookupID(conference)
+	c := r.lookupOr(conference, func(a *channelAccess) bool {
+		_, known := a.node(room.EndpointID(endpoint))
+		return known
+	})
 	if c == nil {
 		return "", false
 	}

@@ -3,6 +3,7 @@ package conference
 import (
 	"crypto/subtle"
 	"sync"
+	"sync/atomic"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -11,6 +12,8 @@ import (
 // channelAccess holds the bridge channel passwords of the participants that may open a channel now, and the nodes of
 // remote participants. The loop writes it; the goroutines of the HTTP server and of links read it.
 type channelAccess struct {
+	adopted atomic.Bool // a participant has come from another node, with a URL of that node
+
 	mu          sync.Mutex
 	passwords   map[room.EndpointID]string
 	remoteNodes map[room.EndpointID]identity.Name

@@ -121,7 +121,7 @@ func (c *cluster) start(n *clusterNode) *clusterNode {
 	}
 	checkpoints := new(checkpoint.Store)
 	m, err := mesh.Start(mesh.Config{
-		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Secret: c.secret,
+		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Keyring: identity.NewKeyring(c.secret),
 		Region: cmp.Or(n.region, "r"), Advertise: addresses(n.host), Join: join, Checkpoints: checkpoints, Log: log,
 	})
 	if err != nil {

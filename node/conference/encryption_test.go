@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/ticket"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -186,7 +187,7 @@ func TestTicketDoesNotForceItsKeyOnTheNextMeeting(t *testing.T) {
 }
 
 func (r *rig) issueTickets() {
-	r.rooms.tickets = newTicketAuthority(Config{Node: "abcdefghij", TicketKey: make([]byte, 32)})
+	r.rooms.tickets = newTicketAuthority(Config{Node: "abcdefghij", TicketKeys: identity.FixedKeys(make([]byte, 32))})
 	r.rooms.cfg.Node = "abcdefghij"
 	wait(room.RestoreWindow)
 }

@@ -115,7 +115,7 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 				w.guests, w.users = make(map[string]Session), make(map[string]string)
 			}
 			w.guests[e.JID] = w.roster.callers[e.JID]
-			w.users[e.JID] = w.cfg.rightsOf(w.guests[e.JID].Person(), w.jid).User
+			w.users[e.JID] = w.muc.UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.jid))
 			w.streams.add(e.JID)
 			w.state.register()
 		case lobby.Left:

@@ -65,7 +65,7 @@ func (a *access) mayEnter(jid string) bool {
 		return true
 	}
 	rights, _ := a.rights(jid)
-	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.muc.IsBanned(rights.User)}) == nil
+	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.muc.IsBanned(a.muc.UserOf(rights))}) == nil
 }
 
 // reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.

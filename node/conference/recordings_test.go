@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/internal/record"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -255,7 +256,7 @@ func TestReopenedRoomIsRecordedOnlyForItsHost(t *testing.T) {
 	} {
 		inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
 			n, store := c.nodes[0], c.giveStores(0)[0]
-			n.rooms.tickets = newTicketAuthority(Config{Node: n.rooms.cfg.Node, TicketKey: make([]byte, 32)})
+			n.rooms.tickets = newTicketAuthority(Config{Node: n.rooms.cfg.Node, TicketKeys: identity.FixedKeys(make([]byte, 32))})
 			n.rooms.cfg.Settings = module.Settings{module.SettingRecord.Name: test.rule}
 			wait(3 * time.Minute) // a node that has just started takes every ticket for an interrupted meeting's
 			host := n.client().joinWithTicket(nil)

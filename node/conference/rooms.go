@@ -94,10 +94,10 @@ type Config struct {
 	// Modules are the features of every room, and Settings what the operator set for them. Nil: [module.All].
 	Modules  *module.List
 	Settings module.Settings
-	// Key derives a conference's ID from its room name, so the ID is the same at every node that has the key.
-	Key []byte
-	// TicketKey encrypts room tickets and is the same at every node. Nil disables tickets.
-	TicketKey []byte
+	// IDKeys derive a conference's ID from its room name. It may be nil.
+	IDKeys identity.Keys
+	// TicketKeys encrypt room tickets and are the same at every node. Nil disables tickets.
+	TicketKeys identity.Keys
 	// Checkpoints says how recent meetings stand, and is shared with the mesh. It may be nil.
 	Checkpoints *checkpoint.Store
 	// Serving reports whether another node serves clients and has not restarted since a time on its own clock. Nil
@@ -141,6 +141,9 @@ var ErrFull = errors.New("open room: the node has reached its room limit")
 
 // NewRooms returns an empty set of rooms.
 func NewRooms(cfg Config) *Rooms {
+	if cfg.IDKeys == nil {
+		cfg.IDKeys = identity.FixedKeys(nil)
+	}
 	if cfg.MaxRooms == 0 {
 		cfg.MaxRooms = 10_000
 	}
@@ -232,9 +235,30 @@ func (r *Rooms) lookupID(id string) *Conference {
 	return r.byID[id]
 }
 
-// RoomOf returns the bare JID of the room with a conference ID, or "" if this node does not hold it.
-func (r *Rooms) RoomOf(conference string) string {
-	if c := r.lookupID(conference); c != nil {
+// lookupOr returns the conference with an ID, or else any that matches, or nil. A client keeps the URL of its bridge channel, whose ID may derive
+// from another secret than the one with which this node opened the room.
+func (r *Rooms) lookupOr(id string, matches func(*channelAccess) bool) *Conference {
+	if c := r.lookupID(id); c != nil {
+		return c
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.rooms {
+		if matches(&c.participants.channelAccess) {
+			return c
+		}
+	}
+	return nil
+}
+
+// lookupChannel returns the conference that the URL of a bridge channel means, or nil.
+func (r *Rooms) lookupChannel(id, endpoint, password string) *Conference {
+	return r.lookupOr(id, func(a *channelAccess) bool { return a.adopted.Load() && a.verify(room.EndpointID(endpoint), password) })
+}
+
+// RoomOf returns the bare JID of the room of a bridge channel, or "" if this node does not hold it.
+func (r *Rooms) RoomOf(conference, endpoint, password string) string {
+	if c := r.lookupChannel(conference, endpoint, password); c != nil {
 		return c.jid
 	}
 	return ""
@@ -330,7 +354,7 @@ func (r *Rooms) open(jid string) *Conference {
 
 // id returns a room's ID for bridge channel URLs, which must not reveal the room's name.
 func (r *Rooms) id(jid string) string {
-	mac := hmac.New(sha256.New, r.cfg.Key)
+	mac := hmac.New(sha256.New, r.cfg.IDKeys()[0])
 	mac.Write([]byte(jid))
 	return hex.EncodeToString(mac.Sum(nil)[:8])
 }

@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -14,7 +15,7 @@ const maxSpentSeats = 1 << 16
 
 // ticketAuthority is the ticket state that all rooms of a node share.
 type ticketAuthority struct {
-	key     ticket.Key
+	keys    identity.Keys
 	self    identity.Name
 	started time.Time
 	serving func(identity.Name, time.Time) bool
@@ -26,13 +27,25 @@ type ticketAuthority struct {
 }
 
 func newTicketAuthority(cfg Config) *ticketAuthority {
-	if cfg.TicketKey == nil {
+	if cfg.TicketKeys == nil {
 		return nil
 	}
 	return &ticketAuthority{
-		key: ticket.NewKey([32]byte(cfg.TicketKey)), self: identity.Name(cfg.Node), started: time.Now(), serving: cfg.Serving,
+		keys: cfg.TicketKeys, self: identity.Name(cfg.Node), started: time.Now(), serving: cfg.Serving,
 		spent: make(map[string]time.Time),
 	}
+}
+
+func (a *ticketAuthority) primary() [32]byte { return [32]byte(a.keys()[0]) }
+
+// open reads a ticket that any of the keys has sealed.
+func (a *ticketAuthority) open(now time.Time, roomJID, text string) (ticket.Ticket, error) {
+	for _, key := range a.keys() {
+		if t, err := ticket.NewKey([32]byte(key)).Open(now, roomJID, text); !errors.Is(err, ticket.ErrInvalid) {
+			return t, err
+		}
+	}
+	return ticket.Ticket{}, ticket.ErrInvalid
 }
 
 // recentlyStarted reports whether clients from before the node's start may still be reconnecting.

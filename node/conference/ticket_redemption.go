@@ -24,7 +24,7 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 	if presented.Text == "" || !ts.access.mayEnter(jid) {
 		return muc.Claim{}, true
 	}
-	t, err := ts.authority.key.Open(now, ts.jid, presented.Text)
+	t, err := ts.authority.open(now, ts.jid, presented.Text)
 	if err != nil {
 		ts.log.Debug("invalid room ticket", "error", err)
 		return muc.Claim{}, true

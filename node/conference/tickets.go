@@ -111,7 +111,7 @@ func (ts *tickets) issueFinal(now time.Time) {
 // send returns the size of the stanza.
 func (ts *tickets) send(p *participant, t ticket.Ticket) int {
 	message := stanza.Envelope{Name: "message", From: ts.jid, To: p.jid}
-	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ts.authority.key.Seal(ts.jid, t)).Bytes())
+	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ticket.NewKey(ts.authority.primary()).Seal(ts.jid, t)).Bytes())
 	p.session.Send(b)
 	return len(b)
 }
@@ -124,4 +124,16 @@ func (ts *tickets) spend(now time.Time, p *participant, cause muc.Cause) {
 	if p.ticket.sent.Seat != bare(p.jid) || ts.authority.recentlyStarted(now) { // otherwise none of its tickets would restore the room here
 		ts.authority.spend(now, p.ticket.sent.Seat)
 	}
+}
+
+// RenewTickets sends every holder a new ticket, which outlasts the removal of the previous secret.
+func (r *Rooms) RenewTickets() {
+	r.postToAll(func(c *Conference, now time.Time) {
+		for _, p := range c.replication.tickets.roster.local {
+			if p.ticket.sent != nil {
+				p.ticket.version = 0
+			}
+		}
+		c.replication.tickets.Tick(now)
+	})
 }

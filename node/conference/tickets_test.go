@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/ticket"
 )
@@ -38,7 +39,7 @@ func TestTicketsRestoreARoomAfterAPanic(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {
-				r.rooms.tickets = newTicketAuthority(Config{Node: "abcdefghij", TicketKey: make([]byte, 32)})
+				r.rooms.tickets = newTicketAuthority(Config{Node: "abcdefghij", TicketKeys: identity.FixedKeys(make([]byte, 32))})
 				r.rooms.cfg.Node = "abcdefghij"
 				wait(room.RestoreWindow)
 				host := r.client().joinWithTicket(nil)

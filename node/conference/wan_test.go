@@ -116,7 +116,7 @@ func (w *wan) addNode(i int) {
 	}
 	var err error
 	n.mesh, err = mesh.Start(mesh.Config{
-		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Secret: w.secret,
+		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Keyring: identity.NewKeyring(w.secret),
 		Region: w.regions[i], Advertise: addresses(n.host), Join: join, Log: slog.New(slog.DiscardHandler),
 	})
 	w.must(err)

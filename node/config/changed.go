@@ -8,7 +8,7 @@ func (c *Config) Changed(o *Config) (names []string) {
 		changed := !slices.Equal(s.get(c), s.get(o))
 		switch s.name { // these also detect a change in the secret's file
 		case "secret":
-			changed = c.Secret != o.Secret
+			changed = o.Given("secret") && !slices.Equal(c.Secrets(), o.Secrets()) // the node follows a secret file by itself
 		case "webhook-secret":
 			changed = !slices.Equal(c.Webhook.Key, o.Webhook.Key)
 		case "recordings-s3-access-key":

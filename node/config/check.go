@@ -159,12 +159,12 @@ func (c *Config) warnIfWorldReadable(where, file string) {
 }
 
 func (c *Config) takeSecret(name, text string, report report) {
-	secret, err := parseSecret(text)
+	secrets, err := ParseSecrets(text)
 	if err != nil {
 		report(name, err.Error(), "")
 		return
 	}
-	c.Secret, c.secretText = secret, ""
+	c.Secret, c.otherSecrets, c.secretText = secrets[0], secrets[1:], ""
 }
 
 // readable reports a configured file that cannot be read, and otherwise returns its first 64 KB.

@@ -93,6 +93,7 @@ type Config struct {
 	home                   string   // of the current user; "": none
 	service                *service // the service user, who cannot read all that root can; nil: the current user runs the node
 	secretFile, secretText string
+	otherSecrets           []identity.Secret
 	fileContents           []byte
 	given                  map[string]string // by setting: where it was given, "" for a default
 }

@@ -2,8 +2,11 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -13,7 +16,43 @@ import (
 // hyphens undoes what word processors and chat apps substitute for a hyphen.
 var hyphens = strings.NewReplacer("‐", "-", "‑", "-", "‒", "-", "–", "-", "—", "-", "−", "-")
 
-// parseSecret parses the secret in a file or a setting. The secret has a checksum, so it is safe to ignore letter case
+// Secrets returns [Config].Secret, which signs, followed by the secrets that only verify.
+func (c *Config) Secrets() []identity.Secret {
+	return append([]identity.Secret{c.Secret}, c.otherSecrets...)
+}
+
+// SecretFile returns the value of --secret-file.
+func (c *Config) SecretFile() string { return c.secretFile }
+
+// ParseSecrets parses the secrets in a file or a setting, one on each line. The error never repeats the text.
+func ParseSecrets(text string) ([]identity.Secret, error) {
+	var secrets []identity.Secret
+	for i, line := range strings.Split(text, "\n") {
+		if value := plain.Value(line); value == "" || strings.HasPrefix(value, "#") {
+			continue
+		}
+		secret, err := parseSecret(line)
+		if err != nil && secrets == nil && strings.Count(strings.ToLower(text), "atoll1") < 2 {
+			break
+		}
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		case slices.Contains(secrets, secret):
+			return nil, fmt.Errorf("there is more than the secret: line %d repeats it", i+1)
+		case len(secrets) == identity.MaxSecrets:
+			return nil, fmt.Errorf("line %d: there are more than %d secrets; remove one", i+1, identity.MaxSecrets)
+		}
+		secrets = append(secrets, secret)
+	}
+	if secrets == nil { // the whole text tells more, if a single secret was wrapped or encoded
+		_, err := parseSecret(text)
+		return nil, cmp.Or(err, errors.New("not a secret"))
+	}
+	return secrets, nil
+}
+
+// parseSecret parses one secret. The secret has a checksum, so it is safe to ignore letter case
 // and what editors add around it. The error never repeats the text.
 func parseSecret(text string) (identity.Secret, error) {
 	var found []string

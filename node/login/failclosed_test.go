@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
@@ -32,7 +33,7 @@ type deployment struct {
 func newDeployment(t *testing.T) *deployment {
 	t.Helper()
 	d := &deployment{t: t, folder: t.TempDir()}
-	d.Service = New("meet.example.org", make([]byte, 32), slog.New(slog.NewTextHandler(&d.logged, nil)))
+	d.Service = New("meet.example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.NewTextHandler(&d.logged, nil)))
 	for name, text := range map[string]string{"token-secret": tokenSecret, "openid-secret": provider.Secret, "directory-password": "x", "accounts": ""} {
 		d.write(name, text)
 	}

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // TestSessionTokensOfTheFirstRelease were written by the code of 7d28bdc at the time at which a synctest bubble begins. Never regenerate them.
@@ -16,6 +18,7 @@ func TestSessionTokensOfTheFirstRelease(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		d := newDeployment(t)
+		d.sessions.Keys = identity.FixedKeys(make([]byte, 32))
 		d.write("accounts", account)
 		d.load(`login:
   accounts: /etc/atoll/accounts

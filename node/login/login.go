@@ -35,6 +35,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/keys"
@@ -50,10 +51,10 @@ const sessionTTL = 24 * time.Hour
 
 // Service is a node's login service. It is safe for concurrent use.
 type Service struct {
-	sessions token.Sessions
-	key      []byte
-	log      *slog.Logger
-	active   atomic.Pointer[methods] // nil while login is disabled
+	sessions      token.Sessions
+	pseudonymKeys identity.Keys
+	log           *slog.Logger
+	active        atomic.Pointer[methods] // nil while login is disabled
 
 	refusals *refusals
 
@@ -79,9 +80,12 @@ type issuer struct {
 	keys keys.Source
 }
 
-// New returns the login service of a domain. All nodes of a cluster must use the same key.
-func New(domain string, key []byte, log *slog.Logger) *Service {
-	return &Service{sessions: token.Sessions{Key: key, Domain: domain}, key: key, log: log, refusals: newRefusals(log)}
+// New returns the login service of a domain.
+func New(domain string, keyring *identity.Keyring, log *slog.Logger) *Service {
+	const purpose = "login pass"
+	return &Service{
+		sessions: token.Sessions{Keys: keyring.Keys(purpose), Domain: domain}, pseudonymKeys: keyring.NamingKeys(purpose), log: log, refusals: newRefusals(log),
+	}
 }
 
 // Set applies settings, also to users who are already logged in. If they are unusable, the previous ones stay in

@@ -14,6 +14,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/signaling/stream"
@@ -74,7 +75,7 @@ func TestTokensAcrossSettingsChanges(t *testing.T) {
 	}
 	settings := config.Login{On: true, Tokens: []config.Tokens{{Issuers: []string{"app"}, Keys: server.URL}, {Issuers: []string{"other"}, Keys: server.URL + "/other"}}}
 	node := func() *Service {
-		s := New("example.org", make([]byte, 32), slog.New(slog.DiscardHandler))
+		s := New("example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.DiscardHandler))
 		set(t, s, settings)
 		return s
 	}

@@ -36,7 +36,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // newProvider returns a provider whose failures are counted and logged.
 func (s *Service) newProvider(settings config.OpenID, rules rights.Rules) (*openid.Provider, error) {
-	p, err := openid.New(settings, s.key, s.log)
+	p, err := openid.New(settings, s.sessions.Keys, s.log)
 	p.OnRefusal = func(reason rights.Reason, detail string) { s.refusals.add("openid", reason, settings.Path+": "+detail) }
 	if rules.UseGroups() {
 		p.OnMissingGroups = func(detail string) { s.refusals.warnMissingGroups(settings.Path, detail) }

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -45,7 +46,7 @@ func newSite(t *testing.T) *site {
 		OpenID: []config.OpenID{{Name: "école", Path: "school", Issuer: s.provider.URL + "/", ClientID: provider.ClientID, SecretFile: secret, Scopes: []string{"openid"}, GroupsClaim: "groups"}},
 	}
 	log := slog.New(slog.NewTextHandler(&s.log, nil))
-	s.service = New("localhost", make([]byte, 32), log)
+	s.service = New("localhost", identity.NewKeyring(identity.Secret{}), log)
 	if err := s.service.Set(s.settings); err != nil {
 		t.Fatal(err)
 	}
@@ -259,7 +260,7 @@ func TestOIDCInvalidCallbacks(t *testing.T) {
 <p><a href="/standup">`},
 		"another cluster": {func(t *testing.T, s *site, b *http.Client) string {
 			u := toCallback(t, s, b).String()
-			s.service.key = bytes.Repeat([]byte{1}, 32)
+			s.service.sessions.Keys = identity.FixedKeys(bytes.Repeat([]byte{1}, 32))
 			if err := s.service.Set(s.settings); err != nil {
 				t.Fatal(err)
 			}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/directory"
 	"github.com/atoll-mesh/atoll/tools/provider"
@@ -32,7 +33,7 @@ func probed(ctx context.Context, t *testing.T, section string, files map[string]
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New("example.org", make([]byte, 32), slog.New(slog.DiscardHandler))
+	s := New("example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.DiscardHandler))
 	set(t, s, c.Login)
 	return s.Probe(ctx)
 }

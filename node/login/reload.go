@@ -24,11 +24,11 @@ func (s *Service) ExpectAccounts() { s.merged.Store(true) }
 func (s *Service) openAccounts(path string) (*account.File, error) {
 	switch m, merged := s.active.Load(), s.merged.Load(); {
 	case merged && m == nil:
-		return account.Empty(s.key)
+		return account.Empty(s.sessions.Keys), nil
 	case merged && m.settings.Accounts == path:
 		return m.accounts, nil
 	}
-	return account.Open(path, s.key)
+	return account.Open(path, s.sessions.Keys)
 }
 
 // KeyFiles returns the files that hold the keys and secrets of token issuers.

@@ -34,26 +34,31 @@ func (s *Service) Rights(person, room string) muc.Rights {
 	}
 	p := s.person(m, person)
 	r := m.rules.Of(p, room)
+	user, aliases := s.pseudonyms(p, room)
 	return muc.Rights{
 		Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Record: r.Record, Stream: r.Stream, Why: r.Why,
-		Identity: identity(p), User: s.pseudonym(p, room),
+		Identity: identityElement(p), User: user, Aliases: aliases,
 	}
 }
 
-// pseudonym is the same for all logins of a user, at every node. Other occupants see it, so it is keyed and differs
-// between rooms. A token that names nobody has none.
-func (s *Service) pseudonym(p *rights.Person, room string) string {
+// pseudonyms returns a name that is the same for all logins of a user, at every node, and the names under the other secrets. Other occupants see
+// it, so it is keyed and differs between rooms. A token that names nobody has none.
+func (s *Service) pseudonyms(p *rights.Person, room string) (user string, aliases []string) {
 	if p == nil || p.ID == "" {
-		return ""
+		return "", nil
 	}
-	mac := hmac.New(sha256.New, s.key)
-	mac.Write(fmt.Appendf(nil, "pseudonym %q %q %q %q", room, p.Method, p.Issuer, p.ID))
-	return hex.EncodeToString(mac.Sum(nil)[:12])
+	var all []string
+	for _, key := range s.pseudonymKeys() {
+		mac := hmac.New(sha256.New, key)
+		mac.Write(fmt.Appendf(nil, "pseudonym %q %q %q %q", room, p.Method, p.Issuer, p.ID))
+		all = append(all, hex.EncodeToString(mac.Sum(nil)[:12]))
+	}
+	return all[0], all[1:]
 }
 
-// identity returns the presence element from which Jitsi's clients read a user's identity. It omits the email address,
+// identityElement returns the presence element from which Jitsi's clients read a user's identity. It omits the email address,
 // which is private.
-func identity(p *rights.Person) *stanza.Element {
+func identityElement(p *rights.Person) *stanza.Element {
 	if p == nil {
 		return nil
 	}

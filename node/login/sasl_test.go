@@ -11,6 +11,7 @@ import (
 
 	"github.com/xdg-go/scram"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/rights"
@@ -57,7 +58,7 @@ func withDirectory(t *testing.T) (*Service, config.Login) {
 	settings := config.Login{On: true, Accounts: accounts, Rules: rights.Rules{{Moderate: []string{"teachers"}}}, Directory: &config.Directory{
 		Servers: []string{server.URL}, StartTLS: true, CAFile: ca, Base: base, Filter: "(uid={name})", GroupBase: base, GroupFilter: "(member={dn})",
 	}}
-	s := New("example.org", make([]byte, 32), slog.New(slog.DiscardHandler))
+	s := New("example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.DiscardHandler))
 	if err := s.Set(settings); err != nil {
 		t.Fatal(err)
 	}

@@ -70,7 +70,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		for i, key := range keys {
 			host := network.Host(fmt.Sprint("10.0.0.", i+1))
 			cfg := Config{
-				Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: key, Secret: secret, Join: []string{"10.0.0.1"},
+				Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: key, Keyring: identity.NewKeyring(secret), Join: []string{"10.0.0.1"},
 				Region: []string{"eu", "us", "ap", "sa"}[i/3], Advertise: []netip.Addr{host.Addr()}, Log: slog.New(slog.DiscardHandler),
 			}
 			if i == 11 {

@@ -101,7 +101,7 @@ func TestFiftyNodes(t *testing.T) {
 	var join []string
 	for range nodes {
 		m, err := Start(Config{
-			Network: member.Sockets{}, Host: loopback.String(), Key: identity.NewKey(), Secret: secret, Region: "r",
+			Network: member.Sockets{}, Host: loopback.String(), Key: identity.NewKey(), Keyring: identity.NewKeyring(secret), Region: "r",
 			Advertise: []netip.Addr{loopback}, Join: join, Log: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {

@@ -65,7 +65,7 @@ type Config struct {
 	Host     string // address to listen on, "" for every one
 	Port     uint16 // of the gossip, TCP and UDP; links are on the next, UDP
 	Key      identity.Key
-	Secret   identity.Secret
+	Keyring  *identity.Keyring
 	Region   string
 	Build    string
 	Location [2]float64 // latitude and longitude
@@ -187,7 +187,7 @@ func Start(cfg Config) (*Mesh, error) {
 		return nil, err
 	}
 	m.port = port
-	m.links, err = link.Listen(link.Config{Conn: conn, Key: cfg.Key, Secret: cfg.Secret, Hello: hello, Handler: handler{m}, Log: cfg.Log})
+	m.links, err = link.Listen(link.Config{Conn: conn, Key: cfg.Key, Keyring: cfg.Keyring, Hello: hello, Handler: handler{m}, Log: cfg.Log})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open links: %w", err), conn.Close())
 	}

@@ -16,7 +16,7 @@ func TestStanding(t *testing.T) {
 	loopback, secret := netip.MustParseAddr("127.0.0.1"), identity.NewSecret()
 	start := func(url string, join ...string) *Mesh {
 		m, err := Start(Config{
-			Network: member.Sockets{}, Host: loopback.String(), Key: identity.NewKey(), Secret: secret, Location: [2]float64{50.1, -8.7}, Located: true,
+			Network: member.Sockets{}, Host: loopback.String(), Key: identity.NewKey(), Keyring: identity.NewKeyring(secret), Location: [2]float64{50.1, -8.7}, Located: true,
 			URL: url, DNS: true, Advertise: []netip.Addr{loopback}, Join: join, Log: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {

@@ -58,6 +58,7 @@ import (
 	"log/slog"
 	"net/http"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -65,22 +66,22 @@ import (
 
 // Config configures the public routes.
 type Config struct {
-	Domain          string          // XMPP domain
-	Origins         []config.Origin // allowed by CORS besides the node's own page; if empty, the domain and its nodes
-	Embed           []config.Origin // may frame and command the page
-	Region          string          // sent to clients if not empty
-	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
-	Client          config.Client   // the organisation's branding and client settings
-	Modules         *module.List    // add keys to config.js; if nil, [module.All]
-	Folder          string          // served in place of the built-in page, unless it is "": node/internal/webroot
-	Login           *Login          // nil if login is off
-	Recorder        module.Recorder // what clients are offered
-	Proxies         proxy.Trusted
-	ClientHeaderKey []byte             // verifies the Atoll-Client header of other nodes; if empty, that header is ignored
-	HTTPPort        uint16             // port of the plain HTTP listener
-	HTTPSPort       uint16             // port that pages are redirected to; 0 serves them over plain HTTP
-	Diagnostics     *proxy.Diagnostics // may be nil
-	Log             *slog.Logger
+	Domain           string          // XMPP domain
+	Origins          []config.Origin // allowed by CORS besides the node's own page; if empty, the domain and its nodes
+	Embed            []config.Origin // may frame and command the page
+	Region           string          // sent to clients if not empty
+	Codecs           []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
+	Client           config.Client   // the organisation's branding and client settings
+	Modules          *module.List    // add keys to config.js; if nil, [module.All]
+	Folder           string          // served in place of the built-in page, unless it is "": node/internal/webroot
+	Login            *Login          // nil if login is off
+	Recorder         module.Recorder // what clients are offered
+	Proxies          proxy.Trusted
+	ClientHeaderKeys identity.Keys      // verify the Atoll-Client header of other nodes; if nil, that header is ignored
+	HTTPPort         uint16             // port of the plain HTTP listener
+	HTTPSPort        uint16             // port that pages are redirected to; 0 serves them over plain HTTP
+	Diagnostics      *proxy.Diagnostics // may be nil
+	Log              *slog.Logger
 }
 
 // Login tells the page which login methods exist.
@@ -159,7 +160,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: &clientLimiter{rate: sdpRate, burst: sdpBurst},
 	}
 	routes := withFolder(cfg, router{mux: mux, sdp: sdp, files: page, page: readOnly(pages)}, pages)
-	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: routes}
+	return proxy.Middleware{Trusted: cfg.Proxies, Keys: cfg.ClientHeaderKeys, Diagnostics: cfg.Diagnostics, Next: routes}
 }
 
 // readOnly allows only GET and HEAD.

@@ -60,6 +60,9 @@ func lastRemoval(state room.Reader, name string) removal {
 	return r
 }
 
+// WasRemoved reports whether an [Occupant].User has been kicked or banned from the meeting.
+func WasRemoved(state room.Reader, user string) bool { return lastRemoval(state, user).At != 0 }
+
 // IsBanned reports whether an [Occupant].User is banned from the meeting.
 func IsBanned(state room.Reader, user string) bool {
 	outcast := lastRemoval(state, user).Outcast

@@ -60,7 +60,7 @@ func (r *Room) throttleOf(now time.Time, o *occupant, join *stanza.Element) Thro
 // AdmitViewer returns why a viewer with a secret may not watch the room's broadcast, or nil. throttle may be nil.
 func (r *Room) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
 	return Decide(rights, Meeting{
-		Open: true, Banned: r.IsBanned(rights.User),
+		Open: true, Banned: r.IsBanned(r.UserOf(rights)),
 		Veto: func() *module.Refusal { return r.cfg.Modules.VetoViewer(r.forModules(), secret, throttle) },
 	})
 }

@@ -28,6 +28,8 @@ type Rights struct {
 	Identity *stanza.Element
 	// User stands for the login in this room, and reveals nothing of it. It is "" for a guest.
 	User string
+	// Aliases are what User is under the cluster's other secrets. A meeting that began before a rotation may know the login by one of them.
+	Aliases []string
 	// Seat is the client's seat in the main room, which identifies its person in a breakout room too.
 	Seat string
 }
@@ -59,7 +61,24 @@ func (r *Room) rights(jid string) Rights {
 		return Rights{Open: true, Enter: true}
 	}
 	rights, _ := r.cfg.Rights(jid)
+	rights.User = r.UserOf(rights)
 	return rights
+}
+
+// UserOf returns the name by which the meeting knows a login: [Rights].User, or one of its aliases.
+func (r *Room) UserOf(rights Rights) string {
+	if len(rights.Aliases) == 0 {
+		return rights.User
+	}
+	names := append([]string{rights.User}, rights.Aliases...)
+	wasRemoved := func(user string) bool { return module.WasRemoved(r.state.values, user) }
+	isPresent := func(user string) bool { return r.roster.first(func(o *occupant) bool { return o.user == user }) != nil }
+	for _, known := range []func(string) bool{r.IsBanned, wasRemoved, isPresent} {
+		if i := slices.IndexFunc(names, known); i >= 0 {
+			return names[i]
+		}
+	}
+	return rights.User
 }
 
 func (r *Room) loginRecordRight(jid string, mode module.RecordingMode) *bool {

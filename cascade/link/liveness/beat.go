@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	version   = 1
-	nameSize  = 10
-	fieldSize = 62
-	macSize   = 16
+	version         = 1
+	nameSize        = 10
+	fieldSize       = 62
+	fingerprintSize = len(identity.Fingerprint{})
+	macSize         = 16
 	// Size is the size of a heartbeat, MaxSize that of the largest which is read.
 	Size    = fieldSize + macSize
 	MaxSize = 256
@@ -42,7 +43,11 @@ type Beat struct {
 	Hold     uint32
 	Received uint32
 	Highest  uint32
+	Secrets  OtherSecrets
 }
+
+// OtherSecrets are the secrets that a sender holds besides the one that signs, followed by zeros.
+type OtherSecrets [identity.MaxSecrets - 1]identity.Fingerprint
 
 // Why a datagram is no heartbeat.
 var (
@@ -73,6 +78,11 @@ func (s *Sealer) Append(dst []byte, b *Beat) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, b.Hold)
 	dst = binary.BigEndian.AppendUint32(dst, b.Received)
 	dst = binary.BigEndian.AppendUint32(dst, b.Highest)
+	if b.Secrets != (OtherSecrets{}) {
+		for _, f := range b.Secrets {
+			dst = append(dst, f[:]...)
+		}
+	}
 	return append(dst, s.seal(dst[start:])...)
 }
 
@@ -99,6 +109,11 @@ func (s *Sealer) Open(datagram []byte, self [nameSize]byte, b *Beat) error {
 		Hold:     binary.BigEndian.Uint32(datagram[50:]),
 		Received: binary.BigEndian.Uint32(datagram[54:]),
 		Highest:  binary.BigEndian.Uint32(datagram[58:]),
+	}
+	if end >= fieldSize+len(b.Secrets)*fingerprintSize {
+		for i := range b.Secrets {
+			b.Secrets[i] = identity.Fingerprint(datagram[fieldSize+i*fingerprintSize:])
+		}
 	}
 	return nil
 }

@@ -19,6 +19,7 @@
 //	50..53  microseconds since that heartbeat arrived
 //	54..57  number of heartbeats received from the receiver since it started
 //	58..61  highest sequence number among them
+//	62..79  fingerprints of the sender's other secrets, padded with zeros; omitted if it has only the one that signs
 //	..      fields added by later versions
 //	last 16 HMAC-SHA-256 of all preceding bytes, truncated, with a key derived from the cluster secret
 //

@@ -15,7 +15,6 @@ import (
 	"text/tabwriter"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/login"
@@ -130,7 +129,7 @@ func (c loginTest) service(s streams) (*login.Service, error) {
 	if cfg.Secret.IsZero() {
 		cfg.Secret = identity.NewSecret() // no session token verifies with it
 	}
-	service := login.New(cfg.Domain, node.LoginKey(cfg.Secret), slog.New(slog.DiscardHandler))
+	service := login.New(cfg.Domain, identity.NewKeyring(cfg.Secrets()...), slog.New(slog.DiscardHandler))
 	return service, service.Set(cfg.Login)
 }
 

@@ -185,7 +185,7 @@ func (s *Service) handleChannelOpened(from identity.Name, f wire.ChannelOpened) 
 
 // handleChannelOpen opens a local participant's channel for a client at another node.
 func (s *Service) handleChannelOpen(from identity.Name, f wire.ChannelOpen) {
-	jid := s.cfg.Rooms.RoomOf(f.Conference)
+	jid := s.cfg.Rooms.RoomOf(f.Conference, string(f.Endpoint), f.Password)
 	if !s.mayProxy(from, jid) {
 		s.cfg.Mesh.Send(from, wire.ChannelOpened{ID: f.ID})
 		return

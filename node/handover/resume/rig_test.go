@@ -132,7 +132,7 @@ func (c *cluster) restart(dead *node) *node {
 func (n *node) Policy() *binding.Policy { return n.c.policy.Load() }
 
 // RoomOf implements Rooms: a conference has the name of its room.
-func (*node) RoomOf(conference string) string { return conference }
+func (*node) RoomOf(conference, _, _ string) string { return conference }
 
 // Tell implements Mesh.
 func (n *node) Tell(to identity.Name, f wire.Frame) bool {

@@ -46,8 +46,8 @@ type Rooms interface {
 	Snapshot(all bool, also []string, each func(*session.Participant))
 	// RoomsOf returns the rooms that a client is in.
 	RoomsOf(jid string) []string
-	// RoomOf returns the room with a conference id, "" when it is not here.
-	RoomOf(conference string) string
+	// RoomOf returns the room of a bridge channel, "" when it is not here.
+	RoomOf(conference, endpoint, password string) string
 	// Serving returns the node that serves a participant of a conference, as far as this node knows.
 	Serving(conference, endpoint string) (identity.Name, bool)
 }

@@ -19,12 +19,12 @@ var errNotMember = errors.New("the node is no longer a member")
 
 // Query sends a task, which may be nil, to the gossip port at an address. It always uses the machine's own sockets.
 func (v *View) Query(ctx context.Context, at netip.AddrPort, task []byte) (member.Answer, error) {
-	return member.Ask(ctx, member.Sockets{}, v.cfg.Secret, at, member.Question{From: v.cfg.Name, Task: task})
+	return member.Ask(ctx, member.Sockets{}, v.cfg.Keyring.Primary(), at, member.Question{From: v.cfg.Name, Task: task})
 }
 
 // Ask sends a task to a member over the node's network, which may be simulated, and returns the result.
 func (v *View) Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error) {
-	answer, err := member.Ask(ctx, v.cfg.Network, v.cfg.Secret, peer.Addr, member.Question{From: v.cfg.Name, Task: task})
+	answer, err := member.Ask(ctx, v.cfg.Network, v.cfg.Keyring.Primary(), peer.Addr, member.Question{From: v.cfg.Name, Task: task})
 	if err == nil && answer.From != peer.Name { // another node has taken its address
 		return nil, errNotMember
 	}
@@ -33,7 +33,7 @@ func (v *View) Ask(ctx context.Context, peer member.Member, task []byte) ([]byte
 
 // Seeds returns a client for the nodes of --join, which works before this node is a member.
 func (v *View) Seeds() member.Stranger {
-	return member.Stranger{Network: v.cfg.Network, Name: v.cfg.Name, Secret: v.cfg.Secret, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
+	return member.Stranger{Network: v.cfg.Network, Name: v.cfg.Name, Keyring: v.cfg.Keyring, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
 }
 
 // QuerySeeds queries the nodes of --join and returns the first answer.

@@ -24,7 +24,7 @@ import (
 // Config identifies the node.
 type Config struct {
 	Name    identity.Name
-	Secret  identity.Secret
+	Keyring *identity.Keyring
 	Network member.Network
 	Join    []string // the seed nodes
 	// Standalone returns what the node would gossip about itself. It is called only while there is no mesh.

@@ -8,8 +8,11 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // clientHeader describes the original request when one node proxies a client to another:
@@ -33,10 +36,13 @@ func SignClient(outgoing http.Header, client *http.Request, key []byte, now time
 }
 
 // verifyClient returns the original request and its path prefix if r has a valid Atoll-Client header.
-func verifyClient(r *http.Request, key []byte, now time.Time) (original hop, prefix string, ok bool) {
+func verifyClient(r *http.Request, keys identity.Keys, now time.Time) (original hop, prefix string, ok bool) {
 	value := r.Header.Get(clientHeader)
 	end := strings.LastIndexByte(value, ' ')
-	if len(key) == 0 || end < 0 || !hmac.Equal([]byte(value[end+1:]), []byte(clientHeaderMAC(r, key, value[:end]))) {
+	signed := func(key []byte) bool {
+		return len(key) > 0 && hmac.Equal([]byte(value[end+1:]), []byte(clientHeaderMAC(r, key, value[:end])))
+	}
+	if keys == nil || end < 0 || !slices.ContainsFunc(keys(), signed) {
 		return hop{}, "", false
 	}
 	var signedAt int64

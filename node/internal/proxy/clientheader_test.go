@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // A validly signed header is honoured from any address and through any proxy. With a missing or wrong signature, or too
@@ -47,7 +49,7 @@ func TestSignedClientHeader(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			diagnostics, seen := new(Diagnostics), ""
-			h := Middleware{Key: c.key, Diagnostics: diagnostics, Next: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			h := Middleware{Keys: identity.FixedKeys([]byte("the primary"), c.key), Diagnostics: diagnostics, Next: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				seen = r.URL.String() + " from " + r.RemoteAddr
 				if r.Host != r.URL.Host || r.Header.Get(clientHeader) != "" {
 					t.Errorf("host %s, header %v", r.Host, r.Header)

@@ -20,6 +20,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // maxHops bounds how many proxies are followed.
@@ -28,7 +30,7 @@ const maxHops = 16
 // Middleware rewrites each request to what the client sent before any trusted proxy, and passes it to Next.
 type Middleware struct {
 	Trusted     Trusted
-	Key         []byte // verifies Atoll-Client headers; without a key all are ignored
+	Keys        identity.Keys // verify Atoll-Client headers; if nil, all are ignored
 	Diagnostics *Diagnostics
 	Next        http.Handler
 }
@@ -44,7 +46,7 @@ func (p Middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		original.scheme = "https"
 	}
 	rewritten := r.Clone(r.Context())
-	client, prefix, signed := verifyClient(r, p.Key, time.Now())
+	client, prefix, signed := verifyClient(r, p.Keys, time.Now())
 	switch {
 	case signed:
 		original = client

@@ -39,7 +39,7 @@ func CredentialKey(secret identity.Secret) credential.Key {
 // Offers lists the TURN and STUN servers for clients.
 type Offers struct {
 	Name      identity.Name
-	Secret    identity.Secret
+	Keyring   *identity.Keyring
 	Ports     Ports // of this node's server; zero without one
 	Addresses Addresses
 	Cluster   Cluster
@@ -52,7 +52,7 @@ type Offers struct {
 
 // Services returns the servers for a client, given by its full JID, in the order of preference that turn/offer defines.
 func (o *Offers) Services(client string) (services []domain.Service) {
-	username, password := CredentialKey(o.Secret).Issue(time.Now(), o.userID(client))
+	username, password := CredentialKey(o.Keyring.Primary()).Issue(time.Now(), o.userID(client))
 	for _, s := range offer.Servers(append(o.localNode(client), o.peerNodes()...)) {
 		service := domain.Service{Type: s.Type, Host: s.Host, Port: int(s.Port), Transport: s.Transport}
 		if s.Type != "stun" {
@@ -98,7 +98,7 @@ func (o *Offers) peerNodes() (nodes []offer.Node) {
 
 // userID returns the ID under which every node counts a client's allocations. It reveals nothing about the client to an eavesdropper.
 func (o *Offers) userID(client string) string {
-	mac := hmac.New(sha256.New, o.Secret.Derive("turn user"))
+	mac := hmac.New(sha256.New, o.Keyring.Primary().Derive("turn user"))
 	mac.Write([]byte(client))
 	return hex.EncodeToString(mac.Sum(nil)[:8])
 }

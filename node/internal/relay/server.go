@@ -15,11 +15,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/turn"
-	"github.com/atoll-mesh/atoll/turn/credential"
 	"github.com/atoll-mesh/atoll/turn/tlsport"
 )
 
@@ -50,7 +50,7 @@ type Addresses interface {
 // Config connects a [Server] to its node.
 type Config struct {
 	Realm        string
-	Key          credential.Key
+	Keyring      *identity.Keyring
 	AllowedPeers []netip.Prefix // of --turn-peers
 	Listeners    Listeners
 	Addresses    Addresses
@@ -130,7 +130,7 @@ func (s *Server) GossipedPorts(plan address.Plan) Ports {
 // Start begins to serve, and takes over the HTTPS port in order to share it. The server must be closed even after an error.
 func (s *Server) Start(cfg Config) error {
 	s.cfg = cfg
-	config := turn.Config{Realm: cfg.Realm, Key: cfg.Key, UDP: s.udp, TCP: cfg.Listeners.WrapPublic(s.tcp), Opened: cfg.AllowedPeers}
+	config := turn.Config{Realm: cfg.Realm, Keys: identity.Derived(cfg.Keyring, CredentialKey), UDP: s.udp, TCP: cfg.Listeners.WrapPublic(s.tcp), Opened: cfg.AllowedPeers}
 	config.Relays, config.Own = s.addresses()
 	cfg.Listeners.ShareHTTPS(func(https net.Listener, tlsConfig *tls.Config) net.Listener {
 		s.demux = tlsport.Listen(https, tlsConfig)

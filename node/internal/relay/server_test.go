@@ -12,11 +12,11 @@ import (
 
 	"github.com/pion/stun/v4"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/turn"
-	"github.com/atoll-mesh/atoll/turn/credential"
 )
 
 // The client uses one of several addresses of the machine, and its connected socket accepts responses from no other.
@@ -25,7 +25,7 @@ func TestTURNRespondsFromTheRequestedAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := turn.Start(turn.Config{Realm: "meet.test", Key: credential.NewKey([]byte("key")), UDP: sockets.udp, TCP: sockets.tcp})
+	server, err := turn.Start(turn.Config{Realm: "meet.test", Keys: identity.Derived(identity.NewKeyring(identity.NewSecret()), CredentialKey), UDP: sockets.udp, TCP: sockets.tcp})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestPeersAreTheMediaPortsOfLiveNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = server.Start(Config{
-		Realm: "meet.test", Key: credential.NewKey([]byte("key")), Listeners: unshared{}, Addresses: discovery.NewAddresses(address.Config{}, nil),
+		Realm: "meet.test", Keyring: identity.NewKeyring(identity.NewSecret()), Listeners: unshared{}, Addresses: discovery.NewAddresses(address.Config{}, nil),
 		MediaSocket: own, Candidates: func() []netip.AddrPort { return []netip.AddrPort{own} },
 		Members: func() []member.Member {
 			return []member.Member{

@@ -44,10 +44,10 @@ type Cluster interface {
 // Proxy forwards WebSockets. It is safe for concurrent use.
 type Proxy struct {
 	Name identity.Name
-	// ClientHeaderKey signs the header that tells the peer how the client connected.
-	ClientHeaderKey []byte
-	Network         member.Network
-	Cluster         Cluster
+	// ClientHeaderKeys sign the header that tells the peer how the client connected.
+	ClientHeaderKeys identity.Keys
+	Network          member.Network
+	Cluster          Cluster
 	// Site returns this node as clients find it by name.
 	Site func() address.Site
 	// Nearest returns the nearest few of the allowed nodes, best first.
@@ -108,7 +108,7 @@ func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Req
 
 // introduce tells the peer who forwards a request, and how the client made it.
 func (p *Proxy) introduce(outgoing http.Header, client *http.Request) {
-	proxy.SignClient(outgoing, client, p.ClientHeaderKey, time.Now())
+	proxy.SignClient(outgoing, client, p.ClientHeaderKeys()[0], time.Now())
 	outgoing.Add("Via", "1.1 "+viaPrefix+string(p.Name))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/xdg-go/scram"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
@@ -68,7 +69,7 @@ func TestLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, path, "\ufeff# people", newAccount(t, "ann", "secret", "staff", "teachers").String()+"\r", "", "  "+named.String())
-	f, err := Open(path, []byte("key"))
+	f, err := Open(path, identity.FixedKeys([]byte("key")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +114,7 @@ func TestLogin(t *testing.T) {
 func TestUnknownNamesCannotBeEnumerated(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "accounts")
 	write(t, path, newAccount(t, "ann", "secret").String())
-	f, err := Open(path, []byte("key"))
+	f, err := Open(path, identity.FixedKeys([]byte("key")))
 	if err != nil {
 		t.Fatal(err)
 	}

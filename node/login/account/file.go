@@ -15,6 +15,7 @@ import (
 
 	"github.com/xdg-go/scram"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
@@ -23,28 +24,24 @@ const maxFileBytes = 64 << 20
 
 // File holds the accounts of one accounts file.
 type File struct {
-	decoyKey []byte // derives the decoy salts of unknown names
+	keys identity.Keys // the first derives the decoy salts of unknown names
 
 	mu       sync.Mutex
 	accounts map[string]Account
 	digest   [sha256.Size]byte // of the text that accounts was parsed from
 }
 
-// Empty returns a File without accounts. The key makes the response for an unknown name deterministic.
-func Empty(key []byte) (*File, error) {
-	decoyKey, err := hkdf.Key(sha256.New, key, nil, "account salt", sha256.Size) // a derived key, because clients see the salts
-	if err != nil {
-		return nil, err
+// Empty returns a File without accounts. The keys, which may be nil, make the response for an unknown name the same at every node.
+func Empty(keys identity.Keys) *File {
+	if keys == nil {
+		keys = identity.FixedKeys(nil)
 	}
-	return &File{decoyKey: decoyKey}, nil
+	return &File{keys: keys}
 }
 
-// Open reads an accounts file. The key is as for [Empty].
-func Open(path string, key []byte) (*File, error) {
-	f, err := Empty(key)
-	if err != nil {
-		return nil, err
-	}
+// Open reads an accounts file. The keys are as for [Empty].
+func Open(path string, keys identity.Keys) (*File, error) {
+	f := Empty(keys)
 	text, err := Read(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a missing file means that there are no accounts yet
 		return f, err
@@ -120,7 +117,9 @@ func (f *File) verifierOf(name string, hash int) scram.StoredCredentials {
 		}
 		name = key
 	}
-	mac := hmac.New(sha256.New, f.decoyKey)
+	// The key is derived, because clients see the salts.
+	decoyKey, _ := hkdf.Key(sha256.New, f.keys()[0], nil, "account salt", sha256.Size) // fails for other lengths only
+	mac := hmac.New(sha256.New, decoyKey)
 	mac.Write([]byte(hashes[hash].name + " " + name))
 	salt := mac.Sum(nil)[:saltSize]
 	decoy := make([]byte, hashes[hash].hash().Size())

@@ -98,7 +98,7 @@ func (p *Provider) handleLogin(w http.ResponseWriter, r *http.Request) {
 
 // setStateCookie stores the encrypted flow state in the browser.
 func (p *Provider) setStateCookie(w http.ResponseWriter, r *http.Request, flow *flowState) error {
-	encrypted, err := flow.encrypt(p.key)
+	encrypted, err := flow.encrypt(p.keys()[0])
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (p *Provider) handleCallback(w http.ResponseWriter, r *http.Request, issue 
 		p.refuse(w, rights.ProviderState, errInvalidState, "")
 		return
 	}
-	flow, err := decryptState(p.key, encrypted.Value, p.settings.Path, state, time.Now())
+	flow, err := decryptState(p.keys(), encrypted.Value, p.settings.Path, state, time.Now())
 	if err != nil {
 		p.refuse(w, rights.ProviderState, err, "")
 		return

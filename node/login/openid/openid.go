@@ -58,6 +58,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/login/internal/trust"
@@ -79,7 +80,7 @@ type Provider struct {
 	OnMissingGroups func(detail string)
 
 	settings config.OpenID
-	key      []byte
+	keys     identity.Keys
 	log      *slog.Logger
 	client   *http.Client
 
@@ -89,12 +90,12 @@ type Provider struct {
 	err      error // of the last attempt
 }
 
-// New returns a provider without contacting it. All nodes of a cluster must use the same key.
-func New(settings config.OpenID, key []byte, log *slog.Logger) (*Provider, error) {
+// New returns a provider without contacting it. All nodes of a cluster must use the same keys.
+func New(settings config.OpenID, keys identity.Keys, log *slog.Logger) (*Provider, error) {
 	transport := trust.New(settings.CAFile)
 	p := &Provider{
 		OnRefusal: func(rights.Reason, string) {}, OnMissingGroups: func(string) {},
-		settings: settings, key: key, log: log.With("provider", settings.Path),
+		settings: settings, keys: keys, log: log.With("provider", settings.Path),
 		client: &http.Client{Timeout: requestTimeout, Transport: limitedTransport{transport}, CheckRedirect: trust.SameOrigin},
 	}
 	_, err := p.secret()

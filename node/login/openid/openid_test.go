@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
@@ -15,7 +16,7 @@ func TestDiscoveryIsRetriedAndCached(t *testing.T) {
 	server := provider.Start(t)
 	asked := make(chan bool, 9)
 	server.Discover = func() { asked <- true }
-	p, err := New(config.OpenID{Path: "a", Issuer: server.URL}, make([]byte, 32), slog.New(slog.DiscardHandler))
+	p, err := New(config.OpenID{Path: "a", Issuer: server.URL}, identity.FixedKeys(make([]byte, 32)), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,17 +57,17 @@ func TestFlowStateValidation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := decryptState(key, encrypted, "a", "s", now.Add(flowTimeout)); err != nil || got.ReturnPath != "/room" {
+	if got, err := decryptState([][]byte{[]byte("the primary"), key}, encrypted, "a", "s", now.Add(flowTimeout)); err != nil || got.ReturnPath != "/room" {
 		t.Errorf("%v, %v", got, err)
 	}
-	if _, err := decryptState(key, encrypted, "a", "s", now.Add(flowTimeout+time.Second)); !errors.Is(err, errInvalidState) {
+	if _, err := decryptState([][]byte{[]byte("the primary"), key}, encrypted, "a", "s", now.Add(flowTimeout+time.Second)); !errors.Is(err, errInvalidState) {
 		t.Errorf("too late: %v", err)
 	}
-	if _, err := decryptState(key, encrypted, "b", "s", now); !errors.Is(err, errInvalidState) {
+	if _, err := decryptState([][]byte{[]byte("the primary"), key}, encrypted, "b", "s", now); !errors.Is(err, errInvalidState) {
 		t.Errorf("at another provider: %v", err)
 	}
 	for i := range encrypted {
-		if _, err := decryptState(key, encrypted[:i]+"x"+encrypted[i+1:], "a", "s", now); encrypted[i] != 'x' && err == nil && i < len(encrypted)-1 {
+		if _, err := decryptState([][]byte{[]byte("the primary"), key}, encrypted[:i]+"x"+encrypted[i+1:], "a", "s", now); encrypted[i] != 'x' && err == nil && i < len(encrypted)-1 {
 			t.Fatalf("character %d can be changed", i)
 		}
 	}

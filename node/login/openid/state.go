@@ -57,18 +57,20 @@ func (flow *flowState) encrypt(key []byte) (string, error) {
 
 // decryptState returns the flow state in a cookie if it belongs to the provider and the state parameter, and has not
 // expired.
-func decryptState(key []byte, encrypted, provider, state string, now time.Time) (*flowState, error) {
-	s, err := newStateCipher(key)
-	if err != nil {
-		return nil, fmt.Errorf("decrypt login state: %w", err)
-	}
+func decryptState(keys [][]byte, encrypted, provider, state string, now time.Time) (*flowState, error) {
 	bytes, err := base64.RawURLEncoding.DecodeString(encrypted)
 	if err != nil {
 		return nil, errInvalidState
 	}
-	text, err := s.Open(nil, nil, bytes, nil)
-	if err != nil {
-		return nil, errInvalidState
+	var text []byte // stays empty, and so invalid, if no key fits
+	for _, key := range keys {
+		s, err := newStateCipher(key)
+		if err != nil {
+			return nil, fmt.Errorf("decrypt login state: %w", err)
+		}
+		if text, err = s.Open(nil, nil, bytes, nil); err == nil {
+			break
+		}
 	}
 	var flow flowState
 	if json.Unmarshal(text, &flow) != nil || flow.Provider != provider || flow.State != state || now.After(flow.Expires) {

@@ -18,6 +18,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
@@ -341,7 +342,7 @@ func TestExpiredTokenReturnsItsUser(t *testing.T) {
 }
 
 func TestSessionTokens(t *testing.T) {
-	sessions := Sessions{Key: make([]byte, 32), Domain: "meet.test"}
+	sessions := Sessions{Keys: identity.FixedKeys(make([]byte, 32)), Domain: "meet.test"}
 	want := &rights.Person{Method: "account", ID: "ann", Name: "Ann", Groups: []string{"staff"}}
 	session, err := sessions.Issue(want, testTime, testTime.Add(time.Hour))
 	if err != nil {
@@ -358,7 +359,7 @@ func TestSessionTokens(t *testing.T) {
 	if _, ok, err := sessions.Verify(parsed, testTime.Add(2*time.Hour)); !ok || !errors.Is(err, Expired) {
 		t.Errorf("an expired session token: %v, %v", ok, err)
 	}
-	for _, other := range []Sessions{{Key: secret, Domain: "meet.test"}, {Key: sessions.Key, Domain: "other.test"}} {
+	for _, other := range []Sessions{{Keys: identity.FixedKeys(secret), Domain: "meet.test"}, {Keys: sessions.Keys, Domain: "other.test"}} {
 		if _, ok, err := other.Verify(parsed, testTime); !ok || err == nil {
 			t.Errorf("a session token of another cluster: %v, %v", ok, err)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
@@ -17,7 +18,7 @@ const sessionIssuer = "atoll"
 // Sessions issues and verifies session tokens, which prove to every node of a cluster that a user has logged in at one
 // of them.
 type Sessions struct {
-	Key    []byte // shared by the cluster
+	Keys   identity.Keys // shared by the cluster
 	Domain string
 }
 
@@ -28,7 +29,7 @@ func (p Sessions) issuer() *Issuer {
 // Issue returns a session token that expires at until. It is a JWT, so that Jitsi's clients can read the user's name
 // from it.
 func (p Sessions) Issue(person *rights.Person, now, until time.Time) (string, error) {
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: p.Key}, (&jose.SignerOptions{}).WithType("JWT"))
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: p.Keys()[0]}, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", fmt.Errorf("issue session token: %w", err)
 	}
@@ -50,7 +51,11 @@ func (p Sessions) Verify(t *Token, now time.Time) (person *rights.Person, ok boo
 	if !t.isSession {
 		return nil, false, nil
 	}
-	c, err := t.verifySignature(p.Key)
+	keys := p.Keys()
+	c, err := t.verifySignature(keys[0])
+	for i := 1; err != nil && i < len(keys); i++ {
+		c, err = t.verifySignature(keys[i])
+	}
 	if t.Algorithm != string(jose.HS256) || err != nil || c.Person == nil {
 		return nil, true, refuse(rights.SessionInvalid, "this login is from another cluster; log in again")
 	}

@@ -48,7 +48,7 @@ type Config struct {
 	Export              Exporter // nil for no MP4
 
 	Self    identity.Name
-	Secret  identity.Secret
+	Keyring *identity.Keyring
 	Cluster Cluster
 	Network member.Network
 	// Origin returns the origin at which browsers reach a member, or "" for its IP address. If it is nil, the member's node URL counts.
@@ -82,7 +82,7 @@ type Cluster interface {
 type Archive struct {
 	cfg      Config
 	self     string
-	links    link.Key
+	links    identity.Keys
 	endpoint transfer.Endpoint
 	opened   time.Time
 	store    *storage.Store // nil without a store, like spool
@@ -112,8 +112,8 @@ type Archive struct {
 // Open prepares the spool and the store. It contacts nobody.
 func Open(cfg Config) (*Archive, error) {
 	a := &Archive{
-		cfg: cfg, self: string(cfg.Self), links: cfg.Secret.Derive("recording link"), opened: time.Now(), limitsDue: make(chan struct{}, 1),
-		endpoint: transfer.Endpoint{Self: string(cfg.Self), Key: cfg.Secret.Derive("recording transfer"), Dial: cfg.Network.DialContext},
+		cfg: cfg, self: string(cfg.Self), links: cfg.Keyring.Keys("recording link"), opened: time.Now(), limitsDue: make(chan struct{}, 1),
+		endpoint: transfer.Endpoint{Self: string(cfg.Self), Keys: cfg.Keyring.Keys("recording transfer"), Dial: cfg.Network.DialContext},
 		jobs:     make(map[string]*job), found: make(map[query]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
@@ -286,7 +286,7 @@ func (a *Archive) Link(now time.Time, id string) Link { return a.link(now, id, "
 
 func (a *Archive) link(now time.Time, id, holder string) Link {
 	expires := now.Add(cmp.Or(a.cfg.LinkLifetime, defaultLinkLifetime)).Truncate(time.Second).UTC()
-	token := a.links.Sign(link.Grant{ID: id, Holder: holder, Expires: expires})
+	token := link.Key(a.links()[0]).Sign(link.Grant{ID: id, Holder: holder, Expires: expires})
 	return Link{Token: token, URL: a.cfg.Site + "/static/recording.html#" + token, Expires: expires}
 }
 

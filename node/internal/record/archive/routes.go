@@ -60,7 +60,7 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	token, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, routePrefix), "/")
-	switch g, err := a.links.Verify(time.Now(), token); {
+	switch g, err := link.Verify(a.links(), time.Now(), token); {
 	case errors.Is(err, link.ErrExpired):
 		http.Error(w, err.Error(), http.StatusGone)
 	case err != nil:

@@ -6,7 +6,7 @@
 //	<id>.<expiry>-<holder>.<signature>
 //
 // The expiry is in Unix seconds. The signature is the first 16 bytes of HMAC-SHA-256 over what precedes its dot, in unpadded base64url. Every node
-// derives the key from the cluster secret, so any of them verifies a link, and a new secret ends all links.
+// derives the key from the cluster secret, so any of them verifies a link, and removing a secret ends its links.
 //
 // The holder stands for the participant who was given the link, and is what a revocation names.
 package link
@@ -64,4 +64,14 @@ func (k Key) Verify(now time.Time, token string) (Grant, error) {
 		return Grant{}, ErrExpired
 	}
 	return g, nil
+}
+
+// Verify is [Key.Verify] for a token that any of the keys may have signed.
+func Verify(keys [][]byte, now time.Time, token string) (Grant, error) {
+	for _, key := range keys {
+		if g, err := Key(key).Verify(now, token); !errors.Is(err, ErrInvalid) {
+			return g, err
+		}
+	}
+	return Grant{}, ErrInvalid
 }

@@ -33,6 +33,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // Path is where a node accepts the requests of its peers.
@@ -56,7 +58,7 @@ type request struct {
 // Endpoint is one node's end of all transfers.
 type Endpoint struct {
 	Self string
-	Key  []byte // 32 bytes, the same at all nodes
+	Keys identity.Keys // of 32 bytes, the same at all nodes
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -79,7 +81,7 @@ func (e Endpoint) Fetch(ctx context.Context, peer string, routes []Route, task [
 	q := request{To: peer, At: time.Now().Unix(), Key: make([]byte, keySize), Task: task}
 	_, _ = rand.Read(q.Key) // never fails
 	plain, jsonErr := json.Marshal(q)
-	cluster, clusterErr := newAEAD(e.Key)
+	cluster, clusterErr := newAEAD(e.Keys()[0])
 	own, ownErr := newAEAD(q.Key)
 	if err := errors.Join(jsonErr, clusterErr, ownErr); err != nil {
 		return nil, err
@@ -154,15 +156,11 @@ func ExtendDeadline(w http.ResponseWriter) {
 }
 
 func (e Endpoint) accept(r *http.Request) (q request, own cipher.AEAD, err error) {
-	cluster, err := newAEAD(e.Key)
-	if err != nil {
-		return q, nil, err
-	}
 	sealed, err := io.ReadAll(io.LimitReader(r.Body, maxRequest))
 	if err != nil {
 		return q, nil, err
 	}
-	plain, err := cluster.Open(nil, nil, sealed, nil)
+	plain, err := e.open(sealed)
 	if err != nil {
 		return q, nil, err
 	}
@@ -174,6 +172,19 @@ func (e Endpoint) accept(r *http.Request) (q request, own cipher.AEAD, err error
 	}
 	own, err = newAEAD(q.Key)
 	return q, own, err
+}
+
+func (e Endpoint) open(sealed []byte) ([]byte, error) {
+	for _, key := range e.Keys() {
+		cluster, err := newAEAD(key)
+		if err != nil {
+			return nil, err
+		}
+		if plain, err := cluster.Open(nil, nil, sealed, nil); err == nil {
+			return plain, nil
+		}
+	}
+	return nil, identity.ErrAnotherSecret
 }
 
 // reader opens the frames of a response.

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
@@ -48,7 +49,7 @@ func TestFetch(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				server := Endpoint{Self: "holder" + test.peer, Key: bytes.Repeat([]byte{test.key}, keySize)}
+				server := Endpoint{Self: "holder" + test.peer, Keys: identity.FixedKeys(bytes.Repeat([]byte{test.key}, keySize))}
 				open := func(_ context.Context, task []byte) (io.ReadCloser, error) {
 					if string(task) != `"task"` {
 						t.Errorf("task %s", task)
@@ -69,7 +70,7 @@ func TestFetch(t *testing.T) {
 					}))
 				}()
 
-				client := Endpoint{Key: make([]byte, keySize), Dial: network.Host("10.0.0.2").DialContext}
+				client := Endpoint{Keys: identity.FixedKeys(make([]byte, keySize)), Dial: network.Host("10.0.0.2").DialContext}
 				var got []byte
 				body, err := client.Fetch(t.Context(), "holder", []Route{{Origin: "http://10.0.0.1:81"}, {Origin: "http://10.0.0.1"}}, []byte(`"task"`))
 				if err == nil {
@@ -86,8 +87,8 @@ func TestFetch(t *testing.T) {
 
 func TestOldRequestIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := Endpoint{Self: "holder", Key: make([]byte, keySize)}
-		aead, err := newAEAD(e.Key)
+		e := Endpoint{Self: "holder", Keys: identity.FixedKeys(make([]byte, keySize))}
+		aead, err := newAEAD(e.Keys()[0])
 		if err != nil {
 			t.Fatal(err)
 		}

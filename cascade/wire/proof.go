@@ -1,0 +1,15 @@
+package wire
+
+const (
+	maxProofs = 16
+	proofSize = 32
+)
+
+// Proofs shows which cluster secrets the sender holds, with one MAC for each that is bound to the link's connection.
+type Proofs struct{ MACs [][]byte }
+
+func (Proofs) frame() uint64 { return typeProofs }
+
+func (f *Proofs) fields(c *coder) {
+	plain(c, &f.MACs, maxProofs, func(c *coder, mac *[]byte) { c.bytes(mac, proofSize) })
+}
