@@ -96,7 +96,7 @@ func TestUnitIsHardened(t *testing.T) {
 		"User": "atoll", "AmbientCapabilities": "CAP_NET_BIND_SERVICE", "CapabilityBoundingSet": "CAP_NET_BIND_SERVICE",
 		"ProtectSystem": "strict", "NoNewPrivileges": "yes", "PrivateTmp": "yes", "PrivateDevices": "yes", "ProtectHome": "yes",
 		"ProtectKernelTunables": "yes", "ProtectKernelModules": "yes", "ProtectKernelLogs": "yes", "ProtectControlGroups": "yes",
-		"RestrictAddressFamilies": "AF_INET AF_INET6 AF_NETLINK", "RestrictNamespaces": "yes", "RestrictRealtime": "yes", "MemoryDenyWriteExecute": "yes",
+		"RestrictAddressFamilies": "AF_INET AF_INET6 AF_NETLINK AF_UNIX", "RestrictNamespaces": "yes", "RestrictRealtime": "yes", "MemoryDenyWriteExecute": "yes",
 		"SystemCallArchitectures": "native", "UMask": "0077", "StateDirectoryMode": "0700",
 	} {
 		if got := u.one(t, key); got != want {

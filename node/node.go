@@ -212,7 +212,7 @@ func (n *Node) run(ctx context.Context) {
 	for _, task := range tasks {
 		n.tasks.Go(func() { task(ctx) })
 	}
-	n.listeners.Serve(n.public, admin.NewHandler(n.admin), n.failure.set)
+	n.listeners.Serve(n.public, admin.NewHandler(n.admin), admin.NewMetricsHandler(n.admin), n.failure.set)
 }
 
 // Wait returns the error of a listener that has failed, or nil when ctx ends or the node has been drained.

@@ -185,7 +185,8 @@ func (n *Node) openGeoIP() error {
 func (n *Node) openListeners() error {
 	var httpErr, turnErr, certErr error
 	n.listeners, httpErr = listeners.Open(listeners.Config{
-		Network: n.network, HTTP: n.cfg.HTTP, HTTPS: n.cfg.HTTPS, Admin: n.cfg.Admin, XMPP: n.cfg.XMPP, Proxies: n.cfg.Proxies, Log: n.log,
+		Network: n.network, HTTP: n.cfg.HTTP, HTTPS: n.cfg.HTTPS, Admin: n.cfg.Admin, Metrics: n.cfg.Metrics, XMPP: n.cfg.XMPP,
+		Proxies: n.cfg.Proxies, Log: n.log,
 	})
 	if !n.cfg.TURN.Off {
 		n.relay, turnErr = relay.Listen(n.cfg.TURN.Host, n.cfg.TURN.Port, n.listeners.Addr(listeners.HTTPS).Port())

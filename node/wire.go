@@ -222,7 +222,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, Settings: n.cfg.Modules,
-		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Log: n.log,
+		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Admin: n.cfg.Admin, Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State,
 		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,

@@ -1,5 +1,4 @@
-# Example Prometheus configuration. The admin API listens on loopback by default. To scrape a node from another machine, give it
-# an address on a private network, such as --admin 10.0.1.10:9090. This port must not be reachable from the internet.
+# Example Prometheus configuration. Give each node a metrics listener on a private network, such as --metrics 10.0.1.10:9464.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -9,6 +8,6 @@ scrape_configs:
   - job_name: atoll
     static_configs:
       - targets:
-          - 10.0.1.10:9090
-          - 10.0.2.10:9090
-          - 10.0.3.10:9090
+          - 10.0.1.10:9464
+          - 10.0.2.10:9464
+          - 10.0.3.10:9464

@@ -20,9 +20,10 @@
 #recordings: /var/lib/atoll/recordings
 #recordings-max-age: 90d
 
-# Metrics and admin API. Prometheus and Cockpit also use the default port 9090.
-# If you change it, set ATOLL_ADMIN to the same address for `atoll status` and `atoll doctor`.
-#admin: 127.0.0.1:19090
+# The admin API has no password. Every user of this machine can reach the default, 127.0.0.1:9090, but only root a socket.
+#admin: /var/lib/atoll/admin.sock
+# Metrics and health alone, for Prometheus on another machine.
+#metrics: :9464
 
 #region: eu
 #location: 50.1,8.7

@@ -9,12 +9,13 @@ import (
 	"strings"
 )
 
-// Addr is a listen address: a host and a port, or off. The zero value is ":0", a port chosen by the system on all
-// addresses.
+// Addr is a listen address: a host and a port, a Unix socket, or off. The zero value is ":0", a port chosen by the
+// system on all addresses.
 type Addr struct {
-	Host string // IP address or name; "": all addresses
-	Port uint16
-	Off  bool // no listener
+	Host   string // IP address or name; "": all addresses
+	Port   uint16
+	Off    bool   // no listener
+	Socket string // path of a Unix socket, in place of host and port
 }
 
 // Off disables a listener.
@@ -83,6 +84,9 @@ func (a Addr) String() string {
 	if a.Off {
 		return "off"
 	}
+	if a.Socket != "" {
+		return socketPrefix + a.Socket
+	}
 	return net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
 }
 
@@ -95,7 +99,10 @@ func (a Addr) isWildcard() bool {
 	return a.Host == "" || err == nil && ip.IsUnspecified()
 }
 
-// isLoopback reports whether only this machine can reach the listener.
+// Exposed reports whether other machines may be able to reach the listener.
+func (a Addr) Exposed() bool { return !a.Off && a.Socket == "" && !a.isLoopback() }
+
+// isLoopback reports whether the host is a loopback name or address.
 func (a Addr) isLoopback() bool {
 	ip, err := netip.ParseAddr(a.Host)
 	return a.Host == localhost || err == nil && ip.IsLoopback()

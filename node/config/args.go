@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -93,4 +94,24 @@ func editDistance(a, b string) int {
 		}
 	}
 	return row[len(b)]
+}
+
+// RedactArgs returns a command line without the values that can hold credentials: secrets, sections and URLs.
+func RedactArgs(args []string) []string {
+	args = slices.Clone(args)
+	for i := range args {
+		flag, value, inline := strings.Cut(args[i], "=")
+		name, isFlag := strings.CutPrefix(flag, "--")
+		if !isFlag || !inline && i+1 == len(args) {
+			continue
+		}
+		at, prefix := i, flag+"="
+		if !inline {
+			at, prefix, value = i+1, "", args[i+1]
+		}
+		if s, _ := find(name); s.isSecret || s.isSection || strings.Contains(value, "://") {
+			args[at] = prefix + "REDACTED"
+		}
+	}
+	return args
 }

@@ -82,7 +82,7 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 	if c.Media.Off {
 		report("media", "the media port cannot be off", "host:port or :port")
 	}
-	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}, {"xmpp", c.XMPP}}
+	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}, {"xmpp", c.XMPP}, {"metrics", c.Metrics}}
 	udp := []listener{{"media", c.Media}, {"mesh", c.Mesh}, {"turn", c.TURN}}
 	for _, a := range c.DNS {
 		tcp, udp = append(tcp, listener{"dns", a}), append(udp, listener{"dns", a})
@@ -99,8 +99,8 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 	if len(c.TURNPeers) > 0 && c.TURN.Off {
 		c.Warnings = append(c.Warnings, c.where("turn-peers")+": not used, --turn is off")
 	}
-	if !c.Admin.Off && !c.Admin.isLoopback() && !bad["admin"] {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: %s can be reached from other machines; the admin API has no password", c.where("admin"), c.Admin))
+	if c.Admin.Exposed() && !bad["admin"] {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: %s can be reached from other machines; the admin API has no password; use --metrics for monitoring", c.where("admin"), c.Admin))
 	}
 }
 

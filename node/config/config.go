@@ -63,6 +63,7 @@ type Config struct {
 	DNS       []Addr     // authoritative DNS; none: off
 	Records   string     // zone file of the organisation's own records; "": none
 	Admin     Addr       // metrics, health, profiles, admin API
+	Metrics   Addr       // metrics and health alone
 	Advertise []Endpoint // public addresses; none: discovered
 	Region    string     // "": derived from the address
 	Location  *Location  // nil: derived from the address

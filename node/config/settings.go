@@ -225,8 +225,12 @@ var settings = append([]setting{
 		accessor: pathValue(func(c *Config) *string { return &c.Records }),
 	}, {
 		name: "admin", placeholder: addrPlaceholder, defaultValue: DefaultAdmin,
-		help:     "listener for metrics, health, pprof and the admin API; unauthenticated, keep it private",
-		accessor: single(func(c *Config) *Addr { return &c.Admin }, ParseAddr),
+		help:     "listener or unix:PATH for the admin API and pprof; unauthenticated, keep it private",
+		accessor: adminValue(),
+	}, {
+		name: "metrics", placeholder: addrPlaceholder, defaultValue: "off",
+		help:     "listener for metrics and health alone, for monitoring from other machines, such as :9464",
+		accessor: single(func(c *Config) *Addr { return &c.Metrics }, ParseAddr),
 	}, {
 		name: "advertise", placeholder: "IP[:PORT]", defaultHelp: "discovered", isList: true,
 		help:     "public addresses that are advertised to clients and to other nodes",

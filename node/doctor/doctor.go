@@ -3,6 +3,7 @@
 //
 //	page         whether the binary includes the web client; silent if it does
 //	ports        which ports a peer can reach (node/doctor/reach)
+//	admin        whether the admin API listens beyond loopback; silent if it does not
 //	links        whether the wanted links carry rooms and media, not only heartbeats; their loss and congestion
 //	regions      whether bound rooms have nodes and all nodes have the same rules; silent if no room is bound
 //	addresses    whether remote clients can use the advertised addresses
@@ -55,6 +56,8 @@ type Facts struct {
 	Node   string
 
 	NoPage bool // the binary lacks the web client
+
+	ExposedAdmin string // the address of the admin API, if it listens beyond loopback
 
 	Ports Ports
 	Links []Link
@@ -120,6 +123,7 @@ func Examine(now time.Time, f Facts) Report {
 	}{
 		{"page", checkPage},
 		{"ports", checkPorts},
+		{"admin", checkAdmin},
 		{"links", checkLinks},
 		{"regions", checkRegions},
 		{"releases", checkReleases},
@@ -150,6 +154,16 @@ func checkPage(_ time.Time, f Facts) []Check {
 		return nil
 	}
 	return []Check{{Status: Fail, Text: "this binary was built without the web client: browsers get an error", Remedy: "build it with `make build`, which embeds the web client"}}
+}
+
+func checkAdmin(_ time.Time, f Facts) []Check {
+	if f.ExposedAdmin == "" {
+		return nil
+	}
+	return []Check{{
+		Status: Warn, Text: "the admin API at " + f.ExposedAdmin + " has no password: other machines that reach it can change the cluster's settings and download recordings",
+		Remedy: "set --admin to a loopback address or a Unix socket, and use --metrics for monitoring",
+	}}
 }
 
 func checkAddresses(_ time.Time, f Facts) []Check {

@@ -174,3 +174,14 @@ func refused(domain, problem string) ACME {
 		Next: plan.Plan{By: "n", At: noon.Add(time.Hour)},
 	}
 }
+
+func TestExposedAdmin(t *testing.T) {
+	for _, addr := range []string{"", ":9090"} {
+		warned := slices.ContainsFunc(Examine(time.Time{}, Facts{ExposedAdmin: addr}).Checks, func(c Check) bool {
+			return c.Area == "admin" && c.Status == Warn && strings.Contains(c.Remedy, "--metrics")
+		})
+		if warned != (addr != "") {
+			t.Errorf("%q: warned %t", addr, warned)
+		}
+	}
+}

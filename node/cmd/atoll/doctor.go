@@ -1,18 +1,18 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
+	"net/http"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
 )
 
 type doctorCommand struct {
-	Admin string `default:"${admin}" env:"ATOLL_ADMIN" help:"Address of the node's admin API."`
-	JSON  bool   `name:"json" help:"Print JSON."`
+	adminFlags
+
+	JSON bool `name:"json" help:"Print JSON."`
 }
 
 // errChecksFailed makes the command fail after the report has shown why.
@@ -20,13 +20,13 @@ var errChecksFailed = errors.New("at least one check failed, see above")
 
 // Run has a node diagnose itself with the help of its peers, and prints the report.
 func (c doctorCommand) Run(s streams) error {
-	base, err := adminURL(c.Admin)
+	client, err := c.client(s)
 	if err != nil {
-		return fmt.Errorf("--admin: %w", err)
+		return err
 	}
 	var report doctor.Report
-	if err := getWithTimeout(doctorTimeout, base+"/api/v1/doctor", &report); err != nil {
-		return explainNoResponse(c.Admin, err)
+	if err := client.call(doctorTimeout, http.MethodGet, "/api/v1/doctor", nil, &report); err != nil {
+		return err
 	}
 	if c.JSON {
 		encoder := json.NewEncoder(s.out)
@@ -39,16 +39,6 @@ func (c doctorCommand) Run(s streams) error {
 		err = errChecksFailed
 	}
 	return err
-}
-
-// explainNoResponse adds the likely cause to a failed admin request. The kernel accepts connections even for a node
-// that is out of file descriptors.
-func explainNoResponse(admin string, err error) error {
-	var op *net.OpError
-	if errors.Is(err, context.DeadlineExceeded) && !(errors.As(err, &op) && op.Op == "dial") {
-		return fmt.Errorf("%s accepts connections but does not answer; if the node's log says that no file descriptors are left, raise its LimitNOFILE: %w", admin, err)
-	}
-	return fmt.Errorf("no node answers at %s; is it running, and is this its --admin? %w", admin, err)
 }
 
 // showReport writes one line per check, followed by its remedy.

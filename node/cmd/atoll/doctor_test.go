@@ -2,6 +2,7 @@ package main
 
 import (
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -15,8 +16,11 @@ func TestDoctorExplainsTimeout(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	at := l.Addr().String()
-	err = getWithTimeout(50*time.Millisecond, "http://"+at+"/api/v1/doctor", nil)
-	if got := explainNoResponse(at, err).Error(); !strings.Contains(got, at+" accepts connections") || !strings.Contains(got, "file descriptors") {
+	client, err := adminFlags{Admin: at}.client(streams{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := client.call(50*time.Millisecond, http.MethodGet, "/api/v1/doctor", nil, nil).Error(); !strings.Contains(got, at+" accepts connections") || !strings.Contains(got, "file descriptors") {
 		t.Errorf("%s", got)
 	}
 }

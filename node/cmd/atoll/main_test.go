@@ -110,7 +110,7 @@ func TestCommandLine(t *testing.T) {
 		"notices":            {[]string{"version", "--notices"}, 0, country.Attribution, ""},
 		"client notices":     {[]string{"version", "--notices"}, 0, "RNNoise", ""},
 		"drain of nobody":    {[]string{"drain", "--admin", "127.0.0.1:1", "--deadline", "5s"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
-		"doctor of nobody":   {[]string{"doctor", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1; is it running, and is this its --admin? "},
+		"doctor of nobody":   {[]string{"doctor", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: dial tcp 127.0.0.1:1: connect: connection refused; check that it runs, and that this is its --admin"},
 		"doctor, bad flag":   {[]string{"doctor", "--nope"}, exitUsage, "", "--nope"},
 		"check":              {[]string{"check"}, 0, "the configuration is valid\n", ""},
 		"check warns":        {[]string{"check", "--admin", ":9090"}, 0, "see the warnings", "atoll: warning: --admin: :9090 can be reached"},
@@ -254,7 +254,8 @@ demo?[2J@conference.localhost  1             0        ubiig7mfa4
 
 func TestWildcardAdminUsesLoopback(t *testing.T) {
 	for text, want := range map[string]string{":9090": "http://127.0.0.1:9090", "0.0.0.0:1": "http://127.0.0.1:1", "[::]:1": "http://[::1]:1", "10.0.0.1:1": "http://10.0.0.1:1"} {
-		if got, err := adminURL(text); err != nil || got != want {
+		client, err := adminFlags{Admin: text}.client(streams{})
+		if got := client.baseURL(); err != nil || got != want {
 			t.Errorf("%s: %s, %v; want %s", text, got, err, want)
 		}
 	}

@@ -33,45 +33,27 @@ type recordingsCommand struct {
 
 // recordingsFlags are common to the subcommands.
 type recordingsFlags struct {
-	Admin string `default:"${admin}" env:"ATOLL_ADMIN" help:"Address of the node's admin API."`
-	JSON  bool   `name:"json" help:"Print JSON."`
+	adminFlags
+
+	JSON bool `name:"json" help:"Print JSON."`
 }
 
-// request sends a request below /api/v1/recordings, and turns every status but 200 and 202 into an error.
-func (f recordingsFlags) request(ctx context.Context, method, rest string) (*http.Response, error) {
-	base, err := adminURL(f.Admin)
-	if err != nil {
-		return nil, fmt.Errorf("--admin: %w", err)
-	}
-	request, err := http.NewRequestWithContext(ctx, method, base+"/api/v1/recordings"+rest, nil)
+// request sends a request below /api/v1/recordings.
+func (f recordingsFlags) request(ctx context.Context, s streams, method, rest string) (*http.Response, error) {
+	client, err := f.client(s)
 	if err != nil {
 		return nil, err
 	}
-	response, err := (&http.Transport{DisableKeepAlives: true, ResponseHeaderTimeout: recordingsTimeout}).RoundTrip(request)
-	if err != nil {
-		return nil, fmt.Errorf("no node answers at %s: %w", f.Admin, err)
-	}
-	if response.StatusCode == http.StatusOK || response.StatusCode == http.StatusAccepted {
-		return response, nil
-	}
-	defer func() { _ = response.Body.Close() }()
-	text, _ := io.ReadAll(io.LimitReader(response.Body, 1000))
-	return nil, fmt.Errorf("%s: %s", response.Status, printable(strings.TrimSpace(string(text))))
+	return client.do(ctx, recordingsTimeout, method, "/api/v1/recordings"+rest, nil)
 }
 
-// call decodes the response to a request into result.
-func (f recordingsFlags) call(method, rest string, result any) error {
-	ctx, cancel := context.WithTimeout(context.Background(), recordingsTimeout)
-	defer cancel()
-	response, err := f.request(ctx, method, rest)
+// call decodes the response to such a request into result.
+func (f recordingsFlags) call(s streams, method, rest string, result any) error {
+	client, err := f.client(s)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = response.Body.Close() }()
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxResponseBytes)).Decode(result); err != nil {
-		return fmt.Errorf("the response of %s is not from an Atoll node: %w", f.Admin, err)
-	}
-	return nil
+	return client.call(recordingsTimeout, method, "/api/v1/recordings"+rest, nil, result)
 }
 
 // print writes the result as JSON, or else the text.
@@ -97,7 +79,7 @@ func (c recordingsList) Run(s streams) error {
 	if c.Room != nil {
 		query = "?room=" + url.QueryEscape(*c.Room)
 	}
-	if err := c.Flags.call(http.MethodGet, query, &list); err != nil {
+	if err := c.Flags.call(s, http.MethodGet, query, &list); err != nil {
 		return err
 	}
 	if len(list.Unreachable) > 0 {
@@ -132,7 +114,7 @@ type recordingsLink struct {
 // Run prints a link.
 func (c recordingsLink) Run(s streams) error {
 	var link admin.RecordingLink
-	if err := c.Flags.call(http.MethodPost, "/"+string(c.ID)+"/link", &link); err != nil {
+	if err := c.Flags.call(s, http.MethodPost, "/"+string(c.ID)+"/link", &link); err != nil {
 		return err
 	}
 	return c.Flags.print(s.out, link, printable(link.URL)+"\n")
@@ -146,7 +128,7 @@ type recordingsDelete struct {
 // Run deletes a recording.
 func (c recordingsDelete) Run(s streams) error {
 	var deletion admin.RecordingDeletion
-	if err := c.Flags.call(http.MethodDelete, "/"+string(c.ID), &deletion); err != nil {
+	if err := c.Flags.call(s, http.MethodDelete, "/"+string(c.ID), &deletion); err != nil {
 		return err
 	}
 	if err := c.Flags.print(s.out, deletion, "deleted "+string(c.ID)+"\n"); err != nil || len(deletion.Unreachable) == 0 {
@@ -167,7 +149,7 @@ func (c recordingsGet) Run(s streams) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	if c.Output == "-" {
-		_, err := c.download(ctx, s.out, s.err)
+		_, err := c.download(ctx, s, s.out)
 		return err
 	}
 	name := cmp.Or(c.Output, string(c.ID)+path.Ext(c.File))
@@ -175,7 +157,7 @@ func (c recordingsGet) Run(s streams) error {
 	if err != nil {
 		return err
 	}
-	size, err := c.download(ctx, file, s.err)
+	size, err := c.download(ctx, s, file)
 	if err = errors.Join(err, file.Close()); err != nil {
 		_ = os.Remove(name)
 		return err
@@ -184,9 +166,9 @@ func (c recordingsGet) Run(s streams) error {
 }
 
 // download waits for as long as the node converts the file.
-func (c recordingsGet) download(ctx context.Context, to, progress io.Writer) (int64, error) {
+func (c recordingsGet) download(ctx context.Context, s streams, to io.Writer) (int64, error) {
 	for first := true; ; first = false {
-		response, err := c.Flags.request(ctx, http.MethodGet, "/"+string(c.ID)+"/"+c.File)
+		response, err := c.Flags.request(ctx, s, http.MethodGet, "/"+string(c.ID)+"/"+c.File)
 		if err != nil {
 			return 0, err
 		}
@@ -199,7 +181,7 @@ func (c recordingsGet) download(ctx context.Context, to, progress io.Writer) (in
 		}
 		_ = response.Body.Close()
 		if first {
-			_, _ = fmt.Fprintln(progress, "atoll: note: waiting for the node to prepare "+c.File)
+			_, _ = fmt.Fprintln(s.err, "atoll: note: waiting for the node to prepare "+c.File)
 		}
 		seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 8)
 		if err != nil {

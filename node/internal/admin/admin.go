@@ -1,7 +1,7 @@
 // Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, ending
 // meetings, recordings, drain and doctor. [NewHandler] lists the routes.
 //
-// The API has no password and listens on loopback. A page in the operator's browser could still reach it, under a name
+// The API has no password and listens on loopback or a Unix socket. A page in the operator's browser could reach it under a name
 // that its owner resolves to 127.0.0.1 (DNS rebinding). A request must therefore name a loopback host or the address
 // that it arrived on, and must not come from another origin.
 package admin
@@ -10,18 +10,21 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/pprof"
 	"net/netip"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
@@ -42,6 +45,18 @@ type Config struct {
 	Drain  func(ctx context.Context) DrainResult
 	Doctor func(context.Context) doctor.Report
 	Log    *slog.Logger
+}
+
+// NewMetricsHandler returns the handler of the metrics listener. It reveals no names of rooms or users and changes nothing,
+// so it answers under any host name.
+func NewMetricsHandler(cfg Config) *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle("GET /about/health", cfg.Health)
+	// Compression would allocate more than a megabyte per scrape to save a few kilobytes.
+	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
+		ErrorLog: metricsLogger{cfg.Log}, DisableCompression: true,
+	}))
+	return mux
 }
 
 // NewHandler returns the handler of the admin listener.
@@ -67,12 +82,7 @@ type Config struct {
 // A request must name a loopback host, the configured host, or the address that it arrived on, and must not come from
 // another origin. Otherwise the response is 403.
 func NewHandler(cfg Config) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("GET /about/health", cfg.Health)
-	// Compression would allocate more than a megabyte per scrape to save a few kilobytes.
-	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
-		ErrorLog: metricsLogger{cfg.Log}, DisableCompression: true,
-	}))
+	mux := NewMetricsHandler(cfg)
 	mux.Handle("GET /colibri/stats", jsonHandler(func() any { return colibriStats(cfg) }))
 	mux.Handle("GET /api/v1/cluster", jsonHandler(func() any {
 		c := cfg.Cluster()
@@ -89,7 +99,7 @@ func NewHandler(cfg Config) http.Handler {
 		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)
 	})
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
+	mux.HandleFunc("GET /debug/pprof/cmdline", serveCmdline)
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
@@ -105,10 +115,16 @@ func NewHandler(cfg Config) http.Handler {
 	})
 }
 
+// serveCmdline replaces [pprof.Cmdline], which would reveal --secret.
+func serveCmdline(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	_, _ = io.WriteString(w, strings.Join(config.RedactArgs(os.Args), "\x00"))
+}
+
 // checkHostAndOrigin rejects a request that a foreign web page may have caused (DNS rebinding, CSRF).
 func checkHostAndOrigin(r *http.Request, configuredHost string) error {
 	if !isLocalHost(r, proxy.Hostname(r.Host), configuredHost) {
-		return errors.New("the Host header must be a loopback name or address, or the address of --admin")
+		return errors.New("the Host header must be a loopback name or address, or the address of --admin; --metrics serves metrics under any name")
 	}
 	if origins := r.Header.Values("Origin"); len(origins) > 0 {
 		u, err := url.Parse(origins[0])

@@ -86,6 +86,7 @@ type Collector struct {
 	Settings  module.Settings // of room modules
 	HTTPSPort uint16          // as browsers reach it
 	TURN      relay.Ports
+	Admin     config.Addr
 	DNSAddrs  []netip.AddrPort // of the node's DNS server; empty without one
 
 	Cluster      Cluster
@@ -117,6 +118,9 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	}
 	for _, candidate := range c.Candidates() {
 		f.Addresses = append(f.Addresses, candidate.Addr())
+	}
+	if c.Admin.Exposed() {
+		f.ExposedAdmin = c.Admin.String()
 	}
 	var probes sync.WaitGroup // each writes its own fields
 	probes.Go(func() { f.Ports, f.Links = c.ports(ctx), c.links() })

@@ -1,5 +1,5 @@
-// Package listeners owns the HTTP, HTTPS, admin and XMPP ports of a node, and the HTTP servers on them. It limits the number of connections, applies
-// the PROXY protocol, and resets connections to addresses that the machine has lost.
+// Package listeners owns the HTTP, HTTPS, admin, metrics and XMPP ports of a node, and the HTTP servers on them. It limits the number of connections,
+// applies the PROXY protocol, and resets connections to addresses that the machine has lost.
 package listeners
 
 import (
@@ -34,17 +34,18 @@ type Name string
 
 // The listeners of a node.
 const (
-	HTTP  Name = "http"
-	HTTPS Name = "https"
-	Admin Name = "admin"
-	XMPP  Name = "xmpp"
+	HTTP    Name = "http"
+	HTTPS   Name = "https"
+	Admin   Name = "admin"
+	Metrics Name = "metrics"
+	XMPP    Name = "xmpp"
 )
 
 // Config holds the addresses to listen on.
 type Config struct {
 	Network            member.Network
 	HTTP, HTTPS, Admin config.Addr
-	XMPP               config.Addr
+	Metrics, XMPP      config.Addr
 	Proxies            []netip.Prefix // trusted to send a PROXY header
 	Log                *slog.Logger
 }
@@ -70,20 +71,20 @@ type port struct {
 // Open opens every listener that is not off. The error names each that failed; the set then holds the others and must be closed.
 func Open(cfg Config) (*Set, error) {
 	s := &Set{cfg: cfg}
-	return s, errors.Join(s.open(HTTP, cfg.HTTP), s.open(HTTPS, cfg.HTTPS), s.open(Admin, cfg.Admin), s.open(XMPP, cfg.XMPP))
+	return s, errors.Join(s.open(HTTP, cfg.HTTP), s.open(HTTPS, cfg.HTTPS), s.open(Admin, cfg.Admin), s.open(Metrics, cfg.Metrics), s.open(XMPP, cfg.XMPP))
 }
 
 func (s *Set) open(name Name, addr config.Addr) error {
 	if addr.Off {
 		return nil
 	}
-	l, err := s.cfg.Network.Listen("tcp", addr.String())
+	l, err := s.listen(addr)
 	if err != nil {
 		return fmt.Errorf("--%s: %w", name, err)
 	}
 	p := &port{name: name}
-	p.addr, _ = netip.ParseAddrPort(l.Addr().String()) // a TCP address always parses
-	if name == Admin {
+	p.addr, _ = netip.ParseAddrPort(l.Addr().String()) // zero for a Unix socket
+	if name == Admin || name == Metrics {
 		p.listener = s.limit(l, maxAdminConns)
 	} else {
 		p.listener = s.WrapPublic(l)
@@ -94,6 +95,13 @@ func (s *Set) open(name Name, addr config.Addr) error {
 		s.ports = append(s.ports, p)
 	}
 	return nil
+}
+
+func (s *Set) listen(addr config.Addr) (net.Listener, error) {
+	if addr.Socket != "" {
+		return listenUnix(addr.Socket)
+	}
+	return s.cfg.Network.Listen("tcp", addr.String())
 }
 
 // XMPP returns the listener for XMPP over TCP, or nil if it is off. Whoever serves it closes it.
@@ -167,13 +175,10 @@ func (s *Set) ShareHTTPS(demux func(net.Listener, *tls.Config) net.Listener) {
 }
 
 // Serve starts the servers and returns. It calls fail if one of them ends with an error.
-func (s *Set) Serve(public, admin http.Handler, fail func(error)) {
+func (s *Set) Serve(public, admin, metrics http.Handler, fail func(error)) {
+	handlers := map[Name]http.Handler{HTTP: public, HTTPS: public, Admin: admin, Metrics: metrics}
 	for _, p := range s.ports { // all servers exist before the first request, because the metrics read all of them
-		handler := public
-		if p.name == Admin {
-			handler = admin
-		}
-		p.server = web.NewServer(handler, p.tls, p.name == Admin, s.cfg.Log)
+		p.server = web.NewServer(handlers[p.name], p.tls, p.name == Admin, s.cfg.Log)
 	}
 	for _, p := range s.ports {
 		s.serving.Go(func() {

@@ -71,7 +71,7 @@ func (idleNode) Strangers() (s link.Strangers)             { return s }
 func (idleNode) Subscriptions() (subscribed, served int)   { return 0, 0 }
 
 func (idleNode) Names() []listeners.Name {
-	return []listeners.Name{listeners.HTTP, listeners.HTTPS, listeners.Admin}
+	return []listeners.Name{listeners.HTTP, listeners.HTTPS, listeners.Admin, listeners.Metrics}
 }
 
 func (idleNode) Members() []member.Member {
