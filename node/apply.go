@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/web"
 )
@@ -25,6 +26,7 @@ func liveParts() []livePart {
 		{"login", func(c *config.Config) any { return c.Login }, (*Node).applyLogin},
 		{"regions", func(c *config.Config) any { return c.Regions }, (*Node).applyRegions},
 		{"origins", func(c *config.Config) any { return []any{c.Origins, c.Embed} }, (*Node).applyOrigins},
+		{"acme", func(c *config.Config) any { return acmeOptions(c) }, (*Node).applyACME},
 	}
 }
 
@@ -89,5 +91,15 @@ func (n *Node) applyRegions(next *config.Config) error {
 // applyOrigins does not affect open connections and pages.
 func (n *Node) applyOrigins(next *config.Config) error {
 	n.public.update(func(cfg *web.Config) { cfg.Origins, cfg.Embed = next.Origins, next.Embed })
+	return nil
+}
+
+func (n *Node) applyACME(next *config.Config) error {
+	n.acme.SetOptions(acmeOptions(next))
+	if n.mesh != nil {
+		if err := n.mesh.SetAuthority(tlscert.DirectoryHash(n.cfg.Domain, next.ACME)); err != nil {
+			n.log.Warn("cannot announce the certificate authority to peers", "error", err)
+		}
+	}
 	return nil
 }

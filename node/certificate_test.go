@@ -58,7 +58,12 @@ func TestCertificates(t *testing.T) {
 	data := t.TempDir()
 	single := run("--http", httpAddr, "--domain", "meet.example.org", "--acme", byFile.URL, "--data", data,
 		"--acme-eab-id", "kid", "--acme-eab-key-file", keyFile, "--acme-ca-file", byFile.Root, "--acme-email", "ann@example.org", "--acme-profile", "default")
-	other := run("--http", "off", "--https", httpsAddr, "--turn", "127.0.0.1:0", "--domain", "meet.example.org", "--acme", byTLS.URL)
+	other := run("--http", "off", "--https", httpsAddr, "--turn", "127.0.0.1:0", "--domain", "meet.example.org")
+	withACME := other.cfg
+	withACME.ACME = byTLS.URL
+	if err := other.apply(&withACME); err != nil {
+		t.Fatal(err)
+	}
 	first := run("--http", "off", "--domain", "meet.example.org", "--secret-file", secret)
 	more := []string{"--http", "off", "--secret-file", secret, "--join", first.mesh.Addr().String()}
 	records := filepath.Join(t.TempDir(), "zone")

@@ -129,10 +129,8 @@ func (n *Node) openStore(hasPeers bool) (err error) {
 	if err != nil {
 		return err
 	}
-	options := n.cfg.ACMEOptions
 	n.acme = acme.New(acme.Config{
-		Directory: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, ExpectPeers: hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
-		Email: options.Email, Profile: options.Profile, Binding: acme.Binding{KeyID: options.EABID, Key: options.EABKey}, Roots: options.Roots,
+		Options: acmeOptions(&n.cfg), Domain: n.cfg.Domain, Self: n.name, ExpectPeers: hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
 		Nodes: func() []plan.Node { return tlscert.ACMENodes(n.cluster.Alive()) },
 	})
 	n.certs = tlscert.New(tlscert.Config{

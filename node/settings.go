@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/geo/country"
+	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/edge"
@@ -90,4 +91,9 @@ func codecNames() []string {
 		names[i] = string(c)
 	}
 	return names
+}
+
+func acmeOptions(cfg *config.Config) acme.Options {
+	o := cfg.ACMEOptions
+	return acme.Options{Directory: cfg.ACME, Email: o.Email, Profile: o.Profile, Binding: acme.Binding{KeyID: o.EABID, Key: o.EABKey}, Roots: o.Roots}
 }

@@ -301,8 +301,8 @@ func (n *Node) meshPlace() (mesh.Place, error) {
 // standaloneMeta returns what the node would gossip about itself if it had a mesh.
 func (n *Node) standaloneMeta() member.Meta {
 	meta := member.Meta{
-		Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), URL: nodeURL(&n.cfg),
-		Media: n.media.CandidateAddresses(), XMPP: n.listeners.Addr(listeners.XMPP).Port(),
+		Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: tlscert.DirectoryHash(n.cfg.Domain, n.acme.Directory()),
+		URL: nodeURL(&n.cfg), Media: n.media.CandidateAddresses(), XMPP: n.listeners.Addr(listeners.XMPP).Port(),
 	}
 	if l := n.cfg.Location; l != nil {
 		meta.Located, meta.Lat, meta.Lon = true, int16(math.Round(100*l.Lat)), int16(math.Round(100*l.Lon))

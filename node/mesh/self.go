@@ -20,6 +20,17 @@ func (m *Mesh) SetLoad(load uint8) error {
 	return m.list.Update(m.meta)
 }
 
+// SetAuthority announces the hash of the ACME directory at which this node orders certificates, 0 for none.
+func (m *Mesh) SetAuthority(hash uint32) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed || m.meta.Authority == hash {
+		return nil
+	}
+	m.meta.Authority = hash
+	return m.list.Update(m.meta)
+}
+
 // Standing returns everybody in the cluster, by name, this node included, as heartbeats have it: a member is dead when they have ended,
 // long before gossip says so.
 func (m *Mesh) Standing() []member.Member {

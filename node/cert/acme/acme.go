@@ -2,7 +2,7 @@
 // authority (CA), using ACME (RFC 8555). It is the driver of github.com/mholt/acmez; node/cert/acme/plan decides which
 // node orders, and when.
 //
-// No CA is contacted unless [Config.Directory] names one. By ordering, the operator agrees to the CA's terms of
+// No CA is contacted unless [Options.Directory] names one. By ordering, the operator agrees to the CA's terms of
 // service.
 //
 // # Shared state
@@ -72,18 +72,28 @@ type Store interface {
 
 // Config names the CA and the domain.
 type Config struct {
-	Directory   string // URL of the CA's directory; "" to order nothing
+	Options // after New, only Run uses them
+
 	Domain      string
 	Self        identity.Name
 	Nodes       func() []plan.Node // the live nodes, including this one
 	ExpectPeers bool               // the node is configured to be in a cluster
 	Store       Store
 	Log         *slog.Logger
+}
 
-	Email   string         // contact of the account; optional
-	Profile string         // "" for the CA's default
-	Binding Binding        // optional
-	Roots   *x509.CertPool // trusted for the directory; nil for the system's roots
+// Options are the settings that [Service.SetOptions] can change.
+type Options struct {
+	Directory string         // URL of the CA's directory; "" to order nothing
+	Email     string         // contact of the account; optional
+	Profile   string         // "" for the CA's default
+	Binding   Binding        // optional
+	Roots     *x509.CertPool // trusted for the directory; nil for the system's roots
+}
+
+func (o Options) equal(p Options) bool {
+	return o.Directory == p.Directory && o.Email == p.Email && o.Profile == p.Profile &&
+		o.Binding.KeyID == p.Binding.KeyID && bytes.Equal(o.Binding.Key, p.Binding.Key) && o.Roots.Equal(p.Roots)
 }
 
 // Service orders certificates and provides the current one. Its methods are safe for concurrent use.
@@ -92,6 +102,8 @@ type Service struct {
 	started time.Time
 
 	mu             sync.Mutex // guards the fields below
+	options        Options
+	reconfigured   time.Time // when options last changed
 	current        *tls.Certificate
 	currentLeaf    []byte                      // the DER leaf from which current was built
 	challengeCerts map[string]*tls.Certificate // for tls-alpn-01, by key authorization
@@ -99,7 +111,28 @@ type Service struct {
 
 // New returns a service that orders nothing until Run is called.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, started: time.Now(), challengeCerts: map[string]*tls.Certificate{}}
+	return &Service{cfg: cfg, options: cfg.Options, started: time.Now(), challengeCerts: map[string]*tls.Certificate{}}
+}
+
+// SetOptions applies to the orders that have not begun. The current certificate stays in use until one of them succeeds.
+func (s *Service) SetOptions(options Options) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !options.equal(s.options) {
+		s.options, s.reconfigured = options, time.Now()
+	}
+}
+
+// Directory returns the URL of the current CA, or "".
+func (s *Service) Directory() string {
+	options, _ := s.latestOptions()
+	return options.Directory
+}
+
+func (s *Service) latestOptions() (options Options, since time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.options, s.reconfigured
 }
 
 // State is the status of certificate ordering.
@@ -115,17 +148,16 @@ func (s *Service) State() State {
 	var state State
 	s.cfg.Store.Read(orderEntry, &state.Last)
 	s.cfg.Store.Read(certificateEntry, &state.Current)
+	_, reconfigured := s.latestOptions()
 	state.Plan = plan.Next(plan.View{
 		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.started, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
+		Reconfigured: reconfigured,
 	}, state.Current, state.Last)
 	return state
 }
 
 // Run places the orders that are due when it is this node's turn, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
-	if s.cfg.Directory == "" {
-		return
-	}
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	var lastRenewalCheck time.Time
@@ -134,6 +166,9 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
+			if s.cfg.Options, _ = s.latestOptions(); s.cfg.Directory == "" {
+				continue
+			}
 			switch state := s.State(); {
 			case state.By != s.cfg.Self:
 			case !now.Before(state.At):

@@ -51,7 +51,7 @@ func (w *sharedStore) Broadcast(context.Context) []identity.Name { return nil }
 func (w *sharedStore) Synced() bool                              { return true }
 
 func service(w *sharedStore, self identity.Name, url string) *Service {
-	return New(Config{Directory: url, Domain: domain, Self: self, Store: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []plan.Node {
+	return New(Config{Options: Options{Directory: url}, Domain: domain, Self: self, Store: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []plan.Node {
 		return []plan.Node{{Name: "a", DirectoryHash: plan.HashDirectory(url)}}
 	}})
 }

@@ -126,6 +126,8 @@ type View struct {
 	// one.
 	Started             time.Time
 	ExpectPeers, Synced bool
+	// Reconfigured is when the ACME settings last changed. Like a restart, that may have removed the cause of a failure.
+	Reconfigured time.Time
 }
 
 // Plan is the next order.
@@ -175,7 +177,7 @@ func Next(v View, c Certificate, o Order) Plan {
 	p := Plan{By: candidates[o.Failures%len(candidates)].Name, Names: names(v, c, o), Failures: o.Failures}
 	p.At = due(p.Names, candidates, c)
 	if o.Failures > 0 {
-		p.At = later(p.At, o.Ended.Add(backoff(o, candidates, c)))
+		p.At = later(p.At, o.Ended.Add(backoff(v, o, candidates, c)))
 	} else if !o.Ended.IsZero() && !p.At.After(o.Ended) {
 		p.At = o.Ended.Add(reorderDelay)
 	}
@@ -256,12 +258,12 @@ func usesCA(candidates []Node, directory string) bool {
 	return slices.ContainsFunc(candidates, func(n Node) bool { return n.DirectoryHash == HashDirectory(directory) })
 }
 
-func backoff(o Order, candidates []Node, c Certificate) time.Duration {
+func backoff(v View, o Order, candidates []Node, c Certificate) time.Duration {
 	p := backoffs[min(o.Failures, len(backoffs))-1]
 	if c.lifetime() > 0 && c.lifetime() < shortLifetime && usesCA(candidates, c.Directory) {
 		p = min(p, max(c.lifetime()/24, backoffs[0]))
 	}
-	if slices.ContainsFunc(candidates, func(n Node) bool { return n.Started.After(o.Ended) }) {
+	if v.Reconfigured.After(o.Began) || slices.ContainsFunc(candidates, func(n Node) bool { return n.Started.After(o.Ended) }) {
 		return min(p, MaxBackoffAfterRestart)
 	}
 	return p

@@ -87,6 +87,7 @@ func TestNext(t *testing.T) {
 		"negative failure count":             {nil, Certificate{}, failed(-4), Plan{By: "a", Names: wildcard, At: noon.Add(reorderDelay)}},
 		"many failures":                      {nil, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(6 * time.Hour)}},
 		"many failures and a restart":        {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(MaxBackoffAfterRestart)}},
+		"many failures and new settings":     {func(v *View) { v.Reconfigured = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(MaxBackoffAfterRestart)}},
 		"Retry-After": {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, func() Order {
 			o := failed(1)
 			o.RetryAfter = noon.Add(2 * day)
