@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -25,7 +26,11 @@ func liveParts() []livePart {
 	return []livePart{
 		{"login", func(c *config.Config) any { return c.Login }, (*Node).applyLogin},
 		{"regions", func(c *config.Config) any { return c.Regions }, (*Node).applyRegions},
-		{"origins", func(c *config.Config) any { return []any{c.Origins, c.Embed} }, (*Node).applyOrigins},
+		{"page", func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client} }, (*Node).applyPage},
+		{"webhooks", func(c *config.Config) any { return c.Webhook }, (*Node).applyWebhooks},
+		{"recordings", func(c *config.Config) any { return c.Recordings }, (*Node).applyRecordings},
+		{"stream-hosts", func(c *config.Config) any { return c.StreamHosts }, (*Node).applyStreamHosts},
+		{"rooms", func(c *config.Config) any { return c.Modules }, (*Node).applyRooms}, // a rule to record needs the store first
 		{"acme", func(c *config.Config) any { return acmeOptions(c) }, (*Node).applyACME},
 	}
 }
@@ -34,6 +39,7 @@ func liveParts() []livePart {
 // error, and is tried again at the next call. Calls must not overlap, and must lie between wiring and Stop. The node keeps the slices and maps
 // of next.
 func (n *Node) apply(next *config.Config) error {
+	n.latest.Store(new(*next))
 	parts := liveParts()
 	if n.applied == nil {
 		for _, p := range parts {
@@ -54,6 +60,9 @@ func (n *Node) apply(next *config.Config) error {
 	}
 	return errors.Join(errs...)
 }
+
+// current returns the latest settings, for those that are read at each use and so need no livePart.
+func (n *Node) current() *config.Config { return cmp.Or(n.latest.Load(), &n.cfg) }
 
 // validate finds the problems that package config cannot, such as a key file that holds no key. It uses no network and changes nothing.
 func validate(next *config.Config) error {
@@ -88,9 +97,36 @@ func (n *Node) applyRegions(next *config.Config) error {
 	return nil
 }
 
-// applyOrigins does not affect open connections and pages.
-func (n *Node) applyOrigins(next *config.Config) error {
-	n.public.update(func(cfg *web.Config) { cfg.Origins, cfg.Embed = next.Origins, next.Embed })
+// applyPage does not affect open connections and pages.
+func (n *Node) applyPage(next *config.Config) error {
+	n.public.update(func(cfg *web.Config) { cfg.Origins, cfg.Embed, cfg.Client = next.Origins, next.Embed, next.Client })
+	return nil
+}
+
+func (n *Node) applyWebhooks(next *config.Config) error {
+	n.webhooks.SetReceiver(next.Webhook.URL, next.Webhook.Key)
+	return nil
+}
+
+func (n *Node) applyRecordings(next *config.Config) error {
+	if err := n.recordings.Set(archiveSettings(next.Recordings)); err != nil {
+		return err
+	}
+	return n.applyRooms(next)
+}
+
+func (n *Node) applyStreamHosts(next *config.Config) error {
+	if n.ffmpeg == nil {
+		return nil
+	}
+	n.ffmpeg.SetHosts(next.StreamHosts)
+	return n.applyRooms(next)
+}
+
+// applyRooms also tells the rooms and the page what the node can record.
+func (n *Node) applyRooms(next *config.Config) error {
+	n.rooms.Reconfigure(next.Modules)
+	n.public.update(func(cfg *web.Config) { cfg.Recorder = n.recorder.Offer() })
 	return nil
 }
 

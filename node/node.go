@@ -78,7 +78,8 @@ type Node struct {
 	log     *slog.Logger
 	network member.Network
 	started time.Time
-	applied []any // the values in effect, by index in liveParts; cfg keeps those of the start
+	latest  atomic.Pointer[config.Config] // see current
+	applied []any                         // the values in effect, by index in liveParts; cfg keeps those of the start
 
 	// Resources, which close releases.
 	folder      *data.Folder
@@ -130,7 +131,7 @@ type Node struct {
 	drainer  *drain.Drainer
 	machine  *machine.Monitor
 	admin    admin.Config
-	webhooks *webhook.Service // nil when webhooks are off
+	webhooks *webhook.Service
 	// operator is nil until the rooms exist, and peers may call before that.
 	operator atomic.Pointer[operator.Service]
 
@@ -182,9 +183,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 // run starts the background tasks, which end with ctx, and then the HTTP servers.
 func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
-	if n.webhooks != nil {
-		n.webhooks.Start()
-	}
+	n.webhooks.Start()
 	tasks := []func(context.Context){
 		n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
@@ -247,9 +246,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		sockets.Go(n.channels.Close)
 		sockets.Go(n.streams.Close)
 		n.closeRecordings(ctx)
-		if n.webhooks != nil {
-			n.webhooks.Close(ctx)
-		}
+		n.webhooks.Close(ctx)
 		sockets.Wait()
 		n.tasks.Wait()
 		err = errors.Join(err, n.close())

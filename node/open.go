@@ -67,9 +67,8 @@ func (n *Node) open() (hasPeers bool, err error) {
 		Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
 		Ready: func() bool { return n.cfg.Mesh.Off || n.cluster.Mesh() != nil },
 	}
-	if hook := n.cfg.Webhook; hook.URL != nil {
-		n.webhooks = webhook.New(webhook.Config{URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log})
-	}
+	hook := n.cfg.Webhook
+	n.webhooks = webhook.New(webhook.Config{URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log})
 	err = n.openRecordings()
 	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
 		err = flagError("--mesh", n.joinMesh(key))

@@ -34,11 +34,9 @@ func CheckFFmpeg(ctx context.Context, cfg config.Config) error {
 
 // openRecordings opens the archive and checks ffmpeg. A node without a store gets an archive too, because DNS may lead a link to any node.
 func (n *Node) openRecordings() (err error) {
-	settings := n.cfg.Recordings
 	cfg := archive.Config{
-		Store: storeLocation(settings), Spool: filepath.Join(n.cfg.Data, spoolFolder),
-		Site:   linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port()),
-		MaxAge: time.Duration(settings.MaxAge), MaxBytes: int64(settings.MaxSize), LinkLifetime: time.Duration(settings.LinkLifetime),
+		Settings: archiveSettings(n.cfg.Recordings), Spool: filepath.Join(n.cfg.Data, spoolFolder),
+		Site: linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port()),
 		Self: n.name, Keyring: n.keyring, Cluster: n.cluster, Network: n.network, Log: n.log,
 		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
 	}
@@ -46,30 +44,25 @@ func (n *Node) openRecordings() (err error) {
 		n.ffmpeg = ffmpeg.New(ffmpeg.Config{Path: n.cfg.FFmpeg, Hosts: n.cfg.StreamHosts})
 		cfg.Export = n.ffmpeg
 	}
-	if n.webhooks != nil {
-		cfg.OnStored = func(e archive.Entry) { n.webhooks.RecordingStored(e, n.recordings.Link(time.Now(), e.ID)) }
-		cfg.OnDeleted = n.webhooks.RecordingDeleted
-	}
+	cfg.OnStored = func(e archive.Entry) { n.webhooks.RecordingStored(e, n.recordings.Link(time.Now(), e.ID)) }
+	cfg.OnDeleted = n.webhooks.RecordingDeleted
 	n.recordings, err = archive.Open(cfg)
 	return errors.Join(flagError("--recordings", err), CheckFFmpeg(context.Background(), n.cfg))
 }
-
-func (n *Node) hasStore() bool { return !n.cfg.Recordings.Store.Off() }
 
 // wireRecorder connects the rooms' recorders to the archive and to ffmpeg.
 func (n *Node) wireRecorder() *record.Service {
 	s := &n.recorder
 	s.Draining = func() bool { return n.drainer.Started() }
 	s.Revoke = n.recordings.Revoke
-	if n.hasStore() {
-		s.Store = recordingStore{n.recordings}
+	s.Store = recordingStore{n.recordings}
+	s.Enabled = func(mode module.RecordingMode) bool {
+		return mode == module.File && n.recordings.Enabled() || mode == module.Stream && n.ffmpeg.CanStream()
 	}
-	if n.ffmpeg != nil && n.ffmpeg.CanStream() {
+	if n.ffmpeg != nil {
 		s.Streamer = n.ffmpeg
 	}
-	if n.webhooks != nil {
-		s.OnFailure = n.webhooks.RecordingFailed
-	}
+	s.OnFailure = n.webhooks.RecordingFailed
 	return s
 }
 
@@ -86,6 +79,10 @@ func (s recordingStore) Create(id, room string) (record.Part, error) {
 
 func (s recordingStore) Link(now time.Time, id, holder string) module.RecordingLink {
 	return module.RecordingLink(s.PersonalLink(now, id, holder))
+}
+
+func archiveSettings(r config.Recordings) archive.Settings {
+	return archive.Settings{Store: storeLocation(r), MaxAge: time.Duration(r.MaxAge), MaxBytes: int64(r.MaxSize), LinkLifetime: time.Duration(r.LinkLifetime)}
 }
 
 func storeLocation(r config.Recordings) archive.Location {
@@ -138,15 +135,18 @@ func (n *Node) recordingFacts(ctx context.Context) doctor.Recordings {
 		}
 		return err.Error()
 	}
-	f := doctor.Recordings{Store: n.cfg.Recordings.Store.String(), FFmpeg: n.cfg.FFmpeg}
+	f := doctor.Recordings{Store: n.current().Recordings.Store.String(), FFmpeg: n.cfg.FFmpeg}
 	if n.ffmpeg != nil { // first, because a store that is away uses up the time
 		f.FFmpegErr = text(n.ffmpeg.Check(ctx))
 	}
-	if n.hasStore() {
+	if n.recordings.Enabled() {
 		f.SpoolErr, f.Waiting = text(n.recordings.Ready()), n.recordings.Stats().Waiting
 		if err := text(n.recordings.Check(ctx)); err != f.SpoolErr { // it includes the spool
 			f.StoreErr = err
 		}
+	}
+	if !n.recordings.Uses(storeLocation(n.current().Recordings)) {
+		f.StoreErr = "this node could not open it, and keeps its previous settings for recordings"
 	}
 	return f
 }

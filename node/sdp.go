@@ -10,7 +10,7 @@ import (
 // newWHIP creates the endpoint for encoders.
 func (n *Node) newWHIP() *rtc.Endpoint {
 	service := whip.Service{Rooms: n.rooms, Draining: n.drainer.Begun()}
-	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Ingest, MaxSessions: whip.MaxEncoders, Accept: service.Accept})
+	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Ingest, MaxSessions: func() int { return whip.MaxEncoders }, Accept: service.Accept})
 }
 
 // wireSDP creates the server behind WHIP and WHEP.
@@ -24,5 +24,5 @@ func (n *Node) wireSDP() {
 // newWHEP creates the endpoint for viewers.
 func (n *Node) newWHEP() *rtc.Endpoint {
 	service := whep.Service{Rooms: n.rooms, Login: n.login, Drained: n.drainer.Done()}
-	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Egress, MaxSessions: n.cfg.MaxViewers, Accept: service.Accept})
+	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Egress, MaxSessions: func() int { return n.current().MaxViewers }, Accept: service.Accept})
 }

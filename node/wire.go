@@ -59,16 +59,15 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Standby:  remoteSessions{n}.pusher,
 		Busy:     func() bool { return n.streams.Busy() },
 
-		DataChannels: media.DataChannels{Server: func() *bridge.Server { return n.channels }}, PreferSCTP: n.cfg.Client.PreferSCTP,
+		DataChannels: media.DataChannels{Server: func() *bridge.Server { return n.channels }},
+		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },
 	}
 	if n.mesh != nil {
 		rooms.Mesh = n.mesh
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
-	if n.webhooks != nil {
-		rooms.Observe = n.webhooks.Observe
-	}
+	rooms.Observe = n.webhooks.Observe
 	n.rooms = conference.NewRooms(rooms)
 	_ = n.applyRegions(&n.cfg) // it never fails
 	n.keyring.Watch(n.rooms.RenewTickets)
@@ -221,7 +220,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(),
 	}
 	facts := &diagnosis.Collector{
-		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, Settings: n.cfg.Modules,
+		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,
 		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Admin: n.cfg.Admin, Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State,
@@ -233,12 +232,9 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	if n.relay != nil {
 		sources.Relay = n.relay
 	}
-	if n.webhooks != nil {
-		sources.Webhooks = n.webhooks.Stats
-	}
-	if n.hasStore() {
-		sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }
-	}
+	sources.Webhooks = n.webhooks.Stats
+	sources.HasWebhooks, sources.HasRecordings = n.webhooks.Enabled, n.recordings.Enabled
+	sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }
 	if n.ffmpeg != nil {
 		sources.LiveStreams = n.ffmpeg.Streams
 	}

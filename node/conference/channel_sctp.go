@@ -40,7 +40,7 @@ func (e *env) canOfferSCTP(p *participant) bool {
 
 // wantsSCTP reports whether p's next session has its bridge channel on SCTP.
 func (e *env) wantsSCTP(p *participant) bool {
-	return e.canOfferSCTP(p) && (e.cfg.PreferSCTP || p.webSocketFailed || p.focus.UsesSCTP())
+	return e.canOfferSCTP(p) && (e.cfg.PreferSCTP != nil && e.cfg.PreferSCTP() || p.webSocketFailed || p.focus.UsesSCTP())
 }
 
 // expectChannel lets p open the bridge channel that its session was offered.

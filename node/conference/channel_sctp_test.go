@@ -183,7 +183,7 @@ func TestFallbackAfterAnEarlyMove(t *testing.T) {
 
 func TestPreferredSCTP(t *testing.T) {
 	withSCTP(t, func(_ *testing.T, r sctpRig) {
-		r.rooms.cfg.PreferSCTP = true
+		r.rooms.cfg.PreferSCTP = func() bool { return true }
 		stock, declining, page := r.stock(false), r.stock(true), r.client()
 		page.join()
 		for _, c := range []*client{stock, declining, page} {
@@ -198,7 +198,7 @@ func TestPreferredSCTP(t *testing.T) {
 
 func TestClosedDataChannelRestartsMedia(t *testing.T) {
 	withSCTP(t, func(t *testing.T, r sctpRig) {
-		r.rooms.cfg.PreferSCTP = true
+		r.rooms.cfg.PreferSCTP = func() bool { return true }
 		c := r.stock(false)
 		first, _ := r.handlers.Load(r.transport(c))
 		r.dataChannel(c).cancel()
@@ -220,7 +220,7 @@ func TestClosedDataChannelRestartsMedia(t *testing.T) {
 
 func TestOlderNodeIsNotOfferedWithSCTP(t *testing.T) {
 	withSCTP(t, func(t *testing.T, r sctpRig) {
-		r.rooms.cfg.PreferSCTP = true
+		r.rooms.cfg.PreferSCTP = func() bool { return true }
 		for want, target := range map[string]focus.Transport{"sctp": {SCTP: true}, "ws": {}} {
 			c := r.stock(false)
 			if err := r.rooms.Reinvite(t.Context(), testRoom, c.id, "other", target, func(Answer) {}); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -129,4 +130,13 @@ func (m *modules) warnOnce(node identity.Name, key string) {
 		m.log.Warn("a node is too old for a restriction of the room: its participants are checked after they join",
 			"peer", node, "restriction", key)
 	}
+}
+
+// Reconfigure gives all rooms, including the open ones, new module settings and the recorder's current offer.
+func (r *Rooms) Reconfigure(settings module.Settings) {
+	r.mu.Lock() // rooms are created under it
+	r.cfg.Settings = settings
+	r.mu.Unlock()
+	offer := r.cfg.Recorder.Offer()
+	r.postToAll(func(c *Conference, now time.Time) { c.applyMUC(now, c.muc.Reconfigure(now, settings, offer)) })
 }

@@ -70,9 +70,9 @@ type Config struct {
 	Log      *slog.Logger
 	MaxRooms int // default 10,000
 	// DataChannels is nil if bridge channels use only WebSockets. PreferSCTP offers SCTP to every client that supports
-	// it, without trying the WebSocket first.
+	// it, without trying the WebSocket first; nil means no.
 	DataChannels DataChannels
-	PreferSCTP   bool
+	PreferSCTP   func() bool
 	// RoundTrips takes the clients' round-trip times every two seconds, ConnectTimes the time from an offer to
 	// connected media. Either may be nil.
 	RoundTrips, ConnectTimes Histogram

@@ -161,7 +161,7 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 			report("ffmpeg", err.Error(), "the path of the ffmpeg program")
 		}
 	case len(c.StreamHosts) > 0:
-		report("stream-hosts", "live streams need ffmpeg", "--ffmpeg PATH as well")
+		c.warnUnused("this node has no --ffmpeg", "stream-hosts")
 	}
 }
 

@@ -119,7 +119,6 @@ func TestRecordingProblemsAndWarnings(t *testing.T) {
 		"--recordings is off":      {"--recordings-max-age", "30d"},
 		"links always expire":      {"--recordings-link-lifetime", "off"},
 		"the ffmpeg program":       {"--ffmpeg", file},
-		"need ffmpeg":              {"--ffmpeg", "off", "--stream-hosts", "a.example"},
 		"without a scheme":         {"--ffmpeg", program, "--stream-hosts", "rtmp://a.example/live/hidden"},
 		"it is not a host":         {"--ffmpeg", program, "--stream-hosts", "*.example"},
 	} {

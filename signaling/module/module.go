@@ -80,6 +80,8 @@ type Module struct {
 	Administered bool
 	// Settings become flags, environment variables and keys of the settings file.
 	Settings []Setting
+	// SettingsChanged runs at the sequencer when the operator changes the settings during a meeting.
+	SettingsChanged func(r Room, before Settings) []room.Write
 
 	// Meeting says that the module applies to the whole meeting, with its breakout rooms.
 	Meeting bool

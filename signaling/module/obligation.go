@@ -26,6 +26,15 @@ var obligation = Module{
 		return !r.mustRecord() || CurrentRecording(r.State, File).Status == RecordingOn && !o.Encrypts
 	},
 
+	SettingsChanged: func(r Room, before Settings) []room.Write {
+		was := r
+		was.Settings = before
+		if was.isListed(SettingRecordRequired) && !r.isListed(SettingRecordRequired) {
+			return []room.Write{fieldRecordRequired.Set(false)}
+		}
+		return nil
+	},
+
 	Next: func(r Room) time.Time {
 		switch {
 		case !r.mustRecord() || r.OnlyChat:

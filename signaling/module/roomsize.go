@@ -43,6 +43,13 @@ var roomSize = Module{
 		return nil
 	},
 
+	SettingsChanged: func(r Room, before Settings) []room.Write {
+		if before.Get(settingRoomSize) != strconv.Itoa(storedSize(r)) || configuredSize(r) <= storedSize(r) {
+			return nil // the limit is another node's, or Tick lowers it
+		}
+		return []room.Write{fieldRoomSize.Set(configuredSize(r))}
+	},
+
 	Next: func(r Room) time.Time {
 		if configuredSize(r) < storedSize(r) {
 			return Immediately

@@ -65,6 +65,25 @@ func (r *Room) Write(now time.Time, writes ...room.Write) []Effect {
 	return r.finish(r.commit(nil, now, writes))
 }
 
+// Reconfigure replaces the operator's settings and what the node offers to record.
+func (r *Room) Reconfigure(now time.Time, settings module.Settings, recorder module.Recorder) (effects []Effect) {
+	before, offered := r.cfg.Settings, r.cfg.Recorder
+	r.cfg.Settings, r.cfg.Recorder = settings, recorder
+	for _, m := range r.cfg.Modules.Modules {
+		if m.SettingsChanged != nil && r.isSequencer {
+			effects = r.commit(effects, now, m.SettingsChanged(r.forModules(), before))
+		}
+	}
+	if slices.ContainsFunc(module.RecordingModes[:], func(mode module.RecordingMode) bool { return offered.Offers(mode) != recorder.Offers(mode) }) {
+		for _, o := range r.roster.local {
+			if !o.isAway() {
+				effects = append(effects, r.selfPresence(o, "")) // it lists the permissions
+			}
+		}
+	}
+	return r.finish(r.sendersChanged(effects))
+}
+
 // sendersChanged appends [SendersChanged] if any module can veto sources.
 func (r *Room) sendersChanged(effects []Effect) []Effect {
 	if slices.ContainsFunc(r.cfg.Modules.Modules, func(m module.Module) bool { return m.MaySend != nil }) {

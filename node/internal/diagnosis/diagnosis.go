@@ -25,7 +25,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/relay"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/web"
-	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 const (
@@ -82,9 +81,8 @@ type Collector struct {
 	Name      identity.Name
 	Domain    string
 	Join      []string
-	Origins   []config.Origin
-	Settings  module.Settings // of room modules
-	HTTPSPort uint16          // as browsers reach it
+	Settings  func() *config.Config // the current ones
+	HTTPSPort uint16                // as browsers reach it
 	TURN      relay.Ports
 	Admin     config.Addr
 	DNSAddrs  []netip.AddrPort // of the node's DNS server; empty without one
@@ -136,7 +134,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.LastTLS = c.Proxy.LastTLS()
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
-	f.IgnoredSettings = ignoredSettings(c.Settings, c.Cluster.Members())
+	f.IgnoredSettings = ignoredSettings(c.Settings().Modules, c.Cluster.Members())
 	f.Machine = c.machine()
 	f.Advertised = c.advertised()
 	f.Certificate, f.ACME = c.Certificates.Facts()

@@ -53,7 +53,7 @@ func (c *Collector) publicSites() (sites []string) {
 	if c.Domain != "localhost" {
 		sites = append(sites, "https://"+c.Domain)
 	}
-	for _, origin := range c.Origins {
+	for _, origin := range c.Settings().Origins {
 		if site := origin.String(); strings.HasPrefix(site, "https://") && !strings.Contains(site, "*") && !slices.Contains(sites, site) {
 			sites = append(sites, site)
 		}

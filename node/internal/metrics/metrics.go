@@ -76,6 +76,8 @@ type Sources struct {
 	Recordings  func() archive.Stats
 	CanRecord   func() bool // set with Recordings
 	LiveStreams func() int
+	// HasWebhooks and HasRecordings, if set, say at each scrape whether the feature is on.
+	HasWebhooks, HasRecordings func() bool
 	// TCPSessions counts the clients of --xmpp.
 	TCPSessions func() int
 }
@@ -116,6 +118,28 @@ func NewRegistry(s Sources) prometheus.Gatherer {
 
 // registry registers metrics whose values are read at each scrape.
 type registry struct{ *prometheus.Registry }
+
+// while returns a registry whose metrics are left out of a scrape unless on is nil or true.
+func (r registry) while(on func() bool) registry {
+	if on == nil {
+		return r
+	}
+	inner := prometheus.NewRegistry()
+	r.MustRegister(optional{inner, on})
+	return registry{inner}
+}
+
+type optional struct {
+	prometheus.Collector
+
+	on func() bool
+}
+
+func (o optional) Collect(metrics chan<- prometheus.Metric) {
+	if o.on() {
+		o.Collector.Collect(metrics)
+	}
+}
 
 func (r registry) gauge(name, help string, read func() int) {
 	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(read()) }))

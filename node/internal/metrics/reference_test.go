@@ -88,6 +88,7 @@ func allSources(t *testing.T) Sources {
 		Rooms: idleNode{}, Listeners: idleNode{}, Mesh: idleNode{}, Relay: idleNode{}, Latencies: NewLatencies(),
 		Edge: zero[edge.Stats], Streams: zero[stream.Stats], Channels: zero[bridge.Stats], Resume: zero[resume.Stats], DNS: zero[dns.Stats], Draining: zero[bool],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
+		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
 		Viewers: zero[int], Audiences: new(audience.Counters),
 		LoginRefusals: func(rights.Reason) uint64 { return 0 },
 		Certificate:   func() *tls.Certificate { return &tls.Certificate{Leaf: &x509.Certificate{}} },

@@ -78,6 +78,7 @@ func registerWebhooks(r registry, s Sources) {
 	if s.Webhooks == nil {
 		return
 	}
+	r = r.while(s.HasWebhooks)
 	r.gauge("atoll_webhooks_queued", "Events that wait for delivery or for a retry.", func() int { return s.Webhooks().Queued })
 	r.counter("atoll_webhooks_delivered_total", "Events that the receiver has accepted.", func() uint64 { return s.Webhooks().Delivered })
 	r.counter("atoll_webhooks_failures_total", "Attempts that failed or timed out.", func() uint64 { return s.Webhooks().Failures })
@@ -107,6 +108,7 @@ func registerRecordings(r registry, s Sources) {
 	if stats == nil {
 		return
 	}
+	r = r.while(s.HasRecordings)
 	r.gauge("atoll_recordings_active", "Recordings that this node writes. Two nodes may write the same.", func() int { return stats().Writing })
 	r.gauge("atoll_recordings_waiting", "Closed parts in the spool.", func() int { return stats().Waiting })
 	const waitHelp = "How long the oldest closed part has waited for the store. The time in which its recording goes on elsewhere does not count."

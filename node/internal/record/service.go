@@ -47,6 +47,8 @@ type Service struct {
 	Store    Store    // nil without a store
 	Streamer Streamer // nil without live streams
 	Draining func() bool
+	// Enabled, if set, says whether the settings allow new recordings of a mode.
+	Enabled func(module.RecordingMode) bool
 	// OnFailure, if set, is told of a recording that has ended because no node could record it. It must not block.
 	OnFailure func(id, room, reason string)
 	// Revoke, if set, ends the links of a holder. It must not block.
@@ -63,12 +65,16 @@ type Job struct {
 	StreamID string // empty for a file
 }
 
+func (s *Service) offers(mode module.RecordingMode) bool {
+	return (mode == module.File && s.Store != nil || mode == module.Stream && s.Streamer != nil) && (s.Enabled == nil || s.Enabled(mode))
+}
+
 // Offer returns what the node's clients may ask for.
 func (s *Service) Offer() (offer module.Recorder) {
-	if s.Store != nil {
+	if s.offers(module.File) {
 		offer.Link = s.Store.Link
 	}
-	if s.Streamer != nil {
+	if s.offers(module.Stream) {
 		offer.CheckStream = func(streamID string) error {
 			_, err := s.Streamer.Destination(streamID)
 			return err
@@ -80,7 +86,7 @@ func (s *Service) Offer() (offer module.Recorder) {
 // Status says whether the node takes another recording.
 func (s *Service) Status(mode module.RecordingMode) wire.RecorderStatus {
 	switch {
-	case mode == module.File && s.Store == nil, mode == module.Stream && s.Streamer == nil:
+	case !s.offers(mode):
 		return wire.RecorderOff
 	case s.Draining != nil && s.Draining():
 		return wire.RecorderLeaving

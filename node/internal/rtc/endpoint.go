@@ -37,7 +37,7 @@ const (
 // EndpointConfig describes a protocol.
 type EndpointConfig struct {
 	Direction   Direction
-	MaxSessions int
+	MaxSessions func() int // a lower limit ends no session
 	// Accept admits a client and calls [Session.NewPeerConnection], or returns an error; the client sees an [Error]
 	// as it is and any other as 503. ctx ends with the request. What Accept starts must end with [Session.Done].
 	Accept func(ctx context.Context, s *Session) error

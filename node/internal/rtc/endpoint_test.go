@@ -204,7 +204,7 @@ func TestSessionWithTooManySSRCsEnds(t *testing.T) {
 
 func TestHandshakesPerAddressAreBounded(t *testing.T) {
 	withRig(t, func(t *testing.T, r *rig) {
-		r.endpoint.cfg.MaxSessions = maxHandshakes
+		r.endpoint.cfg.MaxSessions = func() int { return maxHandshakes }
 		for range maxHandshakesPerAddress {
 			if response := r.post(offer); response.Code != http.StatusCreated {
 				t.Fatalf("got %d", response.Code)

@@ -76,7 +76,7 @@ func withRig(t *testing.T, test func(*testing.T, *rig)) {
 		defer func() { _ = r.edge.Close() }()
 		r.server = r.newServer("a")
 		defer r.server.Close()
-		r.endpoint = r.server.NewEndpoint(EndpointConfig{Direction: Ingest, MaxSessions: 2, Accept: func(_ context.Context, s *Session) error {
+		r.endpoint = r.server.NewEndpoint(EndpointConfig{Direction: Ingest, MaxSessions: func() int { return 2 }, Accept: func(_ context.Context, s *Session) error {
 			if s.Token != "key" {
 				return Refuse(http.StatusUnauthorized, "want the key")
 			}

@@ -86,7 +86,7 @@ func (s *Server) add(session *Session) bool {
 	defer s.mu.Unlock()
 	e, from := session.endpoint, session.Network()
 	crowded := s.handshakes >= maxHandshakes || from.IsValid() && s.byAddress[from] >= maxHandshakesPerAddress
-	if s.closed || crowded || e.sessions >= e.cfg.MaxSessions {
+	if s.closed || crowded || e.sessions >= e.cfg.MaxSessions() {
 		return false
 	}
 	s.sessions[session.id] = session

@@ -21,7 +21,10 @@ const (
 	logInterval      = time.Minute
 )
 
-var errGone = errors.New("the receiver answered 410")
+var (
+	errGone = errors.New("the receiver answered 410")
+	errOff  = errors.New("webhooks were turned off")
+)
 
 func newClient(cfg Config) *http.Client {
 	return &http.Client{
@@ -66,7 +69,7 @@ func (s *Service) attempt(ctx context.Context, item *outbox.Item) {
 	case err == nil:
 		s.outbox.Finish(item)
 		s.stats.Delivered++
-	case errors.Is(err, errGone):
+	case errors.Is(err, errGone), errors.Is(err, errOff):
 		s.outbox.Finish(item)
 		s.stats.GivenUp++
 	case !s.outbox.Retry(time.Now(), item, retryAfter):
@@ -78,17 +81,21 @@ func (s *Service) attempt(ctx context.Context, item *outbox.Item) {
 
 // post sends an event once. The error does not contain the URL, whose path may hold a token.
 func (s *Service) post(ctx context.Context, e event.Event) (retryAfter time.Duration, err error) {
+	to := s.receiver.Load()
+	if to == nil {
+		return 0, errOff
+	}
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	body, now := e.Body(), time.Now().Unix()
 	request := &http.Request{
-		Method: http.MethodPost, URL: s.cfg.URL, ContentLength: int64(len(body)), Body: io.NopCloser(bytes.NewReader(body)),
+		Method: http.MethodPost, URL: to.url, ContentLength: int64(len(body)), Body: io.NopCloser(bytes.NewReader(body)),
 		Header: http.Header{
 			"Content-Type":      {"application/json"},
 			"User-Agent":        {"atoll/" + s.cfg.Version},
 			"Webhook-Id":        {e.ID},
 			"Webhook-Timestamp": {strconv.FormatInt(now, 10)},
-			"Webhook-Signature": {event.Sign(s.cfg.Key, e.ID, now, body)},
+			"Webhook-Signature": {event.Sign(to.key, e.ID, now, body)},
 		},
 	}
 	response, err := s.client.Do(request.WithContext(ctx))

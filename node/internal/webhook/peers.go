@@ -42,10 +42,10 @@ type message struct {
 	Awaited  []string          `json:"awaited,omitempty"`
 }
 
-// Handle answers a peer's task, and reports whether the task is one of this package. The nil service knows none.
+// Handle answers a peer's task, and reports whether the task is one of this package. A service that is off knows none.
 func (s *Service) Handle(request []byte) ([]byte, bool) {
 	var f frame
-	if s == nil || json.Unmarshal(request, &f) != nil || f.Message == nil {
+	if !s.Enabled() || json.Unmarshal(request, &f) != nil || f.Message == nil {
 		return nil, false
 	}
 	s.mu.Lock()

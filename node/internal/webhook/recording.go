@@ -22,9 +22,7 @@ func (s *Service) RecordingDeleted(e archive.Entry) {
 }
 
 // RecordingFailed reports that a recording of a room, which is a bare JID, has ended against the will of its participants. The reason is
-// Jibri's failure_reason. It does not block, and does nothing if s is nil.
+// Jibri's failure_reason. It does not block.
 func (s *Service) RecordingFailed(id, room, reason string) {
-	if s != nil {
-		s.Publish(event.New(event.RecordingFailed, id, time.Now(), event.Data{Room: room, Recording: id, Reason: reason}))
-	}
+	s.Publish(event.New(event.RecordingFailed, id, time.Now(), event.Data{Room: room, Recording: id, Reason: reason}))
 }

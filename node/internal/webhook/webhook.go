@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -37,8 +38,8 @@ type Cluster interface {
 
 // Config says where events go.
 type Config struct {
-	URL     *url.URL
-	Key     []byte // signs the events
+	URL     *url.URL // nil for off; see [Service.SetReceiver]
+	Key     []byte   // signs the events
 	Version string
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	Cluster Cluster
@@ -56,8 +57,9 @@ type Stats struct {
 
 // Service sends the webhooks of one node.
 type Service struct {
-	cfg    Config
-	client *http.Client
+	cfg      Config
+	client   *http.Client
+	receiver atomic.Pointer[receiver] // nil while webhooks are off
 
 	eventsReady, leasesReady, attemptEnded signal
 	stopPeers, stopDelivery                context.CancelFunc
@@ -69,6 +71,11 @@ type Service struct {
 	outbox      outbox.Outbox
 	stats       Stats
 	lastFailure error // of the last attempt, nil after a success
+}
+
+type receiver struct {
+	url *url.URL
+	key []byte
 }
 
 // signal wakes one goroutine.
@@ -83,11 +90,31 @@ func (s signal) raise() {
 
 // New returns a service that can answer peers, and sends nothing before [Service.Start].
 func New(cfg Config) *Service {
-	return &Service{
+	s := &Service{
 		cfg: cfg, client: newClient(cfg), tracker: lifecycle.NewTracker(),
 		eventsReady: make(signal, 1), leasesReady: make(signal, 1), attemptEnded: make(signal, 1),
 	}
+	s.SetReceiver(cfg.URL, cfg.Key)
+	return s
 }
+
+// SetReceiver replaces the URL and the key, and retries the queued events with them at once. A nil URL turns webhooks off and drops those events.
+// The service follows the meetings all the same, so that it can report their end once it is on again.
+func (s *Service) SetReceiver(to *url.URL, key []byte) {
+	var next *receiver
+	if to != nil {
+		next = &receiver{to, key}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.receiver.Store(next)
+	s.tracker.SetPassive(next == nil)
+	s.outbox.Expedite()
+	s.eventsReady.raise()
+}
+
+// Enabled reports whether there is a receiver.
+func (s *Service) Enabled() bool { return s.receiver.Load() != nil }
 
 // Start starts the goroutines, which [Service.Close] ends.
 func (s *Service) Start() {
@@ -111,6 +138,9 @@ func (s *Service) Observe(c lifecycle.Change) {
 
 // Publish queues events. It does not block.
 func (s *Service) Publish(events ...event.Event) {
+	if !s.Enabled() {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range events {

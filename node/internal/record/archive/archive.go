@@ -35,12 +35,10 @@ var (
 
 // Config describes the store and the node.
 type Config struct {
-	Store        Location
-	Spool        string        // a folder of this node alone
-	MaxAge       time.Duration // 0 for no limit
-	MaxBytes     int64         // of the store; 0 for no limit
-	LinkLifetime time.Duration // 0 for a week
-	Site         string        // https://domain
+	Settings // at the start
+
+	Spool string // a folder of this node alone
+	Site  string // https://domain
 
 	// OnStored is called at the node that has stored a recording, and again if a late part has changed it. OnDeleted is called at the node that was
 	// asked to delete one, or that found it over a limit. Either may be nil.
@@ -85,9 +83,10 @@ type Archive struct {
 	links    identity.Keys
 	endpoint transfer.Endpoint
 	opened   time.Time
-	store    *storage.Store // nil without a store, like spool
-	spool    *spool.Spool
-	exports  *exports // nil without MP4
+	state    atomic.Pointer[state]
+	spool    *spool.Spool  // set before the first store; use it only if there is one
+	hasSpool chan struct{} // closed once there is a store
+	exports  *exports      // nil without an exporter
 
 	// running ends when Close begins, and alive when it gives up.
 	running, alive context.Context
@@ -117,22 +116,13 @@ func Open(cfg Config) (*Archive, error) {
 		jobs:     make(map[string]*job), found: make(map[query]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
-		timelines: make(semaphore, 2), revocationDue: make(chan struct{}, 1),
+		timelines: make(semaphore, 2), revocationDue: make(chan struct{}, 1), hasSpool: make(chan struct{}),
 	}
-	var err error
-	switch {
-	case cfg.Store.S3 != nil:
-		a.store, err = storage.OpenS3(*cfg.Store.S3, cfg.Network.DialContext)
-	case cfg.Store.Folder != "":
-		a.store, err = storage.OpenFolder(cfg.Store.Folder)
-	}
-	if a.store != nil {
-		a.spool, err = spool.Open(cfg.Spool, a.self, cfg.Log)
-	}
-	if err != nil {
+	a.state.Store(new(state))
+	if err := a.Set(cfg.Settings); err != nil {
 		return nil, err
 	}
-	if a.store != nil && cfg.Export != nil {
+	if cfg.Export != nil {
 		a.exports = &exports{archive: a, files: make(map[string]*export)}
 	}
 	a.alive, a.abort = context.WithCancel(context.Background())
@@ -141,34 +131,37 @@ func Open(cfg Config) (*Archive, error) {
 }
 
 // Run settles what an earlier process has left, watches the disk and the peers, and applies the limits, until ctx ends or the archive is closed.
-// Without a store it returns at once.
+// Without a store it waits for one.
 func (a *Archive) Run(ctx context.Context) {
-	if a.store == nil {
-		return
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(a.running, cancel)()
+	select {
+	case <-a.hasSpool:
+	case <-ctx.Done():
+		return
+	}
 	for _, c := range a.spool.Copies("") {
 		a.wake(c.ID)
 	}
 	var loops sync.WaitGroup
-	loops.Go(func() { every(ctx, probeInterval, nil, a.spool.Probe) })
-	loops.Go(func() { every(ctx, sweepInterval, nil, func() { a.sweep(ctx) }) })
+	loops.Go(func() { every(ctx, probeInterval, a.spool.Probe) })
+	loops.Go(func() { every(ctx, sweepInterval, func() { a.sweep(ctx) }) })
 	if a.exports != nil {
-		loops.Go(func() { every(ctx, time.Minute, nil, a.exports.trim) })
+		loops.Go(func() { every(ctx, time.Minute, a.exports.trim) })
 	}
-	if a.cfg.MaxAge > 0 || a.cfg.MaxBytes > 0 {
-		loops.Go(func() { every(ctx, a.limitsInterval(), a.limitsDue, func() { a.applyLimits(ctx) }) })
+	for ctx.Err() == nil {
+		a.applyLimits(ctx)
+		sleep(ctx, a.state.Load().limitsInterval(), a.limitsDue)
 	}
 	loops.Wait()
 }
 
-// every calls f now, after each interval and when due delivers.
-func every(ctx context.Context, interval time.Duration, due <-chan struct{}, f func()) {
+// every calls f now and after each interval.
+func every(ctx context.Context, interval time.Duration, f func()) {
 	for ctx.Err() == nil {
 		f()
-		sleep(ctx, interval, due)
+		sleep(ctx, interval, nil)
 	}
 }
 
@@ -193,10 +186,10 @@ func signal(c chan struct{}) {
 // ends stays in the spool for the next start, and is logged.
 func (a *Archive) Close(ctx context.Context) error {
 	defer a.abort()
-	if a.store == nil {
+	if a.store() == nil {
 		return nil
 	}
-	defer a.store.Close()
+	defer a.store().Close()
 	for _, c := range a.spool.Copies("") {
 		a.wake(c.ID)
 	}
@@ -223,7 +216,7 @@ func (a *Archive) Close(ctx context.Context) error {
 // Ready reports whether a new part can begin. It never blocks. A store that is away is no obstacle.
 func (a *Archive) Ready() error {
 	switch {
-	case a.store == nil:
+	case !a.Enabled():
 		return errNoStore
 	case a.running.Err() != nil:
 		return errClosed
@@ -233,12 +226,12 @@ func (a *Archive) Ready() error {
 
 // Check writes, reads and deletes a probe in the store, and checks the spool. Without a store there is nothing to fail.
 func (a *Archive) Check(ctx context.Context) error {
-	if a.store == nil {
+	if a.store() == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	_, err := useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store.Check(ctx) })
+	_, err := useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store().Check(ctx) })
 	return cmp.Or(err, a.spool.Ready())
 }
 
@@ -251,7 +244,7 @@ type Part struct {
 
 // Create begins a part of a recording of a room, which is a bare JID. It may block on the disk.
 func (a *Archive) Create(id, room string) (*Part, error) {
-	if a.store == nil {
+	if a.store() == nil {
 		return nil, errNoStore
 	}
 	writer, err := a.spool.Create(id, room)
@@ -285,7 +278,7 @@ type Link struct {
 func (a *Archive) Link(now time.Time, id string) Link { return a.link(now, id, "") }
 
 func (a *Archive) link(now time.Time, id, holder string) Link {
-	expires := now.Add(cmp.Or(a.cfg.LinkLifetime, defaultLinkLifetime)).Truncate(time.Second).UTC()
+	expires := now.Add(cmp.Or(a.state.Load().LinkLifetime, defaultLinkLifetime)).Truncate(time.Second).UTC()
 	token := link.Key(a.links()[0]).Sign(link.Grant{ID: id, Holder: holder, Expires: expires})
 	return Link{Token: token, URL: a.cfg.Site + "/static/recording.html#" + token, Expires: expires}
 }
@@ -306,7 +299,7 @@ type Stats struct {
 
 // Stats never blocks.
 func (a *Archive) Stats() Stats {
-	if a.store == nil {
+	if a.store() == nil {
 		return Stats{}
 	}
 	copies := a.spool.Copies("")
@@ -367,6 +360,6 @@ func useStore[T any](ctx context.Context, a *Archive, f func() (T, error)) (none
 	case r := <-done:
 		return r.value, r.err
 	case <-ctx.Done():
-		return none, fmt.Errorf("%s does not answer: %w", a.store, ctx.Err())
+		return none, fmt.Errorf("%s does not answer: %w", a.store(), ctx.Err())
 	}
 }

@@ -66,7 +66,7 @@ func (a *Archive) delete(ctx context.Context, id string, s survey) (Deletion, er
 // purge deletes what this node has of a recording, except a part that is being written.
 func (a *Archive) purge(ctx context.Context, id string) error {
 	defer a.forget(id)
-	if a.store == nil {
+	if a.store() == nil {
 		return nil
 	}
 	// The files go even if there is no room for a tombstone, because deleting is how an operator makes room. The job tries the tombstones again.
@@ -79,11 +79,11 @@ func (a *Archive) purge(ctx context.Context, id string) error {
 		}
 	}
 	_, err := useStore(ctx, a, func() (none struct{}, err error) {
-		index, err := a.store.Index(ctx, id)
+		index, err := a.store().Index(ctx, id)
 		if err == nil && index.Len()+len(copies) > 0 {
-			err = a.store.MarkDeleted(ctx, id)
+			err = a.store().MarkDeleted(ctx, id)
 		}
-		return none, errors.Join(err, a.store.Remove(ctx, id, ""))
+		return none, errors.Join(err, a.store().Remove(ctx, id, ""))
 	})
 	return errors.Join(append(errs, err)...)
 }
@@ -106,16 +106,20 @@ func (a *Archive) completeDeletion(id string, s survey) error {
 }
 
 // limitsInterval lets a recording outlive MaxAge by a tenth, and by ten minutes at most.
-func (a *Archive) limitsInterval() time.Duration {
+func (s Settings) limitsInterval() time.Duration {
 	const longest = 10 * time.Minute
-	if a.cfg.MaxAge == 0 {
+	if s.MaxAge == 0 {
 		return longest
 	}
-	return min(max(a.cfg.MaxAge/10, time.Second), longest)
+	return min(max(s.MaxAge/10, time.Second), longest)
 }
 
 // applyLimits deletes the recordings in this node's store that are over a limit.
 func (a *Archive) applyLimits(ctx context.Context) {
+	current := a.state.Load()
+	if current.Store == (Location{}) || current.MaxAge == 0 && current.MaxBytes == 0 {
+		return
+	}
 	listing, cancel := context.WithTimeout(ctx, 10*listTimeout)
 	defer cancel()
 	held, err := useStore(listing, a, func() (reply, error) { return a.stored(listing, task{}) })
@@ -129,9 +133,9 @@ func (a *Archive) applyLimits(ctx context.Context) {
 	for i, c := range held.Copies {
 		records[i] = c.Record
 	}
-	for _, id := range (catalog.Limits{MaxAge: a.cfg.MaxAge, MaxBytes: a.cfg.MaxBytes}).Exceeded(time.Now(), records) {
+	for _, id := range (catalog.Limits{MaxAge: current.MaxAge, MaxBytes: current.MaxBytes}).Exceeded(time.Now(), records) {
 		s, err := a.find(ctx, id)
-		if err != nil {
+		if err != nil || a.state.Load() != current { // new settings may keep the recording
 			return
 		}
 		// A fragment or a duplicate in this store is no reason to delete the whole recording from another.

@@ -48,7 +48,7 @@ func (x *exports) path(e *export) string {
 }
 
 func (a *Archive) serveMP4(w http.ResponseWriter, r *http.Request, f file, copies []settle.Copy, record catalog.Record) error {
-	if a.exports == nil {
+	if !a.canExport() {
 		http.Error(w, "this node exports no MP4", http.StatusNotImplemented)
 		return nil
 	}

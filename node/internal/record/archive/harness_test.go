@@ -98,7 +98,7 @@ func (c *cluster) add(change ...func(*Config)) *node {
 		}
 	}
 	n.cfg = Config{
-		Store: Location{Folder: c.t.TempDir()}, Spool: c.t.TempDir(), Site: "https://example.org", OnStored: note(&c.stored), OnDeleted: note(&c.deleted),
+		Settings: Settings{Store: Location{Folder: c.t.TempDir()}}, Spool: c.t.TempDir(), Site: "https://example.org", OnStored: note(&c.stored), OnDeleted: note(&c.deleted),
 		Self: name, Keyring: identity.NewKeyring(c.secret), Cluster: n, Network: hostNetwork{n.host}, Log: slog.New(slog.NewTextHandler(c.t.Output(), nil)),
 	}
 	for _, f := range change {

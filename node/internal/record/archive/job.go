@@ -50,7 +50,7 @@ const (
 func (a *Archive) wake(id string) bool { return a.wakeClosed(id, time.Time{}) }
 
 func (a *Archive) wakeClosed(id string, closed time.Time) bool {
-	if a.store == nil {
+	if a.store() == nil {
 		return false
 	}
 	spooled := len(a.spool.Copies(id)) > 0

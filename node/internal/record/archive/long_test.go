@@ -32,7 +32,8 @@ func openAlone(t *testing.T, store Location) (*Archive, <-chan Entry) {
 	t.Helper()
 	stored := make(chan Entry, 1)
 	a, err := Open(Config{
-		Store: store, Spool: t.TempDir(), Self: "aaaaaaaaaa", Keyring: identity.NewKeyring(identity.NewSecret()), Network: member.Sockets{}, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Settings: Settings{Store: store}, Spool: t.TempDir(),
+		Self: "aaaaaaaaaa", Keyring: identity.NewKeyring(identity.NewSecret()), Network: member.Sockets{}, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		Cluster:  view.NewView(view.Config{Name: "aaaaaaaaaa", Standalone: func() member.Meta { return member.Meta{} }}),
 		OnStored: func(e Entry) { stored <- e },
 	})

@@ -84,11 +84,11 @@ func (a *Archive) spread(r *revocation) (done bool) {
 // markRevoked writes to the spool, which serves while the store is away, and to the store, which outlives the node.
 func (a *Archive) markRevoked(ctx context.Context, holder string) error {
 	defer a.forgetIf(func(q query) bool { return q.holder == holder })
-	if a.store == nil {
+	if a.store() == nil {
 		return nil
 	}
 	spoolErr := a.spool.MarkRevoked(holder)
-	_, err := useStore(ctx, a, func() (none struct{}, _ error) { return none, a.store.MarkRevoked(ctx, holder) })
+	_, err := useStore(ctx, a, func() (none struct{}, _ error) { return none, a.store().MarkRevoked(ctx, holder) })
 	return errors.Join(spoolErr, err)
 }
 
@@ -96,5 +96,5 @@ func (a *Archive) markRevoked(ctx context.Context, holder string) error {
 func (a *Archive) knowsRevoked(holder string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return holder != "" && (a.isRevoking(holder) || a.spool != nil && a.spool.Revoked(holder))
+	return holder != "" && (a.isRevoking(holder) || a.store() != nil && a.spool.Revoked(holder))
 }

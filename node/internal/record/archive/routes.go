@@ -216,7 +216,7 @@ func (a *Archive) serveInfo(w http.ResponseWriter, q request, e Entry, s survey)
 		Bytes   int64     `json:"bytes"`
 		Expires time.Time `json:"expires,omitzero"`
 		MP4     bool      `json:"mp4"`
-	}{e.ID, e.Room, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(), e.Bytes, q.expires, a.exports != nil})
+	}{e.ID, e.Room, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(), e.Bytes, q.expires, a.canExport()})
 }
 
 // redirect sends the client to a live node inside the room's regions, if possible to one that has a name.

@@ -31,7 +31,7 @@ func (a *Archive) take(step settle.Step, copies []settle.Copy) error {
 		}
 		return a.release(c.Record)
 	case c.State == settle.Stored:
-		return a.store.Remove(a.alive, c.ID, c.Tag)
+		return a.store().Remove(a.alive, c.ID, c.Tag)
 	}
 	if i := slices.IndexFunc(copies, func(s settle.Copy) bool { return s.Tag == c.Tag && s.State == settle.Stored }); i >= 0 {
 		return a.release(copies[i].Record) // the upload had succeeded before a crash or a time-out
@@ -42,7 +42,7 @@ func (a *Archive) take(step settle.Step, copies []settle.Copy) error {
 	// An attempt to store this spare may have left files without a record.
 	ctx, cancel := context.WithTimeout(a.alive, lookupTimeout)
 	defer cancel()
-	_, _ = useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store.Abandon(ctx, c.ID, c.Tag) }) // else they go with the recording
+	_, _ = useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store().Abandon(ctx, c.ID, c.Tag) }) // else they go with the recording
 	return nil
 }
 
@@ -61,7 +61,7 @@ func (a *Archive) upload(ctx context.Context, r catalog.Record) error {
 	if err != nil {
 		return err
 	}
-	return a.store.Put(ctx, r, video, lines, timeline.Chapters(events, r.Duration()))
+	return a.store().Put(ctx, r, video, lines, timeline.Chapters(events, r.Duration()))
 }
 
 // release announces a copy that is in the store, and only then takes it from the spool, so that a crash repeats the announcement.
@@ -84,7 +84,7 @@ func (a *Archive) join(ctx context.Context, sources, copies []settle.Copy) error
 	var size int64
 	for _, c := range sources {
 		size += c.Bytes // in the result
-		if c.Holder != a.self || c.State == settle.Stored && a.cfg.Store.S3 != nil {
+		if c.Holder != a.self || c.State == settle.Stored && a.state.Load().Store.S3 != nil {
 			size += c.Bytes
 		}
 	}

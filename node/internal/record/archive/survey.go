@@ -230,7 +230,7 @@ func (a *Archive) open(ctx context.Context, copies []settle.Copy, r catalog.Reco
 func (a *Archive) openOwn(ctx context.Context, r catalog.Record, kind catalog.Kind, offset int64) (io.ReadCloser, error) {
 	file, err := a.spool.Open(r, kind)
 	if err != nil {
-		return a.store.Open(ctx, r.ID, r.Tag, kind, offset)
+		return a.store().Open(ctx, r.ID, r.Tag, kind, offset)
 	}
 	if _, err := file.Seek(offset, io.SeekStart); err != nil {
 		_ = file.Close() // it was only read

@@ -121,7 +121,7 @@ func (a *Archive) handleTransfer(ctx context.Context, request []byte) (io.ReadCl
 		return c.Tag == t.Tag && c.State != settle.Writing && c.State != settle.Finishing
 	}
 	var held reply
-	if a.store != nil && catalog.ValidID(t.ID) {
+	if a.store() != nil && catalog.ValidID(t.ID) {
 		held = a.disclose(t.From, reply{Copies: a.spooled(t.ID), Deleted: a.spool.Deleted(t.ID)})
 	}
 	if !slices.ContainsFunc(held.Copies, isWanted) { // only then does the store have to be up
@@ -167,13 +167,13 @@ func (a *Archive) perform(ctx context.Context, t task) (r reply) {
 
 // holdings returns what this node has of the task's recording, or of all. If the store fails, that is what the spool has.
 func (a *Archive) holdings(ctx context.Context, t task) (r reply, err error) {
-	if a.store == nil {
+	if a.store() == nil {
 		return reply{}, nil
 	}
 	// A copy enters the store before it leaves the spool, so in this order it cannot be missed.
 	spooled := a.spooled(t.ID)
 	if !t.Patient && time.Now().UnixNano() < a.slowUntil.Load() {
-		err = fmt.Errorf("%s does not answer", a.store)
+		err = fmt.Errorf("%s does not answer", a.store())
 	} else if r, err = useStore(ctx, a, func() (reply, error) { return a.stored(ctx, t) }); err == nil {
 		a.slowUntil.Store(0)
 	} else if t.ID != "" && errors.Is(err, context.DeadlineExceeded) {
@@ -190,20 +190,21 @@ func (a *Archive) spooled(id string) []settle.Copy {
 }
 
 func (a *Archive) stored(ctx context.Context, t task) (r reply, err error) {
+	store := a.store()
 	if t.Holder != "" { // first, so that no copy is reported without the answer
-		if r.Revoked, err = a.store.Revoked(ctx, t.Holder); err != nil {
+		if r.Revoked, err = store.Revoked(ctx, t.Holder); err != nil {
 			return r, err
 		}
 	}
 	id := t.ID
-	index, err := a.store.Index(ctx, id)
+	index, err := store.Index(ctx, id)
 	if err != nil {
 		return r, err
 	}
 	if r.Digest = index.Digest(); r.Digest == t.Digest {
 		return r, nil
 	}
-	records, err := a.store.Records(ctx, index)
+	records, err := store.Records(ctx, index)
 	for _, record := range records {
 		r.Copies = append(r.Copies, settle.Copy{Record: record, Holder: a.self, State: settle.Stored})
 	}
@@ -211,7 +212,7 @@ func (a *Archive) stored(ctx context.Context, t task) (r reply, err error) {
 	if err != nil || id == "" {
 		return r, err
 	}
-	deleted, err := a.store.Deleted(ctx, id)
+	deleted, err := store.Deleted(ctx, id)
 	if deleted {
 		r.Deleted = []string{id}
 	}

@@ -44,9 +44,9 @@ func (t *Tool) Destination(streamID string) (url string, err error) {
 	}
 	port = cmp.Or(port, defaultPort)
 	authority = host + ":" + port
-	allowed := slices.Contains(t.hosts, authority)
+	allowed := slices.Contains(*t.hosts.Load(), authority)
 	if port == defaultPort {
-		authority, allowed = host, allowed || slices.Contains(t.hosts, host)
+		authority, allowed = host, allowed || slices.Contains(*t.hosts.Load(), host)
 	}
 	if !allowed {
 		return "", fmt.Errorf("streaming to %s is not allowed on this server", authority)

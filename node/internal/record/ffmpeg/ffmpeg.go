@@ -28,6 +28,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -47,7 +48,7 @@ type Config struct {
 // Tool runs ffmpeg. Its methods are safe for concurrent use.
 type Tool struct {
 	path             string
-	hosts            []string
+	hosts            atomic.Pointer[[]string]
 	streams, exports chan struct{} // semaphores
 	stream, export   timeouts
 }
@@ -57,13 +58,18 @@ func New(cfg Config) *Tool {
 	if cfg.MaxStreams == 0 {
 		cfg.MaxStreams = runtime.GOMAXPROCS(0)
 	}
-	return &Tool{
-		path: cfg.Path, hosts: cfg.Hosts,
+	t := &Tool{
+		path:    cfg.Path,
 		streams: make(chan struct{}, cfg.MaxStreams), exports: make(chan struct{}, 1),
 		stream: timeouts{read: 20 * time.Second, exit: 5 * time.Second},
 		export: timeouts{read: 10 * time.Minute, exit: 10 * time.Minute}, // filling a long pause, or moving the index, on a busy machine
 	}
+	t.SetHosts(cfg.Hosts)
+	return t
 }
+
+// SetHosts replaces [Config].Hosts. Streams that have begun go on.
+func (t *Tool) SetHosts(hosts []string) { t.hosts.Store(&hosts) }
 
 const (
 	// The filters follow a change of size themselves. Rebuilding them would make fps forget the last frame. The limit
@@ -161,7 +167,7 @@ func (t *Tool) Stream(ctx context.Context, url string) (io.WriteCloser, error) {
 }
 
 // CanStream reports whether the operator has allowed any host.
-func (t *Tool) CanStream() bool { return len(t.hosts) > 0 }
+func (t *Tool) CanStream() bool { return len(*t.hosts.Load()) > 0 }
 
 // Busy reports whether [Tool.Stream] would fail with [ErrBusy].
 func (t *Tool) Busy() bool { return len(t.streams) == cap(t.streams) }

@@ -23,9 +23,20 @@ type Lease struct {
 }
 
 func (t *Tracker) send(l Lease) {
-	if len(t.unsent) < maxLeases {
+	if !t.passive && len(t.unsent) < maxLeases {
 		t.unsent[subject(l.Data)] = l
 	}
+}
+
+// SetPassive stops or resumes leases and checks. The current leases are ended, or their witness would report everybody as lost.
+func (t *Tracker) SetPassive(passive bool) {
+	if passive {
+		for _, d := range t.served {
+			t.send(Lease{Data: d, Ended: true})
+		}
+		clear(t.checks)
+	}
+	t.passive, t.renewAt = passive, time.Time{}
 }
 
 // Leases returns the leases to send now. With renew, because the witness has changed, they include all current ones.

@@ -70,6 +70,7 @@ type Tracker struct {
 	awaited  map[string]bool       // the meetings with guests in the lobby here
 	unsent   map[string]Lease      // by subject
 	renewAt  time.Time
+	passive  bool
 	checks   map[string]*check // by subject
 }
 
@@ -182,6 +183,8 @@ func (t *Tracker) release(now time.Time, m *meeting, c Change) {
 func (t *Tracker) vacate(now time.Time, m *meeting, company []identity.Name) {
 	if d, found := t.served[m.id]; found {
 		delete(t.served, m.id)
-		t.checks[m.id] = &check{data: d, due: now.Add(settleTime), vacated: now, company: company}
+		if !t.passive {
+			t.checks[m.id] = &check{data: d, due: now.Add(settleTime), vacated: now, company: company}
+		}
 	}
 }

@@ -86,6 +86,14 @@ func (o *Outbox) Take(now time.Time) *Item {
 	return item
 }
 
+// Expedite makes all retries due.
+func (o *Outbox) Expedite() {
+	for _, item := range o.retries {
+		o.enqueue(item)
+	}
+	o.retries = nil
+}
+
 // Next returns when the next retry is due, or the zero time.
 func (o *Outbox) Next() time.Time {
 	if len(o.retries) == 0 {

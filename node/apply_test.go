@@ -1,0 +1,189 @@
+package node
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/internal/webhook/event"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+)
+
+func TestApplyRoomRulesToARunningMeeting(t *testing.T) {
+	inLiveCluster(t, "eu eu", func(_ *testing.T, c *liveCluster) {
+		host, _, last := c.join(0, "talk", ""), c.join(0, "talk", ""), c.join(1, "talk", "")
+		c.set("--max-room-size 2")
+		c.join(1, "talk", "service-unavailable")
+		c.set("--max-room-size 4")
+		c.join(1, "talk", "")
+		c.join(0, "talk", "service-unavailable")
+		c.set("--lobby talk,later")
+		c.join(0, "talk", "registration-required")
+		c.join(1, "talk", "registration-required")
+		c.join(1, "later", "")
+		c.join(1, "later", "registration-required")
+		c.set("")
+		c.join(1, "talk", "registration-required") // until a moderator opens it
+		c.wantTogether(host, last)
+	})
+}
+
+func TestApplyGoesOnAfterAFailure(t *testing.T) {
+	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
+		n, key := c.nodes[0], filepath.Join(t.TempDir(), "key")
+		if err := os.WriteFile(key, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		next := c.load(`--login {"tokens":{"issuer":"app","secret-file":"` + key + `"}} --embed https://lms.example --stream-hosts live.example ` +
+			`--client {"title":"School","bridgeChannel":{"preferSctp":true}}`)
+		if err := n.apply(next); validate(next) == nil || err == nil || !strings.Contains(err.Error(), "login") {
+			t.Errorf("an empty key: validate says %v, apply %v", validate(next), err)
+		}
+		c.shows("/talk", "<title>School</title>", true)
+		c.shows("/talk", "https://lms.example", true)
+		c.shows("/config.js", `"preferSctp": true`, true)
+		c.shows("/config.js", `"liveStreaming": { "enabled": true`, false)
+		c.join(0, "talk", "")
+
+		if err := os.WriteFile(key, []byte(strings.Repeat("k", 32)), 0o600); err != nil || validate(next) != nil {
+			t.Fatal(err, validate(next))
+		}
+		c.apply(next, n)
+		c.join(0, "talk", "not-authorized")
+	})
+}
+
+func TestApplyStreamHosts(t *testing.T) {
+	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
+		n := c.nodes[0]
+		n.ffmpeg = ffmpeg.New(ffmpeg.Config{})
+		n.recorder.Streamer = n.ffmpeg
+		c.set("--stream-hosts old.example")
+		c.shows("/config.js", `"liveStreaming": { "enabled": true`, true)
+		c.set("--stream-hosts new.example")
+		if check := n.recorder.Offer().CheckStream; check("rtmp://old.example/live/key") == nil || check("rtmp://new.example/live/key") != nil {
+			t.Error("the hosts have not changed")
+		}
+		c.set("")
+		c.shows("/config.js", `"liveStreaming": { "enabled": true`, false)
+	})
+}
+
+func TestApplyWebhooks(t *testing.T) {
+	inLiveCluster(t, "eu eu", func(t *testing.T, c *liveCluster) {
+		key := func(path string) []byte { return []byte(strings.Repeat(path, 8)) }
+		to := func(path string) string {
+			return "--webhook-url http://127.0.2.1" + path + " --webhook-secret whsec_" + base64.StdEncoding.EncodeToString(key(path))
+		}
+		events := make(chan string, 100)
+		listener, err := simnet.Sockets{Host: c.outside}.Listen("tcp", "127.0.2.1:80")
+		if err != nil {
+			t.Fatal(err)
+		}
+		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			at, _ := strconv.ParseInt(r.Header.Get("Webhook-Timestamp"), 10, 64)
+			var e struct{ Type string }
+			if r.URL.Path == "/down" || json.Unmarshal(body, &e) != nil || r.Header.Get("Webhook-Signature") != event.Sign(key(r.URL.Path), r.Header.Get("Webhook-Id"), at, body) {
+				w.Header().Set("Retry-After", "600")
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			events <- e.Type
+		})}
+		go func() { _ = server.Serve(listener) }()
+		defer func() { _ = server.Close() }()
+		expect := func(within time.Duration, want ...string) {
+			t.Helper()
+			var got []string
+			for time.Sleep(within); len(events) > 0; {
+				got = append(got, <-events)
+			}
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+
+		early := c.join(0, "early", "")
+		c.shows("/metrics", "atoll_webhooks", false)
+		c.set(to("/down"))
+		early.Leave()
+		expect(10 * time.Second)
+		c.shows("/metrics", "atoll_webhooks_queued 2", true)
+		c.set(to("/up"))
+		expect(time.Second, "participant.left", "room.closed")
+
+		c.apply(c.load(to("/down")), c.nodes[0])
+		c.join(0, "late", "")
+		expect(20 * time.Second)
+		c.apply(c.load(""), c.nodes[0])
+		expect(100 * time.Second) // the witness does not take the participant for lost
+		c.set(to("/up"))
+		expect(time.Second) // the queue was dropped
+	})
+}
+
+func TestApplyRecordings(t *testing.T) {
+	inLiveCluster(t, "eu eu", func(t *testing.T, c *liveCluster) {
+		const offered = `"recordingService": { "enabled": true`
+		first, second := t.TempDir(), t.TempDir()
+		wantFiles := func(folder string, want int) {
+			t.Helper()
+			if got, _ := filepath.Glob(filepath.Join(folder, "*", "*.webm")); len(got) != want {
+				t.Errorf("got %q, want %d", got, want)
+			}
+		}
+		a, b, stop := c.meet()
+		defer stop()
+		stopRecording := func() bool {
+			answer, err := a.Stream().Request(t.Context(), a.RoomJID()+"/focus", "set", `<jibri xmlns="http://jitsi.org/protocol/jibri" action="stop"/>`)
+			return err == nil && answer.Attr("type") == "result"
+		}
+		c.shows("/config.js", offered, false)
+		c.set("--record-required moving --recordings " + first)
+		time.Sleep(2 * time.Second)
+		c.shows("/config.js", offered, true)
+		c.shows("/metrics", "atoll_recordings_active 1", true)
+		if stopRecording() {
+			t.Error("a required recording was stopped")
+		}
+
+		broken := c.load("")
+		broken.Recordings.Store.Folder = filepath.Join(os.DevNull, "store")
+		if n := c.nodes[0]; n.apply(broken) == nil || n.recordingFacts(t.Context()).StoreErr == "" {
+			t.Error("a store that cannot be opened is not reported")
+		}
+		c.shows("/config.js", offered, true)
+
+		c.set("--recordings " + second)
+		c.set("--recordings-max-age 1min")
+		c.shows("/config.js", offered, false)
+		c.shows("/metrics", "atoll_recordings", false)
+		c.wantTogether(a.Participant, b.Participant)
+		if !stopRecording() {
+			t.Error("the recording has ended, or is still required")
+		}
+		stop()
+		a.Leave()
+		b.Leave()
+		time.Sleep(80 * time.Second)
+		wantFiles(first, 0)
+		wantFiles(second, 1)
+
+		c.set("--recordings-max-age 1min --recordings-link-lifetime 1h --recordings " + second)
+		time.Sleep(time.Second)
+		wantFiles(second, 0)
+		if left := time.Until(c.nodes[0].recordings.Link(time.Now(), "20000101T000000Z-00000000000a").Expires); left.Round(time.Minute) != time.Hour {
+			t.Errorf("a link lasts %v", left)
+		}
+	})
+}
