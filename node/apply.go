@@ -89,9 +89,11 @@ func (n *Node) applyLogin(next *config.Config) error {
 // applyRegions ends the meetings that the rules exclude from this node.
 func (n *Node) applyRegions(next *config.Config) error {
 	if n.mesh == nil {
-		n.cluster.SetStandalonePolicy(binding.NewRegistry(n.name, n.cfg.Region, next.Regions.Rules).Policy())
+		registry := binding.NewRegistry(n.name, n.cfg.Region, nil)
+		registry.Configure(next.Regions.Rules, next.Regions.Own)
+		n.cluster.SetStandalonePolicy(registry.Policy())
 		n.rooms.EnforceBindings()
-	} else if err := n.mesh.SetBindings(next.Regions.Rules); err != nil {
+	} else if err := n.mesh.SetBindings(next.Regions.Rules, next.Regions.Own); err != nil {
 		n.log.Warn("cannot announce the region bindings to peers", "error", err)
 	}
 	return nil

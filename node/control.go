@@ -58,7 +58,7 @@ func (n *Node) SetRegions(settings config.Regions) {
 		n.rooms.EnforceBindings()
 		return
 	}
-	if err := n.mesh.SetBindings(settings.Rules); err != nil {
+	if err := n.mesh.SetBindings(settings.Rules, settings.Own); err != nil {
 		n.log.Warn("cannot announce the region bindings to peers", "error", err)
 	}
 }

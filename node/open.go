@@ -234,7 +234,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, TURN: turnPorts.Plain, TURNS: turnPorts.TLS,
 		HTTP: n.listeners.PortAt(listeners.HTTP, place.Advertise[0]), HTTPS: n.listeners.PortAt(listeners.HTTPS, place.Advertise[0]),
 		XMPP:      n.listeners.PortAt(listeners.XMPP, place.Advertise[0]),
-		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
+		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
 			if response, handled := n.store.Handle(task); handled {

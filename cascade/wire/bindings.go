@@ -10,7 +10,10 @@ const (
 )
 
 // Bindings are the rules in the sender's settings that bind rooms to regions, in order. The frame replaces the previous one.
-type Bindings struct{ Rules []Binding }
+type Bindings struct {
+	Rules []Binding // all of them, for a receiver before SettingsVersion
+	Own   []Binding // those that are not the cluster's
+}
 
 // Binding keeps the rooms that match a pattern in some regions.
 type Binding struct {
@@ -21,7 +24,14 @@ type Binding struct {
 func (Bindings) frame() uint64 { return typeBindings }
 
 func (f *Bindings) fields(c *coder) {
-	list(c, &f.Rules, MaxBindings, func(c *coder, b *Binding) {
+	c.bindings(&f.Rules)
+	if c.version >= SettingsVersion {
+		c.bindings(&f.Own)
+	}
+}
+
+func (c *coder) bindings(rules *[]Binding) {
+	list(c, rules, MaxBindings, func(c *coder, b *Binding) {
 		text(c, &b.Pattern, MaxRoom)
 		plain(c, &b.Regions, MaxBindingRegions, func(c *coder, region *string) { text(c, region, maxLabel) })
 	})

@@ -101,6 +101,7 @@
 //	version 10 Audience. The node tells its clients of broadcasts
 //	version 11 Checkpoints, State.Vacant. The node keeps two meetings of one room apart, stores all roles, bans users,
 //	           revokes links to recordings and can require a recording. Proofs, which its first release skips
+//	version 12 Bindings.Own. The node has the cluster's settings
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -35,7 +35,7 @@ func samplesOf(version uint16) []Frame {
 		Speaking{Room: "demo@conference.example.org", Sources: []room.SourceName{"478dfae7-a0"}},
 		Backup{Room: "r", Sub: 5, Via: "cccccccccc"},
 		Routed{Room: "r", Sub: 5, Path: []identity.Name{"aaaaaaaaaa", "bbbbbbbbbb", "cccccccccc", "dddddddddd"}},
-		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}},
+		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}, Own: []Binding{{Pattern: "board", Regions: []string{"eu"}}}},
 		Departed{Room: "r", Endpoint: "478dfae7", Epoch: 257, Joined: 1 << 50, Expires: 1 << 51},
 	)
 	if version < ModulesVersion {

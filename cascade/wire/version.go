@@ -6,7 +6,7 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 11
+	Version       = 12
 	OldestVersion = 1
 )
 
@@ -24,6 +24,9 @@ const RemovalVersion = 11
 
 // MeetingsVersion is the first version whose nodes keep two meetings of one room apart, and store all roles.
 const MeetingsVersion = 11
+
+// SettingsVersion is the first version whose nodes share the cluster's settings.
+const SettingsVersion = 12
 
 // Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
 func Negotiate(ours, theirs Hello) (uint16, error) {

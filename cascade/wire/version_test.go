@@ -58,6 +58,11 @@ func send(t *rapid.T, from, to build, f Frame) Frame {
 // as is what is left of a frame in a version.
 func as(version uint16, f Frame) Frame {
 	switch f := f.(type) {
+	case Bindings:
+		if version < SettingsVersion {
+			f.Own = nil
+		}
+		return f
 	case Hello:
 		if version < 2 {
 			f.Build = ""

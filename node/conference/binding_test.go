@@ -37,7 +37,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 		}
 		bind := func(pattern string) {
 			for _, n := range c.nodes {
-				if err := n.mesh.SetBindings(bindToEU(pattern)); err != nil {
+				if err := n.mesh.SetBindings(nil, bindToEU(pattern)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -81,7 +81,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 		refused("healthy")
 		c.net.Partition([]simnet.Site{inside[0].host}, []simnet.Site{inside[1].host})
 		check("link cut", true, true)
-		if err := inside[2].mesh.SetBindings(nil); err != nil { // the rules of a dead node would bind the control too
+		if err := inside[2].mesh.SetBindings(nil, nil); err != nil { // the rules of a dead node would bind the control too
 			t.Fatal(err)
 		}
 		wait(10 * time.Second)
@@ -125,7 +125,7 @@ func TestStreamIsLimitedToOneArea(t *testing.T) {
 
 func TestRulesOfADeadNodeExpire(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
-		if err := c.nodes[1].mesh.SetBindings(bindToEU("test")); err != nil {
+		if err := c.nodes[1].mesh.SetBindings(nil, bindToEU("test")); err != nil {
 			t.Fatal(err)
 		}
 		wait(5 * time.Second)

@@ -193,7 +193,7 @@ func TestBoundRoomIsRecordedOnlyInItsRegion(t *testing.T) {
 		for i, region := range []string{"eu", "us", "eu"} { // the node outside is the nearer one
 			c.net.SetDefault(simnet.Link{Delay: 5 * time.Millisecond})
 			c.start(&clusterNode{host: c.net.Host(fmt.Sprint("10.0.0.", i+1)), key: c.newKey(), region: region})
-			if err := c.nodes[i].mesh.SetBindings(bindToEU("test")); err != nil {
+			if err := c.nodes[i].mesh.SetBindings(nil, bindToEU("test")); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -228,7 +228,7 @@ func TestRecorderStopsWhenItsRoomIsBoundElsewhere(t *testing.T) {
 		}
 
 		// The sequencer has not learnt of the binding yet, so it still names the node outside.
-		if err := c.nodes[1].mesh.SetBindings(bindToEU("test")); err != nil {
+		if err := c.nodes[1].mesh.SetBindings(nil, bindToEU("test")); err != nil {
 			t.Fatal(err)
 		}
 		c.nodes[1].rooms.EnforceBindings()

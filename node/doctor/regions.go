@@ -25,6 +25,7 @@ type RegionNode struct {
 	Name, Region string
 	Digest       uint32 // of its rules; 0 if it has none
 	Legacy       bool   // its release does not support bindings
+	Inherits     bool   // its release has cluster settings, whose earlier rules do not outlast it
 	Gone         bool   // it died or left
 	Accepting    bool   // it accepts new participants
 }
@@ -43,9 +44,9 @@ func checkRegions(_ time.Time, f Facts) []Check {
 		case !n.Gone:
 			all = append(all, Check{
 				Status: Warn, Text: n.Name + " has other rules than this node: a room may use only the regions that both allow",
-				Remedy: "use the same regions section on every node",
+				Remedy: "remove the regions section that is a node's own",
 			})
-		case n.Digest != 0:
+		case n.Digest != 0 && !n.Inherits:
 			all = append(all, Check{Status: Warn, Text: n.Name + " is gone and had other rules than this node", Remedy: "wait: its rules expire ten minutes after it left"})
 		}
 	}
@@ -57,7 +58,7 @@ func checkRegions(_ time.Time, f Facts) []Check {
 
 func (r Regions) checkCoverage(rule Binding) Check {
 	if len(rule.Regions) == 0 {
-		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Remedy: "use the same regions section on every node"}
+		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Remedy: "remove the regions section that is a node's own"}
 	}
 	nodes, empty := 0, slices.Clone(rule.Regions)
 	for _, n := range r.Nodes {

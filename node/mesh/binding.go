@@ -28,32 +28,35 @@ func (m *Mesh) MayCarry(room string, nodes ...identity.Name) bool {
 	return !slices.ContainsFunc(nodes, func(n identity.Name) bool { return !area.Has(n) })
 }
 
-// SetBindings replaces this node's rules and announces them.
-func (m *Mesh) SetBindings(rules binding.Rules) error {
+// SetBindings replaces the cluster's rules and this node's own, and announces them.
+func (m *Mesh) SetBindings(cluster, own binding.Rules) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.closed || m.meta.Bindings == rules.Digest() {
+	if m.closed {
 		return nil
 	}
-	m.meta.Bindings = rules.Digest()
-	m.bindings.registry.SetRules(m.self, rules)
+	m.bindings.registry.Configure(cluster, own)
 	for peer := range m.linked {
 		m.sendBindings(peer)
 	}
 	m.rebind(time.Now())
+	if m.meta.Bindings == m.bindings.registry.Digest() {
+		return nil
+	}
+	m.meta.Bindings = m.bindings.registry.Digest()
 	return m.list.Update(m.meta)
 }
 
 func (m *Mesh) sendBindings(peer identity.Name) {
 	if m.linked[peer].Newest >= wire.BindingsVersion {
-		m.Tell(peer, wire.Bindings{Rules: m.bindings.registry.Own()})
+		m.Tell(peer, m.bindings.registry.Announcement())
 	}
 }
 
 func (m *Mesh) learnBindings(now time.Time, from identity.Name, f wire.Bindings) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.bindings.registry.SetRules(from, f.Rules)
+	m.bindings.registry.Learn(from, f, m.linked[from].Newest)
 	m.rebind(now)
 }
 

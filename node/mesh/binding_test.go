@@ -74,7 +74,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 				Region: []string{"eu", "us", "ap", "sa"}[i/3], Advertise: []netip.Addr{host.Addr()}, Log: slog.New(slog.DiscardHandler),
 			}
 			if i == 11 {
-				cfg.Bindings = binding.Rules{{Pattern: "board", Regions: []string{"eu"}}}
+				cfg.OwnBindings = binding.Rules{{Pattern: "board", Regions: []string{"eu"}}}
 			}
 			m, err := Start(cfg)
 			if err != nil {
@@ -133,7 +133,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		if directoryEntries(outside, "open") == 0 {
 			t.Error("control: the unbound room has no directory outside")
 		}
-		if err := a.SetBindings(binding.Rules{{Pattern: "open", Regions: []string{"eu"}}}); err != nil {
+		if err := a.SetBindings(nil, binding.Rules{{Pattern: "open", Regions: []string{"eu"}}}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)

@@ -1,21 +1,47 @@
 package mesh
 
-import "github.com/atoll-mesh/atoll/cascade/member"
+import (
+	"cmp"
+	"time"
 
-// apart reports whether a member has nothing to do with this node because people log in at one of the two alone: whoever was let in there could come here
-// without a log-in. Older releases have none.
-func (m *Mesh) apart(one member.Member) bool { return !one.Self && one.Login != m.meta.Login }
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// loginGrace is how long it may take until all nodes have turned login on or off, and have heard so of each other.
+const loginGrace = 4 * time.Second
+
+// apart reports whether a node shares no rooms with this one because only one of the two has login: whoever was let in there could come here
+// without one. A running member that follows the cluster's settings has loginGrace to agree again.
+func (m *Mesh) apart(now time.Time, one member.Member) bool {
+	if one.Self || one.Login == m.meta.Login {
+		return false
+	}
+	known, isMember := m.members[one.Name]
+	deadline, noticed := m.loginDeadlines[one.Name]
+	return !isMember || known.Started != one.Started || one.Newest < wire.SettingsVersion || noticed && !now.Before(deadline)
+}
+
+// trackLogin starts the grace period of the members that differ, and ends that of all others.
+func (m *Mesh) trackLogin(now time.Time) {
+	deadlines := make(map[identity.Name]time.Time)
+	for name, one := range m.members {
+		if one.Login != m.meta.Login {
+			deadlines[name] = cmp.Or(m.loginDeadlines[name], now.Add(loginGrace))
+		}
+	}
+	m.loginDeadlines = deadlines
+}
 
 // SetLogin says whether people log in at this node.
 func (m *Mesh) SetLogin(login bool) error {
 	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.closed || m.meta.Login == login {
-		m.mu.Unlock()
 		return nil
 	}
 	m.meta.Login = login
-	err := m.list.Update(m.meta)
-	m.mu.Unlock()
-	m.changed(m.list.Members())
-	return err
+	m.selectMembers(time.Now())
+	return m.list.Update(m.meta)
 }

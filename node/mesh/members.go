@@ -23,7 +23,8 @@ func (m *Mesh) membership(cfg Config) member.Config {
 	meta := member.Meta{
 		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located, URL: cfg.URL, DNS: cfg.DNS,
 		Oldest: wire.OldestVersion, Newest: wire.Version, Build: cfg.Build, Started: m.started,
-		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login, Bindings: cfg.Bindings.Digest(),
+		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login,
+		Bindings: m.bindings.registry.Digest(),
 	}
 	m.place(&meta, Place{cfg.Advertise, cfg.Media, cfg.DNSAt})
 	var advertise netip.AddrPort
@@ -72,17 +73,24 @@ func (m *Mesh) changed(all []member.Member) {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before := m.members
-	m.members = make(map[identity.Name]member.Member, len(all))
-	for _, one := range all {
-		if one.Self || one.State == member.Left || m.apart(one) {
+	m.gossiped = all
+	m.selectMembers(now)
+}
+
+// selectMembers decides which of the gossiped nodes this one works with.
+func (m *Mesh) selectMembers(now time.Time) {
+	before, members := m.members, make(map[identity.Name]member.Member, len(m.gossiped))
+	for _, one := range m.gossiped {
+		if one.Self || one.State == member.Left || m.apart(now, one) {
 			continue
 		}
-		m.members[one.Name] = one
+		members[one.Name] = one
 		if _, known := before[one.Name]; !known {
 			m.seen[one.Name] = now
 		}
 	}
+	m.members = members
+	m.trackLogin(now)
 	m.transitPeers.set(m.members)
 	for name := range before {
 		if _, still := m.members[name]; !still {
@@ -93,7 +101,7 @@ func (m *Mesh) changed(all []member.Member) {
 			m.reachDue = true
 		}
 	}
-	m.bindMembers(now, all)
+	m.bindMembers(now, m.gossiped)
 	m.live(now)
 	m.settle(now)
 }

@@ -77,12 +77,13 @@ type Config struct {
 	Media       []netip.AddrPort
 	DNS         bool
 	DNSAt       []netip.Addr
-	TURN, TURNS uint16 // ports of TURN at the addresses of Media, 0 for none
-	XMPP        uint16 // port of XMPP over TCP, 0 for none
-	HTTPS, HTTP uint16 // ports at the first address of Advertise, 0 for none that others reach
-	Authority   uint32 // where the node orders certificates ([member.Meta])
-	Login       bool   // people log in at this node
-	Bindings    binding.Rules
+	TURN, TURNS uint16        // ports of TURN at the addresses of Media, 0 for none
+	XMPP        uint16        // port of XMPP over TCP, 0 for none
+	HTTPS, HTTP uint16        // ports at the first address of Advertise, 0 for none that others reach
+	Authority   uint32        // where the node orders certificates ([member.Meta])
+	Login       bool          // people log in at this node
+	Bindings    binding.Rules // of the cluster
+	OwnBindings binding.Rules
 	Join        []string
 	Resolver    member.Resolver
 	Folder      member.Folder
@@ -152,6 +153,9 @@ type Mesh struct {
 	// joinDeadline is until when a node that has met no member yet expects some. After that it takes itself for the first.
 	joinDeadline time.Time
 
+	gossiped       []member.Member             // including those that left or are apart
+	loginDeadlines map[identity.Name]time.Time // see loginGrace
+
 	stop chan struct{}
 	done sync.WaitGroup
 }
@@ -177,7 +181,8 @@ func Start(cfg Config) (*Mesh, error) {
 	m.table = route.NewTable(m.self)
 	m.service = directory.NewService()
 	m.client = directory.NewClient(m.self)
-	m.bindings.registry = binding.NewRegistry(m.self, cfg.Region, cfg.Bindings)
+	m.bindings.registry = binding.NewRegistry(m.self, cfg.Region, nil)
+	m.bindings.registry.Configure(cfg.Bindings, cfg.OwnBindings)
 	m.rebind(now)
 	hello := wire.Hello{
 		Oldest: wire.OldestVersion, Newest: wire.Version, Name: m.self, Region: cfg.Region, Build: cfg.Build, Started: m.started,
@@ -262,6 +267,9 @@ func (m *Mesh) run() {
 
 func (m *Mesh) tick(now time.Time) {
 	m.mu.Lock()
+	if len(m.loginDeadlines) > 0 {
+		m.selectMembers(now)
+	}
 	m.live(now)
 	m.directory(m.service.Tick(now))
 	m.directory(m.client.Tick(now))

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -15,7 +16,7 @@ func (m *Mesh) Members() []member.Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range all {
-		if all[i].State == member.Alive && m.apart(all[i]) {
+		if all[i].State == member.Alive && m.apart(time.Now(), all[i]) {
 			all[i].State = member.Apart
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
@@ -54,16 +55,33 @@ func TestRulesOfAllNodesCount(t *testing.T) {
 	}
 	expect("own rules", "a", "ch", "eu")
 	expect("own rules", "b", "ch", "eu", "us", "left", "old")
-	r.SetRules("us", theirs)
+	r.Learn("us", wire.Bindings{Rules: theirs}, wire.BindingsVersion)
 	expect("overlap", "a", "eu")
 	expect("a peer's rule", "b", "us")
-	r.SetRules("us", rule("a", "us"))
+	r.Learn("us", wire.Bindings{Rules: rule("a", "us")}, wire.BindingsVersion)
 	expect("contradiction", "a")
-	r.SetRules("us", nil)
-	r.SetRules("ch", nil)
+	r.Learn("us", wire.Bindings{Rules: nil}, wire.BindingsVersion)
+	r.Configure(nil, nil)
 	expect("one node keeps the rule", "a", "ch", "eu")
 	r.SetPeers(nil)
 	if r.Policy() != nil {
 		t.Error("rules outlive their nodes")
+	}
+}
+
+func TestOlderNodesLearnBothLists(t *testing.T) {
+	lists := []Rules{nil, rule("*", "eu", "us"), rule("ab", "ch"), slices.Concat(rule("ab", "eu"), rule("a*", "ch", "us"), rule("b", "us"))}
+	for _, cluster := range lists {
+		for _, own := range lists {
+			current, old := NewRegistry("current", "eu", nil), NewRegistry("old", "eu", nil)
+			current.Configure(cluster, own)
+			old.SetPeers(map[identity.Name]Peer{"current": {"eu", current.Digest(), true}})
+			old.Learn("current", current.Announcement(), wire.BindingsVersion)
+			for _, room := range []string{"a", "ab", "b", "c"} {
+				if got, want := old.Policy().Area(room), current.Policy().Area(room); !got.Equal(want) || old.Stale("current") {
+					t.Errorf("%v and %v bind %s to %v, want %v", cluster, own, room, got.Regions, want.Regions)
+				}
+			}
+		}
 	}
 }

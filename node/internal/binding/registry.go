@@ -2,8 +2,10 @@ package binding
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 // Peer is what gossip says of another node that enforces bindings.
@@ -13,32 +15,50 @@ type Peer struct {
 	Member bool // false for a node that left or is apart: its rules count, and it carries nothing
 }
 
-// Registry holds the rules of this node and of its peers.
+// Registry holds the rules of the cluster, of this node and of its peers.
 type Registry struct {
-	self   identity.Name
-	region string
-	peers  map[identity.Name]Peer
-	lists  map[identity.Name]list
+	self    identity.Name
+	region  string
+	cluster list
+	peers   map[identity.Name]Peer
+	lists   map[identity.Name]list
+
+	announcement wire.Bindings
 }
 
 type list struct {
-	rules  Rules
-	digest uint32
+	rules     Rules
+	digest    uint32
+	announced uint32 // the digest that its node gossips
 }
 
-// NewRegistry returns the registry of a node that knows no peer yet.
-func NewRegistry(self identity.Name, region string, rules Rules) *Registry {
+// NewRegistry returns the registry of a node that knows only its own rules yet.
+func NewRegistry(self identity.Name, region string, own Rules) *Registry {
 	r := &Registry{self: self, region: region, lists: make(map[identity.Name]list)}
-	r.SetRules(self, rules)
+	r.Configure(nil, own)
 	return r
 }
 
-// Own returns this node's rules.
-func (r *Registry) Own() Rules { return r.lists[r.self].rules }
+// Announcement returns what peers are told.
+func (r *Registry) Announcement() wire.Bindings { return r.announcement }
 
-// SetRules replaces the rules of a node.
-func (r *Registry) SetRules(node identity.Name, rules Rules) {
-	r.lists[node] = list{rules, rules.Digest()}
+// Digest returns what this node gossips.
+func (r *Registry) Digest() uint32 { return r.lists[r.self].announced }
+
+// Configure replaces the cluster's rules and this node's own.
+func (r *Registry) Configure(cluster, own Rules) {
+	r.cluster = list{rules: cluster, digest: cluster.Digest()}
+	r.announcement = wire.Bindings{Rules: flatten(cluster, own), Own: own}
+	r.Learn(r.self, r.announcement, wire.SettingsVersion)
+}
+
+// Learn takes the announcement of a node that speaks a version. Its copy of the cluster's rules may be outdated, and is ignored.
+func (r *Registry) Learn(node identity.Name, f wire.Bindings, version uint16) {
+	own := Rules(f.Own)
+	if version < wire.SettingsVersion {
+		own = f.Rules
+	}
+	r.lists[node] = list{own, own.Digest(), Rules(f.Rules).Digest()}
 }
 
 // SetPeers replaces the peers, and forgets the rules of nodes that are no longer among them.
@@ -47,7 +67,7 @@ func (r *Registry) SetPeers(peers map[identity.Name]Peer) {
 	maps.DeleteFunc(r.lists, func(n identity.Name, _ list) bool { _, listed := peers[n]; return !listed && n != r.self })
 	own := r.lists[r.self]
 	for name, peer := range peers {
-		if _, known := r.lists[name]; !known && peer.Digest == own.digest {
+		if _, known := r.lists[name]; !known && peer.Digest == own.digest && r.cluster.digest == 0 {
 			r.lists[name] = own
 		}
 	}
@@ -55,13 +75,15 @@ func (r *Registry) SetPeers(peers map[identity.Name]Peer) {
 
 // Stale reports whether a peer announces other rules than the registry has of it. A link to the peer brings them.
 func (r *Registry) Stale(peer identity.Name) bool {
-	return r.peers[peer].Digest != r.lists[peer].digest
+	l, known := r.lists[peer]
+	digest := r.peers[peer].Digest
+	return digest != l.announced && (known || digest != r.Digest())
 }
 
 // Policy returns what is in force now, nil when no node has rules.
 func (r *Registry) Policy() *Policy {
 	lists := make(map[uint32]Rules)
-	for _, l := range r.lists {
+	for _, l := range slices.AppendSeq([]list{r.cluster}, maps.Values(r.lists)) {
 		if len(l.rules) > 0 {
 			lists[l.digest] = l.rules
 		}

@@ -2,13 +2,14 @@ package binding
 
 import (
 	"hash/crc32"
+	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// Rules are the bindings in one node's settings. The first that matches counts.
+// Rules are the bindings of the cluster, or of one node. The first that matches counts.
 type Rules []wire.Binding
 
 // Digest identifies the rules in gossip. It is 0 only for no rules.
@@ -27,6 +28,30 @@ func (r Rules) Match(name string) (wire.Binding, bool) {
 		}
 	}
 	return wire.Binding{}, false
+}
+
+// flatten returns one list for the nodes that take only one from each peer. It binds as both lists do, except where two patterns overlap and neither
+// covers the other, or where the list would be too long: there the cluster's rule is left to the announcements of other nodes.
+func flatten(cluster, own Rules) Rules {
+	var all Rules
+	for _, o := range own {
+		within := func(c wire.Binding) []string {
+			return slices.DeleteFunc(slices.Clone(o.Regions), func(region string) bool { return !slices.Contains(c.Regions, region) })
+		}
+		for _, c := range cluster {
+			if mapper.Matches(c.Pattern, o.Pattern) {
+				o.Regions = within(c)
+				break
+			}
+			if mapper.Matches(o.Pattern, c.Pattern) {
+				all = append(all, wire.Binding{Pattern: c.Pattern, Regions: within(c)})
+			}
+		}
+		if all = append(all, o); len(all)+len(cluster) > wire.MaxBindings {
+			return own
+		}
+	}
+	return append(all, cluster...)
 }
 
 // Pattern returns the canonical spelling of a pattern that an operator typed. The tenant is "" for none.

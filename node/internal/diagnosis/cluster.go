@@ -152,7 +152,7 @@ func Regions(policy *binding.Policy, members []member.Member) (f doctor.Regions)
 		}
 		f.Nodes = append(f.Nodes, doctor.RegionNode{
 			Name: string(m.Name), Region: m.Region, Digest: m.Bindings, Legacy: !m.Self && m.Newest < wire.BindingsVersion,
-			Gone: m.State == member.Dead || m.State == member.Left, Accepting: m.State == member.Alive && !m.Drain,
+			Inherits: m.Newest >= wire.SettingsVersion, Gone: m.State == member.Dead || m.State == member.Left, Accepting: m.State == member.Alive && !m.Drain,
 		})
 	}
 	return f
