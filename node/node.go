@@ -267,6 +267,7 @@ func (n *Node) close() error {
 	if n.mesh != nil {
 		errs = append(errs, n.mesh.Close())
 	}
+	n.cluster.Close()
 	if n.edge != nil {
 		errs = append(errs, n.edge.Close())
 	}

@@ -48,7 +48,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 	err = errors.Join(err, folderErr)
 	n.keyring = identity.NewKeyring(n.cfg.Secrets()...)
 	n.cluster = cluster.NewView(cluster.Config{
-		Name: n.name, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
+		Name: n.name, Key: key, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
 	})
 	if err == nil {
 		hasPeers, err = n.bootstrap()
@@ -236,6 +236,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		XMPP:      n.listeners.PortAt(listeners.XMPP, place.Advertise[0]),
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
+		AcceptRPC: n.cluster.Accept,
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
 			if response, handled := n.store.Handle(task); handled {
 				return response

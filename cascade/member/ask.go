@@ -42,12 +42,18 @@ type Answer struct {
 	You     netip.Addr      `json:"you"`    // where the question came from
 	Clock   int64           `json:"clock"`  // unix milliseconds when it was answered
 	Done    json.RawMessage `json:"done,omitempty"`
+	RPC     bool            `json:"rpc,omitempty"` // as in Meta
 
+	// Addr is the address that answered.
+	Addr netip.AddrPort `json:"-"`
 	// RoundTrip is how long connecting took, which is a round trip.
 	RoundTrip time.Duration `json:"-"`
 	// Received is when the answer was there.
 	Received time.Time `json:"-"`
 }
+
+// Member returns enough of the node that answered to send it a request.
+func (a Answer) Member() Member { return Member{Name: a.From, Addr: a.Addr, Meta: Meta{RPC: a.RPC}} }
 
 // envelope seals questions and answers with a key that every node of the cluster has.
 type envelope struct {
@@ -137,7 +143,7 @@ func Ask(ctx context.Context, network Network, secret identity.Secret, addr neti
 	if err == nil {
 		_, err = e.read(conn, &a, append(append([]byte{}, aboutAnswer...), nonce...))
 	}
-	a.RoundTrip, a.Received = took, time.Now()
+	a.Addr, a.RoundTrip, a.Received = addr, took, time.Now()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return a, fmt.Errorf("query %v: the node does not answer; does it have a different secret?", addr)
@@ -150,10 +156,11 @@ func Ask(ctx context.Context, network Network, secret identity.Secret, addr neti
 
 // clerk answers questions.
 type clerk struct {
-	self   identity.Name
-	domain string
-	do     func(ctx context.Context, from netip.Addr, task []byte) []byte
-	busy   atomic.Int32
+	self      identity.Name
+	domain    string
+	do        func(ctx context.Context, from netip.Addr, task []byte) []byte
+	acceptTLS func(net.Conn) error
+	busy      atomic.Int32
 }
 
 // serve answers one question. The label has been read.
@@ -176,7 +183,7 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn, e envelope) error {
 	if err != nil {
 		return fmt.Errorf("read a query: %w", err)
 	}
-	a := Answer{From: d.self, Domain: d.domain, You: from.Addr().Unmap().WithZone("")}
+	a := Answer{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, You: from.Addr().Unmap().WithZone("")}
 	if d.do != nil && len(q.Task) > 0 {
 		a.Done = d.do(ctx, a.You, q.Task)
 	}

@@ -37,8 +37,10 @@ type Config struct {
 	Domain string
 	// Do does what another node asks for ([Question.Task]), within the context. It is called from goroutines of the list's own, of
 	// which there are at most eight. Nil: only questions without a task are answered.
-	Do  func(ctx context.Context, from netip.Addr, task []byte) []byte
-	Log *slog.Logger
+	Do func(ctx context.Context, from netip.Addr, task []byte) []byte
+	// AcceptTLS takes over a connection that begins with a TLS record, and returns after the handshake. May be nil.
+	AcceptTLS func(net.Conn) error
+	Log       *slog.Logger
 	// Changed is told of all members, sorted by name and with this one among them, whenever something about them changed. It
 	// is called from one goroutine of the list's own. May be nil.
 	Changed func([]Member)
@@ -113,7 +115,7 @@ func Start(cfg Config) (*List, error) {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
 	}
 	l.table.restamp = l.restamp
-	clerk := &clerk{self: l.self, domain: cfg.Domain, do: cfg.Do}
+	clerk := &clerk{self: l.self, domain: cfg.Domain, do: cfg.Do, acceptTLS: cfg.AcceptTLS}
 	l.transport.clerk.Store(clerk)
 	l.memory = recall(cfg.Folder, l.log)
 	l.expectsPeers = len(seeds) > 0 || len(l.memory.places()) > 0

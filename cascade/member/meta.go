@@ -40,6 +40,8 @@ type Meta struct {
 	Drain bool
 	// Login says that the node has people log in.
 	Login bool
+	// RPC says that the gossip port also takes TLS connections.
+	RPC bool
 	// Oldest and Newest are the versions of frames that it speaks.
 	Oldest, Newest uint16
 	// Started is when the process began, in unix milliseconds.
@@ -48,7 +50,7 @@ type Meta struct {
 
 func (m Meta) equal(o Meta) bool {
 	return slices.Equal(m.Link, o.Link) && slices.Equal(m.Media, o.Media) && m.TURN == o.TURN && m.TURNS == o.TURNS && m.Region == o.Region && m.Build == o.Build && m.Lat == o.Lat && m.Lon == o.Lon && m.Load == o.Load &&
-		m.HTTPS == o.HTTPS && m.HTTP == o.HTTP && m.XMPP == o.XMPP && m.URL == o.URL && m.Located == o.Located && m.DNS == o.DNS && slices.Equal(m.DNSAt, o.DNSAt) &&
+		m.HTTPS == o.HTTPS && m.HTTP == o.HTTP && m.XMPP == o.XMPP && m.RPC == o.RPC && m.URL == o.URL && m.Located == o.Located && m.DNS == o.DNS && slices.Equal(m.DNSAt, o.DNSAt) &&
 		m.Authority == o.Authority && m.Bindings == o.Bindings && m.Drain == o.Drain && m.Login == o.Login && m.Oldest == o.Oldest && m.Newest == o.Newest && m.Started == o.Started
 }
 

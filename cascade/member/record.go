@@ -27,6 +27,7 @@ const (
 	flagLocated = 4
 	flagDNS     = 8
 	flagLogin   = 16
+	flagRPC     = 32
 )
 
 // record is what is inside of metadata.
@@ -73,6 +74,9 @@ func (r record) encode(key identity.Key) []byte {
 	}
 	if r.meta.Login {
 		flags |= flagLogin
+	}
+	if r.meta.RPC {
+		flags |= flagRPC
 	}
 	b = append(b, flags, r.meta.Load)
 	for _, v := range []uint16{uint16(r.meta.Lat), uint16(r.meta.Lon), r.meta.Oldest, r.meta.Newest} {
@@ -192,6 +196,7 @@ func parseRecord(b []byte) (record, error) {
 	flags := d.uint8()
 	r.meta.Drain, r.leaving = flags&flagDrain != 0, flags&flagLeaving != 0
 	r.meta.Located, r.meta.DNS, r.meta.Login = flags&flagLocated != 0, flags&flagDNS != 0, flags&flagLogin != 0
+	r.meta.RPC = flags&flagRPC != 0
 	r.meta.Load = d.uint8()
 	r.meta.Lat, r.meta.Lon = int16(d.uint16()), int16(d.uint16())
 	r.meta.Oldest, r.meta.Newest = d.uint16(), d.uint16()

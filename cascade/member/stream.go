@@ -13,6 +13,9 @@ import (
 // greetTimeout is how long a stream may take to show its label.
 const greetTimeout = 3 * time.Second
 
+// tlsHandshake is the first byte of a TLS connection (RFC 8446 5.1).
+const tlsHandshake = 22
+
 var (
 	errOtherSecret = errors.New("the peer uses a different secret")
 	errTooLong     = errors.New("stream exceeds 1 MiB")
@@ -92,6 +95,13 @@ func (t *transport) greet(s *stream) {
 	ours := c != nil && t.bind(s, c.secret)
 	switch {
 	case err != nil && head[0] != hasLabel: // nothing came
+	case head[0] == tlsHandshake && clerk != nil && clerk.acceptTLS != nil:
+		// The stream counts as waiting during the handshake, which bounds those of strangers.
+		if err = clerk.acceptTLS(&replayedConn{Conn: s.Conn, head: head[:1]}); err == nil {
+			t.forget(s)
+			return
+		}
+		t.gripes.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
 	case ours && isQuery && clerk != nil:
 		if err := clerk.serve(t.ctx, s, c.query); err != nil {
 			t.gripes.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
@@ -148,9 +158,28 @@ func (s *stream) Write(b []byte) (int, error) {
 
 // Close closes the stream.
 func (s *stream) Close() error {
-	s.transport.mu.Lock()
-	delete(s.transport.streams, s)
-	s.transport.mu.Unlock()
-	s.transport.answered(s)
+	s.transport.forget(s)
 	return s.Conn.Close()
+}
+
+func (t *transport) forget(s *stream) {
+	t.mu.Lock()
+	delete(t.streams, s)
+	t.mu.Unlock()
+	t.answered(s)
+}
+
+// replayedConn is a connection with the bytes that have already been read from it.
+type replayedConn struct {
+	net.Conn
+	head []byte
+}
+
+func (c *replayedConn) Read(b []byte) (int, error) {
+	if len(c.head) == 0 {
+		return c.Conn.Read(b)
+	}
+	n := copy(b, c.head)
+	c.head = c.head[n:]
+	return n, nil
 }

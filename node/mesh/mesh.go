@@ -90,8 +90,10 @@ type Config struct {
 	// Checkpoints takes those of other nodes, and is sent to them over a new link. It may be nil.
 	Checkpoints *checkpoint.Store
 	// Do does what another node asks for ([member.Config]).
-	Do  func(ctx context.Context, from netip.Addr, task []byte) []byte
-	Log *slog.Logger
+	Do func(ctx context.Context, from netip.Addr, task []byte) []byte
+	// AcceptRPC takes the TLS connections of the gossip port; see node/mesh/rpc. May be nil.
+	AcceptRPC func(net.Conn) error
+	Log       *slog.Logger
 }
 
 // Place is where a node is. It may change.

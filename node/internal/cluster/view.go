@@ -19,11 +19,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 // Config identifies the node.
 type Config struct {
 	Name    identity.Name
+	Key     identity.Key
 	Keyring *identity.Keyring
 	Network member.Network
 	Join    []string // the seed nodes
@@ -34,13 +36,17 @@ type Config struct {
 
 // View is the cluster as this node sees it.
 type View struct {
+	*rpc.Endpoint
+
 	cfg              Config
 	mesh             atomic.Pointer[mesh.Mesh]
 	standalonePolicy atomic.Pointer[binding.Policy]
 }
 
 // NewView returns the view of a node that has no mesh yet.
-func NewView(cfg Config) *View { return &View{cfg: cfg} }
+func NewView(cfg Config) *View {
+	return &View{cfg: cfg, Endpoint: rpc.New(rpc.Config{Key: cfg.Key, Keyring: cfg.Keyring, Dial: cfg.Network.DialContext, Log: cfg.Log})}
+}
 
 // Attach makes the view follow a running mesh.
 func (v *View) Attach(m *mesh.Mesh) { v.mesh.Store(m) }
