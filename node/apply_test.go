@@ -5,16 +5,20 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/internal/webhook/event"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
@@ -184,6 +188,43 @@ func TestApplyRecordings(t *testing.T) {
 		wantFiles(second, 0)
 		if left := time.Until(c.nodes[0].recordings.Link(time.Now(), "20000101T000000Z-00000000000a").Expires); left.Round(time.Minute) != time.Hour {
 			t.Errorf("a link lasts %v", left)
+		}
+	})
+}
+
+func TestApplyOffersRecordingToARunningMeeting(t *testing.T) {
+	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
+		var permitted atomic.Bool
+		defer join(t.Context(), t, c.nodes[0].url(), "host", 1000, func(cfg *participant.Config) {
+			cfg.Network = c
+			cfg.OnStanza = func(raw []byte, st *stanza.Element) {
+				if st.Child("*", "permissions") != nil {
+					permitted.Store(strings.Contains(string(raw), `"recording"`))
+				}
+			}
+		}).Vanish()
+		for _, store := range []string{t.TempDir(), "off"} {
+			if c.set("--recordings " + store); permitted.Load() != (store != "off") {
+				t.Errorf("with the store %s the permission is %v", store, permitted.Load())
+			}
+		}
+	})
+}
+
+func TestApplyMaxViewers(t *testing.T) {
+	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
+		offer := strings.Join([]string{
+			"v=0", "o=- 1 2 IN IP4 127.0.0.1", "s=-", "t=0 0", "a=group:BUNDLE 0", "m=audio 9 UDP/TLS/RTP/SAVPF 111", "c=IN IP4 0.0.0.0",
+			"a=ice-ufrag:abcd", "a=ice-pwd:0123456789012345678901", "a=fingerprint:sha-256 " + strings.Repeat("AB:", 31) + "AB",
+			"a=setup:actpass", "a=mid:0", "a=recvonly", "a=rtcp-mux", "a=rtpmap:111 opus/48000/2", "",
+		}, "\r\n")
+		for limit, want := range []int{http.StatusServiceUnavailable, http.StatusConflict} { // there is no broadcast
+			c.set("--max-viewers " + strconv.Itoa(limit))
+			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://localhost/whep/talk", strings.NewReader(offer))
+			r.Header.Set("Content-Type", "application/sdp")
+			if c.nodes[0].public.ServeHTTP(w, r); w.Code != want {
+				t.Errorf("limit %d: got %d %s, want %d", limit, w.Code, w.Body, want)
+			}
 		}
 	})
 }

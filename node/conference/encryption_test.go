@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -228,5 +229,20 @@ func TestLobbyAndBreakoutRoomsFollowTheMainRoom(t *testing.T) {
 			t.Fatalf("the breakout rooms are %q", ids)
 		}
 		try(host, names.Breakout(testRoom, ids[0]))
+	})
+}
+
+func TestRequiringARecordingEndsAnEncryptedMeeting(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
+		host := c.nodes[0].client().joinWithCheck(ourCheck)
+		for removals, setting := range []module.Setting{module.SettingRecord, module.SettingRecordRequired} {
+			c.nodes[0].rooms.Reconfigure(module.Settings{setting.Name: "*"})
+			wait(3 * time.Second)
+			if got := host.count(func(st *stanza.Element) bool {
+				return st.Attr("type") == "unavailable" && strings.Contains(string(st.Bytes()), "must be recorded")
+			}); got != removals {
+				t.Errorf("%s: %d removals", setting.Name, got)
+			}
+		}
 	})
 }

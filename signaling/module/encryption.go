@@ -177,7 +177,7 @@ func strangers(r Room) (all []Expulsion) {
 	}
 	for o := range r.KeyHolders {
 		if o.Check != want && !o.Away {
-			all = append(all, Expulsion{o.Nick, checkRefusal(want, o.Check, true).Text})
+			all = append(all, Expulsion{o.Nick, r.CompareCheck(o.Check, 0).Text})
 		}
 	}
 	return all

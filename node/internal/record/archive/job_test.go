@@ -299,3 +299,25 @@ func TestCrashBetweenStoreAndSpool(t *testing.T) {
 		a.wantVideo(testID, time.Minute)
 	})
 }
+
+func TestNewCredentialsStoreWhatHasWaited(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		b, location := c.addBucket()
+		b.set(func(w http.ResponseWriter, r *http.Request) bool {
+			return !strings.Contains(r.Header.Get("Authorization"), "Credential=next/") && refuse(w, http.StatusForbidden, "InvalidAccessKeyId")
+		})
+		a := c.add(in(location))
+		part := a.record(testID)
+		pass(5 * time.Second)
+		part.close(true)
+		pass(time.Minute)
+		next := *location.S3
+		next.AccessKey = "next"
+		if b.count(".webm") != 0 || a.Set(Settings{Store: Location{S3: &next}}) != nil {
+			t.Fatal("the old key is accepted, or the new one refused")
+		}
+		if pass(time.Minute); b.count(".webm") != 1 || a.Stats().Waiting != 0 {
+			t.Errorf("%d files, %+v", b.count(".webm"), a.Stats())
+		}
+	})
+}
