@@ -39,6 +39,7 @@ var engines = map[string]string{
 	"node/internal/address":      "which addresses and names a node tells is tested over a table of machines",
 	"node/internal/binding":      "which node may carry a room depends on the rules and the members alone",
 	"node/internal/store/ledger": "accounts that nodes merge in any order become equal",
+	"node/mesh/table/replica":    "tables that merge records in any order become equal",
 	"node/login/throttle":        "login rate limits are tested in virtual time",
 	"node/login/rights":          "authorization depends only on the user and the rules",
 	"node/login/token":           "a token is bytes, a key and a time",

@@ -61,6 +61,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -101,6 +102,7 @@ type Node struct {
 
 	// State that the cluster shares or that comes from files.
 	files   *watch.Watcher
+	table   *table.Table
 	store   *store.Store
 	acme    *acme.Service
 	certs   *tlscert.Service
@@ -185,7 +187,7 @@ func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
 	n.webhooks.Start()
 	tasks := []func(context.Context){
-		n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
+		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) {
 			n.access.WatchKeys(n.files)
@@ -270,6 +272,9 @@ func (n *Node) close() error {
 	n.cluster.Close()
 	if n.edge != nil {
 		errs = append(errs, n.edge.Close())
+	}
+	if n.table != nil {
+		n.table.Close()
 	}
 	if n.folder != nil {
 		n.checkpoints.Close()

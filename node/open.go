@@ -34,6 +34,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
@@ -50,6 +51,9 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.cluster = cluster.NewView(cluster.Config{
 		Name: n.name, Key: key, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
 	})
+	if err == nil {
+		err = n.openTable()
+	}
 	if err == nil {
 		hasPeers, err = n.bootstrap()
 		err = errors.Join(err, n.openStore(hasPeers), n.openLogin())
@@ -97,6 +101,16 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 		n.cfg.Secret, err = identity.LoadSecret(folder)
 	}
 	return key, errors.Join(keyErr, err)
+}
+
+// openTable opens the replicated table.
+func (n *Node) openTable() (err error) {
+	cfg := table.Config{Folder: n.folder, Log: n.log}
+	if !n.cfg.Mesh.Off {
+		cfg.Cluster = n.cluster
+	}
+	n.table, err = table.Open(cfg)
+	return err
 }
 
 // bootstrap asks the cluster for its domain and for this node's public address. It reports whether the node knows of a peer.

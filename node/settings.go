@@ -13,11 +13,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
 // CheckData returns the reason why a node would refuse to start with its data folder, or nil.
 func CheckData(cfg config.Config) error {
-	needed := []string{"node.key", "notes.json", mirror.StateFile}
+	needed := []string{"node.key", "notes.json", table.File, mirror.StateFile}
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}

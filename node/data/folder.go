@@ -73,36 +73,54 @@ func (f *Folder) Path() string { return f.path }
 // Close unlocks the folder.
 func (f *Folder) Close() error { return f.lock.Close() }
 
-// Read returns the contents of a file. The error is fs.ErrNotExist when there is none. A file that others than its owner
-// may read or write is refused: what is kept here is secret.
-func (f *Folder) Read(name string) ([]byte, error) {
+// OpenFile opens an existing file with the flags of [os.OpenFile]. A file that others than its owner may read or write is
+// refused: what is kept here is secret.
+func (f *Folder) OpenFile(name string, flag int) (*os.File, error) {
 	path, err := f.file(name)
 	if err != nil {
 		return nil, err
 	}
-	file, err := os.Open(path)
+	file, err := os.OpenFile(path, flag, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }()
 	info, err := file.Stat()
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = checkMode(path, info)
 	}
-	if err := checkMode(path, info); err != nil {
+	if err != nil {
+		_ = file.Close()
 		return nil, err
 	}
 	if info.Mode()&0o070 != 0 {
 		_ = file.Chmod(0o600) // fails for a file of another user, which only the group's rights let the node read
 	}
+	return file, nil
+}
+
+// Read returns the contents of a file that [Folder.OpenFile] accepts. The error is fs.ErrNotExist when there is none.
+func (f *Folder) Read(name string) ([]byte, error) {
+	file, err := f.OpenFile(name, os.O_RDONLY)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }()
 	contents, err := io.ReadAll(io.LimitReader(file, largest+1))
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, fmt.Errorf("read %s: %w", file.Name(), err)
 	}
 	if len(contents) > largest {
-		return nil, fmt.Errorf("%s is larger than %d bytes", path, largest)
+		return nil, fmt.Errorf("%s is larger than %d bytes", file.Name(), largest)
 	}
 	return contents, nil
+}
+
+// RemoveTemporary deletes, as far as it can, what a crash has left of an earlier Write of a file.
+func (f *Folder) RemoveTemporary(name string) {
+	leftovers, _ := fs.Glob(os.DirFS(f.path), "."+name+"-*")
+	for _, leftover := range leftovers {
+		_ = os.Remove(filepath.Join(f.path, leftover))
+	}
 }
 
 // Check returns why a node would refuse files of the folder at path. It changes nothing, and skips what is missing or hidden from the caller.
