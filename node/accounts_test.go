@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -8,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
@@ -55,4 +58,30 @@ func TestStartWithABrokenAccountsFile(t *testing.T) {
 			t.Errorf("%s: the file was changed", step.name)
 		}
 	}
+}
+
+func TestAccountsTakeEffectWithTheLoginSettings(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	defer cancel()
+	dir, secret := t.TempDir(), identity.NewSecret().Reveal()
+	ann, err := account.New("ann", "secret", nil, "")
+	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "first"), []byte(ann.String()+"\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	first, _ := startNode(t, "--secret", secret, "--login", fmt.Sprintf(`{"accounts": %q}`, filepath.Join(dir, "first")))
+	second, _ := startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
+	eventually(ctx, t, "the table to be synced", second.table.Synced)
+	check := func(when string, err error) {
+		t.Helper()
+		if _, refused := second.login.TryPassword(ctx, "ann", "secret"); err != nil || refused != nil {
+			t.Errorf("%s: %v", when, errors.Join(err, refused))
+		}
+	}
+	settings := first.cfg.Login
+	for _, path := range []string{"second", "in a missing/folder"} {
+		settings.Accounts = filepath.Join(dir, path)
+		check(path, second.access.Set(settings))
+	}
+	settings.Accounts = filepath.Join(dir, "third")
+	check("before the mirror has read a new path", second.login.Set(settings))
 }

@@ -54,6 +54,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/rtc"
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
 	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/internal/watch"
@@ -101,14 +102,15 @@ type Node struct {
 	zone      *dnszone.Zone
 
 	// State that the cluster shares or that comes from files.
-	files   *watch.Watcher
-	table   *table.Table
-	store   *store.Store
-	acme    *acme.Service
-	certs   *tlscert.Service
-	records *dnszone.Records
-	login   *login.Service
-	access  *access.Service
+	files    *watch.Watcher
+	table    *table.Table
+	accounts *mirror.Records
+	store    *store.Store
+	acme     *acme.Service
+	certs    *tlscert.Service
+	records  *dnszone.Records
+	login    *login.Service
+	access   *access.Service
 
 	// The parts that serve clients.
 	public      *publicHandler

@@ -29,6 +29,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/relay"
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login"
@@ -109,7 +110,9 @@ func (n *Node) openTable() (err error) {
 	if !n.cfg.Mesh.Off {
 		cfg.Cluster = n.cluster
 	}
-	n.table, err = table.Open(cfg)
+	if n.table, err = table.Open(cfg); err == nil {
+		n.accounts = mirror.NewRecords(n.table)
+	}
 	return err
 }
 
@@ -160,6 +163,7 @@ func (n *Node) openLogin() (err error) {
 	n.access, err = access.Open(access.Config{
 		Name: n.name, Login: n.login, Settings: n.cfg.Login, SettingsFile: n.cfg.File, Folder: n.folder, Store: n.store, Log: n.log,
 		Cluster:          cluster.PeerClient{View: n.cluster},
+		Records:          n.accounts,
 		OnAccountsChange: func() { n.rooms.RefreshRights() },
 	})
 	return err

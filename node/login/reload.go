@@ -17,18 +17,22 @@ func (s *Service) SetAccounts(text string) (changed bool, err error) {
 	return m.accounts.Set(text)
 }
 
-// ExpectAccounts announces that SetAccounts will follow the first Set, which therefore does not read the accounts file.
+// ExpectAccounts announces that SetAccounts will follow the next Set, which therefore does not read the accounts file.
 func (s *Service) ExpectAccounts() { s.merged.Store(true) }
 
-// openAccounts keeps the accounts of SetAccounts in effect while their path stays the same: the file may lag behind the cluster.
+// openAccounts keeps the accounts of SetAccounts in effect, because the file may lag behind the cluster. A file at a new path is only validated.
 func (s *Service) openAccounts(path string) (*account.File, error) {
-	switch m, merged := s.active.Load(), s.merged.Load(); {
-	case merged && m == nil:
+	switch m := s.active.Load(); {
+	case !s.merged.Load():
+		return account.Open(path, s.sessions.Keys)
+	case m == nil || m.accounts == nil:
 		return account.Empty(s.sessions.Keys), nil
-	case merged && m.settings.Accounts == path:
+	case m.settings.Accounts == path:
 		return m.accounts, nil
+	default:
+		_, err := account.Open(path, s.sessions.Keys)
+		return m.accounts, err
 	}
-	return account.Open(path, s.sessions.Keys)
 }
 
 // KeyFiles returns the files that hold the keys and secrets of token issuers.

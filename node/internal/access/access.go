@@ -23,6 +23,7 @@ type Config struct {
 	Login        *login.Service
 	Settings     config.Login
 	SettingsFile string // named in the doctor's findings
+	Records      *mirror.Records
 	Folder       mirror.Folder
 	Store        mirror.Store
 	Cluster      mirror.Cluster
@@ -50,7 +51,8 @@ func Open(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, login: cfg.Login}
 	var err error
 	s.accounts, err = mirror.Open(mirror.Config{
-		Self: cfg.Name, Path: s.login.Accounts, Folder: cfg.Folder, Store: cfg.Store, Cluster: cfg.Cluster, Apply: s.applyAccounts, Log: cfg.Log,
+		Self: cfg.Name, Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder, Store: cfg.Store, Cluster: cfg.Cluster,
+		Apply: s.applyAccounts, Log: cfg.Log,
 	})
 	if err == nil && s.accounts.HasAccounts() {
 		s.login.ExpectAccounts()
@@ -97,6 +99,9 @@ func (s *Service) reloadKeys() {
 // Set replaces the login settings. After an error the previous ones stay in effect.
 func (s *Service) Set(settings config.Login) error {
 	previousAccounts := s.login.Accounts()
+	if previousAccounts == "" && s.accounts.HasAccounts() {
+		s.login.ExpectAccounts()
+	}
 	if err := s.login.Set(settings); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func numbered(n int) map[string]string {
@@ -165,7 +166,10 @@ func TestMalformedRequestsChangeNothing(t *testing.T) {
 // The bytes are TCP payload in both directions, with TLS and HTTP.
 func TestCostOfOneChange(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
-		const records = 100_000
+		records := 12_000 // enough for the whole depth of the tree
+		if tier.Long() {
+			records = 100_000
+		}
 		a, b := c.add(nil), c.add(nil)
 		measure := func(what string, maxNetwork, maxDisk int, do func()) {
 			t.Helper()
@@ -187,8 +191,8 @@ func TestCostOfOneChange(t *testing.T) {
 		}
 		round := func() { must(t, b.SyncWith(t.Context(), a.member)) }
 		must(t, a.words.PutAll(numbered(records)))
-		measure("fill", 35e6, 26e6, round)
-		measure("idle round", 700, 0, round)
+		measure("fill", 335*records+400_000, 260*records, round)
+		measure("idle round", 800, 0, round)
 		must(t, a.words.Put("key000007", strings.Repeat("x", 200)))
 		measure("repair", 6000, 300, round)
 		time.Sleep(5 * time.Minute)

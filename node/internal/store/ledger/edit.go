@@ -77,7 +77,6 @@ func (l Ledger) Apply(e Edit, now time.Time) Outcome {
 			out.Kept++
 		}
 	}
-	l.prune()
 	return out
 }
 

@@ -5,7 +5,7 @@
 //
 // A ledger has a [Record] for every line that an accounts file has ever had, keyed by the line's hash. The record's
 // count is a causal length: odd while the line is live, even once it was replaced or removed. The higher count wins, so
-// a stale copy cannot bring a line back, whatever the clocks say. A dead record keeps the name but not the verifier.
+// a stale copy cannot bring a line back, whatever the clocks say. A dead record does not keep the line.
 //
 // All lines of one account share its origin. A removal leaves a tombstone for the origin, which also wins over a
 // concurrent change at another node. An account that is added again gets a new origin.
@@ -28,9 +28,6 @@ import (
 	"slices"
 	"strconv"
 )
-
-// maxDead bounds the number of dead records and tombstones. The oldest are dropped first.
-const maxDead = 40_000
 
 // Key identifies a line.
 type Key string
@@ -105,6 +102,29 @@ func (l Ledger) Split(n int) []Ledger {
 	return parts
 }
 
+// ByName divides the ledger into one ledger per name.
+func (l Ledger) ByName() map[string]Ledger {
+	parts := map[string]Ledger{}
+	for key, r := range l {
+		if parts[r.Name] == nil {
+			parts[r.Name] = Ledger{}
+		}
+		parts[r.Name][key] = r
+	}
+	return parts
+}
+
+// Renamed returns a copy with other names. It omits the records for which rename returns "".
+func (l Ledger) Renamed(rename func(string) string) Ledger {
+	renamed := make(Ledger, len(l))
+	for key, r := range l {
+		if r.Name = rename(r.Name); r.Name != "" {
+			renamed[key] = r
+		}
+	}
+	return renamed
+}
+
 // Merge merges another ledger into l.
 func (l Ledger) Merge(other Ledger) {
 	before := l.Accounts()
@@ -127,7 +147,11 @@ func (l Ledger) Merge(other Ledger) {
 			l.put(r)
 		}
 	}
-	l.prune()
+	for key, r := range l { // a change that lost to a removal must not keep its line
+		if l[tombstoneKey(r.Origin)].Tombstone {
+			l.retire(key, r.Changed)
+		}
+	}
 }
 
 // put makes a line live. A record without an origin starts a new account.
@@ -155,7 +179,8 @@ func (l Ledger) remove(key Key, now int64) {
 	}
 }
 
-func (l Ledger) prune() {
+// Prune drops the oldest dead records and tombstones beyond maxDead.
+func (l Ledger) Prune(maxDead int) {
 	if len(l) <= maxDead {
 		return
 	}

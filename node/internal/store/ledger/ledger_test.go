@@ -146,6 +146,7 @@ func TestConflicts(t *testing.T) {
 func TestRemovalErasesTheVerifierAtOtherNodes(t *testing.T) {
 	x, y := newNode("a:1 b:1", 1), newNode("a:1 b:1", 2)
 	x.edit("b:1", 10)
+	y.edit("a:2 b:1", 20)
 	y.mergeFrom(x)
 	for _, r := range y.ledger {
 		if r.Name == "a" && r.Text != "" {
@@ -230,11 +231,13 @@ func TestNodesConverge(t *testing.T) {
 }
 
 func TestDeadRecordsAreBounded(t *testing.T) {
+	const maxDead = 10
 	n, other := newNode("a:1", 1), Ledger{}
 	for i := range maxDead + 1 {
 		other[Key(fmt.Sprint(i))] = Record{Name: "x", Count: 2, Changed: int64(i)}
 	}
 	n.ledger.Merge(other)
+	n.ledger.Prune(maxDead)
 	if _, oldest := n.ledger["0"]; oldest || len(n.ledger) != maxDead+1 || n.String() != "a:1" {
 		t.Errorf("%d records, accounts %q", len(n.ledger), n)
 	}

@@ -55,7 +55,7 @@ func (m *Mirror) Handle(request []byte) ([]byte, bool) {
 	defer m.mu.Unlock()
 	if q.Ledger != nil {
 		a.Ledger = m.summary()
-		if m.active() && !slices.Equal(q.Ledger.Shards, a.Ledger.Shards) {
+		if m.active() && !slices.Equal(q.Ledger.Shards, a.Ledger.Shards) && !slices.Equal(q.Ledger.Shards, m.merged[q.Ledger.From]) {
 			m.pending[q.Ledger.From] = true
 		}
 	} else {
@@ -67,10 +67,19 @@ func (m *Mirror) Handle(request []byte) ([]byte, bool) {
 
 func (m *Mirror) summary() *summary {
 	s := &summary{From: m.cfg.Self}
-	if m.active() {
-		for _, b := range m.shards {
-			s.Shards = append(s.Shards, shard{b.hash, len(b.data)})
+	if !m.active() {
+		return s
+	}
+	if m.shards == nil {
+		named := m.state.Ledger.Renamed(func(pseudonym string) string { return m.names[pseudonym] })
+		named.Prune(maxDead)
+		for _, part := range named.Split(shardCount) {
+			encoded, _ := json.Marshal(part) // cannot fail: only strings and numbers
+			m.shards = append(m.shards, newBlob(encoded))
 		}
+	}
+	for _, b := range m.shards {
+		s.Shards = append(s.Shards, shard{b.hash, len(b.data)})
 	}
 	return s
 }
@@ -96,6 +105,7 @@ func (m *Mirror) exchange(ctx context.Context, others []identity.Name, random bo
 		return met && !m.edited && !m.pending[node]
 	})
 	clear(m.pending)
+	maps.DeleteFunc(m.merged, func(node identity.Name, _ []shard) bool { return !slices.Contains(others, node) })
 	m.edited = false
 	own := m.summary()
 	m.mu.Unlock()
@@ -127,11 +137,13 @@ func (m *Mirror) exchange(ctx context.Context, others []identity.Name, random bo
 				problems = append(problems, err)
 			}
 		}
+		m.mu.Lock()
 		if err != nil {
-			m.mu.Lock()
 			m.pending[node] = true
-			m.mu.Unlock()
+		} else if theirs != nil {
+			m.merged[node] = theirs.Shards
 		}
+		m.mu.Unlock()
 	}
 	return errors.Join(problems...)
 }
@@ -160,7 +172,9 @@ func (m *Mirror) fetchShards(ctx context.Context, node identity.Name, shards []s
 	if len(other) > 0 {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.state.Ledger.Merge(other)
+		known := len(m.names)
+		m.state.Ledger.Merge(other.Renamed(m.names.conceal))
+		m.edited = m.edited || len(m.names) > known // a name may reveal a removal that the peer has missed
 		m.commit()
 	}
 	return err

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -41,9 +42,15 @@ func (m *Mirror) FileError() error {
 }
 
 func (m *Mirror) reload() {
-	m.file.err = nil
-	m.file.path = m.cfg.Path()
-	if m.file.path == "" {
+	defer m.commit()
+	path, starting := m.cfg.Path(), m.accounts == nil
+	// A file at another path is no edit of the previous one. The exception is a deployment tool that gives each version
+	// of a read-only file a new path and restarts the node.
+	if path != "" && m.state.Path != "" && path != m.state.Path && (!starting || data.Replaceable(path)) {
+		m.state.File, m.file = version{}, localFile{}
+	}
+	m.file.path, m.file.err, m.state.Path = path, nil, cmp.Or(path, m.state.Path)
+	if path == "" {
 		return
 	}
 	text, modified, err := read(m.file.path)
@@ -55,7 +62,6 @@ func (m *Mirror) reload() {
 		m.cfg.Log.Warn("the accounts stay as they were", "file", m.file.path, "error", err)
 		m.file.err = err
 		m.file.oversize = m.file.oversize || len(text) > maxFile // the ledger has not followed such a file
-		m.commit()
 		return
 	}
 	m.file.oversize = len(text) > maxFile
@@ -68,14 +74,13 @@ func (m *Mirror) reload() {
 		m.applyEdit(text, lines, version{Hash: hash, Modified: modified})
 	}
 	m.file.text, m.file.accounts = text, accountsOf(lines)
-	m.commit()
 }
 
 func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	last, path := m.state.File, m.file.path
-	edit := newEdit(last, text, lines)
+	edit := newEdit(last, text, m.names.concealLines(lines))
 	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path)
-	before := m.state.Ledger.Accounts()
+	before := m.names.accounts(m.state.Ledger)
 	outcome := m.state.Ledger.Apply(edit, time.Now())
 	m.report(outcome, "file", path)
 	if outcome.Removed > 0 && !edit.Managed {
@@ -177,6 +182,9 @@ func (m *Mirror) rewrite() error {
 func (m *Mirror) repair() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.refused || m.unsaved {
+		m.commit()
+	}
 	if !m.active() {
 		return
 	}
@@ -189,7 +197,7 @@ func (m *Mirror) repair() {
 			return
 		}
 	}
-	if m.file.outdated || m.unsaved {
+	if m.file.outdated {
 		m.persist()
 	}
 }

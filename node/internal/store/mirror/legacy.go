@@ -131,7 +131,7 @@ func (m *Mirror) mergeOffer(o offer, n fileEntry, author identity.Name, holders 
 			last = m.state.Peers[""]
 		}
 		delete(m.state.Peers, "")
-		edit, now := newEdit(last, o.text, o.lines), time.Now()
+		edit, now := newEdit(last, o.text, m.names.concealLines(o.lines)), time.Now()
 		edit.Remote = true
 		if edit.First && n.Changed.Before(now) {
 			now = n.Changed // its accounts are at least that old

@@ -1,19 +1,24 @@
 // Package mirror replicates the accounts file to all nodes of a cluster.
 //
-// Every node has its own accounts file, and a ledger (node/internal/store/ledger) in its data folder. An edit of the
-// file goes into the ledger, ledgers are merged between nodes, and the file is rewritten when it differs from the
-// ledger. The ledger's accounts are in effect, even while the file is invalid or cannot be written. Before a line is
-// dropped from the file, the file is copied to FILE.replaced-N.
+// Every node has its own accounts file and a ledger (node/internal/store/ledger). An edit of the file goes into the
+// ledger, the ledger is merged with the replicated table (node/mesh/table), which has one record per name, and the file
+// is rewritten when it differs from the ledger. The ledger's accounts are in effect, even while the file is invalid or
+// cannot be written. Before a line is dropped from the file, the file is copied to FILE.replaced-N.
 //
-// # Protocol
+// [StateFile] holds the version of the file that was last read, together with the ledger of that moment, against which
+// the next edit is judged. Release e9af3c33 reads and writes the same format, so an upgrade is an ordinary start, and so
+// is a rollback.
 //
-// Nodes use the encrypted requests of cascade/member. Request and response both summarize the sender's ledger, which is
-// split by name into 16 shards. A node then fetches the shards that differ from its own, in chunks:
+// # Nodes without a table
+//
+// Nodes of release e9af3c33 use the encrypted requests of cascade/member. Request and response both summarize the
+// sender's ledger, which is split by name into 16 shards. A node then fetches the shards that differ, in chunks:
 //
 //	{"ledger": {"from": NAME, "shards": [{"hash": HASH, "size": BYTES}, ...]}}
 //	{"mirror": {"hash": HASH, "from": BYTES}}  ->  {"mirror": {"hash": HASH, "piece": BASE64}}
 //
-// A node syncs with all peers after an edit, with each peer that appears, and with a random one every ten seconds.
+// A node syncs with all such peers after a change, with each that appears, and with a random one every ten seconds. They
+// need the names of removed accounts, so the node learns those from them, and keeps them while any such peer is alive.
 //
 // # Nodes without a ledger
 //
@@ -25,6 +30,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -33,6 +39,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -48,6 +55,7 @@ const (
 	maxFile     = 4 << 20
 	maxShard    = 4 << 20
 	shardCount  = 16
+	maxDead     = 40_000 // dead records in StateFile and in the shards; the table has all
 	syncTick    = time.Second
 	repairTicks = 10
 	syncTimeout = time.Minute
@@ -70,6 +78,8 @@ type Store interface {
 // Cluster gives access to the live peers.
 type Cluster interface {
 	Others() []identity.Name
+	// WithoutTable returns those of them whose release has no replicated table.
+	WithoutTable() []identity.Name
 	Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error)
 }
 
@@ -78,6 +88,7 @@ type Config struct {
 	Self identity.Name
 	// Path returns the accounts file, or "" while the node has none.
 	Path    func() string
+	Records *Records
 	Folder  Folder
 	Store   Store
 	Cluster Cluster
@@ -88,17 +99,21 @@ type Config struct {
 
 // Mirror holds the accounts of one node. Its methods are safe for concurrent use.
 type Mirror struct {
-	cfg Config
+	cfg     Config
+	changed chan struct{} // the table has news
 
 	mu       sync.Mutex // guards the fields below; not held during a request to a peer
 	state    state
 	accounts map[string]string // of the ledger
-	shards   []blob            // of the ledger
-	saved    string            // hash of the state on disk
+	names    names
+	shards   []blob                    // of the ledger; nil until a peer needs them
+	merged   map[identity.Name][]shard // what each peer had at the last complete exchange
+	refused  bool                      // by the table
+	saved    string                    // hash of the state on disk
 	unsaved  bool
 	file     localFile
 	offered  offer
-	edited   bool // all peers must be notified
+	edited   bool // all peers without a table must be notified
 	pending  map[identity.Name]bool
 	warned   map[string]bool
 
@@ -109,6 +124,7 @@ type Mirror struct {
 type state struct {
 	Ledger ledger.Ledger `json:"ledger"`
 	File   version       `json:"file"`
+	Path   string        `json:"path,omitempty"` // of File
 	// Peers are the files that nodes without a ledger were last seen to hold. The key "" is the file that they shared
 	// with this node before its upgrade.
 	Peers map[identity.Name]version `json:"peers,omitempty"`
@@ -134,7 +150,16 @@ func newBlob(data []byte) blob {
 
 // Open loads the ledger from the data folder. The caller must call Reload next.
 func Open(cfg Config) (*Mirror, error) {
-	m := &Mirror{cfg: cfg, pending: map[identity.Name]bool{}, warned: map[string]bool{}, legacy: map[identity.Name]bool{}}
+	m := &Mirror{
+		cfg: cfg, changed: make(chan struct{}, 1), names: names{}, warned: map[string]bool{},
+		merged: map[identity.Name][]shard{}, pending: map[identity.Name]bool{}, legacy: map[identity.Name]bool{},
+	}
+	cfg.Records.Watch(func() {
+		select {
+		case m.changed <- struct{}{}:
+		default:
+		}
+	})
 	contents, err := cfg.Folder.Read(StateFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the ledger of accounts: %w", err)
@@ -144,20 +169,23 @@ func Open(cfg Config) (*Mirror, error) {
 		if err := json.Unmarshal(contents, &m.state); err != nil {
 			m.state = state{}
 			err = errors.Join(err, cfg.Folder.Write(StateFile+".broken", contents))
-			cfg.Log.Warn("the ledger of accounts is corrupt; it is rebuilt from the accounts file and the other nodes", "file", StateFile, "error", err)
+			cfg.Log.Warn("the ledger of accounts is corrupt; it is rebuilt from the accounts file and the table", "file", StateFile, "error", err)
 		}
 	}
-	if m.state.Ledger == nil {
-		m.state.Ledger = ledger.Ledger{}
-	}
+	m.state.Ledger = m.state.Ledger.Renamed(m.names.conceal)
 	if m.state.Peers == nil {
 		m.state.Peers = map[identity.Name]version{}
 	}
 	return m, nil
 }
 
-// HasAccounts reports whether the ledger holds an account.
+// HasAccounts reports whether the ledger or the table holds an account.
 func (m *Mirror) HasAccounts() bool {
+	for _, history := range m.cfg.Records.All() {
+		if len(history.Accounts()) > 0 {
+			return true
+		}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.state.Ledger.Accounts()) > 0
@@ -167,6 +195,18 @@ func (m *Mirror) HasAccounts() bool {
 func (m *Mirror) Run(ctx context.Context) {
 	ticker := time.NewTicker(syncTick)
 	defer ticker.Stop()
+	var following sync.WaitGroup // a slow peer of an older release must not delay the table's changes
+	defer following.Wait()
+	following.Go(func() {
+		for {
+			select {
+			case <-m.changed:
+				m.follow()
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
 	for tick := 1; ; tick++ {
 		select {
 		case <-ticker.C:
@@ -177,7 +217,8 @@ func (m *Mirror) Run(ctx context.Context) {
 	}
 }
 
-// sync runs one round. With repair it also recovers from lost messages and failed writes.
+// sync runs one round with the nodes of older releases. With repair it also recovers from lost messages and failed
+// writes.
 func (m *Mirror) sync(ctx context.Context, repair bool) {
 	if repair {
 		m.repair()
@@ -185,13 +226,27 @@ func (m *Mirror) sync(ctx context.Context, repair bool) {
 	m.mu.Lock()
 	active := m.active()
 	m.mu.Unlock()
-	if !active {
+	var peers []identity.Name
+	if active {
+		peers = m.cfg.Cluster.WithoutTable()
+	}
+	if len(peers) == 0 {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		clear(m.legacy)
+		clear(m.merged)
+		if repair {
+			m.forgetNames()
+		}
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	others := m.cfg.Cluster.Others()
-	err := errors.Join(m.exchange(ctx, others, repair), m.serveLegacy(ctx, others))
+	if slices.ContainsFunc(peers, func(node identity.Name) bool { return m.legacy[node] }) {
+		peers = others // serveLegacy must know whether this node lags behind the author of an offer
+	}
+	err := errors.Join(m.exchange(ctx, peers, repair), m.serveLegacy(ctx, others))
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -201,18 +256,21 @@ func (m *Mirror) sync(ctx context.Context, repair bool) {
 
 func (m *Mirror) active() bool { return m.file.path != "" && !m.file.oversize }
 
-// commit puts a changed ledger into effect and persists it. The caller holds mu.
+// commit merges a changed ledger with the table, and puts the result into effect. The caller holds mu.
 func (m *Mirror) commit() {
-	if !m.active() {
-		return
+	_, unpublished := m.pull()
+	m.activate()
+	m.publish(unpublished) // last: after a crash, an edit that only the table knew would be applied twice
+}
+
+func (m *Mirror) activate() {
+	m.accounts, m.shards = m.names.accounts(m.state.Ledger), nil
+	if m.active() {
+		m.cfg.Apply(account.Rewrite(m.file.text, m.accounts))
+		m.persist()
+	} else if len(m.state.Ledger) > 0 {
+		m.save()
 	}
-	m.accounts, m.shards = m.state.Ledger.Accounts(), nil
-	for _, part := range m.state.Ledger.Split(shardCount) {
-		encoded, _ := json.Marshal(part) // cannot fail: only strings and numbers
-		m.shards = append(m.shards, newBlob(encoded))
-	}
-	m.cfg.Apply(account.Rewrite(m.file.text, m.accounts))
-	m.persist()
 }
 
 // persist writes the ledger first: after a crash, a file that is ahead of its ledger would look like an edit.
@@ -223,7 +281,10 @@ func (m *Mirror) persist() {
 }
 
 func (m *Mirror) save() {
-	contents, err := json.Marshal(m.state)
+	s := m.state
+	s.Ledger = s.Ledger.Renamed(func(pseudonym string) string { return cmp.Or(m.names[pseudonym], pseudonym) })
+	s.Ledger.Prune(maxDead)
+	contents, err := json.Marshal(s)
 	if next := newBlob(contents); err == nil && next.hash != m.saved {
 		if err = m.cfg.Folder.Write(StateFile, contents); err == nil {
 			m.saved = next.hash

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -17,11 +19,13 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
-// cluster is a set of nodes whose stores sync at once, except for partitioned nodes.
+// cluster is a set of nodes whose stores and tables sync at once, except for partitioned nodes.
 type cluster struct {
 	t        *testing.T
 	nodes    []*testNode
@@ -36,6 +40,10 @@ type testNode struct {
 	entries     lww.Map
 	folder      memoryFolder
 	partitioned bool
+	tableless   bool         // it keeps its table to itself, and so speaks as release e9af3c33 does
+	disk        *data.Folder // of the table
+	table       *table.Table
+	routes      *http.ServeMux
 	mirror      *Mirror // nil at a node of the first release
 	active      string  // the text in effect
 }
@@ -104,9 +112,28 @@ func (c *cluster) add(accounts string) *testNode {
 }
 
 func (n *testNode) start() {
+	n.open(n.openTable())
+}
+
+func (n *testNode) openTable() *Records {
+	var err error
+	if n.disk == nil {
+		disk, err := data.Open(n.t.TempDir())
+		must(n.t, err)
+		n.disk = disk
+		n.t.Cleanup(func() { must(n.t, disk.Close()) })
+	}
+	n.routes = http.NewServeMux()
+	n.table, err = table.Open(table.Config{Folder: n.disk, Cluster: n, Log: slog.New(slog.DiscardHandler)})
+	must(n.t, err)
+	return NewRecords(n.table)
+}
+
+func (n *testNode) open(records *Records) {
 	var err error
 	n.mirror, err = Open(Config{
-		Self: n.name, Path: func() string { return n.path }, Folder: n.folder, Store: n, Cluster: n,
+		Records: records,
+		Self:    n.name, Path: func() string { return n.path }, Folder: n.folder, Store: n, Cluster: n,
 		Apply: func(text string) { n.active = text }, Log: slog.New(slog.DiscardHandler),
 	})
 	must(n.t, err)
@@ -163,6 +190,32 @@ func (n *testNode) Others() (names []identity.Name) {
 	return names
 }
 
+func (n *testNode) WithoutTable() (names []identity.Name) {
+	for _, other := range n.reachable() {
+		if n.tableless || other.tableless || other.table == nil {
+			names = append(names, other.name)
+		}
+	}
+	return names
+}
+
+func (n *testNode) Members() []member.Member              { return nil }
+func (n *testNode) Handle(pattern string, h http.Handler) { n.routes.Handle(pattern, h) }
+
+func (n *testNode) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	n.nodes[slices.IndexFunc(n.nodes, func(o *testNode) bool { return o.name == peer.Name })].routes.ServeHTTP(w, req)
+	return w.Result(), nil
+}
+
+func (n *testNode) syncTable() {
+	for _, name := range n.Others() {
+		if !slices.Contains(n.WithoutTable(), name) {
+			_ = n.table.SyncWith(n.t.Context(), member.Member{Name: name}) // fails while the peer is being filled
+		}
+	}
+}
+
 func (n *testNode) Ask(_ context.Context, name identity.Name, request []byte) ([]byte, error) {
 	n.mu.Lock()
 	n.requests++
@@ -190,6 +243,8 @@ func (c *cluster) run() {
 			if n.mirror == nil {
 				n.syncLegacy()
 			} else {
+				n.syncTable()
+				n.mirror.follow()
 				n.mirror.sync(c.t.Context(), false)
 			}
 		}
@@ -214,7 +269,7 @@ func TestNewNodeAddsItsAccounts(t *testing.T) {
 		many = append(many, fmt.Sprintf("u%03d", i))
 	}
 	c.add(strings.Join(many, " "))
-	c.add("")
+	c.add("").tableless = true
 	c.expect(strings.Join(many, " "))
 	newcomer := c.add("ann")
 	c.expect("ann " + strings.Join(many, " "))
@@ -227,6 +282,7 @@ func TestOnlyChangedShardsAreFetched(t *testing.T) {
 	const many = "a b c d e f g h i j k l m n o p"
 	c := &cluster{t: t}
 	a, _ := c.add(many), c.add("")
+	a.tableless = true
 	c.expect(many)
 	c.requests = 0
 	c.expect(many)
@@ -262,6 +318,8 @@ func TestRemovedAccountsStayRemoved(t *testing.T) {
 	for name, comeBack := range map[string]func(*testNode){
 		"after a restart":    func(*testNode) {},
 		"without its ledger": func(n *testNode) { clear(n.folder) },
+		"without its folder": func(n *testNode) { clear(n.folder); n.disk = nil },
+		"without a table":    func(n *testNode) { n.tableless = true },
 		"with a broken one":  func(n *testNode) { n.folder[StateFile] = n.folder[StateFile][:20] },
 		"with a later time":  func(n *testNode) { must(t, os.Chtimes(n.path, time.Time{}, time.Now().Add(time.Hour))) },
 	} {
@@ -278,6 +336,7 @@ func TestRemovedAccountsStayRemoved(t *testing.T) {
 			}
 			a.write(text)
 			c.expect("")
+			a.mirror.sync(t.Context(), true) // forgets the names
 			a.start()
 			comeBack(b)
 			b.start()
@@ -390,7 +449,7 @@ func TestInvalidRequests(t *testing.T) {
 	if _, ok := m.Handle([]byte(`{"board":{}}`)); ok {
 		t.Error("the mirror handled another package's request")
 	}
-	for _, request := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.shards[0].hash + `","from":-1}}`} {
+	for _, request := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.summary().Shards[0].Hash + `","from":-1}}`} {
 		if response, _ := m.Handle([]byte(request)); strings.Contains(string(response), "piece") {
 			t.Errorf("%s: %s", request, response)
 		}
