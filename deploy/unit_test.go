@@ -177,3 +177,16 @@ func TestUpgradeKeepsTheSecretInUse(t *testing.T) {
 		}
 	}
 }
+
+// TestUnitReloadsTheSecret: a reload copies the secret file to where the node looks for it, before the signal.
+func TestUnitReloadsTheSecret(t *testing.T) {
+	u := readUnit(t, "systemd/atoll.service")
+	reload, folder, runtime := u["Service/ExecReload"], etc(t, ""), t.TempDir()
+	if len(reload) != 2 || !strings.Contains(reload[1], "-HUP") || u.one(t, "RuntimeDirectory") != "atoll" {
+		t.Fatalf("ExecReload is %q", reload)
+	}
+	here := strings.NewReplacer("-+/bin/sh -c 'setpriv --reuid atoll --regid atoll --clear-groups", "", "'", "", "/etc/atoll", folder, "/run/atoll", runtime)
+	if out, err := exec.CommandContext(t.Context(), "sh", "-c", here.Replace(reload[0]+" && cmp /etc/atoll/secret /run/atoll/secret")).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}

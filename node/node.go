@@ -63,6 +63,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/secret"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -111,6 +112,7 @@ type Node struct {
 	records  *dnszone.Records
 	login    *login.Service
 	access   *access.Service
+	secrets  *secret.Service
 
 	// The parts that serve clients.
 	public      *publicHandler

@@ -36,6 +36,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/secret"
 )
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
@@ -48,7 +49,6 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.addresses, err = discovery.ReadAddresses(addressConfig(&n.cfg))
 	key, folderErr := n.openFolder()
 	err = errors.Join(err, folderErr)
-	n.keyring = identity.NewKeyring(n.cfg.Secrets()...)
 	n.cluster = cluster.NewView(cluster.Config{
 		Name: n.name, Key: key, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
 	})
@@ -87,7 +87,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 	return hasPeers, err
 }
 
-// openFolder locks the data folder and loads the node's key, and the cluster's secret unless the settings have it.
+// openFolder locks the data folder and loads the node's key and the cluster's secrets.
 func (n *Node) openFolder() (key identity.Key, err error) {
 	folder, err := data.Open(n.cfg.Data)
 	if err != nil {
@@ -98,8 +98,8 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 	if keyErr == nil {
 		n.name = key.Name()
 	}
-	if n.cfg.Secret.IsZero() {
-		n.cfg.Secret, err = identity.LoadSecret(folder)
+	if n.secrets, err = secret.Open(&n.cfg, folder, n.files, n.log); err == nil {
+		n.keyring = n.secrets.Keyring()
 	}
 	return key, errors.Join(keyErr, err)
 }
@@ -137,6 +137,9 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 // openStore opens the replicated store and the parts that keep their state in it: certificates and DNS records.
 func (n *Node) openStore(hasPeers bool) (err error) {
 	onChange := func() {
+		if n.acme != nil {
+			n.secrets.Retire(n.acme.Retired)
+		}
 		if n.zone != nil {
 			n.zone.Refresh()
 		}
@@ -147,8 +150,9 @@ func (n *Node) openStore(hasPeers bool) (err error) {
 	}
 	n.acme = acme.New(acme.Config{
 		Options: acmeOptions(&n.cfg), Domain: n.cfg.Domain, Self: n.name, ExpectPeers: hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
-		Nodes: func() []plan.Node { return tlscert.ACMENodes(n.cluster.Alive()) },
+		Nodes: func() []plan.Node { return tlscert.ACMENodes(n.cluster.Alive()) }, Custody: n.custody,
 	})
+	n.secrets.Retire(n.acme.Retired)
 	n.certs = tlscert.New(tlscert.Config{
 		Name: n.name, Domain: n.cfg.Domain, NodeURL: n.cfg.NodeURL, CertFile: n.cfg.TLSCert, KeyFile: n.cfg.TLSKey,
 		ACME: n.acme, Folder: n.folder, MeshCertificate: n.cluster.Certificate, Log: n.log,

@@ -212,7 +212,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	})
 
 	n.machine = machine.New(n.folder.Probe, n.log)
-	reporter := status.Reporter{Name: n.name, Region: n.cfg.Region, Version: Version, Rooms: n.rooms}
+	reporter := status.Reporter{Name: n.name, Region: n.cfg.Region, Version: Version, Secrets: n.secrets, Rooms: n.rooms}
 	sources := metrics.Sources{
 		Node: string(n.name), Region: n.cfg.Region, Version: Version,
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Streams: n.streams.Stats, Channels: n.channels.Stats,
@@ -223,7 +223,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,
 		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Admin: n.cfg.Admin, Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
-		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State,
+		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State, Secrets: n.secretFacts,
 		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,
 	}
 	if n.mesh != nil {

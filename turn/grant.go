@@ -23,6 +23,17 @@ type grant struct {
 	allocations int
 }
 
+// allocation identifies one. The same TCP port of a client may have a stream to each listener.
+type allocation struct {
+	client
+	conn *net.TCPAddr // nil for UDP
+}
+
+func allocationOf(from net.Addr) allocation {
+	conn, _ := from.(*net.TCPAddr)
+	return allocation{clientOf(from), conn}
+}
+
 // request returns what a client is being served for. The caller holds mu.
 func (s *Server) request(from net.Addr) *request {
 	if _, stream := from.(*net.TCPAddr); !stream {
@@ -64,6 +75,7 @@ func (s *Server) integrityKey(r *turn.RequestAttributes) (user string, key []byt
 
 // retainGrant counts an allocation for the credential of the request that is being served.
 func (s *Server) retainGrant(from net.Addr) {
+	s.releaseGrant(from) // pion may report the end of the previous allocation late
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.request(from)
@@ -73,14 +85,14 @@ func (s *Server) retainGrant(from net.Addr) {
 		s.grants[r.username] = g
 	}
 	g.allocations++
-	s.granted[from] = g
+	s.granted[allocationOf(from)] = g
 }
 
 func (s *Server) releaseGrant(from net.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if g := s.granted[from]; g != nil {
-		delete(s.granted, from)
+	if g := s.granted[allocationOf(from)]; g != nil {
+		delete(s.granted, allocationOf(from))
 		if g.allocations--; g.allocations == 0 {
 			delete(s.grants, g.username)
 		}

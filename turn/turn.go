@@ -120,8 +120,8 @@ type Server struct {
 	conns     map[net.Addr]*conn
 	strangers map[netip.Addr]int // streams without an allocation
 	holdings  map[client]*holdings
-	grants    map[string]*grant   // by username
-	granted   map[net.Addr]*grant // by the address of an allocation, as a pointer
+	grants    map[string]*grant // by username
+	granted   map[allocation]*grant
 }
 
 // Start serves until Close. It relays to nobody until SetPeers.
@@ -135,7 +135,7 @@ func Start(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, begun: time.Now(), gate: quota.NewGate(rand.Uint64(), requests, requestBurst), book: quota.NewBook(cfg.Limits),
 		conns: make(map[net.Addr]*conn), strangers: make(map[netip.Addr]int), holdings: make(map[client]*holdings),
-		streamGate: quota.NewGate(rand.Uint64(), requests, streamBurst), grants: make(map[string]*grant), granted: make(map[net.Addr]*grant),
+		streamGate: quota.NewGate(rand.Uint64(), requests, streamBurst), grants: make(map[string]*grant), granted: make(map[allocation]*grant),
 	}
 	s.SetAddresses(cfg.Relays, cfg.Own)
 	s.SetPeers(nil)

@@ -53,11 +53,7 @@ import (
 	"io/fs"
 )
 
-// The names of the files in the data folder.
-const (
-	keyFile    = "node.key"
-	secretFile = "secret"
-)
+const keyFile = "node.key" // in the data folder
 
 // Folder is the place where a node keeps what must outlive it. Files are readable for their owner only.
 type Folder interface {
@@ -85,24 +81,4 @@ func LoadKey(folder Folder) (Key, error) {
 		return Key{}, fmt.Errorf("%s in the data folder: %w", keyFile, err)
 	}
 	return key, nil
-}
-
-// LoadSecret returns the cluster secret from the folder, and makes one when there is none.
-func LoadSecret(folder Folder) (Secret, error) {
-	contents, err := folder.Read(secretFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		secret := NewSecret()
-		if err := folder.Write(secretFile, []byte(secret.Reveal()+"\n")); err != nil {
-			return Secret{}, fmt.Errorf("save the new secret: %w", err)
-		}
-		return secret, nil
-	}
-	if err != nil {
-		return Secret{}, fmt.Errorf("read the secret: %w", err)
-	}
-	secret, err := ParseSecret(string(contents))
-	if err != nil {
-		return Secret{}, fmt.Errorf("%s in the data folder: %w", secretFile, err)
-	}
-	return secret, nil
 }

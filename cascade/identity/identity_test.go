@@ -39,27 +39,17 @@ func TestFirstStartMakesAndTheNextKeeps(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	secret, err := LoadSecret(folder)
-	if err != nil {
-		t.Fatal(err)
-	}
 	if again, err := LoadKey(folder); err != nil || again.Name() != key.Name() {
 		t.Errorf("second start: %v, %v; want %v", again, err, key)
-	}
-	if again, err := LoadSecret(folder); err != nil || again != secret {
-		t.Errorf("second start has another secret (%v)", err)
 	}
 }
 
 func TestWhatIsKeptIsNeverReplaced(t *testing.T) {
-	folder := memory{files: map[string][]byte{keyFile: []byte("broken"), secretFile: []byte("broken")}}
+	folder := memory{files: map[string][]byte{keyFile: []byte("broken")}}
 	if _, err := LoadKey(folder); err == nil || !strings.Contains(err.Error(), "node.key in the data folder") {
 		t.Errorf("broken key: %v", err)
 	}
-	if _, err := LoadSecret(folder); err == nil || !strings.Contains(err.Error(), "secret in the data folder") {
-		t.Errorf("broken secret: %v", err)
-	}
-	if string(folder.files[keyFile]) != "broken" || string(folder.files[secretFile]) != "broken" {
+	if string(folder.files[keyFile]) != "broken" {
 		t.Error("a broken file was replaced")
 	}
 }
@@ -73,9 +63,6 @@ func TestFolderTroubleIsNamed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if _, err := LoadKey(folder); !errors.Is(err, denied) {
 				t.Errorf("key: %v", err)
-			}
-			if _, err := LoadSecret(folder); !errors.Is(err, denied) {
-				t.Errorf("secret: %v", err)
 			}
 		})
 	}

@@ -6,6 +6,7 @@
 //	admin        whether the admin API listens beyond loopback; silent if it does not
 //	links        whether the wanted links carry rooms and media, not only heartbeats; their loss and congestion
 //	regions      whether bound rooms have nodes and all nodes have the same rules; silent if no room is bound
+//	secret       whether the secret file is in effect and a rotation is finished; silent if so
 //	addresses    whether remote clients can use the advertised addresses
 //	media        whether participants lack audio and video; silent if none does
 //	clock        the offset from the peers' clocks; above a minute, gossip rejects the node
@@ -80,6 +81,7 @@ type Facts struct {
 	Proxy       Proxy
 	Machine     Machine
 	Regions     Regions
+	Secrets     Secrets
 	Recordings  Recordings
 
 	IgnoredSettings []IgnoredSetting
@@ -127,6 +129,7 @@ func Examine(now time.Time, f Facts) Report {
 		{"links", checkLinks},
 		{"regions", checkRegions},
 		{"releases", checkReleases},
+		{"secret", checkSecrets},
 		{"media", checkMedia},
 		{"addresses", checkAddresses},
 		{"addresses", checkAdvertised},

@@ -138,3 +138,25 @@ func TestRemovalRevokesOnlyThatPersonsLinks(t *testing.T) {
 		f.enter(bob, nickOf(bob), "", "")
 	}
 }
+
+func TestBanOutlastsARotationOfTheSecret(t *testing.T) {
+	_, login := withUsers()
+	rotated := false
+	f := newFixture(t, login, func(c *Config) {
+		before := c.Rights
+		c.Rights = func(jid string) (Rights, bool) {
+			rights, on := before(jid)
+			if rotated && rights.User != "" {
+				rights.User, rights.Aliases = "new "+rights.User, []string{rights.User}
+			}
+			return rights, on
+		}
+	})
+	f.join(alice, bob)
+	rotated = true
+	f.join(carol)
+	f.administer(alice, bob, `affiliation="outcast"`)
+	f.wantInside("after the ban of the other device", carol, false)
+	f.enter(carol, nickOf(carol), "", "")
+	f.wantInside("after another try", carol, false)
+}

@@ -23,10 +23,11 @@ type Binding struct {
 
 // storedAccount is the store entry of the account that all nodes use.
 type storedAccount struct {
-	Directory string `json:"authority"`
-	Key       []byte `json:"key"`               // PKCS #8
-	KeyID     string `json:"binding,omitempty"` // of the external account
-	Email     string `json:"email,omitempty"`   // as last sent to the CA
+	Directory string      `json:"authority"`
+	Key       []byte      `json:"key"`               // PKCS #8
+	KeyID     string      `json:"binding,omitempty"` // of the external account
+	Email     string      `json:"email,omitempty"`   // as last sent to the CA
+	Label     *plan.Label `json:"label,omitempty"`   // of Key
 }
 
 // account returns the cluster's account, and whether it was registered just now. An existing account is only looked up,
@@ -37,15 +38,24 @@ func (o *activeOrder) account(ctx context.Context, client *acme.Client) (acme.Ac
 	if o.cfg.Store.Read(accountEntry, &stored) && stored.Directory == o.cfg.Directory && (keyID == "" || keyID == stored.KeyID) {
 		key, err := x509.ParsePKCS8PrivateKey(stored.Key)
 		signer, ok := key.(crypto.Signer)
+		exposed := o.replace && o.custody().Exposed(stored.Key, stored.Label)
+		if !ok && exposed {
+			account, err := o.register(ctx, client)
+			return account, true, err
+		}
 		if !ok {
 			return acme.Account{}, false, fmt.Errorf("read the key of the account: %w", err)
 		}
 		account, err := client.GetAccount(ctx, acme.Account{PrivateKey: signer})
+		if err == nil && exposed {
+			return o.replaceAccountKey(ctx, client, account, stored)
+		}
 		if err == nil {
 			o.updateContact(ctx, client, account, stored)
 			return account, false, nil
 		}
-		if failureKind(err) != "accountDoesNotExist" {
+		// Whoever knows an exposed key may have deactivated the account.
+		if kind := failureKind(err); kind != "accountDoesNotExist" && (kind != "unauthorized" || !exposed) {
 			return acme.Account{}, false, accountError(err)
 		}
 	}
@@ -71,6 +81,8 @@ func (o *activeOrder) register(ctx context.Context, client *acme.Client) (acme.A
 	if account, err = client.NewAccount(ctx, account); err != nil {
 		return acme.Account{}, accountError(err)
 	}
+	_, previous := o.storedKeys()
+	stored.Label = o.custody().Label(stored.Key, previous.Label)
 	o.write(accountEntry, stored)
 	return account, nil
 }

@@ -34,6 +34,11 @@
 //
 // The cluster has one account. A new one is registered for another CA, for another [Binding], and when the CA no longer
 // knows the account.
+//
+// # Removed secrets
+//
+// Both keys carry a plan.Label. Once a secret on it is removed, one order changes the account's key and gets a new
+// certificate, and then revokes the old one.
 package acme
 
 import (
@@ -76,8 +81,9 @@ type Config struct {
 
 	Domain      string
 	Self        identity.Name
-	Nodes       func() []plan.Node // the live nodes, including this one
-	ExpectPeers bool               // the node is configured to be in a cluster
+	Nodes       func() []plan.Node  // the live nodes, including this one
+	ExpectPeers bool                // the node is configured to be in a cluster
+	Custody     func() plan.Custody // nil: keys are never replaced
 	Store       Store
 	Log         *slog.Logger
 }
@@ -141,17 +147,22 @@ type State struct {
 	Last plan.Order
 	// Current is the cluster's certificate. It has no names if there is none.
 	Current plan.Certificate
+	// Exposed says that holders of a removed secret may know the key of the certificate or of the account.
+	Exposed bool
 }
 
 // State returns the last order and the next.
 func (s *Service) State() State {
 	var state State
 	s.cfg.Store.Read(orderEntry, &state.Last)
-	s.cfg.Store.Read(certificateEntry, &state.Current)
+	c, a := s.storedKeys()
+	custody := s.custody()
+	state.Current, state.Exposed = c, custody.Exposed(c.Key, c.Label) || custody.Exposed(a.Key, a.Label)
 	_, reconfigured := s.latestOptions()
 	state.Plan = plan.Next(plan.View{
 		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.started, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
 		Reconfigured: reconfigured,
+		Custody:      custody, Exposed: state.Exposed,
 	}, state.Current, state.Last)
 	return state
 }
@@ -176,6 +187,8 @@ func (s *Service) Run(ctx context.Context) {
 			case now.Sub(lastRenewalCheck) > renewalInfoInterval:
 				lastRenewalCheck = now
 				s.checkRenewalInfo(ctx, state.Current)
+			default:
+				s.widenLabels(now)
 			}
 		}
 	}

@@ -36,12 +36,12 @@ const (
 // order places the planned order and records the result.
 func (s *Service) order(ctx context.Context, p plan.Plan) {
 	last := plan.Order{By: s.cfg.Self, Directory: s.cfg.Directory, Names: p.Names, Began: time.Now(), Failures: p.Failures}
-	s.write(orderEntry, last)
+	s.recordOrder(last, p)
 	s.broadcast(ctx) // so that no other node starts an order
 	s.cfg.Log.Info("ordering a certificate", "authority", s.cfg.Directory, "names", p.Names)
 	limited, cancel := context.WithTimeout(ctx, plan.OrderTimeout)
 	defer cancel()
-	o := &activeOrder{Service: s, next: s.transport()}
+	o := &activeOrder{Service: s, next: s.transport(), replace: p.Replace}
 	c, err := o.obtain(limited, p)
 	if ctx.Err() != nil { // the node is stopping; another node or the next start continues
 		return
@@ -50,7 +50,9 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 	if err == nil && !c.RenewAt().After(last.Ended) {
 		err = fmt.Errorf("the new certificate is valid from %v to %v: is the clock of this machine right?", c.NotBefore, c.NotAfter)
 	}
+	previous, _ := s.storedKeys()
 	if err == nil {
+		c.Label = s.custody().Label(c.Key, previous.Label)
 		err = s.cfg.Store.Write(certificateEntry, c) // fails for a very long chain
 	}
 	s.write(challengesEntry, []acme.Challenge{})
@@ -58,15 +60,18 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 		last.Failures++
 		last.Problem, last.Error, last.RetryAfter = failureKind(err), truncate(err.Error()), o.retryAfter()
 		last.CAA = o.caa
-		s.write(orderEntry, last)
+		s.recordOrder(last, p)
 		s.cfg.Log.Warn("the certificate order failed; the previous certificate stays in use", "authority", s.cfg.Directory, "names", p.Names, "kind", last.Problem,
 			"error", last.Error, "do", last.Remedy(), "again", s.State().At)
 	} else {
 		last.Failures = 0
-		s.write(orderEntry, last)
+		s.recordOrder(last, p)
 		s.cfg.Log.Info("all nodes have a new certificate", "authority", s.cfg.Directory, "names", p.Names, "ends", c.NotAfter)
 	}
 	s.broadcast(ctx)
+	if err == nil && p.Replace {
+		s.revokeExposed(ctx, previous)
+	}
 }
 
 func (s *Service) write(name string, value any) {
@@ -86,8 +91,9 @@ func (s *Service) broadcast(ctx context.Context) {
 // activeOrder is an order in progress. It solves the challenges and records the CA's Retry-After.
 type activeOrder struct {
 	*Service
-	next http.RoundTripper
-	caa  []string // the CA's identities in CAA records
+	next    http.RoundTripper
+	caa     []string // the CA's identities in CAA records
+	replace bool     // exposed keys
 
 	mu         sync.Mutex // guards the fields below
 	pending    []acme.Challenge

@@ -13,7 +13,6 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/token"
@@ -78,7 +77,7 @@ login:
 	}
 	standup := issue(loginTokenSecret, map[string]any{"room": "standup", "context": map[string]any{"user": map[string]any{"id": "7", "moderator": false}}})
 	now := time.Now()
-	session, err := token.Sessions{Key: node.LoginKey(secret), Domain: "meet.example.org"}.Issue(&rights.Person{Method: "account", ID: "ann", Salt: saltOf(t, folder)}, now, now.Add(time.Hour))
+	session, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "meet.example.org"}.Issue(&rights.Person{Method: "account", ID: "ann", Salt: saltOf(t, folder)}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

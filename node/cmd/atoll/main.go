@@ -3,6 +3,7 @@
 //	atoll run [flags]                      run a node until SIGINT or SIGTERM
 //	atoll check [flags]                    validate the configuration that run would use
 //	atoll secret                           generate a cluster secret
+//	atoll secret add|use|remove|list       rotate it
 //	atoll status [--admin A] [--json]      show a running node, its cluster and its rooms
 //	atoll drain [--deadline D]             move all participants to other nodes and stop
 //	atoll doctor                           diagnose why calls fail
@@ -30,7 +31,6 @@ import (
 	"github.com/alecthomas/kong"
 	_ "golang.org/x/crypto/x509roots/fallback" // root CAs for a container that has none
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/config"
 )
@@ -45,6 +45,7 @@ const (
 var (
 	serviceUser      = "atoll"
 	unitSettingsFile = "/etc/atoll/atoll.yaml"
+	unitSecretFile   = "/etc/atoll/secret"
 	defaultAccounts  = "/var/lib/atoll/accounts"
 )
 
@@ -53,7 +54,7 @@ var (
 type commands struct {
 	Run        runCommand        `cmd:"" passthrough:"" help:"Run a node. See atoll run --help for the settings."`
 	Check      checkCommand      `cmd:"" passthrough:"" help:"Validate the settings and the files that they name."`
-	Secret     secretCommand     `cmd:"" help:"Generate a cluster secret."`
+	Secret     secretCommand     `cmd:"" help:"Generate a cluster secret, or rotate it."`
 	Status     statusCommand     `cmd:"" help:"Show a running node, its cluster and its rooms."`
 	Drain      drainCommand      `cmd:"" help:"Move all participants to other nodes and stop the node."`
 	Doctor     doctorCommand     `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
@@ -156,12 +157,4 @@ func errorLines(err error) []string {
 		all = append(all, errorLines(e)...)
 	}
 	return all
-}
-
-type secretCommand struct{}
-
-// Run prints a new secret.
-func (secretCommand) Run(s streams) error {
-	_, err := fmt.Fprintln(s.out, identity.NewSecret().Reveal())
-	return err
 }

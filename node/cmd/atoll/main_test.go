@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("TEST_AS_COMMAND") != "" {
 		// The working directory replaces the root, so that no test touches an installed service.
 		serviceUser, unitSettingsFile, defaultAccounts = "", "."+unitSettingsFile, "."+defaultAccounts
+		unitSecretFile = "." + unitSecretFile
 		// Names resolve only by /etc/hosts, so that no test queries this machine's DNS server.
 		net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 			return nil, errors.New("no dns server in tests")

@@ -83,6 +83,7 @@ func linkCells(l admin.Link) []any {
 
 // problems returns what an operator should see first.
 func problems(c admin.Cluster) (all []string) {
+	all = secretProblems(c)
 	if n := c.Here.WithoutMedia; n > 0 {
 		all = append(all, fmt.Sprintf("%d of %s here without audio and video: see atoll doctor", n, count(c.Here.Participants, "participant")))
 	}

@@ -1,5 +1,7 @@
 package admin
 
+import "github.com/atoll-mesh/atoll/cascade/identity"
+
 // Cluster is the response of /api/v1/cluster.
 type Cluster struct {
 	Self    string      `json:"self"` // name of the responding node
@@ -8,10 +10,13 @@ type Cluster struct {
 	Here    LocalStatus `json:"here"`
 }
 
-// LocalStatus counts the participants of the responding node.
+// LocalStatus describes the responding node.
 type LocalStatus struct {
 	Participants int `json:"participants"`
 	WithoutMedia int `json:"without_media"` // should receive audio and video but have received none for a while
+
+	SecretFile  string `json:"secret_file,omitempty"`  // the file that the node follows
+	SecretError string `json:"secret_error,omitempty"` // why it is not in effect
 }
 
 // Member is one node of the cluster.
@@ -23,6 +28,8 @@ type Member struct {
 	Self    bool   `json:"self"`    // the responding node
 	Version string `json:"version"`
 	Drain   bool   `json:"drain"` // accepts no new participants
+
+	Secrets []identity.Fingerprint `json:"secrets,omitempty"` // as last heard; the first signs
 }
 
 // Link connects the responding node to a peer. Its counters start with the first connection to that peer.

@@ -99,6 +99,7 @@ type Collector struct {
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
 	Login          func(context.Context) []doctor.LoginProbe
 	Recordings     func(context.Context) doctor.Recordings
+	Secrets        func() doctor.Secrets
 	Machine        func() machine.State
 	ZoneNodes      func() []zone.Node
 	RecordsProblem func() string
@@ -135,6 +136,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
 	f.IgnoredSettings = ignoredSettings(c.Settings().Modules, c.Cluster.Members())
+	f.Secrets = c.Secrets()
 	f.Machine = c.machine()
 	f.Advertised = c.advertised()
 	f.Certificate, f.ACME = c.Certificates.Facts()

@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/secret"
 )
 
 // reportTimeout bounds the wait for rooms that are busy.
@@ -35,22 +36,30 @@ type Reporter struct {
 	Name            identity.Name
 	Region, Version string
 	Rooms           Rooms
+	Secrets         *secret.Service
 	Mesh            Mesh // nil when the mesh is off
 }
 
 // Cluster returns the members and links that the node sees.
 func (r Reporter) Cluster() admin.Cluster {
 	c := admin.Cluster{Self: string(r.Name), Here: admin.LocalStatus{Participants: r.Rooms.Counts().Participants, WithoutMedia: r.Rooms.WithoutMedia()}}
+	c.Here.SecretFile, c.Here.SecretError = r.Secrets.Path(), r.Secrets.Problem()
+	secrets := map[identity.Name][]identity.Fingerprint{r.Name: identity.Fingerprints(r.Secrets.Keyring().Secrets())}
 	if r.Mesh == nil {
-		c.Members = []admin.Member{{Name: string(r.Name), Region: r.Region, State: "alive", Self: true, Version: r.Version}}
+		c.Members = []admin.Member{{Name: string(r.Name), Region: r.Region, State: "alive", Self: true, Version: r.Version, Secrets: secrets[r.Name]}}
 		return c
+	}
+	links := r.Mesh.Links()
+	for _, l := range links {
+		secrets[l.Name] = l.Secrets
 	}
 	for _, m := range r.Mesh.Members() {
 		c.Members = append(c.Members, admin.Member{
 			Name: string(m.Name), Region: m.Region, State: m.State.String(), Address: m.Addr.String(), Self: m.Self, Version: m.Build, Drain: m.Drain,
+			Secrets: secrets[m.Name],
 		})
 	}
-	for _, l := range r.Mesh.Links() {
+	for _, l := range links {
 		var sent link.Count
 		for _, class := range l.Sent {
 			sent.Packets += class.Packets

@@ -352,6 +352,7 @@ func TestSessionTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	sessions.Keys = identity.FixedKeys(secret, sessions.Keys()[0]) // in a rotation
 	got, ok, err := sessions.Verify(parsed, testTime)
 	if d := cmp.Diff(want, got); d != "" || !ok || err != nil {
 		t.Error(ok, err, d)

@@ -9,6 +9,9 @@
 // to revoke it (RFC 9773). An order is due at once if there is no certificate, if it lacks a name, or if it comes from
 // a CA that no live node uses any more.
 //
+// It is also due at once if a key is exposed: its [Label] names a cluster secret that has been removed. That order waits
+// until no live node accepts the secret, because its holder could read the new keys there.
+//
 // # Who
 //
 // Among the live nodes with --acme, the one with the longest uptime orders. After each failure the next one does, so
@@ -73,9 +76,10 @@ type Certificate struct {
 	Names            []string  `json:"names"`
 	NotBefore        time.Time `json:"begins"`
 	NotAfter         time.Time `json:"ends"`
-	Chain            [][]byte  `json:"chain"`          // DER, the leaf first
-	Key              []byte    `json:"key"`            // PKCS #8
-	SuggestedRenewal time.Time `json:"early,omitzero"` // the CA's renewal time, if earlier than usual
+	Chain            [][]byte  `json:"chain"`           // DER, the leaf first
+	Key              []byte    `json:"key"`             // PKCS #8
+	SuggestedRenewal time.Time `json:"early,omitzero"`  // the CA's renewal time, if earlier than usual
+	Label            *Label    `json:"label,omitempty"` // of Key
 }
 
 // RenewAt returns when the next certificate is ordered.
@@ -102,8 +106,9 @@ type Order struct {
 	Failures   int           `json:"failures"`          // consecutive, including this one
 	Problem    string        `json:"problem,omitempty"` // failure kind; see node/cert/acme
 	Error      string        `json:"error,omitempty"`
-	RetryAfter time.Time     `json:"until,omitzero"` // the CA accepts no order before
-	CAA        []string      `json:"caa,omitempty"`  // the CA's identities in CAA records, from its directory
+	RetryAfter time.Time     `json:"until,omitzero"`  // the CA accepts no order before
+	CAA        []string      `json:"caa,omitempty"`   // the CA's identities in CAA records, from its directory
+	Label      *Label        `json:"label,omitempty"` // of Terms, if the order replaces exposed keys
 }
 
 // Node is a live node.
@@ -118,10 +123,12 @@ type Node struct {
 
 // View is what a node knows when it decides.
 type View struct {
-	Now    time.Time
-	Self   identity.Name
-	Domain string
-	Nodes  []Node // including this one
+	Now     time.Time
+	Self    identity.Name
+	Domain  string
+	Nodes   []Node // including this one
+	Custody Custody
+	Exposed bool // the key of the certificate or of the account is
 	// Started is when this node started. ExpectPeers is true if it should have peers, and Synced if it has synced with
 	// one.
 	Started             time.Time
@@ -137,6 +144,8 @@ type Plan struct {
 	At    time.Time // the earliest time; zero or past means now
 	// Failures is the number of consecutive failed orders before this one.
 	Failures int
+	// Replace says that the order replaces exposed keys.
+	Replace bool
 }
 
 // HashDirectory returns a short, non-zero hash of a CA's directory URL, or 0 for "".
@@ -154,6 +163,10 @@ func Next(v View, c Certificate, o Order) Plan {
 	candidates := orderers(v.Nodes)
 	if len(candidates) == 0 {
 		return Plan{}
+	}
+	replace := v.Exposed && v.Custody.Settled()
+	if replace && !v.Custody.verifies(o.Terms(), o.Label) {
+		o = Order{}
 	}
 	if later(o.Began, o.Ended).After(v.Now.Add(maxClockSkew)) {
 		// Only the order's own node can know that its clock was ahead. Any other node may itself be behind, and the two
@@ -174,8 +187,10 @@ func Next(v View, c Certificate, o Order) Plan {
 		}
 		o.Failures++
 	}
-	p := Plan{By: candidates[o.Failures%len(candidates)].Name, Names: names(v, c, o), Failures: o.Failures}
-	p.At = due(p.Names, candidates, c)
+	p := Plan{By: candidates[o.Failures%len(candidates)].Name, Names: names(v, c, o), Failures: o.Failures, Replace: replace}
+	if !replace {
+		p.At = due(p.Names, candidates, c)
+	}
 	if o.Failures > 0 {
 		p.At = later(p.At, o.Ended.Add(backoff(v, o, candidates, c)))
 	} else if !o.Ended.IsZero() && !p.At.After(o.Ended) {

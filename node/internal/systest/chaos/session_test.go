@@ -78,7 +78,13 @@ func (c *client) enter(at string) (*session, error) {
 		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
 		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: clientNetwork{c.host}, SSRCs: ownSSRCs,
 		OnStanza: s.onStanza, OnRaw: s.onRaw,
-		OnRTP:     func(h *rtp.Header, packet []byte, at time.Time) { s.audit("media", packet); s.onRTP(h, packet, at) },
+		OnRTP: func(h *rtp.Header, packet []byte, at time.Time) {
+			s.audit("media", packet)
+			s.onRTP(h, packet, at)
+			if c.w.tap != nil {
+				c.w.tap(s, h, packet)
+			}
+		},
 		OnBridge:  func(raw []byte) { s.trace("reads", raw); s.audit("bridge message", raw); s.sender.onBridge(raw) },
 		OnRTCP:    func(compound []byte) { s.touch(); s.sender.onRTCP(compound) },
 		OnChannel: func() { s.c.w.logf("%s has a bridge channel", c.name); s.channelOpened.Store(true) },

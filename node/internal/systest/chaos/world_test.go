@@ -8,12 +8,15 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
@@ -50,8 +53,9 @@ type world struct {
 	joined     int
 	founding   founding
 	actions    []action
-	hosted     *ballots // nil unless the meeting uses the room modules
-	access     *oracle  // nil unless deliveries are checked
+	hosted     *ballots                            // nil unless the meeting uses the room modules
+	access     *oracle                             // nil unless deliveries are checked
+	tap        func(*session, *rtp.Header, []byte) // sees every packet that a client receives; may be nil
 	intruder   *simnet.Host
 	running    sync.WaitGroup
 	faultsOver chan struct{}
@@ -130,7 +134,10 @@ func (w *world) boot(m *machine) {
 			flags = append(flags, "--join", other.host.Addr().String()+":7946")
 		}
 	}
-	cfg, err := config.Load(flags, []string{"ATOLL_SECRET=" + w.secret})
+	if _, err := os.Stat(m.secretFile()); err != nil {
+		w.writeSecrets(m, w.secret)
+	}
+	cfg, err := config.Load(flags, []string{"ATOLL_SECRET_FILE=" + m.secretFile()})
 	if err != nil {
 		w.t.Error(err)
 		return

@@ -36,6 +36,8 @@ type cluster struct {
 	encoders int
 	flags    []string // of all nodes
 	secret   string
+
+	secretFile string
 }
 
 type server struct {
@@ -74,6 +76,7 @@ func inCluster(t *testing.T, test func(*testing.T, *cluster), flags ...string) {
 		w.network.SetDefault(simnet.Link{Delay: 20 * time.Millisecond})
 		w.outside, w.receiver = w.network.Host("127.0.2.1"), newReceiver(t, w.network.Host("127.0.3.1"))
 		w.secret = identity.NewSecret().Reveal()
+		w.setSecrets(w.secret)
 		w.a, w.b, w.c = w.start("127.0.1.1", "eu"), w.start("127.0.1.2", "eu"), w.start("127.0.1.3", "us")
 		defer w.close()
 		time.Sleep(5 * time.Second)
@@ -85,7 +88,7 @@ func (w *cluster) start(ip, region string) *server {
 	flags := strings.Fields(strings.ReplaceAll(
 		"--http IP:8080 --node-url http://IP:8080 --media IP:10000 --mesh IP:7946 --admin IP:9090 --turn off --domain localhost "+
 			`--join 127.0.1.1:7946 --regions {"rooms":{"name":"board","region":"eu"}} --webhook-url http://127.0.3.1/hook`, "IP", ip))
-	environ := []string{"ATOLL_SECRET=" + w.secret, "ATOLL_WEBHOOK_SECRET=whsec_" + base64.StdEncoding.EncodeToString([]byte(webhookKey))}
+	environ := []string{"ATOLL_SECRET_FILE=" + w.secretFile, "ATOLL_WEBHOOK_SECRET=whsec_" + base64.StdEncoding.EncodeToString([]byte(webhookKey))}
 	cfg, err := config.Load(slices.Concat(flags, []string{"--region", region, "--data", w.t.TempDir()}, w.flags), environ)
 	if err != nil {
 		w.t.Fatal(err)
