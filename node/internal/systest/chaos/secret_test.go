@@ -133,8 +133,14 @@ func rotateAndEvict(w *world) {
 	w.drain(staying[2], 5*time.Second)
 	for _, s := range all {
 		s.wantListed(all[0], true)
-		if err := s.MoveChannel(staying[0].socket()); err != nil || s.audible() < 2 {
-			s.errorf("hears %d participants, and reopens its bridge channel: %v", s.audible(), err)
+		if err := s.Bridge(map[string]any{"colibriClass": "EndpointMessage", "to": "", "msgPayload": map[string]string{"text": "hello"}}); err != nil {
+			s.errorf("has no bridge channel: %v", err)
+		}
+	}
+	time.Sleep(time.Second)
+	for _, s := range all {
+		if got := int(s.endpointMessages.Load()); got != len(all)-1 || s.audible() < 2 {
+			s.errorf("hears %d participants, and has bridge messages from %d", s.audible(), got)
 		}
 	}
 }

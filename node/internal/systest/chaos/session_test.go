@@ -46,6 +46,7 @@ type session struct {
 	readmitted sync.Once
 
 	channelOpened, thrownOut atomic.Bool
+	endpointMessages         atomic.Int32
 	expires                  atomic.Bool // its client is offline for longer than it lasts
 
 	mu        sync.Mutex
@@ -85,7 +86,14 @@ func (c *client) enter(at string) (*session, error) {
 				c.w.tap(s, h, packet)
 			}
 		},
-		OnBridge:  func(raw []byte) { s.trace("reads", raw); s.audit("bridge message", raw); s.sender.onBridge(raw) },
+		OnBridge: func(raw []byte) {
+			s.trace("reads", raw)
+			s.audit("bridge message", raw)
+			s.sender.onBridge(raw)
+			if bytes.Contains(raw, []byte("EndpointMessage")) {
+				s.endpointMessages.Add(1)
+			}
+		},
 		OnRTCP:    func(compound []byte) { s.touch(); s.sender.onRTCP(compound) },
 		OnChannel: func() { s.c.w.logf("%s has a bridge channel", c.name); s.channelOpened.Store(true) },
 	}
