@@ -61,6 +61,11 @@ var engines = map[string]string{
 	"turn/peer":                  "what is relayed to is tested against every spelling of every range",
 	"turn/quota":                 "bounds are tested in virtual time",
 
+	"node/config/portable":   "cluster settings are values",
+	"node/settings/census":   "who founds a cluster's settings is a table of tests",
+	"node/settings/history":  "edits that nodes merge in any order give one version",
+	"node/settings/override": "what is an edit follows from what was read before",
+
 	"node/internal/record/crew": "who is replaced when is tested with the time as an argument",
 	"node/internal/stage":       "what a recording shows follows from the occupants and the speaker",
 

@@ -79,7 +79,11 @@ func pair(t *testing.T) (admin string) {
 	}
 	receiver := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(receiver.Close)
-	admin = start(t, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
+	settings := filepath.Join(t.TempDir(), "atoll.yaml")
+	if err := os.WriteFile(settings, []byte("local: {lobby: board}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	admin = start(t, "--config", settings, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
 		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret, "--recordings", t.TempDir(), "--ffmpeg", "/bin/true")
 	var cluster struct {
 		Members []struct{ Address string }

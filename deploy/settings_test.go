@@ -73,7 +73,7 @@ func TestCommentedSettingsWork(t *testing.T) {
 var (
 	codeFlag = regexp.MustCompile("`(--[a-z][a-z0-9-]*)")
 	lineFlag = regexp.MustCompile(`(?:^|\s)(--[a-z][a-z0-9-]*)`)
-	ours     = regexp.MustCompile(`\batoll (run|check|status|drain|doctor|secret(?: add| use| remove| list)?|version|import|login test|recordings (?:list|get|link|delete))\b`)
+	ours     = regexp.MustCompile(`\batoll (run|check|status|drain|doctor|secret(?: add| use| remove| list)?|version|import|login test|settings (?:show|diff|apply|history|rollback)|recordings (?:list|get|link|delete))\b`)
 	variable = regexp.MustCompile(`\bATOLL_[A-Z0-9_]+\b`)
 )
 
@@ -89,6 +89,7 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 	for _, name := range []string{
 		"run", "check", "status", "drain", "doctor", "secret", "version", "import", "login test",
 		"secret add", "secret use", "secret remove", "secret list",
+		"settings show", "settings diff", "settings apply", "settings history", "settings rollback",
 		"recordings list", "recordings get", "recordings link", "recordings delete",
 	} {
 		commands[name] = run(t, 0, append(strings.Fields(name), "--help")...)

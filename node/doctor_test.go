@@ -40,9 +40,7 @@ func TestDoctorWarnsOfLoginFileProblems(t *testing.T) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
 	}
-	n.SetLoginPending("login is turned off")
-	expect("ann", "login is turned off", "filter: the value is empty", "line 1")
-	n.SetLoginPending("")
+	expect("ann", "filter: the value is empty", "line 1")
 	expect("# nobody\n", "filter: the value is empty")
 }
 

@@ -2,7 +2,7 @@
 //
 // [Start] either brings everything up, or reports every problem at once and leaves nothing open. It has three steps:
 //
-//	open  (open.go)  acquires the data folder and all ports, and joins the mesh
+//	open  (open.go)  acquires the data folder and all ports, fetches the cluster's settings, and joins the mesh
 //	wire  (wire.go)  creates the parts that serve clients and connects them
 //	run   (node.go)  starts the background tasks and the HTTP servers
 //
@@ -64,6 +64,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/secret"
+	"github.com/atoll-mesh/atoll/node/settings"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -113,6 +114,10 @@ type Node struct {
 	login    *login.Service
 	access   *access.Service
 	secrets  *secret.Service
+
+	settings     *settings.Service
+	settingsFile *watch.Watcher
+	logLevel     atomic.Pointer[slog.LevelVar]
 
 	// The parts that serve clients.
 	public      *publicHandler
@@ -165,6 +170,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 		log.Warn("configuration", "warning", w)
 	}
 	n := &Node{cfg: cfg, log: log, network: network, started: time.Now(), files: watch.New(), failure: newFailure()}
+	n.settingsFile = watch.NewPolling(settingsPollInterval)
 	hasPeers, err := n.open()
 	if err != nil {
 		n.listeners.Close()
@@ -180,7 +186,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 	n.wireHTTP(latencies)
 	n.run(ctx)
 	log.Info("node is up", "node", string(n.name), "domain", n.cfg.Domain, "version", Version, "media", n.edge.Addr().String())
-	if !n.login.Active() && isExposed(hasPublicDomain(&n.cfg), n.edge.Candidates()) {
+	if n.settings.Ready() == nil && !n.login.Active() && isExposed(hasPublicDomain(&n.cfg), n.edge.Candidates()) {
 		log.Warn("everybody who reaches this node may open rooms and moderate them; to restrict that, add a login section to the settings file")
 	}
 	return n, nil
@@ -193,10 +199,8 @@ func (n *Node) run(ctx context.Context) {
 	tasks := []func(context.Context){
 		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
-		func(ctx context.Context) {
-			n.access.WatchKeys(n.files)
-			n.files.Run(ctx.Done())
-		},
+		func(ctx context.Context) { n.files.Run(ctx.Done()) },
+		n.settings.Run, n.watchSettings,
 	}
 	if n.chat != nil {
 		tasks = append(tasks, n.chat.Run)
@@ -217,10 +221,10 @@ func (n *Node) run(ctx context.Context) {
 	for _, task := range tasks {
 		n.tasks.Go(func() { task(ctx) })
 	}
-	n.listeners.Serve(n.public, admin.NewHandler(n.admin), admin.NewMetricsHandler(n.admin), n.failure.set)
+	n.listeners.Serve(n.settings.Gate(n.public), admin.NewHandler(n.admin), admin.NewMetricsHandler(n.admin), n.failure.set)
 }
 
-// Wait returns the error of a listener that has failed, or nil when ctx ends or the node has been drained.
+// Wait returns the error of a listener that has failed, or [ErrRestart], or nil when ctx ends or the node has been drained.
 func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-n.failure.done:
@@ -239,6 +243,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	n.stopOnce.Do(func() {
 		start := time.Now()
 		n.cancel()
+		n.settings.Stop()
 		n.streams.EndBOSH()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -37,6 +39,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/secret"
+	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
@@ -47,17 +50,21 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.files.Add(func() { n.records.Reload() }, n.cfg.Records)
 
 	n.addresses, err = discovery.ReadAddresses(addressConfig(&n.cfg))
+	_, noKey := os.Stat(filepath.Join(n.cfg.Data, "node.key"))
 	key, folderErr := n.openFolder()
 	err = errors.Join(err, folderErr)
 	n.cluster = cluster.NewView(cluster.Config{
 		Name: n.name, Key: key, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
 	})
 	if err == nil {
-		err = n.openTable()
+		err = errors.Join(n.openTable(), n.openStore())
+	}
+	if err == nil {
+		err = n.openSettings(noKey == nil)
 	}
 	if err == nil {
 		hasPeers, err = n.bootstrap()
-		err = errors.Join(err, n.openStore(hasPeers), n.openLogin())
+		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
 	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS())
 	if err != nil {
@@ -70,7 +77,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 	})
 	n.zone = &dnszone.Zone{
 		Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
-		Ready: func() bool { return n.cfg.Mesh.Off || n.cluster.Mesh() != nil },
+		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.settings.Ready() == nil },
 	}
 	hook := n.cfg.Webhook
 	n.webhooks = webhook.New(webhook.Config{URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log})
@@ -116,26 +123,26 @@ func (n *Node) openTable() (err error) {
 	return err
 }
 
-// bootstrap asks the cluster for its domain and for this node's public address. It reports whether the node knows of a peer.
+// bootstrap asks the cluster for its settings and for this node's public address. It reports whether the node knows of a peer.
 func (n *Node) bootstrap() (hasPeers bool, err error) {
 	cfg := discovery.BootstrapConfig{Domain: n.cfg.Domain, PublicDomain: hasPublicDomain(&n.cfg), Log: n.log}
+	var learned settings.Bootstrap
 	if !n.cfg.Mesh.Off {
 		seeds := n.cluster.Seeds()
 		seeds.Folder = n.folder
-		cfg.QueryCluster = seeds.Meet
+		cfg.QueryCluster, learned.KnowsMembers = seeds.Meet, seeds.KnowsMembers()
 		if !n.cfg.Given("domain") && len(n.cfg.Join) > 0 {
 			cfg.QueryCluster = seeds.MeetAgain
 		}
 	}
 	result := n.addresses.Bootstrap(context.Background(), cfg)
-	if result.Domain != "" {
-		err = n.cfg.Adopt(result.Domain)
-	}
+	learned.Answer = result.Answer
+	n.cfg, err = n.settings.Start(context.Background(), learned)
 	return result.HasPeers, err
 }
 
-// openStore opens the replicated store and the parts that keep their state in it: certificates and DNS records.
-func (n *Node) openStore(hasPeers bool) (err error) {
+// openStore opens the replicated store.
+func (n *Node) openStore() (err error) {
 	onChange := func() {
 		if n.acme != nil {
 			n.secrets.Retire(n.acme.Retired)
@@ -145,9 +152,11 @@ func (n *Node) openStore(hasPeers bool) (err error) {
 		}
 	}
 	n.store, err = store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: cluster.PeerClient{View: n.cluster}, OnChange: onChange, Log: n.log})
-	if err != nil {
-		return err
-	}
+	return err
+}
+
+// openCertificates opens the parts that keep their state in the replicated store: certificates and DNS records.
+func (n *Node) openCertificates(hasPeers bool) error {
 	n.acme = acme.New(acme.Config{
 		Options: acmeOptions(&n.cfg), Domain: n.cfg.Domain, Self: n.name, ExpectPeers: hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
 		Nodes: func() []plan.Node { return tlscert.ACMENodes(n.cluster.Alive()) }, Custody: n.custody,
@@ -158,6 +167,9 @@ func (n *Node) openStore(hasPeers bool) (err error) {
 		ACME: n.acme, Folder: n.folder, MeshCertificate: n.cluster.Certificate, Log: n.log,
 	})
 	n.records = dnszone.NewRecords(dnszone.RecordsConfig{Path: n.cfg.Records, Domain: n.cfg.Domain, Name: n.name, Store: n.store, Folder: n.folder, Log: n.log})
+	if n.awaitsDomain() {
+		return nil
+	}
 	return flagError("--records", n.records.Open())
 }
 
@@ -165,7 +177,7 @@ func (n *Node) openStore(hasPeers bool) (err error) {
 func (n *Node) openLogin() (err error) {
 	n.login = login.New(n.cfg.Domain, n.keyring, n.log)
 	n.access, err = access.Open(access.Config{
-		Name: n.name, Login: n.login, Settings: n.cfg.Login, SettingsFile: n.cfg.File, Folder: n.folder, Store: n.store, Log: n.log,
+		Name: n.name, Login: n.login, Settings: n.cfg.Login, Folder: n.folder, Store: n.store, Log: n.log,
 		Cluster:          cluster.PeerClient{View: n.cluster},
 		Records:          n.accounts,
 		OnAccountsChange: func() { n.rooms.RefreshRights() },
@@ -224,7 +236,7 @@ func (n *Node) openListeners() error {
 
 // openDNS opens the DNS ports.
 func (n *Node) openDNS() (err error) {
-	if len(n.cfg.DNS) == 0 || n.placement == nil { // without placement, openGeoIP has reported an error
+	if len(n.cfg.DNS) == 0 || n.awaitsDomain() || n.placement == nil { // without placement, openGeoIP has reported an error
 		return nil
 	}
 	if n.cfg.Domain == "localhost" {
@@ -256,7 +268,8 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, TURN: turnPorts.Plain, TURNS: turnPorts.TLS,
 		HTTP: n.listeners.PortAt(listeners.HTTP, place.Advertise[0]), HTTPS: n.listeners.PortAt(listeners.HTTPS, place.Advertise[0]),
 		XMPP:      n.listeners.PortAt(listeners.XMPP, place.Advertise[0]),
-		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
+		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.settings.Ready() != nil,
+		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
 		AcceptRPC: n.cluster.Accept,
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 // A portal's page sends a CORS preflight before and after its origin is allowed.
@@ -28,11 +28,10 @@ func TestOriginsChangeWhileTheNodeRuns(t *testing.T) {
 	if got := preflight(); got != http.StatusForbidden {
 		t.Errorf("before the origin is allowed: %d", got)
 	}
-	portal, err := config.ParseOrigin("https://portal.example")
+	_, err := n.settings.Apply(settings.Request{Settings: "origins: https://portal.example"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.SetOrigins([]config.Origin{portal})
 	if preflight() != http.StatusNoContent {
 		t.Error("the portal is refused after its origin was allowed")
 	}

@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
+	"github.com/atoll-mesh/atoll/node/settings"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
@@ -163,9 +162,11 @@ func TestNewRuleEndsTheMeetingOutside(t *testing.T) {
 		all = append(all, p)
 	}
 	eventually(ctx, t, "two and the focus", func() bool { return len(all[0].State().Occupants) == 3 })
-	settings := config.Regions{Rules: binding.Rules{{Pattern: "open", Regions: []string{"eu"}}}}
-	nodes[0].SetRegions(settings)
-	solo.SetRegions(settings)
+	for _, n := range []*Node{nodes[0], solo} {
+		if _, err := n.settings.Apply(settings.Request{Settings: "regions: {rooms: {name: open, region: eu}}"}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	eventually(ctx, t, "the rooms outside to end", func() bool { return nodes[1].rooms.Counts().Rooms+solo.rooms.Counts().Rooms == 0 })
 	eventually(ctx, t, "the occupant outside to leave", func() bool { return len(all[0].State().Occupants) == 2 })
 }

@@ -18,7 +18,7 @@ import (
 
 // CheckData returns the reason why a node would refuse to start with its data folder, or nil.
 func CheckData(cfg config.Config) error {
-	needed := []string{"node.key", "notes.json", table.File, mirror.StateFile}
+	needed := []string{"node.key", config.StateFile, "notes.json", table.File, mirror.StateFile}
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}
@@ -28,9 +28,9 @@ func CheckData(cfg config.Config) error {
 	return data.Check(cfg.Data, needed...)
 }
 
-// hasPublicDomain reports whether the operator gave a domain that others can resolve.
+// hasPublicDomain reports whether the node has a domain that others can resolve.
 func hasPublicDomain(cfg *config.Config) bool {
-	return cfg.Given("domain") && cfg.Domain != "localhost"
+	return cfg.Domain != "localhost"
 }
 
 // isExposed reports whether unknown clients are to be expected: the node has a public domain and a public address.

@@ -105,7 +105,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Login:     n.login,
 	})
 	if l := n.listeners.XMPP(); l != nil {
-		n.chat = c2s.NewServer(l, c2s.Config{
+		n.chat = c2s.NewServer(n.settings.GateListener(l), c2s.Config{
 			Domain: n.cfg.Domain, TLS: n.certs.STARTTLS(), Login: n.login, Router: router, Limits: n.streams.Limits(), Admit: n.streams.Admit, Log: n.log,
 		})
 	}
@@ -176,7 +176,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 		RecoverMedia: func(ctx context.Context) { media.Recover(ctx, n.rooms, n.log) },
 		ResetConns:   n.listeners.ResetConns,
 	}
-	if hasPublicDomain(&n.cfg) && n.dns == nil {
+	if n.cfg.Given("domain") && hasPublicDomain(&n.cfg) && n.dns == nil {
 		watcher.Domain = n.cfg.Domain
 	}
 	n.discovery = discovery.NewWatcher(watcher)
@@ -212,16 +212,16 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	})
 
 	n.machine = machine.New(n.folder.Probe, n.log)
-	reporter := status.Reporter{Name: n.name, Region: n.cfg.Region, Version: Version, Secrets: n.secrets, Rooms: n.rooms}
+	reporter := status.Reporter{Name: n.name, Region: n.cfg.Region, Version: Version, Secrets: n.secrets, Settings: n.settings, Rooms: n.rooms}
 	sources := metrics.Sources{
 		Node: string(n.name), Region: n.cfg.Region, Version: Version,
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Streams: n.streams.Stats, Channels: n.channels.Stats,
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
-		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(),
+		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(), Settings: n.settings.Status,
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,
-		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Admin: n.cfg.Admin, Log: n.log,
+		HTTPSPort: httpsPort, TURN: n.relay.Ports(), ClusterSettings: n.settings, Admin: n.cfg.Admin, Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State, Secrets: n.secretFacts,
 		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,
@@ -246,13 +246,14 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Host:    n.cfg.Admin.Host,
 		Version: Version,
 		Metrics: metrics.NewRegistry(sources),
-		Health:  web.HealthHandler(n.failure.get),
+		Health:  web.HealthHandler(n.health),
 		Cluster: reporter.Cluster,
 		Rooms:   reporter.RoomList,
 		Drain:   n.drainer.Drain,
 		Doctor:  facts.Examine,
 		Log:     n.log,
 
+		Settings: n.settings,
 		Operator: n.operator.Load(),
 		Archive:  operator.Recordings{Domain: n.cfg.Domain, Archive: n.recordings},
 	}

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -103,3 +104,35 @@ func (s Stranger) MeetAgain(ctx context.Context) (Answer, error) {
 		}
 	}
 }
+
+// Census asks every address of every seed, and returns the answers, this node's own included. The error joins those that
+// are missing.
+func (s Stranger) Census(ctx context.Context) ([]Answer, error) {
+	seeds, err := parseSeeds(s.Join)
+	var answers []Answer
+	var mu sync.Mutex
+	var wait sync.WaitGroup
+	note := func(a Answer, failure error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if err = errors.Join(err, failure); failure == nil {
+			answers = append(answers, a)
+		}
+	}
+	for _, one := range seeds {
+		wait.Go(func() {
+			found, err := one.resolve(ctx, s.Resolver)
+			if len(found) == 0 {
+				note(Answer{}, cmp.Or(err, errors.New(one.text+" has no usable address")))
+			}
+			for _, addr := range found {
+				wait.Go(func() { note(Ask(ctx, s.Network, s.Keyring.Primary(), addr, Question{From: s.Name})) })
+			}
+		})
+	}
+	wait.Wait()
+	return answers, err
+}
+
+// KnowsMembers reports whether the node remembers members from an earlier run.
+func (s Stranger) KnowsMembers() bool { return len(recall(s.Folder, s.Log).places()) > 0 }

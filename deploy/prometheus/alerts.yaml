@@ -136,12 +136,33 @@ groups:
           summary: The nodes have been running {{ $value }} different versions for a day
           description: Mixed versions are intended only for the duration of an upgrade. Upgrade the remaining nodes.
       - alert: AtollDrainsForLong
-        expr: atoll_draining{job="atoll"} == 1
+        expr: atoll_draining{job="atoll"} == 1 unless atoll_settings_version{job="atoll"} == 0
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has been draining for 10 minutes and has not exited"
           description: A drain normally ends within a minute. Check the log of the node, then restart it.
+      - alert: AtollNoSettings
+        expr: atoll_settings_version{job="atoll"} == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} serves nobody, because it lacks the settings of its cluster"
+          description: Run atoll doctor at that node.
+      - alert: AtollSettingsNotInEffect
+        expr: atoll_settings_problem{job="atoll"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its settings file or the settings of its cluster"
+          description: atoll status names the problem.
+      - alert: AtollOwnAccessRule
+        expr: atoll_settings_own_access_rule{job="atoll"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Node {{ $labels.node }} differs from its cluster in {{ $labels.key }}"
+          description: The rule applies at that node alone. Publish it with atoll settings apply, or delete it there.
       - alert: AtollRecordingsNotStored
         expr: atoll_recordings_oldest_waiting_seconds{job="atoll"} > 900
         for: 5m

@@ -273,3 +273,31 @@ tests:
             exp_annotations:
               summary: eu cannot record
               description: The disk of its data folder is nearly full or does not answer. Meetings are not affected.
+  - name: a node that departs from the cluster's settings
+    interval: 1m
+    input_series:
+      - {series: 'atoll_settings_version{job="atoll",instance="eu"}', values: 0x10}
+      - {series: 'atoll_settings_problem{job="atoll",instance="eu"}', values: 1x10}
+      - {series: 'atoll_settings_own_access_rule{job="atoll",instance="eu",node="abc",key="login.rooms"}', values: 1x10}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: AtollNoSettings
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu serves nobody, because it lacks the settings of its cluster
+              description: Run atoll doctor at that node.
+      - eval_time: 8m
+        alertname: AtollSettingsNotInEffect
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu cannot use its settings file or the settings of its cluster
+              description: atoll status names the problem.
+      - eval_time: 8m
+        alertname: AtollOwnAccessRule
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu, node: abc, key: login.rooms}
+            exp_annotations:
+              summary: Node abc differs from its cluster in login.rooms
+              description: The rule applies at that node alone. Publish it with atoll settings apply, or delete it there.

@@ -5,7 +5,7 @@ package config
 func AccountsPath(file, fallback string, environ []string) (string, error) {
 	home := lookup(environ, "HOME")
 	login, given, err := peek("login", file, fallback, environ)
-	if !given {
+	if s, _ := find("login"); !given || s.isCleared(login.values) {
 		return "", err
 	}
 	fields, err := sectionFields(login.values[len(login.values)-1], "keys such as accounts below it")

@@ -36,7 +36,7 @@ func (c *Config) checkACME(bad map[string]bool, report report) {
 	c.checkACMEOptions(bad, report)
 	switch {
 	case c.ACME == "":
-	case c.Domain == localhost && len(c.Join) == 0 && !bad["domain"]:
+	case c.Domain == localhost && !c.inherits && !bad["domain"]:
 		report("acme", "no CA issues a certificate for localhost", "--domain NAME as well")
 	case c.TLSCert != "":
 		report("acme", "--tls-cert is also set", "one of them")
@@ -84,12 +84,13 @@ func parseIdentifier(text string) (string, error) {
 // checkACMEOptions validates the options against --acme and reads their files.
 func (c *Config) checkACMEOptions(bad map[string]bool, report report) {
 	for _, name := range []string{"acme-email", "acme-profile", "acme-eab-id", "acme-eab-key-file", "acme-ca-file"} {
-		if c.Given(name) && c.ACME == "" && !bad["acme"] {
+		if c.Given(name) && c.ACME == "" && !c.inherits && !bad["acme"] {
 			c.Warnings = append(c.Warnings, c.where(name)+": not used, --acme is off")
 		}
 	}
 	o := &c.ACMEOptions
 	switch id, key := c.Given("acme-eab-id"), c.Given("acme-eab-key-file"); {
+	case c.inherits:
 	case id && !key:
 		report("acme-eab-id", "the key identifier has no key", "--acme-eab-key-file as well")
 	case key && !id:

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -64,10 +63,10 @@ type listener struct {
 }
 
 func (c *Config) checkListeners(bad map[string]bool, report report) {
-	if len(c.DNS) > 0 && c.Domain == localhost && len(c.Join) == 0 && !bad["domain"] {
+	if len(c.DNS) > 0 && c.Domain == localhost && !c.inherits && !bad["domain"] {
 		report("dns", "the DNS server needs a domain", "--domain NAME as well")
 	}
-	if c.Records != "" && c.Domain == localhost && len(c.Join) == 0 && !bad["domain"] {
+	if c.Records != "" && c.Domain == localhost && !c.inherits && !bad["domain"] {
 		report("records", "the records need a domain", "--domain NAME as well")
 	}
 	if c.Mesh.Off && len(c.Join) > 0 {
@@ -167,23 +166,17 @@ func (c *Config) takeSecret(name, text string, report report) {
 	c.Secret, c.otherSecrets, c.secretText = secrets[0], secrets[1:], ""
 }
 
-// readable reports a configured file that cannot be read, and otherwise returns its first 64 KB.
+// readable reports a configured file that cannot be read, and otherwise returns its first megabyte.
 func (c *Config) readable(name, path string, report report) ([]byte, bool) {
 	if path == "" {
 		return nil, false
 	}
-	file, err := os.Open(path)
+	contents, err := c.readOnce(path)
 	if err != nil {
 		report(name, err.Error(), "a readable file")
 		return nil, false
 	}
-	defer func() { _ = file.Close() }()
-	c.warnIfServiceCannotRead(name, file)
-	contents, err := io.ReadAll(io.LimitReader(file, 1<<16))
-	if err != nil {
-		report(name, err.Error(), "a readable file")
-		return nil, false
-	}
+	c.warnIfServiceCannotRead(name, path)
 	return contents, true
 }
 

@@ -55,8 +55,8 @@ func TestClientSection(t *testing.T) {
 		t.Errorf("%v: %s", err, printed.String())
 	}
 	environ, err := load(nil, append([]string{"ATOLL_CLIENT=" + got.text}, home...), false)
-	if err != nil || environ.Client.Title != got.Title || len(c.Changed(&again)) > 1 {
-		t.Errorf("%v, %+v, changed %q", err, environ.Client, c.Changed(&again))
+	if err != nil || environ.Client.Title != got.Title || len(c.Source().Values.Replacing(again.Source().Values)) > 0 {
+		t.Errorf("%v, %+v, changed %q", err, environ.Client, c.Source().Values.Replacing(again.Source().Values).Keys())
 	}
 }
 

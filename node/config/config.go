@@ -14,6 +14,12 @@
 // spaces where YAML requires plain ones. Quotes and spaces around a value are removed, and the cluster secret is
 // case-insensitive.
 //
+// # Scopes
+//
+// A setting is the node's or the cluster's. [Load] returns only what this node was given. [Config.Source] has the cluster
+// settings among that, and [Resolve] turns the cluster's values and a node's overrides into those in force. A node that
+// joins, or has run before, may be given a setting without those that it depends on, because the cluster may have them.
+//
 // # Problems
 //
 // [Load] reports every [Problem] at once: where the value was given, what is wrong, and what would be valid. It finds
@@ -32,6 +38,7 @@ package config
 
 import (
 	"log/slog"
+	"maps"
 	"net/netip"
 	"net/url"
 	"os"
@@ -95,7 +102,8 @@ type Config struct {
 	service                *service // the service user, who cannot read all that root can; nil: the current user runs the node
 	secretFile, secretText string
 	otherSecrets           []identity.Secret
-	fileContents           []byte
+	inputs                 *inputs
+	inherits               bool              // the cluster may have the settings that others depend on
 	given                  map[string]string // by setting: where it was given, "" for a default
 }
 
@@ -110,7 +118,7 @@ func (c *Config) Given(name string) bool { return c.given[name] != "" }
 
 // Default returns the default configuration, without a data folder.
 func Default() Config {
-	c := Config{given: map[string]string{}}
+	c := Config{given: map[string]string{}, inputs: &inputs{pipes: map[string][]byte{}}}
 	for _, s := range settings {
 		if s.defaultValue != "" {
 			if problems := s.set(&c, []string{s.defaultValue}); problems != nil {
@@ -146,6 +154,8 @@ type loader struct {
 	root       bool
 	inspecting bool // see Inspect
 	service    *service
+	earlier    *inputs // of the configuration that is being reloaded
+	keepsFile  bool    // the settings file is taken from earlier
 }
 
 func (r loader) read(args, environ []string) (Config, error) {
@@ -154,6 +164,10 @@ func (r loader) read(args, environ []string) (Config, error) {
 	var file assignments
 	c := Default()
 	c.home, c.service = lookup(environ, "HOME"), r.service
+	c.inputs.root, c.inputs.args, c.inputs.environ = r.root, args, environ
+	if r.earlier != nil {
+		maps.Copy(c.inputs.pipes, r.earlier.pipes)
+	}
 	c.Warnings = unknownVariables(environ)
 	if a, ok := pick("config", flags, variables); ok {
 		name, err := parsePath(plain.Value(a.values[len(a.values)-1]), c.home)
@@ -162,9 +176,13 @@ func (r loader) read(args, environ []string) (Config, error) {
 		} else {
 			var more Problems
 			c.File = name
-			c.fileContents, more = readFile(name)
+			if r.keepsFile {
+				c.inputs.file = r.earlier.file
+			} else {
+				c.inputs.file, more = c.readFile(name)
+			}
 			if more == nil {
-				file, more = readYAML(filepath.Base(name), c.fileContents)
+				file, more = readYAML(filepath.Base(name), c.inputs.file)
 			}
 			problems = append(problems, more...)
 			for _, s := range settings {
@@ -177,7 +195,7 @@ func (r loader) read(args, environ []string) (Config, error) {
 	bad := map[string]bool{}
 	for _, s := range settings {
 		a, ok := pick(s.name, flags, variables, file)
-		if !ok {
+		if !ok || s.isCleared(s.split(a.values)) {
 			continue
 		}
 		c.given[s.name] = a.where
@@ -187,8 +205,13 @@ func (r loader) read(args, environ []string) (Config, error) {
 		}
 	}
 	c.derive(r.root, environ)
+	_, err := os.Stat(filepath.Join(c.Data, StateFile))
+	c.inherits = len(c.Join) > 0 || err == nil
 	c.warnIfLoginIsBlank(environ)
 	problems = append(problems, c.check(bad, r.inspecting)...)
+	if len(problems) == 0 {
+		problems = c.readSource(flags, variables, file)
+	}
 	if len(problems) > 0 {
 		return Config{}, problems
 	}

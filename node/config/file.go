@@ -3,8 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"strings"
 	"unicode"
@@ -17,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/portable"
 )
 
 // maxFileBytes is far more than all settings together need.
@@ -46,13 +45,8 @@ func plainSpaces(text string) string {
 }
 
 // readFile reads the file that --config names.
-func readFile(path string) ([]byte, Problems) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a readable YAML file"}}
-	}
-	defer func() { _ = file.Close() }()
-	text, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+func (c *Config) readFile(path string) ([]byte, Problems) {
+	text, err := c.readOnce(path)
 	if err != nil {
 		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a readable YAML file"}}
 	}
@@ -131,6 +125,9 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 	if !ok {
 		return Problems{{Where: where, What: "the key is not text", Want: "the name of a flag without its --"}}
 	}
+	if key == localSection {
+		return a.readLocal(file, pair)
+	}
 	setting, ok := find(key)
 	if !ok {
 		return Problems{{Where: where, What: "unknown setting " + quote(key), Want: suggestion("", key, "the name of a flag without its --")}}
@@ -181,10 +178,36 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 		}
 		values = append(values, text)
 	}
-	if len(values) > 0 {
+	if len(values) > 0 || setting.scope != scopeNode { // [] empties a list of the cluster
 		a[key] = assignment{where: where, values: values}
 	}
 	return nil
+}
+
+// readLocal parses the section local. Its cluster settings get the section's name as a prefix.
+func (a assignments) readLocal(file string, section *ast.MappingValueNode) (problems Problems) {
+	below, ok := pairs(section.Value)
+	if _, isEmpty := section.Value.(*ast.NullNode); !ok && !isEmpty {
+		return Problems{{Where: position(file, section.Key) + ": " + localSection, What: "not a section", Want: "settings below it"}}
+	}
+	local := assignments{}
+	for _, pair := range below {
+		if key, _ := scalar(pair.Key); key == localSection || key == portable.Domain {
+			problems = append(problems, Problem{Where: position(file, pair.Key) + ": " + key, What: "it cannot be local", Want: "it at the top level"})
+			continue
+		}
+		problems = append(problems, local.read(file, pair)...)
+	}
+	for key, value := range local {
+		if s, _ := find(key); s.scope != scopeNode {
+			key = localSection + "." + key
+		}
+		if _, duplicate := a[key]; duplicate {
+			problems = append(problems, Problem{Where: value.where, What: "given twice", Want: "one of them"})
+		}
+		a[key] = value
+	}
+	return problems
 }
 
 func pairs(body ast.Node) ([]*ast.MappingValueNode, bool) {

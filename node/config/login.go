@@ -24,7 +24,8 @@ type Login struct {
 	OwnRules  *rights.Rules // of this node, which must grant a right too; nil: none; empty: the defaults
 	Warnings  []string      // about doubtful values; [Config.Warnings] has them too
 
-	text string // as JSON
+	text                string // as JSON
+	hasMethod, hasRules bool
 }
 
 // Tokens configures one JWT issuer. Exactly one of the four key sources is set.
@@ -91,9 +92,8 @@ func readLogin(s *section) Login {
 		s.warn("rooms", "the list has no rule, so every user may open, enter and moderate every room; write a rule or remove the key")
 	}
 	s.rejectUnknown()
-	if l.Accounts == "" && len(l.Tokens) == 0 && len(directories) == 0 && len(l.OpenID) == 0 && len(*s.errs) == 0 {
-		*s.errs = append(*s.errs, invalid("nobody can log in", "tokens, accounts, directory or openid below it"))
-	}
+	l.hasRules = s.values["rooms"] != nil
+	l.hasMethod = l.Accounts != "" || len(l.Tokens) > 0 || len(directories) > 0 || len(l.OpenID) > 0
 	return l
 }
 
@@ -169,8 +169,16 @@ func (c *Config) warnIfLoginIsBlank(environ []string) {
 	}
 }
 
+// checkLoginMethods reports a section without a method, unless it adds rules to the methods of a cluster.
+func (c *Config) checkLoginMethods(report report) {
+	if c.Login.On && !c.Login.hasMethod && (!c.inherits || !c.Login.hasRules) {
+		report("login", "nobody can log in", "tokens, accounts, directory or openid below it")
+	}
+}
+
 // checkLogin reports files that cannot be read, and rules that are unreachable.
 func (c *Config) checkLogin(report report) {
+	c.checkLoginMethods(report)
 	for _, warning := range c.Login.Warnings {
 		c.Warnings = append(c.Warnings, c.where("login")+": "+warning)
 	}

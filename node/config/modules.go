@@ -33,6 +33,7 @@ func moduleSettings(modules *module.List) []setting {
 		}
 		rows = append(rows, setting{
 			name: s.Name, placeholder: s.Placeholder, defaultValue: s.Default, help: s.Help, isList: s.List, accessor: accessor{set: set, get: get},
+			scope: scopeAccess, stricter: s.Stricter,
 		})
 	}
 	return rows

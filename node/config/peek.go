@@ -42,7 +42,8 @@ func peek(name, file, fallback string, environ []string) (a assignment, given bo
 	if err != nil {
 		return a, false, err
 	}
-	contents, problems := readFile(path)
+	c := Default()
+	contents, problems := c.readFile(path)
 	if problems != nil {
 		return a, false, problems
 	}

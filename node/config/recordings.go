@@ -146,14 +146,7 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 			report("recordings", err.Error(), "a folder")
 		}
 	}
-	if r.Store.Off() && !bad["recordings"] {
-		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime")
-		for _, rule := range []module.Setting{module.SettingRecord, module.SettingRecordRequired} {
-			if c.Modules.Get(rule) != "" {
-				report(rule.Name, "recordings need a store", "--recordings FOLDER as well")
-			}
-		}
-	}
+	c.checkRecordRules(bad, report)
 	switch {
 	case bad["ffmpeg"]:
 	case c.FFmpeg != "":
@@ -165,13 +158,25 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 	}
 }
 
+func (c *Config) checkRecordRules(bad map[string]bool, report report) {
+	if c.Recordings.Store.Off() && !c.inherits && !bad["recordings"] {
+		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime")
+		for _, rule := range []module.Setting{module.SettingRecord, module.SettingRecordRequired} {
+			if c.Modules.Get(rule) != "" {
+				report(rule.Name, "recordings need a store", "--recordings FOLDER as well")
+			}
+		}
+	}
+}
+
 func (c *Config) checkS3(bad map[string]bool, report report) {
 	const access, inline, inFile = "recordings-s3-access-key", "recordings-s3-secret-key", "recordings-s3-secret-key-file"
 	store, s := c.Recordings.Store, &c.Recordings.S3
 	id, name, secret := s.accessText, inline, s.secretText
 	s.accessText, s.secretText = "", ""
+	hasCredentials := c.Given(access) && (c.Given(inline) || c.Given(inFile))
 	switch {
-	case bad["recordings"]:
+	case bad["recordings"], c.inherits && (store.Off() || !hasCredentials):
 		return
 	case store.Endpoint == "":
 		c.warnUnused("--recordings is not an S3 URL", "recordings-s3-region", access, inline, inFile)
@@ -179,7 +184,7 @@ func (c *Config) checkS3(bad map[string]bool, report report) {
 	case c.Given(inline) && c.Given(inFile):
 		report(inline, "--"+inFile+" is also set", "one of them")
 		return
-	case !c.Given(access) || !c.Given(inline) && !c.Given(inFile):
+	case !hasCredentials:
 		report("recordings", "S3 needs credentials", "--"+access+" and --"+inFile+" as well")
 		return
 	case c.Given(inFile):

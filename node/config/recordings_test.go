@@ -80,11 +80,6 @@ func TestS3CredentialsAreReadAndNeverShown(t *testing.T) {
 		if strings.Contains(shown.String(), id) || strings.Contains(shown.String(), secret) {
 			t.Errorf("%q shows a credential:\n%s", given, &shown)
 		}
-		other := c
-		other.Recordings.S3.AccessKey, other.Recordings.S3.SecretKey = HMACKey("a"), HMACKey("b")
-		if changed := c.Changed(&other); !slices.Equal(changed, []string{"recordings-s3-access-key", "recordings-s3-secret-key"}) {
-			t.Errorf("changed: %q", changed)
-		}
 	}
 }
 

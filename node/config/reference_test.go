@@ -65,10 +65,13 @@ the systemd service uses ´/etc/atoll/atoll.yaml´. ´atoll check --print´ show
 
 The column Reload says what a running node applies within ten seconds, or at once on SIGHUP. "yes" is a new value in the
 settings file. "contents" is a change inside the named file, but not a new path. "no" needs a restart.
-[one-server.md](one-server.md#reloading) lists the changes that wait for a restart for safety.
 
-| YAML key | Flag | Environment variable | Default | Reload | Meaning |
-|---|---|---|---|---|---|
+The column Scope says whose a setting is. A node's setting stays at that node. A [cluster setting](cluster-settings.md) is set
+at one node and reaches all, with the files that it names. Below ´local:´ in the file it applies to that node alone: in place of
+the cluster's value, or for an access rule in addition to it.
+
+| YAML key | Flag | Environment variable | Default | Scope | Reload | Meaning |
+|---|---|---|---|---|---|---|
 `
 
 func referencePage() string {
@@ -88,8 +91,9 @@ func referencePage() string {
 		if s.defaultValue != "" {
 			value = code(s.defaultValue)
 		}
-		reload := map[reloadMode]string{reloadNever: "no", reloadValue: "yes", reloadContents: "contents"}[s.reload]
-		row(key, code(s.usage()), code(variable(s.name)), cmp.Or(markCode(s.defaultHelp), value), reload, markCode(s.help))
+		reload := map[reloadMode]string{reloadNever: "no", reloadValue: "yes", reloadContents: "contents"}[s.reloads()]
+		owner := map[scope]string{scopeNode: "node", scopeCluster: "cluster", scopeAccess: "cluster, access"}[s.scope]
+		row(key, code(s.usage()), code(variable(s.name)), cmp.Or(markCode(s.defaultHelp), value), owner, reload, markCode(s.help))
 	}
 	for _, doc := range sectionDocs() {
 		level := strings.Repeat("#", 2+strings.Count(doc.path, "."))

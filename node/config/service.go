@@ -30,15 +30,15 @@ func installedService(name string) *service {
 }
 
 // warnIfServiceCannotRead warns root, who can read everything, of a file that the service cannot read.
-func (c *Config) warnIfServiceCannotRead(name string, file *os.File) {
+func (c *Config) warnIfServiceCannotRead(name, path string) {
 	if c.service == nil || name == "secret-file" { // the unit passes this one as a credential
 		return
 	}
-	if folder := c.service.blockedFolder(file.Name()); folder != "" {
+	if folder := c.service.blockedFolder(path); folder != "" {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the service cannot read %s, because it may not enter %s: install -o %s -m 600 %[2]s /etc/atoll/",
-			c.where(name), file.Name(), folder, c.service.name))
-	} else if !c.service.may(file.Name(), mayRead) {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the service cannot read %s: chown %s %[2]s", c.where(name), file.Name(), c.service.name))
+			c.where(name), path, folder, c.service.name))
+	} else if !c.service.may(path, mayRead) {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the service cannot read %s: chown %s %[2]s", c.where(name), path, c.service.name))
 	}
 }
 

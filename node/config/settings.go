@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/portable"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
@@ -20,7 +21,10 @@ type setting struct {
 	// isSection marks a setting that has nested keys in the file, and is JSON elsewhere.
 	isSection bool
 	isSecret  bool // never printed
-	reload    reloadMode
+	scope     scope
+	reload    reloadMode // of a node's setting
+	// stricter returns the value that restricts what either of two values does.
+	stricter func(a, b string) string
 	accessor
 }
 
@@ -29,14 +33,16 @@ type reloadMode int
 
 const (
 	reloadNever    reloadMode = iota // a change needs a restart
-	reloadValue                      // the value, by node/cmd/atoll's reloader
+	reloadValue                      // the value
 	reloadContents                   // the contents of the file that it names, but not its path
 )
 
-// Reloadable reports whether a running node applies a new value of a setting.
-func Reloadable(name string) bool {
-	s, _ := find(name)
-	return s.reload == reloadValue
+// reloads returns which changes of the setting a running node applies.
+func (s setting) reloads() reloadMode {
+	if s.scope != scopeNode && s.name != portable.Domain {
+		return reloadValue
+	}
+	return s.reload
 }
 
 // accessor parses a setting into a Config, and formats it again.
@@ -148,31 +154,31 @@ var settings = append([]setting{
 		help:     "private key of --tls-cert, in PEM",
 		accessor: pathValue(func(c *Config) *string { return &c.TLSKey }),
 	}, {
-		name: "acme", placeholder: "off|letsencrypt|URL", defaultHelp: "off",
+		name: "acme", placeholder: "off|letsencrypt|URL", defaultHelp: "off", scope: scopeCluster,
 		help:     "ACME CA that issues the certificate of --domain for all nodes; accepts the CA's terms",
 		accessor: single(func(c *Config) *string { return &c.ACME }, parseACMEDirectory),
 	}, {
-		name: "acme-email", placeholder: "ADDRESS",
+		name: "acme-email", placeholder: "ADDRESS", scope: scopeCluster,
 		help:     "contact email address of the ACME account",
 		accessor: single(func(c *Config) *string { return &c.ACMEOptions.Email }, parseEmail),
 	}, {
-		name: "acme-profile", placeholder: "NAME", defaultHelp: "chosen by the CA",
+		name: "acme-profile", placeholder: "NAME", defaultHelp: "chosen by the CA", scope: scopeCluster,
 		help:     "certificate profile, one of those that the CA offers",
 		accessor: single(func(c *Config) *string { return &c.ACMEOptions.Profile }, parseIdentifier),
 	}, {
-		name: "acme-eab-id", placeholder: "ID",
+		name: "acme-eab-id", placeholder: "ID", scope: scopeCluster,
 		help:     "key identifier for External Account Binding (EAB), assigned by the CA",
 		accessor: single(func(c *Config) *string { return &c.ACMEOptions.EABID }, parseIdentifier),
 	}, {
-		name: "acme-eab-key-file", placeholder: filePlaceholder,
+		name: "acme-eab-key-file", placeholder: filePlaceholder, scope: scopeCluster,
 		help:     "file with the HMAC key of --acme-eab-id",
 		accessor: pathValue(func(c *Config) *string { return &c.ACMEOptions.eabKeyFile }),
 	}, {
-		name: "acme-ca-file", placeholder: filePlaceholder, defaultHelp: "the system's roots",
+		name: "acme-ca-file", placeholder: filePlaceholder, defaultHelp: "the system's roots", scope: scopeCluster,
 		help:     "root certificate for verifying the directory URL of a private CA",
 		accessor: pathValue(func(c *Config) *string { return &c.ACMEOptions.caFile }),
 	}, {
-		name: "domain", placeholder: "NAME", defaultValue: localhost,
+		name: "domain", placeholder: "NAME", defaultValue: localhost, scope: scopeCluster,
 		help:     "public host name of the cluster, also its XMPP domain",
 		accessor: single(func(c *Config) *string { return &c.Domain }, ParseDomain),
 	}, {
@@ -188,11 +194,11 @@ var settings = append([]setting{
 		help:     "GeoIP database in MaxMind DB (mmdb) format",
 		accessor: pathValue(func(c *Config) *string { return &c.GeoIP }),
 	}, {
-		name: "origins", placeholder: "URL", defaultHelp: "the domain and its nodes", isList: true, reload: reloadValue,
+		name: "origins", placeholder: "URL", defaultHelp: "the domain and its nodes", isList: true, scope: scopeCluster,
 		help:     "web origins that may open WebSockets and make cross-origin requests (CORS)",
 		accessor: list(func(c *Config) *[]Origin { return &c.Origins }, ParseOrigin),
 	}, {
-		name: "embed", placeholder: "URL", defaultHelp: "none", isList: true, reload: reloadValue,
+		name: "embed", placeholder: "URL", defaultHelp: "none", isList: true, scope: scopeCluster,
 		help:     "web origins that may embed meetings in a frame and control them",
 		accessor: list(func(c *Config) *[]Origin { return &c.Embed }, ParseOrigin),
 	}, {
@@ -264,15 +270,15 @@ var settings = append([]setting{
 		help:     "data folder for the node's key, certificates and last known cluster members",
 		accessor: pathValue(func(c *Config) *string { return &c.Data }),
 	}, {
-		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true, reload: reloadValue,
+		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true, scope: scopeAccess,
 		help:     "login methods, and rules for who may open, moderate and enter rooms (see deploy/login.md)",
 		accessor: loginSetting,
 	}, {
-		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true, reload: reloadValue,
+		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true, scope: scopeAccess,
 		help:     "rules that keep rooms and tenants on the nodes of certain regions (see deploy/regions.md)",
 		accessor: regionsSetting,
 	}, {
-		name: "client", placeholder: "JSON", defaultHelp: "no branding", isSection: true,
+		name: "client", placeholder: "JSON", defaultHelp: "no branding", isSection: true, scope: scopeCluster,
 		help:     "title, logo, colours and links of the page; keys for config.js (see deploy/branding.md)",
 		accessor: clientSetting,
 	}, {
@@ -280,47 +286,47 @@ var settings = append([]setting{
 		help:     "folder with another page, such as an unpacked jitsi-meet build (see deploy/jitsi-meet.md)",
 		accessor: pathValue(func(c *Config) *string { return &c.Web }),
 	}, {
-		name: "webhook-url", placeholder: "URL", defaultHelp: "off",
+		name: "webhook-url", placeholder: "URL", defaultHelp: "off", scope: scopeCluster,
 		help:     "receiver of signed events about rooms and participants (see deploy/webhooks.md)",
 		accessor: single(func(c *Config) **url.URL { return &c.Webhook.URL }, parseWebhookURL),
 	}, {
-		name: "webhook-secret-file", placeholder: filePlaceholder,
+		name: "webhook-secret-file", placeholder: filePlaceholder, scope: scopeCluster,
 		help:     "file with the secret that signs webhooks",
 		accessor: pathValue(func(c *Config) *string { return &c.Webhook.secretFile }),
 	}, {
-		name: "webhook-secret", placeholder: "SECRET", isSecret: true,
+		name: "webhook-secret", placeholder: "SECRET", isSecret: true, scope: scopeCluster,
 		help:     "the webhook secret itself; as a flag it is visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.Webhook.secretText }, parseText),
 	}, {
-		name: "recordings", placeholder: "FOLDER|URL", defaultHelp: "off",
+		name: "recordings", placeholder: "FOLDER|URL", defaultHelp: "off", scope: scopeCluster,
 		help:     "folder, or S3 URL (https://host/bucket/prefix), for recordings (see deploy/recordings.md)",
 		accessor: storeSetting,
 	}, {
-		name: "recordings-s3-region", placeholder: "NAME", defaultHelp: "the service is asked",
+		name: "recordings-s3-region", placeholder: "NAME", defaultHelp: "the service is asked", scope: scopeCluster,
 		help:     "region of the S3 bucket",
 		accessor: single(func(c *Config) *string { return &c.Recordings.S3.Region }, parseRegion),
 	}, {
-		name: "recordings-s3-access-key", placeholder: "ID", isSecret: true,
+		name: "recordings-s3-access-key", placeholder: "ID", isSecret: true, scope: scopeCluster,
 		help:     "access key ID for S3",
 		accessor: single(func(c *Config) *string { return &c.Recordings.S3.accessText }, parseText),
 	}, {
-		name: "recordings-s3-secret-key-file", placeholder: filePlaceholder,
+		name: "recordings-s3-secret-key-file", placeholder: filePlaceholder, scope: scopeCluster,
 		help:     "file with the secret access key for S3",
 		accessor: pathValue(func(c *Config) *string { return &c.Recordings.S3.secretFile }),
 	}, {
-		name: "recordings-s3-secret-key", placeholder: "SECRET", isSecret: true,
+		name: "recordings-s3-secret-key", placeholder: "SECRET", isSecret: true, scope: scopeCluster,
 		help:     "the secret access key itself; as a flag it is visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.Recordings.S3.secretText }, parseText),
 	}, {
-		name: "recordings-max-age", placeholder: "PERIOD", defaultValue: "off",
+		name: "recordings-max-age", placeholder: "PERIOD", defaultValue: "off", scope: scopeCluster,
 		help:     "age at which a recording is deleted, such as 30d",
 		accessor: single(func(c *Config) *Period { return &c.Recordings.MaxAge }, parsePeriod),
 	}, {
-		name: "recordings-max-size", placeholder: "SIZE", defaultValue: "off",
+		name: "recordings-max-size", placeholder: "SIZE", defaultValue: "off", scope: scopeCluster,
 		help:     "size of the store above which the oldest recordings are deleted, such as 500GB",
 		accessor: single(func(c *Config) *Size { return &c.Recordings.MaxSize }, parseSize),
 	}, {
-		name: "recordings-link-lifetime", placeholder: "PERIOD", defaultValue: "7d",
+		name: "recordings-link-lifetime", placeholder: "PERIOD", defaultValue: "7d", scope: scopeCluster,
 		help:     "how long a link to a recording is valid",
 		accessor: single(func(c *Config) *Period { return &c.Recordings.LinkLifetime }, parseLinkLifetime),
 	}, {
@@ -328,11 +334,11 @@ var settings = append([]setting{
 		help:     "ffmpeg program with libx264, for MP4 downloads and live streams",
 		accessor: ffmpegSetting,
 	}, {
-		name: "stream-hosts", placeholder: "HOST[:PORT]", defaultHelp: "none", isList: true,
+		name: "stream-hosts", placeholder: "HOST[:PORT]", defaultHelp: "none", isList: true, scope: scopeCluster,
 		help:     "RTMP and RTMPS servers that meetings may be streamed to; needs --ffmpeg",
 		accessor: hostList(func(c *Config) *[]string { return &c.StreamHosts }, parseStreamHost),
 	}, {
-		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000",
+		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000", scope: scopeCluster,
 		help:     "viewers of all broadcasts that this node serves at once (see deploy/broadcasts.md)",
 		accessor: single(func(c *Config) *int { return &c.MaxViewers }, parseViewers),
 	}, {

@@ -1,11 +1,13 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/portable"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
@@ -17,37 +19,89 @@ var harmlessKeys = []string{
 // endMarkerHint is the remedy for a change that looks like a truncated file.
 const endMarkerHint = `; if the file is complete, end it with the line "..."`
 
-// FileText returns the text of the settings file as it was loaded.
-func (c *Config) FileText() string {
-	text, _ := plain.Text(c.fileContents) // it was loaded, so it is text
-	return text
+// Truncation returns why the file of next may be cut off, or "". Truncated YAML is usually still valid, and a value that
+// has lost its end may admit more users. So a file must be known to be complete before it may shorten its last value or
+// drop an override: it has an end marker, or still ends like the earlier one. Own has the keys of the overrides.
+//
+// If the file is harmless but may still be growing, the earlier text remains the baseline for the next call.
+func Truncation(earlier, next portable.Source, own []string) (why, baseline string) {
+	before, after := settingLines(earlier.Text), settingLines(next.Text)
+	switch {
+	case !next.HasFile, len(before) == 0, hasEndMarker(next.Text), sameEnding(earlier.Text, next.Text):
+		return "", next.Text
+	case len(after) == 0:
+		return "the settings file is empty" + endMarkerHint, ""
+	}
+	last := after[len(after)-1]
+	unterminated := strings.HasSuffix(earlier.Text, "\n") && !strings.HasSuffix(next.Text, "\n")
+	lostEnd := count(after, before[len(before)-1]) < count(before, before[len(before)-1])
+	endsEarly := lostEnd && (unterminated || slices.Contains(before, last))
+	switch {
+	case endsInMidLine(earlier.Text, next.Text), strings.HasSuffix(last, ":") && lostEnd,
+		endsEarly && !slices.Contains(before, last) && len(after) < len(before):
+		why = "the last line is incomplete"
+	case endsEarly:
+		why = cmp.Or(loosened(earlier, next), shortened(earlier, next, own))
+	default:
+		why = loosened(earlier, next)
+	}
+	switch {
+	case why != "":
+		return why + endMarkerHint, ""
+	case endsEarly && len(after) < len(before):
+		return "", earlier.Text
+	}
+	return "", next.Text
 }
 
-// DeferredChanges returns the settings that a running node must not take from next, each with the reason. Truncated
-// YAML is usually still valid, and missing keys fall back to defaults that admit more users. So next may never turn
-// login off, and it may widen access by omitting something only if its file is known to be complete: it has an end
-// marker, or still ends like the earlier text.
-func (c *Config) DeferredChanges(next *Config, earlier string) map[string]string {
-	deferred := map[string]string{}
-	switch text := next.FileText(); {
-	case hasEndMarker(text):
-	case endsInMidLine(earlier, text):
-		deferred["login"] = "the last line is incomplete" + endMarkerHint
-		deferred["regions"] = deferred["login"]
-	case !sameEnding(earlier, text):
-		if why := c.Login.loosenedBy(next.Login); why != "" {
-			deferred["login"] = why + endMarkerHint
-		}
-		for _, rule := range c.Regions.Rules {
-			if _, bound := next.Regions.Rules.Match(rule.Pattern); !bound {
-				deferred["regions"] = quote(rule.Pattern) + " is bound to no region" + endMarkerHint
+func count(lines []string, line string) int {
+	return len(slices.DeleteFunc(slices.Clone(lines), func(other string) bool { return other != line }))
+}
+
+// shortened names a value that has fewer parts than before, or a login method or an override that is gone.
+func shortened(earlier, next portable.Source, own []string) string {
+	for _, pair := range [][2]portable.Values{{earlier.Values, next.Values}, {earlier.Local, next.Local}} {
+		for _, key := range pair[0].Differing(nil).Keys() {
+			now, stays := pair[1][key]
+			matters := slices.Contains(own, key) || slices.Contains(portable.LoginMethods, key) && pair[1].HasLogin()
+			if !stays && matters || stays && strings.Count(now.Text, ",") < strings.Count(pair[0][key].Text, ",") {
+				return "the file ends earlier than before, and " + key + " is missing or shorter"
 			}
 		}
 	}
-	if c.Login.On && !next.Login.On {
-		deferred["login"] = "login is turned off"
+	return ""
+}
+
+// loosened describes how the rules of next admit more by omitting something, or returns "".
+func loosened(earlier, next portable.Source) string {
+	for _, pair := range [][2]portable.Values{{earlier.Values, next.Values}, {earlier.Local, next.Local}} {
+		// No file is needed for the rules, and both have been validated.
+		was, _ := parseValues(pair[0], func(ref string) string { return ref })
+		now, _ := parseValues(pair[0].With(pair[1].Differing(nil)), func(ref string) string { return ref })
+		if why := was.Login.loosenedBy(now.Login); why != "" {
+			return why
+		}
+		for _, rule := range was.Regions.Rules {
+			if _, bound := now.Regions.Rules.Match(rule.Pattern); !bound {
+				return quote(rule.Pattern) + " is bound to no region"
+			}
+		}
 	}
-	return deferred
+	return ""
+}
+
+// TruncatedFile returns why a file that the settings name may be cut off, or "". The beginning of a secret could be
+// guessed.
+func TruncatedFile(earlier, next portable.Source) string {
+	before, after := portable.Files(earlier.Values, earlier.Local), portable.Files(next.Values, next.Local)
+	for _, path := range slices.Sorted(maps.Keys(next.Paths)) {
+		was, now := essence(before[earlier.Paths[path]]), essence(after[next.Paths[path]])
+		rest, isPrefix := strings.CutPrefix(was, now)
+		if isPrefix && rest != "" && rest[0] != '\n' || len(now) < minSecretBytes && len(was) >= minSecretBytes {
+			return path + " has become shorter and may be cut off; if it is complete, restart the node or run atoll settings apply"
+		}
+	}
+	return ""
 }
 
 // settingLines returns the lines of a file that are neither empty nor comments.

@@ -56,7 +56,7 @@ func (c *Config) checkWebhook(bad map[string]bool, report report) {
 		c.warnIfWorldReadable(c.where(name), w.secretFile)
 		text, _ = plain.Text(contents) // what is not text is not a secret either
 	case !inline:
-		if w.URL != nil {
+		if w.URL != nil && !c.inherits {
 			report("webhook-url", "webhooks are signed, which needs a secret", "--webhook-secret-file FILE as well")
 		}
 		return
@@ -68,7 +68,7 @@ func (c *Config) checkWebhook(bad map[string]bool, report report) {
 		report(name, "it is not a webhook secret", want)
 	}
 	switch {
-	case bad["webhook-url"]:
+	case bad["webhook-url"], w.URL == nil && c.inherits:
 	case w.URL == nil:
 		c.Warnings = append(c.Warnings, c.where(name)+": not used, --webhook-url is off")
 	case w.URL.Scheme == "http" && !(Addr{Host: w.URL.Hostname()}).isLoopback():

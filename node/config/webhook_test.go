@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -32,10 +31,8 @@ func TestWebhookSecretIsReadAndNeverShown(t *testing.T) {
 		if strings.Contains(shown.String(), webhookSecret[6:]) || strings.Contains(shown.String(), webhookKey) {
 			t.Errorf("%q shows the secret:\n%s", args, &shown)
 		}
-		other := c
-		other.Webhook.Key = HMACKey("another")
-		if changed := c.Changed(&other); !slices.Equal(changed, []string{"webhook-secret"}) {
-			t.Errorf("changed: %q", changed)
+		if v := c.Source().Values["webhook-secret-file"]; len(v.Files) != 1 {
+			t.Errorf("the secret travels as %d files", len(v.Files))
 		}
 	}
 }

@@ -2,6 +2,7 @@
 // [Facts], and the findings follow from them alone. The areas of a report are:
 //
 //	page         whether the binary includes the web client; silent if it does
+//	settings     the version of the cluster's settings, and the nodes that lack it or depart from it
 //	ports        which ports a peer can reach (node/doctor/reach)
 //	admin        whether the admin API listens beyond loopback; silent if it does not
 //	links        whether the wanted links carry rooms and media, not only heartbeats; their loss and congestion
@@ -82,6 +83,7 @@ type Facts struct {
 	Machine     Machine
 	Regions     Regions
 	Secrets     Secrets
+	Settings    Settings
 	Recordings  Recordings
 
 	IgnoredSettings []IgnoredSetting
@@ -124,6 +126,7 @@ func Examine(now time.Time, f Facts) Report {
 		check func(time.Time, Facts) []Check
 	}{
 		{"page", checkPage},
+		{"settings", checkSettings},
 		{"ports", checkPorts},
 		{"admin", checkAdmin},
 		{"links", checkLinks},

@@ -24,7 +24,7 @@ func (m *Mesh) membership(cfg Config) member.Config {
 		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located, URL: cfg.URL, DNS: cfg.DNS,
 		Oldest: wire.OldestVersion, Newest: wire.Version, Build: cfg.Build, Started: m.started,
 		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login,
-		Bindings: m.bindings.registry.Digest(), RPC: cfg.AcceptRPC != nil,
+		Bindings: m.bindings.registry.Digest(), Drain: cfg.Draining, RPC: cfg.AcceptRPC != nil,
 	}
 	m.place(&meta, Place{cfg.Advertise, cfg.Media, cfg.DNSAt})
 	var advertise netip.AddrPort

@@ -82,6 +82,7 @@ type Config struct {
 	HTTPS, HTTP uint16        // ports at the first address of Advertise, 0 for none that others reach
 	Authority   uint32        // where the node orders certificates ([member.Meta])
 	Login       bool          // people log in at this node
+	Draining    bool          // the node takes no participants yet
 	Bindings    binding.Rules // of the cluster
 	OwnBindings binding.Rules
 	Join        []string

@@ -285,7 +285,7 @@ type Refusal struct {
 	Detail                *stanza.Element // an application-specific condition, or nil
 }
 
-// Setting is something that the operator sets for all rooms of a node.
+// Setting is something that the operator sets for all rooms of a cluster.
 type Setting struct {
 	Name        string // of the flag, without dashes
 	Placeholder string // what a value looks like, for --help
@@ -295,6 +295,8 @@ type Setting struct {
 	List bool
 	// Parse returns the canonical form of a value, or what is wrong with it.
 	Parse func(value string) (string, error)
+	// Stricter returns the value under which two canonical values, a cluster's and a node's, both hold.
+	Stricter func(a, b string) string
 }
 
 // Settings are the values that the operator gave, by name.

@@ -12,7 +12,7 @@ import (
 func roomsSetting(name, help string) Setting {
 	return Setting{
 		Name: name, Placeholder: "ROOMS", Help: help + ", separated by commas; * is a wildcard, as in clinic/*", List: true,
-		Parse: parseRooms,
+		Parse: parseRooms, Stricter: func(a, b string) string { return a + "," + b },
 	}
 }
 

@@ -19,6 +19,11 @@ var fieldRoomSize = room.Field[int]{
 var settingRoomSize = Setting{
 	Name: "max-room-size", Placeholder: "NUMBER", Default: strconv.Itoa(maxRoomSize),
 	Help: "maximum participants per room, counted over all nodes: 2 to 500",
+	Stricter: func(a, b string) string {
+		x, _ := strconv.Atoi(a)
+		y, _ := strconv.Atoi(b)
+		return strconv.Itoa(min(x, y))
+	},
 	Parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 2 || n > maxRoomSize {

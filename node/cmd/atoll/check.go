@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/internal/dnszone"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 // printFlag makes check print the effective settings. All its other flags are those of run.
@@ -42,6 +43,11 @@ func (c checkCommand) Run(s streams) error {
 	if err != nil {
 		return err
 	}
+	merged, err := settings.Preview(cfg)
+	if err != nil {
+		return err
+	}
+	cfg.Notes = merged.Notes
 	prefix := ""
 	if printing {
 		if cfg.File == "" {

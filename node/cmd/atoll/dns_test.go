@@ -228,9 +228,21 @@ func TestJoiningNodeLearnsDomain(t *testing.T) {
 	}
 }
 
-// A node whose seeds do not resolve still serves, and logs that once.
+// A node that has its settings, and whose seeds do not resolve, still serves, and logs that once.
 func TestUnresolvableSeedIsLoggedOnce(t *testing.T) {
-	p := processes(t, 1, "--join", "nobody.invalid")[0]
+	first, ip := processes(t, 1)[0], netip.MustParseAddr("127.0.0.3")
+	p := &process{ip: ip, dns: netip.MustParseAddrPort(freeport.At(t, ip))}
+	args := []string{
+		"run", "--http", freeport.At(t, ip), "--https", "off", "--turn", "off", "--admin", "off", "--media", freeport.At(t, ip), "--data", t.TempDir(),
+		"--secret-file", first.secret, "--domain", testDomain, "--dns", p.dns.String(), "--mesh", freeport.At(t, ip), "--join",
+	}
+	p.start(t, append(args, first.mesh)...)
+	waitFor(t, waitTimeout, "it has the settings", func() bool { return len(p.answers(t)) == 2 })
+	for _, one := range []*process{first, p} {
+		_ = one.cmd.Process.Kill()
+		_ = one.cmd.Wait()
+	}
+	p.start(t, append(args, "nobody.invalid")...)
 	waitFor(t, waitTimeout, "it says what it misses", func() bool { return strings.Contains(p.log.String(), `"seed":"nobody.invalid"`) })
 	time.Sleep(3 * time.Second) // half a dozen tries
 	if got := strings.Count(p.log.String(), `"seed":"nobody.invalid"`); got != 1 {

@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 type loginCommand struct {
@@ -117,6 +118,9 @@ func (c loginTest) service(s streams) (*login.Service, error) {
 		}
 	}
 	cfg, err := config.Inspect(args, os.Environ(), serviceUser)
+	if err == nil {
+		cfg, err = settings.Preview(cfg)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@
 //	atoll status [--admin A] [--json]      show a running node, its cluster and its rooms
 //	atoll drain [--deadline D]             move all participants to other nodes and stop
 //	atoll doctor                           diagnose why calls fail
+//	atoll settings COMMAND                 show, compare, change and roll back the settings of the cluster
 //	atoll recordings list|get|link|delete  manage the recordings of the cluster
 //	atoll user add|remove|list [NAME]      manage the accounts file
 //	atoll login test NAME|--token          show the rights of a user or token, or why it is refused
@@ -58,6 +59,7 @@ type commands struct {
 	Status     statusCommand     `cmd:"" help:"Show a running node, its cluster and its rooms."`
 	Drain      drainCommand      `cmd:"" help:"Move all participants to other nodes and stop the node."`
 	Doctor     doctorCommand     `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
+	Settings   settingsCommand   `cmd:"" help:"Manage the settings of the cluster."`
 	Recordings recordingsCommand `cmd:"" help:"Manage the recordings of the cluster."`
 	User       userCommand       `cmd:"" help:"Manage the accounts file."`
 	Login      loginCommand      `cmd:"" help:"Test the login settings."`

@@ -39,12 +39,22 @@ func (c runCommand) Run(s streams) error {
 	if err != nil {
 		return err
 	}
+	for {
+		if err := runNode(s, cfg, hangup); !errors.Is(err, node.ErrRestart) {
+			return err
+		}
+		if next, err := cfg.Reload(); err == nil { // the node names a bad edit itself
+			cfg = next
+		}
+	}
+}
+
+func runNode(s streams, cfg config.Config, hangup <-chan os.Signal) error {
 	level := new(slog.LevelVar)
 	level.Set(cfg.Log)
 	log := newLog(s.err, level)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT)
 	defer stop()
-	settings := newReloader(cfg, log, func() (config.Config, error) { return config.Load(c.Args, os.Environ()) })
 	n, err := node.Start(cfg, log)
 	if err != nil {
 		return err
@@ -56,14 +66,15 @@ func (c runCommand) Run(s streams) error {
 	defer stopBackground()
 	go scavenge(background)
 	go tuneGC(background, n.Crowded)
-	settings.watch(n, level)
+	n.FollowLogLevel(level)
 	go reloadOn(background, hangup, n, log)
-	for _, url := range urls(cfg) {
+	for _, url := range urls(n.Config()) {
 		_, _ = fmt.Fprintln(s.out, "open "+url)
 	}
 
 	terminate := make(chan os.Signal, 1)
 	signal.Notify(terminate, syscall.SIGTERM)
+	defer signal.Stop(terminate)
 	go func() {
 		select {
 		case <-terminate:

@@ -38,7 +38,9 @@ func show(w io.Writer, s status) error {
 			name += " (this one)"
 		}
 		state := m.State
-		if m.Drain && state == "alive" {
+		if m.Settings.Waiting != "" {
+			state += ", waiting"
+		} else if m.Drain && state == "alive" {
 			state += ", draining"
 		}
 		row(name, or(m.Region, "-"), state, m.Version, or(host(m), "-"))
@@ -90,11 +92,19 @@ func problems(c admin.Cluster) (all []string) {
 	for _, m := range c.Members {
 		where := fmt.Sprintf("%s (%s, %s)", m.Name, or(m.Region, "no region"), or(host(m), "no address"))
 		down := slices.ContainsFunc(c.Links, func(l admin.Link) bool { return l.To == m.Name && !l.Up })
+		if len(m.Settings.Access) > 0 {
+			all = append(all, where+" has access rules that differ from the cluster's, and both apply there: "+strings.Join(m.Settings.Access, ", "))
+		}
+		if m.Settings.Problem != "" {
+			all = append(all, where+": "+m.Settings.Problem)
+		}
 		switch {
+		case m.Settings.Waiting != "":
+			all = append(all, where+" serves nobody, because it lacks the cluster's settings: "+m.Settings.Waiting)
 		case m.State == "dead":
 			all = append(all, where+" does not answer")
 		case m.State == "apart":
-			all = append(all, where+" is isolated from this node, because only one of the two requires login. Give both the same login section, and this node's release")
+			all = append(all, where+" is isolated from this node, because only one of the two requires login. Give both this node's release, and publish the login section with atoll settings apply")
 		case m.State == "alive" && down:
 			all = append(all, "no link to "+where+": see atoll doctor")
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 type userCommand struct {
@@ -64,6 +65,9 @@ func (f *accountsFile) locate(warnings io.Writer) error {
 	path, err := config.AccountsPath(f.Config, unitSettingsFile, os.Environ())
 	if err != nil {
 		return fmt.Errorf("find the accounts file (--file overrides it): %w", err)
+	}
+	if cfg, err := config.Peek("data", f.Config, unitSettingsFile, os.Environ()); path == "" && err == nil {
+		path = settings.InheritedAccounts(cfg.Data)
 	}
 	f.File = cmp.Or(path, defaultAccounts)
 	if path == "" {

@@ -1,4 +1,4 @@
-// Package access runs login at a node. It applies changed login settings, keeps the accounts in step with the cluster, reloads token keys, and
+// Package access runs login at a node. It applies changed login settings, keeps the accounts in step with the cluster, and
 // answers the HTTP conference request, by which a client learns in advance whether it may join. node/login makes the decisions.
 package access
 
@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync/atomic"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
@@ -19,14 +18,13 @@ import (
 
 // Config connects a [Service] to its node.
 type Config struct {
-	Name         identity.Name
-	Login        *login.Service
-	Settings     config.Login
-	SettingsFile string // named in the doctor's findings
-	Records      *mirror.Records
-	Folder       mirror.Folder
-	Store        mirror.Store
-	Cluster      mirror.Cluster
+	Name     identity.Name
+	Login    *login.Service
+	Settings config.Login
+	Records  *mirror.Records
+	Folder   mirror.Folder
+	Store    mirror.Store
+	Cluster  mirror.Cluster
 	// OnAccountsChange is called when changed accounts have taken effect.
 	OnAccountsChange func()
 	Log              *slog.Logger
@@ -42,7 +40,6 @@ type Service struct {
 	cfg      Config
 	login    *login.Service
 	accounts *mirror.Mirror
-	pending  atomic.Pointer[string]
 }
 
 // Open restores the cluster's accounts as the node last knew them, and applies the settings. If it knew any accounts, a broken accounts file does
@@ -80,22 +77,6 @@ func (s *Service) applyAccounts(text string) {
 	}
 }
 
-// WatchKeys reloads the token keys whenever their files change.
-func (s *Service) WatchKeys(files FileWatcher) {
-	files.AddFunc(s.reloadKeys, s.login.KeyFiles)
-	s.reloadKeys() // they were first read before they were watched
-}
-
-func (s *Service) reloadKeys() {
-	changed, err := s.login.ReloadKeys()
-	if changed {
-		s.cfg.Log.Info("changed token keys are in effect")
-	}
-	if err != nil {
-		s.cfg.Log.Warn("the token keys stay as they were", "error", err)
-	}
-}
-
 // Set replaces the login settings. After an error the previous ones stay in effect.
 func (s *Service) Set(settings config.Login) error {
 	previousAccounts := s.login.Accounts()
@@ -126,16 +107,10 @@ func (s *Service) Methods() *web.Login {
 	return methods
 }
 
-// SetPending records why the login section of the settings file is not in effect. An empty reason means that it is.
-func (s *Service) SetPending(reason string) { s.pending.Store(&reason) }
-
 // Facts returns the problems with the login settings and the results of probing the login servers, for the doctor.
 func (s *Service) Facts(ctx context.Context) (facts []doctor.LoginProbe) {
 	warn := func(kind, name, problem, remedy string) {
 		facts = append(facts, doctor.LoginProbe{Kind: kind, Server: name, Err: problem, Remedy: remedy, Inconclusive: true})
-	}
-	if reason := s.pending.Load(); reason != nil && *reason != "" {
-		warn("settings file", s.cfg.SettingsFile, "its login is not in effect: "+*reason, "correct the file before the node restarts, or restart it if the file is right")
 	}
 	for _, warning := range s.login.Warnings() {
 		warn("section", "login", warning, "correct the settings; `atoll login test` shows what a user gets")

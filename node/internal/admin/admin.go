@@ -41,6 +41,8 @@ type Config struct {
 	Operator Operator
 	// Archive serves the routes below /api/v1/recordings.
 	Archive Archive
+	// Settings serves the routes below /api/v1/settings.
+	Settings Settings
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
 	Drain  func(ctx context.Context) DrainResult
 	Doctor func(context.Context) doctor.Report
@@ -74,6 +76,12 @@ func NewMetricsHandler(cfg Config) *http.ServeMux {
 //	POST /api/v1/cluster/rooms/end      Removal of everybody in ?room=, with an optional ?reason=
 //	POST /api/v1/cluster/rooms/remove   the same for one ?participant=
 //
+//	GET /api/v1/settings                settings.Document, of the version in force or of ?version=
+//	GET /api/v1/settings/history        SettingsHistory
+//	POST /api/v1/settings/diff          settings.Result of a settings file or a settings.Request, which changes nothing
+//	POST /api/v1/settings/apply         the same, published unless ?if_version= is not in force
+//	POST /api/v1/settings/rollback      the same for the values of ?version=
+//
 //	GET /api/v1/recordings              Recordings, of one ?room= or of all
 //	GET /api/v1/recordings/{id}/{file}  a file, as in the public routes
 //	POST /api/v1/recordings/{id}/link   RecordingLink
@@ -94,6 +102,7 @@ func NewHandler(cfg Config) http.Handler {
 	mux.Handle("POST /api/v1/cluster/rooms/end", cfg.intervention(false))
 	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
 	cfg.handleRecordings(mux)
+	cfg.handleSettings(mux)
 	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
 		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)

@@ -1,6 +1,9 @@
 package admin
 
-import "github.com/atoll-mesh/atoll/cascade/identity"
+import (
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/settings"
+)
 
 // Cluster is the response of /api/v1/cluster.
 type Cluster struct {
@@ -8,6 +11,8 @@ type Cluster struct {
 	Members []Member    `json:"members"`
 	Links   []Link      `json:"links"`
 	Here    LocalStatus `json:"here"`
+
+	SettingsVersion string `json:"settings_version,omitempty"`
 }
 
 // LocalStatus describes the responding node.
@@ -29,7 +34,8 @@ type Member struct {
 	Version string `json:"version"`
 	Drain   bool   `json:"drain"` // accepts no new participants
 
-	Secrets []identity.Fingerprint `json:"secrets,omitempty"` // as last heard; the first signs
+	Secrets  []identity.Fingerprint `json:"secrets,omitempty"` // as last heard; the first signs
+	Settings settings.Report        `json:"settings,omitzero"` // how it departs from the cluster's
 }
 
 // Link connects the responding node to a peer. Its counters start with the first connection to that peer.

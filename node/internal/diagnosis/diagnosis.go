@@ -95,6 +95,8 @@ type Collector struct {
 	Rooms        Rooms
 	Proxy        *proxy.Diagnostics
 
+	ClusterSettings ClusterSettings
+
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
 	Login          func(context.Context) []doctor.LoginProbe
@@ -137,6 +139,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
 	f.IgnoredSettings = ignoredSettings(c.Settings().Modules, c.Cluster.Members())
 	f.Secrets = c.Secrets()
+	f.Settings = c.clusterSettings()
 	f.Machine = c.machine()
 	f.Advertised = c.advertised()
 	f.Certificate, f.ACME = c.Certificates.Facts()

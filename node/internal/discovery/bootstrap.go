@@ -32,8 +32,8 @@ type BootstrapConfig struct {
 
 // BootstrapResult is what a starting node learned about its cluster.
 type BootstrapResult struct {
-	Domain   string // of the cluster; empty if no peer named one
-	HasPeers bool   // the node knows of a peer, even if none answered
+	Answer   member.Answer // zero if no peer answered
+	HasPeers bool          // the node knows of a peer, even if none answered
 }
 
 // Bootstrap asks the cluster for what a node cannot know by itself: the domain, and the address at which peers see it. The node starts even if no
@@ -59,7 +59,7 @@ func (a *Addresses) Bootstrap(ctx context.Context, cfg BootstrapConfig) Bootstra
 		cfg.Log.Info("the public address is the one that other nodes see", "address", answer.You.String())
 	}
 	a.preferSeenGossip(answer.You)
-	return BootstrapResult{Domain: answer.Domain, HasPeers: true}
+	return BootstrapResult{Answer: answer, HasPeers: true}
 }
 
 // adoptDomainAddress makes the domain's address the public address of the first node of a cluster. That node has no peer to ask, and clients

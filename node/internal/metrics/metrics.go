@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/settings"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 	"github.com/atoll-mesh/atoll/turn"
@@ -61,6 +62,7 @@ type Sources struct {
 	Channels      func() bridge.Stats
 	LoginRefusals func(rights.Reason) uint64
 	Draining      func() bool
+	Settings      func() *settings.Status
 	Viewers       func() int
 	Audiences     *audience.Counters
 	// Certificate returns the certificate of the HTTPS listener, or nil without one.
@@ -91,6 +93,7 @@ type group struct {
 
 var groups = []group{
 	{"Node", "", registerNode},
+	{"Settings", "See [Cluster settings](cluster-settings.md).", registerSettings},
 	{"Rooms and participants", "", registerRooms},
 	{"Media", "`direction` is seen from the node.", registerMedia},
 	{"Broadcasts", "", registerBroadcasts},

@@ -30,6 +30,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/settings"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 	"github.com/atoll-mesh/atoll/turn"
@@ -90,6 +91,7 @@ func allSources(t *testing.T) Sources {
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
 		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
 		Viewers: zero[int], Audiences: new(audience.Counters),
+		Settings:      func() *settings.Status { return &settings.Status{Report: settings.Report{Access: []string{anyValue}}} },
 		LoginRefusals: func(rights.Reason) uint64 { return 0 },
 		Certificate:   func() *tls.Certificate { return &tls.Certificate{Leaf: &x509.Certificate{}} },
 	}

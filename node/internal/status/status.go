@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/secret"
+	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 // reportTimeout bounds the wait for rooms that are busy.
@@ -31,12 +32,19 @@ type Mesh interface {
 	Shed(peer identity.Name) shed.Report
 }
 
+// Settings are the cluster's settings at this node.
+type Settings interface {
+	Status() *settings.Status
+	Reports() map[string]settings.Report
+}
+
 // Reporter reports on one node.
 type Reporter struct {
 	Name            identity.Name
 	Region, Version string
 	Rooms           Rooms
 	Secrets         *secret.Service
+	Settings        Settings
 	Mesh            Mesh // nil when the mesh is off
 }
 
@@ -45,8 +53,10 @@ func (r Reporter) Cluster() admin.Cluster {
 	c := admin.Cluster{Self: string(r.Name), Here: admin.LocalStatus{Participants: r.Rooms.Counts().Participants, WithoutMedia: r.Rooms.WithoutMedia()}}
 	c.Here.SecretFile, c.Here.SecretError = r.Secrets.Path(), r.Secrets.Problem()
 	secrets := map[identity.Name][]identity.Fingerprint{r.Name: identity.Fingerprints(r.Secrets.Keyring().Secrets())}
+	c.SettingsVersion = r.Settings.Status().Version
+	reports := r.Settings.Reports()
 	if r.Mesh == nil {
-		c.Members = []admin.Member{{Name: string(r.Name), Region: r.Region, State: "alive", Self: true, Version: r.Version, Secrets: secrets[r.Name]}}
+		c.Members = []admin.Member{{Name: string(r.Name), Region: r.Region, State: "alive", Self: true, Version: r.Version, Secrets: secrets[r.Name], Settings: reports[c.Self]}}
 		return c
 	}
 	links := r.Mesh.Links()
@@ -56,7 +66,8 @@ func (r Reporter) Cluster() admin.Cluster {
 	for _, m := range r.Mesh.Members() {
 		c.Members = append(c.Members, admin.Member{
 			Name: string(m.Name), Region: m.Region, State: m.State.String(), Address: m.Addr.String(), Self: m.Self, Version: m.Build, Drain: m.Drain,
-			Secrets: secrets[m.Name],
+			Secrets:  secrets[m.Name],
+			Settings: reports[string(m.Name)],
 		})
 	}
 	for _, l := range links {

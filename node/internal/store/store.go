@@ -200,6 +200,11 @@ var errLegacyPeer = errors.New("the peer's release has no replicated store")
 
 // SyncWith exchanges entries with a peer until both have the same.
 func (s *Store) SyncWith(ctx context.Context, node identity.Name) error {
+	return s.SyncBy(ctx, node, s.cfg.Cluster.Ask)
+}
+
+// SyncBy is SyncWith for a peer that need not be a member.
+func (s *Store) SyncBy(ctx context.Context, node identity.Name, ask func(context.Context, identity.Name, []byte) ([]byte, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for range maxRounds {
@@ -213,7 +218,7 @@ func (s *Store) SyncWith(ctx context.Context, node identity.Name) error {
 		if err != nil {
 			return err
 		}
-		response, err := s.cfg.Cluster.Ask(ctx, node, request)
+		response, err := ask(ctx, node, request)
 		if err != nil {
 			return err
 		}

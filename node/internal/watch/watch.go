@@ -31,14 +31,20 @@ const (
 
 // Watcher watches groups of files. Its methods are safe for concurrent use.
 type Watcher struct {
-	wake chan struct{}
+	interval time.Duration
+	wake     chan struct{}
 
 	mu     sync.Mutex
 	groups []*group
 }
 
 // New returns a watcher without files.
-func New() *Watcher { return &Watcher{wake: make(chan struct{}, 1)} }
+func New() *Watcher { return NewPolling(pollInterval) }
+
+// NewPolling is New with another interval between polls. A change is reported after three intervals.
+func NewPolling(interval time.Duration) *Watcher {
+	return &Watcher{interval: interval, wake: make(chan struct{}, 1)}
+}
 
 // Add has Run call reload when one of the files changes. Call it before the files are first read, so that no change is missed.
 // Calls of one reload function never overlap.
@@ -71,7 +77,7 @@ func (w *Watcher) Reload() {
 func (w *Watcher) Run(stop <-chan struct{}) {
 	var polls sync.WaitGroup
 	defer polls.Wait()
-	ticker := time.NewTicker(pollInterval)
+	ticker := time.NewTicker(w.interval)
 	defer ticker.Stop()
 	for {
 		select {

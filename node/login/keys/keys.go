@@ -1,7 +1,6 @@
 // Package keys provides the keys for JWT verification, from a file or from a configured key server (JWKS).
 //
-// A file holds a shared secret, or public keys as PEM, a certificate or a JWK set (RFC 7517). It is reloaded when it
-// changes.
+// A file holds a shared secret, or public keys as PEM, a certificate or a JWK set (RFC 7517).
 //
 // A key server publishes a JWK set (JWKS) at its URL. The set is fetched when a token names an unknown key, so that new
 // keys are accepted immediately, and every hour, so that old keys expire. While the server is unreachable, cached keys

@@ -1,0 +1,86 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/settings/history"
+)
+
+// settingsPollInterval lets an edit reach the cluster within two seconds. The settings file can afford a short wait for its writer, because
+// package config recognizes a truncated one.
+const settingsPollInterval = 250 * time.Millisecond
+
+// ErrRestart is returned by [Node.Wait] when a node that has served nobody yet has learned its domain. The caller should stop it and start it again.
+var ErrRestart = errors.New("the node has learned the domain of its cluster")
+
+// openSettings loads what the node remembers of the cluster's settings.
+func (n *Node) openSettings(hasRun bool) (err error) {
+	n.settings, err = settings.Open(settings.Config{
+		Self: n.name, Own: n.cfg, Folder: n.folder, HasRun: hasRun, Cluster: peerStores{n.cluster, n}, Log: n.log,
+		Edits: table.NewKind[history.Edit](n.table, "settings"), Reports: table.NewKind[settings.Report](n.table, "settings-report"),
+		Validate: validate, OnReadiness: n.announceReadiness, Restart: func() { n.failure.set(ErrRestart) },
+		Apply: func(next *config.Config) error {
+			if level := n.logLevel.Load(); level != nil {
+				level.Set(next.Log)
+			}
+			merged := n.cfg.Inherit(next)
+			return n.apply(&merged)
+		},
+	})
+	return err
+}
+
+// watchSettings reloads the node's own settings when their files change, until ctx ends.
+func (n *Node) watchSettings(ctx context.Context) {
+	n.files.AddFunc(n.settings.Reload, n.settings.NamedFiles)
+	if n.cfg.File == "" {
+		return
+	}
+	n.settingsFile.Add(n.settings.Reload, n.cfg.File)
+	n.settings.Reload() // the file may have changed while the node started
+	n.settingsFile.Run(ctx.Done())
+}
+
+// announceReadiness keeps a node that serves nobody out of DNS and hand-overs, by the flag that every release heeds.
+func (n *Node) announceReadiness() {
+	if n.mesh == nil || n.drainer.Started() {
+		return
+	}
+	if err := n.mesh.SetDraining(n.settings.Ready() != nil); err != nil {
+		n.log.Warn("cannot announce to peers whether this node serves", "error", err)
+	}
+}
+
+// awaitsDomain reports whether the node may still learn a domain, and then restart.
+func (n *Node) awaitsDomain() bool {
+	return n.cfg.Domain == "localhost" && n.settings != nil && errors.Is(n.settings.Ready(), settings.ErrUnknown)
+}
+
+// health returns why the node cannot serve, or nil.
+func (n *Node) health() error { return errors.Join(n.settings.Ready(), n.failure.get()) }
+
+// peerStores is the cluster as package settings needs it.
+type peerStores struct {
+	*cluster.View
+	n *Node
+}
+
+func (p peerStores) Census(ctx context.Context) ([]member.Answer, error) {
+	return p.Seeds().Census(ctx)
+}
+
+func (p peerStores) SyncWith(ctx context.Context, peer member.Member) error {
+	ask := func(ctx context.Context, _ identity.Name, task []byte) ([]byte, error) { return p.Ask(ctx, peer, task) }
+	if err := p.n.store.SyncBy(ctx, peer.Name, ask); err != nil {
+		return err
+	}
+	return p.n.table.SyncWith(ctx, peer)
+}

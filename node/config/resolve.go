@@ -1,0 +1,169 @@
+package config
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/atoll-mesh/atoll/node/config/portable"
+)
+
+// PathFunc returns the path of a file by its reference.
+type PathFunc func(ref string) string
+
+// Resolve returns the cluster settings that are in force at a node, for [Config.Inherit]. The error names values that
+// cannot be used. Unmet names settings that lack another one, which edits on two sides of a partition can cause; their
+// features are off.
+func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c Config, unmet Problems, err error) {
+	values, added := combine(cluster, own)
+	c, problems := parseValues(values, path)
+	extra, more := parseValues(added, path)
+	if problems = append(problems, more...); problems != nil {
+		return Config{}, nil, problems
+	}
+	if _, hasRules := added[portable.LoginRooms]; hasRules && c.Login.On {
+		c.Login.OwnRules = &extra.Login.Rules
+	}
+	c.Regions.Own = extra.Regions.Rules
+
+	report := func(name, what, want string) { unmet = append(unmet, Problem{Where: name, What: what, Want: want}) }
+	c.checkLoginMethods(report)
+	c.checkACMEOptions(nil, report)
+	c.checkWebhook(nil, report)
+	c.checkS3(nil, report)
+	c.checkRecordRules(nil, report)
+	if c.ACME != "" && c.Domain == localhost {
+		report("acme", "no CA issues a certificate for localhost", "--domain NAME as well")
+		c.ACME = ""
+	}
+	if c.Webhook.Key == nil {
+		c.Webhook.URL = nil
+	}
+	if c.Recordings.Store.Endpoint != "" && len(c.Recordings.S3.SecretKey) == 0 {
+		c.Recordings.Store = Store{}
+	}
+	return c, unmet, nil
+}
+
+// parseValues skips the settings that a later release has added, and a node's own, which no peer may set.
+func parseValues(values portable.Values, path PathFunc) (c Config, problems Problems) {
+	c = Default()
+	for _, s := range settings {
+		value := s.assemble(values, path)
+		if value == nil {
+			continue
+		}
+		text, isText := value.(string)
+		if !isText {
+			text = encode(value)
+		}
+		c.given[s.name] = s.name
+		for _, err := range s.set(&c, s.split([]string{text})) {
+			problems = append(problems, locate(err, s.name))
+		}
+	}
+	return c, problems
+}
+
+// assemble returns a cluster setting as a file would have it: text, the keys of a section, or nil for the default.
+func (s setting) assemble(values portable.Values, path PathFunc) any {
+	switch v := values[s.name]; {
+	case s.scope == scopeNode:
+	case s.isSplit():
+		fields := map[string]any{}
+		for key, v := range values {
+			if key != s.name && portable.Setting(key) == s.name && !v.IsDefault() {
+				fields[key[len(s.name)+1:]] = mapFiles(key, decode(v), path)
+			}
+		}
+		if len(fields) > 0 {
+			return fields
+		}
+	case v.IsDefault():
+	case s.isSection:
+		return decode(v)
+	case s.placeholder == filePlaceholder:
+		return path(v.Text)
+	default:
+		return v.Text
+	}
+	return nil
+}
+
+// combine applies a node's overrides. Lists of rules in which the first match wins cannot be merged, so the node's own
+// are returned as added.
+func combine(cluster portable.Values, own portable.Overrides) (values, added portable.Values) {
+	values, added = cluster.With(nil), portable.Values{}
+	for key, v := range own.Values {
+		s, _ := find(portable.Setting(key))
+		isMethod := slices.Contains(portable.LoginMethods, key)
+		switch {
+		case s.scope != scopeAccess, s.name == "login" && !cluster.HasLogin():
+			values[key] = v
+		case own.Kept[key] && (isMethod || cluster[key].IsDefault() && s.name == "login"):
+			values[key] = v
+		case v.IsDefault() && !own.Kept[key]:
+		case isMethod:
+			values[key] = restrictMethod(cluster[key], v)
+		case s.stricter == nil:
+			added[key] = v
+		case cluster[key].IsDefault():
+			values[key] = v
+		case !v.IsDefault():
+			values[key] = portable.Value{Text: s.stricter(cluster[key].Text, v.Text)}
+		}
+	}
+	if cluster.HasLogin() && !values.HasLogin() { // no method is left, which must not mean that nobody needs one
+		values["login.tokens"] = portable.Value{Text: "[]"}
+	}
+	return values, added
+}
+
+// restrictMethod returns the cluster's issuers, providers or directory with the conditions that a node has set for them.
+func restrictMethod(cluster, own portable.Value) portable.Value {
+	entries := sections(decode(cluster))
+	if len(entries) == 0 {
+		return cluster
+	}
+	for _, condition := range sections(decode(own)) {
+		entries = slices.DeleteFunc(entries, func(entry map[string]any) bool {
+			return encode(entry["issuer"]) == encode(condition["issuer"]) && !restrictEntry(entry, condition)
+		})
+	}
+	return portable.Value{Text: encode(entries)}
+}
+
+// restrictEntry adds a node's conditions to one entry of a login method, and reports whether one entry can hold both.
+func restrictEntry(entry, own map[string]any) bool {
+	for _, key := range []string{"audience", "check-sub", "require", "filter", "tenant", "base", "group-base", "group-filter", "groups-claim"} {
+		ours, given := own[key]
+		theirs, set := entry[key]
+		ourFilter, _ := ours.(string)
+		theirFilter, _ := theirs.(string)
+		ourClaims, _ := ours.(map[string]any)
+		theirClaims, _ := theirs.(map[string]any)
+		switch {
+		case !given, set && encode(ours) == encode(theirs), key == "check-sub" && ours == false:
+		case !set && (key == "audience" || key == "require" || key == "check-sub" && entry["tenant"] == nil):
+			entry[key] = ours
+		case key == "filter" && ourFilter != "" && !set:
+			entry[key] = "(&" + PersonFilter + ourFilter + ")"
+		case key == "filter" && ourFilter != "" && theirFilter != "":
+			entry[key] = "(&" + theirFilter + ourFilter + ")"
+		case len(ourClaims) > 0 && len(theirClaims) > 0 && agree(ourClaims, theirClaims):
+			maps.Copy(theirClaims, ourClaims)
+		default:
+			return false
+		}
+	}
+	return true
+}
+
+// agree reports whether two sections have the same values for the keys that both have.
+func agree(a, b map[string]any) bool {
+	for key, value := range a {
+		if other, both := b[key]; both && encode(value) != encode(other) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,45 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/atoll-mesh/atoll/node/config/portable"
+)
+
+// scope says whose a setting is.
+type scope int
+
+const (
+	scopeNode    scope = iota // it never leaves its node
+	scopeCluster              // a node's own value replaces the cluster's
+	scopeAccess               // the cluster's; a node's own value applies in addition
+)
+
+// localSection is the key of the file below which cluster settings apply to this node alone.
+const localSection = "local"
+
+// IsAccessRule reports whether a key restricts who may do what.
+func IsAccessRule(key string) bool {
+	s, _ := find(portable.Setting(key))
+	return s.scope == scopeAccess
+}
+
+// isSplit reports whether each key of the section is a cluster setting of its own.
+func (s setting) isSplit() bool { return s.name == "login" || s.name == "client" }
+
+// isCleared reports whether values turn off a cluster setting that has no word of its own for that.
+func (s setting) isCleared(values []string) bool {
+	takesOff := slices.Contains([]string{"login", "regions", "embed", "origins"}, s.name)
+	return len(values) == 0 || takesOff && len(values) == 1 && values[0] == "off"
+}
+
+// Inherit returns c with the cluster settings of o, except the domain; see [Config.Adopt].
+func (c *Config) Inherit(o *Config) Config {
+	next := *c
+	next.Login, next.Regions, next.Modules, next.Origins, next.Embed = o.Login, o.Regions, o.Modules, o.Origins, o.Embed
+	next.Client, next.Webhook, next.Recordings, next.StreamHosts, next.MaxViewers = o.Client, o.Webhook, o.Recordings, o.StreamHosts, o.MaxViewers
+	if c.TLSCert == "" {
+		next.ACME, next.ACMEOptions = o.ACME, o.ACMEOptions
+	}
+	return next
+}

@@ -1,0 +1,81 @@
+// Package census decides how a node that was told to join, and has no settings stored, comes by them. It is an engine.
+//
+// Usually a peer has them. But the nodes of a new cluster may all be told to join each other, and then one must found the
+// settings. Silence is never taken for a new cluster: a node founds them only if every seed of every member has answered
+// and none has any, or if it is one of its own seeds and was given settings. The node with the most settings goes first.
+//
+// An older release cannot tell its settings. Among such nodes a newcomer founds blank ones and keeps its own as overrides,
+// unless that would make it an open server in a cluster with login.
+package census
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// Node is what is known of one node.
+type Node struct {
+	Name        string
+	IsMember    bool // gossip lists it, and so also its peers
+	IsOlder     bool // its release has no cluster settings
+	HasLogin    bool
+	Synced      bool // its table has been fetched whole
+	Waits       bool // it has no settings either
+	SeedsAnswer bool
+	Configured  int // the number of cluster settings that it was given
+}
+
+// Census is what a node has found by asking its seeds and the members.
+type Census struct {
+	Self       Node
+	Peers      []Node
+	SeedErr    error // why a seed has not answered
+	IsSeed     bool  // one of the seeds is the node itself
+	HasVersion bool  // the node's table has settings by now
+}
+
+// Verdict is what a node does next.
+type Verdict int
+
+// The verdicts.
+const (
+	Wait       Verdict = iota
+	Follow             // take the version in the table
+	Found              // publish its own settings
+	FoundBlank         // publish only the domain
+)
+
+// Verdict returns what the node does next, and with [Wait] the reason.
+func (c Census) Verdict() (Verdict, error) {
+	if c.HasVersion && slices.ContainsFunc(c.Peers, func(n Node) bool { return n.Synced && !n.Waits }) {
+		return Follow, nil
+	}
+	for _, n := range c.Peers {
+		switch {
+		case !n.IsMember:
+			return Wait, fmt.Errorf("node %s answers, but gossip does not list it", n.Name)
+		case !n.IsOlder && (!n.Synced || !n.Waits):
+			return Wait, fmt.Errorf("node %s has not sent the settings", n.Name)
+		case n.IsOlder && n.HasLogin && !c.Self.HasLogin:
+			return Wait, fmt.Errorf("node %s requires login, and its release cannot share its settings; upgrade it", n.Name)
+		}
+	}
+	switch {
+	case c.HasVersion:
+		return Wait, errors.New("no node that has the settings answers")
+	case slices.ContainsFunc(c.Peers, func(n Node) bool { return n.IsOlder }):
+		return FoundBlank, nil
+	case c.IsSeed && c.Self.Configured > 0:
+		return Found, nil
+	case c.SeedErr != nil:
+		return Wait, c.SeedErr
+	}
+	for _, n := range c.Peers {
+		if !n.SeedsAnswer || cmp.Or(cmp.Compare(n.Configured, c.Self.Configured), cmp.Compare(c.Self.Name, n.Name)) > 0 {
+			return Wait, fmt.Errorf("node %s has no settings yet either", n.Name)
+		}
+	}
+	return Found, nil
+}

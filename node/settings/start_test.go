@@ -1,0 +1,152 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestNewcomersFileIsNoEdit(t *testing.T) {
+	a := first(t, restrictive+"recordings: DIR/all\nmax-room-size: 20\n")
+	version := a.Status().Version
+	const own = "login: {accounts: DIR/own}\nmax-room-size: 30\nlobby: annex\nrecordings: DIR/"
+	b := a.add(own + "us\n")
+	want(t, "version", b.Status().Version, version)
+	want(t, "rules", len(b.applied.Login.Rules), 3)
+	want(t, "accounts", b.applied.Login.Accounts, b.dir+"/own")
+	want(t, "lobby", b.applied.Modules["lobby"], "board,clinic/*,annex")
+	want(t, "room size", b.applied.Modules["max-room-size"], "20")
+	want(t, "own keys", b.ownKeys(), "lobby max-room-size recordings")
+
+	want(t, "an edit of the override, of its limit and of another key", b.edit(own+"ca\nrecordings-max-age: 1d\nembed: https://a.test\n"), "embed")
+	want(t, "store after a restart", b.start().applied.Recordings.Store.Folder, b.dir+"/ca")
+	want(t, "overrides deleted", b.edit("log: info\n...\n")+b.ownKeys(), "")
+	want(t, "store", b.applied.Recordings.Store.Folder, a.dir+"/all")
+}
+
+func TestStaleFileFollowsTheCluster(t *testing.T) {
+	a := first(t, "lobby: old\n")
+	b := a.add("lobby: old\n")
+	a.edit("lobby: new\n")
+	want(t, "an edit beside the stale key", b.edit("lobby: old\nmax-viewers: 5\n"), "max-viewers")
+	want(t, "after a restart", b.start().applied.Modules["lobby"]+b.ownKeys(), "new")
+	b.write("atoll.yaml", "lobby: newest\nmax-viewers: 5\n")
+	b.start()
+	want(t, "edited while down", a.now().Modules["lobby"], "newest")
+}
+
+func TestLocalSection(t *testing.T) {
+	const hook = "webhook-url: https://all.test\nwebhook-secret: whsec_" + tokenSecret + "\n"
+	a := first(t, hook+"local:\n  webhook-url: https://eu.test\n  login: {rooms: {enter: staff}}\nlogin: {accounts: /a}\n")
+	b := a.add("")
+	want(t, "receivers", a.applied.Webhook.URL.Host+" "+b.applied.Webhook.URL.Host, "eu.test all.test")
+	want(t, "key", string(b.applied.Webhook.Key), string(a.applied.Webhook.Key))
+	want(t, "own rules", len(*a.applied.Login.OwnRules), 1)
+	want(t, "own keys", a.ownKeys()+b.ownKeys(), "login.rooms webhook-url")
+}
+
+func TestOnlyTheFirstNodesFlagsAreEdits(t *testing.T) {
+	a := first(t, "", "--max-room-size", "10")
+	b := a.add("", a.flags...)
+	a.flags[1] = "20"
+	want(t, "at the second node", b.start().applied.Modules["max-room-size"]+" "+b.ownKeys(), "10 max-room-size")
+	a.start()
+	want(t, "at both", b.now().Modules["max-room-size"]+b.ownKeys(), "20")
+}
+
+func TestOwnLoginOnlyRestricts(t *testing.T) {
+	tokens := func(keys string) string { return "login: {tokens: {secret-file: DIR/token, " + keys + "}}\n" }
+	a := first(t, tokens("issuer: app, audience: meet"))
+	for text, accepted := range map[string]string{
+		"login: off\n":                          "[app] [meet] map[]",
+		"login: {accounts: /a}\n":               "[app] [meet] map[]",
+		tokens("issuer: other"):                 "[app] [meet] map[]",
+		tokens("issuer: app"):                   "[app] [meet] map[]",
+		tokens("issuer: app, require: {hd: a}"): "[app] [meet] map[hd:[a]]",
+		tokens("issuer: app, audience: other"):  "",
+	} {
+		login := a.add(text).applied.Login
+		got := login.Accounts
+		for _, one := range login.Tokens {
+			got += fmt.Sprint(one.Issuers, one.Audiences, one.Required)
+		}
+		want(t, text, got, accepted)
+		want(t, text+": login is on", login.On, true)
+	}
+}
+
+func TestUpgradeWidensNoRight(t *testing.T) {
+	const weak = "login: {accounts: /a}\nrecordings: DIR/own\n"
+	b := first(t, restrictive+"recordings: DIR/all\nrecordings-max-age: 1d\n").upgrade(weak)
+	want(t, "token issuers", len(b.applied.Login.Tokens), 0)
+	want(t, "the cluster's rules", len(b.applied.Login.Rules), 3)
+	want(t, "its own, which admit no guest", len(*b.applied.Login.OwnRules), 0)
+	want(t, "age limit", b.applied.Recordings.MaxAge, 0)
+	want(t, "own keys without the section", b.edit("log: info\n...\n")+b.ownKeys(), "")
+
+	a := first(t, weak).upgrade(restrictive)
+	want(t, "in the other order", fmt.Sprint(len(a.applied.Login.Rules), len(a.applied.Login.Tokens), a.applied.Login.OwnRules), "3 1 <nil>")
+
+	bare := first(t, "")
+	bare.upgrade(restrictive)
+	want(t, "rules at a bare node that was upgraded first", len(bare.now().Login.Rules), 3)
+}
+
+func TestNodeThatRanAloneJoinsAsANewcomer(t *testing.T) {
+	b := first(t, "client: {title: Trial}\n")
+	b.joins = first(t, restrictive).edits
+	want(t, "rules", len(b.start().applied.Login.Rules), 3)
+	want(t, "own keys", b.ownKeys(), "client.title")
+}
+
+func TestDomain(t *testing.T) {
+	a := first(t, "lobby: a\n")
+	b := a.add("domain: meet.test\n")
+	a.now()
+	wantText(t, "at the node with the default", a.Status().Problem, "restart")
+	want(t, "after its restart", fmt.Sprint(a.start().applied.Domain, a.applied.HTTPS), "meet.test:443")
+
+	other := newMachine(t, "domain: other.test\n")
+	other.joins = a.edits
+	for range 2 {
+		wantText(t, "another domain", other.tryStart(), "not the cluster's domain")
+	}
+	b.edit("domain: new.test\n")
+	b.start()
+	want(t, "changed while no node runs", a.start().applied.Domain, "new.test")
+}
+
+func TestEitherFileOfTheDataFolderKeepsTheRules(t *testing.T) {
+	m := first(t, restrictive)
+	m.write("atoll.yaml", "log: info\n")
+	clear(m.edits)
+	want(t, "without the table", len(m.start().applied.Login.Rules), 3)
+	m.stored = []byte("{corrupt")
+	want(t, "without the state", len(m.start().applied.Login.Rules), 3)
+}
+
+// A node dies between writing the table and its own state. The table's tests cover writes that are torn.
+func TestCrashLosesNoAcknowledgedChange(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		a := first(t, "max-viewers: 0\n")
+		nodes := []*machine{a, a.add("max-viewers: 0\n")}
+		for step := 1; step <= 5; step++ {
+			m, text := nodes[rapid.IntRange(0, 1).Draw(r, "node")], "max-viewers: "+strconv.Itoa(step)+"\n"
+			if rapid.Bool().Draw(r, "loses its state") {
+				m.diskErr = errors.New("power cut")
+			}
+			if rapid.Bool().Draw(r, "by its file") {
+				m.edit(text)
+			} else if _, err := m.Apply(Request{Settings: text}); err != nil {
+				r.Fatal(err)
+			}
+			m = nodes[rapid.IntRange(0, 1).Draw(r, "restarts")]
+			if m.diskErr = nil; m.start().applied.MaxViewers != step {
+				r.Fatalf("change %d is in force after change %d", m.applied.MaxViewers, step)
+			}
+		}
+	})
+}
