@@ -25,7 +25,7 @@ func TestPolicyGrantsWhatBothListsGrant(t *testing.T) {
 		return []bool{r.Open, r.Enter, r.Host, !r.Follower, may(r.Record), may(r.Stream)}
 	}
 	people := []*Person{nil, {}, {Groups: []string{"staff"}}, {Groups: []string{"pupils"}, Records: new(true)}, {Moderates: new(true), Streams: new(false)}}
-	rapid.Check(t, func(t *rapid.T) {
+	check := func(t *rapid.T) {
 		p := Policy{Cluster: rules.Draw(t, "cluster"), Own: new(Rules(rules.Draw(t, "own")))}
 		promoted := rapid.Bool().Draw(t, "promoted")
 		for _, person := range people {
@@ -43,6 +43,11 @@ func TestPolicyGrantsWhatBothListsGrant(t *testing.T) {
 					t.Fatalf("%+v in %s: the reason is %q", person, room, reason)
 				}
 			}
+		}
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		for range 20 { // few pairs of lists let a person in and also differ about recording
+			check(t)
 		}
 	})
 }
