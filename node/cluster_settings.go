@@ -78,7 +78,9 @@ func (p peerStores) Census(ctx context.Context) ([]member.Answer, error) {
 }
 
 func (p peerStores) SyncWith(ctx context.Context, peer member.Member) error {
-	ask := func(ctx context.Context, _ identity.Name, task []byte) ([]byte, error) { return p.Ask(ctx, peer, task) }
+	ask := func(ctx context.Context, _ identity.Name, task []byte) ([]byte, error) {
+		return p.Route(cluster.PathNotes).Ask(ctx, peer, task)
+	}
 	if err := p.n.store.SyncBy(ctx, peer.Name, ask); err != nil {
 		return err
 	}

@@ -44,7 +44,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/media"
 	"github.com/atoll-mesh/atoll/node/internal/metrics"
-	"github.com/atoll-mesh/atoll/node/internal/operator"
 	"github.com/atoll-mesh/atoll/node/internal/placement"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
 	"github.com/atoll-mesh/atoll/node/internal/record"
@@ -129,9 +128,9 @@ type Node struct {
 	rooms       *conference.Rooms
 	media       media.Transports
 	offers      *relay.Offers
-	sdp         atomic.Pointer[rtc.Server] // nil until the rooms exist, and peers may call before that
-	mover       *handover.Mover            // nil when the mesh is off
-	resume      *resume.Service            // nil when the mesh is off
+	sdp         *rtc.Server
+	mover       *handover.Mover // nil when the mesh is off
+	resume      *resume.Service // nil when the mesh is off
 
 	// Recordings.
 	recordings *archive.Archive // those of the cluster, also if this node has no store
@@ -143,8 +142,6 @@ type Node struct {
 	machine  *machine.Monitor
 	admin    admin.Config
 	webhooks *webhook.Service
-	// operator is nil until the rooms exist, and peers may call before that.
-	operator atomic.Pointer[operator.Service]
 
 	tasks    sync.WaitGroup
 	cancel   context.CancelFunc // ends the tasks
@@ -247,7 +244,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.streams.EndBOSH()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()
-		n.sdp.Load().Close()
+		n.sdp.Close()
 		if n.mesh != nil {
 			n.resume.Close()
 			n.mover.Close()

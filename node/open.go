@@ -17,7 +17,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/internal/access"
@@ -80,9 +79,12 @@ func (n *Node) open() (hasPeers bool, err error) {
 		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.settings.Ready() == nil },
 	}
 	hook := n.cfg.Webhook
-	n.webhooks = webhook.New(webhook.Config{URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log})
+	n.webhooks = webhook.New(webhook.Config{
+		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster.Route(cluster.PathLeases), Log: n.log,
+	})
 	err = n.openRecordings()
 	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
+		n.servePeers()
 		err = flagError("--mesh", n.joinMesh(key))
 	}
 	if err == nil && n.relay != nil {
@@ -151,7 +153,7 @@ func (n *Node) openStore() (err error) {
 			n.zone.Refresh()
 		}
 	}
-	n.store, err = store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: cluster.PeerClient{View: n.cluster}, OnChange: onChange, Log: n.log})
+	n.store, err = store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: n.cluster.Route(cluster.PathNotes).ByName(), OnChange: onChange, Log: n.log})
 	return err
 }
 
@@ -178,7 +180,7 @@ func (n *Node) openLogin() (err error) {
 	n.login = login.New(n.cfg.Domain, n.keyring, n.log)
 	n.access, err = access.Open(access.Config{
 		Name: n.name, Login: n.login, Settings: n.cfg.Login, Folder: n.folder, Store: n.store, Log: n.log,
-		Cluster:          cluster.PeerClient{View: n.cluster},
+		Cluster:          n.cluster.Route(cluster.PathAccounts).ByName(),
 		Records:          n.accounts,
 		OnAccountsChange: func() { n.rooms.RefreshRights() },
 	})
@@ -272,31 +274,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
 		AcceptRPC: n.cluster.Accept,
-		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
-			if response, handled := n.store.Handle(task); handled {
-				return response
-			}
-			if response, handled := n.access.Accounts().Handle(task); handled {
-				return response
-			}
-			if response, handled := n.webhooks.Handle(task); handled {
-				return response
-			}
-			if response, handled := n.recordings.Handle(ctx, task); handled {
-				return response
-			}
-			if service := n.operator.Load(); service != nil {
-				if response, handled := service.Handle(ctx, task); handled {
-					return response
-				}
-			}
-			if server := n.sdp.Load(); server != nil {
-				if response, handled := server.Handle(task); handled {
-					return response
-				}
-			}
-			return reach.Handle(ctx, cluster.PeerClient{View: n.cluster}, from, task)
-		},
+		Do:        n.cluster.HandleTask,
 	}
 	if l := n.cfg.Location; l != nil {
 		cfg.Location, cfg.Located = [2]float64{l.Lat, l.Lon}, true

@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/record"
 	"github.com/atoll-mesh/atoll/node/internal/record/archive"
@@ -37,7 +38,7 @@ func (n *Node) openRecordings() (err error) {
 	cfg := archive.Config{
 		Settings: archiveSettings(n.cfg.Recordings), Spool: filepath.Join(n.cfg.Data, spoolFolder),
 		Site: linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port()),
-		Self: n.name, Keyring: n.keyring, Cluster: n.cluster, Network: n.network, Log: n.log,
+		Self: n.name, Keyring: n.keyring, Cluster: n.cluster.Route(cluster.PathRecordings), Network: n.network, Log: n.log,
 		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
 	}
 	if n.cfg.FFmpeg != "" {

@@ -10,19 +10,21 @@ import (
 // newWHIP creates the endpoint for encoders.
 func (n *Node) newWHIP() *rtc.Endpoint {
 	service := whip.Service{Rooms: n.rooms, Draining: n.drainer.Begun()}
-	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Ingest, MaxSessions: func() int { return whip.MaxEncoders }, Accept: service.Accept})
+	return n.sdp.NewEndpoint(rtc.EndpointConfig{Direction: rtc.Ingest, MaxSessions: func() int { return whip.MaxEncoders }, Accept: service.Accept})
 }
 
 // wireSDP creates the server behind WHIP and WHEP.
 func (n *Node) wireSDP() {
-	n.sdp.Store(rtc.NewServer(rtc.Config{
-		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: cluster.PeerClient{View: n.cluster}, Log: n.log,
+	route := n.cluster.Route(cluster.PathSessions)
+	n.sdp = rtc.NewServer(rtc.Config{
+		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: route.ByName(), Log: n.log,
 		Candidates: n.media.Candidates, ICEServers: n.offers.Services, Place: n.placement.Redirect,
-	}))
+	})
+	route.Serve(immediate(n.sdp.Handle))
 }
 
 // newWHEP creates the endpoint for viewers.
 func (n *Node) newWHEP() *rtc.Endpoint {
 	service := whep.Service{Rooms: n.rooms, Login: n.login, Drained: n.drainer.Done()}
-	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Egress, MaxSessions: func() int { return n.current().MaxViewers }, Accept: service.Accept})
+	return n.sdp.NewEndpoint(rtc.EndpointConfig{Direction: rtc.Egress, MaxSessions: func() int { return n.current().MaxViewers }, Accept: service.Accept})
 }

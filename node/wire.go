@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/access"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/c2s"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/node/internal/drain"
@@ -168,7 +169,9 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 	for i, a := range n.cfg.DNS {
 		ports.DNS = append(ports.DNS, portcheck.Listener{Host: a.Host, Port: n.dns.Addrs()[i].Port()})
 	}
-	n.ports = &portcheck.Checker{Name: n.name, Domain: n.cfg.Domain, Listeners: ports, Addresses: n.addresses, Cluster: n.cluster, Edge: n.edge, Log: n.log}
+	n.ports = &portcheck.Checker{
+		Name: n.name, Domain: n.cfg.Domain, Listeners: ports, Addresses: n.addresses, Cluster: n.cluster.Route(cluster.PathProbes), Edge: n.edge, Log: n.log,
+	}
 
 	watcher := discovery.WatcherConfig{
 		Name: n.name, HasPeers: hasPeers, Addresses: n.addresses, Cluster: n.cluster, Edge: n.edge, Prober: n.ports, Log: n.log,
@@ -241,7 +244,9 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
 	}
-	n.operator.Store(&operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: n.rooms, Cluster: n.cluster, Log: n.log})
+	route := n.cluster.Route(cluster.PathRooms)
+	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: n.rooms, Cluster: route, Log: n.log}
+	route.Serve(cancellable(rooms.Handle))
 	n.admin = admin.Config{
 		Host:    n.cfg.Admin.Host,
 		Version: Version,
@@ -254,7 +259,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Log:     n.log,
 
 		Settings: n.settings,
-		Operator: n.operator.Load(),
+		Operator: rooms,
 		Archive:  operator.Recordings{Domain: n.cfg.Domain, Archive: n.recordings},
 	}
 }

@@ -32,9 +32,11 @@
 // "atoll answer" followed by the query's nonce, which binds the response to that query.
 //
 // Before it joins, a node sends a query to learn the cluster's domain and the address at which others see it
-// ([Stranger.Meet]). Later it sends queries to find out which of its ports others can reach ([Question].Task). A
-// replayed query costs the responder one connection and reveals nothing to the attacker. A node serves at most eight
-// queries at a time.
+// ([Stranger.Meet]). It repeats that to learn which node is at an address, and its clock. A replayed query costs the
+// responder one connection and reveals nothing to the attacker. A node serves at most eight queries at a time.
+//
+// All other requests use streams that begin with a TLS record, which go to [Config].AcceptTLS. Only a release without
+// [Meta].RPC sends them as [Question].Task.
 //
 // # Metadata
 //

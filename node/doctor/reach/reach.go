@@ -1,5 +1,5 @@
 // Package reach tests whether one node can reach the ports of another, because a node cannot see its own firewall. The
-// requester sends a [Request] through cascade/member; the peer probes each port from its own sockets and returns the
+// requester sends a [Request] by node/mesh/rpc; the peer probes each port from its own sockets and returns the
 // results.
 //
 //	requester ──Request{From, Probes}──▶ peer ──probes──▶ the requester's ports

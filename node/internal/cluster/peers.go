@@ -17,18 +17,10 @@ const seedTimeout = 4 * time.Second
 
 var errNotMember = errors.New("the node is no longer a member")
 
-// Query sends a task, which may be nil, to the gossip port at an address. It always uses the machine's own sockets.
-func (v *View) Query(ctx context.Context, at netip.AddrPort, task []byte) (member.Answer, error) {
-	return member.Ask(ctx, member.Sockets{}, v.cfg.Keyring.Primary(), at, member.Question{From: v.cfg.Name, Task: task})
-}
-
-// Ask sends a task to a member over the node's network, which may be simulated, and returns the result.
-func (v *View) Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error) {
-	answer, err := member.Ask(ctx, v.cfg.Network, v.cfg.Keyring.Primary(), peer.Addr, member.Question{From: v.cfg.Name, Task: task})
-	if err == nil && answer.From != peer.Name { // another node has taken its address
-		return nil, errNotMember
-	}
-	return answer.Done, err
+// Query repeats the bootstrap query at an address, which tells what node is there, its clock, and where it sees this one. It needs neither a name
+// nor a valid certificate, and always uses a new connection from the machine's own sockets.
+func (v *View) Query(ctx context.Context, at netip.AddrPort) (member.Answer, error) {
+	return member.Ask(ctx, member.Sockets{}, v.cfg.Keyring.Primary(), at, member.Question{From: v.cfg.Name})
 }
 
 // Seeds returns a client for the nodes of --join, which works before this node is a member.
@@ -55,7 +47,10 @@ func (v *View) Certificate() (*tls.Certificate, error) {
 func (v *View) ClientTLS(peer identity.Name) *tls.Config { return v.Mesh().ClientTLS(peer) }
 
 // PeerClient reaches peers by name. It is the cluster as the replicated store, the accounts mirror and package reach need it.
-type PeerClient struct{ View *View }
+type PeerClient struct {
+	View  *View
+	route Route
+}
 
 func (c PeerClient) find(name identity.Name) (member.Member, bool) {
 	for _, m := range c.View.Gossiped() {
@@ -92,7 +87,7 @@ func (c PeerClient) Ask(ctx context.Context, name identity.Name, task []byte) ([
 	if !ok {
 		return nil, errNotMember
 	}
-	return c.View.Ask(ctx, m, task)
+	return c.route.Ask(ctx, m, task)
 }
 
 // Addresses returns the gossip, media and link addresses that a peer advertises.
@@ -122,6 +117,6 @@ func (c PeerClient) LinkUp(name identity.Name) bool {
 
 // Identify returns the name of the node whose gossip port is at an address.
 func (c PeerClient) Identify(ctx context.Context, at netip.AddrPort) (identity.Name, error) {
-	answer, err := c.View.Query(ctx, at, nil)
+	answer, err := c.View.Query(ctx, at)
 	return answer.From, err
 }

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -40,6 +41,7 @@ type View struct {
 
 	cfg              Config
 	mesh             atomic.Pointer[mesh.Mesh]
+	legacy           sync.Map // the Handler of each path
 	standalonePolicy atomic.Pointer[binding.Policy]
 }
 

@@ -90,7 +90,7 @@ func (c *Collector) clocks(ctx context.Context) []doctor.Clock {
 	for i := range clocks {
 		queries.Go(func() {
 			sentAt := time.Now()
-			answer, err := c.Cluster.Query(ctx, peers[i].Addr, nil)
+			answer, err := c.Cluster.Query(ctx, peers[i].Addr)
 			if err != nil {
 				clocks[i] = doctor.Clock{Node: string(peers[i].Name), Err: err.Error()}
 				return

@@ -38,7 +38,7 @@ type Cluster interface {
 	Alive() []member.Member
 	Peers() []member.Member
 	Policy() *binding.Policy
-	Query(ctx context.Context, at netip.AddrPort, task []byte) (member.Answer, error)
+	Query(ctx context.Context, at netip.AddrPort) (member.Answer, error)
 	QuerySeeds(ctx context.Context) (member.Answer, error)
 }
 

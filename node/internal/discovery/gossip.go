@@ -100,7 +100,7 @@ func (w *Watcher) contact(ctx context.Context, peer member.Member) (netip.AddrPo
 	seenAt := func(at netip.AddrPort) netip.Addr {
 		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 		defer cancel()
-		answer, err := w.cfg.Cluster.Query(ctx, at, nil)
+		answer, err := w.cfg.Cluster.Query(ctx, at)
 		if err != nil || answer.From != peer.Name {
 			return netip.Addr{}
 		}

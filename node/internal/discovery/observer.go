@@ -30,7 +30,7 @@ func (w *Watcher) usedByPeer(ip netip.Addr) bool {
 func (w *Watcher) seenBy(ctx context.Context, peer member.Member) netip.Addr {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	answer, err := w.cfg.Cluster.Query(ctx, peer.Addr, nil)
+	answer, err := w.cfg.Cluster.Query(ctx, peer.Addr)
 	if err != nil {
 		w.cfg.Log.Debug("cannot ask a peer at which address it sees this node", "error", err)
 	}
@@ -59,7 +59,7 @@ func (w *Watcher) AnswersAt(ctx context.Context, candidates []netip.Addr) (own [
 	var probes sync.WaitGroup
 	for i, ip := range candidates {
 		probes.Go(func() {
-			answer, err := w.cfg.Cluster.Query(ctx, w.gossipAt(ip.Unmap()), nil)
+			answer, err := w.cfg.Cluster.Query(ctx, w.gossipAt(ip.Unmap()))
 			gossip[i] = err == nil && answer.From == w.cfg.Name
 		})
 		probes.Go(func() {

@@ -27,7 +27,7 @@ type Cluster interface {
 	Alive() []member.Member
 	Peers() []member.Member
 	GossipAddr() netip.AddrPort
-	Query(ctx context.Context, at netip.AddrPort, task []byte) (member.Answer, error)
+	Query(ctx context.Context, at netip.AddrPort) (member.Answer, error)
 	QuerySeeds(ctx context.Context) (member.Answer, error)
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxPageBytes leaves room for the envelope in the 16 KiB of an answer at the gossip port.
+	// maxPageBytes leaves room for the envelope in the 16 KiB of a response to or from a release without RPC.
 	maxPageBytes = 15 << 10
 	// maxPages bounds what one node adds to one response of the admin API.
 	maxPages = 8
@@ -26,6 +26,7 @@ const (
 type pageRequest struct {
 	From  identity.Name `json:"from"`
 	After string        `json:"after,omitempty"`
+	Limit int           `json:"limit,omitempty"` // of rooms, in place of maxPageBytes
 }
 
 type page struct {
@@ -51,9 +52,11 @@ func (s *Service) page(ctx context.Context, q pageRequest) *page {
 		for _, share := range shares {
 			encoded, _ := json.Marshal(share) // cannot fail: only strings and a bool
 			switch n := len(encoded) + 1; {
-			case n > maxPageBytes:
+			case q.Limit > 0 && len(p.Shares) < q.Limit:
+				p.Shares = append(p.Shares, share)
+			case q.Limit == 0 && n > maxPageBytes:
 				p.Partial = true
-			case size+n > maxPageBytes:
+			case q.Limit > 0, size+n > maxPageBytes:
 				p.More = true
 				return p
 			default:
@@ -74,7 +77,11 @@ type holding struct {
 func (s *Service) fetch(ctx context.Context, m member.Member, after string, limit int) holding {
 	h := holding{status: answered}
 	for range maxPages {
-		r, status := s.ask(ctx, m, task{List: &pageRequest{From: s.Self, After: after}})
+		q := pageRequest{From: s.Self, After: after}
+		if m.RPC {
+			q.Limit = limit
+		}
+		r, status := s.ask(ctx, m, task{List: &q})
 		if status != answered {
 			if !h.More { // otherwise the operator's next request continues here
 				h.status = status

@@ -1,7 +1,7 @@
 // Package operator answers an operator's requests about the rooms of the whole cluster, at any node: it lists them
 // (list.go), ends a meeting and removes a participant (intervene.go).
 //
-// No node knows all rooms, so each request goes to every live node, as a task at its gossip port. A node that is dead,
+// No node knows all rooms, so each request goes to every live node. A node that is dead,
 // fails or is too old for the task is named in the result, and is never taken for a node without rooms.
 //
 // # Region bindings

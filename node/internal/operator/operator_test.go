@@ -60,7 +60,7 @@ func (n *fakeNode) Intervene(_ context.Context, i conference.Intervention) (conf
 
 func (n *fakeNode) Members() (members []member.Member) {
 	for _, other := range *n.all {
-		members = append(members, member.Member{Name: other.name, Self: other == n, State: member.Alive})
+		members = append(members, member.Member{Name: other.name, Self: other == n, State: member.Alive, Meta: member.Meta{RPC: other.name == "c"}})
 	}
 	return members
 }
@@ -75,7 +75,7 @@ func (n *fakeNode) Ask(ctx context.Context, m member.Member, task []byte) ([]byt
 		return nil, ctx.Err()
 	}
 	response, _ := peer.service().Handle(ctx, task)
-	if len(response) > 16<<10-256 {
+	if !m.RPC && len(response) > 16<<10-256 {
 		return nil, errors.New("too long for the gossip port")
 	}
 	return response, nil

@@ -33,7 +33,8 @@ const (
 type Cluster interface {
 	Peers() []member.Member
 	GossipAddr() netip.AddrPort
-	Query(ctx context.Context, at netip.AddrPort, task []byte) (member.Answer, error)
+	Query(ctx context.Context, at netip.AddrPort) (member.Answer, error)
+	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // Addresses are those that the node advertises.
@@ -146,12 +147,16 @@ func (c *Checker) request(ctx context.Context, peer member.Member, ports []Port)
 	if err != nil {
 		return Report{}, err
 	}
-	answer, err := c.Cluster.Query(ctx, peer.Addr, encoded)
+	answer, err := c.Cluster.Query(ctx, peer.Addr)
+	if err != nil {
+		return Report{}, err
+	}
+	results, err := c.Cluster.Ask(ctx, answer.Member(), encoded)
 	if err != nil {
 		return Report{}, err
 	}
 	var response reach.Response
-	if err := json.Unmarshal(answer.Done, &response); err != nil || len(response.Results) != len(ports) {
+	if err := json.Unmarshal(results, &response); err != nil || len(response.Results) != len(ports) {
 		return Report{}, fmt.Errorf("ask %s: the answer has no probe results", peer.Name)
 	}
 	report := Report{Peer: answer.From, Seen: answer.You}

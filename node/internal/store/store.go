@@ -3,8 +3,7 @@
 //
 // # Protocol
 //
-// Two nodes exchange entries in requests of cascade/member, which are encrypted with a key derived from the cluster
-// secret. Request and response have the same form:
+// Two nodes exchange entries by node/mesh/rpc. Request and response have the same form:
 //
 //	{"board": {"seen": {NAME: VERSION, ...}, "notes": {NAME: ENTRY, ...}}}
 //

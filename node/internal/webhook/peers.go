@@ -22,7 +22,7 @@ const (
 	leasePause = 100 * time.Millisecond
 	// avoidTime is how long a peer that did not take leases is no witness.
 	avoidTime = 15 * time.Second
-	// maxTaskBytes and maxSubjects keep a task within the 16 KiB of a question at the gossip port.
+	// maxTaskBytes and maxSubjects keep a task within the 16 KiB that a release without RPC takes.
 	maxTaskBytes = 15 << 10
 	maxSubjects  = 500
 )

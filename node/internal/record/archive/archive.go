@@ -72,6 +72,8 @@ type Exporter interface {
 type Cluster interface {
 	Members() []member.Member
 	Policy() *binding.Policy
+	Stream(ctx context.Context, peer member.Member, request any) (io.ReadCloser, error)
+	// Ask and ClientTLS reach a release without RPC.
 	Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error)
 	ClientTLS(peer identity.Name) *tls.Config
 }

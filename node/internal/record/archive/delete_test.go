@@ -160,6 +160,7 @@ func fillFolder(t *testing.T, recordings int) Location {
 
 func TestListingLargerThanATask(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
+		c.legacy = true
 		full := in(fillFolder(t, 300))
 		a, _ := c.add(full), c.add(full)
 		if listing := a.listing(); len(listing.Recordings) != 300 || listing.Absent != nil || c.wire.Len() > 0 {

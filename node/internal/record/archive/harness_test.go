@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,6 +44,7 @@ type cluster struct {
 	t       *testing.T
 	network *simnet.Network
 	secret  identity.Secret
+	legacy  bool // the nodes that are added lack RPC
 
 	mu      sync.Mutex
 	nodes   []*node
@@ -87,7 +89,7 @@ func (c *cluster) add(change ...func(*Config)) *node {
 	i := len(c.nodes)
 	n := &node{cluster: c, host: c.network.Host(fmt.Sprintf("10.0.0.%d", i+1))}
 	name := identity.Name(strings.Repeat(string(rune('a'+i)), 10))
-	n.member = member.Member{Name: name, Addr: netip.AddrPortFrom(n.host.Addr(), 7946), Meta: member.Meta{HTTP: 8080}, State: member.Dead}
+	n.member = member.Member{Name: name, Addr: netip.AddrPortFrom(n.host.Addr(), 7946), Meta: member.Meta{HTTP: 8080, RPC: !c.legacy}, State: member.Dead}
 	c.nodes = append(c.nodes, n)
 	c.mu.Unlock()
 	note := func(entries *[]Entry) func(Entry) {
@@ -197,6 +199,28 @@ func (n *node) Ask(ctx context.Context, peer member.Member, task []byte) ([]byte
 	}
 	sleep(ctx, 20*time.Millisecond, nil)
 	return response, ctx.Err()
+}
+
+func (n *node) Stream(ctx context.Context, peer member.Member, request any) (io.ReadCloser, error) {
+	var to *Archive
+	n.update(func() {
+		if p := n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.member.Name == peer.Name })]; p.handle != nil {
+			to = p.Archive
+		}
+	})
+	if to == nil {
+		sleep(ctx, 5*time.Second, nil)
+		return nil, os.ErrDeadlineExceeded
+	}
+	body, _ := json.Marshal(request)
+	w := httptest.NewRecorder()
+	sleep(ctx, 20*time.Millisecond, nil)
+	to.ServePeer(w, httptest.NewRequestWithContext(ctx, http.MethodPost, "/", bytes.NewReader(body)), n.cfg.Self)
+	sleep(ctx, 20*time.Millisecond, nil)
+	if w.Code != http.StatusOK {
+		return nil, errors.New(w.Body.String())
+	}
+	return io.NopCloser(w.Body), ctx.Err()
 }
 
 type hostNetwork struct{ *simnet.Host }
@@ -409,11 +433,12 @@ func (n *node) listing() Listing {
 	return listing
 }
 
-// withEachFolder runs a test with three nodes that have a folder each, and with three that share one.
+// withEachFolder runs a test with three nodes that have a folder each, also without RPC, and with three that share one.
 func withEachFolder(t *testing.T, test func(t *testing.T, c *cluster, a, b, third *node)) {
-	for _, name := range []string{"local", "shared"} {
+	for _, name := range []string{"local", "shared", "without RPC"} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
+				c.legacy = name == "without RPC"
 				var change []func(*Config)
 				if name == "shared" {
 					change = append(change, in(Location{Folder: t.TempDir()}))

@@ -84,7 +84,7 @@ func TestPartsAreJoined(t *testing.T) {
 			t.Errorf("chapters %q", chapters)
 		}
 		for _, secret := range []string{picture, "Ada", "standup", testID} {
-			if wire := c.wire.String(); wire == "" || strings.Contains(wire, secret) {
+			if wire := c.wire.String(); (wire != "") != c.legacy || strings.Contains(wire, secret) {
 				t.Errorf("%q is in the %d bytes between the nodes", secret, len(wire))
 			}
 		}
@@ -212,6 +212,7 @@ func TestOlderReleaseAndNodeWithoutStore(t *testing.T) {
 		a, old, bare := c.add(), c.add(), c.add(in(Location{}))
 		old.kill()
 		old.update(func() {
+			old.member.RPC = false
 			old.member.State, old.handle = member.Alive, func(context.Context, []byte) ([]byte, bool) { return []byte(`{"error":"unknown task"}`), true }
 		})
 		recordFor(time.Minute, testID, a)
@@ -263,7 +264,7 @@ func TestPartsThatCannotBeFetchedAreStoredAndJoinedThere(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		shared := in(Location{Folder: t.TempDir()})
 		a, b := c.add(shared), c.add(shared)
-		a.update(func() { a.member.HTTP, b.member.HTTP = 0, 0 })
+		a.update(func() { a.member.HTTP, b.member.HTTP, a.member.RPC, b.member.RPC = 0, 0, false, false })
 		first := a.record(testID)
 		pass(20 * time.Second)
 		second := b.record(testID)

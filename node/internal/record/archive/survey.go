@@ -14,7 +14,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/internal/record/catalog"
 	"github.com/atoll-mesh/atoll/node/internal/record/settle"
-	"github.com/atoll-mesh/atoll/node/internal/record/transfer"
 )
 
 const (
@@ -146,25 +145,12 @@ func (s *survey) add(m member.Member, r reply) {
 	s.revoked = s.revoked || r.Revoked
 }
 
-// ask returns an empty reply for a release that does not know the task.
 func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {
-	gossip, cancel := context.WithTimeout(ctx, t.gossipTimeout()+roundTripAllowance)
-	defer cancel()
-	request, _ := json.Marshal(envelope[task]{&t}) // cannot fail: only strings and numbers
-	response, err := a.cfg.Cluster.Ask(gossip, m, request)
-	var r reply
-	if err == nil && len(response) > 0 {
-		err = json.Unmarshal(response, &envelope[reply]{&r})
+	ask := a.fetchReply
+	if !m.RPC {
+		ask = a.askLegacy
 	}
-	if err == nil && r.Large {
-		ctx, cancel := context.WithTimeout(ctx, t.timeout()+listTimeout/2)
-		defer cancel()
-		var body io.ReadCloser
-		if body, err = a.fetch(ctx, m, t); err == nil {
-			defer func() { _ = body.Close() }()
-			err = json.NewDecoder(io.LimitReader(body, maxListingBytes)).Decode(&r)
-		}
-	}
+	r, err := ask(ctx, m, t)
 	if err != nil {
 		r = reply{Failure: err.Error()}
 	}
@@ -174,21 +160,30 @@ func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {
 	return r
 }
 
-// fetch sends a task to the ports that a peer gossips, and then to its own URL, which may be all that a reverse proxy leaves open.
+func (a *Archive) fetchReply(ctx context.Context, m member.Member, t task) (r reply, err error) {
+	allowance := roundTripAllowance
+	if t.Op == opList {
+		allowance = listTimeout / 2
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.timeout()+allowance)
+	defer cancel()
+	body, err := a.fetch(ctx, m, t)
+	if err != nil {
+		return r, err
+	}
+	defer func() { _ = body.Close() }()
+	encoded, err := io.ReadAll(io.LimitReader(body, maxListingBytes))
+	if err == nil {
+		err = json.Unmarshal(encoded, &r)
+	}
+	return r, err
+}
+
 func (a *Archive) fetch(ctx context.Context, m member.Member, t task) (io.ReadCloser, error) {
-	var routes []transfer.Route
-	if m.HTTPS != 0 {
-		routes = append(routes, transfer.Route{Origin: ipOrigin("https", m, m.HTTPS), TLS: a.cfg.Cluster.ClientTLS(m.Name)})
+	if !m.RPC {
+		return a.fetchLegacy(ctx, m, t)
 	}
-	if m.HTTP != 0 {
-		routes = append(routes, transfer.Route{Origin: ipOrigin("http", m, m.HTTP)})
-	}
-	if origin := a.origin(m); origin != "" {
-		routes = append(routes, transfer.Route{Origin: origin})
-	}
-	t.From = a.cfg.Self
-	request, _ := json.Marshal(t) // cannot fail: only strings and numbers
-	return a.endpoint.Fetch(ctx, string(m.Name), routes, request)
+	return a.cfg.Cluster.Stream(ctx, m, t)
 }
 
 func ipOrigin(scheme string, m member.Member, port uint16) string {

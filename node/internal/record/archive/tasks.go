@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"time"
 
@@ -14,12 +15,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/internal/record/catalog"
 	"github.com/atoll-mesh/atoll/node/internal/record/settle"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 const (
-	// maxReplyBytes leaves room for the envelope in the 16 KiB of an answer at the gossip port.
-	maxReplyBytes = 15 << 10
-
 	// lookupTimeout is short, so that a store that hangs delays little that the spools can serve.
 	lookupTimeout  = 2 * time.Second
 	patientTimeout = 10 * time.Second
@@ -35,13 +34,8 @@ const (
 	opSettle = "settle" // the plan for ID has a step for the peer
 	opDelete = "delete"
 	opRevoke = "revoke" // the links of Holder
-	opRead   = "read"   // only by transfer: the file Kind of the copy Tag of ID, from Offset on
+	opRead   = "read"   // the file Kind of the copy Tag of ID, from Offset on
 )
-
-// envelope sets the tasks and replies of this package apart from the others at the gossip port.
-type envelope[T any] struct {
-	Body *T `json:"recordings"`
-}
 
 type task struct {
 	Op     string        `json:"op"`
@@ -68,14 +62,6 @@ func (t task) timeout() time.Duration {
 	return lookupTimeout
 }
 
-// gossipTimeout is timeout for a task at the gossip port, which serves only a few at once. A slower listing is repeated by transfer.
-func (t task) gossipTimeout() time.Duration {
-	if t.Op == opList {
-		return lookupTimeout
-	}
-	return t.timeout()
-}
-
 type reply struct {
 	Copies   []settle.Copy   `json:"copies,omitempty"`
 	Deleted  []string        `json:"deleted,omitempty"`
@@ -88,28 +74,30 @@ type reply struct {
 	Large    bool            `json:"large,omitempty"`   // ask again by transfer
 }
 
-// Handle answers a peer's task, and reports whether the task is one of this package.
-func (a *Archive) Handle(ctx context.Context, request []byte) ([]byte, bool) {
-	var e envelope[task]
-	if a == nil || json.Unmarshal(request, &e) != nil || e.Body == nil {
-		return nil, false
+// ServePeer answers the task of a peer.
+func (a *Archive) ServePeer(w http.ResponseWriter, r *http.Request, from identity.Name) {
+	var t task
+	if !rpc.Read(w, r, &t) {
+		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, e.Body.gossipTimeout())
-	defer cancel()
-	r := a.perform(ctx, *e.Body)
-	response, err := json.Marshal(envelope[reply]{&r})
-	if len(response) > maxReplyBytes || e.Body.Op == opList && ctx.Err() != nil {
-		response, err = json.Marshal(envelope[reply]{&reply{Large: true}})
+	t.From = from
+	ctx := r.Context()
+	if t.Op == opDelete || t.Op == opRevoke { // these hold even if the peer has stopped waiting
+		ctx = context.WithoutCancel(ctx)
 	}
-	return response, err == nil
+	content, err := a.content(ctx, t)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	defer func() { _ = content.Close() }()
+	if _, err := io.Copy(w, content); err != nil {
+		panic(http.ErrAbortHandler) // the peer must not take a part of the file for all of it
+	}
 }
 
-// handleTransfer answers a peer's task that came to the HTTP port.
-func (a *Archive) handleTransfer(ctx context.Context, request []byte) (io.ReadCloser, error) {
-	var t task
-	if err := json.Unmarshal(request, &t); err != nil {
-		return nil, err
-	}
+// content returns the file that a task reads, or else its reply as JSON.
+func (a *Archive) content(ctx context.Context, t task) (io.ReadCloser, error) {
 	if t.Op != opRead {
 		response, err := json.Marshal(a.perform(ctx, t))
 		return io.NopCloser(bytes.NewReader(response)), err

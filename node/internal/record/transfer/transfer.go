@@ -1,4 +1,5 @@
-// Package transfer carries recordings, and listings that are too large for a task, from one node to another.
+// Package transfer carries recordings, and listings that are too large for a task, to and from the nodes of a release without
+// node/mesh/rpc.
 //
 // It uses the peer's public HTTP or HTTPS port. That port may be plain HTTP or stand behind a reverse proxy, and it does not authenticate its
 // clients, so both directions are encrypted here, whatever carries them.
