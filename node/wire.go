@@ -255,6 +255,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Cluster: reporter.Cluster,
 		Rooms:   reporter.RoomList,
 		Drain:   n.drainer.Drain,
+		Backup:  n.backupHandler(),
 		Doctor:  facts.Examine,
 		Log:     n.log,
 

@@ -26,7 +26,10 @@ func Peek(name, file, fallback string, environ []string) (Config, error) {
 		}
 	}
 	c.derive(os.Geteuid() == 0, environ)
-	return c, nil
+	if c.secretText != "" {
+		c.takeSecret(name, c.secretText, func(_, what, want string) { err = Problems{{a.where, what, want}} })
+	}
+	return c, err
 }
 
 func peek(name, file, fallback string, environ []string) (a assignment, given bool, err error) {

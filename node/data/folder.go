@@ -166,6 +166,11 @@ func (f *Folder) Write(name string, contents []byte) error {
 	if err != nil {
 		return err
 	}
+	return WritePrivate(path, contents)
+}
+
+// WritePrivate replaces whatever is at path with a file that only this user can read, whole or not at all.
+func WritePrivate(path string, contents []byte) error {
 	temporary, err := lay(path, contents)
 	if err != nil {
 		return err

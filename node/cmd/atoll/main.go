@@ -9,6 +9,8 @@
 //	atoll doctor                           diagnose why calls fail
 //	atoll settings COMMAND                 show, compare, change and roll back the settings of the cluster
 //	atoll recordings list|get|link|delete  manage the recordings of the cluster
+//	atoll backup FILE                      save the cluster's secret, settings, accounts and certificate
+//	atoll restore FILE                     fill an empty data folder from a backup
 //	atoll user add|remove|list [NAME]      manage the accounts file
 //	atoll login test NAME|--token          show the rights of a user or token, or why it is refused
 //	atoll import [FILE] [-o FILE]          convert the .env file of docker-jitsi-meet into settings
@@ -61,6 +63,8 @@ type commands struct {
 	Doctor     doctorCommand     `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
 	Settings   settingsCommand   `cmd:"" help:"Manage the settings of the cluster."`
 	Recordings recordingsCommand `cmd:"" help:"Manage the recordings of the cluster."`
+	Backup     backupCommand     `cmd:"" help:"Save the cluster's secret, settings, accounts and certificate."`
+	Restore    restoreCommand    `cmd:"" help:"Fill an empty data folder from a backup."`
 	User       userCommand       `cmd:"" help:"Manage the accounts file."`
 	Login      loginCommand      `cmd:"" help:"Test the login settings."`
 	Import     importCommand     `cmd:"" help:"Convert the .env file of docker-jitsi-meet into settings."`

@@ -7,6 +7,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -34,6 +35,7 @@ type Config struct {
 	Host    string // host of the --admin address; empty means all addresses
 	Version string
 	Metrics prometheus.Gatherer
+	Backup  http.Handler
 	Health  http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
@@ -70,6 +72,7 @@ func NewMetricsHandler(cfg Config) *http.ServeMux {
 //	GET /api/v1/cluster    Cluster
 //	GET /api/v1/rooms      Rooms
 //	POST /api/v1/drain     DrainResult, when all participants have moved or after ?deadline= (a Go duration, 60s); the node stops then
+//	GET /api/v1/backup     an encrypted backup (node/backup)
 //	GET /api/v1/doctor     doctor.Report: the node's self-check, which takes a few seconds
 //
 //	GET /api/v1/cluster/rooms           ClusterRooms, by ?after= and ?limit=
@@ -103,6 +106,7 @@ func NewHandler(cfg Config) http.Handler {
 	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
 	cfg.handleRecordings(mux)
 	cfg.handleSettings(mux)
+	mux.Handle("GET /api/v1/backup", cmp.Or(cfg.Backup, http.NotFoundHandler()))
 	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
 		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)

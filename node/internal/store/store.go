@@ -33,7 +33,8 @@ import (
 )
 
 const (
-	fileName = "notes.json" // in the data folder
+	// File is the name of the store in the data folder.
+	File = "notes.json"
 
 	tickInterval     = time.Second
 	syncInterval     = 10 * time.Second
@@ -84,7 +85,7 @@ type Store struct {
 // Open loads the entries from the data folder. A corrupt file is set aside, and the entries come from the peers.
 func Open(cfg Config) (*Store, error) {
 	s := &Store{cfg: cfg, entries: lww.Map{}, peerVersions: map[identity.Name]map[string]lww.Version{}}
-	contents, err := cfg.Folder.Read(fileName)
+	contents, err := cfg.Folder.Read(File)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return s, nil
@@ -93,8 +94,8 @@ func Open(cfg Config) (*Store, error) {
 	}
 	var stored lww.Map
 	if err := json.Unmarshal(contents, &stored); err != nil {
-		cfg.Log.Warn("the replicated store in the data folder is corrupt; it is restored from the other nodes", "file", fileName, "error", err)
-		if err := cfg.Folder.Write(fileName+".broken", contents); err != nil {
+		cfg.Log.Warn("the replicated store in the data folder is corrupt; it is restored from the other nodes", "file", File, "error", err)
+		if err := cfg.Folder.Write(File+".broken", contents); err != nil {
 			cfg.Log.Warn("cannot back up the corrupt replicated store", "error", err)
 		}
 	}
@@ -143,12 +144,17 @@ func (s *Store) retrySave() {
 	}
 }
 
-func (s *Store) save() {
+// Snapshot returns the entries in the format of [File].
+func (s *Store) Snapshot() ([]byte, error) {
 	s.mu.Lock()
-	contents, err := json.Marshal(s.entries)
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	return json.Marshal(s.entries)
+}
+
+func (s *Store) save() {
+	contents, err := s.Snapshot()
 	if err == nil {
-		err = s.cfg.Folder.Write(fileName, contents)
+		err = s.cfg.Folder.Write(File, contents)
 	}
 	if err != nil && !s.unsaved {
 		s.cfg.Log.Warn("cannot save the replicated store; its changes are lost if all nodes restart at once", "error", err)

@@ -147,7 +147,7 @@ func TestEntriesReachAllNodes(t *testing.T) {
 		if !has(c.open(t, "b", folders["b"]), "two") {
 			t.Error("a restart of all nodes lost an entry")
 		}
-		folders["b"].files[fileName] = []byte("{")
+		folders["b"].files[File] = []byte("{")
 		if has(c.open(t, "b", folders["b"]), "two") {
 			t.Error("an entry was read from a corrupt file")
 		}
@@ -196,9 +196,9 @@ func (d *fullDisk) Write(name string, contents []byte) error {
 func TestFailedSaveIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{nodes: map[identity.Name]*Store{}}
-		disk := &fullDisk{memory: memory{files: map[string][]byte{fileName: []byte("broken")}}}
+		disk := &fullDisk{memory: memory{files: map[string][]byte{File: []byte("broken")}}}
 		k := c.open(t, "a", &disk.memory)
-		if kept, _ := disk.Read(fileName + ".broken"); string(kept) != "broken" {
+		if kept, _ := disk.Read(File + ".broken"); string(kept) != "broken" {
 			t.Errorf("the copy of the broken file is %q", kept)
 		}
 		k.cfg.Folder = disk

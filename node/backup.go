@@ -1,0 +1,43 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/backup"
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/internal/store"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/secret"
+)
+
+func (n *Node) backupHandler() *backup.Handler {
+	return &backup.Handler{Take: n.takeBackup, Secret: n.keyring.Primary, SecretFile: n.secrets.Path(), Log: n.log}
+}
+
+func (n *Node) takeBackup() (*backup.Backup, error) {
+	if n.settings.Ready() != nil || n.table.Partial() {
+		return nil, errors.New("this node does not have the cluster's whole state yet; take the backup at another node")
+	}
+	var records bytes.Buffer
+	if err := n.table.Snapshot(&records); err != nil {
+		return nil, err
+	}
+	notes, err := n.store.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	return &backup.Backup{Taken: time.Now().UTC().Truncate(time.Second), Domain: n.cfg.Domain, Release: Version, Table: records.Bytes(), Notes: notes}, nil
+}
+
+// Restore fills an empty data folder from a backup. See [data.Seed] for the owner.
+func Restore(b *backup.Backup, folder string, service *data.Owner) error {
+	// The table comes first, so that a power cut cannot leave the certificate or the secret without the rules.
+	files := []data.File{{Name: table.File, Contents: b.Table}, {Name: store.File, Contents: b.Notes}}
+	if len(b.Secrets) > 0 {
+		files = append(files, data.File{Name: secret.GeneratedFile, Contents: []byte(strings.Join(b.Secrets, "\n") + "\n")})
+	}
+	return data.Seed(folder, files, service)
+}
