@@ -30,6 +30,8 @@ type Config struct {
 	Room     string // localpart
 	Name     string
 	Password string
+	// User and UserPassword log in by SASL PLAIN. Without User the login is anonymous.
+	User, UserPassword string
 	// Knock makes [Join] wait in the lobby, if the room has one, until a moderator admits the participant.
 	Knock bool
 	// FollowMoves makes the participant change rooms when a moderator asks for that.
@@ -124,6 +126,7 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	p.life, p.end = context.WithCancel(context.Background())
 	p.stream = NewStream(cfg.URL, cfg.Domain, p.handle, cfg.OnRaw)
 	p.stream.network, p.stream.ignoreStaleAcks = cfg.Network, cfg.IgnoreStaleAcks
+	p.stream.user, p.stream.password = cfg.User, cfg.UserPassword
 	if err := p.enter(ctx); err != nil {
 		p.Vanish()
 		return nil, err

@@ -2,6 +2,7 @@ package participant
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"strings"
@@ -35,6 +36,7 @@ type Stream struct {
 	network     Network // nil for this machine's own
 
 	ignoreStaleAcks bool
+	user, password  string
 
 	JID   string
 	token string
@@ -61,7 +63,7 @@ func NewStream(url, domain string, onStanza func([]byte, *stanza.Element), onRaw
 	return &Stream{url: url, domain: domain, onStanza: onStanza, onRaw: onRaw, pending: make(map[string]chan *stanza.Element)}
 }
 
-// Connect opens a socket, authenticates anonymously, binds a resource and enables stream management.
+// Connect opens a socket, authenticates, binds a resource and enables stream management.
 func (s *Stream) Connect(ctx context.Context) error {
 	if err := s.open(ctx, s.url); err != nil {
 		return err
@@ -171,12 +173,19 @@ func (s *Stream) open(ctx context.Context, url string) error {
 		if i == 1 {
 			break
 		}
-		s.write(ctx, `<auth mechanism="ANONYMOUS" xmlns="`+nsSASL+`"/>`)
+		s.write(ctx, s.auth())
 		if _, err := s.expect(ctx, "success"); err != nil {
 			return fmt.Errorf("authenticate: %w", err)
 		}
 	}
 	return nil
+}
+
+func (s *Stream) auth() string {
+	if s.user == "" {
+		return `<auth mechanism="ANONYMOUS" xmlns="` + nsSASL + `"/>`
+	}
+	return `<auth mechanism="PLAIN" xmlns="` + nsSASL + `">` + base64.StdEncoding.EncodeToString([]byte("\x00"+s.user+"\x00"+s.password)) + `</auth>`
 }
 
 // expect reads messages until one with the local name comes; only used before start.

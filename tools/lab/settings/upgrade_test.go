@@ -1,0 +1,143 @@
+//go:build lab && long && linux
+
+package settings_test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/miekg/dns"
+)
+
+// released is the Makefile's RELEASE.
+const released = "../../../bin/atoll-e9af3c33"
+
+func (o outcome) rank() int { return slices.Index([]outcome{waits, enters, moderates}, o) }
+
+// replace drains a node, and starts another program on its files.
+func (n *node) replace(program string) {
+	n.t.Helper()
+	n.signal(syscall.SIGTERM)
+	n.program = program
+	n.start()
+}
+
+// matrix returns the rights of every person in every room at every node, with the host at every node.
+func matrix(nodes []*node) rights {
+	all := rights{}
+	for _, n := range nodes {
+		for _, host := range nodes {
+			for attempt, got := range n.rights(host, "staff", "clinic", "team", "board", "ward") {
+				all[attempt+" at "+n.region+", host at "+host.region] = got
+			}
+		}
+	}
+	return all
+}
+
+func TestUpgradeNeverWidensARight(t *testing.T) {
+	for name, differ := range map[string]func(*node){
+		"equal files": nil,
+		"other rules": func(n *node) {
+			n.edit("{name: staff-*, enter: staff, moderate: staff}", "{name: board-*, enter: board}\n    - {name: ward-*, moderate: staff}")
+			n.edit("lobby: clinic-*", "lobby: ward-*")
+		},
+		"only accounts": func(n *node) {
+			n.write("atoll.yaml", "domain: "+domain+"\nlogin:\n  accounts: "+n.path("etc/accounts")+"\n")
+		},
+	} {
+		for _, order := range [][]int{{0, 1}, {1, 0}} {
+			t.Run(fmt.Sprintf("%s node %d first", name, order[0]), func(t *testing.T) {
+				o, nodes := newOrganisation(t), newNodes(t, "eu", "us")
+				for i, n := range nodes {
+					n.program = released
+					if o.configure(n); i == 1 && differ != nil {
+						differ(n)
+					}
+					n.start()
+				}
+				awaitCluster(nodes...)
+				before := matrix(nodes)
+				for round, program := range []string{current, released, current} {
+					for step, i := range order {
+						nodes[i].replace(program)
+						awaitCluster(nodes...)
+						same := differ == nil || program == released && step == 1
+						compare(t, fmt.Sprintf("round %d, %s runs %s", round, nodes[i].region, filepath.Base(program)), before, matrix(nodes), same)
+					}
+				}
+				o.requireServices(nodes[0])
+			})
+		}
+	}
+}
+
+// compare ends the test if a right was gained, or if one was lost that must be the same.
+func compare(t *testing.T, when string, before, after rights, same bool) {
+	t.Helper()
+	for _, attempt := range slices.Sorted(maps.Keys(before)) {
+		if was, is := before[attempt], after[attempt]; is.rank() > was.rank() || same && is != was {
+			t.Errorf("%s: %s: %s, was %s", when, attempt, is, was)
+		}
+	}
+	if t.Failed() {
+		t.FailNow()
+	}
+}
+
+func TestReleasedFolderOpensWhole(t *testing.T) {
+	o, n := newOrganisation(t), newNode(t, "eu")
+	n.program, n.flags = released, []string{"--records", n.write("zone", `@ TXT "proof"`+"\n")}
+	o.configure(n)
+	n.start()
+	o.requireAll(n)
+	identity := func() string { return n.read("data/node.key") + n.read("data/secret") + n.read("data/selfsigned.pem") }
+	before := identity()
+	n.signal(syscall.SIGTERM)
+	n.flags = nil // records and accounts must come from the data folder
+	must(t, os.Remove(n.path("etc/accounts")))
+	for _, program := range []string{current, released, current} {
+		n.replace(program)
+		o.requireAll(n)
+		must(t, n.checkAnswer(dns.TypeTXT, `"proof"`))
+		if identity() != before {
+			t.Errorf("%s has replaced the key, the secret or the certificate", program)
+		}
+	}
+}
+
+// The steps are those of deploy/upgrade.md.
+func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
+	o, first, second := newPair(t)
+	first.program = released
+	first.edit("enter: staff, moderate: staff", "enter: users")
+	first.atoll("user", "add", "eve", "--file", first.path("etc/accounts"))
+	first.start()
+	first.replace(current)
+	second.start()
+	second.atoll("user", "remove", "eve", "--file", second.path("data/accounts"))
+	eventually(t, func() error { return first.checkOpening("eve", "team", unknown) })
+	rules := settingsFile[strings.Index(settingsFile, "  rooms:"):strings.Index(settingsFile, "lobby:")]
+	second.atoll("settings", "apply", second.write("change.yaml", "login:\n"+rules))
+	eventually(t, func() error { return first.checkOpening(bob, "staff", refused) })
+
+	for _, program := range []string{released, current} {
+		for _, n := range []*node{second, first} {
+			if program == released {
+				file := n.atoll("settings", "show", "--paths")
+				n.signal(syscall.SIGTERM)
+				n.write("atoll.yaml", file)
+			}
+			n.replace(program)
+			awaitCluster(first, second)
+			o.requireAll(n)
+			must(t, n.checkOpening("eve", "team", unknown))
+		}
+	}
+}
