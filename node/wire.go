@@ -167,7 +167,9 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 		ports.Links = portcheck.Listener{Host: n.cfg.Mesh.Host, Port: n.mesh.LinkPort()}
 	}
 	for i, a := range n.cfg.DNS {
-		ports.DNS = append(ports.DNS, portcheck.Listener{Host: a.Host, Port: n.dns.Addrs()[i].Port()})
+		if n.dns != nil { // nil while the node waits for its domain
+			ports.DNS = append(ports.DNS, portcheck.Listener{Host: a.Host, Port: n.dns.Addrs()[i].Port()})
+		}
 	}
 	n.ports = &portcheck.Checker{
 		Name: n.name, Domain: n.cfg.Domain, Listeners: ports, Addresses: n.addresses, Cluster: n.cluster.Route(cluster.PathProbes), Edge: n.edge, Log: n.log,
@@ -179,7 +181,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 		RecoverMedia: func(ctx context.Context) { media.Recover(ctx, n.rooms, n.log) },
 		ResetConns:   n.listeners.ResetConns,
 	}
-	if n.cfg.Given("domain") && hasPublicDomain(&n.cfg) && n.dns == nil {
+	if (n.cfg.Given("domain") || len(n.cfg.Join) == 0) && hasPublicDomain(&n.cfg) && n.dns == nil {
 		watcher.Domain = n.cfg.Domain
 	}
 	n.discovery = discovery.NewWatcher(watcher)

@@ -205,8 +205,7 @@ func (r loader) read(args, environ []string) (Config, error) {
 		}
 	}
 	c.derive(r.root, environ)
-	_, err := os.Stat(filepath.Join(c.Data, StateFile))
-	c.inherits = len(c.Join) > 0 || err == nil
+	c.inherits = len(c.Join) > 0 || c.dataHas(StateFile) || c.dataHas(tableFile)
 	c.warnIfLoginIsBlank(environ)
 	problems = append(problems, c.check(bad, r.inspecting)...)
 	if len(problems) == 0 {
@@ -216,6 +215,14 @@ func (r loader) read(args, environ []string) (Config, error) {
 		return Config{}, problems
 	}
 	return c, nil
+}
+
+// tableFile is that of node/mesh/table. A restored data folder has its settings only there.
+const tableFile = "table.log"
+
+func (c *Config) dataHas(name string) bool {
+	_, err := os.Stat(filepath.Join(c.Data, name))
+	return err == nil
 }
 
 // pick returns a setting's assignment from the first source that has one.
