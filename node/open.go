@@ -140,6 +140,9 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 	result := n.addresses.Bootstrap(context.Background(), cfg)
 	learned.Answer = result.Answer
 	n.cfg, err = n.settings.Start(context.Background(), learned)
+	if !result.HasPeers && n.cfg.Domain != cfg.Domain { // only the data folder has the domain, from which a single node learns its address
+		n.addresses.Bootstrap(context.Background(), discovery.BootstrapConfig{Domain: n.cfg.Domain, PublicDomain: hasPublicDomain(&n.cfg), Log: n.log})
+	}
 	return result.HasPeers, err
 }
 

@@ -4,9 +4,13 @@ package settings_test
 
 import (
 	"net/http"
+	"net/netip"
+	"os/exec"
 	"slices"
 	"syscall"
 	"testing"
+
+	"github.com/miekg/dns"
 )
 
 // Pods start together, with one file, and join a name that resolves to all of them only after a while.
@@ -23,8 +27,7 @@ func TestPodsFormACluster(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			o, pods := newOrganisation(t), newNodes(t, c.regions...)
 			hosts := "127.0.0.1 localhost\n"
-			must(t, syscall.Mount(pods[0].write("hosts", hosts), "/etc/hosts", "", syscall.MS_BIND, "")) // in the namespace of TestMain
-			defer func() { must(t, syscall.Unmount("/etc/hosts", syscall.MNT_DETACH)) }()
+			mountHosts(t, pods[0].write("hosts", hosts))
 			for _, n := range pods {
 				n.flags, n.dns = append(n.flags[:2], "--join", "atoll-mesh.test"), "off"
 				hosts += n.ip.String() + " atoll-mesh.test\n"
@@ -59,4 +62,31 @@ func TestNodesWithoutSettingsStartInReverse(t *testing.T) {
 		n.await("/about/health", http.StatusOK)
 	}
 	awaitCluster(nodes...)
+}
+
+// mountHosts replaces /etc/hosts in the namespace of TestMain.
+func mountHosts(t *testing.T, file string) {
+	t.Helper()
+	must(t, syscall.Mount(file, "/etc/hosts", "", syscall.MS_BIND, ""))
+	t.Cleanup(func() { must(t, syscall.Unmount("/etc/hosts", syscall.MNT_DETACH)) })
+}
+
+// A single server behind NAT learns its public address from its domain, also if only the backup names that.
+func TestRestoredNodeFindsItsPublicAddress(t *testing.T) {
+	const public = "192.0.2.7"
+	must(t, exec.CommandContext(t.Context(), "sh", "-c",
+		"ip link add lan up type veth peer name router && ip link set router up && ip address add 10.9.9.9/24 dev lan").Run())
+	defer func() { must(t, exec.CommandContext(t.Context(), "ip", "link", "delete", "lan").Run()) }()
+	lost, restored := newNode(t, "eu"), newNode(t, "eu")
+	mountHosts(t, lost.write("hosts", public+" "+domain+"\n"))
+	lost.flags = []string{"--domain", domain}
+	for _, n := range []*node{lost, restored} {
+		if n.media, n.mesh, n.ip = ":10000", ":7946", (netip.Addr{}); n == restored {
+			n.atoll("restore", lost.path("backup"))
+		}
+		n.start()
+		eventually(t, func() error { return n.checkAnswer(dns.TypeA, public) })
+		n.atoll("backup", n.path("backup"))
+		powerCut(n)
+	}
 }

@@ -125,9 +125,12 @@ func (n *node) read(name string) string {
 func (n *node) spawn() {
 	n.t.Helper()
 	argv := append([]string{
-		n.program, "run", "--data", n.path("data"), "--region", n.region, "--advertise", n.ip.String(), "--turn", "off",
+		n.program, "run", "--data", n.path("data"), "--region", n.region, "--turn", "off",
 		"--http", n.http, "--https", n.https, "--media", n.media, "--mesh", n.mesh, "--admin", n.admin, "--dns", n.dns,
 	}, n.flags...)
+	if n.ip.IsValid() {
+		argv = append(argv, "--advertise", n.ip.String())
+	}
 	_, err := os.Stat(n.path("atoll.yaml"))
 	if err == nil {
 		argv = append(argv, "--config", n.path("atoll.yaml"))

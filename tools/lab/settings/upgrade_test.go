@@ -5,6 +5,7 @@ package settings_test
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -139,5 +140,31 @@ func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 			o.requireAll(n)
 			must(t, n.checkOpening("eve", "team", unknown))
 		}
+	}
+}
+
+// A node of the release with only the secret and --join is an open server, whose defaults must not become the cluster's.
+func TestUpgradeClosesAnOpenNode(t *testing.T) {
+	for name, order := range map[string][]int{"configured first": {0, 1}, "open first": {1, 0}} {
+		t.Run(name, func(t *testing.T) {
+			o, configured, open := newPair(t)
+			nodes := []*node{configured, open}
+			for _, n := range nodes {
+				n.replace(released)
+			}
+			must(t, open.checkOpening(guest, "staff", moderates))
+			for _, i := range order {
+				nodes[i].signal(syscall.SIGTERM)
+				nodes[i].program = current
+				nodes[i].spawn()
+				if i == 1 && configured.program == released {
+					open.await("/about/health", http.StatusServiceUnavailable)
+				}
+				o.requireRules(configured)
+			}
+			o.requireAll(open)
+			awaitCluster(nodes...)
+			o.requireRights(open, configured)
+		})
 	}
 }
