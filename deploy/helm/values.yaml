@@ -17,7 +17,7 @@ secretName: atoll
 tlsSecretName: ""
 
 # The nodes' settings file, in which every flag of `atoll run` is a key. One Kubernetes cluster is one region. Its pods find each other
-# automatically; use `join` for nodes elsewhere. The host ports and probes are derived from http, https, media, turn, mesh and admin.
+# automatically; use `join` for nodes elsewhere. The host ports and probes are derived from http, https, media, turn, mesh, metrics and admin.
 settings:
   region: eu
   https: ":443"

@@ -5,7 +5,7 @@
 
 {{/* Returns the listener addresses from the settings, with the node's defaults for those that are not set. */}}
 {{- define "atoll.listeners" -}}
-{{- $all := dict "http" ":8080" "https" (ternary ":443" "off" (not (empty .Values.settings.domain))) "media" ":10000" "turn" ":3478" "xmpp" "off" "mesh" ":7946" "admin" "127.0.0.1:9090" -}}
+{{- $all := dict "http" ":8080" "https" (ternary ":443" "off" (not (empty .Values.settings.domain))) "media" ":10000" "turn" ":3478" "xmpp" "off" "metrics" "off" "mesh" ":7946" "admin" "127.0.0.1:9090" -}}
 {{- range $name, $_ := $all }}{{ if hasKey $.Values.settings $name }}{{ $_ := set $all $name (get $.Values.settings $name) }}{{ end }}{{ end -}}
 {{- toJson $all -}}
 {{- end -}}
@@ -21,7 +21,7 @@ DNS is omitted: it listens on a single address, and NodeLocal DNSCache claims po
 {{- $mesh := include "atoll.meshPort" . -}}
 {{- range list
   (list "http" $at.http "TCP") (list "https" $at.https "TCP") (list "media" $at.media "UDP")
-  (list "turn" $at.turn "TCP") (list "turn-udp" $at.turn "UDP") (list "xmpp" $at.xmpp "TCP")
+  (list "turn" $at.turn "TCP") (list "turn-udp" $at.turn "UDP") (list "xmpp" $at.xmpp "TCP") (list "metrics" $at.metrics "TCP")
   (list "gossip" $at.mesh "TCP") (list "gossip-udp" $at.mesh "UDP") (list "links" (printf ":%d" (add1 $mesh)) "UDP") }}
 {{- $port := include "atoll.port" (index . 1) }}
 {{- if $port }}
