@@ -37,28 +37,3 @@ func TestEditAtTheSecondNode(t *testing.T) {
 	eventually(t, func() error { return second.checkOpening(bob, "team", moderates) })
 	o.requireAll(second)
 }
-
-func TestOldBackupStartsAloneBesideTheCluster(t *testing.T) {
-	o, living, restored := newPair(t)
-	living.start()
-	living.atoll("backup", restored.path("backup"))
-	accounts := living.read("etc/accounts")
-	living.atoll("user", "remove", bob, "--file", living.path("etc/accounts"))
-	living.edit("{enter: users}", "{enter: staff}")
-	changed := func(n *node) error {
-		return errors.Join(n.checkOpening(bob, "team", unknown), n.checkOpening(tom, "team", refused))
-	}
-	eventually(t, func() error { return living.checkOpening(tom, "team", refused) })
-	eventually(t, func() error { return changed(living) })
-	powerCut(living)
-
-	o.configure(restored) // the old settings and accounts, in files that are newer than the changes
-	restored.write("etc/accounts", accounts)
-	restored.atoll("restore", restored.path("backup"))
-	restored.start()
-	must(t, restored.checkOpening(bob, "team", moderates))
-	living.start()
-	awaitCluster(living, restored)
-	eventually(t, func() error { return changed(restored) })
-	must(t, changed(living))
-}

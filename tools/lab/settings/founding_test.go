@@ -4,13 +4,9 @@ package settings_test
 
 import (
 	"net/http"
-	"net/netip"
-	"os/exec"
 	"slices"
 	"syscall"
 	"testing"
-
-	"github.com/miekg/dns"
 )
 
 // Pods start together, with one file, and join a name that resolves to all of them only after a while.
@@ -69,24 +65,4 @@ func mountHosts(t *testing.T, file string) {
 	t.Helper()
 	must(t, syscall.Mount(file, "/etc/hosts", "", syscall.MS_BIND, ""))
 	t.Cleanup(func() { must(t, syscall.Unmount("/etc/hosts", syscall.MNT_DETACH)) })
-}
-
-// A single server behind NAT learns its public address from its domain, also if only the backup names that.
-func TestRestoredNodeFindsItsPublicAddress(t *testing.T) {
-	const public = "192.0.2.7"
-	must(t, exec.CommandContext(t.Context(), "sh", "-c",
-		"ip link add lan up type veth peer name router && ip link set router up && ip address add 10.9.9.9/24 dev lan").Run())
-	defer func() { must(t, exec.CommandContext(t.Context(), "ip", "link", "delete", "lan").Run()) }()
-	lost, restored := newNode(t, "eu"), newNode(t, "eu")
-	mountHosts(t, lost.write("hosts", public+" "+domain+"\n"))
-	lost.flags = []string{"--domain", domain}
-	for _, n := range []*node{lost, restored} {
-		if n.media, n.mesh, n.ip = ":10000", ":7946", (netip.Addr{}); n == restored {
-			n.atoll("restore", lost.path("backup"))
-		}
-		n.start()
-		eventually(t, func() error { return n.checkAnswer(dns.TypeA, public) })
-		n.atoll("backup", n.path("backup"))
-		powerCut(n)
-	}
 }

@@ -142,10 +142,7 @@ func (o *organisation) requireAll(n *node) {
 func (o *organisation) requireServices(n *node) {
 	o.t.Helper()
 	room := newRoom("minutes")
-	p, got := n.join(ann, room)
-	if got != moderates {
-		o.t.Fatalf("ann opens %s at %s: %s", room, n.region, got)
-	}
+	p := n.open(room)
 	defer p.Leave()
 	eventually(o.t, func() error {
 		if _, ok := o.events.Load("participant.joined " + p.RoomJID()); !ok {

@@ -86,6 +86,16 @@ func (n *node) join(person, room string) (*participant.Participant, outcome) {
 	return p, enters
 }
 
+// open has Ann open a room and stay in it.
+func (n *node) open(room string) *participant.Participant {
+	n.t.Helper()
+	p, got := n.join(ann, room)
+	if got != moderates {
+		n.t.Fatalf("ann opens %s at %s: %s", room, n.region, got)
+	}
+	return p
+}
+
 func (n *node) try(person, room string) outcome {
 	n.t.Helper()
 	p, got := n.join(person, room)
@@ -113,10 +123,7 @@ func (n *node) rights(host *node, prefixes ...string) rights {
 	all := rights{}
 	for _, prefix := range prefixes {
 		room := newRoom(prefix)
-		p, got := host.join(ann, room)
-		if got != moderates {
-			n.t.Fatalf("ann opens %s at %s: %s", room, host.region, got)
-		}
+		p := host.open(room)
 		for _, person := range []string{guest, bob, tom, ann} {
 			all[person+" opens "+prefix] = n.try(person, newRoom(prefix))
 			all[person+" joins "+prefix] = n.try(person, room)

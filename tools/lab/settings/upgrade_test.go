@@ -3,6 +3,8 @@
 package settings_test
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -12,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/miekg/dns"
 )
@@ -69,6 +72,8 @@ func TestUpgradeNeverWidensARight(t *testing.T) {
 					for step, i := range order {
 						nodes[i].replace(program)
 						awaitCluster(nodes...)
+						must(t, nodes[0].checkOpening(ann, "europe", moderates))
+						must(t, nodes[1].checkOpening(ann, "europe", elsewhere))
 						same := differ == nil || program == released && step == 1
 						compare(t, fmt.Sprintf("round %d, %s runs %s", round, nodes[i].region, filepath.Base(program)), before, matrix(nodes), same)
 					}
@@ -166,5 +171,49 @@ func TestUpgradeClosesAnOpenNode(t *testing.T) {
 			awaitCluster(nodes...)
 			o.requireRights(open, configured)
 		})
+	}
+}
+
+func TestReleasesAnswerEachOther(t *testing.T) {
+	o, nodes := newOrganisation(t), newNodes(t, "eu", "us")
+	for _, n := range nodes {
+		o.configure(n)
+		n.edit(o.store, n.path("recordings"))
+		n.replace(released)
+	}
+	nodes[0].replace(current)
+	awaitCluster(nodes...)
+	for i, host := range nodes {
+		other, room := nodes[1-i], newRoom("minutes")
+		other.signal(syscall.SIGTERM) // so that only the host can have the file
+		p := host.open(room)
+		time.Sleep(4 * time.Second) // the length of the meeting
+		p.Leave()
+		eventually(t, func() error {
+			if _, ok := o.events.Load("recording.stored " + p.RoomJID()); !ok {
+				return fmt.Errorf("%s is not stored", room)
+			}
+			return nil
+		})
+		other.start()
+		awaitCluster(nodes...)
+
+		p = host.open(newRoom("team"))
+		if r, err := other.get(other.admin + "/api/v1/cluster/rooms"); !strings.Contains(r.body, p.RoomJID()) {
+			t.Errorf("%s does not list %s: %s, %v", other.region, p.RoomJID(), r.body, err)
+		}
+		p.Leave()
+		var list struct{ Recordings []struct{ ID string } }
+		r, err := other.get(other.admin + "/api/v1/recordings?room=" + room)
+		if err = errors.Join(err, json.Unmarshal([]byte(r.body), &list)); len(list.Recordings) != 1 {
+			t.Fatalf("%s lists %s, %v", other.region, r.body, err)
+		}
+		get := []string{"recordings", "get", list.Recordings[0].ID, "-o", "-"}
+		if here, there := host.atoll(get...), other.atoll(get...); here != there || !strings.Contains(here, "webm") {
+			t.Errorf("the recording has %d bytes at %s and %d at %s", len(here), host.region, len(there), other.region)
+		}
+		if stored, err := os.ReadDir(host.path("recordings")); len(stored) == 0 {
+			t.Errorf("%s has not stored its meeting itself: %v", host.region, err)
+		}
 	}
 }
