@@ -19,7 +19,7 @@ import (
 // loopbackNode is the command line of a node that needs no fixed port.
 func loopbackNode(t *testing.T, more ...string) []string {
 	t.Helper()
-	return append([]string{"run", "--http", freeport.Get(t), "--mesh", "off", "--turn", "off", "--media", "127.0.0.1:0"}, more...)
+	return append([]string{"run", "--http", freeport.Get(t), "--mesh", "off", "--turn", "off", "--media", "127.0.0.1:0", "--data", t.TempDir()}, more...)
 }
 
 // serveOn runs a node on a [machine] until kill is called or the test ends.
