@@ -16,7 +16,7 @@ func TestNoSettingTakesASwitchForAName(t *testing.T) {
 			if slices.Contains(names, s.name) || s.placeholder == "NUMBER" && len(word) == 1 {
 				continue
 			}
-			c, err := Load([]string{s.flag() + "=" + word}, home)
+			c, err := load([]string{s.flag() + "=" + word}, home, false)
 			if err == nil && strings.EqualFold(strings.Join(s.get(&c), ","), word) {
 				t.Errorf("%s takes %s for a name", s.flag(), word)
 			}
