@@ -32,6 +32,9 @@ func Document(values portable.Values, path PathFunc) map[string]any {
 
 // Describe returns one value on one line, as [Document] would have it, and "" for the default.
 func Describe(key string, v portable.Value, path PathFunc) string {
+	if key == portable.Login {
+		return v.Text
+	}
 	name, below, isSplit := strings.Cut(key, ".")
 	value, isSet := Document(portable.Values{key: v}, path)[name]
 	if fields, _ := value.(map[string]any); isSplit {
@@ -58,7 +61,11 @@ func FormatDocument(document map[string]any) (lines []string) {
 
 // yamlLines writes sections and their lists in block style, and all else as JSON, which keeps every value's type.
 func yamlLines(fields map[string]any) (lines []string) {
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
+	names := slices.Sorted(maps.Keys(fields))
+	if i := slices.Index(names, "name"); i > 0 { // a rule that has lost its name would cover every room
+		names = slices.Insert(slices.Delete(names, i, i+1), 0, "name")
+	}
+	for _, name := range names {
 		below := slices.DeleteFunc(sections(fields[name]), func(entry map[string]any) bool { return len(entry) == 0 })
 		list, isList := fields[name].([]any)
 		if len(below) == 0 || isList && len(below) < len(list) {
@@ -85,7 +92,7 @@ func Unset(key string, values portable.Values) (portable.Values, error) {
 	if _, hasFileForm := find(key + "-file"); hasFileForm {
 		key += "-file"
 	}
-	changes := portable.Values{}
+	changes := portable.Values{key: {}}
 	for set := range values.Differing(nil) {
 		if set == key || portable.Setting(set) == key {
 			changes[set] = portable.Value{}

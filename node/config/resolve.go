@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -44,6 +45,15 @@ func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c 
 	return c, unmet, nil
 }
 
+// Locate returns the problems of [Resolve] with the places where c has their settings.
+func (c *Config) Locate(problems Problems) Problems {
+	problems = slices.Clone(problems)
+	for i, p := range problems {
+		problems[i].Where = cmp.Or(c.given[p.Where], p.Where)
+	}
+	return problems
+}
+
 // parseValues skips the settings that a later release has added, and a node's own, which no peer may set.
 func parseValues(values portable.Values, path PathFunc) (c Config, problems Problems) {
 	c = Default()
@@ -75,7 +85,7 @@ func (s setting) assemble(values portable.Values, path PathFunc) any {
 				fields[key[len(s.name)+1:]] = mapFiles(key, decode(v), path)
 			}
 		}
-		if len(fields) > 0 {
+		if len(fields) > 0 || !v.IsDefault() {
 			return fields
 		}
 	case v.IsDefault():
@@ -113,7 +123,7 @@ func combine(cluster portable.Values, own portable.Overrides) (values, added por
 		}
 	}
 	if cluster.HasLogin() && !values.HasLogin() { // no method is left, which must not mean that nobody needs one
-		values["login.tokens"] = portable.Value{Text: "[]"}
+		values[portable.Login] = portable.Value{Text: "on"}
 	}
 	return values, added
 }

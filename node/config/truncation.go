@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,9 @@ import (
 var harmlessKeys = []string{
 	"secret-file", "key-file", "keys", "key-files", "without-room", "password-file", "start-tls", "name", "mail", "client-secret-file", "scopes", "callback",
 }
+
+// topKey matches the keys at the top level of a file.
+var topKey = regexp.MustCompile(`(?m)^[a-z][\w-]*`)
 
 // endMarkerHint is the remedy for a change that looks like a truncated file.
 const endMarkerHint = `; if the file is complete, end it with the line "..."`
@@ -38,9 +42,9 @@ func Truncation(earlier, next portable.Source, own []string) (why, baseline stri
 	endsEarly := lostEnd && (unterminated || slices.Contains(before, last))
 	switch {
 	case endsInMidLine(earlier.Text, next.Text), strings.HasSuffix(last, ":") && lostEnd,
-		endsEarly && !slices.Contains(before, last) && len(after) < len(before):
+		endsEarly && !slices.Contains(before, last) && (len(after) < len(before) || hasEndMarker(earlier.Text)):
 		why = "the last line is incomplete"
-	case endsEarly:
+	case endsEarly, lostEnd && (len(after) < len(before) || hasEndMarker(earlier.Text)):
 		why = cmp.Or(loosened(earlier, next), shortened(earlier, next, own))
 	default:
 		why = loosened(earlier, next)
@@ -58,18 +62,29 @@ func count(lines []string, line string) int {
 	return len(slices.DeleteFunc(slices.Clone(lines), func(other string) bool { return other != line }))
 }
 
-// shortened names a value that has fewer parts than before, or a login method or an override that is gone.
+// shortened names what is gone from the last setting of next, or an override that stood after it.
 func shortened(earlier, next portable.Source, own []string) string {
-	for _, pair := range [][2]portable.Values{{earlier.Values, next.Values}, {earlier.Local, next.Local}} {
+	before, after := topKey.FindAllString(earlier.Text, -1), append([]string{""}, topKey.FindAllString(next.Text, -1)...)
+	last := after[len(after)-1]
+	tail := before[max(0, slices.Index(before, last)):]
+	for i, pair := range [][2]portable.Values{{earlier.Values, next.Values}, {earlier.Local, next.Local}} {
 		for _, key := range pair[0].Differing(nil).Keys() {
+			top := []string{portable.Setting(key), localSection}[i]
 			now, stays := pair[1][key]
-			matters := slices.Contains(own, key) || slices.Contains(portable.LoginMethods, key) && pair[1].HasLogin()
-			if !stays && matters || stays && strings.Count(now.Text, ",") < strings.Count(pair[0][key].Text, ",") {
+			isLast := top == last || last == ""
+			if stays && isLast && !now.IsDefault() && strings.Count(now.Text, ",") < strings.Count(pair[0][key].Text, ",") ||
+				!stays && isLast && slices.Contains(portable.LoginMethods, key) && pair[1].HasLogin() ||
+				!stays && slices.Contains(own, key) && (slices.Contains(tail, top) || !slices.Contains(before, top)) {
 				return "the file ends earlier than before, and " + key + " is missing or shorter"
 			}
 		}
 	}
 	return ""
+}
+
+// MayBeComplete reports whether nothing but a missing end speaks against a file.
+func MayBeComplete(earlier, text string) bool {
+	return !hasEndMarker(earlier) && !endsInMidLine(earlier, text)
 }
 
 // loosened describes how the rules of next admit more by omitting something, or returns "".

@@ -95,8 +95,9 @@ func (s *Service) decide(c census.Census, peerDomain string) bool {
 	defer s.lock()()
 	s.readLog()
 	values := s.own.Source().Values
-	c.Self = census.Node{Name: string(s.cfg.Self), HasLogin: values.HasLogin(), Configured: s.state.Withdrawn.With(values).Configured()}
-	c.HasVersion = s.log.Current().Exists()
+	c.Self = census.Node{Name: string(s.cfg.Self), Configured: s.state.Withdrawn.With(values).Configured()}
+	v := s.log.Current()
+	c.HasVersion, c.Self.HasLogin = v.Exists(), values.HasLogin() || v.Values.HasLogin()
 	if peerDomain != "" && s.domain == "" {
 		values = values.With(portable.Values{portable.Domain: {Text: peerDomain}})
 	}

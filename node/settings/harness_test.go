@@ -49,6 +49,7 @@ type machine struct {
 	edits   records[history.Edit]
 	joins   records[history.Edit] // the table of its seed
 	hasRun  bool
+	alone   bool // it restarts without having met a peer
 	flags   []string
 	stored  []byte
 	diskErr error
@@ -127,7 +128,7 @@ func (m *machine) start() *machine {
 
 func (m *machine) tryStart() error {
 	flags := append([]string{"--config", filepath.Join(m.dir, "atoll.yaml"), "--data", m.dir}, m.flags...)
-	bootstrap := Bootstrap{KnowsMembers: m.stored != nil && m.joins == nil}
+	bootstrap := Bootstrap{KnowsMembers: m.stored != nil && m.joins == nil && !m.alone}
 	if m.joins != nil {
 		flags, bootstrap.Answer.RPC = append(flags, "--join", "seed.test"), true
 	}

@@ -17,6 +17,9 @@ import (
 // StoredPrefix begins the name of a file that the cluster holds. Such a name can stand for a path in a [Request].
 const StoredPrefix = "stored:"
 
+// Header begins a [Document] that is printed as a file. Such a file ends with the end marker of YAML.
+const Header = "# cluster settings, version "
+
 // The reasons why a request changes nothing, besides [ErrUnknown].
 var (
 	ErrInvalid   = errors.New("nothing was changed")
@@ -46,6 +49,7 @@ type Result struct {
 	Version string   `json:"version"`
 	Changes []Change `json:"changes"`
 	Ignored []string `json:"ignored,omitempty"` // settings of a node
+	Kept    []string `json:"kept,omitempty"`    // keys that the request's login section lacks
 }
 
 // Change is the change of one key. An empty value is the default.
@@ -139,6 +143,7 @@ func (s *Service) Rollback(version, ifVersion string) (Result, error) {
 		v, err := s.find(cmp.Or(version, "previous"))
 		changes := v.Values.Replacing(s.state.Version.Values)
 		delete(changes, portable.Domain)
+		changes[portable.Login] = v.Values[portable.Login]
 		return portable.Source{Values: changes}, nil, err
 	})
 }
@@ -156,7 +161,7 @@ func (s *Service) change(ifVersion, cause string, read func() (portable.Source, 
 		return Result{}, fmt.Errorf("%w: the version is %s, not %.64s", ErrConflict, v.Name(), ifVersion)
 	}
 	source, ignored, err := read()
-	changes := source.Values.Differing(v.Values)
+	changes := source.Values.Edit(v.Values)
 	if _, renames := changes[portable.Domain]; renames && err == nil {
 		err = errors.New("domain: it cannot change while the cluster runs")
 	}
@@ -167,6 +172,11 @@ func (s *Service) change(ifVersion, cause string, read func() (portable.Source, 
 		return Result{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	result := Result{Changes: []Change{}, Ignored: ignored}
+	for _, key := range append([]string{portable.LoginRooms}, portable.LoginMethods...) {
+		if _, given := source.Values[key]; !given && source.HasFile && source.Values.HasLogin() && !v.Values[key].IsDefault() {
+			result.Kept = append(result.Kept, key)
+		}
+	}
 	for _, key := range changes.Keys() {
 		result.Changes = append(result.Changes, Change{key, config.Describe(key, v.Values[key], s.storedName), config.Describe(key, changes[key], s.storedName)})
 	}
@@ -183,9 +193,11 @@ func (s *Service) change(ifVersion, cause string, read func() (portable.Source, 
 func (s *Service) read(r Request) (portable.Source, []string, error) {
 	name, current := cmp.Or(r.Name, "settings"), s.state.Version.Values
 	source, ignored, err := config.ParseSource(name, []byte(r.Settings), func(path string) ([]byte, error) {
-		for ref, contents := range portable.Files(current) {
-			if s.storedName(ref) == path {
-				return contents, nil
+		for _, e := range s.log {
+			for ref, contents := range portable.Files(e.Changes) {
+				if s.storedName(ref) == path {
+					return contents, nil
+				}
 			}
 		}
 		if contents, sent := r.Files[path]; sent {
@@ -198,6 +210,8 @@ func (s *Service) read(r Request) (portable.Source, []string, error) {
 		return source, nil, err
 	case len(source.Values) == 0 && len(r.Unset) == 0:
 		return source, nil, fmt.Errorf("%s: it is empty, or has no cluster setting", name)
+	case strings.HasPrefix(source.Text, Header) && !strings.Contains(source.Text, "\n..."):
+		return source, nil, fmt.Errorf(`%s may be truncated: it has lost its last line, "..."`, name)
 	case len(source.Values) > 0 && strings.HasPrefix(own.Text, source.Text):
 		if why, _ := config.Truncation(own, source, nil); why != "" {
 			return source, nil, fmt.Errorf("%s may be truncated: %s", name, why)

@@ -44,6 +44,7 @@ func TestApplyAndRollBack(t *testing.T) {
 		"empty":                   {Settings: "\n"},
 		"section is empty":        {Settings: "lobby: a\nlogin:\n"},
 		"truncated":               {Settings: strings.TrimSuffix(m.own.Source().Text, "-board\n")},
+		"lost its last line":      {Settings: Header + "1\nlobby: a\n"},
 		"unknown key":             {Settings: "login: {room: {enter: a}}"},
 		"need a store":            {Settings: "record: a"},
 		"nobody can log in":       {Unset: []string{"login.accounts", "login.tokens"}},

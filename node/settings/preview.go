@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config"
@@ -20,7 +21,7 @@ func Preview(own config.Config) (config.Config, error) {
 	}
 	source := own.Source()
 	st.Accounts = cmp.Or(own.Login.Accounts, st.Accounts)
-	next, changes := st.Own.Reread(source, st.Version.Values, true)
+	next, changes, _ := st.reread(source, reading{governs: true, complete: true}) // fails only for a truncated file
 	values := st.Version.Values.With(changes)
 	if own.Given("domain") {
 		values = withDomain(values, source.Values)
@@ -32,13 +33,18 @@ func Preview(own config.Config) (config.Config, error) {
 		return st.path(own.Data, ref)
 	})
 	if err == nil && unmet != nil {
-		err = unmet
+		err = own.Locate(unmet)
 	}
 	if err != nil {
 		return own, err
 	}
 	if _, _, err := st.reread(source, reading{}); err != nil {
 		own.Notes = append(own.Notes, "a running node would refuse this change, because "+err.Error())
+	}
+	for _, warning := range resolved.Warnings {
+		if name, _, _ := strings.Cut(warning, ": not used"); own.Given(name) && !slices.ContainsFunc(own.Warnings, func(w string) bool { return strings.HasSuffix(w, warning) }) {
+			own.Warnings = append(own.Warnings, warning)
+		}
 	}
 	if inherited := values.Differing(source.Values).Keys(); len(inherited) > 0 {
 		own.Notes = append(own.Notes, "the cluster has other values for "+strings.Join(inherited, ", ")+"; see atoll settings show")

@@ -16,6 +16,7 @@ const causeFile = "file"
 type reading struct {
 	governs  bool // see [override.State.Reread]
 	complete bool // the file is taken even if it looks truncated
+	solitary bool // a flag that is gone ends its setting, as no other node depends on it
 }
 
 // NamedFiles returns the files that the node's own cluster settings name.
@@ -108,6 +109,12 @@ func (st *state) reread(source portable.Source, how reading) (override.State, po
 		}
 	}
 	own, changes := st.Own.Reread(source, st.Version.Values, how.governs)
+	for key := range st.Own.Read.Flags {
+		if last, isGone := own.Dropped[key]; isGone && how.solitary && portable.Setting(key) != portable.Login && last.Equal(st.Version.Values[key]) {
+			changes[key] = portable.Value{}
+			delete(own.Dropped, key)
+		}
+	}
 	return own, changes, nil
 }
 

@@ -2,6 +2,8 @@ package settings
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -92,24 +94,27 @@ func TestWhichEditsNeedTheEndMarker(t *testing.T) {
 	const provider = "login:\n  openid:\n    name: A\n    issuer: http://localhost\n    client-id: a\n"
 	const accounts, tokens = "login:\n  accounts: /a\n", "  tokens: {issuer: app, keys: 'http://localhost/jwks'}\n"
 	for name, c := range map[string]struct{ before, after, published, logged string }{
-		"login missing":          {accounts + "log: info\n", "log: info\n", "", "stay in effect"},
-		"the same, and more":     {"lobby: a\nlog: info\n" + accounts, "lobby: b\nlog: info\n", "lobby", "stay in effect"},
-		"login off":              {accounts, "login: off\n", "login.accounts", "in effect"},
-		"last rule removed":      {restrictive, without(lastRule), "", `payroll\" is missing`},
-		"the same, file goes on": {restrictive + "log: info\n", without(lastRule) + "log: info\n", "login.rooms", "in effect"},
-		"the same, end marker":   {restrictive, without(lastRule) + "...\n", "login.rooms", "in effect"},
-		"JSON":                   {`{"lobby": ["a", "b"]}`, `{"lobby": ["a"]}`, "lobby", "in effect"},
-		"shorter list on a line": {"lobby: [a, b]\n", "lobby: [a]\n", "lobby", "in effect"},
-		"inner rule removed":     {restrictive, without("    - name: school/*\n      enter: staff-board\n"), "login.rooms", "in effect"},
-		"binding removed":        {restrictive, without("    - tenant: clinic\n      region: eu\n"), "regions", "in effect"},
-		"record removed":         {restrictive + "      record: hr\n", restrictive, "", `payroll\" is missing`},
-		"guests shut out":        {restrictive + "    - enter: everybody\n", restrictive, "", "login.rooms is missing or shorter"},
-		"guests let in":          {restrictive, restrictive + "    - enter: everybody\n", "login.rooms", "in effect"},
-		"group added":            {restrictive, strings.TrimSpace(restrictive) + ", hr", "login.rooms", "in effect"},
-		"claim required":         {provider, provider + "    require: {hd: a}\n", "login.openid", "in effect"},
-		"method removed":         {accounts + tokens + "log: info\n", accounts + "log: info\n", "login.tokens", "in effect"},
-		"last method removed":    {accounts + tokens, accounts, "", "login.tokens is missing"},
-		"override removed":       {"log: info\nlocal:\n  lobby: a\n", "log: info\n", "", "lobby is missing"},
+		"login missing":              {accounts + "log: info\n", "log: info\n", "", "stay in effect"},
+		"the same, and more":         {"lobby: a\nlog: info\n" + accounts, "lobby: b\nlog: info\n", "lobby", "stay in effect"},
+		"login off":                  {accounts, "login: off\n", "login.accounts", "in effect"},
+		"last rule removed":          {restrictive, without(lastRule), "", `payroll\" is missing`},
+		"the same, file goes on":     {restrictive + "log: info\n", without(lastRule) + "log: info\n", "login.rooms", "in effect"},
+		"the same, end marker":       {restrictive, without(lastRule) + "...\n", "login.rooms", "in effect"},
+		"JSON":                       {`{"lobby": ["a", "b"]}`, `{"lobby": ["a"]}`, "lobby", "in effect"},
+		"shorter list on a line":     {"lobby: [a, b]\n", "lobby: [a]\n", "lobby", "in effect"},
+		"inner rule removed":         {restrictive, without("    - name: school/*\n      enter: staff-board\n"), "login.rooms", "in effect"},
+		"binding removed":            {restrictive, without("    - tenant: clinic\n      region: eu\n"), "regions", "in effect"},
+		"record removed":             {restrictive + "      record: hr\n", restrictive, "", `payroll\" is missing`},
+		"guests shut out":            {restrictive + "    - enter: everybody\n", restrictive, "", "login.rooms is missing or shorter"},
+		"guests let in":              {restrictive, restrictive + "    - enter: everybody\n", "login.rooms", "in effect"},
+		"group added":                {restrictive, strings.TrimSpace(restrictive) + ", hr", "login.rooms", "in effect"},
+		"claim required":             {provider, provider + "    require: {hd: a}\n", "login.openid", "in effect"},
+		"method removed":             {accounts + tokens + "log: info\n", accounts + "log: info\n", "login login.tokens", "in effect"},
+		"cut after a new element":    {"lobby:\n- a\n- b\n- c\n", "lobby:\n- a\n- new\n", "", "lobby is missing or shorter"},
+		"cut in place of the marker": {"lobby: a\n...\n", "lobby: a\nmax-viewers: 1", "", "incomplete"},
+		"shorter, with a new end":    {"lobby:\n- a\n- b\nlog: info\n", "lobby:\n- a\nlog: warn\n", "lobby", "in effect"},
+		"last method removed":        {accounts + tokens, accounts, "", "login.tokens is missing"},
+		"override removed":           {"log: info\nlocal:\n  lobby: a\n", "log: info\n", "", "lobby is missing"},
 		"required claim removed": {
 			provider + "    require:\n      hd: a\n      mail: b\n", provider + "    require:\n      hd: a\n", "", "no require.mail any more; if the file is complete",
 		},
@@ -178,4 +183,29 @@ func TestNodeThatCannotApplyTheRulesServesNobody(t *testing.T) {
 	a.edit("login: {tokens: {issuer: app, secret-file: DIR/token}}\n")
 	b.now()
 	want(t, "readiness without the token's key", b.Ready(), errUnusable)
+}
+
+func TestRemovingMethodsNeverTurnsLoginOff(t *testing.T) {
+	const both = "login: {accounts: /a, tokens: {issuer: app, secret-file: DIR/token}}\n...\n"
+	a := first(t, both)
+	b, apart := a.add(both), a.add("")
+	cutOff := maps.Clone(a.edits)
+	apart.cfg.Edits = cutOff
+	_, err := a.Apply(Request{Unset: []string{"login.accounts"}})
+	want(t, "the other one, from a stale file", b.edit("login: {accounts: /a}\n...\n"), "")
+	_, errApart := apart.Apply(Request{Unset: []string{"login.tokens"}})
+	maps.Copy(a.edits, cutOff)
+	want(t, "login after a partition", a.now().Login.On, true)
+	wantText(t, "problem", a.Status().Problem, "nobody can log in")
+	_, errOff := a.Apply(Request{Unset: []string{"login"}})
+	want(t, "errors", errors.Join(err, errApart, errOff), nil)
+	want(t, "login when it is turned off", a.applied.Login.On, false)
+}
+
+func TestNewSecretDoesNotReviveAStaleSetting(t *testing.T) {
+	a := first(t, "login: {tokens: {issuer: app, secret-file: DIR/token}}\n")
+	a.add("").edit("login: {tokens: {issuer: app, secret-file: DIR/token, audience: meet}}\n")
+	a.editFile("token", "new"+tokenSecret)
+	secret, _ := os.ReadFile(a.applied.Login.Tokens[0].SecretFile)
+	want(t, "issuer", fmt.Sprint(a.applied.Login.Tokens[0].Audiences, string(secret)), "[meet]new"+tokenSecret)
 }

@@ -207,7 +207,7 @@ func (s *Service) reconcile() {
 		return
 	}
 	s.follow()
-	s.publishDomain()
+	s.fillGaps()
 	before, failure := s.inForce, s.failure
 	if next, ok := s.resolve(); ok {
 		s.failure = errors.Join(s.failure, s.cfg.Apply(&next))
@@ -241,9 +241,20 @@ func (s *Service) publish(e history.Edit) (published bool, err error) {
 	return published, err
 }
 
-// publishDomain gives the node's domain to a cluster that has never had one.
-func (s *Service) publishDomain() {
-	if _, wasSet := s.state.Version.Values[portable.Domain]; !wasSet && s.domain != "" && s.state.Version.Exists() {
-		_, _ = s.publish(s.log.Edit(s.state.Version, s.author("start"), portable.Values{portable.Domain: {Text: s.domain}})) // logged, and tried again
+// fillGaps keeps a default from overriding what a node was configured with. It gives a cluster that has never had them
+// the node's domain, and the login that the node required before its upgrade.
+func (s *Service) fillGaps() {
+	v, gaps := s.state.Version, portable.Values{}
+	if _, wasSet := v.Values[portable.Domain]; !wasSet {
+		gaps[portable.Domain] = portable.Value{Text: s.domain}
+	}
+	isLogin := func(key string) bool { return portable.Setting(key) == portable.Login }
+	for key, kept := range s.state.Own.Own {
+		if kept && isLogin(key) && !slices.ContainsFunc(v.Values.Keys(), isLogin) {
+			gaps[key] = s.state.Own.Read.Values[key]
+		}
+	}
+	if gaps = gaps.Differing(nil); len(gaps) > 0 && v.Exists() {
+		_, _ = s.publish(s.log.Edit(v, s.author("start"), gaps)) // logged, and tried again
 	}
 }

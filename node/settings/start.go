@@ -54,9 +54,13 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 		return cfg, err
 	}
 	if s.state.Version.Exists() {
-		s.publishDomain()
-		err := s.take(s.own, reading{governs: alone || s.state.Founded == s.state.Version.Lineage, complete: alone})
-		if err != nil && alone {
+		s.fillGaps()
+		how := reading{
+			governs: alone || s.state.Founded == s.state.Version.Lineage, solitary: s.state.Solitary,
+			complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
+		}
+		err := s.take(s.own, how)
+		if err != nil && how.complete {
 			return cfg, err
 		}
 		s.refuse(err)

@@ -80,7 +80,8 @@ func TestOwnLoginOnlyRestricts(t *testing.T) {
 
 func TestUpgradeWidensNoRight(t *testing.T) {
 	const weak = "login: {accounts: /a}\nrecordings: DIR/own\n"
-	b := first(t, restrictive+"recordings: DIR/all\nrecordings-max-age: 1d\n").upgrade(weak)
+	b := first(t, restrictive+"recordings: DIR/all\nrecordings-max-age: 1d\nembed: https://a.test\n").upgrade(weak)
+	want(t, "embedding sites", len(b.applied.Embed), 0)
 	want(t, "token issuers", len(b.applied.Login.Tokens), 0)
 	want(t, "the cluster's rules", len(b.applied.Login.Rules), 3)
 	want(t, "its own, which admit no guest", len(*b.applied.Login.OwnRules), 0)
@@ -90,9 +91,11 @@ func TestUpgradeWidensNoRight(t *testing.T) {
 	a := first(t, weak).upgrade(restrictive)
 	want(t, "in the other order", fmt.Sprint(len(a.applied.Login.Rules), len(a.applied.Login.Tokens), a.applied.Login.OwnRules), "3 1 <nil>")
 
-	bare := first(t, "")
-	bare.upgrade(restrictive)
-	want(t, "rules at a bare node that was upgraded first", len(bare.now().Login.Rules), 3)
+	for _, text := range []string{"", "embed: https://a.test\n"} {
+		open := first(t, text)
+		open.upgrade(restrictive)
+		want(t, "rules at an open node that was upgraded first", len(open.now().Login.Rules), 3)
+	}
 }
 
 func TestNodeThatRanAloneJoinsAsANewcomer(t *testing.T) {
@@ -126,6 +129,9 @@ func TestEitherFileOfTheDataFolderKeepsTheRules(t *testing.T) {
 	want(t, "without the table", len(m.start().applied.Login.Rules), 3)
 	m.stored = []byte("{corrupt")
 	want(t, "without the state", len(m.start().applied.Login.Rules), 3)
+	clear(m.edits)
+	m.stored = []byte("{corrupt")
+	wantText(t, "without both", m.tryStart(), "restore a backup")
 }
 
 // A node dies between writing the table and its own state. The table's tests cover writes that are torn.
@@ -149,4 +155,13 @@ func TestCrashLosesNoAcknowledgedChange(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestSolitaryNodeFollowsItsFlags(t *testing.T) {
+	m := first(t, "lobby:\n- a\n- b\n...\n", "--embed", "https://a.test", "--login", `{"accounts": "/a"}`)
+	m.flags, m.alone = nil, true
+	want(t, "embedding sites", len(m.start().applied.Embed), 0)
+	want(t, "login", m.applied.Login.On, true)
+	m.write("atoll.yaml", "lobby:\n- a\n")
+	want(t, "lobby after a power cut in a write", m.start().applied.Modules["lobby"], "a,b")
 }

@@ -42,6 +42,9 @@ func (s *Service) load() error {
 		return fmt.Errorf("read the cluster's settings: %w", err)
 	}
 	if err := json.Unmarshal(contents, &s.state); err != nil {
+		if !isNew && len(s.log) == 0 && len(s.own.Join) == 0 {
+			return fmt.Errorf("read the cluster's settings from %s: %w; give --join, restore a backup, or delete the file to start with this node's own", config.StateFile, err)
+		}
 		if !isNew {
 			s.cfg.Log.Warn("a file in the data folder is corrupt; the node takes the cluster's settings as a newcomer", "file", config.StateFile, "error", err)
 		}

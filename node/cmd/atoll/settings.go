@@ -71,6 +71,9 @@ func (f settingsFlags) change(s streams, path string, body []byte, outcome strin
 		if len(result.Ignored) > 0 {
 			_, _ = fmt.Fprintln(s.err, "atoll: note: these belong to a node and are not published: "+printable(strings.Join(result.Ignored, ", ")))
 		}
+		if len(result.Kept) > 0 {
+			_, _ = fmt.Fprintln(s.err, "atoll: note: these stay in force unless --unset names them: "+printable(strings.Join(result.Kept, ", ")))
+		}
 		for _, c := range result.Changes {
 			if c.From != "" {
 				lines = append(lines, "- "+c.Key+": "+c.From)
@@ -97,7 +100,7 @@ func (c settingsShow) Run(s streams) error {
 	var d settings.Document
 	query := url.Values{"version": {c.Version}, "paths": {strconv.FormatBool(c.Paths)}}
 	return c.request(s, http.MethodGet, "?"+query.Encode(), nil, &d, func() []string {
-		lines := append([]string{"# version " + d.Version}, config.FormatDocument(d.Settings)...)
+		lines := append([]string{settings.Header + d.Version}, config.FormatDocument(d.Settings)...)
 		if len(d.Local) > 0 {
 			lines = append(lines, "local:")
 		}
@@ -109,7 +112,7 @@ func (c settingsShow) Run(s streams) error {
 				lines = append(lines, "# "+node+" has its own "+strings.Join(keys, ", "))
 			}
 		}
-		return lines
+		return append(lines, "...")
 	})
 }
 

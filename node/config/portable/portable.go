@@ -15,6 +15,8 @@ import (
 const (
 	Domain     = "domain"
 	LoginRooms = "login.rooms"
+	// Login keeps login on by itself. An edit that removes a method sets it, and only turning login off clears it.
+	Login = "login"
 )
 
 // LoginMethods are the keys of the section login other than [LoginRooms].
@@ -71,7 +73,20 @@ func (v Values) Configured() int {
 
 // HasLogin reports whether the values turn login on.
 func (v Values) HasLogin() bool {
-	return slices.ContainsFunc(v.Keys(), func(key string) bool { return Setting(key) == "login" && !v[key].IsDefault() })
+	return slices.ContainsFunc(v.Keys(), func(key string) bool { return Setting(key) == Login && !v[key].IsDefault() })
+}
+
+// Edit returns the changes that give base the values of v. Removing login methods, here and on the other side of a
+// partition, does not turn login off.
+func (v Values) Edit(base Values) Values {
+	changes := v.Differing(base)
+	_, decides := v[Login]
+	for _, key := range LoginMethods {
+		if value, changed := changes[key]; changed && value.IsDefault() && !decides {
+			changes[Login] = Value{Text: "on"}
+		}
+	}
+	return changes.Differing(base)
 }
 
 // Files returns the files of all values by their references.

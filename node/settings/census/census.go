@@ -49,6 +49,11 @@ const (
 
 // Verdict returns what the node does next, and with [Wait] the reason.
 func (c Census) Verdict() (Verdict, error) {
+	for _, n := range c.Peers {
+		if n.IsOlder && n.HasLogin && !c.Self.HasLogin {
+			return Wait, fmt.Errorf("node %s requires login, and its release cannot share its settings; upgrade it", n.Name)
+		}
+	}
 	if c.HasVersion && slices.ContainsFunc(c.Peers, func(n Node) bool { return n.Synced && !n.Waits }) {
 		return Follow, nil
 	}
@@ -58,8 +63,6 @@ func (c Census) Verdict() (Verdict, error) {
 			return Wait, fmt.Errorf("node %s answers, but gossip does not list it", n.Name)
 		case !n.IsOlder && (!n.Synced || !n.Waits):
 			return Wait, fmt.Errorf("node %s has not sent the settings", n.Name)
-		case n.IsOlder && n.HasLogin && !c.Self.HasLogin:
-			return Wait, fmt.Errorf("node %s requires login, and its release cannot share its settings; upgrade it", n.Name)
 		}
 	}
 	switch {

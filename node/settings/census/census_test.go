@@ -32,6 +32,7 @@ func TestVerdict(t *testing.T) {
 		"an older release":                  {Census{Self: bare, Peers: older(false)}, FoundBlank},
 		"an older release before gossip":    {Census{Self: bare, Peers: []Node{{IsOlder: true}}}, Wait},
 		"an older release with login":       {Census{Self: bare, Peers: older(true)}, Wait},
+		"the same, and open settings":       {Census{Self: bare, HasVersion: true, Peers: append(older(true), Node{Synced: true})}, Wait},
 		"both with login":                   {Census{Self: configured, Peers: older(true)}, FoundBlank},
 	} {
 		if got, reason := c.Verdict(); got != c.want || (got == Wait) != (reason != nil) {

@@ -25,6 +25,9 @@ import (
 // families are prefixes of keys that mean something only together.
 var families = []string{"login", "recordings", "acme"}
 
+// grants are the other keys whose default allows the least. They belong to every family.
+var grants = []string{"embed", "origins", "stream-hosts"}
+
 // State is what a node remembers of its own settings. Its methods return changed copies.
 type State struct {
 	Read portable.Source `json:"read"`
@@ -46,10 +49,14 @@ func Join(source portable.Source, cluster portable.Values, upgraded bool) State 
 		}
 	}
 	delete(s.Own, portable.Domain)
+	delete(s.Own, portable.Login)
 	return s.Follow(cluster)
 }
 
 func usesFamily(values portable.Values, key string) bool {
+	if slices.Contains(grants, key) {
+		return values.Configured() > 0
+	}
 	return slices.ContainsFunc(families, func(family string) bool {
 		inFamily := func(key string) bool { return strings.HasPrefix(key, family) }
 		return inFamily(key) && slices.ContainsFunc(values.Differing(nil).Keys(), inFamily)
@@ -80,7 +87,7 @@ func (s State) Reread(source portable.Source, cluster portable.Values, governs b
 		case s.servesOverride(key):
 			next.Own[key] = false
 		case governs, s.Read.HasFile && !source.Flags[key] && !s.Read.Flags[key]:
-			changes[key] = value
+			changes[key] = rebase(before, value, cluster[key], s.Read.Paths, source.Paths)
 		default:
 			next.Own[key] = false
 		}
@@ -103,8 +110,33 @@ func (s State) Reread(source portable.Source, cluster portable.Values, governs b
 			next.Own[key] = kept
 		}
 	}
-	changes = changes.Differing(cluster)
+	changes = changes.Edit(cluster)
 	return next.Follow(cluster.With(changes)), changes
+}
+
+// rebase returns the value that an edit publishes. If only the contents of files have changed, those alone go into the
+// cluster's value, because the rest of the node's may be stale.
+func rebase(before, now, cluster portable.Value, oldRefs, newRefs map[string]string) portable.Value {
+	var pairs []string
+	for path, ref := range oldRefs {
+		if next, stays := newRefs[path]; stays && next != ref {
+			pairs = append(pairs, ref, next)
+		}
+	}
+	renew := strings.NewReplacer(pairs...)
+	if before.IsDefault() || renew.Replace(before.Text) != now.Text || withoutRefs(now) == withoutRefs(cluster) {
+		return now
+	}
+	rebased := portable.Value{Text: renew.Replace(cluster.Text), Files: portable.Files(portable.Values{"now": now, "cluster": cluster})}
+	maps.DeleteFunc(rebased.Files, func(ref string, _ []byte) bool { return !strings.Contains(rebased.Text, ref) })
+	return rebased
+}
+
+func withoutRefs(v portable.Value) string {
+	for ref := range v.Files {
+		v.Text = strings.ReplaceAll(v.Text, ref, "file")
+	}
+	return v.Text
 }
 
 // servesOverride reports whether a key is an option of a store, a receiver or a CA that is the node's own.

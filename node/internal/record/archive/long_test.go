@@ -163,7 +163,7 @@ func TestRclone(t *testing.T) {
 		t.Errorf("delete: %+v, %v", deletion, err)
 	}
 	fresh, _ := openAlone(t, Location{S3: &good})
-	if deleted, err := fresh.store.Deleted(t.Context(), testID); !deleted {
+	if deleted, err := fresh.store().Deleted(t.Context(), testID); !deleted {
 		t.Errorf("no tombstone: %v", err)
 	}
 }
