@@ -238,3 +238,17 @@ func TestFirstNodeWithoutItsFolderRevertsNothing(t *testing.T) {
 		a.answers("GET 9090/api/v1/settings", "", `"lobby": "new" }, "local": { "lobby": "old"`)
 	})
 }
+
+func TestEditWaitsForTheFileThatItNames(t *testing.T) {
+	inFleet(t, 2, func(t *testing.T, f *fleet) {
+		f.found("")
+		logo := filepath.Join(t.TempDir(), "logo")
+		f.machines[1].save("client: {title: Branded, logo: " + logo + "}\n")
+		time.Sleep(time.Minute)
+		f.machines[0].answers("GET 9090/api/v1/cluster", "", "no such file")
+		if err := os.WriteFile(logo, []byte("GIF89a"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		f.converge("Branded", 10*time.Second)
+	})
+}

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"maps"
 	"os"
+	"slices"
 
 	"github.com/atoll-mesh/atoll/node/config/portable"
 )
@@ -18,9 +20,19 @@ type inputs struct {
 	source        portable.Source
 }
 
-// Reload loads the configuration again.
-func (c *Config) Reload() (Config, error) {
-	return loader{root: c.inputs.root, earlier: c.inputs}.read(c.inputs.args, c.inputs.environ)
+// Reload loads the configuration again. It returns the files that the settings name also after an error, because one of
+// them may be the cause.
+func (c *Config) Reload() (next Config, named []string, err error) {
+	next, err = loader{root: c.inputs.root, earlier: c.inputs}.read(c.inputs.args, c.inputs.environ)
+	if err == nil {
+		return next, next.NamedFiles(), nil
+	}
+	contents, _ := c.readOnce(c.File) // err names what is wrong with it
+	file, _ := readYAML(c.File, contents)
+	e := extractor{read: func(string) ([]byte, error) { return nil, nil }, home: c.home, paths: map[string]string{}}
+	e.values(file, "")
+	e.values(file, localSection+".")
+	return next, slices.Sorted(maps.Keys(e.paths)), err
 }
 
 // ReloadNamedFiles is Reload with the settings file as it was.

@@ -69,6 +69,9 @@ func (c *Config) readSource(flags, variables, file assignments) Problems {
 	for _, source := range []assignments{file, variables, flags} {
 		maps.Copy(all, source)
 	}
+	if _, err := c.readOnce(c.Recordings.S3.secretFile); err != nil && c.Recordings.Store.Endpoint == "" { // unused, so it may be missing
+		delete(all, "recordings-s3-secret-key-file")
+	}
 	e := extractor{read: c.readOnce, home: c.home, paths: map[string]string{}}
 	c.inputs.source = portable.Source{Values: e.values(all, ""), Local: e.values(file, localSection+"."), Flags: map[string]bool{}, Paths: e.paths, HasFile: c.File != ""}
 	c.inputs.source.Text, _ = plain.Text(c.inputs.file) // it was parsed, so it is text

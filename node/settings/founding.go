@@ -76,7 +76,7 @@ func (s *Service) takeCensus(ctx context.Context) (c census.Census, domain strin
 			report, _ := s.cfg.Reports.Get(string(peer.Name))
 			c.Peers[i] = census.Node{
 				Name: string(peer.Name), IsMember: i < members, IsOlder: !peer.RPC, HasLogin: peer.Login, Synced: synced,
-				Waits: report.Waiting != "", SeedsAnswer: report.SeedsAnswer, Configured: report.Configured,
+				Waits: report.Waiting != "", SeedsAnswer: report.SeedsAnswer, Rank: report.Rank,
 			}
 		})
 	}
@@ -95,7 +95,7 @@ func (s *Service) decide(c census.Census, peerDomain string) bool {
 	defer s.lock()()
 	s.readLog()
 	values := s.own.Source().Values
-	c.Self = census.Node{Name: string(s.cfg.Self), Configured: s.state.Withdrawn.With(values).Configured()}
+	c.Self = census.Node{Name: string(s.cfg.Self), Rank: census.Rank(s.state.Withdrawn.With(values))}
 	v := s.log.Current()
 	c.HasVersion, c.Self.HasLogin = v.Exists(), values.HasLogin() || v.Values.HasLogin()
 	if peerDomain != "" && s.domain == "" {

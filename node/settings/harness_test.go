@@ -74,10 +74,9 @@ func (m *machine) Read(string) ([]byte, error) {
 	return m.stored, nil
 }
 
-func (m *machine) Write(name string, contents []byte) error {
+func (m *machine) Write(_ string, contents []byte) error {
 	if m.diskErr == nil {
 		m.stored = contents
-		m.write(name, string(contents))
 	}
 	return m.diskErr
 }
@@ -113,6 +112,7 @@ func (m *machine) upgrade(text string) *machine {
 }
 
 func (m *machine) write(name, text string) {
+	_ = os.Remove(filepath.Join(m.dir, name)) // ext4 flushes a file that is overwritten
 	if err := os.WriteFile(filepath.Join(m.dir, name), []byte(strings.ReplaceAll(text, "DIR/", m.dir+"/")), 0o600); err != nil {
 		m.t.Fatal(err)
 	}

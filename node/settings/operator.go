@@ -121,7 +121,7 @@ func (s *Service) find(name string) (history.Version, error) {
 func (s *Service) Diff(r Request) (Result, error) {
 	return s.change(r.IfVersion, "", func() (portable.Source, []string, error) {
 		if r.Name == "" && r.Settings == "" && len(r.Unset) == 0 {
-			return s.own.Source(), nil, nil
+			return s.own.Source(), nil, s.refusal
 		}
 		return s.read(r)
 	})

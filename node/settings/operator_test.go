@@ -72,11 +72,12 @@ func TestApplyAndRollBack(t *testing.T) {
 
 func TestCommandsSeeInheritedSettings(t *testing.T) {
 	b := first(t, restrictive).add("")
+	b.write(config.StateFile, string(b.stored))
 	c, err := Preview(b.own)
 	want(t, "rules", fmt.Sprint(len(c.Login.Rules), err), "3 <nil>")
 	want(t, "accounts", InheritedAccounts(b.dir), b.dir+"/accounts")
 	b.write("atoll.yaml", "record: a\n")
-	next, _ := b.own.Reload()
+	next, _, _ := b.own.Reload()
 	_, err = Preview(next)
 	wantText(t, "a bad edit", err, "need a store")
 }

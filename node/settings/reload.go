@@ -29,11 +29,13 @@ func (s *Service) Reload() {
 		return
 	}
 	level := s.own.Log
-	next, err := s.own.Reload()
+	next, named, err := s.own.Reload()
+	s.awaited = nil
 	if err == nil {
 		err = s.takeRunning(next)
 	}
 	if s.refuse(err); err != nil {
+		s.awaited = named
 		// A mistake in the settings file does not hold up a new key.
 		if next, err := s.own.ReloadNamedFiles(); err == nil {
 			_ = s.takeRunning(next) // the first refusal is the one to correct

@@ -84,6 +84,7 @@ func (s *Service) resolve() (config.Config, bool) {
 func (s *Service) placeRecordings(store *config.Store) {
 	own := s.state.Own.Read.Values.With(s.state.Own.Read.Local)["recordings"].Text
 	if store.Folder != "" && store.Folder != own && (os.MkdirAll(store.Folder, 0o700) != nil || unix.Access(store.Folder, unix.W_OK) != nil) {
+		s.cfg.Log.Warn("this node cannot write to the cluster's folder of recordings, and stores them in its data folder", "folder", store.Folder)
 		store.Folder = filepath.Join(s.cfg.Folder.Path(), recordingsFolder)
 	}
 }
@@ -167,6 +168,9 @@ func (s *Service) removeUnusedCopies() {
 	used := map[string]bool{}
 	for ref := range s.inForce.files() {
 		used[s.state.fileName(ref)] = true
+	}
+	for _, path := range s.own.NamedFiles() {
+		used[filepath.Base(path)] = true
 	}
 	folder := filepath.Join(s.cfg.Folder.Path(), copiesFolder)
 	copies, _ := os.ReadDir(folder) // there is none without files

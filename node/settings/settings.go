@@ -98,9 +98,10 @@ type Service struct {
 	own      config.Config // the last that was accepted
 	domain   string        // that the node runs with
 	inForce  resolution
-	failure  error // why the version is not in force as a whole
-	unusable bool  // not even its access rules are
-	refusal  error // why the node's file is not in effect
+	failure  error    // why the version is not in force as a whole
+	unusable bool     // not even its access rules are
+	refusal  error    // why the node's file is not in effect
+	awaited  []string // files that the refused settings name
 	wait     wait
 	stopped  bool
 }

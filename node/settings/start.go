@@ -32,6 +32,11 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 
 	synced := b.Answer.RPC && s.syncWith(ctx, b.Answer.Member()) == nil
 	lastDomain, hasRead := s.state.Own.Read.Values[portable.Domain], s.state.Version.Exists()
+	for key, value := range s.own.Source().Values { // a copy of the settings that the node last had is no edit
+		if stored, isSet := s.state.Version.Values[key]; isSet && value.Equal(stored) && key != portable.Domain {
+			s.state.Own.Read.Values = s.state.Own.Read.Values.With(portable.Values{key: value})
+		}
+	}
 	if synced || hasRead || s.state.restored || !joins {
 		s.follow()
 	}

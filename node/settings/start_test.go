@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/atoll-mesh/atoll/node/config"
 )
 
 func TestNewcomersFileIsNoEdit(t *testing.T) {
@@ -164,4 +167,15 @@ func TestSolitaryNodeFollowsItsFlags(t *testing.T) {
 	want(t, "login", m.applied.Login.On, true)
 	m.write("atoll.yaml", "lobby:\n- a\n")
 	want(t, "lobby after a power cut in a write", m.start().applied.Modules["lobby"], "a,b")
+}
+
+func TestUpgradeAfterARollbackPublishesNothing(t *testing.T) {
+	a := first(t, "lobby: old\nclient: {logo: DIR/logo}\n")
+	b := a.add("local: {max-viewers: 5}\n")
+	d, _ := b.Show("", true)
+	b.write("atoll.yaml", strings.Join(append(config.FormatDocument(d.Settings), "max-viewers: 5\n...\n"), "\n"))
+	a.edit("lobby: new\nclient: {logo: DIR/logo}\n")
+	a.editFile("logo", logo+", changed")
+	want(t, "own keys", b.start().ownKeys(), "max-viewers")
+	want(t, "version, after a start that needs the copy of the first logo", b.start().Status().Version, a.Status().Version)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/settings/census"
 )
 
 const maxProblemBytes = 2000
@@ -24,7 +25,7 @@ type Report struct {
 
 	Waiting     string `json:"waiting,omitempty"` // why it has no version yet
 	SeedsAnswer bool   `json:"seeds_answer,omitempty"`
-	Configured  int    `json:"configured,omitempty"`
+	Rank        int    `json:"rank,omitempty"`
 }
 
 // Status is the state of this node's settings.
@@ -90,11 +91,11 @@ func (s *Service) forgetFormerMembers() {
 
 func (s *Service) describe() *Status {
 	v := s.state.Version
-	status := &Status{Version: v.Name(), Number: v.Number, Dropped: s.state.Own.Dropped.Keys(), namedFiles: s.own.NamedFiles()}
+	status := &Status{Version: v.Name(), Number: v.Number, Dropped: s.state.Own.Dropped.Keys(), namedFiles: slices.Concat(s.own.NamedFiles(), s.awaited)}
 	switch {
 	case !v.Exists():
 		status.notReady, status.Waiting = ErrUnknown, cmp.Or(s.wait.reason, "no peer has answered yet")
-		status.SeedsAnswer, status.Configured = s.wait.seedsAnswer, s.state.Withdrawn.With(s.own.Source().Values).Configured()
+		status.SeedsAnswer, status.Rank = s.wait.seedsAnswer, census.Rank(s.state.Withdrawn.With(s.own.Source().Values))
 	case s.unusable:
 		status.notReady = errUnusable
 	}

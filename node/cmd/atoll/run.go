@@ -43,7 +43,7 @@ func (c runCommand) Run(s streams) error {
 		if err := runNode(s, cfg, hangup); !errors.Is(err, node.ErrRestart) {
 			return err
 		}
-		if next, err := cfg.Reload(); err == nil { // the node names a bad edit itself
+		if next, _, err := cfg.Reload(); err == nil { // the node names a bad edit itself
 			cfg = next
 		}
 	}

@@ -164,7 +164,15 @@ func (c settingsDiff) Run(s streams) error {
 }
 
 type settingsCondition struct {
-	IfVersion string `placeholder:"VERSION" help:"Change nothing unless this version is in force."`
+	IfVersion *string `placeholder:"VERSION" help:"Change nothing unless this version is in force."`
+}
+
+// query returns the parameters of a request with the condition.
+func (c settingsCondition) query(parameters url.Values) string {
+	if c.IfVersion != nil {
+		parameters.Set("if_version", *c.IfVersion)
+	}
+	return "?" + parameters.Encode()
 }
 
 type settingsApply struct {
@@ -187,7 +195,7 @@ func (c settingsApply) Run(s streams) error {
 	if err != nil {
 		return err
 	}
-	return c.change(s, "/apply?if_version="+url.QueryEscape(c.IfVersion), body, "version %s is in force")
+	return c.change(s, "/apply"+c.query(url.Values{}), body, "version %s is in force")
 }
 
 type settingsRollback struct {
@@ -198,7 +206,7 @@ type settingsRollback struct {
 
 // Run publishes an earlier version.
 func (c settingsRollback) Run(s streams) error {
-	return c.change(s, "/rollback?"+url.Values{"version": {c.Version}, "if_version": {c.IfVersion}}.Encode(), nil, "version %s is in force")
+	return c.change(s, "/rollback"+c.query(url.Values{"version": {c.Version}}), nil, "version %s is in force")
 }
 
 type settingsHistory struct{ settingsFlags }

@@ -36,6 +36,7 @@ func TestSettingsCommands(t *testing.T) {
 		{"settings apply -", exitFailure, "empty"},
 		{"settings apply next.yaml --if-version 1", 0, "not published: http"},
 		{"settings apply --unset lobby --if-version 1", exitFailure, "409"},
+		{"settings rollback --if-version=", exitFailure, "empty"},
 		{"settings show --json", 0, `"logo": "stored:`},
 		{"settings diff", 0, "+ lobby: board"},
 		{"settings rollback", 0, "- client.logo"},

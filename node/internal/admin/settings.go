@@ -40,6 +40,10 @@ func (cfg Config) handleSettings(mux *http.ServeMux) {
 					return
 				}
 			}
+			if query := r.URL.Query(); query.Has("if_version") && query.Get("if_version") == "" {
+				http.Error(w, "the version to compare with is empty", http.StatusBadRequest)
+				return
+			}
 			result, err := serve(r)
 			respond(w, r, result, withSettingsStatus(err))
 		})

@@ -2,7 +2,8 @@
 //
 // Usually a peer has them. But the nodes of a new cluster may all be told to join each other, and then one must found the
 // settings. Silence is never taken for a new cluster: a node founds them only if every seed of every member has answered
-// and none has any, or if it is one of its own seeds and was given settings. The node with the most settings goes first.
+// and none has any, or if it is one of its own seeds and requires login. The node with the most settings goes first,
+// and one with login before all without.
 //
 // An older release cannot tell its settings. Among such nodes a newcomer founds blank ones and keeps its own as overrides,
 // unless that would make it an open server in a cluster with login.
@@ -13,6 +14,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/atoll-mesh/atoll/node/config/portable"
 )
 
 // Node is what is known of one node.
@@ -24,7 +27,16 @@ type Node struct {
 	Synced      bool // its table has been fetched whole
 	Waits       bool // it has no settings either
 	SeedsAnswer bool
-	Configured  int // the number of cluster settings that it was given
+	Rank        int
+}
+
+// Rank orders the nodes that could found the settings, by how many they were given and whether they require login.
+func Rank(own portable.Values) int {
+	const login = 1 << 20 // more than a file has keys
+	if own.HasLogin() {
+		return login + own.Configured()
+	}
+	return own.Configured()
 }
 
 // Census is what a node has found by asking its seeds and the members.
@@ -70,13 +82,13 @@ func (c Census) Verdict() (Verdict, error) {
 		return Wait, errors.New("no node that has the settings answers")
 	case slices.ContainsFunc(c.Peers, func(n Node) bool { return n.IsOlder }):
 		return FoundBlank, nil
-	case c.IsSeed && c.Self.Configured > 0:
+	case c.IsSeed && c.Self.HasLogin:
 		return Found, nil
 	case c.SeedErr != nil:
 		return Wait, c.SeedErr
 	}
 	for _, n := range c.Peers {
-		if !n.SeedsAnswer || cmp.Or(cmp.Compare(n.Configured, c.Self.Configured), cmp.Compare(c.Self.Name, n.Name)) > 0 {
+		if !n.SeedsAnswer || cmp.Or(cmp.Compare(n.Rank, c.Self.Rank), cmp.Compare(c.Self.Name, n.Name)) > 0 {
 			return Wait, fmt.Errorf("node %s has no settings yet either", n.Name)
 		}
 	}

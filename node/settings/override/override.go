@@ -79,11 +79,15 @@ func (s State) Reread(source portable.Source, cluster portable.Values, governs b
 	for key, value := range source.Values {
 		before, wasKnown := known[key]
 		kept, isOwn := s.Own[key]
+		local, wasLocal := s.Read.Local[key]
+		_, isLocal := source.Local[key]
 		switch {
 		case key == portable.Domain:
 		case isOwn:
 			next.Own[key] = kept
 		case wasKnown && before.Equal(value):
+		case wasLocal && !isLocal && local.Equal(value): // a release without that section needs it at the top
+			next.Own[key] = false
 		case s.servesOverride(key):
 			next.Own[key] = false
 		case governs, s.Read.HasFile && !source.Flags[key] && !s.Read.Flags[key]:
