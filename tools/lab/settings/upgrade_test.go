@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -139,12 +140,17 @@ func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 				file := n.atoll("settings", "show", "--paths")
 				n.signal(syscall.SIGTERM)
 				n.write("atoll.yaml", file)
+			} else if n == second {
+				n.write("atoll.yaml", n.read("atoll.yaml")+"max-room-size: 17\n")
 			}
 			n.replace(program)
 			awaitCluster(first, second)
 			o.requireAll(n)
 			must(t, n.checkOpening("eve", "team", unknown))
 		}
+	}
+	if shown := first.atoll("settings", "show"); !regexp.MustCompile(`(?m)^max-room-size: "?17`).MatchString(shown) || strings.Contains(shown, "has its own") {
+		t.Errorf("want the edit that was made under the old release, and no overrides:\n%s", shown)
 	}
 }
 
