@@ -124,10 +124,17 @@ func (n *node) rights(host *node, prefixes ...string) rights {
 	for _, prefix := range prefixes {
 		room := newRoom(prefix)
 		p := host.open(room)
-		for _, person := range []string{guest, bob, tom, ann} {
+		// Ann also stays at n: a node that has just dropped a room can take it for empty, and ask a guest to wait for the host.
+		local, got := n.join(ann, room)
+		if local == nil {
+			n.t.Fatalf("ann joins %s at %s: %s", room, n.region, got)
+		}
+		all["ann joins "+prefix], all["ann opens "+prefix] = got, n.try(ann, newRoom(prefix))
+		for _, person := range []string{guest, bob, tom} {
 			all[person+" opens "+prefix] = n.try(person, newRoom(prefix))
 			all[person+" joins "+prefix] = n.try(person, room)
 		}
+		local.Leave()
 		p.Leave()
 	}
 	return all

@@ -140,7 +140,7 @@ func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 				file := n.atoll("settings", "show", "--paths")
 				n.signal(syscall.SIGTERM)
 				n.write("atoll.yaml", file)
-			} else if n == second {
+			} else if n == first {
 				n.write("atoll.yaml", n.read("atoll.yaml")+"max-room-size: 17\n")
 			}
 			n.replace(program)
@@ -149,9 +149,12 @@ func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 			must(t, n.checkOpening("eve", "team", unknown))
 		}
 	}
-	if shown := first.atoll("settings", "show"); !regexp.MustCompile(`(?m)^max-room-size: "?17`).MatchString(shown) || strings.Contains(shown, "has its own") {
-		t.Errorf("want the edit that was made under the old release, and no overrides:\n%s", shown)
-	}
+	eventually(t, func() error {
+		if shown := second.atoll("settings", "show"); !regexp.MustCompile(`(?m)^max-room-size: "?17`).MatchString(shown) || strings.Contains(shown, "has its own") {
+			return fmt.Errorf("want the edit that was made under the old release, and no overrides:\n%s", shown)
+		}
+		return nil
+	})
 }
 
 // A node of the release with only the secret and --join is an open server, whose defaults must not become the cluster's.
