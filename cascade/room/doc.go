@@ -108,6 +108,8 @@
 //  3. of two that were just restored, the later one, unless only that one is provisional ([Restoration]);
 //  4. the one that began first.
 //
+// A node that has just created the room waits up to a second for the states of all its peers, and so yields only once.
+//
 // Nodes of older releases merge the two states instead. The result has commits in common with both, so all nodes follow.
 //
 // # After a restart

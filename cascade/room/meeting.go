@@ -7,6 +7,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
+// openingWindow is the time in which a node hears of all others that have created a room at the same moment.
+const openingWindow = time.Second
+
 // isForeign reports whether two contexts belong to different meetings: both have commits, and none in common.
 func (c Context) isForeign(o Context) bool {
 	hasAny := func(a, b Context) bool {
@@ -90,6 +93,31 @@ func (r *Replica) merge(now time.Time, s State) bool {
 	}
 	r.replace(now, *theirs, false)
 	return true
+}
+
+// settleOpening merges the meetings that others have created at the same moment, the one that takes precedence first.
+// Occupants who met in a meeting that then yields to a third would see each other leave and return.
+func (r *Replica) settleOpening(now time.Time) {
+	var rivals []*peer
+	for _, name := range r.order {
+		switch p := r.peers[name]; {
+		case p.rival != nil:
+			rivals = append(rivals, p)
+		case now.Before(r.openingUntil) && r.isAvailable(name) && (len(p.context) == 0 || r.IsForeign(p.context)):
+			return
+		}
+	}
+	rank := func(p *peer) precedence { return precedenceOf(now, p.rival.store(r.store.schema), p.rival.Vacant) }
+	for i := 1; i < len(rivals); i++ {
+		if rank(rivals[i]).outranks(rank(rivals[0])) {
+			rivals[0], rivals[i] = rivals[i], rivals[0]
+		}
+	}
+	for _, p := range rivals {
+		s := *p.rival
+		p.rival = nil
+		r.mergeFrom(now, p, s)
+	}
 }
 
 // Resume makes a meeting that this node had given up as vacant the room's again, because one of its participants is

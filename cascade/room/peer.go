@@ -37,6 +37,7 @@ type peer struct {
 
 	snapshot snapshotParts
 	state    stateParts
+	rival    *State // of another meeting, until the opening is settled
 
 	// What the peer reported to have, and what it was last sent, which may still be in flight.
 	acked, sentVersion                  ShardVersion

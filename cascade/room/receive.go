@@ -58,6 +58,7 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 	if err != nil {
 		return r.flush(now), fmt.Errorf("message from %s: %w", from, err)
 	}
+	r.settleOpening(now)
 	r.reply(now, p)
 	return r.flush(now), nil
 }
@@ -249,11 +250,19 @@ func (r *Replica) handleState(now time.Time, p *peer, m State) error {
 	}
 	m.Registers = s.registers
 	p.state, p.context = stateParts{}, m.Context
+	if p.rival = nil; r.IsForeign(m.Context) && now.Before(r.openingUntil) {
+		p.rival = &m
+	} else {
+		r.mergeFrom(now, p, m)
+	}
+	return nil
+}
+
+func (r *Replica) mergeFrom(now time.Time, p *peer, m State) {
 	foreign := r.IsForeign(m.Context)
 	if !r.merge(now, m) {
 		p.needsState = p.needsState || now.Sub(p.sentAt) >= resendDelay
 	} else if last := m.Context.last().Node; foreign && last != r.config.Self && r.peers[last] == nil && len(r.order) < maxPeers {
 		r.addPeer(now, last) // otherwise this node might take the sequencer's role before it knows the occupants
 	}
-	return nil
 }

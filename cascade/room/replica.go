@@ -46,6 +46,8 @@ type Replica struct {
 
 	lastStamp Time
 	out       []Effect
+
+	openingUntil time.Time // the end of the openingWindow, if this node has created the room
 }
 
 // NewReplica returns an empty replica that knows nothing of the room yet.
@@ -136,6 +138,7 @@ func (r *Replica) Tick(now time.Time) []Effect {
 		return nil
 	}
 	r.expireMoves(now)
+	r.settleOpening(now)
 	for _, name := range slices.Clone(r.order) {
 		p := r.peers[name]
 		if !p.listed && now.Sub(p.lastContact) >= peerExpiry {
@@ -188,6 +191,9 @@ func (r *Replica) Next() time.Time {
 			at(p.lastContact.Add(peerExpiry))
 		}
 		at(p.shardExpiry())
+		if p.rival != nil {
+			at(r.openingUntil)
+		}
 		if p.unreachableSince.IsZero() && !p.silent && !p.ended {
 			at(p.lastReceived.Add(silenceTimeout))
 		}

@@ -147,6 +147,7 @@ func (r *Replica) Create(now time.Time, meeting string) []Effect {
 		return nil
 	}
 	r.beginTerm(now)
+	r.openingUntil = now.Add(openingWindow)
 	r.write([]Write{FieldIdle.Set(true), FieldMeeting.Set(meeting), FieldSequencer.Set(string(r.config.Self))})
 	r.resolveEveryone()
 	return r.flush(now)

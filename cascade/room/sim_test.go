@@ -113,7 +113,8 @@ func (w *world) checkAdmission(n *node) {
 				continue
 			}
 			for id, c := range n.clients {
-				if !l.admits(c, occupancy{id, c.joined}) {
+				_, heardOf := g.Shards[n.name]
+				if wasFirst := l.first && !heardOf && c.joined < g.Dot.Term.Since; !wasFirst && !l.admits(c, occupancy{id, c.joined}) {
 					w.fail("%s: %s is in without having passed %s=%s (moved %v, joined %v, first %v, written by %s, stays %v, shards %v)", n.name, id, g.Key, g.Value, c.moved, c.joined, l.first, g.Dot.Term.Node, n.room.local.occupants[id].since, g.Shards)
 				}
 			}
