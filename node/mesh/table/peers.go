@@ -190,11 +190,11 @@ func (t *Table) dispatch(ctx context.Context, requests *sync.WaitGroup, members 
 }
 
 func (t *Table) runPush(ctx context.Context, p *peer, m member.Member, ids []replica.ID) {
-	patience := relayAfter
+	delay := relayAfter
 	for _, r := range t.lookup(ids) {
-		patience += time.Duration(r.Size()) * time.Second / batchSize
+		delay += time.Duration(r.Size()) * time.Second / batchSize
 	}
-	late := time.AfterFunc(patience, func() { t.schedule(func() { p.overdue, p.backoff = true, max(p.backoff, tick) }) })
+	late := time.AfterFunc(delay, func() { t.schedule(func() { p.overdue, p.backoff = true, max(p.backoff, tick) }) })
 	err := t.push(ctx, m, ids)
 	inTime := late.Stop()
 	t.schedule(func() {

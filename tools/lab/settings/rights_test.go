@@ -69,8 +69,13 @@ func (n *node) join(person, room string) (*participant.Participant, outcome) {
 	p, err := participant.Join(ctx, cfg)
 	if err != nil {
 		for _, c := range [][2]outcome{
-			{"authenticate: got", unknown}, {"reservation-error", elsewhere}, {"registration-required", waits},
-			{`ready="false"`, refused}, {"not-authorized", refused}, {"forbidden", refused}, {"not-allowed", refused},
+			{"authenticate: got", unknown},
+			{"reservation-error", elsewhere},
+			{"registration-required", waits},
+			{`ready="false"`, refused},
+			{"not-authorized", refused},
+			{"forbidden", refused},
+			{"not-allowed", refused},
 		} {
 			if strings.Contains(err.Error(), string(c[0])) {
 				return nil, c[1]
