@@ -41,11 +41,11 @@ func (n *Node) openSettings(hasRun bool) (err error) {
 // watchSettings reloads the node's own settings when their files change, until ctx ends.
 func (n *Node) watchSettings(ctx context.Context) {
 	n.files.AddFunc(n.settings.Reload, n.settings.NamedFiles)
-	if n.cfg.File == "" {
+	if n.cfg.File == "" && len(n.settings.NamedFiles()) == 0 {
 		return
 	}
 	n.settingsFile.Add(n.settings.Reload, n.cfg.File)
-	n.settings.Reload() // the file may have changed while the node started
+	n.settings.Reload() // a file may have changed while the node started
 	n.settingsFile.Run(ctx.Done())
 }
 

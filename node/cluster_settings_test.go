@@ -134,14 +134,18 @@ func (f *fleet) converge(title string, limit time.Duration) time.Duration {
 }
 
 func TestEditReaches24Nodes(t *testing.T) {
-	inFleet(t, 24, func(t *testing.T, f *fleet) {
+	size := 24
+	if testing.Short() { // the race detector
+		size = 4
+	}
+	inFleet(t, size, func(t *testing.T, f *fleet) {
 		f.found("client: {title: First}\n")
 		f.converge("First", 0)
 		for i, title := range []string{"Second", "Third"} {
-			f.machines[7+i].save("client: {title: " + title + "}\n")
-			t.Logf("in force at 24 nodes %v after the file was saved", f.converge(title, 2*time.Second))
+			f.machines[1+i].save("client: {title: " + title + "}\n")
+			t.Logf("in force at %d nodes %v after the file was saved", size, f.converge(title, 2*time.Second))
 		}
-		f.machines[23].answers("GET 8080/config.js", "", "Third")
+		f.machines[size-1].answers("GET 8080/config.js", "", "Third")
 	})
 }
 
