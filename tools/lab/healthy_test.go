@@ -61,7 +61,10 @@ func TestDoctorFindsNothing(t *testing.T) {
 	c.names.set("six.example.org", "AAAA", six[0].Addr6().String(), six[1].Addr6().String())
 	sixth := wild("six.example.org")
 	setups["IPv6 only"] = together("six", six, func(k int, _ *lab.Namespace) []string {
-		return append([]string{"--join", six[1-k].Addr6().String()}, sixth...)
+		if k == 0 { // it would wait for the second
+			return sixth
+		}
+		return append([]string{"--join", six[0].Addr6().String()}, sixth...)
 	})
 
 	a, b := c.Nodes("router")[0], c.Nodes("router")[1]
