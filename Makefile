@@ -97,6 +97,8 @@ CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go '^\s*
 RACE_EXCLUDED := cascade/member node/cert/acme node/internal/ticket node/internal/systest/chaos node/internal/systest/hostile
 # An engine with long property tests, and the command, whose tests start the nodes that package node covers.
 RACE_EXCLUDED += cascade/room node/cmd/atoll
+# Its own tests start no goroutine; those of package node run it in whole clusters.
+RACE_EXCLUDED += node/settings
 # The simulations in these packages take over 15 minutes, so CI runs one test for each way in which their goroutines interact.
 RACE_SAMPLED := node/conference cascade/link node/sfu node/mesh node/internal/systest/operations
 RACE_SAMPLES := Concurrent.* TablesAreReadWhileTheyGrow TableGrowsWhileThePacketSideWrites PacketDuringCacheReplayIsNotLost
