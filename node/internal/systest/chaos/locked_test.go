@@ -153,8 +153,12 @@ func (w *world) awaitMerge() {
 	})
 }
 
+func (w *world) strangersInside() []*client {
+	return slices.DeleteFunc(slices.Clone(w.strangers), func(c *client) bool { return c.current() == nil })
+}
+
 func (w *world) looksWhole() bool {
-	inside := slices.DeleteFunc(slices.Clone(w.strangers), func(c *client) bool { return c.current() == nil })
+	inside := w.strangersInside()
 	if len(inside) > 0 && w.access.lock != unlocked {
 		return false
 	}

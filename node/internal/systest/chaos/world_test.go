@@ -166,14 +166,10 @@ func (w *world) stop(m *machine) {
 }
 
 func (w *world) close() {
-	for _, c := range slices.Concat(w.clients, w.strangers) {
-		c.hangUp()
-	}
-	if w.t.Failed() || *seedFlag != 0 && *seedsFlag == 0 {
-		w.mu.Lock()
-		w.t.Logf("\n%s", &w.log)
-		w.mu.Unlock()
-	}
+	w.logf("== end")
+	w.printLog() // the rest may hang after a failure
+	defer w.printLog()
+	w.hangUp()
 	w.running.Wait()
 	for _, m := range w.machines {
 		if len(w.machines) > nodeCount && m.process != nil { // the others would regroup after each stop, at a cost in CPU time
@@ -186,6 +182,27 @@ func (w *world) close() {
 	}
 	w.network.Close()
 	time.Sleep(time.Minute) // libraries end their goroutines by timers
+}
+
+// hangUp lets the strangers leave first: one who outstays the members of an unlocked meeting rightly moderates it.
+func (w *world) hangUp() {
+	for _, c := range w.strangers {
+		c.hangUp()
+	}
+	eventually(joinTimeout, func() bool { return len(w.strangersInside()) == 0 })
+	for _, c := range w.clients {
+		c.hangUp()
+	}
+}
+
+// printLog prints what was logged since its last call, if the test has failed or runs one chosen seed.
+func (w *world) printLog() {
+	if w.t.Failed() || *seedFlag != 0 && *seedsFlag == 0 {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.t.Logf("\n%s", &w.log)
+		w.log.Reset()
+	}
 }
 
 func (w *world) logf(format string, args ...any) {
