@@ -96,6 +96,12 @@ func (r *Replica) IsIncomplete() bool {
 	return slices.ContainsFunc(r.order, func(name identity.Name) bool { return !r.peers[name].everReceived })
 }
 
+// HasShard reports whether this node has a whole copy of some version of a peer's shard.
+func (r *Replica) HasShard(name identity.Name) bool {
+	p := r.peers[name]
+	return p != nil && p.shard.version != ShardVersion{}
+}
+
 // addPeer registers a new peer and sends it a digest.
 func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
 	p := &peer{name: name, lastContact: now, lastReceived: now, shard: newShard(ShardVersion{})}

@@ -26,7 +26,7 @@ type opening struct {
 	answer   directory.Answer
 	held     []task
 	deadline time.Time
-	reported map[identity.Name]bool        // holders whose occupants are no longer awaited
+	skipped  map[identity.Name]bool        // holders that are no longer awaited
 	digests  map[identity.Name]room.Digest // the room state that each holder has
 }
 
@@ -65,12 +65,8 @@ func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
 	switch m := m.(type) {
 	case room.Digest:
 		o.digests[from] = m
-	case room.Ops:
-		o.reported[from] = true
 	case room.End:
 		o.skip(from)
-	case room.Snapshot:
-		o.reported[from] = m.Part+1 == m.Parts
 	}
 	o.Tick(now)
 }
@@ -78,8 +74,7 @@ func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
 // skip stops waiting for a holder that has left the room or crashed.
 func (o *opening) skip(node identity.Name) {
 	if !o.open {
-		o.reported[node] = true
-		delete(o.digests, node)
+		o.skipped[node] = true
 	}
 }
 
@@ -100,7 +95,7 @@ func (o *opening) Tick(now time.Time) {
 		o.effects.applyReplica(now, o.replica.Create(now, newMeetingID()))
 	}
 	held := o.held
-	o.open, o.held, o.reported, o.digests = true, nil, nil, nil
+	o.open, o.held, o.skipped, o.digests = true, nil, nil, nil
 	o.meeting.opened(now)
 	for _, t := range held {
 		t(now)
@@ -110,5 +105,6 @@ func (o *opening) Tick(now time.Time) {
 // awaits reports whether a holder has yet to send its occupants or its room state.
 func (o *opening) awaits(node identity.Name) bool {
 	digest, known := o.digests[node]
-	return !o.reported[node] || known && !o.replica.Has(digest) && !o.replica.InSync(node)
+	hasState := known && o.replica.Has(digest) || o.replica.InSync(node)
+	return !o.skipped[node] && (!hasState || !o.replica.HasShard(node))
 }

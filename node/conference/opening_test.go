@@ -49,3 +49,42 @@ func TestJoinThatWaitsForItsRoomIsListed(t *testing.T) {
 		}
 	})
 }
+
+// A holder's messages are no proof that its occupants have arrived: they may be changes to a shard that the node lacks, or
+// replies to its previous replica of the room.
+func TestRoomOpensWithItsOccupants(t *testing.T) {
+	for name, chatInterval := range map[string]time.Duration{"quiet": time.Hour, "busy": 25 * time.Millisecond} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 21, 3, func(t *testing.T, c *cluster) {
+				host := c.at(0)
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				go func() {
+					for {
+						select {
+						case <-time.After(chatInterval):
+							host.chat("hello")
+						case <-ctx.Done():
+							return
+						}
+					}
+				}()
+				for pause := time.Duration(0); pause < 300*time.Millisecond; pause += 10 * time.Millisecond {
+					for _, n := range c.nodes[1:] {
+						guest := n.client()
+						guest.join()
+						began := time.Now()
+						for !guest.sees(guest) && time.Since(began) < 5*time.Second {
+							wait(time.Millisecond)
+						}
+						if took := time.Since(began); !guest.sees(host) || guest.role(guest) != "participant" || took > time.Second {
+							t.Errorf("%v after the last guest, one is %q after %v, and sees the host: %v", pause, guest.role(guest), took, guest.sees(host))
+						}
+						guest.rig.router.Closed(guest, false)
+					}
+					wait(pause)
+				}
+			})
+		})
+	}
+}

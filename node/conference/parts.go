@@ -250,7 +250,7 @@ func wireReplication(c *Conference) {
 	r.peers = peers{mesh: c.cfg.Mesh}
 	r.opening = opening{
 		muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, meeting: &r.meeting, deadline: time.Now().Add(mesh.LookupTimeout),
-		reported: make(map[identity.Name]bool), digests: make(map[identity.Name]room.Digest),
+		skipped: make(map[identity.Name]bool), digests: make(map[identity.Name]room.Digest),
 	}
 	r.meeting = meeting{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c,

@@ -128,19 +128,19 @@ func (n *node) rights(host *node, prefixes ...string) rights {
 	all := rights{}
 	for _, prefix := range prefixes {
 		room := newRoom(prefix)
-		p := host.open(room)
-		// Ann also stays at n: a node that has just dropped a room can take it for empty, and ask a guest to wait for the host.
-		local, got := n.join(ann, room)
-		if local == nil {
-			n.t.Fatalf("ann joins %s at %s: %s", room, n.region, got)
+		present := []*participant.Participant{host.open(room)}
+		if n.program != current { // the release can take a room for empty if it has only just dropped it
+			if p, _ := n.join(ann, room); p != nil {
+				present = append(present, p)
+			}
 		}
-		all["ann joins "+prefix], all["ann opens "+prefix] = got, n.try(ann, newRoom(prefix))
-		for _, person := range []string{guest, bob, tom} {
+		for _, person := range []string{guest, bob, tom, ann} {
 			all[person+" opens "+prefix] = n.try(person, newRoom(prefix))
 			all[person+" joins "+prefix] = n.try(person, room)
 		}
-		local.Leave()
-		p.Leave()
+		for _, p := range present {
+			p.Leave()
+		}
 	}
 	return all
 }
