@@ -63,9 +63,6 @@ var clientSetting = accessor{
 		if err := decoder.Decode(&section); err != nil || section == nil {
 			return []error{invalid("not a section", `lines such as title: Our meetings below it, or JSON: {"title": "Our meetings"}`)}
 		}
-		if len(text) > maxSectionBytes {
-			return []error{invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))}
-		}
 		var errs []error
 		c.Client, errs = readClient(section, c.home)
 		c.Client.text = text

@@ -2,6 +2,7 @@ package config
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +11,9 @@ import (
 
 // Hidden stands for a value that is a secret.
 const Hidden = "(hidden)"
+
+// urlToken matches a URL in which a receiver of webhooks may expect a token: a long segment of the path, or the query.
+var urlToken = regexp.MustCompile(`^(?:(\w+://[^?]*?/)[^/?]{20,}|([^?]*\?)).*`)
 
 // Document returns cluster settings with the structure of a settings file. It has no secrets, because files appear only
 // by their path.
@@ -21,8 +25,8 @@ func Document(values portable.Values, path PathFunc) map[string]any {
 		case value == nil:
 		case s.isSecret:
 			document[s.name] = Hidden
-		case s.name == "webhook-url" && strings.Contains(text, "?"): // receivers often take a token there
-			document[s.name] = text[:strings.Index(text, "?")+1] + Hidden
+		case s.name == "webhook-url":
+			document[s.name] = urlToken.ReplaceAllString(text, "$1$2"+Hidden)
 		default:
 			document[s.name] = value
 		}
@@ -43,7 +47,7 @@ func Describe(key string, v portable.Value, path PathFunc) string {
 	if text, isText := value.(string); isText || !isSet {
 		return text
 	}
-	return encode(value)
+	return portable.Encode(value)
 }
 
 // FormatDocument returns a [Document] as the lines of a settings file, in which hidden values are comments.
@@ -66,10 +70,10 @@ func yamlLines(fields map[string]any) (lines []string) {
 		names = slices.Insert(slices.Delete(names, i, i+1), 0, "name")
 	}
 	for _, name := range names {
-		below := slices.DeleteFunc(sections(fields[name]), func(entry map[string]any) bool { return len(entry) == 0 })
+		below := slices.DeleteFunc(portable.Sections(fields[name]), func(entry map[string]any) bool { return len(entry) == 0 })
 		list, isList := fields[name].([]any)
 		if len(below) == 0 || isList && len(below) < len(list) {
-			lines = append(lines, yamlText(name)+": "+encode(fields[name]))
+			lines = append(lines, yamlText(name)+": "+portable.Encode(fields[name]))
 			continue
 		}
 		lines = append(lines, yamlText(name)+":")

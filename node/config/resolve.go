@@ -64,7 +64,7 @@ func parseValues(values portable.Values, path PathFunc) (c Config, problems Prob
 		}
 		text, isText := value.(string)
 		if !isText {
-			text = encode(value)
+			text = portable.Encode(value)
 		}
 		c.given[s.name] = s.name
 		for _, err := range s.set(&c, s.split([]string{text})) {
@@ -82,7 +82,7 @@ func (s setting) assemble(values portable.Values, path PathFunc) any {
 		fields := map[string]any{}
 		for key, v := range values {
 			if key != s.name && portable.Setting(key) == s.name && !v.IsDefault() {
-				fields[key[len(s.name)+1:]] = mapFiles(key, decode(v), path)
+				fields[key[len(s.name)+1:]] = mapFiles(key, v.Decode(), path)
 			}
 		}
 		if len(fields) > 0 || !v.IsDefault() {
@@ -90,13 +90,22 @@ func (s setting) assemble(values portable.Values, path PathFunc) any {
 		}
 	case v.IsDefault():
 	case s.isSection:
-		return decode(v)
+		return v.Decode()
 	case s.placeholder == filePlaceholder:
 		return path(v.Text)
 	default:
 		return v.Text
 	}
 	return nil
+}
+
+// Flatten returns the settings of a node as one file would have them. Added are the lists of rules that apply in addition.
+func Flatten(cluster portable.Values, own portable.Overrides) (values, added portable.Values) {
+	values, added = combine(cluster, own)
+	if rules, apply := added[portable.LoginRooms]; apply && rules.IsDefault() {
+		added[portable.LoginRooms] = portable.Value{Text: "[]"}
+	}
+	return values, added
 }
 
 // combine applies a node's overrides. Lists of rules in which the first match wins cannot be merged, so the node's own
@@ -130,16 +139,16 @@ func combine(cluster portable.Values, own portable.Overrides) (values, added por
 
 // restrictMethod returns the cluster's issuers, providers or directory with the conditions that a node has set for them.
 func restrictMethod(cluster, own portable.Value) portable.Value {
-	entries := sections(decode(cluster))
+	entries := portable.Sections(cluster.Decode())
 	if len(entries) == 0 {
 		return cluster
 	}
-	for _, condition := range sections(decode(own)) {
+	for _, condition := range portable.Sections(own.Decode()) {
 		entries = slices.DeleteFunc(entries, func(entry map[string]any) bool {
-			return encode(entry["issuer"]) == encode(condition["issuer"]) && !restrictEntry(entry, condition)
+			return portable.ShareIssuer(entry, condition) && !restrictEntry(entry, condition)
 		})
 	}
-	return portable.Value{Text: encode(entries)}
+	return portable.Value{Text: portable.Encode(entries)}
 }
 
 // restrictEntry adds a node's conditions to one entry of a login method, and reports whether one entry can hold both.
@@ -152,7 +161,7 @@ func restrictEntry(entry, own map[string]any) bool {
 		ourClaims, _ := ours.(map[string]any)
 		theirClaims, _ := theirs.(map[string]any)
 		switch {
-		case !given, set && encode(ours) == encode(theirs), key == "check-sub" && ours == false:
+		case !given, set && portable.Encode(ours) == portable.Encode(theirs), key == "check-sub" && ours == false:
 		case !set && (key == "audience" || key == "require" || key == "check-sub" && entry["tenant"] == nil):
 			entry[key] = ours
 		case key == "filter" && ourFilter != "" && !set:
@@ -171,7 +180,7 @@ func restrictEntry(entry, own map[string]any) bool {
 // agree reports whether two sections have the same values for the keys that both have.
 func agree(a, b map[string]any) bool {
 	for key, value := range a {
-		if other, both := b[key]; both && encode(value) != encode(other) {
+		if other, both := b[key]; both && portable.Encode(value) != portable.Encode(other) {
 			return false
 		}
 	}

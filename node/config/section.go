@@ -29,9 +29,6 @@ func sectionFields(text, want string) (map[string]any, error) {
 	if err := decoder.Decode(&fields); err != nil || fields == nil {
 		return nil, invalid("not a section", want)
 	}
-	if len(text) > maxSectionBytes {
-		return nil, invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))
-	}
 	return fields, nil
 }
 

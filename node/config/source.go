@@ -3,13 +3,16 @@ package config
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"unicode/utf8"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
@@ -18,6 +21,9 @@ import (
 
 // AccountsRef is the reference to the accounts file, which every node keeps at a path of its own.
 const AccountsRef = "accounts"
+
+// secretLike matches a relative path that must not be repeated in an error, which logs and other nodes get.
+var secretLike = regexp.MustCompile(`^\w[\w+/=-]{15,}$`)
 
 // ReadFunc returns the contents of a file by its path as the settings spell it.
 type ReadFunc func(path string) ([]byte, error)
@@ -35,6 +41,9 @@ func ReadNamedFile(path, home string) ([]byte, error) {
 		return nil, err
 	}
 	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) && secretLike.MatchString(path) && strings.ContainsAny(path, "0123456789") {
+		return nil, fmt.Errorf("open %.4s..., which may be a secret and not its path: %w", path, syscall.ENOENT)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -155,6 +164,9 @@ func (e *extractor) add(values portable.Values, s setting, texts []string) (errs
 }
 
 func (e *extractor) addSection(values portable.Values, s setting, text string) (errs []error) {
+	if len(text) > maxSectionBytes {
+		return []error{invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))}
+	}
 	fields, err := sectionFields(text, "keys below it")
 	if err != nil {
 		return []error{err}
@@ -166,7 +178,7 @@ func (e *extractor) addSection(values portable.Values, s setting, text string) (
 		normalize(fields)
 	}
 	if !s.isSplit() {
-		values[s.name] = portable.Value{Text: encode(fields)}
+		values[s.name] = portable.Value{Text: portable.Encode(fields)}
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
@@ -177,9 +189,9 @@ func (e *extractor) addSection(values portable.Values, s setting, text string) (
 			continue
 		case s.name == "login" && isList && len(list) == 0:
 		case key == "login.accounts":
-			v.Text = encode(AccountsRef)
+			v.Text = portable.Encode(AccountsRef)
 		default:
-			v.Text = encode(mapFiles(key, field, func(path string) string { return e.attachFile(&v, strings.TrimSpace(path), &errs) }))
+			v.Text = portable.Encode(mapFiles(key, field, func(path string) string { return e.attachFile(&v, strings.TrimSpace(path), &errs) }))
 		}
 		if key == "client.colors" {
 			key = "client.colours"
@@ -195,7 +207,7 @@ func normalize(fields map[string]any) {
 		if one, isSection := field.(map[string]any); isSection && name != "directory" {
 			fields[name] = []any{one}
 		}
-		for _, entry := range sections(field) {
+		for _, entry := range portable.Sections(field) {
 			for key, value := range entry {
 				if list, _ := value.([]any); len(list) == 1 {
 					if text, isText := list[0].(string); isText {
@@ -247,31 +259,13 @@ func mapFiles(key string, field any, replace func(string) string) any {
 		return replace(text)
 	}
 	if slices.Contains(portable.LoginMethods, key) {
-		for _, method := range sections(field) {
+		for _, method := range portable.Sections(field) {
 			for name, value := range method {
 				if text, isText := value.(string); isText && strings.HasSuffix(name, "-file") {
 					method[name] = replace(text)
 				}
 			}
 		}
-	}
-	return field
-}
-
-func encode(value any) string {
-	var text strings.Builder
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // it was decoded from JSON
-	return strings.TrimSpace(text.String())
-}
-
-// decode returns the value of a section's key. What is not JSON stays text, which its parser refuses.
-func decode(v portable.Value) (field any) {
-	decoder := json.NewDecoder(strings.NewReader(v.Text))
-	decoder.UseNumber()
-	if !v.IsDefault() && decoder.Decode(&field) != nil {
-		return v.Text
 	}
 	return field
 }

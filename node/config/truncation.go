@@ -84,7 +84,7 @@ func shortened(earlier, next portable.Source, own []string) string {
 
 // MayBeComplete reports whether nothing but a missing end speaks against a file.
 func MayBeComplete(earlier, text string) bool {
-	return !hasEndMarker(earlier) && !endsInMidLine(earlier, text)
+	return !hasEndMarker(earlier) && (!strings.HasSuffix(earlier, "\n") || !endsInMidLine(earlier, text))
 }
 
 // loosened describes how the rules of next admit more by omitting something, or returns "".
@@ -141,7 +141,7 @@ func hasEndMarker(text string) bool {
 func endsInMidLine(earlier, text string) bool {
 	last := strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:])
 	lines := settingLines(earlier)
-	return last != "" && strings.HasSuffix(earlier, "\n") && !slices.Contains(lines, last) &&
+	return last != "" && !slices.Contains(lines, last) &&
 		slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, last) })
 }
 
@@ -165,8 +165,8 @@ func (l Login) loosenedBy(next Login) string {
 		if method == "rooms" {
 			continue
 		}
-		for _, now := range sections(after[method]) {
-			was := slices.DeleteFunc(sections(before[method]), func(was map[string]any) bool {
+		for _, now := range portable.Sections(after[method]) {
+			was := slices.DeleteFunc(portable.Sections(before[method]), func(was map[string]any) bool {
 				return fmt.Sprint(was["issuer"]) != fmt.Sprint(now["issuer"])
 			})
 			if len(was) > 0 && !slices.ContainsFunc(was, func(was map[string]any) bool { return lostKey(was, now, harmlessKeys) == "" }) {
@@ -178,21 +178,6 @@ func (l Login) loosenedBy(next Login) string {
 		return widenedRule(l.Rules, next.Rules)
 	}
 	return ""
-}
-
-// sections returns the sections in a list, or value itself if it is a section.
-func sections(value any) []map[string]any {
-	list, ok := value.([]any)
-	if !ok {
-		list = []any{value}
-	}
-	var all []map[string]any
-	for _, one := range list {
-		if fields, ok := one.(map[string]any); ok {
-			all = append(all, fields)
-		}
-	}
-	return all
 }
 
 // lostKey returns the path of a key that occurs less often in after than in before, or "".
@@ -210,7 +195,7 @@ func lostKey(before, after any, ignored []string) string {
 }
 
 func countKeys(counts map[string]int, prefix string, value any, step int) {
-	for _, fields := range sections(value) {
+	for _, fields := range portable.Sections(value) {
 		for key, below := range fields {
 			if below != nil {
 				counts[prefix+key] += step

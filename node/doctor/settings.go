@@ -42,7 +42,7 @@ func checkSettings(_ time.Time, f Facts) (all []Check) {
 		if len(n.Access) > 0 {
 			all = append(all, Check{
 				Status: Warn, Text: n.Node + " has access rules that differ from the cluster's, and both apply there: " + strings.Join(n.Access, ", "),
-				Remedy: "publish them with atoll settings apply, or delete them from that node's settings",
+				Remedy: "delete each key from that node's settings, or write the cluster's value there if it has none; to publish one, give atoll settings apply a file with only that key",
 			})
 		}
 		if len(n.Overrides) > 0 {

@@ -70,7 +70,8 @@ type Entry struct {
 
 func (s *Service) storedName(ref string) string { return StoredPrefix + s.state.fileName(ref) }
 
-// Show returns a version, or for "" the one in force. With paths it names files by their copies at this node.
+// Show returns a version, or for "" the one in force. With paths it names files by their copies at this node, and the
+// version in force includes the node's overrides: that is the file for a release without cluster settings.
 func (s *Service) Show(version string, paths bool) (Document, error) {
 	defer s.lock()()
 	v, err := s.find(cmp.Or(version, s.state.Version.Name()))
@@ -81,11 +82,14 @@ func (s *Service) Show(version string, paths bool) (Document, error) {
 	if paths {
 		path = func(ref string) string { return s.state.path(s.cfg.Folder.Path(), ref) }
 	}
-	d := Document{Version: v.Name(), Settings: config.Document(v.Values, path)}
-	if version == "" {
-		d.Local, d.Nodes = config.Document(s.inForce.own.Values, path), s.Reports()
+	if version != "" {
+		return Document{Version: v.Name(), Settings: config.Document(v.Values, path)}, nil
 	}
-	return d, nil
+	values, local := v.Values, s.inForce.own.Values
+	if paths {
+		values, local = config.Flatten(values, s.inForce.own)
+	}
+	return Document{Version: v.Name(), Settings: config.Document(values, path), Local: config.Document(local, path), Nodes: s.Reports()}, nil
 }
 
 // History returns the version in force and then the others, newest first.

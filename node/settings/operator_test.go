@@ -36,6 +36,16 @@ recordings-max-size: 1500MB
 	want(t, "applied again", fmt.Sprint(result.Version, result.Changes, err), d.Version+"[] <nil>")
 }
 
+func TestShowHidesATokenInTheWebhooksPath(t *testing.T) {
+	for url, shown := range map[string]string{
+		"https://hook.test/events/atoll":         "https://hook.test/events/atoll",
+		"https://hook.test/hooks/" + tokenSecret: "https://hook.test/hooks/(hidden)",
+	} {
+		d, _ := first(t, "webhook-url: "+url+"\nwebhook-secret: whsec_"+tokenSecret+"\n").Show("", false)
+		want(t, url, d.Settings["webhook-url"], any(shown))
+	}
+}
+
 func TestApplyAndRollBack(t *testing.T) {
 	m := first(t, restrictive)
 	start := m.Status().Version

@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/settings/override"
 )
 
 // Preview returns the configuration that a node would have if it read own now, by the cluster's settings in its data
@@ -21,7 +22,7 @@ func Preview(own config.Config) (config.Config, error) {
 	}
 	source := own.Source()
 	st.Accounts = cmp.Or(own.Login.Accounts, st.Accounts)
-	next, changes, _ := st.reread(source, reading{governs: true, complete: true}) // fails only for a truncated file
+	next, changes, _ := st.reread(source, reading{Occasion: override.Occasion{Governs: true}, complete: true}) // fails only for a truncated file
 	values := st.Version.Values.With(changes)
 	if own.Given("domain") {
 		values = withDomain(values, source.Values)

@@ -14,7 +14,7 @@ const causeFile = "file"
 
 // reading says how the node's own settings were read.
 type reading struct {
-	governs  bool // see [override.State.Reread]
+	override.Occasion
 	complete bool // the file is taken even if it looks truncated
 	solitary bool // a flag that is gone ends its setting, as no other node depends on it
 }
@@ -62,7 +62,7 @@ func (s *Service) takeRunning(next config.Config) error {
 		return errors.New(why)
 	}
 	s.follow()
-	return s.take(next, reading{governs: true}) // flags cannot have changed, only their files
+	return s.take(next, reading{Occasion: override.Occasion{Governs: true}}) // flags cannot have changed, only their files
 }
 
 // take publishes the edits in the node's own settings, and notes its overrides. After an error nothing has changed.
@@ -110,7 +110,7 @@ func (st *state) reread(source portable.Source, how reading) (override.State, po
 			return override.State{}, nil, errors.New("the file may be truncated: " + why)
 		}
 	}
-	own, changes := st.Own.Reread(source, st.Version.Values, how.governs)
+	own, changes := st.Own.Reread(source, st.Version.Values, how.Occasion)
 	for key := range st.Own.Read.Flags {
 		if last, isGone := own.Dropped[key]; isGone && how.solitary && portable.Setting(key) != portable.Login && last.Equal(st.Version.Values[key]) {
 			changes[key] = portable.Value{}

@@ -81,6 +81,20 @@ func TestHalfWrittenFileChangesNothing(t *testing.T) {
 	}
 }
 
+func TestHalfWrittenFileWithoutAFinalNewline(t *testing.T) {
+	const text = "max-viewers: 500\nlocal:\n  max-room-size: 25\nlobby: clinic-*"
+	m := first(t, text)
+	for size := range len(text) {
+		if got := m.edit(text[:size]) + " " + m.applied.Modules["max-room-size"]; got != " 25" {
+			t.Fatalf("%q is published or in force with:\n%s", got, text[:size])
+		}
+	}
+	want(t, "a longer last line", m.edit(text+",ward"), "lobby")
+	m.alone = true
+	m.write("atoll.yaml", text)
+	want(t, "a shorter one, at the start of a single server", m.start().applied.Modules["lobby"], "clinic-*")
+}
+
 func TestHalfWrittenFileChangesNothingAtAStart(t *testing.T) {
 	m := first(t, restrictive)
 	m.write("atoll.yaml", restrictive[:strings.Index(restrictive, "    - name: payroll")])
@@ -202,10 +216,62 @@ func TestRemovingMethodsNeverTurnsLoginOff(t *testing.T) {
 	want(t, "login when it is turned off", a.applied.Login.On, false)
 }
 
+// tokenKeys lists the issuers in force, each with its audiences and what its key has before tokenSecret.
+func (m *machine) tokenKeys() (all string) {
+	for _, one := range m.now().Login.Tokens {
+		secret, _ := os.ReadFile(one.SecretFile)
+		all += fmt.Sprint(one.Issuers, one.Audiences, strings.TrimSuffix(strings.TrimSpace(string(secret)), tokenSecret), ";")
+	}
+	return all
+}
+
+// The first node's file is stale when the key in its file "app" changes.
 func TestNewSecretDoesNotReviveAStaleSetting(t *testing.T) {
+	const app, old = "{issuer: app, secret-file: DIR/app}", "{issuer: old, secret-file: DIR/token}"
+	for name, c := range map[string]struct{ stale, current, want string }{
+		"a new condition":     {app, "{issuer: app, secret-file: DIR/token, audience: meet}", "[app] [meet]new;"},
+		"a further name":      {app, "{issuer: [web, app], secret-file: DIR/token}", "[web app] []new;"},
+		"equal keys":          {app + "," + old, "{issuer: app, secret-file: DIR/token}", "[app] []new;"},
+		"a withdrawn issuer":  {app + "," + old, old, "[old] [];"},
+		"a key set elsewhere": {app, "{issuer: app, secret-file: DIR/other}," + old, "[app] []new;[old] [];"},
+		"another's new key":   {app + "," + old, "{issuer: app, secret-file: DIR/token}, {issuer: old, secret-file: DIR/other}", "[app] []new;[old] []other;"},
+		"a withdrawn key":     {app + ", {issuer: app, secret-file: DIR/other}", "{issuer: app, secret-file: DIR/other}", "[app] []other;"},
+	} {
+		a := newMachine(t, "login: {tokens: ["+c.stale+"]}\n")
+		a.write("app", tokenSecret)
+		a.write("other", "other"+tokenSecret)
+		b := a.start().add("")
+		b.write("other", "other"+tokenSecret)
+		b.edit("login: {tokens: [" + c.current + "]}\n")
+		a.editFile("app", "new"+tokenSecret)
+		want(t, name, b.tokenKeys(), c.want)
+	}
+}
+
+func TestKeyOfAFlagChangesWhileTheNodeIsDown(t *testing.T) {
 	a := first(t, "login: {tokens: {issuer: app, secret-file: DIR/token}}\n")
-	a.add("").edit("login: {tokens: {issuer: app, secret-file: DIR/token, audience: meet}}\n")
-	a.editFile("token", "new"+tokenSecret)
-	secret, _ := os.ReadFile(a.applied.Login.Tokens[0].SecretFile)
-	want(t, "issuer", fmt.Sprint(a.applied.Login.Tokens[0].Audiences, string(secret)), "[meet]new"+tokenSecret)
+	b := a.add("", "--login", `{"tokens": {"issuer": "app", "secret-file": "`+a.dir+`/token"}}`)
+	a.write("token", "new"+tokenSecret)
+	want(t, "own keys", b.start().ownKeys(), "")
+	want(t, "key", b.tokenKeys(), "[app] []new;")
+}
+
+func TestSecretInPlaceOfItsPathIsNotRepeated(t *testing.T) {
+	m := first(t, "log: info\n")
+	for _, text := range []string{"webhook-secret-file: whsec_" + tokenSecret, "login: {tokens: {issuer: a, secret-file: " + tokenSecret + "}}"} {
+		m.edit(text + "\n")
+		wantText(t, "problem", m.Status().Problem, "no such file")
+		want(t, text+" is repeated", strings.Contains(m.Status().Problem+m.logged.String(), tokenSecret), false)
+	}
+}
+
+// The copies of files have other paths at every node.
+func TestLargestSectionFitsAtEveryNode(t *testing.T) {
+	const start = `{"logo":"logo","noticeMessage":"`
+	text := "client: " + start + strings.Repeat("x", 64<<10-len(start)-len(`"}`)) + `"}`
+	a := newMachine(t, text)
+	t.Chdir(a.dir)
+	want(t, "logo", string(a.start().add("").applied.Client.Logo.Contents), logo)
+	_, err := a.Apply(Request{Settings: strings.Replace(text, "x", "xx", 1)})
+	wantText(t, "one more byte", err, "the section is too large")
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/settings/override"
 )
 
 const syncTimeout = 30 * time.Second
@@ -61,8 +62,8 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 	if s.state.Version.Exists() {
 		s.fillGaps()
 		how := reading{
-			governs: alone || s.state.Founded == s.state.Version.Lineage, solitary: s.state.Solitary,
-			complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
+			Occasion: override.Occasion{Governs: alone || s.state.Founded == s.state.Version.Lineage, Starting: true},
+			solitary: s.state.Solitary, complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
 		}
 		err := s.take(s.own, how)
 		if err != nil && how.complete {

@@ -51,6 +51,12 @@ func TestLocalSection(t *testing.T) {
 	want(t, "own keys", a.ownKeys()+b.ownKeys(), "login.rooms webhook-url")
 }
 
+func TestKeyThatLeavesTheLocalSectionIsPublished(t *testing.T) {
+	a := first(t, "")
+	b := a.add("local:\n  lobby: annex\n")
+	want(t, "published", b.edit("lobby: annex\n...\n")+", own: "+b.ownKeys(), "lobby, own: ")
+}
+
 func TestOnlyTheFirstNodesFlagsAreEdits(t *testing.T) {
 	a := first(t, "", "--max-room-size", "10")
 	b := a.add("", a.flags...)
@@ -70,6 +76,10 @@ func TestOwnLoginOnlyRestricts(t *testing.T) {
 		tokens("issuer: app"):                   "[app] [meet] map[]",
 		tokens("issuer: app, require: {hd: a}"): "[app] [meet] map[hd:[a]]",
 		tokens("issuer: app, audience: other"):  "",
+
+		tokens("issuer: [web, app], require: {hd: a}"): "[app] [meet] map[hd:[a]]",
+		tokens("issuer: 'web, app', require: {hd: a}"): "[app] [meet] map[hd:[a]]",
+		tokens("issuer: '*', require: {hd: a}"):        "[app] [meet] map[hd:[a]]",
 	} {
 		login := a.add(text).applied.Login
 		got := login.Accounts
@@ -171,11 +181,23 @@ func TestSolitaryNodeFollowsItsFlags(t *testing.T) {
 
 func TestUpgradeAfterARollbackPublishesNothing(t *testing.T) {
 	a := first(t, "lobby: old\nclient: {logo: DIR/logo}\n")
-	b := a.add("local: {max-viewers: 5}\n")
+	b := a.add("local: {max-viewers: 5, lobby: annex}\n")
 	d, _ := b.Show("", true)
-	b.write("atoll.yaml", strings.Join(append(config.FormatDocument(d.Settings), "max-viewers: 5\n...\n"), "\n"))
+	b.write("atoll.yaml", strings.Join(append(config.FormatDocument(d.Settings), "...\n"), "\n"))
 	a.edit("lobby: new\nclient: {logo: DIR/logo}\n")
 	a.editFile("logo", logo+", changed")
-	want(t, "own keys", b.start().ownKeys(), "max-viewers")
+	want(t, "own keys", b.start().ownKeys(), "lobby max-viewers")
 	want(t, "version, after a start that needs the copy of the first logo", b.start().Status().Version, a.Status().Version)
+}
+
+// A release without cluster settings follows this file alone. It refuses the section local, which the operator must merge.
+func TestFileForARollbackWidensNoRight(t *testing.T) {
+	b := first(t, restrictive+"embed: https://a.test\n").upgrade("login: {accounts: /a}\nlobby: annex\n")
+	d, _ := b.Show("", true)
+	text := strings.Join(config.FormatDocument(d.Settings), "\n")
+	for _, right := range []string{"tokens", "embed"} {
+		want(t, right, strings.Contains(text, right), false)
+	}
+	wantText(t, "lobby", text, "board,clinic/*,annex")
+	want(t, "rules that apply in addition", strings.Join(config.FormatDocument(d.Local), ""), "login:  rooms: []")
 }

@@ -91,7 +91,7 @@ func (f settingsFlags) change(s streams, path string, body []byte, outcome strin
 
 type settingsShow struct {
 	Version string `arg:"" optional:"" help:"Version from the history (default: the one in force)."`
-	Paths   bool   `help:"Name files by their copies in the node's data folder."`
+	Paths   bool   `help:"Print this node's settings for a rollback: with its overrides, and files by their copies in its data folder."`
 	settingsFlags
 }
 
@@ -100,6 +100,11 @@ func (c settingsShow) Run(s streams) error {
 	var d settings.Document
 	query := url.Values{"version": {c.Version}, "paths": {strconv.FormatBool(c.Paths)}}
 	return c.request(s, http.MethodGet, "?"+query.Encode(), nil, &d, func() []string {
+		for _, name := range slices.Sorted(maps.Keys(d.Settings)) {
+			if text, _ := d.Settings[name].(string); c.Paths && strings.HasSuffix(text, config.Hidden) {
+				_, _ = fmt.Fprintln(s.err, "atoll: warning: "+printable(name)+" is hidden; write its value into the file yourself")
+			}
+		}
 		lines := append([]string{settings.Header + d.Version}, config.FormatDocument(d.Settings)...)
 		if len(d.Local) > 0 {
 			lines = append(lines, "local:")

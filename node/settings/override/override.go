@@ -3,6 +3,7 @@
 //
 //   - A key that differs when the node first meets the cluster's settings is an override, as is one in the section local.
 //   - A key that changes in a file that the node had read before is an edit, unless it is an override or an option of one.
+//   - A change inside a file that a key names is an edit of that file alone.
 //   - A key that has not changed says nothing, so a stale file follows the cluster.
 //   - A missing key removes nothing. The exception is a login method that is deleted from a section that stays, because
 //     that withdraws access.
@@ -71,27 +72,34 @@ func (s State) Follow(cluster portable.Values) State {
 	return s
 }
 
-// Reread takes the node's settings as they are now, and returns the changes to publish. With governs, a changed flag or
-// variable and a first file are edits too; without it, they are overrides.
-func (s State) Reread(source portable.Source, cluster portable.Values, governs bool) (State, portable.Values) {
+// Occasion says how a node's settings were read.
+type Occasion struct {
+	// Governs makes a changed flag or variable and a first file edits too. Without it, they are overrides.
+	Governs bool
+	// Starting is set for a node that may be back from a release without the section local.
+	Starting bool
+}
+
+// Reread takes the node's settings as they are now, and returns the changes to publish.
+func (s State) Reread(source portable.Source, cluster portable.Values, o Occasion) (State, portable.Values) {
 	next := State{Read: source, Dropped: portable.Values{}, Own: map[string]bool{}}
 	known, changes := s.Known(), portable.Values{}
 	for key, value := range source.Values {
 		before, wasKnown := known[key]
 		kept, isOwn := s.Own[key]
-		local, wasLocal := s.Read.Local[key]
+		_, wasLocal := s.Read.Local[key]
 		_, isLocal := source.Local[key]
 		switch {
 		case key == portable.Domain:
 		case isOwn:
 			next.Own[key] = kept
 		case wasKnown && before.Equal(value):
-		case wasLocal && !isLocal && local.Equal(value): // a release without that section needs it at the top
+		case wasLocal && !isLocal && o.Starting, s.servesOverride(key):
 			next.Own[key] = false
-		case s.servesOverride(key):
-			next.Own[key] = false
-		case governs, s.Read.HasFile && !source.Flags[key] && !s.Read.Flags[key]:
-			changes[key] = rebase(before, value, cluster[key], s.Read.Paths, source.Paths)
+		case onlyFilesChanged(before, value, s.Read.Paths, source.Paths):
+			changes[key] = rebase(before, value, cluster[key])
+		case o.Governs, s.Read.HasFile && !source.Flags[key] && !s.Read.Flags[key]:
+			changes[key] = value
 		default:
 			next.Own[key] = false
 		}
@@ -103,7 +111,7 @@ func (s State) Reread(source portable.Source, cluster portable.Values, governs b
 		_, isLocal := source.Local[key]
 		switch {
 		case stays, isOwn, isLocal, key == portable.Domain, before.IsDefault():
-		case wasRead && slices.Contains(portable.LoginMethods, key) && hasMethod(source.Values) && (governs || !s.Read.Flags[key]):
+		case wasRead && slices.Contains(portable.LoginMethods, key) && hasMethod(source.Values) && (o.Governs || !s.Read.Flags[key]):
 			changes[key] = portable.Value{}
 		default:
 			next.Dropped[key] = before
@@ -116,31 +124,6 @@ func (s State) Reread(source portable.Source, cluster portable.Values, governs b
 	}
 	changes = changes.Edit(cluster)
 	return next.Follow(cluster.With(changes)), changes
-}
-
-// rebase returns the value that an edit publishes. If only the contents of files have changed, those alone go into the
-// cluster's value, because the rest of the node's may be stale.
-func rebase(before, now, cluster portable.Value, oldRefs, newRefs map[string]string) portable.Value {
-	var pairs []string
-	for path, ref := range oldRefs {
-		if next, stays := newRefs[path]; stays && next != ref {
-			pairs = append(pairs, ref, next)
-		}
-	}
-	renew := strings.NewReplacer(pairs...)
-	if before.IsDefault() || renew.Replace(before.Text) != now.Text || withoutRefs(now) == withoutRefs(cluster) {
-		return now
-	}
-	rebased := portable.Value{Text: renew.Replace(cluster.Text), Files: portable.Files(portable.Values{"now": now, "cluster": cluster})}
-	maps.DeleteFunc(rebased.Files, func(ref string, _ []byte) bool { return !strings.Contains(rebased.Text, ref) })
-	return rebased
-}
-
-func withoutRefs(v portable.Value) string {
-	for ref := range v.Files {
-		v.Text = strings.ReplaceAll(v.Text, ref, "file")
-	}
-	return v.Text
 }
 
 // servesOverride reports whether a key is an option of a store, a receiver or a CA that is the node's own.
