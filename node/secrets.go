@@ -23,7 +23,8 @@ func (n *Node) liveSecrets() map[identity.Name][]identity.Fingerprint {
 }
 
 func (n *Node) custody() plan.Custody {
-	return plan.Custody{Secrets: n.keyring.Secrets(), Removed: n.secrets.Removed(), Nodes: slices.Collect(maps.Values(n.liveSecrets()))}
+	secrets, removed := n.secrets.Held()
+	return plan.Custody{Secrets: secrets, Removed: removed, Nodes: slices.Collect(maps.Values(n.liveSecrets()))}
 }
 
 func (n *Node) secretFacts() doctor.Secrets {

@@ -114,11 +114,11 @@ func (s *Service) Problem() string {
 	return s.problem
 }
 
-// Removed returns the secrets that this node no longer holds, the latest first.
-func (s *Service) Removed() []identity.Fingerprint {
+// Held returns the secrets of the keyring, and as of the same moment those that it no longer has, the latest first.
+func (s *Service) Held() (secrets []identity.Secret, removed []identity.Fingerprint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.history.Removed
+	return s.keyring.Secrets(), s.history.Removed
 }
 
 func (s *Service) reload() {

@@ -1,12 +1,14 @@
 package secret
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -43,7 +45,7 @@ func TestGeneratedSecret(t *testing.T) {
 	start := starter(t)
 	s := must(start())
 	first, next := s.keyring.Primary(), identity.NewSecret()
-	if s = must(start()); s.keyring.Primary() != first || len(s.Removed()) != 0 {
+	if held, removed := must(start()).Held(); held[0] != first || len(removed) != 0 {
 		t.Error("the second start has another secret")
 	}
 	write(t, s.Path(), next.Reveal()+"\n"+first.Reveal())
@@ -52,13 +54,37 @@ func TestGeneratedSecret(t *testing.T) {
 	}
 	write(t, s.Path(), next.Reveal())
 	for range 2 {
-		if got := must(start()).Removed(); len(got) != 1 || got[0] != first.Fingerprint() {
+		if _, got := must(start()).Held(); len(got) != 1 || got[0] != first.Fingerprint() {
 			t.Errorf("removed while down: %v", got)
 		}
 	}
 	write(t, s.Path(), "broken")
 	if _, err := start(); err == nil || !strings.Contains(err.Error(), "secret in the data folder") || string(must(os.ReadFile(s.Path()))) != "broken" {
 		t.Errorf("a broken file: %v", err)
+	}
+}
+
+// With a secret in both lists, a node would replace the TLS key while its peers still accept that secret.
+func TestSecretIsHeldOrRemoved(t *testing.T) {
+	s := must(starter(t)())
+	own, other := s.keyring.Primary().Reveal(), identity.NewSecret()
+	ctx, stop := context.WithCancel(t.Context())
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	defer stop()
+	reader.Go(func() {
+		for ctx.Err() == nil {
+			if held, removed := s.Held(); slices.Contains(held, other) && len(removed) > 0 {
+				t.Error("a secret is both held and removed")
+				return
+			}
+		}
+	})
+	for range 20 {
+		for _, text := range []string{own + "\n" + other.Reveal(), own} {
+			write(t, s.Path(), text)
+			s.reload()
+		}
 	}
 }
 

@@ -113,7 +113,7 @@ func (c secretStep) check(s streams, next []identity.Fingerprint) error {
 		notes = nil
 		for _, m := range cluster.Members {
 			err := conflict(next, m)
-			isUp := m.State == "apart" || slices.ContainsFunc(cluster.Links, func(l admin.Link) bool { return l.To == m.Name && l.Up })
+			isUp := m.State == "alive" || m.State == "apart" || slices.ContainsFunc(cluster.Links, func(l admin.Link) bool { return l.To == m.Name && l.Up })
 			switch {
 			case err == nil, m.Self, m.State == "left":
 			case !isUp || c.Force || slices.Contains(c.Evict, m.Name):

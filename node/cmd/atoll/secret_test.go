@@ -36,6 +36,7 @@ func TestSecretSteps(t *testing.T) {
 		"remove too early":     {used, added, "remove OLD --evict c", nil, "node b signs with the secret OLD"},
 		"remove by force":      {used, added, "remove OLD --force", last, "cut off"},
 		"remove, a peer down":  {used, nil, "remove OLD", last, "cut off"},
+		"remove, a link down":  {used, ring{}, "remove OLD", nil, "node b has not reported its secrets"},
 		"remove of the signer": {added, added, "remove OLD --force", nil, "signs"},
 		"list":                 {used, first, "list", used, "alive  signs with OLD\n"},
 	} {
@@ -51,11 +52,15 @@ func TestSecretSteps(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(root, "systemctl"), []byte(script), 0o700); err != nil {
 				t.Fatal(err)
 			}
+			state := "alive"
+			if c.peer == nil {
+				state = "dead"
+			}
 			node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				f, _ := secret.Read(filepath.Join(root, "copy"))
 				_ = json.NewEncoder(w).Encode(admin.Cluster{
-					Members: []admin.Member{{Name: "a", Self: true, Secrets: identity.Fingerprints(f.Secrets)}, {Name: "b", State: "alive", Secrets: identity.Fingerprints(c.peer)}},
-					Links:   []admin.Link{{To: "b", Up: c.peer != nil}},
+					Members: []admin.Member{{Name: "a", Self: true, Secrets: identity.Fingerprints(f.Secrets)}, {Name: "b", State: state, Secrets: identity.Fingerprints(c.peer)}},
+					Links:   []admin.Link{{To: "b", Up: len(c.peer) > 0}},
 					Here:    admin.LocalStatus{SecretFile: "/run/credentials/atoll.service/secret"},
 				})
 			}))
