@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/backup"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/internal/store"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/secret"
 )
@@ -18,9 +19,13 @@ func (n *Node) backupHandler() *backup.Handler {
 }
 
 func (n *Node) takeBackup() (*backup.Backup, error) {
-	if n.settings.Ready() != nil || n.table.Partial() {
+	seeds := n.cluster.Seeds()
+	seeds.Folder = n.folder
+	isAlone := len(n.cfg.Join) == 0 && !seeds.KnowsMembers() // so no peer will complete the table
+	if n.settings.Ready() != nil || n.table.Partial() && !isAlone {
 		return nil, errors.New("this node does not have the cluster's whole state yet; take the backup at another node")
 	}
+	n.access.Accounts().Reload() // the watcher takes seconds to report what atoll user has just written
 	var records bytes.Buffer
 	if err := n.table.Snapshot(&records); err != nil {
 		return nil, err
@@ -35,7 +40,7 @@ func (n *Node) takeBackup() (*backup.Backup, error) {
 // Restore fills an empty data folder from a backup. See [data.Seed] for the owner.
 func Restore(b *backup.Backup, folder string, service *data.Owner) error {
 	// The table comes first, so that a power cut cannot leave the certificate or the secret without the rules.
-	files := []data.File{{Name: table.File, Contents: b.Table}, {Name: store.File, Contents: b.Notes}}
+	files := []data.File{{Name: table.File, Contents: b.Table}, {Name: store.File, Contents: b.Notes}, {Name: mirror.StateFile, Contents: []byte(mirror.RestoredState)}}
 	if len(b.Secrets) > 0 {
 		files = append(files, data.File{Name: secret.GeneratedFile, Contents: []byte(strings.Join(b.Secrets, "\n") + "\n")})
 	}

@@ -43,12 +43,31 @@ func TestBackupAndRestore(t *testing.T) {
 	if code, out := atollOn(t, root, piped, []string{"restore", "-", "--data", "new"}); code != 0 || strings.Contains(out, "warning") {
 		t.Errorf("code %d, %s", code, out)
 	}
-	for folder, want := range map[string]string{"full": "precious", "none": "", "same": "lock notes.json table.log", "new": "lock notes.json secret table.log"} {
+	for folder, want := range map[string]string{"full": "precious", "none": "", "same": "ledger.json lock notes.json table.log", "new": "ledger.json lock notes.json secret table.log"} {
 		if got := filesOf(root, folder); got != want {
 			t.Errorf("%s has %q, want %q", folder, got, want)
 		}
 	}
 	expectOn(t, root, 0, "saved", "backup", "saved", "--secret-file", "new/secret")
+}
+
+func TestBackupHasTheAccountThatWasJustAdded(t *testing.T) {
+	root := t.TempDir()
+	serveOn(t, root, "--admin", "./old.sock", "--data", "old", "--login", `{"accounts": "accounts"}`)
+	if code, out := atollOn(t, root, "correct horse\n", []string{"user", "add", "ann", "--file", "accounts"}); code != 0 {
+		t.Fatal(out)
+	}
+	expectOn(t, root, 0, "saved", "backup", "saved", "--admin", "./old.sock")
+	expectOn(t, root, 0, "restored", "restore", "saved", "--data", "new")
+	serveOn(t, root, "--admin", "./new.sock", "--data", "new")
+	expectOn(t, root, 0, "ann", "user", "list", "--file", "new/accounts")
+}
+
+// No peer will ever complete its table, which it has rebuilt from its other files.
+func TestBackupOfASingleServerWhoseTableWasCorrupt(t *testing.T) {
+	root := machine(t, map[string]string{"data/table.log": "corrupt"})
+	serveOn(t, root, "--admin", "./admin.sock", "--data", "data")
+	expectOn(t, root, 0, "saved", "backup", "saved", "--admin", "./admin.sock")
 }
 
 func TestBackupOfASecretInNoFile(t *testing.T) {

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -46,6 +47,30 @@ type Edit struct {
 	// Remote is set for the file of a node without a ledger. That node is unaware of changes that Before lacks, and
 	// cannot undo them.
 	Remote bool
+}
+
+// AfterRestore turns the first file of a restored ledger into an edit of its accounts, if the file was modified after the
+// ledger's last change and has no dead line. Unless the file is managed, only a [Marker] removes an account.
+func (l Ledger) AfterRestore(e Edit, modified time.Time) Edit {
+	for _, r := range l {
+		if max(r.Created, r.Changed) >= modified.UnixMilli() {
+			return e
+		}
+	}
+	mentioned := map[string]bool{}
+	for _, line := range e.Lines {
+		if r, known := l[keyOf(line.Text)]; known && !r.live() {
+			return e
+		}
+		mentioned[cmp.Or(line.Name, line.Text)] = true
+	}
+	for name, key := range l.current() {
+		if e.Managed || mentioned[name] || mentioned[Marker(l[key].Text)] {
+			e.Before = append(e.Before, key)
+		}
+	}
+	e.First = false
+	return e
 }
 
 // Outcome is the result of [Ledger.Apply].

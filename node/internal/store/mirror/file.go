@@ -20,8 +20,7 @@ type localFile struct {
 	path         string
 	text         string
 	accounts     map[string]string
-	err          error // of the last attempt to read it
-	oversize     bool
+	err          error  // of the last attempt to read it
 	foreign      bool   // it has no history here, so it is backed up even if it only gains lines
 	outdated     bool   // it differs from the ledger
 	lastSeenHash string // hash of the text that repair last found in it
@@ -61,17 +60,10 @@ func (m *Mirror) reload() {
 	if err != nil {
 		m.cfg.Log.Warn("the accounts stay as they were", "file", m.file.path, "error", err)
 		m.file.err = err
-		m.file.oversize = m.file.oversize || len(text) > maxFile // the ledger has not followed such a file
-		return
-	}
-	m.file.oversize = len(text) > maxFile
-	if m.file.oversize {
-		m.cfg.Log.Warn("the accounts file is too large to be merged: copy it to the other nodes yourself", "file", m.file.path, "limit", maxFile)
-		m.cfg.Apply(text)
 		return
 	}
 	if hash := newBlob([]byte(text)).hash; hash != m.state.File.Hash {
-		m.applyEdit(text, lines, version{Hash: hash, Modified: modified})
+		m.applyEdit(text, lines, version{Hash: hash, Modified: modified, Size: len(text)})
 	}
 	m.file.text, m.file.accounts = text, accountsOf(lines)
 }
@@ -80,6 +72,13 @@ func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	last, path := m.state.File, m.file.path
 	edit := newEdit(last, text, m.names.concealLines(lines))
 	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path)
+	if last.Size == 0 && len(text) > maxLegacyFile { // the earlier release has applied such a file as it was
+		edit.Managed = true
+	}
+	if m.state.Restored && edit.First {
+		m.pull()
+		edit = m.state.Ledger.AfterRestore(edit, next.Modified)
+	}
 	before := m.names.accounts(m.state.Ledger)
 	outcome := m.state.Ledger.Apply(edit, time.Now())
 	m.report(outcome, "file", path)
@@ -87,7 +86,7 @@ func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 		m.warn("cannot back up the removed accounts", keepCopy(path, account.Rewrite(m.file.text, before)))
 	}
 	next.Keys = outcome.Keys
-	m.state.File, m.edited, m.file.foreign = next, true, edit.First
+	m.state.File, m.state.Restored, m.edited, m.file.foreign = next, false, true, edit.First
 	if edit.First {
 		m.inherit(next)
 	}
@@ -169,7 +168,7 @@ func (m *Mirror) rewrite() error {
 	if err := data.Replace(f.path, []byte(merged), nil); err != nil {
 		return err
 	}
-	m.state.File = version{Hash: newBlob([]byte(merged)).hash, Keys: ledger.Keys(lines)}
+	m.state.File = version{Hash: newBlob([]byte(merged)).hash, Keys: ledger.Keys(lines), Size: len(merged)}
 	if info, err := os.Stat(f.path); err == nil {
 		m.state.File.Modified = info.ModTime()
 	}

@@ -100,7 +100,7 @@ func (m *Mirror) fetchOffer(ctx context.Context, n fileEntry, author identity.Na
 		return known, n.Hash != ""
 	}
 	for _, node := range append([]identity.Name{author}, others...) {
-		if b, err := m.fetch(ctx, node, n.Hash, n.Size, maxFile); err == nil {
+		if b, err := m.fetch(ctx, node, n.Hash, n.Size, maxLegacyFile); err == nil {
 			o, err := newOffer(b)
 			return o, err == nil
 		}
@@ -161,8 +161,8 @@ func (m *Mirror) makeOffer(current offer, held bool) (offer, error) {
 		current.text = m.file.text
 	}
 	text := account.Rewrite(current.text, m.accounts)
-	if len(text) > maxFile {
-		return offer{}, fmt.Errorf("the merged accounts have more than %d bytes, which nodes of the first release refuse", maxFile)
+	if len(text) > maxLegacyFile {
+		return offer{}, fmt.Errorf("the merged accounts have more than %d bytes, which nodes of the first release refuse", maxLegacyFile)
 	}
 	next, err := newOffer(newBlob([]byte(text)))
 	if err == nil {

@@ -34,7 +34,7 @@ func (n *testNode) syncLegacy() {
 	}
 	asker := Mirror{cfg: Config{Cluster: n}}
 	for _, other := range n.Others() {
-		if b, err := asker.fetch(n.t.Context(), other, newest.Hash, newest.Size, maxFile); err == nil {
+		if b, err := asker.fetch(n.t.Context(), other, newest.Hash, newest.Size, maxLegacyFile); err == nil {
 			n.write(string(b.data))
 			must(n.t, os.Chtimes(n.path, time.Time{}, newest.Changed))
 			return

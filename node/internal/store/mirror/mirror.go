@@ -51,14 +51,16 @@ import (
 const (
 	// StateFile is the name of the ledger in the data folder.
 	StateFile = "ledger.json"
+	// RestoredState is the [StateFile] of a data folder whose table comes from a backup.
+	RestoredState = `{"ledger": {}, "restored": true}`
 
-	maxFile     = 4 << 20
-	maxShard    = 4 << 20
-	shardCount  = 16
-	maxDead     = 40_000 // dead records in StateFile and in the shards; the table has all
-	syncTick    = time.Second
-	repairTicks = 10
-	syncTimeout = time.Minute
+	maxLegacyFile = 4 << 20 // that nodes without a table merge
+	maxShard      = 4 << 20
+	shardCount    = 16
+	maxDead       = 40_000 // dead records in StateFile and in the shards; the table has all
+	syncTick      = time.Second
+	repairTicks   = 10
+	syncTimeout   = time.Minute
 )
 
 // Folder persists the ledger.
@@ -125,6 +127,8 @@ type state struct {
 	Ledger ledger.Ledger `json:"ledger"`
 	File   version       `json:"file"`
 	Path   string        `json:"path,omitempty"` // of File
+	// Restored is set until the first file is read, which may be a later version of the backup's accounts.
+	Restored bool `json:"restored,omitempty"`
 	// Peers are the files that nodes without a ledger were last seen to hold. The key "" is the file that they shared
 	// with this node before its upgrade.
 	Peers map[identity.Name]version `json:"peers,omitempty"`
@@ -135,6 +139,7 @@ type version struct {
 	Hash     string       `json:"hash"`
 	Keys     []ledger.Key `json:"keys"`
 	Modified time.Time    `json:"modified,omitzero"`
+	Size     int          `json:"size,omitempty"` // 0 if a release without a table has read it
 }
 
 // blob is data that peers fetch by its hash.
@@ -254,7 +259,7 @@ func (m *Mirror) sync(ctx context.Context, repair bool) {
 	}
 }
 
-func (m *Mirror) active() bool { return m.file.path != "" && !m.file.oversize }
+func (m *Mirror) active() bool { return m.file.path != "" }
 
 // commit merges a changed ledger with the table, and puts the result into effect. The caller holds mu.
 func (m *Mirror) commit() {

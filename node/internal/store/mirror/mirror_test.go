@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
@@ -433,14 +434,53 @@ func TestOnlyTheLastCopiesAreKept(t *testing.T) {
 	}
 }
 
-func TestOversizeFileIsNotReplicated(t *testing.T) {
+var padding = strings.Repeat("#"+strings.Repeat(" ", 1022)+"\n", maxLegacyFile>>10)
+
+func TestLargeFileIsReplicated(t *testing.T) {
 	c := &cluster{t: t}
-	a, b := c.add("ann"), c.add("")
-	c.expect("ann")
-	a.write(file("bob") + strings.Repeat("#"+strings.Repeat(" ", 1022)+"\n", maxFile>>10))
-	c.run()
-	if words(a.active) != "bob" || words(b.active) != "ann" {
-		t.Errorf("in effect: %q and %q", words(a.active), words(b.active))
+	a := c.add("ann bob")
+	c.add("")
+	c.expect("ann bob")
+	a.write(padding + file("ann carl"))
+	c.expect("ann carl")
+	a.write(padding)
+	a.start()
+	c.expect("ann carl")
+}
+
+// Release e9af3c33 applied such a file as it was, and left its ledger behind.
+func TestLargeFileOfTheReleaseRevivesNobody(t *testing.T) {
+	c := &cluster{t: t}
+	n := c.add("ann bob")
+	n.mirror.state.File.Size = 0
+	n.mirror.save()
+	n.mirror = nil
+	n.write(padding + file("carl dora"))
+	n.start()
+	c.expect("carl dora")
+}
+
+func TestFileThatOutlastsARestoredFolder(t *testing.T) {
+	later := file("ann:staff dora") + ledger.Marker(strings.TrimSpace(file("bob"))) + "\n"
+	for name, c := range map[string]struct {
+		text string
+		age  time.Duration
+		want string
+	}{
+		"changed since the backup":   {later, 0, "ann:staff carl dora"},
+		"older than the backup":      {later, time.Hour, "ann:admins bob carl dora"},
+		"with a line from before it": {later + file("gone"), 0, "ann:admins bob carl dora"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := &cluster{t: t}
+			n := all.add("ann:admins bob gone carl")
+			n.write(file("ann:admins bob carl"))
+			n.mirror, n.folder = nil, memoryFolder{StateFile: []byte(RestoredState)}
+			n.write(c.text)
+			must(t, os.Chtimes(n.path, time.Time{}, time.Now().Add(time.Second-c.age)))
+			n.start()
+			all.expect(c.want)
+		})
 	}
 }
 
