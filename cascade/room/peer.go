@@ -32,6 +32,7 @@ type peer struct {
 	silent           bool      // reachable but sends nothing; it may have restarted without the room
 	timedOut         bool      // unreachable for longer than sequencerTimeout
 	shard            shard
+	announced        ShardVersion // its version in its last digest
 	endVersion       ShardVersion // its version when it left the room
 	ended            bool
 

@@ -86,7 +86,10 @@ func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
 	for id := range p.shard.occupants {
 		r.reportStale(p, id)
 	}
-	p.acked, p.sum = d.Yours, d.Sum
+	if d.Mine.Incarnation != p.announced.Incarnation { // what is in flight was meant for its previous replica
+		p.sentAt = time.Time{}
+	}
+	p.announced, p.acked, p.sum = d.Mine, d.Yours, d.Sum
 	sameContext := d.Sum == r.store.context.sum()
 	switch {
 	case sameContext:
@@ -211,8 +214,8 @@ func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
 // handleEnd drops the shard of a peer that left the room. An End without a version means that the peer has restarted
 // and does not know the room; its former occupants may resume elsewhere.
 func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
-	if m.Version != (ShardVersion{}) && newer(p.shard.version, m.Version) {
-		return
+	if m.Version != (ShardVersion{}) && (newer(p.shard.version, m.Version) || newer(p.announced, m.Version)) {
+		return // its next replica has overtaken it
 	}
 	p.endVersion = m.Version
 	if newer(p.shard.version, p.endVersion) {

@@ -142,7 +142,7 @@ func (c *Conference) post(t task) {
 // sleepTime returns how long the loop may sleep if no event arrives.
 func (c *Conference) sleepTime(now time.Time) time.Duration {
 	if deadline := c.replication.opening.Next(now); !deadline.IsZero() {
-		return max(deadline.Sub(now), time.Millisecond)
+		return max(earliest(deadline, c.replica.Next()).Sub(now), time.Millisecond)
 	}
 	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.isHolding() && !c.exchange.receiving()
 	if idle && !c.participants.departures.inProgress(now) {

@@ -4,6 +4,10 @@ import (
 	"context"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 // TestStopWhileARoomOpens: a join that waits for the room to open does not block the shutdown.
@@ -87,4 +91,51 @@ func TestRoomOpensWithItsOccupants(t *testing.T) {
 			})
 		})
 	}
+}
+
+// interceptedMesh lets a test see each replica message first, and drop it by returning false.
+type interceptedMesh struct {
+	Mesh
+	passes func(to identity.Name, f wire.Replica) bool
+}
+
+func (m interceptedMesh) Send(to identity.Name, f wire.Frame) bool {
+	replica, isReplica := f.(wire.Replica)
+	return isReplica && !m.passes(to, replica) || m.Mesh.Send(to, f)
+}
+
+func TestOpeningRoomRetransmitsItsDigest(t *testing.T) {
+	inCluster(t, 22, 2, func(t *testing.T, c *cluster) {
+		host, n, lostUntil := c.at(0), c.nodes[1], time.Now().Add(time.Second)
+		n.rooms.cfg.Mesh = interceptedMesh{n.mesh, func(identity.Name, wire.Replica) bool { return time.Now().After(lostUntil) }}
+		guest := c.at(1)
+		if wait(1500 * time.Millisecond); !guest.sees(host) {
+			t.Error("the guest is not in the host's meeting")
+		}
+	})
+}
+
+// A room that closes sends its End while the next join may already have opened the room again.
+func TestLateEndDoesNotDelayTheNextOpening(t *testing.T) {
+	inCluster(t, 23, 2, func(t *testing.T, c *cluster) {
+		host, n, ends := c.at(0), c.nodes[1], make(chan wire.Replica, 2)
+		n.rooms.cfg.Mesh = interceptedMesh{n.mesh, func(to identity.Name, f wire.Replica) bool {
+			if _, isEnd := f.Message.(room.End); isEnd && len(ends) == 0 {
+				ends <- f
+				return false
+			}
+			n.mesh.Send(to, f)
+			if len(ends) > 0 {
+				n.mesh.Send(to, <-ends)
+			}
+			return false
+		}}
+		n.rooms.Occupied(testRoom, func(bool) {})
+		for len(ends) == 0 {
+			wait(time.Millisecond)
+		}
+		if guest := c.at(1); !guest.sees(host) {
+			t.Error("the guest is not in the host's meeting")
+		}
+	})
 }
