@@ -111,9 +111,11 @@ func (c secretStep) check(s streams, next []identity.Fingerprint) error {
 	err := c.await(heartbeatWait, func(cluster admin.Cluster) error {
 		var refusals []error
 		notes = nil
+		own := ownSecrets(cluster)
 		for _, m := range cluster.Members {
 			err := conflict(next, m)
-			isUp := m.State == "alive" || m.State == "apart" || slices.ContainsFunc(cluster.Links, func(l admin.Link) bool { return l.To == m.Name && l.Up })
+			isEvicted := len(own) > 0 && len(m.Secrets) > 0 && conflict(own, m) != nil // gossip lists it for a while longer
+			isUp := m.State == "alive" && !isEvicted || m.State == "apart" || slices.ContainsFunc(cluster.Links, func(l admin.Link) bool { return l.To == m.Name && l.Up })
 			switch {
 			case err == nil, m.Self, m.State == "left":
 			case !isUp || c.Force || slices.Contains(c.Evict, m.Name):

@@ -37,6 +37,7 @@ func TestSecretSteps(t *testing.T) {
 		"remove by force":      {used, added, "remove OLD --force", last, "cut off"},
 		"remove, a peer down":  {used, nil, "remove OLD", last, "cut off"},
 		"remove, a link down":  {used, ring{}, "remove OLD", nil, "node b has not reported its secrets"},
+		"remove, b evicted":    {used, first, "remove OLD", last, "cut off"},
 		"remove of the signer": {added, added, "remove OLD --force", nil, "signs"},
 		"list":                 {used, first, "list", used, "alive  signs with OLD\n"},
 	} {
@@ -60,7 +61,7 @@ func TestSecretSteps(t *testing.T) {
 				f, _ := secret.Read(filepath.Join(root, "copy"))
 				_ = json.NewEncoder(w).Encode(admin.Cluster{
 					Members: []admin.Member{{Name: "a", Self: true, Secrets: identity.Fingerprints(f.Secrets)}, {Name: "b", State: state, Secrets: identity.Fingerprints(c.peer)}},
-					Links:   []admin.Link{{To: "b", Up: len(c.peer) > 0}},
+					Links:   []admin.Link{{To: "b", Up: slices.Contains(c.peer, c.own[0])}},
 					Here:    admin.LocalStatus{SecretFile: "/run/credentials/atoll.service/secret"},
 				})
 			}))
