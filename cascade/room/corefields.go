@@ -29,8 +29,11 @@ var (
 	FieldModerator = Field[bool]{Key: "mod/", Codec: Bool, Rank: Prefer(false, true)}
 	// FieldFounder is the bare JID of the meeting's first owner.
 	FieldFounder = Field[string]{Key: "founder", Codec: String, Merge: FirstWins}
-	// FieldStandIn is the bare JID of who moderates because no owner is connected.
-	FieldStandIn = Field[string]{Key: "standin", Codec: String}
+	// FieldStandIn is the bare JID of who moderates because no owner is connected. After a partition it lists those of all
+	// sides, separated by spaces.
+	FieldStandIn = Field[string]{Key: "standin", Codec: String, Combine: func(earlier, later string) string {
+		return strings.TrimSpace(earlier + " " + later)
+	}}
 	// FieldInterim marks the key of an affiliation or grant that ends when an owner returns. Its value is the affiliation
 	// to go back to.
 	FieldInterim = Field[string]{Key: "interim/", Codec: String}

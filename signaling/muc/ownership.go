@@ -143,7 +143,7 @@ func (r *Room) writeFounder() {
 
 // writeStandIn lets the most senior connected occupant moderate, unless the stand-in has promoted somebody who can.
 func (r *Room) writeStandIn() {
-	current := room.FieldStandIn.Get(r.state.values)
+	current := r.settleStandIn()
 	connected := func(matches func(*occupant) bool) *occupant {
 		return r.roster.first(func(o *occupant) bool { return matches(o) && r.isConnected(o) })
 	}
@@ -158,6 +158,25 @@ func (r *Room) writeStandIn() {
 		r.putGrant(room.FieldAffiliation.Of(next.bare).Set(affOwner), true)
 		r.ownership.unannounced = true
 	}
+}
+
+// settleStandIn returns the stand-in. Of several that were appointed concurrently, it leaves the most senior one.
+func (r *Room) settleStandIn() string {
+	value := room.FieldStandIn.Get(r.state.values)
+	if !strings.Contains(value, " ") {
+		return value
+	}
+	all, stays := strings.Fields(value), ""
+	if o := r.roster.first(func(o *occupant) bool { return slices.Contains(all, o.bare) }); o != nil {
+		stays = o.bare
+	}
+	for _, bare := range all {
+		if bare != stays {
+			r.revert(room.FieldAffiliation.Of(bare).Key)
+		}
+	}
+	r.put(room.FieldStandIn.Set(stays))
+	return stays
 }
 
 // putGrant writes an owner's affiliation or a grant of the moderator role, which nodes of every release read. An interim

@@ -63,6 +63,20 @@ func TestInterimRolesEndWhenTheOwnerIsBack(t *testing.T) {
 	}
 }
 
+func TestSeniorOfTwoConcurrentStandInsRemains(t *testing.T) {
+	f, other := newFixture(t), newFixture(t)
+	f.join(alice, bob, carol, mallory)
+	f.lose(alice)
+	f.admin(bob, `<item nick="dddddddd" affiliation="owner"/>`)
+	other.join(alice, bob, carol, mallory)
+	other.lose(alice, bob)
+	merged := f.room.state.clone()
+	maps.Copy(merged, other.room.state.values)
+	standIns := room.FieldStandIn.Combine(room.FieldStandIn.Get(f.room.state.values), room.FieldStandIn.Get(merged))
+	f.take(f.room.SetState(f.now, merged.With(room.FieldStandIn.Set(standIns))))
+	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb owner/moderator, cccccccc none/participant, dddddddd owner/moderator")
+}
+
 func TestStandInIsAConnectedModeratorOrParticipant(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob, carol)

@@ -37,6 +37,11 @@ func TestHolderFallsSilentDuringAMove(t *testing.T) {
 	inWorld(t, 48, func(w *world) { play(w, 48) })
 }
 
+// In this storm a node wakes from a stall and appoints a stand-in, as the others have done meanwhile.
+func TestStalledNodeAppointsASecondStandIn(t *testing.T) {
+	inWorld(t, 52, func(w *world) { play(w, 52) })
+}
+
 // inWorld runs f on a new cluster of three nodes, in virtual time. The nodes have further flags.
 func inWorld(t *testing.T, seed uint64, f func(*world), flags ...string) excuses {
 	t.Helper()
