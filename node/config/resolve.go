@@ -143,11 +143,14 @@ func restrictMethod(cluster, own portable.Value) portable.Value {
 	if len(entries) == 0 {
 		return cluster
 	}
-	for _, condition := range portable.Sections(own.Decode()) {
-		entries = slices.DeleteFunc(entries, func(entry map[string]any) bool {
-			return portable.ShareIssuer(entry, condition) && !restrictEntry(entry, condition)
-		})
-	}
+	conditions := portable.Sections(own.Decode())
+	entries = slices.DeleteFunc(entries, func(entry map[string]any) bool {
+		applies := func(c map[string]any) bool { return portable.Encode(c["issuer"]) == portable.Encode(entry["issuer"]) }
+		if !slices.ContainsFunc(conditions, applies) {
+			applies = func(c map[string]any) bool { return portable.ShareIssuer(entry, c) }
+		}
+		return slices.ContainsFunc(conditions, func(c map[string]any) bool { return applies(c) && !restrictEntry(entry, c) })
+	})
 	return portable.Value{Text: portable.Encode(entries)}
 }
 

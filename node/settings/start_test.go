@@ -80,6 +80,8 @@ func TestOwnLoginOnlyRestricts(t *testing.T) {
 		tokens("issuer: [web, app], require: {hd: a}"): "[app] [meet] map[hd:[a]]",
 		tokens("issuer: 'web, app', require: {hd: a}"): "[app] [meet] map[hd:[a]]",
 		tokens("issuer: '*', require: {hd: a}"):        "[app] [meet] map[hd:[a]]",
+
+		"login: {tokens: [{secret-file: DIR/token, issuer: app}, {secret-file: DIR/token, issuer: '*', audience: other}]}\n": "[app] [meet] map[]",
 	} {
 		login := a.add(text).applied.Login
 		got := login.Accounts
