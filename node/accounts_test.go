@@ -36,7 +36,7 @@ func TestStartWithABrokenAccountsFile(t *testing.T) {
 		{"complete", line, true, true},
 		{"truncated", line[:40], true, true},
 		{"zeroed by a crash", strings.Repeat("\x00", len(line)), true, true},
-		{"too large for the ledger", strings.Repeat("#\n", 2<<20) + line[:40], true, false},
+		{"large and truncated", strings.Repeat("#\n", 2<<20) + line[:40], true, true},
 	} {
 		if err := os.WriteFile(path, []byte(step.text), 0o600); err != nil {
 			t.Fatal(err)

@@ -21,6 +21,7 @@ type localFile struct {
 	text         string
 	accounts     map[string]string
 	err          error  // of the last attempt to read it
+	unfollowed   bool   // see [version.predates]
 	foreign      bool   // it has no history here, so it is backed up even if it only gains lines
 	outdated     bool   // it differs from the ledger
 	lastSeenHash string // hash of the text that repair last found in it
@@ -57,6 +58,7 @@ func (m *Mirror) reload() {
 	if err == nil {
 		lines, err = account.Lines(text)
 	}
+	m.file.unfollowed = err != nil && (m.file.unfollowed || m.state.File.predates(text))
 	if err != nil {
 		m.cfg.Log.Warn("the accounts stay as they were", "file", m.file.path, "error", err)
 		m.file.err = err
@@ -71,10 +73,7 @@ func (m *Mirror) reload() {
 func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	last, path := m.state.File, m.file.path
 	edit := newEdit(last, text, m.names.concealLines(lines))
-	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path)
-	if last.Size == 0 && len(text) > maxLegacyFile { // the earlier release has applied such a file as it was
-		edit.Managed = true
-	}
+	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path) || last.predates(text)
 	if m.state.Restored && edit.First {
 		m.pull()
 		edit = m.state.Ledger.AfterRestore(edit, next.Modified)

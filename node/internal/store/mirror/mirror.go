@@ -142,6 +142,9 @@ type version struct {
 	Size     int          `json:"size,omitempty"` // 0 if a release without a table has read it
 }
 
+// predates reports whether the ledger may be far behind a file: a release without a table applied a large one as it was.
+func (v version) predates(text string) bool { return v.Size == 0 && len(text) > maxLegacyFile }
+
 // blob is data that peers fetch by its hash.
 type blob struct {
 	hash string
@@ -259,7 +262,7 @@ func (m *Mirror) sync(ctx context.Context, repair bool) {
 	}
 }
 
-func (m *Mirror) active() bool { return m.file.path != "" }
+func (m *Mirror) active() bool { return m.file.path != "" && !m.file.unfollowed }
 
 // commit merges a changed ledger with the table, and puts the result into effect. The caller holds mu.
 func (m *Mirror) commit() {

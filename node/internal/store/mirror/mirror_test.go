@@ -454,9 +454,13 @@ func TestLargeFileOfTheReleaseRevivesNobody(t *testing.T) {
 	n := c.add("ann bob")
 	n.mirror.state.File.Size = 0
 	n.mirror.save()
-	n.mirror = nil
-	n.write(padding + file("carl dora"))
+	n.mirror, n.active = nil, ""
+	n.write(padding + "carl is truncated")
 	n.start()
+	if c.run(); n.active != "" {
+		t.Errorf("beside a malformed file, %q are in effect", words(n.active))
+	}
+	n.write(padding + file("carl dora"))
 	c.expect("carl dora")
 }
 
