@@ -94,13 +94,13 @@ race: ## run the Go tests with the race detector and shortened simulations
 # CI runs the race detector on every package of the product that has a goroutine or a lock, except as listed here. `make race` has no exceptions.
 CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
 # Simulations of whole clusters, which take minutes with the race detector.
-RACE_EXCLUDED := cascade/member node/cert/acme node/internal/ticket node/internal/systest/chaos node/internal/systest/hostile
+RACE_EXCLUDED := cascade/member node/cert/acme node/conference/ticket node/systest/chaos node/systest/hostile
 # An engine with long property tests, and the command, whose tests start the nodes that package node covers.
 RACE_EXCLUDED += cascade/room node/cmd/atoll
 # Its own tests start no goroutine; those of package node run it in whole clusters.
-RACE_EXCLUDED += node/settings
+RACE_EXCLUDED += node/config/settings
 # The simulations in these packages take over 15 minutes, so CI runs one test for each way in which their goroutines interact.
-RACE_SAMPLED := node/conference cascade/link node/sfu node/mesh node/internal/systest/operations
+RACE_SAMPLED := node/conference cascade/link node/sfu node/mesh node/systest/operations
 RACE_SAMPLES := Concurrent.* TablesAreReadWhileTheyGrow TableGrowsWhileThePacketSideWrites PacketDuringCacheReplayIsNotLost
 RACE_SAMPLES += Sockets CutWhileBusy Fallback ThinLink Replaced ThreeNodesOneRoom MoveBetweenNodes LostNode TransitNode TransitBottleneck FiftyNodes
 RACE_SAMPLES += EncoderIsModerated XMPPChatAcrossNodes

@@ -14,7 +14,7 @@ import (
 var fatalPanics = map[string]string{
 	"cascade/link":         "all rooms share the links",
 	"cascade/member":       "all rooms share the members",
-	"node/internal/record": "all rooms share the recording service",
+	"node/record":          "all rooms share the recording service",
 	"node/mesh":            "all rooms share the mesh",
 	"node/mesh/checkpoint": "all rooms share the checkpoints",
 }

@@ -7,10 +7,10 @@ import (
 	"log/slog"
 	"reflect"
 
+	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/binding"
-	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 

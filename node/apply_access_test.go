@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 func guestsWelcome(t *testing.T) string {

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
-	"github.com/atoll-mesh/atoll/node/internal/webhook/event"
+	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/webhook/event"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/backup"
+	"github.com/atoll-mesh/atoll/node/config/secret"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/internal/store"
-	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
+	"github.com/atoll-mesh/atoll/node/data/backup"
+	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
-	"github.com/atoll-mesh/atoll/node/secret"
 )
 
 func (n *Node) backupHandler() *backup.Handler {
@@ -40,7 +40,7 @@ func (n *Node) takeBackup() (*backup.Backup, error) {
 // Restore fills an empty data folder from a backup. See [data.Seed] for the owner.
 func Restore(b *backup.Backup, folder string, service *data.Owner) error {
 	// The table comes first, so that a power cut cannot leave the certificate or the secret without the rules.
-	files := []data.File{{Name: table.File, Contents: b.Table}, {Name: store.File, Contents: b.Notes}, {Name: mirror.StateFile, Contents: []byte(mirror.RestoredState)}}
+	files := []data.File{{Name: table.File, Contents: b.Table}, {Name: store.File, Contents: b.Notes}, {Name: accountsync.StateFile, Contents: []byte(accountsync.RestoredState)}}
 	if len(b.Secrets) > 0 {
 		files = append(files, data.File{Name: secret.GeneratedFile, Contents: []byte(strings.Join(b.Secrets, "\n") + "\n")})
 	}

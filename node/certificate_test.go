@@ -16,8 +16,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/internal/listeners"
-	"github.com/atoll-mesh/atoll/tools/authority"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
+	"github.com/atoll-mesh/atoll/tools/fake/acme"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 )
 
@@ -40,14 +40,14 @@ func TestCertificates(t *testing.T) {
 	}
 	resolver, httpAddr, httpsAddr := freeport.Get(t), freeport.Get(t), freeport.Get(t)
 	port := func(address string) int { return int(netip.MustParseAddrPort(address).Port()) }
-	wild := authority.Start(t, authority.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: resolver})
+	wild := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: resolver})
 	// On the port of the other challenge type, each CA finds a node that does not know its challenge.
 	key, keyFile := make([]byte, 32), filepath.Join(t.TempDir(), "eab-key")
 	if err := os.WriteFile(keyFile, []byte(base64.StdEncoding.EncodeToString(key)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	byFile := authority.Start(t, authority.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: authority.Resolver(t), Bindings: map[string][]byte{"kid": key}})
-	byTLS := authority.Start(t, authority.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: authority.Resolver(t)})
+	byFile := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: acme.Resolver(t), Bindings: map[string][]byte{"kid": key}})
+	byTLS := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: acme.Resolver(t)})
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestCertificates(t *testing.T) {
 	if !mail("post.example.org.")() {
 		t.Error("a record that was changed is not in effect")
 	}
-	for _, a := range []*authority.Authority{wild, byFile, byTLS} {
+	for _, a := range []*acme.Authority{wild, byFile, byTLS} {
 		if orders := a.Orders.Load(); orders > 2 { // the other challenge type may be tried first, and fail
 			t.Errorf("%d orders", orders)
 		}

@@ -8,10 +8,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
-	"github.com/atoll-mesh/atoll/node/settings"
-	"github.com/atoll-mesh/atoll/node/settings/history"
 )
 
 // settingsPollInterval lets an edit reach the cluster within two seconds. The settings file can afford a short wait for its writer, because

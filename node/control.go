@@ -4,8 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 // Drain takes the node out of service: it accepts no new clients and moves its participants to peers. It returns when the node is empty or ctx

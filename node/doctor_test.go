@@ -11,14 +11,14 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 func TestDoctorProbesLoginServers(t *testing.T) {
 	broken := httptest.NewServer(http.NotFoundHandler())
 	defer broken.Close()
 	n, _ := startNode(t, "--login", fmt.Sprintf(`{"openid": [{"name": "A", "client-id": "a", "issuer": %q}, {"name": "B", "client-id": "b", "issuer": %q}]}`,
-		provider.Start(t).URL, broken.URL))
+		oidc.Start(t).URL, broken.URL))
 	report := n.admin.Doctor(t.Context())
 	checks := slices.DeleteFunc(report.Checks, func(c doctor.Check) bool { return c.Area != "login" })
 	if len(checks) != 2 || checks[0].Status != doctor.OK || checks[1].Status != doctor.Fail || checks[1].Remedy == "" || report.Status != doctor.Fail {

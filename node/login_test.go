@@ -11,8 +11,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/token"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )

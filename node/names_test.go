@@ -16,13 +16,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/geo/place"
-	"github.com/atoll-mesh/atoll/node/internal/listeners"
-	"github.com/atoll-mesh/atoll/node/internal/sites"
+	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
 )
 
 // staticResolver returns a resolver that answers from a table.
-func staticResolver(table map[string]string) sites.Resolver {
+func staticResolver(table map[string]string) namecheck.Resolver {
 	return func(_ context.Context, _, host string) ([]netip.Addr, error) {
 		if table[host] == "" {
 			return nil, &net.DNSError{Name: host, IsNotFound: true}
@@ -37,7 +37,7 @@ func TestOnlyNamesThatResolveAreAdvertised(t *testing.T) {
 	n := startUnnamedNode(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--advertise", "192.0.2.7", "--mesh", "off")
 	own := string(n.name) + ".meet.test"
 	for _, c := range []struct{ record, turns, page string }{{"", "meet.test", ""}, {"192.0.2.7", own, "https://" + own}, {"203.0.113.9", "meet.test", ""}} {
-		n.sites.Check(t.Context(), sites.NewCache(staticResolver(map[string]string{"meet.test": "192.0.2.7", own: c.record})))
+		n.sites.Check(t.Context(), namecheck.NewCache(staticResolver(map[string]string{"meet.test": "192.0.2.7", own: c.record})))
 		var turns []string
 		for _, s := range n.offers.Services("x") {
 			if s.Type == "turns" {

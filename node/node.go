@@ -26,44 +26,44 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns"
+	"github.com/atoll-mesh/atoll/node/address/discovery"
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/admin/metrics"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
+	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/conference/transports"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/config/secret"
+	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/config/watch"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/dns/dnszone"
+	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
+	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/gateway/c2s"
+	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/handover"
+	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/internal/access"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
-	"github.com/atoll-mesh/atoll/node/internal/c2s"
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
-	"github.com/atoll-mesh/atoll/node/internal/discovery"
-	"github.com/atoll-mesh/atoll/node/internal/dnszone"
-	"github.com/atoll-mesh/atoll/node/internal/drain"
-	"github.com/atoll-mesh/atoll/node/internal/listeners"
-	"github.com/atoll-mesh/atoll/node/internal/media"
-	"github.com/atoll-mesh/atoll/node/internal/metrics"
-	"github.com/atoll-mesh/atoll/node/internal/placement"
-	"github.com/atoll-mesh/atoll/node/internal/portcheck"
-	"github.com/atoll-mesh/atoll/node/internal/record"
-	"github.com/atoll-mesh/atoll/node/internal/record/archive"
-	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
-	"github.com/atoll-mesh/atoll/node/internal/relay"
-	"github.com/atoll-mesh/atoll/node/internal/rtc"
-	"github.com/atoll-mesh/atoll/node/internal/sites"
-	"github.com/atoll-mesh/atoll/node/internal/store"
-	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
-	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
-	"github.com/atoll-mesh/atoll/node/internal/tlscert"
-	"github.com/atoll-mesh/atoll/node/internal/watch"
-	"github.com/atoll-mesh/atoll/node/internal/webhook"
+	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/login/access"
+	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
-	"github.com/atoll-mesh/atoll/node/secret"
-	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/turnserver"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
+	"github.com/atoll-mesh/atoll/node/web/streamproxy"
+	"github.com/atoll-mesh/atoll/node/webhook"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -89,23 +89,23 @@ type Node struct {
 	checkpoints *checkpoint.Store // open while the folder is
 	listeners   *listeners.Set
 	edge        *edge.Edge
-	relay       *relay.Server // nil when TURN is off
-	dns         *dns.Server   // nil when DNS is off
-	mesh        *mesh.Mesh    // nil when the mesh is off
+	relay       *turnserver.Server // nil when TURN is off
+	dns         *dns.Server        // nil when DNS is off
+	mesh        *mesh.Mesh         // nil when the mesh is off
 
 	// The cluster and the node's place in it.
 	cluster   *cluster.View
 	addresses *discovery.Addresses
 	discovery *discovery.Watcher
 	ports     *portcheck.Checker
-	sites     *sites.Checker
+	sites     *namecheck.Checker
 	placement *placement.Service
 	zone      *dnszone.Zone
 
 	// State that the cluster shares or that comes from files.
 	files    *watch.Watcher
 	table    *table.Table
-	accounts *mirror.Records
+	accounts *accountsync.Records
 	store    *store.Store
 	acme     *acme.Service
 	certs    *tlscert.Service
@@ -126,8 +126,8 @@ type Node struct {
 	channels    *bridge.Server
 	chat        *c2s.Server // nil without --xmpp
 	rooms       *conference.Rooms
-	media       media.Transports
-	offers      *relay.Offers
+	media       transports.Transports
+	offers      *turnserver.Offers
 	sdp         *rtc.Server
 	mover       *handover.Mover // nil when the mesh is off
 	resume      *resume.Service // nil when the mesh is off

@@ -14,31 +14,31 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/dns"
+	"github.com/atoll-mesh/atoll/node/address"
+	"github.com/atoll-mesh/atoll/node/address/discovery"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/tlscert"
+	"github.com/atoll-mesh/atoll/node/conference/transports"
+	"github.com/atoll-mesh/atoll/node/config/secret"
+	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/dns/dnszone"
+	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
-	"github.com/atoll-mesh/atoll/node/internal/access"
-	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
-	"github.com/atoll-mesh/atoll/node/internal/discovery"
-	"github.com/atoll-mesh/atoll/node/internal/dnszone"
-	"github.com/atoll-mesh/atoll/node/internal/listeners"
-	"github.com/atoll-mesh/atoll/node/internal/media"
-	"github.com/atoll-mesh/atoll/node/internal/placement"
-	"github.com/atoll-mesh/atoll/node/internal/relay"
-	"github.com/atoll-mesh/atoll/node/internal/sites"
-	"github.com/atoll-mesh/atoll/node/internal/store"
-	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
-	"github.com/atoll-mesh/atoll/node/internal/tlscert"
-	"github.com/atoll-mesh/atoll/node/internal/webhook"
+	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/login/access"
+	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
-	"github.com/atoll-mesh/atoll/node/secret"
-	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/turnserver"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
+	"github.com/atoll-mesh/atoll/node/webhook"
 )
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
@@ -70,7 +70,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 		return false, err
 	}
 
-	n.sites = sites.NewChecker(sites.Config{
+	n.sites = namecheck.NewChecker(namecheck.Config{
 		Name: n.name, Domain: n.cfg.Domain, NodeURL: nodeURL(&n.cfg), HTTPSPort: n.listeners.Addr(listeners.HTTPS).Port(), HasTURNS: n.relay.Ports().TLS != 0,
 		Addresses: n.addresses, Alive: n.cluster.Alive, Certificate: n.certs.Current,
 	})
@@ -88,7 +88,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 		err = flagError("--mesh", n.joinMesh(key))
 	}
 	if err == nil && n.relay != nil {
-		err = flagError("--turn", n.relay.Start(relay.Config{
+		err = flagError("--turn", n.relay.Start(turnserver.Config{
 			Realm: n.cfg.Domain, Keyring: n.keyring, AllowedPeers: n.cfg.TURNPeers, Listeners: n.listeners, Addresses: n.addresses,
 			MediaSocket: n.edge.Addr(), Candidates: n.media.CandidateAddresses, Members: n.cluster.Gossiped, Log: n.log,
 		}))
@@ -120,7 +120,7 @@ func (n *Node) openTable() (err error) {
 		cfg.Cluster = n.cluster
 	}
 	if n.table, err = table.Open(cfg); err == nil {
-		n.accounts = mirror.NewRecords(n.table)
+		n.accounts = accountsync.NewRecords(n.table)
 	}
 	return err
 }
@@ -193,7 +193,7 @@ func (n *Node) openLogin() (err error) {
 // openEdge opens the media port.
 func (n *Node) openEdge() (err error) {
 	n.edge, err = edge.Listen(edge.Config{Listen: n.cfg.Media.String(), ListenPacket: n.network.ListenPacket, Advertise: n.addresses.Advertised(), Log: n.log})
-	n.media = media.Transports{Edge: n.edge, Addresses: n.addresses}
+	n.media = transports.Transports{Edge: n.edge, Addresses: n.addresses}
 	return flagError("--media", err)
 }
 
@@ -225,7 +225,7 @@ func (n *Node) openListeners() error {
 		Proxies: n.cfg.Proxies, Log: n.log,
 	})
 	if !n.cfg.TURN.Off {
-		n.relay, turnErr = relay.Listen(n.cfg.TURN.Host, n.cfg.TURN.Port, n.listeners.Addr(listeners.HTTPS).Port())
+		n.relay, turnErr = turnserver.Listen(n.cfg.TURN.Host, n.cfg.TURN.Port, n.listeners.Addr(listeners.HTTPS).Port())
 	}
 	if (!n.cfg.HTTPS.Off || !n.cfg.XMPP.Off) && n.certs != nil {
 		var ips []netip.Addr

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/config/settings"
 )
 
 // A portal's page sends a CORS preflight before and after its origin is allowed.

@@ -11,11 +11,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
-	"github.com/atoll-mesh/atoll/node/internal/listeners"
-	"github.com/atoll-mesh/atoll/node/internal/record"
-	"github.com/atoll-mesh/atoll/node/internal/record/archive"
-	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 

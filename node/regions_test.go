@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
-	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/doctor/diagnosis"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )

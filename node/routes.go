@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"net/netip"
 
-	"github.com/atoll-mesh/atoll/node/doctor/reach"
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/address/reach"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 

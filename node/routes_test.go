@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 )
 
 func TestNodesOfThisReleaseAskByRPC(t *testing.T) {

@@ -1,10 +1,10 @@
 package node
 
 import (
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
-	"github.com/atoll-mesh/atoll/node/internal/rtc"
-	"github.com/atoll-mesh/atoll/node/internal/whep"
-	"github.com/atoll-mesh/atoll/node/internal/whip"
+	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/node/gateway/whep"
+	"github.com/atoll-mesh/atoll/node/gateway/whip"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 )
 
 // newWHIP creates the endpoint for encoders.

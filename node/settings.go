@@ -6,19 +6,19 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/geo/country"
+	"github.com/atoll-mesh/atoll/node/address"
+	"github.com/atoll-mesh/atoll/node/address/discovery"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/edge"
-	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/internal/discovery"
-	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
+	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
 // CheckData returns the reason why a node would refuse to start with its data folder, or nil.
 func CheckData(cfg config.Config) error {
-	needed := []string{"node.key", config.StateFile, "notes.json", table.File, mirror.StateFile}
+	needed := []string{"node.key", config.StateFile, "notes.json", table.File, accountsync.StateFile}
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}

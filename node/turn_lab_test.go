@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/relay"
+	"github.com/atoll-mesh/atoll/node/turnserver"
 )
 
 var (
@@ -23,11 +23,11 @@ func TestCoturnClients(t *testing.T) {
 	n, _ := startNode(t, "--turn", "127.0.0.1:0", "--turn-peers", "127.0.0.0/8")
 	port := strconv.Itoa(int(n.relay.Ports().Plain))
 	const clients, messages = 20, 100
-	username, password := relay.CredentialKey(n.keyring.Primary()).Issue(time.Now(), "ann")
+	username, password := turnserver.CredentialKey(n.keyring.Primary()).Issue(time.Now(), "ann")
 	var running sync.WaitGroup
 	for name, flags := range map[string][]string{
 		"UDP, by our credential":              {"-u", username, "-w", password},
-		"TCP, by one that coturn made itself": {"-t", "-u", "ben", "-W", relay.CredentialKey(n.keyring.Primary()).Text()},
+		"TCP, by one that coturn made itself": {"-t", "-u", "ben", "-W", turnserver.CredentialKey(n.keyring.Primary()).Text()},
 	} {
 		running.Go(func() {
 			args := append([]string{"-y", "-c", "-m", strconv.Itoa(clients), "-n", strconv.Itoa(messages), "-l", "1000", "-p", port}, flags...)

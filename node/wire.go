@@ -10,31 +10,31 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/address/discovery"
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/admin/metrics"
+	"github.com/atoll-mesh/atoll/node/admin/operator"
+	"github.com/atoll-mesh/atoll/node/admin/status"
+	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/conference/transports"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/doctor/diagnosis"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
+	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
+	"github.com/atoll-mesh/atoll/node/gateway/c2s"
+	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/handover"
+	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/internal/access"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
-	"github.com/atoll-mesh/atoll/node/internal/c2s"
-	"github.com/atoll-mesh/atoll/node/internal/cluster"
-	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
-	"github.com/atoll-mesh/atoll/node/internal/discovery"
-	"github.com/atoll-mesh/atoll/node/internal/drain"
-	"github.com/atoll-mesh/atoll/node/internal/listeners"
-	"github.com/atoll-mesh/atoll/node/internal/media"
-	"github.com/atoll-mesh/atoll/node/internal/metrics"
-	"github.com/atoll-mesh/atoll/node/internal/operator"
-	"github.com/atoll-mesh/atoll/node/internal/portcheck"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
-	"github.com/atoll-mesh/atoll/node/internal/relay"
-	"github.com/atoll-mesh/atoll/node/internal/status"
-	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
-	"github.com/atoll-mesh/atoll/node/internal/tlscert"
-	"github.com/atoll-mesh/atoll/node/internal/whep"
+	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
+	"github.com/atoll-mesh/atoll/node/web/streamproxy"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -60,7 +60,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Standby:  remoteSessions{n}.pusher,
 		Busy:     func() bool { return n.streams.Busy() },
 
-		DataChannels: media.DataChannels{Server: func() *bridge.Server { return n.channels }},
+		DataChannels: transports.DataChannels{Server: func() *bridge.Server { return n.channels }},
 		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },
 	}
 	if n.mesh != nil {
@@ -73,7 +73,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	_ = n.applyRegions(&n.cfg) // it never fails
 	n.keyring.Watch(n.rooms.RenewTickets)
 
-	n.offers = &relay.Offers{
+	n.offers = &turnserver.Offers{
 		Name: n.name, Keyring: n.keyring, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses,
 		SocketURL: func(client string) string {
@@ -178,7 +178,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 	watcher := discovery.WatcherConfig{
 		Name: n.name, HasPeers: hasPeers, Addresses: n.addresses, Cluster: n.cluster, Edge: n.edge, Prober: n.ports, Log: n.log,
 		Announce:     n.announceAddresses,
-		RecoverMedia: func(ctx context.Context) { media.Recover(ctx, n.rooms, n.log) },
+		RecoverMedia: func(ctx context.Context) { transports.Recover(ctx, n.rooms, n.log) },
 		ResetConns:   n.listeners.ResetConns,
 	}
 	if (n.cfg.Given("domain") || len(n.cfg.Join) == 0) && hasPublicDomain(&n.cfg) && n.dns == nil {
@@ -189,7 +189,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 
 // wireHTTP creates the public handler, and the admin API with its metrics, status and doctor.
 func (n *Node) wireHTTP(latencies metrics.Latencies) {
-	proxyDiagnostics := new(proxy.Diagnostics)
+	proxyDiagnostics := new(forwarded.Diagnostics)
 	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
 	viewers := n.newWHEP()
 	n.public = newPublicHandler(web.Config{

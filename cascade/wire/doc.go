@@ -141,7 +141,7 @@
 // The requester chooses its own timeout, and may always repeat a request.
 //
 // Bindings (version 5) is sent when a link comes up and when the sender's rules change. A frame about a room that is
-// bound to regions is dropped unless both its sender and its receiver may carry the room (node/internal/binding).
+// bound to regions is dropped unless both its sender and its receiver may carry the room (node/policy/binding).
 //
 // # Relayed frames
 //

@@ -54,18 +54,18 @@ func (r *Rooms) Panics() uint64 { return r.panics.count.Load() }
 // TestPanicListsCoverTheImports keeps the lists complete.
 var (
 	modulePath     = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
-	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/internal/audience.", "node/sfu.", "node/sfu/"}
+	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/media/audience.", "node/sfu.", "node/sfu/"}
 	enginePackages = []string{
 		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
-		"node/internal/address.", "node/internal/binding.", "node/internal/jitter.", "node/internal/mix.", "node/internal/opus.",
-		"node/internal/record/compose.", "node/internal/record/crew.", "node/internal/record/timeline.",
-		"node/internal/record/video.", "node/internal/record/vp8.", "node/internal/record/webm.",
-		"node/internal/replay.", "node/internal/shed.", "node/internal/stage.", "node/internal/ticket.",
-		"node/internal/webhook/event.", "node/internal/webhook/lifecycle.", "node/login/throttle.",
+		"node/address.", "node/policy/binding.", "node/media/jitter.", "node/media/mix.", "node/media/opus.",
+		"node/record/compose.", "node/record/assign.", "node/record/timeline.",
+		"node/record/compose/video.", "node/record/compose/vp8.", "node/record/webm.",
+		"node/conference/internal/replay.", "node/sfu/shed.", "node/media/stage.", "node/conference/ticket.",
+		"node/webhook/event.", "node/webhook/lifecycle.", "node/login/throttle.",
 		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/lobby.",
 		"signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
-		"node/internal/systest/", // injects panics through callbacks
+		"node/systest/", // injects panics through callbacks
 	}
 )
 

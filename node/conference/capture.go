@@ -6,9 +6,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/record"
-	"github.com/atoll-mesh/atoll/node/internal/record/timeline"
-	"github.com/atoll-mesh/atoll/node/internal/stage"
+	"github.com/atoll-mesh/atoll/node/media/stage"
+	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/signaling/muc"

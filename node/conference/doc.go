@@ -74,7 +74,7 @@
 // The lobby and the breakout rooms of a meeting refuse a client whose link has another key than the meeting's, as the
 // main room does. A ticket counts only with the key of its meeting.
 //
-// Clients that ask for tickets (node/internal/ticket) get them. A ticket returns a client to its seat and restores the
+// Clients that ask for tickets (node/conference/ticket) get them. A ticket returns a client to its seat and restores the
 // room after a restart.
 //
 // A large room admits joins only as fast as the joining clients read everybody's presence (internal/joinqueue).
@@ -101,7 +101,7 @@
 // # Recordings
 //
 // The room state says what is recorded and by which nodes (signaling/module). The sequencer chooses and replaces these
-// nodes (node/internal/record/crew). Each of them joins the room, even without a participant of its own, and adds a
+// nodes (node/record/assign). Each of them joins the room, even without a participant of its own, and adds a
 // receiver to its SFU that gets the stage and the microphones. A recording counts as company for a lone participant,
 // but does not keep an empty room open. A node that has been cut off from all participants for a second ends its
 // part of a file.
@@ -114,7 +114,7 @@
 // Viewers are no occupants. [Rooms.Watch] admits one by the login's rules and the room state, and the admission is
 // revoked when either would refuse it, when the room is empty, and when the node has reached no participant for 10 s.
 // A node with viewers joins the room as a recorder does. Its SFU sends the stage and the microphones once to their
-// audience (node/internal/audience), which serves them outside the loop. A broadcast counts as company, with or without
+// audience (node/media/audience), which serves them outside the loop. A broadcast counts as company, with or without
 // viewers, and leaves out the same occupants as a recording.
 //
 // # Encoders
@@ -147,7 +147,7 @@
 // These choices are made where the design is silent:
 //
 //   - A participant is invited once its features are known and somebody else is in the room.
-//   - A client that only chats (node/internal/c2s) is never invited, and is no company for others.
+//   - A client that only chats (node/gateway/c2s) is never invited, and is no company for others.
 //   - A session that the client terminated without requesting a restart stays ended until the client joins again. An
 //     occupant may do that, and gets a new session.
 //   - A new session replaces a transport that fails while the stream is alive, and an offer that is not accepted

@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/replay"
+	"github.com/atoll-mesh/atoll/node/conference/internal/replay"
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
 

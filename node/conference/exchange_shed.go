@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/audience"
+	"github.com/atoll-mesh/atoll/node/media/audience"
 )
 
 // mediaConnectTimeout is how long media may take to connect before a participant counts as being without media.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/audience"
-	"github.com/atoll-mesh/atoll/node/internal/stage"
+	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/media/stage"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	hook "github.com/atoll-mesh/atoll/node/internal/webhook/event"
-	"github.com/atoll-mesh/atoll/node/internal/webhook/lifecycle"
+	hook "github.com/atoll-mesh/atoll/node/webhook/event"
+	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 

@@ -8,12 +8,12 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/record/crew"
+	"github.com/atoll-mesh/atoll/node/record/assign"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // A file is recorded twice, so that it survives a node. An RTMP server takes one publisher per key.
-var crews = map[module.RecordingMode]crew.Config{
+var crews = map[module.RecordingMode]assign.Config{
 	module.File:   {Size: 2, Overlap: 3 * time.Second},
 	module.Stream: {Size: 1},
 }
@@ -30,7 +30,7 @@ func (rs *recordings) leadCrew(now time.Time, r *recording) {
 		return
 	}
 	if r.crew == nil {
-		r.crew = crew.New(crews[r.mode])
+		r.crew = assign.New(crews[r.mode])
 	}
 	d := r.crew.Tick(now, r.members, rs.candidates)
 	for _, node := range d.Ask {

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/record/crew"
+	"github.com/atoll-mesh/atoll/node/record/assign"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -56,9 +56,9 @@ type recording struct {
 	mode    module.RecordingMode
 	members []identity.Name
 
-	crew     *crew.Crew // nil unless this node is the sequencer
-	capture  *capture   // nil unless this node records
-	failedAt time.Time  // of the last capture
+	crew     *assign.Crew // nil unless this node is the sequencer
+	capture  *capture     // nil unless this node records
+	failedAt time.Time    // of the last capture
 }
 
 // isActive reports whether any node records the room, or is about to.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/internal/record"
+	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/ticket"
+	"github.com/atoll-mesh/atoll/node/conference/ticket"
 )
 
 // maxSpentSeats bounds the seats that a node remembers.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/ticket"
+	"github.com/atoll-mesh/atoll/node/conference/ticket"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/ticket"
+	"github.com/atoll-mesh/atoll/node/conference/ticket"
 )
 
 // joinWithTicket joins with the last ticket that another client received. With nil it asks for a first ticket.

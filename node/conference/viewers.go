@@ -10,7 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/audience"
+	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"

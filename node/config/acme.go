@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/atoll-mesh/atoll/node/config/cafile"
 	"github.com/atoll-mesh/atoll/node/config/plain"
-	"github.com/atoll-mesh/atoll/node/internal/cafile"
 )
 
 // LetsEncrypt is the ACME directory URL that --acme letsencrypt selects.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // requiredClaims reads the key require. Commas do not separate values here, because a part of a value could match

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 func TestNoSettingTakesASwitchForAName(t *testing.T) {

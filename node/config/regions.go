@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
 // Regions binds rooms to regions. It is a section in the file, and JSON elsewhere.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )

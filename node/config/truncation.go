@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // harmlessKeys are the keys of a login method whose absence admits nobody extra.

@@ -3,7 +3,7 @@ package config
 import (
 	"path/filepath"
 
-	"github.com/atoll-mesh/atoll/node/internal/webroot"
+	"github.com/atoll-mesh/atoll/node/config/webroot"
 )
 
 // checkWeb reports a folder whose page would not load.

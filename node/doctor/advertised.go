@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/address"
+	"github.com/atoll-mesh/atoll/node/address"
 )
 
 // Advertised is what the node advertises besides its ICE candidates.

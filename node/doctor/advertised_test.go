@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/node/internal/address"
+	"github.com/atoll-mesh/atoll/node/address"
 )
 
 func TestWrongAdvertisedAddresses(t *testing.T) {

@@ -3,7 +3,7 @@
 //
 //	page         whether the binary includes the web client; silent if it does
 //	settings     the version of the cluster's settings, and the nodes that lack it or depart from it
-//	ports        which ports a peer can reach (node/doctor/reach)
+//	ports        which ports a peer can reach (node/address/reach)
 //	admin        whether the admin API listens beyond loopback; silent if it does not
 //	links        whether the wanted links carry rooms and media, not only heartbeats; their loss and congestion
 //	regions      whether bound rooms have nodes and all nodes have the same rules; silent if no room is bound

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/web"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 type object = map[string]any
@@ -34,9 +34,9 @@ func (d *deployment) logIn(transport http.RoundTripper) (token, page string) {
 }
 
 // startTLSProvider returns a provider with a private CA, the CA as PEM, and a transport for browsers that trust it.
-func startTLSProvider(t *testing.T) (*provider.Provider, string, http.RoundTripper) {
+func startTLSProvider(t *testing.T) (*oidc.Provider, string, http.RoundTripper) {
 	t.Helper()
-	p := provider.New(t, "")
+	p := oidc.New(t, "")
 	server := httptest.NewTLSServer(p)
 	t.Cleanup(server.Close)
 	p.URL = server.URL
@@ -44,7 +44,7 @@ func startTLSProvider(t *testing.T) (*provider.Provider, string, http.RoundTripp
 }
 
 func TestRequiredClaims(t *testing.T) {
-	p := provider.Start(t)
+	p := oidc.Start(t)
 	for _, c := range []struct {
 		require, claim string
 		value          any
@@ -87,7 +87,7 @@ func TestRequiredClaims(t *testing.T) {
 }
 
 func TestSessionsFollowRequiredClaims(t *testing.T) {
-	p := provider.Start(t)
+	p := oidc.Start(t)
 	p.Claims = object{"hd": "a.example"}
 	d := deploy(t, openidSettings(p.URL, ""))
 	unchecked, _ := d.logIn(nil)
@@ -105,7 +105,7 @@ func TestSessionsFollowRequiredClaims(t *testing.T) {
 }
 
 func TestOIDCGroups(t *testing.T) {
-	p := provider.Start(t)
+	p := oidc.Start(t)
 	roles := object{"roles": []string{"teachers"}}
 	overage := object{"_claim_names": object{"groups": "src1"}, "_claim_sources": object{"src1": object{"endpoint": "https://graph.example/"}}}
 	for _, c := range []struct {
@@ -139,7 +139,7 @@ func TestOIDCGroups(t *testing.T) {
 }
 
 func TestOIDCDisplayNames(t *testing.T) {
-	p := provider.Start(t)
+	p := oidc.Start(t)
 	d := deploy(t, openidSettings(p.URL, ""))
 	for want, claims := range map[string]object{
 		"ann":       {"upn": "ann@corp.example", "unique_name": `CORP\ann`},

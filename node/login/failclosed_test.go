@@ -13,7 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 const (
@@ -34,7 +34,7 @@ func newDeployment(t *testing.T) *deployment {
 	t.Helper()
 	d := &deployment{t: t, folder: t.TempDir()}
 	d.Service = New("meet.example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.NewTextHandler(&d.logged, nil)))
-	for name, text := range map[string]string{"token-secret": tokenSecret, "openid-secret": provider.Secret, "directory-password": "x", "accounts": ""} {
+	for name, text := range map[string]string{"token-secret": tokenSecret, "openid-secret": oidc.Secret, "directory-password": "x", "accounts": ""} {
 		d.write(name, text)
 	}
 	return d

@@ -41,9 +41,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/keys"
 	"github.com/atoll-mesh/atoll/node/login/ldapauth"
 	"github.com/atoll-mesh/atoll/node/login/openid"
-	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/throttle"
 	"github.com/atoll-mesh/atoll/node/login/token"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // sessionTTL is the lifetime of a session token. It equals that of a Jicofo session.

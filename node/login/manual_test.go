@@ -18,8 +18,8 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/login/rights"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 func readManual(t *testing.T) string {
@@ -168,14 +168,14 @@ func TestManualPublicKeys(t *testing.T) {
 }
 
 // atProvider points an example at a provider of the test.
-func atProvider(example string, p *provider.Provider) string {
+func atProvider(example string, p *oidc.Provider) string {
 	example = regexp.MustCompile(`issuer: \S+`).ReplaceAllString(example, "issuer: "+p.URL)
-	return regexp.MustCompile(`client-id: \S+`).ReplaceAllString(example, "client-id: "+provider.ClientID)
+	return regexp.MustCompile(`client-id: \S+`).ReplaceAllString(example, "client-id: "+oidc.ClientID)
 }
 
 func TestManualOpenID(t *testing.T) {
 	example := examples(t, "realms/example")[0]
-	plainProvider := provider.Start(t)
+	plainProvider := oidc.Start(t)
 	d := deploy(t, atProvider(example, plainProvider))
 	if token, page := d.logIn(nil); d.may(token, "x") != everything || !strings.Contains(readManual(t), "/api/v1/login/"+d.Providers()[0].Path+"/callback") {
 		t.Errorf("as printed: %s", page)
@@ -191,7 +191,7 @@ func TestManualOpenID(t *testing.T) {
 }
 
 func TestManualGoogle(t *testing.T) {
-	p := provider.Start(t)
+	p := oidc.Start(t)
 	d := deploy(t, atProvider(examples(t, "accounts.google.com")[0], p))
 	for _, c := range []struct {
 		claims object

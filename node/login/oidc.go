@@ -8,7 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/openid"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // Providers returns the configured OpenID Connect (OIDC) providers.

@@ -20,30 +20,30 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/web"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 // site is a node's public HTTP handler with an OIDC provider.
 type site struct {
 	url      string
 	service  *Service
-	provider *provider.Provider
+	provider *oidc.Provider
 	settings config.Login
 	log      bytes.Buffer
 }
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	s := &site{provider: provider.Start(t)}
+	s := &site{provider: oidc.Start(t)}
 	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(provider.Secret+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(secret, []byte(oidc.Secret+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s.settings = config.Login{
 		On: true, Rules: rights.Rules{{Moderate: []string{"teachers"}, Enter: []string{"everybody"}}},
-		OpenID: []config.OpenID{{Name: "école", Path: "school", Issuer: s.provider.URL + "/", ClientID: provider.ClientID, SecretFile: secret, Scopes: []string{"openid"}, GroupsClaim: "groups"}},
+		OpenID: []config.OpenID{{Name: "école", Path: "school", Issuer: s.provider.URL + "/", ClientID: oidc.ClientID, SecretFile: secret, Scopes: []string{"openid"}, GroupsClaim: "groups"}},
 	}
 	log := slog.New(slog.NewTextHandler(&s.log, nil))
 	s.service = New("localhost", identity.NewKeyring(identity.Secret{}), log)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/tools/directory"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 // probed returns the probes of a login section in YAML, in which FILES is a folder with the files.
@@ -39,13 +39,13 @@ func probed(ctx context.Context, t *testing.T, section string, files map[string]
 }
 
 func TestProbeNamesCauseAndRemedy(t *testing.T) {
-	ldap := directory.Start(t,
-		directory.Entry{Attributes: map[string][]string{"namingContexts": {"dc=a"}}},
-		directory.Entry{DN: "cn=reader,dc=a", Attributes: map[string][]string{"userPassword": {"look"}}},
-		directory.Entry{DN: "uid=ann,dc=a", Attributes: map[string][]string{"uid": {"ann"}}},
+	ldap := ldap.Start(t,
+		ldap.Entry{Attributes: map[string][]string{"namingContexts": {"dc=a"}}},
+		ldap.Entry{DN: "cn=reader,dc=a", Attributes: map[string][]string{"userPassword": {"look"}}},
+		ldap.Entry{DN: "uid=ann,dc=a", Attributes: map[string][]string{"uid": {"ann"}}},
 	)
 	files := map[string]string{"ca": string(ldap.Certificate), "right": "look", "wrong": "x"}
-	idp := provider.Start(t)
+	idp := oidc.Start(t)
 	odd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		site := "http://" + r.Host
 		name, rest, _ := strings.Cut(r.URL.Path[1:], "/")

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // logInterval is the minimum time between two log lines of one kind, because any client can cause a refusal.

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stream"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 // expectRefusal checks that exactly one refusal was counted and logged, and that the log has no personal data.
@@ -116,20 +116,20 @@ func TestRefusalsOfProvidersAreReported(t *testing.T) {
 	closed := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	defer closed.Close()
 	for _, c := range []struct {
-		change       func(*deployment, *provider.Provider)
+		change       func(*deployment, *oidc.Provider)
 		reason       rights.Reason
 		detail, page string
 	}{
-		{func(d *deployment, _ *provider.Provider) { d.load(openidSettings(closed.URL, "")) }, rights.ProviderUnavailable, "503", "does not answer"},
-		{func(d *deployment, p *provider.Provider) { d.load(openidSettings(p.URL+"/realm", "")) }, rights.ProviderSettings, "404", "not set up"},
-		{func(_ *deployment, p *provider.Provider) { p.URL += "/{tenantid}/v2.0" }, rights.ProviderSettings, "<tenant ID>", "not set up"},
-		{func(_ *deployment, p *provider.Provider) { p.HS256 = true }, rights.ProviderSettings, "Signing Key", "not set up"},
-		{func(d *deployment, _ *provider.Provider) { d.write("openid-secret", "old") }, rights.ProviderSettings, "invalid_client", "not set up"},
-		{func(_ *deployment, p *provider.Provider) { p.Error = "access_denied" }, rights.ProviderDenied, "access_denied", "access_denied"},
-		{func(_ *deployment, p *provider.Provider) { p.Claims = object{"sub": ""} }, rights.ProviderResponse, "(sub)", "did not work"},
-		{func(_ *deployment, p *provider.Provider) { p.Nonce = "other" }, rights.ProviderResponse, "nonce", "did not work"},
+		{func(d *deployment, _ *oidc.Provider) { d.load(openidSettings(closed.URL, "")) }, rights.ProviderUnavailable, "503", "does not answer"},
+		{func(d *deployment, p *oidc.Provider) { d.load(openidSettings(p.URL+"/realm", "")) }, rights.ProviderSettings, "404", "not set up"},
+		{func(_ *deployment, p *oidc.Provider) { p.URL += "/{tenantid}/v2.0" }, rights.ProviderSettings, "<tenant ID>", "not set up"},
+		{func(_ *deployment, p *oidc.Provider) { p.HS256 = true }, rights.ProviderSettings, "Signing Key", "not set up"},
+		{func(d *deployment, _ *oidc.Provider) { d.write("openid-secret", "old") }, rights.ProviderSettings, "invalid_client", "not set up"},
+		{func(_ *deployment, p *oidc.Provider) { p.Error = "access_denied" }, rights.ProviderDenied, "access_denied", "access_denied"},
+		{func(_ *deployment, p *oidc.Provider) { p.Claims = object{"sub": ""} }, rights.ProviderResponse, "(sub)", "did not work"},
+		{func(_ *deployment, p *oidc.Provider) { p.Nonce = "other" }, rights.ProviderResponse, "nonce", "did not work"},
 	} {
-		p := provider.Start(t)
+		p := oidc.Start(t)
 		d := deploy(t, openidSettings(p.URL, ""))
 		c.change(d, p)
 		if token, page := d.logIn(nil); token != "" || !strings.Contains(page, c.page) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/token"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )

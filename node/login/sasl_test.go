@@ -14,9 +14,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stream"
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 var secureClient = stream.Visitor{Network: netip.MustParsePrefix("192.0.2.1/32"), Secure: true}
@@ -39,9 +39,9 @@ func withDirectory(t *testing.T) (*Service, config.Login) {
 	for i := range groups {
 		groups[i] = "cn=one of very many groups,ou=" + strings.Repeat("x", i) + "," + base
 	}
-	server := directory.Start(t,
-		directory.Entry{DN: "uid=anna," + base, Attributes: map[string][]string{"uid": {"anna"}, "userPassword": {"a"}, "memberOf": append(groups, "cn=Teachers,"+base)}},
-		directory.Entry{DN: "uid=boss," + base, Attributes: map[string][]string{"uid": {"boss"}, "userPassword": {"b"}}},
+	server := ldap.Start(t,
+		ldap.Entry{DN: "uid=anna," + base, Attributes: map[string][]string{"uid": {"anna"}, "userPassword": {"a"}, "memberOf": append(groups, "cn=Teachers,"+base)}},
+		ldap.Entry{DN: "uid=boss," + base, Attributes: map[string][]string{"uid": {"boss"}, "userPassword": {"b"}}},
 	)
 	server.Anonymous = true
 	folder := t.TempDir()

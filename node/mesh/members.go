@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/address"
+	"github.com/atoll-mesh/atoll/node/address"
 )
 
 func (m *Mesh) membership(cfg Config) member.Config {

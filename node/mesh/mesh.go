@@ -52,8 +52,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
 // beat is how often the engines are asked what is due.

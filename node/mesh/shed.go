@@ -6,7 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
-	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 // shedding drives one allocator for each member whose link has been congested, and one for each transit path in use.

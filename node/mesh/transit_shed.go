@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 const (

@@ -239,7 +239,7 @@
 //
 // # Congested links
 //
-// [Room.Demand] lists what a link would carry, node/internal/shed divides the link's budget among the rooms, and
+// [Room.Demand] lists what a link would carry, node/sfu/shed divides the link's budget among the rooms, and
 // [Room.Grant] applies the result. A link sheds in this order:
 //
 //  1. higher layers of cameras, the highest first, and within each layer the speaker's last

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 // Tiers order a room's steps, the most important first.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 // bottleneck sheds on a link as a conference and its mesh do.

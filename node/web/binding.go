@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/binding"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // Bindings locates rooms that are bound to regions.
@@ -35,7 +35,7 @@ func findPlacement(bindings Bindings, r *http.Request, tenant, name string) *Pla
 	if bindings == nil || name == "" {
 		return nil
 	}
-	client, _ := proxy.ParseAddr(r.RemoteAddr)
+	client, _ := forwarded.ParseAddr(r.RemoteAddr)
 	p := bindings.Place(binding.Room(tenant, name), client, r.URL.Scheme)
 	if p == nil {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // canonicalHostRedirect redirects a browser from a node's own origin, which the page may have moved to, to the
@@ -29,7 +29,7 @@ func (c canonicalHostRedirect) ServeHTTP(w http.ResponseWriter, r *http.Request)
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Location", canonicalOrigin(c.domain, c.httpsPort)+r.Header.Get(proxy.PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+redirectedParam)
+	w.Header().Set("Location", canonicalOrigin(c.domain, c.httpsPort)+r.Header.Get(forwarded.PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+redirectedParam)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
@@ -44,7 +44,7 @@ func canonicalOrigin(domain string, httpsPort uint16) string {
 // inviteURL returns the base of invitation links for a request to a node's own origin, and "" for any other request.
 // A link with the name of a node would stop working when that node is gone.
 func inviteURL(r *http.Request, cfg Config, homing Homing) string {
-	host := proxy.Hostname(r.Host)
+	host := forwarded.Hostname(r.Host)
 	// Somebody who reaches a node by its IP address may not be able to resolve the domain.
 	if !isCertifiableName(host) || !isNodeOrigin(r, cfg.Domain, homing) {
 		return ""
@@ -59,7 +59,7 @@ func inviteURL(r *http.Request, cfg Config, homing Homing) string {
 // isNodeOrigin reports whether the request was made to a node's own origin, in a cluster that browsers can also reach
 // by its domain.
 func isNodeOrigin(r *http.Request, domain string, homing Homing) bool {
-	if homing == nil || !isCertifiableName(domain) || strings.EqualFold(proxy.Hostname(r.Host), domain) {
+	if homing == nil || !isCertifiableName(domain) || strings.EqualFold(forwarded.Hostname(r.Host), domain) {
 		return false
 	}
 	return slices.ContainsFunc(homing.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), r.URL.Scheme+"://"+r.Host) })

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
@@ -107,7 +107,7 @@ var defaultPing = xmppPing{Interval: 5000, Timeout: 3000, Threshold: 1}
 
 // ServeHTTP writes one script that sets the global variable config.
 func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(proxy.PrefixHeader)
+	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(forwarded.PrefixHeader)
 	rooms := mapper.Mapper{Domain: c.cfg.Domain}.Rooms()
 	label := mapper.Tenant(r.PathValue(tenantParam))
 	if label != "" {

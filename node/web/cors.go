@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // maxBodyBytes bounds the body of a conference request or an RTT report.
@@ -22,7 +22,7 @@ const maxBodyBytes = 16 << 10
 // corsPolicy is the CORS middleware: it admits requests by their Origin header and answers preflight requests.
 type corsPolicy struct {
 	domain      string
-	diagnostics *proxy.Diagnostics
+	diagnostics *forwarded.Diagnostics
 	log         *slog.Logger
 	origins     []config.Origin
 	nodes       Homing // may be nil

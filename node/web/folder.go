@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/atoll-mesh/atoll/node/internal/binding"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
-	"github.com/atoll-mesh/atoll/node/internal/webroot"
+	"github.com/atoll-mesh/atoll/node/config/webroot"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // folder serves Config.Folder in place of the built-in page.
@@ -78,7 +78,7 @@ func (f *folder) servePage(w http.ResponseWriter, r *http.Request) {
 
 func (f *folder) serveDocument(w http.ResponseWriter, r *http.Request, name, tenant, room string) {
 	text, err := f.root.Render(name, webroot.Request{
-		Scheme: r.URL.Scheme, Host: r.Host, Prefix: r.Header.Get(proxy.PrefixHeader), Tenant: tenant,
+		Scheme: r.URL.Scheme, Host: r.Host, Prefix: r.Header.Get(forwarded.PrefixHeader), Tenant: tenant,
 		ConfigJS: func() []byte { return f.configJS(r, tenant, room) },
 	})
 	if err != nil {
@@ -102,7 +102,7 @@ func (f *folder) configJS(r *http.Request, tenant, room string) []byte {
 		inner.URL.RawQuery = "room=" + url.QueryEscape(binding.Room("", room))
 	}
 	if tenant != "" {
-		inner.Header.Set(proxy.PrefixHeader, r.Header.Get(proxy.PrefixHeader)+"/"+tenant)
+		inner.Header.Set(forwarded.PrefixHeader, r.Header.Get(forwarded.PrefixHeader)+"/"+tenant)
 		inner.SetPathValue(tenantParam, tenant)
 	}
 	var response bodyRecorder

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 var bundle = strings.Repeat("app();", 1000)
@@ -52,7 +52,7 @@ func testFolder(t *testing.T) string {
 }
 
 func TestFolderMayBeFramedByEmbedOrigins(t *testing.T) {
-	diagnostics := new(proxy.Diagnostics)
+	diagnostics := new(forwarded.Diagnostics)
 	h := testHandler(t, Config{Folder: testFolder(t), Embed: parseOrigins(t, "https://portal.example"), Diagnostics: diagnostics})
 	w := request(h, "GET", "/room", nil, "Sec-Fetch-Dest: iframe", "Sec-Fetch-Site: cross-site", "Referer: https://blog.example/")
 	if policy := w.Header().Get("Content-Security-Policy"); policy != "frame-ancestors 'self' https://portal.example" {

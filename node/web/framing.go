@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // frameAncestors returns the Content-Security-Policy directive that lets the page's own origin and origins frame it.
@@ -25,7 +25,7 @@ func frameAncestors(origins []config.Origin) string {
 // request does not prove its origin, and the browser's own report of the refusal does not name the site.
 type framingMonitor struct {
 	allowed     []config.Origin
-	diagnostics *proxy.Diagnostics
+	diagnostics *forwarded.Diagnostics
 	log         *slog.Logger
 	next        http.Handler
 }

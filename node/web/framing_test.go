@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 func parseOrigins(t *testing.T, texts ...string) (origins []config.Origin) {
@@ -75,7 +75,7 @@ func TestRefusedFrameIsReported(t *testing.T) {
 		"the desktop app of Jitsi": {nil, []string{frame, foreign, "User-Agent: Chrome/150.0 Electron/41.0.0"}, false, ""},
 	} {
 		var log bytes.Buffer
-		diagnostics := new(proxy.Diagnostics)
+		diagnostics := new(forwarded.Diagnostics)
 		cfg := Config{Domain: "meet.example.org", Embed: c.embed, Diagnostics: diagnostics, Log: slog.New(slog.NewTextHandler(&log, nil))}
 		h := newPublicHandler(cfg, services, newPage(testFiles))
 		request(h, "GET", "/room", nil, c.headers...)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // httpsRedirect redirects requests for a page from plain HTTP to HTTPS, because browsers grant camera access only in a
@@ -18,14 +18,14 @@ import (
 type httpsRedirect struct {
 	httpPort    uint16
 	httpsPort   uint16 // 0 if HTTPS is off
-	diagnostics *proxy.Diagnostics
+	diagnostics *forwarded.Diagnostics
 	log         *slog.Logger
 	next        http.Handler
 }
 
 func (s httpsRedirect) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name := proxy.Hostname(r.Host)
-	if s.httpsPort == 0 || r.URL.Scheme == "https" || proxy.HasForwardingHeaders(r.Header) || !isCertifiableName(name) {
+	name := forwarded.Hostname(r.Host)
+	if s.httpsPort == 0 || r.URL.Scheme == "https" || forwarded.HasForwardingHeaders(r.Header) || !isCertifiableName(name) {
 		s.next.ServeHTTP(w, r)
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // Homing knows the nodes of the cluster and which of them are near a client.
@@ -68,7 +68,7 @@ func (n *nearestHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Cache-Control", "no-store") // the response is specific to this client
 	header.Set("X-Content-Type-Options", "nosniff")
-	client, _ := proxy.ParseAddr(r.RemoteAddr)
+	client, _ := forwarded.ParseAddr(r.RemoteAddr)
 	if !n.limiter.allow(time.Now(), client) {
 		header.Set("Retry-After", "1")
 		http.Error(w, "too many requests", http.StatusTooManyRequests)
@@ -109,7 +109,7 @@ func (n *nearestHandler) serveReport(w http.ResponseWriter, r *http.Request, cli
 
 // nearestFor returns the nearest nodes for a request's client, without invalid candidate URLs.
 func nearestFor(homing Homing, r *http.Request) Nearest {
-	client, _ := proxy.ParseAddr(r.RemoteAddr)
+	client, _ := forwarded.ParseAddr(r.RemoteAddr)
 	return homing.Nearest(client, r.URL.Scheme).withPorts(r).sanitized()
 }
 
@@ -156,7 +156,7 @@ func (n Nearest) hasAlternative() bool {
 // originOf returns text as an origin, or "" if it is not a bare http or https origin.
 func originOf(text string) string {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !proxy.ValidHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !forwarded.ValidHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
 		return ""
 	}
 	return u.Scheme + "://" + u.Host

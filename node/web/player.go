@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
 // The player of recordings and the watch page of broadcasts are further documents of the built page. They get their own

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // router dispatches a path to an endpoint of the node, a file of the page, or the page itself for a room. Everything is
@@ -82,7 +82,7 @@ func (rt router) serveTenant(w http.ResponseWriter, r *http.Request, first strin
 		return false
 	}
 	inner.Header = r.Header.Clone()
-	inner.Header.Set(proxy.PrefixHeader, r.Header.Get(proxy.PrefixHeader)+"/"+first)
+	inner.Header.Set(forwarded.PrefixHeader, r.Header.Get(forwarded.PrefixHeader)+"/"+first)
 	inner.SetPathValue(tenantParam, first)
 	rt.serve(w, inner)
 	return true

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // Other paths get a 404 with one line of text.
@@ -111,7 +111,7 @@ func TestForwardedPrefix(t *testing.T) {
 }
 
 func TestForwardedPort(t *testing.T) {
-	h := testHandler(t, Config{Proxies: proxy.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
+	h := testHandler(t, Config{Proxies: forwarded.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
 	for name, c := range map[string]struct {
 		headers []string
 		want    string
@@ -173,7 +173,7 @@ func TestPlainHTTPPagesRedirectToHTTPS(t *testing.T) {
 }
 
 func TestMisconfiguredProxyIsDiagnosed(t *testing.T) {
-	diagnostics := new(proxy.Diagnostics)
+	diagnostics := new(forwarded.Diagnostics)
 	h := testHandler(t, Config{HTTPSPort: 443, Diagnostics: diagnostics})
 	const loopThreshold = 10
 	for range loopThreshold - 1 {
@@ -188,7 +188,7 @@ func TestMisconfiguredProxyIsDiagnosed(t *testing.T) {
 		t.Errorf("loop: %+v", s)
 	}
 	for remote, want := range map[string]string{"198.51.100.7:1": "invalid IP", "127.0.0.1:1": "invalid IP", "172.18.0.2:1": "172.18.0.2"} {
-		diagnostics := new(proxy.Diagnostics)
+		diagnostics := new(forwarded.Diagnostics)
 		requestFrom(testHandler(t, Config{Diagnostics: diagnostics}), remote, "GET", "/standup", nil, "X-Forwarded-Proto: https")
 		if got := diagnostics.UntrustedProxy().From.String(); got != want {
 			t.Errorf("%s forwards: %s, want %s", remote, got, want)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // An office behind one address may start to watch a broadcast all at once.
@@ -44,7 +44,7 @@ func (s sdpRoutes) serve(w http.ResponseWriter, r *http.Request, parts []string)
 		header.Set("Access-Control-Allow-Headers", "Content-Type, Authorization, If-Match")
 		header.Set("Access-Control-Max-Age", "86400")
 	}
-	if client, _ := proxy.ParseAddr(r.RemoteAddr); !s.limiter.allow(time.Now(), client) {
+	if client, _ := forwarded.ParseAddr(r.RemoteAddr); !s.limiter.allow(time.Now(), client) {
 		header.Set("Retry-After", "1")
 		http.Error(w, "too many requests", http.StatusTooManyRequests)
 		return true

@@ -13,12 +13,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 const (
 	// readHeaderTimeout bounds reading a request's header, readTimeout also its body of at most a few kilobytes.
-	readHeaderTimeout = proxy.HeaderTimeout
+	readHeaderTimeout = forwarded.HeaderTimeout
 	readTimeout       = 30 * time.Second
 	// writeTimeout is long enough to load the page over a slow connection.
 	writeTimeout = 2 * time.Minute
@@ -57,7 +57,7 @@ func NewServer(handler http.Handler, tlsConfig *tls.Config, slowResponses bool, 
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			sawRequest := new(atomic.Bool)
 			s.conns.Store(c, sawRequest)
-			return context.WithValue(proxy.ConnContext(ctx, c), sawRequestKey{}, sawRequest)
+			return context.WithValue(forwarded.ConnContext(ctx, c), sawRequestKey{}, sawRequest)
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
 			if state != http.StateClosed && state != http.StateHijacked {

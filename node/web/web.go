@@ -1,5 +1,5 @@
 // Package web serves a node's public HTTP routes ([Public]) and provides the HTTP [Server] for all its listeners. The
-// admin API is in node/internal/admin.
+// admin API is in node/admin.
 //
 // # Routes
 //
@@ -13,12 +13,12 @@
 //	POST /http-bind                       XMPP over BOSH (XEP-0124, XEP-0206)
 //	GET  /colibri-ws/...                  a participant's bridge channel
 //	POST /conference-request/v1           conference request as JSON, at most 16 KiB
-//	POST /whip/<room>, /whep/<room>       WHIP and WHEP, with their sessions below: node/internal/rtc; a browser's GET is for a tenant's room
+//	POST /whip/<room>, /whep/<room>       WHIP and WHEP, with their sessions below: node/gateway/rtc; a browser's GET is for a tenant's room
 //	GET  /about/health                    200 while the node serves, else 503; the cluster's pages measure the RTT with it
 //	GET  /api/v1/nearest                  the nodes nearest to the client: [Nearest]
 //	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
 //	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room=: node/login/openid
-//	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/internal/record/archive
+//	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/record/archive
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
 // Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is
@@ -26,12 +26,12 @@
 //
 // # Reverse proxies
 //
-// Every handler gets the request as the client made it, restored by [proxy.Middleware] for loopback and Config.Proxies.
+// Every handler gets the request as the client made it, restored by [forwarded.Middleware] for loopback and Config.Proxies.
 // Below a tenant, X-Forwarded-Prefix also includes the tenant. The page itself does not need the prefix, because its
 // files and WebSockets have relative URLs.
 //
 // If HTTPS is on, a request for a page over plain HTTP is redirected, unless it has a forwarding header or its host is
-// localhost or an IP address. Only pages are redirected. [proxy.Diagnostics] records what goes wrong with proxies.
+// localhost or an IP address. Only pages are redirected. [forwarded.Diagnostics] records what goes wrong with proxies.
 //
 // # CORS
 //
@@ -44,7 +44,7 @@
 // # Framing
 //
 // The page's Content-Security-Policy lets its own origin and Config.Embed frame it. The page gets the same list in
-// config.js and accepts commands only from those origins. [proxy.Diagnostics] records the last site that was refused.
+// config.js and accepts commands only from those origins. [forwarded.Diagnostics] records the last site that was refused.
 //
 // # Ownership
 //
@@ -60,7 +60,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
@@ -73,14 +73,14 @@ type Config struct {
 	Codecs           []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
 	Client           config.Client   // the organisation's branding and client settings
 	Modules          *module.List    // add keys to config.js; if nil, [module.All]
-	Folder           string          // served in place of the built-in page, unless it is "": node/internal/webroot
+	Folder           string          // served in place of the built-in page, unless it is "": node/config/webroot
 	Login            *Login          // nil if login is off
 	Recorder         module.Recorder // what clients are offered
-	Proxies          proxy.Trusted
-	ClientHeaderKeys identity.Keys      // verify the Atoll-Client header of other nodes; if nil, that header is ignored
-	HTTPPort         uint16             // port of the plain HTTP listener
-	HTTPSPort        uint16             // port that pages are redirected to; 0 serves them over plain HTTP
-	Diagnostics      *proxy.Diagnostics // may be nil
+	Proxies          forwarded.Trusted
+	ClientHeaderKeys identity.Keys          // verify the Atoll-Client header of other nodes; if nil, that header is ignored
+	HTTPPort         uint16                 // port of the plain HTTP listener
+	HTTPSPort        uint16                 // port that pages are redirected to; 0 serves them over plain HTTP
+	Diagnostics      *forwarded.Diagnostics // may be nil
 	Log              *slog.Logger
 }
 
@@ -109,7 +109,7 @@ type Services struct {
 	Login      http.Handler // GET /api/v1/login/; may be nil
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
 	Recordings http.Handler // /api/v1/recordings/; may be nil
-	WHIP       http.Handler // /whip/<room>: an endpoint of node/internal/rtc; may be nil
+	WHIP       http.Handler // /whip/<room>: an endpoint of node/gateway/rtc; may be nil
 	WHEP       http.Handler // /whep/<room>, likewise
 }
 
@@ -123,7 +123,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		cfg.Origins = config.DomainOrigins(cfg.Domain)
 	}
 	if cfg.Diagnostics == nil {
-		cfg.Diagnostics = new(proxy.Diagnostics)
+		cfg.Diagnostics = new(forwarded.Diagnostics)
 	}
 	cors := corsPolicy{domain: cfg.Domain, diagnostics: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, nodes: services.Homing}
 	page = page.withOrigins(cfg.Origins).withBranding(cfg.Client)
@@ -160,7 +160,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: &clientLimiter{rate: sdpRate, burst: sdpBurst},
 	}
 	routes := withFolder(cfg, router{mux: mux, sdp: sdp, files: page, page: readOnly(pages)}, pages)
-	return proxy.Middleware{Trusted: cfg.Proxies, Keys: cfg.ClientHeaderKeys, Diagnostics: cfg.Diagnostics, Next: routes}
+	return forwarded.Middleware{Trusted: cfg.Proxies, Keys: cfg.ClientHeaderKeys, Diagnostics: cfg.Diagnostics, Next: routes}
 }
 
 // readOnly allows only GET and HEAD.

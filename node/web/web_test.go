@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 var discardLog = slog.New(slog.DiscardHandler)
@@ -71,7 +71,7 @@ func requestFrom(h http.Handler, remote, method, target string, body io.Reader, 
 // requestWithPrefix sends a request like a proxy on loopback that has stripped prefix.
 func requestWithPrefix(h http.Handler, r *http.Request, prefix string) *httptest.ResponseRecorder {
 	r.RemoteAddr = "127.0.0.1:1"
-	r.Header.Set(proxy.PrefixHeader, prefix)
+	r.Header.Set(forwarded.PrefixHeader, prefix)
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	return w
@@ -251,7 +251,7 @@ func TestConfigURLsUseOriginalSchemeAndHost(t *testing.T) {
 		"not behind an untrusted one":  {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=evil.example, for=1.2.3.5;proto=http;host=p.example"}, "ws://p.example"},
 		"an invalid host":              {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: x;y", "X-Forwarded-Proto: gopher"}, "ws://h.example"},
 	}
-	h := testHandler(t, Config{Proxies: proxy.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
+	h := testHandler(t, Config{Proxies: forwarded.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			got := parseConfigJS(t, requestFrom(h, c.remote, "GET", c.target, nil, c.headers...))
@@ -305,7 +305,7 @@ func TestCORSOrigins(t *testing.T) {
 		{given, []string{"Host: meet.example.org", "Origin: https://meet.example.org"}, 200},
 		{given, []string{"Origin: https://n1.meet.example.org"}, 403},
 	}
-	diagnostics := new(proxy.Diagnostics)
+	diagnostics := new(forwarded.Diagnostics)
 	request(testHandler(t, Config{Diagnostics: diagnostics}), "GET", "/xmpp-websocket", nil, "Host: conf.example.org", "Origin: https://conf.example.org")
 	if got := diagnostics.RejectedOrigin(); got.URL != "https://conf.example.org" || got.At.IsZero() {
 		t.Errorf("recorded rejected origin: %+v", got)
@@ -314,7 +314,7 @@ func TestCORSOrigins(t *testing.T) {
 	if !diagnostics.LastTLS().IsZero() {
 		t.Error("X-Forwarded-Proto of an untrusted client is recorded")
 	}
-	request(testHandler(t, Config{Diagnostics: diagnostics, Proxies: proxy.Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
+	request(testHandler(t, Config{Diagnostics: diagnostics, Proxies: forwarded.Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
 	if diagnostics.LastTLS().IsZero() {
 		t.Error("TLS termination by a trusted proxy is not recorded")
 	}

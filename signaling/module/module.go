@@ -140,7 +140,7 @@ type Module struct {
 	// MaySay may veto a chat message. The recipient is nil for a message to all.
 	MaySay func(r Room, from Occupant, to *Occupant) *Refusal
 
-	// Credential returns the password that a room ticket (node/internal/ticket), issued in the given state, lets its
+	// Credential returns the password that a room ticket (node/conference/ticket), issued in the given state, lets its
 	// holder join with.
 	Credential func(state room.Values) string
 	// Reopened runs when an owner without a ticket creates the room just after the node has restarted, with the password

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
-	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
 // TestEncryptedMarkers searches all that the nodes receive and log for markers in frames and chat, and for the secret.
@@ -72,7 +72,7 @@ func TestEncryptedLogIn(t *testing.T) {
 	listener, err := host.Listen("127.0.0.1:9000")
 	p.must(err)
 	t.Cleanup(func() { _ = listener.Close() })
-	id := provider.New(t, "http://127.0.0.1:9000")
+	id := oidc.New(t, "http://127.0.0.1:9000")
 	id.Claims = map[string]any{"name": "Ann", "groups": []string{"/teachers"}}
 	go func() {
 		_ = http.Serve(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -82,9 +82,9 @@ func TestEncryptedLogIn(t *testing.T) {
 		}))
 	}()
 	clientSecret := filepath.Join(t.TempDir(), "secret")
-	p.must(os.WriteFile(clientSecret, []byte(provider.Secret), 0o600))
+	p.must(os.WriteFile(clientSecret, []byte(oidc.Secret), 0o600))
 	node, err := p.cluster.Start("eu", "--http", hiddenHTTP, "--log", "debug", "--login", fmt.Sprintf(
-		`{"openid": {"name": "School", "issuer": %q, "client-id": %q, "client-secret-file": %q}, "rooms": {"moderate": "teachers"}}`, id.URL, provider.ClientID, clientSecret))
+		`{"openid": {"name": "School", "issuer": %q, "client-id": %q, "client-secret-file": %q}, "rooms": {"moderate": "teachers"}}`, id.URL, oidc.ClientID, clientSecret))
 	p.must(err)
 
 	for _, engine := range []string{"chromium", "firefox"} {

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
 // teachers may open rooms and moderate, whoever names them.
@@ -31,12 +31,12 @@ func TestLogInAtProvider(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id := provider.New(t, "http://127.0.0.1:9000")
+	id := oidc.New(t, "http://127.0.0.1:9000")
 	id.Claims = map[string]any{"name": "Ann", "groups": []string{"/teachers"}}
 	go func() { _ = http.Serve(listener, id) }()
 	t.Cleanup(func() { _ = listener.Close() })
 	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(provider.Secret), 0o600); err != nil {
+	if err := os.WriteFile(secret, []byte(oidc.Secret), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c, err := l.Cluster(program(t))
@@ -44,7 +44,7 @@ func TestLogInAtProvider(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Start("eu", "--login", fmt.Sprintf(`{"openid": {"name": "School", "issuer": %q, "client-id": %q, "client-secret-file": %q}, "rooms": {"moderate": "teachers"}}`,
-		id.URL, provider.ClientID, secret)); err != nil {
+		id.URL, oidc.ClientID, secret)); err != nil {
 		t.Fatal(err)
 	}
 	b, err := l.Browser(l.Node("eu"), lab.BrowserOptions{Media: lab.Media{Participant: 1}, Window: lab.Window{Width: 800, Height: 600}})

@@ -24,7 +24,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
@@ -53,7 +53,7 @@ func newSchool(t *testing.T) *school {
 	for _, home := range []string{"eu", "us"} {
 		s.askAny(s.lab.Client(lab.Home(home)))
 	}
-	certificate, key := directory.Certificate(t, s.office.Addr().String())
+	certificate, key := ldap.Certificate(t, s.office.Addr().String())
 	s.write("cert.pem", string(certificate))
 	s.write("key.pem", string(key))
 	t.Setenv("SSL_CERT_FILE", s.file("cert.pem"))
@@ -174,21 +174,21 @@ func (s *school) serve(port string, handler http.Handler) string {
 }
 
 // directory is one of Debian's servers.
-func (s *school) directory(name string, at *lab.Namespace, start func(directory.Host, testing.TB) *directory.Server, password string, section map[string]any) *way {
+func (s *school) directory(name string, at *lab.Namespace, start func(ldap.Host, testing.TB) *ldap.Server, password string, section map[string]any) *way {
 	s.Helper()
-	server := start(directory.Host{IP: at.Addr().String(), Within: []string{"ip", "netns", "exec", at.Name}}, s.T)
+	server := start(ldap.Host{IP: at.Addr().String(), Within: []string{"ip", "netns", "exec", at.Name}}, s.T)
 	s.write(name+".pem", string(server.Certificate))
-	maps.Copy(section, map[string]any{"servers": server.URL, "ca-file": s.file(name + ".pem"), "base": directory.Base})
+	maps.Copy(section, map[string]any{"servers": server.URL, "ca-file": s.file(name + ".pem"), "base": ldap.Base})
 	return &way{name: name, section: map[string]any{"directory": section}, user: "anna", password: password}
 }
 
 func (s *school) slapd() *way {
 	s.write("reader", "look")
-	return s.directory("slapd", s.office, directory.Host.OpenLDAP, "sésame", map[string]any{"bind": directory.Reader, "password-file": s.file("reader")})
+	return s.directory("slapd", s.office, ldap.Host.OpenLDAP, "sésame", map[string]any{"bind": ldap.Reader, "password-file": s.file("reader")})
 }
 
 func (s *school) samba() *way {
-	return s.directory("samba", s.lab.Client(lab.Home("ap")), directory.Host.ActiveDirectory, directory.Password, map[string]any{"bind": "{name}@example.org"})
+	return s.directory("samba", s.lab.Client(lab.Home("ap")), ldap.Host.ActiveDirectory, ldap.Password, map[string]any{"bind": "{name}@example.org"})
 }
 
 // openID is a provider with a form, by npm's oidc-provider in a folder.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	acme "github.com/atoll-mesh/atoll/tools/authority"
+	acme "github.com/atoll-mesh/atoll/tools/fake/acme"
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 

@@ -7,7 +7,7 @@
 //
 // # Shared state
 //
-// These entries are in the replicated store (node/internal/store):
+// These entries are in the replicated store (node/mesh/store):
 //
 //	acme account      the account key, so that all nodes use one account
 //	acme order        the last order (plan.Order)
@@ -67,7 +67,7 @@ const (
 
 const tickInterval = time.Second
 
-// Store is the replicated store (node/internal/store).
+// Store is the replicated store (node/mesh/store).
 type Store interface {
 	Read(name string, into any) bool
 	Write(name string, value any) error

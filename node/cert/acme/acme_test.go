@@ -20,7 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
-	"github.com/atoll-mesh/atoll/tools/authority"
+	"github.com/atoll-mesh/atoll/tools/fake/acme"
 )
 
 const domain = "meet.example.org"
@@ -91,7 +91,7 @@ func TestWithoutDNS(t *testing.T) {
 			w := &sharedStore{entries: lww.Map{}}
 			validated := service(w, "b", "")
 			clear, secure := serve(t, validated, c.http, c.alpn)
-			a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
+			a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
 			if last := order(t, service(w, "a", a.URL), domain); last.Failures != 0 {
 				t.Fatalf("%+v", last)
 			}
@@ -113,7 +113,7 @@ func TestWithoutDNS(t *testing.T) {
 func TestWildcard(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
-	a := authority.Start(t, authority.Config{Resolver: txt(t, answering)})
+	a := acme.Start(t, acme.Config{Resolver: txt(t, answering)})
 	var account string
 	for _, node := range []identity.Name{"a", "b"} {
 		if last := order(t, service(w, node, a.URL), domain, "*."+domain); last.Failures != 0 {
@@ -144,7 +144,7 @@ func TestEarlyRenewal(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
-	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
+	a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
 	s := service(w, "a", a.URL)
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Fatalf("%+v", last)
@@ -196,7 +196,7 @@ func TestFailures(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
-	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
+	a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
 	s := service(w, "a", a.URL)
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Fatalf("%+v", last)

@@ -14,10 +14,10 @@ import (
 	"golang.org/x/term"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/backup"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/config/secret"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/secret"
+	"github.com/atoll-mesh/atoll/node/data/backup"
 )
 
 const backupTimeout = 5 * time.Minute

@@ -14,10 +14,10 @@ import (
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/cert"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/dns/dnszone"
 	"github.com/atoll-mesh/atoll/node/doctor"
-	"github.com/atoll-mesh/atoll/node/internal/dnszone"
 	"github.com/atoll-mesh/atoll/node/login"
-	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 // printFlag makes check print the effective settings. All its other flags are those of run.

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/admin"
 )
 
 type drainCommand struct {

@@ -13,8 +13,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/config/jitsienv"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/internal/migration"
 )
 
 type importCommand struct {
@@ -25,7 +25,7 @@ type importCommand struct {
 
 // Run writes the settings and their files, and reports what became of each variable.
 func (c importCommand) Run(s streams) error {
-	contents, err := readAtMost(c.File, migration.MaxSize+1)
+	contents, err := readAtMost(c.File, jitsienv.MaxSize+1)
 	if err != nil {
 		return err
 	}
@@ -40,12 +40,12 @@ func (c importCommand) Run(s streams) error {
 	if defaults, err := config.Load(nil, environ); err == nil {
 		accounts = filepath.Join(defaults.Data, "accounts")
 	}
-	result, err := migration.Convert(contents, migration.Options{Environ: environ, Source: filepath.Dir(source), Folder: filepath.Dir(output), Accounts: accounts})
+	result, err := jitsienv.Convert(contents, jitsienv.Options{Environ: environ, Source: filepath.Dir(source), Folder: filepath.Dir(output), Accounts: accounts})
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.File, err)
 	}
 	// The settings come last, so that they never name a file that is missing.
-	files := append(slices.Clone(result.Files), migration.File{Path: output, Contents: result.Settings})
+	files := append(slices.Clone(result.Files), jitsienv.File{Path: output, Contents: result.Settings})
 	if err := c.checkTargets(files); err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func readAtMost(path string, limit int64) ([]byte, error) {
 }
 
 // checkTargets refuses before the first file is written.
-func (c importCommand) checkTargets(files []migration.File) (problems error) {
+func (c importCommand) checkTargets(files []jitsienv.File) (problems error) {
 	if folder := filepath.Dir(files[0].Path); !exists(folder) {
 		return fmt.Errorf("cannot create %s, because the folder %s does not exist", c.Output, folder)
 	}
@@ -87,7 +87,7 @@ func (c importCommand) checkTargets(files []migration.File) (problems error) {
 		_, missing := os.Lstat(f.Path)
 		target, _ := os.Stat(f.Path)
 		switch {
-		case slices.ContainsFunc(files[:i], func(earlier migration.File) bool { return earlier.Path == f.Path }):
+		case slices.ContainsFunc(files[:i], func(earlier jitsienv.File) bool { return earlier.Path == f.Path }):
 			problems = errors.Join(problems, fmt.Errorf("%s is needed for another file; want another --output", f.Path))
 		case missing != nil:
 		case os.SameFile(source, target):
@@ -102,7 +102,7 @@ func (c importCommand) checkTargets(files []migration.File) (problems error) {
 }
 
 // replaceWithMode restricts an existing file first, because its replacement inherits the mode.
-func replaceWithMode(f migration.File, mode fs.FileMode) error {
+func replaceWithMode(f jitsienv.File, mode fs.FileMode) error {
 	if err := os.Chmod(f.Path, mode); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -112,17 +112,17 @@ func replaceWithMode(f migration.File, mode fs.FileMode) error {
 	return os.Chmod(f.Path, mode)
 }
 
-func writeImportReport(w io.Writer, result *migration.Result, files []migration.File) error {
+func writeImportReport(w io.Writer, result *jitsienv.Result, files []jitsienv.File) error {
 	var report strings.Builder
 	table := tabwriter.NewWriter(&report, 0, 0, 2, ' ', 0)
 	for _, group := range []struct {
-		outcome migration.Outcome
+		outcome jitsienv.Outcome
 		title   string
 	}{
-		{migration.Mapped, "Imported"},
-		{migration.Unneeded, "Not needed"},
-		{migration.Unsupported, "No counterpart"},
-		{migration.Blocking, "Not converted, so access is stricter than on the Jitsi server"},
+		{jitsienv.Mapped, "Imported"},
+		{jitsienv.Unneeded, "Not needed"},
+		{jitsienv.Unsupported, "No counterpart"},
+		{jitsienv.Blocking, "Not converted, so access is stricter than on the Jitsi server"},
 	} {
 		heading := group.title + ":\n"
 		for _, e := range result.Entries {

@@ -10,7 +10,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 const tokenEnv = "export ENABLE_AUTH=1\r\nAUTH_TYPE=\"jwt\"\r\nJWT_APP_ID='app'\r\nJWT_APP_SECRET=" + loginTokenSecret + "\r\nJVB_AUTH_PASSWORD=cut$hunter2\r\nETHERPAD_URL_BASE=x\r\n"
@@ -37,10 +37,10 @@ func TestImportedTokensLogIn(t *testing.T) {
 }
 
 func TestImportedDirectoryLogsIn(t *testing.T) {
-	user := func(name, kind string) directory.Entry {
-		return directory.Entry{DN: "uid=" + name + ",dc=a", Attributes: map[string][]string{"uid": {name}, "userPassword": {"pw $" + name}, "employeeType": {kind}}}
+	user := func(name, kind string) ldap.Entry {
+		return ldap.Entry{DN: "uid=" + name + ",dc=a", Attributes: map[string][]string{"uid": {name}, "userPassword": {"pw $" + name}, "employeeType": {kind}}}
 	}
-	ldap := directory.Start(t, user("tom", "staff"), user("sue", "student"), user("jitsi", "service"))
+	ldap := ldap.Start(t, user("tom", "staff"), user("sue", "student"), user("jitsi", "service"))
 	root := machine(t, map[string]string{"cfg/prosody/config/ca.pem": string(ldap.Certificate), ".env": "CONFIG=cfg\nENABLE_AUTH=1\nAUTH_TYPE=ldap\nLDAP_URL=" + ldap.URL + `
 LDAP_BASE=dc=a
 LDAP_BINDDN=uid=jitsi,dc=a

@@ -17,9 +17,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/login"
-	"github.com/atoll-mesh/atoll/node/login/rights"
-	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 type loginCommand struct {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/token"
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 const loginTokenSecret = "0123456789abcdef0123456789abcdef"
@@ -45,12 +45,12 @@ func tryLogin(t *testing.T, folder, input string, args ...string) (int, string) 
 }
 
 func TestLoginTest(t *testing.T) {
-	user := func(name, kind string) directory.Entry {
-		return directory.Entry{DN: "uid=" + name + ",dc=a", Attributes: map[string][]string{
+	user := func(name, kind string) ldap.Entry {
+		return ldap.Entry{DN: "uid=" + name + ",dc=a", Attributes: map[string][]string{
 			"uid": {name}, "userPassword": {"pw-" + name}, "employeeType": {kind}, "cn": {name + "\x1b[2J"}, "memberOf": {"cn=Staff,dc=a"},
 		}}
 	}
-	ldap := directory.Start(t, user("tom", "staff"), user("sue", "student"))
+	ldap := ldap.Start(t, user("tom", "staff"), user("sue", "student"))
 	ldap.Anonymous = true
 	secret := identity.NewSecret()
 	folder := loginFolder(t, map[string]string{"ca": string(ldap.Certificate), "key": loginTokenSecret, "secret": secret.Reveal(), "open.yaml": "region: eu\n", "atoll.yaml": `

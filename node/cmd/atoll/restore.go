@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node"
-	"github.com/atoll-mesh/atoll/node/backup"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/secret"
+	"github.com/atoll-mesh/atoll/node/config/secret"
+	"github.com/atoll-mesh/atoll/node/data/backup"
 )
 
 type restoreCommand struct {

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node"
+	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 

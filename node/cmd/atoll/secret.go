@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/config/secret"
+	"github.com/atoll-mesh/atoll/node/config/watch"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
-	"github.com/atoll-mesh/atoll/node/internal/watch"
-	"github.com/atoll-mesh/atoll/node/secret"
 )
 
 // heartbeatWait lets the heartbeats arrive that report a step which was just taken at a peer.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
-	"github.com/atoll-mesh/atoll/node/secret"
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/config/secret"
 )
 
 func TestSecretSteps(t *testing.T) {

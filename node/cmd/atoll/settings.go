@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/internal/admin"
-	"github.com/atoll-mesh/atoll/node/settings"
+	"github.com/atoll-mesh/atoll/node/config/settings"
 )
 
 // settingsTimeout covers writing a version and its files to a slow disk.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/admin"
 )
 
 // maxNameRunes truncates room names, because a table that wraps is unreadable.

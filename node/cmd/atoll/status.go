@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/admin"
 )
 
 type statusCommand struct {

@@ -18,9 +18,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/settings"
 )
 
 type userCommand struct {

@@ -8,7 +8,7 @@
 //	name groups SCRAM-SHA-1$10000:salt$stored:server SCRAM-SHA-256$10000:salt$stored:server Display Name
 //
 // Groups are separated by commas, and "-" means none. The verifiers have the format of RFC 5803 and cannot be used to
-// log in. Empty lines and lines that begin with # are preserved. node/internal/store/mirror watches and replicates the
+// log in. Empty lines and lines that begin with # are preserved. node/login/accountsync watches and replicates the
 // file. Names are case-insensitive.
 //
 // An unknown name takes as long as a wrong password and gets the same response, so that accounts cannot be enumerated.

@@ -14,7 +14,7 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 func newAccount(t *testing.T, name, password string, groups ...string) Account {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config/plain"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 const maxFileBytes = 64 << 20

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
+	"github.com/atoll-mesh/atoll/node/login/ledger"
 )
 
 // Lines returns the accounts and comments of an accounts file in order. It fails like [Parse].

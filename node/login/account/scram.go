@@ -3,7 +3,7 @@ package account
 import (
 	"github.com/xdg-go/scram"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // Mechanisms returns the names of the SCRAM mechanisms, strongest first. They prove a password without sending it.

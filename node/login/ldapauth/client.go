@@ -52,7 +52,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 const (

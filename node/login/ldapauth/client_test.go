@@ -16,8 +16,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/login/rights"
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 	reader = "cn=reader," + base
 )
 
-var people = []directory.Entry{
+var people = []ldap.Entry{
 	{DN: reader, Attributes: map[string][]string{"userPassword": {"look"}}},
 	{DN: "uid=anna,ou=people," + base, Attributes: map[string][]string{
 		"uid": {"Anna"}, "cn": {"Anna Ng"}, "displayName": {"Anna"}, "mail": {"anna@example.org"}, "userPassword": {"sésame"},
@@ -40,7 +40,7 @@ var people = []directory.Entry{
 
 // openSection returns the client of a directory section, in which SERVER, CA and PASSWORD are placeholders for the
 // server's.
-func openSection(t *testing.T, server *directory.Server, section string) (*Client, *bytes.Buffer) {
+func openSection(t *testing.T, server *ldap.Server, section string) (*Client, *bytes.Buffer) {
 	t.Helper()
 	section = strings.NewReplacer("SERVER", server.URL, "CA", "/etc/atoll/directory-ca.pem", "PASSWORD", "/etc/atoll/directory-password").Replace(section)
 	return openSettings(t, "login:\n  directory: "+section+"\n", server.Certificate)
@@ -73,7 +73,7 @@ func noThrottle(string) error { return nil }
 const serviceSection = "{servers: SERVER, ca-file: CA, base: '" + base + "', bind: '" + reader + "', password-file: PASSWORD}"
 
 func TestSearchAndBind(t *testing.T) {
-	server := directory.Start(t, people...)
+	server := ldap.Start(t, people...)
 	d, log := openSection(t, server, serviceSection)
 	anna := &rights.Person{Method: "directory", ID: "Anna", Name: "Anna", Email: "anna@example.org", Groups: []string{"Domain Users", "Sales EMEA", "staff"}}
 	for _, c := range []struct {
@@ -104,7 +104,7 @@ func TestSearchAndBind(t *testing.T) {
 
 // LDAP servers accept an empty password as an anonymous bind.
 func TestEmptyPasswordIsNeverSent(t *testing.T) {
-	server := directory.Start(t, people...)
+	server := ldap.Start(t, people...)
 	for _, section := range []string{serviceSection, "{servers: SERVER, ca-file: CA, base: '" + base + "', bind: 'uid={name},ou=people," + base + "'}"} {
 		d, _ := openSection(t, server, section)
 		if p, err := d.Check(t.Context(), "anna", "", noThrottle); p != nil || err != nil {
@@ -117,7 +117,7 @@ func TestEmptyPasswordIsNeverSent(t *testing.T) {
 }
 
 func TestBindAsUser(t *testing.T) {
-	server := directory.Start(t, people...)
+	server := ldap.Start(t, people...)
 	d, _ := openSection(t, server, "{servers: SERVER, ca-file: CA, base: '"+base+"', bind: 'uid={name},ou=people,"+base+"'}")
 	for name, password := range map[string]string{"anna": "sésame", "b,o*b": "bob", "twin": "one"} {
 		if p, err := d.Check(t.Context(), name, password, noThrottle); p == nil || err != nil {
@@ -134,7 +134,7 @@ func TestBindAsUser(t *testing.T) {
 
 // The throttle stops an attempt before the password is tried, with the same key for every spelling.
 func TestThrottleRunsBeforeBind(t *testing.T) {
-	server := directory.Start(t, people...)
+	server := ldap.Start(t, people...)
 	d, _ := openSection(t, server, serviceSection)
 	errThrottled := errors.New("enough")
 	for _, name := range []string{"anna", "Anna"} {
@@ -164,7 +164,7 @@ func TestFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = silent.Close() }()
-	server := directory.Start(t, people...)
+	server := ldap.Start(t, people...)
 	list := "'ldap://" + gone.Addr().String() + ", ldap://" + silent.Addr().String() + ", SERVER'"
 	d, log := openSection(t, server, strings.Replace(serviceSection, "SERVER", list, 1))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -191,7 +191,7 @@ func TestFailover(t *testing.T) {
 
 // The log explains wrong settings to the operator, and users are not told that their password is wrong.
 func TestWrongSettingsAreLogged(t *testing.T) {
-	server := directory.Start(t, people...)
+	server := ldap.Start(t, people...)
 	for section, want := range map[string]string{
 		strings.Replace(serviceSection, "ca-file: CA, ", "", 1):                                    "certificate",
 		strings.Replace(serviceSection, reader, "cn=other,"+base, 1):                               "belong together",

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 // logins maps a name and a password to "id, name, mail: groups", to the condition of a refusal, or to "" for a wrong password.
@@ -21,7 +21,7 @@ func section(keys ...string) string {
 	return "{servers: SERVER, ca-file: CA, base: '" + base + "', " + strings.Join(keys, ", ") + "}"
 }
 
-func check(t *testing.T, server *directory.Server, section string, want logins) {
+func check(t *testing.T, server *ldap.Server, section string, want logins) {
 	t.Helper()
 	d, log := openSection(t, server, section)
 	for who, want := range want {
@@ -48,7 +48,7 @@ func outcome(t *testing.T, d *Client, who [2]string) string {
 }
 
 // checkOneThrottle checks that guesses at all names count against the same limit.
-func checkOneThrottle(t *testing.T, server *directory.Server, section string, names ...string) {
+func checkOneThrottle(t *testing.T, server *ldap.Server, section string, names ...string) {
 	t.Helper()
 	d, _ := openSection(t, server, section)
 	var keys []string
@@ -98,29 +98,29 @@ func sid(domain byte, rid uint16) []string {
 
 // forest starts an Active Directory with the namesakes of [directory.Host.ActiveDirectory], and a child domain with another jsmith. authzID returns
 // what "Who am I?" answers for an entry.
-func forest(t *testing.T, authzID func(dn, account string) string) *directory.Server {
+func forest(t *testing.T, authzID func(dn, account string) string) *ldap.Server {
 	t.Helper()
 	const configuration, child = "CN=Configuration," + base, "DC=child," + base
-	user := func(cn, parent, account, upn, password string, sid []string, groups ...string) directory.Entry {
+	user := func(cn, parent, account, upn, password string, sid []string, groups ...string) ldap.Entry {
 		dn := "CN=" + cn + "," + parent
 		_, name, _ := strings.Cut(account, `\`)
 		names := []string{account, upn}
 		if parent != child {
 			names = append(names, name+"@example.org")
 		}
-		return directory.Entry{DN: dn, BindNames: names, AuthzID: authzID(dn, account), Attributes: attributes{
+		return ldap.Entry{DN: dn, BindNames: names, AuthzID: authzID(dn, account), Attributes: attributes{
 			"objectClass": {"user"}, "cn": {cn}, "sAMAccountName": {name}, "userPrincipalName": {upn}, "userPassword": {password},
 			"objectSid": sid, "primaryGroupID": {"513"}, "memberOf": groups,
 		}}
 	}
 	guest := user("Guest", base, `EXAMPLE\Guest`, "guest@example.org", "any", sid(1, 501))
 	guest.BindNames = []string{"unknown@example.org"} // Windows binds unknown names as Guest while that account is enabled
-	return directory.Start(t,
-		directory.Entry{Attributes: attributes{"configurationNamingContext": {configuration}, "namingContexts": {base}}},
-		directory.Entry{DN: "CN=EXAMPLE,CN=Partitions," + configuration, Attributes: attributes{"nETBIOSName": {"EXAMPLE"}, "nCName": {base}}},
-		directory.Entry{DN: "CN=CHILD,CN=Partitions," + configuration, Attributes: attributes{"nETBIOSName": {"CHILD"}, "nCName": {child}}},
-		directory.Entry{DN: "CN=Domain Users,CN=Users," + base, Attributes: attributes{"cn": {"Domain Users"}, "objectSid": sid(1, 513)}},
-		directory.Entry{DN: "CN=Campus,OU=School," + base, Attributes: attributes{"cn": {"Campus"}, "member": {"CN=Domain Users,CN=Users," + base}}},
+	return ldap.Start(t,
+		ldap.Entry{Attributes: attributes{"configurationNamingContext": {configuration}, "namingContexts": {base}}},
+		ldap.Entry{DN: "CN=EXAMPLE,CN=Partitions," + configuration, Attributes: attributes{"nETBIOSName": {"EXAMPLE"}, "nCName": {base}}},
+		ldap.Entry{DN: "CN=CHILD,CN=Partitions," + configuration, Attributes: attributes{"nETBIOSName": {"CHILD"}, "nCName": {child}}},
+		ldap.Entry{DN: "CN=Domain Users,CN=Users," + base, Attributes: attributes{"cn": {"Domain Users"}, "objectSid": sid(1, 513)}},
+		ldap.Entry{DN: "CN=Campus,OU=School," + base, Attributes: attributes{"cn": {"Campus"}, "member": {"CN=Domain Users,CN=Users," + base}}},
 		people[0], guest,
 		user("John Smith", "OU=School,"+base, `EXAMPLE\jsmith`, "john.smith@school.example", "teacher", sid(1, 1101), "CN=teachers,OU=School,"+base),
 		user("Jane Smith", "OU=Students,"+base, `EXAMPLE\s1001`, "jsmith@school.example", "student", sid(1, 1102)),
@@ -159,10 +159,10 @@ func TestIdentityIsTheBoundEntry(t *testing.T) {
 
 // The entry that the filter finds must accept the password itself.
 func TestServerWithoutWhoAmI(t *testing.T) {
-	s := directory.Start(t,
-		directory.Entry{DN: "uid=ann," + base, BindNames: []string{"ann@example.org"}, Attributes: attributes{"uid": {"ann"}, "userPassword": {"a"}}},
-		directory.Entry{DN: "uid=bob," + base, Attributes: attributes{"uid": {"bob"}, "userPassword": {"b"}}},
-		directory.Entry{DN: "uid=other," + base, BindNames: []string{"bob@example.org"}, Attributes: attributes{"userPassword": {"o"}}},
+	s := ldap.Start(t,
+		ldap.Entry{DN: "uid=ann," + base, BindNames: []string{"ann@example.org"}, Attributes: attributes{"uid": {"ann"}, "userPassword": {"a"}}},
+		ldap.Entry{DN: "uid=bob," + base, Attributes: attributes{"uid": {"bob"}, "userPassword": {"b"}}},
+		ldap.Entry{DN: "uid=other," + base, BindNames: []string{"bob@example.org"}, Attributes: attributes{"userPassword": {"o"}}},
 	)
 	check(t, s, section("bind: '{name}@example.org'"), logins{{"ann", "a"}: "ann, ann, : ", {"ann@example.org", "a"}: "ann, ann, : ", {"bob", "o"}: ""})
 }
@@ -212,20 +212,20 @@ func TestPrimaryGroup(t *testing.T) {
 	nested := "group-filter: '(|(member={dn})(member:1.2.840.113556.1.4.1941:={dn}))'" // the test server matches the first half only
 	check(t, s, section(service, nested, "group-base: 'OU=School,"+base+"'"), logins{{"s1001", "student"}: "s1001, Jane Smith, : Campus"})
 
-	s = directory.Start(t, people[0],
-		directory.Entry{DN: "uid=carl," + base, Attributes: attributes{"uid": {"carl"}, "gidNumber": {"200"}, "userPassword": {"c"}}},
-		directory.Entry{DN: "uid=dora," + base, Attributes: attributes{"uid": {"dora"}, "cn": {"admins"}, "gidNumber": {"200"}}},
-		directory.Entry{DN: "cn=teachers," + base, Attributes: attributes{"objectClass": {"posixGroup"}, "cn": {"teachers"}, "gidNumber": {"200"}}},
+	s = ldap.Start(t, people[0],
+		ldap.Entry{DN: "uid=carl," + base, Attributes: attributes{"uid": {"carl"}, "gidNumber": {"200"}, "userPassword": {"c"}}},
+		ldap.Entry{DN: "uid=dora," + base, Attributes: attributes{"uid": {"dora"}, "cn": {"admins"}, "gidNumber": {"200"}}},
+		ldap.Entry{DN: "cn=teachers," + base, Attributes: attributes{"objectClass": {"posixGroup"}, "cn": {"teachers"}, "gidNumber": {"200"}}},
 	)
 	check(t, s, serviceSection, logins{{"carl", "c"}: "carl, carl, : teachers"})
 }
 
 func TestOneIdentityPerEntry(t *testing.T) {
-	s := directory.Start(t, people[0],
-		directory.Entry{DN: "cn=Eve Adams," + base, Attributes: attributes{"cn": {"Eve Adams"}, "mail": {"eve@example.org"}, "userPassword": {"e"}}},
-		directory.Entry{DN: "cn=Eve Adams,ou=other," + base, Attributes: attributes{"mail": {"eve2@example.org", "adams@example.org"}, "userPassword": {"e"}}},
-		directory.Entry{DN: "uid=finn," + base, Attributes: attributes{"uid": {"bob", "finn"}, "userPassword": {"f"}}},
-		directory.Entry{DN: "cn=staff," + base, Attributes: attributes{"cn": {"staff"}, "memberUid": {"bob"}}},
+	s := ldap.Start(t, people[0],
+		ldap.Entry{DN: "cn=Eve Adams," + base, Attributes: attributes{"cn": {"Eve Adams"}, "mail": {"eve@example.org"}, "userPassword": {"e"}}},
+		ldap.Entry{DN: "cn=Eve Adams,ou=other," + base, Attributes: attributes{"mail": {"eve2@example.org", "adams@example.org"}, "userPassword": {"e"}}},
+		ldap.Entry{DN: "uid=finn," + base, Attributes: attributes{"uid": {"bob", "finn"}, "userPassword": {"f"}}},
+		ldap.Entry{DN: "cn=staff," + base, Attributes: attributes{"cn": {"staff"}, "memberUid": {"bob"}}},
 	)
 	byCN := section("bind: 'cn={name}," + base + "'")
 	check(t, s, byCN, logins{{"EVE adams", "e"}: "Eve Adams, Eve Adams, eve@example.org: "})
@@ -244,22 +244,22 @@ func TestOneIdentityPerEntry(t *testing.T) {
 
 // A server that returns one of two entries has not found a unique one.
 func TestAmbiguousBeyondSizeLimit(t *testing.T) {
-	s := directory.Start(t, people...)
+	s := ldap.Start(t, people...)
 	s.SizeLimit = 1
 	check(t, s, serviceSection, logins{{"twin", "one"}: "", {"b,o*b", "bob"}: "b,o*b, Bob, : "})
 }
 
 func TestInactivatedAccountIsNoOutage(t *testing.T) {
-	s := directory.Start(t, people[0], directory.Entry{DN: "uid=off," + base, Inactivated: true, Attributes: attributes{"uid": {"off"}, "userPassword": {"o"}}})
+	s := ldap.Start(t, people[0], ldap.Entry{DN: "uid=off," + base, Inactivated: true, Attributes: attributes{"uid": {"off"}, "userPassword": {"o"}}})
 	check(t, s, serviceSection, logins{{"off", "o"}: "account-disabled"})
 }
 
 // TestManualExamples replaces only the servers; the tests against slapd and Samba replace nothing.
 func TestManualExamples(t *testing.T) {
-	at := func(s *directory.Server, example string) string {
+	at := func(s *ldap.Server, example string) string {
 		return regexp.MustCompile(`ldaps?://dc\d\.example\.org`).ReplaceAllString(example, s.URL)
 	}
-	s := directory.Start(t, append(people, directory.Entry{DN: "cn=atoll,ou=services," + base, Attributes: attributes{"userPassword": {"look"}}})...)
+	s := ldap.Start(t, append(people, ldap.Entry{DN: "cn=atoll,ou=services," + base, Attributes: attributes{"userPassword": {"look"}}})...)
 	checkExample(t, at(s, manualExample(t, "password-file")), s.Certificate, logins{{"anna", "sésame"}: "Anna, Anna, anna@example.org: Domain Users, Sales EMEA, staff"})
 	s = forest(t, whoAmI["Windows"])
 	checkExample(t, at(s, manualExample(t, "'{name}@example.org'")), s.Certificate, logins{{"jsmith", "teacher"}: johnSmith})

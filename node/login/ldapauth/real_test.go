@@ -15,18 +15,18 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 // host returns the host on which a test's servers run.
-func host(t *testing.T, ip string) directory.Host {
+func host(t *testing.T, ip string) ldap.Host {
 	t.Helper()
 	for _, program := range []string{"slapd", "ldapadd", "samba", "samba-tool"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("needs Debian's slapd, ldap-utils, samba-ad-dc and samba-ad-provision: %v", err)
 		}
 	}
-	return directory.Host{IP: ip}
+	return ldap.Host{IP: ip}
 }
 
 // resolveTo answers every DNS query of the test with one address, so that the manual's host names resolve to the test's
@@ -57,7 +57,7 @@ func resolveTo(t *testing.T, ip string) {
 }
 
 // checkProbes maps sections to a part of "passed steps: error -> remedy".
-func checkProbes(t *testing.T, server *directory.Server, want map[string]string) {
+func checkProbes(t *testing.T, server *ldap.Server, want map[string]string) {
 	t.Helper()
 	for section, want := range want {
 		d, _ := openSection(t, server, section)
@@ -119,7 +119,7 @@ func TestOpenLDAP(t *testing.T) {
 // TestActiveDirectory runs against Debian's Samba as a domain controller.
 func TestActiveDirectory(t *testing.T) {
 	const (
-		password, studentPassword = directory.Password, directory.StudentPassword
+		password, studentPassword = ldap.Password, ldap.StudentPassword
 
 		anna    = "anna, Anna Ng, anna@example.org: Domain Users, Math-Teachers"
 		teacher = "jsmith, John Smith, : Domain Users, teachers"
@@ -202,17 +202,17 @@ func TestSambaCertificate(t *testing.T) {
 	h.OwnCertificate = true
 	s := h.ActiveDirectory(t)
 	resolveTo(t, h.IP)
-	who := [2]string{"noupn", directory.Password}
+	who := [2]string{"noupn", ldap.Password}
 	admitted, unavailable := logins{who: "noupn, noupn, : Domain Users"}, logins{who: Unavailable.Condition}
 	byAddress := section("bind: '{name}@example.org'")
 	byName := strings.Replace(byAddress, "SERVER", "'ldaps://dc1.example.org'", 1)
 
 	check(t, s, byName, admitted)
 	check(t, s, byAddress, unavailable)
-	check(t, &directory.Server{URL: s.URL, Certificate: s.Leaf}, byAddress, admitted)
+	check(t, &ldap.Server{URL: s.URL, Certificate: s.Leaf}, byAddress, admitted)
 	block, _ := pem.Decode(s.Certificate)
-	check(t, &directory.Server{Certificate: block.Bytes}, byName, admitted)
+	check(t, &ldap.Server{Certificate: block.Bytes}, byName, admitted)
 	checkExample(t, manualExample(t, "'{name}@example.org'"), s.Certificate, logins{
-		{`EXAMPLE\jsmith`, directory.Password}: "jsmith, John Smith, : Campus, Domain Users, Users, teachers",
+		{`EXAMPLE\jsmith`, ldap.Password}: "jsmith, John Smith, : Campus, Domain Users, Users, teachers",
 	})
 }

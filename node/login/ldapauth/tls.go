@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/cafile"
+	"github.com/atoll-mesh/atoll/node/config/cafile"
 )
 
 var (

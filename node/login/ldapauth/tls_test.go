@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/tools/directory"
+	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
 
 var (
@@ -52,8 +52,8 @@ func issue(change func(ca, leaf *x509.Certificate)) (caDER, leafDER, key []byte)
 		armor("PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(leafKey)))
 }
 
-func trusting(s *directory.Server, file []byte) *directory.Server {
-	return &directory.Server{URL: s.URL, Certificate: file}
+func trusting(s *ldap.Server, file []byte) *ldap.Server {
+	return &ldap.Server{URL: s.URL, Certificate: file}
 }
 
 func TestServerCertificate(t *testing.T) {
@@ -72,7 +72,7 @@ func TestServerCertificate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ca, leaf, key := issue(c.change)
-			s := directory.StartWith(t, armor("CERTIFICATE", leaf), key, people...)
+			s := ldap.StartWith(t, armor("CERTIFICATE", leaf), key, people...)
 			check(t, trusting(s, armor("CERTIFICATE", otherCA)), serviceSection, bobUnavailable)
 			if asked := s.Asked(); !slices.Equal(asked, []string{"starttls"}) {
 				t.Errorf("an untrusted server was asked %q", asked)
@@ -87,7 +87,7 @@ func TestServerCertificate(t *testing.T) {
 func TestNegativeSerialNumber(t *testing.T) {
 	_, leaf, key := issue(func(_, _ *x509.Certificate) {})
 	leaf = bytes.Replace(leaf, []byte{0x7a, 0x7b, 0x7c, 0x7d}, []byte{0xfa, 0x7b, 0x7c, 0x7d}, 1) // the signature of a pinned certificate is not checked
-	check(t, directory.StartWith(t, armor("CERTIFICATE", leaf), key, people...), serviceSection, bobAdmitted)
+	check(t, ldap.StartWith(t, armor("CERTIFICATE", leaf), key, people...), serviceSection, bobAdmitted)
 }
 
 // bundle returns certificates as a .p7b file: SignedData without signers (RFC 2315 9.1).
@@ -110,7 +110,7 @@ func bundle(certificates ...[]byte) []byte {
 func TestCAFileFormats(t *testing.T) {
 	other, _, _ := issue(func(_, _ *x509.Certificate) {})
 	ca, leaf, key := issue(func(_, _ *x509.Certificate) {})
-	s := directory.StartWith(t, armor("CERTIFICATE", leaf), key, people...)
+	s := ldap.StartWith(t, armor("CERTIFICATE", leaf), key, people...)
 	text := armor("CERTIFICATE", ca)
 	utf16 := []byte("\xff\xfe")
 	for _, b := range bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n")) {

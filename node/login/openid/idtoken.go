@@ -14,8 +14,8 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/token"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 // exchangeCode exchanges an authorization code for tokens, verifies the ID token, and returns the user.

@@ -8,12 +8,12 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/tools/provider"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
 // A provider is usable as soon as a retry succeeds, and cached metadata outlives later failures.
 func TestDiscoveryIsRetriedAndCached(t *testing.T) {
-	server := provider.Start(t)
+	server := oidc.Start(t)
 	asked := make(chan bool, 9)
 	server.Discover = func() { asked <- true }
 	p, err := New(config.OpenID{Path: "a", Issuer: server.URL}, identity.FixedKeys(make([]byte, 32)), slog.New(slog.DiscardHandler))

@@ -12,7 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/atoll-mesh/atoll/tools/authority"
+	"github.com/atoll-mesh/atoll/tools/fake/acme"
 )
 
 func TestOldBackupStartsAloneBesideTheCluster(t *testing.T) {
@@ -63,7 +63,7 @@ func TestRestoredNodeFindsItsPublicAddress(t *testing.T) {
 func TestCertificateIsRestoredAndInherited(t *testing.T) {
 	nodes := newNodes(t, "eu", "us")
 	lost := newNode(t, "eu")
-	ca := authority.Start(t, authority.Config{Resolver: lost.dns})
+	ca := acme.Start(t, acme.Config{Resolver: lost.dns})
 	t.Setenv("SSL_CERT_FILE", ca.Root)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca.Issuer)

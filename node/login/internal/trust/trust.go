@@ -15,7 +15,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/atoll-mesh/atoll/node/internal/cafile"
+	"github.com/atoll-mesh/atoll/node/config/cafile"
 )
 
 const (

@@ -1,0 +1,283 @@
+// Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, ending
+// meetings, recordings, drain and doctor. [NewHandler] lists the routes.
+//
+// The API has no password and listens on loopback or a Unix socket. A page in the operator's browser could reach it under a name
+// that its owner resolves to 127.0.0.1 (DNS rebinding). A request must therefore name a loopback host or the address
+// that it arrived on, and must not come from another origin.
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/pprof"
+	"net/netip"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
+)
+
+// Config holds the data sources and actions of the admin API.
+type Config struct {
+	Host    string // host of the --admin address; empty means all addresses
+	Version string
+	Metrics prometheus.Gatherer
+	Backup  http.Handler
+	Health  http.Handler
+	Cluster func() Cluster
+	Rooms   func() []Room
+	// Operator serves the routes below /api/v1/cluster/rooms.
+	Operator Operator
+	// Archive serves the routes below /api/v1/recordings.
+	Archive Archive
+	// Settings serves the routes below /api/v1/settings.
+	Settings Settings
+	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
+	Drain  func(ctx context.Context) DrainResult
+	Doctor func(context.Context) doctor.Report
+	Log    *slog.Logger
+}
+
+// NewMetricsHandler returns the handler of the metrics listener. It reveals no names of rooms or users and changes nothing,
+// so it answers under any host name.
+func NewMetricsHandler(cfg Config) *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle("GET /about/health", cfg.Health)
+	// Compression would allocate more than a megabyte per scrape to save a few kilobytes.
+	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
+		ErrorLog: metricsLogger{cfg.Log}, DisableCompression: true,
+	}))
+	return mux
+}
+
+// NewHandler returns the handler of the admin listener.
+//
+//	GET /about/health      200 while the node serves
+//	GET /metrics           Prometheus
+//	GET /colibri/stats     counters under the names that Jitsi's monitoring uses
+//	GET /debug/pprof/      profiles
+//	GET /api/v1/cluster    Cluster
+//	GET /api/v1/rooms      Rooms
+//	POST /api/v1/drain     DrainResult, when all participants have moved or after ?deadline= (a Go duration, 60s); the node stops then
+//	GET /api/v1/backup     an encrypted backup (node/data/backup)
+//	GET /api/v1/doctor     doctor.Report: the node's self-check, which takes a few seconds
+//
+//	GET /api/v1/cluster/rooms           ClusterRooms, by ?after= and ?limit=
+//	POST /api/v1/cluster/rooms/end      Removal of everybody in ?room=, with an optional ?reason=
+//	POST /api/v1/cluster/rooms/remove   the same for one ?participant=
+//
+//	GET /api/v1/settings                settings.Document, of the version in force or of ?version=
+//	GET /api/v1/settings/history        SettingsHistory
+//	POST /api/v1/settings/diff          settings.Result of a settings file or a settings.Request, which changes nothing
+//	POST /api/v1/settings/apply         the same, published unless ?if_version= is not in force
+//	POST /api/v1/settings/rollback      the same for the values of ?version=
+//
+//	GET /api/v1/recordings              Recordings, of one ?room= or of all
+//	GET /api/v1/recordings/{id}/{file}  a file, as in the public routes
+//	POST /api/v1/recordings/{id}/link   RecordingLink
+//	DELETE /api/v1/recordings/{id}      RecordingDeletion
+//
+// A request must name a loopback host, the configured host, or the address that it arrived on, and must not come from
+// another origin. Otherwise the response is 403.
+func NewHandler(cfg Config) http.Handler {
+	mux := NewMetricsHandler(cfg)
+	mux.Handle("GET /colibri/stats", jsonHandler(func() any { return colibriStats(cfg) }))
+	mux.Handle("GET /api/v1/cluster", jsonHandler(func() any {
+		c := cfg.Cluster()
+		c.Members, c.Links = nonNil(c.Members), nonNil(c.Links)
+		return c
+	}))
+	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms())} }))
+	mux.HandleFunc("GET /api/v1/cluster/rooms", cfg.serveClusterRooms)
+	mux.Handle("POST /api/v1/cluster/rooms/end", cfg.intervention(false))
+	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
+	cfg.handleRecordings(mux)
+	cfg.handleSettings(mux)
+	mux.Handle("GET /api/v1/backup", cmp.Or(cfg.Backup, http.NotFoundHandler()))
+	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
+	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
+		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)
+	})
+	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
+	mux.HandleFunc("GET /debug/pprof/cmdline", serveCmdline)
+	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
+	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
+	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Content-Security-Policy", "frame-ancestors 'none'")
+		w.Header().Set("Cache-Control", "no-store")
+		if err := checkHostAndOrigin(r, cfg.Host); err != nil {
+			http.Error(w, err.Error(), http.StatusForbidden)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// serveCmdline replaces [pprof.Cmdline], which would reveal --secret.
+func serveCmdline(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	_, _ = io.WriteString(w, strings.Join(config.RedactArgs(os.Args), "\x00"))
+}
+
+// checkHostAndOrigin rejects a request that a foreign web page may have caused (DNS rebinding, CSRF).
+func checkHostAndOrigin(r *http.Request, configuredHost string) error {
+	if !isLocalHost(r, forwarded.Hostname(r.Host), configuredHost) {
+		return errors.New("the Host header must be a loopback name or address, or the address of --admin; --metrics serves metrics under any name")
+	}
+	if origins := r.Header.Values("Origin"); len(origins) > 0 {
+		u, err := url.Parse(origins[0])
+		if len(origins) > 1 || err != nil || u.Host == "" || !strings.EqualFold(u.Host, r.Host) {
+			return errors.New("the admin API does not allow cross-origin requests")
+		}
+	}
+	switch r.Header.Get("Sec-Fetch-Site") { // browsers send no Origin with images, scripts and links
+	case "", "none", "same-origin":
+		return nil
+	}
+	return errors.New("the admin API does not allow cross-origin requests")
+}
+
+// isLocalHost reports whether host is safe from DNS rebinding: localhost, the configured host, a loopback address, or
+// the address that the request arrived on.
+func isLocalHost(r *http.Request, host, configuredHost string) bool {
+	if strings.EqualFold(host, "localhost") || configuredHost != "" && strings.EqualFold(host, configuredHost) {
+		return true
+	}
+	ip, err := netip.ParseAddr(host)
+	if err != nil {
+		return false
+	}
+	ip = ip.Unmap()
+	if ip.IsLoopback() {
+		return true
+	}
+	if a, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
+		at, ok := forwarded.ParseAddr(a.String())
+		return ok && at == ip.WithZone("")
+	}
+	return false
+}
+
+// DefaultDrainDeadline is how long a drain may take unless the request sets a deadline.
+const DefaultDrainDeadline = 60 * time.Second
+
+// drainResponseTimeout is the time after the deadline of a drain in which its result must be written.
+const drainResponseTimeout = 2 * time.Minute
+
+// serveDrain drains the node. The drain continues if the client disconnects.
+func (cfg Config) serveDrain(w http.ResponseWriter, r *http.Request) {
+	deadline := DefaultDrainDeadline
+	if text := r.URL.Query().Get("deadline"); text != "" {
+		d, err := time.ParseDuration(text)
+		if err != nil || d < 0 {
+			http.Error(w, "deadline: want a duration like 60s", http.StatusBadRequest)
+			return
+		}
+		deadline = d
+	}
+	// A drain may outlast the server's write timeout.
+	if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(deadline + drainResponseTimeout)); err != nil {
+		cfg.Log.Debug("cannot extend the write deadline for a drain", "error", err)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), deadline)
+	defer cancel()
+	result := cfg.Drain(ctx)
+	jsonHandler(func() any { return result }).ServeHTTP(w, r)
+}
+
+// jsonHandler responds with the result of value as JSON.
+func jsonHandler(value func() any) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		encoder := json.NewEncoder(w)
+		encoder.SetIndent("", "  ")
+		_ = encoder.Encode(value()) // fails only when the client is gone
+	})
+}
+
+// respond sends a result as JSON, or else the error with the status of its [Refusal].
+func respond(w http.ResponseWriter, r *http.Request, result any, err error) {
+	if err != nil {
+		refusal := Refusal{Status: http.StatusInternalServerError}
+		errors.As(err, &refusal)
+		http.Error(w, err.Error(), refusal.Status)
+		return
+	}
+	jsonHandler(func() any { return result }).ServeHTTP(w, r)
+}
+
+// nonNil turns a nil slice into an empty one: JSON readers expect [], not null.
+func nonNil[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}
+
+func normalizeRooms(rooms []Room) []Room {
+	all := make([]Room, 0, len(rooms))
+	for _, r := range rooms {
+		r.Nodes, r.Participants = nonNil(r.Nodes), nonNil(r.Participants)
+		sources := make([]Source, 0, len(r.Sources))
+		for _, s := range r.Sources {
+			s.Layers, s.Path, s.RelayedTo = nonNil(s.Layers), nonNil(s.Path), nonNil(s.RelayedTo)
+			sources = append(sources, s)
+		}
+		r.Sources = sources
+		all = append(all, r)
+	}
+	return all
+}
+
+// colibriStats returns those counters of Jitsi's /colibri/stats that have the same meaning here. Like a bridge, the
+// node counts only its own participants, not those of the same conference at other nodes.
+func colibriStats(cfg Config) any {
+	rooms, self := cfg.Rooms(), cfg.Cluster().Self
+	s := struct {
+		Conferences       int    `json:"conferences"`
+		Participants      int    `json:"participants"`
+		LargestConference int    `json:"largest_conference"`
+		SendingAudio      int    `json:"endpoints_sending_audio"`
+		SendingVideo      int    `json:"endpoints_sending_video"`
+		Version           string `json:"version"`
+	}{Conferences: len(rooms), Version: cfg.Version}
+	for _, r := range rooms {
+		local := map[string]bool{}
+		for _, p := range r.Participants {
+			if p.Node == self {
+				local[p.ID] = true
+			}
+		}
+		s.Participants += len(local)
+		s.LargestConference = max(s.LargestConference, len(local))
+		audio, video := map[string]bool{}, map[string]bool{}
+		for _, source := range r.Sources {
+			owner, _, _ := strings.Cut(source.Name, "-")
+			switch {
+			case !local[owner]:
+			case source.Kind == "audio":
+				audio[owner] = true
+			case source.Kind == "video":
+				video[owner] = true
+			}
+		}
+		s.SendingAudio += len(audio)
+		s.SendingVideo += len(video)
+	}
+	return s
+}

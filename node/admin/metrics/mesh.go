@@ -1,0 +1,167 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/sfu/shed"
+)
+
+// Mesh is the node's membership and links.
+type Mesh interface {
+	Members() []member.Member
+	Links() []link.Report
+	Shed(peer identity.Name) shed.Report
+	Strangers() link.Strangers
+	Subscriptions() (subscribed, served int)
+}
+
+var (
+	membersDesc       = desc("atoll_cluster_members", "Members of the cluster as this node sees them, including itself.", "state")
+	drainingDesc      = desc("atoll_cluster_members_draining", "Live members that are draining.")
+	unknownSenderDesc = desc("atoll_mesh_strangers_total", "Datagrams on the link port from non-members: neither QUIC nor of this cluster (foreign), or heartbeats of this cluster (unknown).", "kind")
+	handshakesDesc    = desc("atoll_mesh_handshakes_total", "QUIC handshakes begun on the link port, including those of members.")
+	subscribedDesc    = desc("atoll_sources_pulled", "Subscriptions of this node to sources at peers, including backup subscriptions.")
+	servedDesc        = desc("atoll_sources_served", "Subscriptions of peers to sources that this node originates or relays.")
+
+	linkUpDesc        = linkDesc("atoll_link_up", "1 while heartbeats flow in both directions.")
+	linkOutagesDesc   = linkDesc("atoll_link_outages_total", "Times that heartbeats stopped, also for less than a second. If a third node is available, media takes a detour for 2 to 30 s after each.")
+	linkConnectedDesc = linkDesc("atoll_link_connected", "1 while the control connection is open. Small clusters connect all nodes, large ones only those that share a room.")
+	linkRTTDesc       = linkDesc("atoll_link_round_trip_seconds", "Smoothed round-trip time of heartbeats, 0 when unknown.")
+	linkLossDesc      = linkDesc("atoll_link_loss_ratio", "Fraction of the heartbeats to the peer that were lost, 0 to 1.")
+
+	linkSentDesc          = linkDesc("atoll_link_sent_packets_total", "Media and feedback packets sent to the peer.", "class")
+	linkSentBytesDesc     = linkDesc("atoll_link_sent_bytes_total", "Bytes of media and feedback sent to the peer.", "class")
+	linkDroppedDesc       = linkDesc("atoll_link_dropped_packets_total", "Media packets dropped because the link was congested.", "class")
+	linkReceivedDesc      = linkDesc("atoll_link_received_packets_total", "Media and feedback packets received from the peer.")
+	linkReceivedBytesDesc = linkDesc("atoll_link_received_bytes_total", "Bytes of media and feedback received from the peer.")
+
+	linkRepairingDesc   = linkDesc("atoll_link_repairing", "1 while media to the peer has loss repair and rate control.")
+	linkEstimateDesc    = linkDesc("atoll_link_estimate_bytes_per_second", "Bandwidth estimate of the path to the peer, 0 while it has shown no limit.")
+	linkMediaLossDesc   = linkDesc("atoll_link_media_loss_ratio", "Fraction of the media packets to the peer that were lost in about the last 10 s, before and after repair.", "repair")
+	linkRepairBytesDesc = linkDesc("atoll_link_repair_bytes_total", "Bytes of retransmissions and parity sent to the peer.")
+	linkShedLayersDesc  = linkDesc("atoll_link_shed_layers", "Video layers that the peer subscribes to and the link has no capacity for.")
+	linkShedSourcesDesc = linkDesc("atoll_link_shed_sources", "Sources that are not sent at all because the link lacks capacity.")
+	linkShedRateDesc    = linkDesc("atoll_link_shed_bytes_per_second", "Rate of the layers and sources that are shed.")
+	linkShedEventsDesc  = linkDesc("atoll_link_shed_events_total", "Times that a layer or a source was shed.")
+
+	framesSentDesc     = linkDesc("atoll_link_sent_frames_total", "Control frames sent to the peer.")
+	framesReceivedDesc = linkDesc("atoll_link_received_frames_total", "Control frames received from the peer.")
+	framesUnknownDesc  = linkDesc("atoll_link_unknown_frames_total", "Control frames of a newer protocol version that were skipped.")
+	framesRejectedDesc = linkDesc("atoll_link_rejected_frames_total", "Control frames rejected for a protocol violation.")
+)
+
+func desc(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(name, help, labels, nil)
+}
+
+func linkDesc(name, help string, labels ...string) *prometheus.Desc {
+	return desc(name, help, append([]string{"peer", "region"}, labels...)...)
+}
+
+var classLabels = [link.Classes]string{link.Audio: "audio", link.Speaker: "speaker", link.Video: "video", link.Discardable: "discardable"}
+
+// collector describes no metric in advance, because its series depend on the peers.
+type collector func(sink)
+
+func (collector) Describe(chan<- *prometheus.Desc) {}
+
+func (c collector) Collect(out chan<- prometheus.Metric) { c(out) }
+
+type sink chan<- prometheus.Metric
+
+func (out sink) gauge(d *prometheus.Desc, value float64, labels ...string) {
+	out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+}
+
+func (out sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
+	out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
+}
+
+func registerCluster(r registry, s Sources) {
+	if s.Mesh != nil {
+		r.MustRegister(collector(func(out sink) { collectCluster(out, s.Mesh) }))
+	}
+}
+
+func collectCluster(out sink, mesh Mesh) {
+	states, draining := map[member.State]int{}, 0
+	for _, m := range mesh.Members() {
+		states[m.State]++
+		if m.State == member.Alive && m.Drain {
+			draining++
+		}
+	}
+	for _, state := range []member.State{member.Alive, member.Left, member.Dead, member.Apart} {
+		out.gauge(membersDesc, float64(states[state]), state.String())
+	}
+	out.gauge(drainingDesc, float64(draining))
+
+	unknown := mesh.Strangers()
+	out.counter(unknownSenderDesc, unknown.Datagrams, "foreign")
+	out.counter(unknownSenderDesc, unknown.Heartbeats, "unknown")
+	out.counter(handshakesDesc, unknown.Handshakes)
+
+	subscribed, served := mesh.Subscriptions()
+	out.gauge(subscribedDesc, float64(subscribed))
+	out.gauge(servedDesc, float64(served))
+}
+
+func registerLinks(r registry, s Sources) {
+	if s.Mesh != nil {
+		r.MustRegister(collector(func(out sink) { collectLinks(out, s.Mesh) }))
+	}
+}
+
+func collectLinks(out sink, mesh Mesh) {
+	regions := map[identity.Name]string{}
+	for _, m := range mesh.Members() {
+		regions[m.Name] = m.Region
+	}
+	for _, l := range mesh.Links() {
+		peer, region := string(l.Name), regions[l.Name]
+		out.gauge(linkUpDesc, float64(boolToInt(l.Alive)), peer, region)
+		out.counter(linkOutagesDesc, l.Outages, peer, region)
+		out.gauge(linkConnectedDesc, float64(boolToInt(l.Control)), peer, region)
+		out.gauge(linkRTTDesc, l.RTT.Seconds(), peer, region)
+		out.gauge(linkLossDesc, l.Loss, peer, region)
+		for class, name := range classLabels {
+			out.counter(linkSentDesc, l.Sent[class].Packets, peer, region, name)
+			out.counter(linkSentBytesDesc, l.Sent[class].Bytes, peer, region, name)
+			out.counter(linkDroppedDesc, l.Dropped[class].Packets, peer, region, name)
+		}
+		out.counter(linkReceivedDesc, l.Received.Packets, peer, region)
+		out.counter(linkReceivedBytesDesc, l.Received.Bytes, peer, region)
+		out.gauge(linkRepairingDesc, float64(boolToInt(l.Carrier.Repairing)), peer, region)
+		out.gauge(linkEstimateDesc, float64(l.Carrier.Estimate)/8, peer, region)
+		out.gauge(linkMediaLossDesc, l.Carrier.BeforeRepair, peer, region, "before")
+		out.gauge(linkMediaLossDesc, l.Carrier.AfterRepair, peer, region, "after")
+		out.counter(linkRepairBytesDesc, l.Repair.Bytes, peer, region)
+		shed := mesh.Shed(l.Name)
+		out.gauge(linkShedLayersDesc, float64(shed.Layers), peer, region)
+		out.gauge(linkShedSourcesDesc, float64(shed.Sources), peer, region)
+		out.gauge(linkShedRateDesc, float64(shed.Bitrate)/8, peer, region)
+		out.counter(linkShedEventsDesc, shed.Total, peer, region)
+		out.counter(framesSentDesc, l.FramesOut.Packets, peer, region)
+		out.counter(framesReceivedDesc, l.FramesIn.Packets, peer, region)
+		out.counter(framesUnknownDesc, l.Unknown, peer, region)
+		out.counter(framesRejectedDesc, l.Misbehaved, peer, region)
+	}
+}
+
+func registerFailover(r registry, s Sources) {
+	if s.Resume == nil {
+		return
+	}
+	r.gauge("atoll_resume_records", "Session records that this node keeps for peers.", func() int { return s.Resume().Records })
+	r.gauge("atoll_resume_records_bytes", "Size of the session records that this node keeps for peers.", func() int { return s.Resume().RecordBytes })
+	r.gauge("atoll_resume_channels", "Bridge channels proxied between this node and a peer.", func() int { return s.Resume().Channels })
+	r.counter("atoll_resume_searches_total", "Searches for a client's session at peers.", func() uint64 { return s.Resume().Searches })
+	r.counter("atoll_resume_found_total", "Searches at peers that found the session.", func() uint64 { return s.Resume().Found })
+	r.counter("atoll_resume_given_total", "Sessions handed over to the peer to which their client reconnected.", func() uint64 { return s.Resume().Given })
+	r.counter("atoll_resume_revived_total", "Participants of dead nodes that were restored at this node.", func() uint64 { return s.Resume().Revived })
+	r.counter("atoll_resume_refused_total", "Requests for a session that had a wrong token.", func() uint64 { return s.Resume().Refused })
+	r.counter("atoll_resume_full_total", "Session records rejected because this node was at its limit.", func() uint64 { return s.Resume().Full })
+}

@@ -1,0 +1,170 @@
+// Package metrics defines all Prometheus metrics of a node. The parts of the node keep their own counters and know nothing of Prometheus; each
+// scrape reads them through [Sources], so nothing is counted twice.
+//
+// deploy/metrics.md is generated from these definitions:
+//
+//	go test ./node/admin/metrics -run TestReference -update
+package metrics
+
+import (
+	"crypto/tls"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/atoll-mesh/atoll/geo/dns"
+	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/handover/resume"
+	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
+	"github.com/atoll-mesh/atoll/node/webhook"
+	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/signaling/stream"
+	"github.com/atoll-mesh/atoll/turn"
+)
+
+// Rooms are the conferences of this node.
+type Rooms interface {
+	Counts() conference.Counts
+	WithoutMedia() int
+	Packets() conference.Packets
+	Failures() conference.Failures
+	Refused() uint64
+	Panics() uint64
+}
+
+// Listeners are the node's HTTP listeners.
+type Listeners interface {
+	Names() []listeners.Name
+	Rejected() uint64
+	ConnsWithoutRequest(listeners.Name) uint64
+}
+
+// Relay is the node's TURN server, which also terminates TLS on the HTTPS port.
+type Relay interface {
+	Stats() turn.Stats
+	FailedHandshakes() uint64
+}
+
+// Sources supply the values of the metrics.
+type Sources struct {
+	Node, Region, Version string
+
+	Rooms         Rooms
+	Latencies     Latencies
+	Listeners     Listeners
+	Edge          func() edge.Stats
+	Streams       func() stream.Stats
+	Channels      func() bridge.Stats
+	LoginRefusals func(rights.Reason) uint64
+	Draining      func() bool
+	Settings      func() *settings.Status
+	Viewers       func() int
+	Audiences     *audience.Counters
+	// Certificate returns the certificate of the HTTPS listener, or nil without one.
+	Certificate func() *tls.Certificate
+
+	// Each of the following is nil when the node lacks that part.
+	Mesh     Mesh
+	Resume   func() resume.Stats
+	Relay    Relay
+	DNS      func() dns.Stats
+	Webhooks func() webhook.Stats
+
+	Recordings  func() archive.Stats
+	CanRecord   func() bool // set with Recordings
+	LiveStreams func() int
+	// HasWebhooks and HasRecordings, if set, say at each scrape whether the feature is on.
+	HasWebhooks, HasRecordings func() bool
+	// TCPSessions counts the clients of --xmpp.
+	TCPSessions func() int
+}
+
+// group is a set of related metrics, and a section of the reference.
+type group struct {
+	title    string
+	note     string // when the metrics exist, and what their labels mean
+	register func(registry, Sources)
+}
+
+var groups = []group{
+	{"Node", "", registerNode},
+	{"Settings", "See [Cluster settings](cluster-settings.md).", registerSettings},
+	{"Rooms and participants", "", registerRooms},
+	{"Media", "`direction` is seen from the node.", registerMedia},
+	{"Broadcasts", "", registerBroadcasts},
+	{"Signalling", "", registerSignalling},
+	{"Login", "The counters stay at 0 without a `login` section. [Login](login.md) explains the reasons.", registerLogin},
+	{"Certificate", "Only with an HTTPS listener.", registerCertificate},
+	{"Cluster", "Not with `--mesh off`.", registerCluster},
+	{"Links", "One series per peer, from when it joins until it is no longer a member. `peer` and `region` are the peer's name and region.", registerLinks},
+	{"Failover", "Not with `--mesh off`.", registerFailover},
+	{"TURN", "Not with `--turn off`.", registerTURN},
+	{"DNS", "Only with `--dns`.", registerDNS},
+	{"Webhooks", "Only with `--webhook-url`.", registerWebhooks},
+	{"Recordings", "Only with `--recordings`, and `atoll_live_streams` only with `--ffmpeg`. A part is what one node records without a break.", registerRecordings},
+}
+
+// NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.
+func NewRegistry(s Sources) prometheus.Gatherer {
+	r := registry{prometheus.NewRegistry()}
+	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	for _, g := range groups {
+		g.register(r, s)
+	}
+	return r.Registry
+}
+
+// registry registers metrics whose values are read at each scrape.
+type registry struct{ *prometheus.Registry }
+
+// while returns a registry whose metrics are left out of a scrape unless on is nil or true.
+func (r registry) while(on func() bool) registry {
+	if on == nil {
+		return r
+	}
+	inner := prometheus.NewRegistry()
+	r.MustRegister(optional{inner, on})
+	return registry{inner}
+}
+
+type optional struct {
+	prometheus.Collector
+
+	on func() bool
+}
+
+func (o optional) Collect(metrics chan<- prometheus.Metric) {
+	if o.on() {
+		o.Collector.Collect(metrics)
+	}
+}
+
+func (r registry) gauge(name, help string, read func() int) {
+	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(read()) }))
+}
+
+func (r registry) counter(name, help string, read func() uint64) {
+	r.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 { return float64(read()) }))
+}
+
+// series maps the values of a label to the functions that read their counters.
+type series map[string]func() uint64
+
+func (r registry) counterVec(name, help, label string, all series) {
+	for value, read := range all {
+		opts := prometheus.CounterOpts{Name: name, Help: help, ConstLabels: prometheus.Labels{label: value}}
+		r.MustRegister(prometheus.NewCounterFunc(opts, func() float64 { return float64(read()) }))
+	}
+}
+
+func boolToInt(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}

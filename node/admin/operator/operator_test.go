@@ -1,0 +1,204 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
+)
+
+// fakeNode is one node's rooms and its view of the cluster.
+type fakeNode struct {
+	name    identity.Name
+	all     *[]*fakeNode
+	old     bool
+	hangs   bool
+	shares  map[string]conference.Share
+	verdict func(conference.Intervention) conference.Verdict
+}
+
+func newCluster(names ...identity.Name) []*fakeNode {
+	var all []*fakeNode
+	for _, name := range names {
+		all = append(all, &fakeNode{name: name, all: &all, shares: map[string]conference.Share{}})
+	}
+	return all
+}
+
+func (n *fakeNode) service() *Service {
+	return &Service{Self: n.name, Domain: "example.org", Rooms: n, Cluster: n, Log: slog.New(slog.DiscardHandler)}
+}
+
+func (n *fakeNode) Names() []string         { return slices.Sorted(maps.Keys(n.shares)) }
+func (n *fakeNode) Policy() *binding.Policy { return nil }
+
+func (n *fakeNode) Shares(_ context.Context, jids []string) (shares []conference.Share, complete bool) {
+	for _, jid := range jids {
+		shares = append(shares, n.shares[jid])
+	}
+	return shares, true
+}
+
+func (n *fakeNode) Intervene(_ context.Context, i conference.Intervention) (conference.Verdict, error) {
+	if n.verdict == nil {
+		return conference.Verdict{Outcome: conference.NoMeeting}, nil
+	}
+	return n.verdict(i), nil
+}
+
+func (n *fakeNode) Members() (members []member.Member) {
+	for _, other := range *n.all {
+		members = append(members, member.Member{Name: other.name, Self: other == n, State: member.Alive, Meta: member.Meta{RPC: other.name == "c"}})
+	}
+	return members
+}
+
+func (n *fakeNode) Ask(ctx context.Context, m member.Member, task []byte) ([]byte, error) {
+	peer := (*n.all)[slices.IndexFunc(*n.all, func(other *fakeNode) bool { return other.name == m.Name })]
+	switch {
+	case peer.old:
+		return []byte(`{"results":[]}`), nil // it takes every unknown task for the doctor's
+	case peer.hangs:
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	response, _ := peer.service().Handle(ctx, task)
+	if !m.RPC && len(response) > 16<<10-256 {
+		return nil, errors.New("too long for the gossip port")
+	}
+	return response, nil
+}
+
+func TestPagesListThousandsOfRoomsOnceAndWhole(t *testing.T) {
+	const rooms = 6000
+	nodes, want := newCluster("a", "b", "c"), map[string]int{}
+	for i := range rooms {
+		name := fmt.Sprintf("room%d@conference.example.org", i)
+		// Node b has large shares, so its pages end long before those of the others.
+		for k, size := range []int{i % 2, 1 + i%40, i % 3} {
+			share := conference.Share{Room: name}
+			for range size {
+				want[name]++
+				share.Others = append(share.Others, fmt.Sprintf("%08x", want[name]))
+			}
+			if size > 0 {
+				nodes[k].shares[name] = share
+			}
+		}
+	}
+	for _, limit := range []int{1000, 300} {
+		got := map[string]int{}
+		for after, more := "", true; more; more = after != "" {
+			list := nodes[0].service().List(t.Context(), after, limit)
+			if !list.Complete || len(list.Rooms) > limit {
+				t.Fatalf("%d rooms from %v", len(list.Rooms), list.Nodes)
+			}
+			for _, r := range list.Rooms {
+				if got[r.Name] != 0 {
+					t.Fatalf("%s is listed twice", r.Name)
+				}
+				got[r.Name] = len(r.Participants)
+			}
+			after = list.Next
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("limit %d: %d rooms of %d, or other participants", limit, len(got), rooms)
+		}
+	}
+}
+
+func TestSilentNodesAreNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := newCluster("a", "b", "c")
+		nodes[1].old, nodes[2].hangs = true, true
+		if list := nodes[0].service().List(t.Context(), "", 10); list.Complete || fmt.Sprint(list.Nodes) != "[{a ok 0} {b unsupported 0} {c failed 0}]" {
+			t.Errorf("%+v", list)
+		}
+		_, err := nodes[0].service().Intervene(t.Context(), "demo", "", "")
+		if r, _ := errors.AsType[admin.Refusal](err); r.Status != http.StatusServiceUnavailable || !strings.Contains(r.Text, "b (unsupported), c (failed)") {
+			t.Errorf("%+v", r)
+		}
+	})
+}
+
+func TestSequencerOfAnOlderReleaseIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := newCluster("a", "b", "c")
+		nodes[1].verdict = func(i conference.Intervention) conference.Verdict {
+			if i.Replace == "c" {
+				return conference.Verdict{Outcome: conference.Applied, Removed: 2}
+			}
+			return conference.Verdict{Outcome: conference.NotSequencer, Sequencer: "c"}
+		}
+		for _, old := range []bool{false, true} {
+			nodes[2].old = old
+			if removal, err := nodes[0].service().Intervene(t.Context(), "demo", "", ""); (err == nil) != old {
+				t.Errorf("older release %v: %+v, %v", old, removal, err)
+			}
+		}
+	})
+}
+
+func TestRoomNames(t *testing.T) {
+	for text, want := range map[string]string{
+		" Demo ":                               "demo",
+		"/Team/Stand Up/":                      "[team]stand%20up",
+		"a.b/c":                                "[a_b]c",
+		"[team]standup":                        "[team]standup",
+		"Bücher":                               "b%c3%bccher",
+		"b%c3%bccher@conference.example.org":   "b%c3%bccher",
+		"bücher@conference.example.org":        "bücher b%c3%bccher",
+		"stand up@conference.example.org":      "stand%20up",
+		"[team]standup@conference.example.org": "[team]standup",
+		"standup@conference.team.example.org":  "[team]standup",
+		"standup@MUC.example.org":              "standup",
+		"":                                     "",
+		"Q&A (1)":                              "q%26a%20(1) q%26a%201 qa%201",
+		"?":                                    "",
+		"demo@0123abcd.breakout.example.org":   "",
+		"0123abcd.demo@breakout.example.org":   "",
+		"a/b/c":                                "",
+		"demo@example.com":                     "",
+		"demo@conference.example.org/0123abcd": "",
+		"@conference.example.org":              "",
+		strings.Repeat("x", 2000):              "",
+	} {
+		jids, err := resolve("example.org", text)
+		if got := strings.ReplaceAll(strings.Join(jids, " "), "@conference.example.org", ""); got != want || (err == nil) != (want != "") {
+			t.Errorf("%.50q: got %.50q, %v; want %q", text, got, err, want)
+		}
+	}
+}
+
+func TestMalformedTasksDoNothing(t *testing.T) {
+	n := newCluster("a")[0]
+	n.verdict = func(i conference.Intervention) (v conference.Verdict) {
+		t.Errorf("applied %+v", i)
+		return v
+	}
+	for _, task := range []string{``, `null`, `[]`, `{"list_rooms":1}`, `{"intervene":{"participant":"focus"}}`, `{"intervene":{"reason":"\u0000"}}`} {
+		n.service().Handle(t.Context(), []byte(task))
+	}
+}
+
+func TestListSaysWhichRoomsAreEncrypted(t *testing.T) {
+	nodes := newCluster("a", "b")
+	nodes[0].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000001"}, Encrypted: true}
+	nodes[1].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000002"}} // as an older node says it
+	nodes[1].shares["open"] = conference.Share{Room: "open", Others: []string{"00000003"}}
+	if rooms := nodes[1].service().List(t.Context(), "", 10).Rooms; len(rooms) != 2 || rooms[0].Encrypted || !rooms[1].Encrypted {
+		t.Errorf("the rooms are %+v", rooms)
+	}
+}

@@ -1,0 +1,90 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/record/archive"
+)
+
+// Recordings implements [admin.Archive].
+type Recordings struct {
+	Domain  string
+	Archive *archive.Archive
+}
+
+// List takes the room in the spellings of [Service.Intervene].
+func (s Recordings) List(ctx context.Context, room string) (list admin.Recordings, err error) {
+	var jids []string
+	if room != "" {
+		if jids, err = resolve(s.Domain, room); err != nil {
+			return list, admin.Refusal{Status: http.StatusBadRequest, Text: err.Error()}
+		}
+	}
+	all, err := s.Archive.List(ctx)
+	list = admin.Recordings{Complete: all.Withheld+len(all.Absent) == 0, Withheld: all.Withheld, Unreachable: absentNames(all.Absent)}
+	for _, e := range all.Recordings {
+		if room == "" || slices.Contains(jids, e.JID) {
+			list.Recordings = append(list.Recordings, admin.Recording{
+				ID: e.ID, Room: e.JID, State: string(e.State), Started: e.Started.UTC().Truncate(time.Millisecond),
+				Seconds: e.Duration.Truncate(time.Millisecond).Seconds(), Bytes: e.Bytes, Node: string(e.Node),
+			})
+		}
+	}
+	return list, err
+}
+
+// ServeFile serves a file of a recording by its name in the public routes.
+func (s Recordings) ServeFile(w http.ResponseWriter, r *http.Request, id, name string) {
+	s.Archive.ServeFile(w, r, id, name)
+}
+
+// Link signs a link only for a recording that exists, so that a mistyped ID shows here and not at the recipient.
+func (s Recordings) Link(ctx context.Context, id string) (link admin.RecordingLink, err error) {
+	all, err := s.Archive.List(ctx)
+	switch {
+	case err != nil:
+		return link, err
+	case slices.ContainsFunc(all.Recordings, func(e archive.Entry) bool { return e.ID == id }):
+		signed := s.Archive.Link(time.Now(), id)
+		return admin.RecordingLink{URL: signed.URL, Token: signed.Token, Expires: signed.Expires}, nil
+	case len(all.Absent) > 0:
+		return link, notAmongAnswers(all.Absent)
+	case all.Withheld > 0:
+		return link, admin.Refusal{Status: http.StatusNotFound, Text: archive.ErrNotFound.Error() + ", unless its room is bound to regions that this node is not in"}
+	}
+	return link, admin.Refusal{Status: http.StatusNotFound, Text: archive.ErrNotFound.Error()}
+}
+
+// Delete deletes a recording at all nodes that answer.
+func (s Recordings) Delete(ctx context.Context, id string) (admin.RecordingDeletion, error) {
+	deletion, err := s.Archive.Delete(ctx, id)
+	switch {
+	case errors.Is(err, archive.ErrNotFound):
+		err = admin.Refusal{Status: http.StatusNotFound, Text: err.Error()}
+	case errors.Is(err, archive.ErrRecording):
+		err = admin.Refusal{Status: http.StatusConflict, Text: err.Error()}
+	case err == nil && !deletion.Found:
+		err = notAmongAnswers(deletion.Absent)
+	}
+	return admin.RecordingDeletion{ID: id, Unreachable: absentNames(deletion.Absent)}, err
+}
+
+func notAmongAnswers(absent []archive.Absentee) error {
+	return admin.Refusal{
+		Status: http.StatusServiceUnavailable, Text: "no node that answers has the recording; no answer from " + strings.Join(absentNames(absent), ", "),
+	}
+}
+
+func absentNames(absent []archive.Absentee) (names []string) {
+	for _, a := range absent {
+		names = append(names, string(a.Node))
+	}
+	slices.Sort(names)
+	return names
+}

@@ -1,0 +1,93 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+)
+
+// Archive reaches the recordings of the whole cluster.
+type Archive interface {
+	// List returns the recordings of a room, or all if room is empty.
+	List(ctx context.Context, room string) (Recordings, error)
+	ServeFile(w http.ResponseWriter, r *http.Request, id, name string)
+	Link(ctx context.Context, id string) (RecordingLink, error)
+	Delete(ctx context.Context, id string) (RecordingDeletion, error)
+}
+
+// Recordings is the response of /api/v1/recordings.
+type Recordings struct {
+	Recordings  []Recording `json:"recordings"`  // newest first
+	Complete    bool        `json:"complete"`    // nothing is withheld, and every node has answered
+	Withheld    int         `json:"withheld"`    // recordings of rooms that are bound to regions without the responding node
+	Unreachable []string    `json:"unreachable"` // nodes that, or whose store, did not answer
+}
+
+// Recording describes one recording.
+type Recording struct {
+	ID      string    `json:"id"`
+	Room    string    `json:"room"`  // bare JID
+	State   string    `json:"state"` // recording, storing or ready
+	Started time.Time `json:"started"`
+	Seconds float64   `json:"seconds"`
+	Bytes   int64     `json:"bytes"`
+	Node    string    `json:"node"` // that wrote the file
+}
+
+// RecordingLink is the response of /api/v1/recordings/{id}/link.
+type RecordingLink struct {
+	URL     string    `json:"url"`   // of the player page
+	Token   string    `json:"token"` // for the public routes
+	Expires time.Time `json:"expires"`
+}
+
+// RecordingDeletion is the response to DELETE /api/v1/recordings/{id}.
+type RecordingDeletion struct {
+	ID          string   `json:"id"`
+	Unreachable []string `json:"unreachable"` // nodes that may still have a copy
+}
+
+// CheckRecordingID returns an error unless id has the form of a recording's ID.
+func CheckRecordingID(id string) error {
+	if !catalog.ValidID(id) {
+		return errors.New("want the ID of a recording, such as 20260304T100000Z-3fa94c01be27")
+	}
+	return nil
+}
+
+func (cfg Config) handleRecordings(mux *http.ServeMux) {
+	mux.HandleFunc("GET /api/v1/recordings", func(w http.ResponseWriter, r *http.Request) {
+		// An empty variable in a script that deletes what it lists must not select every room.
+		if query := r.URL.Query(); query.Has("room") && query.Get("room") == "" {
+			http.Error(w, "room: want a name, or no such parameter", http.StatusBadRequest)
+			return
+		}
+		list, err := cfg.Archive.List(r.Context(), r.URL.Query().Get("room"))
+		list.Recordings, list.Unreachable = nonNil(list.Recordings), nonNil(list.Unreachable)
+		respond(w, r, list, err)
+	})
+	withID := func(pattern string, serve func(w http.ResponseWriter, r *http.Request, id string)) {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			if err := CheckRecordingID(r.PathValue("id")); err != nil {
+				http.Error(w, err.Error(), http.StatusBadRequest)
+				return
+			}
+			serve(w, r, r.PathValue("id"))
+		})
+	}
+	withID("GET /api/v1/recordings/{id}/{file}", func(w http.ResponseWriter, r *http.Request, id string) {
+		cfg.Archive.ServeFile(w, r, id, r.PathValue("file"))
+	})
+	withID("POST /api/v1/recordings/{id}/link", func(w http.ResponseWriter, r *http.Request, id string) {
+		link, err := cfg.Archive.Link(r.Context(), id)
+		respond(w, r, link, err)
+	})
+	withID("DELETE /api/v1/recordings/{id}", func(w http.ResponseWriter, r *http.Request, id string) {
+		deletion, err := cfg.Archive.Delete(r.Context(), id)
+		deletion.Unreachable = nonNil(deletion.Unreachable)
+		respond(w, r, deletion, err)
+	})
+}

@@ -1,0 +1,102 @@
+// Package whep admits viewers by the WebRTC-HTTP Egress Protocol (draft-ietf-wish-whep). It is a driver on pion/webrtc
+// between package rtc, which speaks HTTP, and package audience, which decides what is sent.
+//
+// The bearer token is the viewer key, the room's password, a login token, or a login token and one of the former with
+// "~" between them. A password may be percent-encoded. An offer is refused with
+//
+//	401  without the key of a locked room
+//	401  and scope="login" in the challenge: without a login where guests may not enter, or with an invalid one
+//	403  for a user whom the login rules or a ban keep out, and for an encrypted meeting
+//	409  and Retry-After while there is no broadcast; a room that does not exist gets the same answer
+//	422  for video in neither VP8 nor H.264 with packetization mode 1
+//	429  and Retry-After after too many wrong passwords
+//
+// The answer has Opus, and both video codecs if the offer has them, since the stage may change from one to the other.
+// There are no counter-offers. A session ends when its admission is revoked, and when the node has been drained.
+package whep
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+
+	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+// Rooms are the conferences of this node.
+type Rooms interface {
+	Watch(ctx context.Context, jid string, v conference.Viewer) (*conference.Admission, error)
+}
+
+// Login verifies tokens.
+type Login interface {
+	Identify(ctx context.Context, token string) (person string, err error)
+}
+
+// Service accepts the sessions of an endpoint.
+type Service struct {
+	Rooms Rooms
+	Login Login
+	// Drained is closed when viewers should go to other nodes.
+	Drained <-chan struct{}
+}
+
+// Accept is an endpoint's [rtc.EndpointConfig].Accept.
+func (s Service) Accept(ctx context.Context, session *rtc.Session) error {
+	audio, video, err := selectMedia(session.Offer)
+	if err != nil {
+		return err
+	}
+	token, secret := splitBearer(session.Token)
+	person, err := s.Login.Identify(ctx, token)
+	if err != nil {
+		return askForLogin(ctx, "the login token is not valid")
+	}
+	admission, err := s.Rooms.Watch(ctx, session.Room, conference.Viewer{Person: person, Secret: secret, Network: session.Network()})
+	if err != nil {
+		return refusalOf(ctx, err, person)
+	}
+	p, err := newPlayer(session, audio, video)
+	if err != nil {
+		admission.Release()
+		return err
+	}
+	go p.serve(admission, s.Drained)
+	return nil
+}
+
+// withLogin matches a JWT, which session tokens are too, and what follows it.
+var withLogin = regexp.MustCompile(`^(eyJ[\w-]*\.[\w-]+\.[\w-]*)(?:~(.*))?$`)
+
+func splitBearer(bearer string) (token, secret string) {
+	secret = bearer
+	if m := withLogin.FindStringSubmatch(bearer); m != nil {
+		token, secret = m[1], m[2]
+	}
+	if decoded, err := url.PathUnescape(secret); err == nil {
+		secret = decoded
+	}
+	return token, secret
+}
+
+func refusalOf(ctx context.Context, err error, person string) error {
+	switch {
+	case errors.Is(err, conference.ErrViewerLogin) && person == "":
+		return askForLogin(ctx, "the broadcast needs a login")
+	case errors.Is(err, conference.ErrViewerLogin):
+		return rtc.Refuse(http.StatusForbidden, conference.ErrViewerLogin.Error())
+	case errors.Is(err, conference.ErrEncrypted):
+		return rtc.Refuse(http.StatusForbidden, conference.ErrEncrypted.Error())
+	case errors.Is(err, conference.ErrThrottled):
+		return rtc.Refuse(http.StatusTooManyRequests, conference.ErrThrottled.Error())
+	case errors.Is(err, module.ErrViewerKey):
+		return rtc.Refuse(http.StatusUnauthorized, module.ErrViewerKey.Error())
+	case errors.Is(err, module.ErrNoBroadcast):
+		return rtc.Refuse(http.StatusConflict, module.ErrNoBroadcast.Error())
+	}
+	return err
+}

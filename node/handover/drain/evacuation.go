@@ -1,0 +1,133 @@
+package drain
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/handover/plan"
+)
+
+// pollInterval is how often the remaining participants are listed.
+const pollInterval = 50 * time.Millisecond
+
+// participantID identifies a participant regardless of its state.
+type participantID struct {
+	room     string
+	endpoint room.EndpointID
+}
+
+// evacuation moves the participants of a draining node.
+type evacuation struct {
+	cfg      Config
+	moves    sync.WaitGroup
+	finished chan struct{} // signals that a move has ended
+
+	mu        sync.Mutex
+	result    admin.DrainResult
+	scheduler *plan.DrainScheduler[participantID]
+	failures  int // selects the target, so that the next attempt goes to another peer
+}
+
+func newEvacuation(cfg Config) *evacuation {
+	return &evacuation{cfg: cfg, scheduler: plan.NewDrainScheduler[participantID](), finished: make(chan struct{}, 1)}
+}
+
+// run returns when no participant is left and the old ICE sessions have had their grace period.
+func (e *evacuation) run(ctx context.Context) admin.DrainResult {
+	for {
+		e.moveAll(ctx)
+		e.cfg.Mover.WaitForDepartures(ctx)
+		e.cfg.Rooms.AwaitHandOff(ctx)
+		// A client whose WebSocket was already open may have joined meanwhile.
+		if ctx.Err() != nil || len(e.cfg.Cluster.ServingPeers()) == 0 || len(e.cfg.Rooms.Participants(ctx)) == 0 {
+			return e.result
+		}
+	}
+}
+
+func (e *evacuation) moveAll(ctx context.Context) {
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	for ctx.Err() == nil && len(e.cfg.Cluster.ServingPeers()) > 0 {
+		remaining := e.cfg.Rooms.Participants(ctx)
+		if len(remaining) == 0 {
+			break
+		}
+		if targets := e.cfg.Cluster.HandoverTargets(); len(targets) > 0 {
+			e.startMoves(ctx, remaining, targets)
+		}
+		select {
+		case <-ticker.C:
+		case <-e.finished:
+		case <-ctx.Done():
+		}
+	}
+	e.moves.Wait()
+}
+
+// startMoves starts the moves that the scheduler releases.
+func (e *evacuation) startMoves(ctx context.Context, remaining []conference.ParticipantStatus, targets []identity.Name) {
+	methods := make(map[participantID]plan.Method, len(remaining))
+	movable := make([]plan.Participant[participantID], 0, len(remaining))
+	allowedByRoom := make(map[string][]identity.Name)
+	for _, p := range remaining {
+		if p.Immovable {
+			continue
+		}
+		if _, known := allowedByRoom[p.Room]; !known {
+			allowedByRoom[p.Room] = e.cfg.Cluster.Policy().Area(p.Room).Filter(targets)
+		}
+		if len(allowedByRoom[p.Room]) == 0 {
+			continue // the participant stays until the deadline, or until a node comes up in the room's regions
+		}
+		id := participantID{p.Room, p.Endpoint}
+		methods[id] = e.method(p)
+		movable = append(movable, plan.Participant[participantID]{ID: id, Room: p.Room, HasMedia: p.Media, Disconnected: p.Suspended})
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, id := range e.scheduler.Next(time.Now(), movable) {
+		allowed := allowedByRoom[id.room]
+		target := allowed[e.failures%len(allowed)]
+		e.moves.Go(func() { e.move(ctx, id, target, methods[id]) })
+	}
+}
+
+func (e *evacuation) method(p conference.ParticipantStatus) plan.Method {
+	switch {
+	case p.Suspended: // no offer can reach the client
+		return plan.NoMedia
+	case e.cfg.PinSessions:
+		return plan.Reinvite
+	}
+	return plan.ICERestart
+}
+
+func (e *evacuation) move(ctx context.Context, id participantID, target identity.Name, method plan.Method) {
+	outcome, err := e.cfg.Mover.Move(ctx, id.room, id.endpoint, target, method)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.scheduler.Finish(time.Now(), id, outcome)
+	switch outcome {
+	case plan.Moved:
+		e.result.Moved++
+	case plan.Reinvited:
+		e.result.Invited++
+	case plan.MovedWithoutMedia:
+		e.result.Without++
+	default:
+		e.failures++
+	}
+	if err != nil {
+		e.cfg.Log.Warn("cannot move a participant", "participant", id.endpoint, "to", string(target), "error", err)
+	}
+	select {
+	case e.finished <- struct{}{}:
+	default:
+	}
+}

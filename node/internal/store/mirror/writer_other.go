@@ -1,5 +1,0 @@
-//go:build !linux
-
-package mirror
-
-func openForWriting(string) bool { return false }

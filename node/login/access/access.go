@@ -1,0 +1,125 @@
+// Package access runs login at a node. It applies changed login settings, keeps the accounts in step with the cluster, and
+// answers the HTTP conference request, by which a client learns in advance whether it may join. node/login makes the decisions.
+package access
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/login/openid"
+	"github.com/atoll-mesh/atoll/node/web"
+)
+
+// Config connects a [Service] to its node.
+type Config struct {
+	Name     identity.Name
+	Login    *login.Service
+	Settings config.Login
+	Records  *accountsync.Records
+	Folder   accountsync.Folder
+	Store    accountsync.Store
+	Cluster  accountsync.Cluster
+	// OnAccountsChange is called when changed accounts have taken effect.
+	OnAccountsChange func()
+	Log              *slog.Logger
+}
+
+// FileWatcher calls reload when one of the files changes.
+type FileWatcher interface {
+	AddFunc(reload func(), paths func() []string)
+}
+
+// Service keeps a login service up to date. It is safe for concurrent use.
+type Service struct {
+	cfg      Config
+	login    *login.Service
+	accounts *accountsync.Mirror
+}
+
+// Open restores the cluster's accounts as the node last knew them, and applies the settings. If it knew any accounts, a broken accounts file does
+// not prevent the start.
+func Open(cfg Config) (*Service, error) {
+	s := &Service{cfg: cfg, login: cfg.Login}
+	var err error
+	s.accounts, err = accountsync.Open(accountsync.Config{
+		Self: cfg.Name, Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder, Store: cfg.Store, Cluster: cfg.Cluster,
+		Apply: s.applyAccounts, Log: cfg.Log,
+	})
+	if err == nil && s.accounts.HasAccounts() {
+		s.login.ExpectAccounts()
+	}
+	return s, errors.Join(err, s.login.Set(cfg.Settings))
+}
+
+// Accounts returns the mirror that replicates the accounts.
+func (s *Service) Accounts() *accountsync.Mirror { return s.accounts }
+
+// WatchAccounts puts the merged accounts into effect, and again whenever the file changes. Call it before the first client is served.
+func (s *Service) WatchAccounts(files FileWatcher) {
+	files.AddFunc(s.accounts.Reload, func() []string { return []string{s.login.Accounts()} })
+	s.accounts.Reload()
+}
+
+func (s *Service) applyAccounts(text string) {
+	changed, err := s.login.SetAccounts(text)
+	if err != nil {
+		s.cfg.Log.Warn("the accounts stay as they were", "error", err)
+	}
+	if changed {
+		s.cfg.OnAccountsChange()
+		s.cfg.Log.Info("changed accounts are in effect")
+	}
+}
+
+// Set replaces the login settings. After an error the previous ones stay in effect.
+func (s *Service) Set(settings config.Login) error {
+	previousAccounts := s.login.Accounts()
+	if previousAccounts == "" && s.accounts.HasAccounts() {
+		s.login.ExpectAccounts()
+	}
+	if err := s.login.Set(settings); err != nil {
+		return err
+	}
+	for _, warning := range settings.Warnings {
+		s.cfg.Log.Warn("configuration", "warning", "login: "+warning)
+	}
+	if settings.Accounts != previousAccounts {
+		s.accounts.Reload()
+	}
+	return nil
+}
+
+// Methods returns the login methods that the page offers, or nil if login is off.
+func (s *Service) Methods() *web.Login {
+	if !s.login.Active() {
+		return nil
+	}
+	methods := &web.Login{Passwords: s.login.Passwords()}
+	for _, p := range s.login.Providers() {
+		methods.OpenID = append(methods.OpenID, web.OpenID{Name: p.Name, URL: openid.Root + p.Path})
+	}
+	return methods
+}
+
+// Facts returns the problems with the login settings and the results of probing the login servers, for the doctor.
+func (s *Service) Facts(ctx context.Context) (facts []doctor.LoginProbe) {
+	warn := func(kind, name, problem, remedy string) {
+		facts = append(facts, doctor.LoginProbe{Kind: kind, Server: name, Err: problem, Remedy: remedy, Inconclusive: true})
+	}
+	for _, warning := range s.login.Warnings() {
+		warn("section", "login", warning, "correct the settings; `atoll login test` shows what a user gets")
+	}
+	if err := s.accounts.FileError(); err != nil {
+		warn("accounts file", s.login.Accounts(), "changes to it are not in effect: "+err.Error(), "correct the file, or move it away to have the node write it again")
+	}
+	for _, p := range s.login.Probe(ctx) {
+		facts = append(facts, doctor.LoginProbe(p))
+	}
+	return facts
+}

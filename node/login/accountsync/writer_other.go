@@ -1,0 +1,5 @@
+//go:build !linux
+
+package accountsync
+
+func openForWriting(string) bool { return false }

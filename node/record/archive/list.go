@@ -1,0 +1,85 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
+)
+
+// State is how far a recording has come.
+type State string
+
+// The states of a recording.
+const (
+	Recording State = "recording"
+	Storing   State = "storing" // it has ended, and is not yet one file in a store
+	Ready     State = "ready"
+)
+
+// Entry describes a recording.
+type Entry struct {
+	ID string
+	// Room is the name as in URLs, such as team/standup. It is empty, like JID, at a node outside the room's regions.
+	Room, JID string
+	State     State
+	Started   time.Time
+	Duration  time.Duration
+	Bytes     int64         // of the video
+	Node      identity.Name // that wrote the file
+}
+
+// describe sums up the copies of one recording, of which there is at least one.
+func (a *Archive) describe(copies []reconcile.Copy) Entry {
+	best, whole, ok := reconcile.Best(copies)
+	if !ok {
+		best = slices.MaxFunc(copies, func(a, b reconcile.Copy) int { return cmp.Compare(a.Bytes, b.Bytes) })
+	}
+	e := Entry{ID: best.ID, State: Storing, Started: best.Started, Duration: best.Duration(), Bytes: best.Bytes, Node: identity.Name(best.Node)}
+	switch {
+	case slices.ContainsFunc(copies, func(c reconcile.Copy) bool { return c.State == reconcile.Writing }):
+		e.State = Recording
+		e.Started = slices.MinFunc(copies, func(a, b reconcile.Copy) int { return a.Started.Compare(b.Started) }).Started
+		e.Duration = max(0, time.Since(e.Started))
+	case whole && best.State == reconcile.Stored && !reconcile.Busy(copies):
+		e.State = Ready
+	}
+	if a.cfg.Cluster.Policy().Area(best.Room).Has(a.cfg.Self) {
+		local, _, _ := strings.Cut(best.Room, "@")
+		tenant, name := mapper.Split(local)
+		e.JID, e.Room = best.Room, strings.TrimPrefix(tenant+"/"+name, "/")
+	}
+	return e
+}
+
+// Listing is the recordings of the cluster.
+type Listing struct {
+	Recordings []Entry // newest first
+	Withheld   int     // recordings of rooms whose regions this node is not in
+	Absent     []Absentee
+}
+
+// List asks all nodes for their recordings. It fails only if ctx ends.
+func (a *Archive) List(ctx context.Context) (Listing, error) {
+	s := a.list(ctx, a.cfg.Cluster.Members())
+	listing := Listing{Absent: s.absent}
+	for id, copies := range s.byID() {
+		if e := a.describe(copies); e.JID == "" {
+			s.withheld[id] = nil
+		} else if delete(s.withheld, id); !s.deleted[id] {
+			listing.Recordings = append(listing.Recordings, e)
+		}
+	}
+	for id := range s.withheld {
+		if !s.deleted[id] {
+			listing.Withheld++
+		}
+	}
+	slices.SortFunc(listing.Recordings, func(a, b Entry) int { return cmp.Compare(b.ID, a.ID) })
+	return listing, ctx.Err()
+}

@@ -1,0 +1,255 @@
+package archive
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
+)
+
+const (
+	routePrefix = "/api/v1/recordings/"
+	// maxDownloads is for all links together. One recording may take half, so that one link cannot block the others.
+	maxDownloads = 512
+)
+
+// The files of a recording.
+const (
+	fileInfo     = "info.json"
+	fileWebM     = "video.webm"
+	fileMP4      = "video.mp4"
+	fileChapters = "speakers.vtt"
+	fileTimeline = "timeline.jsonl"
+)
+
+// ServeHTTP serves the public routes.
+func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == transfer.Path && r.Method == http.MethodPost {
+		a.endpoint.Serve(w, r, a.handleTransfer)
+		return
+	}
+	header := w.Header()
+	header.Set("Access-Control-Allow-Origin", "*") // the player follows a redirect to another node
+	header.Set("Access-Control-Expose-Headers", "Retry-After, Content-Range")
+	header.Set("Cache-Control", "no-store")
+	if r.Method == http.MethodOptions {
+		header.Set("Access-Control-Allow-Headers", "Range, If-Range, Cache-Control, Pragma")
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		header.Set("Allow", "GET, HEAD")
+		http.Error(w, "want GET", http.StatusMethodNotAllowed)
+		return
+	}
+	token, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, routePrefix), "/")
+	switch g, err := link.Verify(a.links(), time.Now(), token); {
+	case errors.Is(err, link.ErrExpired):
+		http.Error(w, err.Error(), http.StatusGone)
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusForbidden)
+	case !a.admit(g.ID):
+		retryLater(w, http.StatusServiceUnavailable, "too many downloads at this node")
+	default:
+		defer a.dismiss(g.ID)
+		a.serve(w, r, request{id: g.ID, name: name, token: token, holder: g.Holder, expires: g.Expires})
+	}
+}
+
+func (a *Archive) admit(id string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.downloads[""] >= maxDownloads || a.downloads[id] >= maxDownloads/2 {
+		return false
+	}
+	a.downloads[""]++
+	a.downloads[id]++
+	return true
+}
+
+func (a *Archive) dismiss(id string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.downloads[""]--
+	if a.downloads[id]--; a.downloads[id] == 0 {
+		delete(a.downloads, id)
+	}
+}
+
+// ServeFile serves a file of a recording to the operator, by its name in the public routes. A node outside the room's regions answers 421.
+func (a *Archive) ServeFile(w http.ResponseWriter, r *http.Request, id, name string) {
+	a.serve(w, r, request{id: id, name: name})
+}
+
+type request struct {
+	id, name string
+	token    string // empty for the operator
+	holder   string
+	expires  time.Time
+}
+
+func (a *Archive) serve(w http.ResponseWriter, r *http.Request, q request) {
+	header := w.Header()
+	header.Set("Cache-Control", "no-store")
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("X-Robots-Tag", "noindex")
+	if !catalog.ValidID(q.id) || !slices.Contains([]string{fileInfo, fileWebM, fileMP4, fileChapters, fileTimeline}, q.name) {
+		http.Error(w, "there is no such file", http.StatusNotFound)
+		return
+	}
+	// A copy may be replaced between finding and opening it.
+	err := a.respond(w, r, q)
+	if err != nil {
+		a.forget(q.id)
+		err = a.respond(w, r, q)
+	}
+	if err != nil {
+		a.cfg.Log.Debug("cannot serve a recording", "recording", q.id, "error", err)
+		retryLater(w, http.StatusServiceUnavailable, "the recording cannot be read at the moment")
+	}
+}
+
+func retryLater(w http.ResponseWriter, status int, text string) {
+	w.Header().Set("Retry-After", "2")
+	http.Error(w, text, status)
+}
+
+// respond has written nothing if it fails.
+func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) error {
+	s, err := a.locate(r.Context(), query{q.id, q.holder})
+	switch {
+	case err != nil:
+		return err
+	case s.revoked:
+		http.Error(w, "the link was revoked", http.StatusForbidden)
+		return nil
+	case s.deleted[q.id], len(s.copies)+len(s.withheld)+len(s.absent) == 0:
+		http.Error(w, ErrNotFound.Error(), http.StatusNotFound)
+		return nil
+	case len(s.copies)+len(s.withheld) == 0:
+		retryLater(w, http.StatusServiceUnavailable, "a node that may have the recording does not answer")
+		return nil
+	case len(s.copies) == 0:
+		a.redirect(w, r, q, s.inside)
+		return nil
+	}
+	if area := a.cfg.Cluster.Policy().Area(s.copies[0].Room); !area.Has(a.cfg.Self) {
+		a.redirect(w, r, q, a.namesIn(area))
+		return nil
+	}
+	e := a.describe(s.copies)
+	best, _, finished := reconcile.Best(s.copies)
+	f := file{name: attachmentName(e, q.name), tag: best.Tag}
+	switch {
+	case q.name == fileInfo:
+		a.serveInfo(w, q, e, s)
+		return nil
+	case e.State == Recording:
+		retryLater(w, http.StatusConflict, ErrRecording.Error())
+		return nil
+	case !finished:
+		retryLater(w, http.StatusServiceUnavailable, "the recording is being finished")
+		return nil
+	case q.name == fileMP4:
+		return a.serveMP4(w, r, f, s.copies, best.Record)
+	case q.name == fileChapters:
+		text, err := a.chapters(r.Context(), s.copies, best.Record)
+		if err != nil {
+			return err
+		}
+		f.contentType, f.size = catalog.Chapters.ContentType(), int64(len(text))
+		f.open = func(offset int64) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text[offset:])), nil }
+	default:
+		kind := catalog.Kind(path.Ext(q.name))
+		f.contentType, f.size = kind.ContentType(), best.Size(kind)
+		f.open = func(offset int64) (io.ReadCloser, error) {
+			return a.open(r.Context(), s.copies, best.Record, kind, offset)
+		}
+	}
+	return f.serve(w, r)
+}
+
+// chapters takes turns, because it holds a whole timeline in memory, whose length the participants decide.
+func (a *Archive) chapters(ctx context.Context, copies []reconcile.Copy, r catalog.Record) (text []byte, err error) {
+	err = a.timelines.do(ctx, func() error {
+		events, err := a.events(ctx, copies, r)
+		text = timeline.Chapters(events, r.Duration())
+		return err
+	})
+	return text, err
+}
+
+// playable reports whether one finished copy has all of the recording.
+func playable(s survey) bool {
+	_, whole, _ := reconcile.Best(s.copies)
+	return whole && !reconcile.Busy(s.copies)
+}
+
+func (a *Archive) serveInfo(w http.ResponseWriter, q request, e Entry, s survey) {
+	if playable(s) {
+		e.State = Ready
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(struct { // the client has gone
+		ID      string    `json:"id"`
+		Room    string    `json:"room"`
+		State   State     `json:"state"`
+		Started time.Time `json:"started"`
+		Seconds float64   `json:"seconds"`
+		Bytes   int64     `json:"bytes"`
+		Expires time.Time `json:"expires,omitzero"`
+		MP4     bool      `json:"mp4"`
+	}{e.ID, e.Room, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(), e.Bytes, q.expires, a.canExport()})
+}
+
+// redirect sends the client to a live node inside the room's regions, if possible to one that has a name.
+func (a *Archive) redirect(w http.ResponseWriter, r *http.Request, q request, inside []identity.Name) {
+	const refusal = "the room is bound to regions that this node is not in"
+	var named, unnamed string
+	for _, m := range a.membersNamed(inside...) {
+		switch {
+		case m.Self || m.State != member.Alive:
+			continue
+		case q.token == "":
+			http.Error(w, refusal+"; ask node "+string(m.Name), http.StatusMisdirectedRequest)
+			return
+		case r.URL.Scheme == "https" && m.HTTPS != 0:
+			unnamed = ipOrigin("https", m, m.HTTPS)
+		case r.URL.Scheme != "https" && m.HTTP != 0:
+			unnamed = ipOrigin("http", m, m.HTTP)
+		}
+		named = cmp.Or(named, a.origin(m))
+	}
+	origin := cmp.Or(named, unnamed)
+	if origin == "" {
+		retryLater(w, http.StatusServiceUnavailable, refusal+", and no node there can be reached")
+		return
+	}
+	target := url.URL{Path: routePrefix + q.token + "/" + q.name, RawQuery: r.URL.RawQuery}
+	http.Redirect(w, r, origin+target.String(), http.StatusTemporaryRedirect)
+}
+
+// attachmentName returns a file name of letters, digits, hyphens and an extension.
+func attachmentName(e Entry, file string) string {
+	room, _ := url.PathUnescape(e.Room) // empty if it is malformed
+	words := strings.FieldsFunc(room, func(c rune) bool { return !unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark) })
+	name := []rune(strings.Join(words, "-"))
+	return strings.TrimPrefix(string(name[:min(len(name), 48)])+e.Started.UTC().Format("-2006-01-02-1504"), "-") + path.Ext(file)
+}

@@ -1,0 +1,143 @@
+package spool
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
+	"github.com/atoll-mesh/atoll/node/record/webm"
+)
+
+// Finish makes a closed part playable, or removes it if it has nothing to play.
+func (s *Spool) Finish(r catalog.Record) error {
+	err := s.finish(&r)
+	if errors.Is(err, webm.ErrEmpty) {
+		return s.Remove(r)
+	}
+	if err != nil {
+		return fmt.Errorf("finish a recording: %w", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.copies[r.ID] {
+		if c.Tag == r.Tag {
+			c.Record, c.State = r, reconcile.Spooled
+		}
+	}
+	return nil
+}
+
+func (s *Spool) finish(r *catalog.Record) error {
+	video, err := os.OpenFile(s.path(r.ID, r.Tag, catalog.Video), os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return webm.ErrEmpty
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = video.Close() }()
+	stat, err := video.Stat()
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	scan := s.scans[video.Name()]
+	delete(s.scans, video.Name())
+	s.mu.Unlock()
+	info, err := scan.Finish(video, stat.Size())
+	if err != nil {
+		return err
+	}
+	intervals, err := webm.Coverage(io.NewSectionReader(video, 0, info.Size))
+	if err != nil {
+		return err
+	}
+	r.Started, r.Milliseconds, r.Bytes, r.Coverage = info.Start.UTC(), info.Duration.Milliseconds(), info.Size, nil
+	for _, i := range intervals {
+		r.Coverage = append(r.Coverage, catalog.Interval{From: i.From.UTC(), To: i.To.UTC()})
+	}
+	r.TimelineBytes, err = dropTornLine(s.path(r.ID, r.Tag, catalog.Timeline))
+	return errors.Join(err, video.Sync())
+}
+
+// dropTornLine truncates a file after its last newline, and returns its size.
+func dropTornLine(name string) (size int64, err error) {
+	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = file.Close() }()
+	if size, err = file.Seek(0, io.SeekEnd); err != nil {
+		return 0, err
+	}
+	for block, newline := make([]byte, 4096), -1; size > 0 && newline < 0; size += int64(newline + 1) {
+		tail := block[:min(size, int64(len(block)))]
+		size -= int64(len(tail))
+		if _, err := file.ReadAt(tail, size); err != nil {
+			return 0, err
+		}
+		newline = bytes.LastIndexByte(tail, '\n')
+	}
+	return size, errors.Join(file.Truncate(size), file.Sync())
+}
+
+// Input is a finished copy to be joined.
+type Input struct {
+	catalog.Record
+	Video  *io.SectionReader
+	Events []timeline.Event
+}
+
+// Join adds a finished copy that is made of the inputs, of which there is at least one.
+func (s *Spool) Join(inputs []Input) error {
+	c := s.newCopy(inputs[0].ID, inputs[0].Room, reconcile.Spooled)
+	c.Parts = nil
+	for _, in := range inputs {
+		c.Parts = append(c.Parts, in.Parts...)
+	}
+	slices.Sort(c.Parts)
+	c.Parts = slices.Compact(c.Parts)
+	err := s.join(c.Record, inputs)
+	if err == nil {
+		err = s.finish(&c.Record)
+	}
+	if err == nil {
+		err = s.save(*c)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("join the parts of a recording: %w", err), s.Remove(c.Record))
+	}
+	s.add(c)
+	return nil
+}
+
+func (s *Spool) join(r catalog.Record, inputs []Input) (err error) {
+	video, lines, err := s.create(r)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, video.Close(), lines.Close()) }()
+	videos, events := make([]*io.SectionReader, len(inputs)), make([][]timeline.Event, len(inputs))
+	for i, in := range inputs {
+		// webm.Join would skip a damaged input, which the result would then replace.
+		if _, err := webm.Coverage(in.Video); err != nil {
+			return fmt.Errorf("read part %s: %w", in.Tag, err)
+		}
+		videos[i], events[i] = in.Video, in.Events
+	}
+	_, spans, err := webm.Join(video, videos)
+	if err != nil {
+		return err
+	}
+	var text []byte
+	for _, e := range timeline.Join(events, spans) {
+		text = timeline.Append(text, e)
+	}
+	return appendTo(lines, text)
+}

@@ -1,0 +1,138 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/archive/spool"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
+)
+
+const maxTimelineBytes = 64 << 20
+
+func (a *Archive) take(step reconcile.Step, copies []reconcile.Copy) error {
+	c := step.Copy
+	switch {
+	case step.Action == reconcile.Join:
+		if err := a.joins.do(a.running, func() error { return a.join(a.running, step.Inputs, copies) }); err != nil && a.running.Err() == nil {
+			return joinError{err}
+		}
+		return nil
+	case step.Action == reconcile.Store:
+		c.Generation = step.Generation
+		if err := a.uploads.do(a.alive, func() error { return a.upload(a.alive, c.Record) }); err != nil {
+			return err
+		}
+		return a.release(c.Record)
+	case c.State == reconcile.Stored:
+		return a.store().Remove(a.alive, c.ID, c.Tag)
+	}
+	if i := slices.IndexFunc(copies, func(s reconcile.Copy) bool { return s.Tag == c.Tag && s.State == reconcile.Stored }); i >= 0 {
+		return a.release(copies[i].Record) // the upload had succeeded before a crash or a time-out
+	}
+	if err := a.spool.Remove(c.Record); err != nil {
+		return err
+	}
+	// An attempt to store this spare may have left files without a record.
+	ctx, cancel := context.WithTimeout(a.alive, lookupTimeout)
+	defer cancel()
+	_, _ = useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store().Abandon(ctx, c.ID, c.Tag) }) // else they go with the recording
+	return nil
+}
+
+func (a *Archive) upload(ctx context.Context, r catalog.Record) error {
+	video, err := a.spool.Open(r, catalog.Video)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = video.Close() }()
+	lines, err := a.spool.Open(r, catalog.Timeline)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = lines.Close() }()
+	events, err := timeline.Parse(io.NewSectionReader(lines, 0, maxTimelineBytes))
+	if err != nil {
+		return err
+	}
+	return a.store().Put(ctx, r, video, lines, timeline.Chapters(events, r.Duration()))
+}
+
+// release announces a copy that is in the store, and only then takes it from the spool, so that a crash repeats the announcement.
+func (a *Archive) release(r catalog.Record) error {
+	if r.Generation > 0 && len(a.spool.Deleted(r.ID)) == 0 {
+		a.mu.Lock()
+		a.totals.Stored++
+		a.totals.StoredBytes += uint64(r.Bytes)
+		a.mu.Unlock()
+		a.cfg.Log.Info("stored a recording", "recording", r.ID, "duration", r.Duration(), "bytes", r.Bytes, "parts", len(r.Parts))
+		if a.cfg.OnStored != nil {
+			a.cfg.OnStored(a.describe([]reconcile.Copy{{Record: r, Holder: a.self, State: reconcile.Stored}}))
+		}
+		signal(a.limitsDue)
+	}
+	return a.spool.Remove(r)
+}
+
+func (a *Archive) join(ctx context.Context, sources, copies []reconcile.Copy) error {
+	var size int64
+	for _, c := range sources {
+		size += c.Bytes // in the result
+		if c.Holder != a.self || c.State == reconcile.Stored && a.state.Load().Store.S3 != nil {
+			size += c.Bytes
+		}
+	}
+	if err := a.spool.Fits(size); err != nil { // or the join would end the recordings that are running
+		return fmt.Errorf("join the parts of a recording: %w", err)
+	}
+	var inputs []spool.Input
+	for _, c := range sources {
+		video, err := a.download(ctx, copies, c.Record)
+		if err != nil {
+			return fmt.Errorf("get part %s from node %s: %w", c.Tag, c.Holder, err)
+		}
+		defer func() { _ = video.Close() }()
+		defer context.AfterFunc(ctx, func() { _ = video.Close() })() // interrupts the join
+		events, err := a.events(ctx, copies, c.Record)
+		if err != nil {
+			return fmt.Errorf("get the timeline of part %s from node %s: %w", c.Tag, c.Holder, err)
+		}
+		inputs = append(inputs, spool.Input{Record: c.Record, Video: io.NewSectionReader(video, 0, c.Bytes), Events: events})
+	}
+	return a.spool.Join(inputs)
+}
+
+// download returns the video of a copy as a local file.
+func (a *Archive) download(ctx context.Context, copies []reconcile.Copy, r catalog.Record) (*os.File, error) {
+	content, err := a.open(ctx, copies, r, catalog.Video, 0)
+	if file, local := content.(*os.File); local || err != nil {
+		return file, err
+	}
+	defer func() { _ = content.Close() }()
+	file, err := a.spool.Temp()
+	if err != nil {
+		return nil, err
+	}
+	if err = os.Remove(file.Name()); err == nil {
+		_, err = io.CopyN(file, content, r.Bytes)
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+func (a *Archive) events(ctx context.Context, copies []reconcile.Copy, r catalog.Record) ([]timeline.Event, error) {
+	content, err := a.open(ctx, copies, r, catalog.Timeline, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = content.Close() }()
+	return timeline.Parse(io.LimitReader(content, maxTimelineBytes))
+}

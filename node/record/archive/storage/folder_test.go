@@ -1,0 +1,84 @@
+package storage
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+)
+
+const id = "20261227T004100Z-3fa94c01be27"
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func write(t *testing.T, name, content string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(content), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestStoredFormat(t *testing.T) {
+	dir := t.TempDir()
+	for name, content := range map[string]string{
+		"5d1c09be.json": `{"version":1,"id":"` + id + `","tag":"5d1c09be","room":"standup@conference.example.org","node":"k3xw7qj2ab",
+			"started":"2026-12-27T00:41:00.2Z","milliseconds":61500,"bytes":5,"timeline_bytes":2,
+			"coverage":[{"from":"2026-12-27T00:41:00.2Z","to":"2026-12-27T00:43:00Z"}],"parts":["5d1c09be"],"generation":1,"future":true}`,
+		"5d1c09be.webm":         "video",
+		"00000001.json":         `{"version":2,"id":"` + id + `","tag":"00000001","parts":["00000001"]}`,
+		"00000001.webm":         "of a later release",
+		"00000002.json":         `{"version":1,"id":"` + id + `","tag":"00000002","parts":["00000002"]}`, // without its video
+		"00000003.jsonl":        "of an interrupted upload",
+		"00000003.webm.partial": "of an interrupted upload",
+	} {
+		write(t, filepath.Join(dir, id, name), content)
+	}
+	s := must(OpenFolder(dir))
+	for _, tag := range []string{"5d1c09be", "00000003"} {
+		if err := s.Abandon(t.Context(), id, tag); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if left := must(os.ReadDir(filepath.Join(dir, id))); len(left) != 5 {
+		t.Errorf("left %v", left)
+	}
+	records := must(s.Records(t.Context(), must(s.Index(t.Context(), ""))))
+	if len(records) != 1 {
+		t.Fatalf("records %+v", records)
+	}
+	r := records[0]
+	if r.Room != "standup@conference.example.org" || r.Node != "k3xw7qj2ab" || r.Duration() != 61500*time.Millisecond || r.End().Sub(r.Started) != 119800*time.Millisecond ||
+		r.Bytes != 5 || r.TimelineBytes != 2 || r.Generation != 1 {
+		t.Errorf("record %+v", r)
+	}
+}
+
+func TestPutLinksOrCopies(t *testing.T) {
+	for _, linkable := range []bool{true, false} {
+		name := filepath.Join(t.TempDir(), "spooled")
+		write(t, name, "video")
+		source := must(os.Open(name))
+		defer func() { _ = source.Close() }()
+		if !linkable { // as on another file system
+			_ = os.Remove(name)
+		}
+		s, r := must(OpenFolder(t.TempDir())), catalog.Record{ID: id, Tag: "5d1c09be", Bytes: 5}
+		if err := s.Put(t.Context(), r, source, source, nil); err != nil {
+			t.Fatal(err)
+		}
+		stored := must(s.Open(t.Context(), id, r.Tag, catalog.Video, 1)).(*os.File)
+		defer func() { _ = stored.Close() }()
+		if content, same := must(io.ReadAll(stored)), os.SameFile(must(stored.Stat()), must(source.Stat())); string(content) != "ideo" || same != linkable {
+			t.Errorf("linkable %v: content %q, same file %v", linkable, content, same)
+		}
+	}
+}

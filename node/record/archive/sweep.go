@@ -1,0 +1,74 @@
+package archive
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+)
+
+const (
+	sweepInterval = 2 * time.Second
+	sweepRetry    = time.Minute
+)
+
+// sweep is the last comparison with a live member.
+type sweep struct {
+	started uint64 // of the member's process
+	at      time.Time
+	stale   bool // the member has missed something since
+}
+
+// sweep compares all recordings with those of the members that are new, back, or have missed something, and starts jobs for the unsettled ones.
+func (a *Archive) sweep(ctx context.Context) {
+	due := a.dueForSweep(time.Now())
+	if len(due) == 0 {
+		return
+	}
+	s := a.list(ctx, a.membersNamed(append(due, a.cfg.Self)...))
+	complete := s.ownError == ""
+	for id, copies := range s.byID() {
+		if s.deleted[id] || len(reconcile.Plan(copies)) > 0 {
+			complete = a.wake(id) && complete
+		}
+	}
+	for id := range s.deleted {
+		a.exports.remove(id)
+	}
+	if complete {
+		due = s.silent(a.cfg.Self)
+	}
+	a.resweep(due)
+}
+
+func (a *Archive) dueForSweep(now time.Time) (due []identity.Name) {
+	alive := slices.DeleteFunc(a.cfg.Cluster.Members(), func(m member.Member) bool { return m.State != member.Alive && !m.Self })
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.swept, func(name identity.Name, last sweep) bool {
+		return !slices.ContainsFunc(alive, func(m member.Member) bool { return m.Name == name && m.Started == last.started })
+	})
+	for _, m := range alive {
+		if last, ok := a.swept[m.Name]; !ok || last.stale && now.Sub(last.at) >= sweepRetry {
+			a.swept[m.Name] = sweep{started: m.Started, at: now}
+			due = append(due, m.Name)
+		}
+	}
+	return due
+}
+
+// resweep schedules another comparison with the members.
+func (a *Archive) resweep(names []identity.Name) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, name := range names {
+		if last, ok := a.swept[name]; ok {
+			last.stale = true
+			a.swept[name] = last
+		}
+	}
+}

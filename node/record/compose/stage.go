@@ -1,0 +1,147 @@
+package compose
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	stagecard "github.com/atoll-mesh/atoll/node/media/stage"
+	"github.com/atoll-mesh/atoll/node/record/compose/video"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
+)
+
+const (
+	cardInterval = time.Second
+	cardAfter    = 2 * time.Second
+
+	// keyframeSlack is how long before its source is put on stage a keyframe may have arrived.
+	keyframeSlack = 250 * time.Millisecond
+	// maxKeyframeLead is how long after its arrival a frame may be placed.
+	maxKeyframeLead = 500 * time.Millisecond
+	// requestInterval is just above the second in which the SFU honors one request.
+	requestInterval = 1050 * time.Millisecond
+
+	// maxFramesPerStep keeps the video from running ahead of the audio, since each frame takes a millisecond.
+	maxFramesPerStep = 4
+	maxStageChanges  = 64
+)
+
+var card = stagecard.Card
+
+// videoSource is a camera or a screen in a slot.
+type videoSource struct {
+	*video.Stream
+	Source
+	ssrc        uint32
+	nextRequest time.Duration
+}
+
+type stageChange struct {
+	at   time.Duration
+	name room.SourceName
+}
+
+// stage decides what the video shows.
+type stage struct {
+	// changes[0] holds at the position that is being written, and the last one now.
+	changes  []stageChange
+	shown    *videoSource // nil for the card
+	noted    timeline.Event
+	rightAt  time.Duration // when shown was last the source on stage
+	nextCard time.Duration
+}
+
+func (s *stage) latest() stageChange { return s.changes[len(s.changes)-1] }
+
+func (s *stage) set(now time.Duration, name room.SourceName) {
+	if s.latest().name != name {
+		s.changes = append(s.changes[:min(len(s.changes), maxStageChanges-1)], stageChange{now, name})
+	}
+}
+
+// indexAt returns the change that holds at t.
+func (s *stage) indexAt(t time.Duration) (i int) {
+	for i+1 < len(s.changes) && s.changes[i+1].at <= t {
+		i++
+	}
+	return i
+}
+
+// admits reports whether the video can switch to p with the keyframe f, and if so moves the stage on to p.
+func (s *stage) admits(p *videoSource, f video.Frame) bool {
+	for i := s.indexAt(f.Arrival); i <= s.indexAt(f.Arrival+keyframeSlack); i++ {
+		if s.changes[i].name == p.Name {
+			s.changes = s.changes[i:]
+			return true
+		}
+	}
+	return false
+}
+
+// writeVideo writes the frames up to t.
+func (c *Composer) writeVideo(t time.Duration) {
+	s := &c.stage
+	s.changes = s.changes[s.indexAt(t):]
+	written := 0
+	for _, p := range c.videos {
+		for p != s.shown || written < maxFramesPerStep {
+			f, at, ok := p.Pop(t)
+			if !ok {
+				break
+			}
+			if p != s.shown && f.Keyframe && s.admits(p, f) {
+				s.shown = p
+			}
+			if p == s.shown {
+				c.file.Video(at, f.Data, f.Keyframe)
+				c.noteShown(t, string(p.Name.Endpoint()), p.Screen)
+				written++
+			}
+		}
+	}
+	if s.shown != nil {
+		if !c.outstayed(t) {
+			return
+		}
+		s.shown, s.nextCard = nil, t
+	}
+	if t >= s.nextCard {
+		c.file.Video(t, card, true)
+		c.noteShown(t, "", false)
+		s.nextCard = t + cardInterval
+	}
+}
+
+// outstayed reports whether the card replaces what is shown at t.
+func (c *Composer) outstayed(t time.Duration) bool {
+	s := &c.stage
+	if since, stalled := s.shown.Stalled(s.shown.Screen); stalled && t-since >= cardAfter {
+		return true
+	}
+	if s.changes[0].name == s.shown.Name {
+		s.rightAt = t
+		return false
+	}
+	return s.changes[0].name == "" || t-s.rightAt >= cardAfter
+}
+
+func (c *Composer) noteShown(t time.Duration, participant string, screen bool) {
+	if e := (timeline.Event{Kind: timeline.Shown, Participant: participant, Screen: screen}); e != c.stage.noted {
+		c.stage.noted, e.At = e, t
+		c.timeline = timeline.Append(c.timeline, e)
+	}
+}
+
+// keyframeRequests returns the slots that should be asked for a keyframe.
+func (c *Composer) keyframeRequests(now time.Duration) (ssrcs []uint32) {
+	wanted := c.stage.latest()
+	for _, p := range c.videos {
+		since := max(wanted.at-keyframeSlack, now-c.keyframeInterval)
+		if p != c.stage.shown {
+			since = max(since, c.file.Duration()-maxKeyframeLead) // an older one has been passed over
+		}
+		if p.Name == wanted.name && now >= p.nextRequest && p.WantsKeyframe(now, since, p.Screen) {
+			ssrcs, p.nextRequest = append(ssrcs, p.ssrc), now+requestInterval
+		}
+	}
+	return ssrcs
+}

@@ -1,0 +1,174 @@
+package record
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/compose"
+)
+
+const (
+	syncInterval = 5 * time.Second
+	// A disk has stalled when a write takes fileWriteTimeout, or a sync, which waits for the writes of others too,
+	// syncTimeout.
+	fileWriteTimeout = 3 * time.Second
+	syncTimeout      = 30 * time.Second
+	// streamWriteTimeout includes the time that ffmpeg takes to connect.
+	streamWriteTimeout = 15 * time.Second
+	// streamKeyframeInterval makes a static screen send frames, which ffmpeg needs to keep the stream going.
+	streamKeyframeInterval = 2 * time.Second
+	// maxQueuedOutputs is more than a recorder can produce until a write times out.
+	maxQueuedOutputs = 256
+)
+
+// output writes a recorder's results on a goroutine of its own.
+type output struct {
+	open             func() (Part, error)
+	abort            func() // ends a write that is blocked, where that is possible
+	writeTimeout     time.Duration
+	keyframeInterval time.Duration
+	stalled          *atomic.Int32 // the service's count, nil for a stream
+
+	results chan compose.Output
+	ended   bool // set before results is closed
+
+	mu                         sync.Mutex
+	writingSince, syncingSince time.Time // zero between calls
+	err                        error
+	isStalled                  bool
+}
+
+func (s *Service) newOutput(job Job) *output {
+	o := &output{results: make(chan compose.Output, maxQueuedOutputs)}
+	if job.StreamID == "" {
+		o.writeTimeout, o.stalled, o.abort = fileWriteTimeout, &s.stalled, func() {}
+		o.open = func() (Part, error) {
+			if s.Store == nil {
+				return nil, errors.New("this node has no store")
+			}
+			return s.Store.Create(job.ID, job.Room)
+		}
+		return o
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	o.writeTimeout, o.keyframeInterval, o.abort = streamWriteTimeout, streamKeyframeInterval, cancel
+	o.open = func() (Part, error) { return s.openStream(ctx, job.StreamID) }
+	return o
+}
+
+// openStream checks the destination again: the node that took the request may allow other hosts.
+func (s *Service) openStream(ctx context.Context, streamID string) (Part, error) {
+	if s.Streamer == nil {
+		return nil, errors.New("this node does not stream")
+	}
+	url, err := s.Streamer.Destination(streamID)
+	if err != nil {
+		return nil, err
+	}
+	w, err := s.Streamer.Stream(ctx, url)
+	return stream{w}, err
+}
+
+// stream is a live stream as a [Part].
+type stream struct{ w io.WriteCloser }
+
+func (s stream) Write(webm, _ []byte) error {
+	_, err := s.w.Write(webm)
+	return err
+}
+
+func (s stream) Sync() error      { return nil }
+func (s stream) Close(bool) error { return s.w.Close() }
+
+// put queues a result, and returns why the output has failed.
+func (o *output) put(now time.Time, result compose.Output) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	blocked := func(since time.Time, timeout time.Duration) bool { return !since.IsZero() && now.Sub(since) >= timeout }
+	switch {
+	case o.err != nil:
+	case blocked(o.writingSince, o.writeTimeout), blocked(o.syncingSince, syncTimeout), len(o.results) == cap(o.results):
+		o.err = errors.New("write: the output has stalled")
+		o.abort()
+		if o.stalled != nil {
+			o.isStalled = true
+			o.stalled.Add(1)
+		}
+	case len(result.WebM)+len(result.Timeline) > 0:
+		o.results <- result
+	}
+	return o.err
+}
+
+// finish ends the output once the queued results are written.
+func (o *output) finish(ended bool) {
+	o.ended = ended
+	close(o.results)
+}
+
+func (o *output) run() {
+	var part Part
+	err := o.timed(&o.writingSince, func() (err error) {
+		part, err = o.open()
+		return err
+	})
+	if err == nil {
+		err = o.write(part)
+		// Whoever reads the error has gone by now, or has seen an earlier one. The archive repairs the file later.
+		_ = part.Close(err == nil && o.ended)
+	}
+	for range o.results { // until the recorder has noticed the error
+	}
+	o.abort()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.isStalled {
+		o.stalled.Add(-1)
+	}
+}
+
+// write returns nil when results is closed.
+func (o *output) write(part Part) error {
+	var syncing sync.WaitGroup
+	defer syncing.Wait()
+	done := make(chan struct{})
+	defer close(done)
+	syncing.Go(func() {
+		ticker := time.NewTicker(syncInterval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ticker.C:
+				_ = o.timed(&o.syncingSince, part.Sync) // put returns it
+			case <-done:
+				return
+			}
+		}
+	})
+	for result := range o.results {
+		if err := o.timed(&o.writingSince, func() error { return part.Write(result.WebM, result.Timeline) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// timed runs f, which put then watches, and keeps its error.
+func (o *output) timed(since *time.Time, f func() error) error {
+	o.mu.Lock()
+	*since = time.Now()
+	o.mu.Unlock()
+	err := f()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	*since = time.Time{}
+	if err != nil && o.err == nil {
+		o.err = fmt.Errorf("write: %w", err)
+	}
+	return err
+}

@@ -1,0 +1,151 @@
+// Package streamproxy forwards XMPP clients to a peer: new streams that reach a draining node ([Proxy]), and BOSH requests whose session is at
+// another node ([BOSH]). Both go to the peer's HTTP or HTTPS port.
+//
+// Jitsi's clients act on DNS answers that are several seconds old, and give up when they are refused. A redirect by <close see-other-uri=""/>
+// (RFC 7395 3.6.1) does not help, because Strophe drops all its handlers when it follows one. The draining node therefore acts as a reverse proxy.
+// When it stops, the client resumes wherever the domain points then.
+//
+// The holder of a BOSH session is remembered until a request to it fails. Connections to it are kept for a minute, and a request ends as soon as
+// the holder is found dead.
+//
+// Both ends apply the region bindings: the proxy when it chooses a peer, and the peer in [Proxy.Guard].
+package streamproxy
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/netip"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/geo/place"
+	"github.com/atoll-mesh/atoll/node/address"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/node/web/forwarded"
+)
+
+// viaPrefix precedes the node's name in the Via header.
+const viaPrefix = "atoll-"
+
+// Cluster is this node's view of the cluster.
+type Cluster interface {
+	Alive() []member.Member
+	Policy() *binding.Policy
+	ClientTLS(peer identity.Name) *tls.Config
+}
+
+// Proxy forwards WebSockets. It is safe for concurrent use.
+type Proxy struct {
+	Name identity.Name
+	// ClientHeaderKeys sign the header that tells the peer how the client connected.
+	ClientHeaderKeys identity.Keys
+	Network          member.Network
+	Cluster          Cluster
+	// Site returns this node as clients find it by name.
+	Site func() address.Site
+	// Nearest returns the nearest few of the allowed nodes, best first.
+	Nearest func(client netip.Addr, allowed func(identity.Name) bool) []place.Node
+	// Stop ends all forwarded connections when it is closed.
+	Stop <-chan struct{}
+	Log  *slog.Logger
+}
+
+// Route returns a handler that forwards a request to a peer. It returns nil if no peer qualifies, if another node has already forwarded the
+// request, or if the client asked for this node by its own name. Atoll's page does that, and knows where else to go.
+func (p *Proxy) Route(r *http.Request) http.Handler {
+	_, ownHost, _ := strings.Cut(p.Site().Origin(), "://")
+	if _, forwarded := forwardedBy(r); forwarded || strings.EqualFold(ownHost, r.Host) {
+		return nil
+	}
+	client, _ := netip.ParseAddrPort(r.RemoteAddr)
+	nodes := p.Nearest(client.Addr(), func(target identity.Name) bool { return p.allowed(r, p.Name, target) })
+	upstreams := p.upstreams(nodes, r.URL.Scheme == "https")
+	if len(upstreams) == 0 {
+		return nil
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.Forward(upstreams, w, r) })
+}
+
+// Forward proxies a request to the first upstream that accepts a connection. It returns when the stream ends or the node stops.
+func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	go func() {
+		defer cancel()
+		select {
+		case <-p.Stop:
+		case <-ctx.Done():
+		}
+	}()
+	reverse := httputil.ReverseProxy{
+		Transport: &http.Transport{
+			DisableKeepAlives: true,
+			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dialFirst(ctx, p.Network, upstreams) },
+		},
+		Rewrite: func(req *httputil.ProxyRequest) {
+			req.Out.URL.Scheme, req.Out.URL.Host = "http", "node" // the dialer chooses the host and adds TLS
+			p.introduce(req.Out.Header, r)
+		},
+		ModifyResponse: func(response *http.Response) error {
+			response.Header.Del("Access-Control-Allow-Origin") // this node has set it too, and browsers reject two
+			return nil
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			p.Log.Debug("cannot forward a stream to a peer", "error", err)
+			w.Header().Set("Retry-After", "1")
+			http.Error(w, "this node takes nobody new", http.StatusServiceUnavailable)
+		},
+	}
+	reverse.ServeHTTP(w, r.WithContext(ctx))
+}
+
+// introduce tells the peer who forwards a request, and how the client made it.
+func (p *Proxy) introduce(outgoing http.Header, client *http.Request) {
+	forwarded.SignClient(outgoing, client, p.ClientHeaderKeys()[0], time.Now())
+	outgoing.Add("Via", "1.1 "+viaPrefix+string(p.Name))
+}
+
+// Guard refuses streams that a peer forwards in violation of the region bindings, as nodes of older releases do.
+func (p *Proxy) Guard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		via, forwarded := forwardedBy(r)
+		if peer, err := identity.ParseName(via); forwarded && err == nil && !p.allowed(r, peer, p.Name) {
+			misdirected(w)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func misdirected(w http.ResponseWriter) {
+	http.Error(w, "the room is bound to regions that this connection leaves", http.StatusMisdirectedRequest)
+}
+
+// forwardedBy returns the first node in the Via header.
+func forwardedBy(r *http.Request) (node string, ok bool) {
+	_, node, ok = strings.Cut(strings.Join(r.Header.Values("Via"), ","), viaPrefix)
+	node, _, _ = strings.Cut(node, ",")
+	return node, ok
+}
+
+// allowed reports whether the region bindings let one node forward a stream to another. The proxy does not read the stream, so the room in the
+// URL decides.
+func (p *Proxy) allowed(r *http.Request, from, to identity.Name) bool {
+	policy, room := p.Cluster.Policy(), r.URL.Query().Get("room")
+	if room == "" {
+		return policy.MayRelay(from, to)
+	}
+	_, tenant := path.Split(r.Header.Get("X-Forwarded-Prefix"))
+	area := policy.Area(binding.Room(tenant, room))
+	if !area.Bound() { // the prefix may belong to a reverse proxy instead of a tenant
+		area = policy.Area(binding.Room("", room))
+	}
+	return area.Has(from) && area.Has(to)
+}

@@ -1,0 +1,267 @@
+// Package ldap is a small LDAP server for tests (RFC 4511): simple bind, StartTLS, "Who am I?" (RFC 4532), and searches with &, |, ! and = over
+// entries that never change.
+//
+// It takes an attribute that nobody has for one that does not match, lets anybody search who has bound, and closes with the test. As in Active
+// Directory, an entry with the empty DN is the root DSE, and its tokenGroups hold the objectSid of the entry that is bound.
+package ldap
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"maps"
+	"math/big"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	ber "github.com/go-asn1-ber/asn1-ber"
+	"github.com/go-ldap/ldap/v3"
+)
+
+// Entry is one entry. Its userPassword is what it binds with.
+type Entry struct {
+	DN         string
+	Attributes map[string][]string
+	BindNames  []string // accepted in a bind besides the DN, such as anna@example.org
+	AuthzID    string   // answer to "Who am I?"; "": the operation is not supported
+	// Inactivated entries refuse the right password as in 389 Directory Server.
+	Inactivated bool
+}
+
+// Server serves entries.
+type Server struct {
+	URL         string // ldap://
+	Certificate []byte // of itself, as PEM
+	Leaf        []byte // see [Host.OwnCertificate]
+	Anonymous   bool   // who has not bound may search
+	SizeLimit   int    // entries per search; 0: no limit
+
+	entries []Entry
+	config  *tls.Config
+
+	mu    sync.Mutex // guards
+	asked []string
+}
+
+// Start starts a server on loopback.
+func Start(t testing.TB, entries ...Entry) *Server {
+	t.Helper()
+	certificate, key := Certificate(t, "127.0.0.1")
+	return StartWith(t, certificate, key, entries...)
+}
+
+// StartWith starts a server on loopback that presents a certificate. Certificate and key are PEM.
+func StartWith(t testing.TB, certificate, key []byte, entries ...Entry) *Server {
+	t.Helper()
+	pair, err := tls.X509KeyPair(certificate, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	s := &Server{
+		URL: "ldap://" + l.Addr().String(), Certificate: certificate, entries: entries,
+		config: &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}},
+	}
+	go func() {
+		for {
+			c, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go s.serve(c)
+		}
+	}()
+	return s
+}
+
+// Certificate returns a self-signed certificate for an address and DNS names, and its key, as PEM.
+func Certificate(t testing.TB, ip string, names ...string) (certificate, key []byte) {
+	t.Helper()
+	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := x509.Certificate{
+		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
+		IPAddresses: []net.IP{net.ParseIP(ip)}, DNSNames: names,
+	}
+	der, err := x509.CreateCertificate(rand.Reader, &template, &template, private.Public(), private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	bytes, err := x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: bytes})
+}
+
+// Asked returns what was asked so far: "starttls", "bind <DN>", "search <filter>".
+func (s *Server) Asked() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.asked)
+}
+
+func (s *Server) note(what string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.asked = append(s.asked, what)
+}
+
+func (s *Server) serve(c net.Conn) {
+	defer func() { _ = c.Close() }()
+	may := s.Anonymous
+	var bound Entry
+	for {
+		message, err := ber.ReadPacket(c)
+		if err != nil || len(message.Children) < 2 {
+			return
+		}
+		id, question := message.Children[0], message.Children[1]
+		answer := func(kind ber.Tag, code int64, parts ...*ber.Packet) {
+			body := ber.Encode(ber.ClassApplication, ber.TypeConstructed, kind, nil, "")
+			if parts == nil {
+				parts = result(code)
+			}
+			for _, part := range parts {
+				body.AppendChild(part)
+			}
+			whole := ber.NewSequence("")
+			whole.AppendChild(ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagInteger, id.Value, ""))
+			whole.AppendChild(body)
+			_, _ = c.Write(whole.Bytes())
+		}
+		switch question.Tag {
+		case ldap.ApplicationExtendedRequest:
+			if question.Children[0].Data.String() == ldap.ControlTypeWhoAmI {
+				s.note("whoami")
+				if bound.AuthzID == "" {
+					answer(ldap.ApplicationExtendedResponse, ldap.LDAPResultProtocolError)
+				} else {
+					answer(ldap.ApplicationExtendedResponse, 0, append(result(ldap.LDAPResultSuccess), ber.NewString(ber.ClassContext, ber.TypePrimitive, 11, bound.AuthzID, ""))...)
+				}
+				continue
+			}
+			s.note("starttls")
+			answer(ldap.ApplicationExtendedResponse, ldap.LDAPResultSuccess)
+			c = tls.Server(c, s.config)
+		case ldap.ApplicationBindRequest:
+			dn, _ := question.Children[1].Value.(string)
+			s.note("bind " + dn)
+			bound, may = s.bind(dn, question.Children[2].Data.String())
+			switch {
+			case bound.Inactivated:
+				may = false
+				answer(ldap.ApplicationBindResponse, 0, append(result(ldap.LDAPResultUnwillingToPerform)[:2], text("Account inactivated. Contact system administrator."))...)
+			case may:
+				answer(ldap.ApplicationBindResponse, ldap.LDAPResultSuccess)
+			default:
+				answer(ldap.ApplicationBindResponse, ldap.LDAPResultInvalidCredentials)
+			}
+		case ldap.ApplicationSearchRequest:
+			base, _ := question.Children[0].Value.(string)
+			filter, _ := ldap.DecompileFilter(question.Children[6])
+			s.note("search " + filter)
+			if !may && base != "" {
+				answer(ldap.ApplicationSearchResultDone, ldap.LDAPResultInsufficientAccessRights)
+				continue
+			}
+			found, code := s.search(base, question.Children[1].Value == int64(ldap.ScopeBaseObject), question.Children[6])
+			for _, e := range found {
+				if e.DN == "" {
+					e.Attributes = maps.Clone(e.Attributes)
+					e.Attributes["tokenGroups"] = bound.Attributes["objectSid"]
+				}
+				answer(ldap.ApplicationSearchResultEntry, 0, text(e.DN), e.attributes())
+			}
+			answer(ldap.ApplicationSearchResultDone, code)
+		default:
+			return
+		}
+	}
+}
+
+func text(s string) *ber.Packet {
+	return ber.NewString(ber.ClassUniversal, ber.TypePrimitive, ber.TagOctetString, s, "")
+}
+
+func result(code int64) []*ber.Packet {
+	return []*ber.Packet{ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagEnumerated, code, ""), text(""), text("")}
+}
+
+// bind returns the entry that has a name and a password. Without a password the bind is anonymous and succeeds (RFC 4513 5.1.2).
+func (s *Server) bind(name, password string) (Entry, bool) {
+	same := func(other string) bool { return strings.EqualFold(other, name) }
+	for _, e := range s.entries {
+		if (same(e.DN) || slices.ContainsFunc(e.BindNames, same)) && slices.Contains(e.Attributes["userPassword"], password) {
+			return e, true
+		}
+	}
+	return Entry{}, password == ""
+}
+
+// search returns the matching entries and the result code. A base exists when an entry is at or below it.
+func (s *Server) search(base string, baseOnly bool, filter *ber.Packet) (found []Entry, code int64) {
+	code = ldap.LDAPResultNoSuchObject
+	for _, e := range s.entries {
+		if !strings.HasSuffix(strings.ToLower(e.DN), strings.ToLower(base)) {
+			continue
+		}
+		code = ldap.LDAPResultSuccess
+		if baseOnly && len(e.DN) != len(base) || !e.matches(filter) {
+			continue
+		}
+		if s.SizeLimit > 0 && len(found) == s.SizeLimit {
+			return found, ldap.LDAPResultSizeLimitExceeded
+		}
+		found = append(found, e)
+	}
+	return found, code
+}
+
+func (e Entry) matches(filter *ber.Packet) bool {
+	switch filter.Tag {
+	case ldap.FilterAnd:
+		return !slices.ContainsFunc(filter.Children, func(f *ber.Packet) bool { return !e.matches(f) })
+	case ldap.FilterOr:
+		return slices.ContainsFunc(filter.Children, e.matches)
+	case ldap.FilterNot:
+		return !e.matches(filter.Children[0])
+	case ldap.FilterPresent:
+		name := filter.Data.String()
+		return name == "objectClass" || len(e.Attributes[name]) > 0
+	case ldap.FilterEqualityMatch:
+		name, value := filter.Children[0].Data.String(), filter.Children[1].Data.String()
+		if name == "objectSid" { // binary
+			return slices.Contains(e.Attributes[name], value)
+		}
+		return slices.ContainsFunc(e.Attributes[name], func(v string) bool { return strings.EqualFold(v, value) })
+	}
+	return false
+}
+
+func (e Entry) attributes() *ber.Packet {
+	all := ber.NewSequence("")
+	for name, values := range e.Attributes {
+		one, set := ber.NewSequence(""), ber.Encode(ber.ClassUniversal, ber.TypeConstructed, ber.TagSet, nil, "")
+		for _, v := range values {
+			set.AppendChild(text(v))
+		}
+		one.AppendChild(text(name))
+		one.AppendChild(set)
+		all.AppendChild(one)
+	}
+	return all
+}
