@@ -46,7 +46,7 @@ func TestPanicListsCoverTheImports(t *testing.T) {
 // go test passes if a name selects nothing.
 func TestRaceListsNameWhatExists(t *testing.T) {
 	c := read(t, os.DirFS("."))
-	makefile, err := os.ReadFile("Makefile")
+	makefile, err := os.ReadFile("tools/tests.mk")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,13 +55,13 @@ func TestRaceListsNameWhatExists(t *testing.T) {
 			all = append(all, strings.Fields(line[1])...)
 		}
 		if len(all) == 0 {
-			t.Errorf("the Makefile has no %s", variable)
+			t.Errorf("tools/tests.mk has no %s", variable)
 		}
 		return all
 	}
 	for _, dir := range slices.Concat(words("RACE_EXCLUDED"), words("RACE_SAMPLED")) {
 		if len(c.tests(dir)) == 0 {
-			t.Errorf("the Makefile names %s, which is no package with tests", dir)
+			t.Errorf("tools/tests.mk names %s, which is no package with tests", dir)
 		}
 	}
 	samples := words("RACE_SAMPLES")
