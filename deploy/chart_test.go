@@ -107,7 +107,7 @@ func TestChartTakesSettings(t *testing.T) {
 // values returns a file with the example of kubernetes.md that has a word.
 func values(t *testing.T, word string) string {
 	t.Helper()
-	for _, b := range block.FindAllStringSubmatch(manual(t)["deploy/kubernetes.md"], -1) {
+	for _, b := range block.FindAllStringSubmatch(manual(t)["deploy/docs/install/kubernetes.md"], -1) {
 		if b[1] == "values" && strings.Contains(b[2], word) {
 			file := filepath.Join(t.TempDir(), "values.yaml")
 			if err := os.WriteFile(file, []byte(b[2]), 0o600); err != nil {

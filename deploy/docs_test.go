@@ -73,7 +73,7 @@ func TestLinksLead(t *testing.T) {
 		}
 	}
 	for path := range pages {
-		if in, name := filepath.Split(path); in == "deploy/" && name != "README.md" && !strings.Contains(pages["deploy/README.md"], "]("+name+")") {
+		if name, ok := strings.CutPrefix(path, "deploy/docs/"); ok && name != "README.md" && !strings.Contains(pages["deploy/docs/README.md"], "]("+name+")") {
 			t.Errorf("%s is not in the index", path)
 		}
 	}
@@ -85,7 +85,7 @@ var block = regexp.MustCompile("(?ms)^```([a-z]+)\n(.*?)^```$")
 func TestExamplesAreRight(t *testing.T) {
 	found := map[string]int{}
 	for path, text := range manual(t) {
-		if filepath.Dir(path) != "deploy" {
+		if !strings.HasPrefix(path, "deploy/") {
 			continue
 		}
 		for _, b := range block.FindAllStringSubmatch(text, -1) {

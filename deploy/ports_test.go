@@ -69,7 +69,7 @@ func TestDefaultPorts(t *testing.T) {
 
 // TestFirewallTable: the page lists every port that others must reach, and no other.
 func TestFirewallTable(t *testing.T) {
-	text, err := os.ReadFile("network.md")
+	text, err := os.ReadFile("docs/configure/network.md")
 	if err != nil {
 		t.Fatal(err)
 	}

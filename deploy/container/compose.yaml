@@ -2,7 +2,7 @@
 #   atoll secret >deploy/container/secret && chmod 644 deploy/container/secret
 #   docker compose -f deploy/container/compose.yaml up --build
 # Omit --build if you have loaded a release image and tagged it atoll. Then open http://localhost:8080/demo, and the same URL on ports 8081
-# and 8082. On separate machines, run one container per machine with the default ports: see deploy/containers.md.
+# and 8082. On separate machines, run one container per machine with the default ports: see deploy/docs/install/containers.md.
 name: atoll
 
 x-node: &node

@@ -1,5 +1,5 @@
 // Package config loads and validates a node's settings into one typed [Config], and records where each value came from.
-// deploy/settings.md is generated from its settings table.
+// deploy/docs/reference/settings.md is generated from its settings table.
 //
 // # Sources
 //

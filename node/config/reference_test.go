@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite deploy/settings.md")
+var update = flag.Bool("update", false, "rewrite deploy/docs/reference/settings.md")
 
 const (
-	referencePath = "../../deploy/settings.md"
+	referencePath = "../../deploy/docs/reference/settings.md"
 	updateCommand = "go test ./node/config -run TestReference -update"
 )
 
@@ -25,7 +25,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(referencePath); err != nil || string(got) != want {
-		t.Errorf("deploy/settings.md is outdated (read error: %v); regenerate it with: %s", err, updateCommand)
+		t.Errorf("deploy/docs/reference/settings.md is outdated (read error: %v); regenerate it with: %s", err, updateCommand)
 	}
 }
 
@@ -66,7 +66,7 @@ the systemd service uses ´/etc/atoll/atoll.yaml´. ´atoll check --print´ show
 The column Reload says what a running node applies within ten seconds, or at once on SIGHUP. "yes" is a new value in the
 settings file. "contents" is a change inside the named file, but not a new path. "no" needs a restart.
 
-The column Scope says whose a setting is. A node's setting stays at that node. A [cluster setting](cluster-settings.md) is set
+The column Scope says whose a setting is. A node's setting stays at that node. A [cluster setting](../configure/cluster-settings.md) is set
 at one node and reaches all, with the files that it names. Below ´local:´ in the file it applies to that node alone: in place of
 the cluster's value, or for an access rule in addition to it.
 
@@ -152,7 +152,7 @@ func sectionDocs() []sectionDoc {
 	_, bindingKeys := parseEmpty(func(s *section) []string { return append(readPatterns(s), readRegions(s)...) })
 	return []sectionDoc{
 		{"login", "At least one login method is required. Changes to the accounts file and to key, secret and CA files apply without a\n" +
-			"restart. [login.md](login.md) has examples.", loginKeys, []keyDoc{
+			"restart. [login.md](../configure/login.md) has examples.", loginKeys, []keyDoc{
 			{"accounts", none, "accounts file, managed with ´atoll user´"},
 			{"tokens", none, "one JWT issuer or a list of them: [login.tokens](#logintokens)"},
 			{"directory", none, "one LDAP directory: [login.directory](#logindirectory)"},
@@ -203,7 +203,7 @@ func sectionDocs() []sectionDoc {
 			{"enter", code("users"), "who may enter an occupied room"},
 			{"record", "the moderators", "who may start a recording or a live stream, moderator or not"},
 		}},
-		{"regions", "A node with this section also needs ´region´. [regions.md](regions.md) has examples.", regionsKeys, []keyDoc{
+		{"regions", "A node with this section also needs ´region´. [regions.md](../configure/regions.md) has examples.", regionsKeys, []keyDoc{
 			{"rooms", required, "one rule or a list of rules: [regions.rooms](#regionsrooms)"},
 		}},
 		{"regions.rooms", "The first rule that matches a room applies. Each rule needs either ´name´ or ´tenant´.", bindingKeys, []keyDoc{
@@ -211,9 +211,9 @@ func sectionDocs() []sectionDoc {
 			{"tenant", none, "tenants whose rooms the rule matches, with ´*´ as a wildcard"},
 			{"region", required, "regions whose nodes may host these rooms"},
 		}},
-		{"client", "Any other key is copied into ´config.js´; see [branding.md](branding.md). The node sets the following keys itself and\n" +
+		{"client", "Any other key is copied into ´config.js´; see [branding.md](../configure/branding.md). The node sets the following keys itself and\n" +
 			"refuses them here: " + codeList(reservedClientKeys) + ".\n" +
-			"Of ´bridgeChannel´, only [´preferSctp´](nodes.md#bridge-channel-over-sctp) can be set.", brandingKeys, []keyDoc{
+			"Of ´bridgeChannel´, only [´preferSctp´](../operate/nodes.md#bridge-channel-over-sctp) can be set.", brandingKeys, []keyDoc{
 			{"title", "the page's own", fmt.Sprintf("title of the page, at most %d characters", maxTitleRunes)},
 			{"logo", "the page's own", fmt.Sprintf("path of %s, at most %d KB", wantImage, maxImageBytes>>10)},
 			{"colours", "the page's own", "´accent´ and ´background´, each as ´'#rrggbb'´"},

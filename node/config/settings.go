@@ -271,23 +271,23 @@ var settings = append([]setting{
 		accessor: pathValue(func(c *Config) *string { return &c.Data }),
 	}, {
 		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true, scope: scopeAccess,
-		help:     "login methods, and rules for who may open, moderate and enter rooms (see deploy/login.md)",
+		help:     "login methods; who may open, moderate and enter rooms (see deploy/docs/configure/login.md)",
 		accessor: loginSetting,
 	}, {
 		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true, scope: scopeAccess,
-		help:     "rules that keep rooms and tenants on the nodes of certain regions (see deploy/regions.md)",
+		help:     "rules that keep rooms and tenants in certain regions (see deploy/docs/configure/regions.md)",
 		accessor: regionsSetting,
 	}, {
 		name: "client", placeholder: "JSON", defaultHelp: "no branding", isSection: true, scope: scopeCluster,
-		help:     "title, logo, colours and links of the page; keys for config.js (see deploy/branding.md)",
+		help:     "page title, logo, colours and links; config.js keys (see deploy/docs/configure/branding.md)",
 		accessor: clientSetting,
 	}, {
 		name: "web", placeholder: "FOLDER", defaultHelp: "the built-in page", reload: reloadContents,
-		help:     "folder with another page, such as an unpacked jitsi-meet build (see deploy/jitsi-meet.md)",
+		help:     "folder with another page, such as a jitsi-meet build (see deploy/docs/install/jitsi-meet.md)",
 		accessor: pathValue(func(c *Config) *string { return &c.Web }),
 	}, {
 		name: "webhook-url", placeholder: "URL", defaultHelp: "off", scope: scopeCluster,
-		help:     "receiver of signed events about rooms and participants (see deploy/webhooks.md)",
+		help:     "receiver of signed room and participant events (see deploy/docs/configure/webhooks.md)",
 		accessor: single(func(c *Config) **url.URL { return &c.Webhook.URL }, parseWebhookURL),
 	}, {
 		name: "webhook-secret-file", placeholder: filePlaceholder, scope: scopeCluster,
@@ -299,7 +299,7 @@ var settings = append([]setting{
 		accessor: single(func(c *Config) *string { return &c.Webhook.secretText }, parseText),
 	}, {
 		name: "recordings", placeholder: "FOLDER|URL", defaultHelp: "off", scope: scopeCluster,
-		help:     "folder, or S3 URL (https://host/bucket/prefix), for recordings (see deploy/recordings.md)",
+		help:     "folder, or S3 URL (https://host/bucket/prefix) (see deploy/docs/configure/recordings.md)",
 		accessor: storeSetting,
 	}, {
 		name: "recordings-s3-region", placeholder: "NAME", defaultHelp: "the service is asked", scope: scopeCluster,
@@ -339,7 +339,7 @@ var settings = append([]setting{
 		accessor: hostList(func(c *Config) *[]string { return &c.StreamHosts }, parseStreamHost),
 	}, {
 		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000", scope: scopeCluster,
-		help:     "viewers of all broadcasts that this node serves at once (see deploy/broadcasts.md)",
+		help:     "viewers of all broadcasts that this node serves at once (see deploy/docs/use/broadcasts.md)",
 		accessor: single(func(c *Config) *int { return &c.MaxViewers }, parseViewers),
 	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,

@@ -24,7 +24,7 @@ import (
 
 func readManual(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../deploy/login.md")
+	text, err := os.ReadFile("../../deploy/docs/configure/login.md")
 	if err != nil {
 		t.Fatal(err)
 	}

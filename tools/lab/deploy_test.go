@@ -65,7 +65,7 @@ func TestSystemdTakesTheUnit(t *testing.T) {
 // examples returns the blocks in a language of a page in deploy.
 func examples(t *testing.T, page, language string) (all []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../deploy/" + page)
+	text, err := os.ReadFile("../../deploy/docs/" + page)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,12 +81,12 @@ func examples(t *testing.T, page, language string) (all []string) {
 
 // TestFirewallOfTheManual: the rules that an operator copies are rules.
 func TestFirewallOfTheManual(t *testing.T) {
-	tool(t, ".", examples(t, "network.md", "nft")[0], "nft", "--check", "--file", "-")
+	tool(t, ".", examples(t, "configure/network.md", "nft")[0], "nft", "--check", "--file", "-")
 }
 
 // TestProxyOfTheManual: nginx takes what an operator copies.
 func TestProxyOfTheManual(t *testing.T) {
-	all := examples(t, "proxy.md", "nginx")
+	all := examples(t, "install/proxy.md", "nginx")
 	folder := t.TempDir()
 	text := fmt.Sprintf(strings.Replace(proxyFrame, "server {", all[0]+"server { listen 127.0.0.1:8443;", 1), folder, strings.Join(all[1:], "\n"))
 	if err := os.WriteFile(filepath.Join(folder, "conf"), []byte(text), 0o600); err != nil {

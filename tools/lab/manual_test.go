@@ -68,7 +68,7 @@ while [ $# -gt 1 ]; do cp -p "$1" "$folder"; shift; done
 // TestThreeRegionsOfTheManual does what the page says, word for word but for the authority, on three machines with the addresses that it uses, and then
 // expects what it promises: two people meet by the domain's name, one near eu and one near ap. The exposition of one of these nodes has to please Prometheus.
 func TestThreeRegionsOfTheManual(t *testing.T) {
-	text, err := os.ReadFile("../../deploy/three-regions.md")
+	text, err := os.ReadFile("../../deploy/docs/install/three-regions.md")
 	if err != nil {
 		t.Fatal(err)
 	}

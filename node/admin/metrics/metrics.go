@@ -1,7 +1,7 @@
 // Package metrics defines all Prometheus metrics of a node. The parts of the node keep their own counters and know nothing of Prometheus; each
 // scrape reads them through [Sources], so nothing is counted twice.
 //
-// deploy/metrics.md is generated from these definitions:
+// deploy/docs/reference/metrics.md is generated from these definitions:
 //
 //	go test ./node/admin/metrics -run TestReference -update
 package metrics
@@ -93,12 +93,12 @@ type group struct {
 
 var groups = []group{
 	{"Node", "", registerNode},
-	{"Settings", "See [Cluster settings](cluster-settings.md).", registerSettings},
+	{"Settings", "See [Cluster settings](../configure/cluster-settings.md).", registerSettings},
 	{"Rooms and participants", "", registerRooms},
 	{"Media", "`direction` is seen from the node.", registerMedia},
 	{"Broadcasts", "", registerBroadcasts},
 	{"Signalling", "", registerSignalling},
-	{"Login", "The counters stay at 0 without a `login` section. [Login](login.md) explains the reasons.", registerLogin},
+	{"Login", "The counters stay at 0 without a `login` section. [Login](../configure/login.md) explains the reasons.", registerLogin},
 	{"Certificate", "Only with an HTTPS listener.", registerCertificate},
 	{"Cluster", "Not with `--mesh off`.", registerCluster},
 	{"Links", "One series per peer, from when it joins until it is no longer a member. `peer` and `region` are the peer's name and region.", registerLinks},

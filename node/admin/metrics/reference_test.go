@@ -36,10 +36,10 @@ import (
 	"github.com/atoll-mesh/atoll/turn"
 )
 
-var update = flag.Bool("update", false, "rewrite deploy/metrics.md")
+var update = flag.Bool("update", false, "rewrite deploy/docs/reference/metrics.md")
 
 const (
-	referencePath = "../../../deploy/metrics.md"
+	referencePath = "../../../deploy/docs/reference/metrics.md"
 	regenerate    = "go test ./node/admin/metrics -run TestReference -update"
 	// anyValue stands for label values that depend on the deployment. The reference does not list them.
 	anyValue = "*"
@@ -49,7 +49,7 @@ const (
 # Metrics reference
 
 A node serves these Prometheus metrics at ` + "`/metrics`" + ` on its admin port, together with the standard ` + "`go_*` and `process_*`" + ` metrics.
-Counters start at 0 when the node starts. [Monitoring](monitoring.md) covers scraping, alerts and the dashboard.
+Counters start at 0 when the node starts. [Monitoring](../operate/monitoring.md) covers scraping, alerts and the dashboard.
 `
 )
 
@@ -133,7 +133,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(page.String(), string(current)); diff != "" {
-		t.Errorf("deploy/metrics.md is outdated (-want +got):\n%s\nregenerate it with: %s", diff, regenerate)
+		t.Errorf("deploy/docs/reference/metrics.md is outdated (-want +got):\n%s\nregenerate it with: %s", diff, regenerate)
 	}
 }
 

@@ -135,7 +135,7 @@ func saltOf(t *testing.T, folder string) string {
 
 // TestLoginTestAsInTheManual runs the manual's commands for ann with the manual's rules, and compares the output with the one printed there.
 func TestLoginTestAsInTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../deploy/login.md")
+	page, err := os.ReadFile("../../../deploy/docs/configure/login.md")
 	if err != nil {
 		t.Fatal(err)
 	}

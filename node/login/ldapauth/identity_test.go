@@ -66,7 +66,7 @@ func checkOneThrottle(t *testing.T, server *ldap.Server, section string, names .
 // manualExample returns the manual's directory example that contains a text, with its optional keys turned on.
 func manualExample(t *testing.T, text string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../deploy/login.md")
+	page, err := os.ReadFile("../../../deploy/docs/configure/login.md")
 	if err != nil {
 		t.Fatal(err)
 	}

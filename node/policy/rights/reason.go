@@ -5,7 +5,7 @@ import "errors"
 // Reason classifies a refusal for the log and for metrics. The values are metric labels, so they never change.
 type Reason string
 
-// The reasons. deploy/login.md explains each.
+// The reasons. deploy/docs/configure/login.md explains each.
 const (
 	TokenMalformed Reason = "token_malformed"
 	TokenIssuer    Reason = "token_issuer"

@@ -119,7 +119,7 @@ func TestReleasedFolderOpensWhole(t *testing.T) {
 	}
 }
 
-// The steps are those of deploy/upgrade.md.
+// The steps are those of deploy/docs/operate/upgrade.md.
 func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 	o, first, second := newPair(t)
 	first.program = released

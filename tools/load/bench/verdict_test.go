@@ -74,7 +74,7 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// TestDoubledMemoryFailsTheReport starts from the figures in deploy/tuning.md.
+// TestDoubledMemoryFailsTheReport starts from the figures in deploy/docs/operate/tuning.md.
 func TestDoubledMemoryFailsTheReport(t *testing.T) {
 	for load, each := range map[Load]int64{Receiver: 123 << 10, Muted: 122 << 10, Silent: 132 << 10, Signalling: 46 << 10} {
 		if err := (Report{Weights: []Weight{{Load: load, Each: each}}}).Err(); err != nil {

@@ -13,7 +13,7 @@ export const PHONE: Budget = { tiles: 6, bitrate: 1_900_000 };
 export const DATA_SAVER: Budget = { tiles: 4, bitrate: 1_200_000 };
 
 const SMALLEST = 180;
-/** These three are explained in deploy/bandwidth.md. */
+/** These three are explained in deploy/docs/develop/bandwidth.md. */
 const VIDEO_OVERHEAD = 1.1;
 const AUDIO_BITRATE = 64_000;
 const FORWARDED_MICROPHONES = 7;
