@@ -246,7 +246,7 @@ func (l *control) send(number uint8, f wire.Frame) bool {
 	open := n.open
 	n.mu.Unlock()
 	if added == 0 {
-		l.p.e.trouble.note("malformed frame", l.p.name, nil, wire.Valid(f))
+		l.p.e.errorLog.warn("malformed frame", l.p.name, nil, wire.Valid(f))
 		return false
 	}
 	l.p.tally.framesOut.add(added)

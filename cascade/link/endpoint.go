@@ -73,7 +73,7 @@ type Endpoint struct {
 	cfg      Config
 	self     identity.Name
 	log      *slog.Logger
-	trouble  trouble
+	errorLog errorLog
 	rekeyed  atomic.Bool // the keyring has changed since the start
 	unwatch  func()
 	socket   socket
@@ -113,7 +113,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 		cfg: cfg, self: self, log: cfg.Log,
 		changed: make(chan struct{}), began: time.Now(), leaving: make(map[identity.Name]*control),
 	}
-	e.trouble.log = cfg.Log
+	e.errorLog.log = cfg.Log
 	e.dials = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
 	if _, err := e.Certificate(); err != nil {
 		return nil, fmt.Errorf("create the node's certificate: %w", err)
@@ -254,7 +254,7 @@ func (e *Endpoint) accepted(conn *quic.Conn) {
 	}
 	p, err := e.await(conn, name)
 	if err != nil {
-		e.trouble.note("refused a connection", "", conn.RemoteAddr(), err)
+		e.errorLog.warn("refused a connection", "", conn.RemoteAddr(), err)
 		_ = conn.CloseWithError(codeStranger, err.Error())
 		return
 	}

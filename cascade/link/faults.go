@@ -43,7 +43,7 @@ func (e *Endpoint) Misbehaved(peer identity.Name, what error) {
 		return
 	}
 	p.tally.refused.Add(1)
-	e.trouble.note("refused a frame", peer, nil, what)
+	e.errorLog.warn("refused a frame", peer, nil, what)
 	now := time.Now()
 	p.mu.Lock()
 	over := p.faults.add(now)
@@ -51,7 +51,7 @@ func (e *Endpoint) Misbehaved(peer identity.Name, what error) {
 	p.mu.Unlock()
 	if over {
 		err := fmt.Errorf("more than %d refused frames in a minute, most recently: %w", maxFaults, what)
-		e.trouble.note("closed a link", peer, nil, err)
+		e.errorLog.warn("closed a link", peer, nil, err)
 		if l != nil {
 			l.fail(codeRefused, errors.New("too many refused frames"))
 		}

@@ -69,7 +69,7 @@ func (e *Endpoint) serverTLS(protocols ...string) *tls.Config {
 		inner.VerifyConnection = func(state tls.ConnectionState) error {
 			_, err := e.verify(state)
 			if err != nil {
-				e.trouble.note("refused a connection", "", from, err)
+				e.errorLog.warn("refused a connection", "", from, err)
 			}
 			return err
 		}

@@ -202,7 +202,7 @@ func (p *peer) dial() {
 			}
 			try = -1
 		} else if !givenUp {
-			p.e.trouble.note("no link", p.name, udpAddr(addr), err)
+			p.e.errorLog.warn("no link", p.name, udpAddr(addr), err)
 		}
 		if p.rest(pause/2+rand.N(pause/2), p.kick) {
 			pause, try = leastPause, -1
@@ -333,7 +333,7 @@ func (p *peer) acceptControl(conn *quic.Conn) {
 	l, code, err := p.greeted(conn)
 	if err != nil {
 		if conn.Context().Err() == nil && p.ctx.Err() == nil { // else the other one knows why
-			p.e.trouble.note("refused a link", p.name, conn.RemoteAddr(), err)
+			p.e.errorLog.warn("refused a link", p.name, conn.RemoteAddr(), err)
 		}
 		_ = conn.CloseWithError(code, err.Error())
 		return

@@ -80,7 +80,7 @@ func (c *plainCarrier) dial(ctx context.Context) *datagramSender {
 	}
 	if ctx.Err() == nil {
 		p.lack(err)
-		p.e.trouble.note("no media connection", p.name, c.l.conn.RemoteAddr(), err)
+		p.e.errorLog.warn("no media connection", p.name, c.l.conn.RemoteAddr(), err)
 	}
 	c.packetSizes = append(c.packetSizes[1:], c.packetSizes[0]) // the path may be too narrow for the larger ones
 	return nil

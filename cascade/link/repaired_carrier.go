@@ -99,7 +99,7 @@ func (c *repairedCarrier) dial(ctx context.Context) *repairedConn {
 	conn, err := dialRepaired(ctx, c.l.shim)
 	if ctx.Err() == nil {
 		if err != nil && !c.failing {
-			c.l.p.e.trouble.note("no media connection", c.l.p.name, c.l.conn.RemoteAddr(), err)
+			c.l.p.e.errorLog.warn("no media connection", c.l.p.name, c.l.conn.RemoteAddr(), err)
 		}
 		c.failing = err != nil
 	}

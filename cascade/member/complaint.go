@@ -3,8 +3,10 @@ package member
 import (
 	"context"
 	"log/slog"
-	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // complaint is a kind of trouble.
@@ -47,27 +49,25 @@ type complaints struct {
 	log    *slog.Logger
 	doubts doubts
 
-	mu     sync.Mutex
-	last   [complaintKinds]time.Time
-	unsaid [complaintKinds]int
+	limits [complaintKinds]rate.Sometimes
+	calls  [complaintKinds]atomic.Int64 // since the last line
 }
 
-func newComplaints(log *slog.Logger) *complaints { return &complaints{log: log} }
+func newComplaints(log *slog.Logger) *complaints {
+	c := &complaints{log: log}
+	for kind := range c.limits {
+		c.limits[kind].Interval = time.Minute
+	}
+	return c
+}
 
 func (c *complaints) say(kind complaint, args ...any) {
-	now := time.Now()
-	c.mu.Lock()
-	if last := c.last[kind]; !last.IsZero() && now.Sub(last) < time.Minute {
-		c.unsaid[kind]++
-		c.mu.Unlock()
-		return
-	}
-	unsaid := c.unsaid[kind]
-	c.last[kind], c.unsaid[kind] = now, 0
-	c.mu.Unlock()
-	if unsaid > 0 {
-		args = append(args, "unsaid", unsaid)
-	}
-	//nolint:sloglint // the texts are constants of the table above
-	c.log.Log(context.Background(), wording[kind].level, wording[kind].text, args...)
+	c.calls[kind].Add(1)
+	c.limits[kind].Do(func() {
+		if suppressed := c.calls[kind].Swap(0) - 1; suppressed > 0 {
+			args = append(args, "unsaid", suppressed)
+		}
+		//nolint:sloglint // the texts are constants of the table above
+		c.log.Log(context.Background(), wording[kind].level, wording[kind].text, args...)
+	})
 }

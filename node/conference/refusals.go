@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"net/netip"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // roomShareDivisor limits one address to opening a tenth of all rooms. A large office opens hundreds.
@@ -11,17 +13,17 @@ const roomShareDivisor = 10
 
 // refusals counts the joins that were refused because they would have exceeded a room limit.
 type refusals struct {
-	count    uint64
-	loggedAt time.Time
+	count   uint64
+	warning rate.Sometimes
 }
 
-// add counts a refusal, and logs at most one per minute.
+func newRefusals() *refusals { return &refusals{warning: rate.Sometimes{Interval: time.Minute}} }
+
 func (r *refusals) add(log *slog.Logger, reason error, from netip.Prefix) {
 	r.count++
-	if now := time.Now(); now.Sub(r.loggedAt) >= time.Minute {
-		r.loggedAt = now
+	r.warning.Do(func() {
 		log.Warn("refused to open a room", "error", reason, "from", from.String(), "refused so far", r.count)
-	}
+	})
 }
 
 // Refused returns how many rooms were not opened because of a room limit.

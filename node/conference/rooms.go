@@ -130,7 +130,7 @@ type Rooms struct {
 	streams    map[string]map[*Conference]int
 	openedFrom map[netip.Prefix]int   // the number of rooms opened from each address
 	tombstones map[string]*tombstones // of recently closed rooms, by ID
-	refusals   refusals
+	refusals   *refusals
 	changed    changedRooms
 	closing    bool
 	loops      sync.WaitGroup
@@ -170,6 +170,7 @@ func NewRooms(cfg Config) *Rooms {
 		streams:    make(map[string]map[*Conference]int),
 		tombstones: make(map[string]*tombstones),
 		openedFrom: make(map[netip.Prefix]int),
+		refusals:   newRefusals(),
 	}
 }
 

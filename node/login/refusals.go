@@ -4,7 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
@@ -17,65 +20,61 @@ type refusals struct {
 	log *slog.Logger
 
 	mu            sync.Mutex
-	counts        map[rights.Reason]uint64
-	limits        map[rights.Reason]*logLimit
-	missingGroups logLimit
+	kinds         map[rights.Reason]*refusalKind
+	missingGroups *refusalKind
+}
+
+// refusalKind counts the refusals for one reason.
+type refusalKind struct {
+	count  atomic.Uint64
+	limit  rate.Sometimes
+	logged uint64 // the count at the last line; guarded by limit
 }
 
 func newRefusals(log *slog.Logger) *refusals {
-	return &refusals{log: log, counts: map[rights.Reason]uint64{}, limits: map[rights.Reason]*logLimit{}}
+	return &refusals{log: log, kinds: map[rights.Reason]*refusalKind{}, missingGroups: newRefusalKind()}
 }
 
-// logLimit lets one line through in each logInterval.
-type logLimit struct {
-	next       time.Time
-	suppressed int
+func newRefusalKind() *refusalKind { return &refusalKind{limit: rate.Sometimes{Interval: logInterval}} }
+
+// add counts a refusal. Once in each logInterval it calls log, with the number of lines suppressed since the last call.
+func (k *refusalKind) add(log func(suppressed uint64)) {
+	count := k.count.Add(1)
+	k.limit.Do(func() {
+		log(count - min(count, k.logged+1))
+		k.logged = count
+	})
 }
 
-// allow reports whether a line may be logged now, and how many were suppressed since the last one.
-func (l *logLimit) allow(now time.Time) (suppressed int, ok bool) {
-	if now.Before(l.next) {
-		l.suppressed++
-		return 0, false
+func (r *refusals) kind(reason rights.Reason) *refusalKind {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.kinds[reason] == nil {
+		r.kinds[reason] = newRefusalKind()
 	}
-	suppressed = l.suppressed
-	*l = logLimit{next: now.Add(logInterval)}
-	return suppressed, true
+	return r.kinds[reason]
 }
 
 func (r *refusals) add(method string, reason rights.Reason, detail string) {
-	r.mu.Lock()
-	r.counts[reason]++
-	if r.limits[reason] == nil {
-		r.limits[reason] = &logLimit{}
-	}
-	suppressed, ok := r.limits[reason].allow(time.Now())
-	r.mu.Unlock()
-	if !ok {
-		return
-	}
 	level := slog.LevelInfo
 	switch reason {
 	case rights.DirectoryUnavailable, rights.ProviderUnavailable, rights.ProviderSettings, rights.ProviderResponse:
 		level = slog.LevelWarn
 	}
-	r.log.Log(context.Background(), level, "login refused", "method", method, "reason", string(reason), "detail", detail, "suppressed", suppressed)
+	r.kind(reason).add(func(suppressed uint64) {
+		r.log.Log(context.Background(), level, "login refused", "method", method, "reason", string(reason), "detail", detail, "suppressed", suppressed)
+	})
 }
 
 func (r *refusals) warnMissingGroups(provider, detail string) {
-	r.mu.Lock()
-	suppressed, ok := r.missingGroups.allow(time.Now())
-	r.mu.Unlock()
-	if ok {
+	r.missingGroups.add(func(suppressed uint64) {
 		r.log.Warn("a user logged in without groups, and the rules name groups", "provider", provider, "detail", detail, "suppressed", suppressed)
-	}
+	})
 }
 
 // Refusals returns how often a login, or a user's entry into a room, was refused for a reason.
 func (s *Service) Refusals(reason rights.Reason) uint64 {
-	s.refusals.mu.Lock()
-	defer s.refusals.mu.Unlock()
-	return s.refusals.counts[reason]
+	return s.refusals.kind(reason).count.Load()
 }
 
 // Denied implements node/conference's Login. A guest who has to log in or wait has not failed, and is not counted.

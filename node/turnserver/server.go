@@ -15,6 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/address"
@@ -83,7 +85,7 @@ type Server struct {
 
 	// Owned by run.
 	peers         []netip.AddrPort
-	warnedAt      time.Time
+	warning       rate.Sometimes
 	warnedRefused uint64
 }
 
@@ -100,7 +102,7 @@ func Listen(host string, port, httpsPort uint16) (*Server, error) {
 			if conn, ok := udp.(interface{ SetReadBuffer(bytes int) error }); ok {
 				_ = conn.SetReadBuffer(readBufferSize) // as far as the system allows
 			}
-			return &Server{ports: Ports{Plain: uint16(bound), TLS: httpsPort}, udp: udp, tcp: tcp}, nil
+			return &Server{ports: Ports{Plain: uint16(bound), TLS: httpsPort}, udp: udp, tcp: tcp, warning: rate.Sometimes{Interval: minWarningInterval}}, nil
 		}
 		err = errors.Join(err, tcp.Close())
 		if port != 0 || attempt == maxListenAttempts {
@@ -165,9 +167,9 @@ func (s *Server) run() {
 	defer ticker.Stop()
 	for {
 		select {
-		case now := <-ticker.C:
+		case <-ticker.C:
 			s.updatePeers()
-			s.warnOfRefusals(now)
+			s.warnOfRefusals()
 		case <-s.stop:
 			return
 		}
@@ -188,15 +190,17 @@ func (s *Server) updatePeers() {
 	}
 }
 
-func (s *Server) warnOfRefusals(now time.Time) {
+func (s *Server) warnOfRefusals() {
 	stats := s.turn.Stats()
 	refused := stats.OverStreams + stats.OverAddress
 	if s.demux != nil {
 		refused += s.demux.Stats().TooMany
 	}
-	if refused > s.warnedRefused && now.Sub(s.warnedAt) >= minWarningInterval {
-		s.cfg.Log.Warn("TURN or TLS connections were refused: too many from one address, or in all", "refused", refused-s.warnedRefused)
-		s.warnedRefused, s.warnedAt = refused, now
+	if refused > s.warnedRefused {
+		s.warning.Do(func() {
+			s.cfg.Log.Warn("TURN or TLS connections were refused: too many from one address, or in all", "refused", refused-s.warnedRefused)
+			s.warnedRefused = refused
+		})
 	}
 }
 

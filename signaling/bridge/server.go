@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
+	"golang.org/x/time/rate"
 )
 
 // Prefix is where the URL of every channel begins.
@@ -43,11 +44,11 @@ type Server struct {
 
 	refused, broken, relayed atomic.Uint64
 	opening                  chan struct{} // an element for each question to other nodes under way
+	blockedWarning           rate.Sometimes
 
 	mu       sync.Mutex
 	closed   bool
 	blocked  time.Time // see LastBlocked
-	warned   time.Time
 	channels map[endpoint]*Channel
 	running  sync.WaitGroup
 }
@@ -59,7 +60,7 @@ func NewServer(cfg Config) *Server {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Server{cfg: cfg, channels: make(map[endpoint]*Channel), opening: make(chan struct{}, openings)}
+	return &Server{cfg: cfg, channels: make(map[endpoint]*Channel), opening: make(chan struct{}, openings), blockedWarning: rate.Sometimes{Interval: warnInterval}}
 }
 
 // ServeHTTP opens a channel, or says why not.
@@ -134,15 +135,11 @@ func upgrades(r *http.Request) bool {
 func (s *Server) noteBlocked(now time.Time) {
 	s.mu.Lock()
 	s.blocked = now
-	warn := now.Sub(s.warned) >= warnInterval
-	if warn {
-		s.warned = now
-	}
 	s.mu.Unlock()
-	if warn {
+	s.blockedWarning.Do(func() {
 		s.cfg.Log.Warn("a participant has no audio or video: its bridge channel request came without a WebSocket upgrade. " +
 			"Configure the proxy to forward the Upgrade and Connection headers for /colibri-ws too")
-	}
+	})
 }
 
 // LastBlocked returns when a participant last asked for its channel without a WebSocket upgrade, the zero time for never.

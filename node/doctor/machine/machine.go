@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 const (
@@ -38,9 +40,8 @@ type Monitor struct {
 	write func() error // writes and deletes a file in the data folder
 	log   *slog.Logger
 
-	filesLogged, diskLogged time.Time // owned by Run, as are lastWrite and lastCheck
-	lastWrite               time.Time
-	lastCheck               time.Time
+	filesLog, diskLog    rate.Sometimes
+	lastWrite, lastCheck time.Time // owned by Run
 
 	mu    sync.Mutex
 	state State
@@ -48,7 +49,7 @@ type Monitor struct {
 
 // New returns a Monitor that calls write to test whether the data folder is writable.
 func New(write func() error, log *slog.Logger) *Monitor {
-	return &Monitor{open: openNull, write: write, log: log}
+	return &Monitor{open: openNull, write: write, log: log, filesLog: rate.Sometimes{Interval: logInterval}, diskLog: rate.Sometimes{Interval: logInterval}}
 }
 
 func openNull() error {
@@ -91,9 +92,9 @@ func (m *Monitor) checkClock(now time.Time, step time.Duration) {
 
 func (m *Monitor) checkResources(now time.Time) {
 	if err := m.open(); outOfFiles(err) {
-		if logDue(&m.filesLogged, now) {
+		m.filesLog.Do(func() {
 			m.log.Error("no file descriptors are left: new clients cannot connect; raise the limit of open files (LimitNOFILE, ulimit -n)", "limit", fileLimit(), "error", err)
-		}
+		})
 		m.mu.Lock()
 		m.state.FilesExhausted = now
 		m.mu.Unlock()
@@ -103,23 +104,14 @@ func (m *Monitor) checkResources(now time.Time) {
 		return
 	}
 	m.lastWrite = now
-	if err := m.write(); err != nil && !outOfFiles(err) && logDue(&m.diskLogged, now) {
-		m.log.Error("cannot write to the data folder; meetings continue", "error", err)
+	if err := m.write(); err != nil && !outOfFiles(err) {
+		m.diskLog.Do(func() { m.log.Error("cannot write to the data folder; meetings continue", "error", err) })
 	}
 }
 
 // outOfFiles reports whether err means that the process or the machine has no file descriptors left.
 func outOfFiles(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
-}
-
-// logDue reports whether a message that was last logged at *last is due again, and if so updates *last.
-func logDue(last *time.Time, now time.Time) bool {
-	if !last.IsZero() && now.Sub(*last) < logInterval {
-		return false
-	}
-	*last = now
-	return true
 }
 
 // fileLimit returns the process's limit of open files, or 0 if it is unknown.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -27,11 +28,12 @@ func TestCausesAreLogged(t *testing.T) {
 			var out bytes.Buffer
 			m := New(func() error { return wrap(c.write) }, slog.New(slog.NewTextHandler(&out, nil)))
 			m.open = func() error { return wrap(c.open) }
-			now := time.Unix(1_800_000_000, 0)
-			for range 15 * 60 {
-				m.checkResources(now)
-				now = now.Add(time.Second)
-			}
+			synctest.Test(t, func(*testing.T) {
+				for range 15 * 60 {
+					m.checkResources(time.Now())
+					time.Sleep(time.Second)
+				}
+			})
 			if lines := strings.Count(out.String(), "\n"); lines != c.lines || strings.Count(out.String(), c.text) < lines {
 				t.Errorf("want %d lines with %q, got\n%s", c.lines, c.text, &out)
 			}
