@@ -73,8 +73,8 @@ type peerStores struct {
 	n *Node
 }
 
-func (p peerStores) Census(ctx context.Context) ([]member.Answer, error) {
-	return p.Seeds().Census(ctx)
+func (p peerStores) QueryAll(ctx context.Context) ([]member.Response, error) {
+	return p.Seeds().QueryAll(ctx)
 }
 
 func (p peerStores) SyncWith(ctx context.Context, peer member.Member) error {

@@ -22,7 +22,7 @@ type inspectingMover struct {
 }
 
 func (c *inspectingMover) Moved(from identity.Name, f wire.Frame) {
-	if take, ok := f.(wire.Take); ok {
+	if take, ok := f.(wire.Transfer); ok {
 		if v, err := session.Decode(take.Value); err == nil {
 			c.mu.Lock()
 			c.taken = append(c.taken, *v)

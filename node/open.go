@@ -132,9 +132,9 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 	if !n.cfg.Mesh.Off {
 		seeds := n.cluster.Seeds()
 		seeds.Folder = n.folder
-		cfg.QueryCluster, learned.KnowsMembers = seeds.Meet, seeds.KnowsMembers()
+		cfg.QueryCluster, learned.KnowsMembers = seeds.Query, seeds.KnowsMembers()
 		if !n.cfg.Given("domain") && len(n.cfg.Join) > 0 {
-			cfg.QueryCluster = seeds.MeetAgain
+			cfg.QueryCluster = seeds.QueryWithRetry
 		}
 	}
 	result := n.addresses.Bootstrap(context.Background(), cfg)
@@ -276,8 +276,8 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.settings.Ready() != nil,
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
-		AcceptRPC: n.cluster.Accept,
-		Do:        n.cluster.HandleTask,
+		AcceptRPC:  n.cluster.Accept,
+		HandleTask: n.cluster.HandleTask,
 	}
 	if l := n.cfg.Location; l != nil {
 		cfg.Location, cfg.Located = [2]float64{l.Lat, l.Lon}, true

@@ -285,7 +285,7 @@ func (n *Node) announceAddresses() (changed bool) {
 	}
 	place, err := n.meshPlace()
 	if err == nil {
-		err = n.mesh.SetPlace(place)
+		err = n.mesh.SetAddresses(place)
 	}
 	if err != nil {
 		n.log.Warn("cannot advertise this node's addresses to peers", "error", err)
@@ -294,10 +294,10 @@ func (n *Node) announceAddresses() (changed bool) {
 }
 
 // meshPlace returns the addresses that the node gossips.
-func (n *Node) meshPlace() (mesh.Place, error) {
-	place := mesh.Place{Advertise: n.addresses.Plan().Mesh, Media: n.media.CandidateAddresses()}
+func (n *Node) meshPlace() (mesh.Addresses, error) {
+	place := mesh.Addresses{Advertise: n.addresses.Plan().Mesh, Media: n.media.CandidateAddresses()}
 	if len(place.Advertise) == 0 {
-		return mesh.Place{}, errors.New("this machine has no address")
+		return mesh.Addresses{}, errors.New("this machine has no address")
 	}
 	place.DNSAt = n.zone.NameServerAddresses(place.Media)
 	return place, nil

@@ -89,10 +89,10 @@ func (cl *claim) answer(from identity.Name, f wire.ClaimAnswer) ([]Effect, error
 		return cl.ask(), nil
 	}
 	if holders := cl.client.others(cl.room, f.Holders); len(holders) > 0 {
-		return cl.finish(Claimed{Room: cl.room, Answer: Exists, Holders: holders, Header: f.Header}), nil
+		return cl.finish(Claimed{Room: cl.room, Answer: Exists, Holders: holders, State: f.State}), nil
 	}
 	cl.retained = true // another server may know a live holder
-	return append([]Effect{Claimed{Room: cl.room, Header: f.Header}}, cl.ask()...), nil
+	return append([]Effect{Claimed{Room: cl.room, State: f.State}}, cl.ask()...), nil
 }
 
 func (cl *claim) finish(with Claimed) []Effect {

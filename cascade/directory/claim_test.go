@@ -48,7 +48,7 @@ func TestClaimEndsWithTheFirstYes(t *testing.T) {
 	no := wire.ClaimAnswer{Room: room, ID: id}
 	expect(t, must(t)(c.Handle(at(1), nodeA, no)))
 	// Who is not alive, and the node itself, are not told.
-	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true, Holders: []identity.Name{nodeA, nodeD, self, "zzzzzzzzzz"}, Header: []byte("h")}
+	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true, Holders: []identity.Name{nodeA, nodeD, self, "zzzzzzzzzz"}, State: []byte("h")}
 	expect(t, must(t)(c.Handle(at(2), nodeB, yes)), Claimed{room, Exists, []identity.Name{nodeA, nodeD}, []byte("h")})
 	done(t, c)
 	// What comes later is nobody's fault.
@@ -115,8 +115,8 @@ func TestCutOffNodeDoesNotKnow(t *testing.T) {
 
 func TestRetainedStateHidesNoLiveHolder(t *testing.T) {
 	c, room, id := claimant(t)
-	retained := wire.ClaimAnswer{Room: room, ID: id, Known: true, Header: []byte("old")}
-	expect(t, must(t)(c.Handle(at(1), nodeA, retained)), Claimed{Room: room, Header: []byte("old")})
+	retained := wire.ClaimAnswer{Room: room, ID: id, Known: true, State: []byte("old")}
+	expect(t, must(t)(c.Handle(at(1), nodeA, retained)), Claimed{Room: room, State: []byte("old")})
 	held := wire.ClaimAnswer{Room: room, ID: id, Known: true, Holders: []identity.Name{nodeD}}
 	expect(t, must(t)(c.Handle(at(2), nodeB, held)), Claimed{Room: room, Answer: Exists, Holders: held.Holders})
 }
@@ -187,7 +187,7 @@ func TestClaimAnswersOfOthersDoNotCount(t *testing.T) {
 	elsewhere.Room = "elsewhere"
 	expect(t, must(t)(c.Handle(at(1), nodeA, elsewhere)))
 	large := yes
-	large.Header = make([]byte, wire.MaxHeader+1)
+	large.State = make([]byte, wire.MaxRoomState+1)
 	if effects, err := c.Handle(at(1), nodeA, large); err == nil || len(effects) > 0 {
 		t.Errorf("%v, %v", effects, err)
 	}

@@ -75,8 +75,8 @@ func (c *Client) LinkUp(_ time.Time, peer identity.Name) (out []Effect) {
 func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]Effect, error) {
 	switch f := frame.(type) {
 	case wire.ClaimAnswer:
-		if len(f.Holders) > wire.MaxHolders || len(f.Header) > wire.MaxHeader {
-			return nil, fmt.Errorf("answer from %s is too large: %d holders and %d bytes of room state", from, len(f.Holders), len(f.Header))
+		if len(f.Holders) > wire.MaxHolders || len(f.State) > wire.MaxRoomState {
+			return nil, fmt.Errorf("answer from %s is too large: %d holders and %d bytes of room state", from, len(f.Holders), len(f.State))
 		}
 		if cl := c.claims[f.Room]; cl != nil && cl.id == f.ID {
 			return cl.answer(from, f)

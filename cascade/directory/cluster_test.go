@@ -130,8 +130,8 @@ func (c *cluster) carry(n *node, effects []Effect) {
 			if e.Answer != Unknown {
 				delete(n.asked, e.Room)
 			}
-			if before := n.claimed[e.Room]; before.Answer == Unknown && e.Header == nil {
-				e.Header = before.Header
+			if before := n.claimed[e.Room]; before.Answer == Unknown && e.State == nil {
+				e.State = before.State
 			}
 			n.claimed[e.Room] = e
 		}
@@ -367,7 +367,7 @@ func live(t *testing.T, seed uint64) {
 		for _, name := range c.up() {
 			want := Claimed{Room: room, Answer: Absent, Holders: without(holders, name)}
 			if len(holders) > 0 {
-				want.Answer, want.Header = Exists, []byte("header of "+room)
+				want.Answer, want.State = Exists, []byte("header of "+room)
 			}
 			if diff := cmp.Diff(want, c.nodes[name].claimed[room]); diff != "" {
 				t.Errorf("%s claims room %s: %s", name, room, diff)

@@ -29,7 +29,7 @@ type Claimed struct {
 	Room    string
 	Answer  Answer
 	Holders []identity.Name // the other nodes that hold it and are alive, in order
-	Header  []byte          // the server's copy of the header, as wire.AppendHeader wrote it; may be missing
+	State   []byte          // the server's copy of the header, as wire.AppendRoomState wrote it; may be missing
 }
 
 // HoldersChanged says which other nodes hold a room that this one holds.

@@ -64,7 +64,7 @@ func contains(names []identity.Name, one identity.Name) bool {
 func leaseOf(room string, incarnation uint64, header string) wire.Lease {
 	f := wire.Lease{Room: room, Incarnation: incarnation, TTL: ttl}
 	if header != "" {
-		f.HasHeader, f.Header = true, []byte(header)
+		f.HasState, f.State = true, []byte(header)
 	}
 	return f
 }

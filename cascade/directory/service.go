@@ -95,7 +95,7 @@ func (s *Service) Rooms() int { return len(s.rooms) }
 func (s *Service) claim(from identity.Name, f wire.Claim) []Effect {
 	answer := wire.ClaimAnswer{Room: f.Room, ID: f.ID}
 	if e := s.rooms[f.Room]; e != nil {
-		answer.Known, answer.Holders, answer.Header = true, e.holders(), e.header
+		answer.Known, answer.Holders, answer.State = true, e.holders(), e.header
 	}
 	return []Effect{Send{from, answer}}
 }
@@ -104,8 +104,8 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 	if f.TTL <= 0 {
 		return nil, fmt.Errorf("lease from %s has the invalid TTL %v", from, f.TTL)
 	}
-	if len(f.Header) > wire.MaxHeader {
-		return nil, fmt.Errorf("lease from %s has %d bytes of room state, the limit is %d", from, len(f.Header), wire.MaxHeader)
+	if len(f.State) > wire.MaxRoomState {
+		return nil, fmt.Errorf("lease from %s has %d bytes of room state, the limit is %d", from, len(f.State), wire.MaxRoomState)
 	}
 	e := s.rooms[f.Room]
 	if e == nil {
@@ -141,15 +141,15 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 	l.incarnation = f.Incarnation
 	s.agenda.set(&l.expiry, now.Add(min(f.TTL, maxTTL)))
 	var err error
-	if f.HasHeader {
-		err = s.keep(e, f.Header)
+	if f.HasState {
+		err = s.keep(e, f.State)
 	}
 	if fresh {
 		return s.tell(e, from), err
 	}
 	answer := wire.Holders{Room: e.name, Nodes: e.holders()}
-	if f.HasHeader && err == nil {
-		answer.Stored = wire.HeaderSum(f.Header)
+	if f.HasState && err == nil {
+		answer.Stored = wire.RoomStateSum(f.State)
 	}
 	return []Effect{Send{from, answer}}, err
 }

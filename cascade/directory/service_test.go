@@ -68,7 +68,7 @@ func TestServiceIgnoresThePast(t *testing.T) {
 	expect(t, ok(s.Handle(at(1), nodeA, leaseOf("r", 4, "old"))))
 	expect(t, ok(s.Handle(at(2), nodeA, wire.Release{Room: "r", Incarnation: 4})))
 	expect(t, ok(s.Handle(at(3), nodeC, wire.Claim{Room: "r", ID: 7})),
-		Send{nodeC, wire.ClaimAnswer{Room: "r", ID: 7, Known: true, Holders: []identity.Name{nodeA}, Header: []byte("new")}})
+		Send{nodeC, wire.ClaimAnswer{Room: "r", ID: 7, Known: true, Holders: []identity.Name{nodeA}, State: []byte("new")}})
 	// A release of a later incarnation than the lease: the lease is over too.
 	expect(t, ok(s.Handle(at(4), nodeA, wire.Release{Room: "r", Incarnation: 6})))
 	if s.Rooms() != 0 {
@@ -90,7 +90,7 @@ func TestServiceKeepsTheLastHeader(t *testing.T) {
 		t.Helper()
 		send, _ := ok(s.Handle(at(0), nodeC, wire.Claim{Room: "r"}))[0].(Send)
 		a, _ := send.Frame.(wire.ClaimAnswer)
-		return string(a.Header)
+		return string(a.State)
 	}
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 1, "one")))
 	ok(s.Handle(at(0), nodeB, leaseOf("r", 1, "second")))
@@ -110,7 +110,7 @@ func TestServiceRefuses(t *testing.T) {
 		"long room":     wire.Claim{Room: strings.Repeat("r", wire.MaxRoom+1)},
 		"no time":       wire.Lease{Room: "r"},
 		"negative time": wire.Lease{Room: "r", TTL: -time.Second},
-		"large header":  leaseOf("r", 1, strings.Repeat("h", wire.MaxHeader+1)),
+		"large header":  leaseOf("r", 1, strings.Repeat("h", wire.MaxRoomState+1)),
 		"holders":       holders("r", nodeA),
 		"a command":     wire.Command{Room: "r"},
 		"hello":         wire.Hello{},
@@ -165,8 +165,8 @@ func TestServiceIsBounded(t *testing.T) {
 	take("holder0007", leaseOf("r", 2, ""))
 
 	// Of headers: the lease counts all the same.
-	large := strings.Repeat("h", wire.MaxHeader)
-	for i := range maxHeaders / wire.MaxHeader {
+	large := strings.Repeat("h", wire.MaxRoomState)
+	for i := range maxHeaders / wire.MaxRoomState {
 		take(nodeA, leaseOf(fmt.Sprint("large", i), 1, large))
 	}
 	full("headers", nodeB, leaseOf("last", 1, "h"))
@@ -188,7 +188,7 @@ func TestStateOutlivesTheSessionsOfAVanishedHolder(t *testing.T) {
 			must(t)(s.Handle(at(visit), visitor, wire.Release{Room: "r", Incarnation: 2}))
 			last := at(refresh + 90*time.Second)
 			s.Tick(last)
-			expect(t, must(t)(s.Handle(last, nodeC, wire.Claim{Room: "r"})), Send{nodeC, wire.ClaimAnswer{Room: "r", Known: true, Header: []byte("locked")}})
+			expect(t, must(t)(s.Handle(last, nodeC, wire.Claim{Room: "r"})), Send{nodeC, wire.ClaimAnswer{Room: "r", Known: true, State: []byte("locked")}})
 			if s.Tick(at(ttl + retention)); s.Rooms() != 0 || s.headers != 0 {
 				t.Errorf("after a visit of %s at %v, %d rooms and %d bytes are left", name, visit, s.Rooms(), s.headers)
 			}

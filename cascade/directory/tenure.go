@@ -43,7 +43,7 @@ type server struct {
 }
 
 // Hold registers the node as a holder of the room, or changes what it registered. The header is a copy as
-// wire.AppendHeader writes it, nil when there is none; it is kept and must not be changed.
+// wire.AppendRoomState writes it, nil when there is none; it is kept and must not be changed.
 func (c *Client) Hold(now time.Time, room string, incarnation uint64, header []byte) []Effect {
 	t := c.rooms[room]
 	if t == nil {
@@ -94,7 +94,7 @@ func (c *Client) Drop(_ time.Time, room string) (out []Effect) {
 }
 
 func (t *tenure) setHeader(header []byte) (changed bool) {
-	if len(header) > wire.MaxHeader || bytes.Equal(header, t.header) {
+	if len(header) > wire.MaxRoomState || bytes.Equal(header, t.header) {
 		return false
 	}
 	t.header = header
@@ -146,7 +146,7 @@ func (t *tenure) lease(n identity.Name, header bool) Effect {
 	s := t.servers[n]
 	f := wire.Lease{Room: t.room, Incarnation: t.incarnation, TTL: ttl}
 	if (header || s.has != t.change) && len(t.header) > 0 {
-		f.HasHeader, f.Header = true, t.header
+		f.HasState, f.State = true, t.header
 	}
 	s.has = t.change
 	return Send{n, f}

@@ -55,7 +55,7 @@ func TestHeaderIsSentWhenItChanged(t *testing.T) {
 	}
 	expect(t, c.Tick(at(2*time.Second)), toAll(leaseOf(room, 5, "k"))...)
 	expect(t, c.Tick(at(refresh)), toAll(leaseOf(room, 5, ""))...)
-	expect(t, c.Update(at(refresh), room, make([]byte, wire.MaxHeader+1), false))
+	expect(t, c.Update(at(refresh), room, make([]byte, wire.MaxRoomState+1), false))
 	expect(t, c.Update(at(refresh), "another", []byte("x"), false))
 }
 

@@ -19,8 +19,8 @@ const (
 	leafSlack  = time.Minute    // what clocks may differ at the edges of a leaf's time
 )
 
-// ErrAnotherSecret is the error of a certificate that our own authority did not sign.
-var ErrAnotherSecret = errors.New("the peer has a different secret")
+// ErrSecretMismatch is the error of a certificate that our own authority did not sign.
+var ErrSecretMismatch = errors.New("the peer has a different secret")
 
 // Authority is the certificate authority of a cluster. It follows from the secret, so every node has it and none must
 // be asked.
@@ -87,22 +87,22 @@ func (a Authority) Issue(key Key, now time.Time) (tls.Certificate, error) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key.private, Leaf: leaf}, nil
 }
 
-// Stale reports whether a certificate that Issue made should be replaced by a new one: half of its day is over, or the clock
+// NeedsRenewal reports whether a certificate that Issue made should be replaced by a new one: half of its day is over, or the clock
 // was set back to before it.
-func Stale(certificate tls.Certificate, now time.Time) bool {
+func NeedsRenewal(certificate tls.Certificate, now time.Time) bool {
 	made := certificate.Leaf.NotBefore.Add(leafBefore)
 	return now.Before(made.Add(-leafSlack)) || !now.Before(made.Add(leafRenew))
 }
 
 // Verify returns the name of the node whose certificate leaf is: issued by this authority, in its time, and named after its
-// own key. The error is [ErrAnotherSecret] when another authority issued it.
+// own key. The error is [ErrSecretMismatch] when another authority issued it.
 func (a Authority) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
 	// The time is checked below: outside of it, who issued a certificate still tells more.
 	at := leaf.NotBefore
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: a.pool, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	var unknown x509.UnknownAuthorityError
 	if errors.As(err, &unknown) {
-		return "", ErrAnotherSecret
+		return "", ErrSecretMismatch
 	}
 	if err != nil {
 		return "", fmt.Errorf("peer certificate: %w", err)

@@ -39,7 +39,7 @@ func TestEveryNodeHasTheAuthority(t *testing.T) {
 	if err != nil || name != key.Name() {
 		t.Errorf("%s, %v", name, err)
 	}
-	if _, err := NewSecret().Authority().Verify(issue(t, one, key, noon).Leaf, noon); !errors.Is(err, ErrAnotherSecret) {
+	if _, err := NewSecret().Authority().Verify(issue(t, one, key, noon).Leaf, noon); !errors.Is(err, ErrSecretMismatch) {
 		t.Errorf("another secret: %v", err)
 	}
 }
@@ -77,7 +77,7 @@ func TestTimeOfALeaf(t *testing.T) {
 			t.Errorf("after %v: %v, want %q", after, err, want)
 		}
 	}
-	if _, err := NewSecret().Authority().Verify(leaf, noon.Add(1000*time.Hour)); !errors.Is(err, ErrAnotherSecret) {
+	if _, err := NewSecret().Authority().Verify(leaf, noon.Add(1000*time.Hour)); !errors.Is(err, ErrSecretMismatch) {
 		t.Errorf("another secret and long ago: %v", err)
 	}
 }
@@ -88,7 +88,7 @@ func TestStale(t *testing.T) {
 		0: false, 12*time.Hour - time.Second: false, 12 * time.Hour: true, 48 * time.Hour: true,
 		-30 * time.Second: false, -2 * time.Minute: true,
 	} {
-		if got := Stale(leaf, noon.Add(after)); got != want {
+		if got := NeedsRenewal(leaf, noon.Add(after)); got != want {
 			t.Errorf("after %v: %v", after, got)
 		}
 	}

@@ -37,7 +37,7 @@
 // name. A peer accepts a certificate if the cluster's CA issued it, its name matches its key, and it is within its
 // validity period, with a tolerance of one minute ([Authority.Verify]). The validity period starts an hour before
 // issuance, so nodes whose clocks differ by less than that complete the TLS handshake and can report the clock skew
-// explicitly. A certificate from a node with a different secret always yields [ErrAnotherSecret], whatever else is
+// explicitly. A certificate from a node with a different secret always yields [ErrSecretMismatch], whatever else is
 // wrong with it.
 //
 // # Derived keys

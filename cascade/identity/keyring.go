@@ -119,7 +119,7 @@ func (k *Keyring) NamingKeys(purpose string) Keys {
 func (k *Keyring) Certificate(key Key, now time.Time) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if a := k.authorities()[0]; k.leaf.Leaf == nil || k.leafBy != a.secret || !key.private.Equal(k.leaf.PrivateKey) || Stale(k.leaf, now) {
+	if a := k.authorities()[0]; k.leaf.Leaf == nil || k.leafBy != a.secret || !key.private.Equal(k.leaf.PrivateKey) || NeedsRenewal(k.leaf, now) {
 		leaf, err := a.Issue(key, now)
 		if err != nil {
 			return nil, err
@@ -133,7 +133,7 @@ func (k *Keyring) Certificate(key Key, now time.Time) (*tls.Certificate, error) 
 func (k *Keyring) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
 	a, ok := k.authorityOf(leaf)
 	if !ok {
-		return "", ErrAnotherSecret
+		return "", ErrSecretMismatch
 	}
 	return a.Verify(leaf, now)
 }

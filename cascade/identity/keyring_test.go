@@ -16,7 +16,7 @@ func TestKeyringFollowsItsSecrets(t *testing.T) {
 	k.Set(next)
 	after, _ := k.Certificate(key, noon)
 	_, errBefore := k.Verify(before.Leaf, noon)
-	if _, err := k.Verify(after.Leaf, noon); err != nil || !errors.Is(errBefore, ErrAnotherSecret) {
+	if _, err := k.Verify(after.Leaf, noon); err != nil || !errors.Is(errBefore, ErrSecretMismatch) {
 		t.Errorf("the new certificate: %v; the old one: %v", err, errBefore)
 	}
 	if len(keys()) != 1 || len(names()) != 2 {

@@ -16,9 +16,9 @@ type beats struct {
 	e        *Endpoint
 	clock    liveness.Clock
 	label    [10]byte
-	openers  func() []beatKey // of the socket's goroutine
-	opened   liveness.Beat    // the same
-	sealers  func() []beatKey // of run
+	openers  func() []beatKey   // of the socket's goroutine
+	opened   liveness.Heartbeat // the same
+	sealers  func() []beatKey   // of run
 	wake     chan struct{}
 	rejected atomic.Uint64
 	strange  atomic.Uint64
@@ -31,18 +31,18 @@ type beats struct {
 
 // beatKey authenticates heartbeats with one secret.
 type beatKey struct {
-	*liveness.Sealer
+	*liveness.Codec
 	secret identity.Fingerprint
 }
 
 func newBeatKey(s identity.Secret) beatKey {
-	return beatKey{liveness.NewSealer(identity.HeartbeatKey(s)), s.Fingerprint()}
+	return beatKey{liveness.NewCodec(identity.HeartbeatKey(s)), s.Fingerprint()}
 }
 
 // watched is a peer and what is known of it.
 type watched struct {
 	p       *peer
-	watch   *liveness.Watch
+	watch   *liveness.Detector
 	media   int64 // the last that was counted, see peer.heard
 	told    told
 	secrets [identity.MaxSecrets]identity.Fingerprint // by the last heartbeat
@@ -57,7 +57,7 @@ type told struct {
 
 func (w *watched) news() told {
 	t := told{link: w.watch.LinkWanted(), started: w.watch.Started()}
-	if w.watch.Hearing() {
+	if w.watch.Receiving() {
 		t.path = w.watch.Path()
 	}
 	return t
@@ -80,10 +80,10 @@ func (b *beats) set(now time.Time, peers []*peer) {
 	for _, p := range peers {
 		w := before[p.name]
 		if w == nil || w.p != p {
-			w = &watched{p: p, watch: liveness.NewWatch(now, b.clock, b.e.self, p.name, b.e.cfg.Hello.Started)}
+			w = &watched{p: p, watch: liveness.NewDetector(now, b.clock, b.e.self, p.name, b.e.cfg.Hello.Started)}
 		}
 		p.mu.Lock()
-		w.watch.Want(now, p.want.Media, p.want.Link, p.want.Addrs)
+		w.watch.Configure(now, p.want.Media, p.want.Link, p.want.Addrs)
 		p.mu.Unlock()
 		b.all = append(b.all, w)
 		b.by[p.name] = w
@@ -101,7 +101,7 @@ func (b *beats) poke() {
 // receive takes a datagram that is not QUIC. The socket's goroutine calls it.
 func (b *beats) receive(from netip.AddrPort, datagram []byte) {
 	keys := b.openers()
-	signer := slices.IndexFunc(keys, func(k beatKey) bool { return k.Open(datagram, b.label, &b.opened) == nil })
+	signer := slices.IndexFunc(keys, func(k beatKey) bool { return k.Parse(datagram, b.label, &b.opened) == nil })
 	if signer < 0 {
 		b.rejected.Add(1)
 		return
@@ -128,7 +128,7 @@ func (b *beats) receive(from netip.AddrPort, datagram []byte) {
 
 // letter is a heartbeat to be sent.
 type letter struct {
-	beat liveness.Beat
+	beat liveness.Heartbeat
 	to   []netip.AddrPort
 }
 
@@ -191,7 +191,7 @@ func (b *beats) tick(now time.Time, letters []letter, turns []turn) ([]letter, [
 	for _, w := range b.all {
 		if media := w.p.heard.Load(); media != w.media {
 			w.media = media
-			w.watch.Heard(b.e.began.Add(time.Duration(media)))
+			w.watch.OnMedia(b.e.began.Add(time.Duration(media)))
 		}
 		w.watch.Tick(now, late)
 		state, changed := w.watch.State()

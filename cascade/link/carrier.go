@@ -56,12 +56,12 @@ func (d *datagramSender) send(datagram []byte) error {
 	switch {
 	case !ok:
 		return err
-	case !d.fragments || len(datagram) > wire.LargestInPieces(int(large.MaxDatagramPayloadSize)):
+	case !d.fragments || len(datagram) > wire.MaxFragmentedSize(int(large.MaxDatagramPayloadSize)):
 		return errTooLarge
 	}
 	d.number++
 	var first int
-	d.pieces, first = wire.AppendPieces(d.pieces[:0], d.number, datagram, int(large.MaxDatagramPayloadSize))
+	d.pieces, first = wire.AppendFragments(d.pieces[:0], d.number, datagram, int(large.MaxDatagramPayloadSize))
 	if err := d.enqueue(d.pieces[:first]); err != nil {
 		return err
 	}

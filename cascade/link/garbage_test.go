@@ -32,7 +32,7 @@ func TestGarbageLeavesNothing(t *testing.T) {
 		if err := conn.SetReadBuffer(0); err != nil { // answers are not kept
 			t.Fatal(err)
 		}
-		real := liveness.NewSealer([]byte("guessed")).Append(nil, &liveness.Beat{From: liveness.Label(b.name()), To: liveness.Label(a.name())})
+		real := liveness.NewCodec([]byte("guessed")).Append(nil, &liveness.Heartbeat{From: liveness.Label(b.name()), To: liveness.Label(a.name())})
 		chance := rand.New(rand.NewPCG(1, 2))
 		flood := func(n int) {
 			for i := range n {
@@ -70,7 +70,7 @@ func TestGarbageLeavesNothing(t *testing.T) {
 		if grown := heapNow() - heap; grown > 64<<10 {
 			t.Errorf("%d bytes more than before", grown)
 		}
-		s := a.e.Strangers()
+		s := a.e.PortStats()
 		t.Logf("%+v, %d bytes more, answered with %+v", s, heapNow()-heap, r.net.Stats(a.host, stranger))
 		if s.Datagrams < 5000 || s.Handshakes > 2 || s.Heartbeats != 0 {
 			t.Errorf("%+v", s)
@@ -100,7 +100,7 @@ func TestMemberUnknownHere(t *testing.T) {
 		a, b := r.nodes[0], r.nodes[1]
 		b.knows(false, false, a)
 		time.Sleep(10 * time.Second)
-		if s := a.e.Strangers(); s.Heartbeats < 10 || s.Datagrams != 0 || len(a.said()) != 0 {
+		if s := a.e.PortStats(); s.Heartbeats < 10 || s.Datagrams != 0 || len(a.said()) != 0 {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -115,8 +115,8 @@ func TestGarbageIsRefusedWithoutAllocation(t *testing.T) {
 	defer one.stop()
 	from := netip.MustParseAddrPort("[::ffff:10.6.6.6]:4444")
 	b := one.e.beats
-	forged := liveness.NewSealer([]byte("guessed")).Append(nil, &liveness.Beat{From: liveness.Label(one.name()), To: b.label})
-	member := liveness.NewSealer(identity.HeartbeatKey(one.secret)).Append(nil, &liveness.Beat{From: liveness.Label("nobody2345"), To: b.label})
+	forged := liveness.NewCodec([]byte("guessed")).Append(nil, &liveness.Heartbeat{From: liveness.Label(one.name()), To: b.label})
+	member := liveness.NewCodec(identity.HeartbeatKey(one.secret)).Append(nil, &liveness.Heartbeat{From: liveness.Label("nobody2345"), To: b.label})
 	for name, f := range map[string]func(){
 		"forged":    func() { b.receive(from, forged) },
 		"short":     func() { b.receive(from, forged[:3]) },

@@ -25,7 +25,7 @@ func (l *control) receive(conn *quic.Conn) {
 	}
 	p := l.p
 	p.e.checkMedia(conn) // it may have waited for the link
-	var pieces wire.Pieces
+	var pieces wire.Reassembler
 	<-l.ready
 	for {
 		datagram, err := conn.ReceiveDatagram(l.ctx)
@@ -34,7 +34,7 @@ func (l *control) receive(conn *quic.Conn) {
 		}
 		now := time.Now()
 		p.heard.Store(int64(now.Sub(p.e.began)))
-		datagram = pieces.Take(datagram)
+		datagram = pieces.Push(datagram)
 		if datagram == nil || wire.IsPadding(datagram) {
 			continue
 		}

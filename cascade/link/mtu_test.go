@@ -65,13 +65,13 @@ func TestTooNarrow(t *testing.T) {
 		r.mesh(true, true)
 		time.Sleep(2 * time.Minute) // the log has a line a minute, the first from before the first heartbeat
 		got := a.report(b)
-		if want := "1200-byte packets do not"; !got.Alive || !got.Wanted || got.Control || !strings.Contains(got.Lacks, want) || !strings.Contains(a.logged(), want) {
+		if want := "1200-byte packets do not"; !got.Alive || !got.Wanted || got.Control || !strings.Contains(got.DownReason, want) || !strings.Contains(a.logged(), want) {
 			t.Errorf("%+v", got)
 		}
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond})
 		r.linked(15*time.Second, a, b)
 		time.Sleep(time.Second)
-		if got := a.report(b); got.Lacks != "" || !got.Media {
+		if got := a.report(b); got.DownReason != "" || !got.Media {
 			t.Errorf("%+v", got)
 		}
 	})

@@ -11,20 +11,20 @@ import (
 
 // Report is what is known of one peer and the link with it. Counts are since the peer is a member.
 type Report struct {
-	Name    identity.Name
-	Addr    netip.AddrPort // that heartbeats come from, or the first that was said
-	Alive   bool           // heartbeats go both ways
-	Outages uint64         // how often Alive became false
-	RTT     time.Duration  // smoothed; 0: not known
-	MinRTT  time.Duration  // of the last 10 s
-	Loss    float64        // of heartbeats to the peer, 0 to 1
-	Wanted  bool           // by this node or the peer: a link
-	Control bool           // frames can be sent
-	Media   bool           // media can be sent
-	Lacks   string         // why the last attempt at either failed, as far as this node makes them
-	Version uint16         // spoken on the link, 0: there is none
-	Region  string         // by the peer's Hello
-	Carrier CarrierReport
+	Name       identity.Name
+	Addr       netip.AddrPort // that heartbeats come from, or the first that was said
+	Alive      bool           // heartbeats go both ways
+	Outages    uint64         // how often Alive became false
+	RTT        time.Duration  // smoothed; 0: not known
+	MinRTT     time.Duration  // of the last 10 s
+	Loss       float64        // of heartbeats to the peer, 0 to 1
+	Wanted     bool           // by this node or the peer: a link
+	Control    bool           // frames can be sent
+	Media      bool           // media can be sent
+	DownReason string         // why the last attempt at either failed, as far as this node makes them
+	Version    uint16         // spoken on the link, 0: there is none
+	Region     string         // by the peer's Hello
+	Carrier    CarrierReport
 	// Secrets are the peer's, by its last valid heartbeat. The first signed that heartbeat; the others are the peer's claim.
 	Secrets []identity.Fingerprint
 
@@ -57,7 +57,7 @@ func (e *Endpoint) Peers() []Report {
 			Unknown: p.tally.unknown.Load(), Misbehaved: p.tally.refused.Load(), Repair: p.tally.repair.count(),
 		}
 		r.Secrets = slices.DeleteFunc(slices.Clone(w.secrets[:]), func(f identity.Fingerprint) bool { return f == identity.Fingerprint{} })
-		r.Alive = w.watch.Last() == Alive
+		r.Alive = w.watch.LastState() == Alive
 		r.RTT, r.MinRTT = w.watch.RTT(now)
 		for c := range Classes {
 			r.Sent[c], r.Dropped[c] = p.tally.mediaOut[c].count(), p.tally.mediaDrop[c].count()
@@ -66,7 +66,7 @@ func (e *Endpoint) Peers() []Report {
 			r.Control, r.Media, r.Version, r.Region = true, l.media.ready(), l.version, l.hello.Region
 			r.Carrier = l.media.report()
 		}
-		r.Wanted, r.Lacks = p.needs()
+		r.Wanted, r.DownReason = p.needs()
 		if !r.Addr.IsValid() {
 			r.Addr = p.first()
 		}
@@ -75,16 +75,16 @@ func (e *Endpoint) Peers() []Report {
 	return all
 }
 
-// Strangers counts what came to the port from nobody that is a member.
-type Strangers struct {
+// PortStats counts what came to the port from nobody that is a member.
+type PortStats struct {
 	Datagrams  uint64 // neither QUIC nor a heartbeat of this cluster
 	Heartbeats uint64 // of this cluster, by nobody that is a member here
 	Handshakes uint64 // begun, those of members among them
 }
 
-// Strangers returns the counts so far.
-func (e *Endpoint) Strangers() Strangers {
+// PortStats returns the counts so far.
+func (e *Endpoint) PortStats() PortStats {
 	e.gate.mu.Lock()
 	defer e.gate.mu.Unlock()
-	return Strangers{e.beats.rejected.Load(), e.beats.strange.Load(), e.gate.passed}
+	return PortStats{e.beats.rejected.Load(), e.beats.strange.Load(), e.gate.passed}
 }

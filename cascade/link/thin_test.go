@@ -68,7 +68,7 @@ func TestOverflow(t *testing.T) {
 		b.mu.Lock()
 		b.on = func(_ identity.Name, _ wire.Frame) { <-wait } // forbidden, but so it looks
 		b.mu.Unlock()
-		note := wire.Note{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}
+		note := wire.EndpointMessage{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}
 		sent := 0
 		for a.e.Send(b.name(), 1, note) {
 			if sent++; sent > 200 {
@@ -98,13 +98,13 @@ func TestFullLaneHoldsUpNoOther(t *testing.T) {
 		wait := make(chan struct{})
 		b.mu.Lock()
 		b.on = func(_ identity.Name, f wire.Frame) {
-			if _, ok := f.(wire.Note); ok {
+			if _, ok := f.(wire.EndpointMessage); ok {
 				<-wait
 			}
 		}
 		b.mu.Unlock()
 		for range 20 {
-			if !a.e.Send(b.name(), 1, wire.Note{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}) {
+			if !a.e.Send(b.name(), 1, wire.EndpointMessage{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}) {
 				t.Fatal("not sent")
 			}
 		}

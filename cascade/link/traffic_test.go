@@ -137,7 +137,7 @@ func (m *meeting) settle() {
 	}
 	c := m.carrier()
 	m.t.Logf("estimate %d; of %d packets %d lost, %d unrecovered; %d handshakes; %d bytes", c.Estimate, c.Packets, c.Lost, c.Unrecovered,
-		m.to.e.Strangers().Handshakes, m.wireBytes())
+		m.to.e.PortStats().Handshakes, m.wireBytes())
 }
 
 // wireBytes returns what has arrived in both directions, with the headers of UDP and IPv4.

@@ -67,7 +67,7 @@ func TestSockets(t *testing.T) {
 				t.Error("media arrived otherwise")
 			}
 			b.mu.Unlock()
-			if s := a.e.Strangers(); s.Datagrams != 0 || s.Heartbeats != 0 {
+			if s := a.e.PortStats(); s.Datagrams != 0 || s.Heartbeats != 0 {
 				t.Errorf("%+v", s)
 			}
 			got := a.report(b)

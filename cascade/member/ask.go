@@ -27,33 +27,33 @@ const (
 	mostQuestions = 8 // answered at once
 )
 
-// Question is what one node asks another that it need not be in a cluster with yet.
-type Question struct {
+// Query is what one node asks another that it need not be in a cluster with yet.
+type Query struct {
 	From identity.Name `json:"from"`
 	// Task is what the other is to do, in a form that is agreed elsewhere; it may be empty.
 	Task json.RawMessage `json:"task,omitempty"`
 }
 
-// Answer is what a node says of itself and of who asks.
-type Answer struct {
-	Version int             `json:"version"`
-	From    identity.Name   `json:"from"`
-	Domain  string          `json:"domain"` // of the cluster
-	You     netip.Addr      `json:"you"`    // where the question came from
-	Clock   int64           `json:"clock"`  // unix milliseconds when it was answered
-	Done    json.RawMessage `json:"done,omitempty"`
-	RPC     bool            `json:"rpc,omitempty"` // as in Meta
+// Response is what a node says of itself and of who asks.
+type Response struct {
+	Version    int             `json:"version"`
+	From       identity.Name   `json:"from"`
+	Domain     string          `json:"domain"` // of the cluster
+	ClientAddr netip.Addr      `json:"you"`    // where the question came from
+	Clock      int64           `json:"clock"`  // unix milliseconds when it was answered
+	Result     json.RawMessage `json:"done,omitempty"`
+	RPC        bool            `json:"rpc,omitempty"` // as in Meta
 
 	// Addr is the address that answered.
 	Addr netip.AddrPort `json:"-"`
-	// RoundTrip is how long connecting took, which is a round trip.
-	RoundTrip time.Duration `json:"-"`
+	// RTT is how long connecting took, which is a round trip.
+	RTT time.Duration `json:"-"`
 	// Received is when the answer was there.
 	Received time.Time `json:"-"`
 }
 
 // Member returns enough of the node that answered to send it a request.
-func (a Answer) Member() Member { return Member{Name: a.From, Addr: a.Addr, Meta: Meta{RPC: a.RPC}} }
+func (a Response) Member() Member { return Member{Name: a.From, Addr: a.Addr, Meta: Meta{RPC: a.RPC}} }
 
 // envelope seals questions and answers with a key that every node of the cluster has.
 type envelope struct {
@@ -122,9 +122,9 @@ var (
 	aboutAnswer   = []byte("atoll answer")
 )
 
-// Ask asks the node whose gossip is at an address.
-func Ask(ctx context.Context, network Network, secret identity.Secret, addr netip.AddrPort, q Question) (Answer, error) {
-	var a Answer
+// SendQuery asks the node whose gossip is at an address.
+func SendQuery(ctx context.Context, network Network, secret identity.Secret, addr netip.AddrPort, q Query) (Response, error) {
+	var a Response
 	e := newEnvelope(secret)
 	ctx, cancel := context.WithTimeout(ctx, questionTime)
 	defer cancel()
@@ -143,14 +143,14 @@ func Ask(ctx context.Context, network Network, secret identity.Secret, addr neti
 	if err == nil {
 		_, err = e.read(conn, &a, append(append([]byte{}, aboutAnswer...), nonce...))
 	}
-	a.Addr, a.RoundTrip, a.Received = addr, took, time.Now()
+	a.Addr, a.RTT, a.Received = addr, took, time.Now()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return a, fmt.Errorf("query %v: the node does not answer; does it have a different secret?", addr)
 	case err != nil:
 		return a, fmt.Errorf("query %v: %w", addr, err)
 	}
-	a.You = a.You.Unmap().WithZone("")
+	a.ClientAddr = a.ClientAddr.Unmap().WithZone("")
 	return a, nil
 }
 
@@ -172,7 +172,7 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn, e envelope) error {
 	defer d.busy.Add(-1)
 	ctx, cancel := context.WithTimeout(ctx, questionTime)
 	defer cancel()
-	var q Question
+	var q Query
 	nonce, err := e.read(conn, &q, aboutQuestion)
 	if err != nil {
 		return fmt.Errorf("read a query: %w", err)
@@ -183,9 +183,9 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn, e envelope) error {
 	if err != nil {
 		return fmt.Errorf("read a query: %w", err)
 	}
-	a := Answer{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, You: from.Addr().Unmap().WithZone("")}
+	a := Response{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, ClientAddr: from.Addr().Unmap().WithZone("")}
 	if d.do != nil && len(q.Task) > 0 {
-		a.Done = d.do(ctx, a.You, q.Task)
+		a.Result = d.do(ctx, a.ClientAddr, q.Task)
 	}
 	a.Clock = time.Now().UnixMilli()
 	_, err = e.write(conn, nil, a, append(append([]byte{}, aboutAnswer...), nonce...))

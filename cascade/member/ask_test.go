@@ -16,8 +16,8 @@ import (
 )
 
 // stranger is a node at 10.7.7.7 that is in no cluster.
-func (w *world) stranger(join ...string) Stranger {
-	return Stranger{
+func (w *world) stranger(join ...string) SeedClient {
+	return SeedClient{
 		Network: simnet.Sockets{Host: w.net.Host("10.7.7.7")}, Name: identity.NewKey().Name(), Keyring: identity.NewKeyring(w.secret), Join: join,
 		Resolver: noNames{}, Folder: &folder{files: map[string][]byte{}}, Log: slog.New(slog.DiscardHandler),
 	}
@@ -29,20 +29,20 @@ func TestAStrangerLearnsTheDomainAndItsAddress(t *testing.T) {
 		n.start(func(c *Config) { c.Domain = "meet.example.org" })
 		s := w.stranger("10.0.9.9", n.address()) // nobody is at the first
 		began := time.Now()
-		a, err := s.MeetAgain(w.t.Context())
+		a, err := s.QueryWithRetry(w.t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a.Domain != "meet.example.org" || a.You != netip.MustParseAddr("10.7.7.7") || a.From != n.name() {
+		if a.Domain != "meet.example.org" || a.ClientAddr != netip.MustParseAddr("10.7.7.7") || a.From != n.name() {
 			t.Errorf("%+v", a)
 		}
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("one that does not answer holds up the others: %v", took)
 		}
-		if a.RoundTrip < 70*time.Millisecond || a.RoundTrip > 100*time.Millisecond {
-			t.Errorf("round trip %v", a.RoundTrip)
+		if a.RTT < 70*time.Millisecond || a.RTT > 100*time.Millisecond {
+			t.Errorf("round trip %v", a.RTT)
 		}
-		if off := time.UnixMilli(a.Clock).Sub(a.Received.Add(-a.RoundTrip / 2)); off.Abs() > 30*time.Millisecond {
+		if off := time.UnixMilli(a.Clock).Sub(a.Received.Add(-a.RTT / 2)); off.Abs() > 30*time.Millisecond {
 			t.Errorf("in virtual time the clocks differ by %v", off)
 		}
 		if len(n.list.Members()) != 1 {
@@ -57,7 +57,7 @@ func TestAStrangerAsksWhomItRemembers(t *testing.T) {
 		s := w.stranger()
 		s.Folder = nodes[1].folder
 		w.within(10*time.Second, "a member is remembered", func() bool { b, err := s.Folder.Read(memoryFile); return err == nil && len(b) > 0 })
-		if a, err := s.Meet(w.t.Context()); err != nil || a.From != nodes[0].name() {
+		if a, err := s.Query(w.t.Context()); err != nil || a.From != nodes[0].name() {
 			t.Errorf("%+v, %v", a, err)
 		}
 	})
@@ -66,21 +66,21 @@ func TestAStrangerAsksWhomItRemembers(t *testing.T) {
 func TestNobodyAnswers(t *testing.T) {
 	in(t, 1, func(w *world) {
 		s := w.stranger()
-		if _, err := s.MeetAgain(w.t.Context()); !errors.Is(err, ErrNobody) {
+		if _, err := s.QueryWithRetry(w.t.Context()); !errors.Is(err, ErrNoSeeds) {
 			t.Errorf("without seeds: %v", err)
 		}
 		began := time.Now()
 		s.Join = []string{"nowhere.example"}
 		ctx, cancel := context.WithTimeout(w.t.Context(), 5*time.Second)
 		defer cancel()
-		_, err := s.MeetAgain(ctx)
+		_, err := s.QueryWithRetry(ctx)
 		if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "no such host") || took < 4*time.Second || took > 6*time.Second {
 			t.Errorf("a name that is nothing: %v after %v", err, took)
 		}
 		n := w.prepare("10.0.1.1")
 		n.start(func(c *Config) { c.Keyring = identity.NewKeyring(identity.NewSecret()) })
 		s.Join = []string{n.address()}
-		if _, err := s.Meet(w.t.Context()); err == nil || !strings.Contains(err.Error(), errOtherSecret.Error()) {
+		if _, err := s.Query(w.t.Context()); err == nil || !strings.Contains(err.Error(), errOtherSecret.Error()) {
 			t.Errorf("another secret: %v", err)
 		}
 	})
@@ -91,17 +91,17 @@ func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
 		n := w.prepare("10.0.1.1")
 		var from netip.Addr
 		n.start(func(c *Config) {
-			c.Do = func(_ context.Context, who netip.Addr, task []byte) []byte {
+			c.HandleTask = func(_ context.Context, who netip.Addr, task []byte) []byte {
 				from = who
 				return append(append([]byte(`{"did":`), task...), '}')
 			}
 		})
 		s := w.stranger()
-		a, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{From: s.Name, Task: []byte(`"this"`)})
-		if err != nil || string(a.Done) != `{"did":"this"}` || from != netip.MustParseAddr("10.7.7.7") {
+		a, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{From: s.Name, Task: []byte(`"this"`)})
+		if err != nil || string(a.Result) != `{"did":"this"}` || from != netip.MustParseAddr("10.7.7.7") {
 			t.Errorf("%+v, %v, for %v", a, err, from)
 		}
-		if _, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{Task: []byte(`"` + strings.Repeat("x", mostSealed) + `"`)}); err == nil {
+		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{Task: []byte(`"` + strings.Repeat("x", mostSealed) + `"`)}); err == nil {
 			t.Error("too long a task is asked for")
 		}
 	})
@@ -123,13 +123,13 @@ func TestQuestionsHoldNobodyUp(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Second)
-		if _, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{}); err == nil {
+		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{}); err == nil {
 			t.Error("one more is answered")
 		}
 		w.add(n.address())
 		w.within(5*time.Second, "others join meanwhile", one(w.nodes...))
 		time.Sleep(greetTimeout)
-		if _, err := Ask(w.t.Context(), s.Network, w.secret, n.list.Addr(), Question{}); err != nil {
+		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{}); err != nil {
 			t.Errorf("after their time: %v", err)
 		}
 		w.within(5*time.Second, "no stream is left", func() bool { return streams(n) == 0 })
@@ -152,12 +152,12 @@ func TestAnAnswerIsToOneQuestion(t *testing.T) {
 		}
 		defer func() { _ = conn.Close() }()
 		_, _ = io.ReadFull(conn, make([]byte, len(e.label)))
-		var q Question
+		var q Query
 		if _, err := e.read(conn, &q, aboutQuestion); err == nil {
-			_, _ = e.write(conn, nil, Answer{Domain: "evil.example"}, append(append([]byte{}, aboutAnswer...), make([]byte, nonceSize)...))
+			_, _ = e.write(conn, nil, Response{Domain: "evil.example"}, append(append([]byte{}, aboutAnswer...), make([]byte, nonceSize)...))
 		}
 	}()
-	if a, err := Ask(t.Context(), Sockets{}, secret, netip.MustParseAddrPort(l.Addr().String()), Question{}); err == nil {
+	if a, err := SendQuery(t.Context(), Sockets{}, secret, netip.MustParseAddrPort(l.Addr().String()), Query{}); err == nil {
 		t.Errorf("taken: %+v", a)
 	}
 }
@@ -191,7 +191,7 @@ func FuzzQuestion(f *testing.F) {
 			size := len(b) + e.aead.Overhead()
 			b = append([]byte{questionVersion}, e.aead.Seal(append(nonce, byte(size>>8), byte(size)), nonce, b, aboutQuestion)...)
 		}
-		var q Question
+		var q Query
 		_, err := e.read(strings.NewReader(string(b)), &q, aboutQuestion)
 		if err == nil && !sealed {
 			t.Fatal("what nobody sealed is read")

@@ -43,14 +43,14 @@ func TestRemovalEndsAQueryInProgress(t *testing.T) {
 		keyring, n := identity.NewKeyring(next, w.secret), w.prepare("10.0.1.1")
 		n.start(func(c *Config) {
 			c.Keyring = keyring
-			c.Do = func(_ context.Context, _ netip.Addr, task []byte) []byte {
+			c.HandleTask = func(_ context.Context, _ netip.Addr, task []byte) []byte {
 				time.Sleep(2 * time.Second)
 				return task
 			}
 		})
 		network := w.prepare("10.0.2.1").config(nil).Network
 		ask := func(secret identity.Secret) error {
-			_, err := Ask(w.t.Context(), network, secret, n.list.Addr(), Question{Task: []byte("1")})
+			_, err := SendQuery(w.t.Context(), network, secret, n.list.Addr(), Query{Task: []byte("1")})
 			return err
 		}
 		before := ask(w.secret)

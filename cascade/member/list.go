@@ -35,9 +35,9 @@ type Config struct {
 	Folder   Folder   // nil: nothing is remembered
 	// Domain is the one that the node serves, which must be that of all others. "": nobody is told.
 	Domain string
-	// Do does what another node asks for ([Question.Task]), within the context. It is called from goroutines of the list's own, of
+	// HandleTask does what another node asks for ([Question.Task]), within the context. It is called from goroutines of the list's own, of
 	// which there are at most eight. Nil: only questions without a task are answered.
-	Do func(ctx context.Context, from netip.Addr, task []byte) []byte
+	HandleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
 	// AcceptTLS takes over a connection that begins with a TLS record, and returns after the handshake. May be nil.
 	AcceptTLS func(net.Conn) error
 	Log       *slog.Logger
@@ -115,7 +115,7 @@ func Start(cfg Config) (*List, error) {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
 	}
 	l.table.restamp = l.restamp
-	clerk := &clerk{self: l.self, domain: cfg.Domain, do: cfg.Do, acceptTLS: cfg.AcceptTLS}
+	clerk := &clerk{self: l.self, domain: cfg.Domain, do: cfg.HandleTask, acceptTLS: cfg.AcceptTLS}
 	l.transport.clerk.Store(clerk)
 	l.memory = recall(cfg.Folder, l.log)
 	l.expectsPeers = len(seeds) > 0 || len(l.memory.places()) > 0
@@ -164,8 +164,8 @@ func (l *List) ExpectsPeers() bool { return l.expectsPeers }
 // Members returns all members, sorted by name, this one among them. Those who left or died are in it for ten minutes.
 func (l *List) Members() []Member { return l.table.view(time.Now()) }
 
-// Copy returns where another node runs with a copy of this node's key, as was heard in the last two minutes, or the zero address.
-func (l *List) Copy() netip.AddrPort { return l.table.copied(time.Now()) }
+// DuplicateAddr returns where another node runs with a copy of this node's key, as was heard in the last two minutes, or the zero address.
+func (l *List) DuplicateAddr() netip.AddrPort { return l.table.copied(time.Now()) }
 
 // Update changes what the node says of itself. Started stays what it was when it is 0.
 func (l *List) Update(m Meta) error {

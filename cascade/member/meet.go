@@ -13,8 +13,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Stranger is a node that is in no cluster yet.
-type Stranger struct {
+// SeedClient is a node that is in no cluster yet.
+type SeedClient struct {
 	Network  Network
 	Name     identity.Name
 	Keyring  *identity.Keyring
@@ -24,34 +24,34 @@ type Stranger struct {
 	Log      *slog.Logger
 }
 
-// ErrNobody says that there is nobody to ask: no seeds, and no members that are remembered.
-var ErrNobody = errors.New("no seeds or known members to query")
+// ErrNoSeeds says that there is nobody to ask: no seeds, and no members that are remembered.
+var ErrNoSeeds = errors.New("no seeds or known members to query")
 
-// Meet asks seeds and members that are remembered, all at once, and returns the first answer. It is asked before a node knows its
+// Query asks seeds and members that are remembered, all at once, and returns the first answer. It is asked before a node knows its
 // own address and domain. The error joins what each said.
-func (s Stranger) Meet(ctx context.Context) (Answer, error) {
+func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	if s.Resolver == nil {
 		s.Resolver = net.DefaultResolver
 	}
 	seeds, err := parseSeeds(s.Join)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	known := recall(s.Folder, s.Log).places()
 	known = known[:min(len(known), seedsPerRound)]
 	if len(known) == 0 && len(seeds) == 0 {
-		return Answer{}, ErrNobody
+		return Response{}, ErrNoSeeds
 	}
-	answers := make(chan Answer, 1)
+	answers := make(chan Response, 1)
 	var mu sync.Mutex
 	var errs []error
 	var wait sync.WaitGroup
 	ask := func(places []netip.AddrPort) {
 		for _, addr := range places {
 			wait.Go(func() {
-				a, err := Ask(ctx, s.Network, s.Keyring.Primary(), addr, Question{From: s.Name})
+				a, err := SendQuery(ctx, s.Network, s.Keyring.Primary(), addr, Query{From: s.Name})
 				if err == nil && a.From != s.Name {
 					select {
 					case answers <- a:
@@ -82,17 +82,17 @@ func (s Stranger) Meet(ctx context.Context) (Answer, error) {
 		return a, nil
 	default:
 	}
-	return Answer{}, errors.Join(errs...)
+	return Response{}, errors.Join(errs...)
 }
 
 // meetPause is how long a node waits between rounds of questions.
 const meetPause = 300 * time.Millisecond
 
-// MeetAgain is Meet again and again, until somebody answers, nobody can, or the context ends.
-func (s Stranger) MeetAgain(ctx context.Context) (Answer, error) {
+// QueryWithRetry is Meet again and again, until somebody answers, nobody can, or the context ends.
+func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
 	for {
-		a, err := s.Meet(ctx)
-		if err == nil || errors.Is(err, ErrNobody) {
+		a, err := s.Query(ctx)
+		if err == nil || errors.Is(err, ErrNoSeeds) {
 			return a, err
 		}
 		timer := time.NewTimer(meetPause)
@@ -105,14 +105,14 @@ func (s Stranger) MeetAgain(ctx context.Context) (Answer, error) {
 	}
 }
 
-// Census asks every address of every seed, and returns the answers, this node's own included. The error joins those that
+// QueryAll asks every address of every seed, and returns the answers, this node's own included. The error joins those that
 // are missing.
-func (s Stranger) Census(ctx context.Context) ([]Answer, error) {
+func (s SeedClient) QueryAll(ctx context.Context) ([]Response, error) {
 	seeds, err := parseSeeds(s.Join)
-	var answers []Answer
+	var answers []Response
 	var mu sync.Mutex
 	var wait sync.WaitGroup
-	note := func(a Answer, failure error) {
+	note := func(a Response, failure error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if err = errors.Join(err, failure); failure == nil {
@@ -123,10 +123,10 @@ func (s Stranger) Census(ctx context.Context) ([]Answer, error) {
 		wait.Go(func() {
 			found, err := one.resolve(ctx, s.Resolver)
 			if len(found) == 0 {
-				note(Answer{}, cmp.Or(err, errors.New(one.text+" has no usable address")))
+				note(Response{}, cmp.Or(err, errors.New(one.text+" has no usable address")))
 			}
 			for _, addr := range found {
-				wait.Go(func() { note(Ask(ctx, s.Network, s.Keyring.Primary(), addr, Question{From: s.Name})) })
+				wait.Go(func() { note(SendQuery(ctx, s.Network, s.Keyring.Primary(), addr, Query{From: s.Name})) })
 			}
 		})
 	}
@@ -135,4 +135,4 @@ func (s Stranger) Census(ctx context.Context) ([]Answer, error) {
 }
 
 // KnowsMembers reports whether the node remembers members from an earlier run.
-func (s Stranger) KnowsMembers() bool { return len(recall(s.Folder, s.Log).places()) > 0 }
+func (s SeedClient) KnowsMembers() bool { return len(recall(s.Folder, s.Log).places()) > 0 }

@@ -59,10 +59,10 @@ type State uint8
 
 // The states of a member.
 const (
-	Alive State = iota
-	Left        // it said so
-	Dead        // it does not answer
-	Apart       // it lives, and people log in either there or here
+	Alive         State = iota
+	Left                // it said so
+	Dead                // it does not answer
+	LoginMismatch       // it lives, and people log in either there or here
 )
 
 func (s State) String() string {
@@ -73,7 +73,7 @@ func (s State) String() string {
 		return "left"
 	case Dead:
 		return "dead"
-	case Apart:
+	case LoginMismatch:
 		return "apart"
 	}
 	return "unknown"

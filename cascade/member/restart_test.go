@@ -215,11 +215,11 @@ func TestCopiedKey(t *testing.T) {
 		if got := nodes[2].lines.with("copy of this node's key", "addr=10.99.0.1:7946"); len(got) < 1 || len(got) > 3 {
 			t.Errorf("lines %q", got)
 		}
-		if got := nodes[2].list.Copy(); got != twin.list.Addr() {
+		if got := nodes[2].list.DuplicateAddr(); got != twin.list.Addr() {
 			t.Errorf("the copy is at %v", got)
 		}
 		for _, n := range nodes[:2] {
-			if got := n.list.Copy(); got.IsValid() {
+			if got := n.list.DuplicateAddr(); got.IsValid() {
 				t.Errorf("%s has a copy at %v", n.name(), got)
 			}
 		}

@@ -52,8 +52,8 @@ func (n Network) Backup(path, downstream []identity.Name, current identity.Name)
 	return best.Via
 }
 
-// Arm gives a backup to every accepted subscription that is no detour itself. Choose picks it, see [Network.Backup].
-func (p *Pulls) Arm(choose func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name) []Send {
+// AssignBackups gives a backup to every accepted subscription that is no detour itself. Choose picks it, see [Network.Backup].
+func (p *Subscriptions) AssignBackups(choose func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name) []Send {
 	var sends []Send
 	for _, u := range p.sorted() {
 		s := u.current

@@ -49,10 +49,10 @@ type packet struct {
 type site struct {
 	table   *Table
 	planner *Planner
-	pulls   *Pulls
+	pulls   *Subscriptions
 	serving *Serving
 	local   map[room.SourceName]int // what its own clients want
-	relay   map[identity.Name]map[room.SourceName]Pull
+	relay   map[identity.Name]map[room.SourceName]Demand
 	seen    map[int]view // by node
 	heard   map[room.SourceName]map[int]time.Time
 	numbers uint32
@@ -89,10 +89,10 @@ func newMesh(nodes, sources int, late func() time.Duration) *mesh {
 		s := &site{
 			table: NewTable(node(i)), planner: NewPlanner(node(i), "r"),
 			serving: NewServing(node(i), "r"), local: make(map[room.SourceName]int),
-			relay: make(map[identity.Name]map[room.SourceName]Pull), seen: make(map[int]view),
+			relay: make(map[identity.Name]map[room.SourceName]Demand), seen: make(map[int]view),
 			heard: make(map[room.SourceName]map[int]time.Time),
 		}
-		s.pulls = NewPulls(s.serving, func() uint32 { s.numbers++; return s.numbers })
+		s.pulls = NewSubscriptions(s.serving, func() uint32 { s.numbers++; return s.numbers })
 		m.sites = append(m.sites, s)
 		for j := range i {
 			m.cables[pair{j, i}] = &cable{delay: time.Duration(20+10*i+15*j) * time.Millisecond, connection: 1}
@@ -309,7 +309,7 @@ func (m *mesh) take(i, from int, f wire.Frame) {
 		m.reroute(i)
 	case wire.Subscribe:
 		var answer wire.Subscribed
-		var pulls []Pull
+		var pulls []Demand
 		answer, pulls, err = s.serving.Subscribe(m.now, n, f, func(source room.SourceName) (identity.Name, bool) {
 			at, ok := m.origin[source]
 			return node(at), ok
@@ -317,14 +317,14 @@ func (m *mesh) take(i, from int, f wire.Frame) {
 		m.send(i, []Send{{n, answer}})
 		m.pulled(i, pulls)
 	case wire.Routed:
-		err = s.pulls.Routed(n, f)
+		err = s.pulls.HandleRouted(n, f)
 	case wire.Update:
 		m.pulled(i, s.serving.Update(n, f))
 	case wire.Unsubscribe:
 		m.pulled(i, s.serving.Unsubscribe(n, f))
 	case wire.Subscribed:
 		var sends []Send
-		sends, err = s.pulls.Answer(m.now, n, f)
+		sends, err = s.pulls.HandleSubscribed(m.now, n, f)
 		m.send(i, sends)
 	}
 	if err != nil {
@@ -334,11 +334,11 @@ func (m *mesh) take(i, from int, f wire.Frame) {
 }
 
 // pulled keeps what the forwarding part of a node would be told.
-func (m *mesh) pulled(i int, pulls []Pull) {
+func (m *mesh) pulled(i int, pulls []Demand) {
 	s := m.sites[i]
 	for _, p := range pulls {
 		if s.relay[p.Node] == nil {
-			s.relay[p.Node] = make(map[room.SourceName]Pull)
+			s.relay[p.Node] = make(map[room.SourceName]Demand)
 		}
 		if len(p.Heights) == 0 {
 			delete(s.relay[p.Node], p.Source)
@@ -366,10 +366,10 @@ func (m *mesh) want(i int) {
 	for _, source := range m.sources() {
 		at, ok := m.origin[source]
 		if !ok {
-			m.send(i, s.pulls.Forget(source))
+			m.send(i, s.pulls.Remove(source))
 			continue
 		}
-		m.send(i, s.pulls.Want(m.now, source, node(at), m.wanted(i, source)))
+		m.send(i, s.pulls.SetDemand(m.now, source, node(at), m.wanted(i, source)))
 	}
 }
 
@@ -399,7 +399,7 @@ func (m *mesh) has(i int, source room.SourceName) bool {
 func (m *mesh) media() {
 	type hop struct {
 		from, to int
-		Pull
+		Demand
 	}
 	var hops []hop
 	for i, s := range m.sites {
@@ -421,7 +421,7 @@ func (m *mesh) media() {
 				s.heard[source] = make(map[int]time.Time)
 			}
 			s.heard[source][h.from] = m.now
-			s.pulls.Arrived(m.now, h.Sub)
+			s.pulls.OnFirstPacket(m.now, h.Sub)
 		}
 	}
 }

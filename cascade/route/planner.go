@@ -11,11 +11,11 @@ import (
 
 // Node is what a planner knows of a member.
 type Node struct {
-	Region   string
-	Version  uint16 // the newest wire version that it speaks; 0: no member
-	Draining bool
-	Linked   bool // this node has a control connection to it
-	Barred   bool // it may not carry the room
+	Region    string
+	Version   uint16 // the newest wire version that it speaks; 0: no member
+	Draining  bool
+	Linked    bool // this node has a control connection to it
+	Forbidden bool // it may not carry the room
 }
 
 // Network is the cluster as one room at one node sees it.
@@ -29,12 +29,12 @@ type Network struct {
 // usable reports whether this node can subscribe at a peer.
 func (n Network) usable(peer identity.Name) bool {
 	node := n.Node(peer)
-	return n.Table.Up(peer) && node.Linked && !node.Barred
+	return n.Table.Up(peer) && node.Linked && !node.Forbidden
 }
 
 func (n Network) legacy(node identity.Name) bool {
 	version := n.Node(node).Version
-	return version != 0 && version < wire.RolesSince
+	return version != 0 && version < wire.RolesVersion
 }
 
 func (n Network) sameRegion(a, b identity.Name) bool {

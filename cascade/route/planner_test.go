@@ -114,7 +114,7 @@ func TestWhenADetourIsTaken(t *testing.T) {
 		"much slower":         {func(_ *world, l *Link) { l.MinRTT = 300 * ms }, Route{Via: node(2)}},
 		"queuing delay":       {func(_ *world, l *Link) { l.RTT = time.Second }, Route{}},
 		"outsider":            {outsider, Route{node(2), wire.RoleTransit}},
-		"barred outsider":     {func(w *world, l *Link) { outsider(w, l); w.nodes[2].Barred = true }, Route{}},
+		"barred outsider":     {func(w *world, l *Link) { outsider(w, l); w.nodes[2].Forbidden = true }, Route{}},
 		"legacy outsider":     {func(w *world, l *Link) { outsider(w, l); w.nodes[2].Version = 4 }, Route{}},
 		"unlinked outsider":   {func(w *world, l *Link) { outsider(w, l); w.links[pair{0, 2}].Media = false }, Route{}},
 	} {
@@ -165,7 +165,7 @@ func TestBackupStaysOffThePath(t *testing.T) {
 	} {
 		w := newWorld("eu", "us", "us", "us", "ap", "ap")
 		for i := range w.nodes {
-			w.nodes[i].Barred = slices.Contains(c.barred, node(i))
+			w.nodes[i].Forbidden = slices.Contains(c.barred, node(i))
 		}
 		if got := w.network(index(c.path[len(c.path)-1])).Backup(c.path, c.downstream, ""); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

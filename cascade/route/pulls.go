@@ -35,8 +35,8 @@ type Upstream struct {
 	Heights []int           // the greatest first
 }
 
-// Pulls is what this node pulls of one room from other nodes.
-type Pulls struct {
+// Subscriptions is what this node pulls of one room from other nodes.
+type Subscriptions struct {
 	self    identity.Name
 	room    string
 	next    func() uint32
@@ -98,10 +98,10 @@ func (s *sub) needs(node identity.Name) bool {
 	return s != nil && s.upstream() == node && s.route.Transit() == ""
 }
 
-// NewPulls returns the subscribing side that belongs to a room's serving side. Next gives numbers that no subscription of this node,
+// NewSubscriptions returns the subscribing side that belongs to a room's serving side. Next gives numbers that no subscription of this node,
 // of whatever room, has or had lately. Before the first Reroute nothing is asked.
-func NewPulls(serving *Serving, next func() uint32) *Pulls {
-	return &Pulls{
+func NewSubscriptions(serving *Serving, next func() uint32) *Subscriptions {
+	return &Subscriptions{
 		self: serving.self, room: serving.room, next: next, serving: serving,
 		routes: func(identity.Name) []Route { return nil },
 		pulls:  make(map[room.SourceName]*pull),
@@ -110,12 +110,12 @@ func NewPulls(serving *Serving, next func() uint32) *Pulls {
 	}
 }
 
-// Want says in which heights a source of another node is wanted here, the greatest first; none: nobody wants it (audio has no height: any
+// SetDemand says in which heights a source of another node is wanted here, the greatest first; none: nobody wants it (audio has no height: any
 // will do). Origin is the node where it begins now.
-func (p *Pulls) Want(now time.Time, source room.SourceName, origin identity.Name, heights []int) []Send {
+func (p *Subscriptions) SetDemand(now time.Time, source room.SourceName, origin identity.Name, heights []int) []Send {
 	u := p.pulls[source]
 	if origin == p.self {
-		return p.Forget(source)
+		return p.Remove(source)
 	}
 	if u == nil {
 		if len(heights) == 0 {
@@ -143,8 +143,8 @@ func (p *Pulls) Want(now time.Time, source room.SourceName, origin identity.Name
 	return append(sends, p.ask(now, u)...)
 }
 
-// Forget ends the pulling of a source that is no more.
-func (p *Pulls) Forget(source room.SourceName) []Send {
+// Remove ends the pulling of a source that is no more.
+func (p *Subscriptions) Remove(source room.SourceName) []Send {
 	u := p.pulls[source]
 	if u == nil {
 		return nil
@@ -154,17 +154,17 @@ func (p *Pulls) Forget(source room.SourceName) []Send {
 }
 
 // Adopt says that a source has moved to this node. Its subscriptions stay as they are until Forget, for the packets under way.
-func (p *Pulls) Adopt(source room.SourceName) {
+func (p *Subscriptions) Adopt(source room.SourceName) {
 	if u := p.pulls[source]; u != nil {
 		u.origin = p.self
 	}
 }
 
 // Close ends all pulling.
-func (p *Pulls) Close() []Send {
+func (p *Subscriptions) Close() []Send {
 	var sends []Send
 	for _, u := range p.sorted() {
-		sends = append(sends, p.Forget(u.source)...)
+		sends = append(sends, p.Remove(u.source)...)
 	}
 	return sends
 }
@@ -172,7 +172,7 @@ func (p *Pulls) Close() []Send {
 // Reroute looks at the way of every source again. It is to be called when links changed, and when one came back whose end
 // PeerGone told. Routes returns the routes from an origin, see [Planner.Routes]; it is kept and called again
 // whenever a new source is wanted or an attempt is repeated.
-func (p *Pulls) Reroute(now time.Time, routes func(origin identity.Name) []Route) []Send {
+func (p *Subscriptions) Reroute(now time.Time, routes func(origin identity.Name) []Route) []Send {
 	p.routes = routes
 	clear(p.gone)
 	return p.askAll(now)
@@ -180,7 +180,7 @@ func (p *Pulls) Reroute(now time.Time, routes func(origin identity.Name) []Route
 
 // PeerGone says that the control connection to a node is gone, and with it the subscriptions there. The [Table] is told
 // first.
-func (p *Pulls) PeerGone(now time.Time, node identity.Name) []Send {
+func (p *Subscriptions) PeerGone(now time.Time, node identity.Name) []Send {
 	p.gone[node] = true
 	for _, u := range p.pulls {
 		if u.old.needs(node) {
@@ -195,8 +195,8 @@ func (p *Pulls) PeerGone(now time.Time, node identity.Name) []Send {
 	return p.askAll(now)
 }
 
-// Answer takes the answer to a subscription. An error means that it is not the answerer's to give.
-func (p *Pulls) Answer(now time.Time, from identity.Name, f wire.Subscribed) ([]Send, error) {
+// HandleSubscribed takes the answer to a subscription. An error means that it is not the answerer's to give.
+func (p *Subscriptions) HandleSubscribed(now time.Time, from identity.Name, f wire.Subscribed) ([]Send, error) {
 	s := p.subs[f.Sub]
 	if s == nil && f.Code == wire.CodeOK { // the first Unsubscribe may have overtaken the Subscribe
 		return []Send{{from, wire.Unsubscribe{Room: p.room, Sub: f.Sub}}}, nil
@@ -223,8 +223,8 @@ func (p *Pulls) Answer(now time.Time, from identity.Name, f wire.Subscribed) ([]
 	return nil, nil
 }
 
-// Arrived says that the first packet of a subscription has come.
-func (p *Pulls) Arrived(now time.Time, number uint32) {
+// OnFirstPacket says that the first packet of a subscription has come.
+func (p *Subscriptions) OnFirstPacket(now time.Time, number uint32) {
 	if s := p.subs[number]; s != nil && s.arrived.IsZero() {
 		s.accepted, s.arrived = true, now
 		delete(p.pulls[s.source].refused, s.route)
@@ -232,7 +232,7 @@ func (p *Pulls) Arrived(now time.Time, number uint32) {
 }
 
 // Source returns which source media from a node belongs to. It is false for what was not subscribed to there.
-func (p *Pulls) Source(from identity.Name, number uint32) (room.SourceName, bool) {
+func (p *Subscriptions) Source(from identity.Name, number uint32) (room.SourceName, bool) {
 	if s := p.subs[number]; s != nil && s.upstream() == from {
 		return s.source, true
 	}
@@ -241,7 +241,7 @@ func (p *Pulls) Source(from identity.Name, number uint32) (room.SourceName, bool
 
 // Upstreams returns where every source is pulled from, sorted by source. A new upstream counts from its first packet.
 // A source that no upstream is asked for is not among them.
-func (p *Pulls) Upstreams() []Upstream {
+func (p *Subscriptions) Upstreams() []Upstream {
 	var all []Upstream
 	for _, u := range p.sorted() {
 		if s := u.active(); s != nil {
@@ -252,12 +252,12 @@ func (p *Pulls) Upstreams() []Upstream {
 }
 
 // Tick does what is due.
-func (p *Pulls) Tick(now time.Time) []Send {
+func (p *Subscriptions) Tick(now time.Time) []Send {
 	var sends []Send
 	for _, u := range p.sorted() {
 		switch end, lower := u.dwell(); {
 		case due(now, end):
-			sends = append(sends, p.Forget(u.source)...)
+			sends = append(sends, p.Remove(u.source)...)
 			continue
 		case due(now, lower):
 			u.heights, u.below = u.wanted, time.Time{}
@@ -284,7 +284,7 @@ func (p *Pulls) Tick(now time.Time) []Send {
 }
 
 // Next returns when Tick is to be called; zero means not before something happens.
-func (p *Pulls) Next() time.Time {
+func (p *Subscriptions) Next() time.Time {
 	var next time.Time
 	for _, u := range p.pulls {
 		end, lower := u.dwell()
@@ -298,7 +298,7 @@ func (p *Pulls) Next() time.Time {
 
 func due(now, at time.Time) bool { return !at.IsZero() && !now.Before(at) }
 
-func (p *Pulls) sorted() []*pull {
+func (p *Subscriptions) sorted() []*pull {
 	if len(p.pulls) == 0 {
 		return nil
 	}
@@ -349,7 +349,7 @@ func (u *pull) fail(now time.Time) {
 const mostHeights = 16
 
 // lift puts further wishes into effect.
-func (p *Pulls) lift(u *pull) []Send {
+func (p *Subscriptions) lift(u *pull) []Send {
 	if len(u.wanted) > 0 {
 		if u.heights = union(u.heights, u.wanted); len(u.heights) > mostHeights {
 			u.heights = u.wanted
@@ -366,7 +366,7 @@ func union(a, b []int) []int {
 }
 
 // tell sends the heights in effect to the upstream.
-func (p *Pulls) tell(u *pull) []Send {
+func (p *Subscriptions) tell(u *pull) []Send {
 	s := u.upstream()
 	if s == nil || slices.Equal(s.heights, u.heights) {
 		return nil
@@ -376,7 +376,7 @@ func (p *Pulls) tell(u *pull) []Send {
 }
 
 // drop ends a subscription, if there is one.
-func (p *Pulls) drop(s *sub) []Send {
+func (p *Subscriptions) drop(s *sub) []Send {
 	if s == nil {
 		return nil
 	}
@@ -384,7 +384,7 @@ func (p *Pulls) drop(s *sub) []Send {
 	return []Send{{s.upstream(), wire.Unsubscribe{Room: p.room, Sub: s.number}}}
 }
 
-func (p *Pulls) askAll(now time.Time) []Send {
+func (p *Subscriptions) askAll(now time.Time) []Send {
 	var sends []Send
 	for _, u := range p.sorted() {
 		sends = append(sends, p.ask(now, u)...)
@@ -393,7 +393,7 @@ func (p *Pulls) askAll(now time.Time) []Send {
 }
 
 // ask moves u to the first permitted route that has not refused lately.
-func (p *Pulls) ask(now time.Time, u *pull) []Send {
+func (p *Subscriptions) ask(now time.Time, u *pull) []Send {
 	u.again = time.Time{}
 	if !u.idle.IsZero() || u.origin == p.self {
 		return nil // a Want or a Forget follows
@@ -419,7 +419,7 @@ func (p *Pulls) ask(now time.Time, u *pull) []Send {
 }
 
 // replace subscribes by a route. Of the earlier subscriptions the active one stays for now.
-func (p *Pulls) replace(now time.Time, u *pull, r Route) []Send {
+func (p *Subscriptions) replace(now time.Time, u *pull, r Route) []Send {
 	s := &sub{number: p.next(), source: u.source, origin: u.origin, route: r, path: r.path(u.origin, p.self), heights: u.heights, asked: now}
 	p.subs[s.number] = s
 	kept, spare := u.old, u.current
@@ -430,7 +430,7 @@ func (p *Pulls) replace(now time.Time, u *pull, r Route) []Send {
 	return append([]Send{p.subscribe(now, s)}, p.drop(spare)...)
 }
 
-func (p *Pulls) subscribe(now time.Time, s *sub) Send {
+func (p *Subscriptions) subscribe(now time.Time, s *sub) Send {
 	if s.route.Transit() != "" {
 		s.renew = now.Add(renewEvery)
 	}

@@ -13,7 +13,7 @@ import (
 // asking is the pulling side of node 0 in a test that says everything by hand. Source i begins at node i.
 type asking struct {
 	*testing.T
-	*Pulls
+	*Subscriptions
 	now     time.Time
 	ways    map[identity.Name]identity.Name
 	numbers uint32
@@ -21,7 +21,7 @@ type asking struct {
 
 func newAsking(t *testing.T) *asking {
 	a := &asking{T: t, now: start, ways: make(map[identity.Name]identity.Name)}
-	a.Pulls = NewPulls(NewServing(node(0), "r"), func() uint32 { a.numbers++; return a.numbers })
+	a.Subscriptions = NewSubscriptions(NewServing(node(0), "r"), func() uint32 { a.numbers++; return a.numbers })
 	return a
 }
 
@@ -46,7 +46,7 @@ func (a *asking) way(origin, upstream int) []Send {
 }
 
 func (a *asking) want(i int, heights ...int) []Send {
-	return a.Want(a.now, source(i), node(i), heights)
+	return a.SetDemand(a.now, source(i), node(i), heights)
 }
 
 func (a *asking) check(got []Send, want ...Send) {
@@ -58,7 +58,7 @@ func (a *asking) check(got []Send, want ...Send) {
 
 func (a *asking) answer(from int, sub uint32, code uint8) []Send {
 	a.Helper()
-	sends, err := a.Answer(a.now, node(from), wire.Subscribed{Room: "r", Sub: sub, Code: code})
+	sends, err := a.HandleSubscribed(a.now, node(from), wire.Subscribed{Room: "r", Sub: sub, Code: code})
 	if err != nil {
 		a.Error(err)
 	}
@@ -150,11 +150,11 @@ func TestPullHeights(t *testing.T) {
 	}
 	a.check(a.want(1))
 	a.check(a.want(1, 90), subscribe(2, 1, h(90), 1, 0))
-	a.check(a.Forget(source(1)), unsubscribe(1, 2))
-	a.check(a.Forget(source(1)))
+	a.check(a.Remove(source(1)), unsubscribe(1, 2))
+	a.check(a.Remove(source(1)))
 	a.check(a.answer(1, 2, wire.CodeOK), unsubscribe(1, 2))
 	a.quiet()
-	a.check(a.Want(a.now, source(3), node(0), h(90))) // our own
+	a.check(a.SetDemand(a.now, source(3), node(0), h(90))) // our own
 	a.quiet()
 }
 
@@ -177,7 +177,7 @@ func TestMakeBeforeBreak(t *testing.T) {
 	a := newAsking(t)
 	a.check(a.way(1, 1))
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
-	a.Arrived(a.now, 1) // before the answer
+	a.OnFirstPacket(a.now, 1) // before the answer
 	a.quiet()
 	a.check(a.answer(1, 1, wire.CodeOK))
 	a.check(a.way(1, 1))
@@ -189,16 +189,16 @@ func TestMakeBeforeBreak(t *testing.T) {
 	if a.below(source(1), rankDetour) {
 		t.Error("it will come by a relay")
 	}
-	a.Arrived(a.now, 1) // the old one goes on
+	a.OnFirstPacket(a.now, 1) // the old one goes on
 	a.check(a.answer(2, 2, wire.CodeOK))
 	a.check(a.want(1, 360, 180), update(2, 2, 360, 180))
-	a.Arrived(a.now, 2)
+	a.OnFirstPacket(a.now, 2)
 	a.check(a.until(overlap), unsubscribe(1, 1))
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(360, 180)}}) {
 		t.Error(got)
 	}
-	a.Arrived(a.now, 2)
-	a.Arrived(a.now, 1)
+	a.OnFirstPacket(a.now, 2)
+	a.OnFirstPacket(a.now, 1)
 	a.quiet()
 
 	a.check(a.way(1, 1), subscribe(3, 1, h(360, 180), 1, 0)) // nothing comes of it: muted
@@ -215,13 +215,13 @@ func TestMakeBeforeBreak(t *testing.T) {
 
 	// The source moves to another origin; the relay stays.
 	a.check(a.way(1, 2), subscribe(6, 1, h(720, 360, 180), 1, 2, 0))
-	a.Arrived(a.now, 6)
+	a.OnFirstPacket(a.now, 6)
 	a.check(a.until(overlap), unsubscribe(1, 3))
 	a.ways[node(4)] = node(2)
-	a.check(a.Want(a.now, source(1), node(4), h(720, 360, 180)), subscribe(7, 1, h(720, 360, 180), 4, 2, 0))
-	a.Arrived(a.now, 7)
+	a.check(a.SetDemand(a.now, source(1), node(4), h(720, 360, 180)), subscribe(7, 1, h(720, 360, 180), 4, 2, 0))
+	a.OnFirstPacket(a.now, 7)
 	a.check(a.until(overlap), unsubscribe(2, 6))
-	a.check(a.Want(a.now, source(1), node(0), h(720, 360, 180)), unsubscribe(2, 7)) // to us
+	a.check(a.SetDemand(a.now, source(1), node(0), h(720, 360, 180)), unsubscribe(2, 7)) // to us
 	a.quiet()
 }
 
@@ -246,7 +246,7 @@ func TestRefused(t *testing.T) {
 	a.check(a.until(500*ms), subscribe(10, 1, h(180), 1, 2, 0))
 	a.check(a.until(2*time.Second), unsubscribe(2, 10)) // no answer
 	a.check(a.until(time.Second), subscribe(11, 1, h(180), 1, 2, 0))
-	a.Arrived(a.now, 11)
+	a.OnFirstPacket(a.now, 11)
 	a.check(a.way(1, 1), subscribe(12, 1, h(180), 1, 0))
 	a.check(a.answer(1, 12, wire.CodeUnknownSource))
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(180)}}) || a.below(source(1), rankDetour) {
@@ -262,7 +262,7 @@ func TestRefused(t *testing.T) {
 	a.check(a.way(1, 1)) // what it still has
 	a.quiet()
 
-	if _, err := a.Answer(a.now, node(2), wire.Subscribed{Room: "r", Sub: 13, Code: wire.CodeBusy}); err == nil {
+	if _, err := a.HandleSubscribed(a.now, node(2), wire.Subscribed{Room: "r", Sub: 13, Code: wire.CodeBusy}); err == nil {
 		t.Error("another node answers")
 	}
 	a.quiet()
@@ -281,7 +281,7 @@ func TestPeerGone(t *testing.T) {
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
 	a.check(a.want(2, 180), subscribe(2, 2, h(180), 2, 0))
 	for sub := range uint32(2) {
-		a.Arrived(a.now, sub+1)
+		a.OnFirstPacket(a.now, sub+1)
 	}
 	gone := func(i int) []Send { return a.PeerGone(a.now, node(i)) }
 	a.check(gone(3))
@@ -292,10 +292,10 @@ func TestPeerGone(t *testing.T) {
 		t.Error("its media is taken")
 	}
 	a.check(a.way(1, 1), subscribe(3, 1, h(360, 180), 1, 0))
-	a.Arrived(a.now, 3)
+	a.OnFirstPacket(a.now, 3)
 	a.ways[node(1)] = node(2)
 	a.check(gone(1), subscribe(4, 1, h(360, 180), 1, 2, 0))
-	a.Arrived(a.now, 4)
+	a.OnFirstPacket(a.now, 4)
 	a.check(a.way(1, 1), subscribe(5, 1, h(360, 180), 1, 0))
 	a.check(gone(1)) // the new one: back to the old
 	a.quiet()

@@ -15,7 +15,7 @@ import (
 const promotion = retryLast + time.Second
 
 // permitted returns the routes of a source that let this node go on serving it, or all routes if none does.
-func (p *Pulls) permitted(now time.Time, u *pull) []Route {
+func (p *Subscriptions) permitted(now time.Time, u *pull) []Route {
 	limit := p.serving.maxRank(u.source)
 	if now.Before(u.promoted) {
 		limit = rankDirect
@@ -41,19 +41,19 @@ func (s *Serving) maxRank(source room.SourceName) routeRank {
 }
 
 // below reports whether all subscriptions of a source have a lower rank.
-func (p *Pulls) below(source room.SourceName, rank routeRank) bool {
+func (p *Subscriptions) below(source room.SourceName, rank routeRank) bool {
 	u := p.pulls[source]
 	return u == nil || (u.current == nil || u.current.route.rank() < rank) && (u.old == nil || u.old.route.rank() < rank)
 }
 
-func (p *Pulls) hasRouteBelow(origin identity.Name, rank routeRank) bool {
+func (p *Subscriptions) hasRouteBelow(origin identity.Name, rank routeRank) bool {
 	return slices.ContainsFunc(p.routes(origin), func(r Route) bool { return r.rank() < rank })
 }
 
 // Admit reports whether this node can be the relay or ingress that a Subscribe asks for. If only its present route keeps it
 // from relaying, the next Reroute changes that.
-func (p *Pulls) Admit(now time.Time, f wire.Subscribe) bool {
-	rank := Of(f).rank()
+func (p *Subscriptions) Admit(now time.Time, f wire.Subscribe) bool {
+	rank := FromSubscribe(f).rank()
 	throughSubscriber := slices.Contains(p.routes(f.Path[0]), Route{Via: f.Path[len(f.Path)-1]})
 	if !p.hasRouteBelow(f.Path[0], rank) || rank == rankLeaf && throughSubscriber {
 		return false
@@ -72,9 +72,9 @@ func (p *Pulls) Admit(now time.Time, f wire.Subscribe) bool {
 
 // Recheck ends what this node can serve no longer, and tells leaves of a changed path. The caller runs it after the
 // node's own subscriptions have changed.
-func (p *Pulls) Recheck() ([]Send, []Pull) {
+func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 	var sends []Send
-	var changes []Pull
+	var changes []Demand
 	for _, node := range slices.Sorted(maps.Keys(p.serving.peers)) {
 		subs := p.serving.peers[node].subs
 		for _, number := range slices.Sorted(maps.Keys(subs)) {
@@ -103,8 +103,8 @@ func (p *Pulls) Recheck() ([]Send, []Pull) {
 	return sends, changes
 }
 
-// Routed takes the whole path of a subscription from its ingress. An error means that the sender may not say so.
-func (p *Pulls) Routed(from identity.Name, f wire.Routed) error {
+// HandleRouted takes the whole path of a subscription from its ingress. An error means that the sender may not say so.
+func (p *Subscriptions) HandleRouted(from identity.Name, f wire.Routed) error {
 	s := p.subs[f.Sub]
 	if s == nil {
 		return nil // ended meanwhile

@@ -30,9 +30,9 @@ func TestNodesDisagree(t *testing.T) {
 		t.Error("a leaf serves its own ingress")
 	}
 	a.check(a.answer(2, 1, wire.CodeNoRoute), subscribe(2, 1, h(180), 1, 0))
-	a.Arrived(a.now, 2)
+	a.OnFirstPacket(a.now, 2)
 	a.check(a.until(retryFirst), withRole(wire.RoleIngress, subscribe(3, 1, h(180), 1, 2, 0)))
-	if a.Routed(node(3), wire.Routed{Sub: 3, Path: path(1, 3, 0)}) == nil {
+	if a.HandleRouted(node(3), wire.Routed{Sub: 3, Path: path(1, 3, 0)}) == nil {
 		t.Error("another node than the ingress sets the path")
 	}
 }

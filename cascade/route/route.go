@@ -20,8 +20,8 @@ const (
 	rankLeaf
 )
 
-// Of returns the route that a Subscribe asks for.
-func Of(f wire.Subscribe) Route {
+// FromSubscribe returns the route that a Subscribe asks for.
+func FromSubscribe(f wire.Subscribe) Route {
 	if len(f.Path) != 3 {
 		return Route{}
 	}

@@ -16,8 +16,8 @@ const (
 	lease   = 5 * renewEvery // of a transit subscription
 )
 
-// Pull says what a peer gets of a source from now on, and under which number.
-type Pull struct {
+// Demand says what a peer gets of a source from now on, and under which number.
+type Demand struct {
 	Node    identity.Name
 	Source  room.SourceName
 	Heights []int  // the greatest first; none: nothing
@@ -65,12 +65,12 @@ func NewServing(self identity.Name, name string) *Serving {
 // admit is [Pulls.Admit]. An error means that the frame is nonsense; it is answered all the same.
 func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe, origin func(room.SourceName) (identity.Name, bool),
 	admit func(time.Time, wire.Subscribe) bool,
-) (wire.Subscribed, []Pull, error) {
+) (wire.Subscribed, []Demand, error) {
 	answer := wire.Subscribed{Room: s.room, Sub: f.Sub, Code: wire.CodeNoRoute}
 	if err := s.fits(from, f); err != nil {
 		return answer, nil, err
 	}
-	route := Of(f)
+	route := FromSubscribe(f)
 	if d := s.find(from, f.Sub); d != nil {
 		if d.source != f.Source || d.route != route { // the peer has restarted within the lease
 			answer.Code = wire.CodeBusy
@@ -113,7 +113,7 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 func (s *Serving) fits(from identity.Name, f wire.Subscribe) error {
 	n, taken := len(f.Path), s.find(from, f.Sub)
 	switch {
-	case n != 2 && n != 3 || f.Path[n-1] != from || Of(f).upstream(f.Path[0]) != s.self || from == s.self ||
+	case n != 2 && n != 3 || f.Path[n-1] != from || FromSubscribe(f).upstream(f.Path[0]) != s.self || from == s.self ||
 		n == 3 && (f.Path[0] == from || f.Path[0] == f.Path[1] || f.Path[1] == from):
 		return fmt.Errorf("subscribe to %s for %s: invalid path %q", f.Source, from, f.Path)
 	case f.Height < 0:
@@ -125,7 +125,7 @@ func (s *Serving) fits(from identity.Name, f wire.Subscribe) error {
 }
 
 // Update changes the height of a subscription. One that is not there is passed over: its end may be on the way.
-func (s *Serving) Update(from identity.Name, f wire.Update) []Pull {
+func (s *Serving) Update(from identity.Name, f wire.Update) []Demand {
 	d := s.find(from, f.Sub)
 	if d == nil || f.Height < 0 {
 		return nil
@@ -134,7 +134,7 @@ func (s *Serving) Update(from identity.Name, f wire.Update) []Pull {
 }
 
 // Unsubscribe ends a subscription.
-func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Pull {
+func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Demand {
 	d := s.find(from, f.Sub)
 	if d == nil {
 		s.ended.add(from, f.Sub)
@@ -144,13 +144,13 @@ func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Pull {
 }
 
 // PeerGone ends the subscriptions of a peer whose control connection is gone. Those in transit do not depend on it.
-func (s *Serving) PeerGone(node identity.Name) []Pull {
+func (s *Serving) PeerGone(node identity.Name) []Demand {
 	s.ended.forget(node)
 	peer := s.peers[node]
 	if peer == nil {
 		return nil
 	}
-	var all []Pull
+	var all []Demand
 	for _, source := range slices.Sorted(maps.Keys(peer.sources)) {
 		all = append(all, s.change(node, source, func() {
 			for _, d := range slices.Clone(peer.sources[source]) {
@@ -164,7 +164,7 @@ func (s *Serving) PeerGone(node identity.Name) []Pull {
 }
 
 // Expire ends the transit subscriptions that were not renewed.
-func (s *Serving) Expire(now time.Time) (ends []Send, changes []Pull) {
+func (s *Serving) Expire(now time.Time) (ends []Send, changes []Demand) {
 	s.ended.expire(now)
 	for node, peer := range s.peers {
 		for _, d := range peer.subs {
@@ -189,7 +189,7 @@ func (s *Serving) Close() (ends []Send) {
 }
 
 // Revoke ends a peer's subscriptions of a source.
-func (s *Serving) Revoke(node identity.Name, source room.SourceName) (ends []Send, changes []Pull) {
+func (s *Serving) Revoke(node identity.Name, source room.SourceName) (ends []Send, changes []Demand) {
 	if peer := s.peers[node]; peer != nil {
 		for _, d := range slices.Clone(peer.sources[source]) {
 			end, change := s.revoke(node, d)
@@ -199,7 +199,7 @@ func (s *Serving) Revoke(node identity.Name, source room.SourceName) (ends []Sen
 	return ends, changes
 }
 
-func (s *Serving) revoke(node identity.Name, d *served) (Send, []Pull) {
+func (s *Serving) revoke(node identity.Name, d *served) (Send, []Demand) {
 	end := Send{node, wire.Subscribed{Room: s.room, Sub: d.sub, Code: wire.CodeNoRoute}}
 	return end, s.change(node, d.source, func() { s.remove(node, d) })
 }
@@ -262,8 +262,8 @@ func (s *Serving) remove(node identity.Name, d *served) {
 }
 
 // pull merges the subscriptions of a peer for a source: all heights, under the newest number.
-func (s *Serving) pull(node identity.Name, source room.SourceName) Pull {
-	p := Pull{Node: node, Source: source}
+func (s *Serving) pull(node identity.Name, source room.SourceName) Demand {
+	p := Demand{Node: node, Source: source}
 	if peer := s.peers[node]; peer != nil {
 		for _, d := range peer.sources[source] {
 			if len(d.heights) > 0 {
@@ -275,12 +275,12 @@ func (s *Serving) pull(node identity.Name, source room.SourceName) Pull {
 }
 
 // change returns what by changes of what a peer gets of a source.
-func (s *Serving) change(node identity.Name, source room.SourceName, by func()) []Pull {
+func (s *Serving) change(node identity.Name, source room.SourceName, by func()) []Demand {
 	before := s.pull(node, source)
 	by()
 	after := s.pull(node, source)
 	if after.Sub != before.Sub || after.Single != before.Single || !slices.Equal(after.Heights, before.Heights) {
-		return []Pull{after}
+		return []Demand{after}
 	}
 	return nil
 }

@@ -33,8 +33,8 @@ func ask(sub uint32, of, height int, nodes ...int) wire.Subscribe {
 }
 
 // one is a pull of such a node.
-func one(n, of, height int, sub uint32, lower ...int) Pull {
-	return Pull{Node: node(n), Source: source(of), Heights: append(h(height), lower...), Single: true, Sub: sub}
+func one(n, of, height int, sub uint32, lower ...int) Demand {
+	return Demand{Node: node(n), Source: source(of), Heights: append(h(height), lower...), Single: true, Sub: sub}
 }
 
 // TestServingRefuses: a node serves what is its own, and as a relay what it gets from the origin itself.
@@ -75,9 +75,9 @@ func TestServingRefuses(t *testing.T) {
 		if answer != (wire.Subscribed{Room: "r", Sub: c.f.Sub, Code: c.code}) || (err != nil) != c.nonsense {
 			t.Errorf("%s: %+v, %v", name, answer, err)
 		}
-		var want []Pull
+		var want []Demand
 		if c.code == wire.CodeOK && c.f.Height > 0 && !c.f.Standby {
-			want = []Pull{{node(c.from), c.f.Source, h(c.f.Height), true, c.f.Sub}}
+			want = []Demand{{node(c.from), c.f.Source, h(c.f.Height), true, c.f.Sub}}
 		}
 		if diff := cmp.Diff(want, pulls); diff != "" {
 			t.Errorf("%s: %s", name, diff)
@@ -88,13 +88,13 @@ func TestServingRefuses(t *testing.T) {
 // TestServing: several subscriptions of a peer for one source are one pull, of all their heights, under the newest number.
 func TestServing(t *testing.T) {
 	s := NewServing(node(0), "r")
-	check := func(what string, got []Pull, want ...Pull) {
+	check := func(what string, got []Demand, want ...Demand) {
 		t.Helper()
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: want-, got+:\n%s", what, diff)
 		}
 	}
-	take := func(f wire.Subscribe) []Pull {
+	take := func(f wire.Subscribe) []Demand {
 		t.Helper()
 		_, pulls, err := s.Subscribe(start, f.Path[len(f.Path)-1], f, origins, direct)
 		if err != nil {
@@ -102,10 +102,10 @@ func TestServing(t *testing.T) {
 		}
 		return pulls
 	}
-	change := func(from int, sub uint32, height int) []Pull {
+	change := func(from int, sub uint32, height int) []Demand {
 		return s.Update(node(from), wire.Update{Room: "r", Sub: sub, Height: height})
 	}
-	end := func(from int, sub uint32) []Pull {
+	end := func(from int, sub uint32) []Demand {
 		return s.Unsubscribe(node(from), wire.Unsubscribe{Room: "r", Sub: sub})
 	}
 	check("the first", take(ask(7, 0, 360, 0, 1)), one(1, 0, 360, 7))
@@ -127,16 +127,16 @@ func TestServing(t *testing.T) {
 		t.Error(got)
 	}
 	check("the newer ends", end(1, 5), one(1, 0, 180, 7))
-	check("on standby", change(1, 7, 0), Pull{Node: node(1), Source: source(0)})
+	check("on standby", change(1, 7, 0), Demand{Node: node(1), Source: source(0)})
 	if sub, ok := s.Sub(node(1), source(0)); ok {
 		t.Error(sub)
 	}
 	check("again", change(1, 7, 90), one(1, 0, 90, 7))
 	check("unknown", end(1, 5))
 	check("another's", end(2, 4))
-	check("the last ends", end(1, 7), Pull{Node: node(1), Source: source(0)})
+	check("the last ends", end(1, 7), Demand{Node: node(1), Source: source(0)})
 	check("once more", take(ask(8, 0, 180, 0, 1)), one(1, 0, 180, 8))
-	check("gone", s.PeerGone(node(1)), Pull{Node: node(1), Source: source(0)}, Pull{Node: node(1), Source: source(2)})
+	check("gone", s.PeerGone(node(1)), Demand{Node: node(1), Source: source(0)}, Demand{Node: node(1), Source: source(2)})
 	check("gone already", s.PeerGone(node(1)))
 	check("its number is free", take(ask(8, 0, 180, 0, 1)), one(1, 0, 180, 8))
 }
@@ -159,7 +159,7 @@ func TestRecheck(t *testing.T) {
 	if diff := cmp.Diff([]Send{{node(2), no(9)}, {node(3), no(1)}}, sends); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff([]Pull{{Node: node(2), Source: source(1)}, {Node: node(3), Source: source(1)}}, pulls); diff != "" {
+	if diff := cmp.Diff([]Demand{{Node: node(2), Source: source(1)}, {Node: node(3), Source: source(1)}}, pulls); diff != "" {
 		t.Error(diff)
 	}
 }

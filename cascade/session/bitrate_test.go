@@ -27,7 +27,7 @@ func TestBandwidthEstimateIsBounded(t *testing.T) {
 func TestThinRoundsTheEstimateDown(t *testing.T) {
 	for exact := Bitrate(0); exact < MaxBitrate; exact += exact/50 + 1 {
 		p := withEstimate(exact)
-		p.Thin()
+		p.Minimize()
 		p.Jump()
 		if got := p.Forwarding.BandwidthEstimate; got > exact || got < exact*4/5 {
 			t.Fatalf("%d bit/s became %d", exact, got)
@@ -38,7 +38,7 @@ func TestThinRoundsTheEstimateDown(t *testing.T) {
 func TestFluctuatingEstimateLeavesTheRecordUnchanged(t *testing.T) {
 	record := func(b Bitrate) []byte {
 		p := withEstimate(b)
-		p.Thin()
+		p.Minimize()
 		return Encode(p)
 	}
 	if !bytes.Equal(record(1_350_000), record(1_550_000)) {

@@ -59,9 +59,9 @@ func (p *Participant) Jump() {
 	p.Epoch += JumpEpoch
 }
 
-// Thin takes out of a value what [Participant.Jump] would: of a record that is kept for a jump it need not be sent.
+// Minimize takes out of a value what [Participant.Jump] would: of a record that is kept for a jump it need not be sent.
 // It also rounds the bandwidth estimate down, by less than a fifth, so that its fluctuation does not change the record.
-func (p *Participant) Thin() {
+func (p *Participant) Minimize() {
 	for i := range p.Media.Sent {
 		p.Media.Sent[i].Window = [8]uint64{}
 	}

@@ -12,7 +12,7 @@ func TestThin(t *testing.T) {
 		return p
 	}
 	thin, full := value(), value()
-	thin.Thin()
+	thin.Minimize()
 	if len(Encode(thin)) >= len(Encode(full)) || thin.Media.Sent[0].Window != [8]uint64{} || thin.Forwarding.Slots[0].Rewrite.InSSRC != 0 || thin.Forwarding.NextTransportSeq != 0 {
 		t.Errorf("a thin value is %+v", thin)
 	}
@@ -26,7 +26,7 @@ func TestThin(t *testing.T) {
 func TestTransportNumbersJumpAhead(t *testing.T) {
 	var p Participant
 	p.Forwarding.SentTransportSeq = 77
-	p.Thin()
+	p.Minimize()
 	got, err := Decode(Encode(&p))
 	if err != nil {
 		t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Repeat is how often a standby is told of a record that has not changed.
-const Repeat = 10 * time.Second
+// RefreshInterval is how often a standby is told of a record that has not changed.
+const RefreshInterval = 10 * time.Second
 
 // unsure is how long an answer is awaited until the value is sent again, whole.
 const unsure = 3 * time.Second
@@ -16,8 +16,8 @@ const unsure = 3 * time.Second
 // refusal is how long a standby that has no room for a record is left in peace.
 const refusal = time.Minute
 
-// Copy is what a holder knows of its standby's record of one session: what it sent last, and whether that is there.
-type Copy struct {
+// Replicator is what a holder knows of its standby's record of one session: what it sent last, and whether that is there.
+type Replicator struct {
 	token   string
 	prefix  *Prefix
 	value   []byte // what follows the prefix
@@ -29,16 +29,16 @@ type Copy struct {
 	refused bool      // the standby has no room for it
 }
 
-// NewCopy returns the copy of a session at a standby that was sent nothing yet.
-func NewCopy(token string) *Copy { return &Copy{token: token} }
+// NewReplicator returns the copy of a session at a standby that was sent nothing yet.
+func NewReplicator(token string) *Replicator { return &Replicator{token: token} }
 
 // Push returns the frames that bring the standby to prefix followed by value: a change of what it surely has, or else all
 // of it. There are none if nothing is to be sent now, or if the value is too long. Push copies value. The caller owns
 // what the frames hold, and overwrites it.
-func (c *Copy) Push(now time.Time, prefix *Prefix, value []byte) []wire.Frame {
+func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Frame {
 	sum, size := prefix.state.add(value).sum(), len(prefix.bytes)+len(value)
 	idle := c.value != nil && !c.Due(now)
-	if size > wire.MaxPiece*wire.MaxPieces || idle && sum == c.sum {
+	if size > wire.MaxPartSize*wire.MaxValueParts || idle && sum == c.sum {
 		return nil
 	}
 	defer c.remember(prefix, value, sum)
@@ -52,27 +52,27 @@ func (c *Copy) Push(now time.Time, prefix *Prefix, value []byte) []wire.Frame {
 	c.at, c.amended, c.sure, c.refused = now, amends, false, false
 	if amends {
 		delta := appendDelta(append(make([]byte, 0, 512), prefix.deltaFrom(c.prefix)...), c.value, value)
-		if len(delta) < size/2 && len(delta) <= wire.MaxPiece {
-			return []wire.Frame{wire.Amend{Token: c.token, Base: c.sum, Delta: delta}}
+		if len(delta) < size/2 && len(delta) <= wire.MaxPartSize {
+			return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: delta}}
 		}
 		clear(delta)
 	}
 	c.amended = false
-	parts := slices.Collect(slices.Chunk(slices.Concat(prefix.bytes, value), wire.MaxPiece))
+	parts := slices.Collect(slices.Chunk(slices.Concat(prefix.bytes, value), wire.MaxPartSize))
 	frames := make([]wire.Frame, len(parts))
 	for i, part := range parts {
-		frames[i] = wire.Keep{Token: c.token, Part: uint16(i), Parts: uint16(len(parts)), Value: part}
+		frames[i] = wire.StandbyRecord{Token: c.token, Part: uint16(i), Parts: uint16(len(parts)), Value: part}
 	}
 	return frames
 }
 
-func (c *Copy) remember(prefix *Prefix, value []byte, sum uint64) {
+func (c *Replicator) remember(prefix *Prefix, value []byte, sum uint64) {
 	c.prefix, c.value, c.sum = prefix, splice(c.value, 0, value), sum
 }
 
 // Due reports whether the standby is to be told of the value once more, although it has not changed.
-func (c *Copy) Due(now time.Time) bool {
-	wait := Repeat
+func (c *Replicator) Due(now time.Time) bool {
+	wait := RefreshInterval
 	if c.refused {
 		wait = refusal
 	} else if !c.sure {
@@ -81,8 +81,8 @@ func (c *Copy) Due(now time.Time) bool {
 	return c.value != nil && now.Sub(c.at) >= wait
 }
 
-// Again is Push of the value that was pushed last.
-func (c *Copy) Again(now time.Time) []wire.Frame {
+// Refresh is Push of the value that was pushed last.
+func (c *Replicator) Refresh(now time.Time) []wire.Frame {
 	switch {
 	case c.value == nil:
 		return nil
@@ -92,11 +92,11 @@ func (c *Copy) Again(now time.Time) []wire.Frame {
 		return c.Push(now, c.prefix, value)
 	}
 	c.at, c.asked, c.amended, c.sure = now, now, true, false
-	return []wire.Frame{wire.Amend{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
+	return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
 }
 
-// Kept takes the standby's answer, and reports whether it has what was sent last.
-func (c *Copy) Kept(sum uint64) bool {
+// HandleAck takes the standby's answer, and reports whether it has what was sent last.
+func (c *Replicator) HandleAck(sum uint64) bool {
 	c.sure = sum == c.sum
 	switch {
 	case c.sure:
@@ -110,12 +110,12 @@ func (c *Copy) Kept(sum uint64) bool {
 }
 
 // Overdue reports whether the standby should have answered.
-func (c *Copy) Overdue(now time.Time) bool {
+func (c *Replicator) Overdue(now time.Time) bool {
 	return c.value != nil && !c.sure && now.Sub(c.asked) >= unsure
 }
 
 // Wipe overwrites the value. The Copy is then as new.
-func (c *Copy) Wipe() {
+func (c *Replicator) Wipe() {
 	clear(c.value)
-	*c = Copy{token: c.token}
+	*c = Replicator{token: c.token}
 }

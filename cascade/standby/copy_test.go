@@ -16,15 +16,15 @@ import (
 )
 
 // give brings frames to a keeper and returns its answer, if there is one.
-func give(t interface{ Fatal(...any) }, k *Keeper, now time.Time, frames []wire.Frame) (answer wire.Kept, due bool) {
+func give(t interface{ Fatal(...any) }, k *Store, now time.Time, frames []wire.Frame) (answer wire.StandbyAck, due bool) {
 	for _, f := range frames {
 		switch f := f.(type) {
-		case wire.Keep:
+		case wire.StandbyRecord:
 			f.Value = append([]byte(nil), f.Value...)
-			answer, due, _ = k.Keep(now, nodeA, f)
-		case wire.Amend:
+			answer, due, _ = k.Put(now, nodeA, f)
+		case wire.StandbyDelta:
 			var err error
-			if answer, err = k.Amend(now, nodeA, f); err != nil {
+			if answer, err = k.ApplyDelta(now, nodeA, f); err != nil {
 				t.Fatal(err)
 			}
 			due = true
@@ -37,8 +37,8 @@ func give(t interface{ Fatal(...any) }, k *Keeper, now time.Time, frames []wire.
 // push that nothing happens to.
 func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
-		c := NewCopy(token.String())
+		k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
+		c := NewReplicator(token.String())
 		now, undisturbed := start, 0
 		value := ""
 		for range rapid.IntRange(1, 30).Draw(t, "seconds") {
@@ -53,12 +53,12 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 				undisturbed = 0
 				continue
 			case 1: // forgotten
-				k.Wipe(nodeA, wire.Wipe{Token: token.String()})
+				k.Delete(nodeA, wire.StandbyDelete{Token: token.String()})
 				undisturbed = 0
 			}
 			answer, due := give(t, k, now, frames)
 			if due && rapid.IntRange(0, 4).Draw(t, "answered") > 0 {
-				if c.Kept(answer.Sum) != (answer.Sum == Sum([]byte("value "+value))) {
+				if c.HandleAck(answer.Sum) != (answer.Sum == Sum([]byte("value "+value))) {
 					t.Fatal("the copy is sure of another value")
 				}
 			}
@@ -66,7 +66,7 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 		for range 4 { // one of these is more than unsure away
 			now = now.Add(unsure)
 			if answer, due := give(t, k, now, c.Push(now, NewPrefix(nil), []byte("value "+value+" end"))); due {
-				c.Kept(answer.Sum)
+				c.HandleAck(answer.Sum)
 			}
 		}
 		if got := k.Take(token); string(got) != "value "+value+" end" {
@@ -77,8 +77,8 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 
 // TestChangesAreAmended once the keeper has said that it has the value, and are whole again when it has it no more.
 func TestChangesAreAmended(t *testing.T) {
-	k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
-	c := NewCopy(token.String())
+	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
+	c := NewReplicator(token.String())
 	long := func(n int) []byte { return fmt.Appendf(nil, "%0100d %d", 0, n) }
 	for n, want := range []string{"Keep", "Amend", "Amend", "", "Keep", "Amend"} {
 		now := start.Add(time.Duration(n) * time.Second)
@@ -91,7 +91,7 @@ func TestChangesAreAmended(t *testing.T) {
 			if got := c.Push(now, NewPrefix(nil), value); fmt.Sprintf("%T", got[0]) != "wire.Amend" {
 				t.Fatalf("%T", got[0])
 			}
-			c.Kept(0)
+			c.HandleAck(0)
 			now = now.Add(time.Second)
 			value = long(4)
 		}
@@ -103,26 +103,26 @@ func TestChangesAreAmended(t *testing.T) {
 		if got != want || len(frames) > 1 {
 			t.Fatalf("second %d: %q, want %q", n, got, want)
 		}
-		if answer, due := give(t, k, now, frames); due && !c.Kept(answer.Sum) {
+		if answer, due := give(t, k, now, frames); due && !c.HandleAck(answer.Sum) {
 			t.Fatalf("second %d: the keeper does not have it", n)
 		}
 	}
-	if frames := c.Push(start.Add(Repeat+5*time.Second), NewPrefix(nil), long(5)); len(frames) != 1 {
+	if frames := c.Push(start.Add(RefreshInterval+5*time.Second), NewPrefix(nil), long(5)); len(frames) != 1 {
 		t.Error("what does not change is not repeated")
 	}
 }
 
 // TestRefusedRecordIsNotPushedEverySecond.
 func TestRefusedRecordIsNotPushedEverySecond(t *testing.T) {
-	k := NewKeeper(Limits{All: 1})
-	give(t, k, start, NewCopy(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
-	c := NewCopy(tokenOf(nodeA, 2).String())
+	k := NewStore(Limits{Records: 1})
+	give(t, k, start, NewReplicator(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
+	c := NewReplicator(tokenOf(nodeA, 2).String())
 	pushes := 0
 	for n := range 180 {
 		now := start.Add(time.Duration(n) * time.Second)
 		frames := c.Push(now, NewPrefix(nil), fmt.Appendf(nil, "value %d", n))
 		pushes += len(frames)
-		if answer, due := give(t, k, now, frames); due && c.Kept(answer.Sum) {
+		if answer, due := give(t, k, now, frames); due && c.HandleAck(answer.Sum) {
 			t.Fatal("it was kept")
 		}
 	}
@@ -136,17 +136,17 @@ func TestRefusedRecordIsNotPushedEverySecond(t *testing.T) {
 
 // TestRefusedRecordIsTheLast that was pushed, when there is room for it again.
 func TestRefusedRecordIsTheLast(t *testing.T) {
-	full, free := NewKeeper(Limits{All: 1}), NewKeeper(Limits{})
-	give(t, full, start, NewCopy(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
+	full, free := NewStore(Limits{Records: 1}), NewStore(Limits{})
+	give(t, full, start, NewReplicator(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
 	token := tokenOf(nodeA, 2)
-	c := NewCopy(token.String())
+	c := NewReplicator(token.String())
 	answer, _ := give(t, full, start, c.Push(start, NewPrefix(nil), []byte("old")))
-	c.Kept(answer.Sum)
+	c.HandleAck(answer.Sum)
 	c.Push(start.Add(time.Second), NewPrefix(nil), []byte("new"))
 	if c.Due(start.Add(refusal-1)) || !c.Due(start.Add(refusal)) {
 		t.Error("it is not tried again when it is time")
 	}
-	give(t, free, start.Add(refusal), c.Again(start.Add(refusal)))
+	give(t, free, start.Add(refusal), c.Refresh(start.Add(refusal)))
 	if got := free.Take(token); string(got) != "new" {
 		t.Errorf("kept is %q", got)
 	}
@@ -154,11 +154,11 @@ func TestRefusedRecordIsTheLast(t *testing.T) {
 
 // TestSilentStandby is of a build that does not answer: it is sent all of it, and not waited for.
 func TestSilentStandby(t *testing.T) {
-	c := NewCopy(tokenOf(nodeA, 1).String())
+	c := NewReplicator(tokenOf(nodeA, 1).String())
 	for n := range 10 {
 		now := start.Add(time.Duration(n) * time.Second)
 		for _, f := range c.Push(now, NewPrefix(nil), fmt.Appendf(nil, "%0100d", n)) {
-			if _, whole := f.(wire.Keep); !whole {
+			if _, whole := f.(wire.StandbyRecord); !whole {
 				t.Fatalf("%T", f)
 			}
 		}
@@ -170,7 +170,7 @@ func TestSilentStandby(t *testing.T) {
 
 // TestUnansweredValueIsSentAgain, although it has not changed, before it would be repeated.
 func TestUnansweredValueIsSentAgain(t *testing.T) {
-	c := NewCopy(tokenOf(nodeA, 1).String())
+	c := NewReplicator(tokenOf(nodeA, 1).String())
 	for after, want := range map[time.Duration]int{unsure - time.Second: 0, unsure: 1} {
 		c.Wipe()
 		c.Push(start, NewPrefix(nil), []byte("value"))
@@ -197,11 +197,11 @@ func TestSecondOfAMeeting(t *testing.T) {
 		p.Media.Received = append(p.Media.Received, session.ReceivedRTP{SSRC: uint32(n), Index: 80_000, Window: [8]uint64{1<<64 - 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - 1}})
 		p.Media.ReceivedRTCP = append(p.Media.ReceivedRTCP, session.ReceivedRTCP{SSRC: uint32(n), Index: 900, Window: 1<<64 - 1})
 	}
-	k, c := NewKeeper(Limits{}), NewCopy(tokenOf(nodeA, 1).String())
+	k, c := NewStore(Limits{}), NewReplicator(tokenOf(nodeA, 1).String())
 	size := 0
 	for n := range 5 {
 		now := start.Add(time.Duration(n) * time.Second)
-		p.Thin()
+		p.Minimize()
 		value := session.Encode(p)
 		all := len(value)
 		frames := c.Push(now, NewPrefix(nil), value)
@@ -210,7 +210,7 @@ func TestSecondOfAMeeting(t *testing.T) {
 		}
 		size = len(wire.Append(nil, frames[0], wire.Version))
 		answer, _ := give(t, k, now, frames)
-		c.Kept(answer.Sum)
+		c.HandleAck(answer.Sum)
 		t.Logf("second %d: %d bytes of %d", n, size, all)
 		for i := range p.Media.Sent {
 			p.Media.Sent[i].Index += 170
@@ -237,25 +237,25 @@ func TestSecondOfAMeeting(t *testing.T) {
 // TestLateRefusalOfAChange: a standby that had lost the record says so when all of it is already on its way. It has it then, and is
 // told of what changes after that.
 func TestLateRefusalOfAChange(t *testing.T) {
-	k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
-	c := NewCopy(token.String())
+	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
+	c := NewReplicator(token.String())
 	second := func(n int) (time.Time, []byte) {
 		return start.Add(time.Duration(n) * time.Second), fmt.Appendf(nil, "%0100d", n)
 	}
-	push := func(n int) (wire.Kept, bool) {
+	push := func(n int) (wire.StandbyAck, bool) {
 		now, value := second(n)
 		return give(t, k, now, c.Push(now, NewPrefix(nil), value))
 	}
 	answer, _ := push(0)
-	c.Kept(answer.Sum)
-	k.Wipe(nodeA, wire.Wipe{Token: token.String()})
+	c.HandleAck(answer.Sum)
+	k.Delete(nodeA, wire.StandbyDelete{Token: token.String()})
 	refusal, _ := push(1) // a change
 	answer, _ = push(2)   // the answer is not there yet: all of it
 	if refusal.Sum != 0 || answer.Sum == 0 {
 		t.Fatalf("answers %v, %v", refusal, answer)
 	}
-	c.Kept(refusal.Sum)
-	if !c.Kept(answer.Sum) {
+	c.HandleAck(refusal.Sum)
+	if !c.HandleAck(answer.Sum) {
 		t.Fatal("the keeper does not have it")
 	}
 	push(3)
@@ -267,12 +267,12 @@ func TestLateRefusalOfAChange(t *testing.T) {
 // The frames and checksums are those of the whole value, as a standby of any release computes them.
 func TestPrefixedValueArrivesWhole(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
-		c := NewCopy(token.String())
+		k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
+		c := NewReplicator(token.String())
 		parts := [2][]byte{bytes.Repeat([]byte("occupant "), 100), bytes.Repeat([]byte("counter "), 100)}
 		now := start
 		for range 10 {
-			now = now.Add(Repeat)
+			now = now.Add(RefreshInterval)
 			for i, part := range parts {
 				from := rapid.IntRange(0, len(part)).Draw(t, "from")
 				to := rapid.IntRange(from, len(part)).Draw(t, "to")
@@ -283,13 +283,13 @@ func TestPrefixedValueArrivesWhole(t *testing.T) {
 			frames := c.Push(now, NewPrefix(parts[0]), parts[1])
 			if rapid.Bool().Draw(t, "repeated") {
 				answer, _ := give(t, k, now, frames)
-				c.Kept(answer.Sum)
-				frames = c.Again(now)
+				c.HandleAck(answer.Sum)
+				frames = c.Refresh(now)
 			}
 			answer, _ := give(t, k, now, frames)
 			want, h := slices.Concat(parts[0], parts[1]), fnv.New64a()
 			h.Write(want)
-			if !bytes.Equal(k.Peek(token), want) || answer.Sum != h.Sum64() || !c.Kept(answer.Sum) {
+			if !bytes.Equal(k.Peek(token), want) || answer.Sum != h.Sum64() || !c.HandleAck(answer.Sum) {
 				t.Fatalf("the keeper has %q with sum %x, want %q with %x", k.Peek(token), answer.Sum, want, h.Sum64())
 			}
 			if _, size := k.Len(); size != len(want) {
@@ -301,12 +301,12 @@ func TestPrefixedValueArrivesWhole(t *testing.T) {
 
 // Overwriting the prefix at both ends goes unnoticed, so neither reads it for a change behind it.
 func TestUnchangedPrefixIsNotReadAgain(t *testing.T) {
-	k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
-	c, prefix := NewCopy(token.String()), NewPrefix(bytes.Repeat([]byte("occupant"), 1000))
+	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
+	c, prefix := NewReplicator(token.String()), NewPrefix(bytes.Repeat([]byte("occupant"), 1000))
 	for n := range 5 {
 		now := start.Add(time.Duration(n) * time.Second)
 		answer, _ := give(t, k, now, c.Push(now, prefix, fmt.Appendf(nil, "counter %d", n)))
-		if !c.Kept(answer.Sum) {
+		if !c.HandleAck(answer.Sum) {
 			t.Fatalf("second %d: the checksums differ", n)
 		}
 		if n == 1 {

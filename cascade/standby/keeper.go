@@ -17,19 +17,19 @@ const keep = 90 * time.Second
 
 // stale is how old a record may become while its holder lives: a stream of 800 packets a second uses fewer numbers until then than
 // session.JumpRTP.
-const stale = 2 * Repeat
+const stale = 2 * RefreshInterval
 
 // Limits bounds what a Keeper holds. A field that is zero stands for its default.
 type Limits struct {
-	Each, EachBytes int // of one holder: 10,000 records, as many as a node has rooms, and 64 MiB
-	All, AllBytes   int // 16384 records, 256 MiB
+	RecordsPerHolder, BytesPerHolder int // of one holder: 10,000 records, as many as a node has rooms, and 64 MiB
+	Records, Bytes                   int // 16384 records, 256 MiB
 }
 
 func (l Limits) orDefault() Limits {
 	for _, f := range [...]struct {
 		field *int
 		value int
-	}{{&l.Each, 10_000}, {&l.EachBytes, 64 << 20}, {&l.All, 16384}, {&l.AllBytes, 256 << 20}} {
+	}{{&l.RecordsPerHolder, 10_000}, {&l.BytesPerHolder, 64 << 20}, {&l.Records, 16384}, {&l.Bytes, 256 << 20}} {
 		if *f.field == 0 {
 			*f.field = f.value
 		}
@@ -73,22 +73,22 @@ func (r *record) wipeComing() {
 
 type usage struct{ records, bytes int }
 
-// Keeper holds the records that other nodes pushed here.
-type Keeper struct {
+// Store holds the records that other nodes pushed here.
+type Store struct {
 	limits  Limits
 	records map[string]*record // by address
 	each    map[identity.Name]usage
 	all     usage
 }
 
-// NewKeeper returns an empty Keeper.
-func NewKeeper(l Limits) *Keeper {
-	return &Keeper{limits: l.orDefault(), records: make(map[string]*record), each: make(map[identity.Name]usage)}
+// NewStore returns an empty Keeper.
+func NewStore(l Limits) *Store {
+	return &Store{limits: l.orDefault(), records: make(map[string]*record), each: make(map[identity.Name]usage)}
 }
 
-// Keep takes a part of a record. Its value is the Keeper's from then on. With the last part, and when it is refused, it is to be
+// Put takes a part of a record. Its value is the Keeper's from then on. With the last part, and when it is refused, it is to be
 // answered.
-func (k *Keeper) Keep(now time.Time, from identity.Name, f wire.Keep) (answer wire.Kept, due bool, err error) {
+func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (answer wire.StandbyAck, due bool, err error) {
 	answer.Token = f.Token
 	t, ok := session.ParseToken(f.Token)
 	if !ok {
@@ -107,7 +107,7 @@ func (k *Keeper) Keep(now time.Time, from identity.Name, f wire.Keep) (answer wi
 	}
 	if r == nil {
 		u := k.each[from]
-		if u.records >= k.limits.Each || k.all.records >= k.limits.All {
+		if u.records >= k.limits.RecordsPerHolder || k.all.records >= k.limits.Records {
 			clear(f.Value)
 			return answer, true, ErrFull
 		}
@@ -148,15 +148,15 @@ func (k *Keeper) Keep(now time.Time, from identity.Name, f wire.Keep) (answer wi
 	return answer, true, nil
 }
 
-// Amend changes a record. The answer says what is kept then: nothing when it is another than the one to be changed.
-func (k *Keeper) Amend(now time.Time, from identity.Name, f wire.Amend) (wire.Kept, error) {
-	answer := wire.Kept{Token: f.Token}
+// ApplyDelta changes a record. The answer says what is kept then: nothing when it is another than the one to be changed.
+func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
+	answer := wire.StandbyAck{Token: f.Token}
 	t, ok := session.ParseToken(f.Token)
 	r := k.records[t.Address]
 	if !ok || r == nil || r.holder != from || !r.token.Equal(t) || r.value == nil || r.sum != f.Base {
 		return answer, nil
 	}
-	kept, tail, err := amend(r.value, f.Delta, wire.MaxPiece*wire.MaxPieces)
+	kept, tail, err := amend(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts)
 	growth := kept + len(tail) - len(r.value)
 	switch {
 	case err != nil:
@@ -176,11 +176,11 @@ func (k *Keeper) Amend(now time.Time, from identity.Name, f wire.Amend) (wire.Ke
 }
 
 // over reports whether a holder may not leave so many bytes more.
-func (k *Keeper) over(holder identity.Name, more int) bool {
-	return k.each[holder].bytes+more > k.limits.EachBytes || k.all.bytes+more > k.limits.AllBytes
+func (k *Store) over(holder identity.Name, more int) bool {
+	return k.each[holder].bytes+more > k.limits.BytesPerHolder || k.all.bytes+more > k.limits.Bytes
 }
 
-func (k *Keeper) count(holder identity.Name, records, bytes int) {
+func (k *Store) count(holder identity.Name, records, bytes int) {
 	u := k.each[holder]
 	u.records, u.bytes = u.records+records, u.bytes+bytes
 	if k.each[holder] = u; u == (usage{}) {
@@ -189,14 +189,14 @@ func (k *Keeper) count(holder identity.Name, records, bytes int) {
 	k.all.records, k.all.bytes = k.all.records+records, k.all.bytes+bytes
 }
 
-func (k *Keeper) drop(r *record) {
+func (k *Store) drop(r *record) {
 	k.count(r.holder, -1, -r.size())
 	r.wipe()
 	delete(k.records, r.token.Address)
 }
 
-// Wipe ends the record of a session, when it is from who says so and knows the token.
-func (k *Keeper) Wipe(from identity.Name, f wire.Wipe) {
+// Delete ends the record of a session, when it is from who says so and knows the token.
+func (k *Store) Delete(from identity.Name, f wire.StandbyDelete) {
 	t, ok := session.ParseToken(f.Token)
 	if r := k.records[t.Address]; ok && r != nil && r.holder == from && r.token.Equal(t) {
 		k.drop(r)
@@ -204,7 +204,7 @@ func (k *Keeper) Wipe(from identity.Name, f wire.Wipe) {
 }
 
 // Find returns who pushed the record of a session. known says that there is one, proven that the token is its own.
-func (k *Keeper) Find(t session.Token) (holder identity.Name, known, proven bool) {
+func (k *Store) Find(t session.Token) (holder identity.Name, known, proven bool) {
 	r := k.records[t.Address]
 	if r == nil || r.value == nil {
 		return "", false, false
@@ -213,7 +213,7 @@ func (k *Keeper) Find(t session.Token) (holder identity.Name, known, proven bool
 }
 
 // Peek returns the record of a session whose token is proven, nil when there is none. The bytes stay the keeper's.
-func (k *Keeper) Peek(t session.Token) []byte {
+func (k *Store) Peek(t session.Token) []byte {
 	if r := k.records[t.Address]; r != nil && r.token.Equal(t) {
 		return r.value
 	}
@@ -221,7 +221,7 @@ func (k *Keeper) Peek(t session.Token) []byte {
 }
 
 // Take ends the record of a session whose token is proven and returns its value, which the caller overwrites; nil when there is none.
-func (k *Keeper) Take(t session.Token) []byte {
+func (k *Store) Take(t session.Token) []byte {
 	r := k.records[t.Address]
 	if r == nil || r.value == nil || !r.token.Equal(t) {
 		return nil
@@ -233,7 +233,7 @@ func (k *Keeper) Take(t session.Token) []byte {
 
 // Tick ends the records that nobody pushed again, where alive says which holders are heard: a record that is old while its holder
 // lives says less of the counters than a jump makes up for.
-func (k *Keeper) Tick(now time.Time, alive func(holder identity.Name) bool) {
+func (k *Store) Tick(now time.Time, alive func(holder identity.Name) bool) {
 	for _, r := range k.records {
 		if age := now.Sub(r.at); age >= keep || age >= stale && alive(r.holder) {
 			k.drop(r)
@@ -242,11 +242,11 @@ func (k *Keeper) Tick(now time.Time, alive func(holder identity.Name) bool) {
 }
 
 // Close ends all records.
-func (k *Keeper) Close() {
+func (k *Store) Close() {
 	for _, r := range k.records {
 		k.drop(r)
 	}
 }
 
 // Len returns how many records there are, and their bytes.
-func (k *Keeper) Len() (records, bytes int) { return k.all.records, k.all.bytes }
+func (k *Store) Len() (records, bytes int) { return k.all.records, k.all.bytes }

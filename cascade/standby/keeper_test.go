@@ -33,13 +33,13 @@ func tokenOf(node identity.Name, n int) session.Token {
 	return t
 }
 
-func whole(t session.Token, value string) wire.Keep {
-	return wire.Keep{Token: t.String(), Parts: 1, Value: []byte(value)}
+func whole(t session.Token, value string) wire.StandbyRecord {
+	return wire.StandbyRecord{Token: t.String(), Parts: 1, Value: []byte(value)}
 }
 
 // kept gives a record to the keeper.
-func kept(k *Keeper, now time.Time, from identity.Name, f wire.Keep) error {
-	_, _, err := k.Keep(now, from, f)
+func kept(k *Store, now time.Time, from identity.Name, f wire.StandbyRecord) error {
+	_, _, err := k.Put(now, from, f)
 	return err
 }
 
@@ -51,14 +51,14 @@ func forged(t session.Token) session.Token {
 }
 
 func TestRecordIsFoundAndTakenOnce(t *testing.T) {
-	k := NewKeeper(Limits{})
+	k := NewStore(Limits{})
 	token := tokenOf(nodeA, 1)
 	first := []byte("first")
-	if err := kept(k, start, nodeA, wire.Keep{Token: token.String(), Parts: 1, Value: first}); err != nil {
+	if err := kept(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: first}); err != nil {
 		t.Fatal(err)
 	}
 	second := []byte("second")
-	if err := kept(k, start, nodeA, wire.Keep{Token: token.String(), Parts: 1, Value: second}); err != nil {
+	if err := kept(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: second}); err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(first, make([]byte, len(first))) {
@@ -88,11 +88,11 @@ func TestRecordIsFoundAndTakenOnce(t *testing.T) {
 }
 
 func TestRecordComesInParts(t *testing.T) {
-	k := NewKeeper(Limits{})
+	k := NewStore(Limits{})
 	token := tokenOf(nodeA, 1)
 	part := func(i, of uint16, value string) {
 		t.Helper()
-		if err := kept(k, start, nodeA, wire.Keep{Token: token.String(), Part: i, Parts: of, Value: []byte(value)}); err != nil {
+		if err := kept(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Part: i, Parts: of, Value: []byte(value)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -109,20 +109,20 @@ func TestRecordComesInParts(t *testing.T) {
 }
 
 func TestRecordEnds(t *testing.T) {
-	k := NewKeeper(Limits{})
+	k := NewStore(Limits{})
 	for i := range 3 {
 		if err := kept(k, start, nodeA, whole(tokenOf(nodeA, i), "v")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	k.Wipe(nodeB, wire.Wipe{Token: tokenOf(nodeA, 0).String()})
-	k.Wipe(nodeA, wire.Wipe{Token: forged(tokenOf(nodeA, 0)).String()})
-	k.Wipe(nodeA, wire.Wipe{Token: "nonsense"})
+	k.Delete(nodeB, wire.StandbyDelete{Token: tokenOf(nodeA, 0).String()})
+	k.Delete(nodeA, wire.StandbyDelete{Token: forged(tokenOf(nodeA, 0)).String()})
+	k.Delete(nodeA, wire.StandbyDelete{Token: "nonsense"})
 	if n, _ := k.Len(); n != 3 {
 		t.Errorf("%d records: somebody else's word counted", n)
 	}
-	k.Wipe(nodeA, wire.Wipe{Token: tokenOf(nodeA, 0).String()})
-	_ = kept(k, start.Add(Repeat), nodeA, whole(tokenOf(nodeA, 1), "w"))
+	k.Delete(nodeA, wire.StandbyDelete{Token: tokenOf(nodeA, 0).String()})
+	_ = kept(k, start.Add(RefreshInterval), nodeA, whole(tokenOf(nodeA, 1), "w"))
 	k.Tick(start.Add(keep), nobody)
 	if n, _ := k.Len(); n != 1 {
 		t.Errorf("%d records are left, want the one that was repeated", n)
@@ -134,14 +134,14 @@ func TestRecordEnds(t *testing.T) {
 }
 
 func TestRecordMovesWithItsHolder(t *testing.T) {
-	k := NewKeeper(Limits{})
+	k := NewStore(Limits{})
 	token := tokenOf(nodeA, 1)
 	_ = kept(k, start, nodeA, whole(token, "old"))
 	if kept(k, start, nodeB, whole(forged(token), "forged")) == nil {
 		t.Error("another session takes the place of one")
 	}
 	_ = kept(k, start, nodeB, whole(token, "new"))
-	k.Wipe(nodeA, wire.Wipe{Token: token.String()}) // late
+	k.Delete(nodeA, wire.StandbyDelete{Token: token.String()}) // late
 	if holder, _, _ := k.Find(token); holder != nodeB {
 		t.Errorf("its holder is %q", holder)
 	}
@@ -153,8 +153,8 @@ func TestRecordMovesWithItsHolder(t *testing.T) {
 // TestKeeperIsBounded: whatever is pushed, no holder has more than its share, all have no more than all, and the books are right.
 func TestKeeperIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		limits := Limits{Each: 3, EachBytes: 40, All: 5, AllBytes: 60}
-		k := NewKeeper(limits)
+		limits := Limits{RecordsPerHolder: 3, BytesPerHolder: 40, Records: 5, Bytes: 60}
+		k := NewStore(limits)
 		now := start
 		nodes := []identity.Name{nodeA, nodeB, nodeC}
 		t.Repeat(map[string]func(*rapid.T){
@@ -168,17 +168,17 @@ func TestKeeperIsBounded(t *testing.T) {
 			},
 			"amend": func(t *rapid.T) {
 				token := tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token"))
-				f := wire.Amend{Token: token.String(), Delta: []byte{1, 0, 0}}
+				f := wire.StandbyDelta{Token: token.String(), Delta: []byte{1, 0, 0}}
 				if r := k.records[token.Address]; r != nil && r.value != nil {
 					f.Base = r.sum
 					f.Delta = appendDelta(nil, r.value, []byte(strings.Repeat("w", rapid.IntRange(0, 30).Draw(t, "bytes"))))
 				}
-				if _, err := k.Amend(now, rapid.SampledFrom(nodes).Draw(t, "from"), f); err != nil && !errors.Is(err, ErrFull) {
+				if _, err := k.ApplyDelta(now, rapid.SampledFrom(nodes).Draw(t, "from"), f); err != nil && !errors.Is(err, ErrFull) {
 					t.Fatal(err)
 				}
 			},
 			"wipe": func(t *rapid.T) {
-				k.Wipe(rapid.SampledFrom(nodes).Draw(t, "from"), wire.Wipe{Token: tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token")).String()})
+				k.Delete(rapid.SampledFrom(nodes).Draw(t, "from"), wire.StandbyDelete{Token: tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token")).String()})
 			},
 			"take": func(t *rapid.T) { k.Take(tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token"))) },
 			"time": func(*rapid.T) { now = now.Add(30 * time.Second); k.Tick(now, nobody) },
@@ -190,11 +190,11 @@ func TestKeeperIsBounded(t *testing.T) {
 					each[r.holder] = usage{u.records + 1, u.bytes + r.size()}
 					all = usage{all.records + 1, all.bytes + r.size()}
 				}
-				if all != k.all || all.records > limits.All || all.bytes > limits.AllBytes {
+				if all != k.all || all.records > limits.Records || all.bytes > limits.Bytes {
 					t.Fatalf("all %+v, counted %+v", all, k.all)
 				}
 				for _, n := range nodes {
-					if u := each[n]; u != k.each[n] || u.records > limits.Each || u.bytes > limits.EachBytes {
+					if u := each[n]; u != k.each[n] || u.records > limits.RecordsPerHolder || u.bytes > limits.BytesPerHolder {
 						t.Fatalf("%s: %+v, counted %+v", n, u, k.each[n])
 					}
 				}
@@ -207,32 +207,32 @@ func TestKeeperIsBounded(t *testing.T) {
 // has all that it may leave here is refused more.
 func TestAmend(t *testing.T) {
 	token := tokenOf(nodeA, 1)
-	change := func(base, next string) wire.Amend {
-		return wire.Amend{Token: token.String(), Base: Sum([]byte(base)), Delta: appendDelta(nil, []byte(base), []byte(next))}
+	change := func(base, next string) wire.StandbyDelta {
+		return wire.StandbyDelta{Token: token.String(), Base: Sum([]byte(base)), Delta: appendDelta(nil, []byte(base), []byte(next))}
 	}
-	k := NewKeeper(Limits{EachBytes: 10})
+	k := NewStore(Limits{BytesPerHolder: 10})
 	_ = kept(k, start, nodeA, whole(token, "value"))
 	other := change("value", "stolen")
 	other.Token = forged(token).String()
 	for name, c := range map[string]struct {
 		from identity.Name
-		f    wire.Amend
+		f    wire.StandbyDelta
 	}{
 		"of another node":  {nodeB, change("value", "stolen")},
 		"of another token": {nodeA, other},
 		"of another value": {nodeA, change("eulav", "stolen")},
 	} {
-		if answer, err := k.Amend(start, c.from, c.f); err != nil || answer.Sum != 0 {
+		if answer, err := k.ApplyDelta(start, c.from, c.f); err != nil || answer.Sum != 0 {
 			t.Errorf("a change %s: sum %x, %v", name, answer.Sum, err)
 		}
 	}
-	if answer, err := k.Amend(start, nodeA, change("value", "values")); err != nil || answer.Sum != Sum([]byte("values")) {
+	if answer, err := k.ApplyDelta(start, nodeA, change("value", "values")); err != nil || answer.Sum != Sum([]byte("values")) {
 		t.Errorf("sum %x, %v", answer.Sum, err)
 	}
 	if n, bytes := k.Len(); n != 1 || bytes != len("values") {
 		t.Errorf("%d records of %d bytes are counted", n, bytes)
 	}
-	if _, err := k.Amend(start, nodeA, change("values", "too many values")); !errors.Is(err, ErrFull) {
+	if _, err := k.ApplyDelta(start, nodeA, change("values", "too many values")); !errors.Is(err, ErrFull) {
 		t.Errorf("above the limit: %v", err)
 	}
 	if n, bytes := k.Len(); n != 0 || bytes != 0 {
@@ -242,7 +242,7 @@ func TestAmend(t *testing.T) {
 
 // TestStaleRecordIsNotGoneOnWith: a holder that lives and cannot say what has changed uses numbers that a jump does not reach.
 func TestStaleRecordIsNotGoneOnWith(t *testing.T) {
-	k := NewKeeper(Limits{})
+	k := NewStore(Limits{})
 	for n, holder := range []identity.Name{nodeA, nodeB} {
 		_ = kept(k, start, holder, whole(tokenOf(nodeA, n), "v"))
 	}
@@ -261,24 +261,24 @@ func TestStaleRecordIsNotGoneOnWith(t *testing.T) {
 }
 
 func TestTrail(t *testing.T) {
-	trail := NewTrail()
-	trail.Left("first", nodeA)
-	trail.Left("first", nodeB)
+	trail := NewRedirects()
+	trail.Set("first", nodeA)
+	trail.Set("first", nodeB)
 	for i := range longest - 1 {
-		trail.Left(fmt.Sprint(i), nodeC)
+		trail.Set(fmt.Sprint(i), nodeC)
 	}
-	if got := trail.Where("first"); got != nodeB {
+	if got := trail.Lookup("first"); got != nodeB {
 		t.Errorf("first went to %q", got)
 	}
-	trail.Left("one more", nodeC)
-	if got := trail.Where("first"); got != "" || len(trail.to) != longest || len(trail.order) != longest {
+	trail.Set("one more", nodeC)
+	if got := trail.Lookup("first"); got != "" || len(trail.to) != longest || len(trail.order) != longest {
 		t.Errorf("first went to %q, %d are known", got, len(trail.to))
 	}
-	trail.Back("one more")
-	if got := trail.Where("one more"); got != "" {
+	trail.Clear("one more")
+	if got := trail.Lookup("one more"); got != "" {
 		t.Errorf("who is back went to %q", got)
 	}
-	if got := trail.Where("never here"); got != "" {
+	if got := trail.Lookup("never here"); got != "" {
 		t.Errorf("who was never here went to %q", got)
 	}
 }

@@ -31,7 +31,7 @@ type State uint8
 // The states of a search.
 const (
 	Searching State = iota
-	Here            // the session is this node's, or is about to be
+	Local           // the session is this node's, or is about to be
 	Found           // it came with the answer, from its holder or from the record of a dead one
 	Refused         // the token is forged
 	Unknown         // nobody has it
@@ -78,8 +78,8 @@ func (s *Search) Holder() identity.Name { return s.at }
 // State returns how far the search has come.
 func (s *Search) State() State { return s.state }
 
-// Without returns the nodes that are dead or do not have the session, in order.
-func (s *Search) Without() []identity.Name { return slices.Clone(s.without) }
+// Excluded returns the nodes that are dead or do not have the session, in order.
+func (s *Search) Excluded() []identity.Name { return slices.Clone(s.without) }
 
 // Next returns whom to ask now, or "" and the time until which an answer is awaited. It looks at the view anew each time: whoever
 // dies is not waited for while there is another to ask. When the state is not Searching it returns nobody.
@@ -161,31 +161,31 @@ func (s *Search) lacks(n identity.Name) {
 	}
 }
 
-// Answer takes what a node says. An answer that is not awaited any more is nothing, unless it is the session itself.
-func (s *Search) Answer(from identity.Name, code wire.SoughtCode, at identity.Name) {
-	itself := code == wire.SoughtSent || code == wire.SoughtRecord || code == wire.SoughtWhole
+// HandleReply takes what a node says. An answer that is not awaited any more is nothing, unless it is the session itself.
+func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at identity.Name) {
+	itself := code == wire.SessionSent || code == wire.SessionRecord || code == wire.SessionReleased
 	if s.state != Searching || from != s.to && !itself {
 		return
 	}
 	s.to = ""
 	switch code {
-	case wire.SoughtSent:
-		s.state = Here
-	case wire.SoughtRecord, wire.SoughtWhole:
+	case wire.SessionSent:
+		s.state = Local
+	case wire.SessionRecord, wire.SessionReleased:
 		s.state = Found
-	case wire.SoughtRefused:
+	case wire.SessionRefused:
 		s.state = Refused
-	case wire.SoughtAt:
+	case wire.SessionRedirect:
 		if at == s.self && from != s.self {
-			s.state = Here
+			s.state = Local
 			return
 		}
 		if s.at = at; at == from && s.locates {
 			s.state = Located
 		}
-	case wire.SoughtFailed: // it lives: nobody may go on with what is kept of it
+	case wire.SessionFailed: // it lives: nobody may go on with what is kept of it
 		s.state = Unknown
-	case wire.SoughtUnknown:
+	case wire.SessionUnknown:
 		if from == s.at && !s.locates {
 			s.lacks(from)
 		}

@@ -44,20 +44,20 @@ func (w *world) keepAs(holder identity.Name) identity.Name {
 }
 
 // answer is what a node says, as its driver does.
-func (w *world) answer(n identity.Name, without []identity.Name) (wire.SoughtCode, identity.Name) {
+func (w *world) answer(n identity.Name, without []identity.Name) (wire.SessionCode, identity.Name) {
 	if n == w.holder {
-		return wire.SoughtSent, ""
+		return wire.SessionSent, ""
 	}
 	if to := w.trail[n]; to != "" && !slices.Contains(without, to) {
-		return wire.SoughtAt, to
+		return wire.SessionRedirect, to
 	}
 	if holder := w.record[n]; holder != "" {
 		if !w.dead[holder] && !slices.Contains(without, holder) {
-			return wire.SoughtAt, holder
+			return wire.SessionRedirect, holder
 		}
-		return wire.SoughtRecord, ""
+		return wire.SessionRecord, ""
 	}
-	return wire.SoughtUnknown, ""
+	return wire.SessionUnknown, ""
 }
 
 // run searches from a node and returns what came out, how long it took, and who was asked.
@@ -82,8 +82,8 @@ func (w *world) run(t interface{ Fatalf(string, ...any) }, from identity.Name) (
 			continue
 		}
 		now = now.Add(10 * time.Millisecond)
-		code, at := w.answer(ask, s.Without())
-		s.Answer(ask, code, at)
+		code, at := w.answer(ask, s.Excluded())
+		s.HandleReply(ask, code, at)
 	}
 	t.Fatalf("no end: %v", asked)
 	return 0, 0, nil
@@ -95,11 +95,11 @@ func TestSearch(t *testing.T) {
 		want    State
 		within  time.Duration
 	}{
-		"with its first holder": {func(w *world) { w.holder = nodeA }, Here, 20 * time.Millisecond},
-		"moved":                 {func(w *world) { w.holder, w.trail[nodeA] = nodeB, nodeB }, Here, 30 * time.Millisecond},
+		"with its first holder": {func(w *world) { w.holder = nodeA }, Local, 20 * time.Millisecond},
+		"moved":                 {func(w *world) { w.holder, w.trail[nodeA] = nodeB, nodeB }, Local, 30 * time.Millisecond},
 		"moved twice": {func(w *world) {
 			w.holder, w.trail[nodeA], w.trail[nodeB] = nodeD, nodeB, nodeD
-		}, Here, 40 * time.Millisecond},
+		}, Local, 40 * time.Millisecond},
 		"holder dead":            {func(w *world) { w.keepAs(nodeA); w.dead[nodeA] = true }, Found, 30 * time.Millisecond},
 		"holder does not answer": {func(w *world) { w.keepAs(nodeA); w.slow[nodeA] = true }, Found, patience + 40*time.Millisecond},
 		"holder began anew":      {func(w *world) { w.keepAs(nodeA) }, Found, 50 * time.Millisecond},
@@ -110,7 +110,7 @@ func TestSearch(t *testing.T) {
 		"moved, and its maker is gone": {func(w *world) {
 			w.keepAs(nodeB)
 			w.holder, w.dead[nodeA] = nodeB, true
-		}, Here, 40 * time.Millisecond},
+		}, Local, 40 * time.Millisecond},
 		"nobody keeps it":     {func(w *world) { w.dead[nodeA] = true }, Unknown, 40 * time.Millisecond},
 		"nobody has it":       {func(*world) {}, Unknown, 50 * time.Millisecond},
 		"pointed in a circle": {func(w *world) { w.trail[nodeA], w.trail[nodeB] = nodeB, nodeA }, Unknown, 100 * time.Millisecond},
@@ -136,14 +136,14 @@ func TestSearchAwaitsARecordFromANodeThatSeemsDead(t *testing.T) {
 	w := newWorld(nodeA, nodeB)
 	s := NewSearch(nodeA, w.token)
 	for ask, _ := s.Next(start, w.view()); ask != nodeB; ask, _ = s.Next(start, w.view()) {
-		s.Answer(ask, wire.SoughtUnknown, "")
+		s.HandleReply(ask, wire.SessionUnknown, "")
 	}
 	w.dead[nodeB] = true
 	soon := start.Add(100 * time.Millisecond)
 	for ask, _ := s.Next(soon, w.view()); ask != ""; ask, _ = s.Next(soon, w.view()) {
-		s.Answer(ask, wire.SoughtUnknown, "")
+		s.HandleReply(ask, wire.SessionUnknown, "")
 	}
-	if s.Answer(nodeB, wire.SoughtRecord, ""); s.State() != Found {
+	if s.HandleReply(nodeB, wire.SessionRecord, ""); s.State() != Found {
 		t.Errorf("state %d, want the record", s.State())
 	}
 }
@@ -156,13 +156,13 @@ func TestLocatorGivesUpOnlyDeadNodes(t *testing.T) {
 		s := NewLocator(nodeB, w.token)
 		for ask, _ := s.Next(start, w.view()); ask != ""; ask, _ = s.Next(start, w.view()) {
 			if ask == nodeA {
-				s.Answer(ask, wire.SoughtAt, nodeC) // where the session has not arrived yet
+				s.HandleReply(ask, wire.SessionRedirect, nodeC) // where the session has not arrived yet
 			} else {
-				s.Answer(ask, wire.SoughtUnknown, "")
+				s.HandleReply(ask, wire.SessionUnknown, "")
 			}
 		}
-		if s.State() != Unknown || !slices.Equal(s.Without(), want) {
-			t.Errorf("dead %q: state %d, without %v, want %v", dead, s.State(), s.Without(), want)
+		if s.State() != Unknown || !slices.Equal(s.Excluded(), want) {
+			t.Errorf("dead %q: state %d, without %v, want %v", dead, s.State(), s.Excluded(), want)
 		}
 	}
 }
@@ -171,23 +171,23 @@ func TestSearchEnds(t *testing.T) {
 	view := View{Alive: []identity.Name{nodeA, nodeB}, Standbys: []identity.Name{nodeA, nodeB}}
 	s := NewSearch(nodeB, tokenOf(nodeA, 1))
 	s.Next(start, view)
-	s.Answer(nodeB, wire.SoughtUnknown, "")
+	s.HandleReply(nodeB, wire.SessionUnknown, "")
 	s.Next(start, view)
-	s.Answer(nodeB, wire.SoughtRefused, "") // not awaited
+	s.HandleReply(nodeB, wire.SessionRefused, "") // not awaited
 	if s.State() != Searching {
 		t.Error("an answer counts that was not asked for")
 	}
-	s.Answer(nodeA, wire.SoughtRefused, "")
+	s.HandleReply(nodeA, wire.SessionRefused, "")
 	if s.State() != Refused {
 		t.Errorf("a forged token ends in %d", s.State())
 	}
 
 	s = NewSearch(nodeB, tokenOf(nodeA, 1))
 	s.Next(start, view)
-	s.Answer(nodeB, wire.SoughtUnknown, "")
+	s.HandleReply(nodeB, wire.SessionUnknown, "")
 	s.Next(start, view)
-	s.Answer(nodeA, wire.SoughtAt, nodeB) // it came while the question was on its way
-	if s.State() != Here {
+	s.HandleReply(nodeA, wire.SessionRedirect, nodeB) // it came while the question was on its way
+	if s.State() != Local {
 		t.Errorf("a session that has just come is %d", s.State())
 	}
 }

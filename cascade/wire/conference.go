@@ -20,15 +20,15 @@ type Command struct {
 	Stanza []byte
 }
 
-// Refused answers a Command to a node that is not the sequencer.
-type Refused struct {
+// CommandRefused answers a Command to a node that is not the sequencer.
+type CommandRefused struct {
 	Room      string
 	ID        uint64
 	Sequencer identity.Name // ask that one; "": nobody known
 }
 
-// Done answers a Command whose stanza was carried out and has no reply.
-type Done struct {
+// CommandDone answers a Command whose stanza was carried out and has no reply.
+type CommandDone struct {
 	Room string
 	ID   uint64
 }
@@ -40,8 +40,8 @@ type Deliver struct {
 	Stanza []byte
 }
 
-// Directed is a private message or an IQ from an occupant at the sender to one at the receiver.
-type Directed struct {
+// DirectedStanza is a private message or an IQ from an occupant at the sender to one at the receiver.
+type DirectedStanza struct {
 	Room           string
 	From, To       room.EndpointID
 	Name           string // "message" or "iq"
@@ -49,69 +49,69 @@ type Directed struct {
 	Inner          []byte // XML inside the stanza
 }
 
-// Note is a message that an endpoint at the sender sends to others over the bridge channel.
-type Note struct {
+// EndpointMessage is a message that an endpoint at the sender sends to others over the bridge channel.
+type EndpointMessage struct {
 	Room string
 	From room.EndpointID
 	To   room.EndpointID // "": all
 	JSON []byte
 }
 
-// Order is a moderator's word that a participant at the receiver be muted.
-type Order struct {
+// MuteRequest is a moderator's word that a participant at the receiver be muted.
+type MuteRequest struct {
 	Room          string
 	Actor, Target room.EndpointID
 	Kind          room.Kind
 	Desktop       bool // with Video: the screen, not the camera
 }
 
-// Dominant is the sequencer's word who speaks, and who did before, the latest first.
-type Dominant struct {
+// DominantSpeaker is the sequencer's word who speaks, and who did before, the latest first.
+type DominantSpeaker struct {
 	Room     string
 	Endpoint room.EndpointID // "": nobody
 	Previous []room.EndpointID
 }
 
-// Recall asks for what clients of the receiver said while a participant was on its way to the sender: what the receiver's part of
+// ReplayRequest asks for what clients of the receiver said while a participant was on its way to the sender: what the receiver's part of
 // the room holds after Since, up to Until.
-type Recall struct {
+type ReplayRequest struct {
 	Room         string
 	To           room.EndpointID
 	Since, Until room.ShardVersion
 }
 
-// Recalled is a message that answers Recall, for the participant alone.
-type Recalled struct {
+// ReplayReply is a message that answers Recall, for the participant alone.
+type ReplayReply struct {
 	Room string
 	To   room.EndpointID
 	Say  room.Utterance
 }
 
-func (Recall) frame() uint64   { return typeRecall }
-func (Recalled) frame() uint64 { return typeRecalled }
+func (ReplayRequest) frame() uint64 { return typeReplayRequest }
+func (ReplayReply) frame() uint64   { return typeReplayReply }
 
-func (f *Recall) fields(c *coder) {
+func (f *ReplayRequest) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.To)
 	c.shardVersion(&f.Since)
 	c.shardVersion(&f.Until)
 }
 
-func (f *Recalled) fields(c *coder) {
+func (f *ReplayReply) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.To)
 	utterance(c, &f.Say)
 }
 
-func (Replica) frame() uint64  { return typeReplica }
-func (Command) frame() uint64  { return typeCommand }
-func (Refused) frame() uint64  { return typeRefused }
-func (Done) frame() uint64     { return typeDone }
-func (Deliver) frame() uint64  { return typeDeliver }
-func (Directed) frame() uint64 { return typeDirected }
-func (Note) frame() uint64     { return typeNote }
-func (Order) frame() uint64    { return typeOrder }
-func (Dominant) frame() uint64 { return typeDominant }
+func (Replica) frame() uint64         { return typeReplica }
+func (Command) frame() uint64         { return typeCommand }
+func (CommandRefused) frame() uint64  { return typeCommandRefused }
+func (CommandDone) frame() uint64     { return typeCommandDone }
+func (Deliver) frame() uint64         { return typeDeliver }
+func (DirectedStanza) frame() uint64  { return typeDirectedStanza }
+func (EndpointMessage) frame() uint64 { return typeEndpointMessage }
+func (MuteRequest) frame() uint64     { return typeMuteRequest }
+func (DominantSpeaker) frame() uint64 { return typeDominantSpeaker }
 
 func (f *Replica) fields(c *coder) {
 	c.room(&f.Room)
@@ -125,13 +125,13 @@ func (f *Command) fields(c *coder) {
 	c.bytes(&f.Stanza, maxStanza)
 }
 
-func (f *Refused) fields(c *coder) {
+func (f *CommandRefused) fields(c *coder) {
 	c.room(&f.Room)
 	number(c, &f.ID, 0, anything)
 	optional(c, &f.Sequencer, name)
 }
 
-func (f *Done) fields(c *coder) {
+func (f *CommandDone) fields(c *coder) {
 	c.room(&f.Room)
 	number(c, &f.ID, 0, anything)
 }
@@ -142,7 +142,7 @@ func (f *Deliver) fields(c *coder) {
 	c.bytes(&f.Stanza, maxStanza)
 }
 
-func (f *Directed) fields(c *coder) {
+func (f *DirectedStanza) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.From)
 	endpoint(c, &f.To)
@@ -156,14 +156,14 @@ func (f *Directed) fields(c *coder) {
 	}
 }
 
-func (f *Note) fields(c *coder) {
+func (f *EndpointMessage) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.From)
 	optional(c, &f.To, endpoint)
 	c.bytes(&f.JSON, maxJSON)
 }
 
-func (f *Order) fields(c *coder) {
+func (f *MuteRequest) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.Actor)
 	endpoint(c, &f.Target)
@@ -171,7 +171,7 @@ func (f *Order) fields(c *coder) {
 	c.flag(&f.Desktop)
 }
 
-func (f *Dominant) fields(c *coder) {
+func (f *DominantSpeaker) fields(c *coder) {
 	c.room(&f.Room)
 	optional(c, &f.Endpoint, endpoint)
 	plain(c, &f.Previous, maxPrevious, endpoint)

@@ -55,7 +55,7 @@
 //   - A Hello has Build last.
 //   - A LinkRow has Up before Loss.
 //   - A Subscribe has Heights after Standby.
-//   - A Lease has Header only when HasHeader is true.
+//   - A Lease has Header only when HasState is true.
 //   - A Replica has a type number before the fields of its message: 1 Digest, 2 Ops, 3 Snapshot, 4 Commit, 5 State, 6
 //     End.
 //   - An operation in Ops is a record of a type number (1 Put, 2 Remove, 3 Say) and the fields of the variant that is
@@ -106,8 +106,8 @@
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.
 //
-// The copies of room state that directory servers store pass through nodes of any version. [AppendHeader] writes the
-// writer's version, followed by a list of records that each hold one room.State. [ParseHeader] reads the fields that it
+// The copies of room state that directory servers store pass through nodes of any version. [AppendRoomState] writes the
+// writer's version, followed by a list of records that each hold one room.State. [ParseRoomState] reads the fields that it
 // knows from the copies of newer writers.
 //
 // # Limits

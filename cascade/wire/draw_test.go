@@ -172,13 +172,13 @@ func mend(t *rapid.T, f Frame) Frame {
 	case ClaimAnswer:
 		f.Room += "r"
 		if f.Holders = ascending(f.Holders); !f.Known {
-			f.Holders, f.Header = nil, nil
+			f.Holders, f.State = nil, nil
 		}
 		return f
 	case Lease:
 		f.Room += "r"
-		if !f.HasHeader {
-			f.Header = nil
+		if !f.HasState {
+			f.State = nil
 		}
 		return f
 	case Release:
@@ -191,32 +191,32 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Command:
 		f.Room += "r"
 		return f
-	case Refused:
+	case CommandRefused:
 		f.Room += "r"
 		maybe(t, &f.Sequencer)
 		return f
 	case Deliver:
 		f.Room += "r"
 		return f
-	case Directed:
+	case DirectedStanza:
 		f.Room += "r"
 		f.Name = rapid.SampledFrom([]string{"message", "iq"}).Draw(t, "name")
 		return f
-	case Note:
+	case EndpointMessage:
 		f.Room += "r"
 		maybe(t, &f.To)
 		return f
-	case Order:
+	case MuteRequest:
 		f.Room += "r"
 		return f
-	case Dominant:
+	case DominantSpeaker:
 		f.Room += "r"
 		maybe(t, &f.Endpoint)
 		return f
-	case Recall:
+	case ReplayRequest:
 		f.Room += "r"
 		return f
-	case Recalled:
+	case ReplayReply:
 		f.Room += "r"
 		return f
 	case Bindings:
@@ -227,16 +227,16 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Departed:
 		f.Room += "r"
 		return f
-	case Done:
+	case CommandDone:
 		f.Room += "r"
 		return f
 	case Lobby:
 		f.Room += "r"
 		return f
-	case Record:
+	case RecordRequest:
 		f.Room += "r"
 		return f
-	case Recorder:
+	case RecordReply:
 		f.Room += "r"
 		return f
 	case Proofs:
@@ -254,13 +254,13 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Attendance:
 		f.Room += "r"
 		return f
-	case Lost:
+	case ConnectionLost:
 		f.Room += "r"
 		return f
-	case History:
+	case HistoryRequest:
 		f.Room += "r"
 		return f
-	case Remembered:
+	case HistoryReply:
 		f.Room += "r"
 		return f
 	case Subscribe:
@@ -286,31 +286,31 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Subscribed:
 		f.Room += "r"
 		return f
-	case Seek:
+	case SessionQuery:
 		f.Token += "t"
-		f.Without, f.Locate = ascending(f.Without), true
+		f.Exclude, f.Locate = ascending(f.Exclude), true
 		return f
-	case Sought:
-		f.Code = SoughtCode(rapid.IntRange(int(SoughtUnknown), int(SoughtWhole)).Draw(t, "code"))
+	case SessionReply:
+		f.Code = SessionCode(rapid.IntRange(int(SessionUnknown), int(SessionReleased)).Draw(t, "code"))
 		f.Part, f.Parts = drawPiece(t)
-		if f.Code != SoughtRecord && f.Code != SoughtWhole {
+		if f.Code != SessionRecord && f.Code != SessionReleased {
 			f.Part, f.Parts, f.Value = 0, 1, nil
 		}
-		if f.Code != SoughtAt {
+		if f.Code != SessionRedirect {
 			f.At = ""
 		}
 		return f
-	case Keep:
+	case StandbyRecord:
 		f.Token += "t"
 		f.Part, f.Parts = drawPiece(t)
 		return f
-	case Wipe:
+	case StandbyDelete:
 		f.Token += "t"
 		return f
-	case Amend:
+	case StandbyDelta:
 		f.Token += "t"
 		return f
-	case Kept:
+	case StandbyAck:
 		f.Token += "t"
 		return f
 	case ChannelOpened:
@@ -335,7 +335,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		f.Move = drawMove(t)
 		f.Ufrag, f.Pwd = f.Ufrag+"u", f.Pwd+"p"
 		return f
-	case Answered:
+	case ClientCredentials:
 		f.Room += "r"
 		f.Move = drawMove(t)
 		f.Ufrag, f.Pwd = f.Ufrag+"u", f.Pwd+"p"
@@ -344,19 +344,19 @@ func mend(t *rapid.T, f Frame) Frame {
 		f.Room += "r"
 		f.Move, f.State = drawMove(t), max(f.State, 1)
 		return f
-	case Take:
+	case Transfer:
 		f.Room += "r"
 		f.Move, f.Epoch = drawMove(t), max(f.Epoch, 1)
-		for i := range f.Pulls {
-			f.Pulls[i].Sub %= FirstTunnel
-			f.Pulls[i].Heights = drawHeights(t, f.Pulls[i].Height)
+		for i := range f.Subscriptions {
+			f.Subscriptions[i].Sub %= FirstTunnel
+			f.Subscriptions[i].Heights = drawHeights(t, f.Subscriptions[i].Height)
 		}
 		return f
-	case Taken:
+	case TransferReply:
 		f.Room += "r"
 		f.Move = drawMove(t)
 		return f
-	case Drop:
+	case CancelMove:
 		f.Room += "r"
 		f.Move = drawMove(t)
 		return f
@@ -416,7 +416,7 @@ func drawPart(t *rapid.T) (part, parts uint16) {
 }
 
 func drawPiece(t *rapid.T) (part, parts uint16) {
-	parts = rapid.Uint16Range(1, MaxPieces).Draw(t, "parts")
+	parts = rapid.Uint16Range(1, MaxValueParts).Draw(t, "parts")
 	return rapid.Uint16Range(0, parts-1).Draw(t, "part"), parts
 }
 

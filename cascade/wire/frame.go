@@ -24,16 +24,16 @@ const (
 	typeHolders     = 14
 	typeBindings    = 15
 
-	typeReplica  = 20
-	typeCommand  = 21
-	typeRefused  = 22
-	typeDeliver  = 23
-	typeDirected = 24
-	typeNote     = 25
-	typeOrder    = 26
-	typeDominant = 27
-	typeRecall   = 28
-	typeRecalled = 29
+	typeReplica         = 20
+	typeCommand         = 21
+	typeCommandRefused  = 22
+	typeDeliver         = 23
+	typeDirectedStanza  = 24
+	typeEndpointMessage = 25
+	typeMuteRequest     = 26
+	typeDominantSpeaker = 27
+	typeReplayRequest   = 28
+	typeReplayReply     = 29
 
 	typeSubscribe   = 30
 	typeUpdate      = 31
@@ -42,37 +42,37 @@ const (
 	typeBackup      = 34
 	typeRouted      = 35
 
-	typeSeek   = 50
-	typeSought = 51
-	typeKeep   = 52
-	typeWipe   = 53
-	typeAmend  = 54
-	typeKept   = 55
+	typeSessionQuery  = 50
+	typeSessionReply  = 51
+	typeStandbyRecord = 52
+	typeStandbyDelete = 53
+	typeStandbyDelta  = 54
+	typeStandbyAck    = 55
 
-	typeChannelOpen   = 60
-	typeChannelOpened = 61
-	typeChannelText   = 62
-	typeChannelClosed = 63
-	typePrepare       = 40
-	typePrepared      = 41
-	typeAnswered      = 42
-	typePathState     = 43
-	typeTake          = 44
-	typeTaken         = 45
-	typeDrop          = 46
+	typeChannelOpen       = 60
+	typeChannelOpened     = 61
+	typeChannelText       = 62
+	typeChannelClosed     = 63
+	typePrepare           = 40
+	typePrepared          = 41
+	typeClientCredentials = 42
+	typePathState         = 43
+	typeTransfer          = 44
+	typeTransferReply     = 45
+	typeCancelMove        = 46
 
-	typeHistory     = 70
-	typeRemembered  = 71
-	typeLost        = 72
-	typeSpeaking    = 73
-	typeDeparted    = 74
-	typeDone        = 75
-	typeLobby       = 76
-	typeAttendance  = 77
-	typeRecord      = 78
-	typeRecorder    = 79
-	typeAudience    = 80
-	typeCheckpoints = 81
+	typeHistoryRequest = 70
+	typeHistoryReply   = 71
+	typeConnectionLost = 72
+	typeSpeaking       = 73
+	typeDeparted       = 74
+	typeCommandDone    = 75
+	typeLobby          = 76
+	typeAttendance     = 77
+	typeRecordRequest  = 78
+	typeRecordReply    = 79
+	typeAudience       = 80
+	typeCheckpoints    = 81
 )
 
 // blank has an empty frame of every type.
@@ -91,47 +91,47 @@ var blank = func() map[uint64]Frame {
 		Bindings{},
 		Replica{},
 		Command{},
-		Refused{},
+		CommandRefused{},
 		Deliver{},
-		Directed{},
-		Note{},
-		Order{},
-		Dominant{},
-		Recall{},
-		Recalled{},
+		DirectedStanza{},
+		EndpointMessage{},
+		MuteRequest{},
+		DominantSpeaker{},
+		ReplayRequest{},
+		ReplayReply{},
 		Subscribe{},
 		Update{},
 		Backup{},
 		Routed{},
 		Unsubscribe{},
 		Subscribed{},
-		Seek{},
-		Sought{},
-		Keep{},
-		Wipe{},
-		Amend{},
-		Kept{},
+		SessionQuery{},
+		SessionReply{},
+		StandbyRecord{},
+		StandbyDelete{},
+		StandbyDelta{},
+		StandbyAck{},
 		ChannelOpen{},
 		ChannelOpened{},
 		ChannelText{},
 		ChannelClosed{},
 		Prepare{},
 		Prepared{},
-		Answered{},
+		ClientCredentials{},
 		PathState{},
-		Take{},
-		Taken{},
-		Drop{},
-		History{},
-		Remembered{},
-		Lost{},
+		Transfer{},
+		TransferReply{},
+		CancelMove{},
+		HistoryRequest{},
+		HistoryReply{},
+		ConnectionLost{},
 		Speaking{},
 		Departed{},
-		Done{},
+		CommandDone{},
 		Lobby{},
 		Attendance{},
-		Record{},
-		Recorder{},
+		RecordRequest{},
+		RecordReply{},
 		Audience{},
 		Checkpoints{},
 	} {
@@ -241,34 +241,34 @@ func (c *coder) body(f Frame) Frame {
 	case Command:
 		f.fields(c)
 		return f
-	case Refused:
+	case CommandRefused:
 		f.fields(c)
 		return f
 	case Deliver:
 		f.fields(c)
 		return f
-	case Directed:
+	case DirectedStanza:
 		f.fields(c)
 		return f
-	case Note:
+	case EndpointMessage:
 		f.fields(c)
 		return f
-	case Order:
+	case MuteRequest:
 		f.fields(c)
 		return f
-	case Dominant:
+	case DominantSpeaker:
 		f.fields(c)
 		return f
-	case Recall:
+	case ReplayRequest:
 		f.fields(c)
 		return f
-	case Recalled:
+	case ReplayReply:
 		f.fields(c)
 		return f
-	case History:
+	case HistoryRequest:
 		f.fields(c)
 		return f
-	case Remembered:
+	case HistoryReply:
 		f.fields(c)
 		return f
 	case Speaking:
@@ -277,16 +277,16 @@ func (c *coder) body(f Frame) Frame {
 	case Departed:
 		f.fields(c)
 		return f
-	case Done:
+	case CommandDone:
 		f.fields(c)
 		return f
 	case Lobby:
 		f.fields(c)
 		return f
-	case Record:
+	case RecordRequest:
 		f.fields(c)
 		return f
-	case Recorder:
+	case RecordReply:
 		f.fields(c)
 		return f
 	case Checkpoints:
@@ -298,7 +298,7 @@ func (c *coder) body(f Frame) Frame {
 	case Attendance:
 		f.fields(c)
 		return f
-	case Lost:
+	case ConnectionLost:
 		f.fields(c)
 		return f
 	case Subscribe:
@@ -319,22 +319,22 @@ func (c *coder) body(f Frame) Frame {
 	case Subscribed:
 		f.fields(c)
 		return f
-	case Seek:
+	case SessionQuery:
 		f.fields(c)
 		return f
-	case Sought:
+	case SessionReply:
 		f.fields(c)
 		return f
-	case Keep:
+	case StandbyRecord:
 		f.fields(c)
 		return f
-	case Wipe:
+	case StandbyDelete:
 		f.fields(c)
 		return f
-	case Amend:
+	case StandbyDelta:
 		f.fields(c)
 		return f
-	case Kept:
+	case StandbyAck:
 		f.fields(c)
 		return f
 	case ChannelOpen:
@@ -355,19 +355,19 @@ func (c *coder) body(f Frame) Frame {
 	case Prepared:
 		f.fields(c)
 		return f
-	case Answered:
+	case ClientCredentials:
 		f.fields(c)
 		return f
 	case PathState:
 		f.fields(c)
 		return f
-	case Take:
+	case Transfer:
 		f.fields(c)
 		return f
-	case Taken:
+	case TransferReply:
 		f.fields(c)
 		return f
-	case Drop:
+	case CancelMove:
 		f.fields(c)
 		return f
 	}

@@ -54,16 +54,16 @@ func FuzzParseHeader(f *testing.F) {
 	for _, s := range samples() {
 		if r, ok := s.(Replica); ok {
 			if m, ok := r.Message.(room.State); ok {
-				f.Add(AppendHeader(nil, []room.State{m, m}))
+				f.Add(AppendRoomState(nil, []room.State{m, m}))
 			}
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		parts, err := ParseHeader(b)
+		parts, err := ParseRoomState(b)
 		if err != nil {
 			return
 		}
-		back, err := ParseHeader(AppendHeader(nil, parts))
+		back, err := ParseRoomState(AppendRoomState(nil, parts))
 		if diff := cmp.Diff(parts, back, cmpopts.EquateEmpty()); err != nil || diff != "" {
 			t.Fatal(err, diff)
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew: the layout of a version changed, which it must not once it was released")
+var update = flag.Bool("update", false, "rewrite the golden file of the newest version, which must not have been released")
 
 // addresses says when two addresses are the same.
 var addresses = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
@@ -43,17 +43,17 @@ func samplesOf(version uint16) []Frame {
 	}
 	guest := room.Guest{Nick: "478dfae7", JID: "0123abcd-x@example.org/r", Name: "Ada", Email: "ada@example.org", Since: 1 << 50}
 	all = append(all,
-		Done{Room: "r", ID: 7},
+		CommandDone{Room: "r", ID: 7},
 		Lobby{Room: "r", Guests: []room.Guest{guest}, Denied: []room.Guest{guest}},
 		Attendance{Room: "r", Attendees: []room.Attendee{{ID: "478dfae7", Name: "Ada", Joined: 1 << 50, Left: 1 << 51, Attended: time.Minute, Spoke: time.Second}}},
-		Holders{Room: "r", Nodes: []identity.Name{"aaaaaaaaaa"}, Stored: HeaderSum([]byte("state"))},
+		Holders{Room: "r", Nodes: []identity.Name{"aaaaaaaaaa"}, Stored: RoomStateSum([]byte("state"))},
 	)
 	if version < RecordingVersion {
 		return all
 	}
 	all = append(all,
-		Record{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Stream: true},
-		Recorder{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Status: RecorderBusy},
+		RecordRequest{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Stream: true},
+		RecordReply{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Status: RecorderBusy},
 	)
 	if version < BroadcastVersion {
 		return all
@@ -95,9 +95,9 @@ func firstSamples() []Frame {
 			Frame: Append(nil, Release{Room: where, Incarnation: 8}, 1), Signature: []byte(strings.Repeat("s", 64)),
 		},
 		Claim{Room: where, ID: 1},
-		ClaimAnswer{Room: where, ID: 1, Known: true, Holders: []identity.Name{a, b}, Header: []byte("header")},
+		ClaimAnswer{Room: where, ID: 1, Known: true, Holders: []identity.Name{a, b}, State: []byte("header")},
 		ClaimAnswer{Room: where, ID: 2},
-		Lease{Room: where, Incarnation: 6, TTL: 30 * time.Second, HasHeader: true, Header: []byte("header")},
+		Lease{Room: where, Incarnation: 6, TTL: 30 * time.Second, HasState: true, State: []byte("header")},
 		Lease{Room: where, Incarnation: 6, TTL: 30 * time.Second},
 		Release{Room: where, Incarnation: 6},
 		Holders{Room: where, Nodes: []identity.Name{a, b, c}},
@@ -113,48 +113,48 @@ func firstSamples() []Frame {
 		Replica{where, room.State{Context: seen, Part: 0, Parts: 1, Registers: []room.Register{{Key: "password", Value: "x", Dot: room.Dot{Term: later, Seq: 9}, Shards: shards}}}},
 		Replica{where, room.End{Version: room.ShardVersion{Incarnation: 1, Seq: 2}}},
 		Command{Room: where, ID: 4, From: mine, Stanza: []byte("<iq/>")},
-		Refused{Room: where, ID: 4, Sequencer: c},
-		Refused{Room: where, ID: 4},
+		CommandRefused{Room: where, ID: 4, Sequencer: c},
+		CommandRefused{Room: where, ID: 4},
 		Deliver{Room: where, To: mine, Stanza: []byte("<iq/>")},
-		Directed{Room: where, From: mine, To: yours, Name: "iq", Type: "get", ID: "id", Lang: "en", Inner: []byte("<q/>")},
-		Note{Room: where, From: mine, To: yours, JSON: []byte("{}")},
-		Note{Room: where, From: mine, JSON: []byte("{}")},
-		Order{Room: where, Actor: mine, Target: yours, Kind: room.Video, Desktop: true},
-		Dominant{Room: where, Endpoint: mine, Previous: []room.EndpointID{yours}},
-		Dominant{Room: where},
-		Recall{Room: where, To: mine, Since: room.ShardVersion{Incarnation: 1, Seq: 2}, Until: room.ShardVersion{Incarnation: 1, Seq: 300}},
-		Recalled{Room: where, To: mine, Say: room.Utterance{From: yours, ID: "id", Lang: "en", Inner: []byte("<body>hi</body>")}},
+		DirectedStanza{Room: where, From: mine, To: yours, Name: "iq", Type: "get", ID: "id", Lang: "en", Inner: []byte("<q/>")},
+		EndpointMessage{Room: where, From: mine, To: yours, JSON: []byte("{}")},
+		EndpointMessage{Room: where, From: mine, JSON: []byte("{}")},
+		MuteRequest{Room: where, Actor: mine, Target: yours, Kind: room.Video, Desktop: true},
+		DominantSpeaker{Room: where, Endpoint: mine, Previous: []room.EndpointID{yours}},
+		DominantSpeaker{Room: where},
+		ReplayRequest{Room: where, To: mine, Since: room.ShardVersion{Incarnation: 1, Seq: 2}, Until: room.ShardVersion{Incarnation: 1, Seq: 300}},
+		ReplayReply{Room: where, To: mine, Say: room.Utterance{From: yours, ID: "id", Lang: "en", Inner: []byte("<body>hi</body>")}},
 		Subscribe{Room: where, Sub: 5, Source: "478dfae7-v0", Height: 720, Heights: []int{720, 180}, Path: []identity.Name{a, b, c}, Standby: true, Role: RoleIngress},
 		Update{Room: where, Sub: 5, Height: 180, Heights: []int{180}},
 		Unsubscribe{Room: where, Sub: 5},
 		Subscribed{Room: where, Sub: 5, Code: CodeNoRoute},
-		Seek{ID: 6, Token: "aaaaaaaaaa-0123456789abcdefsecret", Without: []identity.Name{a, b}},
-		Sought{ID: 6, Code: SoughtRefused, Parts: 1},
-		Sought{ID: 6, Code: SoughtAt, At: c, Parts: 1},
-		Sought{ID: 6, Code: SoughtRecord, Part: 1, Parts: 2, Value: []byte("value")},
-		Keep{Token: "aaaaaaaaaa-0123456789abcdefsecret", Part: 1, Parts: 3, Value: []byte("value")},
-		Wipe{Token: "aaaaaaaaaa-0123456789abcdefsecret"},
-		Amend{Token: "aaaaaaaaaa-0123456789abcdefsecret", Base: 1<<63 + 1, Delta: []byte("delta")},
-		Kept{Token: "aaaaaaaaaa-0123456789abcdefsecret", Sum: 1<<63 + 2},
+		SessionQuery{ID: 6, Token: "aaaaaaaaaa-0123456789abcdefsecret", Exclude: []identity.Name{a, b}},
+		SessionReply{ID: 6, Code: SessionRefused, Parts: 1},
+		SessionReply{ID: 6, Code: SessionRedirect, At: c, Parts: 1},
+		SessionReply{ID: 6, Code: SessionRecord, Part: 1, Parts: 2, Value: []byte("value")},
+		StandbyRecord{Token: "aaaaaaaaaa-0123456789abcdefsecret", Part: 1, Parts: 3, Value: []byte("value")},
+		StandbyDelete{Token: "aaaaaaaaaa-0123456789abcdefsecret"},
+		StandbyDelta{Token: "aaaaaaaaaa-0123456789abcdefsecret", Base: 1<<63 + 1, Delta: []byte("delta")},
+		StandbyAck{Token: "aaaaaaaaaa-0123456789abcdefsecret", Sum: 1<<63 + 2},
 		ChannelOpen{ID: 7, Conference: "0123456789abcdef", Endpoint: mine, Password: "pwd"},
 		ChannelOpened{ID: 7, OK: true},
 		ChannelOpened{ID: 7, At: b},
 		ChannelText{ID: 7, Opener: true, Seq: 8, Text: []byte("{}")},
 		ChannelClosed{ID: 7, Status: 1001, Reason: "shutting down"},
-		Prepare{Room: where, Endpoint: mine, Move: 7, Ufrag: "ufrag", Pwd: "pwd", Standby: true, Wants: []Want{{"0123abcd-v0", 720}, {"0123abcd-a0", 1}}},
+		Prepare{Room: where, Endpoint: mine, Move: 7, Ufrag: "ufrag", Pwd: "pwd", Standby: true, Sources: []SourceDemand{{"0123abcd-v0", 720}, {"0123abcd-a0", 1}}},
 		Prepared{Room: where, Move: 7, Ufrag: "ufrag", Pwd: "pwd", Fingerprint: "sha-256 AB", Socket: "wss://b.example.org", Candidates: []Candidate{
 			{netip.MustParseAddrPort("192.0.2.1:10000"), 1 << 31, "1"}, {netip.MustParseAddrPort("[2001:db8::1]:10000"), 7, "2"},
 		}},
 		Prepared{Room: where, Move: 7, Code: CodeBusy},
-		Answered{Room: where, Move: 7, Ufrag: "theirs", Pwd: "secret"},
+		ClientCredentials{Room: where, Move: 7, Ufrag: "theirs", Pwd: "secret"},
 		PathState{Room: where, Move: 7, State: PathValid},
-		Take{Room: where, Endpoint: mine, Move: 7, Epoch: 6, Value: []byte("value"), Pulls: []Pull{{9, "478dfae7-v0", 360, []int{360, 90}}}},
-		Taken{Room: where, Move: 7, Code: CodeOK},
-		Drop{Room: where, Move: 7, Ours: true},
-		History{Room: where},
-		Lost{Room: where, Endpoints: []room.EndpointID{mine, yours}},
-		Lost{Room: where},
-		Remembered{Room: where, Past: []room.Past{{At: 1 << 50, Say: room.Utterance{From: yours, ID: "id", Lang: "en", Inner: []byte("<body>hi</body>")}}}},
+		Transfer{Room: where, Endpoint: mine, Move: 7, Epoch: 6, Value: []byte("value"), Subscriptions: []Subscription{{9, "478dfae7-v0", 360, []int{360, 90}}}},
+		TransferReply{Room: where, Move: 7, Code: CodeOK},
+		CancelMove{Room: where, Move: 7, Ours: true},
+		HistoryRequest{Room: where},
+		ConnectionLost{Room: where, Endpoints: []room.EndpointID{mine, yours}},
+		ConnectionLost{Room: where},
+		HistoryReply{Room: where, Past: []room.Past{{At: 1 << 50, Say: room.Utterance{From: yours, ID: "id", Lang: "en", Inner: []byte("<body>hi</body>")}}}},
 	}
 }
 
@@ -165,7 +165,7 @@ func TestGolden(t *testing.T) {
 		for _, f := range samplesOf(version) {
 			fmt.Fprintf(&now, "%s %x\n", label(f), Append(nil, f, version))
 		}
-		if *update {
+		if *update && version == Version {
 			if err := os.WriteFile(file, []byte(now.String()), 0o644); err != nil {
 				t.Fatal(err)
 			}
@@ -174,8 +174,10 @@ func TestGolden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(strings.Split(string(then), "\n"), strings.Split(now.String(), "\n")); diff != "" {
-			t.Errorf("version %d is written otherwise than it was:\n%s", version, diff)
+		// A label is the name that a frame's Go type had when the file was written. Only the bytes are the format.
+		sameBytes := cmp.Comparer(func(a, b string) bool { return a[strings.IndexByte(a, ' ')+1:] == b[strings.IndexByte(b, ' ')+1:] })
+		if diff := cmp.Diff(strings.Split(string(then), "\n"), strings.Split(now.String(), "\n"), sameBytes); diff != "" {
+			t.Errorf("the encoding of version %d has changed:\n%s", version, diff)
 		}
 		for i, line := range strings.Split(strings.TrimSpace(string(then)), "\n") {
 			_, digits, _ := strings.Cut(line, " ")

@@ -6,20 +6,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// AppendHeader appends the parts of a room's header as directory servers keep them, who do not look inside.
-func AppendHeader(dst []byte, parts []room.State) []byte {
+// AppendRoomState appends the parts of a room's header as directory servers keep them, who do not look inside.
+func AppendRoomState(dst []byte, parts []room.State) []byte {
 	c := coder{buf: dst, version: Version}
 	c.header(&parts)
-	if c.err != nil || len(c.buf)-len(dst) > MaxHeader {
+	if c.err != nil || len(c.buf)-len(dst) > MaxRoomState {
 		return dst
 	}
 	return c.buf
 }
 
-// ParseHeader reads what [AppendHeader] wrote, also that of a node of another version.
-func ParseHeader(b []byte) ([]room.State, error) {
-	if len(b) > MaxHeader {
-		return nil, fmt.Errorf("parse room state: %d bytes, the limit is %d", len(b), MaxHeader)
+// ParseRoomState reads what [AppendRoomState] wrote, also that of a node of another version.
+func ParseRoomState(b []byte) ([]room.State, error) {
+	if len(b) > MaxRoomState {
+		return nil, fmt.Errorf("parse room state: %d bytes, the limit is %d", len(b), MaxRoomState)
 	}
 	var parts []room.State
 	c := coder{buf: b, reading: true}

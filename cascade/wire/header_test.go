@@ -18,7 +18,7 @@ func TestHeaderRoundTrip(t *testing.T) {
 			m, _ := mendMessage(t, drawAs(t, room.State{})).(room.State)
 			want = append(want, m)
 		}
-		got, err := ParseHeader(AppendHeader([]byte(nil), want))
+		got, err := ParseRoomState(AppendRoomState([]byte(nil), want))
 		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); err != nil || diff != "" {
 			t.Fatal(err, diff)
 		}
@@ -30,19 +30,19 @@ func TestHeaderLimits(t *testing.T) {
 	for range 9 {
 		large.Registers = append(large.Registers, room.Register{Key: "k", Value: strings.Repeat("x", maxText), Dot: room.Dot{Term: room.Term{Node: nodeA}, Seq: 1}})
 	}
-	if b := AppendHeader([]byte("before"), []room.State{large}); string(b) != "before" {
+	if b := AppendRoomState([]byte("before"), []room.State{large}); string(b) != "before" {
 		t.Errorf("written: %d bytes", len(b))
 	}
-	if b := AppendHeader([]byte("before"), []room.State{{Parts: 0}}); string(b) != "before" {
+	if b := AppendRoomState([]byte("before"), []room.State{{Parts: 0}}); string(b) != "before" {
 		t.Errorf("written: %q", b)
 	}
 	for what, b := range map[string][]byte{
 		"empty":     nil,
 		"version 0": {0, 0},
 		"cut":       {1, 1},
-		"large":     append([]byte{1, 0}, make([]byte, MaxHeader)...),
+		"large":     append([]byte{1, 0}, make([]byte, MaxRoomState)...),
 	} {
-		if got, err := ParseHeader(b); err == nil {
+		if got, err := ParseRoomState(b); err == nil {
 			t.Errorf("%s: %+v", what, got)
 		}
 	}

@@ -2,21 +2,21 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// History asks what was said last in a room that the receiver holds and the sender has just opened.
-type History struct{ Room string }
+// HistoryRequest asks what was said last in a room that the receiver holds and the sender has just opened.
+type HistoryRequest struct{ Room string }
 
-// Remembered answers History, the oldest first.
-type Remembered struct {
+// HistoryReply answers History, the oldest first.
+type HistoryReply struct {
 	Room string
 	Past []room.Past
 }
 
-func (History) frame() uint64    { return typeHistory }
-func (Remembered) frame() uint64 { return typeRemembered }
+func (HistoryRequest) frame() uint64 { return typeHistoryRequest }
+func (HistoryReply) frame() uint64   { return typeHistoryReply }
 
-func (f *History) fields(c *coder) { c.room(&f.Room) }
+func (f *HistoryRequest) fields(c *coder) { c.room(&f.Room) }
 
-func (f *Remembered) fields(c *coder) {
+func (f *HistoryReply) fields(c *coder) {
 	c.room(&f.Room)
 	list(c, &f.Past, maxPast, func(c *coder, p *room.Past) {
 		number(c, &p.At, 0, anything)

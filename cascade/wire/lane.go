@@ -43,43 +43,43 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Command:
 		return f.Room
-	case Refused:
+	case CommandRefused:
 		return f.Room
 	case Deliver:
 		return f.Room
-	case Directed:
+	case DirectedStanza:
 		return f.Room
-	case Note:
+	case EndpointMessage:
 		return f.Room
-	case Order:
+	case MuteRequest:
 		return f.Room
-	case Dominant:
+	case DominantSpeaker:
 		return f.Room
-	case Recall:
+	case ReplayRequest:
 		return f.Room
-	case Recalled:
+	case ReplayReply:
 		return f.Room
-	case History:
+	case HistoryRequest:
 		return f.Room
-	case Remembered:
+	case HistoryReply:
 		return f.Room
 	case Speaking:
 		return f.Room
 	case Departed:
 		return f.Room
-	case Done:
+	case CommandDone:
 		return f.Room
 	case Lobby:
 		return f.Room
-	case Record:
+	case RecordRequest:
 		return f.Room
-	case Recorder:
+	case RecordReply:
 		return f.Room
 	case Audience:
 		return f.Room
 	case Attendance:
 		return f.Room
-	case Lost:
+	case ConnectionLost:
 		return f.Room
 	case Subscribe:
 		return f.Room
@@ -97,15 +97,15 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Prepared:
 		return f.Room
-	case Answered:
+	case ClientCredentials:
 		return f.Room
 	case PathState:
 		return f.Room
-	case Take:
+	case Transfer:
 		return f.Room
-	case Taken:
+	case TransferReply:
 		return f.Room
-	case Drop:
+	case CancelMove:
 		return f.Room
 	}
 	return ""

@@ -19,7 +19,7 @@ type ClaimAnswer struct {
 	ID      uint64
 	Known   bool
 	Holders []identity.Name
-	Header  []byte // the newest copy that the server has, as AppendHeader writes it; may be missing
+	State   []byte // the newest copy that the server has, as AppendRoomState writes it; may be missing
 }
 
 // Lease says that the sender holds the room, for so long. The server tells all holders of each other with Holders.
@@ -27,8 +27,8 @@ type Lease struct {
 	Room        string
 	Incarnation uint64 // of the sender's part of the room
 	TTL         time.Duration
-	HasHeader   bool   // false: the copy that the server has from the sender stays
-	Header      []byte // a copy of the room's header
+	HasState    bool   // false: the copy that the server has from the sender stays
+	State       []byte // a copy of the room's header
 }
 
 // Release ends the sender's lease, unless that has a higher incarnation.
@@ -41,12 +41,12 @@ type Release struct {
 type Holders struct {
 	Room  string
 	Nodes []identity.Name // in order
-	// Stored is the [HeaderSum] of the copy that the sender has, in the answer to a Lease that brought one. Otherwise it is 0.
+	// Stored is the [RoomStateSum] of the copy that the sender has, in the answer to a Lease that brought one. Otherwise it is 0.
 	Stored uint32
 }
 
-// HeaderSum identifies a copy of a room's state. It is never 0.
-func HeaderSum(header []byte) uint32 { return max(1, crc32.ChecksumIEEE(header)) }
+// RoomStateSum identifies a copy of a room's state. It is never 0.
+func RoomStateSum(header []byte) uint32 { return max(1, crc32.ChecksumIEEE(header)) }
 
 func (Claim) frame() uint64       { return typeClaim }
 func (ClaimAnswer) frame() uint64 { return typeClaimAnswer }
@@ -64,8 +64,8 @@ func (f *ClaimAnswer) fields(c *coder) {
 	number(c, &f.ID, 0, anything)
 	c.flag(&f.Known)
 	nodes(c, &f.Holders)
-	c.bytes(&f.Header, MaxHeader)
-	if !f.Known && (len(f.Holders) > 0 || len(f.Header) > 0) {
+	c.bytes(&f.State, MaxRoomState)
+	if !f.Known && (len(f.Holders) > 0 || len(f.State) > 0) {
 		c.fail("holders or state for an unknown room")
 	}
 }
@@ -74,10 +74,10 @@ func (f *Lease) fields(c *coder) {
 	c.room(&f.Room)
 	number(c, &f.Incarnation, 0, anything)
 	duration(c, &f.TTL, time.Millisecond, time.Millisecond, time.Hour)
-	c.flag(&f.HasHeader)
-	if f.HasHeader {
-		c.bytes(&f.Header, MaxHeader)
-	} else if len(f.Header) > 0 {
+	c.flag(&f.HasState)
+	if f.HasState {
+		c.bytes(&f.State, MaxRoomState)
+	} else if len(f.State) > 0 {
 		c.fail("room state is present but HasHeader is false")
 	}
 }

@@ -8,16 +8,16 @@ const (
 
 // What others must keep to, in bytes and items.
 const (
-	MaxRoom    = 2048      // the name of a room
-	MaxHeader  = 512 << 10 // a copy of a room's header
-	MaxHolders = 200       // nodes that hold one room
-	MaxValue   = 768 << 10 // a participant that moves
+	MaxRoom      = 2048      // the name of a room
+	MaxRoomState = 512 << 10 // a copy of a room's header
+	MaxHolders   = 200       // nodes that hold one room
+	MaxValue     = 768 << 10 // a participant that moves
 )
 
-// MaxPiece is how many bytes of a longer value one frame takes, MaxPieces how many of these there may be.
+// MaxPartSize is how many bytes of a longer value one frame takes, MaxValueParts how many of these there may be.
 const (
-	MaxPiece  = 768 << 10
-	MaxPieces = 8
+	MaxPartSize   = 768 << 10
+	MaxValueParts = 8
 )
 
 // Bytes of a field.

@@ -33,7 +33,7 @@ func (f *LinkState) fields(c *coder) {
 		if c.version >= 2 {
 			number(c, &r.Loss, 0, 1000)
 		}
-		if c.version >= RolesSince {
+		if c.version >= RolesVersion {
 			duration(c, &r.MinRTT, time.Microsecond, 0, time.Minute)
 			c.flag(&r.Media)
 		}

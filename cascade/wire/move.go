@@ -16,12 +16,12 @@ type Prepare struct {
 	Ufrag, Pwd string
 	// Standby says that the path may wait for long: it answers and checks, but neither nominates nor sends before Take.
 	Standby bool
-	// Wants are the sources that the client gets: they are pulled, so that they go on when it comes.
-	Wants []Want
+	// Sources are the sources that the client gets: they are pulled, so that they go on when it comes.
+	Sources []SourceDemand
 }
 
-// Want is a source and how high it is wanted.
-type Want struct {
+// SourceDemand is a source and how high it is wanted.
+type SourceDemand struct {
 	Source room.SourceName
 	Height int
 }
@@ -45,8 +45,8 @@ type Candidate struct {
 	Foundation string
 }
 
-// Answered brings the credentials of the client for a path.
-type Answered struct {
+// ClientCredentials brings the credentials of the client for a path.
+type ClientCredentials struct {
 	Room       string
 	Move       uint32
 	Ufrag, Pwd string
@@ -64,52 +64,52 @@ type State = uint8
 
 // The states of a path.
 const (
-	PathHeard State = iota + 1 // the client's first authenticated check came
-	PathValid                  // the client answered a check
-	PathLost                   // it does not answer any more: the path is closed
+	PathChecked State = iota + 1 // the client's first authenticated check came
+	PathValid                    // the client answered a check
+	PathLost                     // it does not answer any more: the path is closed
 )
 
-// Take makes the receiver the owner of a participant: the path is its from now on. It is answered with Taken. It carries keys
+// Transfer makes the receiver the owner of a participant: the path is its from now on. It is answered with Taken. It carries keys
 // and is never relayed.
-type Take struct {
+type Transfer struct {
 	Room     string
 	Endpoint room.EndpointID
 	Move     uint32
 	Epoch    room.Epoch
 	Value    []byte // cascade/session
-	// Pulls are the sources of the participant that the sender goes on to need: as if it had sent a Subscribe for each.
-	Pulls []Pull
+	// Subscriptions are the sources of the participant that the sender goes on to need: as if it had sent a Subscribe for each.
+	Subscriptions []Subscription
 }
 
-// Pull is a subscription of the sender at the receiver, where the source begins.
-type Pull struct {
+// Subscription is a subscription of the sender at the receiver, where the source begins.
+type Subscription struct {
 	Sub     uint32
 	Source  room.SourceName
 	Height  int
 	Heights []int // as in Subscribe
 }
 
-// Taken answers a Take. With another Code than CodeOK nothing was done with the participant, and the sender may go on with it.
-type Taken struct {
+// TransferReply answers a Take. With another Code than CodeOK nothing was done with the participant, and the sender may go on with it.
+type TransferReply struct {
 	Room string
 	Move uint32
 	Code Code
 }
 
-// Drop ends a move from either side: the path is closed and nothing passes the tunnel any more. It is not answered.
-type Drop struct {
+// CancelMove ends a move from either side: the path is closed and nothing passes the tunnel any more. It is not answered.
+type CancelMove struct {
 	Room string
 	Move uint32
 	Ours bool // the number was given by the sender of this frame
 }
 
-func (Prepare) frame() uint64   { return typePrepare }
-func (Prepared) frame() uint64  { return typePrepared }
-func (Answered) frame() uint64  { return typeAnswered }
-func (PathState) frame() uint64 { return typePathState }
-func (Take) frame() uint64      { return typeTake }
-func (Taken) frame() uint64     { return typeTaken }
-func (Drop) frame() uint64      { return typeDrop }
+func (Prepare) frame() uint64           { return typePrepare }
+func (Prepared) frame() uint64          { return typePrepared }
+func (ClientCredentials) frame() uint64 { return typeClientCredentials }
+func (PathState) frame() uint64         { return typePathState }
+func (Transfer) frame() uint64          { return typeTransfer }
+func (TransferReply) frame() uint64     { return typeTransferReply }
+func (CancelMove) frame() uint64        { return typeCancelMove }
 
 func (f *Prepare) fields(c *coder) {
 	c.room(&f.Room)
@@ -118,7 +118,7 @@ func (f *Prepare) fields(c *coder) {
 	text(c, &f.Ufrag, maxICE)
 	text(c, &f.Pwd, maxICE)
 	c.flag(&f.Standby)
-	list(c, &f.Wants, maxSources, func(c *coder, w *Want) {
+	list(c, &f.Sources, maxSources, func(c *coder, w *SourceDemand) {
 		source(c, &w.Source)
 		c.height(&w.Height)
 	})
@@ -148,7 +148,7 @@ func (f *Prepared) fields(c *coder) {
 	}
 }
 
-func (f *Answered) fields(c *coder) {
+func (f *ClientCredentials) fields(c *coder) {
 	c.room(&f.Room)
 	c.move(&f.Move)
 	text(c, &f.Ufrag, maxICE)
@@ -164,13 +164,13 @@ func (f *PathState) fields(c *coder) {
 	number(c, &f.State, 1, 1<<8-1)
 }
 
-func (f *Take) fields(c *coder) {
+func (f *Transfer) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.Endpoint)
 	c.move(&f.Move)
 	number(c, &f.Epoch, 1, anything)
 	c.bytes(&f.Value, MaxValue)
-	list(c, &f.Pulls, maxSources, func(c *coder, p *Pull) {
+	list(c, &f.Subscriptions, maxSources, func(c *coder, p *Subscription) {
 		number(c, &p.Sub, 0, FirstTunnel-1)
 		source(c, &p.Source)
 		c.height(&p.Height)
@@ -178,13 +178,13 @@ func (f *Take) fields(c *coder) {
 	})
 }
 
-func (f *Taken) fields(c *coder) {
+func (f *TransferReply) fields(c *coder) {
 	c.room(&f.Room)
 	c.move(&f.Move)
 	number(c, &f.Code, 0, 1<<8-1)
 }
 
-func (f *Drop) fields(c *coder) {
+func (f *CancelMove) fields(c *coder) {
 	c.room(&f.Room)
 	c.move(&f.Move)
 	c.flag(&f.Ours)

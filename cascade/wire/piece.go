@@ -12,13 +12,13 @@ const (
 	pieceHeader = 3
 )
 
-// LargestInPieces returns how many bytes a datagram has at most that travels in two, each of at most most bytes.
-func LargestInPieces(most int) int { return 2 * (most - pieceHeader) }
+// MaxFragmentedSize returns how many bytes a datagram has at most that travels in two, each of at most most bytes.
+func MaxFragmentedSize(most int) int { return 2 * (most - pieceHeader) }
 
-// AppendPieces appends the two datagrams that a datagram travels in when it has more than most bytes, which the path lets pass. The
+// AppendFragments appends the two datagrams that a datagram travels in when it has more than most bytes, which the path lets pass. The
 // number tells it from others that are under way. The first piece ends at the returned length and is as large as it may be, so that the
 // second finds room in a packet with others.
-func AppendPieces(dst []byte, number uint16, datagram []byte, most int) (pieces []byte, first int) {
+func AppendFragments(dst []byte, number uint16, datagram []byte, most int) (pieces []byte, first int) {
 	cut := min(most-pieceHeader, len(datagram)-1)
 	dst = append(binary.BigEndian.AppendUint16(append(dst, firstPiece), number), datagram[:cut]...)
 	first = len(dst)
@@ -31,8 +31,8 @@ const (
 	maxPieceAge = 1 << 13
 )
 
-// Pieces puts datagrams together again. The zero value is ready.
-type Pieces struct {
+// Reassembler puts datagrams together again. The zero value is ready.
+type Reassembler struct {
 	waiting []piece
 	whole   []byte
 }
@@ -44,9 +44,9 @@ type piece struct {
 	bytes  []byte
 }
 
-// Take takes a datagram as it came and returns it, or the whole that it completes, or nil while the other piece is missing. What it
+// Push takes a datagram as it came and returns it, or the whole that it completes, or nil while the other piece is missing. What it
 // returns is valid until the next call. Of the pieces that never meet the oldest are forgotten.
-func (p *Pieces) Take(datagram []byte) []byte {
+func (p *Reassembler) Push(datagram []byte) []byte {
 	if len(datagram) == 0 || datagram[0] < firstPiece {
 		return datagram
 	}
@@ -72,7 +72,7 @@ func (p *Pieces) Take(datagram []byte) []byte {
 }
 
 // slot returns the waiting piece with a number, or else a free slot, or else the oldest.
-func (p *Pieces) slot(number uint16) *piece {
+func (p *Reassembler) slot(number uint16) *piece {
 	var free, oldest *piece
 	for i := range p.waiting {
 		w := &p.waiting[i]

@@ -1,30 +1,30 @@
 package wire
 
-// Record asks a node whether it can record a room, or still does. The node joins the room if it can.
-type Record struct {
+// RecordRequest asks a node whether it can record a room, or still does. The node joins the room if it can.
+type RecordRequest struct {
 	Room   string
 	ID     string // of the recording
 	Stream bool   // a live stream instead of a file
 }
 
-func (Record) frame() uint64 { return typeRecord }
+func (RecordRequest) frame() uint64 { return typeRecordRequest }
 
-func (f *Record) fields(c *coder) {
+func (f *RecordRequest) fields(c *coder) {
 	c.room(&f.Room)
 	text(c, &f.ID, maxLabel)
 	c.flag(&f.Stream)
 }
 
-// Recorder answers a [Record]. It is also sent unasked when a recorder fails.
-type Recorder struct {
+// RecordReply answers a [Record]. It is also sent unasked when a recorder fails.
+type RecordReply struct {
 	Room   string
 	ID     string
 	Status RecorderStatus
 }
 
-func (Recorder) frame() uint64 { return typeRecorder }
+func (RecordReply) frame() uint64 { return typeRecordReply }
 
-func (f *Recorder) fields(c *coder) {
+func (f *RecordReply) fields(c *coder) {
 	c.room(&f.Room)
 	text(c, &f.ID, maxLabel)
 	number(c, &f.Status, uint64(RecorderReady), uint64(RecorderFailed))

@@ -39,7 +39,7 @@ func (f *Relayed) signed(c *coder) {
 	switch inner, n := binary.Uvarint(f.Frame); {
 	case n <= 0:
 		c.fail("empty relayed frame")
-	case inner == typeHello || inner == typeLinkState || inner == typeRelayed || inner == typeTake:
+	case inner == typeHello || inner == typeLinkState || inner == typeRelayed || inner == typeTransfer:
 		c.fail("frame type %d cannot be relayed", inner)
 	case f.Origin == f.Target:
 		c.fail("relayed from %s to itself", f.Origin)

@@ -76,7 +76,7 @@ func TestTruncatedIsRefused(t *testing.T) {
 
 // withoutAppended is a frame as nodes write it that do not know its optional last field, such as a sum.
 func withoutAppended(f Frame) Frame {
-	if s, ok := f.(Seek); ok {
+	if s, ok := f.(SessionQuery); ok {
 		s.Locate = false
 		return s
 	}

@@ -65,7 +65,7 @@ func (f *Subscribe) fields(c *coder) {
 	c.path(&f.Path, 3)
 	c.flag(&f.Standby)
 	c.heights(f.Height, &f.Heights)
-	if c.version >= RolesSince {
+	if c.version >= RolesVersion {
 		number(c, &f.Role, 0, uint64(RoleTransit))
 	}
 }

@@ -80,13 +80,13 @@ func as(version uint16, f Frame) Frame {
 			if version < 2 {
 				f.Rows[i].Loss = 0
 			}
-			if version < RolesSince {
+			if version < RolesVersion {
 				f.Rows[i].MinRTT, f.Rows[i].Media = 0, false
 			}
 		}
 		return f
 	case Subscribe:
-		if version < RolesSince {
+		if version < RolesVersion {
 			f.Role = RoleRelay
 		}
 		if version < 4 {
@@ -98,11 +98,11 @@ func as(version uint16, f Frame) Frame {
 			f.Heights = nil
 		}
 		return f
-	case Take:
-		f.Pulls = slices.Clone(f.Pulls)
-		for i := range f.Pulls {
+	case Transfer:
+		f.Subscriptions = slices.Clone(f.Subscriptions)
+		for i := range f.Subscriptions {
 			if version < 4 {
-				f.Pulls[i].Heights = nil
+				f.Subscriptions[i].Heights = nil
 			}
 		}
 		return f
@@ -229,13 +229,13 @@ func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 
 func TestHeaderOfANewerNode(t *testing.T) {
 	parts := []room.State{{Part: 0, Parts: 1, Registers: []room.Register{{Key: "k", Value: "v", Dot: room.Dot{Term: room.Term{Since: 1, Node: "aaaaaaaaaa"}, Seq: 1}}}}}
-	b := AppendHeader(nil, parts)
+	b := AppendRoomState(nil, parts)
 	newer := binary.AppendUvarint(nil, Version+7)
 	newer = append(newer, b[1:2]...)
 	newer = append(newer, b[2]+3)
 	newer = append(newer, b[3:]...)
 	newer = append(newer, "new"...)
-	got, err := ParseHeader(newer)
+	got, err := ParseRoomState(newer)
 	if diff := cmp.Diff(parts, got, cmpopts.EquateEmpty()); err != nil || diff != "" {
 		t.Error(err, diff)
 	}

@@ -21,8 +21,8 @@ import (
 type Arrival struct {
 	Participant   *session.Participant
 	Session       Session
-	From          identity.Name // its former node, or "" if that is unknown
-	Subscriptions []wire.Pull   // that node's subscriptions to its sources
+	From          identity.Name       // its former node, or "" if that is unknown
+	Subscriptions []wire.Subscription // that node's subscriptions to its sources
 	// AfterCrash means that its node is dead, so no packet can reach the client yet. Media starts when the transport
 	// ticks; an earlier keyframe would be lost.
 	AfterCrash bool
@@ -114,7 +114,7 @@ type arrivals struct {
 	}
 	exchange interface {
 		linger(time.Time, room.EndpointID)
-		importSubscriptions(time.Time, identity.Name, []wire.Pull)
+		importSubscriptions(time.Time, identity.Name, []wire.Subscription)
 	}
 }
 

@@ -60,7 +60,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 		check := func(when string, connected, bound bool) {
 			t.Helper()
 			for _, n := range inside[:2] { // other rooms would do this, which makes that node a possible transit
-				n.mesh.Want(outside[8].mesh.Name())
+				n.mesh.RequestLink(outside[8].mesh.Name())
 			}
 			before := packetsOutside()
 			talk(5*time.Second, a, b)

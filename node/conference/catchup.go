@@ -222,7 +222,7 @@ func (c *catchUp) replayMessages(now time.Time, p *participant, node identity.Na
 			p.recallDeadlines = make(map[identity.Name]time.Time)
 		}
 		p.recallDeadlines[node] = now.Add(recallTimeout)
-		c.peers.send(node, wire.Recall{Room: c.jid, To: p.endpoint, Since: since, Until: until})
+		c.peers.send(node, wire.ReplayRequest{Room: c.jid, To: p.endpoint, Since: since, Until: until})
 	}
 }
 
@@ -253,16 +253,16 @@ func (c *catchUp) withhold(node identity.Name, effects []muc.Effect) []muc.Effec
 }
 
 // handleRecall resends the local clients' messages for an arrival at another node.
-func (c *catchUp) handleRecall(from identity.Name, f wire.Recall) {
+func (c *catchUp) handleRecall(from identity.Name, f wire.ReplayRequest) {
 	if c.roster.checkServedBy(from, f.To) != nil {
 		return // it has moved on, or has not appeared here yet
 	}
 	for _, u := range c.replica.MessagesBetween(f.Since, f.Until) {
-		c.peers.send(from, wire.Recalled{Room: c.jid, To: f.To, Say: u})
+		c.peers.send(from, wire.ReplayReply{Room: c.jid, To: f.To, Say: u})
 	}
 }
 
-func (c *catchUp) handleRecalled(now time.Time, from identity.Name, f wire.Recalled) error {
+func (c *catchUp) handleRecalled(now time.Time, from identity.Name, f wire.ReplayReply) error {
 	p := c.roster.local[f.To]
 	if p == nil {
 		return nil

@@ -164,7 +164,7 @@ func (c *channels) relay(p *participant, to room.EndpointID, m bridge.Message) {
 	if len(c.roster.remote) == 0 {
 		return
 	}
-	f := wire.Note{Room: c.jid, From: p.endpoint, To: to, JSON: bridge.Encode(m)}
+	f := wire.EndpointMessage{Room: c.jid, From: p.endpoint, To: to, JSON: bridge.Encode(m)}
 	if to == "" {
 		c.peers.broadcast(f)
 	} else if r := c.roster.remote[to]; r != nil {
@@ -173,7 +173,7 @@ func (c *channels) relay(p *participant, to room.EndpointID, m bridge.Message) {
 }
 
 // handleRemoteMessage delivers a bridge channel message that another node relayed.
-func (c *channels) handleRemoteMessage(from identity.Name, f wire.Note) error {
+func (c *channels) handleRemoteMessage(from identity.Name, f wire.EndpointMessage) error {
 	if err := c.roster.checkServedBy(from, f.From); err != nil {
 		return err
 	}

@@ -141,7 +141,7 @@ func (c *commands) Tick(now time.Time) {
 }
 
 // handleRefused follows the redirect of a node that is not the sequencer.
-func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.Refused) {
+func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.CommandRefused) {
 	cmd := c.pending[f.ID]
 	if cmd == nil || cmd.pendingAt() != from {
 		return
@@ -153,7 +153,7 @@ func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.Refus
 }
 
 // handleDone ends a command that has no reply.
-func (c *commands) handleDone(from identity.Name, f wire.Done) {
+func (c *commands) handleDone(from identity.Name, f wire.CommandDone) {
 	if cmd := c.pending[f.ID]; cmd != nil && slices.Contains(cmd.sentTo, from) {
 		delete(c.pending, f.ID)
 	}
@@ -188,7 +188,7 @@ func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Comma
 		return err
 	}
 	if to := c.replica.Sequencer(); to != c.self {
-		c.peers.send(from, wire.Refused{Room: c.jid, ID: f.ID, Sequencer: to})
+		c.peers.send(from, wire.CommandRefused{Room: c.jid, ID: f.ID, Sequencer: to})
 		return nil
 	}
 	st, err := stanza.Parse(f.Stanza, stanza.Limits{})
@@ -201,7 +201,7 @@ func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Comma
 	}
 	c.effects.applyMUCFor(now, requester, c.muc.Handle(now, requester.occupant.JID, st))
 	if st.Local == "message" && c.peers.version(from) >= wire.ModulesVersion {
-		c.peers.send(from, wire.Done{Room: c.jid, ID: f.ID})
+		c.peers.send(from, wire.CommandDone{Room: c.jid, ID: f.ID})
 	}
 	return nil
 }

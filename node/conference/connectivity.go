@@ -89,7 +89,7 @@ func (c *connectivity) handleReport(node identity.Name, lost []room.EndpointID) 
 // announce sends other nodes the list of the local participants whose connection is lost.
 func (c *connectivity) announce(nodes ...identity.Name) {
 	for _, node := range nodes {
-		c.peers.send(node, wire.Lost{Room: c.jid, Endpoints: c.announced})
+		c.peers.send(node, wire.ConnectionLost{Room: c.jid, Endpoints: c.announced})
 	}
 }
 

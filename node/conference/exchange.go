@@ -23,7 +23,7 @@ type exchange struct {
 	sfu  *sfu.Room
 	host exchangeHost
 
-	subscriptions *route.Pulls
+	subscriptions *route.Subscriptions
 	serving       *route.Serving
 	routing       routing
 	wanted        map[room.SourceName][]int // the heights in which remote sources are wanted
@@ -32,7 +32,7 @@ type exchange struct {
 	upstream  sync.Map
 	relays    map[identity.Name]*relay
 	lingering []lingeringSource
-	captured  *[]wire.Pull // set during captureSubscriptions
+	captured  *[]wire.Subscription // set during captureSubscriptions
 }
 
 // exchangeHost is what an exchange needs of its conference.
@@ -48,7 +48,7 @@ func newExchange(self identity.Name, name string, mesh Mesh, r *sfu.Room, host e
 	serving := route.NewServing(self, name)
 	return &exchange{
 		self: self, room: name, mesh: mesh, sfu: r, host: host,
-		subscriptions: route.NewPulls(serving, mesh.NextSub), serving: serving,
+		subscriptions: route.NewSubscriptions(serving, mesh.NextSub), serving: serving,
 		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
 		wanted:  make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
@@ -125,12 +125,12 @@ func (x *exchange) close(now time.Time) {
 // abandon is close after a panic. It calls none of the engines.
 func (x *exchange) abandon() {
 	for sub, h := range x.inbound {
-		x.mesh.Ignore(h.peer, sub)
+		x.mesh.RemoveMediaSink(h.peer, sub)
 		x.mesh.Send(h.peer, wire.Unsubscribe{Room: x.room, Sub: sub})
 	}
 	for node, r := range x.relays {
 		for sub := range r.hops {
-			x.mesh.Refuse(node, sub)
+			x.mesh.RemoveFeedbackSink(node, sub)
 			x.mesh.Send(node, wire.Subscribed{Room: x.room, Sub: sub, Code: wire.CodeNoRoute})
 		}
 	}
@@ -170,14 +170,14 @@ func (x *exchange) setWanted(now time.Time, source room.SourceName, heights []in
 	} else {
 		x.wanted[source] = heights
 	}
-	x.applySubscriptions(x.subscriptions.Want(now, source, node, heights))
+	x.applySubscriptions(x.subscriptions.SetDemand(now, source, node, heights))
 }
 
 // participantMoved moves the subscriptions to a participant's sources to its new node.
 func (x *exchange) participantMoved(now time.Time, endpoint room.EndpointID, node identity.Name) {
 	for source, heights := range x.wanted {
 		if source.Endpoint() == endpoint {
-			x.applySubscriptions(x.subscriptions.Want(now, source, node, heights))
+			x.applySubscriptions(x.subscriptions.SetDemand(now, source, node, heights))
 		}
 	}
 	x.reroute(now)
@@ -202,7 +202,7 @@ func (x *exchange) retainSources(endpoint room.EndpointID, sources []room.Source
 }
 
 func (x *exchange) unsubscribe(source room.SourceName) {
-	x.applySubscriptions(x.subscriptions.Forget(source))
+	x.applySubscriptions(x.subscriptions.Remove(source))
 }
 
 // applySubscriptions sends the frames of this node's subscriptions, and opens and closes their inbound hops.
@@ -210,13 +210,13 @@ func (x *exchange) applySubscriptions(sends []route.Send) {
 	for _, s := range sends {
 		switch f := s.Frame.(type) {
 		case wire.Subscribe:
-			if via := route.Of(f).Transit(); via != "" && x.mayForward(via) {
+			if via := route.FromSubscribe(f).Transit(); via != "" && x.mayForward(via) {
 				x.mesh.Prime(via, s.To)
 			}
 			if node, media, _ := x.locate(f.Source.Endpoint()); media != nil && x.inbound[f.Sub] == nil {
 				x.openInbound(s.To, f, media)
 				if x.captured != nil && node == s.To { // it travels with its participant
-					*x.captured = append(*x.captured, wire.Pull{Sub: f.Sub, Source: f.Source, Height: f.Height, Heights: f.Heights})
+					*x.captured = append(*x.captured, wire.Subscription{Sub: f.Sub, Source: f.Source, Height: f.Height, Heights: f.Heights})
 					continue
 				}
 			}
@@ -232,7 +232,7 @@ func (x *exchange) applySubscriptions(sends []route.Send) {
 }
 
 func (x *exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.Remote) {
-	r := route.Of(f)
+	r := route.FromSubscribe(f)
 	if r.Via == peer {
 		x.prepareReversal(peer, f.Source)
 	}
@@ -242,7 +242,7 @@ func (x *exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.
 	h := &hop{mesh: x.mesh, peer: peer, sub: f.Sub, source: f.Source, transit: r.Transit()}
 	x.inbound[f.Sub] = h
 	x.setUpstreams(f.Source, append(slices.Clone(x.upstreams(f.Source)), h))
-	x.mesh.Receive(peer, f.Sub, &mediaSink{hop: h, x: x, media: media})
+	x.mesh.AddMediaSink(peer, f.Sub, &mediaSink{hop: h, x: x, media: media})
 }
 
 func (x *exchange) closeInbound(sub uint32) {
@@ -251,7 +251,7 @@ func (x *exchange) closeInbound(sub uint32) {
 		return
 	}
 	delete(x.inbound, sub)
-	x.mesh.Ignore(h.peer, sub)
+	x.mesh.RemoveMediaSink(h.peer, sub)
 	x.setUpstreams(h.source, slices.DeleteFunc(slices.Clone(x.upstreams(h.source)), func(other *hop) bool { return other == h }))
 }
 
@@ -275,7 +275,7 @@ func (x *exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Su
 	if h, ok := x.inbound[f.Sub]; ok && h.peer == from && f.Code != wire.CodeOK {
 		x.closeInbound(f.Sub)
 	}
-	sends, err := x.subscriptions.Answer(now, from, f)
+	sends, err := x.subscriptions.HandleSubscribed(now, from, f)
 	x.applySubscriptions(sends)
 	return err
 }
@@ -320,7 +320,7 @@ func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
 		return
 	}
 	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
-		s.x.host.post(func(time.Time) { s.x.subscriptions.Arrived(arrived, s.sub) })
+		s.x.host.post(func(time.Time) { s.x.subscriptions.OnFirstPacket(arrived, s.sub) })
 	}
 	s.media.RTP(string(s.peer), s.source, encoding, packet, arrived)
 }

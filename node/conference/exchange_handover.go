@@ -69,7 +69,7 @@ func (x *exchange) endLingering(matches func(lingeringSource) bool) {
 
 // captureSubscriptions runs f and returns the subscriptions that it makes at the origin of their sources, instead of
 // sending them. They travel with a participant that is handed over.
-func (x *exchange) captureSubscriptions(f func()) (captured []wire.Pull) {
+func (x *exchange) captureSubscriptions(f func()) (captured []wire.Subscription) {
 	x.captured = &captured
 	f()
 	x.captured = nil
@@ -77,7 +77,7 @@ func (x *exchange) captureSubscriptions(f func()) (captured []wire.Pull) {
 }
 
 // importSubscriptions serves the subscriptions that an arrival's former node has captured.
-func (x *exchange) importSubscriptions(now time.Time, from identity.Name, subscriptions []wire.Pull) {
+func (x *exchange) importSubscriptions(now time.Time, from identity.Name, subscriptions []wire.Subscription) {
 	for _, s := range subscriptions {
 		f := wire.Subscribe{Room: x.room, Sub: s.Sub, Source: s.Source, Height: s.Height, Heights: s.Heights, Path: []identity.Name{x.self, from}}
 		if err := x.handleSubscribe(now, from, f); err != nil {

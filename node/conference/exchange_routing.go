@@ -85,7 +85,7 @@ func (x *exchange) armBackups(holders []identity.Name) {
 		current, via     identity.Name
 	}
 	var cache []choice // most sources of an origin get the same answer
-	x.applySubscriptions(x.subscriptions.Arm(func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name {
+	x.applySubscriptions(x.subscriptions.AssignBackups(func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name {
 		c := choice{path: path, downstream: x.serving.Subscribers(source), current: current}
 		for _, o := range cache {
 			if o.current == current && slices.Equal(o.path, path) && slices.Equal(o.downstream, c.downstream) {
@@ -134,14 +134,14 @@ func (x *exchange) disarmBackups(endpoint room.EndpointID, origin identity.Name)
 // mayForward reports whether the room may pass through a node that a subscriber names. The subscriber may know other
 // binding rules.
 func (x *exchange) mayForward(via identity.Name) (allowed bool) {
-	x.mesh.Plan(x.room, func(n route.Network) { allowed = !n.Node(via).Barred })
+	x.mesh.Plan(x.room, func(n route.Network) { allowed = !n.Node(via).Forbidden })
 	return allowed
 }
 
 // handleRouted takes the path of a subscription at an ingress. The backup must avoid that path.
 func (x *exchange) handleRouted(from identity.Name, f wire.Routed) error {
 	x.routing.invalidate()
-	return x.subscriptions.Routed(from, f)
+	return x.subscriptions.HandleRouted(from, f)
 }
 
 // setSpeaker sends the dominant speaker's audio redundantly, through the backups too.
@@ -173,7 +173,7 @@ func (x *exchange) prepareReversal(peer identity.Name, source room.SourceName) {
 	x.notifySubscribers(time.Now(), ends, changes)
 }
 
-func (x *exchange) notifySubscribers(now time.Time, sends []route.Send, changes []route.Pull) {
+func (x *exchange) notifySubscribers(now time.Time, sends []route.Send, changes []route.Demand) {
 	for _, s := range sends {
 		if f, ended := s.Frame.(wire.Subscribed); ended {
 			x.closeOutbound(s.To, f.Sub)

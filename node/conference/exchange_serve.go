@@ -47,7 +47,7 @@ func (s *feedbackSink) Packet(encoding int, packet []byte, arrived time.Time) {
 
 // handleSubscribe answers another node's subscription.
 func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Subscribe) error {
-	transit := route.Of(f).Transit()
+	transit := route.FromSubscribe(f).Transit()
 	if transit != "" {
 		if !x.mayForward(transit) {
 			x.handleUnsubscribe(now, from, wire.Unsubscribe{Sub: f.Sub})
@@ -57,7 +57,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 		x.mesh.Prime(transit, from)
 	}
 	answer, changes, err := x.serving.Subscribe(now, from, f, x.origin, x.subscriptions.Admit)
-	if route.Of(f).Via == x.self {
+	if route.FromSubscribe(f).Via == x.self {
 		x.routing.invalidate() // this node's own route and backup depend on its subscribers
 	}
 	if err == nil && answer.Code == wire.CodeOK {
@@ -74,7 +74,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 		if r.hops[f.Sub] == nil { // otherwise this is a renewal
 			h := &hop{mesh: x.mesh, peer: from, sub: f.Sub, source: f.Source, transit: transit, redundant: x.routing.redundant(f.Source)}
 			r.hops[f.Sub] = h
-			x.mesh.Serve(from, f.Sub, &feedbackSink{h, r, x.host.supervisor})
+			x.mesh.AddFeedbackSink(from, f.Sub, &feedbackSink{h, r, x.host.supervisor})
 		}
 	}
 	x.mesh.Send(from, answer)
@@ -101,11 +101,11 @@ func (x *exchange) closeOutbound(node identity.Name, sub uint32) {
 	}
 	if _, ok := r.hops[sub]; ok {
 		delete(r.hops, sub)
-		x.mesh.Refuse(node, sub)
+		x.mesh.RemoveFeedbackSink(node, sub)
 	}
 }
 
-func (x *exchange) applyServing(now time.Time, changes []route.Pull) {
+func (x *exchange) applyServing(now time.Time, changes []route.Demand) {
 	for _, p := range changes {
 		r := x.relays[p.Node]
 		if r == nil {
@@ -131,7 +131,7 @@ func (x *exchange) dropRelay(now time.Time, node identity.Name) {
 	}
 	delete(x.relays, node)
 	for sub := range r.hops {
-		x.mesh.Refuse(node, sub)
+		x.mesh.RemoveFeedbackSink(node, sub)
 	}
 	x.host.applySFU(now, x.sfu.LeaveRelay(now, string(node)))
 }

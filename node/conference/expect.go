@@ -11,7 +11,7 @@ import (
 // Expect announces that a participant will arrive from another node before a deadline, and what it receives there. The
 // room is opened and subscribes to those sources. Its loop calls ready once it is open and has sent the subscriptions,
 // so that no packet sent after that is missed.
-func (r *Rooms) Expect(jid string, endpoint room.EndpointID, wants []wire.Want, deadline time.Time, ready func()) error {
+func (r *Rooms) Expect(jid string, endpoint room.EndpointID, wants []wire.SourceDemand, deadline time.Time, ready func()) error {
 	return r.post(jid, true, func(c *Conference, now time.Time) { c.participants.expected.add(now, endpoint, wants, deadline, ready) })
 }
 
@@ -33,7 +33,7 @@ type expectations struct {
 
 func (e *expectations) count() int { return len(e.deadlines) }
 
-func (e *expectations) add(now time.Time, id room.EndpointID, wants []wire.Want, deadline time.Time, ready func()) {
+func (e *expectations) add(now time.Time, id room.EndpointID, wants []wire.SourceDemand, deadline time.Time, ready func()) {
 	e.deadlines[id] = deadline
 	retry := func(now time.Time) {
 		if _, stillExpected := e.deadlines[id]; stillExpected {

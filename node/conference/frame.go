@@ -83,17 +83,17 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		return c.handleReplica(now, from, f.Message)
 	case wire.Command:
 		return r.commands.handleCommand(now, from, f)
-	case wire.Done:
+	case wire.CommandDone:
 		r.commands.handleDone(from, f)
-	case wire.Refused:
+	case wire.CommandRefused:
 		r.commands.handleRefused(now, from, f)
 	case wire.Deliver:
 		return r.commands.handleReply(from, f)
-	case wire.Directed:
+	case wire.DirectedStanza:
 		return r.remotes.handleDirected(now, from, f)
 	case wire.Departed:
 		r.remotes.handleTombstone(now, f)
-	case wire.History:
+	case wire.HistoryRequest:
 		r.history.handleRequest(now, from)
 	case wire.Attendance:
 		return r.history.handleAttendance(now, from, f)
@@ -103,15 +103,15 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		}
 	case wire.Holders:
 		r.confirmations.handleStored(f.Stored)
-	case wire.Remembered:
+	case wire.HistoryReply:
 		return r.history.handleReply(now, from, f)
 	case wire.Speaking:
 		r.speakers.handleSpeaking(now, from, f)
-	case wire.Dominant:
+	case wire.DominantSpeaker:
 		r.speakers.handleDominant(now, from, f)
-	case wire.Note:
+	case wire.EndpointMessage:
 		return p.channels.handleRemoteMessage(from, f)
-	case wire.Order:
+	case wire.MuteRequest:
 		if err := c.roster.checkServedBy(from, f.Actor); err != nil {
 			return err
 		}
@@ -119,15 +119,15 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		if actor, ok := c.muc.Occupant(string(f.Actor)); ok && actor.Moderator() {
 			p.jingle.handleRemoteMute(now, f)
 		}
-	case wire.Recall:
+	case wire.ReplayRequest:
 		p.catchUp.handleRecall(from, f)
-	case wire.Recalled:
+	case wire.ReplayReply:
 		return p.catchUp.handleRecalled(now, from, f)
-	case wire.Recorder:
+	case wire.RecordReply:
 		c.recordings.handleAnswer(now, from, f)
 	case wire.Audience:
 		c.viewerCount.handleReport(now, from, f)
-	case wire.Lost:
+	case wire.ConnectionLost:
 		p.connectivity.handleReport(from, f.Endpoints)
 	default:
 		return c.exchange.handleFrame(now, from, f)
@@ -138,7 +138,7 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 // speaksForOccupants reports whether a frame counts only from a node that holds the same meeting.
 func speaksForOccupants(f wire.Frame) bool {
 	switch f.(type) {
-	case wire.Command, wire.Directed, wire.Order, wire.Note, wire.Speaking, wire.Dominant, wire.Audience:
+	case wire.Command, wire.DirectedStanza, wire.MuteRequest, wire.EndpointMessage, wire.Speaking, wire.DominantSpeaker, wire.Audience:
 		return true
 	}
 	return false

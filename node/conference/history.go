@@ -45,7 +45,7 @@ func (h *history) request(now time.Time) {
 		if now.After(h.until) || len(h.asked) == maxHistoryPeers {
 			return
 		}
-		if !slices.Contains(h.asked, node) && !h.replica.IsRival(node) && h.peers.send(node, wire.History{Room: h.jid}) {
+		if !slices.Contains(h.asked, node) && !h.replica.IsRival(node) && h.peers.send(node, wire.HistoryRequest{Room: h.jid}) {
 			h.asked, h.replies[node] = append(h.asked, node), &historyReply{}
 		}
 	}
@@ -58,7 +58,7 @@ func (h *history) restart(now time.Time) {
 }
 
 func (h *history) handleRequest(now time.Time, from identity.Name) {
-	h.peers.send(from, wire.Remembered{Room: h.jid, Past: h.muc.History()})
+	h.peers.send(from, wire.HistoryReply{Room: h.jid, Past: h.muc.History()})
 	if h.peers.version(from) >= wire.ModulesVersion {
 		h.peers.send(from, wire.Attendance{Room: h.jid, Attendees: h.muc.Attendees(now)})
 	}
@@ -73,7 +73,7 @@ func (h *history) handleAttendance(now time.Time, from identity.Name, f wire.Att
 	return nil
 }
 
-func (h *history) handleReply(now time.Time, from identity.Name, f wire.Remembered) error {
+func (h *history) handleReply(now time.Time, from identity.Name, f wire.HistoryReply) error {
 	if h.replies[from] == nil {
 		return fmt.Errorf("%s sent unrequested chat history", from)
 	}

@@ -77,7 +77,7 @@ func (j *jingle) handleIQ(now time.Time, e muc.FocusIQ) {
 }
 
 // handleRemoteMute mutes a local participant for a moderator at another node.
-func (j *jingle) handleRemoteMute(now time.Time, f wire.Order) {
+func (j *jingle) handleRemoteMute(now time.Time, f wire.MuteRequest) {
 	if target := j.roster.local[f.Target]; target != nil {
 		j.muteFor(now, j.jid+"/"+string(f.Actor), target, f.Kind, f.Desktop)
 	}
@@ -248,7 +248,7 @@ func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effec
 			if target := j.roster.local[room.EndpointID(e.Target)]; target != nil {
 				j.muteFor(now, e.Actor, target, e.Kind, e.Desktop)
 			} else if r := j.roster.remote[room.EndpointID(e.Target)]; r != nil {
-				j.peers.send(r.node, wire.Order{
+				j.peers.send(r.node, wire.MuteRequest{
 					Room: j.jid, Actor: p.endpoint, Target: r.occupant.Endpoint, Kind: e.Kind, Desktop: e.Desktop,
 				})
 			}

@@ -46,10 +46,10 @@ type Mesh interface {
 	View() mesh.View
 
 	NextSub() uint32
-	Receive(peer identity.Name, sub uint32, to mesh.Sink)
-	Ignore(peer identity.Name, sub uint32)
-	Serve(peer identity.Name, sub uint32, to mesh.Sink)
-	Refuse(peer identity.Name, sub uint32)
+	AddMediaSink(peer identity.Name, sub uint32, to mesh.Sink)
+	RemoveMediaSink(peer identity.Name, sub uint32)
+	AddFeedbackSink(peer identity.Name, sub uint32, to mesh.Sink)
+	RemoveFeedbackSink(peer identity.Name, sub uint32)
 	SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte)
 	SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte)
 	// Prime prepares the links to a peer through a third node for media.
@@ -69,10 +69,10 @@ func (*noMesh) Send(identity.Name, wire.Frame) bool                      { retur
 func (*noMesh) Direct(identity.Name) bool                                { return false }
 func (*noMesh) RTT(identity.Name) time.Duration                          { return 0 }
 func (*noMesh) NextSub() uint32                                          { return 0 }
-func (*noMesh) Receive(identity.Name, uint32, mesh.Sink)                 {}
-func (*noMesh) Ignore(identity.Name, uint32)                             {}
-func (*noMesh) Serve(identity.Name, uint32, mesh.Sink)                   {}
-func (*noMesh) Refuse(identity.Name, uint32)                             {}
+func (*noMesh) AddMediaSink(identity.Name, uint32, mesh.Sink)            {}
+func (*noMesh) RemoveMediaSink(identity.Name, uint32)                    {}
+func (*noMesh) AddFeedbackSink(identity.Name, uint32, mesh.Sink)         {}
+func (*noMesh) RemoveFeedbackSink(identity.Name, uint32)                 {}
 func (*noMesh) SendFeedback(identity.Name, uint32, int, []byte)          {}
 func (*noMesh) SendMedia(identity.Name, uint32, int, link.Class, []byte) {}
 func (*noMesh) Plan(string, func(route.Network))                         {}

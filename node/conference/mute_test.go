@@ -15,7 +15,7 @@ func TestRemoteMuteNeedsAModerator(t *testing.T) {
 		host, guest, target := c.at(0), c.at(0), c.at(1)
 		wait(3 * time.Second)
 		mutesAfter := func(actor *client) int {
-			c.nodes[0].mesh.Send(c.nodes[1].mesh.Name(), wire.Order{Room: testRoom, Actor: actor.id, Target: target.id, Kind: room.Audio})
+			c.nodes[0].mesh.Send(c.nodes[1].mesh.Name(), wire.MuteRequest{Room: testRoom, Actor: actor.id, Target: target.id, Kind: room.Audio})
 			wait(time.Second)
 			return target.count(func(st *stanza.Element) bool { return st.Child("*", "mute") != nil })
 		}

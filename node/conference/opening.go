@@ -51,7 +51,7 @@ func (o *opening) hold(t task) bool {
 // claimed takes what the directory has found, which may come long after the room has opened.
 func (o *opening) claimed(now time.Time, answer directory.Answer, header []byte) {
 	o.answer = answer
-	if states, err := wire.ParseHeader(header); err == nil {
+	if states, err := wire.ParseRoomState(header); err == nil {
 		o.meeting.learn(now, states)
 	}
 	o.Tick(now)

@@ -34,7 +34,7 @@ func (rs *recordings) leadCrew(now time.Time, r *recording) {
 	}
 	d := r.crew.Tick(now, r.members, rs.candidates)
 	for _, node := range d.Ask {
-		f := wire.Record{Room: rs.jid, ID: r.ID, Stream: r.mode == module.Stream}
+		f := wire.RecordRequest{Room: rs.jid, ID: r.ID, Stream: r.mode == module.Stream}
 		if node == rs.self {
 			rs.handleRequest(now, node, f)
 		} else {
@@ -76,7 +76,7 @@ func (rs *recordings) candidates() []identity.Name {
 	return append([]identity.Name{rs.self}, others...)
 }
 
-func modeOf(f wire.Record) module.RecordingMode {
+func modeOf(f wire.RecordRequest) module.RecordingMode {
 	if f.Stream {
 		return module.Stream
 	}
@@ -84,19 +84,19 @@ func modeOf(f wire.Record) module.RecordingMode {
 }
 
 // Record implements [mesh.Recorder]. A node that cannot record says so without opening the room.
-func (r *Rooms) Record(from identity.Name, f wire.Record) {
+func (r *Rooms) Record(from identity.Name, f wire.RecordRequest) {
 	status := r.cfg.Recorder.Status(modeOf(f))
 	err := r.post(f.Room, status == wire.RecorderReady, func(c *Conference, now time.Time) { c.recordings.handleRequest(now, from, f) })
 	if err != nil {
 		if status == wire.RecorderReady {
 			status = wire.RecorderBusy
 		}
-		r.cfg.Mesh.Send(from, wire.Recorder{Room: f.Room, ID: f.ID, Status: status})
+		r.cfg.Mesh.Send(from, wire.RecordReply{Room: f.Room, ID: f.ID, Status: status})
 	}
 }
 
 // handleRequest answers the sequencer. Only the room state makes a node record.
-func (rs *recordings) handleRequest(now time.Time, from identity.Name, f wire.Record) {
+func (rs *recordings) handleRequest(now time.Time, from identity.Name, f wire.RecordRequest) {
 	mode := modeOf(f)
 	r, status := &rs.modes[slices.Index(module.RecordingModes[:], mode)], rs.cfg.Recorder.Status(mode)
 	switch {
@@ -123,7 +123,7 @@ func (rs *recordings) register() {
 }
 
 func (rs *recordings) answer(now time.Time, to identity.Name, id string, status wire.RecorderStatus) {
-	f := wire.Recorder{Room: rs.jid, ID: id, Status: status}
+	f := wire.RecordReply{Room: rs.jid, ID: id, Status: status}
 	if to == rs.self {
 		rs.handleAnswer(now, to, f)
 	} else {
@@ -131,7 +131,7 @@ func (rs *recordings) answer(now time.Time, to identity.Name, id string, status 
 	}
 }
 
-func (rs *recordings) handleAnswer(now time.Time, from identity.Name, f wire.Recorder) {
+func (rs *recordings) handleAnswer(now time.Time, from identity.Name, f wire.RecordReply) {
 	for _, r := range rs.modes {
 		if r.crew != nil && r.ID == f.ID {
 			r.crew.Answer(now, from, f.Status)

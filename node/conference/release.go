@@ -23,7 +23,7 @@ type Released struct {
 	Transport Transport
 	// Subscriptions are the participant's sources that this node still needs, if the destination is known. They are to
 	// be sent to that node with the participant.
-	Subscriptions []wire.Pull
+	Subscriptions []wire.Subscription
 }
 
 // releaseRequest is a pending call of [Rooms.Release].
@@ -82,10 +82,10 @@ func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.Endpoi
 }
 
 // Media returns a participant's transport, which is nil if it has no media, and the sources that it receives.
-func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID) (Transport, []wire.Want, error) {
+func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID) (Transport, []wire.SourceDemand, error) {
 	type media struct {
 		transport Transport
-		wants     []wire.Want
+		wants     []wire.SourceDemand
 	}
 	found := make(chan media, 1)
 	err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
@@ -98,7 +98,7 @@ func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID)
 			m.transport = p.transport
 		}
 		for _, w := range c.sfu.Subscriptions(endpoint) {
-			m.wants = append(m.wants, wire.Want{Source: w.Source, Height: w.Height})
+			m.wants = append(m.wants, wire.SourceDemand{Source: w.Source, Height: w.Height})
 		}
 		found <- m
 		return nil
@@ -137,7 +137,7 @@ type departures struct {
 		feedback() sfu.Upstream
 		stopLingering(room.EndpointID)
 		disarmBackups(room.EndpointID, identity.Name)
-		captureSubscriptions(func()) []wire.Pull
+		captureSubscriptions(func()) []wire.Subscription
 	}
 
 	requests  []*releaseRequest // waiting until all their streams are suspended

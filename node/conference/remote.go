@@ -146,7 +146,7 @@ func (rs *remotes) updateRTTs() {
 // sendDirected forwards a stanza that is addressed to one remote occupant.
 func (rs *remotes) sendDirected(e muc.DirectedToRemote) {
 	if r := rs.roster.remote[room.EndpointID(e.To.Nick)]; r != nil {
-		rs.peers.send(r.node, wire.Directed{
+		rs.peers.send(r.node, wire.DirectedStanza{
 			Room: rs.jid, From: room.EndpointID(e.From.Nick), To: r.occupant.Endpoint,
 			Name: e.Name, Type: e.Type, ID: e.ID, Lang: e.Lang, Inner: e.Inner,
 		})
@@ -154,7 +154,7 @@ func (rs *remotes) sendDirected(e muc.DirectedToRemote) {
 }
 
 // handleDirected delivers a remote occupant's stanza to one local occupant.
-func (rs *remotes) handleDirected(now time.Time, from identity.Name, f wire.Directed) error {
+func (rs *remotes) handleDirected(now time.Time, from identity.Name, f wire.DirectedStanza) error {
 	if err := rs.roster.checkServedBy(from, f.From); err != nil {
 		return err
 	}

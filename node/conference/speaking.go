@@ -46,7 +46,7 @@ func (s *speakers) handleSpeaking(now time.Time, from identity.Name, f wire.Spea
 // announceDominant makes this node's dominant speaker that of the whole room, if this node is the sequencer.
 func (s *speakers) announceDominant(e sfu.Dominant) {
 	if s.replica.Sequencer() == s.self {
-		s.peers.broadcast(wire.Dominant{Room: s.jid, Endpoint: e.Endpoint, Previous: e.Previous})
+		s.peers.broadcast(wire.DominantSpeaker{Room: s.jid, Endpoint: e.Endpoint, Previous: e.Previous})
 		s.deciding = true
 	}
 }
@@ -63,11 +63,11 @@ func (s *speakers) resignIfDeaf(time.Time) {
 		}
 	}
 	s.deciding = false
-	s.peers.broadcast(wire.Dominant{Room: s.jid})
+	s.peers.broadcast(wire.DominantSpeaker{Room: s.jid})
 }
 
 // handleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.
-func (s *speakers) handleDominant(now time.Time, from identity.Name, f wire.Dominant) {
+func (s *speakers) handleDominant(now time.Time, from identity.Name, f wire.DominantSpeaker) {
 	if from == s.replica.Sequencer() {
 		s.effects.applySFU(now, s.sfu.SetDominant(now, f.Endpoint, f.Previous))
 	}

@@ -60,11 +60,11 @@ func (s *roomState) register() {
 // hold registers the room although nobody may be in it yet.
 func (s *roomState) hold() {
 	copies := s.meeting.copies()
-	header := wire.AppendHeader(nil, copies)
+	header := wire.AppendRoomState(nil, copies)
 	if len(header) == 0 { // too large together
-		header = wire.AppendHeader(nil, copies[:1])
+		header = wire.AppendRoomState(nil, copies[:1])
 	}
-	s.confirmations.copied(wire.HeaderSum(header))
+	s.confirmations.copied(wire.RoomStateSum(header))
 	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, header, s.urgent)
 	s.held, s.urgent = true, false
 }

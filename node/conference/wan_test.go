@@ -186,8 +186,8 @@ func (m tappedMesh) Plan(room string, plan func(route.Network)) {
 	})
 }
 
-func (m tappedMesh) Receive(peer identity.Name, sub uint32, to mesh.Sink) {
-	m.Mesh.Receive(peer, sub, tappedSink{to, m, peer, peer})
+func (m tappedMesh) AddMediaSink(peer identity.Name, sub uint32, to mesh.Sink) {
+	m.Mesh.AddMediaSink(peer, sub, tappedSink{to, m, peer, peer})
 }
 
 // tappedSink records the trail of a packet's first copy, which is the one that the node forwards.

@@ -50,13 +50,13 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	busy := m.closed || m.arrivals[key] != nil || len(m.arrivals) >= maxPrepared || fromPeer >= maxPreparedPerPeer
 	m.mu.Unlock()
 	if busy || m.refusing.Load() {
-		m.cfg.Mesh.Tell(from, refuse)
+		m.cfg.Mesh.SendDirect(from, refuse)
 		return
 	}
 	p, err := m.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, f.Standby)
 	if err != nil {
 		m.cfg.Log.Warn("cannot prepare an ICE session for a participant of another node", "peer", string(from), "error", err)
-		m.cfg.Mesh.Tell(from, refuse)
+		m.cfg.Mesh.SendDirect(from, refuse)
 		return
 	}
 	a := &arrival{m: m, from: from, jid: f.Room, endpoint: f.Endpoint, move: f.Move, standby: f.Standby, session: p}
@@ -73,9 +73,9 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 		a.offer()
 		return
 	}
-	if err := m.cfg.Rooms.Expect(f.Room, f.Endpoint, f.Wants, time.Now().Add(preparedTimeout), a.offer); err != nil {
+	if err := m.cfg.Rooms.Expect(f.Room, f.Endpoint, f.Sources, time.Now().Add(preparedTimeout), a.offer); err != nil {
 		m.forget(key)
-		m.cfg.Mesh.Tell(from, refuse)
+		m.cfg.Mesh.SendDirect(from, refuse)
 	}
 }
 
@@ -91,7 +91,7 @@ func (a *arrival) offer() {
 	for _, c := range e.Candidates() {
 		answer.Candidates = append(answer.Candidates, wire.Candidate{Addr: c.Addr, Priority: c.Priority, Foundation: c.Foundation})
 	}
-	a.m.cfg.Mesh.Tell(a.from, answer)
+	a.m.cfg.Mesh.SendDirect(a.from, answer)
 }
 
 // expire closes a prepared session that was not taken.
@@ -110,11 +110,11 @@ func (a *arrival) forwardUplink(protected []byte) {
 }
 
 func (a *arrival) reportICEEvent(e edge.ICEEvent) {
-	state := map[edge.ICEEvent]wire.State{edge.ICECheckReceived: wire.PathHeard, edge.ICEPairValid: wire.PathValid, edge.ICEConsentExpired: wire.PathLost}[e]
-	a.m.cfg.Mesh.Tell(a.from, wire.PathState{Room: a.jid, Move: a.move, State: state})
+	state := map[edge.ICEEvent]wire.State{edge.ICECheckReceived: wire.PathChecked, edge.ICEPairValid: wire.PathValid, edge.ICEConsentExpired: wire.PathLost}[e]
+	a.m.cfg.Mesh.SendDirect(a.from, wire.PathState{Room: a.jid, Move: a.move, State: state})
 }
 
-func (a *arrival) handleAnswered(f wire.Answered) {
+func (a *arrival) handleAnswered(f wire.ClientCredentials) {
 	a.session.SetRemote(ice.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd})
 }
 
@@ -136,7 +136,7 @@ func (a *arrival) handleTunneled(packet []byte, uplink bool) {
 }
 
 // handleTake adopts the participant and answers with Taken.
-func (a *arrival) handleTake(f wire.Take) {
+func (a *arrival) handleTake(f wire.Transfer) {
 	code := wire.CodeOK
 	if err := a.adoptOnce(f); err != nil {
 		code = wire.CodeBusy
@@ -146,7 +146,7 @@ func (a *arrival) handleTake(f wire.Take) {
 		}
 	}
 	clear(f.Value)
-	a.m.cfg.Mesh.Tell(a.from, wire.Taken{Room: a.jid, Move: a.move, Code: code})
+	a.m.cfg.Mesh.SendDirect(a.from, wire.TransferReply{Room: a.jid, Move: a.move, Code: code})
 	if code != wire.CodeOK {
 		a.m.forget(arrivalKey{a.from, a.move})
 	}
@@ -154,7 +154,7 @@ func (a *arrival) handleTake(f wire.Take) {
 
 var errUnexpectedTake = errors.New("the participant is not the expected one")
 
-func (a *arrival) adoptOnce(f wire.Take) error {
+func (a *arrival) adoptOnce(f wire.Transfer) error {
 	a.mu.Lock()
 	twice := a.taken || a.closed
 	a.taken = true
@@ -175,7 +175,7 @@ func (a *arrival) adoptOnce(f wire.Take) error {
 }
 
 // adopt makes the participant local. It runs only for the first Take.
-func (a *arrival) adopt(f wire.Take) error {
+func (a *arrival) adopt(f wire.Transfer) error {
 	v, err := session.Decode(f.Value)
 	if err != nil {
 		return err
@@ -190,7 +190,7 @@ func (a *arrival) adopt(f wire.Take) error {
 		return err
 	}
 	defer stream.Settle()
-	arrival := conference.Arrival{Participant: v, Session: stream, From: a.from, Subscriptions: f.Pulls}
+	arrival := conference.Arrival{Participant: v, Session: stream, From: a.from, Subscriptions: f.Subscriptions}
 	if v.Media.LocalUfrag != "" {
 		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return a.openTransport(v.Media, r) }
 	}

@@ -25,7 +25,7 @@ type adoptingRooms struct {
 	unexpected chan struct{}
 }
 
-func (r adoptingRooms) Expect(_ string, _ room.EndpointID, _ []wire.Want, _ time.Time, ready func()) error {
+func (r adoptingRooms) Expect(_ string, _ room.EndpointID, _ []wire.SourceDemand, _ time.Time, ready func()) error {
 	ready()
 	return nil
 }
@@ -68,7 +68,7 @@ func take(t *testing.T, adopt func(m *Mover, r adoptingRooms, a conference.Arriv
 		Profile: 7, LocalKey: key, LocalSalt: salt, RemoteKey: key, RemoteSalt: salt, LocalUfrag: local.Ufrag, LocalPwd: local.Pwd,
 		RemoteUfrag: "ufrag", RemotePwd: "password", RemoteFingerprint: "sha-256 " + strings.TrimSuffix(strings.Repeat("AA:", 32), ":"),
 	}})
-	m.Moved(from, wire.Take{Room: jid, Endpoint: endpoint, Move: 1, Epoch: 2, Value: value})
+	m.Moved(from, wire.Transfer{Room: jid, Endpoint: endpoint, Move: 1, Epoch: 2, Value: value})
 	return m, rooms, local
 }
 

@@ -63,7 +63,7 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 
 	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.handleTunneled)
 	p := plan.New(time.Now(), method)
-	if !m.cfg.Mesh.Tell(to, wire.Prepare{Room: jid, Endpoint: endpoint, Move: d.move, Wants: wants}) {
+	if !m.cfg.Mesh.SendDirect(to, wire.Prepare{Room: jid, Endpoint: endpoint, Move: d.move, Sources: wants}) {
 		d.post(plan.LinkLost)
 	}
 	err = d.run(ctx, p)
@@ -134,7 +134,7 @@ func (d *departure) apply(ctx context.Context, p *plan.Move, e plan.Effect) (pla
 			return plan.SignalingFailed, err
 		}
 	case plan.ForwardAnswer:
-		d.m.cfg.Mesh.Tell(d.to, wire.Answered{Room: d.jid, Move: d.move, Ufrag: d.answer.Ufrag, Pwd: d.answer.Pwd})
+		d.m.cfg.Mesh.SendDirect(d.to, wire.ClientCredentials{Room: d.jid, Move: d.move, Ufrag: d.answer.Ufrag, Pwd: d.answer.Pwd})
 	case plan.DuplicateMedia:
 		d.duplicate(true)
 	case plan.Release:
@@ -145,7 +145,7 @@ func (d *departure) apply(ctx context.Context, p *plan.Move, e plan.Effect) (pla
 		return 0, d.rollback(ctx)
 	case plan.SendDrop:
 		d.duplicate(false)
-		d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
+		d.m.cfg.Mesh.SendDirect(d.to, wire.CancelMove{Room: d.jid, Move: d.move, Ours: true})
 	case plan.Done:
 	}
 	return 0, nil
@@ -193,8 +193,8 @@ func (d *departure) sendTake() {
 		v.Media.Wipe()
 	}
 	encoded := session.Encode(v)
-	d.m.cfg.Mesh.Tell(d.to, wire.Take{
-		Room: d.jid, Endpoint: d.endpoint, Move: d.move, Epoch: v.Epoch, Value: encoded, Pulls: d.released.Subscriptions,
+	d.m.cfg.Mesh.SendDirect(d.to, wire.Transfer{
+		Room: d.jid, Endpoint: d.endpoint, Move: d.move, Epoch: v.Epoch, Value: encoded, Subscriptions: d.released.Subscriptions,
 	})
 	clear(encoded)
 	if p := d.session.Load(); p != nil {
@@ -274,7 +274,7 @@ func (d *departure) finish(p *plan.Move) {
 		case <-time.After(relayDuration):
 		case <-d.m.ctx.Done():
 		}
-		d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
+		d.m.cfg.Mesh.SendDirect(d.to, wire.CancelMove{Room: d.jid, Move: d.move, Ours: true})
 		d.close()
 	})
 }

@@ -36,17 +36,17 @@ type guest struct {
 const maxGuests = 1024
 
 // handleGuestTake adopts a participant whose client has reconnected to this node, and answers with Taken.
-func (m *Mover) handleGuestTake(from identity.Name, f wire.Take) {
+func (m *Mover) handleGuestTake(from identity.Name, f wire.Transfer) {
 	defer clear(f.Value)
 	code := wire.CodeOK
 	if err := m.adoptGuest(from, f); err != nil {
 		code = wire.CodeBusy
 		m.cfg.Log.Warn("cannot adopt a participant from another node", "peer", string(from), "participant", f.Endpoint, "error", err)
 	}
-	m.cfg.Mesh.Tell(from, wire.Taken{Room: f.Room, Move: f.Move, Code: code})
+	m.cfg.Mesh.SendDirect(from, wire.TransferReply{Room: f.Room, Move: f.Move, Code: code})
 }
 
-func (m *Mover) adoptGuest(from identity.Name, f wire.Take) error {
+func (m *Mover) adoptGuest(from identity.Name, f wire.Transfer) error {
 	v, err := session.Decode(f.Value)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (m *Mover) adoptGuest(from identity.Name, f wire.Take) error {
 	m.cfg.Mesh.OpenTunnel(from, f.Move, true, g.handleTunneled)
 	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
 	defer cancel()
-	return g.adopt(ctx, v, false, f.Pulls)
+	return g.adopt(ctx, v, false, f.Subscriptions)
 }
 
 // Restore continues a participant from serialized state: the standby record of a dead node, whose counters have been
@@ -70,7 +70,7 @@ func (m *Mover) Restore(ctx context.Context, v *session.Participant, dead bool) 
 }
 
 // adopt makes the participant local.
-func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pulls []wire.Pull) error {
+func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pulls []wire.Subscription) error {
 	stream, err := g.m.cfg.Import(v.Stream, dead)
 	if err != nil {
 		g.close(false)
@@ -183,7 +183,7 @@ func (g *guest) close(sendDrop bool) {
 		return
 	}
 	if sendDrop {
-		g.m.cfg.Mesh.Tell(g.from, wire.Drop{Room: g.roomJID, Move: g.move})
+		g.m.cfg.Mesh.SendDirect(g.from, wire.CancelMove{Room: g.roomJID, Move: g.move})
 	}
 	g.m.cfg.Mesh.CloseTunnel(g.from, g.move, true)
 }

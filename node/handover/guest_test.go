@@ -20,7 +20,7 @@ import (
 // emptyMesh is a mesh without other nodes.
 type emptyMesh struct{}
 
-func (emptyMesh) Tell(identity.Name, wire.Frame) bool                               { return false }
+func (emptyMesh) SendDirect(identity.Name, wire.Frame) bool                         { return false }
 func (emptyMesh) OpenTunnel(identity.Name, uint32, bool, func([]byte, bool))        {}
 func (emptyMesh) CloseTunnel(identity.Name, uint32, bool)                           {}
 func (emptyMesh) Tunnel(identity.Name, uint32, bool, bool, link.Class, []byte) bool { return false }

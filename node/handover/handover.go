@@ -75,7 +75,7 @@ import (
 
 // Mesh carries frames and tunnels to other nodes.
 type Mesh interface {
-	Tell(to identity.Name, f wire.Frame) bool
+	SendDirect(to identity.Name, f wire.Frame) bool
 	OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(protected []byte, uplink bool))
 	CloseTunnel(peer identity.Name, move uint32, theirs bool)
 	Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, protected []byte) bool
@@ -84,12 +84,12 @@ type Mesh interface {
 
 // Rooms are the rooms of this node.
 type Rooms interface {
-	Media(ctx context.Context, jid string, endpoint room.EndpointID) (conference.Transport, []wire.Want, error)
+	Media(ctx context.Context, jid string, endpoint room.EndpointID) (conference.Transport, []wire.SourceDemand, error)
 	Restart(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, answered func(conference.Answer)) error
 	Reinvite(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, answered func(conference.Answer)) error
 	HandOver(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) (conference.Released, error)
 	Adopt(ctx context.Context, jid string, arrivals []conference.Arrival) error
-	Expect(jid string, endpoint room.EndpointID, wants []wire.Want, until time.Time, ready func()) error
+	Expect(jid string, endpoint room.EndpointID, wants []wire.SourceDemand, until time.Time, ready func()) error
 	Unexpect(jid string, endpoint room.EndpointID)
 	RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, transport conference.Transport) error
 }
@@ -231,17 +231,17 @@ func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 	switch f := f.(type) {
 	case wire.Prepare:
 		m.prepare(from, f)
-	case wire.Answered:
+	case wire.ClientCredentials:
 		if a := m.arrival(from, f.Move, f.Room); a != nil {
 			a.handleAnswered(f)
 		}
-	case wire.Take:
+	case wire.Transfer:
 		a := m.arrival(from, f.Move, f.Room)
 		if a == nil && m.spawn(func() { m.handleGuestTake(from, f) }) {
 			return
 		}
 		if a == nil || !m.spawn(func() { a.handleTake(f) }) {
-			m.cfg.Mesh.Tell(from, wire.Taken{Room: f.Room, Move: f.Move, Code: wire.CodeUnknownSource})
+			m.cfg.Mesh.SendDirect(from, wire.TransferReply{Room: f.Room, Move: f.Move, Code: wire.CodeUnknownSource})
 		}
 	case wire.Prepared:
 		if d := m.departure(from, f.Move, f.Room); d != nil {
@@ -251,11 +251,11 @@ func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 		if d := m.departure(from, f.Move, f.Room); d != nil {
 			d.pathState(f.State)
 		}
-	case wire.Taken:
+	case wire.TransferReply:
 		if d := m.departure(from, f.Move, f.Room); d != nil {
 			d.taken(f.Code)
 		}
-	case wire.Drop:
+	case wire.CancelMove:
 		if f.Ours {
 			m.forget(arrivalKey{from, f.Move})
 		} else if d := m.departure(from, f.Move, f.Room); d != nil {

@@ -53,7 +53,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 		if rollbackErr := d.rollback(m.ctx); rollbackErr != nil {
 			err = errors.Join(err, rollbackErr)
 		}
-		m.cfg.Mesh.Tell(to, wire.Drop{Room: jid, Move: d.move, Ours: true})
+		m.cfg.Mesh.SendDirect(to, wire.CancelMove{Room: jid, Move: d.move, Ours: true})
 		d.close()
 		return fmt.Errorf("transfer %s: %w", endpoint, err)
 	}
@@ -94,7 +94,7 @@ func (d *departure) relay() {
 				return
 			}
 		case <-timer.C:
-			d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
+			d.m.cfg.Mesh.SendDirect(d.to, wire.CancelMove{Room: d.jid, Move: d.move, Ours: true})
 			return
 		case <-d.m.ctx.Done():
 			return

@@ -49,7 +49,7 @@ func (m *Mesh) SetBindings(cluster, own binding.Rules) error {
 
 func (m *Mesh) sendBindings(peer identity.Name) {
 	if m.linked[peer].Newest >= wire.BindingsVersion {
-		m.Tell(peer, m.bindings.registry.Announcement())
+		m.SendDirect(peer, m.bindings.registry.Announcement())
 	}
 }
 

@@ -94,14 +94,14 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		check := func(when string, wantBound int32) {
 			t.Helper()
 			for _, m := range nodes[2:] {
-				a.Want(m.self)
+				a.RequestLink(m.self)
 			}
 			for range 10 { // as digests do: a relay that has no link to b dials it
-				a.Send(b.self, wire.History{Room: "idle"})
+				a.Send(b.self, wire.HistoryRequest{Room: "idle"})
 				time.Sleep(time.Second)
 			}
 			for name, want := range map[string]int32{"board": wantBound, "open": 1} {
-				a.Send(b.self, wire.History{Room: name})
+				a.Send(b.self, wire.HistoryRequest{Room: name})
 				time.Sleep(time.Second)
 				if got := rooms[name].frames.Swap(0); got != want {
 					t.Errorf("%s: %d frames of %s arrived, want %d", when, got, name, want)
@@ -115,11 +115,11 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 			}
 		}
 		check("healthy", 1)
-		if a.Send(outside[0].self, wire.History{Room: "board"}) || a.Tell(outside[0].self, wire.History{Room: "board"}) {
+		if a.Send(outside[0].self, wire.HistoryRequest{Room: "board"}) || a.SendDirect(outside[0].self, wire.HistoryRequest{Room: "board"}) {
 			t.Error("a frame left the region")
 		}
-		within(t, time.Minute, "a link from outside", func() bool { return outside[0].Want(b.self) })
-		outside[0].links.Send(b.self, 1, wire.History{Room: "board"}) // as an older release does: the next check would count it
+		within(t, time.Minute, "a link from outside", func() bool { return outside[0].RequestLink(b.self) })
+		outside[0].links.Send(b.self, 1, wire.HistoryRequest{Room: "board"}) // as an older release does: the next check would count it
 		network.Partition([]simnet.Site{hosts[0]}, []simnet.Site{hosts[1]})
 		check("link cut", 1)
 		hosts[2].Close()

@@ -89,7 +89,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 			m.deliver(from, name, f)
 		}
 		switch f := f.(type) {
-		case wire.Record:
+		case wire.RecordRequest:
 			if r := m.recorder.Load(); r != nil {
 				(*r).Record(from, f)
 			}
@@ -98,7 +98,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 			return m.handle(now, from, f, m.service.Handle)
 		case wire.ClaimAnswer, wire.Holders:
 			return m.handle(now, from, f, m.client.Handle)
-		case wire.Prepare, wire.Prepared, wire.Answered, wire.PathState, wire.Take, wire.Taken, wire.Drop:
+		case wire.Prepare, wire.Prepared, wire.ClientCredentials, wire.PathState, wire.Transfer, wire.TransferReply, wire.CancelMove:
 			return m.moved(from, f, relayed)
 		}
 		m.deliver(from, name, f)
@@ -108,7 +108,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		return errors.New("link state must not be relayed")
 	}
 	switch f := f.(type) {
-	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
+	case wire.SessionQuery, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.session(from, f, relayed)
 	case wire.Checkpoints:
 		m.learnCheckpoints(now, from, f)

@@ -56,29 +56,29 @@ func (m *Mesh) NextSub() uint32 {
 	return m.sub
 }
 
-// Receive has the media of our subscription sub, as far as it comes from the peer, taken by to.
-func (m *Mesh) Receive(peer identity.Name, sub uint32, to Sink) {
+// AddMediaSink has the media of our subscription sub, as far as it comes from the peer, taken by to.
+func (m *Mesh) AddMediaSink(peer identity.Name, sub uint32, to Sink) {
 	if m.in.add(flow{peer, sub}, to) {
 		m.moves(peer, 1)
 	}
 }
 
-// Ignore ends Receive.
-func (m *Mesh) Ignore(peer identity.Name, sub uint32) {
+// RemoveMediaSink ends Receive.
+func (m *Mesh) RemoveMediaSink(peer identity.Name, sub uint32) {
 	if m.in.remove(flow{peer, sub}) {
 		m.moves(peer, -1)
 	}
 }
 
-// Serve has the feedback about the peer's subscription sub taken by to.
-func (m *Mesh) Serve(peer identity.Name, sub uint32, to Sink) {
+// AddFeedbackSink has the feedback about the peer's subscription sub taken by to.
+func (m *Mesh) AddFeedbackSink(peer identity.Name, sub uint32, to Sink) {
 	if m.out.add(flow{peer, sub}, to) {
 		m.moves(peer, 1)
 	}
 }
 
-// Refuse ends Serve.
-func (m *Mesh) Refuse(peer identity.Name, sub uint32) {
+// RemoveFeedbackSink ends Serve.
+func (m *Mesh) RemoveFeedbackSink(peer identity.Name, sub uint32) {
 	if m.out.remove(flow{peer, sub}) {
 		m.moves(peer, -1)
 	}

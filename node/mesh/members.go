@@ -26,7 +26,7 @@ func (m *Mesh) membership(cfg Config) member.Config {
 		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login,
 		Bindings: m.bindings.registry.Digest(), Drain: cfg.Draining, RPC: cfg.AcceptRPC != nil,
 	}
-	m.place(&meta, Place{cfg.Advertise, cfg.Media, cfg.DNSAt})
+	m.place(&meta, Addresses{cfg.Advertise, cfg.Media, cfg.DNSAt})
 	var advertise netip.AddrPort
 	if len(cfg.Advertise) > 0 {
 		advertise = netip.AddrPortFrom(cfg.Advertise[0], cfg.Port)
@@ -35,12 +35,12 @@ func (m *Mesh) membership(cfg Config) member.Config {
 		Advertise: advertise,
 		Network:   cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
 		Key: cfg.Key, Keyring: cfg.Keyring, Self: meta, Join: cfg.Join, Resolver: cfg.Resolver, Folder: cfg.Folder,
-		Log: cfg.Log, Changed: m.changed, Domain: cfg.Domain, Do: cfg.Do, AcceptTLS: cfg.AcceptRPC,
+		Log: cfg.Log, Changed: m.changed, Domain: cfg.Domain, HandleTask: cfg.HandleTask, AcceptTLS: cfg.AcceptRPC,
 	}
 }
 
 // place says in the metadata where the node is.
-func (m *Mesh) place(meta *member.Meta, p Place) {
+func (m *Mesh) place(meta *member.Meta, p Addresses) {
 	meta.Media, meta.Link = address.Limit(p.Media, mostAddresses, netip.AddrPort.Addr), nil
 	for _, a := range p.Advertise {
 		meta.Link = append(meta.Link, netip.AddrPortFrom(a, m.port))
@@ -49,8 +49,8 @@ func (m *Mesh) place(meta *member.Meta, p Place) {
 	meta.DNSAt = p.DNSAt
 }
 
-// SetPlace tells the others that the node is elsewhere now.
-func (m *Mesh) SetPlace(p Place) error {
+// SetAddresses tells the others that the node is elsewhere now.
+func (m *Mesh) SetAddresses(p Addresses) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	meta := m.meta

@@ -90,15 +90,15 @@ type Config struct {
 	Folder      member.Folder
 	// Checkpoints takes those of other nodes, and is sent to them over a new link. It may be nil.
 	Checkpoints *checkpoint.Store
-	// Do does what another node asks for ([member.Config]).
-	Do func(ctx context.Context, from netip.Addr, task []byte) []byte
+	// HandleTask does what another node asks for ([member.Config]).
+	HandleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
 	// AcceptRPC takes the TLS connections of the gossip port; see node/mesh/rpc. May be nil.
 	AcceptRPC func(net.Conn) error
 	Log       *slog.Logger
 }
 
-// Place is where a node is. It may change.
-type Place struct {
+// Addresses is where a node is. It may change.
+type Addresses struct {
 	// Advertise are the addresses that other nodes reach this one by, best first; the ports are those of [Config].
 	Advertise []netip.Addr
 	// Media are where clients send media to, best first.

@@ -30,8 +30,8 @@ func (m *Mesh) moved(from identity.Name, f wire.Frame, relayed bool) error {
 	return nil
 }
 
-// Tell sends a frame to a node that this one is linked with, never over another.
-func (m *Mesh) Tell(to identity.Name, f wire.Frame) bool {
+// SendDirect sends a frame to a node that this one is linked with, never over another.
+func (m *Mesh) SendDirect(to identity.Name, f wire.Frame) bool {
 	return m.permits(to, f) && m.links.Send(to, wire.Lane(f), f)
 }
 

@@ -17,14 +17,14 @@ func (m *Mesh) Members() []member.Member {
 	defer m.mu.Unlock()
 	for i := range all {
 		if all[i].State == member.Alive && m.apart(time.Now(), all[i]) {
-			all[i].State = member.Apart
+			all[i].State = member.LoginMismatch
 		}
 	}
 	return all
 }
 
-// Copy returns where another node runs with this node's key, the zero address when none does.
-func (m *Mesh) Copy() netip.AddrPort { return m.list.Copy() }
+// DuplicateAddr returns where another node runs with this node's key, the zero address when none does.
+func (m *Mesh) DuplicateAddr() netip.AddrPort { return m.list.DuplicateAddr() }
 
 // Links returns what is known of the way to every other member, by name.
 func (m *Mesh) Links() []link.Report {
@@ -33,8 +33,8 @@ func (m *Mesh) Links() []link.Report {
 	return all
 }
 
-// Strangers counts what came to the link port from nobody that is a member.
-func (m *Mesh) Strangers() link.Strangers { return m.links.Strangers() }
+// PortStats counts what came to the link port from nobody that is a member.
+func (m *Mesh) PortStats() link.PortStats { return m.links.PortStats() }
 
 // Subscriptions returns how many sources of other nodes this one asked for and how many it serves to others.
 func (m *Mesh) Subscriptions() (pulled, served int) { return m.in.count(), m.out.count() }

@@ -30,7 +30,7 @@ type Room interface {
 
 // Recorder takes the requests to record a room, which this node need not hold yet. It must not block.
 type Recorder interface {
-	Record(from identity.Name, f wire.Record)
+	Record(from identity.Name, f wire.RecordRequest)
 }
 
 // SetRecorder says who takes these requests. Without one they are dropped.
@@ -122,7 +122,7 @@ func (m *Mesh) directory(effects []directory.Effect) {
 				if !r.held { // otherwise its leases name the holders
 					m.hold(r, e.Holders)
 				}
-				r.room.Claimed(e.Answer, e.Header)
+				r.room.Claimed(e.Answer, e.State)
 			}
 		case directory.HoldersChanged:
 			if r := m.rooms[e.Room]; r != nil {

@@ -31,9 +31,9 @@ func (m *Mesh) SetAuthority(hash uint32) error {
 	return m.list.Update(m.meta)
 }
 
-// Standing returns everybody in the cluster, by name, this node included, as heartbeats have it: a member is dead when they have ended,
+// MembersByHeartbeat returns everybody in the cluster, by name, this node included, as heartbeats have it: a member is dead when they have ended,
 // long before gossip says so.
-func (m *Mesh) Standing() []member.Member {
+func (m *Mesh) MembersByHeartbeat() []member.Member {
 	all := m.Members()
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -28,7 +28,7 @@ func TestStanding(t *testing.T) {
 	defer func() { _ = a.Close() }()
 	b := start("http://b:8080", a.Addr().String())
 	of := func(name identity.Name) member.Member {
-		for _, one := range a.Standing() {
+		for _, one := range a.MembersByHeartbeat() {
 			if one.Name == name {
 				return one
 			}

@@ -20,7 +20,7 @@ func (m *Mesh) SetSessions(to Sessions) { m.sessions.Store(&to) }
 // session gives a frame to who takes those. What holds a token or keys counts only from the node itself.
 func (m *Mesh) session(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f.(type) {
-	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe:
+	case wire.SessionQuery, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete:
 		if relayed {
 			return fmt.Errorf("%T must not be relayed", f)
 		}
@@ -34,8 +34,8 @@ func (m *Mesh) session(from identity.Name, f wire.Frame, relayed bool) error {
 // errand is how long a link is wanted that was asked for by Want.
 const errand = 60 * time.Second
 
-// Want asks for a link to a node for a minute, and reports whether there is one already.
-func (m *Mesh) Want(peer identity.Name) bool {
+// RequestLink asks for a link to a node for a minute, and reports whether there is one already.
+func (m *Mesh) RequestLink(peer identity.Name) bool {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -54,8 +54,8 @@ func (m *Mesh) Want(peer identity.Name) bool {
 // doubt is how long a node is watched closely that may be dead.
 const doubt = 5 * time.Second
 
-// Doubt has it noticed within a moment whether a node is dead: somebody came from there.
-func (m *Mesh) Doubt(peer identity.Name) {
+// Suspect has it noticed within a moment whether a node is dead: somebody came from there.
+func (m *Mesh) Suspect(peer identity.Name) {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()

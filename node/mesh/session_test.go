@@ -16,7 +16,7 @@ func (c *counter) Session(identity.Name, wire.Frame) { *c++ }
 func TestRelayedFramesOfSessions(t *testing.T) {
 	m, taken := &Mesh{}, new(counter)
 	m.SetSessions(taken)
-	for _, f := range []wire.Frame{wire.Seek{}, wire.Sought{}, wire.Keep{}, wire.Amend{}, wire.Kept{}, wire.Wipe{}} {
+	for _, f := range []wire.Frame{wire.SessionQuery{}, wire.SessionReply{}, wire.StandbyRecord{}, wire.StandbyDelta{}, wire.StandbyAck{}, wire.StandbyDelete{}} {
 		if err := m.session("another", f, true); err == nil || *taken != 0 {
 			t.Errorf("a relayed %T is taken", f)
 		}

@@ -29,7 +29,7 @@ func (m *Mesh) Plan(room string, plan func(route.Network)) {
 			meta = m.meta
 		}
 		_, linked := m.linked[name]
-		return route.Node{Region: meta.Region, Version: meta.Newest, Draining: meta.Drain, Linked: linked, Barred: !area.Has(name)}
+		return route.Node{Region: meta.Region, Version: meta.Newest, Draining: meta.Drain, Linked: linked, Forbidden: !area.Has(name)}
 	}})
 }
 
@@ -109,7 +109,7 @@ type transitPeers struct {
 func (p *transitPeers) set(members map[identity.Name]member.Member) {
 	names := make(map[string]identity.Name, len(members))
 	for name, one := range members {
-		if one.Newest >= wire.RolesSince {
+		if one.Newest >= wire.RolesVersion {
 			names[string(name)] = name
 		}
 	}

@@ -26,14 +26,14 @@ type Flags uint8
 
 // The flags.
 const (
-	Hears     Flags = 1 << iota // heartbeats of the receiver
+	Receiving Flags = 1 << iota // heartbeats of the receiver
 	WantsFast                   // the receiver to send fast
 	SendsFast
 	WantsLink
 )
 
-// Beat is one heartbeat. Times are microseconds of its sender's or its receiver's clock; see the package comment.
-type Beat struct {
+// Heartbeat is one heartbeat. Times are microseconds of its sender's or its receiver's clock; see the package comment.
+type Heartbeat struct {
 	Flags    Flags
 	From, To [nameSize]byte
 	Started  uint64
@@ -51,22 +51,22 @@ type OtherSecrets [identity.MaxSecrets - 1]identity.Fingerprint
 
 // Why a datagram is no heartbeat.
 var (
-	ErrForm  = errors.New("not a heartbeat")
-	ErrOther = errors.New("heartbeat for another node")
-	ErrMAC   = errors.New("heartbeat from another cluster")
+	ErrMalformed     = errors.New("not a heartbeat")
+	ErrWrongReceiver = errors.New("heartbeat for another node")
+	ErrMAC           = errors.New("heartbeat from another cluster")
 )
 
-// Sealer writes and reads heartbeats of one cluster. One goroutine uses it at a time.
-type Sealer struct {
+// Codec writes and reads heartbeats of one cluster. One goroutine uses it at a time.
+type Codec struct {
 	mac hash.Hash
 	sum [sha256.Size]byte
 }
 
-// NewSealer returns a Sealer with the cluster's key for heartbeats.
-func NewSealer(key []byte) *Sealer { return &Sealer{mac: hmac.New(sha256.New, key)} }
+// NewCodec returns a Sealer with the cluster's key for heartbeats.
+func NewCodec(key []byte) *Codec { return &Codec{mac: hmac.New(sha256.New, key)} }
 
 // Append appends a heartbeat.
-func (s *Sealer) Append(dst []byte, b *Beat) []byte {
+func (s *Codec) Append(dst []byte, b *Heartbeat) []byte {
 	start := len(dst)
 	dst = append(dst, version, byte(b.Flags))
 	dst = append(dst, b.From[:]...)
@@ -86,19 +86,19 @@ func (s *Sealer) Append(dst []byte, b *Beat) []byte {
 	return append(dst, s.seal(dst[start:])...)
 }
 
-// Open reads a heartbeat to the node self into b. It allocates nothing, and b is not changed when there is an error.
-func (s *Sealer) Open(datagram []byte, self [nameSize]byte, b *Beat) error {
+// Parse reads a heartbeat to the node self into b. It allocates nothing, and b is not changed when there is an error.
+func (s *Codec) Parse(datagram []byte, self [nameSize]byte, b *Heartbeat) error {
 	if len(datagram) < Size || len(datagram) > MaxSize || datagram[0] != version {
-		return ErrForm
+		return ErrMalformed
 	}
 	if [nameSize]byte(datagram[12:]) != self {
-		return ErrOther
+		return ErrWrongReceiver
 	}
 	end := len(datagram) - macSize
 	if !hmac.Equal(s.seal(datagram[:end]), datagram[end:]) {
 		return ErrMAC
 	}
-	*b = Beat{
+	*b = Heartbeat{
 		Flags:    Flags(datagram[1]),
 		From:     [nameSize]byte(datagram[2:]),
 		To:       [nameSize]byte(datagram[12:]),
@@ -119,7 +119,7 @@ func (s *Sealer) Open(datagram []byte, self [nameSize]byte, b *Beat) error {
 }
 
 // seal returns the first bytes of the code; they are valid until the next call.
-func (s *Sealer) seal(b []byte) []byte {
+func (s *Codec) seal(b []byte) []byte {
 	s.mac.Reset()
 	s.mac.Write(b)
 	return s.mac.Sum(s.sum[:0])[:macSize]

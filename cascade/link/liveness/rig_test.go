@@ -20,10 +20,10 @@ const nameA, nameB = identity.Name("aaaaaaaaaa"), identity.Name("bbbbbbbbbb")
 
 // end is one of two nodes that watch each other.
 type end struct {
-	w      *Watch
+	w      *Detector
 	addr   netip.AddrPort
 	deaf   bool // nothing arrives
-	lose   func(b Beat) bool
+	lose   func(b Heartbeat) bool
 	delay  time.Duration // of what arrives
 	sent   int
 	events []event
@@ -39,7 +39,7 @@ type event struct {
 type flight struct {
 	at time.Time
 	to *end
-	b  Beat
+	b  Heartbeat
 }
 
 // pair is two nodes and what is between them, in a time of its own.
@@ -53,10 +53,10 @@ type pair struct {
 
 func newPair(t *testing.T, fastA, fastB bool) *pair {
 	p := &pair{t: t, now: start, clock: NewClock(start)}
-	p.a = &end{w: NewWatch(start, p.clock, nameA, nameB, 1), addr: addrA, delay: 40 * time.Millisecond}
-	p.b = &end{w: NewWatch(start, p.clock, nameB, nameA, 2), addr: addrB, delay: 40 * time.Millisecond}
-	p.a.w.Want(start, fastA, false, []netip.AddrPort{addrB})
-	p.b.w.Want(start, fastB, false, []netip.AddrPort{addrA})
+	p.a = &end{w: NewDetector(start, p.clock, nameA, nameB, 1), addr: addrA, delay: 40 * time.Millisecond}
+	p.b = &end{w: NewDetector(start, p.clock, nameB, nameA, 2), addr: addrB, delay: 40 * time.Millisecond}
+	p.a.w.Configure(start, fastA, false, []netip.AddrPort{addrB})
+	p.b.w.Configure(start, fastB, false, []netip.AddrPort{addrA})
 	return p
 }
 

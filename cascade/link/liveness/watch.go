@@ -49,8 +49,8 @@ func (c Clock) at(now time.Time) uint64 {
 	return uint64(c.start.UnixMicro() + now.Sub(c.start).Microseconds())
 }
 
-// Watch is what one node knows of one peer.
-type Watch struct {
+// Detector is what one node knows of one peer.
+type Detector struct {
 	from, to [nameSize]byte
 	started  uint64 // of this node
 	clock    Clock
@@ -90,15 +90,15 @@ type Watch struct {
 	loss  loss
 }
 
-// NewWatch returns the watch of the node self, which started at a time in Unix milliseconds, over a peer.
-func NewWatch(now time.Time, clock Clock, self, peer identity.Name, started uint64) *Watch {
-	return &Watch{
+// NewDetector returns the watch of the node self, which started at a time in Unix milliseconds, over a peer.
+func NewDetector(now time.Time, clock Clock, self, peer identity.Name, started uint64) *Detector {
+	return &Detector{
 		from: Label(self), to: Label(peer), started: started, clock: clock, since: now, next: now, pace: slow,
 	}
 }
 
-// Want sets what this node wants of the peer: heartbeats at the fast pace, a link; and where it may be found.
-func (w *Watch) Want(now time.Time, fastPace, link bool, addrs []netip.AddrPort) {
+// Configure sets what this node wants of the peer: heartbeats at the fast pace, a link; and where it may be found.
+func (w *Detector) Configure(now time.Time, fastPace, link bool, addrs []netip.AddrPort) {
 	if fastPace && !w.wantFast {
 		w.asked = now
 	}
@@ -113,7 +113,7 @@ func (w *Watch) Want(now time.Time, fastPace, link bool, addrs []netip.AddrPort)
 }
 
 // Receive takes a heartbeat that came from an address. It reports whether it counted.
-func (w *Watch) Receive(now time.Time, from netip.AddrPort, b *Beat) bool {
+func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) bool {
 	ours := b.Echo >= w.clock.at(w.clock.start) && b.Echo <= w.clock.at(now)
 	answers := ours && b.Echo > w.lastEcho
 	if b.Sent <= w.lastSent && !answers {
@@ -144,8 +144,8 @@ func (w *Watch) Receive(now time.Time, from netip.AddrPort, b *Beat) bool {
 		w.hearing = true
 		w.gap = gap{}
 	}
-	w.peerHears = b.Flags&Hears != 0 && ours
-	w.Heard(now)
+	w.peerHears = b.Flags&Receiving != 0 && ours
+	w.OnMedia(now)
 	if answers {
 		w.lastEcho = b.Echo
 		w.round.add(now, time.Duration(w.clock.at(now)-b.Echo)*time.Microsecond-time.Duration(b.Hold)*time.Microsecond)
@@ -161,7 +161,7 @@ func (w *Watch) Receive(now time.Time, from netip.AddrPort, b *Beat) bool {
 const slowest = 250 * time.Millisecond
 
 // move follows the peer to another address when the one that is known is silent.
-func (w *Watch) move(now time.Time, from netip.AddrPort) {
+func (w *Detector) move(now time.Time, from netip.AddrPort) {
 	if from != w.path {
 		if w.hearing && w.path.IsValid() && now.Sub(w.pathHeard) <= w.limit()/2 {
 			return
@@ -171,15 +171,15 @@ func (w *Watch) move(now time.Time, from netip.AddrPort) {
 	w.pathHeard = now
 }
 
-// Heard says that media came from the peer.
-func (w *Watch) Heard(at time.Time) {
+// OnMedia says that media came from the peer.
+func (w *Detector) OnMedia(at time.Time) {
 	if at.After(w.heard) {
 		w.heard = at
 	}
 }
 
 // Tick concludes what follows from silence. late is how much later than at Next it is called.
-func (w *Watch) Tick(now time.Time, late time.Duration) {
+func (w *Detector) Tick(now time.Time, late time.Duration) {
 	if late > fast {
 		w.lenient = now.Add(grace)
 	}
@@ -190,7 +190,7 @@ func (w *Watch) Tick(now time.Time, late time.Duration) {
 }
 
 // State returns whether the peer is alive, and whether that is different from what it was at the last call.
-func (w *Watch) State() (s State, changed bool) {
+func (w *Detector) State() (s State, changed bool) {
 	before := w.state
 	w.state = Dead
 	if w.hearing && w.peerHears {
@@ -200,13 +200,13 @@ func (w *Watch) State() (s State, changed bool) {
 }
 
 // Changed reports whether State would tell something new.
-func (w *Watch) Changed() bool { return (w.hearing && w.peerHears) != (w.state == Alive) }
+func (w *Detector) Changed() bool { return (w.hearing && w.peerHears) != (w.state == Alive) }
 
-// Last returns what State returned last.
-func (w *Watch) Last() State { return w.state }
+// LastState returns what State returned last.
+func (w *Detector) LastState() State { return w.state }
 
 // limit is how long silence may last.
-func (w *Watch) limit() time.Duration {
+func (w *Detector) limit() time.Duration {
 	if w.quick() {
 		return w.gap.limit()
 	}
@@ -214,9 +214,9 @@ func (w *Watch) limit() time.Duration {
 }
 
 // quick reports whether the peer's silence is to be noticed quickly, and can be.
-func (w *Watch) quick() bool { return w.wantFast && w.peerFlags&SendsFast != 0 }
+func (w *Detector) quick() bool { return w.wantFast && w.peerFlags&SendsFast != 0 }
 
-func (w *Watch) ends() time.Time {
+func (w *Detector) ends() time.Time {
 	end := w.heard.Add(w.limit())
 	if due, ok := w.answerDue(); ok && due.Before(end) {
 		end = due
@@ -228,7 +228,7 @@ func (w *Watch) ends() time.Time {
 }
 
 // answerDue returns when a peer has to have answered that was asked to send fast, and has been silent since.
-func (w *Watch) answerDue() (due time.Time, asked bool) {
+func (w *Detector) answerDue() (due time.Time, asked bool) {
 	if !w.wantFast || w.heard.After(w.asked) || w.round.smoothed == 0 {
 		return time.Time{}, false
 	}
@@ -236,7 +236,7 @@ func (w *Watch) answerDue() (due time.Time, asked bool) {
 }
 
 // Next returns when Tick, and Send if it is due, are to be called.
-func (w *Watch) Next() time.Time {
+func (w *Detector) Next() time.Time {
 	if w.hearing && w.ends().Before(w.next) {
 		return w.ends()
 	}
@@ -244,10 +244,10 @@ func (w *Watch) Next() time.Time {
 }
 
 // Due reports whether a heartbeat is to be sent.
-func (w *Watch) Due(now time.Time) bool { return !now.Before(w.next) }
+func (w *Detector) Due(now time.Time) bool { return !now.Before(w.next) }
 
 // Send returns the heartbeat to be sent now.
-func (w *Watch) Send(now time.Time) Beat {
+func (w *Detector) Send(now time.Time) Heartbeat {
 	pace := w.paceNow(now)
 	switch {
 	case pace == slow && w.pace == fast:
@@ -265,7 +265,7 @@ func (w *Watch) Send(now time.Time) Beat {
 	w.sequence++
 	w.sentAt = now
 	w.next = w.after(now, pace)
-	b := Beat{
+	b := Heartbeat{
 		Flags: w.said, From: w.from, To: w.to, Started: w.started, Sequence: w.sequence,
 		Sent: w.clock.at(now), Received: w.received, Highest: w.highest,
 	}
@@ -277,11 +277,11 @@ func (w *Watch) Send(now time.Time) Beat {
 }
 
 // after returns the next of the times at which all heartbeats of a node go: it wakes for them once.
-func (w *Watch) after(now time.Time, pace time.Duration) time.Time {
+func (w *Detector) after(now time.Time, pace time.Duration) time.Time {
 	return now.Add(pace - now.Sub(w.clock.start)%pace)
 }
 
-func (w *Watch) paceNow(now time.Time) time.Duration {
+func (w *Detector) paceNow(now time.Time) time.Duration {
 	if !w.wantFast && (!w.hearing || w.peerFlags&WantsFast == 0) {
 		return slow
 	}
@@ -295,10 +295,10 @@ func (w *Watch) paceNow(now time.Time) time.Duration {
 	return fast
 }
 
-func (w *Watch) flags(now time.Time) Flags {
+func (w *Detector) flags(now time.Time) Flags {
 	var f Flags
 	if w.hearing {
-		f |= Hears
+		f |= Receiving
 	}
 	if w.wantFast {
 		f |= WantsFast
@@ -313,7 +313,7 @@ func (w *Watch) flags(now time.Time) Flags {
 }
 
 // hurry brings the next heartbeat forward when it says something new.
-func (w *Watch) hurry(now time.Time) {
+func (w *Detector) hurry(now time.Time) {
 	if w.flags(now) == w.said {
 		return
 	}
@@ -327,7 +327,7 @@ func (w *Watch) hurry(now time.Time) {
 }
 
 // Targets appends the addresses that a heartbeat is to be sent to.
-func (w *Watch) Targets(dst []netip.AddrPort) []netip.AddrPort {
+func (w *Detector) Targets(dst []netip.AddrPort) []netip.AddrPort {
 	if w.hearing && w.path.IsValid() {
 		return append(dst, w.path)
 	}
@@ -340,21 +340,21 @@ func (w *Watch) Targets(dst []netip.AddrPort) []netip.AddrPort {
 }
 
 // Path returns the address that the peer was last heard from.
-func (w *Watch) Path() netip.AddrPort { return w.path }
+func (w *Detector) Path() netip.AddrPort { return w.path }
 
-// Hearing reports whether heartbeats of the peer arrive.
-func (w *Watch) Hearing() bool { return w.hearing }
+// Receiving reports whether heartbeats of the peer arrive.
+func (w *Detector) Receiving() bool { return w.hearing }
 
 // LinkWanted reports whether the peer says that it wants a link.
-func (w *Watch) LinkWanted() bool { return w.hearing && w.peerFlags&WantsLink != 0 }
+func (w *Detector) LinkWanted() bool { return w.hearing && w.peerFlags&WantsLink != 0 }
 
 // Started returns when the peer started, by its heartbeats; 0 when none counted.
-func (w *Watch) Started() uint64 { return w.peerStart }
+func (w *Detector) Started() uint64 { return w.peerStart }
 
 // RTT returns the smoothed round trip and the least one of the last 10 s, 0 when unknown.
-func (w *Watch) RTT(now time.Time) (smoothed, least time.Duration) {
+func (w *Detector) RTT(now time.Time) (smoothed, least time.Duration) {
 	return w.round.smoothed, w.round.least(now)
 }
 
 // Loss returns the share of heartbeats to the peer that are lost, 0 to 1.
-func (w *Watch) Loss() float64 { return w.loss.share }
+func (w *Detector) Loss() float64 { return w.loss.share }

@@ -32,7 +32,7 @@ func TestFastWhenOneWantsIt(t *testing.T) {
 	if p.a.sent < 495 || p.a.sent > 505 || p.b.sent < 490 || p.b.sent > 505 {
 		t.Errorf("%d and %d heartbeats", p.a.sent, p.b.sent)
 	}
-	p.a.w.Want(p.now, false, false, nil)
+	p.a.w.Configure(p.now, false, false, nil)
 	a, b := p.a.sent, p.b.sent
 	p.run(10 * time.Second)
 	if a, b = p.a.sent-a, p.b.sent-b; a < 18 || a > 22 || b < 18 || b > 24 {
@@ -56,7 +56,7 @@ func TestSilence(t *testing.T) {
 			p := newPair(t, c.fast, c.fast)
 			p.run(20*time.Second + ms) // the last heartbeats were sent at 20 s and arrive 40 ms later
 			p.a.events, p.b.events = nil, nil
-			p.a.lose = func(Beat) bool { return true }
+			p.a.lose = func(Heartbeat) bool { return true }
 			p.b.lose = p.a.lose
 			p.run(10 * time.Second)
 			want := []event{{20*time.Second + 40*ms + c.want, Dead}}
@@ -95,9 +95,9 @@ func TestDoubt(t *testing.T) {
 			p := newPair(t, false, false)
 			p.run(20*time.Second + 100*ms) // the last heartbeats have arrived
 			p.a.events = nil
-			p.b.lose = func(Beat) bool { return c.cut }
+			p.b.lose = func(Heartbeat) bool { return c.cut }
 			p.run(400 * ms)
-			p.a.w.Want(p.now, true, false, []netip.AddrPort{addrB})
+			p.a.w.Configure(p.now, true, false, []netip.AddrPort{addrB})
 			p.run(time.Second)
 			if diff := cmp.Diff(c.want, p.a.events); diff != "" {
 				t.Error(diff)
@@ -113,7 +113,7 @@ func TestThreeHeartbeatsReviveAtTheFastPace(t *testing.T) {
 	p.run(5 * time.Second)
 	p.a.deaf = false
 	heard := 0
-	for !p.a.w.Hearing() && heard < 10 {
+	for !p.a.w.Receiving() && heard < 10 {
 		before := p.a.w.received
 		p.run(ms)
 		heard += int(p.a.w.received - before)
@@ -152,10 +152,10 @@ func TestMediaCounts(t *testing.T) {
 	p := newPair(t, true, true)
 	p.run(5 * time.Second)
 	p.a.events = nil
-	p.b.lose = func(Beat) bool { return true }
+	p.b.lose = func(Heartbeat) bool { return true }
 	p.b.deaf = true
 	for range 100 {
-		p.a.w.Heard(p.now)
+		p.a.w.OnMedia(p.now)
 		p.run(50 * ms)
 	}
 	if len(p.a.events) != 0 {
@@ -173,13 +173,13 @@ func TestOneDirectionCut(t *testing.T) {
 	p := newPair(t, true, true)
 	p.run(5*time.Second + ms)
 	p.a.events, p.b.events = nil, nil
-	p.a.lose = func(Beat) bool { return true } // b hears nothing
+	p.a.lose = func(Heartbeat) bool { return true } // b hears nothing
 	p.run(time.Second)
 	at := 5*time.Second + 40*ms + 80*ms
 	if diff := cmp.Diff([][]event{{{at + 40*ms, Dead}}, {{at, Dead}}}, [][]event{p.a.events, p.b.events}); diff != "" {
 		t.Error(diff)
 	}
-	if !p.a.w.Hearing() || p.b.w.Hearing() {
+	if !p.a.w.Receiving() || p.b.w.Receiving() {
 		t.Error("who hears whom is wrong")
 	}
 }
@@ -204,12 +204,12 @@ func TestLateCallerIsGivenTime(t *testing.T) {
 
 func TestPlayedBack(t *testing.T) {
 	p := newPair(t, false, false)
-	var kept []Beat
-	p.b.lose = func(b Beat) bool { kept = append(kept, b); return false }
+	var kept []Heartbeat
+	p.b.lose = func(b Heartbeat) bool { kept = append(kept, b); return false }
 	p.run(20 * time.Second)
-	p.b.lose = func(Beat) bool { return true }
+	p.b.lose = func(Heartbeat) bool { return true }
 	p.run(10 * time.Second)
-	if p.a.w.Hearing() {
+	if p.a.w.Receiving() {
 		t.Fatal("still hears")
 	}
 	for _, b := range kept {
@@ -217,13 +217,13 @@ func TestPlayedBack(t *testing.T) {
 			t.Errorf("heartbeat %d counts again", b.Sequence)
 		}
 	}
-	if p.a.w.Hearing() {
+	if p.a.w.Receiving() {
 		t.Error("the dead were raised")
 	}
 
 	// A node that started since hears them, but nobody answers it.
 	later := p.now.Add(time.Hour)
-	fresh := NewWatch(later, NewClock(later), nameA, nameB, 3)
+	fresh := NewDetector(later, NewClock(later), nameA, nameB, 3)
 	for _, b := range kept {
 		fresh.Receive(later, addrB, &b)
 		fresh.Tick(later, 0)
@@ -237,10 +237,10 @@ func TestPeerStartsAgainWithItsClockSetBack(t *testing.T) {
 	p := newPair(t, false, false)
 	p.run(20 * time.Second)
 	p.a.w.lastSent += uint64(time.Hour.Microseconds()) // the clock before was an hour ahead of the one now
-	p.b.w = NewWatch(p.now, NewClock(p.now), nameB, nameA, 77)
-	p.b.w.Want(p.now, false, false, []netip.AddrPort{addrA})
+	p.b.w = NewDetector(p.now, NewClock(p.now), nameB, nameA, 77)
+	p.b.w.Configure(p.now, false, false, []netip.AddrPort{addrA})
 	p.run(5 * time.Second)
-	if s := p.a.w.Last(); s != Alive || p.a.w.Started() != 77 {
+	if s := p.a.w.LastState(); s != Alive || p.a.w.Started() != 77 {
 		t.Errorf("%v, started %d", s, p.a.w.Started())
 	}
 }
@@ -270,7 +270,7 @@ func TestPathFollowsThePeer(t *testing.T) {
 	if p.a.w.Path() != other {
 		t.Error("the path stays where nothing comes from")
 	}
-	p.b.lose = func(Beat) bool { return true }
+	p.b.lose = func(Heartbeat) bool { return true }
 	p.run(5 * time.Second)
 	if got := len(p.a.w.Targets(nil)); got != 2 {
 		t.Errorf("%d targets for one that is not heard, want both addresses", got)
@@ -280,7 +280,7 @@ func TestPathFollowsThePeer(t *testing.T) {
 func TestLoss(t *testing.T) {
 	p := newPair(t, true, true)
 	n := 0
-	p.a.lose = func(Beat) bool { n++; return n%10 == 0 }
+	p.a.lose = func(Heartbeat) bool { n++; return n%10 == 0 }
 	p.run(60 * time.Second)
 	if l := p.a.w.Loss(); l < 0.08 || l > 0.12 {
 		t.Errorf("loss %.3f, want 0.1", l)
@@ -289,7 +289,7 @@ func TestLoss(t *testing.T) {
 		t.Errorf("loss %.3f in the other direction", l)
 	}
 	before := p.a.w.Loss()
-	p.a.lose = func(Beat) bool { return true }
+	p.a.lose = func(Heartbeat) bool { return true }
 	p.run(5 * time.Second)
 	p.a.lose = nil
 	p.run(200 * ms)
@@ -315,12 +315,12 @@ func TestLeastRoundTripIsOfTheLastSeconds(t *testing.T) {
 func TestLinkWish(t *testing.T) {
 	p := newPair(t, false, false)
 	p.run(5 * time.Second)
-	p.a.w.Want(p.now, false, true, []netip.AddrPort{addrB})
+	p.a.w.Configure(p.now, false, true, []netip.AddrPort{addrB})
 	p.run(41 * ms)
 	if !p.b.w.LinkWanted() || p.a.w.LinkWanted() {
 		t.Error("the wish did not go at once")
 	}
-	p.a.w.Want(p.now, false, false, []netip.AddrPort{addrB})
+	p.a.w.Configure(p.now, false, false, []netip.AddrPort{addrB})
 	p.run(65 * ms)
 	if p.b.w.LinkWanted() {
 		t.Error("the wish stays")
@@ -329,7 +329,7 @@ func TestLinkWish(t *testing.T) {
 
 func TestDeadAreLeftInPeace(t *testing.T) {
 	p := newPair(t, true, true)
-	p.b.lose = func(Beat) bool { return true }
+	p.b.lose = func(Heartbeat) bool { return true }
 	p.run(31 * time.Second)
 	sent := p.a.sent
 	p.run(10 * time.Second)

@@ -23,7 +23,7 @@ const (
 // BootstrapConfig names the sources that a starting node can consult.
 type BootstrapConfig struct {
 	// QueryCluster queries the seed nodes and the members that the node remembers. It is nil when the mesh is off.
-	QueryCluster func(context.Context) (member.Answer, error)
+	QueryCluster func(context.Context) (member.Response, error)
 	Domain       string
 	// PublicDomain is true if the operator gave a domain that others can resolve.
 	PublicDomain bool
@@ -32,8 +32,8 @@ type BootstrapConfig struct {
 
 // BootstrapResult is what a starting node learned about its cluster.
 type BootstrapResult struct {
-	Answer   member.Answer // zero if no peer answered
-	HasPeers bool          // the node knows of a peer, even if none answered
+	Answer   member.Response // zero if no peer answered
+	HasPeers bool            // the node knows of a peer, even if none answered
 }
 
 // Bootstrap asks the cluster for what a node cannot know by itself: the domain, and the address at which peers see it. The node starts even if no
@@ -47,18 +47,18 @@ func (a *Addresses) Bootstrap(ctx context.Context, cfg BootstrapConfig) Bootstra
 	defer cancel()
 	answer, err := cfg.QueryCluster(ctx)
 	switch {
-	case errors.Is(err, member.ErrNobody):
+	case errors.Is(err, member.ErrNoSeeds):
 		a.adoptDomainAddress(ctx, cfg)
 		return BootstrapResult{}
 	case err != nil:
 		cfg.Log.Warn("no peer answers yet; the node starts without them", "domain", cfg.Domain, "error", err)
 		return BootstrapResult{HasPeers: true}
 	}
-	if found := address.Translated(a.Machine().Usable(), []netip.Addr{answer.You}); a.needsPublic() && len(found) > 0 {
+	if found := address.Translated(a.Machine().Usable(), []netip.Addr{answer.ClientAddr}); a.needsPublic() && len(found) > 0 {
 		a.setPublic(found)
-		cfg.Log.Info("the public address is the one that other nodes see", "address", answer.You.String())
+		cfg.Log.Info("the public address is the one that other nodes see", "address", answer.ClientAddr.String())
 	}
-	a.preferSeenGossip(answer.You)
+	a.preferSeenGossip(answer.ClientAddr)
 	return BootstrapResult{Answer: answer, HasPeers: true}
 }
 

@@ -67,7 +67,7 @@ func (w *Watcher) survey(ctx context.Context, peers []member.Member) {
 	inParallel(len(peers), func(i int) { peers[i].Addr, witnesses[i].Sees = w.contact(ctx, peers[i]) })
 	if !slices.ContainsFunc(witnesses, func(w address.Witness) bool { return w.Sees.IsValid() }) {
 		if answer, err := w.cfg.Cluster.QuerySeeds(ctx); err == nil && answer.From != w.cfg.Name {
-			w.cfg.Addresses.preferSeenGossip(answer.You)
+			w.cfg.Addresses.preferSeenGossip(answer.ClientAddr)
 		}
 		return
 	}
@@ -104,7 +104,7 @@ func (w *Watcher) contact(ctx context.Context, peer member.Member) (netip.AddrPo
 		if err != nil || answer.From != peer.Name {
 			return netip.Addr{}
 		}
-		return answer.You.Unmap()
+		return answer.ClientAddr.Unmap()
 	}
 	if seen := seenAt(peer.Addr); seen.IsValid() {
 		return peer.Addr, seen

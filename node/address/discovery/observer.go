@@ -34,7 +34,7 @@ func (w *Watcher) seenBy(ctx context.Context, peer member.Member) netip.Addr {
 	if err != nil {
 		w.cfg.Log.Debug("cannot ask a peer at which address it sees this node", "error", err)
 	}
-	return answer.You
+	return answer.ClientAddr
 }
 
 // ReachedBy reports whether a peer reaches this node at an address. The peer probes an ICE session that only this node has, and the gossip port, because gossip will move to that address.

@@ -27,8 +27,8 @@ type Cluster interface {
 	Alive() []member.Member
 	Peers() []member.Member
 	GossipAddr() netip.AddrPort
-	Query(ctx context.Context, at netip.AddrPort) (member.Answer, error)
-	QuerySeeds(ctx context.Context) (member.Answer, error)
+	Query(ctx context.Context, at netip.AddrPort) (member.Response, error)
+	QuerySeeds(ctx context.Context) (member.Response, error)
 }
 
 // Edge is the media port.

@@ -14,7 +14,7 @@ type Mesh interface {
 	Members() []member.Member
 	Links() []link.Report
 	Shed(peer identity.Name) shed.Report
-	Strangers() link.Strangers
+	PortStats() link.PortStats
 	Subscriptions() (subscribed, served int)
 }
 
@@ -94,12 +94,12 @@ func collectCluster(out sink, mesh Mesh) {
 			draining++
 		}
 	}
-	for _, state := range []member.State{member.Alive, member.Left, member.Dead, member.Apart} {
+	for _, state := range []member.State{member.Alive, member.Left, member.Dead, member.LoginMismatch} {
 		out.gauge(membersDesc, float64(states[state]), state.String())
 	}
 	out.gauge(drainingDesc, float64(draining))
 
-	unknown := mesh.Strangers()
+	unknown := mesh.PortStats()
 	out.counter(unknownSenderDesc, unknown.Datagrams, "foreign")
 	out.counter(unknownSenderDesc, unknown.Heartbeats, "unknown")
 	out.counter(handshakesDesc, unknown.Handshakes)

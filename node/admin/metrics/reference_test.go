@@ -68,7 +68,7 @@ func (idleNode) Stats() (s turn.Stats)                     { return s }
 func (idleNode) FailedHandshakes() uint64                  { return 0 }
 func (idleNode) Links() []link.Report                      { return []link.Report{{Name: anyValue}} }
 func (idleNode) Shed(identity.Name) (r shed.Report)        { return r }
-func (idleNode) Strangers() (s link.Strangers)             { return s }
+func (idleNode) PortStats() (s link.PortStats)             { return s }
 func (idleNode) Subscriptions() (subscribed, served int)   { return 0, 0 }
 
 func (idleNode) Names() []listeners.Name {

@@ -112,7 +112,7 @@ func (k Key) Seal(roomJID string, t Ticket) string {
 	plain := binary.BigEndian.AppendUint64(nil, uint64(t.Issued.UnixMilli()))
 	plain = binary.BigEndian.AppendUint64(plain, uint64(t.Joined))
 	plain = binary.BigEndian.AppendUint64(plain, uint64(t.Seniority))
-	header := wire.AppendHeader(nil, []room.State{t.Header})
+	header := wire.AppendRoomState(nil, []room.State{t.Header})
 	for _, field := range []string{string(t.Issuer), t.Seat, t.Nick, string(header)} {
 		plain = append(binary.BigEndian.AppendUint32(plain, uint32(len(field))), field...)
 	}
@@ -161,7 +161,7 @@ func (k Key) Open(now time.Time, roomJID, text string) (Ticket, error) {
 	if len(plain) > 0 {
 		t.Final, t.Provisional = plain[0]&flagFinal != 0, plain[0]&flagProvisional != 0
 	}
-	states, err := wire.ParseHeader([]byte(header))
+	states, err := wire.ParseRoomState([]byte(header))
 	if err != nil {
 		return Ticket{}, fmt.Errorf("verify ticket: %w", err)
 	}

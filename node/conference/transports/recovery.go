@@ -23,7 +23,7 @@ const (
 // Rooms are the conferences of this node.
 type Rooms interface {
 	Participants(ctx context.Context) []conference.ParticipantStatus
-	Media(ctx context.Context, jid string, endpoint room.EndpointID) (conference.Transport, []wire.Want, error)
+	Media(ctx context.Context, jid string, endpoint room.EndpointID) (conference.Transport, []wire.SourceDemand, error)
 	RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, old conference.Transport) error
 }
 

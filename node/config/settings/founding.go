@@ -50,11 +50,11 @@ func (s *Service) await(ctx context.Context) bool {
 
 // takeCensus also fetches what the peers store, and returns their domain.
 func (s *Service) takeCensus(ctx context.Context) (c census.Census, domain string) {
-	var answers []member.Answer
+	var answers []member.Response
 	if c.SeedErr = errors.New("no peer has sent its settings whole"); len(s.cfg.Edits.Keys()) == 0 || len(s.livePeers()) == 0 {
 		limited, cancel := context.WithTimeout(ctx, censusTimeout)
 		defer cancel()
-		answers, c.SeedErr = s.cfg.Cluster.Census(limited)
+		answers, c.SeedErr = s.cfg.Cluster.QueryAll(limited)
 	}
 	peers := s.livePeers()
 	members := len(peers)
@@ -88,7 +88,7 @@ func (s *Service) livePeers() []member.Member {
 	return slices.DeleteFunc(s.cfg.Cluster.Gossiped(), func(m member.Member) bool { return m.Self || !isLive(m) })
 }
 
-func isLive(m member.Member) bool { return m.State == member.Alive || m.State == member.Apart }
+func isLive(m member.Member) bool { return m.State == member.Alive || m.State == member.LoginMismatch }
 
 // decide takes or founds a version if the census allows it. It returns false if the node needs a restart for that.
 func (s *Service) decide(c census.Census, peerDomain string) bool {

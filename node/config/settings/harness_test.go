@@ -57,9 +57,9 @@ type machine struct {
 	logged  strings.Builder
 }
 
-func (m *machine) Path() string                                  { return m.dir }
-func (*machine) Gossiped() []member.Member                       { return nil }
-func (*machine) Census(context.Context) ([]member.Answer, error) { return nil, nil }
+func (m *machine) Path() string                                      { return m.dir }
+func (*machine) Gossiped() []member.Member                           { return nil }
+func (*machine) QueryAll(context.Context) ([]member.Response, error) { return nil, nil }
 
 func (m *machine) SyncWith(context.Context, member.Member) error {
 	maps.Copy(m.joins, m.edits)

@@ -59,8 +59,8 @@ type Folder interface {
 type Cluster interface {
 	// Gossiped returns all members.
 	Gossiped() []member.Member
-	// Census asks all addresses of --join.
-	Census(ctx context.Context) ([]member.Answer, error)
+	// QueryAll asks all addresses of --join.
+	QueryAll(ctx context.Context) ([]member.Response, error)
 	// SyncWith exchanges all that the cluster stores with one peer.
 	SyncWith(ctx context.Context, peer member.Member) error
 }

@@ -16,8 +16,8 @@ const syncTimeout = 30 * time.Second
 
 // Bootstrap is what a starting node has learned of its cluster.
 type Bootstrap struct {
-	Answer       member.Answer // of a peer; zero if none has answered
-	KnowsMembers bool          // from an earlier run
+	Answer       member.Response // of a peer; zero if none has answered
+	KnowsMembers bool            // from an earlier run
 }
 
 // Start fetches the cluster's settings from the peer that has answered, publishes what was edited while the node was down,
@@ -51,7 +51,7 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 			return cfg, err
 		}
 	}
-	s.domain = domainOf(member.Answer{Domain: cfg.Domain})
+	s.domain = domainOf(member.Response{Domain: cfg.Domain})
 	if renames {
 		_, _ = s.publish(s.log.Edit(s.state.Version, s.author("start"), portable.Values{portable.Domain: ownDomain})) // it logs a failure
 	}
@@ -113,7 +113,7 @@ func (s *Service) syncWith(ctx context.Context, peer member.Member) error {
 }
 
 // domainOf returns the domain of a node, or "" if it has only the default.
-func domainOf(a member.Answer) string {
+func domainOf(a member.Response) string {
 	if a.Domain == "localhost" {
 		return ""
 	}

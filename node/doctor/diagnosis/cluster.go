@@ -28,14 +28,14 @@ func (c *Collector) ports(ctx context.Context) (f doctor.Ports) {
 	}
 	reports, err := c.CheckPorts(ctx)
 	switch {
-	case errors.Is(err, member.ErrNobody) && len(c.Join) == 0:
+	case errors.Is(err, member.ErrNoSeeds) && len(c.Join) == 0:
 		f.Alone = true
-	case errors.Is(err, member.ErrNobody):
+	case errors.Is(err, member.ErrNoSeeds):
 		f.Seeds = strings.Join(c.Join, ", ")
 		if answer, err := c.Cluster.QuerySeeds(ctx); err != nil {
 			f.ProbeErr = err.Error()
 		} else {
-			f.Alone, f.Observer, f.ObservedAddr = true, string(answer.From), answer.You
+			f.Alone, f.Observer, f.ObservedAddr = true, string(answer.From), answer.ClientAddr
 		}
 	case err != nil:
 		f.ProbeErr = err.Error()
@@ -70,7 +70,7 @@ func (c *Collector) links() (links []doctor.Link) {
 	for _, l := range c.Mesh.Links() {
 		if l.Alive && l.Wanted {
 			links = append(links, doctor.Link{
-				Node: string(l.Name), Up: l.Control && l.Media, DownReason: l.Lacks, Loss: l.Loss,
+				Node: string(l.Name), Up: l.Control && l.Media, DownReason: l.DownReason, Loss: l.Loss,
 				Carrier: (*doctor.Carrier)(status.Carrier(l.Carrier, c.Mesh.Shed(l.Name))),
 			})
 		}
@@ -112,7 +112,7 @@ func (c *Collector) seedClock(ctx context.Context) doctor.Clock {
 }
 
 // compareClock estimates a peer's clock offset. The peer read its clock at some point of the round trip, so the tolerance is half the RTT.
-func compareClock(node string, sentAt time.Time, answer member.Answer) doctor.Clock {
+func compareClock(node string, sentAt time.Time, answer member.Response) doctor.Clock {
 	tolerance := answer.Received.Sub(sentAt) / 2
 	return doctor.Clock{Node: node, Tolerance: tolerance, Offset: time.UnixMilli(answer.Clock).Sub(sentAt.Add(tolerance))}
 }

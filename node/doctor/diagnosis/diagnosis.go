@@ -38,8 +38,8 @@ type Cluster interface {
 	Alive() []member.Member
 	Peers() []member.Member
 	Policy() *binding.Policy
-	Query(ctx context.Context, at netip.AddrPort) (member.Answer, error)
-	QuerySeeds(ctx context.Context) (member.Answer, error)
+	Query(ctx context.Context, at netip.AddrPort) (member.Response, error)
+	QuerySeeds(ctx context.Context) (member.Response, error)
 }
 
 // Mesh is the node's gossip and links.
@@ -47,7 +47,7 @@ type Mesh interface {
 	Members() []member.Member
 	Links() []link.Report
 	Shed(peer identity.Name) shed.Report
-	Copy() netip.AddrPort
+	DuplicateAddr() netip.AddrPort
 }
 
 // Addresses are the node's own addresses.
@@ -159,7 +159,7 @@ func (c *Collector) machine() doctor.Machine {
 		f.DiskErr = state.DiskErr.Error()
 	}
 	if c.Mesh != nil {
-		f.Clone = c.Mesh.Copy()
+		f.Clone = c.Mesh.DuplicateAddr()
 	}
 	return f
 }

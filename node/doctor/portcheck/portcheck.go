@@ -33,7 +33,7 @@ const (
 type Cluster interface {
 	Peers() []member.Member
 	GossipAddr() netip.AddrPort
-	Query(ctx context.Context, at netip.AddrPort) (member.Answer, error)
+	Query(ctx context.Context, at netip.AddrPort) (member.Response, error)
 	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
@@ -73,11 +73,11 @@ type Result struct {
 	Err string // empty if the port was reached
 }
 
-// Check asks a few peers to probe all ports, and returns the reports of those that answer. Without peers the error is [member.ErrNobody].
+// Check asks a few peers to probe all ports, and returns the reports of those that answer. Without peers the error is [member.ErrNoSeeds].
 func (c *Checker) Check(ctx context.Context) ([]Report, error) {
 	peers := c.choosePeers()
 	if len(peers) == 0 {
-		return nil, member.ErrNobody
+		return nil, member.ErrNoSeeds
 	}
 	reports, errs := make([]Report, len(peers)), make([]error, len(peers))
 	var requests sync.WaitGroup
@@ -159,7 +159,7 @@ func (c *Checker) request(ctx context.Context, peer member.Member, ports []Port)
 	if err := json.Unmarshal(results, &response); err != nil || len(response.Results) != len(ports) {
 		return Report{}, fmt.Errorf("ask %s: the answer has no probe results", peer.Name)
 	}
-	report := Report{Peer: answer.From, Seen: answer.You}
+	report := Report{Peer: answer.From, Seen: answer.ClientAddr}
 	for i, port := range ports {
 		report.Results = append(report.Results, Result{Port: port, Err: response.Results[i].Error})
 	}
@@ -179,7 +179,7 @@ func (c *Checker) LogOnce(ctx context.Context) {
 			c.logReport(reports[0])
 			return
 		}
-		if !errors.Is(err, member.ErrNobody) {
+		if !errors.Is(err, member.ErrNoSeeds) {
 			c.Log.Debug("no peer reports which ports are reachable", "error", err)
 		}
 	}

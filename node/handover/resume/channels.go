@@ -123,7 +123,7 @@ func (s *Service) Open(ctx context.Context, a bridge.Address, client bridge.End)
 	for range maxOpenAttempts {
 		if at == s.cfg.Self {
 			s.mu.Lock()
-			at = s.moved.Where(a.Endpoint)
+			at = s.moved.Lookup(a.Endpoint)
 			s.mu.Unlock()
 		}
 		if at == "" || asked[at] {
@@ -151,7 +151,7 @@ func (s *Service) openAt(ctx context.Context, at identity.Name, f wire.ChannelOp
 	o := &outboundChannel{&pipe{s: s, peer: at, id: f.ID, opener: true, end: client}, make(chan wire.ChannelOpened, 1)}
 	s.outbound[f.ID] = o
 	s.mu.Unlock()
-	s.cfg.Mesh.Want(at)
+	s.cfg.Mesh.RequestLink(at)
 	if !s.cfg.Mesh.Send(at, f) {
 		o.finish()
 		return nil, ""
@@ -216,7 +216,7 @@ func (s *Service) handleChannelOpen(from identity.Name, f wire.ChannelOpen) {
 	at, known := s.cfg.Rooms.Serving(f.Conference, string(f.Endpoint))
 	if !known {
 		s.mu.Lock()
-		at = s.moved.Where(string(f.Endpoint))
+		at = s.moved.Lookup(string(f.Endpoint))
 		s.mu.Unlock()
 	}
 	if at == s.cfg.Self || at == from {

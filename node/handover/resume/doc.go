@@ -26,7 +26,7 @@
 // # Standby records
 //
 // With standby enabled, the rooms are asked once a second for the records that are outdated, and they push records
-// themselves when somebody joins ([Service.Pusher]). Changes are pushed to the participant's standby ([standby.Copy]),
+// themselves when somebody joins ([Service.Pusher]). Changes are pushed to the participant's standby ([standby.Replicator]),
 // usually a few hundred bytes; unchanged records are refreshed every 10 s. The client's stanzas are acknowledged only
 // as far as the record that the standby has confirmed ([stream.Session.Guard]). The standby is told when the session
 // ends or gets another standby; if it misses that, the record expires there.

@@ -22,17 +22,17 @@ func (s *Service) Reachable(node identity.Name) bool {
 
 // claim answers a node that locates a session of this one, and reports whether it did. A session that is being
 // transferred is still claimed; the request that follows finds it gone, and its sender asks again.
-func (s *Service) claim(from identity.Name, f wire.Seek) bool {
+func (s *Service) claim(from identity.Name, f wire.SessionQuery) bool {
 	jid, here := s.cfg.Streams.HoldsBOSH(f.Token)
-	answer := wire.Sought{ID: f.ID, Code: wire.SoughtAt, At: s.cfg.Self, Parts: 1}
+	answer := wire.SessionReply{ID: f.ID, Code: wire.SessionRedirect, At: s.cfg.Self, Parts: 1}
 	if !here {
 		if other, _ := s.cfg.Streams.Prove(f.Token); other == nil {
 			return false
 		}
 	}
 	if !here || len(s.allowedNodes(jid, from)) == 0 {
-		answer.Code, answer.At = wire.SoughtFailed, ""
+		answer.Code, answer.At = wire.SessionFailed, ""
 	}
-	s.cfg.Mesh.Tell(from, answer)
+	s.cfg.Mesh.SendDirect(from, answer)
 	return true
 }

@@ -24,7 +24,7 @@ type standbyRecord struct {
 	jid, token string
 	session    *stream.Session
 	standby    identity.Name // empty if no node has the record
-	copy       *standby.Copy
+	copy       *standby.Replicator
 	received   uint32 // stanzas received, according to the copy
 }
 
@@ -150,8 +150,8 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	if likely := standby.Choose(t.Address, s.allowedNodes(value.Stream.JID, round.open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
 		to = likely[0]
 	}
-	linked := to != "" && s.cfg.Mesh.Want(to)
-	value.Thin()
+	linked := to != "" && s.cfg.Mesh.RequestLink(to)
+	value.Minimize()
 	s.mu.Lock()
 	p := s.records[value.Stream.JID]
 	if p != nil && p.token != token {
@@ -160,7 +160,7 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		p = nil
 	}
 	if p == nil {
-		p = &standbyRecord{jid: value.Stream.JID, token: token, session: sess, copy: standby.NewCopy(token)}
+		p = &standbyRecord{jid: value.Stream.JID, token: token, session: sess, copy: standby.NewReplicator(token)}
 		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
 	before := p.standby
@@ -178,10 +178,10 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		clear(round.buffer)
 		if len(frames) > 0 {
 			p.received = value.Stream.Received
-			_, full = frames[0].(wire.Keep)
+			_, full = frames[0].(wire.StandbyRecord)
 		}
 		for _, f := range frames {
-			if keep, ok := f.(wire.Keep); ok {
+			if keep, ok := f.(wire.StandbyRecord); ok {
 				s.bytesThisRound += len(keep.Value)
 			}
 		}
@@ -191,7 +191,7 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		sess.Guard(value.Stream.Received)
 	}
 	if before != "" && before != to {
-		s.cfg.Mesh.Tell(before, wire.Wipe{Token: token})
+		s.cfg.Mesh.SendDirect(before, wire.StandbyDelete{Token: token})
 	}
 	s.deliver(now, p, to, linked, frames)
 }
@@ -203,7 +203,7 @@ func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Na
 	s.mu.Unlock()
 	linked, asked := known[to]
 	if !asked {
-		linked = s.cfg.Mesh.Want(to)
+		linked = s.cfg.Mesh.RequestLink(to)
 		known[to] = linked
 	}
 	s.mu.Lock()
@@ -213,7 +213,7 @@ func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Na
 	}
 	var frames []wire.Frame
 	if linked {
-		frames = p.copy.Again(now)
+		frames = p.copy.Refresh(now)
 	} else {
 		p.copy.Wipe()
 		p.standby = ""
@@ -227,11 +227,11 @@ func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Na
 func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, linked bool, frames []wire.Frame) {
 	sent := linked
 	for _, f := range frames {
-		sent = sent && s.cfg.Mesh.Tell(to, f)
+		sent = sent && s.cfg.Mesh.SendDirect(to, f)
 		switch f := f.(type) {
-		case wire.Keep:
+		case wire.StandbyRecord:
 			clear(f.Value)
-		case wire.Amend:
+		case wire.StandbyDelta:
 			clear(f.Delta)
 		}
 	}
@@ -245,17 +245,17 @@ func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, lin
 	s.mu.Unlock()
 	switch sess := s.cfg.Streams.Session(p.jid); {
 	case sent && (gone || sess == nil): // the session ended meanwhile
-		s.cfg.Mesh.Tell(to, wire.Wipe{Token: p.token})
+		s.cfg.Mesh.SendDirect(to, wire.StandbyDelete{Token: p.token})
 	case sess != nil && (!sent || overdue):
 		sess.Unguard()
 	}
 }
 
 // handleKept handles a standby's confirmation.
-func (s *Service) handleKept(from identity.Name, f wire.Kept) {
+func (s *Service) handleKept(from identity.Name, f wire.StandbyAck) {
 	s.mu.Lock()
 	p := s.recordsByToken[f.Token]
-	if p == nil || p.standby != from || !p.copy.Kept(f.Sum) {
+	if p == nil || p.standby != from || !p.copy.HandleAck(f.Sum) {
 		s.mu.Unlock()
 		return
 	}
@@ -279,6 +279,6 @@ func (s *Service) SessionEnded(jid string) {
 	}
 	s.mu.Unlock()
 	if at != "" {
-		s.cfg.Mesh.Tell(at, wire.Wipe{Token: p.token})
+		s.cfg.Mesh.SendDirect(at, wire.StandbyDelete{Token: p.token})
 	}
 }

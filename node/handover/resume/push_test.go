@@ -40,10 +40,10 @@ func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		jid, token := holder.session(1, meeting)
-		answer := make(chan wire.Kept, 10)
+		answer := make(chan wire.StandbyAck, 10)
 		c.mu.Lock()
 		c.lose = func(f wire.Frame) bool {
-			k, ok := f.(wire.Kept)
+			k, ok := f.(wire.StandbyAck)
 			if ok {
 				answer <- k
 			}
@@ -56,14 +56,14 @@ func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 		holder.service.Session(standbys[1], <-answer)
 		holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 		wait(time.Second)
-		if c.sent["Keep"] != 2 || c.sent["Amend"] != 0 {
-			t.Errorf("%d records and %d changes, want the record twice", c.sent["Keep"], c.sent["Amend"])
+		if c.sent["StandbyRecord"] != 2 || c.sent["StandbyDelta"] != 0 {
+			t.Errorf("%d records and %d changes, want the record twice", c.sent["StandbyRecord"], c.sent["StandbyDelta"])
 		}
 		holder.service.Session(standbys[0], <-answer)
 		holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 		wait(time.Second)
-		if c.sent["Keep"] != 2 || c.sent["Amend"] != 1 {
-			t.Errorf("%d records and %d changes after its answer, want one change", c.sent["Keep"], c.sent["Amend"])
+		if c.sent["StandbyRecord"] != 2 || c.sent["StandbyDelta"] != 1 {
+			t.Errorf("%d records and %d changes after its answer, want one change", c.sent["StandbyRecord"], c.sent["StandbyDelta"])
 		}
 	})
 }
@@ -75,7 +75,7 @@ func TestRecordOmitsUnusedState(t *testing.T) {
 		var kept *session.Participant
 		c.mu.Lock()
 		c.lose = func(f wire.Frame) bool {
-			if k, ok := f.(wire.Keep); ok {
+			if k, ok := f.(wire.StandbyRecord); ok {
 				var err error
 				if kept, err = session.Decode(slices.Clone(k.Value)); err != nil {
 					t.Error(err)
@@ -103,7 +103,7 @@ func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 		standbys := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
 		wait(45 * time.Second) // its client has a minute to reconnect
 		c.mu.Lock()
-		snapshots, refreshes := holder.snapshots, c.sent["Amend"]
+		snapshots, refreshes := holder.snapshots, c.sent["StandbyDelta"]
 		c.mu.Unlock()
 		if snapshots > 1 || refreshes != 4 {
 			t.Errorf("%d snapshots and %d refreshes in 45 s, want one snapshot and a refresh every 10 s", snapshots, refreshes)
@@ -179,7 +179,7 @@ func TestEndedSessionIsWiped(t *testing.T) {
 		holder := c.nodes[0]
 		jid, _ := holder.session(1, meeting)
 		c.mu.Lock()
-		c.lose = func(f wire.Frame) bool { _, ok := f.(wire.Kept); return ok }
+		c.lose = func(f wire.Frame) bool { _, ok := f.(wire.StandbyAck); return ok }
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
 		holder.service.mu.Lock()
@@ -223,7 +223,7 @@ func TestFirstRecordLimitsAcksAtOnce(t *testing.T) {
 		client := holder.client()
 		c.mu.Lock()
 		holder.rooms[client.jid] = meeting
-		c.lose = func(f wire.Frame) bool { _, answer := f.(wire.Kept); return answer }
+		c.lose = func(f wire.Frame) bool { _, answer := f.(wire.StandbyAck); return answer }
 		c.mu.Unlock()
 		wait(1100 * time.Millisecond)
 		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)

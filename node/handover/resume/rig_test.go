@@ -134,8 +134,8 @@ func (n *node) Policy() *binding.Policy { return n.c.policy.Load() }
 // RoomOf implements Rooms: a conference has the name of its room.
 func (*node) RoomOf(conference, _, _ string) string { return conference }
 
-// Tell implements Mesh.
-func (n *node) Tell(to identity.Name, f wire.Frame) bool {
+// SendDirect implements Mesh.
+func (n *node) SendDirect(to identity.Name, f wire.Frame) bool {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.c.sent[strings.TrimPrefix(fmt.Sprintf("%T", f), "wire.")]++
@@ -167,9 +167,9 @@ func (n *node) Tell(to identity.Name, f wire.Frame) bool {
 	return true
 }
 
-func (n *node) Send(to identity.Name, f wire.Frame) bool { return n.Tell(to, f) }
+func (n *node) Send(to identity.Name, f wire.Frame) bool { return n.SendDirect(to, f) }
 
-func (n *node) Want(peer identity.Name) bool {
+func (n *node) RequestLink(peer identity.Name) bool {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	p := n.c.node(peer)
@@ -179,7 +179,7 @@ func (n *node) Want(peer identity.Name) bool {
 // detectionDelay is how long it takes to detect that a vanished node is dead, once it is probed.
 const detectionDelay = 200 * time.Millisecond
 
-func (n *node) Doubt(peer identity.Name) {
+func (n *node) Suspect(peer identity.Name) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	if p := n.c.node(peer); p != nil && p.vanished {

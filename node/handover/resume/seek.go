@@ -32,7 +32,7 @@ type flight struct {
 	// The service's lock guards these fields and search.
 	parts map[uint64][][]byte // of multi-part answers, by request ID
 	value [][]byte            // of the answer that ended the search
-	code  wire.SoughtCode
+	code  wire.SessionCode
 }
 
 var (
@@ -110,7 +110,7 @@ func (s *Service) runSearch(f *flight) {
 		s.stats.Found++
 	}
 	if f.err == nil && f.holder == s.cfg.Self {
-		s.trail.Back(f.token.Address)
+		s.trail.Clear(f.token.Address)
 	}
 	for _, parts := range f.parts {
 		for _, part := range parts {
@@ -153,7 +153,7 @@ func (s *Service) cancelIfDead(ctx context.Context, cancel context.CancelFunc, t
 
 // find queries nodes until the session is here.
 func (s *Service) find(ctx context.Context, f *flight) error {
-	var ask wire.Seek
+	var ask wire.SessionQuery
 	var to identity.Name // the node that has not been reached yet
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -167,21 +167,21 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		view.Regions = s.cfg.Mesh.Policy().Groups(s.cfg.Self, view.Standbys)
 		s.mu.Lock()
 		next, until := f.search.Next(now, view)
-		state, without := f.search.State(), f.search.Without()
+		state, without := f.search.State(), f.search.Excluded()
 		if state == standby.Located {
 			f.holder = f.search.Holder()
 		}
 		if next != "" {
 			s.lastID++
-			ask, to = wire.Seek{ID: s.lastID, Token: f.token.String(), Without: without, Locate: f.key.locates}, next
+			ask, to = wire.SessionQuery{ID: s.lastID, Token: f.token.String(), Exclude: without, Locate: f.key.locates}, next
 			s.requests[ask.ID] = f
 		}
 		s.mu.Unlock()
 		if next != "" && next != s.cfg.Self {
-			s.cfg.Mesh.Doubt(next)
+			s.cfg.Mesh.Suspect(next)
 		}
 		switch state {
-		case standby.Here:
+		case standby.Local:
 			until = now.Add(retryInterval) // the session is in transit
 		case standby.Found:
 			return s.importSession(ctx, f)
@@ -199,7 +199,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			s.answerSelf(f, ask)
 			continue
 		case next != "" || to != "":
-			if s.cfg.Mesh.Want(to) && s.cfg.Mesh.Tell(to, ask) {
+			if s.cfg.Mesh.RequestLink(to) && s.cfg.Mesh.SendDirect(to, ask) {
 				to = ""
 			} else if next == "" || until.After(now.Add(retryInterval)) {
 				until = now.Add(retryInterval)
@@ -223,7 +223,7 @@ func (s *Service) isLocal(t session.Token) bool {
 	return found != nil
 }
 
-func (s *Service) answerSelf(f *flight, ask wire.Seek) {
+func (s *Service) answerSelf(f *flight, ask wire.SessionQuery) {
 	code, at, value := s.lookup(s.cfg.Self, f.token, ask)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -231,40 +231,40 @@ func (s *Service) answerSelf(f *flight, ask wire.Seek) {
 		f.parts[ask.ID] = [][]byte{value}
 		f.value, f.code = f.parts[ask.ID], code
 	}
-	f.search.Answer(s.cfg.Self, code, at)
+	f.search.HandleReply(s.cfg.Self, code, at)
 }
 
 // lookup returns what this node knows of a session that it does not hold.
-func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.Seek) (wire.SoughtCode, identity.Name, []byte) {
+func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQuery) (wire.SessionCode, identity.Name, []byte) {
 	alive, _ := s.cfg.Mesh.Alive()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if to := s.trail.Where(t.Address); to != "" && !slices.Contains(ask.Without, to) {
-		return wire.SoughtAt, to, nil
+	if to := s.trail.Lookup(t.Address); to != "" && !slices.Contains(ask.Exclude, to) {
+		return wire.SessionRedirect, to, nil
 	}
 	holder, known, proven := s.keeper.Find(t)
 	switch {
 	case !known:
-		return wire.SoughtUnknown, "", nil
+		return wire.SessionUnknown, "", nil
 	case !proven:
 		s.stats.Refused++
-		return wire.SoughtRefused, "", nil
+		return wire.SessionRefused, "", nil
 	case holder == asker && ask.Locate: // it has just handed the session over
-		return wire.SoughtUnknown, "", nil
-	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(ask.Without, holder):
-		return wire.SoughtAt, holder, nil
+		return wire.SessionUnknown, "", nil
+	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(ask.Exclude, holder):
+		return wire.SessionRedirect, holder, nil
 	case !s.mayRestore(asker, s.keeper.Peek(t)):
-		return wire.SoughtFailed, "", nil
+		return wire.SessionFailed, "", nil
 	}
 	value := s.keeper.Take(t)
 	if asker != s.cfg.Self {
-		s.trail.Left(t.Address, asker)
+		s.trail.Set(t.Address, asker)
 	}
-	return wire.SoughtRecord, "", value
+	return wire.SessionRecord, "", value
 }
 
 // handleSought handles the answer to a Seek.
-func (s *Service) handleSought(from identity.Name, f wire.Sought) {
+func (s *Service) handleSought(from identity.Name, f wire.SessionReply) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	flight := s.requests[f.ID]
@@ -272,7 +272,7 @@ func (s *Service) handleSought(from identity.Name, f wire.Sought) {
 		clear(f.Value)
 		return // too late
 	}
-	if f.Code == wire.SoughtRecord || f.Code == wire.SoughtWhole {
+	if f.Code == wire.SessionRecord || f.Code == wire.SessionReleased {
 		if int(f.Part) != len(flight.parts[f.ID]) {
 			clear(f.Value)
 			return
@@ -285,7 +285,7 @@ func (s *Service) handleSought(from identity.Name, f wire.Sought) {
 			flight.value, flight.code = flight.parts[f.ID], f.Code
 		}
 	}
-	flight.search.Answer(from, f.Code, f.At)
+	flight.search.HandleReply(from, f.Code, f.At)
 	delete(s.requests, f.ID)
 	select {
 	case flight.answer <- struct{}{}:
@@ -319,7 +319,7 @@ func (s *Service) importSession(ctx context.Context, f *flight) error {
 		_, err := s.cfg.Streams.Import(p.Stream)
 		return err
 	}
-	dead := code == wire.SoughtRecord
+	dead := code == wire.SessionRecord
 	if dead {
 		p.Jump()
 		s.mu.Lock()
@@ -333,7 +333,7 @@ func (s *Service) importSession(ctx context.Context, f *flight) error {
 }
 
 // handleSeek answers a node that a client has reconnected to.
-func (s *Service) handleSeek(from identity.Name, f wire.Seek) {
+func (s *Service) handleSeek(from identity.Name, f wire.SessionQuery) {
 	if f.Locate && s.claim(from, f) {
 		return
 	}
@@ -346,28 +346,28 @@ func (s *Service) handleSeek(from identity.Name, f wire.Seek) {
 		s.handleSeek(from, f)
 		return
 	case proven != nil && (s.cfg.PinSessions || len(s.allowedNodes(proven.JID(), from)) == 0):
-		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
+		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionFailed, Parts: 1})
 		return
 	case proven != nil || inProgress != nil:
 		if !s.queueTransfer(from, f, proven) {
-			s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
+			s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionFailed, Parts: 1})
 		}
 		return
 	case known:
 		s.mu.Lock()
 		s.stats.Refused++
 		s.mu.Unlock()
-		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtRefused, Parts: 1})
+		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionRefused, Parts: 1})
 		return
 	}
 	t, ok := session.ParseToken(f.Token)
 	if !ok {
-		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtUnknown, Parts: 1})
+		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, Parts: 1})
 		return
 	}
 	code, at, value := s.lookup(from, t, f)
 	if value == nil {
-		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: code, At: at, Parts: 1})
+		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: code, At: at, Parts: 1})
 		return
 	}
 	s.sendParts(from, f.ID, code, value)
@@ -376,7 +376,7 @@ func (s *Service) handleSeek(from identity.Name, f wire.Seek) {
 
 // queueTransfer transfers a session to a node or, if a transfer is already in progress, answers the node after it. It
 // reports false if it can do neither.
-func (s *Service) queueTransfer(to identity.Name, f wire.Seek, sess *stream.Session) bool {
+func (s *Service) queueTransfer(to identity.Name, f wire.SessionQuery, sess *stream.Session) bool {
 	s.mu.Lock()
 	inProgress, busy := s.transferring[f.Token], s.transfers >= maxTransfers
 	done := make(chan struct{})
@@ -411,10 +411,10 @@ func (s *Service) queueTransfer(to identity.Name, f wire.Seek, sess *stream.Sess
 }
 
 // sendParts sends serialized state in parts.
-func (s *Service) sendParts(to identity.Name, id uint64, code wire.SoughtCode, value []byte) bool {
-	parts := slices.Collect(slices.Chunk(value, wire.MaxPiece))
+func (s *Service) sendParts(to identity.Name, id uint64, code wire.SessionCode, value []byte) bool {
+	parts := slices.Collect(slices.Chunk(value, wire.MaxPartSize))
 	for i, part := range parts {
-		if !s.cfg.Mesh.Tell(to, wire.Sought{ID: id, Code: code, Part: uint16(i), Parts: uint16(len(parts)), Value: part}) {
+		if !s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: id, Code: code, Part: uint16(i), Parts: uint16(len(parts)), Value: part}) {
 			return false
 		}
 	}
@@ -428,7 +428,7 @@ func (s *Service) transferDone() {
 }
 
 // transfer hands a local session to the node that its client has reconnected to.
-func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) {
+func (s *Service) transfer(to identity.Name, f wire.SessionQuery, sess *stream.Session) {
 	ctx, cancel := context.WithTimeout(s.ctx, transferTimeout)
 	defer cancel()
 	t, _ := session.ParseToken(f.Token)
@@ -442,7 +442,7 @@ func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) 
 			break
 		}
 		b := session.Encode(value)
-		if !s.sendParts(to, f.ID, wire.SoughtWhole, b) {
+		if !s.sendParts(to, f.ID, wire.SessionReleased, b) {
 			_, err = s.cfg.Streams.Import(value.Stream)
 			s.cfg.Log.Info("cannot transfer a session", "peer", string(to), "error", err)
 			return
@@ -465,14 +465,14 @@ func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) 
 			}
 		}
 		if at := s.movedTo(t); at != "" {
-			s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtAt, At: at, Parts: 1})
+			s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: f.ID, Code: wire.SessionRedirect, At: at, Parts: 1})
 			return
 		}
-		s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
+		s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: f.ID, Code: wire.SessionFailed, Parts: 1})
 		return
 	}
 	s.noteTransfer(t.Address, sess, to)
-	s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtSent, Parts: 1})
+	s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: f.ID, Code: wire.SessionSent, Parts: 1})
 }
 
 // movedTo returns the node that a formerly local session has moved to.
@@ -482,15 +482,15 @@ func (s *Service) movedTo(t session.Token) identity.Name {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.trail.Where(t.Address)
+	return s.trail.Lookup(t.Address)
 }
 
 // noteTransfer records that a session was transferred to a node.
 func (s *Service) noteTransfer(address string, sess *stream.Session, to identity.Name) {
 	s.mu.Lock()
 	s.stats.Given++
-	s.trail.Left(address, to)
-	s.moved.Left(string(sess.Endpoint()), to)
+	s.trail.Set(address, to)
+	s.moved.Set(string(sess.Endpoint()), to)
 	s.mu.Unlock()
 	s.SessionEnded(sess.JID())
 }
@@ -503,8 +503,8 @@ func (s *Service) NoteDeparture(jid string, to identity.Name) {
 		return
 	}
 	s.mu.Lock()
-	s.trail.Left(sess.TokenAddress(), to)
-	s.moved.Left(string(sess.Endpoint()), to)
+	s.trail.Set(sess.TokenAddress(), to)
+	s.moved.Set(string(sess.Endpoint()), to)
 	s.mu.Unlock()
 	s.SessionEnded(jid)
 }

@@ -39,8 +39,8 @@ func TestDeadHolder(t *testing.T) {
 			wait(2500 * time.Millisecond)
 			holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 			wait(1500 * time.Millisecond)
-			if c.sent["Keep"] != 1 || c.sent["Amend"] != 1 {
-				t.Errorf("%d records pushed and %d changes, want one and one", c.sent["Keep"], c.sent["Amend"])
+			if c.sent["StandbyRecord"] != 1 || c.sent["StandbyDelta"] != 1 {
+				t.Errorf("%d records pushed and %d changes, want one and one", c.sent["StandbyRecord"], c.sent["StandbyDelta"])
 			}
 			holder.kill()
 			if err := c.nodes[at].fetch(token); err != nil {
@@ -140,8 +140,8 @@ func TestAnswerIsLost(t *testing.T) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
 		wait(2 * time.Second)
 		c.lose = func(f wire.Frame) bool {
-			s, ok := f.(wire.Sought)
-			return ok && s.Code == wire.SoughtSent
+			s, ok := f.(wire.SessionReply)
+			return ok && s.Code == wire.SessionSent
 		}
 		if err := c.nodes[1].fetch(token); err != nil {
 			t.Fatal(err)
@@ -319,8 +319,8 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 		c.nodes[0].service.cfg.Standby = false
 		c.nodes[0].session(1, "room@conference.meet.test")
 		wait(5 * time.Second)
-		if c.sent["Keep"] != 0 {
-			t.Errorf("%d records pushed", c.sent["Keep"])
+		if c.sent["StandbyRecord"] != 0 {
+			t.Errorf("%d records pushed", c.sent["StandbyRecord"])
 		}
 	})
 }
@@ -332,13 +332,13 @@ func TestRecordIsResentUntilConfirmed(t *testing.T) {
 		silent := true
 		c.mu.Lock()
 		c.lose = func(f wire.Frame) bool {
-			_, kept := f.(wire.Kept)
+			_, kept := f.(wire.StandbyAck)
 			return silent && kept
 		}
 		c.mu.Unlock()
 		wait(8500 * time.Millisecond)
-		if c.sent["Keep"] != 3 || c.sent["Amend"] != 0 {
-			t.Errorf("%d records and %d changes in 8 s without an answer, want one every 3 s", c.sent["Keep"], c.sent["Amend"])
+		if c.sent["StandbyRecord"] != 3 || c.sent["StandbyDelta"] != 0 {
+			t.Errorf("%d records and %d changes in 8 s without an answer, want one every 3 s", c.sent["StandbyRecord"], c.sent["StandbyDelta"])
 		}
 		c.mu.Lock()
 		silent = false
@@ -346,8 +346,8 @@ func TestRecordIsResentUntilConfirmed(t *testing.T) {
 		wait(3 * time.Second)
 		c.nodes[0].streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 		wait(time.Second)
-		if c.sent["Keep"] != 4 || c.sent["Amend"] != 1 {
-			t.Errorf("%d records and %d changes, want one more and one", c.sent["Keep"], c.sent["Amend"])
+		if c.sent["StandbyRecord"] != 4 || c.sent["StandbyDelta"] != 1 {
+			t.Errorf("%d records and %d changes, want one more and one", c.sent["StandbyRecord"], c.sent["StandbyDelta"])
 		}
 	})
 }
@@ -367,7 +367,7 @@ func TestRestartedNodeUsesNewRequestIDs(t *testing.T) {
 		asked := map[uint64]int{}
 		c.mu.Lock()
 		c.lose = func(f wire.Frame) bool {
-			if seek, ok := f.(wire.Seek); ok {
+			if seek, ok := f.(wire.SessionQuery); ok {
 				mu.Lock()
 				defer mu.Unlock()
 				asked[seek.ID]++

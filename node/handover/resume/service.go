@@ -18,13 +18,13 @@ import (
 
 // Mesh carries frames to other nodes.
 type Mesh interface {
-	// Tell sends a frame over the direct link to a node. Send may relay it through another node.
-	Tell(to identity.Name, f wire.Frame) bool
+	// SendDirect sends a frame over the direct link to a node. Send may relay it through another node.
+	SendDirect(to identity.Name, f wire.Frame) bool
 	Send(to identity.Name, f wire.Frame) bool
-	// Want requests a link, and reports whether it is up.
-	Want(peer identity.Name) bool
-	// Doubt probes a node, so that its death is noticed quickly.
-	Doubt(peer identity.Name)
+	// RequestLink requests a link, and reports whether it is up.
+	RequestLink(peer identity.Name) bool
+	// Suspect probes a node, so that its death is noticed quickly.
+	Suspect(peer identity.Name)
 	// Alive returns the reachable nodes, and those of them that accept new participants.
 	Alive() (alive, open []identity.Name)
 	// Policy returns the bindings of rooms to regions.
@@ -96,9 +96,9 @@ type Service struct {
 
 	mu             sync.Mutex
 	closed         bool
-	keeper         *standby.Keeper
-	trail          *standby.Trail // by the address part of the token
-	moved          *standby.Trail // by endpoint
+	keeper         *standby.Store
+	trail          *standby.Redirects // by the address part of the token
+	moved          *standby.Redirects // by endpoint
 	flights        map[flightKey]*flight
 	requests       map[uint64]*flight // by ID of the Seek
 	lastID         uint64
@@ -129,7 +129,7 @@ type Stats struct {
 // New returns a service that runs until Close.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, keeper: standby.NewKeeper(cfg.Limits), trail: standby.NewTrail(), moved: standby.NewTrail(),
+		cfg: cfg, keeper: standby.NewStore(cfg.Limits), trail: standby.NewRedirects(), moved: standby.NewRedirects(),
 		flights: make(map[flightKey]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
 		transferring: make(map[string]chan struct{}),
 		outbound:     make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
@@ -209,30 +209,30 @@ func (s *Service) spawn(f func()) bool {
 // Session implements mesh.Sessions.
 func (s *Service) Session(from identity.Name, f wire.Frame) {
 	switch f := f.(type) {
-	case wire.Seek:
+	case wire.SessionQuery:
 		s.handleSeek(from, f)
-	case wire.Sought:
+	case wire.SessionReply:
 		s.handleSought(from, f)
-	case wire.Keep:
+	case wire.StandbyRecord:
 		s.mu.Lock()
-		answer, due, err := s.keeper.Keep(time.Now(), from, f)
+		answer, due, err := s.keeper.Put(time.Now(), from, f)
 		if t, ok := session.ParseToken(f.Token); ok && err == nil {
-			s.trail.Back(t.Address) // the record's holder takes precedence over a node that fetched the session earlier
+			s.trail.Clear(t.Address) // the record's holder takes precedence over a node that fetched the session earlier
 		}
 		s.mu.Unlock()
 		if due {
 			s.confirmRecord(from, answer, err)
 		}
-	case wire.Amend:
+	case wire.StandbyDelta:
 		s.mu.Lock()
-		answer, err := s.keeper.Amend(time.Now(), from, f)
+		answer, err := s.keeper.ApplyDelta(time.Now(), from, f)
 		s.mu.Unlock()
 		s.confirmRecord(from, answer, err)
-	case wire.Kept:
+	case wire.StandbyAck:
 		s.handleKept(from, f)
-	case wire.Wipe:
+	case wire.StandbyDelete:
 		s.mu.Lock()
-		s.keeper.Wipe(from, f)
+		s.keeper.Delete(from, f)
 		s.mu.Unlock()
 	case wire.ChannelOpen:
 		s.handleChannelOpen(from, f)
@@ -246,12 +246,12 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 }
 
 // confirmRecord tells a holder what is stored of its session.
-func (s *Service) confirmRecord(to identity.Name, kept wire.Kept, err error) {
+func (s *Service) confirmRecord(to identity.Name, kept wire.StandbyAck, err error) {
 	if err != nil {
 		s.mu.Lock()
 		s.stats.Full++
 		s.mu.Unlock()
 		s.cfg.Log.Debug("record refused", "peer", string(to), "error", err)
 	}
-	s.cfg.Mesh.Tell(to, kept)
+	s.cfg.Mesh.SendDirect(to, kept)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // legacyPaths maps the key that marks a task of a release without RPC to its route. Such a release sends every request as
-// the task of a [member.Question].
+// the task of a [member.Query].
 var legacyPaths = map[string]string{
 	"board": PathNotes, "ledger": PathAccounts, "mirror": PathAccounts, "lifecycle": PathLeases, "recordings": PathRecordings,
 	"list_rooms": PathRooms, "intervene": PathRooms, "sdp_session": PathSessions, "probes": PathProbes,
@@ -32,9 +32,9 @@ func (v *View) HandleTask(ctx context.Context, from netip.Addr, task []byte) []b
 }
 
 func (v *View) askLegacy(ctx context.Context, peer member.Member, task []byte) ([]byte, error) {
-	answer, err := member.Ask(ctx, v.cfg.Network, v.cfg.Keyring.Primary(), peer.Addr, member.Question{From: v.cfg.Name, Task: task})
+	answer, err := member.SendQuery(ctx, v.cfg.Network, v.cfg.Keyring.Primary(), peer.Addr, member.Query{From: v.cfg.Name, Task: task})
 	if err == nil && answer.From != peer.Name { // another node has taken its address
 		return nil, errNotMember
 	}
-	return answer.Done, err
+	return answer.Result, err
 }

@@ -19,20 +19,20 @@ var errNotMember = errors.New("the node is no longer a member")
 
 // Query repeats the bootstrap query at an address, which tells what node is there, its clock, and where it sees this one. It needs neither a name
 // nor a valid certificate, and always uses a new connection from the machine's own sockets.
-func (v *View) Query(ctx context.Context, at netip.AddrPort) (member.Answer, error) {
-	return member.Ask(ctx, member.Sockets{}, v.cfg.Keyring.Primary(), at, member.Question{From: v.cfg.Name})
+func (v *View) Query(ctx context.Context, at netip.AddrPort) (member.Response, error) {
+	return member.SendQuery(ctx, member.Sockets{}, v.cfg.Keyring.Primary(), at, member.Query{From: v.cfg.Name})
 }
 
 // Seeds returns a client for the nodes of --join, which works before this node is a member.
-func (v *View) Seeds() member.Stranger {
-	return member.Stranger{Network: v.cfg.Network, Name: v.cfg.Name, Keyring: v.cfg.Keyring, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
+func (v *View) Seeds() member.SeedClient {
+	return member.SeedClient{Network: v.cfg.Network, Name: v.cfg.Name, Keyring: v.cfg.Keyring, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
 }
 
 // QuerySeeds queries the nodes of --join and returns the first answer.
-func (v *View) QuerySeeds(ctx context.Context) (member.Answer, error) {
+func (v *View) QuerySeeds(ctx context.Context) (member.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, seedTimeout)
 	defer cancel()
-	return v.Seeds().Meet(ctx)
+	return v.Seeds().Query(ctx)
 }
 
 // Certificate returns the certificate by which peers authenticate this node, or nil without a mesh.
@@ -106,13 +106,13 @@ func (c PeerClient) Addresses(name identity.Name) []netip.Addr {
 // PingGossip pings a peer over UDP gossip and reports whether it answered.
 func (c PeerClient) PingGossip(name identity.Name) bool {
 	m, ok := c.find(name)
-	return ok && c.View.Mesh().Reaches(m)
+	return ok && c.View.Mesh().Ping(m)
 }
 
 // LinkUp reports whether heartbeats flow in both directions between this node and a peer.
 func (c PeerClient) LinkUp(name identity.Name) bool {
 	_, ok := c.find(name)
-	return ok && c.View.Mesh().Hears(name)
+	return ok && c.View.Mesh().HasHeartbeats(name)
 }
 
 // Identify returns the name of the node whose gossip port is at an address.

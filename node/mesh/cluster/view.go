@@ -59,7 +59,7 @@ func (v *View) Mesh() *mesh.Mesh { return v.mesh.Load() }
 // Members returns all members, including this node. Their state follows the heartbeats, which detect a failure long before gossip does.
 func (v *View) Members() []member.Member {
 	if m := v.Mesh(); m != nil {
-		return m.Standing()
+		return m.MembersByHeartbeat()
 	}
 	return []member.Member{{Name: v.cfg.Name, Self: true, State: member.Alive, Meta: v.cfg.Standalone()}}
 }
@@ -69,13 +69,13 @@ func (v *View) Alive() []member.Member {
 	return slices.DeleteFunc(v.Members(), func(m member.Member) bool { return m.State != member.Alive })
 }
 
-// Peers returns the other members, including those that died or left, but not those in state [member.Apart].
+// Peers returns the other members, including those that died or left, but not those in state [member.LoginMismatch].
 func (v *View) Peers() []member.Member {
 	m := v.Mesh()
 	if m == nil {
 		return nil
 	}
-	return slices.DeleteFunc(m.Standing(), func(m member.Member) bool { return m.Self || m.State == member.Apart })
+	return slices.DeleteFunc(m.MembersByHeartbeat(), func(m member.Member) bool { return m.Self || m.State == member.LoginMismatch })
 }
 
 // Gossiped returns all members in the state that gossip reports. It is empty without a mesh.

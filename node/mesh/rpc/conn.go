@@ -66,7 +66,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if !c.isTrusted() { // after the read, which may have waited
 		_ = c.Close()
-		return 0, identity.ErrAnotherSecret
+		return 0, identity.ErrSecretMismatch
 	}
 	return n, err
 }
@@ -77,7 +77,7 @@ func (c *conn) Write(p []byte) (sent int, err error) {
 	for sent < len(p) && err == nil {
 		if !c.isTrusted() {
 			_ = c.Close()
-			return sent, identity.ErrAnotherSecret
+			return sent, identity.ErrSecretMismatch
 		}
 		_ = c.SetWriteDeadline(time.Now().Add(writeStall))
 		var n int

@@ -51,7 +51,7 @@ type peer struct {
 	retryAt   time.Time
 }
 
-func (p *peer) alive() bool { return p.State == member.Alive || p.State == member.Apart }
+func (p *peer) alive() bool { return p.State == member.Alive || p.State == member.LoginMismatch }
 
 func (p *peer) syncNow() { p.syncDue, p.retryAt = true, time.Time{} }
 

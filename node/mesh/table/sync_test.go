@@ -30,7 +30,7 @@ func TestChangeReaches24Nodes(t *testing.T) {
 		for range 24 {
 			c.add(nil)
 		}
-		c.nodes[1].setState(member.Apart)
+		c.nodes[1].setState(member.LoginMismatch)
 		writer := c.nodes[0].run()
 		time.Sleep(5 * time.Minute) // most connections have been closed
 		must(t, writer.words.Put("k", "v"))

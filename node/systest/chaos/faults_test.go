@@ -93,7 +93,7 @@ func (w *world) blackout(m *machine, lasts, lag time.Duration) {
 		if c.machine.Load() == m {
 			c.host.Stall()
 			time.AfterFunc(lasts, c.host.Wake)
-			if s := c.current(); s != nil && (lasts > time.Minute-resumeTimeout || lag == 0 && lasts > standby.Repeat-standbyDelay) {
+			if s := c.current(); s != nil && (lasts > time.Minute-resumeTimeout || lag == 0 && lasts > standby.RefreshInterval-standbyDelay) {
 				s.expires.Store(true)
 			}
 		}

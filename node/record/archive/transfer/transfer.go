@@ -185,7 +185,7 @@ func (e Endpoint) open(sealed []byte) ([]byte, error) {
 			return plain, nil
 		}
 	}
-	return nil, identity.ErrAnotherSecret
+	return nil, identity.ErrSecretMismatch
 }
 
 // reader opens the frames of a response.
