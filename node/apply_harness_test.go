@@ -39,7 +39,7 @@ func inLiveCluster(t *testing.T, regions string, test func(*testing.T, *liveClus
 		c := &liveCluster{t: t, secret: identity.NewSecret().Reveal(), outside: network.Host("127.0.2.1")}
 		defer func() {
 			for _, p := range c.clients {
-				p.Vanish()
+				p.Abort()
 			}
 			for _, n := range c.nodes {
 				_ = n.Stop(context.Background())
@@ -130,7 +130,7 @@ func (c *liveCluster) wantTogether(a, b *participant.Participant) {
 	text := time.Now().String()
 	a.Chat(text)
 	time.Sleep(time.Second)
-	if !a.Inside() || !b.Inside() || !hasChat(text)(b.State()) {
+	if !a.InRoom() || !b.InRoom() || !hasChat(text)(b.State()) {
 		c.t.Errorf("the meeting is interrupted: %+v, %+v", a.State(), b.State())
 	}
 }

@@ -202,7 +202,7 @@ func TestApplyOffersRecordingToARunningMeeting(t *testing.T) {
 					permitted.Store(strings.Contains(string(raw), `"recording"`))
 				}
 			}
-		}).Vanish()
+		}).Abort()
 		for _, store := range []string{t.TempDir(), "off"} {
 			if c.set("--recordings " + store); permitted.Load() != (store != "off") {
 				t.Errorf("with the store %s the permission is %v", store, permitted.Load())

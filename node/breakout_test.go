@@ -36,7 +36,7 @@ func attend(ctx context.Context, t *testing.T, url, room string) *attendee {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(a.Vanish)
+	t.Cleanup(a.Abort)
 	return a
 }
 
@@ -96,7 +96,7 @@ func (a *attendee) addBreakoutRoom(ctx context.Context, t *testing.T) (room stri
 func (a *attendee) enter(ctx context.Context, t *testing.T, room string) {
 	t.Helper()
 	a.Switch(room)
-	eventually(ctx, t, "the change to "+room, func() bool { return a.Inside() && a.RoomJID() == room })
+	eventually(ctx, t, "the change to "+room, func() bool { return a.InRoom() && a.RoomJID() == room })
 }
 
 // joinDirectly sends a join on a new stream, without a conference request. It returns the condition and the text of

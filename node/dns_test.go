@@ -49,7 +49,7 @@ func TestDrainingNodeIsRemovedFromDNS(t *testing.T) {
 	answers := func(n *Node, name string) []netip.Addr {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		reply, _ := dns.Ask(ctx, "udp", n.dns.Addrs()[0], name, zone.TypeA)
+		reply, _ := dns.Query(ctx, "udp", n.dns.Addrs()[0], name, zone.TypeA)
 		return reply.Addresses
 	}
 	wait := func(what string, holds func() bool) {

@@ -31,7 +31,7 @@ func TestDrain(t *testing.T) {
 	watch := func(c *participant.Config) { c.OnRaw = reportDepartures(departures) }
 	a := join(ctx, t, first.url(), "a", 1000, watch)
 	b := join(ctx, t, first.url(), "b", 2000, watch)
-	old := join(ctx, t, first.url(), "old", 3000, watch, func(c *participant.Config) { c.Old = true })
+	old := join(ctx, t, first.url(), "old", 3000, watch, func(c *participant.Config) { c.NoICERestart = true })
 	quiet := join(ctx, t, first.url(), "quiet", 4000, watch, func(c *participant.Config) { c.SignallingOnly = true })
 	for _, g := range []*client{a, b, old} {
 		g.publish(ctx, t)
@@ -119,7 +119,7 @@ func TestDrainingNodeForwardsLateClients(t *testing.T) {
 	own := first.url()
 	domain := strings.Replace(own, "127.0.0.1", "localhost", 1)
 	moved := join(ctx, t, own, "moved", 1000, func(c *participant.Config) { c.SignallingOnly = true })
-	defer moved.Vanish()
+	defer moved.Abort()
 	resumed := make(chan error, 1)
 	go func() { resumed <- moved.Follow(ctx, domain) }()
 	first.Drain(ctx)
@@ -133,7 +133,7 @@ func TestDrainingNodeForwardsLateClients(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer late.Vanish()
+	defer late.Abort()
 	if here, there := first.rooms.Counts().Participants, second.rooms.Counts().Participants; here != 0 || there != 2 {
 		t.Errorf("%d at the drained node, %d at the other", here, there)
 	}
@@ -164,7 +164,7 @@ func TestForwardingNeedsNoNodeNames(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer late.Vanish()
+			defer late.Abort()
 			if there := second.rooms.Counts().Participants; there != 1 {
 				t.Errorf("%d at the other node", there)
 			}
@@ -257,7 +257,7 @@ func TestDrainWithoutPeers(t *testing.T) {
 	defer cancel()
 	n, url := startNode(t)
 	a := join(ctx, t, url, "a", 1000)
-	defer a.Vanish()
+	defer a.Abort()
 	if result := n.Drain(ctx); result.Left != 1 || ctx.Err() != nil {
 		t.Errorf("drained %+v, want one left, at once", result)
 	}

@@ -64,7 +64,7 @@ func TestHandover(t *testing.T) {
 				t.Errorf("%s, ssrc %d: %+v; want nothing missing, no duplicates, a wrap", name, ssrc, s)
 			}
 		}
-		if n := g.Transport().Unopened(); n != 0 {
+		if n := g.Transport().DecryptFailures(); n != 0 {
 			t.Errorf("%s could not unprotect %d packets", name, n)
 		}
 		if err := g.Err(); err != nil {

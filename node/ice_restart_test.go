@@ -27,7 +27,7 @@ func TestICERestartInPlace(t *testing.T) {
 		}
 	}
 	a := join(ctx, t, node.url(), "a", 1000, watch)
-	b := join(ctx, t, node.url(), "b", 2000, watch, func(c *participant.Config) { c.Old = true })
+	b := join(ctx, t, node.url(), "b", 2000, watch, func(c *participant.Config) { c.NoICERestart = true })
 	all := []*client{a, b}
 	ufrag := func(g *client) string {
 		transport, _, err := node.rooms.Media(ctx, g.RoomJID(), room.EndpointID(g.Endpoint()))
@@ -44,8 +44,8 @@ func TestICERestartInPlace(t *testing.T) {
 		g.recorder.takeLongestGap()
 	}
 	before := [2]string{ufrag(a), ufrag(b)}
-	a.Renew()
-	b.Renew()
+	a.RequestICERestart()
+	b.RequestICERestart()
 	for range all {
 		select {
 		case <-offered:

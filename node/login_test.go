@@ -38,7 +38,7 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 	}
 	quiet := func(c *participant.Config) { c.SignallingOnly = true }
 	host := join(ctx, t, first.url()+"?token="+sessionToken, "host", 1000, quiet)
-	defer host.Vanish()
+	defer host.Abort()
 	sees := func(name string, node *Node) (*client, func() string) {
 		var seen atomic.Value
 		g := join(ctx, t, node.url(), name, 2000, quiet, func(c *participant.Config) {
@@ -51,7 +51,7 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 		return g, func() string { text, _ := seen.Load().(string); return text }
 	}
 	early, seen := sees("early", second)
-	defer early.Vanish()
+	defer early.Abort()
 	eventually(ctx, t, "the host to be seen", func() bool { return seen() == "owner" })
 	followed := make(chan error, 1)
 	go func() { followed <- host.Follow(ctx, second.url()) }()
@@ -60,7 +60,7 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	late, seenLate := sees("late", second)
-	defer late.Vanish()
+	defer late.Abort()
 	eventually(ctx, t, "a later participant to see the host", func() bool { return seenLate() == "owner" })
 	if seen() != "owner" {
 		t.Errorf("the earlier participant sees %q", seen())

@@ -199,7 +199,7 @@ func (n *Node) openEdge() (err error) {
 
 // openGeoIP opens the GeoIP table, fills in the region and location that the operator has not set, and creates the placement service.
 func (n *Node) openGeoIP() error {
-	var geoIP *country.Book
+	var geoIP *country.Database
 	n.files.Add(func() { geoIP.Reload() }, n.cfg.GeoIP)
 	geoIP, err := country.Open(n.cfg.GeoIP, n.log)
 	if err != nil {
@@ -252,7 +252,7 @@ func (n *Node) openDNS() (err error) {
 		listen = append(listen, a.String())
 	}
 	n.dns, err = dns.Listen(dns.Config{
-		Listen: listen, Packets: socket.ListenPacket, Domain: n.cfg.Domain, Name: string(n.name), Locate: n.placement.Homing().Locate, Log: n.log,
+		Listen: listen, ListenPacket: socket.ListenPacket, Domain: n.cfg.Domain, Name: string(n.name), Locate: n.placement.Homing().Locate, Log: n.log,
 	})
 	return flagError("--dns", err)
 }

@@ -36,7 +36,7 @@ func startRegions(ctx context.Context, t *testing.T, names ...string) (nodes []*
 func joinRoom(ctx context.Context, t *testing.T, url, room string) (*participant.Participant, error) {
 	p, err := participant.Join(ctx, participant.Config{URL: url, Domain: "localhost", Room: room, Name: room, SignallingOnly: true})
 	if err == nil {
-		t.Cleanup(p.Vanish)
+		t.Cleanup(p.Abort)
 	}
 	return p, err
 }

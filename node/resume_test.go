@@ -206,7 +206,7 @@ func TestResumeAfterNodeFailure(t *testing.T) {
 	resumeAt(ctx, t, a, second)
 	resumed := time.Now()
 	t.Logf("resumed %v after the failure", resumed.Sub(began))
-	if err := a.Reopen(ctx, strings.TrimSuffix(second.url(), "/xmpp-websocket")); err != nil {
+	if err := a.ReopenChannel(ctx, strings.TrimSuffix(second.url(), "/xmpp-websocket")); err != nil {
 		t.Error(err)
 	}
 	awaitMedia(ctx, t, "media at the new node", a, b)
@@ -239,7 +239,7 @@ func TestResumeAfterNodeFailure(t *testing.T) {
 	if s := a.State(); s.Ended != "" || a.Transport() != transport {
 		t.Errorf("its media session was not kept: %q", s.Ended)
 	}
-	if n := a.Transport().Unopened(); n != 0 {
+	if n := a.Transport().DecryptFailures(); n != 0 {
 		t.Errorf("%d packets could not be unprotected", n)
 	}
 }

@@ -45,9 +45,9 @@ func TestSCTPChannelAcrossMoves(t *testing.T) {
 	awaitLinked(ctx, t, first, second)
 	var ofA, ofB channelLog
 	a := join(ctx, t, first.url(), "a", 1000, ofA.attach, func(c *participant.Config) { c.NoWebSocket = true })
-	defer a.Vanish()
+	defer a.Abort()
 	b := join(ctx, t, second.url(), "b", 2000, ofB.attach)
-	defer b.Vanish()
+	defer b.Abort()
 	a.publish(ctx, t)
 	b.publish(ctx, t)
 

@@ -52,7 +52,7 @@ func TestCoturnClients(t *testing.T) {
 	running.Wait()
 	s := n.relay.Stats()
 	t.Logf("%+v", s)
-	if s.UpPackets < 2*clients*messages || s.DownPackets < 2*clients*messages || s.OverRate+s.Forbidden+s.Strangers != 0 {
+	if s.UpPackets < 2*clients*messages || s.DownPackets < 2*clients*messages || s.OverRate+s.Forbidden+s.ForbiddenInbound != 0 {
 		t.Errorf("%+v", s)
 	}
 }

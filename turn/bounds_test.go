@@ -87,7 +87,7 @@ func TestBytesAreBounded(t *testing.T) {
 
 // TestHoldingsAreBounded asks for permissions and channels without end.
 func TestHoldingsAreBounded(t *testing.T) {
-	in(t, func(c *Config) { c.Opened = append(c.Opened, openedTest...) }, func(w *world) {
+	in(t, func(c *Config) { c.AllowedRanges = append(c.AllowedRanges, openedTest...) }, func(w *world) {
 		username, password := w.key.Issue(time.Now(), "ann")
 		r := w.raw(w.newHost(), "UDP", username, password)
 		defer r.conn.Close()

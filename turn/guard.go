@@ -81,13 +81,13 @@ func (s *Server) admit(userID, _ string, from net.Addr) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if id, known := frame.Allocation(s.request(from).raw); known {
-		if err := s.book.Request(s.now(), id, at); err != nil {
+	if id, known := frame.AllocateID(s.request(from).raw); known {
+		if err := s.book.CheckReplay(s.now(), id, at); err != nil {
 			s.stats.replayed.Add(1)
 			return false
 		}
 	}
-	if err := s.book.Fits(user, at.Addr()); err != nil {
+	if err := s.book.Check(user, at.Addr()); err != nil {
 		s.refuse(err)
 		return false
 	}
@@ -105,7 +105,7 @@ func (s *Server) refuse(err error) {
 // permit says whether a client may have a permission for an address (RFC 8656 9).
 func (s *Server) permit(from net.Addr, peerIP net.IP) bool {
 	ip, ok := netip.AddrFromSlice(peerIP)
-	if !ok || !s.policy.Load().Permits(ip) {
+	if !ok || !s.policy.Load().AllowsIP(ip) {
 		s.stats.unpermitted.Add(1)
 		return false
 	}

@@ -95,7 +95,7 @@ type relay struct {
 
 	s      *Server
 	places *places // of when it was opened: its client knows no others
-	share  *quota.Share
+	share  *quota.Allocation
 	once   sync.Once
 }
 
@@ -106,7 +106,7 @@ func (s *Server) open(user string, at netip.Addr, from *places) (*relay, error) 
 	if s.closed {
 		return nil, errClosed
 	}
-	share, err := s.book.Open(user, at)
+	share, err := s.book.Acquire(user, at)
 	if err != nil {
 		s.refuse(err)
 		return nil, err
@@ -118,7 +118,7 @@ func (s *Server) open(user string, at netip.Addr, from *places) (*relay, error) 
 func (r *relay) giveBack() {
 	r.once.Do(func() {
 		r.s.mu.Lock()
-		r.s.book.Close(r.share)
+		r.s.book.Release(r.share)
 		r.s.mu.Unlock()
 		r.s.held.Done()
 	})
@@ -145,7 +145,7 @@ func (r *relay) ReadFrom(p []byte) (int, net.Addr, error) {
 			}
 		}
 		switch {
-		case !ok || !r.s.policy.Load().Relays(udp.AddrPort()):
+		case !ok || !r.s.policy.Load().Allows(udp.AddrPort()):
 			r.s.stats.strangers.Add(1)
 		case !r.share.Down(r.s.now(), n):
 			r.s.stats.overRate.Add(1)
@@ -161,7 +161,7 @@ func (r *relay) ReadFrom(p []byte) (int, net.Addr, error) {
 func (r *relay) WriteTo(p []byte, to net.Addr) (int, error) {
 	udp, ok := to.(*net.UDPAddr)
 	switch {
-	case !ok || !r.s.policy.Load().Relays(udp.AddrPort()):
+	case !ok || !r.s.policy.Load().Allows(udp.AddrPort()):
 		r.s.stats.forbidden.Add(1)
 	case !r.share.Up(r.s.now(), len(p)):
 		r.s.stats.overRate.Add(1)

@@ -38,7 +38,7 @@ func TestRelaysToMediaOfMembers(t *testing.T) {
 					t.Error("a relay keeps what was a member")
 				}
 				s := w.server.Stats()
-				if s.Allocations != 1 || s.UpPackets != 1 || s.DownPackets != 1 || s.Forbidden != 2 || s.Strangers != 1 || s.Unpermitted == 0 {
+				if s.Allocations != 1 || s.UpPackets != 1 || s.DownPackets != 1 || s.Forbidden != 2 || s.ForbiddenInbound != 1 || s.Unpermitted == 0 {
 					t.Errorf("%+v", s)
 				}
 				end(c, conn, relay)
@@ -51,7 +51,7 @@ func TestRelaysToMediaOfMembers(t *testing.T) {
 func TestOwnMediaBehindNAT(t *testing.T) {
 	told, local := netip.MustParseAddrPort("198.51.100.200:20000"), netip.MustParseAddrPort(serverAt+":10000")
 	in(t, func(c *Config) {
-		c.Own = map[netip.AddrPort]netip.AddrPort{told: local}
+		c.Hairpin = map[netip.AddrPort]netip.AddrPort{told: local}
 		c.Relays = []netip.Addr{told.Addr()}
 	}, func(w *world) {
 		own := w.packets(w.host, ":10000")
@@ -86,7 +86,7 @@ func TestOldRelaysGoOnAtANewAddress(t *testing.T) {
 	local, before, after := at(serverAt+":10000"), at("198.51.100.200:20000"), at("198.51.100.201:20000")
 	for way := range ways {
 		t.Run(way, func(t *testing.T) {
-			in(t, func(c *Config) { c.Own = map[netip.AddrPort]netip.AddrPort{before: local} }, func(w *world) {
+			in(t, func(c *Config) { c.Hairpin = map[netip.AddrPort]netip.AddrPort{before: local} }, func(w *world) {
 				own := w.packets(w.host, ":10000")
 				defer own.Close()
 				go echo(own)
@@ -130,7 +130,7 @@ func TestOldRelaysGoOnAtANewAddress(t *testing.T) {
 // TestOpenedRanges opens the stranger's range, and reserved ones.
 func TestOpenedRanges(t *testing.T) {
 	in(t, func(c *Config) {
-		c.Opened = []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24"), netip.MustParsePrefix("0.0.0.0/0")}
+		c.AllowedRanges = []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24"), netip.MustParsePrefix("0.0.0.0/0")}
 	}, func(w *world) {
 		conn := w.dial(w.newHost(), "UDP")
 		username, password := w.key.Issue(time.Now(), "ann")

@@ -74,7 +74,7 @@ func (s *Server) welcome(raw net.Conn) *conn {
 	}
 	c := &conn{Conn: raw, s: s, remote: &net.TCPAddr{IP: remote.IP, Port: remote.Port, Zone: remote.Zone}}
 	c.client = clientOf(c.remote)
-	at := quota.Counted(c.client.Addr())
+	at := quota.AddressKey(c.client.Addr())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed || len(s.conns) >= mostStreams || s.strangers[at] >= strangerLimit(len(s.conns)) {
@@ -108,7 +108,7 @@ func (s *Server) prove(from net.Addr, has bool) {
 	if has {
 		s.known(c)
 	} else {
-		s.strangers[quota.Counted(c.client.Addr())]++
+		s.strangers[quota.AddressKey(c.client.Addr())]++
 		until = time.Now().Add(farewellTime)
 	}
 	_ = c.SetReadDeadline(until)
@@ -116,7 +116,7 @@ func (s *Server) prove(from net.Addr, has bool) {
 
 // known takes a stream from the strangers. The caller holds mu.
 func (s *Server) known(c *conn) {
-	at := quota.Counted(c.client.Addr())
+	at := quota.AddressKey(c.client.Addr())
 	if s.strangers[at]--; s.strangers[at] <= 0 {
 		delete(s.strangers, at)
 	}
@@ -150,7 +150,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		n, err := frame.Length(held)
 		if err != nil || n > len(p) {
 			c.s.stats.garbage.Add(1)
-			return 0, errors.Join(frame.ErrGarbage, c.Close())
+			return 0, errors.Join(frame.ErrInvalid, c.Close())
 		}
 		if n == 0 || n > len(held) {
 			if err := c.fill(); err != nil {

@@ -56,7 +56,7 @@ func TestGarbageEndsAStream(t *testing.T) {
 				if took, closed := ends(c, time.Minute); !closed || took > time.Second {
 					t.Errorf("closed: %v, after %v", closed, took)
 				}
-				if s := w.server.Stats(); s.Garbage != 1 || s.Streams != 0 {
+				if s := w.server.Stats(); s.Invalid != 1 || s.Streams != 0 {
 					t.Errorf("%+v", s)
 				}
 			})

@@ -71,12 +71,12 @@ type Config struct {
 	// Relays are the addresses that peers see clients at; of each family the first counts. One that this machine does not have is
 	// a NAT's that keeps ports.
 	Relays []netip.Addr
-	// Opened are the ranges that the operator opened beside the members.
-	Opened []netip.Prefix
-	Limits quota.Limits // the zero value: DefaultLimits
-	// Own are members that are at this machine under another address: a NAT stands in front that may not send back what comes from
+	// AllowedRanges are the ranges that the operator opened beside the members.
+	AllowedRanges []netip.Prefix
+	Limits        quota.Limits // the zero value: DefaultLimits
+	// Hairpin are members that are at this machine under another address: a NAT stands in front that may not send back what comes from
 	// behind it. Packets for the first go to the second.
-	Own map[netip.AddrPort]netip.AddrPort
+	Hairpin map[netip.AddrPort]netip.AddrPort
 	// Listen opens the sockets of relays. Nil: net.ListenPacket.
 	Listen func(network, address string) (net.PacketConn, error)
 }
@@ -115,7 +115,7 @@ type Server struct {
 
 	mu     sync.Mutex
 	closed bool
-	book   *quota.Book
+	book   *quota.Table
 	// conns are by their remote address, which is the same pointer in everything that pion says.
 	conns     map[net.Addr]*conn
 	strangers map[netip.Addr]int // streams without an allocation
@@ -133,11 +133,11 @@ func Start(cfg Config) (*Server, error) {
 		cfg.Listen = net.ListenPacket
 	}
 	s := &Server{
-		cfg: cfg, begun: time.Now(), gate: quota.NewGate(rand.Uint64(), requests, requestBurst), book: quota.NewBook(cfg.Limits),
+		cfg: cfg, begun: time.Now(), gate: quota.NewGate(rand.Uint64(), requests, requestBurst), book: quota.NewTable(cfg.Limits),
 		conns: make(map[net.Addr]*conn), strangers: make(map[netip.Addr]int), holdings: make(map[client]*holdings),
 		streamGate: quota.NewGate(rand.Uint64(), requests, streamBurst), grants: make(map[string]*grant), granted: make(map[allocation]*grant),
 	}
-	s.SetAddresses(cfg.Relays, cfg.Own)
+	s.SetAddresses(cfg.Relays, cfg.Hairpin)
 	s.SetPeers(nil)
 	config := turn.ServerConfig{
 		Realm: cfg.Realm, AuthHandler: s.authenticate, QuotaHandler: s.admit, EventHandler: s.events(), InboundMTU: inbound,
@@ -167,7 +167,9 @@ func Start(cfg Config) (*Server, error) {
 }
 
 // SetPeers says where the media of live members is. It holds for packets from now on, also of relays that are there.
-func (s *Server) SetPeers(members []netip.AddrPort) { s.policy.Store(peer.New(members, s.cfg.Opened)) }
+func (s *Server) SetPeers(members []netip.AddrPort) {
+	s.policy.Store(peer.New(members, s.cfg.AllowedRanges))
+}
 
 // places are where relays are, and Config.Own both ways.
 type places struct {

@@ -68,7 +68,7 @@ func TestJoinByService(t *testing.T) {
 		a.start(func(c *Config) { c.Bind = ":7999" })
 		b.start(func(c *Config) { c.Join, c.Resolver = []string{"meet.example"}, names })
 		w.within(5*time.Second, "one cluster", one(a, b))
-		if got := w.net.Strays(); got > 0 {
+		if got := w.net.Unroutable(); got > 0 {
 			t.Errorf("%d packets to the wrong address", got)
 		}
 	})

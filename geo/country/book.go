@@ -14,16 +14,16 @@ import (
 // largestFile bounds what is read of a file; the largest known, of cities, has 140 MB.
 const largestFile = 512 << 20
 
-// Book answers from the table inside of the program, or from a file that may change.
-type Book struct {
+// Database answers from the table inside of the program, or from a file that may change.
+type Database struct {
 	path  string
 	log   *slog.Logger
 	table atomic.Pointer[Table]
 }
 
 // Open returns the book of an mmdb file, or that of the table inside of the program when path is "".
-func Open(path string, log *slog.Logger) (*Book, error) {
-	b := &Book{path: path, log: log}
+func Open(path string, log *slog.Logger) (*Database, error) {
+	b := &Database{path: path, log: log}
 	if path == "" {
 		b.table.Store(Embedded())
 		return b, nil
@@ -37,13 +37,13 @@ func Open(path string, log *slog.Logger) (*Book, error) {
 }
 
 // Lookup returns the place of an address and the largest network around it that has the same. It allocates nothing.
-func (b *Book) Lookup(addr netip.Addr) (Place, netip.Prefix) { return b.table.Load().Lookup(addr) }
+func (b *Database) Lookup(addr netip.Addr) (Place, netip.Prefix) { return b.table.Load().Lookup(addr) }
 
 // String says which table is used.
-func (b *Book) String() string { return b.table.Load().String() }
+func (b *Database) String() string { return b.table.Load().String() }
 
 // Reload reads the file again. When the file is missing or refused, the previous table stays.
-func (b *Book) Reload() {
+func (b *Database) Reload() {
 	if b.path == "" {
 		return
 	}

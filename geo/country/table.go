@@ -31,7 +31,7 @@
 // countries nor coordinates, is rejected before the first lookup. Coordinates are rounded to whole degrees and IPv6
 // networks to /64, since they only give a first estimate of an RTT that is measured later.
 //
-// The owner of a [Book] watches its file and calls [Book.Reload]. If the new file is rejected, the previous table stays
+// The owner of a [Database] watches its file and calls [Database.Reload]. If the new file is rejected, the previous table stays
 // in use and one line is logged.
 package country
 

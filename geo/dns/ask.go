@@ -23,8 +23,8 @@ type Reply struct {
 // askTries is how often a question is sent by UDP before the time is over.
 const askTries = 3
 
-// Ask asks a server for a name by "udp" or "tcp", within the context. It is for checks: nothing is followed, nothing is kept.
-func Ask(ctx context.Context, network string, server netip.AddrPort, name string, kind uint16) (Reply, error) {
+// Query asks a server for a name by "udp" or "tcp", within the context. It is for checks: nothing is followed, nothing is kept.
+func Query(ctx context.Context, network string, server netip.AddrPort, name string, kind uint16) (Reply, error) {
 	var m dns.Msg
 	m.SetQuestion(dns.Fqdn(name), kind)
 	m.RecursionDesired = false

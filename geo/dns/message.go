@@ -267,7 +267,7 @@ func records(all []zone.Record, asked string) []dns.RR {
 				Refresh: zone.Refresh, Retry: zone.Retry, Expire: zone.Expire, Minttl: zone.Minimum,
 			})
 		case zone.TypeSRV:
-			out = append(out, &dns.SRV{Hdr: h, Priority: r.Order, Port: r.Port, Target: r.Target + "."})
+			out = append(out, &dns.SRV{Hdr: h, Priority: r.Priority, Port: r.Port, Target: r.Target + "."})
 		case zone.TypeTXT:
 			out = append(out, &dns.TXT{Hdr: h, Txt: []string{r.Text}})
 		case zone.TypeHINFO:

@@ -45,7 +45,7 @@ func three() []zone.Node {
 				Name: n.name, Location: place.Location{Lat: n.lat, Lon: n.lon}, Located: true,
 				IPv4: []netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}, IPv6: []netip.Addr{netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(i + 1)})},
 			},
-			Mesh: 7946, Since: uint64(i),
+			Mesh: 7946, Started: uint64(i),
 		})
 		all[i].NameServer = slices.Concat(all[i].IPv4, all[i].IPv6)
 	}

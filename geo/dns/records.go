@@ -11,8 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 )
 
-// MostText is how many bytes of a zone file are read: all nodes keep them.
-const MostText = 10_000
+// MaxZoneFileSize is how many bytes of a zone file are read: all nodes keep them.
+const MaxZoneFileSize = 10_000
 
 // usualTTL is that of records that name none, in seconds.
 const usualTTL = 300

@@ -19,10 +19,10 @@ import (
 // Config says what is served where.
 type Config struct {
 	Listen []string // each host:port, UDP and TCP; with port 0 one that is free for both
-	// Packets opens the UDP sockets. On a machine with several addresses they have to answer from the one that was asked. Nil: net.ListenPacket.
-	Packets func(network, address string) (net.PacketConn, error)
-	Domain  string // lower case, without a dot at the end
-	Name    string // of the node
+	// ListenPacket opens the UDP sockets. On a machine with several addresses they have to answer from the one that was asked. Nil: net.ListenPacket.
+	ListenPacket func(network, address string) (net.PacketConn, error)
+	Domain       string // lower case, without a dot at the end
+	Name         string // of the node
 	// Locate says who the clients of a network are and how many bits of its address that depends on. It is called from several
 	// goroutines, for each answer.
 	Locate func(netip.Prefix) (place.Client, int)
@@ -68,8 +68,8 @@ func (p port) close() error { return errors.Join(p.conn.Close(), p.listener.Clos
 // Listen opens the ports and answers from an empty zone until Set.
 func Listen(cfg Config) (*Server, error) {
 	s := &Server{cfg: cfg, limit: newLimiter(), stop: make(chan struct{})}
-	if s.cfg.Packets == nil {
-		s.cfg.Packets = net.ListenPacket
+	if s.cfg.ListenPacket == nil {
+		s.cfg.ListenPacket = net.ListenPacket
 	}
 	s.Set(nil)
 	for _, at := range cfg.Listen {
@@ -101,7 +101,7 @@ func (s *Server) bind(at string) (p port, err error) {
 			return port{}, fmt.Errorf("listen for DNS (TCP): %w", err)
 		}
 		_, found, _ := net.SplitHostPort(p.listener.Addr().String())
-		if p.conn, err = s.cfg.Packets("udp", net.JoinHostPort(host, found)); err == nil {
+		if p.conn, err = s.cfg.ListenPacket("udp", net.JoinHostPort(host, found)); err == nil {
 			return p, nil
 		}
 		_ = p.listener.Close()
@@ -135,8 +135,8 @@ func (s *Server) Set(nodes []zone.Node, added ...zone.Record) {
 
 func same(a, b zone.Node) bool {
 	return a.Name == b.Name && a.URL == b.URL && slices.Equal(a.IPv4, b.IPv4) && slices.Equal(a.IPv6, b.IPv6) && a.Region == b.Region &&
-		a.Location == b.Location && a.Located == b.Located && a.Load == b.Load && a.Oldest == b.Oldest && a.Newest == b.Newest &&
-		a.Draining == b.Draining && a.Dead == b.Dead && a.Mesh == b.Mesh && slices.Equal(a.NameServer, b.NameServer) && a.Since == b.Since
+		a.Location == b.Location && a.Located == b.Located && a.Load == b.Load && a.MinVersion == b.MinVersion && a.MaxVersion == b.MaxVersion &&
+		a.Draining == b.Draining && a.Dead == b.Dead && a.Mesh == b.Mesh && slices.Equal(a.NameServer, b.NameServer) && a.Started == b.Started
 }
 
 // Close ends everything.

@@ -172,7 +172,7 @@ func TestGarbageHarmsNobody(t *testing.T) {
 	if got := addresses(over(t, "tcp", s, question(domain+".", dns.TypeA))); got == "" {
 		t.Error("no answer after garbage")
 	}
-	if s.Stats().Garbage == 0 {
+	if s.Stats().Malformed == 0 {
 		t.Error("no garbage is counted")
 	}
 }
@@ -185,7 +185,7 @@ func TestServesAtSeveralAddresses(t *testing.T) {
 	defer func() { _ = s.Close() }()
 	for i, at := range s.Addrs() {
 		for _, network := range []string{"udp", "tcp"} {
-			if reply, err := Ask(t.Context(), network, at, domain, dns.TypeSOA); err != nil || !reply.Authoritative || at.Addr().As4()[3] != byte(1+2*i) {
+			if reply, err := Query(t.Context(), network, at, domain, dns.TypeSOA); err != nil || !reply.Authoritative || at.Addr().As4()[3] != byte(1+2*i) {
 				t.Errorf("%v by %s: %+v, %v", at, network, reply, err)
 			}
 		}

@@ -184,11 +184,11 @@ func (f *zoneFile) remark(text string) {
 }
 
 // maxRecords bounds what $GENERATE makes of a few lines.
-const maxRecords = MostText
+const maxRecords = MaxZoneFileSize
 
 func checkSize(text string) error {
-	if len(text) > MostText {
-		return fmt.Errorf("%d bytes, the limit is %d because every node stores the file; remove comments and the records of other domains", len(text), MostText)
+	if len(text) > MaxZoneFileSize {
+		return fmt.Errorf("%d bytes, the limit is %d because every node stores the file; remove comments and the records of other domains", len(text), MaxZoneFileSize)
 	}
 	return nil
 }

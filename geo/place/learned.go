@@ -18,9 +18,9 @@ const (
 	weight = 4
 )
 
-// Learned are round trips between nodes and the neighbourhoods of clients, as pages measured them: networks of 24 bits in IPv4 and of 48 in
+// RTTCache are round trips between nodes and the neighbourhoods of clients, as pages measured them: networks of 24 bits in IPv4 and of 48 in
 // IPv6. It holds a limited number of networks; the one that was measured longest ago makes room.
-type Learned struct {
+type RTTCache struct {
 	limit int
 	order *list.List // of *neighbours, the one measured last in front
 	by    map[netip.Prefix]*list.Element
@@ -38,13 +38,13 @@ type trip struct {
 	at   time.Time
 }
 
-// NewLearned returns an empty memory for at most limit networks, of about half a kilobyte each.
-func NewLearned(limit int) *Learned {
-	return &Learned{limit: limit, order: list.New(), by: make(map[netip.Prefix]*list.Element)}
+// NewRTTCache returns an empty memory for at most limit networks, of about half a kilobyte each.
+func NewRTTCache(limit int) *RTTCache {
+	return &RTTCache{limit: limit, order: list.New(), by: make(map[netip.Prefix]*list.Element)}
 }
 
-// Neighbourhood returns the network around an address whose round trips are taken for alike. It is not valid when the address is not.
-func Neighbourhood(addr netip.Addr) netip.Prefix {
+// ClientNetwork returns the network around an address whose round trips are taken for alike. It is not valid when the address is not.
+func ClientNetwork(addr netip.Addr) netip.Prefix {
 	addr = addr.Unmap().WithZone("")
 	bits := 24
 	if addr.Is6() {
@@ -55,8 +55,8 @@ func Neighbourhood(addr netip.Addr) netip.Prefix {
 }
 
 // Observe takes a round trip between an address and a node. What cannot be is ignored.
-func (l *Learned) Observe(now time.Time, addr netip.Addr, node string, rtt time.Duration) {
-	prefix := Neighbourhood(addr)
+func (l *RTTCache) Observe(now time.Time, addr netip.Addr, node string, rtt time.Duration) {
+	prefix := ClientNetwork(addr)
 	if !prefix.IsValid() || rtt <= 0 || rtt > longestTrip || l.limit < 1 {
 		return
 	}
@@ -87,19 +87,19 @@ func (n *neighbours) observe(now time.Time, node string, rtt time.Duration) {
 	n.trips = append(n.trips, trip{node, rtt, now})
 }
 
-// Trips returns what is known of the neighbourhood of an address, by the names of nodes.
-func (l *Learned) Trips(now time.Time, addr netip.Addr) []Trip {
-	at, known := l.by[Neighbourhood(addr)]
+// Lookup returns what is known of the neighbourhood of an address, by the names of nodes.
+func (l *RTTCache) Lookup(now time.Time, addr netip.Addr) []Measurement {
+	at, known := l.by[ClientNetwork(addr)]
 	if !known {
 		return nil
 	}
-	var all []Trip
+	var all []Measurement
 	for _, t := range at.Value.(*neighbours).trips { //nolint:forcetypeassert // the list holds nothing else
 		if now.Sub(t.at) < remembered {
-			all = append(all, Trip{t.node, t.rtt})
+			all = append(all, Measurement{t.node, t.rtt})
 		}
 	}
-	slices.SortFunc(all, func(a, b Trip) int {
+	slices.SortFunc(all, func(a, b Measurement) int {
 		if a.Node < b.Node {
 			return -1
 		}
@@ -109,4 +109,4 @@ func (l *Learned) Trips(now time.Time, addr netip.Addr) []Trip {
 }
 
 // Len returns how many networks are remembered.
-func (l *Learned) Len() int { return l.order.Len() }
+func (l *RTTCache) Len() int { return l.order.Len() }

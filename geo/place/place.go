@@ -9,7 +9,7 @@
 //
 //	cost = RTT + up to 10 ms for load + up to 3 ms from a hash of the client's prefix and the node's name
 //
-// The RTT is the one measured from the client's prefix (see [Learned]). Without a measurement it is estimated from the
+// The RTT is the one measured from the client's prefix (see [RTTCache]). Without a measurement it is estimated from the
 // great-circle distance as 5 ms plus 16 ms per 1000 km, which is typical of the public Internet. If the location of the
 // node or the client is unknown, the distance is taken as 10000 km.
 //
@@ -51,9 +51,9 @@ type Node struct {
 	Located    bool // Location is known
 	// Load is the share of the node that is used, 255 for all of it.
 	Load uint8
-	// Oldest and Newest are the versions of frames between nodes that it speaks.
-	Oldest, Newest uint16
-	Draining, Dead bool
+	// MinVersion and Newest are the versions of frames between nodes that it speaks.
+	MinVersion, MaxVersion uint16
+	Draining, Dead         bool
 }
 
 // Client is who asks, as far as it is known.
@@ -62,12 +62,12 @@ type Client struct {
 	Prefix   netip.Prefix
 	Location Location
 	Located  bool // Location is known
-	// Trips are round trips between nodes and the neighbourhood of the client.
-	Trips []Trip
+	// RTTs are round trips between nodes and the neighbourhood of the client.
+	RTTs []Measurement
 }
 
-// Trip is a measured round trip between a client and a node.
-type Trip struct {
+// Measurement is a measured round trip between a client and a node.
+type Measurement struct {
 	Node string
 	RTT  time.Duration
 }
@@ -129,7 +129,7 @@ func candidates(nodes []Node, client Client) []candidate {
 
 func (n *Node) fit() bool { return !n.Draining && !n.Dead }
 
-func (n *Node) speaks(version uint16) bool { return n.Oldest <= version && version <= n.Newest }
+func (n *Node) speaks(version uint16) bool { return n.MinVersion <= version && version <= n.MaxVersion }
 
 func (n *Node) tier() int {
 	switch {
@@ -151,11 +151,11 @@ func spoken(nodes []Node) uint16 {
 		}
 		count := 0
 		for j := range nodes { // the newest that a node speaks is the newest of what most speak, for some node
-			if nodes[j].fit() && nodes[j].speaks(nodes[i].Newest) {
+			if nodes[j].fit() && nodes[j].speaks(nodes[i].MaxVersion) {
 				count++
 			}
 		}
-		if version := nodes[i].Newest; count > most || count == most && version > best {
+		if version := nodes[i].MaxVersion; count > most || count == most && version > best {
 			most, best = count, version
 		}
 	}
@@ -165,7 +165,7 @@ func spoken(nodes []Node) uint16 {
 func cost(node *Node, client Client) time.Duration {
 	used := float64(node.Load) / full
 	load := time.Duration(float64(loadCost) * used * used)
-	for _, t := range client.Trips {
+	for _, t := range client.RTTs {
 		if t.Node == node.Name {
 			return t.RTT + load
 		}

@@ -37,9 +37,9 @@ func TestRank(t *testing.T) {
 		change(&nodes[1])
 		return nodes
 	}
-	measured := func(trips ...Trip) Client {
+	measured := func(trips ...Measurement) Client {
 		c := berlin
-		c.Trips = trips
+		c.RTTs = trips
 		return c
 	}
 	for name, c := range map[string]struct {
@@ -56,10 +56,10 @@ func TestRank(t *testing.T) {
 		"draining":                  {with(func(eu *Node) { eu.Draining = true }), berlin, 3, []string{"us", "ap"}},
 		"busy":                      {with(func(eu *Node) { eu.Load = 205 }), berlin, 3, []string{"us", "ap", "eu"}},
 		"half used":                 {with(func(eu *Node) { eu.Load = 127 }), berlin, 3, []string{"eu", "us", "ap"}},
-		"another version":           {with(func(eu *Node) { eu.Oldest, eu.Newest = 3, 4 }), berlin, 3, []string{"us", "ap"}},
-		"a newer one that fits":     {with(func(eu *Node) { eu.Newest = 4 }), berlin, 3, []string{"eu", "us", "ap"}},
-		"measured is believed":      {three(), measured(Trip{"eu", ms(400)}, Trip{"ap", ms(30)}, Trip{"gone", ms(1)}), 3, []string{"ap", "us", "eu"}},
-		"measured by a few ms":      {with(func(eu *Node) { eu.Location = virginia }), measured(Trip{"eu", ms(90)}, Trip{"us", ms(89)}), 2, []string{"us", "eu"}},
+		"another version":           {with(func(eu *Node) { eu.MinVersion, eu.MaxVersion = 3, 4 }), berlin, 3, []string{"us", "ap"}},
+		"a newer one that fits":     {with(func(eu *Node) { eu.MaxVersion = 4 }), berlin, 3, []string{"eu", "us", "ap"}},
+		"measured is believed":      {three(), measured(Measurement{"eu", ms(400)}, Measurement{"ap", ms(30)}, Measurement{"gone", ms(1)}), 3, []string{"ap", "us", "eu"}},
+		"measured by a few ms":      {with(func(eu *Node) { eu.Location = virginia }), measured(Measurement{"eu", ms(90)}, Measurement{"us", ms(89)}), 2, []string{"us", "eu"}},
 		"a node of unknown place":   {with(func(eu *Node) { eu.Located = false }), berlin, 3, []string{"us", "ap", "eu"}},
 		"full ones after busy ones": {[]Node{{Name: "full", Load: 255}, {Name: "busy", Load: 230}}, berlin, 3, []string{"busy", "full"}},
 	} {
@@ -82,7 +82,7 @@ func TestNear(t *testing.T) {
 		"three continents":     {three(), berlin, []string{"eu"}},
 		"two of one":           {append(three(), paris), berlin, []string{"eu", "fr"}},
 		"the near one is full": {append(three(), Node{Name: "fr", Location: paris.Location, Located: true, Load: 250}), berlin, []string{"eu"}},
-		"measured":             {append(three(), paris), Client{Trips: []Trip{{"eu", ms(50)}, {"fr", ms(29)}, {"us", ms(49)}, {"ap", ms(90)}}}, []string{"fr", "us"}},
+		"measured":             {append(three(), paris), Client{RTTs: []Measurement{{"eu", ms(50)}, {"fr", ms(29)}, {"us", ms(49)}, {"ap", ms(90)}}}, []string{"fr", "us"}},
 		"nobody knows where":   {three(), Client{}, []string{"ap", "eu", "us"}},
 		"nobody":               {nil, berlin, nil},
 	} {
@@ -133,7 +133,7 @@ func TestEqualNodesShare(t *testing.T) {
 // TestMeasuredIsExact: what was measured is not shared by chance, however little the difference.
 func TestMeasuredIsExact(t *testing.T) {
 	for i := range 100 {
-		client := Client{Prefix: netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 0}), 24), Trips: []Trip{{"a", ms(21)}, {"b", ms(20)}}}
+		client := Client{Prefix: netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 0}), 24), RTTs: []Measurement{{"a", ms(21)}, {"b", ms(20)}}}
 		if got := Rank([]Node{{Name: "a"}, {Name: "b"}}, client, 1)[0].Name; got != "b" {
 			t.Fatalf("%v goes to %s, 1 ms farther", client.Prefix, got)
 		}
@@ -147,7 +147,7 @@ func drawNodes(t *rapid.T) []Node {
 		nodes = append(nodes, Node{
 			Name: fmt.Sprintf("n%d", i), Load: rapid.Byte().Draw(t, "load"),
 			Location: Location{rapid.Float64Range(-90, 90).Draw(t, "lat"), rapid.Float64Range(-180, 180).Draw(t, "lon")},
-			Located:  rapid.Bool().Draw(t, "located"), Oldest: oldest, Newest: oldest + rapid.Uint16Range(0, 2).Draw(t, "more"),
+			Located:  rapid.Bool().Draw(t, "located"), MinVersion: oldest, MaxVersion: oldest + rapid.Uint16Range(0, 2).Draw(t, "more"),
 			Draining: rapid.IntRange(0, 4).Draw(t, "draining") == 0, Dead: rapid.IntRange(0, 4).Draw(t, "dead") == 0,
 		})
 	}
@@ -156,12 +156,12 @@ func drawNodes(t *rapid.T) []Node {
 
 func drawClient(t *rapid.T) Client {
 	c := Client{
-		Prefix:   Neighbourhood(netip.AddrFrom4([4]byte{rapid.Byte().Draw(t, "net"), 1, 2, 3})),
+		Prefix:   ClientNetwork(netip.AddrFrom4([4]byte{rapid.Byte().Draw(t, "net"), 1, 2, 3})),
 		Location: Location{rapid.Float64Range(-90, 90).Draw(t, "lat"), rapid.Float64Range(-180, 180).Draw(t, "lon")},
 		Located:  rapid.Bool().Draw(t, "located"),
 	}
 	for i := range rapid.IntRange(0, 4).Draw(t, "trips") {
-		c.Trips = append(c.Trips, Trip{fmt.Sprintf("n%d", 2*i), time.Duration(rapid.Int64Range(1, int64(time.Second)).Draw(t, "rtt"))})
+		c.RTTs = append(c.RTTs, Measurement{fmt.Sprintf("n%d", 2*i), time.Duration(rapid.Int64Range(1, int64(time.Second)).Draw(t, "rtt"))})
 	}
 	return c
 }
@@ -207,7 +207,7 @@ func TestRankProperties(t *testing.T) {
 		// A node that comes closer is not put further back, and the others keep their order.
 		i := rapid.IntRange(0, len(order)-1).Draw(t, "closer")
 		near := client
-		near.Trips = append([]Trip{{order[i].Name, 1}}, client.Trips...)
+		near.RTTs = append([]Measurement{{order[i].Name, 1}}, client.RTTs...)
 		after := names(Rank(nodes, near, len(nodes)))
 		if slices.Index(after, got[i]) > i {
 			t.Fatalf("%s is nearer and goes from %v to %v", got[i], got, after)
@@ -218,7 +218,7 @@ func TestRankProperties(t *testing.T) {
 
 		// A node that dies is missed by its own clients alone, unless its version was what held the others together.
 		for k := range nodes {
-			nodes[k].Oldest, nodes[k].Newest = 1, 1
+			nodes[k].MinVersion, nodes[k].MaxVersion = 1, 1
 		}
 		got = names(Rank(nodes, client, len(nodes)))
 		gone := rapid.SampledFrom(got).Draw(t, "gone")
@@ -232,7 +232,7 @@ func TestRankProperties(t *testing.T) {
 }
 
 func spokenByAll(nodes []Node) bool {
-	return !slices.ContainsFunc(nodes, func(n Node) bool { return n.Oldest > 1 })
+	return !slices.ContainsFunc(nodes, func(n Node) bool { return n.MinVersion > 1 })
 }
 
 func without(all []string, one string) string {

@@ -42,7 +42,7 @@ func (r *Rooms) refuseJoin(s Session, st *stanza.Element, jid string) bool {
 
 // refuseRequest answers a conference request for a room that this node may not hold, and reports whether it did.
 func (r *Router) refuseRequest(s Session, st *stanza.Element) bool {
-	request, ok := r.desk.Request(st)
+	request, ok := r.desk.ParseRequest(st)
 	if !ok || request.Room == "" {
 		return false
 	}

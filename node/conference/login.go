@@ -142,13 +142,13 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	if !login.Active() {
 		return false
 	}
-	if r.desk.LogsOut(st) {
+	if r.desk.IsLogout(st) {
 		s.SetPerson("")
 		r.refreshRights(s)
 		s.Send(stanza.Result(st).Bytes())
 		return true
 	}
-	request, ok := r.desk.Request(st)
+	request, ok := r.desk.ParseRequest(st)
 	if !ok || request.Room == "" {
 		return false
 	}
@@ -156,7 +156,7 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	if name, token := login.SessionToken(person); request.Session != "" && (name == "" || token != "") { // otherwise it has a JWT
 		person, ok = login.VerifySessionToken(request.Session)
 		if !ok {
-			s.Send(r.desk.Stranger(st).Bytes())
+			s.Send(r.desk.InvalidSession(st).Bytes())
 			return true
 		}
 		if person != s.Person() {
@@ -168,10 +168,10 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 		name, token := login.SessionToken(person)
 		// A user who has just given a password gets a session token in any case, and an error reply cannot carry one.
 		if denial != "" && (token == "" || request.Session != "") {
-			s.Send(r.desk.Closed(st, denial).Bytes())
+			s.Send(r.desk.NotAuthorized(st, denial).Bytes())
 			return
 		}
-		s.Send(r.desk.Ready(st, request.Room, &focus.LoggedIn{Identity: name, Session: token, Early: denial != ""}).Bytes())
+		s.Send(r.desk.Ready(st, request.Room, &focus.Login{Identity: name, Session: token, MustWait: denial != ""}).Bytes())
 	})
 	return true
 }

@@ -56,7 +56,7 @@ func inBubble(t *testing.T, test func(t *testing.T, r *rig)) {
 func newRig(t *testing.T, node string, way Mesh) *rig {
 	r := &rig{t: t}
 	r.rooms = NewRooms(Config{Domain: "example.org", Node: node, Media: r, Mesh: way, Log: slog.New(slog.DiscardHandler)})
-	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.Desk{Domain: "example.org"})
+	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.RequestHandler{Domain: "example.org"})
 	return r
 }
 

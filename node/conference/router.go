@@ -23,11 +23,11 @@ type Answerer interface {
 type Router struct {
 	rooms  *Rooms
 	domain Answerer
-	desk   focus.Desk
+	desk   focus.RequestHandler
 }
 
 // NewRouter returns a router into rooms.
-func NewRouter(rooms *Rooms, domain Answerer, desk focus.Desk) *Router {
+func NewRouter(rooms *Rooms, domain Answerer, desk focus.RequestHandler) *Router {
 	return &Router{rooms: rooms, domain: domain, desk: desk}
 }
 
@@ -51,7 +51,7 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 			return
 		}
 		if r.rooms.cfg.Login == nil || !r.handleLogin(s, st) {
-			r.answer(s, st, r.desk.IQ)
+			r.answer(s, st, r.desk.HandleIQ)
 		}
 	case r.rooms.cfg.Modules.At(to, domain) != nil:
 		r.routeToModule(s, st, names)

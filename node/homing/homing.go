@@ -5,7 +5,7 @@
 // the GeoIP table. Clients are balanced among equally near nodes by prefixes of at least 16 bits in IPv4 and 32 bits in
 // IPv6.
 //
-// A [Desk] is safe for concurrent use. It keeps RTTs for at most 16384 networks, which take 8 MB.
+// A [Ranker] is safe for concurrent use. It keeps RTTs for at most 16384 networks, which take 8 MB.
 package homing
 
 import (
@@ -24,29 +24,29 @@ const (
 	fresh = 200 * time.Millisecond
 )
 
-// Places says where an address is, and around it the largest network that is there too. Implemented by country.Book.
-type Places interface {
+// GeoIP says where an address is, and around it the largest network that is there too. Implemented by country.Database.
+type GeoIP interface {
 	Lookup(addr netip.Addr) (country.Place, netip.Prefix)
 }
 
-// Desk answers questions about who is near.
-type Desk struct {
-	places Places
+// Ranker answers questions about who is near.
+type Ranker struct {
+	places GeoIP
 	list   func() []place.Node
 
 	mu      sync.Mutex
-	learned *place.Learned
+	learned *place.RTTCache
 	nodes   []place.Node
 	asked   time.Time
 }
 
 // New returns a desk. List returns the nodes of the cluster, this one included.
-func New(places Places, list func() []place.Node) *Desk {
-	return &Desk{places: places, list: list, learned: place.NewLearned(networks)}
+func New(places GeoIP, list func() []place.Node) *Ranker {
+	return &Ranker{places: places, list: list, learned: place.NewRTTCache(networks)}
 }
 
 // Nodes returns the nodes of the cluster as they were at most 200 ms ago. They must not be written to.
-func (d *Desk) Nodes() []place.Node {
+func (d *Ranker) Nodes() []place.Node {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if now := time.Now(); d.nodes == nil || now.Sub(d.asked) > fresh {
@@ -57,15 +57,15 @@ func (d *Desk) Nodes() []place.Node {
 
 // Locate returns what is known of clients in a network, and how many bits of an address that depends on: everybody with these
 // bits gets the same answer.
-func (d *Desk) Locate(network netip.Prefix) (client place.Client, bits int) {
+func (d *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
 	addr := network.Addr().Unmap()
 	where, around := d.places.Lookup(addr)
 	d.mu.Lock()
-	client.Trips = d.learned.Trips(time.Now(), addr)
+	client.RTTs = d.learned.Lookup(time.Now(), addr)
 	d.mu.Unlock()
 	client.Location, client.Located = where.Location, where.Located
-	if bits = around.Bits(); client.Trips != nil {
-		bits = place.Neighbourhood(addr).Bits()
+	if bits = around.Bits(); client.RTTs != nil {
+		bits = place.ClientNetwork(addr).Bits()
 	}
 	if addr.Is4() {
 		bits = min(max(bits, 16), 24)
@@ -77,19 +77,19 @@ func (d *Desk) Locate(network netip.Prefix) (client place.Client, bits int) {
 }
 
 // Nearest returns the at most n nodes that a client should use, best first.
-func (d *Desk) Nearest(addr netip.Addr, n int) []place.Node {
+func (d *Ranker) Nearest(addr netip.Addr, n int) []place.Node {
 	client, _ := d.Locate(netip.PrefixFrom(addr, addr.BitLen()))
 	return place.Rank(d.Nodes(), client, n)
 }
 
-// NearestOf is Nearest among the nodes that are allowed.
-func (d *Desk) NearestOf(addr netip.Addr, n int, allowed func(place.Node) bool) []place.Node {
+// NearestAllowed is Nearest among the nodes that are allowed.
+func (d *Ranker) NearestAllowed(addr netip.Addr, n int, allowed func(place.Node) bool) []place.Node {
 	client, _ := d.Locate(netip.PrefixFrom(addr, addr.BitLen()))
 	return place.Rank(slices.DeleteFunc(slices.Clone(d.Nodes()), func(one place.Node) bool { return !allowed(one) }), client, n)
 }
 
-// Learn takes a round trip that a client has measured to a node. It counts for its network only, and only for nodes that there are.
-func (d *Desk) Learn(addr netip.Addr, node string, rtt time.Duration) {
+// ObserveRTT takes a round trip that a client has measured to a node. It counts for its network only, and only for nodes that there are.
+func (d *Ranker) ObserveRTT(addr netip.Addr, node string, rtt time.Duration) {
 	for _, known := range d.Nodes() {
 		if known.Name == node {
 			d.mu.Lock()
@@ -101,7 +101,7 @@ func (d *Desk) Learn(addr netip.Addr, node string, rtt time.Duration) {
 }
 
 // Networks returns of how many networks round trips are known.
-func (d *Desk) Networks() int {
+func (d *Ranker) Networks() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.learned.Len()

@@ -36,11 +36,11 @@ func TestLearn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := New(country.Embedded(), nodes)
 		berlin, neighbour, other := netip.MustParseAddr("141.20.1.1"), netip.MustParseAddr("141.20.1.200"), netip.MustParseAddr("141.20.2.1")
-		d.Learn(berlin, "xx", time.Millisecond)
+		d.ObserveRTT(berlin, "xx", time.Millisecond)
 		if d.Networks() != 0 {
 			t.Error("a round trip to nobody is kept")
 		}
-		d.Learn(berlin, "ap", 5*time.Millisecond)
+		d.ObserveRTT(berlin, "ap", 5*time.Millisecond)
 		if got := d.Nearest(neighbour, 1); got[0].Name != "ap" {
 			t.Errorf("the neighbour is sent to %s", got[0].Name)
 		}
@@ -50,7 +50,7 @@ func TestLearn(t *testing.T) {
 		if d.Networks() != 1 {
 			t.Errorf("%d networks", d.Networks())
 		}
-		if client, bits := d.Locate(netip.MustParsePrefix("141.20.1.0/24")); bits != 24 || len(client.Trips) != 1 || client.Prefix.String() != "141.20.1.0/24" {
+		if client, bits := d.Locate(netip.MustParsePrefix("141.20.1.0/24")); bits != 24 || len(client.RTTs) != 1 || client.Prefix.String() != "141.20.1.0/24" {
 			t.Errorf("%+v for %d bits", client, bits)
 		}
 		time.Sleep(25 * time.Hour)

@@ -71,7 +71,7 @@ func (o *Offers) localNode(client string) []offer.Node {
 		Name: string(o.Name), Self: true, Addresses: o.Addresses.Plan().TURN,
 		TURN: o.Ports.Plain, TURNS: o.Ports.TLS, Names: o.tlsNames(o.Sites.Own(), o.Ports.TLS),
 	}
-	self.Used, _ = o.Addresses.Dialed(o.SocketURL(client), self.Addresses, o.Addresses.Config().TURN)
+	self.Dialed, _ = o.Addresses.Dialed(o.SocketURL(client), self.Addresses, o.Addresses.Config().TURN)
 	return []offer.Node{self}
 }
 
@@ -88,7 +88,7 @@ func (o *Offers) peerNodes() (nodes []offer.Node) {
 		// Clients ask before they name a room, so a peer must be allowed to relay every room that this node may carry.
 		if m.State == member.Alive && !m.Self && !address.Internal(media, own) && o.Cluster.Policy().MayRelay(m.Name, o.Name) {
 			nodes = append(nodes, offer.Node{
-				Name: string(m.Name), RTT: rtt[m.Name], Drain: m.Drain, Addresses: address.ForTURN(media),
+				Name: string(m.Name), RTT: rtt[m.Name], Draining: m.Drain, Addresses: address.ForTURN(media),
 				TURN: m.TURN, TURNS: m.TURNS, Names: o.tlsNames(o.Sites.Site(m), m.TURNS),
 			})
 		}

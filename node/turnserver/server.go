@@ -132,8 +132,8 @@ func (s *Server) GossipedPorts(plan address.Plan) Ports {
 // Start begins to serve, and takes over the HTTPS port in order to share it. The server must be closed even after an error.
 func (s *Server) Start(cfg Config) error {
 	s.cfg = cfg
-	config := turn.Config{Realm: cfg.Realm, Keys: identity.Derived(cfg.Keyring, CredentialKey), UDP: s.udp, TCP: cfg.Listeners.WrapPublic(s.tcp), Opened: cfg.AllowedPeers}
-	config.Relays, config.Own = s.addresses()
+	config := turn.Config{Realm: cfg.Realm, Keys: identity.Derived(cfg.Keyring, CredentialKey), UDP: s.udp, TCP: cfg.Listeners.WrapPublic(s.tcp), AllowedRanges: cfg.AllowedPeers}
+	config.Relays, config.Hairpin = s.addresses()
 	cfg.Listeners.ShareHTTPS(func(https net.Listener, tlsConfig *tls.Config) net.Listener {
 		s.demux = tlsport.Listen(https, tlsConfig)
 		config.TLS = s.demux.TURN()
@@ -213,7 +213,7 @@ func (s *Server) FailedHandshakes() uint64 {
 		return 0
 	}
 	stats := s.demux.Stats()
-	return stats.Failed + stats.Slow + stats.TooMany
+	return stats.Failed + stats.TimedOut + stats.TooMany
 }
 
 // Close stops the server, started or not, and closes its ports.

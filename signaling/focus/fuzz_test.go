@@ -68,7 +68,7 @@ func FuzzJSON(f *testing.F) {
 	f.Add([]byte(`{"machineUid":"b2e9","properties":{"rtcstatsEnabled":false},"room":"room1@conference.meet.test"}`))
 	f.Add([]byte(`{"room":"@@/"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if status, answer := desk.JSON(b, false); len(answer) == 0 || status != 200 && status != 400 {
+		if status, answer := desk.HandleJSON(b, false); len(answer) == 0 || status != 200 && status != 400 {
 			t.Errorf("%d %s", status, answer)
 		}
 	})

@@ -16,14 +16,14 @@ const (
 	statusOK, statusBadRequest = 200, 400 // of HTTP
 )
 
-// Desk answers conference requests for one XMPP domain.
-type Desk struct{ Domain string }
+// RequestHandler answers conference requests for one XMPP domain.
+type RequestHandler struct{ Domain string }
 
 // JID is the bare JID of the focus. Clients trust the room occupants whose real JID begins with it.
-func (d Desk) JID() string { return "focus@auth." + d.Domain }
+func (d RequestHandler) JID() string { return "focus@auth." + d.Domain }
 
-// Room returns the bare JID by which nodes know a room that a client named, or an error when it is none of the domain's.
-func (d Desk) Room(s string) (string, error) {
+// ResolveRoom returns the bare JID by which nodes know a room that a client named, or an error when it is none of the domain's.
+func (d RequestHandler) ResolveRoom(s string) (string, error) {
 	room, ok, err := mapper.Mapper{Domain: d.Domain}.Find(s)
 	switch {
 	case err != nil:
@@ -34,65 +34,65 @@ func (d Desk) Room(s string) (string, error) {
 	return room.JID.String(), nil
 }
 
-// IQ answers an IQ to focus.<domain>. It returns nil when nothing is to be answered.
-func (d Desk) IQ(iq *stanza.Element) *stanza.Element {
+// HandleIQ answers an IQ to focus.<domain>. It returns nil when nothing is to be answered.
+func (d RequestHandler) HandleIQ(iq *stanza.Element) *stanza.Element {
 	if kind := iq.Attr("type"); iq.Local != "iq" || kind != "get" && kind != "set" {
 		return nil
 	}
 	if answer := courtesy(iq); answer != nil {
 		return answer
 	}
-	request, ok := d.Request(iq)
+	request, ok := d.ParseRequest(iq)
 	if !ok {
 		return stanza.ErrorReply(iq, "cancel", "service-unavailable", "")
 	}
 	if request.Room == "" {
-		return stanza.ErrorReply(iq, "modify", "bad-request", request.Wrong)
+		return stanza.ErrorReply(iq, "modify", "bad-request", request.RoomError)
 	}
 	return d.Ready(iq, request.Room, nil)
 }
 
 // Request is a client's wish to begin a conference, or to come into one.
 type Request struct {
-	Room  string // bare JID by which nodes know it, "" when there is none by that name
-	Wrong string // with the name
+	Room      string // bare JID by which nodes know it, "" when there is none by that name
+	RoomError string // with the name
 	// Session proves that the client has logged in before, "" when it has not.
 	Session string
 }
 
-// Request reads the conference request in an IQ. ok is false when there is none.
-func (d Desk) Request(iq *stanza.Element) (r Request, ok bool) {
+// ParseRequest reads the conference request in an IQ. ok is false when there is none.
+func (d RequestHandler) ParseRequest(iq *stanza.Element) (r Request, ok bool) {
 	request := iq.Child(nsFocus, "conference")
 	if request == nil || iq.Local != "iq" || iq.Attr("type") != "set" {
 		return r, false
 	}
-	room, err := d.Room(request.Attr("room"))
+	room, err := d.ResolveRoom(request.Attr("room"))
 	if err != nil {
-		r.Wrong = err.Error()
+		r.RoomError = err.Error()
 	}
 	r.Room, r.Session = room, request.Attr("session-id")
 	return r, true
 }
 
-// LogsOut reports whether a client asks the focus to forget its log-in.
-func (d Desk) LogsOut(iq *stanza.Element) bool {
+// IsLogout reports whether a client asks the focus to forget its log-in.
+func (d RequestHandler) IsLogout(iq *stanza.Element) bool {
 	return iq.Local == "iq" && iq.Attr("type") == "set" && iq.Child(nsFocus, "logout") != nil
 }
 
-// LoggedIn is what a client is told of its log-in where people log in.
-type LoggedIn struct {
+// Login is what a client is told of its log-in where people log in.
+type Login struct {
 	Identity string // who it is, "" for a guest
 	Session  string // what proves it from now on, "" when that is nothing new
 	// Early: it may not join yet, and is to ask again by its session.
-	Early bool
+	MustWait bool
 }
 
 // Ready tells a client that it may join. With l nil nobody logs in.
-func (d Desk) Ready(iq *stanza.Element, room string, l *LoggedIn) *stanza.Element {
+func (d RequestHandler) Ready(iq *stanza.Element, room string, l *Login) *stanza.Element {
 	property := func(name, value string) *stanza.Element {
 		return stanza.New(nsFocus, "property", "name", name, "value", value)
 	}
-	ready := stanza.New(nsFocus, "conference", "ready", strconv.FormatBool(l == nil || !l.Early), "focusjid", d.JID(), "room", room)
+	ready := stanza.New(nsFocus, "conference", "ready", strconv.FormatBool(l == nil || !l.MustWait), "focusjid", d.JID(), "room", room)
 	if l != nil {
 		ready.Set("identity", l.Identity)
 		ready.Set("session-id", l.Session)
@@ -101,24 +101,24 @@ func (d Desk) Ready(iq *stanza.Element, room string, l *LoggedIn) *stanza.Elemen
 		With(property("authentication", strconv.FormatBool(l != nil)), property("externalAuth", "false"), property("sipGatewayEnabled", "false")))
 }
 
-// Stranger refuses a session that does not prove a log-in: the client then asks without it.
-func (d Desk) Stranger(iq *stanza.Element) *stanza.Element {
+// InvalidSession refuses a session that does not prove a log-in: the client then asks without it.
+func (d RequestHandler) InvalidSession(iq *stanza.Element) *stanza.Element {
 	return stanza.ErrorReply(iq, "modify", "not-acceptable", "log in again", stanza.New(nsFocus, "session-invalid"))
 }
 
-// Closed tells a client to log in, or to wait for a host.
-func (d Desk) Closed(iq *stanza.Element, why string) *stanza.Element {
+// NotAuthorized tells a client to log in, or to wait for a host.
+func (d RequestHandler) NotAuthorized(iq *stanza.Element, why string) *stanza.Element {
 	return stanza.ErrorReply(iq, "auth", "not-authorized", why)
 }
 
 // Misdirected tells a client that this node may not hold the room. A reservation error is the one refusal whose text Jitsi's clients pass on.
-func (d Desk) Misdirected(iq *stanza.Element, why string) *stanza.Element {
+func (d RequestHandler) Misdirected(iq *stanza.Element, why string) *stanza.Element {
 	return stanza.ErrorReply(iq, "cancel", "not-allowed", why, stanza.New(nsFocus, "reservation-error", "error-code", "421"))
 }
 
-// JSON answers the body of a POST to /conference-request/v1 with an HTTP status and a body.
+// HandleJSON answers the body of a POST to /conference-request/v1 with an HTTP status and a body.
 // login says that people log in.
-func (d Desk) JSON(body []byte, login bool) (status int, answer []byte) {
+func (d RequestHandler) HandleJSON(body []byte, login bool) (status int, answer []byte) {
 	room, err := d.parse(body)
 	if err != nil {
 		b, _ := json.Marshal(map[string]string{"error": err.Error()})
@@ -135,13 +135,13 @@ func (d Desk) JSON(body []byte, login bool) (status int, answer []byte) {
 	return statusOK, b
 }
 
-// RoomOf returns the room that such a body asks for, "" for none.
-func (d Desk) RoomOf(body []byte) string {
+// RequestedRoom returns the room that such a body asks for, "" for none.
+func (d RequestHandler) RequestedRoom(body []byte) string {
 	room, _ := d.parse(body)
 	return room
 }
 
-func (d Desk) parse(body []byte) (string, error) {
+func (d RequestHandler) parse(body []byte) (string, error) {
 	if len(body) > maxRequestBody {
 		return "", fmt.Errorf("conference request: more than %d bytes", maxRequestBody)
 	}
@@ -149,7 +149,7 @@ func (d Desk) parse(body []byte) (string, error) {
 	if err := json.Unmarshal(body, &request); err != nil {
 		return "", errors.New("conference request: not a JSON object with a room")
 	}
-	return d.Room(request.Room)
+	return d.ResolveRoom(request.Room)
 }
 
 // courtesy answers what any entity is asked: ping (XEP-0199) and disco#info (XEP-0030).

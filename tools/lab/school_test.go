@@ -176,7 +176,7 @@ func (s *school) serve(port string, handler http.Handler) string {
 // directory is one of Debian's servers.
 func (s *school) directory(name string, at *lab.Namespace, start func(ldap.Host, testing.TB) *ldap.Server, password string, section map[string]any) *way {
 	s.Helper()
-	server := start(ldap.Host{IP: at.Addr().String(), Within: []string{"ip", "netns", "exec", at.Name}}, s.T)
+	server := start(ldap.Host{IP: at.Addr().String(), CommandPrefix: []string{"ip", "netns", "exec", at.Name}}, s.T)
 	s.write(name+".pem", string(server.Certificate))
 	maps.Copy(section, map[string]any{"servers": server.URL, "ca-file": s.file(name + ".pem"), "base": ldap.Base})
 	return &way{name: name, section: map[string]any{"directory": section}, user: "anna", password: password}

@@ -117,7 +117,7 @@ func vouch(t *testing.T, hosts map[string]*lab.Namespace, resolver delegated) (u
 	}
 	t.Cleanup(func() { _ = listener.Close() })
 	go func() { _ = (&dns.Server{Listener: listener, Handler: resolver}).ActivateAndServe() }()
-	a := acme.Start(t, acme.Config{Resolver: listener.Addr().String(), Life: 90 * 24 * time.Hour})
+	a := acme.Start(t, acme.Config{Resolver: listener.Addr().String(), Lifetime: 90 * 24 * time.Hour})
 	for _, host := range hosts {
 		passOn(t, host, strings.Split(a.URL, "/")[2])
 	}

@@ -154,7 +154,7 @@ func awaitAudio(t *testing.T, class map[string]*student, began time.Time, arrive
 					served[s], delays = true, append(delays, time.Since(began).Round(10*time.Millisecond))
 				}
 			}
-			if s.Inside() && arrived(s.RoomJID()) { // what it hears from now on is not of the last room
+			if s.InRoom() && arrived(s.RoomJID()) { // what it hears from now on is not of the last room
 				entered[s] = true
 			}
 		}

@@ -52,7 +52,7 @@ func renewal(t *testing.T, life time.Duration, amid bool) {
 	defer cancel()
 	var sites []*site
 	var mu sync.Mutex
-	a := acme.Start(t, acme.Config{Life: life, Resolver: resolver(t, func() []string {
+	a := acme.Start(t, acme.Config{Lifetime: life, Resolver: resolver(t, func() []string {
 		mu.Lock()
 		defer mu.Unlock()
 		var all []string

@@ -60,7 +60,7 @@ func TestLargePresencesShutNobodyOut(t *testing.T) {
 	t.Logf("they see everybody after %v", time.Since(began).Round(time.Millisecond))
 	for _, p := range all {
 		if p != nil {
-			p.Vanish()
+			p.Abort()
 		}
 	}
 }

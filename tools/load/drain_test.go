@@ -95,7 +95,7 @@ func drained(t *testing.T, try int) (whole bool) {
 	for _, m := range movers {
 		got := m.heard.Tally()
 		// What is sent on both paths for a moment is refused the second time.
-		t.Logf("try %d: %s: %+v, %d packets refused", try, m.Endpoint(), got, m.Transport().Unopened())
+		t.Logf("try %d: %s: %+v, %d packets refused", try, m.Endpoint(), got, m.Transport().DecryptFailures())
 		if got.Streams != 2 || got.Packets < 3*before {
 			t.Errorf("%s heard %+v, want two streams of more than %d packets", m.Endpoint(), got, before)
 		}

@@ -147,7 +147,7 @@ func TestEveryPacketArrivesInOrderAcrossWrap(t *testing.T) {
 		if got.Packets-before[i].Packets != want || got.Late != before[i].Late || got.Foreign != 0 || got.Streams != 2 {
 			t.Errorf("subscriber %d: %+v after %+v, want %d packets more in order", i, got, before[i], want)
 		}
-		if n := transports[i].Unopened(); n != 0 {
+		if n := transports[i].DecryptFailures(); n != 0 {
 			t.Errorf("subscriber %d could not open %d packets", i, n)
 		}
 	}

@@ -44,7 +44,7 @@ func crashAndResume(t *testing.T, holderBinary, standbyBinary string) {
 	enter := func(at *load.Node, onStanza func([]byte, *stanza.Element)) *participant.Participant {
 		p, err := participant.Join(ctx, participant.Config{URL: at.URL, Domain: at.Domain, Room: "crash", OnStanza: onStanza})
 		check(err)
-		t.Cleanup(p.Vanish)
+		t.Cleanup(p.Abort)
 		return p
 	}
 

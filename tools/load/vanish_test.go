@@ -28,13 +28,13 @@ const goneTime = 150 * time.Second
 func TestVanishedParticipantsLeaveNothing(t *testing.T) {
 	const linger, rounds = 20, 5
 	node := started(t)
-	churn(t, node, "warm", linger, (*participant.Participant).Vanish)
+	churn(t, node, "warm", linger, (*participant.Participant).Abort)
 	before := settle(t, node)
 	heapBefore := heap(t, node)
 	t.Logf("after the warm-up: %d goroutines, heap %+v", before, heapBefore)
 	for i := range rounds {
 		churn(t, node, fmt.Sprintf("leave-%d", i), 200/rounds-linger, (*participant.Participant).Leave)
-		churn(t, node, fmt.Sprintf("vanish-%d", i), linger, (*participant.Participant).Vanish)
+		churn(t, node, fmt.Sprintf("vanish-%d", i), linger, (*participant.Participant).Abort)
 		most, _ := goroutines(t, node)
 		after := gone(t, node, before)
 		t.Logf("round %d: %d goroutines, %d after %v, heap %+v", i, most, before, after.Round(time.Second), heap(t, node))

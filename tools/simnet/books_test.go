@@ -60,7 +60,7 @@ func TestBooksBalance(t *testing.T) {
 			}
 			s := n.Stats(a, b)
 			if s.Sent != uint64(len(steps)) || s.Delivered != uint64(len(got)) ||
-				s.Sent != s.Delivered+s.Lost+s.Queue+s.Cut+s.TooLarge+s.Filtered+s.Unheard {
+				s.Sent != s.Delivered+s.Lost+s.Queue+s.Cut+s.TooLarge+s.Filtered+s.Discarded {
 				problem = "the books do not balance"
 			}
 		})

@@ -153,7 +153,7 @@ func (h *Host) arrive(p *packet, over *way) {
 			return
 		}
 	}
-	p.drop(&over.stats.Unheard)
+	p.drop(&over.stats.Discarded)
 }
 
 // bind checks an address to listen on and gives it a port. An address without IP stands for all of the host.

@@ -44,7 +44,7 @@ type Stats struct {
 	Cut             uint64
 	TooLarge        uint64
 	Filtered        uint64 // by a NAT at the end
-	Unheard         uint64 // no socket, or its buffer was full
+	Discarded       uint64 // no socket, or its buffer was full
 	Bytes           uint64 // delivered
 }
 

@@ -167,7 +167,7 @@ func (t *NAT) arrive(p *packet, over *way) {
 	p.dst = m.key.from.addr
 	to := t.inner.sites[p.dst.Addr()]
 	if to == nil {
-		p.drop(&over.stats.Unheard)
+		p.drop(&over.stats.Discarded)
 		return
 	}
 	to.arrive(p, over)

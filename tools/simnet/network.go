@@ -82,8 +82,8 @@ func (n *Network) Name(name, address string) {
 	n.names[name] = netip.MustParseAddr(address).Unmap()
 }
 
-// Strays returns how many packets were sent to addresses that nobody has, or that a NAT would not send back inside.
-func (n *Network) Strays() uint64 {
+// Unroutable returns how many packets were sent to addresses that nobody has, or that a NAT would not send back inside.
+func (n *Network) Unroutable() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.strays

@@ -136,7 +136,7 @@ func TestFullBuffer(t *testing.T) {
 			sendTo(t, ca, cb.LocalAddr(), make([]byte, 1000))
 		}
 		synctest.Wait()
-		if s := n.Stats(a, b); s.Delivered != 2 || s.Unheard != 3 {
+		if s := n.Stats(a, b); s.Delivered != 2 || s.Discarded != 3 {
 			t.Errorf("%+v", s)
 		}
 		collect(t, cb, time.Second)
@@ -146,7 +146,7 @@ func TestFullBuffer(t *testing.T) {
 		}
 		sendTo(t, ca, &net.UDPAddr{IP: net.ParseIP("10.0.0.2"), Port: 99}, []byte("nobody"))
 		synctest.Wait()
-		if s := n.Stats(a, b); s.Unheard != 4 {
+		if s := n.Stats(a, b); s.Discarded != 4 {
 			t.Errorf("%+v", s)
 		}
 	})

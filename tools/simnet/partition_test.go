@@ -127,7 +127,7 @@ func TestHostLosesPower(t *testing.T) {
 		}
 		sendTo(t, ca, cb.LocalAddr(), []byte("x"))
 		time.Sleep(time.Second) // virtual
-		if s := n.Stats(a, b); s.Unheard != 1 {
+		if s := n.Stats(a, b); s.Discarded != 1 {
 			t.Errorf("%+v", s)
 		}
 	})

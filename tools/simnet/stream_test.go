@@ -147,8 +147,8 @@ func TestDialRefused(t *testing.T) {
 		if d := time.Since(start); !errors.Is(err, os.ErrDeadlineExceeded) || d != 3*time.Second {
 			t.Errorf("%v after %v", err, d)
 		}
-		if known(a) != 0 || n.Strays() == 0 {
-			t.Errorf("%d streams, %d strays", known(a), n.Strays())
+		if known(a) != 0 || n.Unroutable() == 0 {
+			t.Errorf("%d streams, %d strays", known(a), n.Unroutable())
 		}
 	})
 }

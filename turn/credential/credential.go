@@ -43,9 +43,9 @@ const (
 
 // What is wrong with a username.
 var (
-	ErrForm    = errors.New("the username is not expiry:user")
-	ErrExpired = errors.New("the credential has expired")
-	ErrFuture  = errors.New("the credential expires later than any that the cluster issues")
+	ErrMalformed = errors.New("the username is not expiry:user")
+	ErrExpired   = errors.New("the credential has expired")
+	ErrFuture    = errors.New("the credential expires later than any that the cluster issues")
 )
 
 // Key makes and checks credentials. It shows itself to nobody who formats it.
@@ -77,18 +77,18 @@ func (k Key) Issue(now time.Time, user string) (username, password string) {
 // allocation; otherwise it is for one that is there. The user of a username without one is the whole username.
 func (k Key) Check(now time.Time, username string, allocate bool) (user, password string, err error) {
 	if len(username) > longest {
-		return "", "", ErrForm
+		return "", "", ErrMalformed
 	}
 	digits, user, named := strings.Cut(username, ":")
 	if !named {
 		user = username
 	}
 	if len(digits) == 0 || len(digits) > 12 || strings.Trim(digits, "0123456789") != "" || user == "" {
-		return "", "", ErrForm
+		return "", "", ErrMalformed
 	}
 	seconds, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil {
-		return "", "", ErrForm
+		return "", "", ErrMalformed
 	}
 	expiry, last := time.Unix(seconds, 0), now
 	if !allocate {

@@ -64,7 +64,7 @@ func TestForm(t *testing.T) {
 		"", ":", "ann", "ann:1800000000", "1800000000:", ":ann", "-1:ann", "+1800000000:ann", " 1800000000:ann", "1800000000 :ann", "0x6b49d200:ann",
 		"1800000000000:ann", "99999999999999999999:ann", "１８:ann", "1800000000:" + strings.Repeat("a", 200),
 	} {
-		if _, _, err := k.Check(begun, username, true); !errors.Is(err, ErrForm) {
+		if _, _, err := k.Check(begun, username, true); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%q: %v", username, err)
 		}
 	}

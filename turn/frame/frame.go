@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// Largest is the longest message that is taken, in bytes: a full packet of an Ethernet and its header.
-	Largest = 1996
+	// MaxSize is the longest message that is taken, in bytes: a full packet of an Ethernet and its header.
+	MaxSize = 1996
 
 	header        = 20
 	channelHeader = 4
@@ -25,8 +25,8 @@ const (
 
 // What is wrong with a stream.
 var (
-	ErrGarbage = errors.New("neither STUN nor ChannelData")
-	ErrLarge   = errors.New("message too large")
+	ErrInvalid  = errors.New("neither STUN nor ChannelData")
+	ErrTooLarge = errors.New("message too large")
 )
 
 // Length returns how many bytes the message at the beginning of b takes in a stream, or 0 when b is too short to tell. b may
@@ -38,10 +38,10 @@ func Length(b []byte) (int, error) {
 	switch b[0] >> 6 {
 	case 0: // STUN
 		if len(b) >= 8 && binary.BigEndian.Uint32(b[4:]) != cookie {
-			return 0, ErrGarbage
+			return 0, ErrInvalid
 		}
 		if len(b) >= 4 && b[3]&3 != 0 {
-			return 0, ErrGarbage
+			return 0, ErrInvalid
 		}
 		if len(b) < 8 {
 			return 0, nil
@@ -53,12 +53,12 @@ func Length(b []byte) (int, error) {
 		}
 		return fit((channelHeader + int(binary.BigEndian.Uint16(b[2:])) + 3) &^ 3)
 	}
-	return 0, ErrGarbage
+	return 0, ErrInvalid
 }
 
 func fit(n int) (int, error) {
-	if n > Largest {
-		return 0, ErrLarge
+	if n > MaxSize {
+		return 0, ErrTooLarge
 	}
 	return n, nil
 }
@@ -80,8 +80,8 @@ func IsRequest(b []byte) bool {
 	return len(b) >= 2 && b[0]>>6 == 0 && binary.BigEndian.Uint16(b)&0x0110 == 0
 }
 
-// Allocation returns the transaction of a request for an allocation.
-func Allocation(b []byte) (id [12]byte, ok bool) {
+// AllocateID returns the transaction of a request for an allocation.
+func AllocateID(b []byte) (id [12]byte, ok bool) {
 	if len(b) < header || binary.BigEndian.Uint16(b) != allocate {
 		return id, false
 	}

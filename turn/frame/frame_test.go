@@ -27,19 +27,19 @@ func TestLength(t *testing.T) {
 		"a byte":                  {[]byte{0}, 0, nil},
 		"half a cookie":           {binding[:6], 0, nil},
 		"a header":                {binding, 20, nil},
-		"another cookie":          {[]byte{0, 1, 0, 0, 0x21, 0x12, 0xA4, 0x43}, 0, ErrGarbage},
-		"no multiple of 4":        {[]byte{0, 1, 0, 1}, 0, ErrGarbage},
-		"longest":                 {[]byte{0, 1, 0x07, 0xB8, 0x21, 0x12, 0xA4, 0x42}, Largest, nil},
-		"one too long":            {[]byte{0, 1, 0x07, 0xBC, 0x21, 0x12, 0xA4, 0x42}, 0, ErrLarge},
-		"wraps around in 16 bits": {[]byte{0, 1, 0xFF, 0xEC, 0x21, 0x12, 0xA4, 0x42}, 0, ErrLarge},
+		"another cookie":          {[]byte{0, 1, 0, 0, 0x21, 0x12, 0xA4, 0x43}, 0, ErrInvalid},
+		"no multiple of 4":        {[]byte{0, 1, 0, 1}, 0, ErrInvalid},
+		"longest":                 {[]byte{0, 1, 0x07, 0xB8, 0x21, 0x12, 0xA4, 0x42}, MaxSize, nil},
+		"one too long":            {[]byte{0, 1, 0x07, 0xBC, 0x21, 0x12, 0xA4, 0x42}, 0, ErrTooLarge},
+		"wraps around in 16 bits": {[]byte{0, 1, 0xFF, 0xEC, 0x21, 0x12, 0xA4, 0x42}, 0, ErrTooLarge},
 		"channel":                 {[]byte{0x40, 0, 0, 5}, 12, nil},
 		"channel without data":    {[]byte{0x40, 0, 0, 0}, 4, nil},
 		"last channel":            {[]byte{0x7F, 0xFF, 0, 4}, 8, nil},
 		"channel, half":           {[]byte{0x40, 0, 0}, 0, nil},
-		"channel, too long":       {[]byte{0x40, 0, 0xFF, 0xFF}, 0, ErrLarge},
-		"TLS":                     {[]byte{0x16, 3, 1, 2, 0, 1, 0, 1}, 0, ErrGarbage},
-		"HTTP":                    {[]byte("GET / HTTP/1.1"), 0, ErrLarge},
-		"RTP":                     {[]byte{0x80, 0, 0, 0}, 0, ErrGarbage},
+		"channel, too long":       {[]byte{0x40, 0, 0xFF, 0xFF}, 0, ErrTooLarge},
+		"TLS":                     {[]byte{0x16, 3, 1, 2, 0, 1, 0, 1}, 0, ErrInvalid},
+		"HTTP":                    {[]byte("GET / HTTP/1.1"), 0, ErrTooLarge},
+		"RTP":                     {[]byte{0x80, 0, 0, 0}, 0, ErrInvalid},
 	} {
 		if got, err := Length(c.b); got != c.want || !errors.Is(err, c.err) {
 			t.Errorf("%s: %d, %v; want %d, %v", name, got, err, c.want, c.err)
@@ -74,14 +74,14 @@ func TestAllocation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if id, ok := Allocation(request.Raw); !ok || id != request.TransactionID || !IsRequest(request.Raw) {
+	if id, ok := AllocateID(request.Raw); !ok || id != request.TransactionID || !IsRequest(request.Raw) {
 		t.Errorf("%x %v, want %x", id, ok, request.TransactionID)
 	}
 	for _, kind := range []stun.MessageType{
 		stun.NewType(stun.MethodAllocate, stun.ClassSuccessResponse), stun.NewType(stun.MethodSend, stun.ClassIndication),
 	} {
 		m := message(t, stun.TransactionID, kind)
-		if _, ok := Allocation(m); ok || IsRequest(m) {
+		if _, ok := AllocateID(m); ok || IsRequest(m) {
 			t.Errorf("%v is taken for a request", kind)
 		}
 	}
@@ -101,7 +101,7 @@ func FuzzStream(f *testing.F) {
 				}
 				return
 			}
-			if n < channelHeader || n%4 != 0 || n > Largest {
+			if n < channelHeader || n%4 != 0 || n > MaxSize {
 				t.Fatalf("%d of % x", n, b[:min(len(b), 8)])
 			}
 			for k := range min(n, len(b)) { // less never tells another length

@@ -39,8 +39,8 @@ import (
 )
 
 const (
-	// Near is the round trip to another node up to which it comes first.
-	Near = 100 * time.Millisecond
+	// MaxPreferredRTT is the round trip to another node up to which it comes first.
+	MaxPreferredRTT = 100 * time.Millisecond
 	// nodes are how many nodes a client is told of.
 	nodes = 2
 )
@@ -50,9 +50,9 @@ type Node struct {
 	Name      string
 	Self      bool
 	RTT       time.Duration // of the link to it; 0: not known
-	Drain     bool          // it takes nobody new
+	Draining  bool          // it takes nobody new
 	Addresses []netip.Addr  // best first; each costs a client allocations
-	Used      netip.Addr    // a further one, by which the client came; the zero value: none
+	Dialed    netip.Addr    // a further one, by which the client came; the zero value: none
 	TURN      uint16        // port on UDP and TCP, 0: none
 	TURNS     uint16        // port over TLS, 0: none
 	Names     []Name        // of TURN over TLS; none: its addresses
@@ -102,8 +102,8 @@ func Servers(all []Node) []Server {
 			continue
 		}
 		servers = append(servers, Server{"stun", inURI(n.Addresses[0].String()), n.TURN, "udp"})
-		if n.Used.IsValid() {
-			servers = append(servers, Server{"stun", inURI(n.Used.String()), n.TURN, "udp"})
+		if n.Dialed.IsValid() {
+			servers = append(servers, Server{"stun", inURI(n.Dialed.String()), n.TURN, "udp"})
 		}
 	}
 	return servers
@@ -117,13 +117,13 @@ func choose(all []Node) []Node {
 		case n.TURN == 0 && n.TURNS == 0 || len(n.Addresses) == 0:
 		case n.Self:
 			own = append(own, n)
-		case !n.Drain && n.RTT > 0: // one that no heartbeat has come from may not be there
+		case !n.Draining && n.RTT > 0: // one that no heartbeat has come from may not be there
 			others = append(others, n)
 		}
 	}
 	slices.SortFunc(others, func(a, b Node) int { return cmp.Or(cmp.Compare(a.RTT, b.RTT), cmp.Compare(a.Name, b.Name)) })
 	order := append(own, others...)
-	if len(own) > 0 && len(others) > 0 && others[0].RTT <= Near {
+	if len(own) > 0 && len(others) > 0 && others[0].RTT <= MaxPreferredRTT {
 		order[0], order[1] = order[1], order[0]
 	}
 	return order[:min(len(order), nodes)]
@@ -134,8 +134,8 @@ func (n Node) numbers() (hosts []string) {
 	for _, ip := range n.Addresses {
 		hosts = append(hosts, inURI(ip.String()))
 	}
-	if n.Used.IsValid() {
-		hosts = append(hosts, inURI(n.Used.String()))
+	if n.Dialed.IsValid() {
+		hosts = append(hosts, inURI(n.Dialed.String()))
 	}
 	return hosts
 }

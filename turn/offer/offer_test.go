@@ -36,8 +36,8 @@ func names(all []Node) (names []string) {
 func TestOrder(t *testing.T) {
 	far, near, next := node("far", 150*ms, "192.0.2.4"), node("near", 80*ms, "192.0.2.2"), node("next", 90*ms, "192.0.2.3")
 	draining, silent, without := node("draining", ms, "192.0.2.5"), node("silent", 0, "192.0.2.6"), node("without", ms, "192.0.2.7")
-	draining.Drain, without.TURN = true, 0
-	edge := node("edge", Near, "192.0.2.8")
+	draining.Draining, without.TURN = true, 0
+	edge := node("edge", MaxPreferredRTT, "192.0.2.8")
 	off := own()
 	off.TURN = 0
 	for name, c := range map[string]struct {
@@ -60,7 +60,7 @@ func TestOrder(t *testing.T) {
 		}
 	}
 	if d := own(); true {
-		d.Drain = true
+		d.Draining = true
 		if got := names(choose([]Node{d, far})); got[0] != "own" {
 			t.Errorf("who is served by a node that drains is told %v", got)
 		}
@@ -90,7 +90,7 @@ func TestWaysToANode(t *testing.T) {
 // TestTheAddressThatTheClientUsed is one more way to the node, and the last of each kind.
 func TestTheAddressThatTheClientUsed(t *testing.T) {
 	self := own()
-	self.Used, self.TURNS = netip.MustParseAddr("198.51.100.7"), 443
+	self.Dialed, self.TURNS = netip.MustParseAddr("198.51.100.7"), 443
 	want := []Server{
 		{"turn", "192.0.2.1", 3478, "udp"},
 		{"turn", "198.51.100.7", 3478, "udp"},

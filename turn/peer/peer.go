@@ -52,8 +52,8 @@ func New(members []netip.AddrPort, ranges []netip.Prefix) *Policy {
 	return p
 }
 
-// Relays reports whether packets go to, and come from, an address and port.
-func (p *Policy) Relays(peer netip.AddrPort) bool {
+// Allows reports whether packets go to, and come from, an address and port.
+func (p *Policy) Allows(peer netip.AddrPort) bool {
 	peer = plain(peer)
 	if _, ok := p.members[peer]; ok {
 		return true
@@ -61,9 +61,9 @@ func (p *Policy) Relays(peer netip.AddrPort) bool {
 	return peer.Port() != 0 && p.opened(peer.Addr())
 }
 
-// Permits reports whether there is any port at an address that packets go to. It is what a permission is asked with (RFC 8656
+// AllowsIP reports whether there is any port at an address that packets go to. It is what a permission is asked with (RFC 8656
 // 9), which knows no ports.
-func (p *Policy) Permits(ip netip.Addr) bool {
+func (p *Policy) AllowsIP(ip netip.Addr) bool {
 	ip = ip.Unmap()
 	if _, ok := p.hosts[ip]; ok {
 		return true

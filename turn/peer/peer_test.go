@@ -27,17 +27,17 @@ func TestMembersAloneByDefault(t *testing.T) {
 		"[64:ff9b::10.0.0.5]:10000": false, "[2002:a00:5::]:10000": false, "[2001:db8::7%eth0]:10000": false,
 		"224.0.0.1:10000": false, "0.0.0.0:10000": false, "9.9.9.9:0": false,
 	} {
-		if got := p.Relays(netip.MustParseAddrPort(peer)); got != want {
+		if got := p.Allows(netip.MustParseAddrPort(peer)); got != want {
 			t.Errorf("%s: %v, want %v", peer, got, want)
 		}
 	}
 	for ip, want := range map[string]bool{"198.51.100.7": true, "::ffff:10.0.0.5": true, "8.8.8.8": false, "10.0.0.6": false, "224.0.0.1": false} {
-		if got := p.Permits(netip.MustParseAddr(ip)); got != want {
+		if got := p.AllowsIP(netip.MustParseAddr(ip)); got != want {
 			t.Errorf("a permission for %s: %v, want %v", ip, got, want)
 		}
 	}
 	var nothing Policy
-	if nothing.Relays(house[0]) || nothing.Permits(house[0].Addr()) {
+	if nothing.Allows(house[0]) || nothing.AllowsIP(house[0].Addr()) {
 		t.Error("the zero policy relays")
 	}
 }
@@ -62,18 +62,18 @@ func TestOpenWorldIsNotTheHouse(t *testing.T) {
 	p := New(house, prefixes("0.0.0.0/0", "::/0"))
 	for _, text := range forbidden {
 		ip := netip.MustParseAddr(text)
-		if p.Permits(ip) && ip.Unmap() != house[3].Addr() { // a member's host
+		if p.AllowsIP(ip) && ip.Unmap() != house[3].Addr() { // a member's host
 			t.Errorf("%s may be asked for", text)
 		}
-		if p.Relays(netip.AddrPortFrom(ip, 80)) {
+		if p.Allows(netip.AddrPortFrom(ip, 80)) {
 			t.Errorf("%s is relayed to", text)
 		}
 	}
 	for _, text := range []string{"8.8.8.8", "::ffff:8.8.8.8", "2606:4700::1111", "172.32.0.1", "100.128.0.1", "168.63.129.17"} {
-		if ip := netip.MustParseAddr(text); !p.Permits(ip) || !p.Relays(netip.AddrPortFrom(ip, 80)) {
+		if ip := netip.MustParseAddr(text); !p.AllowsIP(ip) || !p.Allows(netip.AddrPortFrom(ip, 80)) {
 			t.Errorf("%s is closed", text)
 		}
-		if p.Relays(netip.AddrPortFrom(netip.MustParseAddr(text), 0)) {
+		if p.Allows(netip.AddrPortFrom(netip.MustParseAddr(text), 0)) {
 			t.Errorf("port 0 of %s is open", text)
 		}
 	}
@@ -110,7 +110,7 @@ func TestWhatIsNamedIsMeant(t *testing.T) {
 		for _, text := range split(c.open) {
 			ranges = append(ranges, netip.MustParsePrefix(text))
 		}
-		if got := New(nil, ranges).Relays(netip.AddrPortFrom(netip.MustParseAddr(c.peer), 80)); got != c.want {
+		if got := New(nil, ranges).Allows(netip.AddrPortFrom(netip.MustParseAddr(c.peer), 80)); got != c.want {
 			t.Errorf("%s with %s open: %v, want %v", c.peer, c.open, got, c.want)
 		}
 	}
@@ -145,11 +145,11 @@ func TestSpellingsAgree(t *testing.T) {
 			fmt.Sprintf("2001:0:808:808::%02x%02x:%02x%02x", ^b[0], ^b[1], ^b[2], ^b[3]), fmt.Sprintf("2a00::5efe:%v", v4),
 		}
 		for _, text := range spellings {
-			if p.Permits(netip.MustParseAddr(text)) && !p.Permits(v4) {
+			if p.AllowsIP(netip.MustParseAddr(text)) && !p.AllowsIP(v4) {
 				t.Fatalf("%s is open and %v is not, with %v", text, v4, ranges)
 			}
 		}
-		if mapped := netip.AddrFrom16(v4.As16()); p.Permits(mapped) != p.Permits(v4) {
+		if mapped := netip.AddrFrom16(v4.As16()); p.AllowsIP(mapped) != p.AllowsIP(v4) {
 			t.Fatalf("%v and %v differ", mapped, v4)
 		}
 	})
@@ -158,7 +158,7 @@ func TestSpellingsAgree(t *testing.T) {
 func TestAskingTakesNoMemory(t *testing.T) {
 	p := New(house, prefixes("0.0.0.0/0"))
 	far := netip.MustParseAddrPort("8.8.8.8:53")
-	if n := testing.AllocsPerRun(100, func() { p.Relays(house[0]); p.Relays(far) }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { p.Allows(house[0]); p.Allows(far) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -38,8 +38,8 @@ func (b *Bucket) Take(now time.Duration, n int) bool {
 	}
 }
 
-// Share is what an allocation may send and receive: it takes from the buckets of its user and of its address.
-type Share struct {
+// Allocation is what an allocation may send and receive: it takes from the buckets of its user and of its address.
+type Allocation struct {
 	client address
 	user   string
 	of     *user
@@ -47,12 +47,12 @@ type Share struct {
 }
 
 // Up takes n bytes for a packet from the client to a peer.
-func (s *Share) Up(now time.Duration, n int) bool {
+func (s *Allocation) Up(now time.Duration, n int) bool {
 	return s.of.up.Take(now, n) && s.at.up.Take(now, n)
 }
 
 // Down takes n bytes for a packet from a peer to the client.
-func (s *Share) Down(now time.Duration, n int) bool {
+func (s *Allocation) Down(now time.Duration, n int) bool {
 	return s.of.down.Take(now, n) && s.at.down.Take(now, n)
 }
 
@@ -75,7 +75,7 @@ func NewGate(seed uint64, perSecond, burst int64) *Gate {
 
 // Take reports whether a request from an address is to be answered.
 func (g *Gate) Take(now time.Duration, ip netip.Addr) bool {
-	b := Counted(ip).As16()
+	b := AddressKey(ip).As16()
 	h := g.seed
 	for _, half := range [2]uint64{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])} {
 		h = (h ^ half) * 0x9E3779B97F4A7C15

@@ -12,7 +12,7 @@
 // remembered for that long. A repeated ID is rejected if it comes from another address and port, and is a
 // retransmission if it comes from the same.
 //
-// It is an engine package. The caller must guard a [Book] with its own lock. The token buckets that allocations share
+// It is an engine package. The caller must guard a [Table] with its own lock. The token buckets that allocations share
 // are used without that lock.
 package quota
 
@@ -44,8 +44,8 @@ var (
 // remembered is how long a request is known: as long as a nonce is taken, and the minute that it is rounded by.
 const remembered = 61 * time.Minute
 
-// Book holds who has what. Not for several goroutines at once.
-type Book struct {
+// Table holds who has what. Not for several goroutines at once.
+type Table struct {
 	limits    Limits
 	total     int
 	users     map[string]*user
@@ -74,13 +74,13 @@ type request struct {
 // address is an address as it is counted.
 type address = netip.Addr
 
-// NewBook returns an empty book.
-func NewBook(l Limits) *Book {
-	return &Book{limits: l, users: make(map[string]*user), addresses: make(map[address]*holder), requests: make(map[[12]byte]request)}
+// NewTable returns an empty book.
+func NewTable(l Limits) *Table {
+	return &Table{limits: l, users: make(map[string]*user), addresses: make(map[address]*holder), requests: make(map[[12]byte]request)}
 }
 
-// Counted is the address that a client's is counted as.
-func Counted(ip netip.Addr) netip.Addr {
+// AddressKey is the address that a client's is counted as.
+func AddressKey(ip netip.Addr) netip.Addr {
 	if ip = ip.Unmap().WithZone(""); ip.Is6() {
 		p, _ := ip.Prefix(64) // never fails for an IPv6 address
 		return p.Addr()
@@ -88,10 +88,10 @@ func Counted(ip netip.Addr) netip.Addr {
 	return ip
 }
 
-// Fits returns why one more allocation does not fit, or nil.
-func (b *Book) Fits(name string, client netip.Addr) error {
+// Check returns why one more allocation does not fit, or nil.
+func (b *Table) Check(name string, client netip.Addr) error {
 	over := func(n, most int) bool { return most > 0 && n >= most }
-	at, u, h := Counted(client), b.users[name], b.addresses[Counted(client)]
+	at, u, h := AddressKey(client), b.users[name], b.addresses[AddressKey(client)]
 	switch {
 	case over(b.total, b.limits.Total):
 		return ErrTotal
@@ -105,12 +105,12 @@ func (b *Book) Fits(name string, client netip.Addr) error {
 	return nil
 }
 
-// Open takes an allocation, or returns why it does not fit.
-func (b *Book) Open(name string, client netip.Addr) (*Share, error) {
-	if err := b.Fits(name, client); err != nil {
+// Acquire takes an allocation, or returns why it does not fit.
+func (b *Table) Acquire(name string, client netip.Addr) (*Allocation, error) {
+	if err := b.Check(name, client); err != nil {
 		return nil, err
 	}
-	at := Counted(client)
+	at := AddressKey(client)
 	u, h := b.users[name], b.addresses[at]
 	if u == nil {
 		u = &user{at: make(map[address]int)}
@@ -128,11 +128,11 @@ func (b *Book) Open(name string, client netip.Addr) (*Share, error) {
 	u.open++
 	u.at[at]++
 	h.open++
-	return &Share{client: at, user: name, of: u, at: h}, nil
+	return &Allocation{client: at, user: name, of: u, at: h}, nil
 }
 
-// Close gives an allocation back, once.
-func (b *Book) Close(s *Share) {
+// Release gives an allocation back, once.
+func (b *Table) Release(s *Allocation) {
 	b.total--
 	if s.of.at[s.client]--; s.of.at[s.client] == 0 {
 		delete(s.of.at, s.client)
@@ -146,10 +146,10 @@ func (b *Book) Close(s *Share) {
 }
 
 // Total is how many allocations there are.
-func (b *Book) Total() int { return b.total }
+func (b *Table) Total() int { return b.total }
 
-// Request takes note of an authentic request by its transaction. It returns ErrReplay when another client sent it before.
-func (b *Book) Request(now time.Duration, id [12]byte, client netip.AddrPort) error {
+// CheckReplay takes note of an authentic request by its transaction. It returns ErrReplay when another client sent it before.
+func (b *Table) CheckReplay(now time.Duration, id [12]byte, client netip.AddrPort) error {
 	for len(b.order) > 0 && (b.requests[b.order[0]].until <= now || b.limits.Requests > 0 && len(b.order) >= b.limits.Requests) {
 		delete(b.requests, b.order[0])
 		b.order = b.order[1:]

@@ -16,25 +16,25 @@ var (
 	limits = Limits{User: 3, Address: 4, Total: 6, Addresses: 2, UserRate: 1000, AddressRate: 1500, Burst: time.Second, Requests: 4}
 )
 
-func open(t *testing.T, b *Book, user string, at netip.Addr, want error) *Share {
+func open(t *testing.T, b *Table, user string, at netip.Addr, want error) *Allocation {
 	t.Helper()
-	s, err := b.Open(user, at)
+	s, err := b.Acquire(user, at)
 	if !errors.Is(err, want) {
 		t.Errorf("%s at %v: %v, want %v", user, at, err, want)
 	}
-	if fits := b.Fits(user, at); err != nil && !errors.Is(fits, want) {
+	if fits := b.Check(user, at); err != nil && !errors.Is(fits, want) {
 		t.Errorf("%s at %v fits: %v, want %v", user, at, fits, want)
 	}
 	return s
 }
 
 func TestAllocations(t *testing.T) {
-	b := NewBook(limits)
+	b := NewTable(limits)
 	first := open(t, b, "ann", home, nil)
 	open(t, b, "ann", home, nil)
 	open(t, b, "ann", office, nil)
 	open(t, b, "ann", home, ErrUser)
-	b.Close(first)
+	b.Release(first)
 	open(t, b, "ann", netip.MustParseAddr("192.0.2.3"), ErrAddresses)
 	open(t, b, "ann", home, nil)
 	open(t, b, "ben", home, nil)
@@ -47,18 +47,18 @@ func TestAllocations(t *testing.T) {
 
 func TestOneSubscriberIsOneAddress(t *testing.T) {
 	for a, b := range map[string]string{"2001:db8::1": "2001:db8::ffff:1", "192.0.2.1": "::ffff:192.0.2.1", "fe80::1%eth0": "fe80::2"} {
-		if Counted(netip.MustParseAddr(a)) != Counted(netip.MustParseAddr(b)) {
+		if AddressKey(netip.MustParseAddr(a)) != AddressKey(netip.MustParseAddr(b)) {
 			t.Errorf("%s and %s are two", a, b)
 		}
 	}
-	if Counted(netip.MustParseAddr("2001:db8:0:1::1")) == Counted(netip.MustParseAddr("2001:db8::1")) {
+	if AddressKey(netip.MustParseAddr("2001:db8:0:1::1")) == AddressKey(netip.MustParseAddr("2001:db8::1")) {
 		t.Error("two networks are one")
 	}
 }
 
 // TestRatesAreShared: what one allocation takes is not there for another of the same user, nor of the same address.
 func TestRatesAreShared(t *testing.T) {
-	b := NewBook(limits)
+	b := NewTable(limits)
 	one, two, other := open(t, b, "ann", home, nil), open(t, b, "ann", home, nil), open(t, b, "ben", home, nil)
 	if !one.Up(0, 600) || two.Up(0, 600) || !two.Up(0, 400) || one.Up(0, 1) {
 		t.Error("a user has not 1000 bytes at once")
@@ -75,7 +75,7 @@ func TestRatesAreShared(t *testing.T) {
 	if !one.Up(time.Hour, 1000) || one.Up(time.Hour, 1) {
 		t.Error("an idle hour saves up more than a burst")
 	}
-	unbounded := NewBook(Limits{})
+	unbounded := NewTable(Limits{})
 	s := open(t, unbounded, "ann", home, nil)
 	if !s.Up(0, 1<<30) || !s.Down(0, 1<<30) {
 		t.Error("there is a bound where none was set")
@@ -83,11 +83,11 @@ func TestRatesAreShared(t *testing.T) {
 }
 
 func TestReplays(t *testing.T) {
-	b := NewBook(limits)
+	b := NewTable(limits)
 	ann, eve := netip.AddrPortFrom(home, 5000), netip.AddrPortFrom(home, 5001)
 	request := func(at time.Duration, id byte, from netip.AddrPort, want error) {
 		t.Helper()
-		if err := b.Request(at, [12]byte{id}, from); !errors.Is(err, want) {
+		if err := b.CheckReplay(at, [12]byte{id}, from); !errors.Is(err, want) {
 			t.Errorf("request %d of %v after %v: %v, want %v", id, from, at, err, want)
 		}
 	}
@@ -108,18 +108,18 @@ func TestReplays(t *testing.T) {
 // TestNothingIsLeftBehind opens and closes in any order and counts beside it.
 func TestNothingIsLeftBehind(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := NewBook(limits)
-		var shares []*Share
+		b := NewTable(limits)
+		var shares []*Allocation
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
 			if len(shares) > 0 && rapid.Bool().Draw(t, "close") {
 				k := rapid.IntRange(0, len(shares)-1).Draw(t, "which")
-				b.Close(shares[k])
+				b.Release(shares[k])
 				shares = append(shares[:k], shares[k+1:]...)
 				continue
 			}
 			user := fmt.Sprint(rapid.IntRange(0, 3).Draw(t, "user"))
 			at := netip.AddrFrom4([4]byte{192, 0, 2, rapid.ByteRange(0, 3).Draw(t, "address")})
-			if s, err := b.Open(user, at); err == nil {
+			if s, err := b.Acquire(user, at); err == nil {
 				shares = append(shares, s)
 			}
 			users, addresses, both := map[string]int{}, map[netip.Addr]int{}, map[string]map[netip.Addr]bool{}
@@ -146,7 +146,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 			}
 		}
 		for _, s := range shares {
-			b.Close(s)
+			b.Release(s)
 		}
 		if b.Total() != 0 || len(b.users) != 0 || len(b.addresses) != 0 {
 			t.Fatalf("left: %d, %v, %v", b.total, b.users, b.addresses)
@@ -155,7 +155,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 }
 
 func TestTakingTakesNoMemory(t *testing.T) {
-	s := open(t, NewBook(limits), "ann", home, nil)
+	s := open(t, NewTable(limits), "ann", home, nil)
 	if n := testing.AllocsPerRun(100, func() { s.Up(0, 1); s.Down(0, 1) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}

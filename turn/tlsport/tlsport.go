@@ -73,9 +73,9 @@ func (p *Port) TURN() net.Listener { return p.turn }
 
 // Stats are connections that came to nothing.
 type Stats struct {
-	Failed  uint64 // no handshake: another protocol, another idea of TLS, a client that went away
-	Slow    uint64 // no handshake, or no word, in time
-	TooMany uint64
+	Failed   uint64 // no handshake: another protocol, another idea of TLS, a client that went away
+	TimedOut uint64 // no handshake, or no word, in time
+	TooMany  uint64
 }
 
 // Stats returns the counts so far.

@@ -198,7 +198,7 @@ func TestSilence(t *testing.T) {
 					t.Errorf("closed after %v: %v", took, err)
 				}
 				synctest.Wait()
-				if s := r.port.Stats(); s != (Stats{Slow: 1}) {
+				if s := r.port.Stats(); s != (Stats{TimedOut: 1}) {
 					t.Errorf("%+v", s)
 				}
 			})
@@ -246,7 +246,7 @@ func TestACrowdIsBounded(t *testing.T) {
 		synctest.Wait()
 		r.port.mu.Lock()
 		defer r.port.mu.Unlock()
-		if s := r.port.Stats(); s.Slow != ofOneAddress || len(r.port.from) != 0 || r.port.total != 0 {
+		if s := r.port.Stats(); s.TimedOut != ofOneAddress || len(r.port.from) != 0 || r.port.total != 0 {
 			t.Errorf("%+v, left %v", s, r.port.from)
 		}
 		for _, c := range crowd {

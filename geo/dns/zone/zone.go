@@ -106,7 +106,7 @@ type Node struct {
 	Mesh       uint16       // port of its gossip
 	XMPP       uint16       // port for XMPP clients, 0 for none
 	NameServer []netip.Addr // those of its addresses at which it serves DNS
-	Since      uint64       // when it started, in unix milliseconds
+	Started    uint64       // when it started, in unix milliseconds
 	// Internal keeps the node out of the address records of the domain: it answers to its own name alone.
 	Internal bool
 }
@@ -117,7 +117,7 @@ type Code uint8
 // The codes of answers.
 const (
 	NoError  Code = 0
-	NotThere Code = 3
+	NXDomain Code = 3
 	Refused  Code = 5
 )
 
@@ -129,16 +129,16 @@ type Question struct {
 
 // Record is one record. Which fields it has depends on its type.
 type Record struct {
-	Name   string // "": the name that was asked for; without the dot at the end
-	Type   uint16
-	TTL    uint32 // seconds
-	Addr   netip.Addr
-	Target string // of NS and SRV; the master of an SOA
-	Port   uint16
-	Order  uint16 // priority of SRV: the lowest first
-	Serial uint32
-	Text   string
-	Data   string // of the organisation's records, as it is on the wire (RFC 1035 3.2.1), in place of the fields above
+	Name     string // "": the name that was asked for; without the dot at the end
+	Type     uint16
+	TTL      uint32 // seconds
+	Addr     netip.Addr
+	Target   string // of NS and SRV; the master of an SOA
+	Port     uint16
+	Priority uint16 // priority of SRV: the lowest first
+	Serial   uint32
+	Text     string
+	Data     string // of the organisation's records, as it is on the wire (RFC 1035 3.2.1), in place of the fields above
 }
 
 // Answer is what a message says.
@@ -199,7 +199,7 @@ func New(domain string, serial uint32, nodes []Node, added ...Record) *Zone {
 			z.chosen[i].Draining = false
 		}
 	}
-	slices.SortFunc(z.chosen, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(z.chosen, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.Name, b.Name)) })
 	for _, n := range z.chosen {
 		if len(n.IPv4) > 0 && !n.Internal {
 			z.family[0] = append(z.family[0], n.Node)
@@ -214,15 +214,15 @@ func New(domain string, serial uint32, nodes []Node, added ...Record) *Zone {
 	return z
 }
 
-// Holds reports whether a name is the domain or below it.
-func (z *Zone) Holds(labels []string) bool {
+// Contains reports whether a name is the domain or below it.
+func (z *Zone) Contains(labels []string) bool {
 	below := len(labels) - len(z.labels)
 	return below >= 0 && slices.Equal(labels[below:], z.labels)
 }
 
 // Answer answers a question.
 func (z *Zone) Answer(q Question, locate Locate) Answer {
-	if !z.Holds(q.Labels) || q.Type == TypeAXFR || q.Type == TypeIXFR {
+	if !z.Contains(q.Labels) || q.Type == TypeAXFR || q.Type == TypeIXFR {
 		return Answer{Code: Refused}
 	}
 	below := q.Labels[:len(q.Labels)-len(z.labels)]
@@ -250,7 +250,7 @@ func (z *Zone) Answer(q Question, locate Locate) Answer {
 	}
 	z.add(&a, strings.Join(below, "."), q.Type)
 	if !there && !z.exists(below) {
-		a.Code = NotThere
+		a.Code = NXDomain
 	}
 	if len(a.Answer) == 0 {
 		soa := z.soa()
@@ -356,7 +356,7 @@ func (z *Zone) srv(a *Answer) {
 		if n.Mesh == 0 {
 			continue
 		}
-		a.Answer = append(a.Answer, Record{Type: TypeSRV, TTL: addressTTL, Target: z.nameOf(n), Port: n.Mesh, Order: uint16(i)})
+		a.Answer = append(a.Answer, Record{Type: TypeSRV, TTL: addressTTL, Target: z.nameOf(n), Port: n.Mesh, Priority: uint16(i)})
 		a.Additional = append(a.Additional, z.addresses(n)...)
 	}
 }
@@ -371,7 +371,7 @@ func (z *Zone) xmppServers(a *Answer, locate Locate) {
 	a.Scope = scope
 	for i, near := range ranked {
 		n := z.byName[near.Name]
-		a.Answer = append(a.Answer, Record{Type: TypeSRV, TTL: addressTTL, Target: z.nameOf(n), Port: n.XMPP, Order: uint16(i)})
+		a.Answer = append(a.Answer, Record{Type: TypeSRV, TTL: addressTTL, Target: z.nameOf(n), Port: n.XMPP, Priority: uint16(i)})
 		a.Additional = append(a.Additional, z.addresses(n)...)
 	}
 }

@@ -16,7 +16,7 @@ import (
 const domain = "meet.example.org"
 
 func node(name string, since uint64, ips ...string) Node {
-	n := Node{Node: place.Node{Name: name, Region: "r-" + name, Oldest: 1, Newest: 2}, Mesh: 7946, Since: since}
+	n := Node{Node: place.Node{Name: name, Region: "r-" + name, MinVersion: 1, MaxVersion: 2}, Mesh: 7946, Started: since}
 	for _, text := range ips {
 		if ip := netip.MustParseAddr(text); ip.Is4() {
 			n.IPv4 = append(n.IPv4, ip)
@@ -71,7 +71,7 @@ func show(a Answer) []string {
 			case TypeNS:
 				text += " " + r.Target
 			case TypeSRV:
-				text += fmt.Sprintf(" %d %d %s", r.Order, r.Port, r.Target)
+				text += fmt.Sprintf(" %d %d %s", r.Priority, r.Port, r.Target)
 			case TypeSOA:
 				text += fmt.Sprintf(" %s %s %d ttl %d", r.Target, r.Text, r.Serial, r.TTL)
 			case TypeTXT:
@@ -177,7 +177,7 @@ func TestSRVNamesLiveNodesWithTheirMeshPort(t *testing.T) {
 func TestSRVNamesTheNearestXMPPPorts(t *testing.T) {
 	const name = "_xmpp-client._tcp." + domain
 	nodes := four()
-	if a := ask(New(domain, 7, nodes), name, TypeSRV); a.Code != NotThere {
+	if a := ask(New(domain, 7, nodes), name, TypeSRV); a.Code != NXDomain {
 		t.Errorf("without a port: %q", show(a))
 	}
 	nodes[0].XMPP, nodes[2].XMPP, nodes[3].XMPP, nodes[3].Draining = 5222, 5223, 5222, true
@@ -240,7 +240,7 @@ func TestTheDeadAreNowhere(t *testing.T) {
 	if got := show(ask(z, domain, TypeA)); !slices.Equal(got, []string{"0/16", "A 192.0.2.1"}) {
 		t.Errorf("%q", got)
 	}
-	if a := ask(z, "us."+domain, TypeA); a.Code != NotThere {
+	if a := ask(z, "us."+domain, TypeA); a.Code != NXDomain {
 		t.Errorf("its own name: %+v", a)
 	}
 }
@@ -281,7 +281,7 @@ func TestInvariants(t *testing.T) {
 		if !a.Authoritative || (len(a.Answer) == 0) != (len(a.Authority) == 1) {
 			t.Fatalf("an answer without records has one SOA: %+v", a)
 		}
-		if a.Code == NotThere && len(a.Answer) > 0 {
+		if a.Code == NXDomain && len(a.Answer) > 0 {
 			t.Fatalf("records of a name that is not there: %+v", a)
 		}
 		if a.Scope != 0 && (below != "" || kind != TypeA && kind != TypeAAAA) {

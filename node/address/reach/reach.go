@@ -156,7 +156,7 @@ func runProbe(ctx context.Context, cluster Cluster, from identity.Name, p Probe)
 	case ICE:
 		return CheckICE(ctx, p.Addr, p.Ufrag, p.Pwd)
 	case DNS:
-		reply, err := dns.Ask(ctx, "udp", p.Addr, p.Name, zone.TypeSOA)
+		reply, err := dns.Query(ctx, "udp", p.Addr, p.Name, zone.TypeSOA)
 		switch {
 		case err != nil:
 			return simplifyError(err)

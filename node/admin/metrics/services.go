@@ -28,7 +28,7 @@ func registerTURN(r registry, s Sources) {
 			t := stats()
 			return t.OverAddress + t.OverStreams
 		},
-		"allocation": func() uint64 { return stats().OverHeld },
+		"allocation": func() uint64 { return stats().OverPermissions },
 		"idle":       func() uint64 { return stats().HalfOpen },
 		"peer":       func() uint64 { return stats().Unpermitted },
 	})
@@ -37,11 +37,11 @@ func registerTURN(r registry, s Sources) {
 	r.counterVec("atoll_turn_dropped_total", droppedHelp, "reason", series{
 		"peer": func() uint64 {
 			t := stats()
-			return t.Forbidden + t.Strangers
+			return t.Forbidden + t.ForbiddenInbound
 		},
 		"rate":     func() uint64 { return stats().OverRate },
 		"requests": func() uint64 { return stats().Limited },
-		"garbage":  func() uint64 { return stats().Garbage },
+		"garbage":  func() uint64 { return stats().Invalid },
 		"failed":   func() uint64 { return stats().Failed },
 	})
 }
@@ -67,7 +67,7 @@ func registerDNS(r registry, s Sources) {
 	const droppedHelp = "DNS queries over the rate limit (rate), datagrams that are not queries (garbage), and TCP connections closed for newer ones (evicted)."
 	r.counterVec("atoll_dns_dropped_total", droppedHelp, "reason", series{
 		"rate":    func() uint64 { return s.DNS().Limited },
-		"garbage": func() uint64 { return s.DNS().Garbage },
+		"garbage": func() uint64 { return s.DNS().Malformed },
 		"evicted": func() uint64 { return s.DNS().Evicted },
 	})
 	r.counter("atoll_dns_truncated_total", "DNS answers that were too long for UDP.", func() uint64 { return s.DNS().Truncated })

@@ -155,7 +155,7 @@ func TestEarlyRenewal(t *testing.T) {
 		t.Errorf("renewed at %v, and not at %v", now.At, usual.At)
 	}
 	current := answering.Certificate()
-	a.Hurry(t, current.Leaf, time.Now())
+	a.RequestRenewal(t, current.Leaf, time.Now())
 	s.checkRenewalInfo(t.Context(), usual.Current)
 	if now := s.State(); now.At.After(time.Now().Add(time.Hour)) {
 		t.Errorf("renewed at %v", now.At)
@@ -226,7 +226,7 @@ func TestFailures(t *testing.T) {
 		{"does not find the TXT record", nil, []string{domain, "*." + domain}, "unauthorized", "", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a.Instead.Store(c.instead)
+			a.Override.Store(c.instead)
 			last := order(t, s, c.names...)
 			if last.Failures != 1 || last.Problem != c.kind || !strings.Contains(last.Error, c.message) {
 				t.Errorf("%+v, want %s", last, c.kind)
@@ -239,7 +239,7 @@ func TestFailures(t *testing.T) {
 			}
 		})
 	}
-	a.Instead.Store(nil)
+	a.Override.Store(nil)
 	w.full = true
 	if last := order(t, s, domain); last.Failures != 1 || last.Error != "too large" { // otherwise the next order would follow soon
 		t.Errorf("a certificate that cannot be stored: %+v", last)

@@ -112,7 +112,7 @@ func (p *process) answers(t *testing.T) []netip.Addr {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	reply, err := dns.Ask(ctx, "udp", p.dns, testDomain, zone.TypeA)
+	reply, err := dns.Query(ctx, "udp", p.dns, testDomain, zone.TypeA)
 	if err != nil {
 		return nil
 	}

@@ -75,7 +75,7 @@ func ReadFile(path, domain string) (text string, remarks []string, err error) {
 		return "", nil, err
 	}
 	defer func() { _ = file.Close() }()
-	contents, err := io.ReadAll(io.LimitReader(file, 4*dns.MostText)) // anything longer is too long in every encoding
+	contents, err := io.ReadAll(io.LimitReader(file, 4*dns.MaxZoneFileSize)) // anything longer is too long in every encoding
 	if err != nil {
 		return "", nil, err
 	}

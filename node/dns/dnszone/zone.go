@@ -74,7 +74,7 @@ func (z *Zone) Nodes() (nodes []zone.Node) {
 		}
 	}
 	for _, m := range alive {
-		node := zone.Node{Node: z.Describe(m), Mesh: m.Addr.Port(), XMPP: m.XMPP, Since: m.Started, Internal: address.Internal(cluster.DNSAddresses(m.Meta), serving)}
+		node := zone.Node{Node: z.Describe(m), Mesh: m.Addr.Port(), XMPP: m.XMPP, Started: m.Started, Internal: address.Internal(cluster.DNSAddresses(m.Meta), serving)}
 		if m.DNS {
 			node.NameServer = slices.DeleteFunc(slices.Concat(node.IPv4, node.IPv6), func(ip netip.Addr) bool {
 				return len(m.DNSAt) > 0 && !slices.Contains(m.DNSAt, ip)

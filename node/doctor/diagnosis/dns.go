@@ -63,7 +63,7 @@ func (c *Collector) queryOwnServer(ctx context.Context, f *doctor.DNS) {
 			at = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), at.Port())
 		}
 		for _, network := range []string{"udp", "tcp"} {
-			reply, err := dns.Ask(ctx, network, at, c.Domain, zone.TypeSOA)
+			reply, err := dns.Query(ctx, network, at, c.Domain, zone.TypeSOA)
 			switch {
 			case err != nil:
 				f.SelfTest[network] = err.Error()

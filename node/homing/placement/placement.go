@@ -34,7 +34,7 @@ type Cluster interface {
 type Config struct {
 	Name    identity.Name
 	Region  string
-	GeoIP   homing.Places
+	GeoIP   homing.GeoIP
 	Cluster Cluster
 	// Site returns a member as clients find it by name.
 	Site func(member.Member) address.Site
@@ -47,7 +47,7 @@ type Config struct {
 // Service places clients. It is safe for concurrent use.
 type Service struct {
 	cfg     Config
-	homing  *homing.Desk
+	homing  *homing.Ranker
 	origins originCache
 }
 
@@ -59,7 +59,7 @@ func New(cfg Config) *Service {
 }
 
 // Homing returns the ranking behind the service, which the DNS server shares.
-func (s *Service) Homing() *homing.Desk { return s.homing }
+func (s *Service) Homing() *homing.Ranker { return s.homing }
 
 // Nodes returns the live nodes, each with the URL that pages may move to.
 func (s *Service) Nodes() []place.Node {
@@ -76,7 +76,7 @@ func (s *Service) Nodes() []place.Node {
 func (s *Service) Describe(m member.Member) place.Node {
 	node := place.Node{
 		Name: string(m.Name), URL: m.URL, Region: m.Region, Location: place.Location{Lat: float64(m.Lat) / 100, Lon: float64(m.Lon) / 100}, Located: m.Located,
-		Load: m.Load, Oldest: m.Oldest, Newest: m.Newest, Draining: m.Drain,
+		Load: m.Load, MinVersion: m.Oldest, MaxVersion: m.Newest, Draining: m.Drain,
 	}
 	ips := cluster.DNSAddresses(m.Meta)
 	if m.Self { // gossip does not carry the bind addresses of peers
@@ -99,12 +99,12 @@ func (s *Service) Nearest(client netip.Addr, scheme string) web.Nearest {
 
 // NearestAllowed returns the nearest few of the allowed nodes, best first.
 func (s *Service) NearestAllowed(client netip.Addr, allowed func(identity.Name) bool) []place.Node {
-	return s.homing.NearestOf(client, maxCandidates, func(node place.Node) bool { return allowed(identity.Name(node.Name)) })
+	return s.homing.NearestAllowed(client, maxCandidates, func(node place.Node) bool { return allowed(identity.Name(node.Name)) })
 }
 
 // Learn implements [web.Homing].
 func (s *Service) Learn(client netip.Addr, node string, rtt time.Duration) {
-	s.homing.Learn(client, node, rtt)
+	s.homing.ObserveRTT(client, node, rtt)
 }
 
 // Active implements [web.Bindings].
@@ -126,7 +126,7 @@ func (s *Service) Redirect(r *http.Request, room string) (origin string, here bo
 		return "", true
 	}
 	client, _ := forwarded.ParseAddr(r.RemoteAddr)
-	others := s.homing.NearestOf(client, maxCandidates, func(node place.Node) bool {
+	others := s.homing.NearestAllowed(client, maxCandidates, func(node place.Node) bool {
 		name := identity.Name(node.Name)
 		return name != s.cfg.Name && !node.Draining && area.Has(name)
 	})
@@ -165,7 +165,7 @@ func nonDefaultPort(m member.Member) uint16 {
 }
 
 // LocateNode returns the first advertised address that the GeoIP table knows, and its place.
-func LocateNode(geoIP homing.Places, plan address.Plan) (ip netip.Addr, where country.Place, ok bool) {
+func LocateNode(geoIP homing.GeoIP, plan address.Plan) (ip netip.Addr, where country.Place, ok bool) {
 	for _, ip := range slices.Concat(address.IPs(plan.Media), plan.Mesh) {
 		if where, _ := geoIP.Lookup(ip); where.Country != "" || where.Located {
 			return ip, where, true

@@ -36,14 +36,14 @@ func (h ConferenceHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the body cannot be read", http.StatusBadRequest)
 		return
 	}
-	desk := focus.Desk{Domain: h.Domain}
-	status, response := desk.JSON(body, h.Login.Active())
-	if reason := h.Rooms.Refusal(desk.RoomOf(body)); status == http.StatusOK && reason != "" {
+	desk := focus.RequestHandler{Domain: h.Domain}
+	status, response := desk.HandleJSON(body, h.Login.Active())
+	if reason := h.Rooms.Refusal(desk.RequestedRoom(body)); status == http.StatusOK && reason != "" {
 		http.Error(w, reason, http.StatusMisdirectedRequest)
 		return
 	}
 	if status == http.StatusOK && h.Login.Active() {
-		if reason := h.denial(r, desk.RoomOf(body)); reason != "" {
+		if reason := h.denial(r, desk.RequestedRoom(body)); reason != "" {
 			http.Error(w, reason, http.StatusForbidden)
 			return
 		}

@@ -97,7 +97,7 @@ func TestSearchAndBind(t *testing.T) {
 	if !strings.Contains(log.String(), "two entries") {
 		t.Errorf("log: %s", log)
 	}
-	if asked := server.Asked(); asked[0] != "starttls" {
+	if asked := server.Requests(); asked[0] != "starttls" {
 		t.Errorf("request before StartTLS: %q", asked[0])
 	}
 }
@@ -111,7 +111,7 @@ func TestEmptyPasswordIsNeverSent(t *testing.T) {
 			t.Errorf("%v, %v", p, err)
 		}
 	}
-	if asked := server.Asked(); len(asked) > 0 {
+	if asked := server.Requests(); len(asked) > 0 {
 		t.Errorf("asked %q", asked)
 	}
 }
@@ -127,7 +127,7 @@ func TestBindAsUser(t *testing.T) {
 			t.Errorf("%s with a wrong password: %v, %v", name, p, err)
 		}
 	}
-	if slices.Contains(server.Asked(), "bind "+reader) {
+	if slices.Contains(server.Requests(), "bind "+reader) {
 		t.Error("the service account was used")
 	}
 }
@@ -148,7 +148,7 @@ func TestThrottleRunsBeforeBind(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if slices.Contains(server.Asked(), "bind "+people[1].DN) {
+	if slices.Contains(server.Requests(), "bind "+people[1].DN) {
 		t.Error("the password was tried")
 	}
 }

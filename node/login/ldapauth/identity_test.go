@@ -150,7 +150,7 @@ func TestIdentityIsTheBoundEntry(t *testing.T) {
 			check(t, s, strings.Replace(school, base, "OU=School,"+base, 1), logins{{"jsmith", "student"}: ""})
 			check(t, s, section("bind: '{name}'"), logins{{`CHILD\jsmith`, "child"}: jimSmith, {`EXAMPLE\jsmith`, "teacher"}: johnSmith})
 			check(t, s, section("bind: '{name}@example.org'"), logins{{"unknown", "any"}: ""})
-			if slices.Contains(s.Asked(), "bind CN=John Smith,OU=School,"+base) {
+			if slices.Contains(s.Requests(), "bind CN=John Smith,OU=School,"+base) {
 				t.Error("a password was tried on the namesake, which counts toward his lockout")
 			}
 		})

@@ -74,7 +74,7 @@ func TestServerCertificate(t *testing.T) {
 			ca, leaf, key := issue(c.change)
 			s := ldap.StartWith(t, armor("CERTIFICATE", leaf), key, people...)
 			check(t, trusting(s, armor("CERTIFICATE", otherCA)), serviceSection, bobUnavailable)
-			if asked := s.Asked(); !slices.Equal(asked, []string{"starttls"}) {
+			if asked := s.Requests(); !slices.Equal(asked, []string{"starttls"}) {
 				t.Errorf("an untrusted server was asked %q", asked)
 			}
 			check(t, trusting(s, armor("CERTIFICATE", ca)), serviceSection, c.byCA)

@@ -69,7 +69,7 @@ func (s *session) errorf(format string, args ...any) {
 
 func (s *session) undecrypted() int64 {
 	if transport := s.Transport(); transport != nil {
-		return transport.Unopened()
+		return transport.DecryptFailures()
 	}
 	return 0
 }

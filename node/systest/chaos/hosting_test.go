@@ -18,8 +18,8 @@ import (
 
 func (s *session) wantRoom(room string) {
 	s.c.w.t.Helper()
-	if s.c.current() != s || !s.Inside() || s.RoomJID() != room {
-		s.errorf("is in %s (inside: %v, same session: %v), want %s", s.RoomJID(), s.Inside(), s.c.current() == s, room)
+	if s.c.current() != s || !s.InRoom() || s.RoomJID() != room {
+		s.errorf("is in %s (inside: %v, same session: %v), want %s", s.RoomJID(), s.InRoom(), s.c.current() == s, room)
 	}
 }
 

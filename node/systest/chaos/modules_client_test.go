@@ -89,7 +89,7 @@ func (s *session) tellPolls(request map[string]any) {
 
 // withSession lets the client act if it is in a room.
 func (c *client) withSession(draw uint32, act func(*session, uint32)) {
-	if s := c.current(); s != nil && s.Inside() {
+	if s := c.current(); s != nil && s.InRoom() {
 		act(s, draw)
 	}
 }

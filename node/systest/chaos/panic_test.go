@@ -80,7 +80,7 @@ func TestPanicInOneRoom(t *testing.T) {
 		victim, _ := call("faulty")
 		_, speak := call("other")
 		terminate := func() {
-			victim.Transport().Mute() // or its close_notify may end the session before its stanza does
+			victim.Transport().SuppressDTLS() // or its close_notify may end the session before its stanza does
 			victim.RestartSession()
 		}
 		if heard := speak(terminate); heard != 50 {
@@ -111,7 +111,7 @@ func TestPanicInOneRoom(t *testing.T) {
 			t.Errorf("the panic is not counted: %v", err)
 		}
 		for _, p := range all {
-			p.Vanish()
+			p.Abort()
 		}
 		if err := n.Stop(context.Background()); !errors.Is(err, conference.ErrPanicked) {
 			t.Errorf("stop: %v", err)

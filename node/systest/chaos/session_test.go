@@ -271,7 +271,7 @@ func (s *session) lose(how string) {
 		s.errorf("%s", how)
 	}
 	s.c.w.vanished(s.Endpoint())
-	s.Vanish()
+	s.Abort()
 }
 
 func (s *session) silent() bool { return s.transport != nil && s.silence() > silenceTimeout }
@@ -324,7 +324,7 @@ func (s *session) resume() bool {
 			if s.silent() {
 				s.reinvite = time.Now().Add(restartTimeout)
 				if at == s.c.home {
-					s.Renew()
+					s.RequestICERestart()
 				}
 			}
 			s.c.home, s.at, s.arrived, s.pinged = at, at, time.Now(), time.Now()

@@ -45,7 +45,7 @@ func (r *restless) live(ctx context.Context) error {
 		return err
 	}
 	r.p = p
-	defer p.Vanish() // after Leave it is nothing
+	defer p.Abort() // after Leave it is nothing
 	for range r.rand.IntN(12) {
 		what := r.rand.IntN(len(r.done))
 		r.done[what].Add(1)

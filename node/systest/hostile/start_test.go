@@ -147,7 +147,7 @@ func (n *served) guest(room string, media bool) *participant.Participant {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	n.t.Cleanup(p.Vanish)
+	n.t.Cleanup(p.Abort)
 	return p
 }
 

@@ -102,7 +102,7 @@ func (w *cluster) start(ip, region string) *server {
 
 func (w *cluster) close() {
 	for _, c := range w.clients {
-		c.Vanish()
+		c.Abort()
 	}
 	for _, s := range []*server{w.a, w.b, w.c} {
 		if err := s.stop(); err != nil {

@@ -18,8 +18,8 @@ func TestBreakoutRoomsBelongToTheirMeeting(t *testing.T) {
 			host.Stream().Send(`<message xmlns="jabber:client" to="breakout.localhost"><breakout_rooms type="features/breakout-rooms/` + request + `"/></message>`)
 			time.Sleep(2 * time.Second)
 		}
-		if !strings.Contains(bob.RoomJID(), "@breakout.") || !bob.Inside() || !eve.Inside() {
-			t.Fatalf("in %s: %v", bob.RoomJID(), bob.Inside())
+		if !strings.Contains(bob.RoomJID(), "@breakout.") || !bob.InRoom() || !eve.InRoom() {
+			t.Fatalf("in %s: %v", bob.RoomJID(), bob.InRoom())
 		}
 		if got := w.list(w.c).Rooms; len(got) != 1 || len(got[0].Participants) != 3 {
 			t.Errorf("rooms: %+v", got)

@@ -169,7 +169,7 @@ func (p *producer) wantMedia(audio bool, height int) {
 func (p *producer) look(height int) {
 	p.w.t.Helper()
 	p.w.must(p.AwaitMedia(p.w.t.Context()))
-	p.w.must(p.Look(height, nil))
+	p.w.must(p.RequestVideo(height, nil))
 }
 
 func TestEncoderIsSeenAndHeardAtAnotherNode(t *testing.T) {

@@ -33,7 +33,7 @@ import (
 type Config struct {
 	HTTP, TLS int           // ports of http-01 and tls-alpn-01
 	Resolver  string        // that it looks names up with, by TCP: host:port
-	Life      time.Duration // of certificates; 0: 90 days
+	Lifetime  time.Duration // of certificates; 0: 90 days
 	// Bindings are the HMAC keys of external accounts, by their identifier. With any, every account needs one.
 	Bindings map[string][]byte
 	// Profile is offered in place of "default".
@@ -50,9 +50,9 @@ type Authority struct {
 	Root   string
 	Issuer []byte       // PEM of the root of its certificates, which nothing trusts by itself
 	Orders atomic.Int32 // that were asked for
-	// Instead answers in its place, when it is set.
-	Instead atomic.Pointer[http.Handler]
-	manage  http.Handler
+	// Override answers in its place, when it is set.
+	Override atomic.Pointer[http.Handler]
+	manage   http.Handler
 
 	mu       sync.Mutex
 	payloads []string
@@ -79,8 +79,8 @@ func (a *Authority) record(r *http.Request) {
 	}
 }
 
-// Hurry has the authority want a certificate renewed at some time, as it does when it is to be revoked.
-func (a *Authority) Hurry(t *testing.T, c *x509.Certificate, at time.Time) {
+// RequestRenewal has the authority want a certificate renewed at some time, as it does when it is to be revoked.
+func (a *Authority) RequestRenewal(t *testing.T, c *x509.Certificate, at time.Time) {
 	t.Helper()
 	window := map[string]any{"suggestedWindow": map[string]time.Time{"start": at, "end": at.Add(time.Minute)}}
 	says, err := json.Marshal(window)
@@ -114,7 +114,7 @@ func Start(t *testing.T, cfg Config) *Authority {
 			t.Fatal(err)
 		}
 	}
-	issuer := ca.New(quiet, store, "", "ecdsa", 0, 1, map[string]ca.Profile{cmp.Or(cfg.Profile, "default"): {ValidityPeriod: uint64(cfg.Life.Seconds())}})
+	issuer := ca.New(quiet, store, "", "ecdsa", 0, 1, map[string]ca.Profile{cmp.Or(cfg.Profile, "default"): {ValidityPeriod: uint64(cfg.Lifetime.Seconds())}})
 	front := wfe.New(quiet, store, va.New(quiet, cfg.HTTP, cfg.TLS, true, cfg.Resolver, store), issuer, []string{CAAIdentity}, true, len(cfg.Bindings) > 0, 0, 0)
 	pebble := front.Handler()
 	a := &Authority{manage: front.ManagementHandler(), Issuer: issuer.GetRootCert(0).PEM()}
@@ -122,7 +122,7 @@ func Start(t *testing.T, cfg Config) *Authority {
 		if r.URL.Path == "/order-plz" {
 			a.Orders.Add(1)
 		}
-		if instead := a.Instead.Load(); instead != nil {
+		if instead := a.Override.Load(); instead != nil {
 			(*instead).ServeHTTP(w, r)
 			return
 		}

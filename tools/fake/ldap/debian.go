@@ -13,8 +13,8 @@ import (
 
 // Host is where Debian's servers run, with the people and groups that [Host.OpenLDAP] and [Host.ActiveDirectory] name. Needs root.
 type Host struct {
-	IP     string
-	Within []string // what commands begin with there, such as ip netns exec NAME; nil on this machine
+	IP            string
+	CommandPrefix []string // what commands begin with there, such as ip netns exec NAME; nil on this machine
 	// OwnCertificate makes Samba generate its certificate, as a new installation does: for the common name DC1.example.org, without
 	// subject alternative names. [Server.Certificate] is then Samba's ca.pem, and [Server.Leaf] its cert.pem.
 	OwnCertificate bool
@@ -68,7 +68,7 @@ func (s debian) read(name string) []byte {
 }
 
 func (s debian) command(argv ...string) *exec.Cmd {
-	argv = append(append([]string{}, s.Within...), argv...)
+	argv = append(append([]string{}, s.CommandPrefix...), argv...)
 	c := exec.Command(argv[0], argv[1:]...)
 	c.Env = append(os.Environ(), "LDAPTLS_CACERT="+s.file("cert.pem"))
 	if s.OwnCertificate {

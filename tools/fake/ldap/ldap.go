@@ -107,8 +107,8 @@ func Certificate(t testing.TB, ip string, names ...string) (certificate, key []b
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: bytes})
 }
 
-// Asked returns what was asked so far: "starttls", "bind <DN>", "search <filter>".
-func (s *Server) Asked() []string {
+// Requests returns what was asked so far: "starttls", "bind <DN>", "search <filter>".
+func (s *Server) Requests() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.asked)

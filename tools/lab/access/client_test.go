@@ -70,7 +70,7 @@ func (m *meeting) arrive(name string, node *lab.Member, with credentials) *clien
 		close(c.answered)
 		if c.err == nil {
 			c.speak(m.ctx)
-			c.Vanish()
+			c.Abort()
 		}
 	})
 	return c

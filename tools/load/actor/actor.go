@@ -73,7 +73,7 @@ func Join(ctx context.Context, at *load.Node, cfg Config) (*Actor, error) {
 		for {
 			select {
 			case <-opened:
-				_ = a.Look(720, nil) // a channel that fails is opened again
+				_ = a.RequestVideo(720, nil) // a channel that fails is opened again
 			case <-life.Done():
 				return
 			}
@@ -122,5 +122,5 @@ func (a *Actor) Move(ctx context.Context, to *load.Node) error {
 func (a *Actor) Vanish() {
 	a.stop()
 	a.done.Wait()
-	a.Participant.Vanish()
+	a.Participant.Abort()
 }

@@ -332,7 +332,7 @@ func sumSeries(exposition []byte, name string) (sum float64) {
 
 func (c *broadcast) close() error {
 	for _, p := range c.people {
-		p.Vanish()
+		p.Abort()
 	}
 	for _, p := range c.players {
 		p.to.Close(false)

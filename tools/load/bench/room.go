@@ -199,7 +199,7 @@ func (r *room) chooseSizes() error {
 		if !ok || !there {
 			return fmt.Errorf("%s has no sizes", r.kind)
 		}
-		if err := o.Look(180, map[string]int{next.Endpoint(): 720}); err != nil {
+		if err := o.RequestVideo(180, map[string]int{next.Endpoint(): 720}); err != nil {
 			return fmt.Errorf("client %d: %w", i, err)
 		}
 	}

@@ -123,7 +123,7 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 		if large {
 			height, own = 720, nil
 		}
-		if err := v.Look(height, own); err != nil {
+		if err := v.RequestVideo(height, own); err != nil {
 			t.Fatal(err)
 		}
 		return v
@@ -134,7 +134,7 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 		if err := people[i].AwaitMedia(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := people[i].Look(0, nil); err != nil {
+		if err := people[i].RequestVideo(0, nil); err != nil {
 			t.Fatal(err)
 		}
 		f.to = people[i].Transport()

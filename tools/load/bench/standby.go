@@ -74,7 +74,7 @@ func (b Bench) measureStandby(ctx context.Context, s Scenario) (cost StandbyCost
 	a := &audience{room: r, nodes: r.server.(*node).nodes}
 	defer func() {
 		for _, p := range a.people {
-			p.Vanish() // leaving one by one would take as long as joining
+			p.Abort() // leaving one by one would take as long as joining
 		}
 		err = errors.Join(err, r.close())
 	}()

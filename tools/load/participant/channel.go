@@ -25,8 +25,8 @@ const (
 	channelAgain = 200 * time.Millisecond
 )
 
-// Reopen opens the bridge channel once more, as soon as an offer says that it is at the node with these WebSockets.
-func (p *Participant) Reopen(ctx context.Context, sockets string) error {
+// ReopenChannel opens the bridge channel once more, as soon as an offer says that it is at the node with these WebSockets.
+func (p *Participant) ReopenChannel(ctx context.Context, sockets string) error {
 	for {
 		p.mu.Lock()
 		o, session := p.moved, p.transport
@@ -97,8 +97,8 @@ func (p *Participant) greet(asked map[string]any) error {
 
 const receiverConstraints = "ReceiverVideoConstraints"
 
-// Look asks for the cameras of some endpoints in heights of their own, and for all others in the height given.
-func (p *Participant) Look(height int, own map[string]int) error {
+// RequestVideo asks for the cameras of some endpoints in heights of their own, and for all others in the height given.
+func (p *Participant) RequestVideo(height int, own map[string]int) error {
 	constraints := map[string]any{}
 	for endpoint, h := range own {
 		constraints[endpoint+"-v0"] = map[string]any{"maxHeight": h}

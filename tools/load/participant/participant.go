@@ -49,8 +49,8 @@ type Config struct {
 	// Muted declares its sources as muted: in its presence, and on the bridge channel that its camera shows nothing, as Jitsi's client does
 	// when the channel opens.
 	Muted bool
-	// Old does not know of ICE restarts that the server asks for, as all clients before August 2026.
-	Old bool
+	// NoICERestart does not know of ICE restarts that the server asks for, as all clients before August 2026.
+	NoICERestart bool
 	// IgnoreStaleAcks goes on, as the page does, when the XEP-0198 counter of the node decreases: after a resumption beyond a
 	// partition, or after a join at release e9af3c33.
 	IgnoreStaleAcks bool
@@ -128,7 +128,7 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	p.stream.network, p.stream.ignoreStaleAcks = cfg.Network, cfg.IgnoreStaleAcks
 	p.stream.user, p.stream.password = cfg.User, cfg.UserPassword
 	if err := p.enter(ctx); err != nil {
-		p.Vanish()
+		p.Abort()
 		return nil, err
 	}
 	return p, nil
@@ -292,10 +292,10 @@ func (p *Participant) Leave() {
 	p.shut(true)
 }
 
-// Vanish drops everything without a word.
-func (p *Participant) Vanish() {
+// Abort drops everything without a word.
+func (p *Participant) Abort() {
 	if t := p.Transport(); t != nil {
-		t.Mute()
+		t.SuppressDTLS()
 	}
 	p.stream.Cut()
 	p.shut(false)
@@ -308,7 +308,7 @@ func (p *Participant) shut(polite bool) {
 	p.channel, p.failure = nil, errClosed
 	p.mu.Unlock()
 	if transport != nil && !polite {
-		transport.Mute()
+		transport.SuppressDTLS()
 	}
 	p.end()
 	if channel != nil {

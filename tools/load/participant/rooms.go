@@ -11,8 +11,8 @@ import (
 
 const nsJitmeet = "http://jitsi.org/jitmeet"
 
-// Inside reports whether the participant is in the room that [Participant.RoomJID] names, and not on its way out.
-func (p *Participant) Inside() bool {
+// InRoom reports whether the participant is in the room that [Participant.RoomJID] names, and not on its way out.
+func (p *Participant) InRoom() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.inside
@@ -47,7 +47,7 @@ func (p *Participant) Switch(room string) {
 func (p *Participant) follow(st *stanza.Element) bool {
 	kind := st.Attr("type")
 	switch x := st.Child(nsMUCUser, "x"); {
-	case st.Local == "message" && x != nil && x.Child(nsMUCUser, "invite") != nil && !p.Inside():
+	case st.Local == "message" && x != nil && x.Child(nsMUCUser, "invite") != nil && !p.InRoom():
 		password := ""
 		if e := x.Child(nsMUCUser, "password"); e != nil {
 			password = e.Text

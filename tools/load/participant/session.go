@@ -40,7 +40,7 @@ func (p *Participant) iq(st *stanza.Element) {
 		p.fail(err)
 	case "transport-info":
 		o, err := parseOffer(jingle)
-		if err == nil && o.restart != "" && !p.cfg.Old {
+		if err == nil && o.restart != "" && !p.cfg.NoICERestart {
 			err = p.restart(o)
 		}
 		p.fail(err)
@@ -145,8 +145,8 @@ func (p *Participant) restart(o offer) error {
 	return nil
 }
 
-// Renew asks for an ICE restart in place, as Jitsi's clients do.
-func (p *Participant) Renew() {
+// RequestICERestart asks for an ICE restart in place, as Jitsi's clients do.
+func (p *Participant) RequestICERestart() {
 	p.mu.Lock()
 	o := p.moved
 	p.mu.Unlock()

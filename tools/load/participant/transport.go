@@ -292,8 +292,8 @@ func (t *Transport) open(recv *srtp.Context, dst, b []byte, arrived time.Time) {
 	}
 }
 
-// Unopened returns how many packets came that did not open: forged, replayed or sealed with other keys.
-func (t *Transport) Unopened() int64 { return t.unopened.Load() }
+// DecryptFailures returns how many packets came that did not open: forged, replayed or sealed with other keys.
+func (t *Transport) DecryptFailures() int64 { return t.unopened.Load() }
 
 // WriteRTP seals and sends one RTP packet.
 func (t *Transport) WriteRTP(packet []byte) error {
@@ -326,13 +326,13 @@ func (t *Transport) write(sealed []byte, err error) error {
 	return err
 }
 
-// Mute makes the transport send no DTLS record from here on, so that what follows is a vanishing.
-func (t *Transport) Mute() { t.muted.Store(true) }
+// SuppressDTLS makes the transport send no DTLS record from here on, so that what follows is a vanishing.
+func (t *Transport) SuppressDTLS() { t.muted.Store(true) }
 
 // Close ends DTLS, when polite with a close_notify, and ICE, and waits for every goroutine. It interrupts a Connect.
 func (t *Transport) Close(polite bool) {
 	if !polite {
-		t.Mute()
+		t.SuppressDTLS()
 	}
 	t.end()
 	t.connecting.Lock()
