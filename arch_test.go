@@ -30,6 +30,7 @@ var engines = map[string]string{
 	"cascade/wire":                    "a frame is bytes",
 	"geo/dns/zone":                    "what the zone says is tested without a message",
 	"geo/place":                       "the same nodes and the same client give the same order everywhere",
+	"geo/ratelimit":                   "buckets refill by the time that is passed in",
 	"node/cert/acme/plan":             "who orders a certificate when is tested over years of virtual time",
 	"node/doctor":                     "what is wrong follows from what is known",
 	"node/edge/ice":                   "when to check, answer and nominate is tested in virtual time",
@@ -120,9 +121,9 @@ var engineNever = map[string]string{
 }
 
 // engineMay are exceptions from engineNever: the keyring, the locks of receivers, the one cache of client features that all sessions of a
-// node share, and the buckets (atomics) that all allocations of a user share.
+// node share, and the token buckets that all connections of a user or a network share.
 var engineMay = map[string][]string{
-	"sync": {"cascade/identity", "node/sfu/...", "signaling/focus", "turn/quota"},
+	"sync": {"cascade/identity", "geo/ratelimit", "node/sfu/...", "signaling/focus", "turn/quota"},
 }
 
 // clocks are the functions of package time that read the clock or wait for it.

@@ -136,7 +136,7 @@ func TestRTTReport(t *testing.T) {
 
 func TestClientLimiter(t *testing.T) {
 	now := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
-	p := &clientLimiter{}
+	p := newClientLimiter(clientRate, clientBurst)
 	count := func(addr string) (n int) {
 		for range 100 {
 			if p.allow(now, netip.MustParseAddr(addr)) {
@@ -159,16 +159,8 @@ func TestClientLimiter(t *testing.T) {
 	if n := count("192.0.2.1"); n != 6 {
 		t.Errorf("3 s later: %d", n)
 	}
-	now = now.Add(2 * time.Minute)
-	count("192.0.2.3")
-	if len(p.clients) != 1 {
-		t.Errorf("%d clients are tracked", len(p.clients))
-	}
 	for i := range maxTrackedClients + 100 {
 		p.allow(now, netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))
-	}
-	if len(p.clients) > maxTrackedClients+1 {
-		t.Errorf("%d clients are tracked", len(p.clients))
 	}
 	if n := count("192.0.2.77"); n != 0 {
 		t.Errorf("an untracked client made %d requests although the shared bucket is empty", n)

@@ -19,7 +19,7 @@ var sessionID = regexp.MustCompile(`^[\w-]{1,64}\.[A-Z2-7]{26}$`)
 type sdpRoutes struct {
 	endpoints map[string]http.Handler // by protocol; a value may be nil
 	cors      corsPolicy
-	limiter   *clientLimiter
+	limiter   clientLimiter
 }
 
 // serve reports whether the request is for an endpoint or a session, and if so answers it.

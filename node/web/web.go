@@ -145,7 +145,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		mux.Handle("/api/v1/recordings/", services.Recordings)
 	}
 	if services.Homing != nil {
-		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors})
+		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors, limiter: newClientLimiter(clientRate, clientBurst)})
 		page = page.withHoming(services.Homing)
 	}
 	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitorFraming(cfg, page)}
@@ -157,7 +157,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	mux.Handle(playerFolder+"/assets/", readOnly(http.HandlerFunc(playback.serveAsset)))
 	sdp := sdpRoutes{
-		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: &clientLimiter{rate: sdpRate, burst: sdpBurst},
+		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: newClientLimiter(sdpRate, sdpBurst),
 	}
 	routes := withFolder(cfg, router{mux: mux, sdp: sdp, files: page, page: readOnly(pages)}, pages)
 	return forwarded.Middleware{Trusted: cfg.Proxies, Keys: cfg.ClientHeaderKeys, Diagnostics: cfg.Diagnostics, Next: routes}

@@ -105,7 +105,7 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, header bosh.Head
 		s.turnAway(w, withBody(r, body.bytes))
 		return
 	}
-	if !s.addresses.allow(time.Now(), s.address(r)) {
+	if !s.mayConnect(s.address(r)) {
 		s.tooOften(w)
 		return
 	}
@@ -153,7 +153,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, header bosh.He
 		}
 		searches := !holders.Known(sid)
 		if searches {
-			if !charged && !s.addresses.allow(time.Now(), s.address(r)) {
+			if !charged && !s.mayConnect(s.address(r)) {
 				s.stats.refused.Add(1)
 				retryLater(w, "too many connections from this address")
 				return

@@ -214,10 +214,15 @@ func TestSessionsAreCounted(t *testing.T) {
 	})
 }
 
-func TestConnectRate(t *testing.T) {
-	a := addresses{rate: 1, burst: 3}
-	now := time.Now()
-	ask := func(ip string) bool { return a.allow(now, netip.MustParseAddr(ip)) }
+func TestConnectRate(t *testing.T) { synctest.Test(t, testConnectRate) }
+
+func testConnectRate(t *testing.T) {
+	s := NewServer(Config{Limits: Limits{ConnectRate: 1, ConnectBurst: 3}})
+	defer s.Close()
+	ask := func(ip string) bool {
+		_, ok := s.Admit(netip.MustParseAddr(ip))
+		return ok
+	}
 	count := func(ip string) (n int) {
 		for range 10 {
 			if ask(ip) {
@@ -243,20 +248,15 @@ func TestConnectRate(t *testing.T) {
 			t.Errorf("%s: %d of 10, want %d", c.ip, got, c.want)
 		}
 	}
-	now = now.Add(2 * time.Second)
+	time.Sleep(2 * time.Second)
 	if got := count("192.0.2.1"); got != 2 {
 		t.Errorf("after two seconds: %d, want 2", got)
 	}
-	now = now.Add(time.Hour)
-	ask("192.0.2.1")
-	if len(a.buckets) != 1 {
-		t.Errorf("%d addresses remembered, want 1", len(a.buckets))
+	for i := range maxAddresses {
+		s.Admit(netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))
 	}
-	for i := range maxAddresses + 10 {
-		a.allow(now, netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))
-	}
-	if len(a.buckets) > maxAddresses {
-		t.Errorf("%d addresses remembered", len(a.buckets))
+	if got := count("192.0.2.77"); got > 3 {
+		t.Errorf("with a full table: %d of 10, want at most 3", got)
 	}
 }
 

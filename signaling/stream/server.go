@@ -14,24 +14,24 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/google/uuid"
-	"golang.org/x/time/rate"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 )
 
 // Server accepts client streams. It is an http.Handler for the path of the WebSocket, and [Server.ServeBOSH] is that of BOSH.
 type Server struct {
-	config    Config
-	limits    Limits
-	log       *slog.Logger
-	addresses addresses
-	stats     counters
-	reserve   *reserve
-	running   sync.WaitGroup // readers, and what spawn started
-	fetches   chan struct{}  // an element for each search under way
-	life      context.Context
-	end       context.CancelFunc
+	config   Config
+	limits   Limits
+	log      *slog.Logger
+	connects *ratelimit.Limiter
+	stats    counters
+	reserve  *reserve
+	running  sync.WaitGroup // readers, and what spawn started
+	fetches  chan struct{}  // an element for each search under way
+	life     context.Context
+	end      context.CancelFunc
 
 	mu       sync.Mutex
 	closing  bool
@@ -48,13 +48,13 @@ func NewServer(c Config) *Server {
 	limits := c.Limits.orDefault()
 	s := &Server{
 		config: c, limits: limits, log: c.Log, reserve: newReserve(limits.ReserveBytes),
-		addresses: addresses{rate: rate.Limit(limits.ConnectRate), burst: limits.ConnectBurst},
-		sockets:   make(map[*socket]struct{}),
-		sessions:  make(map[string]*Session),
-		jids:      make(map[string]*Session),
-		ids:       make(map[room.EndpointID]*Session),
-		polled:    make(map[string]*Session),
-		fetches:   make(chan struct{}, limits.Fetches),
+		connects: ratelimit.New(limits.ConnectRate, limits.ConnectBurst, maxAddresses),
+		sockets:  make(map[*socket]struct{}),
+		sessions: make(map[string]*Session),
+		jids:     make(map[string]*Session),
+		ids:      make(map[room.EndpointID]*Session),
+		polled:   make(map[string]*Session),
+		fetches:  make(chan struct{}, limits.Fetches),
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	if s.log == nil {
@@ -87,7 +87,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !slices.Contains(subprotocols(r), "xmpp"):
 		s.stats.refused.Add(1)
 		http.Error(w, "the subprotocol xmpp is required (RFC 7395)", http.StatusBadRequest)
-	case !s.addresses.allow(time.Now(), s.address(r)):
+	case !s.mayConnect(s.address(r)):
 		s.tooOften(w)
 	default:
 		s.accept(w, r)
@@ -121,7 +121,7 @@ func (s *Server) Limits() Limits { return s.limits }
 
 // Admit counts a connection to another port against the connect rate of its address, and returns what counts as that address.
 func (s *Server) Admit(from netip.Addr) (network netip.Prefix, ok bool) {
-	if ok = s.addresses.allow(time.Now(), from); !ok {
+	if ok = s.mayConnect(from); !ok {
 		s.stats.refused.Add(1)
 	}
 	return networkOf(from), ok
