@@ -18,6 +18,22 @@ import (
 
 const module = "github.com/atoll-mesh/atoll/"
 
+// layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
+var layers = [][]string{
+	{"data", "policy", "edge", "sfu"},    // the disk, the operator's rules, and packets
+	{"config", "media"},                  // settings; the stage and the mix
+	{"address", "cert"},                  // how clients find and trust a node
+	{"mesh", "turnserver", "web"},        // the ports for nodes and clients
+	{"dns", "homing", "login", "record"}, // services of the whole cluster
+	{"webhook"},                          // reports of meetings and recordings
+	{"conference"},                       // meetings
+	{"gateway", "handover"},              // other ways into a meeting
+	{"doctor"},                           // reads all of the above
+	{"admin"},                            // shows it to the operator
+	{"."},                                // package node wires everything
+	{"cmd", "systest"},
+}
+
 // engines decide and touch nothing: no sockets, files, goroutines or clocks. A name with "/..." covers what is below.
 var engines = map[string]string{
 	"cascade/directory":               "leases run out in virtual time",
@@ -207,38 +223,41 @@ func TestArchitecture(t *testing.T) {
 func TestRulesBite(t *testing.T) {
 	const doc = "// Package p is a package.\n"
 	cases := map[string]struct{ path, text, want string }{
-		"a socket":           {"signaling/muc/x.go", doc + `package p; import _ "net"`, "engine imports net"},
-		"HTTP":               {"signaling/muc/x.go", doc + `package p; import _ "net/http"`, "engine imports net/http"},
-		"a file":             {"node/sfu/cache/x.go", doc + `package p; import _ "os/signal"`, "engine imports os/signal"},
-		"a lock":             {"signaling/muc/x.go", doc + `package p; import _ "sync/atomic"`, "engine imports sync/atomic"},
-		"a clock":            {"signaling/focus/x.go", doc + `package p; import "time"; var _ = time.Now()`, "reads the clock: time.Now"},
-		"a renamed clock":    {"signaling/focus/x.go", doc + `package p; import tm "time"; var _ = tm.AfterFunc`, "reads the clock: time.AfterFunc"},
-		"a dot clock":        {"signaling/focus/x.go", doc + `package p; import . "time"; var _ = Now()`, "dot import"},
-		"a goroutine":        {"cascade/room/x.go", doc + `package p; func f() { go f() }`, "starts a goroutine"},
-		"a driver":           {"signaling/muc/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/signaling/stream"`, "engine imports signaling/stream"},
-		"a library":          {"node/sfu/x.go", doc + `package p; import _ "github.com/pion/ice/v4"`, "engine imports github.com/pion/ice/v4"},
-		"another's library":  {"signaling/bridge/x.go", doc + `package p; import _ "github.com/pion/srtp/v3"`, "belongs to node/edge/..."},
-		"nobody's library":   {"node/edge/x.go", doc + `package p; import _ "github.com/stretchr/testify/assert"`, "belongs to nobody"},
-		"another's driver":   {"signaling/bridge/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/cascade/link"`, "imports cascade/link, a driver of cascade"},
-		"the house":          {"turn/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/edge"`, "imports node/edge, a driver of node"},
-		"an engine above":    {"signaling/muc/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/edge/ice"`, "imports node/edge/ice, which stands above it"},
-		"the node":           {"node/conference/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node"`, "imports package node"},
-		"a tool":             {"node/edge/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/tools/simnet"`, "imports tools/simnet"},
-		"no comment":         {"node/edge/x.go", `package p`, "says nothing of itself"},
-		"a comment aside":    {"node/edge/x.go", "// Package p.\n\npackage p", "says nothing of itself"},
-		"a nameless folder":  {"node/util/x.go", doc + `package p`, "says nothing of what is inside"},
-		"an unknown folder":  {"pkg/x.go", doc + `package p`, "the top level is fixed"},
-		"a long file":        {"node/edge/x.go", doc + "package p\n" + strings.Repeat("\n", longest), "lines"},
-		"a long page file":   {"node/web/client/src/x.tsx", strings.Repeat("\n", longest+1), "lines"},
-		"a file not parsed":  {"node/edge/x.go", `pack p`, "expected 'package'"},
-		"fine: values":       {"signaling/muc/x.go", doc + `package p; import ("net/netip"; "time"; _ "github.com/atoll-mesh/atoll/cascade/room"); var _ netip.Addr; var _ = time.Second`, ""},
-		"fine: sfu locks":    {"node/sfu/cache/x.go", doc + `package p; import _ "sync"`, ""},
-		"fine: a test":       {"signaling/muc/x_test.go", doc + `package p; import ("os"; "time"; _ "github.com/atoll-mesh/atoll/tools/simnet"); var _, _ = time.Now(), os.Args`, ""},
-		"fine: a tool":       {"tools/load/x.go", doc + `package p; import (_ "github.com/pion/webrtc/v4"; _ "github.com/atoll-mesh/atoll/node")`, ""},
-		"fine: the command":  {"node/cmd/atoll/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node"`, ""},
-		"fine: own engine":   {"cascade/link/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/signaling/stanza"`, ""},
-		"fine: own driver":   {"signaling/stream/x.go", doc + `package p; import _ "github.com/coder/websocket"`, ""},
-		"fine: a time field": {"signaling/muc/x.go", doc + `package p; type s struct{ Now int }; func f(time s) int { return time.Now }`, ""},
+		"a socket":             {"signaling/muc/x.go", doc + `package p; import _ "net"`, "engine imports net"},
+		"HTTP":                 {"signaling/muc/x.go", doc + `package p; import _ "net/http"`, "engine imports net/http"},
+		"a file":               {"node/sfu/cache/x.go", doc + `package p; import _ "os/signal"`, "engine imports os/signal"},
+		"a lock":               {"signaling/muc/x.go", doc + `package p; import _ "sync/atomic"`, "engine imports sync/atomic"},
+		"a clock":              {"signaling/focus/x.go", doc + `package p; import "time"; var _ = time.Now()`, "reads the clock: time.Now"},
+		"a renamed clock":      {"signaling/focus/x.go", doc + `package p; import tm "time"; var _ = tm.AfterFunc`, "reads the clock: time.AfterFunc"},
+		"a dot clock":          {"signaling/focus/x.go", doc + `package p; import . "time"; var _ = Now()`, "dot import"},
+		"a goroutine":          {"cascade/room/x.go", doc + `package p; func f() { go f() }`, "starts a goroutine"},
+		"a driver":             {"signaling/muc/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/signaling/stream"`, "engine imports signaling/stream"},
+		"a library":            {"node/sfu/x.go", doc + `package p; import _ "github.com/pion/ice/v4"`, "engine imports github.com/pion/ice/v4"},
+		"another's library":    {"signaling/bridge/x.go", doc + `package p; import _ "github.com/pion/srtp/v3"`, "belongs to node/edge/..."},
+		"nobody's library":     {"node/edge/x.go", doc + `package p; import _ "github.com/stretchr/testify/assert"`, "belongs to nobody"},
+		"another's driver":     {"signaling/bridge/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/cascade/link"`, "imports cascade/link, a driver of cascade"},
+		"the house":            {"turn/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/edge"`, "imports node/edge, a driver of node"},
+		"an engine above":      {"signaling/muc/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/edge/ice"`, "imports node/edge/ice, which stands above it"},
+		"the node":             {"node/conference/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node"`, "imports node, which is in no lower layer"},
+		"an arrow back":        {"node/mesh/store/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/login/token"`, "in no lower layer"},
+		"an arrow sideways":    {"node/mesh/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/web"`, "in no lower layer"},
+		"a folder in no layer": {"node/internal/x.go", doc + `package p`, "in no layer"},
+		"a tool":               {"node/edge/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/tools/simnet"`, "imports tools/simnet"},
+		"no comment":           {"node/edge/x.go", `package p`, "says nothing of itself"},
+		"a comment aside":      {"node/edge/x.go", "// Package p.\n\npackage p", "says nothing of itself"},
+		"a nameless folder":    {"node/util/x.go", doc + `package p`, "says nothing of what is inside"},
+		"an unknown folder":    {"pkg/x.go", doc + `package p`, "the top level is fixed"},
+		"a long file":          {"node/edge/x.go", doc + "package p\n" + strings.Repeat("\n", longest), "lines"},
+		"a long page file":     {"node/web/client/src/x.tsx", strings.Repeat("\n", longest+1), "lines"},
+		"a file not parsed":    {"node/edge/x.go", `pack p`, "expected 'package'"},
+		"fine: values":         {"signaling/muc/x.go", doc + `package p; import ("net/netip"; "time"; _ "github.com/atoll-mesh/atoll/cascade/room"); var _ netip.Addr; var _ = time.Second`, ""},
+		"fine: sfu locks":      {"node/sfu/cache/x.go", doc + `package p; import _ "sync"`, ""},
+		"fine: a test":         {"signaling/muc/x_test.go", doc + `package p; import ("os"; "time"; _ "github.com/atoll-mesh/atoll/tools/simnet"); var _, _ = time.Now(), os.Args`, ""},
+		"fine: a tool":         {"tools/load/x.go", doc + `package p; import (_ "github.com/pion/webrtc/v4"; _ "github.com/atoll-mesh/atoll/node")`, ""},
+		"fine: the command":    {"node/cmd/atoll/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node"`, ""},
+		"fine: own engine":     {"cascade/link/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/signaling/stanza"`, ""},
+		"fine: own driver":     {"signaling/stream/x.go", doc + `package p; import _ "github.com/coder/websocket"`, ""},
+		"fine: a time field":   {"signaling/muc/x.go", doc + `package p; type s struct{ Now int }; func f(time s) int { return time.Now }`, ""},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -319,6 +338,9 @@ func (c code) violations() []string {
 		if slices.Contains(nameless, path.Base(dir)) {
 			all = append(all, dir+": the name says nothing of what is inside")
 		}
+		if subject(dir) != "" && layer(dir) < 0 {
+			all = append(all, dir+": the folder is in no layer")
+		}
 		if !strings.Contains(dir, "/") && dir != "." && !slices.Contains(top, dir) {
 			all = append(all, dir+": the top level is fixed")
 		}
@@ -354,8 +376,8 @@ func imports(dir string, s source) []string {
 			continue
 		}
 		switch {
-		case own == "node" && dir != "node/cmd/atoll":
-			all = append(all, s.path+": imports package node, which wires everything and is nobody's part")
+		case subject(own) != "" && subject(dir) != "" && subject(own) != subject(dir) && layer(own) >= layer(dir):
+			all = append(all, fmt.Sprintf("%s: imports %s, which is in no lower layer", s.path, own))
 		case under(own, "tools/..."):
 			all = append(all, fmt.Sprintf("%s: imports %s: tools are for tests and tools", s.path, own))
 		case domain(dir) != "" && domain(own) != domain(dir) && is(own, engines) == "" && shared[own] == "":
@@ -465,4 +487,17 @@ func domain(dir string) string {
 		}
 	}
 	return ""
+}
+
+// subject returns the folder of node that holds a package, "." for node itself, or "".
+func subject(dir string) string {
+	if !under(dir, "node/...") {
+		return ""
+	}
+	return strings.Split(dir+"/.", "/")[1]
+}
+
+// layer returns the index of a package in layers, or -1.
+func layer(dir string) int {
+	return slices.IndexFunc(layers, func(folders []string) bool { return slices.Contains(folders, subject(dir)) })
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 )
 
@@ -36,7 +37,7 @@ func TestDoctorWarnsOfLoginFileProblems(t *testing.T) {
 		}
 		n.access.Accounts().Reload()
 		got := n.access.Facts(t.Context())
-		if !slices.EqualFunc(got, want, func(p doctor.LoginProbe, part string) bool { return strings.Contains(p.Err, part) && p.Remedy != "" }) {
+		if !slices.EqualFunc(got, want, func(p login.Probe, part string) bool { return strings.Contains(p.Err, part) && p.Remedy != "" }) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
 	}

@@ -27,6 +27,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
@@ -46,7 +47,7 @@ type Config struct {
 	// Settings serves the routes below /api/v1/settings.
 	Settings Settings
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
-	Drain  func(ctx context.Context) DrainResult
+	Drain  func(ctx context.Context) drain.Result
 	Doctor func(context.Context) doctor.Report
 	Log    *slog.Logger
 }
@@ -71,7 +72,7 @@ func NewMetricsHandler(cfg Config) *http.ServeMux {
 //	GET /debug/pprof/      profiles
 //	GET /api/v1/cluster    Cluster
 //	GET /api/v1/rooms      Rooms
-//	POST /api/v1/drain     DrainResult, when all participants have moved or after ?deadline= (a Go duration, 60s); the node stops then
+//	POST /api/v1/drain     drain.Result, when all participants have moved or after ?deadline= (a Go duration, 60s); the node stops then
 //	GET /api/v1/backup     an encrypted backup (node/data/backup)
 //	GET /api/v1/doctor     doctor.Report: the node's self-check, which takes a few seconds
 //

@@ -75,15 +75,6 @@ type Dropped struct {
 	Discardable uint64 `json:"discardable"` // frames that no other frame references
 }
 
-// DrainResult is the response of /api/v1/drain.
-type DrainResult struct {
-	Moved   int     `json:"moved"`   // participants whose media session was handed over
-	Invited int     `json:"invited"` // participants who started a new media session at another node
-	Without int     `json:"without"` // participants who had no media or lost it
-	Left    int     `json:"left"`    // participants still connected at the deadline
-	Seconds float64 `json:"seconds"`
-}
-
 // Rooms is the response of /api/v1/rooms: the rooms that have a participant at this node.
 type Rooms struct {
 	Rooms []Room `json:"rooms"`

@@ -79,7 +79,7 @@ func (r Reporter) Cluster() admin.Cluster {
 		c.Links = append(c.Links, admin.Link{
 			To: string(l.Name), Up: l.Alive, Control: l.Control, Media: l.Media, RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: l.Loss, Outages: l.Outages,
 			SentPackets: sent.Packets, SentBytes: sent.Bytes, ReceivedPackets: l.Received.Packets, ReceivedBytes: l.Received.Bytes,
-			Carrier: Carrier(l.Carrier, r.Mesh.Shed(l.Name)),
+			Carrier: carrier(l.Carrier, r.Mesh.Shed(l.Name)),
 			Dropped: admin.Dropped{
 				Audio: l.Dropped[link.Audio].Packets, Speaker: l.Dropped[link.Speaker].Packets,
 				Video: l.Dropped[link.Video].Packets, Discardable: l.Dropped[link.Discardable].Packets,
@@ -89,8 +89,8 @@ func (r Reporter) Cluster() admin.Cluster {
 	return c
 }
 
-// Carrier returns the state of a link's loss repair and rate control, or nil if the link has none.
-func Carrier(c link.CarrierReport, s shed.Report) *admin.Carrier {
+// carrier returns the state of a link's loss repair and rate control, or nil if the link has none.
+func carrier(c link.CarrierReport, s shed.Report) *admin.Carrier {
 	if !c.Repairing {
 		return nil
 	}

@@ -2,24 +2,35 @@ package tlscert
 
 import (
 	"crypto/x509"
+	"time"
 
 	"github.com/atoll-mesh/atoll/node/cert"
-	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
-// Facts describes the certificate for browsers and the state of ACME orders to the doctor.
-func (s *Service) Facts() (doctor.Certificate, doctor.ACME) {
-	state := s.cfg.ACME.State()
-	return s.certificateFacts(), doctor.ACME{Last: state.Last, Next: state.Plan}
+// Facts describes the certificate for browsers. The fields are those of doctor.Certificate.
+type Facts struct {
+	Off                                     bool
+	NotBefore, NotAfter                     time.Time
+	Names, MissingNames                     []string
+	SelfSigned, FromACME                    bool
+	MissingIssuer, Untrusted, UnknownIssuer string
 }
 
-func (s *Service) certificateFacts() doctor.Certificate {
+// Orders returns the last ACME order and the plan for the next.
+func (s *Service) Orders() (plan.Order, plan.Plan) {
+	state := s.cfg.ACME.State()
+	return state.Last, state.Plan
+}
+
+// Facts examines the current certificate.
+func (s *Service) Facts() Facts {
 	chain := s.Current()
 	if chain == nil {
-		return doctor.Certificate{Off: true}
+		return Facts{Off: true}
 	}
 	leaf := chain.Leaf
-	f := doctor.Certificate{NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, SelfSigned: s.cfg.CertFile == "", Names: leaf.DNSNames}
+	f := Facts{NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, SelfSigned: s.cfg.CertFile == "", Names: leaf.DNSNames}
 	if f.SelfSigned && chain == s.cfg.ACME.Certificate() {
 		f.SelfSigned, f.FromACME = false, true
 	}

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/handover/drain"
 )
 
 type drainCommand struct {
@@ -26,7 +26,7 @@ func (c drainCommand) Run(s streams) error {
 		return fmt.Errorf("--deadline: %v is negative", c.Deadline)
 	}
 	query := url.Values{"deadline": {c.Deadline.String()}}
-	var d admin.DrainResult
+	var d drain.Result
 	if err := client.call(c.Deadline+adminTimeout, http.MethodPost, "/api/v1/drain?"+query.Encode(), nil, &d); err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/reach"
-	"github.com/atoll-mesh/atoll/node/admin/status"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
@@ -69,10 +68,14 @@ func (c *Collector) links() (links []doctor.Link) {
 	}
 	for _, l := range c.Mesh.Links() {
 		if l.Alive && l.Wanted {
-			links = append(links, doctor.Link{
-				Node: string(l.Name), Up: l.Control && l.Media, DownReason: l.DownReason, Loss: l.Loss,
-				Carrier: (*doctor.Carrier)(status.Carrier(l.Carrier, c.Mesh.Shed(l.Name))),
-			})
+			link := doctor.Link{Node: string(l.Name), Up: l.Control && l.Media, DownReason: l.DownReason, Loss: l.Loss}
+			if shed := c.Mesh.Shed(l.Name); l.Carrier.Repairing {
+				link.Carrier = &doctor.Carrier{
+					Estimate: l.Carrier.Estimate, LossBeforeRepair: l.Carrier.BeforeRepair, LossAfterRepair: l.Carrier.AfterRepair,
+					ShedLayers: shed.Layers, ShedSources: shed.Sources, ShedBitrate: shed.Bitrate,
+				}
+			}
+			links = append(links, link)
 		}
 	}
 	return links

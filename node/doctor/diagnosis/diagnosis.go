@@ -15,11 +15,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/node/address"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
+	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 	"github.com/atoll-mesh/atoll/node/turnserver"
@@ -66,7 +69,8 @@ type Sites interface {
 // Certificates are those of the HTTPS listener.
 type Certificates interface {
 	Current() *tls.Certificate
-	Facts() (doctor.Certificate, doctor.ACME)
+	Facts() tlscert.Facts
+	Orders() (last plan.Order, next plan.Plan)
 }
 
 // Rooms are the conferences of this node.
@@ -99,7 +103,7 @@ type Collector struct {
 
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
-	Login          func(context.Context) []doctor.LoginProbe
+	Login          func(context.Context) []login.Probe
 	Recordings     func(context.Context) doctor.Recordings
 	Secrets        func() doctor.Secrets
 	Machine        func() machine.State
@@ -127,7 +131,11 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	probes.Go(func() { f.Ports, f.Links = c.ports(ctx), c.links() })
 	probes.Go(func() { f.Clocks = c.clocks(ctx) })
 	probes.Go(func() { f.DNS = c.dns(ctx) })
-	probes.Go(func() { f.Login = c.Login(ctx) })
+	probes.Go(func() {
+		for _, p := range c.Login(ctx) {
+			f.Login = append(f.Login, doctor.LoginProbe(p))
+		}
+	})
 	probes.Go(func() { f.Recordings = c.Recordings(ctx) })
 	probes.Go(func() { f.Proxy.Probes = c.probeSites(ctx) })
 	f.Proxy.RedirectLoop = incident(c.Proxy.RedirectLoop())
@@ -142,7 +150,8 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Settings = c.clusterSettings()
 	f.Machine = c.machine()
 	f.Advertised = c.advertised()
-	f.Certificate, f.ACME = c.Certificates.Facts()
+	f.Certificate = doctor.Certificate(c.Certificates.Facts())
+	f.ACME.Last, f.ACME.Next = c.Certificates.Orders()
 	f.Participants, f.WithoutMedia, f.FailedSessions = c.Rooms.Counts().Participants, c.Rooms.WithoutMedia(), c.Rooms.UnreachableStreak()
 	probes.Wait()
 	return doctor.Examine(time.Now(), f)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
@@ -54,12 +53,21 @@ type Config struct {
 	PinSessions bool
 }
 
+// Result says what became of the participants. It is the response of /api/v1/drain.
+type Result struct {
+	Moved   int     `json:"moved"`   // participants whose media session was handed over
+	Invited int     `json:"invited"` // participants who started a new media session at another node
+	Without int     `json:"without"` // participants who had no media or lost it
+	Left    int     `json:"left"`    // participants still connected at the deadline
+	Seconds float64 `json:"seconds"`
+}
+
 // Drainer drains a node at most once. It is safe for concurrent use.
 type Drainer struct {
 	cfg     Config
 	once    sync.Once
 	started atomic.Bool
-	result  admin.DrainResult
+	result  Result
 	begun   chan struct{}
 	done    chan struct{}
 }
@@ -79,7 +87,7 @@ func (d *Drainer) Begun() <-chan struct{} { return d.begun }
 func (d *Drainer) Done() <-chan struct{} { return d.done }
 
 // Drain returns when the node is empty, no peer is left to move to, or ctx ends. A second call waits for the first and returns its result.
-func (d *Drainer) Drain(ctx context.Context) admin.DrainResult {
+func (d *Drainer) Drain(ctx context.Context) Result {
 	d.once.Do(func() {
 		cfg, start := d.cfg, time.Now()
 		d.started.Store(true)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 )
@@ -28,7 +27,7 @@ type evacuation struct {
 	finished chan struct{} // signals that a move has ended
 
 	mu        sync.Mutex
-	result    admin.DrainResult
+	result    Result
 	scheduler *plan.DrainScheduler[participantID]
 	failures  int // selects the target, so that the next attempt goes to another peer
 }
@@ -38,7 +37,7 @@ func newEvacuation(cfg Config) *evacuation {
 }
 
 // run returns when no participant is left and the old ICE sessions have had their grace period.
-func (e *evacuation) run(ctx context.Context) admin.DrainResult {
+func (e *evacuation) run(ctx context.Context) Result {
 	for {
 		e.moveAll(ctx)
 		e.cfg.Mover.WaitForDepartures(ctx)

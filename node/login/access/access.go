@@ -9,7 +9,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/login/openid"
@@ -108,9 +107,9 @@ func (s *Service) Methods() *web.Login {
 }
 
 // Facts returns the problems with the login settings and the results of probing the login servers, for the doctor.
-func (s *Service) Facts(ctx context.Context) (facts []doctor.LoginProbe) {
+func (s *Service) Facts(ctx context.Context) (facts []login.Probe) {
 	warn := func(kind, name, problem, remedy string) {
-		facts = append(facts, doctor.LoginProbe{Kind: kind, Server: name, Err: problem, Remedy: remedy, Inconclusive: true})
+		facts = append(facts, login.Probe{Kind: kind, Server: name, Err: problem, Remedy: remedy, Inconclusive: true})
 	}
 	for _, warning := range s.login.Warnings() {
 		warn("section", "login", warning, "correct the settings; `atoll login test` shows what a user gets")
@@ -118,8 +117,5 @@ func (s *Service) Facts(ctx context.Context) (facts []doctor.LoginProbe) {
 	if err := s.accounts.FileError(); err != nil {
 		warn("accounts file", s.login.Accounts(), "changes to it are not in effect: "+err.Error(), "correct the file, or move it away to have the node write it again")
 	}
-	for _, p := range s.login.Probe(ctx) {
-		facts = append(facts, doctor.LoginProbe(p))
-	}
-	return facts
+	return append(facts, s.login.Probe(ctx)...)
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/handover/drain"
 )
 
 // A BOSH client sends each request to the next node, also after its holder has been drained or has crashed.
@@ -68,7 +68,7 @@ func boshAcrossNodes(t *testing.T, w *cluster, how string) {
 		w.a.crash()
 	} else {
 		// A request that waits at the node looks for the session the moment it leaves, before it has arrived anywhere.
-		drained := make(chan admin.DrainResult, 1)
+		drained := make(chan drain.Result, 1)
 		time.AfterFunc(10*time.Second, func() { drained <- w.a.Drain(t.Context()) })
 		for len(drained) == 0 {
 			rid++
