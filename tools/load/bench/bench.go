@@ -16,28 +16,28 @@ import (
 // Bench is what is to be measured, and how long.
 type Bench struct {
 	Programs
-	Scenarios []Scenario
-	Loads     []Load // kinds of participants whose memory is measured
-	Servers   []Kind
-	Release   Kind          // path of an earlier node, a second control in every scenario; may be empty
-	Windows   int           // that are to count, at each server
-	Window    time.Duration // length of one
-	Out       io.Writer     // gets one line for each server in each scenario
-	Verbose   bool          // and one for each window
-	Offload   bool          // segmented datagrams are cut up at no cost of the server's, as a network card does
-	Prompt    bool          // receivers are woken by what comes, which a server on loopback pays for
+	Scenarios     []Scenario
+	ClientTypes   []ClientType // kinds of participants whose memory is measured
+	Servers       []Kind
+	Release       Kind          // path of an earlier node, a second control in every scenario; may be empty
+	Windows       int           // that are to count, at each server
+	Window        time.Duration // length of one
+	Out           io.Writer     // gets one line for each server in each scenario
+	Verbose       bool          // and one for each window
+	Offload       bool          // segmented datagrams are cut up at no cost of the server's, as a network card does
+	WakeReceivers bool          // receivers are woken by what comes, which a server on loopback pays for
 }
 
 // Report is the outcome.
 type Report struct {
-	Version  string    `json:"node"`
-	Begun    time.Time `json:"begun"`
-	Machine  string    `json:"machine"`
-	Cores    int       `json:"cores"`
-	Prompt   bool      `json:"prompt,omitempty"`
-	Offload  bool      `json:"offload,omitempty"`
-	Outcomes []Outcome `json:"scenarios"`
-	Weights  []Weight  `json:"memory,omitempty"`
+	Version       string        `json:"node"`
+	Begun         time.Time     `json:"begun"`
+	Machine       string        `json:"machine"`
+	Cores         int           `json:"cores"`
+	WakeReceivers bool          `json:"prompt,omitempty"`
+	Offload       bool          `json:"offload,omitempty"`
+	Outcomes      []Outcome     `json:"scenarios"`
+	Memory        []MemoryUsage `json:"memory,omitempty"`
 
 	Standby   *StandbyCost   `json:"standby,omitempty"`
 	Recording *RecordingCost `json:"recording,omitempty"`
@@ -68,7 +68,7 @@ type Result struct {
 	Allocs     float64              `json:"allocations_per_packet"` // 0 where nobody counts
 	JoinP50    time.Duration        `json:"join_p50_ns"`
 	JoinP95    time.Duration        `json:"join_p95_ns"`
-	Picture    time.Duration        `json:"join_to_picture_p50_ns,omitempty"`
+	JoinVideo  time.Duration        `json:"join_to_picture_p50_ns,omitempty"`
 	Trips      int                  `json:"join_round_trips"`
 	Empty      int64                `json:"bytes_at_start"`
 	PerPerson  int64                `json:"bytes_per_client"` // growth of resident memory until the end
@@ -77,15 +77,15 @@ type Result struct {
 	Unfinished string               `json:"unfinished,omitempty"` // why there are too few windows
 }
 
-// mostTrips is how many round trips a join may take.
-const mostTrips = 12
+// maxJoinTrips is how many round trips a join may take.
+const maxJoinTrips = 12
 
-// leastWindows is how many must count for a verdict.
-const leastWindows = 3
+// minWindows is how many must count for a verdict.
+const minWindows = 3
 
 // Run measures. The error says that something failed; whether bars were missed is in the report.
 func (b Bench) Run(ctx context.Context) (Report, error) {
-	report := Report{Begun: time.Now(), Cores: runtime.NumCPU(), Prompt: b.Prompt, Offload: b.Offload, Machine: machine(), Version: version(ctx, b.Node)}
+	report := Report{Begun: time.Now(), Cores: runtime.NumCPU(), WakeReceivers: b.WakeReceivers, Offload: b.Offload, Machine: machine(), Version: version(ctx, b.Node)}
 	for _, s := range b.Scenarios {
 		if s.StandbyBar > 0 {
 			cost, err := b.measureStandby(ctx, s)
@@ -119,12 +119,12 @@ func (b Bench) Run(ctx context.Context) (Report, error) {
 			return report, err
 		}
 	}
-	for _, l := range b.Loads {
-		w, err := Weigh{Programs: b.Programs, People: 50, Settle: 22 * time.Second, Out: b.Out}.Run(ctx, l)
+	for _, l := range b.ClientTypes {
+		w, err := MemoryBench{Programs: b.Programs, People: 50, Settle: 22 * time.Second, Out: b.Out}.Run(ctx, l)
 		if err != nil {
 			return report, fmt.Errorf("%s: %w", l.scenario(), err)
 		}
-		report.Weights = append(report.Weights, w)
+		report.Memory = append(report.Memory, w)
 	}
 	return report, nil
 }
@@ -161,7 +161,7 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 			rooms[i], err = nil, nil
 			continue
 		}
-		rooms[i].prompt = b.Prompt
+		rooms[i].wakeReceivers = b.WakeReceivers
 	}
 	if err := b.rounds(ctx, rooms, o.Results); err != nil {
 		return o, err
@@ -194,7 +194,7 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 			if r.Counted >= b.Windows || r.Unfinished != "" {
 				continue
 			}
-			w, err := rooms[i].measure(ctx, b.Window/4, func(ctx context.Context) error { return rest(ctx, b.Window) })
+			w, err := rooms[i].measure(ctx, b.Window/4, func(ctx context.Context) error { return sleep(ctx, b.Window) })
 			if err != nil && (rooms[i].kind == Node || ctx.Err() != nil) {
 				return err
 			}
@@ -204,9 +204,9 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 			}
 			// The release may be unable to carry a load whose total is compared; Window.Cores allows for that.
 			if rooms[i].kind != b.Release || rooms[i].scenario.TotalBar == 0 {
-				w.Thrown = w.starved()
+				w.Discarded = w.starved()
 			}
-			if w.Thrown == "" {
+			if w.Discarded == "" {
 				r.Counted++
 			}
 			r.Windows = append(r.Windows, w)
@@ -224,7 +224,7 @@ func (r *Result) sum(of *room) error {
 	var loss, allocs, core []float64
 	var relayed []time.Duration
 	for _, w := range r.Windows {
-		if w.Thrown != "" {
+		if w.Discarded != "" {
 			continue
 		}
 		costs, p50, p99 = append(costs, w.PerPacket()), append(p50, w.P50), append(p99, w.P99)
@@ -239,12 +239,12 @@ func (r *Result) sum(of *room) error {
 	r.CPU, r.Relayed = rangeOf(costs), rangeOf(relayed).Median
 	r.P50, r.P99 = rangeOf(p50).Median, rangeOf(p99).Median
 	r.Loss, r.Allocs, r.Core = rangeOf(loss).Median, rangeOf(allocs).Median, rangeOf(core).Median
-	var took, picture []time.Duration
+	var took, video []time.Duration
 	for _, j := range of.joins {
-		took, picture = append(took, j.took), append(picture, j.picture)
+		took, video = append(took, j.took), append(video, j.video)
 	}
-	if !of.scenario.Mute {
-		r.Picture = quantile(picture, 0.5)
+	if !of.scenario.AudioOnly {
+		r.JoinVideo = quantile(video, 0.5)
 	}
 	r.JoinP50, r.JoinP95, r.Trips = quantile(took, 0.5), quantile(took, 0.95), of.trips
 	now, err := memory(of.server)
@@ -252,8 +252,8 @@ func (r *Result) sum(of *room) error {
 		return err
 	}
 	r.PerPerson = (now - of.empty) / int64(max(1, of.scenario.people()))
-	if r.Counted < leastWindows && r.Unfinished == "" {
-		r.Unfinished = fmt.Sprintf("%d of %d windows count, at least %d must: %s", r.Counted, len(r.Windows), leastWindows, r.Windows[len(r.Windows)-1].Thrown)
+	if r.Counted < minWindows && r.Unfinished == "" {
+		r.Unfinished = fmt.Sprintf("%d of %d windows count, at least %d must: %s", r.Counted, len(r.Windows), minWindows, r.Windows[len(r.Windows)-1].Discarded)
 	}
 	return nil
 }
@@ -262,7 +262,7 @@ func (r *Result) sum(of *room) error {
 func (o *Outcome) judge() {
 	var control *Result
 	for i := range o.Results {
-		if r := &o.Results[i]; r.Server == Plain && r.Counted >= leastWindows {
+		if r := &o.Results[i]; r.Server == Plain && r.Counted >= minWindows {
 			control = r
 		}
 	}
@@ -279,8 +279,8 @@ func (o *Outcome) judge() {
 			o.Inconclusive = append(o.Inconclusive, fmt.Sprintf("%s: %s", Node, r.Unfinished))
 			continue
 		}
-		if r.Trips > mostTrips {
-			o.Missed = append(o.Missed, fmt.Sprintf("a join takes %d round trips, the limit is %d", r.Trips, mostTrips))
+		if r.Trips > maxJoinTrips {
+			o.Missed = append(o.Missed, fmt.Sprintf("a join takes %d round trips, the limit is %d", r.Trips, maxJoinTrips))
 		}
 		for _, bar := range []struct {
 			what       string
@@ -309,8 +309,8 @@ func (r Report) Err() error {
 		add("MISSED", o.Name, o.Missed)
 		add("INCONCLUSIVE", o.Name, o.Inconclusive)
 	}
-	for _, w := range r.Weights {
-		add("MISSED", w.Load.scenario(), w.Missed())
+	for _, w := range r.Memory {
+		add("MISSED", w.ClientType.scenario(), w.Missed())
 	}
 	if r.Standby != nil {
 		all = append(all, r.Standby.Err())

@@ -37,7 +37,6 @@ const (
 
 	maxFirstFrame    = 3 * time.Second
 	maxTrafficChange = 0.1
-	minDelivered     = 0.99
 )
 
 // BroadcastWindow is what the cluster does for an audience of one size. All but the first three are rates per second.
@@ -135,10 +134,10 @@ func (b Bench) measureBroadcast(ctx context.Context, s Scenario) (cost Broadcast
 	defer traffic.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	pool.Gather(!b.Prompt)
-	traffic.Go(func() { r.answer(ctx) })
+	pool.Gather(!b.WakeReceivers)
+	traffic.Go(func() { r.sendFeedback(ctx) })
 	traffic.Go(func() { c.sendFeedback(ctx) })
-	traffic.Go(func() { _ = r.show.run(ctx) }) // a failure shows in what is delivered
+	traffic.Go(func() { _ = r.generator.run(ctx) }) // a failure shows in what is delivered
 	if cost.Few, err = c.measureWith(ctx, fewViewers); err != nil {
 		return cost, err
 	}
@@ -152,16 +151,16 @@ func (b Bench) measureBroadcast(ctx context.Context, s Scenario) (cost Broadcast
 
 // start lets the participants join, and the first of them switch the broadcast on.
 func (c *broadcast) start(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, joinPatience)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	stage := plan{length: time.Second / stageFrameRate, encodings: 1, codec: payloadVP8, shots: []shot{{size: stageFrameSize, start: true, end: true}}}
+	stage := plan{length: time.Second / stageFrameRate, encodings: 1, codec: payloadVP8, packets: []plannedPacket{{size: stageFrameSize, start: true, end: true}}}
 	count := func(message []byte) { c.signalling.Add(int64(len(message))) }
-	var sender *performer
-	ears := make([]*ear, len(c.nodes))
+	var sender *publisher
+	subscribers := make([]*subscriber, len(c.nodes))
 	for i, at := range c.nodes {
-		client, performer, e := c.client(i, stage)
+		client, publisher, e := c.client(i, stage)
 		p, err := participant.Join(ctx, participant.Config{
-			URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", i), Network: client.line, SSRCs: client.ssrcs,
+			URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", i), Network: client.network, SSRCs: client.ssrcs,
 			OnRTP: client.onRTP, OnRTCP: client.onRTCP, OnBridge: count,
 			OnRaw: func(sent bool, message []byte) {
 				if !sent {
@@ -172,9 +171,9 @@ func (c *broadcast) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.people, ears[i] = append(c.people, p), e
-		if performer != nil {
-			sender = performer
+		c.people, subscribers[i] = append(c.people, p), e
+		if publisher != nil {
+			sender = publisher
 		}
 	}
 	for i, p := range c.people {
@@ -182,12 +181,12 @@ func (c *broadcast) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if ears[i] != nil {
-			ears[i].to = transport
+		if subscribers[i] != nil {
+			subscribers[i].to = transport
 		}
 	}
-	sender.to, sender.cameras[0].lines, sender.voice.measured = c.people[0].Transport(), stageHeight, true
-	c.show.add(sender)
+	sender.to, sender.cameras[0].height, sender.microphone.measured = c.people[0].Transport(), stageHeight, true
+	c.generator.add(sender)
 	reply, err := c.people[0].Stream().Request(ctx, "broadcast."+c.nodes[0].Domain, "set", `<broadcast xmlns="urn:atoll:broadcast" action="start"/>`)
 	if err == nil && reply.Attr("type") != "result" {
 		err = fmt.Errorf("the answer is %s", reply.Bytes())
@@ -197,15 +196,15 @@ func (c *broadcast) start(ctx context.Context) error {
 
 // measureWith lets the audience grow to a size, and measures one window.
 func (c *broadcast) measureWith(ctx context.Context, viewers int) (w BroadcastWindow, err error) {
-	if err := errors.Join(rest(ctx, time.Second), c.grow(ctx, viewers)); err != nil {
+	if err := errors.Join(sleep(ctx, time.Second), c.grow(ctx, viewers)); err != nil {
 		return w, err
 	}
-	if err := rest(ctx, broadcastSettle); err != nil {
+	if err := sleep(ctx, broadcastSettle); err != nil {
 		return w, err
 	}
 	before, err := c.totals(ctx)
 	if err == nil {
-		err = rest(ctx, time.Until(before.at.Add(broadcastWindow)))
+		err = sleep(ctx, time.Until(before.at.Add(broadcastWindow)))
 	}
 	if err != nil {
 		return w, err
@@ -231,7 +230,7 @@ func (c *broadcast) grow(ctx context.Context, viewers int) error {
 	defer fail(nil)
 	var joining sync.WaitGroup
 	due := time.Now()
-	for i := len(c.watching()); i < viewers && rest(ctx, time.Until(due)) == nil; i++ {
+	for i := len(c.watching()); i < viewers && sleep(ctx, time.Until(due)) == nil; i++ {
 		at := due
 		joining.Go(func() {
 			if err := c.watch(ctx, c.nodes[i%len(c.nodes)], at); err != nil {
@@ -246,7 +245,7 @@ func (c *broadcast) grow(ctx context.Context, viewers int) error {
 
 // watch adds one viewer. Its time counts from when it was due, so a generator that lags does not flatter the node.
 func (c *broadcast) watch(ctx context.Context, at *load.Node, due time.Time) error {
-	ctx, cancel := context.WithTimeout(ctx, joinPatience)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	p, err := newPlayer(c.pool)
 	if err != nil {
@@ -281,7 +280,7 @@ func (c *broadcast) sendFeedback(ctx context.Context) {
 		<-ticker.C
 		for i, p := range c.watching() {
 			if (i+n)%feedbackSteps == 0 {
-				p.feed()
+				p.sendTWCC()
 			}
 			if (i+n)%reportSteps == 0 {
 				p.report()

@@ -6,30 +6,30 @@ import (
 )
 
 const (
-	payloadOpus = 111
-	payloadVP8  = 100
-	payloadAV1  = 41
-	stampOffset = 16 // of the time of sending in a payload, as package load reads it
-	leastSize   = stampOffset + 8
-	headerSize  = 12 + 4 + 8 // with one word of extensions more than needed, so that audio and video are alike
-	clockVideo  = 90000
+	payloadOpus    = 111
+	payloadVP8     = 100
+	payloadAV1     = 41
+	stampOffset    = 16 // of the send time in a payload, where package load reads it
+	minPayloadSize = stampOffset + 8
+	headerSize     = 12 + 4 + 8 // with one word of extensions more than needed, so that audio and video are alike
+	clockVideo     = 90000
 )
 
 // camera makes the packets of one encoding of one publisher.
 type camera struct {
-	ssrc    uint32
-	codec   uint8 // payload type of what is in it
-	payload uint8 // payload type of its packets
-	seq     uint16
-	ts      uint32
-	picture uint16
-	tl0     uint8
-	lines   uint16 // height of the picture
-	key     bool
+	ssrc      uint32
+	codec     uint8 // the codec, named by the node's payload type
+	payload   uint8 // payload type of its packets
+	seq       uint16
+	ts        uint32
+	pictureID uint16
+	tl0       uint8
+	height    uint16
+	key       bool
 }
 
-// shot is one packet of a plan.
-type shot struct {
+// plannedPacket is one packet of a plan.
+type plannedPacket struct {
 	at         time.Duration // from the start of the plan
 	encoding   int
 	size       int // of the payload
@@ -38,14 +38,14 @@ type shot struct {
 	tid        uint8 // temporal layer
 }
 
-// packet appends the next packet to buf. The transport-wide number is that of the publisher.
-func (c *camera) packet(buf []byte, s shot, transport uint16, frame time.Duration, now time.Time) []byte {
+// packet appends the next packet to buf. The transport-wide sequence number is the publisher's.
+func (c *camera) packet(buf []byte, s plannedPacket, transport uint16, frame time.Duration, now time.Time) []byte {
 	if s.start {
-		c.picture = (c.picture + 1) & 0x7fff
+		c.pictureID = (c.pictureID + 1) & 0x7fff
 		if s.tid == 0 {
 			c.tl0++
 		}
-		// Two frames that left at once were not taken at once.
+		// Frames that were sent together still need distinct timestamps.
 		if ts := uint32(frame * clockVideo / time.Second); int32(ts-c.ts) > 0 || c.ts == 0 {
 			c.ts = ts
 		} else {
@@ -56,7 +56,7 @@ func (c *camera) packet(buf []byte, s shot, transport uint16, frame time.Duratio
 	buf = header(buf, c.payload, s.end, c.seq, c.ts, c.ssrc, transport, 0)
 	c.seq++
 	at := len(buf)
-	buf = append(buf, make([]byte, max(s.size, leastSize))...)
+	buf = append(buf, make([]byte, max(s.size, minPayloadSize))...)
 	b := buf[at:]
 	if c.codec == payloadAV1 {
 		c.av1(b, s)
@@ -68,25 +68,25 @@ func (c *camera) packet(buf []byte, s shot, transport uint16, frame time.Duratio
 }
 
 // vp8 writes a payload descriptor with picture ids (RFC 7741 4.2) and, at the start, a payload header (4.3).
-func (c *camera) vp8(b []byte, s shot) {
+func (c *camera) vp8(b []byte, s plannedPacket) {
 	b[0] = 0x80
 	if s.start {
 		b[0] |= 0x10
 	}
 	b[1] = 0xe0
-	binary.BigEndian.PutUint16(b[2:], c.picture|0x8000)
+	binary.BigEndian.PutUint16(b[2:], c.pictureID|0x8000)
 	b[4] = c.tl0
 	b[5] = s.tid<<6 | 0x20
 	b[6] = 1
 	if s.start && c.key {
 		copy(b[6:stampOffset], []byte{0x10, 0, 0, 0x9d, 0x01, 0x2a, 0, 0, 0, 0})
-		binary.LittleEndian.PutUint16(b[12:], c.lines*16/9)
-		binary.LittleEndian.PutUint16(b[14:], c.lines)
+		binary.LittleEndian.PutUint16(b[12:], c.height*16/9)
+		binary.LittleEndian.PutUint16(b[14:], c.height)
 	}
 }
 
-// av1 writes an aggregation header (RTP payload format for AV1 4.4): one element, of which there is more before and behind.
-func (c *camera) av1(b []byte, s shot) {
+// av1 writes an aggregation header (RTP payload format for AV1 4.4) for one OBU element, which may be a fragment.
+func (c *camera) av1(b []byte, s plannedPacket) {
 	b[0] = 1 << 4
 	if !s.start {
 		b[0] |= 0x80

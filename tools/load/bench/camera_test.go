@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/trace"
 )
 
-// written keeps packets, and when they came.
+// written records packets and their times.
 type written struct {
 	packets [][]byte
 	stall   time.Duration // of the hundredth
@@ -28,7 +28,7 @@ func (w *written) WriteRTP(packet []byte) error {
 func sent(t *testing.T, p plan, d time.Duration, video ...uint32) []*rtp.Packet {
 	t.Helper()
 	w := new(written)
-	f := newPerformer(0, 1, p, p.codec, 1, video)
+	f := newPublisher(0, 1, p, p.codec, 1, video)
 	f.to = w
 	f.begin(0)
 	for at := time.Duration(0); at < d; at += time.Millisecond {
@@ -47,8 +47,8 @@ func sent(t *testing.T, p plan, d time.Duration, video ...uint32) []*rtp.Packet 
 	return out
 }
 
-func TestVideoIsValidVP8AndGoesOn(t *testing.T) {
-	for name, p := range map[string]plan{"equal": equal(3), "filmed": film(t, VP8)} {
+func TestVideoIsValidContinuousVP8(t *testing.T) {
+	for name, p := range map[string]plan{"equal": equalPlan(3), "filmed": film(t, VP8)} {
 		t.Run(name, func(t *testing.T) {
 			last := map[uint32]*rtp.Packet{}
 			keys := map[uint32]int{}
@@ -97,14 +97,14 @@ func TestVideoIsValidVP8AndGoesOn(t *testing.T) {
 
 func film(t *testing.T, name string) plan {
 	t.Helper()
-	p, err := filmed(name, 3)
+	p, err := tracePlan(name, 3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-func TestFilmsAreWhatBrowsersSend(t *testing.T) {
+func TestTracePlansMatchBrowserTraffic(t *testing.T) {
 	for name, want := range map[string]struct {
 		encodings int
 		bits      float64 // a second, at least
@@ -126,8 +126,8 @@ func TestFilmsAreWhatBrowsersSend(t *testing.T) {
 	}
 }
 
-func TestAskedForKeyframeComes(t *testing.T) {
-	f := newPerformer(0, 1, equal(1), payloadVP8, 1, []uint32{2})
+func TestKeyframeOnRequest(t *testing.T) {
+	f := newPublisher(0, 1, equalPlan(1), payloadVP8, 1, []uint32{2})
 	w := new(written)
 	f.to = w
 	f.begin(0)

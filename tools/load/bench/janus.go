@@ -17,7 +17,7 @@ import (
 // gateway is Janus.
 type gateway struct {
 	*janus.Server
-	clients []*janus.Client // of those who send, in the order of joining
+	clients []*janus.Client // publishers, in the order of joining
 }
 
 func startJanus(ctx context.Context) (server, error) {
@@ -32,19 +32,19 @@ func (g *gateway) pids() []int { return []int{g.PID()} }
 
 func (g *gateway) payload(codec uint8) uint8 { return codec }
 
-// feedback: Janus numbers its packets where that was negotiated, for senders alone.
+// Janus negotiates transport-wide feedback only with senders.
 func (g *gateway) feedback() bool { return false }
 
 func (g *gateway) allocated(context.Context) (uint64, bool, error) { return 0, false, nil }
 
-// join publishes, subscribes to all that are there, and lets them subscribe to the new one.
-func (g *gateway) join(ctx context.Context, who client) (seat, error) {
+// join publishes, subscribes to all publishers, and subscribes them to the new one.
+func (g *gateway) join(ctx context.Context, who client) (session, error) {
 	at, err := outside()
 	if err != nil {
 		return nil, err
 	}
-	who.line.at = at
-	cfg := janus.Config{URL: g.URL, ID: who.at + 1, Codec: who.codec, Network: who.line, OnRTCP: who.onRTCP}
+	who.network.at = at
+	cfg := janus.Config{URL: g.URL, ID: who.at + 1, Codec: who.codec, Network: who.network, OnRTCP: who.onRTCP}
 	if who.sends() {
 		cfg.SSRCs = &who.ssrcs
 	}
@@ -99,7 +99,7 @@ func (g *gateway) stop() error { return g.Stop() }
 
 func (g *gateway) log() string { return g.Log() }
 
-// outside returns an address of this machine that is not of loopback: Janus offers no other.
+// outside returns a non-loopback address of this machine, because Janus offers no loopback candidate.
 func outside() (netip.Addr, error) {
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {

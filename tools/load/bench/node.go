@@ -62,13 +62,13 @@ func (n *node) counter(ctx context.Context, name string) (sum uint64, err error)
 	return sum, nil
 }
 
-func (n *node) join(ctx context.Context, c client) (seat, error) {
+func (n *node) join(ctx context.Context, c client) (session, error) {
 	at := n.nodes[0]
 	if !c.sends() {
 		at = n.nodes[len(n.nodes)-1]
 	}
 	cfg := participant.Config{
-		URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", c.at), Network: c.line, OnRTCP: c.onRTCP,
+		URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", c.at), Network: c.network, OnRTCP: c.onRTCP,
 		Muted: c.muted(),
 	}
 	if c.sends() {

@@ -14,23 +14,22 @@ const (
 	equalLength     = 3 * time.Second
 )
 
-// plan is what one publisher's video is, over and over again.
+// plan is the video of one publisher, which repeats.
 type plan struct {
-	shots     []shot
+	packets   []plannedPacket
 	length    time.Duration
 	encodings int
 	codec     uint8
 }
 
-// equal returns a plan whose packets have the same size. Lower encodings have a quarter of the packets of the next higher one, but one
-// at least.
-func equal(encodings int) plan {
+// equalPlan returns a plan with equally sized packets. An encoding has a quarter of the packets of the next higher one, but at least one.
+func equalPlan(encodings int) plan {
 	p := plan{length: equalLength, encodings: encodings, codec: payloadVP8}
 	for f := range framesPerSecond * int(equalLength/time.Second) {
 		for e := range encodings {
 			n := max(1, packetsPerFrame>>(2*(encodings-1-e)))
 			for i := range n {
-				p.shots = append(p.shots, shot{
+				p.packets = append(p.packets, plannedPacket{
 					at: time.Duration(f) * time.Second / framesPerSecond, encoding: e, size: equalSize, start: i == 0, end: i == n-1, key: f == 0,
 				})
 			}
@@ -39,8 +38,8 @@ func equal(encodings int) plan {
 	return p
 }
 
-// filmed returns a plan as a browser sends: of the trace, the highest encodings that are asked for.
-func filmed(name string, encodings int) (plan, error) {
+// tracePlan returns the highest encodings of a browser's trace.
+func tracePlan(name string, encodings int) (plan, error) {
 	packets, err := trace.Open(name)
 	if err != nil {
 		return plan{}, err
@@ -57,7 +56,7 @@ func filmed(name string, encodings int) (plan, error) {
 	p.length += time.Second / framesPerSecond
 	p.encodings = min(encodings, highest+1)
 	lowest := highest + 1 - p.encodings
-	whole := make([]int, highest+1) // how many packets of each encoding are of whole frames
+	whole := make([]int, highest+1) // per encoding, the end of its last complete frame
 	for i, t := range packets {
 		if t.End {
 			whole[t.Encoding] = i + 1
@@ -68,10 +67,10 @@ func filmed(name string, encodings int) (plan, error) {
 		if t.Encoding < lowest || i >= whole[t.Encoding] {
 			continue
 		}
-		// The first frame of each encoding is a key frame, whatever its size: the plan begins anew with it.
+		// The plan repeats, so each encoding starts with a keyframe, whatever its size.
 		key := t.Key || t.Start && !begun[t.Encoding]
 		begun[t.Encoding] = true
-		p.shots = append(p.shots, shot{at: t.At, encoding: t.Encoding - lowest, size: t.Size, start: t.Start, end: t.End, key: key})
+		p.packets = append(p.packets, plannedPacket{at: t.At, encoding: t.Encoding - lowest, size: t.Size, start: t.Start, end: t.End, key: key})
 	}
 	return p, nil
 }

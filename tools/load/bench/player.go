@@ -22,7 +22,7 @@ import (
 // keyframeRetry is how often a player asks for a keyframe while it gets video that it cannot decode.
 const keyframeRetry = 500 * time.Millisecond
 
-// playerSection is the part of a media section that audio and video share. The extension's id is the one that [ear] reads.
+// playerSection is the part of a media section that audio and video share. The extension's ID is the one that [subscriber] reads.
 const playerSection = `c=IN IP4 0.0.0.0
 a=ice-ufrag:%[1]s
 a=ice-pwd:%[2]s
@@ -54,7 +54,7 @@ a=fmtp:96 apt=100
 
 // player is a WHEP viewer. It sends a browser's feedback, but no NACKs.
 type player struct {
-	*ear
+	*subscriber
 	video         atomic.Uint32 // SSRC
 	frames, audio atomic.Int64  // packets that end a frame, and packets of audio
 	shown         chan time.Time
@@ -65,7 +65,7 @@ type player struct {
 }
 
 func newPlayer(pool *socket.Pool) (p *player, err error) {
-	p = &player{ear: newEar(true), shown: make(chan time.Time, 1)}
+	p = &player{subscriber: newSubscriber(true), shown: make(chan time.Time, 1)}
 	p.to, err = participant.NewTransportOn(pool, p.onRTP, nil)
 	return p, err
 }
@@ -160,7 +160,7 @@ func (p *player) awaitFrame(ctx context.Context) (time.Time, error) {
 		}
 		if ssrc := p.video.Load(); ssrc != 0 {
 			if raw, err := (&rtcp.PictureLossIndication{SenderSSRC: 1, MediaSSRC: ssrc}).Marshal(); err == nil {
-				_ = p.to.WriteRTCP(raw) // a socket that is gone shows in what comes
+				_ = p.to.WriteRTCP(raw) // a closed socket shows as loss
 			}
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Prefer fails.
-func Prefer(int) error { return errors.New("set priority: it needs Linux") }
+// SetPriority fails.
+func SetPriority(int) error { return errors.New("set priority: it needs Linux") }
 
-// PreferSession does nothing.
-func PreferSession(int) (func(), error) { return func() {}, nil }
+// SetSessionPriority does nothing.
+func SetSessionPriority(int) (func(), error) { return func() {}, nil }
 
 func queued(int) time.Duration { return 0 }

@@ -20,8 +20,8 @@ func (w Window) line(kind Kind, round int) string {
 	if 0 < w.Read && w.Read < w.Sent {
 		s += fmt.Sprintf(", read %.0f %% of the packets", 100*float64(w.Read)/float64(w.Sent))
 	}
-	if w.Thrown != "" {
-		s += "  THROWN AWAY: " + w.Thrown
+	if w.Discarded != "" {
+		s += "  THROWN AWAY: " + w.Discarded
 	}
 	return s
 }
@@ -45,8 +45,8 @@ func (o Outcome) print(out io.Writer) {
 		if r.Relayed > 0 {
 			line += fmt.Sprintf("  %.1f us at the first node per packet sent to it, above its %.1f ms a second for nothing", micros(r.Relayed), millis(r.Idle))
 		}
-		if thrown := len(r.Windows) - r.Counted; thrown > 0 {
-			line += fmt.Sprintf("  %d windows thrown away", thrown)
+		if discarded := len(r.Windows) - r.Counted; discarded > 0 {
+			line += fmt.Sprintf("  %d windows thrown away", discarded)
 		}
 		if r.Unfinished != "" {
 			line += "  " + r.Unfinished

@@ -9,14 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Prefer sets the nice value of this process, and so of the servers that it starts: a machine that does other things as well
-// starves them less. Below zero it needs privilege.
-func Prefer(nice int) error {
+// SetPriority sets the nice value of this process, which the servers inherit. A negative value needs privilege.
+func SetPriority(nice int) error {
 	tasks, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return fmt.Errorf("set priority: %w", err)
 	}
-	for _, t := range tasks { // later threads have the value of the one that starts them
+	for _, t := range tasks { // new threads inherit it
 		id, err := strconv.Atoi(t.Name())
 		if err == nil {
 			err = unix.Setpriority(unix.PRIO_PROCESS, id, nice)
@@ -30,12 +29,12 @@ func Prefer(nice int) error {
 
 const autogroup = "/proc/self/autogroup"
 
-// PreferSession does the same for the session that this process is in, where the kernel shares cores out among sessions first
-// (sched(7), autogroup). What it returns takes that back.
-func PreferSession(nice int) (back func(), err error) {
+// SetSessionPriority does the same for the process's session, if the kernel schedules sessions first (sched(7), autogroup).
+// It returns a function that restores the value.
+func SetSessionPriority(nice int) (back func(), err error) {
 	raw, err := os.ReadFile(autogroup)
 	if err != nil {
-		return func() {}, nil // it does not
+		return func() {}, nil // no autogroup
 	}
 	var before int
 	if _, value, found := strings.Cut(string(raw), " nice "); !found {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// queued returns how long the threads of a process that are alive stood in a queue for a core, 0 where the kernel does not say.
+// queued returns how long the live threads of a process have waited in a run queue, or 0 if the kernel does not report it.
 func queued(pid int) (sum time.Duration) {
 	files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 	if err != nil {

@@ -14,38 +14,38 @@ import (
 )
 
 const (
-	joinPatience = 30 * time.Second
-	// stragglers is how long packets of a window may still arrive after its end, while publishing goes on.
-	stragglers   = 250 * time.Millisecond
-	feedbackRate = 100 * time.Millisecond
-	reaches      = 3 // at most
-	idleTime     = 3 * time.Second
+	joinTimeout = 30 * time.Second
+	// gracePeriod is how long a window's packets may still arrive after its end, while the publishers continue.
+	gracePeriod     = 250 * time.Millisecond
+	feedbackRate    = 100 * time.Millisecond
+	joinTripSamples = 3 // at most
+	idleTime        = 3 * time.Second
 )
 
-// room is one server with everybody in it.
+// room is one server with all clients of a scenario.
 type room struct {
-	kind     Kind
-	scenario Scenario
-	server   server
-	pool     *socket.Pool
-	seats    []seat
-	ears     []*ear // of those who receive
-	show     *show
-	joins    []join
-	trips    int           // round trips until the first packet of one who joins, 0 when that was not found out
-	empty    int64         // resident memory at the start
-	idle     time.Duration // CPU time a second of the first node of a cluster before anybody came
-	prompt   bool
-	two      func(context.Context) error // called when the first two are in; nil for nothing
+	kind          Kind
+	scenario      Scenario
+	server        server
+	pool          *socket.Pool
+	sessions      []session
+	subscribers   []*subscriber
+	generator     *generator
+	joins         []join
+	trips         int           // round trips from a join to the first packet; 0 if unknown
+	empty         int64         // resident memory at the start
+	idle          time.Duration // CPU time per second of a cluster's first node before any join
+	wakeReceivers bool
+	two           func(context.Context) error // called once two clients have joined; may be nil
 }
 
-// join is how one client came in.
+// join is the timing of one client's join.
 type join struct {
-	took    time.Duration // from the beginning of its signalling to its first packet of media
-	picture time.Duration // and to the first of a picture
+	took  time.Duration // from the start of signalling to the first media packet
+	video time.Duration // to the first video packet
 }
 
-// fill starts a server and lets everybody join, one after the other, while those who send do.
+// fill starts a server and joins the clients in turn, while the publishers already send.
 func fill(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socket.Pool) (*room, error) {
 	r, err := open(ctx, kind, s, with, pool)
 	if err != nil {
@@ -60,7 +60,7 @@ func fill(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socke
 
 // open starts a server.
 func open(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socket.Pool) (*room, error) {
-	r := &room{kind: kind, scenario: s, pool: pool, show: new(show)}
+	r := &room{kind: kind, scenario: s, pool: pool, generator: new(generator)}
 	var err error
 	if r.server, err = start(ctx, kind, s, with); err != nil {
 		return nil, err
@@ -74,11 +74,11 @@ func open(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socke
 	return r, nil
 }
 
-// watch finds out what the first node of a cluster spends on nothing: its heartbeats, gossip, timers.
+// watch measures the idle CPU time of a cluster's first node: heartbeats, gossip and timers.
 func (r *room) watch(ctx context.Context) error {
 	before, err := cpu(r.server)
 	if err == nil {
-		err = rest(ctx, idleTime)
+		err = sleep(ctx, idleTime)
 	}
 	if err != nil {
 		return err
@@ -103,20 +103,20 @@ func (r *room) fill(ctx context.Context) error {
 		stop()
 		playing.Wait()
 	}()
-	// Who sends comes first. Nobody has media before there are two.
+	// Senders join first. No client has media before there are two.
 	var waiting []func() error
-	var muted []*performer // they start last, or a server that forwards them would be too busy for the joins
+	var muted []*publisher // they start last, or a server that forwards them would be too busy for the joins
 	whole := ctx
 	for at := range r.scenario.people() {
 		begun := time.Now()
-		c, performer, e := r.client(at, p)
-		ctx, cancel := context.WithTimeout(ctx, joinPatience)
+		c, publisher, e := r.client(at, p)
+		ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 		defer cancel()
 		s, err := r.server.join(ctx, c)
 		if err != nil {
 			return fmt.Errorf("client %d: %w", at, err)
 		}
-		r.seats = append(r.seats, s)
+		r.sessions = append(r.sessions, s)
 		waiting = append(waiting, func() error {
 			out, in, err := s.ready(ctx)
 			if err != nil {
@@ -125,12 +125,12 @@ func (r *room) fill(ctx context.Context) error {
 			if e != nil {
 				e.to = in
 			}
-			if performer != nil {
-				performer.to = out
-				if performer.voice.muted {
-					muted = append(muted, performer)
+			if publisher != nil {
+				publisher.to = out
+				if publisher.microphone.muted {
+					muted = append(muted, publisher)
 				} else {
-					r.show.add(performer)
+					r.generator.add(publisher)
 				}
 			}
 			return nil
@@ -145,12 +145,12 @@ func (r *room) fill(ctx context.Context) error {
 		}
 		waiting = nil
 		if at == 1 {
-			playing.Go(func() { failed = r.show.run(playingCtx) })
+			playing.Go(func() { failed = r.generator.run(playingCtx) })
 		}
 		if e == nil {
 			continue
 		}
-		if err := e.await(ctx, !r.scenario.Mute); err != nil {
+		if err := e.await(ctx, !r.scenario.AudioOnly); err != nil {
 			return errors.Join(fmt.Errorf("client %d: %w", at, err), failed)
 		}
 		if at == 1 && r.two != nil {
@@ -159,8 +159,8 @@ func (r *room) fill(ctx context.Context) error {
 			}
 		}
 		if at > 1 {
-			first, picture := e.began()
-			r.joins = append(r.joins, join{first.Sub(begun), picture.Sub(begun)})
+			first, video := e.firstArrivals()
+			r.joins = append(r.joins, join{first.Sub(begun), video.Sub(begun)})
 		}
 	}
 	if r.scenario.sized() {
@@ -168,34 +168,33 @@ func (r *room) fill(ctx context.Context) error {
 			return err
 		}
 	}
-	for range reaches { // a wait for a core makes more of them, and nothing less
-		trips, err := r.reach(ctx, p)
+	for range joinTripSamples { // scheduling delays can only add trips, so the minimum counts
+		trips, err := r.countJoinTrips(ctx, p)
 		if err != nil {
-			break // not every server lets everybody in
+			break // a server may refuse a further client
 		}
 		if trips > 0 && (r.trips == 0 || trips < r.trips) {
 			r.trips = trips
 		}
-		if r.trips > 0 && r.trips <= mostTrips {
+		if r.trips > 0 && r.trips <= maxJoinTrips {
 			break
 		}
 	}
 	for _, f := range muted {
-		r.show.add(f)
+		r.generator.add(f)
 	}
 	return nil
 }
 
-// chooseSizes has everybody look at one camera in a large window, and at the others in small ones. In a gallery that is the next
-// one's, otherwise the first.
+// chooseSizes has every client request one camera at 720p and the others at 180p: in a gallery the next client's, otherwise the first.
 func (r *room) chooseSizes() error {
-	for i, s := range r.seats {
+	for i, s := range r.sessions {
 		o, ok := s.(*occupant)
 		large := 0
 		if r.scenario.Gallery {
-			large = (i + 1) % len(r.seats)
+			large = (i + 1) % len(r.sessions)
 		}
-		next, there := r.seats[large].(*occupant)
+		next, there := r.sessions[large].(*occupant)
 		if !ok || !there {
 			return fmt.Errorf("%s has no sizes", r.kind)
 		}
@@ -206,19 +205,19 @@ func (r *room) chooseSizes() error {
 	return nil
 }
 
-// reach lets one more join from far away, and leave. What that takes longer than the other joins is as many round trips as a client
-// really waits for: what goes on at the same time is not counted twice, and what nobody waits for is not counted.
-func (r *room) reach(ctx context.Context, p plan) (trips int, err error) {
+// countJoinTrips joins a distant client, and divides its additional join time by addedRTT. That counts only the round trips that a
+// client waits for in sequence.
+func (r *room) countJoinTrips(ctx context.Context, p plan) (trips int, err error) {
 	var near []time.Duration
 	for _, j := range r.joins {
 		near = append(near, j.took)
 	}
-	ctx, cancel := context.WithTimeout(ctx, joinPatience)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	begun := time.Now()
 	c, _, e := r.client(r.scenario.people(), p)
-	c.line.far = true
-	r.ears = r.ears[:len(r.ears)-1] // nobody measures what it gets
+	c.network.far = true
+	r.subscribers = r.subscribers[:len(r.subscribers)-1] // its packets are not measured
 	s, err := r.server.join(ctx, c)
 	if err != nil {
 		return 0, err
@@ -230,14 +229,14 @@ func (r *room) reach(ctx context.Context, p plan) (trips int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	first, _ := e.began()
-	return int((first.Sub(begun) - quantile(near, 0.5) + distance/2) / distance), nil
+	first, _ := e.firstArrivals()
+	return int((first.Sub(begun) - quantile(near, 0.5) + addedRTT/2) / addedRTT), nil
 }
 
-// client makes one who joins, what it sends and what it hears, each nil when it does not.
-func (r *room) client(at int, p plan) (client, *performer, *ear) {
-	c := client{scenario: r.scenario, at: at, codec: p.codec, line: &line{Pool: r.pool}}
-	var f *performer
+// client returns a client with its publisher and its subscriber, either of which may be nil.
+func (r *room) client(at int, p plan) (client, *publisher, *subscriber) {
+	c := client{scenario: r.scenario, at: at, codec: p.codec, network: &network{Pool: r.pool}}
+	var f *publisher
 	if c.sends() {
 		if c.muted() {
 			p = plan{}
@@ -248,8 +247,8 @@ func (r *room) client(at int, p plan) (client, *performer, *ear) {
 			c.ssrcs.Video = append(c.ssrcs.Video, ssrc+1+2*uint32(i))
 			c.ssrcs.RTX = append(c.ssrcs.RTX, ssrc+2+2*uint32(i))
 		}
-		f = newPerformer(at, r.scenario.Senders, p, r.server.payload(p.codec), ssrc, c.ssrcs.Video)
-		f.voice.muted, f.voice.measured = c.muted(), r.scenario.Muted > 0
+		f = newPublisher(at, r.scenario.Senders, p, r.server.payload(p.codec), ssrc, c.ssrcs.Video)
+		f.microphone.muted, f.microphone.measured = c.muted(), r.scenario.Muted > 0
 		if !c.muted() {
 			f.listeners = r.scenario.listeners()
 		}
@@ -258,38 +257,38 @@ func (r *room) client(at int, p plan) (client, *performer, *ear) {
 		}
 		c.onRTCP = f.feedback
 	}
-	var e *ear
+	var e *subscriber
 	if c.receives() {
-		e = newEar(r.server.feedback())
+		e = newSubscriber(r.server.feedback())
 		c.onRTP = e.RTP
-		r.ears = append(r.ears, e)
+		r.subscribers = append(r.subscribers, e)
 	}
 	return c, f, e
 }
 
-// await polls for the first packet, of a picture where there are pictures. Its time is the kernel's.
-func (e *ear) await(ctx context.Context, pictures bool) error {
+// await polls for the first packet, or the first of video.
+func (e *subscriber) await(ctx context.Context, needVideo bool) error {
 	for {
-		first, picture := e.began()
-		if pictures && !picture.IsZero() || !pictures && !first.IsZero() {
+		first, video := e.firstArrivals()
+		if needVideo && !video.IsZero() || !needVideo && !first.IsZero() {
 			return nil
 		}
-		if err := rest(ctx, time.Millisecond); err != nil {
+		if err := sleep(ctx, time.Millisecond); err != nil {
 			return fmt.Errorf("wait for the first packet: %w", err)
 		}
 	}
 }
 
-// measure sends for warm and then until during returns, and returns what the server spent and delivered in that time.
+// measure sends for the warm-up time, and then measures a window that lasts until during returns.
 func (r *room) measure(ctx context.Context, warm time.Duration, during func(context.Context) error) (Window, error) {
-	r.pool.Gather(!r.prompt)
+	r.pool.Gather(!r.wakeReceivers)
 	defer r.pool.Gather(false)
 	ctx, cancel := context.WithCancel(ctx)
 	var traffic sync.WaitGroup
 	var failed error
-	traffic.Go(func() { r.answer(ctx) })
+	traffic.Go(func() { r.sendFeedback(ctx) })
 	traffic.Go(func() {
-		failed = r.show.run(ctx)
+		failed = r.generator.run(ctx)
 		cancel()
 	})
 	w, err := r.window(ctx, warm, during)
@@ -302,7 +301,7 @@ func (r *room) measure(ctx context.Context, warm time.Duration, during func(cont
 }
 
 func (r *room) window(ctx context.Context, warm time.Duration, during func(context.Context) error) (w Window, err error) {
-	if err := rest(ctx, warm); err != nil {
+	if err := sleep(ctx, warm); err != nil {
 		return w, err
 	}
 	objects, counts, err := r.server.allocated(ctx)
@@ -314,8 +313,8 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 		return w, err
 	}
 	waited := r.waited()
-	from := r.show.open()
-	for _, e := range r.ears {
+	from := r.generator.open()
+	for _, e := range r.subscribers {
 		e.Open(from)
 	}
 	before, err := cpu(r.server)
@@ -329,15 +328,15 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 	if err != nil {
 		return w, err
 	}
-	to, heard, sent, slipped := r.show.close()
-	for _, e := range r.ears {
+	to, expected, sent, slipped := r.generator.close()
+	for _, e := range r.subscribers {
 		e.Close(to)
 	}
 	for i := range spent {
 		spent[i] -= before[i]
 		w.CPU += spent[i]
 	}
-	w = Window{CPU: w.CPU, Each: spent, Elapsed: to.Sub(from), Sent: sent, Expected: heard, Slipped: slipped, Waited: r.waited() - waited}
+	w = Window{CPU: w.CPU, Each: spent, Elapsed: to.Sub(from), Sent: sent, Expected: expected, Slipped: slipped, Waited: r.waited() - waited}
 	read, err := r.datagramsRead(ctx)
 	if err != nil {
 		return w, err
@@ -350,11 +349,11 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 	if counts {
 		w.Allocated = int64(later - objects)
 	}
-	if err := rest(ctx, stragglers); err != nil {
+	if err := sleep(ctx, gracePeriod); err != nil {
 		return w, err
 	}
 	var latency load.Histogram
-	for _, e := range r.ears {
+	for _, e := range r.subscribers {
 		w.Delivered += e.Count(&latency)
 	}
 	w.P50, w.P99 = latency.Quantile(0.5), latency.Quantile(0.99)
@@ -369,19 +368,19 @@ func (r *room) datagramsRead(ctx context.Context) (uint64, error) {
 	return 0, nil
 }
 
-// answer lets each receiver report once a second and give feedback ten times, one after the other.
-func (r *room) answer(ctx context.Context) {
-	if len(r.ears) == 0 {
+// sendFeedback has the subscribers take turns, each with one receiver report and ten TWCC feedbacks per second.
+func (r *room) sendFeedback(ctx context.Context) {
+	if len(r.subscribers) == 0 {
 		return
 	}
-	ticker := time.NewTicker(feedbackRate / time.Duration(len(r.ears)))
+	ticker := time.NewTicker(feedbackRate / time.Duration(len(r.subscribers)))
 	defer ticker.Stop()
 	for i := 0; ; i++ {
-		e := r.ears[i%len(r.ears)]
+		e := r.subscribers[i%len(r.subscribers)]
 		select {
 		case <-ticker.C:
-			e.feed()
-			if i/len(r.ears)%10 == i%10 {
+			e.sendTWCC()
+			if i/len(r.subscribers)%10 == i%10 {
 				e.report()
 			}
 		case <-ctx.Done():
@@ -390,7 +389,7 @@ func (r *room) answer(ctx context.Context) {
 	}
 }
 
-// waited returns how long the server's threads stood in a queue for a core.
+// waited returns how long the server's threads have waited in a run queue.
 func (r *room) waited() (sum time.Duration) {
 	for _, pid := range r.server.pids() {
 		sum += queued(pid)
@@ -398,18 +397,18 @@ func (r *room) waited() (sum time.Duration) {
 	return sum
 }
 
-// close lets everybody leave and stops the server.
+// close disconnects the clients and stops the server.
 func (r *room) close() error {
 	r.pool.Gather(false)
 	var leaving sync.WaitGroup
-	for _, s := range slices.Backward(r.seats) {
+	for _, s := range slices.Backward(r.sessions) {
 		leaving.Go(s.leave)
 	}
 	leaving.Wait()
 	return r.server.stop()
 }
 
-func rest(ctx context.Context, d time.Duration) error {
+func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

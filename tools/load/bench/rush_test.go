@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 )
 
-func TestARushThatDoesNotLeaveIsEnded(t *testing.T) {
+func TestLingeringRushIsStopped(t *testing.T) {
 	interrupted, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	for _, c := range []struct {

@@ -11,7 +11,7 @@ type Scenario struct {
 	Name      string `json:"name"`
 	Senders   int    `json:"senders"`   // who send, and get what the other senders send
 	Receivers int    `json:"receivers"` // who only receive
-	Mute      bool   `json:"audio_only,omitempty"`
+	AudioOnly bool   `json:"audio_only,omitempty"`
 	Encodings int    `json:"encodings"`
 	Trace     string `json:"packets"`           // where sizes and times of the video's packets are from: "equal", "vp8", "av1"
 	Nodes     int    `json:"nodes"`             // of the cluster; with two, who only receives is at the second
@@ -80,14 +80,14 @@ func (s Scenario) of(kinds []Kind) []Kind {
 }
 
 func (s Scenario) plan() (plan, error) {
-	if s.Mute {
+	if s.AudioOnly {
 		return plan{}, nil
 	}
 	switch s.Trace {
 	case Equal:
-		return equal(s.Encodings), nil
+		return equalPlan(s.Encodings), nil
 	}
-	return filmed(s.Trace, s.Encodings)
+	return tracePlan(s.Trace, s.Encodings)
 }
 
 const (
@@ -99,11 +99,11 @@ const (
 	maxClassCost = 0.5
 )
 
-func toMany(n int, trace string) Scenario {
+func oneToMany(n int, trace string) Scenario {
 	return Scenario{Name: named(fmt.Sprintf("1-to-%d", n), trace), Senders: 1, Receivers: n, Encodings: 1, Trace: trace, Nodes: 1}
 }
 
-func amongAll(n int, trace string) Scenario {
+func allToAll(n int, trace string) Scenario {
 	return Scenario{Name: named(fmt.Sprintf("%d-all-to-all", n), trace), Senders: n, Encodings: 1, Trace: trace, Nodes: 1}
 }
 
@@ -121,18 +121,18 @@ func (s Scenario) barred(cpu, latency float64) Scenario {
 
 // quick are the scenarios of the short run.
 func quick() []Scenario {
-	return []Scenario{toMany(50, Equal).barred(thirdOfPion, 0), amongAll(10, Equal).barred(thirdOfPion, 0)}
+	return []Scenario{oneToMany(50, Equal).barred(thirdOfPion, 0), allToAll(10, Equal).barred(thirdOfPion, 0)}
 }
 
 // long are those of the long run. Bars are on what browsers send, where browsers' packets are to be had.
 func long() []Scenario {
 	return []Scenario{
-		toMany(20, Equal), toMany(50, Equal), toMany(100, Equal).barred(0, halfOfPion), amongAll(10, Equal),
-		toMany(50, VP8).barred(thirdOfPion, 0), amongAll(10, VP8).barred(thirdOfPion, 0),
+		oneToMany(20, Equal), oneToMany(50, Equal), oneToMany(100, Equal).barred(0, halfOfPion), allToAll(10, Equal),
+		oneToMany(50, VP8).barred(thirdOfPion, 0), allToAll(10, VP8).barred(thirdOfPion, 0),
 		{Name: "1-to-50-vp8-3-layers", Senders: 1, Receivers: 50, Encodings: 3, Trace: VP8, Nodes: 1},
-		toMany(50, AV1).barred(thirdOfPion, 0),
+		oneToMany(50, AV1).barred(thirdOfPion, 0),
 		{Name: "10-gallery-vp8", Senders: 10, Encodings: 3, Trace: VP8, Nodes: 1, Gallery: true},
-		{Name: "audio-50-all-to-all", Senders: 50, Mute: true, Nodes: 1, Without: Janus, Bar: audioOfPion},
+		{Name: "audio-50-all-to-all", Senders: 50, AudioOnly: true, Nodes: 1, Without: Janus, Bar: audioOfPion},
 		{Name: "class-100-97-muted", Senders: 100, Muted: 97, Encodings: 3, Trace: VP8, Nodes: 1, TotalBar: maxClassCost},
 		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2, RelayBar: maxRelayCost},
 		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},
@@ -141,8 +141,8 @@ func long() []Scenario {
 }
 
 // Choose returns the scenarios and loads of those names, of the short run or of the long one. Without names it returns all.
-func Choose(short bool, names []string) (scenarios []Scenario, loads []Load, err error) {
-	all, weighed := append(long(), standbyScenario(), recordingScenario(), broadcastScenario()), Loads
+func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientType, err error) {
+	all, weighed := append(long(), standbyScenario(), recordingScenario(), broadcastScenario()), ClientTypes
 	if short {
 		all, weighed = quick(), nil
 	}
@@ -152,8 +152,8 @@ func Choose(short bool, names []string) (scenarios []Scenario, loads []Load, err
 	for _, name := range names {
 		if i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name }); i >= 0 {
 			scenarios = append(scenarios, all[i])
-		} else if i := slices.IndexFunc(Loads, func(l Load) bool { return l.scenario() == name }); i >= 0 {
-			loads = append(loads, Loads[i])
+		} else if i := slices.IndexFunc(ClientTypes, func(l ClientType) bool { return l.scenario() == name }); i >= 0 {
+			loads = append(loads, ClientTypes[i])
 		} else {
 			return nil, nil, fmt.Errorf("there is no scenario %q", name)
 		}

@@ -15,10 +15,10 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// Kind names what is measured: one of these servers, or by its path another binary of the node, as of an earlier release.
+// Kind names a server: one of the constants, or the path of another Atoll binary.
 type Kind string
 
-// node reports whether it is a node, of whatever binary.
+// node reports whether the server is any Atoll binary.
 func (k Kind) node() bool { return k == Node || strings.Contains(string(k), "/") }
 
 // The servers.
@@ -29,28 +29,28 @@ const (
 	Janus        Kind = "janus"
 )
 
-// server is one that stands.
+// server is a running server.
 type server interface {
 	// pids returns its processes.
 	pids() []int
 	// feedback says whether its clients send transport-wide feedback.
 	feedback() bool
-	// payload returns the payload type that video of a codec, named by the node's, is sent to it with.
+	// payload maps a video codec, named by the node's payload type, to this server's payload type.
 	payload(codec uint8) uint8
-	// allocated returns how many objects it allocated since its start; ok is false where nobody counts.
+	// allocated returns how many objects the server has allocated; ok is false if it does not count them.
 	allocated(ctx context.Context) (n uint64, ok bool, err error)
-	// join lets one client in. It returns when its media is connected, or would be if somebody else were there.
-	join(ctx context.Context, c client) (seat, error)
-	// stop ends it. An error says that it did not end by itself.
+	// join connects a client. It returns once signalling is done; media may have to wait for a second client.
+	join(ctx context.Context, c client) (session, error)
+	// stop returns an error if the server did not exit cleanly.
 	stop() error
 	log() string
 }
 
-// client is who joins.
+// client describes one joining client.
 type client struct {
 	scenario Scenario
-	at       int // below Senders for one who sends
-	line     *line
+	at       int // index; senders come first
+	network  *network
 	ssrcs    participant.SSRCs
 	codec    uint8 // payload type of video
 	onRTP    func(h *rtp.Header, packet []byte, arrived time.Time)
@@ -63,9 +63,9 @@ func (c client) muted() bool { return c.scenario.isMuted(c.at) }
 
 func (c client) receives() bool { return !c.sends() || c.scenario.Senders > 1 }
 
-// seat is a client's place in the room.
-type seat interface {
-	// ready waits until media flows. It returns what the client sends into, and what its receiver's feedback goes to.
+// session is a joined client.
+type session interface {
+	// ready waits for media, and returns the transports that the client sends and receives on.
 	ready(ctx context.Context) (out, in *participant.Transport, err error)
 	leave()
 }
@@ -89,21 +89,21 @@ func start(ctx context.Context, kind Kind, s Scenario, with Programs) (server, e
 	return nil, fmt.Errorf("there is no server %q", kind)
 }
 
-// Programs are what servers are started by.
+// Programs says how to start the servers.
 type Programs struct {
 	Node    string   // path of the node's binary
 	Control []string // command line of the control server; its first line of output is its URL
 }
 
-// line is the network of one client: the pool, or sockets of its own for one that is far away.
-type line struct {
+// network gives a client sockets of the pool, or delayed ones.
+type network struct {
 	*socket.Pool
-	at  netip.Addr // where sockets are, loopback when it is invalid
-	far bool       // what comes takes distance longer
+	at  netip.Addr // local address; loopback if invalid
+	far bool       // incoming data is delayed by addedRTT
 }
 
-// Addr returns where sockets are.
-func (l *line) Addr() netip.Addr {
+// Addr returns the local address.
+func (l *network) Addr() netip.Addr {
 	if l.at.IsValid() {
 		return l.at
 	}
@@ -111,7 +111,7 @@ func (l *line) Addr() netip.Addr {
 }
 
 // Dial opens a connection.
-func (l *line) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (l *network) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if l.far {
 		return dialFar(ctx, network, address)
 	}
@@ -119,14 +119,14 @@ func (l *line) Dial(ctx context.Context, network, address string) (net.Conn, err
 }
 
 // ListenPacket opens a socket.
-func (l *line) ListenPacket(address string) (net.PacketConn, error) {
+func (l *network) ListenPacket(address string) (net.PacketConn, error) {
 	if l.far {
 		return listenFar(l.Addr())
 	}
 	return l.Pool.ListenPacket(address)
 }
 
-// cpu returns what each process used so far.
+// cpu returns the CPU time of each of the server's processes.
 func cpu(s server) (each []time.Duration, err error) {
 	for _, pid := range s.pids() {
 		d, err := load.CPU(pid)

@@ -18,13 +18,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// screen is a shared window with text in it: small changes, and a large picture whenever one is asked for, in bursts as large as WebRTC's
-// pacer lets through (63 KB, 40 ms apart).
+// screen simulates a shared text window: small delta frames, and a large keyframe on request, in the bursts of WebRTC's
+// pacer (63 KB, 40 ms apart).
 type screen struct {
 	camera
-	to     writer
-	wanted atomic.Bool
-	whole  atomic.Int64 // pictures
+	to             writer
+	keyframeWanted atomic.Bool
+	whole          atomic.Int64 // full frames
 }
 
 const (
@@ -44,45 +44,45 @@ func (s *screen) feedback(compound []byte) {
 	for _, p := range packets {
 		switch p.(type) {
 		case *rtcp.PictureLossIndication, *rtcp.FullIntraRequest:
-			s.wanted.Store(true)
+			s.keyframeWanted.Store(true)
 		}
 	}
 }
 
 // run sends until ctx ends.
 func (s *screen) run(ctx context.Context) error {
-	s.wanted.Store(true)
+	s.keyframeWanted.Store(true)
 	begun := time.Now()
 	var transport uint16
 	var buf []byte
 	for ctx.Err() == nil {
 		now := time.Now()
-		key, n := s.wanted.Swap(false), ofChange
+		key, n := s.keyframeWanted.Swap(false), ofChange
 		if key {
 			n = ofWhole
 			s.whole.Add(1)
 		}
 		for i := range n {
-			if i > 0 && i%ofBurst == 0 && rest(ctx, betweenBursts) != nil {
+			if i > 0 && i%ofBurst == 0 && sleep(ctx, betweenBursts) != nil {
 				return nil
 			}
 			transport++
-			buf = s.packet(buf[:0], shot{size: equalSize, start: i == 0, end: i == n-1, key: key}, transport, now.Sub(begun), time.Now())
+			buf = s.packet(buf[:0], plannedPacket{size: equalSize, start: i == 0, end: i == n-1, key: key}, transport, now.Sub(begun), time.Now())
 			if err := s.to.WriteRTP(buf); err != nil {
 				return err
 			}
 		}
-		_ = rest(ctx, time.Second/changes-time.Since(now))
+		_ = sleep(ctx, time.Second/changes-time.Since(now))
 	}
 	return nil
 }
 
-// listener counts the sound that comes, and knows whether the screen does.
+// listener counts audio packets, and notes whether the screen arrives.
 type listener struct {
-	*ear
-	mu    sync.Mutex
-	sound map[uint32]*sequence
-	sees  bool
+	*subscriber
+	mu        sync.Mutex
+	nextAudio map[uint32]*sequence
+	sees      bool
 }
 
 type sequence struct {
@@ -91,20 +91,20 @@ type sequence struct {
 }
 
 func (l *listener) take(h *rtp.Header, packet []byte, arrived time.Time) {
-	l.ear.RTP(h, packet, arrived)
+	l.subscriber.RTP(h, packet, arrived)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if h.PayloadType != payloadOpus {
 		if !l.sees && h.PayloadType == payloadVP8 {
-			_, lines := picture(packet)
-			l.sees = lines == linesOfScreen
+			_, height := video(packet)
+			l.sees = height == linesOfScreen
 		}
 		return
 	}
-	s := l.sound[h.SSRC]
+	s := l.nextAudio[h.SSRC]
 	if s == nil {
 		s = &sequence{first: h.SequenceNumber, last: h.SequenceNumber}
-		l.sound[h.SSRC] = s
+		l.nextAudio[h.SSRC] = s
 	}
 	if int16(h.SequenceNumber-s.last) > 0 {
 		s.last = h.SequenceNumber
@@ -112,30 +112,29 @@ func (l *listener) take(h *rtp.Header, packet []byte, arrived time.Time) {
 	s.came++
 }
 
-// lost returns which part of the sound did not come since the last call.
+// lost returns the audio loss since the last call.
 func (l *listener) lost() float64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	came, sent := 0, 0
-	for _, s := range l.sound {
+	for _, s := range l.nextAudio {
 		came += s.came
 		sent += int(s.last-s.first) + 1
 	}
-	l.sound = map[uint32]*sequence{}
+	l.nextAudio = map[uint32]*sequence{}
 	if sent == 0 {
 		return 1
 	}
 	return 1 - float64(came)/float64(sent)
 }
 
-// TestAScreenShareStarts: one speaks to a hundred, and another begins to share a screen. The node has little more to do than while the
-// share goes on, and nobody misses the sound.
+// TestAScreenShareStarts starts a share before a hundred listeners. Its start costs little more than its steady state, and no audio is lost.
 func TestAScreenShareStarts(t *testing.T) {
 	const (
 		receivers = 100
 		window    = 3 * time.Second
 		most      = 1.5   // times the CPU time of the share as it goes on
-		mostLost  = 0.005 // of the sound, by anybody
+		mostLost  = 0.005 // of any listener's audio
 	)
 	n, err := load.StartNode(t.Context(), program)
 	if err != nil {
@@ -160,22 +159,22 @@ func TestAScreenShareStarts(t *testing.T) {
 		t.Cleanup(p.Leave)
 		return p
 	}
-	voice := newPerformer(0, 1, equal(1), payloadVP8, 100, []uint32{101})
-	speaker := join(participant.Config{Name: "speaker", OnRTCP: voice.feedback, SSRCs: participant.SSRCs{Audio: 100, Video: []uint32{101}, RTX: []uint32{102}}})
-	shared := &screen{camera: camera{ssrc: 201, codec: payloadVP8, payload: payloadVP8, seq: 1, lines: linesOfScreen}}
+	microphone := newPublisher(0, 1, equalPlan(1), payloadVP8, 100, []uint32{101})
+	speaker := join(participant.Config{Name: "speaker", OnRTCP: microphone.feedback, SSRCs: participant.SSRCs{Audio: 100, Video: []uint32{101}, RTX: []uint32{102}}})
+	shared := &screen{camera: camera{ssrc: 201, codec: payloadVP8, payload: payloadVP8, seq: 1, height: linesOfScreen}}
 	presenter := join(participant.Config{Name: "presenter", OnRTCP: shared.feedback})
 	r := &room{pool: pool}
 	var all []*listener
 	for i := range receivers {
-		l := &listener{ear: newEar(true), sound: map[uint32]*sequence{}}
+		l := &listener{subscriber: newSubscriber(true), nextAudio: map[uint32]*sequence{}}
 		p := join(participant.Config{Name: fmt.Sprintf("listener %d", i), OnRTP: l.take})
 		if err := p.AwaitMedia(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		l.to = p.Transport()
-		all, r.ears = append(all, l), append(r.ears, l.ear)
+		all, r.subscribers = append(all, l), append(r.subscribers, l.subscriber)
 	}
-	voice.to, shared.to = speaker.Transport(), presenter.Transport()
+	microphone.to, shared.to = speaker.Transport(), presenter.Transport()
 
 	pool.Gather(true)
 	ctx, stop := context.WithCancel(t.Context())
@@ -189,9 +188,9 @@ func TestAScreenShareStarts(t *testing.T) {
 	}
 	defer playing.Wait()
 	defer stop()
-	play((&show{performers: []*performer{voice}}).run)
-	play(func(ctx context.Context) error { r.answer(ctx); return nil })
-	// spent returns the node's CPU time in a window, and the greatest part of the sound that anybody lost in it.
+	play((&generator{publishers: []*publisher{microphone}}).run)
+	play(func(ctx context.Context) error { r.sendFeedback(ctx); return nil })
+	// spent returns the node's CPU time in a window, and the highest audio loss in it.
 	spent := func(what string) (time.Duration, float64) {
 		before, err := load.CPU(n.PID)
 		if err != nil {
@@ -222,7 +221,7 @@ func TestAScreenShareStarts(t *testing.T) {
 	}
 	play(share)
 	start, lost := spent("the share starts")
-	steady, _ := spent("it goes on")
+	sampleMemory, _ := spent("it goes on")
 	for i, l := range all {
 		l.mu.Lock()
 		if !l.sees {
@@ -230,7 +229,7 @@ func TestAScreenShareStarts(t *testing.T) {
 		}
 		l.mu.Unlock()
 	}
-	if ratio := start.Seconds() / steady.Seconds(); ratio > most {
+	if ratio := start.Seconds() / sampleMemory.Seconds(); ratio > most {
 		t.Errorf("the node spends %.2f times as much when a share starts, want at most %.1f", ratio, most)
 	}
 	if lost > mostLost {

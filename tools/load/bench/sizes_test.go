@@ -17,13 +17,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// viewer counts what comes, and knows the height of each picture.
+// viewer counts the bits and frames that it receives, and notes each video's height.
 type viewer struct {
 	*participant.Participant
 
 	mu     sync.Mutex
 	bits   int
-	lines  map[uint32]int // by SSRC
+	height map[uint32]int // by SSRC
 	frames map[uint32]int
 }
 
@@ -34,16 +34,16 @@ func (v *viewer) take(h *rtp.Header, packet []byte, _ time.Time) {
 	if h.PayloadType != payloadVP8 {
 		return
 	}
-	if begins, lines := picture(packet); begins {
+	if begins, height := video(packet); begins {
 		v.frames[h.SSRC]++
-		if lines > 0 {
-			v.lines[h.SSRC] = lines
+		if height > 0 {
+			v.height[h.SSRC] = height
 		}
 	}
 }
 
-// picture reports whether a packet is the first of a picture, and of how many lines when that is a key frame (RFC 7741 4.2, 4.3).
-func picture(packet []byte) (begins bool, lines int) {
+// video reports whether a packet starts a frame, and the height if that is a keyframe (RFC 7741 4.2, 4.3).
+func video(packet []byte) (begins bool, height int) {
 	var p rtp.Packet
 	var frame codecs.VP8Packet
 	if p.Unmarshal(packet) != nil {
@@ -54,9 +54,9 @@ func picture(packet []byte) (begins bool, lines int) {
 		return false, 0
 	}
 	if len(b) >= 10 && b[0]&1 == 0 {
-		lines = int(b[8]) | int(b[9])<<8&0x3fff
+		height = int(b[8]) | int(b[9])<<8&0x3fff
 	}
-	return true, lines
+	return true, height
 }
 
 // open forgets what was counted.
@@ -66,9 +66,9 @@ func (v *viewer) open() {
 	v.bits, v.frames = 0, map[uint32]int{}
 }
 
-// TestEverybodyGetsTheSizeTheyLookAt: nine send three encodings of a 720p camera each. Whoever looks at one in a large window gets that
-// one in 720 lines and the others in 180, at the senders' node and at another, while somebody else wants everybody large.
-func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
+// TestReceiversGetTheRequestedLayer has nine simulcast senders. A receiver with one large tile gets that video at 720p and the others
+// at 180p, at either node, while another receiver requests 720p of all.
+func TestReceiversGetTheRequestedLayer(t *testing.T) {
 	const (
 		senders = 9
 		most    = 4_500_000 // bits a second
@@ -88,13 +88,13 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { pool.Close() })
-	p, err := filmed(VP8, 3)
+	p, err := tracePlan(VP8, 3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	join := func(at int, cfg participant.Config) *participant.Participant {
 		n := cluster.Nodes[at]
-		cfg.URL, cfg.Domain, cfg.Room, cfg.Network = n.URL, n.Domain, "sizes", &line{Pool: pool}
+		cfg.URL, cfg.Domain, cfg.Room, cfg.Network = n.URL, n.Domain, "sizes", &network{Pool: pool}
 		one, err := participant.Join(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
@@ -103,18 +103,18 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 		return one
 	}
 	var people []*participant.Participant
-	var cast []*performer
+	var active []*publisher
 	for i := range senders {
 		ssrc := uint32(100 * (i + 1))
 		cfg := participant.Config{Name: fmt.Sprintf("sender %d", i), SSRCs: participant.SSRCs{
 			Audio: ssrc, Video: []uint32{ssrc + 1, ssrc + 3, ssrc + 5}, RTX: []uint32{ssrc + 2, ssrc + 4, ssrc + 6},
 		}}
-		f := newPerformer(i, senders, p, payloadVP8, ssrc, cfg.SSRCs.Video)
+		f := newPublisher(i, senders, p, payloadVP8, ssrc, cfg.SSRCs.Video)
 		cfg.OnRTCP = f.feedback
-		people, cast = append(people, join(0, cfg)), append(cast, f)
+		people, active = append(people, join(0, cfg)), append(active, f)
 	}
 	look := func(at int, large bool) *viewer {
-		v := &viewer{lines: map[uint32]int{}, frames: map[uint32]int{}}
+		v := &viewer{height: map[uint32]int{}, frames: map[uint32]int{}}
 		v.Participant = join(at, participant.Config{Name: "viewer", OnRTP: v.take})
 		if err := v.AwaitMedia(t.Context()); err != nil {
 			t.Fatal(err)
@@ -130,7 +130,7 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 	}
 	viewers := []*viewer{look(0, false), look(1, false)}
 	look(0, true)
-	for i, f := range cast {
+	for i, f := range active {
 		if err := people[i].AwaitMedia(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -142,7 +142,7 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	var playing sync.WaitGroup
 	playing.Go(func() {
-		if err := (&show{performers: cast}).run(ctx); err != nil {
+		if err := (&generator{publishers: active}).run(ctx); err != nil {
 			t.Error(err)
 		}
 	})
@@ -159,7 +159,7 @@ func TestEverybodyGetsTheSizeTheyLookAt(t *testing.T) {
 			if n < int(window/time.Second)*10 {
 				t.Errorf("viewer %d has %d frames of a camera in %v", i, n, window)
 			}
-			switch v.lines[ssrc] {
+			switch v.height[ssrc] {
 			case 720:
 				large++
 			case 180:

@@ -88,12 +88,12 @@ func (b Bench) measureStandby(ctx context.Context, s Scenario) (cost StandbyCost
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	pool.Gather(true)
-	traffic.Go(func() { r.answer(ctx) })
+	traffic.Go(func() { r.sendFeedback(ctx) })
 	traffic.Go(func() { a.ping(ctx) })
 	for i, f := range a.senders {
 		traffic.Go(func() { f.sendSparsely(ctx, time.Duration(i)*sparseAudioPeriod/time.Duration(s.Senders)) })
 	}
-	if err := rest(ctx, standbySettle); err != nil {
+	if err := sleep(ctx, standbySettle); err != nil {
 		return cost, err
 	}
 	if cost, err = a.profile(ctx); err != nil {
@@ -110,16 +110,16 @@ type audience struct {
 	nodes   []*load.Node
 	people  []*participant.Participant
 	opened  []chan struct{} // closed when the bridge channel is open
-	senders []*performer
+	senders []*publisher
 }
 
 func (a *audience) join(ctx context.Context, i int) error {
-	ctx, cancel := context.WithTimeout(ctx, joinPatience)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	c, sender, _ := a.client(i, equal(1))
+	c, sender, _ := a.client(i, equalPlan(1))
 	at, opened := a.nodes[i%len(a.nodes)], make(chan struct{})
 	p, err := participant.Join(ctx, participant.Config{
-		URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", i), Network: c.line, SSRCs: c.ssrcs,
+		URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", i), Network: c.network, SSRCs: c.ssrcs,
 		OnRTP: c.onRTP, OnRTCP: c.onRTCP, OnChannel: sync.OnceFunc(func() { close(opened) }),
 	})
 	if err != nil {
@@ -145,7 +145,7 @@ func (a *audience) connect(ctx context.Context, i int) error {
 	if err != nil {
 		return err
 	}
-	a.ears[i].to = transport
+	a.subscribers[i].to = transport
 	if i < len(a.senders) {
 		a.senders[i].to = transport
 	}
@@ -161,31 +161,31 @@ func (a *audience) connect(ctx context.Context, i int) error {
 
 // ping has everybody ping in turn. Each ping changes the stanza counters in its sender's record.
 func (a *audience) ping(ctx context.Context) {
-	for i := 0; rest(ctx, pingPeriod/time.Duration(len(a.people))) == nil; i++ {
+	for i := 0; sleep(ctx, pingPeriod/time.Duration(len(a.people))) == nil; i++ {
 		stream := a.people[i%len(a.people)].Stream()
 		stream.Send(`<iq id="` + stream.NewID() + `" to="` + a.nodes[0].Domain + `" type="get" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
 	}
 }
 
 // sendSparsely sends until ctx ends or a send fails, which shows in the receivers' packet rate.
-func (f *performer) sendSparsely(ctx context.Context, delay time.Duration) {
-	if rest(ctx, delay) != nil {
+func (f *publisher) sendSparsely(ctx context.Context, delay time.Duration) {
+	if sleep(ctx, delay) != nil {
 		return
 	}
 	frames, audio := time.NewTicker(sparseFramePeriod), time.NewTicker(sparseAudioPeriod)
 	defer frames.Stop()
 	defer audio.Stop()
-	f.cameras[0].lines = 180
+	f.cameras[0].height = 180
 	for start := time.Now(); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case now := <-audio.C:
-			f.buf = f.voice.packet(f.buf[:0], f.transport, now)
+			f.buf = f.microphone.packet(f.buf[:0], f.transport, now)
 		case now := <-frames.C:
 			f.mu.Lock()
-			frame := shot{size: sparseFrameSize, start: true, end: true, key: f.wanted}
-			f.wanted = false
+			frame := plannedPacket{size: sparseFrameSize, start: true, end: true, key: f.keyframeWanted}
+			f.keyframeWanted = false
 			f.mu.Unlock()
 			f.buf = f.cameras[0].packet(f.buf[:0], frame, f.transport, now.Sub(start), now)
 		}
@@ -216,7 +216,7 @@ func (a *audience) profile(ctx context.Context) (StandbyCost, error) {
 		return cost, err
 	}
 	elapsed := time.Since(start).Seconds()
-	cost.PacketRate = float64(a.received()-received) / elapsed / float64(len(a.ears))
+	cost.PacketRate = float64(a.received()-received) / elapsed / float64(len(a.subscribers))
 	for i, n := range a.nodes {
 		matched, total, err := countSamples(profiles[i], isStandbyCode)
 		if err != nil {
@@ -239,7 +239,7 @@ func (a *audience) profile(ctx context.Context) (StandbyCost, error) {
 }
 
 func (a *audience) received() (packets int64) {
-	for _, e := range a.ears {
+	for _, e := range a.subscribers {
 		packets += int64(e.Tally().Packets)
 	}
 	return packets

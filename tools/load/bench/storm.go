@@ -15,46 +15,44 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// Storm is many who join a node at which a meeting goes on. They come from a process of their own with low priority, so that what
-// they spend does not starve who is measured.
+// Storm measures a meeting while many clients join its node. They run in a separate process at low priority.
 //
-// They keep every core busy all the same, and the node they join does, and that alone delays packets. So there are two controls: the
-// meeting on a machine that does nothing else, which is what is judged by, and while as many join another node on the same machine: what
-// its neighbours pay for a storm.
+// Joins saturate the cores, which alone delays packets. So there are two controls: the meeting on an idle machine, and the meeting
+// while the clients join another node on the same machine.
 type Storm struct {
 	Programs
-	Rush   []string // command line that makes a rush of what is appended: URL, domain, people, within; it prints a Rushed
+	Rush   []string // command line that calls RunRush with the appended arguments
 	People int
 	Within time.Duration
-	Calm   time.Duration // how long the first control is
-	Rounds int           // how often they come, made odd; there are few packets in one storm
+	Calm   time.Duration // length of the idle control
+	Rounds int           // number of storms, rounded up to be odd; one storm has few packets
 	Out    io.Writer
 }
 
-// Rushed is what a rush tells.
-type Rushed struct {
+// RushResult is the join times of one storm.
+type RushResult struct {
 	All  time.Duration   `json:"all_ns"`
 	Each []time.Duration `json:"each_ns"`
 }
 
-// Weather is what came out. Of several storms it is the one in the middle, by the 99th percentile of the meeting's latency.
-type Weather struct {
-	Rushed        // of all storms; All is of the slowest
-	Calm   Window `json:"calm"`   // of the meeting, before
-	Busy   Window `json:"busy"`   // while everybody joined at another node on the same machine
-	Stormy Window `json:"stormy"` // and while everybody joined
+// StormResult holds the median storm, by the meeting's p99 latency.
+type StormResult struct {
+	RushResult        // of all storms; All is of the slowest
+	Calm       Window `json:"calm"`   // of the meeting, before
+	Busy       Window `json:"busy"`   // during joins at another node
+	Stormy     Window `json:"stormy"` // during joins at the same node
 }
 
 // What a node has to reach.
 const (
-	stormIn      = 15 * time.Second // all of them
-	stormLatency = 3                // times the 99th percentile of before
+	maxStormDuration = 15 * time.Second // all of them
+	stormLatency     = 3                // times the 99th percentile of before
 )
 
 // Missed returns the bars that were missed.
-func (w Weather) Missed() (all []string) {
-	if w.All > stormIn {
-		all = append(all, fmt.Sprintf("all were in after %v, the limit is %v", w.All, stormIn))
+func (w StormResult) Missed() (all []string) {
+	if w.All > maxStormDuration {
+		all = append(all, fmt.Sprintf("all were in after %v, the limit is %v", w.All, maxStormDuration))
 	}
 	if ratio := w.times(w.Calm); ratio > stormLatency {
 		all = append(all, fmt.Sprintf("the 99th percentile of latency is %.1f times that of before, the limit is %d", ratio, stormLatency))
@@ -62,18 +60,17 @@ func (w Weather) Missed() (all []string) {
 	return all
 }
 
-// times returns how many times that of a control the 99th percentile of latency is.
-func (w Weather) times(control Window) float64 {
+// times returns the p99 latency relative to a control.
+func (w StormResult) times(control Window) float64 {
 	return float64(w.Stormy.P99) / float64(max(1, control.P99))
 }
 
-// meeting is what goes on meanwhile.
 func meeting() Scenario {
 	return Scenario{Name: "storm", Senders: 1, Receivers: 10, Encodings: 1, Trace: Equal, Nodes: 1}
 }
 
 // Run measures.
-func (s Storm) Run(ctx context.Context) (w Weather, err error) {
+func (s Storm) Run(ctx context.Context) (w StormResult, err error) {
 	pool, err := socket.NewPool()
 	if err != nil {
 		return w, err
@@ -84,7 +81,7 @@ func (s Storm) Run(ctx context.Context) (w Weather, err error) {
 		return w, err
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
-	if w.Calm, err = r.measure(ctx, time.Second, func(ctx context.Context) error { return rest(ctx, s.Calm) }); err != nil {
+	if w.Calm, err = r.measure(ctx, time.Second, func(ctx context.Context) error { return sleep(ctx, s.Calm) }); err != nil {
 		return w, err
 	}
 	other, err := start(ctx, Node, meeting(), s.Programs)
@@ -120,14 +117,14 @@ func (s Storm) Run(ctx context.Context) (w Weather, err error) {
 	return w, nil
 }
 
-// middle returns the window in the middle of an odd number, by the 99th percentile of latency.
+// middle returns the median of an odd number of windows, by p99 latency.
 func middle(all []Window) Window {
 	slices.SortFunc(all, func(a, b Window) int { return cmp.Compare(a.P99, b.P99) })
 	return all[len(all)/2]
 }
 
 // storm measures the meeting while everybody joins at a node.
-func (s Storm) storm(ctx context.Context, r *room, at server) (out Rushed, w Window, err error) {
+func (s Storm) storm(ctx context.Context, r *room, at server) (out RushResult, w Window, err error) {
 	var rush *load.Process
 	w, err = r.measure(ctx, time.Second, func(ctx context.Context) (err error) {
 		out, rush, err = s.rush(ctx, at.(*node).nodes[0])
@@ -142,7 +139,7 @@ func (s Storm) storm(ctx context.Context, r *room, at server) (out Rushed, w Win
 // leaveTime is how long a rush may take until everybody has left.
 const leaveTime = 30 * time.Second
 
-// empty waits until a rush has left, and ends it when it has not within the time given.
+// empty waits for a rush to exit, and stops it after a timeout.
 func empty(ctx context.Context, rush *load.Process, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -154,8 +151,8 @@ func empty(ctx context.Context, rush *load.Process, within time.Duration) error 
 	}
 }
 
-// rush lets everybody join. The process ends when they have left, after what was sent until then has arrived.
-func (s Storm) rush(ctx context.Context, at *load.Node) (out Rushed, p *load.Process, err error) {
+// rush starts the joining process and returns its result. The process exits after its clients have left.
+func (s Storm) rush(ctx context.Context, at *load.Node) (out RushResult, p *load.Process, err error) {
 	first := make(chan string, 1)
 	p, err = load.Spawn("rush", first, append(append([]string(nil), s.Rush...), at.URL, at.Domain, strconv.Itoa(s.People), s.Within.String())...)
 	if err != nil {
@@ -172,7 +169,7 @@ func (s Storm) rush(ctx context.Context, at *load.Node) (out Rushed, p *load.Pro
 	return out, p, err
 }
 
-// RunRush is the other side: it joins as a command line says, and tells.
+// RunRush is the joining process. It prints a [RushResult] as JSON.
 func RunRush(ctx context.Context, args []string, out io.Writer) error {
 	if len(args) != 4 {
 		return errors.New("a rush needs URL, domain, people and within")
@@ -186,7 +183,7 @@ func RunRush(ctx context.Context, args []string, out io.Writer) error {
 		return fmt.Errorf("within: %w", err)
 	}
 	const low = 5
-	if err := Prefer(low); err != nil {
+	if err := SetPriority(low); err != nil {
 		return err
 	}
 	each, all, leave, err := load.Rush{URL: args[0], Domain: args[1], Room: "rush", People: people, Within: within}.Run(ctx)
@@ -194,8 +191,8 @@ func RunRush(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := json.NewEncoder(out).Encode(Rushed{all, each}); err != nil {
+	if err := json.NewEncoder(out).Encode(RushResult{all, each}); err != nil {
 		return err
 	}
-	return rest(ctx, 2*stragglers) // they are not measured while they leave
+	return sleep(ctx, 2*gracePeriod) // their leaving is not part of the window
 }

@@ -76,12 +76,12 @@ func TestVerdict(t *testing.T) {
 
 // TestDoubledMemoryFailsTheReport starts from the figures in deploy/docs/operate/tuning.md.
 func TestDoubledMemoryFailsTheReport(t *testing.T) {
-	for load, each := range map[Load]int64{Receiver: 123 << 10, Muted: 122 << 10, Silent: 132 << 10, Signalling: 46 << 10} {
-		if err := (Report{Weights: []Weight{{Load: load, Each: each}}}).Err(); err != nil {
+	for load, each := range map[ClientType]int64{Receiver: 123 << 10, Muted: 122 << 10, Silent: 132 << 10, Signalling: 46 << 10} {
+		if err := (Report{Memory: []MemoryUsage{{ClientType: load, Each: each}}}).Err(); err != nil {
 			t.Error(err)
 		}
-		for _, w := range []Weight{{Load: load, Each: 2 * each}, {Load: load, Own: 2 * each}, {Load: load, Start: 64 << 20}} {
-			if (Report{Weights: []Weight{w}}).Err() == nil {
+		for _, w := range []MemoryUsage{{ClientType: load, Each: 2 * each}, {ClientType: load, Own: 2 * each}, {ClientType: load, Start: 64 << 20}} {
+			if (Report{Memory: []MemoryUsage{w}}).Err() == nil {
 				t.Errorf("%+v passes", w)
 			}
 		}
@@ -91,12 +91,12 @@ func TestDoubledMemoryFailsTheReport(t *testing.T) {
 func TestVerdictOfAStorm(t *testing.T) {
 	calm, stormy := window(5), window(5)
 	calm.P99, stormy.P99 = time.Millisecond, 3*time.Millisecond
-	fine := Weather{Rushed: Rushed{All: stormIn}, Calm: calm, Stormy: stormy}
+	fine := StormResult{RushResult: RushResult{All: maxStormDuration}, Calm: calm, Stormy: stormy}
 	if got := fine.Missed(); len(got) != 0 {
 		t.Errorf("a storm that is fine: %q", got)
 	}
 	stormy.P99++
-	if got := (Weather{Rushed: Rushed{All: stormIn + 1}, Calm: calm, Stormy: stormy}).Missed(); len(got) != 2 {
+	if got := (StormResult{RushResult: RushResult{All: maxStormDuration + 1}, Calm: calm, Stormy: stormy}).Missed(); len(got) != 2 {
 		t.Errorf("a storm that is not: %q", got)
 	}
 }
@@ -144,7 +144,7 @@ func TestScenariosCanBePlayed(t *testing.T) {
 	}
 }
 
-func TestOfSeveralStormsTheMiddleOneCounts(t *testing.T) {
+func TestMedianStormCounts(t *testing.T) {
 	windows := func(p99 ...time.Duration) (all []Window) {
 		for _, d := range p99 {
 			all = append(all, Window{P99: d})

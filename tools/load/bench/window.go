@@ -6,30 +6,29 @@ import (
 	"time"
 )
 
-// Window is what one server did in one window.
+// Window is one measurement of one server.
 type Window struct {
 	CPU       time.Duration   `json:"cpu_ns"`      // of the server
-	Each      []time.Duration `json:"cpu_each_ns"` // of its processes; of a cluster the first is where who sends is
+	Each      []time.Duration `json:"cpu_each_ns"` // per process; the senders are at the first node of a cluster
 	Elapsed   time.Duration   `json:"elapsed_ns"`
 	Sent      int64           `json:"sent"`           // packets sent in the window
 	Read      int64           `json:"read,omitempty"` // datagrams that a node read meanwhile, including RTCP
 	Expected  int64           `json:"expected"`       // copies of them that receivers should get
-	Delivered int64           `json:"delivered"`      // copies of them that arrived, at whatever time
+	Delivered int64           `json:"delivered"`      // copies that arrived, however late
 	Slipped   time.Duration   `json:"slipped_ns"`
 	Waited    time.Duration   `json:"waited_ns"` // by the server's threads, for a core
 	Allocated int64           `json:"allocated"` // objects, by the server
-	P50       time.Duration   `json:"p50_ns"`    // of the time from sending to arrival at the receiver's socket
+	P50       time.Duration   `json:"p50_ns"`    // latency up to the receiver's socket
 	P99       time.Duration   `json:"p99_ns"`
-	Thrown    string          `json:"thrown_away,omitempty"` // why the window does not count
+	Discarded string          `json:"thrown_away,omitempty"` // why the window does not count
 }
 
-// A window in which more than this was given up of the plan, or less delivered of what was sent, says more about the generator than
-// about the server.
+// A window beyond these limits says more about the machine than about the server.
 const (
-	mostSlipped    = 0.02
-	leastDelivered = 0.99
-	// A server that gets no core spends less on a packet: it finds more of them when it does.
-	mostLatency = 20 * time.Millisecond
+	maxSlipped   = 0.02
+	minDelivered = 0.99
+	// A starved server finds larger batches, and so spends less per packet.
+	maxMedianLatency = 20 * time.Millisecond
 )
 
 // PerPacket returns the CPU time of the server per packet that a receiver got.
@@ -58,21 +57,21 @@ func (w Window) Loss() float64 {
 	return 1 - float64(w.Delivered)/float64(w.Expected)
 }
 
-// starved says why the window does not count, empty when it does.
+// starved says why the window is invalid, or returns "".
 func (w Window) starved() string {
-	if part := w.Slipped.Seconds() / w.Elapsed.Seconds(); part > mostSlipped || w.Elapsed == 0 {
+	if part := w.Slipped.Seconds() / w.Elapsed.Seconds(); part > maxSlipped || w.Elapsed == 0 {
 		return fmt.Sprintf("the generator was late with %.1f %% of the plan", 100*part)
 	}
-	if d := 1 - w.Loss(); d < leastDelivered {
+	if d := 1 - w.Loss(); d < minDelivered {
 		return fmt.Sprintf("%.1f %% was delivered", 100*d)
 	}
-	if w.P50 > mostLatency {
-		return fmt.Sprintf("half of the packets took more than %v", mostLatency)
+	if w.P50 > maxMedianLatency {
+		return fmt.Sprintf("half of the packets took more than %v", maxMedianLatency)
 	}
 	return ""
 }
 
-// Range is the least, the middle and the greatest of some values.
+// Range is the minimum, median and maximum of some values.
 type Range[T time.Duration | float64] struct {
 	Min    T `json:"min"`
 	Median T `json:"median"`
@@ -92,7 +91,7 @@ func rangeOf[T time.Duration | float64](values []T) (r Range[T]) {
 	return r
 }
 
-// quantile returns the value below or at which the given part of the values is, 0 when there are none.
+// quantile returns the given quantile of the values, or 0 if there are none.
 func quantile[T time.Duration | float64](values []T, part float64) T {
 	if len(values) == 0 {
 		return 0

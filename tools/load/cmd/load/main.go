@@ -25,7 +25,7 @@ type commands struct {
 	Bench  benchCommand  `cmd:"" help:"Compare a node with other servers."`
 	Join   joinCommand   `cmd:"" help:"Fill a room of a running node."`
 	Storm  stormCommand  `cmd:"" help:"Let many join a node at which a meeting goes on."`
-	Weigh  weighCommand  `cmd:"" help:"Measure what a participant takes of a node's memory."`
+	Memory memoryCommand `cmd:"" help:"Measure what a participant takes of a node's memory."`
 	Rush   rushCommand   `cmd:"" hidden:""`
 	Soak   soakCommand   `cmd:"" help:"Let people come to a node and go for an hour, and see whether it grows."`
 	Record recordCommand `cmd:"" help:"Write down when the packets of Chromium's camera come and how large they are; needs root."`
@@ -33,19 +33,19 @@ type commands struct {
 }
 
 type benchCommand struct {
-	Node    string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
-	Quick   bool          `help:"Two scenarios beside plain pion, in less than two minutes."`
-	Only    []string      `help:"Scenarios to play, by name, such as 1-to-50 or memory-muted; all of them unless given." placeholder:"NAME"`
-	Servers []string      `help:"Servers to measure beside each other: atoll, pion, pion-interceptors, janus, or the path of another binary of the node." placeholder:"NAME"`
-	Release string        `help:"Path of an earlier binary of the node, against which the CPU per packet is judged." placeholder:"PATH"`
-	Windows int           `help:"Windows that are to count, at each server; thrown away ones are measured again, at most as many." default:"5"`
-	Window  time.Duration `help:"Length of a window." default:"4s"`
-	Verbose bool          `help:"Print every window." short:"v"`
-	Nice    int           `help:"Priority of generator and servers, where that is allowed." default:"-10"`
-	Prompt  bool          `help:"Wake receivers by what comes, instead of looking every 4 ms. On loopback the server pays for that."`
-	Offload bool          `help:"Cut segmented datagrams up at no cost of the server, as a network card does."`
-	JSON    string        `help:"Write the report to a file." placeholder:"FILE" name:"json"`
-	SVG     string        `help:"Draw the report into a file." placeholder:"FILE" name:"svg"`
+	Node          string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
+	Quick         bool          `help:"Two scenarios beside plain pion, in less than two minutes."`
+	Only          []string      `help:"Scenarios to play, by name, such as 1-to-50 or memory-muted; all of them unless given." placeholder:"NAME"`
+	Servers       []string      `help:"Servers to measure beside each other: atoll, pion, pion-interceptors, janus, or the path of another binary of the node." placeholder:"NAME"`
+	Release       string        `help:"Path of an earlier binary of the node, against which the CPU per packet is judged." placeholder:"PATH"`
+	Windows       int           `help:"Windows that are to count, at each server; thrown away ones are measured again, at most as many." default:"5"`
+	Window        time.Duration `help:"Length of a window." default:"4s"`
+	Verbose       bool          `help:"Print every window." short:"v"`
+	Nice          int           `help:"Priority of generator and servers, where that is allowed." default:"-10"`
+	WakeReceivers bool          `help:"Wake receivers by what comes, instead of looking every 4 ms. On loopback the server pays for that."`
+	Offload       bool          `help:"Cut segmented datagrams up at no cost of the server, as a network card does."`
+	JSON          string        `help:"Write the report to a file." placeholder:"FILE" name:"json"`
+	SVG           string        `help:"Draw the report into a file." placeholder:"FILE" name:"svg"`
 }
 
 // Run measures and judges.
@@ -53,9 +53,9 @@ func (c *benchCommand) Run(ctx context.Context) error {
 	if c.Windows < 3 || c.Window < 100*time.Millisecond {
 		return errors.New("at least three windows of 100 ms are needed")
 	}
-	back, err := bench.PreferSession(c.Nice)
+	back, err := bench.SetSessionPriority(c.Nice)
 	defer back()
-	if err = errors.Join(err, bench.Prefer(c.Nice)); err != nil {
+	if err = errors.Join(err, bench.SetPriority(c.Nice)); err != nil {
 		fmt.Fprintf(os.Stderr, "load: %v: more windows will be thrown away on a busy machine\n", err)
 	}
 	self, err := os.Executable()
@@ -64,17 +64,17 @@ func (c *benchCommand) Run(ctx context.Context) error {
 	}
 	b := bench.Bench{
 		Programs: bench.Programs{Node: c.Node, Control: []string{self, "plain"}},
-		Windows:  c.Windows, Window: c.Window, Out: os.Stdout, Verbose: c.Verbose, Prompt: c.Prompt, Offload: c.Offload,
+		Windows:  c.Windows, Window: c.Window, Out: os.Stdout, Verbose: c.Verbose, WakeReceivers: c.WakeReceivers, Offload: c.Offload,
 		Release: bench.Kind(c.Release),
 	}
-	if b.Scenarios, b.Loads, err = bench.Choose(c.Quick, c.Only); err != nil {
+	if b.Scenarios, b.ClientTypes, err = bench.Choose(c.Quick, c.Only); err != nil {
 		return err
 	}
 	if b.Servers, err = bench.Kinds(c.Quick, c.Servers); err != nil {
 		return err
 	}
 	report, err := b.Run(ctx)
-	if len(report.Outcomes)+len(report.Weights) > 0 || report.Standby != nil || report.Recording != nil || report.Broadcast != nil {
+	if len(report.Outcomes)+len(report.Memory) > 0 || report.Standby != nil || report.Recording != nil || report.Broadcast != nil {
 		err = errors.Join(err, c.keep(report))
 	}
 	if bars := report.Err(); bars != nil {
@@ -169,9 +169,9 @@ func (c *stormCommand) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("find the command: %w", err)
 	}
-	back, err := bench.PreferSession(preferred)
+	back, err := bench.SetSessionPriority(preferred)
 	defer back()
-	if err = errors.Join(err, bench.Prefer(preferred)); err != nil {
+	if err = errors.Join(err, bench.SetPriority(preferred)); err != nil {
 		fmt.Fprintf(os.Stderr, "load: %v\n", err)
 	}
 	w, err := bench.Storm{
@@ -183,7 +183,7 @@ func (c *stormCommand) Run(ctx context.Context) error {
 	return err
 }
 
-type weighCommand struct {
+type memoryCommand struct {
 	Node     string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
 	People   int           `help:"How many join, beside the first two; four times as many who only signal." default:"50"`
 	Only     []string      `help:"What they are: receiver, muted, silent, signalling; all in turn unless given." placeholder:"WHAT"`
@@ -192,10 +192,10 @@ type weighCommand struct {
 }
 
 // Run weighs and judges.
-func (c *weighCommand) Run(ctx context.Context) error {
-	w := bench.Weigh{Programs: bench.Programs{Node: c.Node}, People: c.People, Settle: c.Settle, Profiles: c.Profiles, Out: os.Stdout}
+func (c *memoryCommand) Run(ctx context.Context) error {
+	w := bench.MemoryBench{Programs: bench.Programs{Node: c.Node}, People: c.People, Settle: c.Settle, Profiles: c.Profiles, Out: os.Stdout}
 	var missed []string
-	for _, l := range bench.Loads {
+	for _, l := range bench.ClientTypes {
 		if len(c.Only) > 0 && !slices.Contains(c.Only, string(l)) {
 			continue
 		}

@@ -32,7 +32,7 @@ type recordCommand struct {
 	Out    string        `help:"File to write." required:""`
 }
 
-// Run lets Chromium meet a participant that wants its picture in full, and writes down when its packets come.
+// Run has Chromium send to a participant that requests the highest layer, and records the packets' times and sizes.
 func (c *recordCommand) Run(ctx context.Context) error {
 	folder, err := os.MkdirTemp("", "atoll-record-")
 	if err != nil {
@@ -82,12 +82,12 @@ func (c *recordCommand) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	version, _ := exec.CommandContext(ctx, "chromium", "--version").Output() // it says less without
+	version, _ := exec.CommandContext(ctx, "chromium", "--version").Output() // the version is optional
 	about := fmt.Sprintf("%s, %s, 1280x720 at 30 frames a second", strings.TrimSpace(string(version)), c.Codec)
 	return errors.Join(trace.Write(out, about, packets), out.Close())
 }
 
-// unasked passes a node's site on, with a config.js that lets people in at once with their camera on: a link can't do that.
+// unasked proxies a node's site with a config.js that joins at once with the camera on, which a link cannot request.
 func unasked(node string) http.Handler {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -149,7 +149,7 @@ func (c *recordCommand) listen(ctx context.Context, node *load.Node, p *particip
 	return packets, nil
 }
 
-// film writes a picture that costs an encoder what a camera's does: texture that moves, and grain.
+// film writes a video that costs an encoder what a camera does: moving texture and grain.
 func film(path string) error {
 	const width, height, frames = 1280, 720, 60
 	f, err := os.Create(path)

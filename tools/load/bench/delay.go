@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// distance is how long whatever comes to the client that stands far away takes longer than to the others: one round trip.
-const distance = 150 * time.Millisecond
+// addedRTT delays everything that the distant client receives.
+const addedRTT = 150 * time.Millisecond
 
-// delayed is what came, and when the client may see it.
+// delayed is received data, and when the client may read it.
 type delayed struct {
 	data []byte
 	from net.Addr
 	due  time.Time
 }
 
-// arrivals delays what came. Its channel is closed at the end.
+// arrivals is the delay queue. Its channel is closed at the end.
 type arrivals struct {
 	coming chan delayed
 	ended  chan struct{}
@@ -29,7 +29,7 @@ func newArrivals() arrivals {
 	return arrivals{coming: make(chan delayed, 4096), ended: make(chan struct{})}
 }
 
-// read takes in what receive returns until it fails or end was called.
+// read queues what receive returns, until it fails or ended is closed.
 func (a arrivals) read(receive func(b []byte) (int, net.Addr, error)) {
 	defer close(a.coming)
 	b := make([]byte, 64<<10)
@@ -39,14 +39,14 @@ func (a arrivals) read(receive func(b []byte) (int, net.Addr, error)) {
 			return
 		}
 		select {
-		case a.coming <- delayed{append([]byte(nil), b[:n]...), from, time.Now().Add(distance)}:
+		case a.coming <- delayed{append([]byte(nil), b[:n]...), from, time.Now().Add(addedRTT)}:
 		case <-a.ended:
 			return
 		}
 	}
 }
 
-// next returns what is next once it is due.
+// next returns the next item once it is due.
 func (a arrivals) next() (delayed, bool) {
 	d, ok := <-a.coming
 	if ok {
@@ -55,7 +55,7 @@ func (a arrivals) next() (delayed, bool) {
 	return d, ok
 }
 
-// farConn is a connection to somebody far away.
+// farConn is the distant client's TCP connection.
 type farConn struct {
 	net.Conn
 	arrivals
@@ -67,7 +67,7 @@ func dialFar(ctx context.Context, network, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dial from afar: %w", err)
 	}
-	time.Sleep(distance) // of the handshake
+	time.Sleep(addedRTT) // of the handshake
 	c := &farConn{Conn: conn, arrivals: newArrivals()}
 	go c.read(func(b []byte) (int, net.Addr, error) {
 		n, err := conn.Read(b)
@@ -94,7 +94,7 @@ func (c *farConn) Close() error {
 	return c.Conn.Close()
 }
 
-// farSocket is a socket of somebody far away.
+// farSocket is the distant client's UDP socket.
 type farSocket struct {
 	net.PacketConn
 	arrivals

@@ -14,51 +14,48 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// Load is what a participant is to a node.
-type Load string
+// ClientType is what the clients of a memory measurement do.
+type ClientType string
 
-// What participants can be.
+// The client types.
 const (
-	Receiver   Load = "receiver"   // gets the video and the voice of one who sends
-	Muted      Load = "muted"      // has a media session, and a microphone and a camera that are muted, as all others
-	Silent     Load = "silent"     // the same, but they are not muted, and send nothing all the same: everybody is to get all of them
-	Signalling Load = "signalling" // is alone in a room of its own, which is in the figure: so there is no media session
+	Receiver   ClientType = "receiver"   // receives one sender's audio and video
+	Muted      ClientType = "muted"      // has a media session; everybody's microphone and camera are muted
+	Silent     ClientType = "silent"     // unmuted but sends nothing, and subscribes to all others
+	Signalling ClientType = "signalling" // is alone in a room, whose cost is included, and so has no media session
 )
 
-// Loads are all of them.
-var Loads = []Load{Receiver, Muted, Silent, Signalling}
+// ClientTypes lists all client types.
+var ClientTypes = []ClientType{Receiver, Muted, Silent, Signalling}
 
-// scenario is the name by which the benchmark selects and reports the load.
-func (l Load) scenario() string { return "memory-" + string(l) }
+// scenario is the name by which the benchmark selects and reports the type.
+func (l ClientType) scenario() string { return "memory-" + string(l) }
 
-// Weigh measures what one more participant takes of a node's memory.
+// MemoryBench measures a node's memory per participant.
 //
-// Two figures are held against the bars. Own is what everybody takes since the start, the first two included, of memory that is the
-// node's own: the rest is its program, of which the first two bring two megabytes more into memory, which is the system's to drop again and
-// no participant's. Each is the growth of all that is resident, for those after the first two.
+// Two figures have a limit. Each is the marginal growth of resident memory after the first two participants. Own is the average growth
+// since the start without the program's mapped file, whose pages the kernel may drop.
 //
-// A look is Settle after the last join: by then the node has given back what a join needs and leaves, which it does every ten seconds.
-// Memory is read from the system, before the node is asked for anything.
-type Weigh struct {
+// A sample is taken Settle after the last join, because the node returns a join's garbage every ten seconds.
+type MemoryBench struct {
 	Programs
-	People   int           // beside the first two; of those who only signal, four times as many
-	Settle   time.Duration // from the last join to the look
-	Profiles string        // folder for a heap profile and the goroutines of each; empty for none
+	People   int // after the first two; four times as many for Signalling
+	Settle   time.Duration
+	Profiles string // folder for a heap profile and the goroutines of each; empty for none
 	Out      io.Writer
 }
 
-// Weight is what came out, in bytes. Each, Heap, Stacks and Goroutines are for one of those after the first two.
-type Weight struct {
-	Load  Load  `json:"load"`
-	Start int64 `json:"bytes_at_start"`
-	First int64 `json:"bytes_of_the_first_two"`
-	Each  int64 `json:"bytes_each"` // growth of resident memory
-	// FromStart is the growth since the start divided by all of them, the first two included; Own is that of the node's own memory.
-	FromStart int64 `json:"bytes_each_from_start"`
-	Own       int64 `json:"own_bytes_each_from_start"`
-	Heap      int64 `json:"heap_each"` // of Each, memory in use by the heap, garbage included
-	Stacks    int64 `json:"stacks_each"`
-	// Goroutines is how many there are for each, rounded.
+// MemoryUsage is the result in bytes. Each, Heap, Stacks and Goroutines are per participant after the first two.
+type MemoryUsage struct {
+	ClientType ClientType `json:"load"`
+	Start      int64      `json:"bytes_at_start"`
+	First      int64      `json:"bytes_of_the_first_two"`
+	Each       int64      `json:"bytes_each"` // growth of resident memory
+	// FromStart is the average growth since the start, and Own the same without the mapped file.
+	FromStart  int64 `json:"bytes_each_from_start"`
+	Own        int64 `json:"own_bytes_each_from_start"`
+	Heap       int64 `json:"heap_each"` // of Each, memory in use by the heap, garbage included
+	Stacks     int64 `json:"stacks_each"`
 	Goroutines int64 `json:"goroutines_each"`
 }
 
@@ -71,12 +68,12 @@ const (
 )
 
 // Missed returns the bars that were missed.
-func (w Weight) Missed() (all []string) {
-	bar := map[Load]int64{Receiver: mostEach, Muted: mostMuted, Silent: mostEach, Signalling: mostSignals}[w.Load]
+func (w MemoryUsage) Missed() (all []string) {
+	bar := map[ClientType]int64{Receiver: mostEach, Muted: mostMuted, Silent: mostEach, Signalling: mostSignals}[w.ClientType]
 	for _, b := range []struct {
 		what       string
 		got, limit int64
-	}{{"a node at its start", w.Start, mostAtStart}, {"one " + string(w.Load), max(w.Each, w.Own), bar}} {
+	}{{"a node at its start", w.Start, mostAtStart}, {"one " + string(w.ClientType), max(w.Each, w.Own), bar}} {
 		if b.got > b.limit {
 			all = append(all, fmt.Sprintf("%s takes %d KB, the limit is %d", b.what, b.got>>10, b.limit>>10))
 		}
@@ -84,21 +81,21 @@ func (w Weight) Missed() (all []string) {
 	return all
 }
 
-// Run weighs one kind.
-func (g Weigh) Run(ctx context.Context, l Load) (w Weight, err error) {
+// Run measures one client type.
+func (g MemoryBench) Run(ctx context.Context, l ClientType) (w MemoryUsage, err error) {
 	pool, err := socket.NewPool()
 	if err != nil {
 		return w, err
 	}
 	defer pool.Close()
 	if l == Signalling {
-		g.People *= 4 // a look is half a megabyte off, and each of these takes a third of what the others do
+		g.People *= 4 // a sample varies by 0.5 MB, and these clients take a third of the others' memory
 	}
 	s := Scenario{Name: string(l), Encodings: 1, Trace: Equal, Nodes: 1}
 	if l == Receiver {
 		s.Senders, s.Receivers = 1, g.People+1
 	}
-	w.Load = l
+	w.ClientType = l
 	r, err := open(ctx, Node, s, g.Programs, pool)
 	if err != nil {
 		return w, err
@@ -109,16 +106,16 @@ func (g Weigh) Run(ctx context.Context, l Load) (w Weight, err error) {
 		}
 	}()
 	at := r.server.(*node).nodes[0]
-	start, ownStart, err := steady(ctx, at)
+	start, ownStart, err := sampleMemory(ctx, at)
 	if err != nil {
 		return w, err
 	}
 	var first load.Sample
 	r.two = func(ctx context.Context) (err error) {
-		if err := rest(ctx, g.Settle); err != nil {
+		if err := sleep(ctx, g.Settle); err != nil {
 			return err
 		}
-		first, _, err = steady(ctx, at)
+		first, _, err = sampleMemory(ctx, at)
 		return err
 	}
 	if l == Receiver {
@@ -130,10 +127,10 @@ func (g Weigh) Run(ctx context.Context, l Load) (w Weight, err error) {
 		return w, err
 	}
 	look := func(ctx context.Context) error {
-		if err := rest(ctx, g.Settle); err != nil {
+		if err := sleep(ctx, g.Settle); err != nil {
 			return err
 		}
-		now, own, err := steady(ctx, at)
+		now, own, err := sampleMemory(ctx, at)
 		people := int64(g.People)
 		each := func(of func(load.Sample) int64) int64 { return (of(now) - of(first)) / people }
 		w.Start = start.RSS
@@ -162,11 +159,11 @@ func (g Weigh) Run(ctx context.Context, l Load) (w Weight, err error) {
 	return w, g.keep(ctx, at, l)
 }
 
-// join lets everybody in who sends nothing.
-func (g Weigh) join(ctx context.Context, r *room, l Load) error {
+// join connects clients that send nothing.
+func (g MemoryBench) join(ctx context.Context, r *room, l ClientType) error {
 	at, whole := r.server.(*node).nodes[0], ctx
 	for k := range g.People + 2 {
-		ctx, cancel := context.WithTimeout(ctx, joinPatience)
+		ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 		defer cancel()
 		room := "load"
 		if l == Signalling {
@@ -179,7 +176,7 @@ func (g Weigh) join(ctx context.Context, r *room, l Load) error {
 		if err != nil {
 			return fmt.Errorf("client %d: %w", k, err)
 		}
-		r.seats = append(r.seats, &occupant{Participant: p})
+		r.sessions = append(r.sessions, &occupant{Participant: p})
 		if l != Signalling && k > 0 {
 			if err := p.AwaitMedia(ctx); err != nil {
 				return fmt.Errorf("client %d: %w", k, err)
@@ -194,9 +191,9 @@ func (g Weigh) join(ctx context.Context, r *room, l Load) error {
 	return nil
 }
 
-// steady is what a node holds, with the middle of three looks at its resident memory, and at the part of that which is its own. To ask a
-// node makes garbage there, so that comes last.
-func steady(ctx context.Context, at *load.Node) (s load.Sample, own int64, err error) {
+// sampleMemory returns the median of three readings of the resident and the own memory. It asks the node for its metrics last,
+// because that makes garbage.
+func sampleMemory(ctx context.Context, at *load.Node) (s load.Sample, own int64, err error) {
 	var all, owns []int64
 	for range 3 {
 		n, err := load.RSS(at.PID)
@@ -208,7 +205,7 @@ func steady(ctx context.Context, at *load.Node) (s load.Sample, own int64, err e
 			return s, 0, err
 		}
 		all, owns = append(all, n), append(owns, own)
-		if err := rest(ctx, 500*time.Millisecond); err != nil {
+		if err := sleep(ctx, 500*time.Millisecond); err != nil {
 			return s, 0, err
 		}
 	}
@@ -219,7 +216,7 @@ func steady(ctx context.Context, at *load.Node) (s load.Sample, own int64, err e
 	return s, owns[1], err
 }
 
-func (g Weigh) keep(ctx context.Context, at *load.Node, l Load) error {
+func (g MemoryBench) keep(ctx context.Context, at *load.Node, l ClientType) error {
 	if g.Profiles == "" {
 		return nil
 	}

@@ -13,18 +13,18 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// ear is one receiver.
-type ear struct {
+// subscriber counts what one client receives, and sends its RTCP.
+type subscriber struct {
 	*load.Receiver
-	to *participant.Transport // of its feedback
+	to *participant.Transport // for its feedback
 
 	mu       sync.Mutex
-	first    [2]time.Time   // arrival of the first packet of sound, of the first of a picture
+	first    [2]time.Time   // arrival of the first audio and the first video packet
 	recorder *twcc.Recorder // nil when the server does not ask for feedback
 }
 
-func newEar(feedback bool) *ear {
-	e := &ear{Receiver: load.NewReceiver()}
+func newSubscriber(feedback bool) *subscriber {
+	e := &subscriber{Receiver: load.NewReceiver()}
 	if feedback {
 		e.recorder = twcc.NewRecorder(1)
 	}
@@ -32,7 +32,7 @@ func newEar(feedback bool) *ear {
 }
 
 // RTP takes one packet.
-func (e *ear) RTP(h *rtp.Header, packet []byte, arrived time.Time) {
+func (e *subscriber) RTP(h *rtp.Header, packet []byte, arrived time.Time) {
 	e.Receiver.RTP(h, packet, arrived)
 	kind := 1
 	if h.PayloadType == payloadOpus {
@@ -50,19 +50,19 @@ func (e *ear) RTP(h *rtp.Header, packet []byte, arrived time.Time) {
 	}
 }
 
-// began returns when the first packet came, and when the first of a picture did.
-func (e *ear) began() (any, picture time.Time) {
+// firstArrivals returns when the first packet of any kind arrived, and the first of video.
+func (e *subscriber) firstArrivals() (any, video time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	any, picture = e.first[0], e.first[1]
-	if any.IsZero() || !picture.IsZero() && picture.Before(any) {
-		any = picture
+	any, video = e.first[0], e.first[1]
+	if any.IsZero() || !video.IsZero() && video.Before(any) {
+		any = video
 	}
-	return any, picture
+	return any, video
 }
 
-// feed sends transport-wide feedback on what came since the last call.
-func (e *ear) feed() {
+// sendTWCC sends transport-wide feedback on the packets since the last call.
+func (e *subscriber) sendTWCC() {
 	if e.recorder == nil || e.to == nil {
 		return
 	}
@@ -71,13 +71,13 @@ func (e *ear) feed() {
 	e.mu.Unlock()
 	for _, p := range packets {
 		if raw, err := rtcp.Marshal([]rtcp.Packet{p}); err == nil {
-			_ = e.to.WriteRTCP(raw) // a socket that is gone shows in what comes
+			_ = e.to.WriteRTCP(raw) // a closed socket shows as loss
 		}
 	}
 }
 
 // report sends a receiver report.
-func (e *ear) report() {
+func (e *subscriber) report() {
 	if e.to == nil {
 		return
 	}

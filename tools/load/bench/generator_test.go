@@ -9,13 +9,13 @@ import (
 	"github.com/pion/rtp"
 )
 
-// perform lets one publisher send for 10 s and returns what was sent, expected at two listeners, and given up.
-func perform(t *testing.T, w *written) (sent, heard int64, slipped time.Duration) {
+// perform runs one publisher for 10 s, and returns what was sent, expected at two receivers, and skipped.
+func perform(t *testing.T, w *written) (sent, expected int64, slipped time.Duration) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := newPerformer(0, 1, equal(1), payloadVP8, 1, []uint32{2})
+		f := newPublisher(0, 1, equalPlan(1), payloadVP8, 1, []uint32{2})
 		f.to, f.listeners, f.viewers[0] = w, 2, 2
-		s := new(show)
+		s := new(generator)
 		s.add(f)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second+time.Millisecond)
 		defer cancel()
@@ -23,21 +23,21 @@ func perform(t *testing.T, w *written) (sent, heard int64, slipped time.Duration
 		if err := s.run(ctx); err != nil {
 			t.Error(err)
 		}
-		_, heard, sent, slipped = s.close()
+		_, expected, sent, slipped = s.close()
 	})
-	return sent, heard, slipped
+	return sent, expected, slipped
 }
 
 const perSecond = framesPerSecond*packetsPerFrame + 50
 
-func TestShowKeepsThePlan(t *testing.T) {
-	sent, heard, slipped := perform(t, new(written))
-	if least, most := int64(10*perSecond-7), int64(10*perSecond+7); sent < least || sent > most || heard != 2*sent || slipped != 0 {
-		t.Errorf("sent %d of %d, of which %d are expected, and gave up %v", sent, 10*perSecond, heard, slipped)
+func TestGeneratorKeepsThePlan(t *testing.T) {
+	sent, expected, slipped := perform(t, new(written))
+	if least, most := int64(10*perSecond-7), int64(10*perSecond+7); sent < least || sent > most || expected != 2*sent || slipped != 0 {
+		t.Errorf("sent %d of %d, of which %d are expected, and gave up %v", sent, 10*perSecond, expected, slipped)
 	}
 }
 
-func TestShowDoesNotMakeUpForAStall(t *testing.T) {
+func TestGeneratorSkipsAStall(t *testing.T) {
 	w := &written{stall: time.Second}
 	sent, _, slipped := perform(t, w)
 	if least, most := int64(9*perSecond-20), int64(9*perSecond+30); sent < least || sent > most {
@@ -48,13 +48,13 @@ func TestShowDoesNotMakeUpForAStall(t *testing.T) {
 	}
 }
 
-// Who is measured in turns sends the same in each, and clocks go on.
-func TestShowBeginsAnew(t *testing.T) {
+// Every window has the same traffic, while timestamps continue.
+func TestGeneratorRestartsThePlan(t *testing.T) {
 	w := new(written)
 	synctest.Test(t, func(t *testing.T) {
-		f := newPerformer(0, 1, equal(1), payloadVP8, 1, []uint32{2})
+		f := newPublisher(0, 1, equalPlan(1), payloadVP8, 1, []uint32{2})
 		f.to = w
-		s := new(show)
+		s := new(generator)
 		s.add(f)
 		for range 3 {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
