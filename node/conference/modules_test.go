@@ -19,11 +19,11 @@ var fieldLecture = room.Field[bool]{Key: "lecture", Codec: room.Bool, Restricts:
 var lecture = module.Module{
 	Address: "lecture",
 	Fields:  []room.Rule{fieldLecture.Rule()},
-	Handle: func(_ time.Time, _ module.Room, from module.Occupant, st *stanza.Element) ([]room.Write, *module.Refusal) {
-		if !from.Moderator {
+	Handle: func(_ module.Room, req *module.Request) ([]room.Write, *module.Refusal) {
+		if !req.From.Moderator {
 			return nil, &module.Refusal{Type: "auth", Condition: "forbidden"}
 		}
-		return []room.Write{fieldLecture.Set(st.Child("*", "on") != nil)}, nil
+		return []room.Write{fieldLecture.Set(req.Stanza.Child("*", "on") != nil)}, nil
 	},
 	Changed: func(module.Room, room.Values, []string) []module.Notice {
 		return []module.Notice{{Children: []*stanza.Element{stanza.New("urn:test", "changed")}}}

@@ -43,7 +43,7 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 	isCurrent := mayRestore && ts.restore(now, t, last) || ts.isSameMeeting(saved) && !ts.meeting.isOver(now)
 	switch {
 	case isCurrent && t.Joined > room.FieldDestroyed.Get(ts.replica).At, !isCurrent && ts.reopen(now, jid, t, last):
-		return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: ts.cfg.Modules.Credential(saved)}, true
+		return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: module.FieldPassword.Get(saved)}, true
 	case !isCurrent: // the seat keeps its rights in a meeting that a partition hides
 		return muc.Claim{Seat: t.Seat}, true
 	}

@@ -40,14 +40,14 @@ var avModeration = Module{
 	Fields:  slices.Concat(audioModeration.rules(), videoModeration.rules(), screenModeration.rules()),
 	Address: "avmoderation", Identity: avIdentity,
 
-	Handle: func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
-		if !from.Moderator {
+	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
+		if !req.From.Moderator {
 			return nil, moderatorsOnly()
 		}
-		if request := st.Child("*", avIdentity); request != nil {
+		if request := req.Stanza.Child("*", avIdentity); request != nil {
 			for _, m := range moderations {
 				if m.mediaType == request.Attr("mediaType") {
-					return m.handle(now, r, from, request)
+					return m.handle(req.Now, r, req.From, request)
 				}
 			}
 		}

@@ -64,7 +64,7 @@ var breakoutRooms = Module{
 	Address: "breakout", Identity: breakoutIdentity,
 	ComponentFeatures: []string{"http://jitsi.org/protocol/breakout_rooms#rename"},
 
-	Handle: handleBreakout, Changed: breakoutChanged, Greet: repeatMove, Summary: listRooms, HasSummary: HadBreakoutRooms,
+	Handle: handleBreakout, Changed: breakoutChanged, Greet: repeatMove,
 
 	Next: func(r Room) time.Time {
 		recall, expiry := fieldRecallAt.Get(r.State), fieldMovesExpire.Get(r.State)
@@ -74,11 +74,11 @@ var breakoutRooms = Module{
 		return time.Unix(int64(min(cmp.Or(recall, expiry), cmp.Or(expiry, recall))), 0)
 	},
 
-	Tick: func(now time.Time, r Room) []room.Write {
+	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
 		if at := fieldRecallAt.Get(r.State); at != 0 && now.Unix() >= int64(at) {
-			return recall(now, r.State)
+			return recall(now, r.State), nil
 		}
-		return append(expireMoves(now, r.State), fieldMovesExpire.Set(0))
+		return append(expireMoves(now, r.State), fieldMovesExpire.Set(0)), nil
 	},
 }
 
@@ -101,10 +101,10 @@ var breakoutInfo = Module{
 	},
 }
 
-func handleBreakout(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
-	request := st.Child("*", breakoutIdentity)
+func handleBreakout(r Room, req *Request) ([]room.Write, *Refusal) {
+	request := req.Stanza.Child("*", breakoutIdentity)
 	switch {
-	case !from.Moderator:
+	case !req.From.Moderator:
 		return nil, moderatorsOnly()
 	case request == nil:
 		return nil, badRequest("want " + breakoutIdentity)
@@ -114,7 +114,7 @@ func handleBreakout(now time.Time, r Room, from Occupant, st *stanza.Element) ([
 		if r.mustRecord() {
 			return nil, notAllowed("this meeting must be recorded, and breakout rooms are not")
 		}
-		return addBreakoutRoom(now, r.State, request.Attr("subject"))
+		return addBreakoutRoom(req.Now, r.State, request.Attr("subject"))
 	case "rename", "remove":
 		id, ok := findPlace(r, request.Attr("breakoutRoomJid"))
 		field := fieldBreakout.Of(id)
@@ -126,15 +126,15 @@ func handleBreakout(now time.Time, r Room, from Occupant, st *stanza.Element) ([
 		}
 		return []room.Write{field.Set(breakout{field.Get(r.State).Number, request.Attr("subject")})}, checkBreakoutName(request.Attr("subject"))
 	case "move-to-room":
-		return moveOne(now, r, request.Attr("participantJid"), request.Attr("roomJid"))
+		return moveOne(req.Now, r, request.Attr("participantJid"), request.Attr("roomJid"))
 	case "assign":
-		return assign(now, r)
+		return assign(req.Now, r)
 	case "recall":
-		return recall(now, r.State), nil
+		return recall(req.Now, r.State), nil
 	case "timer":
-		return setTimer(now, request.Attr("seconds"))
+		return setTimer(req.Now, request.Attr("seconds"))
 	case "broadcast":
-		return sendBroadcast(now, from, request.Attr("text"))
+		return sendBroadcast(req.Now, req.From, request.Attr("text"))
 	}
 	return nil, badRequest("unknown type")
 }
@@ -224,7 +224,12 @@ func breakoutChanged(r Room, before room.Values, keys []string) (notices []Notic
 	return notices
 }
 
-func listRooms(now time.Time, r Room) *stanza.Element {
+// ChangesRoomList reports whether [RoomList] depends on a key of the room state.
+func ChangesRoomList(key string) bool { return breakoutRooms.Owns(key) }
+
+// RoomList returns the message that lists the meeting's rooms and who is in each, and its sender. The room sends it
+// after every change, at a rate that suits its size.
+func RoomList(now time.Time, r Room) (from string, list *stanza.Element) {
 	type participant struct {
 		JID  string `json:"jid"`
 		Role string `json:"role"`
@@ -258,7 +263,7 @@ func listRooms(now time.Time, r Room) *stanza.Element {
 	if at := fieldRecallAt.Get(r.State); at != 0 {
 		content["remainingMs"] = max(time.Unix(int64(at), 0).Sub(now).Milliseconds(), 0)
 	}
-	return breakoutEvent("update", content)
+	return breakoutRooms.JID(r.Names.Domain), breakoutEvent("update", content)
 }
 
 func breakoutEvent(event string, content object) *stanza.Element {

@@ -156,7 +156,7 @@ func TestRequestsThatEndTheTimer(t *testing.T) {
 		f.request(alice, breakoutRequest("timer", "seconds", "60"), accepted)
 		f.request(alice, request, accepted)
 		f.wantNotices(bob, want...)
-		if summary := f.content(breakoutRooms.Summary(f.now, f.room)); strings.Contains(summary, "remainingMs") {
+		if summary := f.roomList(f.now); strings.Contains(summary, "remainingMs") {
 			t.Errorf("after %s: %s", request.Bytes(), summary)
 		}
 	}
@@ -213,7 +213,7 @@ func TestSummaryListsWhoIsInWhichRoom(t *testing.T) {
 		`"demo":{"id":"demo","isMainRoom":true,"jid":"demo@conference.meet.test","participants":{`+
 		`"demo@conference.meet.test/alice":{"displayName":"Alice","jid":"a@meet.test/1","role":"moderator"}}}}}`, "ID", ids[0])
 	content, _ := jsonCodec[object]().Decode(want) // sorts the rooms by their ids
-	if got := f.content(breakoutRooms.Summary(f.now.Add(1500*time.Millisecond), f.room)); got != encodeJSON(content) {
+	if got := f.roomList(f.now.Add(1500 * time.Millisecond)); got != encodeJSON(content) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -232,4 +232,9 @@ func TestBreakoutRoomNamesItsMainRoomAndLobby(t *testing.T) {
 	if features, info := breakoutInfo.Features(r), breakoutInfo.Info(r); !slices.Equal(features, []string{"muc_membersonly"}) || !slices.Equal(info, want) {
 		t.Errorf("features %v, form %v", features, info)
 	}
+}
+
+func (f *fixture) roomList(now time.Time) string {
+	_, list := RoomList(now, f.room)
+	return f.content(list)
 }

@@ -80,8 +80,8 @@ var broadcasts = Module{
 	Weighty: true, // an outdated ticket would bring back a broadcast or a replaced key
 	Address: "broadcast", Identity: broadcastIdentity,
 
-	Check: func(r Room, from Occupant, st *stanza.Element) *Refusal {
-		if from.Moderator && broadcastAction(st) == "start" && !r.MayRecord(from, Stream) {
+	Check: func(r Room, req *Request) *Refusal {
+		if req.From.Moderator && broadcastAction(req.Stanza) == "start" && !r.MayRecord(req.From, Stream) {
 			return notAllowed("your login does not allow live streaming")
 		}
 		return nil
@@ -109,7 +109,7 @@ var broadcasts = Module{
 		}
 		return time.Time{}
 	},
-	Tick: func(_ time.Time, r Room) []room.Write { return stopBroadcast(r.State, "") },
+	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) { return stopBroadcast(r.State, ""), nil },
 }
 
 func broadcastAction(st *stanza.Element) string {
@@ -119,31 +119,31 @@ func broadcastAction(st *stanza.Element) string {
 	return ""
 }
 
-func handleBroadcast(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
-	action := broadcastAction(st)
+func handleBroadcast(r Room, req *Request) ([]room.Write, *Refusal) {
+	action := broadcastAction(req.Stanza)
 	switch {
-	case !from.Moderator:
+	case !req.From.Moderator:
 		return nil, moderatorsOnly()
 	case action == "stop":
-		return stopBroadcast(r.State, from.Nick), nil
+		return stopBroadcast(r.State, req.From.Nick), nil
 	}
 	if refusal := refuseEncrypted(r); refusal != nil {
 		return nil, refusal
 	}
 	switch action {
 	case "start":
-		writes := ensureKeys(now, r)
+		writes := ensureKeys(req.Now, r)
 		if last := CurrentBroadcast(r.State); !last.On {
-			since := max(afterLastEnd(now, r.State), last.Since+1)
-			writes = append(writes, FieldBroadcast.Set(Broadcast{On: true, Since: since, By: from.Nick}))
+			since := max(afterLastEnd(req.Now, r.State), last.Since+1)
+			writes = append(writes, FieldBroadcast.Set(Broadcast{On: true, Since: since, By: req.From.Nick}))
 		}
 		return writes, nil
 	case "create-keys":
-		return ensureKeys(now, r), nil
+		return ensureKeys(req.Now, r), nil
 	case "replace-stream-key":
-		return ensureKeys(now, r, fieldStreamKey.Key), nil
+		return ensureKeys(req.Now, r, fieldStreamKey.Key), nil
 	case "replace-viewer-key":
-		return ensureKeys(now, r, fieldViewerKey.Key), nil
+		return ensureKeys(req.Now, r, fieldViewerKey.Key), nil
 	}
 	return nil, badRequest("want the action start, stop, create-keys, replace-stream-key or replace-viewer-key")
 }

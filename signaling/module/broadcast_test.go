@@ -131,7 +131,7 @@ func TestLoginMayForbidBroadcasts(t *testing.T) {
 	f := newFixture(t, broadcasts)
 	f.room.RecordRight = func(_ string, mode RecordingMode) *bool { return new(mode != Stream) }
 	for action, want := range map[string]string{"start": "not-allowed: your login does not allow live streaming", "stop": accepted} {
-		if got := describe(broadcasts.Check(f.room, alice, stanza.New(stanza.Client, "iq").With(broadcastRequest(action)))); got != want {
+		if got := describe(broadcasts.Check(f.room, f.iq(alice, "set", broadcastRequest(action)))); got != want {
 			t.Errorf("%s is answered with %q, want %q", action, got, want)
 		}
 	}

@@ -65,14 +65,12 @@ var encryption = Module{
 		return time.Time{}
 	},
 
-	Tick: func(now time.Time, r Room) []room.Write {
+	Tick: func(now time.Time, r Room) (writes []room.Write, _ []Expulsion) {
 		if check, _ := r.meetingCheck(0); check != StoredCheck(r.State) {
-			return []room.Write{FieldEncryption.Set(Encryption{check, now.UnixMilli()})}
+			writes = append(writes, FieldEncryption.Set(Encryption{check, now.UnixMilli()}))
 		}
-		return nil
+		return writes, strangers(r)
 	},
-
-	Expel: strangers,
 }
 
 // CheckOf returns the check value in a presence, "" if it has none. A malformed one is returned as a value that no

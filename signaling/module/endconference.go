@@ -1,11 +1,6 @@
 package module
 
-import (
-	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/stanza"
-)
+import "github.com/atoll-mesh/atoll/cascade/room"
 
 // endedReason is the text by which Jitsi Meet recognises that a moderator has ended the meeting.
 const endedReason = "The meeting has been terminated"
@@ -15,14 +10,14 @@ var endConference = Module{
 	Meeting: true,
 	Address: "endconference", Identity: "end_conference",
 
-	Handle: func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
+	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
 		switch {
-		case !from.Moderator:
+		case !req.From.Moderator:
 			return nil, moderatorsOnly()
-		case st.Child("*", "end_conference") == nil:
+		case req.Stanza.Child("*", "end_conference") == nil:
 			return nil, badRequest("want end_conference")
 		}
-		at := room.At(now)
+		at := room.At(req.Now)
 		for _, o := range r.Occupants() {
 			at = max(at, o.Joined)
 		}

@@ -53,7 +53,7 @@ func newFixture(t *testing.T, m Module) *fixture {
 // request sends an element to the module and checks the refusal, as "condition: text".
 func (f *fixture) request(from Occupant, child *stanza.Element, want string) {
 	f.Helper()
-	writes, refusal := f.module.Handle(f.now, f.room, from, stanza.New(stanza.Client, "iq").With(child))
+	writes, refusal := f.module.Handle(f.room, f.iq(from, "set", child))
 	if got := describe(refusal); got != want {
 		f.Fatalf("%.200s is answered with %q, want %q", child.Bytes(), got, want)
 	}
@@ -61,6 +61,10 @@ func (f *fixture) request(from Occupant, child *stanza.Element, want string) {
 		writes = nil
 	}
 	f.commit(writes...)
+}
+
+func (f *fixture) iq(from Occupant, kind string, child *stanza.Element) *Request {
+	return &Request{Now: f.now, From: from, Stanza: stanza.New(stanza.Client, "iq", "type", kind).With(child)}
 }
 
 func describe(r *Refusal) string {
@@ -130,7 +134,8 @@ func (f *fixture) tick() {
 	if due.After(f.now) {
 		f.now = due
 	}
-	f.commit(f.module.Tick(f.now, f.room)...)
+	writes, _ := f.module.Tick(f.now, f.room)
+	f.commit(writes...)
 }
 
 func (f *fixture) wantNotices(to Occupant, want ...string) {

@@ -44,12 +44,12 @@ func parseJibri(st *stanza.Element) (jibriRequest, *Refusal) {
 }
 
 // checkJibri applies what only the sender's node knows: its login, and the operator's settings.
-func checkJibri(r Room, from Occupant, st *stanza.Element) *Refusal {
-	q, refusal := parseJibri(st)
+func checkJibri(r Room, req *Request) *Refusal {
+	q, refusal := parseJibri(req.Stanza)
 	switch {
 	case refusal != nil:
 		return refusal
-	case q.start && !r.MayRecord(from, q.mode), !q.start && !mayStop(r, from, q.mode):
+	case q.start && !r.MayRecord(req.From, q.mode), !q.start && !mayStop(r, req.From, q.mode):
 		return notAllowed("you may not record this meeting")
 	case !q.start:
 		return nil
@@ -73,20 +73,22 @@ func mayStop(r Room, from Occupant, only RecordingMode) bool {
 	return slices.ContainsFunc(RecordingModes[:], may) && !slices.ContainsFunc(RecordingModes[:], forbidden)
 }
 
-func handleJibri(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
-	q, refusal := parseJibri(st)
+func handleJibri(r Room, req *Request) ([]room.Write, *Refusal) {
+	q, refusal := parseJibri(req.Stanza)
 	switch {
 	case refusal != nil:
 		return nil, refusal
 	case !q.start:
-		return handleStop(now, r, from, q.mode)
+		return handleStop(req.Now, r, req.From, q.mode)
 	case CurrentRecording(r.State, q.mode).IsActive():
 		return nil, &Refusal{Type: "cancel", Condition: "unexpected-request", Text: "it is running already"}
 	}
 	if refusal := refuseEncrypted(r); refusal != nil {
 		return nil, refusal
 	}
-	return []room.Write{beginRecording(now, r, q.mode, from.Nick, q.streamID)}, nil
+	w := beginRecording(req.Now, r, q.mode, req.From.Nick, q.streamID)
+	req.Result = stanza.New(nsJibri, "jibri", "session_id", FieldRecording.Decode(w.Value).ID)
+	return []room.Write{w}, nil
 }
 
 func handleStop(now time.Time, r Room, from Occupant, mode RecordingMode) ([]room.Write, *Refusal) {
@@ -113,13 +115,6 @@ func stopRecordings(now time.Time, r Room, from Occupant, only RecordingMode) (w
 		return nil, notFound("nothing is being recorded")
 	}
 	return writes, nil
-}
-
-func jibriResult(writes []room.Write) *stanza.Element {
-	if started := FieldRecording.Decode(writes[0].Value); started.IsActive() {
-		return stanza.New(nsJibri, "jibri", "session_id", started.ID)
-	}
-	return nil
 }
 
 // recordingPresences shows a joiner the active recordings. A client that has moved may also have missed an end.

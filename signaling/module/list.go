@@ -16,7 +16,7 @@ var All = NewList(
 	password,
 	roomSize,
 	metadata,
-	permissions,
+	chat,
 	avModeration,
 	polls,
 	speakerStats,
@@ -177,12 +177,16 @@ func (l *List) Ignored(settings Settings, version int) []string {
 	return names
 }
 
-// Credential returns the password that a room ticket, issued in the given state, lets its holder join with.
-func (l *List) Credential(state room.Values) string {
-	for _, m := range l.Modules {
-		if m.Credential != nil {
-			return m.Credential(state)
+// Configure returns the writes that a submitted configuration form asks for, or the first refusal.
+func (l *List) Configure(r Room, form Form) (all []room.Write, _ *Refusal) {
+	for i := range l.Modules {
+		if m := &l.Modules[i]; m.Configure != nil {
+			writes, refusal := m.Configure(r, form)
+			if refusal != nil {
+				return nil, refusal
+			}
+			all = append(all, writes...)
 		}
 	}
-	return ""
+	return all, nil
 }

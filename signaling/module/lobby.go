@@ -68,7 +68,9 @@ var lobby = Module{
 		return time.Time{}
 	},
 
-	Tick: func(_ time.Time, r Room) []room.Write { return append(closeLobby(r), fieldRuleApplied.Set(true)) },
+	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
+		return append(closeLobby(r), fieldRuleApplied.Set(true)), nil
+	},
 }
 
 // HasLobby reports whether guests must wait to be admitted.

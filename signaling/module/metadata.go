@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -35,8 +34,8 @@ var metadata = Module{
 	Reads:   []room.Rule{audioModeration.field.Rule(), videoModeration.field.Rule()},
 	Address: "metadata", Identity: metadataIdentity,
 
-	Handle: func(_ time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
-		if !from.Moderator {
+	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
+		if !req.From.Moderator {
 			return nil, moderatorsOnly()
 		}
 		var request struct {
@@ -44,7 +43,7 @@ var metadata = Module{
 			Data json.RawMessage
 		}
 		var value bytes.Buffer
-		e := st.Child(nsJitmeet, metadataIdentity)
+		e := req.Stanza.Child(nsJitmeet, metadataIdentity)
 		if e == nil || json.Unmarshal([]byte(e.Text), &request) != nil || request.Key == "" || json.Compact(&value, request.Data) != nil {
 			return nil, badRequest("want a JSON object with a key and data")
 		}

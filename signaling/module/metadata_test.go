@@ -97,7 +97,7 @@ func TestPermissionsRestrictChat(t *testing.T) {
 			to   *Occupant
 			want string
 		}{{bob, nil, c.toAll}, {bob, &carol, c.toParticipant}, {bob, &alice, accepted}, {alice, nil, accepted}, {alice, &bob, accepted}} {
-			if got := describe(permissions.MaySay(f.room, message.from, message.to)); got != message.want {
+			if got := describe(f.room.MaySay(message.from, message.to)); got != message.want {
 				t.Errorf("%s: %s to %v: %q, want %q", c.permissions, message.from.Nick, message.to, got, message.want)
 			}
 		}
@@ -105,10 +105,10 @@ func TestPermissionsRestrictChat(t *testing.T) {
 }
 
 func TestOnlyModeratorsAreToldOfTheirPermissions(t *testing.T) {
-	if e := permissions.SelfPresence(Room{}, Occupant{}); e != nil {
+	if e := (Room{}).Permissions(Occupant{}); e != nil {
 		t.Errorf("a participant gets %s", e.Bytes())
 	}
-	if got := string(permissions.SelfPresence(Room{}, Occupant{Moderator: true}).Bytes()); !strings.Contains(got, `name="send-groupchat" val="true"`) {
+	if got := string((Room{}).Permissions(Occupant{Moderator: true}).Bytes()); !strings.Contains(got, `name="send-groupchat" val="true"`) {
 		t.Errorf("a moderator gets %s", got)
 	}
 }

@@ -1,7 +1,11 @@
 // Package module holds the features of a room that go beyond presence, chat and roles, and the list of them ([All]).
 // The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings all read that
-// list, so a new feature is a [Module] and one line in list.go. password.go is an example of a switch for a room's
-// owner, and roomsize.go of one for the operator.
+// list. A feature that needs only the hooks of [Module] is one file and one entry in list.go: password.go is an example
+// of a switch for a room's owner, and roomsize.go of one for the operator.
+//
+// A hook has at least two users. What only one feature needs of the room is an exported function that signaling/muc
+// calls by name, such as [Withdraw], [RoomList] and [Room.MaySay]. A feature with sessions or media of its own, such as
+// the lobby, breakout rooms and recordings, also has a part in node/conference.
 //
 // It is an engine package. A [Module] has no state of its own: its hooks are pure functions of a [Room] that return
 // writes to the replicated room state (cascade/room). So a feature survives the death of any node, a partition and a
@@ -95,32 +99,24 @@ type Module struct {
 	ComponentFeatures []string
 	// ClientConfig are keys for config.js.
 	ClientConfig map[string]any
-	// Handle applies a message or an IQ request that an occupant sent to the module's address. Any occupant can
-	// send one, so Handle checks from.Moderator where that matters. An IQ that is not refused gets an empty result.
-	Handle func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal)
-	// Check may refuse such a request before Handle sees it, at the node of its sender.
-	Check func(r Room, from Occupant, st *stanza.Element) *Refusal
-	// Result returns the payload of the IQ result for the writes of Handle, or nil.
-	Result func(writes []room.Write) *stanza.Element
-	// Query answers an IQ get at the node of its sender.
-	Query func(now time.Time, r Room, from Occupant) *stanza.Element
+	// Check sees a request first, at the node of its sender. It may refuse the request, or answer an IQ by giving it a
+	// Result.
+	Check func(r Room, req *Request) *Refusal
+	// Handle applies a request that Check has left open. Any occupant can send one, so Handle checks req.From.Moderator
+	// where that matters.
+	Handle func(r Room, req *Request) ([]room.Write, *Refusal)
 
 	// Changed returns what to tell this node's occupants after the keys have changed, of which one belongs to Fields or
 	// Reads.
 	Changed func(r Room, before room.Values, keys []string) []Notice
-	Reads   []room.Rule
+	// Reads are fields of the core or of other modules that Changed or Form depend on.
+	Reads []room.Rule
 	// Greet returns the messages that bring one occupant up to date. With GreetsEarly, a joiner gets them before its
 	// own presence.
 	Greet       func(r Room, to Occupant, g Greeting) []*stanza.Element
 	GreetsEarly bool
 	// Presences returns those that bring an occupant up to date. A joiner gets them before its own presence.
 	Presences func(r Room, g Greeting) []Presence
-	// Summary returns a message for all occupants that depends on the roster too, or nil. The room sends it after any
-	// change of the roster or of Fields, at a rate that suits its size, while HasSummary is true.
-	Summary    func(now time.Time, r Room) *stanza.Element
-	HasSummary func(state room.Values) bool
-	// SelfPresence returns an element for the presence that an occupant gets of itself, or nil.
-	SelfPresence func(r Room, o Occupant) *stanza.Element
 
 	// Features returns the module's features in the service discovery of the room (XEP-0045 6.4).
 	Features func(r Room) []string
@@ -137,22 +133,21 @@ type Module struct {
 	Lock bool
 	// MaySend may veto a source. The SFU forwards no packet of a vetoed source.
 	MaySend func(r Room, o Occupant, source room.Source) bool
-	// MaySay may veto a chat message. The recipient is nil for a message to all.
-	MaySay func(r Room, from Occupant, to *Occupant) *Refusal
-
-	// Credential returns the password that a room ticket (node/conference/ticket), issued in the given state, lets its
-	// holder join with.
-	Credential func(state room.Values) string
-	// Reopened runs when an owner without a ticket creates the room just after the node has restarted, with the password
-	// of that join.
-	Reopened func(r Room, password string) []room.Write
 
 	// Next returns when Tick is due, the zero time for never. A Tick that leaves the time in the past is repeated after
 	// a second.
 	Next func(r Room) time.Time
-	Tick func(now time.Time, r Room) []room.Write
-	// Expel runs after Tick. The occupants that it returns are kicked, whichever node serves them.
-	Expel func(r Room) []Expulsion
+	// Tick returns writes, and the occupants who are kicked after them, whichever node serves them.
+	Tick func(now time.Time, r Room) ([]room.Write, []Expulsion)
+}
+
+// Request is a message or an IQ that an occupant sent to a module.
+type Request struct {
+	Now    time.Time
+	From   Occupant
+	Stanza *stanza.Element
+	// Result is the payload of the IQ result, which a hook may set.
+	Result *stanza.Element
 }
 
 // Expulsion is an occupant whom a module removes, and what it is told.

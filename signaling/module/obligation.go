@@ -48,11 +48,11 @@ var obligation = Module{
 		return time.Time{}
 	},
 
-	Tick: func(now time.Time, r Room) []room.Write {
+	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
 		if !fieldRecordRequired.Get(r.State) {
-			return []room.Write{fieldRecordRequired.Set(true)}
+			return []room.Write{fieldRecordRequired.Set(true)}, nil
 		}
-		return []room.Write{beginRecording(now, r, File, "", "")}
+		return []room.Write{beginRecording(now, r, File, "", "")}, nil
 	},
 }
 

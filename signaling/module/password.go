@@ -10,10 +10,10 @@ import (
 // MaxPassword is the longest room password, in bytes.
 const MaxPassword = 256
 
-const (
-	formProtected = "muc#roomconfig_passwordprotectedroom"
-	formSecret    = "muc#roomconfig_roomsecret"
-)
+// FormSecret is the password's field in the room configuration form.
+const FormSecret = "muc#roomconfig_roomsecret"
+
+const formProtected = "muc#roomconfig_passwordprotectedroom"
 
 // FieldPassword is the room password. Of concurrent writes a password wins over its removal.
 var FieldPassword = room.Field[string]{Key: "password", Codec: room.String, Restricts: true}
@@ -32,11 +32,11 @@ var password = Module{
 
 	Form: func(r Room) []FormField {
 		secret := FieldPassword.Get(r.State)
-		return []FormField{Checkbox(formProtected, secret != ""), {formSecret, "text-private", secret}}
+		return []FormField{Checkbox(formProtected, secret != ""), {FormSecret, "text-private", secret}}
 	},
 
 	Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
-		secret, given := form[formSecret]
+		secret, given := form[FormSecret]
 		if !given {
 			secret = FieldPassword.Get(r.State)
 		}
@@ -71,16 +71,5 @@ var password = Module{
 			return &Refusal{Type: "auth", Condition: "not-authorized"}
 		}
 		return nil
-	},
-
-	// The holder of a ticket joined with the password or before it was set.
-	Credential: func(state room.Values) string { return FieldPassword.Get(state) },
-
-	// A client that rejoins with a password was in a locked meeting. It could lock the room by hand too, being the owner.
-	Reopened: func(r Room, secret string) []room.Write {
-		if FieldPassword.Get(r.State) != "" || len(secret) > MaxPassword {
-			return nil
-		}
-		return []room.Write{FieldPassword.Set(secret)}
 	},
 }

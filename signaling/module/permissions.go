@@ -16,40 +16,55 @@ func restricted(state room.Values) restrictions {
 	return readMetadata[restrictions](state, "permissions")
 }
 
-// permissions enforces the restrictions on chat, and tells Jitsi's clients that moderators are exempt, and who may record.
-var permissions = Module{
-	MaySay: func(r Room, from Occupant, to *Occupant) *Refusal {
-		switch {
-		case from.Moderator:
-		case to == nil && restricted(r.State).GroupChat:
-			return notAllowed("only moderators may write to everybody")
-		case to != nil && !to.Moderator && restricted(r.State).PrivateChat:
-			return notAllowed("private messages may only go to moderators")
-		}
+// MaySay returns why an occupant may not send a chat message, or nil. The recipient is nil for a message to all.
+func (r Room) MaySay(from Occupant, to *Occupant) *Refusal {
+	switch {
+	case from.Moderator:
+	case to == nil && restricted(r.State).GroupChat:
+		return notAllowed("only moderators may write to everybody")
+	case to != nil && !to.Moderator && restricted(r.State).PrivateChat:
+		return notAllowed("private messages may only go to moderators")
+	}
+	return nil
+}
+
+// Permissions returns the element of an occupant's own presence that tells Jitsi's clients that it is exempt from the
+// restrictions, and that it may record. It is nil if neither holds.
+func (r Room) Permissions(o Occupant) *stanza.Element {
+	var names []string
+	if o.Moderator {
+		names = []string{"create-polls", "send-groupchat", "send-private-message", "share-video"}
+	}
+	if r.Recorder.Offers(File) && r.MayRecord(o, File) && o.Check == "" {
+		names = append(names, "recording")
+	}
+	if r.Recorder.Offers(Stream) && r.MayRecord(o, Stream) && o.Check == "" {
+		names = append(names, "livestreaming")
+	}
+	if len(names) == 0 {
 		return nil
-	},
+	}
+	all := stanza.New(nsJitmeet, "permissions")
+	for _, name := range names {
+		all.With(stanza.New(nsJitmeet, "p", "name", name, "val", "true"))
+	}
+	return all
+}
 
-	SelfPresence: func(r Room, o Occupant) *stanza.Element {
-		var names []string
-		if o.Moderator {
-			names = []string{"create-polls", "send-groupchat", "send-private-message", "share-video"}
-		}
-		if r.Recorder.Offers(File) && r.MayRecord(o, File) && o.Check == "" {
-			names = append(names, "recording")
-		}
-		if r.Recorder.Offers(Stream) && r.MayRecord(o, Stream) && o.Check == "" {
-			names = append(names, "livestreaming")
-		}
-		if len(names) == 0 {
-			return nil
-		}
-		all := stanza.New(nsJitmeet, "permissions")
-		for _, name := range names {
-			all.With(stanza.New(nsJitmeet, "p", "name", name, "val", "true"))
-		}
-		return all
-	},
+const formOpenSubject = "muc#roomconfig_changesubject"
 
-	// signaling/muc checks edits, retractions and the moderation of messages.
+// chat lets an owner open the subject to everybody, and tells clients that moderators can remove messages.
+// signaling/muc checks the messages.
+var chat = Module{
+	Reads: []room.Rule{room.FieldOpenSubject.Rule()},
+
 	Info: func(Room) []FormField { return []FormField{Checkbox("muc#roominfo_messageModerationEnabled", true)} },
+	Form: func(r Room) []FormField {
+		return []FormField{Checkbox(formOpenSubject, room.FieldOpenSubject.Get(r.State))}
+	},
+
+	Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
+		open, refusal := form.Bool(formOpenSubject, room.FieldOpenSubject.Get(r.State))
+		return []room.Write{room.FieldOpenSubject.Set(open)}, refusal
+	},
 }

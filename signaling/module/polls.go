@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 const (
@@ -82,14 +81,14 @@ type pollRequest struct {
 	SentAt uint64
 }
 
-func handlePolls(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
+func handlePolls(r Room, req *Request) ([]room.Write, *Refusal) {
 	var request pollRequest
-	e := st.Child("*", "json-message")
+	e := req.Stanza.Child("*", "json-message")
 	if e == nil || json.Unmarshal([]byte(e.Text), &request) != nil || request.PollID == "" || len(request.PollID) > maxPollID {
 		return nil, badRequest("want a JSON object with a command and a short pollId")
 	}
 	if request.Command == "new-poll" {
-		return createPoll(now, r.State, from, request)
+		return createPoll(req.Now, r.State, req.From, request)
 	}
 	key := pollKey(request.PollID)
 	p, ok := readPoll(r.State, key)
@@ -97,8 +96,8 @@ func handlePolls(now time.Time, r Room, from Occupant, st *stanza.Element) ([]ro
 	case !ok || p.ID != request.PollID:
 		return nil, notFound("no such poll")
 	case request.Command == "answer-poll":
-		return castVote(now, r.State, from, p, request)
-	case !from.Moderator && from.ID != p.Author:
+		return castVote(req.Now, r.State, req.From, p, request)
+	case !req.From.Moderator && req.From.ID != p.Author:
 		return nil, moderatorsOnly()
 	case request.Command == "close-poll":
 		return []room.Write{fieldPollClosed.Of(key).Set(true)}, nil

@@ -132,7 +132,6 @@ var recording = Module{
 	FocusRequest: nsJibri,
 	Check:        checkJibri,
 	Handle:       handleJibri,
-	Result:       jibriResult,
 
 	Presences: recordingPresences,
 	Changed:   recordingChanged,
@@ -173,16 +172,16 @@ var recording = Module{
 		return time.Time{}
 	},
 
-	Tick: func(now time.Time, r Room) []room.Write {
+	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
 		if r.IsEncrypted() {
 			writes, _ := stopRecordings(now, r, Occupant{}, "")
-			return writes
+			return writes, nil
 		}
 		writes := []room.Write{fieldRecordRule.Set(now.UnixMilli())}
 		if !CurrentRecording(r.State, File).IsActive() {
 			writes = append(writes, beginRecording(now, r, File, "", ""))
 		}
-		return writes
+		return writes, nil
 	},
 }
 

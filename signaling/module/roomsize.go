@@ -62,7 +62,9 @@ var roomSize = Module{
 		return time.Time{}
 	},
 
-	Tick: func(_ time.Time, r Room) []room.Write { return []room.Write{fieldRoomSize.Set(configuredSize(r))} },
+	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
+		return []room.Write{fieldRoomSize.Set(configuredSize(r))}, nil
+	},
 }
 
 func configuredSize(r Room) int { return fieldRoomSize.Decode(r.Settings.Get(settingRoomSize)) }

@@ -13,8 +13,11 @@ const statsIdentity = "speakerstats"
 var speakerStats = Module{
 	Address: "speakerstats", Identity: statsIdentity,
 
-	Query: func(now time.Time, r Room, from Occupant) *stanza.Element {
-		return jsonMessage(statsIdentity, object{"users": listAttendees(now, r, from.Moderator)})
+	Check: func(r Room, req *Request) *Refusal {
+		if req.Stanza.Local == "iq" && req.Stanza.Attr("type") == "get" {
+			req.Result = jsonMessage(statsIdentity, object{"users": listAttendees(req.Now, r, req.From.Moderator)})
+		}
+		return nil
 	},
 
 	Greet: func(r Room, _ Occupant, g Greeting) []*stanza.Element {

@@ -23,7 +23,8 @@ func TestOnlyModeratorsGetTheAttendance(t *testing.T) {
 	f.wantGreeting(alice, Entered, speakers)
 	f.wantGreeting(alice, Resumed)
 	for from, want := range map[Occupant]string{alice: attendance, bob: speakers} {
-		if got := f.content(speakerStats.Query(f.now, f.room, from)); got != want {
+		req := f.iq(from, "get", nil)
+		if refusal, got := speakerStats.Check(f.room, req), f.content(req.Result); refusal != nil || got != want {
 			t.Errorf("%s gets %s, want %s", from.Nick, got, want)
 		}
 	}

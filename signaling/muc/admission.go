@@ -50,7 +50,7 @@ func (r *Room) isOpenFor(o *occupant) bool {
 
 // throttleOf returns nil for a join that guesses nothing, so that a neighbour's guesses do not keep a ticket's holder out.
 func (r *Room) throttleOf(now time.Time, o *occupant, join *stanza.Element) Throttle {
-	hasTicket := r.claim != nil && r.claim.Password == r.cfg.Modules.Credential(r.state.values)
+	hasTicket := r.claim != nil && r.claim.Password == module.FieldPassword.Get(r.state.values)
 	if r.cfg.Throttle == nil || hasTicket || childText(join.Child(nsMUC, "x"), nsMUC, "password") == "" {
 		return nil
 	}

@@ -26,6 +26,7 @@ const (
 
 	fieldSecret      = "muc#roomconfig_roomsecret"
 	fieldProtected   = "muc#roomconfig_passwordprotectedroom"
+	fieldSubject     = "muc#roomconfig_changesubject"
 	fieldMembersOnly = "muc#roomconfig_membersonly"
 )
 

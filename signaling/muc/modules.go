@@ -98,31 +98,32 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 	switch {
 	case st.Local == "presence", kind == "error", st.Local == "iq" && kind != "get" && kind != "set":
 		return nil
-	case m.Handle == nil && m.Query == nil:
+	case m.Handle == nil && m.Check == nil:
 		return refuse(from, st, "cancel", "service-unavailable", "")
 	case o == nil, o.isAway() && !m.Meeting:
 		return refuse(from, st, "cancel", "not-acceptable", "not in the room")
-	case m.Query != nil && st.Local == "iq" && kind == "get":
-		return answer(from, stanza.Result(st, m.Query(now, r.forModules(), r.moduleOccupant(o))))
-	case m.Handle == nil && st.Local == "iq":
-		return refuse(from, st, "cancel", "service-unavailable", "")
-	case m.Handle == nil:
-		return nil
-	case len(st.Inner()) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID:
+	case m.Handle != nil && (len(st.Inner()) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID):
 		return refuse(from, st, "modify", "policy-violation", "request too large")
 	}
+	req := &module.Request{Now: now, From: r.moduleOccupant(o), Stanza: st}
 	if m.Check != nil && o.local {
-		if refusal := m.Check(r.forModules(), r.moduleOccupant(o), st); refusal != nil {
+		if refusal := m.Check(r.forModules(), req); refusal != nil {
 			return refuseWith(from, st, refusal)
 		}
 	}
 	switch {
+	case req.Result != nil:
+		return answer(from, stanza.Result(st, req.Result))
+	case m.Handle == nil && st.Local == "iq":
+		return refuse(from, st, "cancel", "service-unavailable", "")
+	case m.Handle == nil:
+		return nil
 	case !r.isSequencer && o.local:
 		return []Effect{Command{From: r.export(o), Stanza: st}}
 	case !r.isSequencer:
 		return refuse(from, st, "cancel", "conflict", "in the room at another node")
 	}
-	writes, refusal := m.Handle(now, r.forModules(), r.moduleOccupant(o), st)
+	writes, refusal := m.Handle(r.forModules(), req)
 	if slices.ContainsFunc(writes, func(w room.Write) bool { return w.Key == room.FieldDestroyed.Key }) {
 		refusal = r.mayEnd(o)
 	}
@@ -134,11 +135,7 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 	}
 	var effects []Effect
 	if st.Local == "iq" {
-		result := stanza.Result(st)
-		if m.Result != nil {
-			result.With(m.Result(writes))
-		}
-		effects = answer(from, result)
+		effects = answer(from, stanza.Result(st, req.Result))
 		if m.IsConfirmed() && o.local { // another node gets the writes before the answer
 			effects = []Effect{AfterConfirmation{effects}}
 		}
@@ -229,7 +226,7 @@ func (r *Room) veto(m *module.Module, a module.Applicant) *module.Refusal {
 	return m.Admit(r.forModules(), a)
 }
 
-// vetoMessage asks all modules about a chat message. The recipient is nil for a message to all.
+// vetoMessage applies the restrictions on chat. The recipient is nil for a message to all.
 func (r *Room) vetoMessage(from, to *occupant, children []*stanza.Element) *module.Refusal {
 	amendments := parseAmendments(children)
 	has := func(kind amendmentKind) bool {
@@ -243,14 +240,7 @@ func (r *Room) vetoMessage(from, to *occupant, children []*stanza.Element) *modu
 		o := r.moduleOccupant(to)
 		recipient = &o
 	}
-	for i := range r.cfg.Modules.Modules {
-		if m := &r.cfg.Modules.Modules[i]; m.MaySay != nil {
-			if refusal := m.MaySay(r.forModules(), r.moduleOccupant(from), recipient); refusal != nil {
-				return refusal
-			}
-		}
-	}
-	return nil
+	return r.forModules().MaySay(r.moduleOccupant(from), recipient)
 }
 
 // HasLobby reports whether guests must wait to be admitted.
@@ -330,19 +320,18 @@ func (r *Room) expel(effects []Effect, now time.Time, all ...module.Expulsion) [
 	return effects
 }
 
-// reopen lets the modules restore what an owner's join tells of the meeting that a restart interrupted.
+// reopen locks a room that an owner creates with a password just after a restart: the client was in a locked meeting.
 func (r *Room) reopen(now time.Time, o *occupant, password string) {
 	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.createdHere || !r.isSequencer || o.isReturning() || r.affiliation(o) != affOwner {
 		return
 	}
-	for _, m := range r.cfg.Modules.Modules {
-		if m.Reopened == nil {
-			continue
-		}
-		for _, w := range m.Reopened(r.forModules(), password) {
-			if r.state.values[w.Key] != w.Value {
-				r.put(w)
-			}
+	if module.FieldPassword.Get(r.state.values) != "" {
+		return
+	}
+	writes, _ := r.cfg.Modules.Configure(r.forModules(), module.Form{module.FormSecret: password}) // a refusal leaves the room open
+	for _, w := range writes {
+		if r.state.values[w.Key] != w.Value {
+			r.put(w)
 		}
 	}
 }
@@ -371,10 +360,8 @@ func (r *Room) tickModules(effects []Effect, now time.Time) []Effect {
 	for i, m := range r.cfg.Modules.Modules {
 		if due := r.moduleDeadline(i); !due.IsZero() && !now.Before(due) {
 			r.ticked[i] = now
-			effects = r.commit(effects, now, m.Tick(now, r.forModules()))
-			if m.Expel != nil {
-				effects = r.expel(effects, now, m.Expel(r.forModules())...)
-			}
+			writes, expelled := m.Tick(now, r.forModules())
+			effects = r.expel(r.commit(effects, now, writes), now, expelled...)
 		}
 	}
 	return effects

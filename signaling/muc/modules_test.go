@@ -19,11 +19,11 @@ var (
 var quiet = module.Module{
 	Address: "quiet",
 	Fields:  []room.Rule{fieldQuiet.Rule(), fieldUntil.Rule()},
-	Handle: func(now time.Time, _ module.Room, from module.Occupant, _ *stanza.Element) ([]room.Write, *module.Refusal) {
-		if !from.Moderator {
+	Handle: func(_ module.Room, req *module.Request) ([]room.Write, *module.Refusal) {
+		if !req.From.Moderator {
 			return nil, &module.Refusal{Type: "auth", Condition: "forbidden"}
 		}
-		return []room.Write{fieldQuiet.Set(true), fieldUntil.Set(int(now.Unix()) + 60)}, nil
+		return []room.Write{fieldQuiet.Set(true), fieldUntil.Set(int(req.Now.Unix()) + 60)}, nil
 	},
 	Changed: func(r module.Room, _ room.Values, _ []string) []module.Notice {
 		return []module.Notice{{Children: []*stanza.Element{stanza.New("urn:test", "quiet", "on", r.State[fieldQuiet.Key])}}}
@@ -37,8 +37,8 @@ var quiet = module.Module{
 		}
 		return time.Time{}
 	},
-	Tick: func(time.Time, module.Room) []room.Write {
-		return []room.Write{fieldQuiet.Set(false), fieldUntil.Set(0)}
+	Tick: func(time.Time, module.Room) ([]room.Write, []module.Expulsion) {
+		return []room.Write{fieldQuiet.Set(false), fieldUntil.Set(0)}, nil
 	},
 }
 

@@ -23,16 +23,16 @@ func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
 			effects = append(effects, LinksRevoked{holder})
 		}
 	}
-	reconfigured := slices.Contains(changed, room.FieldOpenSubject.Key)
+	if slices.ContainsFunc(changed, module.ChangesRoomList) {
+		r.summaries.outdate()
+	}
+	reconfigured := false
 	for i := range r.cfg.Modules.Modules {
 		m := &r.cfg.Modules.Modules[i]
 		if !slices.ContainsFunc(changed, m.Watches) {
 			continue
 		}
 		reconfigured = reconfigured || m.Form != nil
-		if m.Summary != nil {
-			r.summaries.outdate()
-		}
 		if m.Changed == nil || len(r.roster.local) == 0 {
 			continue
 		}
@@ -138,12 +138,8 @@ func (r *Room) Greet(now time.Time, nick string) []Effect {
 }
 
 func (r *Room) appendSelfPresence(b []byte, o *occupant) []byte {
-	for i := range r.cfg.Modules.Modules {
-		if m := &r.cfg.Modules.Modules[i]; m.SelfPresence != nil {
-			if e := m.SelfPresence(r.forModules(), r.moduleOccupant(o)); e != nil {
-				b = e.Append(b)
-			}
-		}
+	if e := r.forModules().Permissions(r.moduleOccupant(o)); e != nil {
+		return e.Append(b)
 	}
 	return b
 }
@@ -156,7 +152,7 @@ const (
 	moderatorHeadStart   = 5 * time.Second
 )
 
-// summaries schedules the [module.Module].Summary messages.
+// summaries schedules the [module.RoomList] messages.
 type summaries struct {
 	version, served uint64 // the current one, and the one that all local occupants have
 	nextRound       time.Time
@@ -170,17 +166,9 @@ type summaryState struct {
 
 func (s *summaries) outdate() { s.version++ }
 
-func (r *Room) hasSummary(m *module.Module) bool {
-	return m.Summary != nil && m.HasSummary(r.state.values)
-}
-
 func (r *Room) nextSummary() time.Time {
-	if r.summaries.served != r.summaries.version {
-		for i := range r.cfg.Modules.Modules {
-			if r.hasSummary(&r.cfg.Modules.Modules[i]) {
-				return cmp.Or(r.summaries.nextRound, module.Immediately)
-			}
-		}
+	if r.summaries.served != r.summaries.version && module.HadBreakoutRooms(r.state.values) {
+		return cmp.Or(r.summaries.nextRound, module.Immediately)
 	}
 	return time.Time{}
 }
@@ -207,22 +195,11 @@ func (r *Room) sendSummaries(effects []Effect, now time.Time) []Effect {
 		return o.summary.sentAt
 	}
 	slices.SortStableFunc(waiting, func(a, b *occupant) int { return turn(a).Compare(turn(b)) })
-	messages, size := r.summaryMessages(now)
-	for _, o := range waiting[:min(len(waiting), 1+summaryBytesPerRound/size)] {
+	from, rooms := module.RoomList(now, r.forModules())
+	message := stanza.Envelope{Name: "message", From: from}.Append(nil, rooms.Bytes())
+	for _, o := range waiting[:min(len(waiting), 1+summaryBytesPerRound/len(message))] {
 		o.summary = summaryState{s.version, now}
-		for _, unaddressed := range messages {
-			effects = append(effects, withRecipient(o, "message", unaddressed))
-		}
+		effects = append(effects, withRecipient(o, "message", message))
 	}
 	return effects
-}
-
-func (r *Room) summaryMessages(now time.Time) (messages [][]byte, size int) {
-	for i := range r.cfg.Modules.Modules {
-		if m := &r.cfg.Modules.Modules[i]; r.hasSummary(m) {
-			message := stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}.Append(nil, m.Summary(now, r.forModules()).Bytes())
-			messages, size = append(messages, message), size+len(message)
-		}
-	}
-	return messages, size
 }

@@ -10,11 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Fields of the configuration form that belong to no module.
-const (
-	fieldWhois   = "muc#roomconfig_whois"
-	fieldSubject = "muc#roomconfig_changesubject"
-)
+// fieldWhois is the only field of the configuration form that belongs to no module.
+const fieldWhois = "muc#roomconfig_whois"
 
 // configuration returns the form that owners fill in.
 func (r *Room) configuration() *stanza.Element {
@@ -25,7 +22,7 @@ func (r *Room) configuration() *stanza.Element {
 		}
 	}
 	x := form("form", nsRoomConfig)
-	for _, f := range append(fields, module.Checkbox(fieldSubject, room.FieldOpenSubject.Get(r.state.values))) {
+	for _, f := range fields {
 		x.With(field(f.Name, f.Type, f.Value))
 	}
 	whois := field(fieldWhois, "list-single", "anyone").With(
@@ -70,22 +67,7 @@ func (r *Room) formWrites(form module.Form) ([]room.Write, *module.Refusal) {
 	if w, ok := form[fieldWhois]; ok && w != "anyone" {
 		return nil, module.NotAcceptable("rooms are not anonymous")
 	}
-	var all []room.Write
-	for _, m := range r.cfg.Modules.Modules {
-		if m.Configure == nil {
-			continue
-		}
-		writes, refusal := m.Configure(r.forModules(), form)
-		if refusal != nil {
-			return nil, refusal
-		}
-		all = append(all, writes...)
-	}
-	open, refusal := form.Bool(fieldSubject, room.FieldOpenSubject.Get(r.state.values))
-	if refusal != nil {
-		return nil, refusal
-	}
-	return append(all, room.FieldOpenSubject.Set(open)), nil
+	return r.cfg.Modules.Configure(r.forModules(), form)
 }
 
 // destroy ends the room on every node.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -37,7 +38,7 @@ func (r *Room) NextClaim(nick string) (Claim, bool) {
 	if o == nil || !o.local || o.seat == "" {
 		return Claim{}, false
 	}
-	password := r.cfg.Modules.Credential(r.state.values)
+	password := module.FieldPassword.Get(r.state.values)
 	o.setPassword(password)
 	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: password}, true
 }
@@ -49,7 +50,7 @@ func (r *Room) applyClaim(o *occupant) {
 		if c.Joined != 0 {
 			o.joined = c.Joined - 1 // ahead of its previous occupancy, which may still be visible
 		}
-		if c.Password == r.cfg.Modules.Credential(r.state.values) {
+		if c.Password == module.FieldPassword.Get(r.state.values) {
 			o.setPassword(c.Password)
 		}
 	}

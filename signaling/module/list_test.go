@@ -1,0 +1,20 @@
+package module
+
+import (
+	"reflect"
+	"testing"
+)
+
+func TestEveryHookHasTwoUsers(t *testing.T) {
+	for hook := range reflect.TypeFor[Module]().Fields() {
+		users := 0
+		for _, m := range All.Modules {
+			if !reflect.ValueOf(m).FieldByIndex(hook.Index).IsZero() {
+				users++
+			}
+		}
+		if hook.Type.Kind() == reflect.Func && users < 2 {
+			t.Errorf("%d modules use %s: let the room call a function instead", users, hook.Name)
+		}
+	}
+}
