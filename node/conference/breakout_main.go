@@ -72,7 +72,7 @@ type versions struct{ state, lobby, roles uint64 }
 // enter handles a join of a breakout room. Whoever is in the meeting may enter, and nobody else.
 func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place string) {
 	b.sessions.confirmByStanza(now, s.JID())
-	p, refusal := b.roster.byJID[s.JID()], b.muc.RefuseStranger(st)
+	p, refusal := b.roster.byJID[s.JID()], b.muc.Admission().RefuseStranger(st)
 	switch {
 	case p == nil || !module.HasBreakoutRoom(b.replica, place):
 		s.Send(stanza.ErrorReply(st, "cancel", "not-allowed", "a breakout room is entered from its meeting").Bytes())
@@ -257,7 +257,7 @@ func (b *breakouts) standingOf(p *participant) standing {
 	o, _ := b.muc.Export(p.jid)
 	o.Passed, o.Lobby = b.replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid)
 	p.told = &session.Membership{Epoch: p.epoch, Occupancy: o}
-	return standing{visit: p.visit, membership: p.told, lobby: b.muc.HasLobby()}
+	return standing{visit: p.visit, membership: p.told, lobby: b.muc.Admission().HasLobby()}
 }
 
 func (b *breakouts) Next(time.Time) (next time.Time) {

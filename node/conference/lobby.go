@@ -32,7 +32,7 @@ type waitingRoom struct {
 // Status implements [lobby.Meeting].
 func (w *waitingRoom) Status() lobby.Status {
 	return lobby.Status{
-		On: w.muc.HasLobby(), Occupied: w.muc.IsOpen() || w.muc.HasMedia(),
+		On: w.muc.Admission().HasLobby(), Occupied: w.muc.Admission().IsOpen() || w.muc.HasMedia(),
 		Password: module.FieldPassword.Get(w.replica), Ended: room.FieldDestroyed.Get(w.replica).At,
 	}
 }
@@ -41,8 +41,8 @@ func (w *waitingRoom) Status() lobby.Status {
 func (w *waitingRoom) Standing(jid string) (s lobby.Standing) {
 	o, present := w.muc.OccupantByJID(jid)
 	s.Occupant, s.Moderator = present && o.Local, o.Local && o.Moderator()
-	s.Member, s.Banned = w.muc.Admission(jid)
-	s.Banned = s.Banned || w.muc.IsBanned(w.users[jid])
+	s.Member, s.Banned = w.muc.Admission().Standing(jid)
+	s.Banned = s.Banned || w.muc.Admission().IsBanned(w.users[jid])
 	return s
 }
 
@@ -54,7 +54,7 @@ func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Eleme
 			return
 		}
 		if isJoin(st) && w.roster.byJID[from.JID()] == nil && w.guests[from.JID()] == nil {
-			if refusal := w.muc.RefuseStranger(st); refusal != nil {
+			if refusal := w.muc.Admission().RefuseStranger(st); refusal != nil {
 				from.Send(refusal.Bytes())
 				return
 			}
@@ -115,7 +115,7 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 				w.guests, w.users = make(map[string]Session), make(map[string]string)
 			}
 			w.guests[e.JID] = w.roster.callers[e.JID]
-			w.users[e.JID] = w.muc.UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.jid))
+			w.users[e.JID] = w.muc.Admission().UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.jid))
 			w.streams.add(e.JID)
 			w.state.register()
 		case lobby.Left:

@@ -65,7 +65,7 @@ func (a *access) mayEnter(jid string) bool {
 		return true
 	}
 	rights, _ := a.rights(jid)
-	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.muc.IsBanned(a.muc.UserOf(rights))}) == nil
+	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.muc.Admission().IsBanned(a.muc.Admission().UserOf(rights))}) == nil
 }
 
 // reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.
@@ -73,7 +73,7 @@ func (a *access) reportDenied(s Session, st *stanza.Element) {
 	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
 		return
 	}
-	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.muc.IsOpen()}) != nil {
+	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.muc.Admission().IsOpen()}) != nil {
 		a.cfg.Login.Denied(s.Person(), localPart(a.jid))
 	}
 }
@@ -109,7 +109,7 @@ func (r *Rooms) RefreshRights() {
 // Occupied finds out whether the meeting of a room has a participant at any node. It calls answer once, from any goroutine.
 func (r *Rooms) Occupied(room string, answer func(bool)) {
 	main, _ := mapper.Mapper{Domain: r.cfg.Domain}.Main(room)
-	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.muc.IsOpen()) }))
+	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.muc.Admission().IsOpen()) }))
 	if err != nil {
 		answer(false)
 	}

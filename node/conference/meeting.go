@@ -99,11 +99,11 @@ func (m *meeting) prepareJoin(now time.Time, jid string, join *stanza.Element) b
 	switch {
 	case !m.isVacant():
 	case m.isOver(now):
-		if open, _ := m.muc.MayOpen(jid); open {
+		if open, _ := m.muc.Admission().MayOpen(jid); open {
 			m.reset(now)
 		}
-	case !m.muc.IsKnown(jid):
-		if refusal := m.muc.CheckJoin(now, jid, join); refusal != nil {
+	case !m.muc.Admission().IsKnown(jid):
+		if refusal := m.muc.Admission().CheckJoin(now, jid, join); refusal != nil {
 			m.effects.applyMUC(now, refusal)
 			return false
 		}

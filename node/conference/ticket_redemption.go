@@ -77,7 +77,7 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint)
 // hand. Unless that meeting has only just closed, they begin a history of their own, which yields to any meeting that a
 // partition hides. Recordings, the broadcast and the keys return only to a moderator, and only as the checkpoint has them.
 func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.Checkpoint) bool {
-	if _, owns := ts.muc.MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.count() > 0 || !ts.meeting.isFree(now) {
+	if _, owns := ts.muc.Admission().MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.count() > 0 || !ts.meeting.isFree(now) {
 		return false
 	}
 	isClosed := last.Phase == wire.Closed

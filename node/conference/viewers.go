@@ -149,7 +149,7 @@ func (vs *viewers) decide(now time.Time, a *Admission) {
 	err := vs.refusal(now)
 	if err == nil {
 		a.rights = vs.cfg.rightsOf(a.viewer.Person, vs.jid)
-		err = viewerError(vs.muc.AdmitViewer(a.rights, a.viewer.Secret, a.rooms.guesses.at(now, vs.jid, a.viewer.Network)))
+		err = viewerError(vs.muc.Admission().AdmitViewer(a.rights, a.viewer.Secret, a.rooms.guesses.at(now, vs.jid, a.viewer.Network)))
 	}
 	if err == nil && !a.released.Load() {
 		vs.admitted[a] = struct{}{}
@@ -219,7 +219,7 @@ func (vs *viewers) readmit(now time.Time) {
 }
 
 func (vs *viewers) isRefused(a *Admission) bool {
-	return vs.muc.AdmitViewer(a.rights, a.viewer.Secret, nil) != nil
+	return vs.muc.Admission().AdmitViewer(a.rights, a.viewer.Secret, nil) != nil
 }
 
 func (vs *viewers) refreshRights() {

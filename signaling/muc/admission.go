@@ -36,6 +36,12 @@ func Decide(rights Rights, m Meeting) *module.Refusal {
 // Throttle limits the guesses of a password; see [module.Applicant].
 type Throttle = func(right bool) (wait time.Duration)
 
+// Admission answers who may enter a room. It admits nobody.
+type Admission struct{ r *Room }
+
+// Admission returns the room's admission.
+func (r *Room) Admission() *Admission { return &Admission{r} }
+
 func (r *Room) decideJoin(now time.Time, o *occupant, join *stanza.Element, rights Rights) *module.Refusal {
 	return Decide(rights, Meeting{
 		Open: r.isOpenFor(o), Banned: r.state.isBanned(o) || r.isClaimRevoked(o),
@@ -45,7 +51,7 @@ func (r *Room) decideJoin(now time.Time, o *occupant, join *stanza.Element, righ
 
 // isOpenFor lets the holder of a ticket and an encoder that reconnects into a meeting that has no participant.
 func (r *Room) isOpenFor(o *occupant) bool {
-	return r.IsOpen() || o.joined != 0 || r.isEncoder(o.jid) && r.HasMedia()
+	return r.Admission().IsOpen() || o.joined != 0 || r.isEncoder(o.jid) && r.HasMedia()
 }
 
 // throttleOf returns nil for a join that guesses nothing, so that a neighbour's guesses do not keep a ticket's holder out.
@@ -58,15 +64,15 @@ func (r *Room) throttleOf(now time.Time, o *occupant, join *stanza.Element) Thro
 }
 
 // AdmitViewer returns why a viewer with a secret may not watch the room's broadcast, or nil. throttle may be nil.
-func (r *Room) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
+func (a *Admission) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
 	return Decide(rights, Meeting{
-		Open: true, Banned: r.IsBanned(r.UserOf(rights)),
-		Veto: func() *module.Refusal { return r.cfg.Modules.VetoViewer(r.forModules(), secret, throttle) },
+		Open: true, Banned: a.IsBanned(a.UserOf(rights)),
+		Veto: func() *module.Refusal { return a.r.cfg.Modules.VetoViewer(a.r.forModules(), secret, throttle) },
 	})
 }
 
 // IsBanned reports whether a [Rights].User is banned from the meeting.
-func (r *Room) IsBanned(user string) bool { return module.IsBanned(r.state.values, user) }
+func (a *Admission) IsBanned(user string) bool { return module.IsBanned(a.r.state.values, user) }
 
 func (h *state) isBanned(o *occupant) bool {
 	return h.affiliationOf(o) == affOutcast || module.IsBanned(h.values, o.user)

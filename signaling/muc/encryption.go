@@ -53,8 +53,8 @@ func (r *Room) IsEncrypted() bool { return r.forModules().IsEncrypted() }
 
 // RefuseStranger returns the error reply for a presence whose check value is not the meeting's, or nil. It is for the
 // joins that do not pass the room's admission: to its lobby and its breakout rooms, and back from them.
-func (r *Room) RefuseStranger(join *stanza.Element) *stanza.Element {
-	refusal := r.forModules().CompareCheck(module.CheckOf(join), 0)
+func (a *Admission) RefuseStranger(join *stanza.Element) *stanza.Element {
+	refusal := a.r.forModules().CompareCheck(module.CheckOf(join), 0)
 	if refusal == nil {
 		return nil
 	}

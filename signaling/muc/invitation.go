@@ -33,7 +33,7 @@ func (r *Room) handleInvitation(now time.Time, o *occupant, st *stanza.Element) 
 		return refuse(o.jid, st, "modify", "policy-violation", "message too large")
 	case !r.isSequencer:
 		return []Effect{Command{From: r.export(o), Stanza: st}}
-	case !r.HasLobby():
+	case !r.Admission().HasLobby():
 		return nil // the guests are coming in already
 	}
 	var writes []room.Write
@@ -81,9 +81,9 @@ func (r *Room) forgetAbsentMembers() (writes []room.Write) {
 	return writes
 }
 
-// Admission says what the room would do with a join of the full JID, as far as its affiliation decides.
-func (r *Room) Admission(jid string) (member, banned bool) {
-	affiliation := r.state.affiliation(bareJID(jid))
+// Standing says what the room would do with a join of the full JID, as far as its affiliation decides.
+func (a *Admission) Standing(jid string) (member, banned bool) {
+	affiliation := a.r.state.affiliation(bareJID(jid))
 	return affiliation == affMember || affiliation == affOwner, affiliation == affOutcast
 }
 

@@ -14,7 +14,7 @@ func (f *fixture) invite(from string, jids ...string) {
 
 func (f *fixture) wantMember(jid string, want bool) {
 	f.t.Helper()
-	if got, _ := f.room.Admission(jid); got != want {
+	if got, _ := f.room.Admission().Standing(jid); got != want {
 		f.t.Errorf("%s is a member: %v", jid, got)
 	}
 }
@@ -54,7 +54,7 @@ func TestInvitationChangesNoOtherAffiliation(t *testing.T) {
 	f := newLobbyFixture(t)
 	f.admin(alice, `<item jid="%s" affiliation="outcast"/><item nick="bbbbbbbb" affiliation="owner"/>`, bareJID(mallory))
 	f.invite(alice, mallory, bob)
-	if _, banned := f.room.Admission(mallory); !banned || len(f.other) > 0 {
+	if _, banned := f.room.Admission().Standing(mallory); !banned || len(f.other) > 0 {
 		t.Errorf("banned: %v, effects %v", banned, f.other)
 	}
 }

@@ -19,27 +19,27 @@ func (r *Room) IsVacant() bool { return r.roster.first(r.isParticipant) == nil }
 func (r *Room) HasMedia() bool { return len(r.roster.order) > 0 && !r.hasOnlyChat() }
 
 // IsOpen reports whether those may enter who may not open the room.
-func (r *Room) IsOpen() bool {
-	return !r.IsVacant() || room.FieldIdle.Get(r.state.values) && r.roster.first(r.isOwner) != nil
+func (a *Admission) IsOpen() bool {
+	return !a.r.IsVacant() || room.FieldIdle.Get(a.r.state.values) && a.r.roster.first(a.r.isOwner) != nil
 }
 
 // IsKnown reports whether the meeting knows a full JID as that of a member, an owner or an encoder.
-func (r *Room) IsKnown(jid string) bool {
-	member, _ := r.Admission(jid)
-	return member || r.isEncoder(jid)
+func (a *Admission) IsKnown(jid string) bool {
+	member, _ := a.Standing(jid)
+	return member || a.r.isEncoder(jid)
 }
 
 // MayOpen reports whether a client's login lets it begin a meeting, and whether it would own that meeting.
-func (r *Room) MayOpen(jid string) (open, own bool) {
-	rights := r.rights(jid)
+func (a *Admission) MayOpen(jid string) (open, own bool) {
+	rights := a.r.rights(jid)
 	open = Decide(rights, Meeting{}) == nil
 	return open, open && (rights.Host || !rights.Follower)
 }
 
 // CheckJoin returns the error reply that a join without a ticket would get, or nil. It admits nobody.
-func (r *Room) CheckJoin(now time.Time, from string, join *stanza.Element) []Effect {
-	rights := r.rights(from)
-	return r.checkAdmission(now, r.newOccupant(from, resource(join.Attr("to")), join.Child(nsMUC, "x"), serialize(sanitize(join)), rights), join, rights)
+func (a *Admission) CheckJoin(now time.Time, from string, join *stanza.Element) []Effect {
+	rights := a.r.rights(from)
+	return a.r.checkAdmission(now, a.r.newOccupant(from, resource(join.Attr("to")), join.Child(nsMUC, "x"), serialize(sanitize(join)), rights), join, rights)
 }
 
 // Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted.

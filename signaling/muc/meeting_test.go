@@ -57,7 +57,7 @@ func TestBotDoesNotKeepAMeetingGoing(t *testing.T) {
 		t.Fatal("the first participant cannot record beside a bot")
 	}
 	f.take(f.room.Remove(f.now, alice, ByItself))
-	if !f.room.IsVacant() || f.room.IsOpen() || f.room.HasMedia() {
+	if !f.room.IsVacant() || f.room.Admission().IsOpen() || f.room.HasMedia() {
 		t.Error("a bot keeps the meeting going")
 	}
 	f.take(f.room.SetMeeting(f.now, f.room.Inheritance(f.now), true))

@@ -244,7 +244,7 @@ func (r *Room) vetoMessage(from, to *occupant, children []*stanza.Element) *modu
 }
 
 // HasLobby reports whether guests must wait to be admitted.
-func (r *Room) HasLobby() bool { return module.HasLobby(r.forModules()) }
+func (a *Admission) HasLobby() bool { return module.HasLobby(a.r.forModules()) }
 
 // kickReason is what an occupant is told who is removed because of a refusal.
 func kickReason(refusal *module.Refusal) string { return cmp.Or(refusal.Text, "the room was locked") }

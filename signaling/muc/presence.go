@@ -49,7 +49,7 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 		return refuse(from, st, "cancel", "conflict", "")
 	}
 	if o.isAway() {
-		if refusal := r.RefuseStranger(st); refusal != nil {
+		if refusal := r.Admission().RefuseStranger(st); refusal != nil {
 			return answer(from, refusal)
 		}
 	}

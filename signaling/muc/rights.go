@@ -61,19 +61,19 @@ func (r *Room) rights(jid string) Rights {
 		return Rights{Open: true, Enter: true}
 	}
 	rights, _ := r.cfg.Rights(jid)
-	rights.User = r.UserOf(rights)
+	rights.User = r.Admission().UserOf(rights)
 	return rights
 }
 
 // UserOf returns the name by which the meeting knows a login: [Rights].User, or one of its aliases.
-func (r *Room) UserOf(rights Rights) string {
+func (a *Admission) UserOf(rights Rights) string {
 	if len(rights.Aliases) == 0 {
 		return rights.User
 	}
 	names := append([]string{rights.User}, rights.Aliases...)
-	wasRemoved := func(user string) bool { return module.WasRemoved(r.state.values, user) }
-	isPresent := func(user string) bool { return r.roster.first(func(o *occupant) bool { return o.user == user }) != nil }
-	for _, known := range []func(string) bool{r.IsBanned, wasRemoved, isPresent} {
+	wasRemoved := func(user string) bool { return module.WasRemoved(a.r.state.values, user) }
+	isPresent := func(user string) bool { return a.r.roster.first(func(o *occupant) bool { return o.user == user }) != nil }
+	for _, known := range []func(string) bool{a.IsBanned, wasRemoved, isPresent} {
 		if i := slices.IndexFunc(names, known); i >= 0 {
 			return names[i]
 		}
@@ -148,7 +148,7 @@ func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 		return nil
 	}
 	rights := r.rights(jid)
-	if refusal := Decide(rights, Meeting{Open: true, Banned: r.IsBanned(rights.User)}); refusal != nil {
+	if refusal := Decide(rights, Meeting{Open: true, Banned: r.Admission().IsBanned(rights.User)}); refusal != nil {
 		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: refusal.Text}))
 	}
 	if !o.applyRights(rights) {
