@@ -114,9 +114,9 @@ func codeList(texts []string) string { return code(strings.Join(texts, "´, ´")
 func markCode(help string) string {
 	words := strings.Fields(help)
 	for i, word := range words {
-		bare := strings.TrimRight(word, ",;")
+		bare := strings.Trim(word, ",;()")
 		if strings.HasPrefix(bare, "--") || strings.HasPrefix(bare, ":") || strings.ContainsAny(bare, "/*<") {
-			words[i] = code(bare) + word[len(bare):]
+			words[i] = strings.Replace(word, bare, code(bare), 1)
 		}
 	}
 	return strings.Join(words, " ")

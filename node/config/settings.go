@@ -283,7 +283,7 @@ var settings = append([]setting{
 		accessor: clientSetting,
 	}, {
 		name: "web", placeholder: "FOLDER", defaultHelp: "the built-in page", reload: reloadContents,
-		help:     "folder with another page, such as a jitsi-meet build (see deploy/docs/install/jitsi-meet.md)",
+		help:     "folder with another page, such as a jitsi-meet build (see deploy/docs/install/jitsi.md)",
 		accessor: pathValue(func(c *Config) *string { return &c.Web }),
 	}, {
 		name: "webhook-url", placeholder: "URL", defaultHelp: "off", scope: scopeCluster,
