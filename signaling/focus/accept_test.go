@@ -10,7 +10,7 @@ import (
 
 func accepted(sid string) Accepted {
 	return Accepted{
-		SID: sid, Ufrag: "x+/Y", Pwd: "aBcDeFgHiJkLmNoPqRsTuVwX", Fingerprint: "sha-256 " + testPrint,
+		SID: sid, Ufrag: "x+/Y", Pwd: "aBcDeFgHiJkLmNoPqRsTuVwX", Fingerprint: "sha-256 " + testFingerprint,
 		Sources: []room.Source{microphone(), camera()}, LastN: 20,
 	}
 }
@@ -18,12 +18,12 @@ func accepted(sid string) Accepted {
 func TestAccept(t *testing.T) {
 	b := invited(t)
 	b.jingle("session-accept", acceptContents)
-	b.ok(accepted(b.p.sid))
+	b.wantResult(accepted(b.p.sid))
 	if !b.p.Next().IsZero() {
-		t.Error("still waits for something")
+		t.Error("a timer is still pending")
 	}
 	b.jingle("session-accept", acceptContents)
-	b.refused("unexpected-request")
+	b.wantError("unexpected-request")
 }
 
 func TestAcceptWithoutSources(t *testing.T) {
@@ -31,10 +31,10 @@ func TestAcceptWithoutSources(t *testing.T) {
 	b.jingle("session-accept", `<content name="audio">`+acceptTransport+`</content>`)
 	want := accepted(b.p.sid)
 	want.Sources, want.LastN = nil, -1
-	b.ok(want)
+	b.wantResult(want)
 }
 
-func TestPlaceholdersAreLeftOut(t *testing.T) {
+func TestPlaceholderSSRCsAreIgnored(t *testing.T) {
 	b := invited(t)
 	b.jingle("session-accept", `<content name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">`+
 		`<source ssrc="99" `+ssma+`/><source ssrc="98" `+ssma+`/>`+
@@ -47,18 +47,18 @@ func TestPlaceholdersAreLeftOut(t *testing.T) {
 	c := camera()
 	c.Encodings = []room.Encoding{{SSRC: 11, RTX: 21}}
 	want.Sources, want.LastN = []room.Source{c}, -1
-	b.ok(want)
-	b.jingle("source-remove", described("video", `<source ssrc="99" `+ssma+`/>`))
-	b.ok()
+	b.wantResult(want)
+	b.jingle("source-remove", sourceContent("video", `<source ssrc="99" `+ssma+`/>`))
+	b.wantResult()
 }
 
 func TestUnusableAnswersEndTheSession(t *testing.T) {
 	for name, change := range map[string][2]string{
-		"no fingerprint":    {`<fingerprint hash="sha-256" setup="active" xmlns="urn:xmpp:jingle:apps:dtls:0">` + testPrint + `</fingerprint>`, ""},
+		"no fingerprint":    {`<fingerprint hash="sha-256" setup="active" xmlns="urn:xmpp:jingle:apps:dtls:0">` + testFingerprint + `</fingerprint>`, ""},
 		"passive":           {`setup="active"`, `setup="passive"`},
-		"short fingerprint": {testPrint, testPrint[3:]},
-		"not hex":           {testPrint, strings.Replace(testPrint, "A9", "G9", 1)},
-		"not colons":        {testPrint, strings.ReplaceAll(testPrint, ":", "-")},
+		"short fingerprint": {testFingerprint, testFingerprint[3:]},
+		"not hex":           {testFingerprint, strings.Replace(testFingerprint, "A9", "G9", 1)},
+		"not colons":        {testFingerprint, strings.ReplaceAll(testFingerprint, ":", "-")},
 		"unknown hash":      {"sha-256", "md5"},
 		"short pwd":         {`pwd="aBcDeFgHiJkLmNoPqRsTuVwX"`, `pwd="short"`},
 		"bad ufrag":         {`ufrag="x+/Y"`, `ufrag="x y z"`},
@@ -71,34 +71,34 @@ func TestUnusableAnswersEndTheSession(t *testing.T) {
 			b := invited(t)
 			sid := b.p.sid
 			b.jingle("session-accept", strings.ReplaceAll(acceptContents, change[0], change[1]))
-			b.refused("bad-request", Terminated{SID: sid, Reason: "bad-request"})
+			b.wantError("bad-request", Terminated{SID: sid, Reason: "bad-request"})
 			b.jingleFor(sid, "session-accept", acceptContents)
-			b.refused("item-not-found")
+			b.wantError("item-not-found")
 		})
 	}
 }
 
-func TestAcceptIsAwaited(t *testing.T) {
-	b := newBed(t)
+func TestAcceptTimeout(t *testing.T) {
+	b := newFixture(t)
 	b.take(b.p.Joined(b.now, Caps{}))
 	b.take(b.p.Invite(b.now, testTransport()))
 	b.tick(15 * time.Second)
-	b.effects(Timeout{"session-initiate"})
+	b.wantEffects(Timeout{"session-initiate"})
 	if got := b.now.Add(45 * time.Second); !b.p.Next().Equal(got) {
 		t.Errorf("tick is due at %v, want %v", b.p.Next(), got)
 	}
 	b.tick(45*time.Second - 1)
-	b.effects()
+	b.wantEffects()
 	b.tick(1)
-	b.effects(Timeout{"session-accept"})
+	b.wantEffects(Timeout{"session-accept"})
 	b.tick(time.Hour)
-	b.effects()
+	b.wantEffects()
 	b.jingle("session-accept", acceptContents)
-	b.ok(accepted(b.p.sid))
+	b.wantResult(accepted(b.p.sid))
 }
 
 func TestLowerCaseFingerprint(t *testing.T) {
-	if got := fingerprint("SHA-256", " "+strings.ToLower(testPrint)+"\n"); got != "sha-256 "+testPrint {
+	if got := fingerprint("SHA-256", " "+strings.ToLower(testFingerprint)+"\n"); got != "sha-256 "+testFingerprint {
 		t.Errorf("got %q", got)
 	}
 }

@@ -17,7 +17,7 @@ const (
 	maxCached      = 256
 )
 
-// Caps is what a presence says about the features of its sender (XEP-0115).
+// Caps are the entity capabilities in a presence (XEP-0115).
 type Caps struct{ Hash, Node, Ver string }
 
 // ParseCaps returns the caps of a presence, the zero value when it has none.
@@ -31,10 +31,10 @@ func ParseCaps(presence *stanza.Element) Caps {
 	}
 }
 
-// CapsCache remembers the features behind caps versions. It may be used from many goroutines: it is the one thing that the
-// engines of a node share. It holds a bounded number of versions, and only those whose hash was verified.
+// CapsCache maps caps versions to features. It is the only state that a node's engines share, and is safe for
+// concurrent use. It holds a bounded number of versions, and only those whose hash was verified.
 type CapsCache struct {
-	// versions is replaced as a whole: there are few versions of clients, and they are read far more often than learnt.
+	// versions is copy-on-write: there are few client versions, and reads far outnumber writes.
 	versions atomic.Pointer[map[string][]string]
 }
 
@@ -61,8 +61,8 @@ func (c *CapsCache) put(ver string, features []string) {
 	}
 }
 
-// features returns the features in a disco#info answer, at most maxFeatures.
-func features(query *stanza.Element) []string {
+// parseFeatures returns the features in a disco#info answer, at most maxFeatures.
+func parseFeatures(query *stanza.Element) []string {
 	var all []string
 	for _, f := range query.Children {
 		if f.Is(nsDisco, "feature") && len(all) < maxFeatures && len(f.Attr("var")) <= maxFeatureName {
@@ -83,8 +83,8 @@ func (c Caps) verify(query *stanza.Element) bool {
 	return ok && base64.StdEncoding.EncodeToString(sum[:]) == c.Ver
 }
 
-// verificationString returns what the version is a hash of, or false when the answer is ill-formed: with an entry that
-// comes twice, or with a < inside, so that it could be read as another one.
+// verificationString returns the input of the version hash. It returns false if the response is ill-formed: an entry is
+// duplicated or contains a <, which would make the string ambiguous.
 func verificationString(query *stanza.Element) (string, bool) {
 	var identities, vars []string
 	forms := map[string]string{}
@@ -98,7 +98,7 @@ func verificationString(query *stanza.Element) (string, bool) {
 			vars = append(vars, e.Attr("var"))
 		case e.Is(nsData, "x"):
 			name, text, ok := formString(e)
-			if _, twice := forms[name]; !ok || twice {
+			if _, duplicate := forms[name]; !ok || duplicate {
 				return "", false
 			}
 			if name != "" {
@@ -128,8 +128,8 @@ func verificationString(query *stanza.Element) (string, bool) {
 	return b.String(), true
 }
 
-// formString returns the FORM_TYPE and the verification string of a form (XEP-0128). A form without a type has no name and
-// counts for nothing. The third result is false when the form is ill-formed.
+// formString returns the FORM_TYPE and the verification string of a form (XEP-0128). A form without a type has no name
+// and is ignored. ok is false if the form is ill-formed.
 func formString(x *stanza.Element) (name, text string, ok bool) {
 	var fields []string
 	for _, f := range x.Children {

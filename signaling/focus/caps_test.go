@@ -45,7 +45,7 @@ func TestVerify(t *testing.T) {
 		`<field var="ip_version" type="text-multi"><value>ipv4</value><value>ipv6</value></field><field var="os"><value>Mac</value></field>` +
 		`<field var="os_version"><value>10.5.1</value></field><field var="software"><value>Psi</value></field>` +
 		`<field var="software_version"><value>0.11</value></field></x></query>`
-	twice := `<feature var="http://jabber.org/protocol/caps"/>`
+	duplicate := `<feature var="http://jabber.org/protocol/caps"/>`
 	for _, c := range []struct {
 		name, query, ver string
 		want             bool
@@ -54,7 +54,7 @@ func TestVerify(t *testing.T) {
 		{"XEP-0115 5.3", psi, "q07IKJEyjvHSyhy//CH0CxmKi8w=", true},
 		{"a real client", disco(clientFeatures...), clientCaps.Ver, true},
 		{"other version", exodus, "q07IKJEyjvHSyhy//CH0CxmKi8w=", false},
-		{"feature twice", strings.Replace(exodus, twice, twice+twice, 1), "QgayPKawpkPSDYmwT/WM94uAlu0=", false},
+		{"feature twice", strings.Replace(exodus, duplicate, duplicate+duplicate, 1), "QgayPKawpkPSDYmwT/WM94uAlu0=", false},
 		{
 			"two features in one", disco("a&lt;b"), // hashes like the features a and b
 			"HiFqWGaJba8nmp2b+lSW8gbBTks=", false,
@@ -66,62 +66,62 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-func TestFeaturesAreAskedOnce(t *testing.T) {
+func TestFeaturesAreQueriedOnce(t *testing.T) {
 	cache := &CapsCache{}
 	share := func(c *Config) { c.Caps = cache }
 	want := Features{Names: slices.Sorted(slices.Values(clientFeatures))}
-	first := newBed(t, share)
+	first := newFixture(t, share)
 	effects := first.p.Joined(first.now, clientCaps)
 	first.take(effects)
 	first.golden("disco.xml", effects[0].(Send).Stanza)
 	first.iq("result", first.sent[0].Attr("id"), disco(clientFeatures...))
-	first.effects(want)
+	first.wantEffects(want)
 	first.take(first.p.Joined(first.now, clientCaps))
 	if len(first.sent)+len(first.rest) != 0 {
-		t.Errorf("asked again: %s", first.texts())
+		t.Errorf("queried again: %s", first.texts())
 	}
-	second := newBed(t, share)
+	second := newFixture(t, share)
 	second.take(second.p.Joined(second.now, clientCaps))
 	if len(second.sent) != 0 {
-		t.Errorf("asked although it is known: %s", second.texts())
+		t.Errorf("queried despite a cache hit: %s", second.texts())
 	}
-	second.effects(want)
+	second.wantEffects(want)
 }
 
 func TestForgedFeaturesAreNotCached(t *testing.T) {
 	cache := &CapsCache{}
-	b := newBed(t, func(c *Config) { c.Caps = cache })
+	b := newFixture(t, func(c *Config) { c.Caps = cache })
 	b.take(b.p.Joined(b.now, clientCaps))
 	b.iq("result", b.sent[0].Attr("id"), disco("evil", featureRewriting))
-	b.effects(Features{Names: []string{"evil", featureRewriting}, Rewriting: true})
+	b.wantEffects(Features{Names: []string{"evil", featureRewriting}, Rewriting: true})
 	if _, ok := cache.get(clientCaps.Ver); ok {
-		t.Error("a forged answer is cached for everybody")
+		t.Error("a forged response was cached")
 	}
 }
 
-func TestFeaturesAreAssumed(t *testing.T) {
+func TestDefaultFeatures(t *testing.T) {
 	want := Features{Names: []string{featureAudio, featureVideo}}
 	t.Run("no caps", func(t *testing.T) {
-		b := newBed(t)
+		b := newFixture(t)
 		b.take(b.p.Joined(b.now, ParseCaps(parse(t, `<presence/>`))))
-		b.effects(want)
+		b.wantEffects(want)
 	})
 	t.Run("error", func(t *testing.T) {
-		b := newBed(t)
+		b := newFixture(t)
 		b.take(b.p.Joined(b.now, clientCaps))
 		b.iq("error", b.sent[0].Attr("id"), `<error type="cancel"/>`)
-		b.effects(want)
+		b.wantEffects(want)
 	})
 	t.Run("no answer", func(t *testing.T) {
-		b := newBed(t)
+		b := newFixture(t)
 		b.take(b.p.Joined(b.now, clientCaps))
 		if got := b.p.Next().Sub(b.now); got != 15*time.Second {
 			t.Errorf("tick is due after %v", got)
 		}
 		b.tick(15*time.Second - 1)
-		b.effects()
+		b.wantEffects()
 		b.tick(1)
-		b.effects(want)
+		b.wantEffects(want)
 		if !b.p.Next().IsZero() {
 			t.Error("a tick is due")
 		}

@@ -18,7 +18,7 @@ const (
 	H264 Codec = "H264"
 )
 
-// payload is one line of an rtpmap, with what belongs to it.
+// payload is one rtpmap entry with its fmtp parameters and RTCP feedback types.
 type payload struct {
 	id, clock, channels int
 	name                string
@@ -39,7 +39,7 @@ var opus = payload{
 	feedback:   [][2]string{{"nack", ""}, transportFeedback},
 }
 
-// videoPayloads are the payload type of a codec and that of its retransmissions.
+// videoPayloads holds each codec's media and RTX payload types.
 var videoPayloads = map[Codec]struct {
 	id, rtx    int
 	parameters [][2]string
@@ -52,7 +52,7 @@ var videoPayloads = map[Codec]struct {
 	VP9: {101, 97, nil},
 }
 
-// videoPayload returns the lines of the codecs, retransmissions last. Unknown codecs are left out.
+// videoPayload returns the payload types of the codecs, RTX last. Unknown codecs are skipped.
 func videoPayload(codecs []Codec, feedback [][2]string) []payload {
 	var media, rtx []payload
 	for _, c := range codecs {
@@ -98,8 +98,8 @@ var (
 	audioExtensions = []extension{extAudioLevel, extTransport}
 )
 
-// videoExtensions returns the header extensions for video. Browsers put the dependency descriptor on packets of every codec
-// once it is agreed; it is offered only where a codec needs it.
+// videoExtensions offers the dependency descriptor only if a codec needs it, because browsers add it to the packets of
+// every codec once it is negotiated.
 func videoExtensions(codecs []Codec) []extension {
 	all := []extension{extSendTime, extTransport}
 	if slices.Contains(codecs, AV1) {

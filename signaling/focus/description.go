@@ -9,15 +9,15 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Limits bounds what one participant may announce. A field that is zero stands for its default.
+// Limits bounds what one participant may announce. A zero field selects the default.
 type Limits struct {
-	Sources   int // of one kind, 4
-	Encodings int // of one source, 4
-	SSRCs     int // in all, 40
-	Groups    int // in one request, 40
+	Sources   int // per media kind; default 4
+	Encodings int // per source; default 4
+	SSRCs     int // in total; default 40
+	Groups    int // per request; default 40
 }
 
-func (l Limits) filled() Limits {
+func (l Limits) withDefaults() Limits {
 	for field, value := range map[*int]int{&l.Sources: 4, &l.Encodings: 4, &l.SSRCs: 40, &l.Groups: 40} {
 		if *field == 0 {
 			*field = value
@@ -30,32 +30,31 @@ const (
 	maxMSID       = 256
 	semanticsFID  = "FID"
 	semanticsSIM  = "SIM"
-	longestSSRC   = 10
+	maxSSRCDigits = 10
 	contentSource = "source"
 )
 
-// stream is one SSRC as a request lists it.
+// stream is one SSRC of an announcement.
 type stream struct {
 	ssrc                  uint32
 	kind                  room.Kind
 	name, videoType, msid string
 }
 
-// group ties SSRCs of one kind together.
+// group is an ssrc-group.
 type group struct {
 	semantics string
 	ssrcs     []uint32
 }
 
-// announcement is what the contents of a jingle element say about sources.
+// announcement holds the SSRCs and groups in the contents of a jingle element.
 type announcement struct {
 	streams []stream
 	groups  []group
 }
 
-// parseAnnouncement reads the sources in the contents of a jingle element. Elements are taken by their names alone where
-// clients differ in the namespace they inherit.
-func parseAnnouncement(jingle *stanza.Element, l Limits) (announcement, *refusal) {
+// parseAnnouncement matches sources and groups by local name only, because clients differ in the namespace that these inherit.
+func parseAnnouncement(jingle *stanza.Element, l Limits) (announcement, *stanzaError) {
 	var a announcement
 	for _, content := range jingle.Children {
 		d := content.Child(nsRTP, "description")
@@ -77,23 +76,23 @@ func parseAnnouncement(jingle *stanza.Element, l Limits) (announcement, *refusal
 			return a, badRequest("media %.24q", d.Attr("media"))
 		}
 		for _, e := range d.Children {
-			var bad *refusal
+			var serr *stanzaError
 			switch e.Local {
 			case contentSource:
-				bad = a.addStream(e, kind, l)
+				serr = a.addStream(e, kind, l)
 			case "ssrc-group":
-				bad = a.addGroup(e, l)
+				serr = a.addGroup(e, l)
 			}
-			if bad != nil {
-				return a, bad
+			if serr != nil {
+				return a, serr
 			}
 		}
 	}
-	a.nameGroupMates()
+	a.propagateNames()
 	return a, nil
 }
 
-func (a *announcement) addStream(e *stanza.Element, kind room.Kind, l Limits) *refusal {
+func (a *announcement) addStream(e *stanza.Element, kind room.Kind, l Limits) *stanzaError {
 	s := stream{kind: kind, name: e.Attr("name"), videoType: e.Attr("videoType")}
 	var ok bool
 	if s.ssrc, ok = parseSSRC(e.Attr("ssrc")); !ok {
@@ -117,7 +116,7 @@ func (a *announcement) addStream(e *stanza.Element, kind room.Kind, l Limits) *r
 	return nil
 }
 
-func (a *announcement) addGroup(e *stanza.Element, l Limits) *refusal {
+func (a *announcement) addGroup(e *stanza.Element, l Limits) *stanzaError {
 	if len(a.groups) == l.Groups {
 		return tooMany("groups", l.Groups)
 	}
@@ -150,8 +149,8 @@ func (a *announcement) stream(ssrc uint32) *stream {
 	return nil
 }
 
-// nameGroupMates gives streams without a name the name of a stream they are grouped with.
-func (a *announcement) nameGroupMates() {
+// propagateNames gives each unnamed stream the name of another stream in its group.
+func (a *announcement) propagateNames() {
 	for _, g := range a.groups {
 		i := slices.IndexFunc(g.ssrcs, func(ssrc uint32) bool { s := a.stream(ssrc); return s != nil && s.name != "" })
 		if i < 0 {
@@ -166,32 +165,32 @@ func (a *announcement) nameGroupMates() {
 }
 
 func parseSSRC(s string) (uint32, bool) {
-	if len(s) > longestSSRC {
+	if len(s) > maxSSRCDigits {
 		return 0, false
 	}
 	n, err := strconv.ParseUint(s, 10, 32)
 	return uint32(n), err == nil && n != 0
 }
 
-// sources puts the announcement together: one source per name, in the order of their first streams.
-func (a *announcement) sources(owner room.EndpointID, l Limits) ([]room.Source, *refusal) {
-	rtx, second, sim, bad := a.roles()
-	if bad != nil {
-		return nil, bad
+// sources returns one source per name, in the order of their first streams.
+func (a *announcement) sources(owner room.EndpointID, l Limits) ([]room.Source, *stanzaError) {
+	rtx, secondary, sim, serr := a.roles()
+	if serr != nil {
+		return nil, serr
 	}
 	var all []room.Source
 	for _, s := range a.streams {
 		if s.name == "" || slices.ContainsFunc(all, func(r room.Source) bool { return string(r.Name) == s.name }) {
 			continue
 		}
-		name, bad := ownName(s, owner)
-		if bad != nil {
-			return nil, bad
+		name, serr := checkSourceName(s, owner)
+		if serr != nil {
+			return nil, serr
 		}
 		source := room.Source{Name: name, MSID: strings.Clone(s.msid), VideoType: videoType(s)}
-		primaries, bad := a.primaries(s.name, second, sim[s.name])
-		if bad != nil {
-			return nil, bad
+		primaries, serr := a.primaries(s.name, secondary, sim[s.name])
+		if serr != nil {
+			return nil, serr
 		}
 		if len(primaries) > l.Encodings {
 			return nil, tooMany("encodings of one source", l.Encodings)
@@ -204,8 +203,8 @@ func (a *announcement) sources(owner room.EndpointID, l Limits) ([]room.Source, 
 	return all, nil
 }
 
-// ownName checks that the stream's name is one that its sender may use for it.
-func ownName(s stream, owner room.EndpointID) (room.SourceName, *refusal) {
+// checkSourceName checks that the stream's source name matches its sender and its media kind.
+func checkSourceName(s stream, owner room.EndpointID) (room.SourceName, *stanzaError) {
 	name, err := room.ParseSourceName(s.name)
 	switch {
 	case err != nil:
@@ -218,7 +217,7 @@ func ownName(s stream, owner room.EndpointID) (room.SourceName, *refusal) {
 	return room.SourceName(strings.Clone(string(name))), nil
 }
 
-// videoType returns what a stream shows. Clients leave the type of cameras out at times.
+// videoType defaults to camera, which clients sometimes omit.
 func videoType(s stream) room.VideoType {
 	switch {
 	case s.kind == room.Audio:
@@ -229,10 +228,9 @@ func videoType(s stream) room.VideoType {
 	return room.Camera
 }
 
-// roles reads the groups: the retransmissions of each stream, the streams that are second in some group, and the members
-// of the SIM group of each name.
-func (a *announcement) roles() (rtx map[uint32]uint32, second map[uint32]bool, sim map[string][]uint32, bad *refusal) {
-	rtx, second, sim = map[uint32]uint32{}, map[uint32]bool{}, map[string][]uint32{}
+// roles returns the RTX SSRC of each stream, the secondary streams of all groups, and the SIM group of each name.
+func (a *announcement) roles() (rtx map[uint32]uint32, secondary map[uint32]bool, sim map[string][]uint32, serr *stanzaError) {
+	rtx, secondary, sim = map[uint32]uint32{}, map[uint32]bool{}, map[string][]uint32{}
 	for _, g := range a.groups {
 		first := a.stream(g.ssrcs[0])
 		for _, ssrc := range g.ssrcs {
@@ -249,11 +247,11 @@ func (a *announcement) roles() (rtx map[uint32]uint32, second map[uint32]bool, s
 			if len(g.ssrcs) != 2 {
 				return nil, nil, nil, badRequest("a FID group of %d streams", len(g.ssrcs))
 			}
-			if rtx[g.ssrcs[0]] != 0 || second[g.ssrcs[1]] {
+			if rtx[g.ssrcs[0]] != 0 || secondary[g.ssrcs[1]] {
 				return nil, nil, nil, badRequest("ssrc %d is in two FID groups", g.ssrcs[0])
 			}
 			rtx[g.ssrcs[0]] = g.ssrcs[1]
-			second[g.ssrcs[1]] = true
+			secondary[g.ssrcs[1]] = true
 		case semanticsSIM:
 			if first.name != "" && sim[first.name] != nil {
 				return nil, nil, nil, badRequest("source %.24q has two SIM groups", first.name)
@@ -261,24 +259,23 @@ func (a *announcement) roles() (rtx map[uint32]uint32, second map[uint32]bool, s
 			sim[first.name] = g.ssrcs
 		default:
 			for _, ssrc := range g.ssrcs[1:] {
-				second[ssrc] = true
+				secondary[ssrc] = true
 			}
 		}
 	}
 	for first := range rtx {
-		if second[first] {
+		if secondary[first] {
 			return nil, nil, nil, badRequest("ssrc %d is both a stream and retransmissions", first)
 		}
 	}
-	return rtx, second, sim, nil
+	return rtx, secondary, sim, nil
 }
 
-// primaries returns the streams of a name that are neither retransmissions nor otherwise second, in the order of the
-// SIM group when there is one.
-func (a *announcement) primaries(name string, second map[uint32]bool, sim []uint32) ([]uint32, *refusal) {
+// primaries returns a source's streams that are neither RTX nor otherwise secondary, in SIM group order if there is one.
+func (a *announcement) primaries(name string, secondary map[uint32]bool, sim []uint32) ([]uint32, *stanzaError) {
 	var all []uint32
 	for _, s := range a.streams {
-		if s.name == name && !second[s.ssrc] {
+		if s.name == name && !secondary[s.ssrc] {
 			all = append(all, s.ssrc)
 		}
 	}

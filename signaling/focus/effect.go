@@ -2,51 +2,50 @@ package focus
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// Effect is something that the caller must do, in the order of the list: one of [Send], [Features], [Accepted],
-// [SourcesAdded], [SourcesRemoved], [Terminated], [ICEFailed], [ICERestart], [ICERestarted], [MuteRequest], [Rejected],
-// [Timeout].
+// Effect is an action that the caller applies in list order: one of [Send], [Features], [Accepted], [SourcesAdded],
+// [SourcesRemoved], [Terminated], [ICEFailed], [ICERestart], [ICERestarted], [MuteRequest], [Rejected], [Timeout].
 type Effect interface{ effect() }
 
-// Send asks for a complete stanza to be sent to the participant. The bytes belong to the receiver of the effect.
+// Send carries a complete stanza for the participant. The caller owns the bytes.
 type Send struct{ Stanza []byte }
 
-// Features tells what the client can do. It comes once, and again when the client announces other features.
+// Features reports the client's features: once, and again whenever they change.
 type Features struct {
 	// Names are the disco features, sorted.
 	Names []string
-	// Rewriting says that the client learns sources from the maps of the bridge channel and nothing of Signal.
+	// Rewriting means that the client learns sources from the bridge channel's source maps, and not from Signal.
 	Rewriting bool
 }
 
-// Accepted tells that the client accepted the session.
+// Accepted reports a session-accept.
 type Accepted struct {
 	SID         string
 	Ufrag, Pwd  string
 	Fingerprint string // of the client's DTLS certificate: "sha-256 AB:CD:…"
 	Sources     []room.Source
-	LastN       int // what the client wants at most before it says so on the bridge channel, -1 is unlimited
-	// SCTPDeclined says that the answer lacks the data content that was offered, so the session has no bridge channel.
+	LastN       int // initial last-n until the client sends one on the bridge channel; -1 is unlimited
+	// SCTPDeclined means that the answer lacks the offered data content, so the session has no bridge channel.
 	SCTPDeclined bool
 }
 
-// SourcesAdded tells that the client sends more. All is everything it sends now.
+// SourcesAdded reports a source-add. All is the resulting set.
 type SourcesAdded struct{ Sources, All []room.Source }
 
-// SourcesRemoved tells that the client sends less. Sources have the encodings that went; All is what is left.
+// SourcesRemoved reports a source-remove. Sources hold the removed encodings, and All is the remaining set.
 type SourcesRemoved struct{ Sources, All []room.Source }
 
-// Terminated tells that the client ended the session, or that it had to be ended because its answer was refused. All
-// sources are gone. Restart asks for Invite with a new transport.
+// Terminated reports that the client ended the session or that its answer was rejected. All its sources are removed.
+// Restart requests an Invite with a new transport.
 type Terminated struct {
 	SID     string
 	Restart bool
 	Reason  string
 }
 
-// ICEFailed tells that the client's ICE failed.
+// ICEFailed reports that ICE failed at the client.
 type ICEFailed struct{}
 
-// ICERestart tells that the client asks for RestartICE.
+// ICERestart reports that the client requests RestartICE.
 type ICERestart struct{}
 
 // ICERestarted is the client's answer to RestartICE.
@@ -55,19 +54,19 @@ type ICERestarted struct {
 	Generation uint32
 }
 
-// MuteRequest asks for Mute of another participant. It has been checked that the sender may.
+// MuteRequest requests Mute of another participant. The sender's permission has been checked.
 type MuteRequest struct {
 	Kind    room.Kind
-	Desktop bool   // video of the screen
+	Desktop bool   // the video is a screen share
 	Target  string // nick
-	Actor   string // occupant JID of who asked
+	Actor   string // occupant JID of the requester
 }
 
-// Rejected tells that the client answered a request with an error. After a rejected session-initiate there is no session.
+// Rejected reports an error response from the client. A rejected session-initiate leaves no session.
 type Rejected struct{ Request, Condition string }
 
-// Timeout tells that the client did not answer a request, or (Request "session-accept") did not accept for a minute. The
-// session is what it was; a late session-accept still counts.
+// Timeout reports an unanswered request or, with Request "session-accept", an offer that was not accepted within a
+// minute. The session is unchanged, and a late session-accept is still valid.
 type Timeout struct{ Request string }
 
 func (Send) effect()           {}

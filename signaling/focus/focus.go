@@ -7,8 +7,9 @@
 //
 // # Conference requests
 //
-// Before it joins, a client asks whether it may use the room, either with an IQ to focus.<domain> ([RequestHandler.HandleIQ]) or with
-// an HTTP POST that has a JSON body ([RequestHandler.HandleJSON]). Both are stateless: the answer is derived from the domain alone.
+// Before it joins, a client asks whether it may use the room, either with an IQ to focus.<domain>
+// ([RequestHandler.HandleIQ]) or with an HTTP POST that has a JSON body ([RequestHandler.HandleJSON]). Both are
+// stateless: the answer is derived from the domain alone.
 //
 // # Participants
 //

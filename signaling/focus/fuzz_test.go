@@ -14,9 +14,9 @@ func FuzzHandleIQ(f *testing.F) {
 		f.Add("set", "q1", `<jingle action="`+action+`" sid="id1" xmlns="urn:xmpp:jingle:1">`+children+`</jingle>`)
 	}
 	jingle("session-accept", acceptContents)
-	jingle("source-add", described("video", cameraSources))
-	jingle("source-add", described("video", screen("05cf9031-v1", 31)+screen("05cf9031-v1", 32)+fid(31, 32)))
-	jingle("source-remove", described("video", cameraStreams(11, 22)))
+	jingle("source-add", sourceContent("video", cameraSources))
+	jingle("source-add", sourceContent("video", screen("05cf9031-v1", 31)+screen("05cf9031-v1", 32)+fid(31, 32)))
+	jingle("source-remove", sourceContent("video", cameraStreams(11, 22)))
 	jingle("session-terminate", restartRequest)
 	jingle("session-info", `<bridge-session ice-restart="true" id="b1" xmlns="http://jitsi.org/protocol/focus"/>`)
 	jingle("transport-info", `<content>`+acceptTransport+`</content>`)
@@ -26,7 +26,7 @@ func FuzzHandleIQ(f *testing.F) {
 	f.Fuzz(func(t *testing.T, kind, id, child string) {
 		iq := stanza.New(stanza.Client, "iq", "from", testClient, "to", testRoom+"/focus", "type", kind, "id", id).Bytes()
 		iq = append(bytes.TrimSuffix(iq, []byte("/>")), ">"+child+"</iq>"...)
-		for _, start := range []func(testing.TB, ...func(*Config)) *bed{newBed, invited, inCall} {
+		for _, start := range []func(testing.TB, ...func(*Config)) *fixture{newFixture, invited, inCall} {
 			e, err := stanza.Parse(bytes.Clone(iq), stanza.Limits{})
 			if err != nil {
 				return
@@ -56,9 +56,9 @@ func FuzzHandleIQ(f *testing.F) {
 			if answers != want {
 				t.Fatalf("%d answers to %s", answers, iq)
 			}
-			all, bad := announced(nil).add(p.sources, p.cfg.Limits)
-			if bad != nil || len(all) != len(p.sources) {
-				t.Fatalf("inconsistent sources: %v", bad)
+			all, serr := sourceSet(nil).add(p.sources, p.cfg.Limits)
+			if serr != nil || len(all) != len(p.sources) {
+				t.Fatalf("inconsistent sources: %v", serr)
 			}
 		}
 	})
@@ -68,18 +68,18 @@ func FuzzJSON(f *testing.F) {
 	f.Add([]byte(`{"machineUid":"b2e9","properties":{"rtcstatsEnabled":false},"room":"room1@conference.meet.test"}`))
 	f.Add([]byte(`{"room":"@@/"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if status, answer := desk.HandleJSON(b, false); len(answer) == 0 || status != 200 && status != 400 {
+		if status, answer := testHandler.HandleJSON(b, false); len(answer) == 0 || status != 200 && status != 400 {
 			t.Errorf("%d %s", status, answer)
 		}
 	})
 }
 
-// FuzzTree builds well-formed requests from the words that clients use: it gets further than random bytes do.
+// FuzzTree builds well-formed requests from Jingle's vocabulary, which reach deeper than random bytes.
 func FuzzTree(f *testing.F) {
 	f.Add([]byte{0, 1, 2, 3, 4, 40, 5, 60, 61})
 	f.Add([]byte{0, 200, 1, 2, 50, 90, 3, 51, 91, 255, 3, 52, 92, 255, 4, 53, 5})
 	f.Fuzz(func(t *testing.T, program []byte) {
-		for _, start := range []func(testing.TB, ...func(*Config)) *bed{invited, inCall} {
+		for _, start := range []func(testing.TB, ...func(*Config)) *fixture{invited, inCall} {
 			b := start(t, func(c *Config) { c.ICERestart = true })
 			sid := b.p.sid
 			iq := stanza.New(stanza.Client, "iq", "from", testClient, "to", testRoom+"/focus", "type", "set", "id", "q1").
@@ -94,9 +94,9 @@ func FuzzTree(f *testing.F) {
 					t.Fatalf("refused, with the effect %#v", e)
 				}
 			}
-			all, bad := announced(nil).add(b.p.sources, b.p.cfg.Limits)
-			if bad != nil || len(all) != len(b.p.sources) {
-				t.Fatalf("inconsistent sources: %v", bad)
+			all, serr := sourceSet(nil).add(b.p.sources, b.p.cfg.Limits)
+			if serr != nil || len(all) != len(b.p.sources) {
+				t.Fatalf("inconsistent sources: %v", serr)
 			}
 		}
 	})
@@ -159,7 +159,7 @@ func tree(program []byte, sid string) *stanza.Element {
 			n := names[int(op)%len(names)]
 			e := stanza.New(n[0], n[1])
 			if n[1] == "fingerprint" {
-				e.WithText(testPrint)
+				e.WithText(testFingerprint)
 			}
 			top.With(e)
 			stack = append(stack, e)

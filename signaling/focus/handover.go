@@ -6,8 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// Export returns the session as it was signalled. Requests that wait for an answer stay behind, and what Signal told a
-// client that does not rewrite SSRCs.
+// Export returns the signalled state of the session. It omits pending requests and the sources that Signal has sent.
 func (p *Participant) Export() session.Jingle {
 	return session.Jingle{
 		SID:           p.sid,
@@ -20,9 +19,9 @@ func (p *Participant) Export() session.Jingle {
 	}
 }
 
-// Import makes a new participant go on where Export was called. Nothing is sent.
+// Import restores an exported session in a new Participant. It sends nothing.
 func (p *Participant) Import(j session.Jingle) {
-	p.known = len(j.Features) > 0
+	p.featuresKnown = len(j.Features) > 0
 	p.features = slices.Sorted(slices.Values(j.Features))
 	p.phase, p.sctp = idle, j.SCTP
 	switch {
@@ -37,7 +36,7 @@ func (p *Participant) Import(j session.Jingle) {
 	p.sources = slices.Clone(j.Sources)
 }
 
-// ImportSignalled follows Import: it says what Signal has told the client so far, so that it can be taken back.
+// ImportSignalled restores, after Import, the sources that Signal has sent, so that they can be removed later.
 func (p *Participant) ImportSignalled(sources []SignalledSource) {
 	p.signalled = slices.Clone(sources[:min(len(sources), maxSignalled)])
 }

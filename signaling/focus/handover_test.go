@@ -19,21 +19,21 @@ func TestHandover(t *testing.T) {
 	if d := cmp.Diff(want, value); d != "" {
 		t.Fatal(d)
 	}
-	b := newBed(t)
+	b := newFixture(t)
 	b.p.Import(value)
 	if d := cmp.Diff(value, b.p.Export()); d != "" {
 		t.Errorf("imported differs: %s", d)
 	}
-	b.jingle("source-remove", described("video", cameraStreams(11, 12, 13)))
-	b.ok(SourcesRemoved{[]room.Source{camera()}, []room.Source{microphone()}})
+	b.jingle("source-remove", sourceContent("video", cameraStreams(11, 12, 13)))
+	b.wantResult(SourcesRemoved{[]room.Source{camera()}, []room.Source{microphone()}})
 	b.jingle("session-terminate", restartRequest)
-	b.ok(Terminated{SID: value.SID, Restart: true, Reason: "success"})
+	b.wantResult(Terminated{SID: value.SID, Restart: true, Reason: "success"})
 }
 
 func TestHandoverBeforeAccept(t *testing.T) {
 	old := invited(t)
-	b := newBed(t)
+	b := newFixture(t)
 	b.p.Import(old.p.Export())
 	b.jingle("session-accept", acceptContents)
-	b.ok(accepted(old.p.sid))
+	b.wantResult(accepted(old.p.sid))
 }

@@ -6,30 +6,30 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// HandleIQ takes an IQ that the participant sent to the focus. What comes from another JID is ignored.
+// HandleIQ handles an IQ from the participant to the focus. An IQ from another JID is ignored.
 func (p *Participant) HandleIQ(now time.Time, iq *stanza.Element) []Effect {
 	if iq.Local != "iq" || iq.Attr("from") != p.cfg.JID {
 		return nil
 	}
 	switch iq.Attr("type") {
 	case "result", "error":
-		return p.answered(now, iq)
+		return p.handleResponse(now, iq)
 	case "get", "set":
 	default:
 		return nil
 	}
-	if answer := courtesy(iq); answer != nil {
+	if answer := handleCommonIQ(iq); answer != nil {
 		return []Effect{Send{answer.Bytes()}}
 	}
-	more, bad := p.asked(now, iq)
+	effects, serr := p.handleRequest(now, iq)
 	answer := stanza.Result(iq)
-	if bad != nil {
-		answer = bad.answer(iq)
+	if serr != nil {
+		answer = serr.reply(iq)
 	}
-	return append([]Effect{Send{answer.Bytes()}}, more...)
+	return append([]Effect{Send{answer.Bytes()}}, effects...)
 }
 
-func (p *Participant) asked(now time.Time, iq *stanza.Element) ([]Effect, *refusal) {
+func (p *Participant) handleRequest(now time.Time, iq *stanza.Element) ([]Effect, *stanzaError) {
 	if len(iq.Children) != 1 {
 		return nil, badRequest("want one child element")
 	}
@@ -42,17 +42,16 @@ func (p *Participant) asked(now time.Time, iq *stanza.Element) ([]Effect, *refus
 			return p.handleMute(child)
 		}
 	}
-	return nil, &refusal{kind: "cancel", condition: "service-unavailable"}
+	return nil, &stanzaError{kind: "cancel", condition: "service-unavailable"}
 }
 
-// answered takes the answer to one of our requests.
-func (p *Participant) answered(now time.Time, iq *stanza.Element) []Effect {
-	r, ok := p.waiting.take(iq.Attr("id"))
+func (p *Participant) handleResponse(now time.Time, iq *stanza.Element) []Effect {
+	r, ok := p.pending.take(iq.Attr("id"))
 	if !ok {
 		return nil
 	}
 	if r.name == requestDisco {
-		return p.discovered(now, iq)
+		return p.handleDiscoResponse(now, iq)
 	}
 	if iq.Attr("type") == "result" || r.sid != p.sid || p.phase == idle {
 		return nil
@@ -63,22 +62,21 @@ func (p *Participant) answered(now time.Time, iq *stanza.Element) []Effect {
 	return []Effect{Rejected{Request: r.name, Condition: condition(iq)}}
 }
 
-func (p *Participant) discovered(now time.Time, iq *stanza.Element) []Effect {
+func (p *Participant) handleDiscoResponse(now time.Time, iq *stanza.Element) []Effect {
 	query := iq.Child(nsDisco, "query")
 	if iq.Attr("type") == "error" || query == nil {
-		if p.known {
+		if p.featuresKnown {
 			return nil
 		}
-		return p.learn(now, assumed())
+		return p.setFeatures(now, defaultFeatures())
 	}
-	all := features(query)
+	all := parseFeatures(query)
 	if p.caps.verify(query) {
 		p.cfg.Caps.put(p.caps.Ver, all)
 	}
-	return p.learn(now, all)
+	return p.setFeatures(now, all)
 }
 
-// condition returns the condition in an error stanza.
 func condition(iq *stanza.Element) string {
 	if e := iq.Child("*", "error"); e != nil {
 		for _, c := range e.Children {

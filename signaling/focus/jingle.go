@@ -7,18 +7,18 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-func (p *Participant) handleJingle(now time.Time, jingle *stanza.Element) ([]Effect, *refusal) {
+func (p *Participant) handleJingle(now time.Time, jingle *stanza.Element) ([]Effect, *stanzaError) {
 	if p.phase == idle || jingle.Attr("sid") != p.sid {
 		return nil, unknownSession
 	}
 	action := jingle.Attr("action")
 	switch action {
 	case "session-accept":
-		return p.accept(now, jingle)
+		return p.handleAccept(now, jingle)
 	case "session-terminate":
-		return p.terminated(jingle)
+		return p.handleTerminate(jingle)
 	case "session-info":
-		return p.info(jingle)
+		return p.handleSessionInfo(jingle)
 	}
 	if p.phase != active {
 		return nil, outOfOrder
@@ -29,41 +29,40 @@ func (p *Participant) handleJingle(now time.Time, jingle *stanza.Element) ([]Eff
 	case "source-remove", "removesource":
 		return p.removeSources(jingle)
 	case "transport-info":
-		return p.restarted(jingle)
+		return p.handleTransportInfo(jingle)
 	}
-	return nil, &refusal{kind: "cancel", condition: "feature-not-implemented", text: "unsupported action"}
+	return nil, &stanzaError{kind: "cancel", condition: "feature-not-implemented", text: "unsupported action"}
 }
 
-// accept takes the client's answer to the offer. An answer that cannot be used ends the session: the client would wait for
-// ever in it.
-func (p *Participant) accept(now time.Time, jingle *stanza.Element) ([]Effect, *refusal) {
+// handleAccept handles the client's answer. An unusable answer ends the session, in which the client would wait forever.
+func (p *Participant) handleAccept(now time.Time, jingle *stanza.Element) ([]Effect, *stanzaError) {
 	if p.phase != offered {
 		return nil, outOfOrder
 	}
-	accepted, bad := p.parseAccept(jingle)
-	if bad != nil {
-		ended := Terminated{SID: p.sid, Reason: bad.condition}
+	accepted, serr := p.parseAccept(jingle)
+	if serr != nil {
+		ended := Terminated{SID: p.sid, Reason: serr.condition}
 		p.reset()
-		return []Effect{ended}, bad
+		return []Effect{ended}, serr
 	}
 	accepted.SCTPDeclined = p.sctp && !acceptsSCTP(jingle)
 	p.sctpDeclined = p.sctpDeclined || accepted.SCTPDeclined
-	p.phase, p.acceptBy, p.sources = active, time.Time{}, accepted.Sources
+	p.phase, p.acceptDeadline, p.sources = active, time.Time{}, accepted.Sources
 	return append([]Effect{accepted}, p.flush(now, p.signalled, nil)...), nil
 }
 
-func (p *Participant) parseAccept(jingle *stanza.Element) (Accepted, *refusal) {
+func (p *Participant) parseAccept(jingle *stanza.Element) (Accepted, *stanzaError) {
 	r, ok := parseTransport(jingle)
 	if !ok || r.fingerprint == "" {
 		return Accepted{}, badRequest("no transport with credentials and the fingerprint of an active party")
 	}
-	sources, bad := p.announcedIn(jingle)
-	if bad != nil {
-		return Accepted{}, bad
+	sources, serr := p.parseSources(jingle)
+	if serr != nil {
+		return Accepted{}, serr
 	}
-	all, bad := announced(nil).add(sources, p.cfg.Limits)
-	if bad != nil {
-		return Accepted{}, bad
+	all, serr := sourceSet(nil).add(sources, p.cfg.Limits)
+	if serr != nil {
+		return Accepted{}, serr
 	}
 	return Accepted{
 		SID: p.sid, Ufrag: r.ufrag, Pwd: r.pwd, Fingerprint: r.fingerprint, Sources: all, LastN: initialLastN(jingle),
@@ -81,8 +80,8 @@ func initialLastN(jingle *stanza.Element) int {
 	return -1
 }
 
-// terminated takes the end of the session. The sid is what counts: an unknown bridge-session changes nothing.
-func (p *Participant) terminated(jingle *stanza.Element) ([]Effect, *refusal) {
+// handleTerminate identifies the session by its sid alone, so an unknown bridge-session id has no effect.
+func (p *Participant) handleTerminate(jingle *stanza.Element) ([]Effect, *stanzaError) {
 	bridge := jingle.Child(nsFocus, "bridge-session")
 	out := Terminated{SID: p.sid, Restart: bridge != nil && bridge.Attr("restart") == "true"}
 	if reason := jingle.Child(nsJingle, "reason"); reason != nil && len(reason.Children) > 0 {
@@ -94,23 +93,23 @@ func (p *Participant) terminated(jingle *stanza.Element) ([]Effect, *refusal) {
 	return []Effect{out}, nil
 }
 
-// ours reports whether a bridge-session element names the session that we offered, or none.
-func (p *Participant) ours(bridge *stanza.Element) bool {
+// isCurrentBridgeSession reports whether a bridge-session element has the offered id or none.
+func (p *Participant) isCurrentBridgeSession(bridge *stanza.Element) bool {
 	id := bridge.Attr("id")
 	return id == "" || p.bridgeSession == "" || id == p.bridgeSession
 }
 
-func (p *Participant) info(jingle *stanza.Element) ([]Effect, *refusal) {
+func (p *Participant) handleSessionInfo(jingle *stanza.Element) ([]Effect, *stanzaError) {
 	bridge := jingle.Child(nsFocus, "bridge-session")
 	switch {
-	case bridge != nil && !p.ours(bridge):
-		return nil, &refusal{kind: "cancel", condition: "item-not-found", text: "another bridge session"}
+	case bridge != nil && !p.isCurrentBridgeSession(bridge):
+		return nil, &stanzaError{kind: "cancel", condition: "item-not-found", text: "another bridge session"}
 	case bridge != nil && bridge.Attr("ice-restart") == "true":
 		switch {
 		case p.phase != active:
 			return nil, outOfOrder
 		case !p.cfg.ICERestart: // the client restarts the session instead
-			return nil, &refusal{kind: "cancel", condition: "feature-not-implemented", text: "no ICE restart in place"}
+			return nil, &stanzaError{kind: "cancel", condition: "feature-not-implemented", text: "no ICE restart in place"}
 		}
 		return []Effect{ICERestart{}}, nil
 	}
@@ -120,44 +119,44 @@ func (p *Participant) info(jingle *stanza.Element) ([]Effect, *refusal) {
 	return nil, nil // XEP-0166 6.8: an empty or unknown one is a ping
 }
 
-func (p *Participant) addSources(jingle *stanza.Element) ([]Effect, *refusal) {
-	more, bad := p.announcedIn(jingle)
-	if bad != nil || len(more) == 0 {
-		return nil, bad
+func (p *Participant) addSources(jingle *stanza.Element) ([]Effect, *stanzaError) {
+	added, serr := p.parseSources(jingle)
+	if serr != nil || len(added) == 0 {
+		return nil, serr
 	}
-	all, bad := p.sources.add(more, p.cfg.Limits)
-	if bad != nil {
-		return nil, bad
+	all, serr := p.sources.add(added, p.cfg.Limits)
+	if serr != nil {
+		return nil, serr
 	}
 	p.sources = all
-	return []Effect{SourcesAdded{Sources: more, All: all}}, nil
+	return []Effect{SourcesAdded{Sources: added, All: all}}, nil
 }
 
-func (p *Participant) removeSources(jingle *stanza.Element) ([]Effect, *refusal) {
-	a, bad := parseAnnouncement(jingle, p.cfg.Limits)
-	if bad != nil {
-		return nil, bad
+func (p *Participant) removeSources(jingle *stanza.Element) ([]Effect, *stanzaError) {
+	a, serr := parseAnnouncement(jingle, p.cfg.Limits)
+	if serr != nil {
+		return nil, serr
 	}
 	ssrcs, named := map[uint32]bool{}, false
 	for _, s := range a.streams {
 		ssrcs[s.ssrc] = true
 		named = named || s.name != ""
 	}
-	left, gone, changed := p.sources.remove(ssrcs)
+	remaining, removed, changed := p.sources.remove(ssrcs)
 	switch {
 	case changed:
 	case named:
-		return nil, &refusal{kind: "cancel", condition: "item-not-found", text: "no such source"}
+		return nil, &stanzaError{kind: "cancel", condition: "item-not-found", text: "no such source"}
 	default:
 		return nil, nil
 	}
-	p.sources = left
-	return []Effect{SourcesRemoved{Sources: gone, All: left}}, nil
+	p.sources = remaining
+	return []Effect{SourcesRemoved{Sources: removed, All: remaining}}, nil
 }
 
-// restarted takes the client's transport after RestartICE. A transport of another generation, or of none, says nothing:
-// clients do not trickle to us.
-func (p *Participant) restarted(jingle *stanza.Element) ([]Effect, *refusal) {
+// handleTransportInfo handles the client's transport after RestartICE. It ignores a transport without the current generation,
+// because clients do not trickle candidates to the node.
+func (p *Participant) handleTransportInfo(jingle *stanza.Element) ([]Effect, *stanzaError) {
 	r, ok := parseTransport(jingle)
 	if !ok {
 		return nil, badRequest("no transport with credentials")
@@ -168,10 +167,10 @@ func (p *Participant) restarted(jingle *stanza.Element) ([]Effect, *refusal) {
 	return []Effect{ICERestarted{Ufrag: r.ufrag, Pwd: r.pwd, Generation: p.generation}}, nil
 }
 
-func (p *Participant) announcedIn(jingle *stanza.Element) (announced, *refusal) {
-	a, bad := parseAnnouncement(jingle, p.cfg.Limits)
-	if bad != nil {
-		return nil, bad
+func (p *Participant) parseSources(jingle *stanza.Element) (sourceSet, *stanzaError) {
+	a, serr := parseAnnouncement(jingle, p.cfg.Limits)
+	if serr != nil {
+		return nil, serr
 	}
 	return a.sources(p.cfg.Endpoint, p.cfg.Limits)
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// muteNamespace returns the namespace of a mute element.
 func muteNamespace(kind room.Kind, desktop bool) string {
 	switch {
 	case kind == room.Audio:
@@ -19,9 +18,9 @@ func muteNamespace(kind room.Kind, desktop bool) string {
 	return nsJitmeet + "/video"
 }
 
-// handleMute takes the request to mute somebody. Moderators may mute anybody, others only themselves, and nobody may unmute
-// another one. Muting itself is done by the client; it only asks whether it may.
-func (p *Participant) handleMute(mute *stanza.Element) ([]Effect, *refusal) {
+// handleMute authorizes a mute request. Moderators may mute anybody, others only themselves, and nobody may unmute
+// another participant. A client mutes itself locally and only asks for permission.
+func (p *Participant) handleMute(mute *stanza.Element) ([]Effect, *stanzaError) {
 	request := MuteRequest{Kind: room.Video, Actor: p.cfg.Room + "/" + string(p.cfg.Endpoint)}
 	switch mute.Space {
 	case muteNamespace(room.Audio, false):
@@ -30,7 +29,7 @@ func (p *Participant) handleMute(mute *stanza.Element) ([]Effect, *refusal) {
 		request.Desktop = true
 	case muteNamespace(room.Video, false):
 	default:
-		return nil, &refusal{kind: "cancel", condition: "service-unavailable"}
+		return nil, &stanzaError{kind: "cancel", condition: "service-unavailable"}
 	}
 	jid := mute.Attr("jid")
 	if found, ok, err := (mapper.Mapper{Domain: p.cfg.Domain}).Find(jid); ok && err == nil {
@@ -43,15 +42,15 @@ func (p *Participant) handleMute(mute *stanza.Element) ([]Effect, *refusal) {
 	if target == string(p.cfg.Endpoint) {
 		return nil, nil
 	}
-	notAllowed := &refusal{kind: "cancel", condition: "not-allowed"}
+	notAllowed := &stanzaError{kind: "cancel", condition: "not-allowed"}
 	if _, moderator := p.cfg.Roster.Standing(string(p.cfg.Endpoint)); !moderator || mute.Text == "false" {
 		return nil, notAllowed
 	}
-	if target == nick {
+	if target == focusNick {
 		return nil, notAllowed
 	}
 	if present, _ := p.cfg.Roster.Standing(target); !present {
-		return nil, &refusal{kind: "cancel", condition: "item-not-found", text: "no such occupant"}
+		return nil, &stanzaError{kind: "cancel", condition: "item-not-found", text: "no such occupant"}
 	}
 	request.Target = strings.Clone(target)
 	return []Effect{request}, nil

@@ -37,22 +37,22 @@ func TestMuteRequests(t *testing.T) {
 		{"no value", muteOf("audio", other, "maybe"), true, "bad-request", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := newBed(t, func(cfg *Config) { cfg.Roster = table{"05cf9031": c.moderator, "478dfae7": false, "focus": true} })
+			b := newFixture(t, func(cfg *Config) { cfg.Roster = fakeRoster{"05cf9031": c.moderator, "478dfae7": false, "focus": true} })
 			b.iq("set", "q1", c.request)
 			switch {
 			case c.condition != "":
-				b.refused(c.condition)
+				b.wantError(c.condition)
 			case c.effect != nil:
-				b.ok(c.effect)
+				b.wantResult(c.effect)
 			default:
-				b.ok()
+				b.wantResult()
 			}
 		})
 	}
 }
 
 func TestMute(t *testing.T) {
-	b := newBed(t)
+	b := newFixture(t)
 	for _, c := range []struct {
 		kind    room.Kind
 		desktop bool
@@ -68,12 +68,12 @@ func TestMute(t *testing.T) {
 			t.Errorf("sent %s", b.texts())
 		}
 		if !b.p.Next().IsZero() {
-			t.Error("waits for an answer that clients do not give")
+			t.Error("a timer is pending, but clients do not answer a mute")
 		}
 	}
 }
 
-func TestMuteNamesTheRoomAsClientsKnowIt(t *testing.T) {
+func TestMuteResolvesRoomAliases(t *testing.T) {
 	const tenant, breakout = "[team]room1@conference.meet.test", "room1@0123abcd.breakout.meet.test"
 	for _, c := range []struct {
 		name, room, named string
@@ -87,14 +87,14 @@ func TestMuteNamesTheRoomAsClientsKnowIt(t *testing.T) {
 		{"main room of the breakout room", breakout, testRoom, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := newBed(t, func(cfg *Config) {
-				cfg.Room, cfg.Domain, cfg.Roster = c.room, "meet.test", table{"05cf9031": true, "478dfae7": false}
+			b := newFixture(t, func(cfg *Config) {
+				cfg.Room, cfg.Domain, cfg.Roster = c.room, "meet.test", fakeRoster{"05cf9031": true, "478dfae7": false}
 			})
 			b.iq("set", "q1", muteOf("audio", c.named+"/478dfae7", "true"))
 			if c.accepted {
-				b.ok(MuteRequest{Kind: room.Audio, Target: "478dfae7", Actor: c.room + "/05cf9031"})
+				b.wantResult(MuteRequest{Kind: room.Audio, Target: "478dfae7", Actor: c.room + "/05cf9031"})
 			} else {
-				b.refused("bad-request")
+				b.wantError("bad-request")
 			}
 		})
 	}

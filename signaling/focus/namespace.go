@@ -22,7 +22,7 @@ const (
 	nsMove        = "urn:atoll:move:0"
 )
 
-// Features of clients that the focus looks at.
+// Client features that the focus uses.
 const (
 	featureAudio     = "urn:xmpp:jingle:apps:rtp:audio"
 	featureVideo     = "urn:xmpp:jingle:apps:rtp:video"
@@ -33,5 +33,5 @@ const (
 	featureJSON      = "http://jitsi.org/json-encoded-sources"
 )
 
-// nick is how the focus is called in rooms. Clients take anybody else for another client.
-const nick = "focus"
+// focusNick is the focus's nick in every room. Clients treat any other occupant as a participant.
+const focusNick = "focus"

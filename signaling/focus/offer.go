@@ -2,7 +2,7 @@ package focus
 
 import "github.com/atoll-mesh/atoll/signaling/stanza"
 
-// offer returns the children of the jingle element of a session-initiate, for a client that has some features.
+// offer returns the children of a session-initiate's jingle element for a client with the given features.
 func offer(t Transport, has func(feature string) bool, codecs []Codec) []*stanza.Element {
 	group := stanza.New(nsGrouping, "group", "semantics", "BUNDLE")
 	var all []*stanza.Element
@@ -15,7 +15,7 @@ func offer(t Transport, has func(feature string) bool, codecs []Codec) []*stanza
 			description.With(x.element())
 		}
 		if ssrc != 0 {
-			description.With(reporter(media, ssrc))
+			description.With(rtcpSource(media, ssrc))
 		}
 		description.With(stanza.New(nsHeader, "extmap-allow-mixed"), stanza.New(nsRTP, "rtcp-mux"))
 		all = append(all, stanza.New(nsJingle, "content", "creator", "initiator", "name", media, "senders", "both").
@@ -39,8 +39,8 @@ func offer(t Transport, has func(feature string) bool, codecs []Codec) []*stanza
 	return append(all, group, stanza.New(nsFocus, "bridge-session", "id", t.BridgeSession, "region", t.Region))
 }
 
-// reporter returns the source that the node reports from.
-func reporter(media string, ssrc uint32) *stanza.Element {
+// rtcpSource returns the source from which the node sends RTCP reports.
+func rtcpSource(media string, ssrc uint32) *stanza.Element {
 	return stanza.New(nsSource, "source", "name", "jvb-"+media[:1]+"0", "ssrc", decimal(ssrc)).With(
 		stanza.New(nsSource, "parameter", "name", "msid", "value", "mixedmslabel mixedlabel"+media+"0"),
 		stanza.New(nsJitmeet, "ssrc-info", "owner", "jvb"))

@@ -10,7 +10,7 @@ func TestOffer(t *testing.T) {
 		"offer_vp8.xml": nil,
 		"offer_all.xml": {VP8, VP9, H264, AV1, "H265"},
 	} {
-		b := newBed(t, func(c *Config) { c.Codecs = codecs })
+		b := newFixture(t, func(c *Config) { c.Codecs = codecs })
 		b.take(b.p.Joined(b.now, Caps{}))
 		effects := b.p.Invite(b.now, testTransport())
 		if len(effects) != 1 {
@@ -21,9 +21,9 @@ func TestOffer(t *testing.T) {
 	}
 }
 
-// What the client reads of an offer by name and namespace must be there under just that name and namespace.
-func TestOfferHoldsWhatTheClientReads(t *testing.T) {
-	b := newBed(t)
+// Clients look the elements of an offer up by name and namespace, so both must match exactly.
+func TestOfferHasRequiredElements(t *testing.T) {
+	b := newFixture(t)
 	b.take(b.p.Joined(b.now, Caps{}))
 	b.take(b.p.Invite(b.now, testTransport()))
 	jingle := b.sent[0].Child(nsJingle, "jingle")
@@ -39,13 +39,13 @@ func TestOfferHoldsWhatTheClientReads(t *testing.T) {
 		transport := c.Child(nsICE, "transport")
 		if c.Attr("senders") != "both" || transport.Child(nsDTLS, "fingerprint").Attr("setup") != "actpass" ||
 			transport.Child(nsColibri, "web-socket").Attr("url") == "" || transport.Child(nsICE, "candidate") == nil {
-			t.Errorf("content %s is not what a client needs", c.Attr("name"))
+			t.Errorf("content %s lacks a required element", c.Attr("name"))
 		}
 		text := string(c.Bytes())
 		source := c.Child(nsRTP, "description").Child(nsSource, "source")
 		if source.Child(nsSource, "parameter").Attr("value") != "mixedmslabel mixedlabel"+c.Attr("name")+"0" ||
 			source.Child(nsJitmeet, "ssrc-info").Attr("owner") != "jvb" || strings.Count(text, "<source") != 1 {
-			t.Errorf("content %s has not the reporter's source alone", c.Attr("name"))
+			t.Errorf("content %s: want the RTCP source and no other", c.Attr("name"))
 		}
 		for _, forbidden := range []string{"sdes:mid", "rtp-stream-id", "goog-remb", "dtls-sctp"} {
 			if strings.Contains(text, forbidden) {
@@ -59,7 +59,7 @@ func TestOfferHoldsWhatTheClientReads(t *testing.T) {
 }
 
 func TestOfferWaitsForFeatures(t *testing.T) {
-	b := newBed(t)
+	b := newFixture(t)
 	b.take(b.p.Joined(b.now, Caps{"sha-1", "https://jitsi.org/jitsi-meet", "v1"}))
 	id := b.sent[0].Attr("id")
 	b.take(b.p.Invite(b.now, testTransport()))
@@ -75,15 +75,15 @@ func TestOfferWaitsForFeatures(t *testing.T) {
 	}
 }
 
-func TestTerminateCallsTheInvitationOff(t *testing.T) {
-	b := newBed(t)
+func TestTerminateCancelsPendingInvite(t *testing.T) {
+	b := newFixture(t)
 	b.take(b.p.Joined(b.now, Caps{"sha-1", "n", "v1"}))
 	id := b.sent[0].Attr("id")
 	b.take(b.p.Invite(b.now, testTransport()))
 	b.take(b.p.Terminate(b.now, "success"))
 	b.iq("result", id, disco(featureAudio))
 	if len(b.sent) != 0 || b.p.phase != idle {
-		t.Errorf("invited all the same: %s", b.texts())
+		t.Errorf("invited after Terminate: %s", b.texts())
 	}
 }
 
@@ -96,7 +96,7 @@ func TestInviteAgainEndsTheOldSession(t *testing.T) {
 	}
 	end, start := b.sent[0].Child(nsJingle, "jingle"), b.sent[1].Child(nsJingle, "jingle")
 	if end.Attr("action") != "session-terminate" || end.Attr("sid") != old || end.Child(nsJingle, "reason") == nil {
-		t.Errorf("the old session goes on: %s", end.Bytes())
+		t.Errorf("the old session was not terminated: %s", end.Bytes())
 	}
 	if start.Attr("action") != "session-initiate" || start.Attr("sid") == old {
 		t.Errorf("no new session: %s", start.Bytes())
@@ -109,7 +109,7 @@ func TestInviteAgainEndsTheOldSession(t *testing.T) {
 func TestRestartICE(t *testing.T) {
 	b := inCall(t, func(c *Config) { c.ICERestart = true })
 	b.jingle("session-info", `<bridge-session ice-restart="true" id="b1" xmlns="http://jitsi.org/protocol/focus"/>`)
-	b.ok(ICERestart{})
+	b.wantResult(ICERestart{})
 	effects := b.p.RestartICE(b.now, testTransport())
 	b.take(effects)
 	b.golden("transport_info.xml", effects[0].(Send).Stanza)
@@ -118,24 +118,24 @@ func TestRestartICE(t *testing.T) {
 			strings.Replace(acceptTransport, " pwd=", ` ice-generation="`+generation+`" pwd=`, 1) + `</content>`
 	}
 	b.jingle("transport-info", answer("2"))
-	b.ok()
+	b.wantResult()
 	b.jingle("transport-info", answer("1"))
-	b.ok(ICERestarted{Ufrag: "x+/Y", Pwd: "aBcDeFgHiJkLmNoPqRsTuVwX", Generation: 1})
+	b.wantResult(ICERestarted{Ufrag: "x+/Y", Pwd: "aBcDeFgHiJkLmNoPqRsTuVwX", Generation: 1})
 	b.jingle("transport-info", `<content name="audio"/>`)
-	b.refused("bad-request")
+	b.wantError("bad-request")
 }
 
-func TestICERestartIsRefusedUnlessWanted(t *testing.T) {
+func TestICERestartIsRejectedUnlessEnabled(t *testing.T) {
 	b := inCall(t)
 	b.jingle("session-info", `<bridge-session ice-restart="true" id="b1" xmlns="http://jitsi.org/protocol/focus"/>`)
-	b.refused("feature-not-implemented")
+	b.wantError("feature-not-implemented")
 	b.jingle("session-info", `<ice-state xmlns="http://jitsi.org/protocol/focus">failed</ice-state>`)
-	b.ok(ICEFailed{})
+	b.wantResult(ICEFailed{})
 	b.jingle("session-info", ``)
-	b.ok()
+	b.wantResult()
 }
 
-func TestREMBIsOfferedWhereThatIsAll(t *testing.T) {
+func TestREMBIsOfferedOnlyWithoutTWCC(t *testing.T) {
 	for _, c := range []struct {
 		features []string
 		want     bool
@@ -144,7 +144,7 @@ func TestREMBIsOfferedWhereThatIsAll(t *testing.T) {
 		{[]string{featureVideo, featureREMB, featureTCC}, false},
 		{[]string{featureVideo}, false},
 	} {
-		b := newBed(t)
+		b := newFixture(t)
 		b.take(b.p.Joined(b.now, Caps{"sha-1", "https://jitsi.org/jitsi-meet", "v1"}))
 		b.iq("result", b.sent[0].Attr("id"), disco(c.features...))
 		b.take(b.p.Invite(b.now, testTransport()))

@@ -10,18 +10,18 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-const acceptWithin = time.Minute
+const acceptTimeout = time.Minute
 
-// Roster is what the focus asks the room.
+// Roster is the focus's view of the room.
 type Roster interface {
-	// Standing says whether there is an occupant of that nick, and whether it is a moderator.
+	// Standing reports whether the nick is an occupant, and whether it is a moderator.
 	Standing(nick string) (present, moderator bool)
 }
 
-// Config is what a Participant needs. Room, JID, Endpoint and Roster must be set.
+// Config configures a Participant. Room, JID, Endpoint and Roster are required.
 type Config struct {
 	Room     string // bare JID of the room
-	Domain   string // the XMPP domain, by which clients' other names for the room are resolved
+	Domain   string // XMPP domain, used to resolve aliases of the room
 	JID      string // full JID of the client
 	Endpoint room.EndpointID
 	Roster   Roster
@@ -29,10 +29,11 @@ type Config struct {
 	Codecs []Codec
 	// Caps is shared by all participants of a node. Default: none.
 	Caps *CapsCache
-	// ICERestart says that ICERestart effects are answered by RestartICE. Otherwise the client is told to restart the session.
+	// ICERestart means that the caller answers ICERestart effects with RestartICE. Otherwise the client is told to
+	// restart the session.
 	ICERestart bool
 	Limits     Limits
-	// NewID returns a new random name. Default: 12 hex digits of crypto/rand.
+	// NewID returns a random ID. Default: 12 hex digits from crypto/rand.
 	NewID func() string
 }
 
@@ -40,35 +41,35 @@ type phase uint8
 
 const (
 	idle    phase = iota // no session
-	offered              // session-initiate is out
+	offered              // session-initiate was sent
 	active               // accepted
 )
 
 // Participant is the focus's side of one client. It is not safe for concurrent use.
 type Participant struct {
 	cfg  Config
-	self string // our JID in the room
+	self string // the focus's occupant JID
 
-	caps     Caps
-	known    bool // features are known
-	features []string
-	invite   *Transport // waits for the features
+	caps          Caps
+	featuresKnown bool
+	features      []string
+	pendingInvite *Transport // deferred until the features are known
 
-	phase         phase
-	sid           string
-	bridgeSession string
-	bridgePwd     string
-	generation    uint32
-	acceptBy      time.Time
+	phase          phase
+	sid            string
+	bridgeSession  string
+	bridgePwd      string
+	generation     uint32
+	acceptDeadline time.Time
 
 	sctp, sctpDeclined bool // both outlast the session
 
-	waiting   pending
-	sources   announced
+	pending   pendingRequests
+	sources   sourceSet
 	signalled []SignalledSource
 }
 
-// NewParticipant returns the engine of one client. Nothing is sent yet.
+// NewParticipant returns the engine for one client. It sends nothing.
 func NewParticipant(cfg Config) *Participant {
 	if len(cfg.Codecs) == 0 {
 		cfg.Codecs = []Codec{VP8}
@@ -79,8 +80,8 @@ func NewParticipant(cfg Config) *Participant {
 	if cfg.NewID == nil {
 		cfg.NewID = newID
 	}
-	cfg.Limits = cfg.Limits.filled()
-	return &Participant{cfg: cfg, self: cfg.Room + "/" + nick}
+	cfg.Limits = cfg.Limits.withDefaults()
+	return &Participant{cfg: cfg, self: cfg.Room + "/" + focusNick}
 }
 
 func newID() string {
@@ -92,7 +93,7 @@ func newID() string {
 // Active reports whether a session was accepted and has not ended.
 func (p *Participant) Active() bool { return p.phase == active }
 
-// Sources returns what the client sends. It must not be changed.
+// Sources returns the client's sources. The caller must not modify them.
 func (p *Participant) Sources() []room.Source { return p.sources }
 
 // Rewriting reports whether the client learns sources from the bridge channel. It is false until the features are known.
@@ -103,43 +104,43 @@ func (p *Participant) has(feature string) bool {
 	return ok
 }
 
-// Joined takes the caps of the client's presence: of the first one, and of later ones, where the same caps change nothing.
+// Joined handles the caps of each presence of the client. Unchanged caps have no effect.
 func (p *Participant) Joined(now time.Time, caps Caps) []Effect {
-	if caps == p.caps && (p.known || caps != Caps{}) {
+	if caps == p.caps && (p.featuresKnown || caps != Caps{}) {
 		return nil
 	}
 	p.caps = caps
 	if caps == (Caps{}) {
-		return p.learn(now, assumed())
+		return p.setFeatures(now, defaultFeatures())
 	}
 	if features, ok := p.cfg.Caps.get(caps.Ver); ok && caps.Hash == "sha-1" {
-		return p.learn(now, features)
+		return p.setFeatures(now, features)
 	}
 	query := stanza.New(nsDisco, "query", "node", caps.Node+"#"+caps.Ver)
-	return []Effect{p.ask(now, "get", requestDisco, query)}
+	return []Effect{p.sendRequest(now, "get", requestDisco, query)}
 }
 
-// assumed are the features of a client that does not tell.
-func assumed() []string { return []string{featureAudio, featureVideo} }
+// defaultFeatures returns the features of a client that reports none.
+func defaultFeatures() []string { return []string{featureAudio, featureVideo} }
 
-func (p *Participant) learn(now time.Time, features []string) []Effect {
-	if p.known && slices.Equal(features, p.features) {
+func (p *Participant) setFeatures(now time.Time, features []string) []Effect {
+	if p.featuresKnown && slices.Equal(features, p.features) {
 		return nil
 	}
-	p.known, p.features = true, features
+	p.featuresKnown, p.features = true, features
 	out := []Effect{Features{Names: slices.Clone(features), Rewriting: p.Rewriting()}}
-	if p.invite != nil {
-		t := *p.invite
-		p.invite = nil
+	if p.pendingInvite != nil {
+		t := *p.pendingInvite
+		p.pendingInvite = nil
 		out = append(out, p.Invite(now, t)...)
 	}
 	return out
 }
 
-// Invite offers a session, as soon as the features are known. A session that there is already is ended first.
+// Invite offers a session as soon as the features are known. It terminates an existing session first.
 func (p *Participant) Invite(now time.Time, t Transport) []Effect {
-	if !p.known {
-		p.invite = &t
+	if !p.featuresKnown {
+		p.pendingInvite = &t
 		return nil
 	}
 	var out []Effect
@@ -148,14 +149,14 @@ func (p *Participant) Invite(now time.Time, t Transport) []Effect {
 	}
 	p.phase, p.sid = offered, p.cfg.NewID()
 	p.bridgeSession, p.bridgePwd, p.generation = t.BridgeSession, t.BridgePwd, 0
-	p.acceptBy, p.sctp = now.Add(acceptWithin), t.SCTP
+	p.acceptDeadline, p.sctp = now.Add(acceptTimeout), t.SCTP
 	contents := offer(t, p.has, p.cfg.Codecs)
 	return append(out, p.jingle(now, "session-initiate", contents...))
 }
 
-// Terminate ends the session, if there is one, and calls off an Invite that waits. The reason is a condition of XEP-0166 7.4.
+// Terminate ends the session, if any, and cancels a pending Invite. The reason is a condition from XEP-0166 7.4.
 func (p *Participant) Terminate(now time.Time, reason string) []Effect {
-	p.invite = nil
+	p.pendingInvite = nil
 	if p.phase == idle {
 		return nil
 	}
@@ -164,8 +165,8 @@ func (p *Participant) Terminate(now time.Time, reason string) []Effect {
 	return []Effect{end}
 }
 
-// RestartICE offers the client a new transport for the session it has, under the next ICE generation; the DTLS
-// association goes on. The answer is ICERestarted.
+// RestartICE offers a new transport for the current session under the next ICE generation, and keeps the DTLS
+// association. The client's answer yields ICERestarted.
 func (p *Participant) RestartICE(now time.Time, t Transport) []Effect {
 	if p.phase != active {
 		return nil
@@ -176,56 +177,53 @@ func (p *Participant) RestartICE(now time.Time, t Transport) []Effect {
 	return []Effect{p.jingle(now, "transport-info", content.With(t.element(p.generation)))}
 }
 
-// Mute tells the client that actor muted it. There is nothing to wait for: clients do not answer.
+// Mute tells the client that actor muted it. The request is not tracked, because clients do not answer it.
 func (p *Participant) Mute(kind room.Kind, desktop bool, actor string) []Effect {
 	mute := stanza.New(muteNamespace(kind, desktop), "mute", "actor", actor).WithText("true")
 	return []Effect{p.send("set", p.cfg.NewID(), mute)}
 }
 
-// reset forgets the session.
 func (p *Participant) reset() {
 	p.phase, p.sid, p.bridgeSession, p.bridgePwd, p.generation = idle, "", "", "", 0
-	p.acceptBy = time.Time{}
+	p.acceptDeadline = time.Time{}
 	p.sources, p.signalled = nil, nil
 }
 
-// Next returns when Tick is due, the zero time for never.
+// Next returns when Tick is due, or the zero time if no timer is pending.
 func (p *Participant) Next() time.Time {
-	next := p.acceptBy
-	if len(p.waiting) > 0 && (next.IsZero() || p.waiting[0].until.Before(next)) {
-		next = p.waiting[0].until
+	next := p.acceptDeadline
+	if len(p.pending) > 0 && (next.IsZero() || p.pending[0].deadline.Before(next)) {
+		next = p.pending[0].deadline
 	}
 	return next
 }
 
-// Tick does what is due.
+// Tick handles expired timeouts.
 func (p *Participant) Tick(now time.Time) []Effect {
 	var out []Effect
-	for _, r := range p.waiting.expired(now) {
+	for _, r := range p.pending.expired(now) {
 		switch {
-		case r.name == requestDisco && !p.known:
-			out = append(out, p.learn(now, assumed())...)
+		case r.name == requestDisco && !p.featuresKnown:
+			out = append(out, p.setFeatures(now, defaultFeatures())...)
 		case r.name != requestDisco && r.sid == p.sid:
 			out = append(out, Timeout{r.name})
 		}
 	}
-	if !p.acceptBy.IsZero() && !p.acceptBy.After(now) {
-		p.acceptBy = time.Time{}
+	if !p.acceptDeadline.IsZero() && !p.acceptDeadline.After(now) {
+		p.acceptDeadline = time.Time{}
 		out = append(out, Timeout{"session-accept"})
 	}
 	return out
 }
 
-// jingle makes a request of the session.
 func (p *Participant) jingle(now time.Time, action string, children ...*stanza.Element) Effect {
 	e := stanza.New(nsJingle, "jingle", "action", action, "initiator", p.self, "sid", p.sid)
-	return p.ask(now, "set", action, e.With(children...))
+	return p.sendRequest(now, "set", action, e.With(children...))
 }
 
-// ask makes a request and waits for its answer.
-func (p *Participant) ask(now time.Time, kind, name string, child *stanza.Element) Effect {
+func (p *Participant) sendRequest(now time.Time, kind, name string, child *stanza.Element) Effect {
 	id := p.cfg.NewID()
-	p.waiting.add(request{id: id, name: name, sid: p.sid, until: now.Add(answerWithin)})
+	p.pending.add(request{id: id, name: name, sid: p.sid, deadline: now.Add(responseTimeout)})
 	return p.send(kind, id, child)
 }
 

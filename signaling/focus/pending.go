@@ -6,32 +6,32 @@ import (
 )
 
 const (
-	answerWithin = 15 * time.Second
-	maxPending   = 64
+	responseTimeout = 15 * time.Second
+	maxPending      = 64
 )
 
-// request is an IQ that we sent and that has no answer yet.
+// request is an outgoing IQ that awaits its response.
 type request struct {
 	id, name string // name is disco or the jingle action
 	sid      string
-	until    time.Time
+	deadline time.Time
 }
 
 const requestDisco = "disco"
 
-// pending are the requests without an answer, oldest first.
-type pending []request
+// pendingRequests is ordered oldest first.
+type pendingRequests []request
 
-// add remembers a request. When there are too many, the oldest is forgotten: its answer will be ignored.
-func (p *pending) add(r request) {
+// add evicts the oldest request if the list is full; its response is then ignored.
+func (p *pendingRequests) add(r request) {
 	if len(*p) == maxPending {
 		*p = slices.Delete(*p, 0, 1)
 	}
 	*p = append(*p, r)
 }
 
-// take forgets a request and returns it.
-func (p *pending) take(id string) (request, bool) {
+// take removes and returns a request.
+func (p *pendingRequests) take(id string) (request, bool) {
 	i := slices.IndexFunc(*p, func(r request) bool { return r.id == id })
 	if i < 0 {
 		return request{}, false
@@ -41,10 +41,10 @@ func (p *pending) take(id string) (request, bool) {
 	return r, true
 }
 
-// expired forgets and returns the requests whose time is over.
-func (p *pending) expired(now time.Time) []request {
+// expired removes and returns the requests that have timed out.
+func (p *pendingRequests) expired(now time.Time) []request {
 	var out []request
-	for len(*p) > 0 && !(*p)[0].until.After(now) {
+	for len(*p) > 0 && !(*p)[0].deadline.After(now) {
 		out = append(out, (*p)[0])
 		*p = slices.Delete(*p, 0, 1)
 	}

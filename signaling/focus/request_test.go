@@ -8,17 +8,17 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza/stanzatest"
 )
 
-var desk = RequestHandler{Domain: "meet.test"}
+var testHandler = RequestHandler{Domain: "meet.test"}
 
 func TestConferenceIQ(t *testing.T) {
 	const request = `<iq from="c@meet.test/r" to="focus.meet.test" type="set" id="C:sendIQ" xmlns="jabber:client">` +
 		`<conference machine-uid="b2e9" room="room1@conference.meet.test" xmlns="http://jitsi.org/protocol/focus">` +
 		`<property name="rtcstatsEnabled" value="false"/><property name="visitors-version" value="1"/></conference></iq>`
-	got := desk.HandleIQ(parse(t, request)).Bytes()
+	got := testHandler.HandleIQ(parse(t, request)).Bytes()
 	if err := stanzatest.CheckNamespaces(got); err != nil {
 		t.Error(err)
 	}
-	(&bed{t: t}).golden("conference.xml", got)
+	(&fixture{t: t}).golden("conference.xml", got)
 }
 
 func TestRefusedConferenceIQ(t *testing.T) {
@@ -28,21 +28,21 @@ func TestRefusedConferenceIQ(t *testing.T) {
 		`<logout session-id="x" xmlns="http://jitsi.org/protocol/focus"/>`:                        "service-unavailable",
 		`<conference room="room1@conference.meet.test" xmlns="http://jitsi.org/protocol/jibri"/>`: "service-unavailable",
 	} {
-		got := desk.HandleIQ(parse(t, `<iq from="c@meet.test/r" to="focus.meet.test" type="set" id="1">`+child+`</iq>`))
+		got := testHandler.HandleIQ(parse(t, `<iq from="c@meet.test/r" to="focus.meet.test" type="set" id="1">`+child+`</iq>`))
 		if got.Attr("type") != "error" || condition(got) != want || got.Attr("to") != "c@meet.test/r" {
 			t.Errorf("%s: %s", child, got.Bytes())
 		}
 	}
-	if got := desk.HandleIQ(parse(t, `<iq from="c@meet.test/r" type="result" id="1"/>`)); got != nil {
+	if got := testHandler.HandleIQ(parse(t, `<iq from="c@meet.test/r" type="result" id="1"/>`)); got != nil {
 		t.Errorf("a result is answered: %s", got.Bytes())
 	}
-	if got := desk.HandleIQ(parse(t, `<iq from="c@meet.test/r" type="get" id="1"><ping xmlns="urn:xmpp:ping"/></iq>`)); got.Attr("type") != "result" {
+	if got := testHandler.HandleIQ(parse(t, `<iq from="c@meet.test/r" type="get" id="1"><ping xmlns="urn:xmpp:ping"/></iq>`)); got.Attr("type") != "result" {
 		t.Errorf("a ping is answered with %s", got.Bytes())
 	}
 }
 
 func TestConferenceJSON(t *testing.T) {
-	status, got := desk.HandleJSON([]byte(`{"machineUid":"b2e9","properties":{"rtcstatsEnabled":false,"visitors-version":1},`+
+	status, got := testHandler.HandleJSON([]byte(`{"machineUid":"b2e9","properties":{"rtcstatsEnabled":false,"visitors-version":1},`+
 		`"room":"room1@conference.meet.test"}`), false)
 	const want = `{"focusJid":"focus@auth.meet.test","properties":{"authentication":"false","externalAuth":"false"},` +
 		`"ready":true,"room":"room1@conference.meet.test"}`
@@ -52,7 +52,7 @@ func TestConferenceJSON(t *testing.T) {
 	for _, body := range []string{
 		``, `null`, `[]`, `{"room":7}`, `{"room":"x"}`, `{"room":"a@conference.meet.test","x":"` + strings.Repeat("x", maxRequestBody) + `"}`,
 	} {
-		if status, got := desk.HandleJSON([]byte(body), false); status != http.StatusBadRequest {
+		if status, got := testHandler.HandleJSON([]byte(body), false); status != http.StatusBadRequest {
 			t.Errorf("%.40s: %d %s", body, status, got)
 		}
 	}
@@ -83,7 +83,7 @@ func TestRoomNames(t *testing.T) {
 		"room1@conference.meet.test.evil.test":              "",
 		"room1@conference.a.b.meet.test":                    "",
 	} {
-		if got, err := desk.ResolveRoom(in); got != want || (err == nil) != (want != "") {
+		if got, err := testHandler.ResolveRoom(in); got != want || (err == nil) != (want != "") {
 			t.Errorf("%q: %q, %v", in, got, err)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// invitedWithSCTP returns a bed whose client has the feature, and the offer that it was sent.
-func invitedWithSCTP(t *testing.T) (*bed, []byte) {
-	b := newBed(t)
+// invitedWithSCTP returns a fixture whose client supports SCTP, and the offer that it was sent.
+func invitedWithSCTP(t *testing.T) (*fixture, []byte) {
+	b := newFixture(t)
 	b.p.Import(session.Jingle{Features: []string{featureAudio, featureVideo, featureSCTP}})
 	transport := testTransport()
 	transport.SCTP = true
@@ -42,7 +42,7 @@ func TestAnswerToSCTP(t *testing.T) {
 			b.jingle("session-accept", acceptContents+c.content)
 			want := accepted(b.p.sid)
 			want.SCTPDeclined = c.declined
-			b.ok(want)
+			b.wantResult(want)
 			if b.p.SupportsSCTP() == c.declined {
 				t.Errorf("SupportsSCTP is %v", c.declined)
 			}
@@ -53,7 +53,7 @@ func TestAnswerToSCTP(t *testing.T) {
 func TestSCTPIsRememberedWithoutASession(t *testing.T) {
 	old, _ := invitedWithSCTP(t)
 	old.p.Terminate(old.now, "expired")
-	b := newBed(t)
+	b := newFixture(t)
 	b.p.Import(old.p.Export())
 	if !b.p.UsesSCTP() {
 		t.Error("the next node would offer the WebSocket")

@@ -12,12 +12,12 @@ import (
 
 const maxSignalled = 2000
 
-// SignalledSource is a source as one receiver gets it: on SSRCs of its own, one stream and its retransmissions.
+// SignalledSource is a source as one receiver gets it: one stream and its RTX stream, on SSRCs specific to that receiver.
 type SignalledSource struct {
 	Owner     room.EndpointID
 	Source    room.SourceName
 	VideoType room.VideoType
-	MSID      string // made from the name when empty
+	MSID      string // derived from the name if empty
 	SSRC      uint32
 	RTX       uint32 // 0: none
 }
@@ -29,23 +29,23 @@ func (s SignalledSource) msid() string {
 	return string(s.Source) + " " + string(s.Source)
 }
 
-// Signal tells a client that does not rewrite SSRCs which sources it gets from now on and which no longer: all removals in
-// one request, then all additions in one. Before the session is accepted they are collected. Removals go by their SSRC. The
-// end of a session forgets everything: after Invite, all sources are to be signalled again.
+// Signal announces added and removed sources to a client without SSRC rewriting: all removals in one request, then all
+// additions in another. They are queued until the session is accepted. Removals are matched by SSRC. The state ends
+// with the session, so the caller must signal all sources again after Invite.
 func (p *Participant) Signal(now time.Time, added, removed []SignalledSource) []Effect {
 	if p.phase == idle || p.Rewriting() {
 		return nil
 	}
-	gone := func(s SignalledSource) bool {
+	isRemoved := func(s SignalledSource) bool {
 		return slices.ContainsFunc(removed, func(r SignalledSource) bool { return r.SSRC == s.SSRC })
 	}
 	var known []SignalledSource
 	for _, s := range p.signalled {
-		if gone(s) {
+		if isRemoved(s) {
 			known = append(known, s)
 		}
 	}
-	p.signalled = slices.DeleteFunc(slices.Clone(p.signalled), gone)
+	p.signalled = slices.DeleteFunc(slices.Clone(p.signalled), isRemoved)
 	added = added[:min(len(added), maxSignalled-len(p.signalled))]
 	p.signalled = append(p.signalled, added...)
 	if p.phase != active {

@@ -10,20 +10,20 @@ import (
 )
 
 var (
-	peerVoice  = SignalledSource{Owner: "478dfae7", Source: "478dfae7-a0", SSRC: 501, MSID: "a b"}
+	peerAudio  = SignalledSource{Owner: "478dfae7", Source: "478dfae7-a0", SSRC: 501, MSID: "a b"}
 	peerCamera = SignalledSource{Owner: "478dfae7", Source: "478dfae7-v0", VideoType: room.Camera, SSRC: 502, RTX: 503}
 	peerScreen = SignalledSource{Owner: "aaaaaaaa", Source: "aaaaaaaa-v1", VideoType: room.Desktop, SSRC: 504}
 )
 
 func TestSignalAsElements(t *testing.T) {
 	b := inCall(t)
-	effects := b.p.Signal(b.now, []SignalledSource{peerVoice, peerCamera, peerScreen}, nil)
+	effects := b.p.Signal(b.now, []SignalledSource{peerAudio, peerCamera, peerScreen}, nil)
 	b.take(effects)
 	if len(effects) != 1 {
 		t.Fatalf("%d requests", len(effects))
 	}
 	b.golden("source_add.xml", effects[0].(Send).Stanza)
-	effects = b.p.Signal(b.now, []SignalledSource{peerVoice}, []SignalledSource{{SSRC: 501}, {SSRC: 504}, {SSRC: 999}})
+	effects = b.p.Signal(b.now, []SignalledSource{peerAudio}, []SignalledSource{{SSRC: 501}, {SSRC: 504}, {SSRC: 999}})
 	b.take(effects)
 	if len(b.sent) != 2 || b.sent[0].Child(nsJingle, "jingle").Attr("action") != "source-remove" ||
 		b.sent[1].Child(nsJingle, "jingle").Attr("action") != "source-add" {
@@ -39,7 +39,7 @@ func TestSignalAsElements(t *testing.T) {
 func TestSignalAsJSON(t *testing.T) {
 	b := inCall(t)
 	b.p.features = []string{featureJSON, featureAudio, featureVideo}
-	b.take(b.p.Signal(b.now, []SignalledSource{peerVoice, peerCamera, peerScreen}, nil))
+	b.take(b.p.Signal(b.now, []SignalledSource{peerAudio, peerCamera, peerScreen}, nil))
 	var got any
 	text := b.sent[0].Child(nsJingle, "jingle").Child(nsJitmeet, "json-message").Text
 	if err := json.Unmarshal([]byte(text), &got); err != nil {
@@ -58,11 +58,11 @@ func TestSignalAsJSON(t *testing.T) {
 }
 
 func TestSignalWaitsForTheSession(t *testing.T) {
-	b := newBed(t)
-	b.take(b.p.Signal(b.now, []SignalledSource{peerVoice}, nil))
+	b := newFixture(t)
+	b.take(b.p.Signal(b.now, []SignalledSource{peerAudio}, nil))
 	b.take(b.p.Joined(b.now, Caps{}))
 	b.take(b.p.Invite(b.now, testTransport()))
-	b.take(b.p.Signal(b.now, []SignalledSource{peerVoice, peerScreen}, nil))
+	b.take(b.p.Signal(b.now, []SignalledSource{peerAudio, peerScreen}, nil))
 	b.take(b.p.Signal(b.now, nil, []SignalledSource{peerScreen}))
 	if len(b.sent) != 0 {
 		t.Fatalf("sent before the session is accepted: %s", b.texts())
@@ -80,7 +80,7 @@ func TestSignalWaitsForTheSession(t *testing.T) {
 func TestRewritingClientsAreNotSignalled(t *testing.T) {
 	b := inCall(t)
 	b.p.features = []string{featureRewriting}
-	b.take(b.p.Signal(b.now, []SignalledSource{peerVoice}, nil))
+	b.take(b.p.Signal(b.now, []SignalledSource{peerAudio}, nil))
 	if len(b.sent) != 0 {
 		t.Errorf("sent %s", b.texts())
 	}

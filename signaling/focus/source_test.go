@@ -24,38 +24,38 @@ func fid(a, b int) string {
 
 func TestScreenShareIsAddedAndRemoved(t *testing.T) {
 	b := inCall(t)
-	share := described("video", screen("05cf9031-v1", 31)+screen("05cf9031-v1", 32)+fid(31, 32))
+	share := sourceContent("video", screen("05cf9031-v1", 31)+screen("05cf9031-v1", 32)+fid(31, 32))
 	want := room.Source{
 		Name: "05cf9031-v1", VideoType: room.Desktop, MSID: "05cf9031-video-1-1 s",
 		Encodings: []room.Encoding{{SSRC: 31, RTX: 32}},
 	}
 	b.jingle("source-add", share)
-	b.ok(SourcesAdded{[]room.Source{want}, []room.Source{microphone(), camera(), want}})
+	b.wantResult(SourcesAdded{[]room.Source{want}, []room.Source{microphone(), camera(), want}})
 	b.jingle("source-remove", share)
-	b.ok(SourcesRemoved{[]room.Source{want}, []room.Source{microphone(), camera()}})
+	b.wantResult(SourcesRemoved{[]room.Source{want}, []room.Source{microphone(), camera()}})
 	b.jingle("source-remove", share)
-	b.refused("item-not-found")
+	b.wantError("item-not-found")
 	b.jingle("source-add", "")
-	b.ok()
+	b.wantResult()
 }
 
 func TestPartialRemoval(t *testing.T) {
 	b := inCall(t)
-	left, gone := camera(), camera()
-	left.Encodings = []room.Encoding{{SSRC: 12}, {SSRC: 13, RTX: 23}}
-	gone.Encodings = []room.Encoding{{SSRC: 11, RTX: 21}}
-	b.jingle("source-remove", described("video", cameraStreams(11, 22)))
-	b.ok(SourcesRemoved{[]room.Source{gone}, []room.Source{microphone(), left}})
-	b.jingle("source-remove", described("video", cameraStreams(11, 12, 13)))
-	gone.Encodings = left.Encodings
-	b.ok(SourcesRemoved{[]room.Source{gone}, []room.Source{microphone()}})
-	b.jingle("source-add", described("video", cameraSources))
-	b.ok(SourcesAdded{[]room.Source{camera()}, []room.Source{microphone(), camera()}})
+	remaining, removed := camera(), camera()
+	remaining.Encodings = []room.Encoding{{SSRC: 12}, {SSRC: 13, RTX: 23}}
+	removed.Encodings = []room.Encoding{{SSRC: 11, RTX: 21}}
+	b.jingle("source-remove", sourceContent("video", cameraStreams(11, 22)))
+	b.wantResult(SourcesRemoved{[]room.Source{removed}, []room.Source{microphone(), remaining}})
+	b.jingle("source-remove", sourceContent("video", cameraStreams(11, 12, 13)))
+	removed.Encodings = remaining.Encodings
+	b.wantResult(SourcesRemoved{[]room.Source{removed}, []room.Source{microphone()}})
+	b.jingle("source-add", sourceContent("video", cameraSources))
+	b.wantResult(SourcesAdded{[]room.Source{camera()}, []room.Source{microphone(), camera()}})
 }
 
-func TestEncodingsStandInTheOrderOfTheirGroup(t *testing.T) {
+func TestEncodingsFollowSIMGroupOrder(t *testing.T) {
 	b := inCall(t)
-	b.jingle("source-add", described("video", screen("05cf9031-v1", 33)+screen("05cf9031-v1", 31)+screen("05cf9031-v1", 32)+
+	b.jingle("source-add", sourceContent("video", screen("05cf9031-v1", 33)+screen("05cf9031-v1", 31)+screen("05cf9031-v1", 32)+
 		`<ssrc-group semantics="SIM" `+ssma+`><source ssrc="31"/><source ssrc="32"/><source ssrc="33"/></ssrc-group>`))
 	added := b.rest[0].(SourcesAdded)
 	if d := cmp.Diff([]room.Encoding{{SSRC: 31}, {SSRC: 32}, {SSRC: 33}}, added.Sources[0].Encodings); d != "" {
@@ -63,7 +63,7 @@ func TestEncodingsStandInTheOrderOfTheirGroup(t *testing.T) {
 	}
 }
 
-func TestRefusedSources(t *testing.T) {
+func TestInvalidSources(t *testing.T) {
 	sim := func(ssrcs ...string) string {
 		out := `<ssrc-group semantics="SIM" ` + ssma + `>`
 		for _, s := range ssrcs {
@@ -75,9 +75,9 @@ func TestRefusedSources(t *testing.T) {
 	for i := range 5 {
 		many += screen(fmt.Sprintf("05cf9031-v%d", 10+i), 100+i)
 	}
-	crowd := ""
+	manySSRCs := ""
 	for i := range 50 {
-		crowd += screen("05cf9031-v1", 100+i)
+		manySSRCs += screen("05cf9031-v1", 100+i)
 	}
 	groups := screen("05cf9031-v1", 31)
 	for range 50 {
@@ -118,7 +118,7 @@ func TestRefusedSources(t *testing.T) {
 		{"group of words", "video", screen("05cf9031-v1", 31) + sim("x"), "bad-request"},
 		{"long msid", "video", strings.Replace(screen("05cf9031-v1", 31), "05cf9031-video-1-1 s", strings.Repeat("m", 300), 1), "bad-request"},
 		{"many sources", "video", many, "resource-constraint"},
-		{"many ssrcs", "video", crowd, "resource-constraint"},
+		{"many ssrcs", "video", manySSRCs, "resource-constraint"},
 		{"many groups", "video", groups, "resource-constraint"},
 		{
 			"many encodings", "video",
@@ -128,16 +128,15 @@ func TestRefusedSources(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := inCall(t)
-			b.jingle("source-add", described(c.media, screen("05cf9031-v7", 701))+described(c.media, c.sources))
-			b.refused(c.condition)
+			b.jingle("source-add", sourceContent(c.media, screen("05cf9031-v7", 701))+sourceContent(c.media, c.sources))
+			b.wantError(c.condition)
 			if d := cmp.Diff([]room.Source{microphone(), camera()}, b.p.Sources()); d != "" {
-				t.Errorf("the refused request left something: %s", d)
+				t.Errorf("the rejected request changed the sources: %s", d)
 			}
 		})
 	}
 }
 
-// Two participants may use the same SSRC.
 func TestSSRCsAreScopedToTheirParticipant(t *testing.T) {
 	inCall(t)
 	other := inCall(t)
@@ -146,11 +145,11 @@ func TestSSRCsAreScopedToTheirParticipant(t *testing.T) {
 	}
 }
 
-// Whatever is added and removed, what is announced stays free of duplicates, within the limits, and each change tells all.
+// After any additions and removals, the sources have no duplicates, stay within the limits and match the last effect's All.
 func TestSourcesStayConsistent(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		b := inCall(t)
-		told := []room.Source{microphone(), camera()}
+		reported := []room.Source{microphone(), camera()}
 		for range rapid.IntRange(1, 20).Draw(r, "requests") {
 			action := rapid.SampledFrom([]string{"source-add", "source-remove"}).Draw(r, "action")
 			sources := ""
@@ -162,23 +161,23 @@ func TestSourcesStayConsistent(t *testing.T) {
 					sources += screen(name, a+100) + fid(a, a+100)
 				}
 			}
-			b.jingle(action, described("video", sources))
+			b.jingle(action, sourceContent("video", sources))
 			for _, e := range b.rest {
 				switch e := e.(type) {
 				case SourcesAdded:
-					told = e.All
+					reported = e.All
 				case SourcesRemoved:
-					told = e.All
+					reported = e.All
 				}
 			}
-			if d := cmp.Diff(told, b.p.Sources()); d != "" {
-				r.Fatalf("what was told differs: %s", d)
+			if d := cmp.Diff(reported, b.p.Sources()); d != "" {
+				r.Fatalf("the reported sources differ: %s", d)
 			}
 			var ssrcs []uint32
 			names := map[room.SourceName]bool{}
-			for _, s := range told {
+			for _, s := range reported {
 				if names[s.Name] || len(s.Encodings) == 0 {
-					r.Fatalf("name twice or no encodings: %v", told)
+					r.Fatalf("name twice or no encodings: %v", reported)
 				}
 				names[s.Name] = true
 				for _, e := range s.Encodings {
@@ -190,7 +189,7 @@ func TestSourcesStayConsistent(t *testing.T) {
 			}
 			slices.Sort(ssrcs)
 			if len(slices.Compact(slices.Clone(ssrcs))) != len(ssrcs) || len(names) > 5 {
-				r.Fatalf("duplicates or too many: %v", told)
+				r.Fatalf("duplicates or too many: %v", reported)
 			}
 		}
 	})

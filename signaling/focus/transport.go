@@ -19,16 +19,16 @@ type Transport struct {
 	WebSocket, BridgePwd string
 	// SCTP offers the bridge channel as a data channel, instead of the WebSocket.
 	SCTP bool
-	// BridgeSession names the media session; the client repeats it when it ends it. Region is where the node is.
+	// BridgeSession identifies the media session; the client echoes it on termination. Region is the node's region.
 	BridgeSession, Region string
-	// AudioSSRC and VideoSSRC are those the node reports from; no media comes on them. Zero: none are announced.
+	// AudioSSRC and VideoSSRC are the sender SSRCs of the node's RTCP and carry no media. A zero SSRC is not announced.
 	AudioSSRC, VideoSSRC uint32
-	// Socket is where the client finds the node that the transport is of, when that is another one than it speaks with: scheme
-	// and host of its WebSockets. Only our own page reads it.
+	// Socket is the WebSocket scheme and host of the transport's node, if that is not the client's signalling node.
+	// Only Atoll's web client reads it.
 	Socket string
 }
 
-// Candidate is an address that the client can send to (RFC 8839 5.1).
+// Candidate is an ICE candidate of the node (RFC 8839 5.1).
 type Candidate struct {
 	Foundation string
 	Protocol   string // udp or tcp
@@ -52,7 +52,7 @@ func (t Transport) element(generation uint32) *stanza.Element {
 	if t.Socket != "" {
 		e.With(stanza.New(nsMove, "socket", "url", t.Socket))
 	}
-	if t.Fingerprint != "" { // none: the association goes on, which another fingerprint would end
+	if t.Fingerprint != "" { // omitted to keep the DTLS association, which a new fingerprint would end
 		e.With(stanza.New(nsDTLS, "fingerprint", "hash", hash, "setup", "actpass").WithText(digest))
 	}
 	for i, c := range t.Candidates {
@@ -71,28 +71,27 @@ func (t Transport) element(generation uint32) *stanza.Element {
 
 func port(a netip.AddrPort) string { return strconv.Itoa(int(a.Port())) }
 
-// remote is the client's side of a media session.
-type remote struct {
+// remoteTransport is the client's side of a media session.
+type remoteTransport struct {
 	ufrag, pwd, fingerprint string
 	generation              uint64
 }
 
-// parseTransport reads the first transport in the contents of a jingle element. The second result is false when none is
-// usable.
-func parseTransport(jingle *stanza.Element) (remote, bool) {
+// parseTransport returns the first transport in the contents of a jingle element, or false if none is usable.
+func parseTransport(jingle *stanza.Element) (remoteTransport, bool) {
 	for _, content := range jingle.Children {
 		t := content.Child(nsICE, "transport")
 		if !content.Is(nsJingle, "content") || t == nil || t.Attr("ufrag") == "" {
 			continue
 		}
-		r := remote{ufrag: strings.Clone(t.Attr("ufrag")), pwd: strings.Clone(t.Attr("pwd"))}
+		r := remoteTransport{ufrag: strings.Clone(t.Attr("ufrag")), pwd: strings.Clone(t.Attr("pwd"))}
 		if !iceChars(r.ufrag, 4) || !iceChars(r.pwd, 22) {
-			return remote{}, false
+			return remoteTransport{}, false
 		}
 		if g := t.Attr("ice-generation"); g != "" {
 			n, err := strconv.ParseUint(g, 10, 32)
 			if err != nil {
-				return remote{}, false
+				return remoteTransport{}, false
 			}
 			r.generation = n
 		}
@@ -100,12 +99,12 @@ func parseTransport(jingle *stanza.Element) (remote, bool) {
 			setup := f.Attr("setup")
 			r.fingerprint = fingerprint(f.Attr("hash"), f.Text)
 			if r.fingerprint == "" || setup != "active" && setup != "" {
-				return remote{}, false
+				return remoteTransport{}, false
 			}
 		}
 		return r, true
 	}
-	return remote{}, false
+	return remoteTransport{}, false
 }
 
 // iceChars reports whether s has at least n and at most 256 characters, all of them ice-chars (RFC 8839 5.4).
@@ -122,10 +121,10 @@ func iceChars(s string, n int) bool {
 	return true
 }
 
-// hashBytes are the digests that a fingerprint may have (RFC 8122 5).
+// hashBytes holds the digest sizes of the allowed hash functions (RFC 8122 5).
 var hashBytes = map[string]int{"sha-1": 20, "sha-224": 28, "sha-256": 32, "sha-384": 48, "sha-512": 64}
 
-// fingerprint returns hash and digest in the form "sha-256 AB:CD:…", empty when they are not one.
+// fingerprint returns the form "sha-256 AB:CD:…", or "" if hash or digest is invalid.
 func fingerprint(hash, digest string) string {
 	hash, digest = strings.ToLower(hash), strings.ToUpper(strings.TrimSpace(digest))
 	n := hashBytes[hash]

@@ -6,13 +6,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// announced are the sources of a participant, in the order they came. Neither the slice nor its sources are ever changed:
-// a change makes new ones.
-type announced []room.Source
+// sourceSet holds a participant's sources in announcement order. It is copy-on-write: neither the slice nor its sources are modified.
+type sourceSet []room.Source
 
-// add returns the sources with more of them, or why that may not be.
-func (a announced) add(more []room.Source, l Limits) (announced, *refusal) {
-	all := append(slices.Clip(slices.Clone(a)), more...)
+func (a sourceSet) add(added []room.Source, l Limits) (sourceSet, *stanzaError) {
+	all := append(slices.Clip(slices.Clone(a)), added...)
 	ssrcs := map[uint32]bool{}
 	count := map[room.Kind]int{}
 	for i, s := range all {
@@ -39,9 +37,9 @@ func (a announced) add(more []room.Source, l Limits) (announced, *refusal) {
 	return all, nil
 }
 
-// remove returns the sources without some SSRCs, and what went: each source with the encodings that it lost. An encoding
-// that only loses its retransmissions is not lost.
-func (a announced) remove(ssrcs map[uint32]bool) (left announced, gone []room.Source, changed bool) {
+// remove returns the set without the given SSRCs, and each affected source with the encodings that it lost. An encoding
+// that loses only its RTX stream does not count as removed.
+func (a sourceSet) remove(ssrcs map[uint32]bool) (remaining sourceSet, removed []room.Source, changed bool) {
 	for _, s := range a {
 		kept, lost := s, s
 		kept.Encodings, lost.Encodings = nil, nil
@@ -58,11 +56,11 @@ func (a announced) remove(ssrcs map[uint32]bool) (left announced, gone []room.So
 			kept.Encodings = append(kept.Encodings, e)
 		}
 		if len(kept.Encodings) > 0 {
-			left = append(left, kept)
+			remaining = append(remaining, kept)
 		}
 		if len(lost.Encodings) > 0 {
-			gone = append(gone, lost)
+			removed = append(removed, lost)
 		}
 	}
-	return left, gone, changed
+	return remaining, removed, changed
 }

@@ -18,23 +18,23 @@ import (
 var update = flag.Bool("update", false, "write golden files")
 
 const (
-	testRoom   = "room1@conference.meet.test"
-	testClient = "05cf9031-583b-4a2e-9d5b-0b8e0c7d1a11@meet.test/28ecae8c"
-	testPrint  = "A9:3C:1F:00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99:AA:BB:CC"
+	testRoom        = "room1@conference.meet.test"
+	testClient      = "05cf9031-583b-4a2e-9d5b-0b8e0c7d1a11@meet.test/28ecae8c"
+	testFingerprint = "A9:3C:1F:00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99:AA:BB:CC"
 )
 
 var testStart = time.Date(2026, 8, 20, 12, 0, 0, 0, time.UTC)
 
-// table is a Roster: nick to whether it is a moderator.
-type table map[string]bool
+// fakeRoster maps a nick to its moderator flag.
+type fakeRoster map[string]bool
 
-func (t table) Standing(nick string) (present, moderator bool) {
+func (t fakeRoster) Standing(nick string) (present, moderator bool) {
 	moderator, present = t[nick]
 	return present, moderator
 }
 
-// bed is a participant with a clock and a list of what it was told to send.
-type bed struct {
+// fixture is a Participant with a fake clock that records its effects.
+type fixture struct {
 	t    testing.TB
 	p    *Participant
 	now  time.Time
@@ -43,10 +43,10 @@ type bed struct {
 	rest []Effect
 }
 
-func newBed(t testing.TB, change ...func(*Config)) *bed {
-	b := &bed{t: t, now: testStart}
+func newFixture(t testing.TB, change ...func(*Config)) *fixture {
+	b := &fixture{t: t, now: testStart}
 	cfg := Config{
-		Room: testRoom, JID: testClient, Endpoint: "05cf9031", Roster: table{"05cf9031": false, "478dfae7": false},
+		Room: testRoom, JID: testClient, Endpoint: "05cf9031", Roster: fakeRoster{"05cf9031": false, "478dfae7": false},
 		NewID: func() string { b.ids++; return fmt.Sprintf("id%d", b.ids) },
 	}
 	for _, f := range change {
@@ -56,8 +56,8 @@ func newBed(t testing.TB, change ...func(*Config)) *bed {
 	return b
 }
 
-// take sorts effects into what is sent, checked for the form that clients need, and the rest.
-func (b *bed) take(effects []Effect) {
+// take splits effects into sent stanzas, whose namespaces and addresses it checks, and the rest.
+func (b *fixture) take(effects []Effect) {
 	b.t.Helper()
 	b.sent, b.rest = nil, nil
 	for _, e := range effects {
@@ -77,46 +77,46 @@ func (b *bed) take(effects []Effect) {
 	}
 }
 
-func (b *bed) iq(kind, id, child string) {
+func (b *fixture) iq(kind, id, child string) {
 	b.t.Helper()
 	b.iqFrom(testClient, kind, id, child)
 }
 
-func (b *bed) iqFrom(from, kind, id, child string) {
+func (b *fixture) iqFrom(from, kind, id, child string) {
 	b.t.Helper()
 	b.take(b.p.HandleIQ(b.now, parse(b.t, fmt.Sprintf(
 		`<iq from="%s" to="%s/focus" type="%s" id="%s" xmlns="jabber:client">%s</iq>`, from, b.p.cfg.Room, kind, id, child))))
 }
 
 // jingle sends a jingle request of the current session.
-func (b *bed) jingle(action, children string) {
+func (b *fixture) jingle(action, children string) {
 	b.t.Helper()
 	b.jingleFor(b.p.sid, action, children)
 }
 
-func (b *bed) jingleFor(sid, action, children string) {
+func (b *fixture) jingleFor(sid, action, children string) {
 	b.t.Helper()
 	b.iq("set", "q1", fmt.Sprintf(`<jingle action="%s" initiator="%s/focus" sid="%s" xmlns="urn:xmpp:jingle:1">%s</jingle>`,
 		action, testRoom, sid, children))
 }
 
-func (b *bed) tick(after time.Duration) {
+func (b *fixture) tick(after time.Duration) {
 	b.t.Helper()
 	b.now = b.now.Add(after)
 	b.take(b.p.Tick(b.now))
 }
 
-// ok fails unless the last request was answered with a result and gave these effects.
-func (b *bed) ok(want ...Effect) {
+// wantResult fails unless the last request was answered with a result and gave these effects.
+func (b *fixture) wantResult(want ...Effect) {
 	b.t.Helper()
 	if len(b.sent) == 0 || b.sent[0].Attr("type") != "result" || b.sent[0].Attr("id") != "q1" {
 		b.t.Fatalf("not answered with a result: %s", b.texts())
 	}
-	b.effects(want...)
+	b.wantEffects(want...)
 }
 
-// refused fails unless the last request was answered with an error and gave these effects.
-func (b *bed) refused(want string, effects ...Effect) {
+// wantError fails unless the last request was answered with an error and gave these effects.
+func (b *fixture) wantError(want string, effects ...Effect) {
 	b.t.Helper()
 	if len(b.sent) != 1 || b.sent[0].Attr("type") != "error" || b.sent[0].Attr("id") != "q1" {
 		b.t.Fatalf("not answered with an error: %s", b.texts())
@@ -124,17 +124,17 @@ func (b *bed) refused(want string, effects ...Effect) {
 	if got := condition(b.sent[0]); got != want {
 		b.t.Errorf("condition %s, want %s: %s", got, want, b.sent[0].Bytes())
 	}
-	b.effects(effects...)
+	b.wantEffects(effects...)
 }
 
-func (b *bed) effects(want ...Effect) {
+func (b *fixture) wantEffects(want ...Effect) {
 	b.t.Helper()
 	if d := cmp.Diff(want, b.rest); d != "" {
 		b.t.Error(d)
 	}
 }
 
-func (b *bed) texts() []string {
+func (b *fixture) texts() []string {
 	var out []string
 	for _, s := range b.sent {
 		out = append(out, string(s.Bytes()))
@@ -143,7 +143,7 @@ func (b *bed) texts() []string {
 }
 
 // golden compares with a file in testdata, one element a line.
-func (b *bed) golden(name string, got []byte) {
+func (b *fixture) golden(name string, got []byte) {
 	b.t.Helper()
 	path := "testdata/" + name
 	pretty := lines(got)
@@ -184,7 +184,7 @@ func parse(t testing.TB, s string) *stanza.Element {
 
 func testTransport() Transport {
 	return Transport{
-		Ufrag: "Kq3w", Pwd: "9Zk3aQbTnP6yUe1rXs8dLm2v", Fingerprint: "sha-256 " + testPrint,
+		Ufrag: "Kq3w", Pwd: "9Zk3aQbTnP6yUe1rXs8dLm2v", Fingerprint: "sha-256 " + testFingerprint,
 		Candidates: []Candidate{
 			{Foundation: "1", Protocol: "udp", Priority: 2130706431, Addr: netip.MustParseAddrPort("192.0.2.1:10000"), Type: "host"},
 			{
@@ -197,18 +197,18 @@ func testTransport() Transport {
 	}
 }
 
-// invited is a bed whose session-initiate is out and acknowledged.
-func invited(t testing.TB, change ...func(*Config)) *bed {
+// invited returns a fixture whose session-initiate has been acknowledged.
+func invited(t testing.TB, change ...func(*Config)) *fixture {
 	t.Helper()
-	b := newBed(t, change...)
+	b := newFixture(t, change...)
 	b.take(b.p.Joined(b.now, Caps{}))
 	b.take(b.p.Invite(b.now, testTransport()))
 	b.iq("result", b.sent[0].Attr("id"), "")
 	return b
 }
 
-// inCall is a bed whose session was accepted with one microphone and one camera.
-func inCall(t testing.TB, change ...func(*Config)) *bed {
+// inCall returns a fixture whose session was accepted with one microphone and one camera.
+func inCall(t testing.TB, change ...func(*Config)) *fixture {
 	t.Helper()
 	b := invited(t, change...)
 	b.jingle("session-accept", acceptContents)
@@ -239,9 +239,9 @@ var acceptContents = `<group semantics="BUNDLE" xmlns="urn:xmpp:jingle:apps:grou
 	cameraSources + `<rtcp-mux/></description>` + acceptTransport + `</content>`
 
 const acceptTransport = `<transport pwd="aBcDeFgHiJkLmNoPqRsTuVwX" ufrag="x+/Y" xmlns="urn:xmpp:jingle:transports:ice-udp:1">` +
-	`<fingerprint hash="sha-256" setup="active" xmlns="urn:xmpp:jingle:apps:dtls:0">` + testPrint + `</fingerprint></transport>`
+	`<fingerprint hash="sha-256" setup="active" xmlns="urn:xmpp:jingle:apps:dtls:0">` + testFingerprint + `</fingerprint></transport>`
 
-// cameraSources are three simulcast encodings with their retransmissions as a browser lists them.
+// cameraSources are three simulcast encodings with their RTX streams, in a browser's order.
 var cameraSources = cameraStreams(11, 21, 12, 22, 13, 23) + `<ssrc-group semantics="FID" ` + ssma + `><source ssrc="11"/><source ssrc="21"/></ssrc-group>` +
 	`<ssrc-group semantics="SIM" ` + ssma + `><source ssrc="11"/><source ssrc="12"/><source ssrc="13"/></ssrc-group>` +
 	`<ssrc-group semantics="FID" ` + ssma + `><source ssrc="12"/><source ssrc="22"/></ssrc-group>` +
@@ -271,8 +271,8 @@ func microphone() room.Source {
 	}
 }
 
-// described wraps sources into the content of a source-add or source-remove as lib-jitsi-meet writes it.
-func described(media, sources string) string {
+// sourceContent wraps sources into the content of a source-add or source-remove as lib-jitsi-meet writes it.
+func sourceContent(media, sources string) string {
 	return fmt.Sprintf(`<content name="%s"><description media="%s" xmlns="urn:xmpp:jingle:apps:rtp:1">%s</description></content>`,
 		media, media, sources)
 }
