@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 )
 
-// maxUnpacked bounds what an archive is unpacked to.
 const maxUnpacked = 512 << 20
 
 var (
@@ -74,7 +73,7 @@ func fromTar(file []byte) ([]byte, error) {
 	}
 }
 
-// isDatabase leaves out the ._name files that macOS adds to archives.
+// isDatabase skips the ._name files that macOS adds to archives.
 func isDatabase(name string) bool {
 	return strings.EqualFold(path.Ext(name), ".mmdb") && !strings.HasPrefix(path.Base(name), "._")
 }
@@ -87,8 +86,8 @@ func readBounded(r io.Reader) ([]byte, error) {
 	return b, err
 }
 
-// whyNotMMDB says what a file is that the reader does not open.
-func whyNotMMDB(file []byte) string {
+// diagnoseFormat explains why the reader cannot open a file.
+func diagnoseFormat(file []byte) string {
 	for _, magic := range []string{"\xfd7zXZ", "BZh", "\x28\xb5\x2f\xfd", "7z\xbc\xaf"} {
 		if bytes.HasPrefix(file, []byte(magic)) {
 			return "it is compressed in a format other than gzip or zip; unpack it"

@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-func TestSchemasOfVendors(t *testing.T) {
+func TestVendorSchemas(t *testing.T) {
 	addr := netip.MustParseAddr("16.0.0.1")
 	porto := Place{"PT", place.Location{Lat: 41, Lon: -9}, true}
 	var portugal Place
@@ -50,8 +50,8 @@ func TestSchemasOfVendors(t *testing.T) {
 	}
 }
 
-// TestFileOfOneFamily: ip-location-db has one file for IPv4 and one for IPv6.
-func TestFileOfOneFamily(t *testing.T) {
+// TestSingleFamilyFile: ip-location-db has one file for IPv4 and one for IPv6.
+func TestSingleFamilyFile(t *testing.T) {
 	for network, other := range map[string]string{"16.0.0.0/8": "2a00:1450::1", "2001:db8::/32": "193.0.6.139"} {
 		m := newMMDB("City")
 		m.set(t, network, dict{{"country_code", "PT"}})
@@ -118,7 +118,7 @@ func zipped(t *testing.T, entries ...entry) []byte {
 	return out.Bytes()
 }
 
-func TestFilesAsDownloaded(t *testing.T) {
+func TestArchives(t *testing.T) {
 	m := newMMDB("Country")
 	m.set(t, "16.0.0.0/8", dict{{"country_code", "PT"}})
 	m.set(t, "2001:db8::/32", dict{{"country_code", "PT"}})
@@ -126,7 +126,7 @@ func TestFilesAsDownloaded(t *testing.T) {
 	compressed := gzipped(t, database)
 	for name, c := range map[string]struct {
 		file    []byte
-		refusal string
+		wantErr string
 	}{
 		"gz":             {compressed, ""},
 		"tar.gz":         {gzipped(t, tarred(t, license, entry{"db/City.mmdb", database})), ""},
@@ -141,8 +141,8 @@ func TestFilesAsDownloaded(t *testing.T) {
 		"empty":          {nil, "it is empty"},
 	} {
 		table, err := fromMMDB(c.file)
-		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
-			t.Errorf("%s: %v, want %q", name, err, c.refusal)
+		if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%s: %v, want %q", name, err, c.wantErr)
 		}
 		if err != nil {
 			continue

@@ -11,49 +11,51 @@ import (
 	"sync/atomic"
 )
 
-// largestFile bounds what is read of a file; the largest known, of cities, has 140 MB.
-const largestFile = 512 << 20
+// maxFileSize bounds the file size. The largest known city database has 140 MB.
+const maxFileSize = 512 << 20
 
-// Database answers from the table inside of the program, or from a file that may change.
+// Database looks addresses up in the embedded table or in a reloadable file.
 type Database struct {
 	path  string
 	log   *slog.Logger
 	table atomic.Pointer[Table]
 }
 
-// Open returns the book of an mmdb file, or that of the table inside of the program when path is "".
+// Open loads an mmdb file, or the embedded table if path is "".
 func Open(path string, log *slog.Logger) (*Database, error) {
-	b := &Database{path: path, log: log}
+	db := &Database{path: path, log: log}
 	if path == "" {
-		b.table.Store(Embedded())
-		return b, nil
+		db.table.Store(Embedded())
+		return db, nil
 	}
 	table, err := readFile(path)
 	if err != nil {
 		return nil, err
 	}
-	b.table.Store(table)
-	return b, nil
+	db.table.Store(table)
+	return db, nil
 }
 
-// Lookup returns the place of an address and the largest network around it that has the same. It allocates nothing.
-func (b *Database) Lookup(addr netip.Addr) (Place, netip.Prefix) { return b.table.Load().Lookup(addr) }
+// Lookup is [Table.Lookup] on the current table. It does not allocate.
+func (db *Database) Lookup(addr netip.Addr) (Place, netip.Prefix) {
+	return db.table.Load().Lookup(addr)
+}
 
-// String says which table is used.
-func (b *Database) String() string { return b.table.Load().String() }
+// String describes the current table.
+func (db *Database) String() string { return db.table.Load().String() }
 
-// Reload reads the file again. When the file is missing or refused, the previous table stays.
-func (b *Database) Reload() {
-	if b.path == "" {
+// Reload reads the file again. If it is missing or invalid, the previous table stays in use.
+func (db *Database) Reload() {
+	if db.path == "" {
 		return
 	}
-	table, err := readFile(b.path)
+	table, err := readFile(db.path)
 	if err != nil {
-		b.log.Warn("--geoip: cannot load the file; keeping the previous database", "error", err)
+		db.log.Warn("--geoip: cannot load the file; keeping the previous database", "error", err)
 		return
 	}
-	b.table.Store(table)
-	b.log.Info("--geoip: reloaded the file", "table", table.String())
+	db.table.Store(table)
+	db.log.Info("--geoip: reloaded the file", "table", table.String())
 }
 
 func readFile(path string) (*Table, error) {
@@ -61,14 +63,14 @@ func readFile(path string) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := io.ReadAll(io.LimitReader(file, largestFile+1))
+	db, err := io.ReadAll(io.LimitReader(file, maxFileSize+1))
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
-	if len(b) > largestFile {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("more than %d MB", largestFile>>20)}
+	if len(db) > maxFileSize {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("more than %d MB", maxFileSize>>20)}
 	}
-	t, err := fromMMDB(b)
+	t, err := fromMMDB(db)
 	if err != nil {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
 	}

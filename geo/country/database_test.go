@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestBook(t *testing.T) {
+func TestDatabaseReload(t *testing.T) {
 	of := func(code string) []byte {
 		m := newMMDB("Country")
 		m.set(t, "16.0.0.0/8", dict{{"country_code", code}})
@@ -29,7 +29,7 @@ func TestBook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	look := func(want string, lines int) {
+	check := func(want string, lines int) {
 		t.Helper()
 		if got, _ := b.Lookup(netip.MustParseAddr("16.1.1.1")); got.Country != want {
 			t.Errorf("the country is %q, want %q", got.Country, want)
@@ -38,17 +38,17 @@ func TestBook(t *testing.T) {
 			t.Errorf("%d lines in the log, want %d:\n%s", n, lines, &log)
 		}
 	}
-	look("DE", 0)
+	check("DE", 0)
 
 	put(of("FR"))
 	b.Reload()
-	look("FR", 1)
+	check("FR", 1)
 
 	whole := of("JP")
 	for i, bad := range [][]byte{whole[:len(whole)/2], []byte("DE"), nil} {
 		put(bad)
 		b.Reload()
-		look("FR", 2+i)
+		check("FR", 2+i)
 	}
 	if !strings.Contains(log.String(), "--geoip: cannot load the file; keeping the previous database") {
 		t.Errorf("the log says %s", &log)
@@ -57,13 +57,13 @@ func TestBook(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Reload()
-	look("FR", 5)
+	check("FR", 5)
 	put(whole)
 	b.Reload()
-	look("JP", 6)
+	check("JP", 6)
 }
 
-func TestBookStart(t *testing.T) {
+func TestOpen(t *testing.T) {
 	b, err := Open("", slog.New(slog.DiscardHandler))
 	if err != nil || b.String() != Embedded().String() {
 		t.Errorf("without a file: %v, %v", b, err)

@@ -15,16 +15,16 @@ import (
 )
 
 //go:embed table.gz
-var inside []byte
+var embeddedTable []byte
 
-// Attribution is what the licence of the table inside asks to be told.
+// Attribution is the notice that the embedded table's licence requires.
 //
 //go:embed ATTRIBUTION
 var Attribution string
 
-// Embedded returns the table inside of the program.
+// Embedded returns the table that is embedded in the binary.
 var Embedded = sync.OnceValue(func() *Table {
-	t, err := Parse(inside)
+	t, err := Parse(embeddedTable)
 	if err != nil {
 		panic("country: " + err.Error()) // the build is broken
 	}
@@ -33,11 +33,11 @@ var Embedded = sync.OnceValue(func() *Table {
 
 const (
 	magic = "atoll country 1\n"
-	// mostRanges bounds a table; there are not as many networks.
-	mostRanges = 1 << 24
+	// maxRanges exceeds the number of networks that exist.
+	maxRanges = 1 << 24
 )
 
-// Parse reads a table in the layout of the one inside.
+// Parse reads a table in the format of the embedded one.
 func Parse(packed []byte) (*Table, error) {
 	z, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
@@ -47,7 +47,7 @@ func Parse(packed []byte) (*Table, error) {
 	if string(r.take(len(magic))) != magic {
 		return nil, errors.New("not a country table")
 	}
-	t := &Table{kind: fmt.Sprintf("built in, %d", binary.BigEndian.Uint32(r.take(4))), places: make([]Place, 1)}
+	t := &Table{description: fmt.Sprintf("built in, %d", binary.BigEndian.Uint32(r.take(4))), places: make([]Place, 1)}
 	for range binary.BigEndian.Uint16(r.take(2)) {
 		code := string(r.take(2))
 		lat, lon := int16(binary.BigEndian.Uint16(r.take(2))), int16(binary.BigEndian.Uint16(r.take(2)))
@@ -58,14 +58,14 @@ func Parse(packed []byte) (*Table, error) {
 	}
 	t.v4, t.v6 = readRanges[uint32](&r), readRanges[uint64](&r)
 	if r.err == nil {
-		if _, err := r.from.ReadByte(); !errors.Is(err, io.EOF) { // which also compares the checksum
+		if _, err := r.from.ReadByte(); !errors.Is(err, io.EOF) { // reading to EOF verifies the checksum
 			r.err = fmt.Errorf("trailing data: %w", err)
 		}
 	}
 	if r.err != nil {
 		return nil, fmt.Errorf("corrupt country table: %w", r.err)
 	}
-	for _, all := range [][]uint16{t.v4.at, t.v6.at} {
+	for _, all := range [][]uint16{t.v4.place, t.v6.place} {
 		for _, at := range all {
 			if int(at) >= len(t.places) {
 				return nil, fmt.Errorf("corrupt country table: country index %d exceeds %d", at, len(t.places)-1)
@@ -77,45 +77,45 @@ func Parse(packed []byte) (*Table, error) {
 
 func readRanges[T uint32 | uint64](r *reader) ranges[T] {
 	n := int(binary.BigEndian.Uint32(r.take(4)))
-	if n > mostRanges && r.err == nil {
-		r.err = fmt.Errorf("%d ranges, the limit is %d", n, mostRanges)
+	if n > maxRanges && r.err == nil {
+		r.err = fmt.Errorf("%d ranges, the limit is %d", n, maxRanges)
 	}
 	if r.err != nil {
 		return ranges[T]{}
 	}
-	all := ranges[T]{start: make([]T, n), at: make([]uint16, n)}
+	all := ranges[T]{start: make([]T, n), place: make([]uint16, n)}
 	var last T
 	for i := range all.start {
-		step, err := binary.ReadUvarint(r.from)
-		if err == nil && (i > 0 && step == 0 || uint64(^T(0)-last) < step) {
+		delta, err := binary.ReadUvarint(r.from)
+		if err == nil && (i > 0 && delta == 0 || uint64(^T(0)-last) < delta) {
 			err = errors.New("ranges out of order")
 		}
 		if err != nil {
 			r.err = err
 			return ranges[T]{}
 		}
-		last += T(step)
+		last += T(delta)
 		all.start[i] = last
 	}
-	for i := range all.at {
+	for i := range all.place {
 		at, err := r.from.ReadByte()
 		if err != nil {
 			r.err = err
 			return ranges[T]{}
 		}
-		all.at[i] = uint16(at)
+		all.place[i] = uint16(at)
 	}
 	return all
 }
 
-// reader reads fields and remembers the first thing that went wrong.
+// reader reads fields and keeps the first error.
 type reader struct {
 	from *bufio.Reader
 	buf  [32]byte
 	err  error
 }
 
-// take returns the next n bytes, at most 32, until it is called again.
+// take returns the next n bytes, at most 32. They are valid until the next call.
 func (r *reader) take(n int) []byte {
 	if r.err == nil {
 		_, r.err = io.ReadFull(r.from, r.buf[:n])

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestEmbedded looks up addresses whose country everybody knows: public resolvers, root servers, universities, carriers.
+// TestEmbedded looks up well-known addresses: public resolvers, root servers, universities and carriers.
 func TestEmbedded(t *testing.T) {
 	for _, c := range []struct{ addr, country string }{
 		{"141.20.1.1", "DE"},
@@ -46,28 +46,28 @@ func TestEmbedded(t *testing.T) {
 		{"255.255.255.255", ""},
 		{"::ffff:141.20.1.1", "DE"},
 	} {
-		got, around := Embedded().Lookup(netip.MustParseAddr(c.addr))
+		got, network := Embedded().Lookup(netip.MustParseAddr(c.addr))
 		if got.Country != c.country || got.Located != (c.country != "") {
-			t.Errorf("%s: %+v %v, want %q", c.addr, got, around, c.country)
+			t.Errorf("%s: %+v %v, want %q", c.addr, got, network, c.country)
 		}
 	}
 }
 
 func TestEmbeddedSize(t *testing.T) {
 	e := Embedded()
-	if len(inside) > 2_500_000 {
-		t.Errorf("the packed table has %d bytes", len(inside))
+	if len(embeddedTable) > 2_500_000 {
+		t.Errorf("the packed table has %d bytes", len(embeddedTable))
 	}
 	if len(e.v4.start) < 200_000 || len(e.v6.start) < 50_000 || len(e.places) < 240 {
 		t.Errorf("%d ranges of IPv4, %d of IPv6, %d places: some are missing", len(e.v4.start), len(e.v6.start), len(e.places))
 	}
-	t.Logf("%s: %d bytes packed, %d ranges of IPv4, %d of IPv6, %d places", e, len(inside), len(e.v4.start), len(e.v6.start), len(e.places))
+	t.Logf("%s: %d bytes packed, %d ranges of IPv4, %d of IPv6, %d places", e, len(embeddedTable), len(e.v4.start), len(e.v6.start), len(e.places))
 	if !strings.Contains(Attribution, "nro.net") || !strings.Contains(Attribution, "creativecommons.org/licenses/by/4.0") {
-		t.Error("the licence asks for an attribution")
+		t.Error("the attribution that the licence requires is missing")
 	}
 }
 
-// TestLookupPrefix looks at both ends of the network that comes with an answer, and just outside of its parent.
+// TestLookupPrefix checks both ends of the returned network, and addresses just outside its parent.
 func TestLookupPrefix(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range 20_000 {
@@ -77,22 +77,22 @@ func TestLookupPrefix(t *testing.T) {
 		} else {
 			addr = netip.AddrFrom16([16]byte{0x20 + byte(r.IntN(16)), byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32()), 15: 1})
 		}
-		got, around := Embedded().Lookup(addr)
-		if !around.Contains(addr) {
-			t.Fatalf("%v is not in %v", addr, around)
+		got, network := Embedded().Lookup(addr)
+		if !network.Contains(addr) {
+			t.Fatalf("%v is not in %v", addr, network)
 		}
-		for _, other := range []netip.Addr{around.Addr(), last(around)} {
+		for _, other := range []netip.Addr{network.Addr(), last(network)} {
 			if !other.IsGlobalUnicast() || other.IsPrivate() {
-				continue // it is by itself
+				continue // a single-address network
 			}
-			if same, again := Embedded().Lookup(other); same != got || again != around {
-				t.Fatalf("%v: %v %v, but %v in it: %v %v", addr, got, around, other, same, again)
+			if same, again := Embedded().Lookup(other); same != got || again != network {
+				t.Fatalf("%v: %v %v, but %v in it: %v %v", addr, got, network, other, same, again)
 			}
 		}
 	}
 }
 
-// TestFind compares with looking at every number of a small space.
+// TestFind compares find with an exhaustive search of a small address space.
 func TestFind(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 200 {
@@ -137,7 +137,7 @@ func TestLookupAllocatesNothing(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsCorruptTables(t *testing.T) {
 	plain := []byte(magic + "\x01\x35\x29\x99" + "\x00\x01DE\x14\x82\x05\x39" +
 		"\x00\x00\x00\x02\x80\x80\x80\x80\x01\x01\x01\x00" + "\x00\x00\x00\x01\x07\x01")
 	packed := func(b []byte) []byte {
@@ -148,13 +148,13 @@ func TestParseRefuses(t *testing.T) {
 		return out.Bytes()
 	}
 	if _, err := Parse(packed(plain)); err != nil {
-		t.Fatalf("the table itself: %v", err)
+		t.Fatalf("the valid table: %v", err)
 	}
 	for name, b := range map[string][]byte{
 		"nothing":    nil,
 		"no gzip":    []byte("atoll country 1\n"),
-		"packed cut": inside[:len(inside)/2],
-		"checksum":   append(bytes.Clone(inside[:len(inside)-8]), make([]byte, 8)...),
+		"packed cut": embeddedTable[:len(embeddedTable)/2],
+		"checksum":   append(bytes.Clone(embeddedTable[:len(embeddedTable)-8]), make([]byte, 8)...),
 		"another":    packed([]byte("something else altogether")),
 		"header":     packed(plain[:20]),
 		"cut":        packed(plain[:len(plain)-1]),
@@ -165,7 +165,7 @@ func TestParseRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if table, err := Parse(b); err == nil {
-				t.Errorf("taken: %v", table)
+				t.Errorf("accepted: %v", table)
 			}
 		})
 	}

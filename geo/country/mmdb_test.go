@@ -8,12 +8,11 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-// TestForms reads the records of the makers whose files are used.
-func TestForms(t *testing.T) {
+func TestRecordSchemas(t *testing.T) {
 	m := newMMDB("Some-City")
 	m.set(t, "16.0.0.0/8", dict{{"country_code", "DE"}})                                                                                 // ip-location-db, country
 	m.set(t, "17.0.0.0/8", dict{{"country", dict{{"iso_code", "FR"}}}, {"registered_country", dict{{"iso_code", "US"}}}})                // GeoLite2, country
-	m.set(t, "18.0.0.0/16", dict{{"registered_country", dict{{"iso_code", "JP"}}}})                                                      // the same, of nowhere
+	m.set(t, "18.0.0.0/16", dict{{"registered_country", dict{{"iso_code", "JP"}}}})                                                      // the same, without a location
 	m.set(t, "19.0.0.0/24", dict{{"country", dict{{"iso_code", "US"}}}, {"location", dict{{"latitude", 37.75}, {"longitude", -122.4}}}}) // city
 	m.set(t, "20.0.0.0/9", dict{{"country_code", "us"}, {"latitude", float32(41.9)}, {"longitude", float32(-87.6)}})                     // ip-location-db, city
 	m.set(t, "21.0.0.0/8", dict{{"country_code", "QQ"}})
@@ -26,7 +25,7 @@ func TestForms(t *testing.T) {
 		t.Fatal(err)
 	}
 	if table.String() != "Some-City, 2026-05-28" {
-		t.Errorf("it calls itself %q", table)
+		t.Errorf("description %q", table)
 	}
 	berlin := Place{"DE", place.Location{Lat: 52.5, Lon: 13.37}, true}
 	for _, c := range []struct {
@@ -55,7 +54,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-func TestRefused(t *testing.T) {
+func TestInvalidFiles(t *testing.T) {
 	good := newMMDB("Country")
 	for _, network := range []string{"16.0.0.0/8", "17.0.0.0/8", "2001:db8::/32"} {
 		good.set(t, network, dict{{"country_code", "DE"}, {"names", []any{strings.Repeat("x", 200), network}}})
@@ -87,21 +86,20 @@ func TestRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			table, err := fromMMDB(c.b)
 			if err == nil {
-				t.Fatalf("taken: %v", table)
+				t.Fatalf("accepted: %v", table)
 			}
 			if !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("refused with %q, want %q", err, c.want)
+				t.Errorf("error %q, want %q", err, c.want)
 			}
 		})
 	}
 	for cut := range whole {
 		if table, err := fromMMDB(whole[:cut]); err == nil {
-			t.Fatalf("the first %d of %d bytes are taken: %v", cut, len(whole), table)
+			t.Fatalf("the first %d of %d bytes were accepted: %v", cut, len(whole), table)
 		}
 	}
 }
 
-// FuzzMMDB: whatever a file holds, it is a table or an error.
 func FuzzMMDB(f *testing.F) {
 	f.Add([]byte("\xab\xcd\xefMaxMind.com"))
 	f.Fuzz(func(_ *testing.T, b []byte) {

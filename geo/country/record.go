@@ -41,7 +41,7 @@ type flatRecord struct {
 	Lng       any `maxminddb:"lng"`
 }
 
-// decodePlace returns what the record of a network says in either schema.
+// decodePlace decodes a network's record in either schema.
 func decodePlace(network maxminddb.Result) (Place, error) {
 	var countries nestedCountries
 	var nested nestedLocation
@@ -66,7 +66,7 @@ func decodePlace(network maxminddb.Result) (Place, error) {
 	return p, nil
 }
 
-// decode takes a record of another schema for an empty one.
+// decode treats a record of another schema as empty.
 func decode(network maxminddb.Result, into any) error {
 	err := network.Decode(into)
 	if _, mismatch := errors.AsType[maxminddb.UnmarshalTypeError](err); mismatch {
@@ -95,7 +95,7 @@ func location(latitude, longitude any) (place.Location, bool) {
 	return place.Location{}, false
 }
 
-// degrees returns NaN for a value that is no number.
+// degrees returns NaN for a value that is not a number.
 func degrees(value any) float64 {
 	switch v := value.(type) {
 	case float64:

@@ -43,29 +43,29 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-// Place is where an address is. The zero value is an address of which nothing is known.
+// Place is the country and location of an address. The zero value means unknown.
 type Place struct {
-	Country  string // ISO 3166-1, two capitals; "" when it is not known
+	Country  string // ISO 3166-1 alpha-2; "" if unknown
 	Location place.Location
 	Located  bool // Location is known
 }
 
-// Table tells addresses' places. It never changes.
+// Table maps addresses to places. It is immutable.
 type Table struct {
-	kind   string
-	places []Place // the first is that of unknown addresses
-	v4     ranges[uint32]
-	v6     ranges[uint64] // by the first 64 bits
+	description string
+	places      []Place // index 0 is the unknown place
+	v4          ranges[uint32]
+	v6          ranges[uint64] // by the first 64 bits
 }
 
-// ranges are what begins where: at[i] holds from start[i] to start[i+1].
+// ranges maps the addresses from start[i] up to start[i+1] to the index place[i].
 type ranges[T uint32 | uint64] struct {
 	start []T
-	at    []uint16
+	place []uint16
 }
 
-// String says what table it is.
-func (t *Table) String() string { return t.kind }
+// String describes the table's source and date.
+func (t *Table) String() string { return t.description }
 
 // Lookup returns the place of an address and the largest network around it in which every address has that place. Private and
 // other special addresses have none.
@@ -90,7 +90,7 @@ func (t *Table) Lookup(addr netip.Addr) (Place, netip.Prefix) {
 	return Place{}, netip.Prefix{}
 }
 
-// find returns what holds at x, and the length of the largest aligned block around x in which nothing else does.
+// find returns the place index of x, and the prefix length of the largest aligned block around x within its range.
 func (r ranges[T]) find(x T) (at uint16, length int) {
 	i, exact := slices.BinarySearch(r.start, x)
 	if !exact {
@@ -98,13 +98,13 @@ func (r ranges[T]) find(x T) (at uint16, length int) {
 	}
 	first, last := T(0), ^T(0)
 	if i >= 0 {
-		at, first = r.at[i], r.start[i]
+		at, first = r.place[i], r.start[i]
 	}
 	if i+1 < len(r.start) {
 		last = r.start[i+1] - 1
 	}
 	for length = bits.Len64(uint64(^T(0))); length > 0; length-- {
-		rest := ^T(0) >> (length - 1) // of a block that is twice as large
+		rest := ^T(0) >> (length - 1) // host mask of the next larger block
 		if x&^rest < first || x|rest > last {
 			break
 		}
@@ -112,23 +112,23 @@ func (r ranges[T]) find(x T) (at uint16, length int) {
 	return at, length
 }
 
-// add has at hold from start on. Starts come in ascending order; the last one for the same start counts.
+// add starts a range. Starts must ascend, and a repeated start replaces the previous one.
 func (r *ranges[T]) add(start T, at uint16) {
 	if n := len(r.start); n > 0 && r.start[n-1] == start {
-		r.start, r.at = r.start[:n-1], r.at[:n-1]
+		r.start, r.place = r.start[:n-1], r.place[:n-1]
 	}
-	if n := len(r.at); n == 0 && at == 0 || n > 0 && r.at[n-1] == at {
+	if n := len(r.place); n == 0 && at == 0 || n > 0 && r.place[n-1] == at {
 		return
 	}
-	r.start, r.at = append(r.start, start), append(r.at, at)
+	r.start, r.place = append(r.start, start), append(r.place, at)
 }
 
-// block has at hold in one block and nothing after it.
-func (r *ranges[T]) block(start, last T, at uint16) {
+// addBlock adds a range that is followed by unknown addresses.
+func (r *ranges[T]) addBlock(start, last T, at uint16) {
 	r.add(start, at)
 	if last != ^T(0) {
 		r.add(last+1, 0)
 	}
 }
 
-func (r *ranges[T]) trim() { r.start, r.at = slices.Clip(r.start), slices.Clip(r.at) }
+func (r *ranges[T]) trim() { r.start, r.place = slices.Clip(r.start), slices.Clip(r.place) }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// mmdb writes files in the format of MaxMind (MaxMind DB specification 2.0) with records of 24 bits.
+// mmdb writes MaxMind DB 2.0 files with 24-bit records.
 type mmdb struct {
 	kind    string
 	nodes   [][2]int // a child node, 0 for nothing, or -1-offset of data
@@ -20,7 +20,7 @@ func newMMDB(kind string) *mmdb {
 	return &mmdb{kind: kind, nodes: make([][2]int, 1), written: map[string]int{}}
 }
 
-// set gives a network a value. Networks must not lie in each other.
+// set assigns a value to a network. Networks must not overlap.
 func (m *mmdb) set(t *testing.T, network string, value any) {
 	t.Helper()
 	p := netip.MustParsePrefix(network)
@@ -84,7 +84,7 @@ func (m *mmdb) bytes(t *testing.T) []byte {
 	return out.Bytes()
 }
 
-// dict is a map with an order.
+// dict is an ordered map.
 type dict []struct {
 	key   string
 	value any
@@ -138,6 +138,6 @@ func write(t *testing.T, out *bytes.Buffer, value any) {
 			write(t, out, one.value)
 		}
 	default:
-		t.Fatalf("%T is not written", value)
+		t.Fatalf("unsupported type %T", value)
 	}
 }

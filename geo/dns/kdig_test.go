@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// kdig asks with Knot's client, an implementation of its own, and returns what it shows.
+// kdig queries with Knot's client, an independent implementation, and returns its output.
 func kdig(t *testing.T, s *Server, args ...string) string {
 	t.Helper()
 	addr := s.Addrs()[0]

@@ -13,20 +13,20 @@ import (
 )
 
 const (
-	header     = 12
-	mostUDP    = 1232
-	mostTCP    = 1<<16 - 1
-	mostExtra  = 4 // records behind the question; OPT and a signature are two
-	responds   = 0x80
-	opcodeBits = 0x78
-	lenOPT     = 11   // without options
-	flagDO     = 0x80 // of the third byte of its TTL, which comes back (RFC 3225 3)
+	headerSize    = 12
+	maxUDPSize    = 1232
+	maxTCPSize    = 1<<16 - 1
+	maxAdditional = 4 // OPT and a signature take two
+	flagQR        = 0x80
+	opcodeBits    = 0x78
+	optSize       = 11   // without options
+	flagDO        = 0x80 // in the third byte of OPT's TTL; responses echo it (RFC 3225 3)
 )
 
-// answer returns the answer to a message, nil when there is none. It keeps nothing of the message.
+// answer returns the response to a message, or nil to drop it. It does not retain raw.
 func (s *Server) answer(now time.Time, raw []byte, from netip.Addr, udp bool) []byte {
-	if len(raw) < header || raw[2]&responds != 0 {
-		s.stats.garbage.Add(1)
+	if len(raw) < headerSize || raw[2]&flagQR != 0 {
+		s.stats.malformed.Add(1)
 		return nil
 	}
 	if udp {
@@ -36,28 +36,28 @@ func (s *Server) answer(now time.Time, raw []byte, from netip.Addr, udp bool) []
 			return nil
 		case slip:
 			s.stats.limited.Add(1)
-			return s.bare(raw, dns.RcodeSuccess, true)
+			return s.headerOnly(raw, dns.RcodeSuccess, true)
 		}
 	}
 	if raw[2]&opcodeBits>>3 != dns.OpcodeQuery {
-		return s.bare(raw, dns.RcodeNotImplemented, false)
+		return s.headerOnly(raw, dns.RcodeNotImplemented, false)
 	}
 	var query dns.Msg
-	// What comes behind the question is bounded before it is read: unpacking is the expensive part.
-	if counts := raw[4:header]; counts[0] != 0 || counts[1] != 1 || counts[2]|counts[3]|counts[4]|counts[5]|counts[6] != 0 || counts[7] > mostExtra {
-		return s.bare(raw, dns.RcodeFormatError, false)
+	// Check the section counts first, because unpacking is the expensive part.
+	if counts := raw[4:headerSize]; counts[0] != 0 || counts[1] != 1 || counts[2]|counts[3]|counts[4]|counts[5]|counts[6] != 0 || counts[7] > maxAdditional {
+		return s.headerOnly(raw, dns.RcodeFormatError, false)
 	}
 	if err := query.Unpack(raw); err != nil || len(query.Question) != 1 {
-		return s.bare(raw, dns.RcodeFormatError, false)
+		return s.headerOnly(raw, dns.RcodeFormatError, false)
 	}
 	reply, size := s.reply(&query, from)
 	if !udp {
-		size = mostTCP
+		size = maxTCPSize
 	}
 	fit(reply, size)
 	packed, err := reply.Pack()
-	if err != nil { // a name that was asked in a form that cannot be written again
-		return s.bare(raw, dns.RcodeServerFailure, false)
+	if err != nil { // the queried name cannot be encoded again
+		return s.headerOnly(raw, dns.RcodeServerFailure, false)
 	}
 	s.stats.count(reply.Rcode)
 	if reply.Truncated {
@@ -66,12 +66,12 @@ func (s *Server) answer(now time.Time, raw []byte, from netip.Addr, udp bool) []
 	return packed
 }
 
-// fit makes an answer as long as it may be. What is only extra goes first, whole sets of records, and nobody is told that it is missing (RFC 2181 9).
+// fit shortens a response to size. It drops whole additional RRsets first, which does not set TC (RFC 2181 9).
 func fit(reply *dns.Msg, size int) {
 	reply.Compress = true
 	extra := len(reply.Extra)
 	if reply.IsEdns0() != nil {
-		extra-- // OPT is behind all others
+		extra-- // OPT is last
 	}
 	for extra > 0 && reply.Len() > size {
 		last := reply.Extra[extra-1].Header()
@@ -86,13 +86,13 @@ func fit(reply *dns.Msg, size int) {
 	reply.Compress = true
 }
 
-// bare answers with a header alone, with the question when it can be found, and with OPT when that has one (RFC 6891 6.1.1): who misses it may
-// take the server for one that knows no EDNS, and sends no client subnets any more.
-func (s *Server) bare(raw []byte, code int, truncated bool) []byte {
+// headerOnly returns a response without records. It echoes the question if it can find it, and includes OPT if the query has
+// one (RFC 6891 6.1.1): otherwise a resolver may conclude that the server lacks EDNS and stop sending client subnets.
+func (s *Server) headerOnly(raw []byte, code int, truncated bool) []byte {
 	s.stats.count(code)
-	out := make([]byte, header, mostUDP)
+	out := make([]byte, headerSize, maxUDPSize)
 	copy(out, raw[:3])
-	out[2] = raw[2]&(opcodeBits|1) | responds // opcode and RD stay
+	out[2] = raw[2]&(opcodeBits|1) | flagQR // echo opcode and RD
 	if truncated {
 		out[2] |= 2
 	}
@@ -100,43 +100,43 @@ func (s *Server) bare(raw []byte, code int, truncated bool) []byte {
 	if raw[4] != 0 || raw[5] != 1 {
 		return out
 	}
-	end := header
+	end := headerSize
 	for end < len(raw) && raw[end] != 0 && raw[end] < 64 {
 		end += 1 + int(raw[end])
 	}
-	if end += 5; end <= len(raw) && end-header <= 255+4 && raw[end-5] == 0 {
+	if end += 5; end <= len(raw) && end-headerSize <= 255+4 && raw[end-5] == 0 {
 		out[5] = 1
-		out = append(out, raw[header:end]...)
-		if opt := raw[end:]; raw[10]|raw[11] != 0 && raw[6]|raw[7]|raw[8]|raw[9] == 0 && len(opt) >= lenOPT && opt[0] == 0 && opt[1] == 0 && uint16(opt[2]) == dns.TypeOPT {
+		out = append(out, raw[headerSize:end]...)
+		if opt := raw[end:]; raw[10]|raw[11] != 0 && raw[6]|raw[7]|raw[8]|raw[9] == 0 && len(opt) >= optSize && opt[0] == 0 && opt[1] == 0 && uint16(opt[2]) == dns.TypeOPT {
 			out[11] = 1
-			out = append(out, 0, 0, byte(dns.TypeOPT), mostUDP>>8, mostUDP&0xff, 0, 0, opt[7]&flagDO, 0, 0, 0)
+			out = append(out, 0, 0, byte(dns.TypeOPT), maxUDPSize>>8, maxUDPSize&0xff, 0, 0, opt[7]&flagDO, 0, 0, 0)
 		}
 	}
 	return out
 }
 
-// reply returns the answer to a question and how many bytes it may have by UDP.
+// reply returns the response to a query and its maximum UDP size.
 func (s *Server) reply(query *dns.Msg, from netip.Addr) (*dns.Msg, int) {
 	var reply dns.Msg
 	reply.SetReply(query)
 	reply.RecursionAvailable, reply.AuthenticatedData, reply.CheckingDisabled = false, false, false
-	asked := options{size: dns.MinMsgSize}
-	code := asked.read(query)
-	if asked.edns {
-		asked.write(&reply, s.cfg.Name)
+	edns := ednsOptions{size: dns.MinMsgSize}
+	code := edns.read(query)
+	if edns.edns {
+		edns.write(&reply, s.cfg.Name)
 	}
 	if code != dns.RcodeSuccess {
 		reply.Rcode = code
-		return &reply, asked.size
+		return &reply, edns.size
 	}
 	question := query.Question[0]
 	if question.Qclass != dns.ClassINET {
 		reply.Rcode = dns.RcodeRefused
-		return &reply, asked.size
+		return &reply, edns.size
 	}
 	client := netip.PrefixFrom(from.Unmap().WithZone(""), from.Unmap().BitLen())
-	if asked.subnet.IsValid() && asked.subnet.Bits() > 0 {
-		client = asked.subnet
+	if edns.subnet.IsValid() && edns.subnet.Bits() > 0 {
+		client = edns.subnet
 	}
 	labels := dns.SplitDomainName(question.Name)
 	for i := range labels {
@@ -147,38 +147,38 @@ func (s *Server) reply(query *dns.Msg, from netip.Addr) (*dns.Msg, int) {
 	reply.Answer = records(found.Answer, question.Name)
 	reply.Ns = records(found.Authority, question.Name)
 	reply.Extra = append(records(found.Additional, question.Name), reply.Extra...)
-	if asked.option != nil && client == asked.subnet {
-		asked.option.SourceScope = uint8(max(0, found.Scope))
+	if edns.option != nil && client == edns.subnet {
+		edns.option.SourceScope = uint8(max(0, found.Scope))
 	}
-	return &reply, asked.size
+	return &reply, edns.size
 }
 
-// options are what a question says beside its name (EDNS, RFC 6891).
-type options struct {
+// ednsOptions are the EDNS options of a query (RFC 6891).
+type ednsOptions struct {
 	edns, do, nsid bool
 	size           int
 	subnet         netip.Prefix
-	option         *dns.EDNS0_SUBNET // of the answer
+	option         *dns.EDNS0_SUBNET // for the response
 }
 
-// read returns the code of an answer that cannot be given.
-func (o *options) read(query *dns.Msg) int {
+// read parses the options and returns an RCODE.
+func (o *ednsOptions) read(query *dns.Msg) int {
 	var opt *dns.OPT
 	for _, record := range query.Extra {
-		one, ok := record.(*dns.OPT)
+		candidate, ok := record.(*dns.OPT)
 		switch {
 		case !ok:
-		case opt != nil, one.Hdr.Name != ".":
+		case opt != nil, candidate.Hdr.Name != ".":
 			return dns.RcodeFormatError
 		default:
-			opt, o.edns = one, true
+			opt, o.edns = candidate, true
 		}
 	}
 	if opt == nil {
 		return dns.RcodeSuccess
 	}
 	o.do = opt.Do()
-	o.size = min(max(int(opt.UDPSize()), dns.MinMsgSize), mostUDP)
+	o.size = min(max(int(opt.UDPSize()), dns.MinMsgSize), maxUDPSize)
 	if opt.Version() != 0 {
 		return dns.RcodeBadVers
 	}
@@ -187,7 +187,7 @@ func (o *options) read(query *dns.Msg) int {
 		case *dns.EDNS0_NSID:
 			o.nsid = true
 		case *dns.EDNS0_SUBNET:
-			if o.option != nil || !o.take(option) {
+			if o.option != nil || !o.readSubnet(option) {
 				return dns.RcodeFormatError
 			}
 		}
@@ -195,8 +195,8 @@ func (o *options) read(query *dns.Msg) int {
 	return dns.RcodeSuccess
 }
 
-// take reads a client subnet, and returns false for one that nobody may send.
-func (o *options) take(option *dns.EDNS0_SUBNET) bool {
+// readSubnet returns false if the client subnet is invalid.
+func (o *ednsOptions) readSubnet(option *dns.EDNS0_SUBNET) bool {
 	ip, ok := netip.AddrFromSlice(option.Address)
 	if !ok || option.SourceScope != 0 {
 		return false
@@ -210,15 +210,15 @@ func (o *options) take(option *dns.EDNS0_SUBNET) bool {
 	}
 	o.option = &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: option.Family, SourceNetmask: option.SourceNetmask, Address: option.Address}
 	o.subnet = prefix
-	if ip.Is4In6() && prefix.Bits() >= 96 { // an IPv4 address in disguise
+	if ip.Is4In6() && prefix.Bits() >= 96 { // IPv4-mapped
 		o.subnet = netip.PrefixFrom(prefix.Addr().Unmap(), prefix.Bits()-96)
 	}
 	return true
 }
 
-func (o *options) write(reply *dns.Msg, name string) {
+func (o *ednsOptions) write(reply *dns.Msg, name string) {
 	opt := &dns.OPT{Hdr: dns.RR_Header{Name: ".", Rrtype: dns.TypeOPT}}
-	opt.SetUDPSize(mostUDP)
+	opt.SetUDPSize(maxUDPSize)
 	if o.do {
 		opt.SetDo()
 	}
@@ -226,15 +226,15 @@ func (o *options) write(reply *dns.Msg, name string) {
 		opt.Option = append(opt.Option, o.option)
 	}
 	if o.nsid {
-		opt.Option = append(opt.Option, &dns.EDNS0_NSID{Code: dns.EDNS0NSID, Nsid: hexOf(name)})
+		opt.Option = append(opt.Option, &dns.EDNS0_NSID{Code: dns.EDNS0NSID, Nsid: hexEncode(name)})
 	}
 	reply.Extra = append(reply.Extra, opt)
 }
 
 const hexDigits = "0123456789abcdef"
 
-// hexOf returns text as miekg/dns wants bytes.
-func hexOf(text string) string {
+// hexEncode encodes bytes as miekg/dns expects them.
+func hexEncode(text string) string {
 	b := make([]byte, 0, 2*len(text))
 	for i := range len(text) {
 		b = append(b, hexDigits[text[i]>>4], hexDigits[text[i]&15])
@@ -242,16 +242,16 @@ func hexOf(text string) string {
 	return string(b)
 }
 
-// records writes records; those without a name have the one that was asked for, in the case in which it was.
-func records(all []zone.Record, asked string) []dns.RR {
+// records converts zone records. Those without a name get the queried name, in its original case.
+func records(all []zone.Record, edns string) []dns.RR {
 	out := make([]dns.RR, 0, len(all))
 	for _, r := range all {
-		h := dns.RR_Header{Name: asked, Rrtype: r.Type, Class: dns.ClassINET, Ttl: r.TTL}
+		h := dns.RR_Header{Name: edns, Rrtype: r.Type, Class: dns.ClassINET, Ttl: r.TTL}
 		if r.Name != "" {
 			h.Name = r.Name + "."
 		}
 		if r.Data != "" {
-			out = append(out, &dns.RFC3597{Hdr: h, Rdata: hexOf(r.Data)})
+			out = append(out, &dns.RFC3597{Hdr: h, Rdata: hexEncode(r.Data)})
 			continue
 		}
 		switch r.Type {

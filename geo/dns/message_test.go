@@ -22,7 +22,7 @@ var (
 	resolver = netip.MustParseAddr("203.0.113.9")
 )
 
-// places are where the networks of these tests are: everything else is nowhere.
+// places locates the test networks. All others are unknown.
 var places = map[string]place.Location{"203.0.113.0/24": {Lat: 52, Lon: 13}, "198.51.100.0/24": {Lat: 35, Lon: 139}, "2001:db8:5::/48": {Lat: 40, Lon: -74}}
 
 func locate(p netip.Prefix) (place.Client, int) {
@@ -34,7 +34,7 @@ func locate(p netip.Prefix) (place.Client, int) {
 	return place.Client{Prefix: p}, 0
 }
 
-func three() []zone.Node {
+func threeNodes() []zone.Node {
 	var all []zone.Node
 	for i, n := range []struct {
 		name     string
@@ -52,8 +52,7 @@ func three() []zone.Node {
 	return all
 }
 
-// quiet is a server without sockets.
-func quiet(nodes []zone.Node) *Server {
+func socketlessServer(nodes []zone.Node) *Server {
 	s := &Server{cfg: Config{Domain: domain, Name: "eu", Locate: locate, Log: slog.New(slog.DiscardHandler)}, limit: newLimiter()}
 	s.Set(nodes)
 	return s
@@ -65,7 +64,6 @@ func question(name string, kind uint16) *dns.Msg {
 	return m
 }
 
-// subnet adds a client subnet.
 func subnet(m *dns.Msg, text string) *dns.Msg {
 	p := netip.MustParsePrefix(text)
 	option := &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: uint8(p.Bits()), Address: p.Addr().AsSlice()}
@@ -120,11 +118,11 @@ func subnetOf(m *dns.Msg) *dns.EDNS0_SUBNET {
 	return nil
 }
 
-func TestNearTheClientsNetwork(t *testing.T) {
-	s := quiet(three())
+func TestClientSubnetSelectsNearestNodes(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	const europe, asia, america = "192.0.2.1", "192.0.2.3", "192.0.2.2"
 	if got := addresses(exchange(t, s, question(domain+".", dns.TypeA), true)); got != europe {
-		t.Errorf("by the resolver: %s", got)
+		t.Errorf("by the resolver's address: %s", got)
 	}
 	for _, c := range []struct {
 		subnet, want string
@@ -142,15 +140,15 @@ func TestNearTheClientsNetwork(t *testing.T) {
 		}
 	}
 	if o := subnetOf(exchange(t, s, subnet(question(domain+".", dns.TypeSOA), "198.51.100.0/24"), true)); o == nil || o.SourceScope != 0 {
-		t.Errorf("an answer for everybody has subnet %+v", o)
+		t.Errorf("a client-independent answer has subnet %+v", o)
 	}
 	if o := subnetOf(exchange(t, s, question(domain+".", dns.TypeA), true)); o != nil {
-		t.Errorf("nobody asked for subnet %+v", o)
+		t.Errorf("unrequested subnet %+v", o)
 	}
 }
 
-func TestSubnetsThatNobodyMaySend(t *testing.T) {
-	s := quiet(three())
+func TestInvalidClientSubnets(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	for name, change := range map[string]func(*dns.EDNS0_SUBNET, []byte) []byte{
 		"a scope":                func(o *dns.EDNS0_SUBNET, _ []byte) []byte { o.SourceScope = 8; return nil },
 		"bits behind the prefix": func(_ *dns.EDNS0_SUBNET, raw []byte) []byte { raw[len(raw)-1] |= 1; return raw },
@@ -173,8 +171,8 @@ func TestSubnetsThatNobodyMaySend(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotAnswered(t *testing.T) {
-	s := quiet(three())
+func TestRejectedQueries(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	with := func(m *dns.Msg, change func(*dns.Msg)) *dns.Msg { change(m); return m }
 	for name, c := range map[string]struct {
 		m    *dns.Msg
@@ -213,8 +211,8 @@ func TestWhatIsNotAnswered(t *testing.T) {
 	}
 }
 
-func TestTheCaseThatWasAskedIsKept(t *testing.T) {
-	s := quiet(three())
+func TestQueryCaseIsPreserved(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	const name = "eU.mEEt.ExAmple.oRG."
 	m := exchange(t, s, question(name, dns.TypeA), true)
 	if m.Question[0].Name != name || len(m.Answer) != 1 || m.Answer[0].Header().Name != name {
@@ -222,38 +220,38 @@ func TestTheCaseThatWasAskedIsKept(t *testing.T) {
 	}
 }
 
-func TestLongAnswersAreCutByUDP(t *testing.T) {
-	nodes := three()
+func TestUDPTruncation(t *testing.T) {
+	nodes := threeNodes()
 	for i := range nodes {
 		for j := range 20 {
 			nodes[i].IPv6 = append(nodes[i].IPv6, netip.AddrFrom16([16]byte{0x20, 1, 14: byte(i), 15: byte(j)}))
 		}
 	}
-	s := quiet(nodes)
+	s := socketlessServer(nodes)
 	ask := question("_atoll._udp."+domain+".", dns.TypeSRV)
 	whole := exchange(t, s, ask, false)
 	if whole.Truncated || len(whole.Extra) != 3*22 {
-		t.Errorf("by TCP: %d further records, cut: %v", len(whole.Extra), whole.Truncated)
+		t.Errorf("TCP: %d additional records, truncated: %v", len(whole.Extra), whole.Truncated)
 	}
 	raw, _ := ask.Pack()
 	if got := s.answer(noon, raw, resolver, true); len(got) > 512 || len(parse(t, got).Answer) != 3 || parse(t, got).Truncated {
-		t.Errorf("by UDP, without what is only extra: %d bytes, %v", len(got), parse(t, got))
+		t.Errorf("UDP, with additional records dropped: %d bytes, %v", len(got), parse(t, got))
 	}
 	own, _ := question("eu."+domain+".", dns.TypeAAAA).Pack()
 	if got := s.answer(noon, own, resolver, true); len(got) > 512 || !parse(t, got).Truncated {
-		t.Errorf("by UDP, without a part of the answer: %d bytes", len(got))
+		t.Errorf("UDP, with the answer truncated: %d bytes", len(got))
 	}
 	ask.SetEdns0(4096, true)
 	raw, _ = ask.Pack()
 	got := s.answer(noon, raw, resolver, true)
 	if m := parse(t, got); len(got) > 1232 || len(got) < 600 || len(m.Answer) != 3 || m.Truncated || m.IsEdns0() == nil || !m.IsEdns0().Do() || m.IsEdns0().UDPSize() != 1232 {
-		t.Errorf("by UDP with EDNS: %d bytes, %v", len(got), m.IsEdns0())
+		t.Errorf("UDP with EDNS: %d bytes, %v", len(got), m.IsEdns0())
 	}
 }
 
-// TestWhatAsksWithEDNSIsAnsweredWithIt sends what gets no more than a header: too many questions, and those that are not understood.
-func TestWhatAsksWithEDNSIsAnsweredWithIt(t *testing.T) {
-	s := quiet(three())
+// Rate-limited and malformed queries get header-only responses.
+func TestHeaderOnlyResponsesEchoEDNS(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	m := question(domain+".", dns.TypeA)
 	for _, edns := range []bool{false, true} {
 		if edns {
@@ -285,14 +283,14 @@ func TestNSIDIsTheNodesName(t *testing.T) {
 	m := question(domain+".", dns.TypeSOA)
 	m.SetEdns0(1232, false)
 	m.IsEdns0().Option = append(m.IsEdns0().Option, &dns.EDNS0_NSID{Code: dns.EDNS0NSID})
-	got := exchange(t, quiet(three()), m, true).IsEdns0()
+	got := exchange(t, socketlessServer(threeNodes()), m, true).IsEdns0()
 	if len(got.Option) != 1 || got.Option[0].String() != "6575" {
 		t.Errorf("%v", got)
 	}
 }
 
-func TestANetworkThatAsksTooMuch(t *testing.T) {
-	s := quiet(three())
+func TestResponseRateLimit(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	raw, _ := question(domain+".", dns.TypeA).Pack()
 	flood := func(now time.Time, from string, n int) (whole, cut, none int) {
 		for range n {
@@ -339,7 +337,6 @@ func TestAFloodOfNetworksIsBounded(t *testing.T) {
 	}
 }
 
-// FuzzMessage sends what it likes.
 func FuzzMessage(f *testing.F) {
 	for _, m := range []*dns.Msg{
 		question(domain+".", dns.TypeA), question("_atoll._udp."+domain+".", dns.TypeSRV), question("x."+domain+".", dns.TypeANY),
@@ -352,26 +349,26 @@ func FuzzMessage(f *testing.F) {
 		f.Add(raw, true)
 		f.Add(raw, false)
 	}
-	s := quiet(three())
+	s := socketlessServer(threeNodes())
 	now := noon
 	f.Fuzz(func(t *testing.T, raw []byte, udp bool) {
 		now = now.Add(time.Second) // within the limit
 		got := s.answer(now, raw, resolver, udp)
 		if got == nil {
-			if len(raw) >= header && raw[2]&responds == 0 {
-				t.Fatal("a question without an answer")
+			if len(raw) >= headerSize && raw[2]&flagQR == 0 {
+				t.Fatal("a query got no response")
 			}
 			return
 		}
 		reply := new(dns.Msg)
 		if err := reply.Unpack(got); err != nil {
-			t.Fatalf("an answer that cannot be read: %v", err)
+			t.Fatalf("unparsable response: %v", err)
 		}
 		switch {
 		case got[0] != raw[0] || got[1] != raw[1] || !reply.Response:
-			t.Fatal("an answer to another question")
-		case udp && len(got) > mostUDP:
-			t.Fatalf("%d bytes by UDP", len(got))
+			t.Fatal("the response does not match the query")
+		case udp && len(got) > maxUDPSize:
+			t.Fatalf("%d bytes over UDP", len(got))
 		case reply.RecursionAvailable:
 			t.Fatal("recursion")
 		}

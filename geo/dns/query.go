@@ -12,29 +12,29 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Reply is what a server answered to Ask.
+// Reply is the result of [Query].
 type Reply struct {
 	Code          int // RFC 1035 4.1.1
 	Authoritative bool
-	Addresses     []netip.Addr // of A and AAAA, in order
-	Names         []string     // of NS, without the dot at the end
+	Addresses     []netip.Addr // from A and AAAA records, in order
+	Names         []string     // from NS records, without the trailing dot
 }
 
-// askTries is how often a question is sent by UDP before the time is over.
-const askTries = 3
+// udpAttempts is the number of UDP transmissions that share the timeout.
+const udpAttempts = 3
 
-// Query asks a server for a name by "udp" or "tcp", within the context. It is for checks: nothing is followed, nothing is kept.
+// Query sends one query over "udp" or "tcp". It is meant for diagnostics: it follows no referral and caches nothing.
 func Query(ctx context.Context, network string, server netip.AddrPort, name string, kind uint16) (Reply, error) {
 	var m dns.Msg
 	m.SetQuestion(dns.Fqdn(name), kind)
 	m.RecursionDesired = false
 	deadline, limited := ctx.Deadline()
 	if !limited {
-		deadline = time.Now().Add(patience)
+		deadline = time.Now().Add(queryTimeout)
 	}
 	tries := 1
 	if network == "udp" {
-		tries = askTries
+		tries = udpAttempts
 	}
 	client := dns.Client{Net: network, Timeout: time.Until(deadline) / time.Duration(tries)}
 	var answer *dns.Msg
@@ -43,8 +43,8 @@ func Query(ctx context.Context, network string, server netip.AddrPort, name stri
 		if answer, _, err = client.ExchangeContext(ctx, &m, server.String()); err == nil || ctx.Err() != nil {
 			break
 		}
-		var late net.Error
-		if !errors.As(err, &late) || !late.Timeout() {
+		var netErr net.Error
+		if !errors.As(err, &netErr) || !netErr.Timeout() {
 			break
 		}
 	}

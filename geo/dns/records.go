@@ -11,14 +11,14 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 )
 
-// MaxZoneFileSize is how many bytes of a zone file are read: all nodes keep them.
+// MaxZoneFileSize is the limit in bytes. It is small because every node stores the file.
 const MaxZoneFileSize = 10_000
 
-// usualTTL is that of records that name none, in seconds.
-const usualTTL = 300
+// defaultTTL is in seconds.
+const defaultTTL = 300
 
-// Records reads the records that an organisation adds to the domain, in the syntax of zone files (RFC 1035 5). Names without a dot at the end are below
-// the domain, which @ stands for.
+// Records parses the operator's custom records in zone file syntax (RFC 1035 5). Names without a trailing dot are
+// relative to the domain, and @ is the domain itself.
 func Records(domain, text string) ([]zone.Record, error) {
 	if err := checkSize(text); err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 )
 
-// added are records as people have them: names of all kinds, a TTL, comments, text over several lines.
+// added is a typical zone file: all kinds of names, a TTL, comments and multi-line text.
 const added = `; mail and friends
 @                300 IN MX 10 mail.example.org.
 @                IN TXT "v=spf1 mx -all"
@@ -22,7 +22,7 @@ status           CNAME status.example.net.
 _sip._tls.Meet.Example.org. SRV 10 5 443 sip
 `
 
-func TestRecordsAreAnsweredAsTheyStand(t *testing.T) {
+func TestCustomRecordsAreServedVerbatim(t *testing.T) {
 	for name, text := range map[string]string{"as written": added, "by Windows": strings.ReplaceAll(added, "\n", "\r\n"), "without an end": strings.TrimSuffix(added, "\n")} {
 		records, err := Records("meet.example.org", text)
 		if err != nil {
@@ -62,7 +62,7 @@ func TestRecordsAreAnsweredAsTheyStand(t *testing.T) {
 	}
 }
 
-func TestRecordsThatAreRefused(t *testing.T) {
+func TestInvalidRecords(t *testing.T) {
 	for text, want := range map[string]string{
 		"@ A 192.0.2.1":                        "want TXT, MX, CAA, CNAME or SRV",
 		"@ SOA a. b. 1 2 3 4 5":                "want TXT, MX, CAA, CNAME or SRV",

@@ -16,28 +16,29 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-// Config says what is served where.
+// Config configures a [Server].
 type Config struct {
-	Listen []string // each host:port, UDP and TCP; with port 0 one that is free for both
-	// ListenPacket opens the UDP sockets. On a machine with several addresses they have to answer from the one that was asked. Nil: net.ListenPacket.
+	Listen []string // host:port for both UDP and TCP; port 0 picks one that is free for both
+	// ListenPacket opens the UDP sockets. On a multihomed host they must reply from the query's destination address.
+	// Default: net.ListenPacket.
 	ListenPacket func(network, address string) (net.PacketConn, error)
-	Domain       string // lower case, without a dot at the end
+	Domain       string // lower case, without a trailing dot
 	Name         string // of the node
-	// Locate says who the clients of a network are and how many bits of its address that depends on. It is called from several
-	// goroutines, for each answer.
+	// Locate returns what is known about a network's clients, and the number of address bits that this depends on. It
+	// is called concurrently, once per response.
 	Locate func(netip.Prefix) (place.Client, int)
 	Log    *slog.Logger
 }
 
 const (
-	readers    = 4
-	portTries  = 16
-	mostBytes  = 4096 // of a question
-	firstPause = 5 * time.Millisecond
-	lastPause  = time.Second
+	maxReaders   = 4
+	bindAttempts = 16
+	maxQuerySize = 4096
+	minBackoff   = 5 * time.Millisecond
+	maxBackoff   = time.Second
 )
 
-// Server answers questions until Close.
+// Server is an authoritative DNS server.
 type Server struct {
 	cfg   Config
 	zone  atomic.Pointer[zone.Zone]
@@ -47,17 +48,17 @@ type Server struct {
 	stop  chan struct{}
 	done  sync.WaitGroup
 
-	setting sync.Mutex // guards
-	nodes   []zone.Node
-	added   []zone.Record
-	serial  uint32
+	zoneMu sync.Mutex // guards the fields below
+	nodes  []zone.Node
+	added  []zone.Record
+	serial uint32
 
-	mu     sync.Mutex // guards
+	mu     sync.Mutex // guards the fields below
 	closed bool
-	open   []*visit // connections, the oldest first
+	conns  []*tcpConn // oldest first
 }
 
-// port is one address at which questions come in.
+// port is the UDP socket and TCP listener of one address.
 type port struct {
 	conn     net.PacketConn
 	listener net.Listener
@@ -83,7 +84,7 @@ func Listen(cfg Config) (*Server, error) {
 		s.ports = append(s.ports, p)
 	}
 	for _, p := range s.ports {
-		for range min(readers, runtime.GOMAXPROCS(0)) {
+		for range min(maxReaders, runtime.GOMAXPROCS(0)) {
 			s.done.Go(func() { s.read(p.conn) })
 		}
 		s.done.Go(func() { s.accept(p.listener) })
@@ -96,7 +97,7 @@ func (s *Server) bind(at string) (p port, err error) {
 	if err != nil {
 		return port{}, fmt.Errorf("listen for DNS on %q: %w", at, err)
 	}
-	for range portTries {
+	for range bindAttempts {
 		if p.listener, err = net.Listen("tcp", net.JoinHostPort(host, number)); err != nil {
 			return port{}, fmt.Errorf("listen for DNS (TCP): %w", err)
 		}
@@ -105,14 +106,14 @@ func (s *Server) bind(at string) (p port, err error) {
 			return p, nil
 		}
 		_ = p.listener.Close()
-		if number != "0" { // else another has the UDP port of the same number
+		if number != "0" { // with port 0, retry: the UDP port of that number is in use
 			break
 		}
 	}
 	return port{}, fmt.Errorf("listen for DNS (UDP): %w", err)
 }
 
-// Addrs returns where the server listens, in the order of the configuration, each by UDP and TCP.
+// Addrs returns the listening addresses in configuration order. Each serves UDP and TCP.
 func (s *Server) Addrs() []netip.AddrPort {
 	all := make([]netip.AddrPort, len(s.ports))
 	for i, p := range s.ports {
@@ -121,11 +122,11 @@ func (s *Server) Addrs() []netip.AddrPort {
 	return all
 }
 
-// Set says which nodes there are and which records are added, all of them each time.
+// Set replaces the zone's nodes and custom records.
 func (s *Server) Set(nodes []zone.Node, added ...zone.Record) {
-	s.setting.Lock()
-	defer s.setting.Unlock()
-	if s.zone.Load() != nil && slices.EqualFunc(nodes, s.nodes, same) && slices.Equal(added, s.added) {
+	s.zoneMu.Lock()
+	defer s.zoneMu.Unlock()
+	if s.zone.Load() != nil && slices.EqualFunc(nodes, s.nodes, equalNodes) && slices.Equal(added, s.added) {
 		return
 	}
 	s.nodes, s.added = slices.Clone(nodes), slices.Clone(added)
@@ -133,13 +134,13 @@ func (s *Server) Set(nodes []zone.Node, added ...zone.Record) {
 	s.zone.Store(zone.New(s.cfg.Domain, s.serial, s.nodes, s.added...))
 }
 
-func same(a, b zone.Node) bool {
+func equalNodes(a, b zone.Node) bool {
 	return a.Name == b.Name && a.URL == b.URL && slices.Equal(a.IPv4, b.IPv4) && slices.Equal(a.IPv6, b.IPv6) && a.Region == b.Region &&
 		a.Location == b.Location && a.Located == b.Located && a.Load == b.Load && a.MinVersion == b.MinVersion && a.MaxVersion == b.MaxVersion &&
 		a.Draining == b.Draining && a.Dead == b.Dead && a.Mesh == b.Mesh && slices.Equal(a.NameServer, b.NameServer) && a.Started == b.Started
 }
 
-// Close ends everything.
+// Close closes all sockets and waits for the server's goroutines.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	if s.closed {
@@ -147,8 +148,8 @@ func (s *Server) Close() error {
 		return nil
 	}
 	s.closed = true
-	open := s.open
-	s.open = nil
+	open := s.conns
+	s.conns = nil
 	s.mu.Unlock()
 	close(s.stop)
 	var err error
@@ -162,36 +163,36 @@ func (s *Server) Close() error {
 	return err
 }
 
-// read answers datagrams in place.
+// read answers datagrams inline.
 func (s *Server) read(conn net.PacketConn) {
-	b := make([]byte, mostBytes)
-	for pause := firstPause; ; {
+	b := make([]byte, maxQuerySize)
+	for backoff := minBackoff; ; {
 		n, addr, err := conn.ReadFrom(b)
 		if err != nil {
-			if !s.retry(err, &pause) {
+			if !s.retry(err, &backoff) {
 				return
 			}
 			continue
 		}
-		pause = firstPause
+		backoff = minBackoff
 		from, ok := addr.(*net.UDPAddr)
 		if !ok || from.Port == 0 {
 			continue
 		}
 		if reply := s.answer(time.Now(), b[:n], from.AddrPort().Addr().WithZone(""), true); reply != nil {
-			_, _ = conn.WriteTo(reply, addr) // who does not get it asks again
+			_, _ = conn.WriteTo(reply, addr) // the client retries
 		}
 	}
 }
 
-// retry waits before the next try after an error, longer each time; it returns false when there is none.
-func (s *Server) retry(err error, pause *time.Duration) bool {
+// retry backs off exponentially after an error. It returns false if the server is closed.
+func (s *Server) retry(err error, backoff *time.Duration) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return false
 	}
-	timer := time.NewTimer(*pause)
+	timer := time.NewTimer(*backoff)
 	defer timer.Stop()
-	*pause = min(2**pause, lastPause)
+	*backoff = min(2**backoff, maxBackoff)
 	select {
 	case <-timer.C:
 		return true

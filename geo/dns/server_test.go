@@ -15,7 +15,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// serve runs a server on loopback until the test ends; its goroutines must have ended then.
+// serve runs a server on loopback until the test ends, and then checks for leaked goroutines.
 func serve(t *testing.T) *Server {
 	t.Helper()
 	before := runtime.NumGoroutine()
@@ -23,7 +23,7 @@ func serve(t *testing.T) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Set(three())
+	s.Set(threeNodes())
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)
@@ -38,8 +38,8 @@ func serve(t *testing.T) *Server {
 	return s
 }
 
-// over asks by a network and fails the test when there is no answer.
-func over(t *testing.T, network string, s *Server, m *dns.Msg) *dns.Msg {
+// queryOver fails the test if there is no response.
+func queryOver(t *testing.T, network string, s *Server, m *dns.Msg) *dns.Msg {
 	t.Helper()
 	client := dns.Client{Net: network, Timeout: 5 * time.Second}
 	reply, _, err := client.Exchange(m, s.Addrs()[0].String())
@@ -49,21 +49,21 @@ func over(t *testing.T, network string, s *Server, m *dns.Msg) *dns.Msg {
 	return reply
 }
 
-func TestServesBothByUDPAndTCP(t *testing.T) {
+func TestServesUDPAndTCP(t *testing.T) {
 	s := serve(t)
 	for _, network := range []string{"udp", "tcp"} {
-		if got := addresses(over(t, network, s, subnet(question(domain+".", dns.TypeA), "198.51.100.0/24"))); got != "192.0.2.3" {
+		if got := addresses(queryOver(t, network, s, subnet(question(domain+".", dns.TypeA), "198.51.100.0/24"))); got != "192.0.2.3" {
 			t.Errorf("%s: %s", network, got)
 		}
 	}
-	s.Set(three()[1:])
-	if got := addresses(over(t, "udp", s, subnet(question(domain+".", dns.TypeA), "203.0.113.0/24"))); got != "192.0.2.2" {
+	s.Set(threeNodes()[1:])
+	if got := addresses(queryOver(t, "udp", s, subnet(question(domain+".", dns.TypeA), "203.0.113.0/24"))); got != "192.0.2.2" {
 		t.Errorf("after a node is gone: %s", got)
 	}
 }
 
-func TestTheSerialGrowsWithEveryChangeOnly(t *testing.T) {
-	s := quiet(three())
+func TestSerialIncreasesOnlyOnChange(t *testing.T) {
+	s := socketlessServer(threeNodes())
 	serial := func() uint32 {
 		soa, ok := exchange(t, s, question(domain+".", dns.TypeSOA), false).Answer[0].(*dns.SOA)
 		if !ok {
@@ -72,34 +72,34 @@ func TestTheSerialGrowsWithEveryChangeOnly(t *testing.T) {
 		return soa.Serial
 	}
 	first := serial()
-	s.Set(three())
+	s.Set(threeNodes())
 	if got := serial(); got != first {
 		t.Errorf("%d after %d without a change", got, first)
 	}
-	s.Set(three()[:2])
-	s.Set(three())
+	s.Set(threeNodes()[:2])
+	s.Set(threeNodes())
 	if got := serial(); got < first+2 {
 		t.Errorf("%d after %d and two changes", got, first)
 	}
 }
 
-func TestOneTCPConnectionTakesManyQuestions(t *testing.T) {
+func TestQueriesPerTCPConnection(t *testing.T) {
 	s := serve(t)
 	conn, err := dns.DialTimeout("tcp", s.Addrs()[0].String(), 5*time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	for i := range mostQuestions + 1 {
+	for i := range maxQueriesPerConn + 1 {
 		m := question(domain+".", dns.TypeSOA)
 		err := conn.WriteMsg(m)
 		var reply *dns.Msg
 		if err == nil {
 			reply, err = conn.ReadMsg()
 		}
-		if i == mostQuestions {
+		if i == maxQueriesPerConn {
 			if err == nil {
-				t.Error("one question more is answered")
+				t.Error("a query beyond the limit was answered")
 			}
 			return
 		}
@@ -109,28 +109,27 @@ func TestOneTCPConnectionTakesManyQuestions(t *testing.T) {
 	}
 }
 
-// TestIdleConnectionsGiveWay opens more connections of one network than it may have.
-func TestIdleConnectionsGiveWay(t *testing.T) {
+func TestIdleConnectionsAreEvicted(t *testing.T) {
 	s := serve(t)
 	var idle []net.Conn
-	for range mostOfNetwork + 4 {
+	for range maxTCPConnsPerNetwork + 4 {
 		conn, err := net.Dial("tcp", s.Addrs()[0].String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer func() { _ = conn.Close() }()
 		idle = append(idle, conn)
-		over(t, "tcp", s, question(domain+".", dns.TypeSOA)) // the server has taken conn by then
+		queryOver(t, "tcp", s, question(domain+".", dns.TypeSOA)) // by then the server has accepted conn
 	}
 	for i, conn := range idle {
 		wait := 50 * time.Millisecond
-		if i < 4 { // these end
+		if i < 4 { // these are evicted
 			wait = 5 * time.Second
 		}
 		_ = conn.SetReadDeadline(time.Now().Add(wait))
 		_, err := conn.Read(make([]byte, 1))
 		var timeout net.Error
-		// Those of over count too, for as long as the server has not seen their end.
+		// The connections of queryOver count too, until the server sees them close.
 		if open := errors.As(err, &timeout) && timeout.Timeout(); i < 4 && open || i >= len(idle)-8 && !open {
 			t.Errorf("connection %d: %v", i, err)
 		}
@@ -140,7 +139,7 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 	}
 }
 
-func TestGarbageHarmsNobody(t *testing.T) {
+func TestSurvivesRandomInput(t *testing.T) {
 	s := serve(t)
 	random := rand.NewChaCha8([32]byte{1})
 	udp, err := net.Dial("udp", s.Addrs()[0].String())
@@ -159,7 +158,7 @@ func TestGarbageHarmsNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, _ = random.Read(b)
-		if i%2 == 0 { // a length that is kept
+		if i%2 == 0 { // with a correct length prefix
 			binary.BigEndian.PutUint16(b, uint16(len(b)-2))
 		}
 		_, _ = conn.Write(b)
@@ -169,7 +168,7 @@ func TestGarbageHarmsNobody(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
-	if got := addresses(over(t, "tcp", s, question(domain+".", dns.TypeA))); got == "" {
+	if got := addresses(queryOver(t, "tcp", s, question(domain+".", dns.TypeA))); got == "" {
 		t.Error("no answer after garbage")
 	}
 	if s.Stats().Malformed == 0 {
@@ -196,7 +195,7 @@ func TestServesAtSeveralAddresses(t *testing.T) {
 	}
 }
 
-func TestListenNamesWhatIsTaken(t *testing.T) {
+func TestListenReportsPortInUse(t *testing.T) {
 	s := serve(t)
 	if other, err := Listen(Config{Listen: []string{s.Addrs()[0].String()}, Domain: domain, Locate: locate}); err == nil {
 		_ = other.Close()
@@ -205,7 +204,7 @@ func TestListenNamesWhatIsTaken(t *testing.T) {
 }
 
 func BenchmarkAnswer(b *testing.B) {
-	s := quiet(three())
+	s := socketlessServer(threeNodes())
 	raw, _ := subnet(question(domain+".", dns.TypeA), "198.51.100.0/24").Pack()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -215,7 +214,7 @@ func BenchmarkAnswer(b *testing.B) {
 	}
 }
 
-// TestJoiningByName looks the nodes to join up as Go's own resolver does: this is how a node joins by the domain alone.
+// TestJoiningByName uses Go's resolver, as a node does that joins by the domain alone.
 func TestJoiningByName(t *testing.T) {
 	s := serve(t)
 	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -231,6 +230,6 @@ func TestJoiningByName(t *testing.T) {
 		t.Errorf("%v, %v", found, err)
 	}
 	if _, err := resolver.LookupNetIP(t.Context(), "ip", "nobody."+domain+"."); err == nil {
-		t.Error("nobody is found")
+		t.Error("an unknown name resolved")
 	}
 }

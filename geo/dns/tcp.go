@@ -10,34 +10,32 @@ import (
 )
 
 const (
-	mostVisits    = 256
-	mostOfNetwork = 16
-	mostQuestions = 100
-	patience      = 10 * time.Second
+	maxTCPConns           = 256
+	maxTCPConnsPerNetwork = 16
+	maxQueriesPerConn     = 100
+	queryTimeout          = 10 * time.Second
 )
 
-// visit is one TCP connection.
-type visit struct {
+type tcpConn struct {
 	conn net.Conn
 	from netip.Addr
 }
 
-// accept takes connections.
 func (s *Server) accept(listener net.Listener) {
-	for pause := firstPause; ; {
+	for backoff := minBackoff; ; {
 		conn, err := listener.Accept()
 		if err != nil {
-			if !s.retry(err, &pause) {
+			if !s.retry(err, &backoff) {
 				return
 			}
 			continue
 		}
-		pause = firstPause
+		backoff = minBackoff
 		from, err := netip.ParseAddrPort(conn.RemoteAddr().String())
-		if v := (&visit{conn: conn, from: from.Addr()}); err == nil && s.enter(v) {
+		if c := (&tcpConn{conn: conn, from: from.Addr()}); err == nil && s.addConn(c) {
 			s.done.Go(func() {
-				s.serve(v)
-				s.leave(v)
+				s.serve(c)
+				s.removeConn(c)
 			})
 		} else {
 			_ = conn.Close()
@@ -45,69 +43,68 @@ func (s *Server) accept(listener net.Listener) {
 	}
 }
 
-// enter finds a place for a connection: when there is none, the oldest has to go.
-func (s *Server) enter(v *visit) bool {
+// addConn registers a connection, and evicts the oldest one if a limit is reached.
+func (s *Server) addConn(c *tcpConn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return false
 	}
 	s.stats.connections.Add(1)
-	home := network(v.from)
-	theirs := 0
-	for _, other := range s.open {
-		if network(other.from) == home {
-			theirs++
+	clientNetwork := network(c.from)
+	fromNetwork := 0
+	for _, other := range s.conns {
+		if network(other.from) == clientNetwork {
+			fromNetwork++
 		}
 	}
 	oldest := -1
 	switch {
-	case theirs >= mostOfNetwork:
-		oldest = slices.IndexFunc(s.open, func(other *visit) bool { return network(other.from) == home })
-	case len(s.open) >= mostVisits:
+	case fromNetwork >= maxTCPConnsPerNetwork:
+		oldest = slices.IndexFunc(s.conns, func(other *tcpConn) bool { return network(other.from) == clientNetwork })
+	case len(s.conns) >= maxTCPConns:
 		oldest = 0
 	}
 	if oldest >= 0 {
 		s.stats.evicted.Add(1)
-		_ = s.open[oldest].conn.Close()
-		s.open = slices.Delete(s.open, oldest, oldest+1)
+		_ = s.conns[oldest].conn.Close()
+		s.conns = slices.Delete(s.conns, oldest, oldest+1)
 	}
-	s.open = append(s.open, v)
+	s.conns = append(s.conns, c)
 	return true
 }
 
-func (s *Server) leave(v *visit) {
-	_ = v.conn.Close()
+func (s *Server) removeConn(c *tcpConn) {
+	_ = c.conn.Close()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if i := slices.Index(s.open, v); i >= 0 {
-		s.open = slices.Delete(s.open, i, i+1)
+	if i := slices.Index(s.conns, c); i >= 0 {
+		s.conns = slices.Delete(s.conns, i, i+1)
 	}
 }
 
-// serve answers the questions of one connection.
-func (s *Server) serve(v *visit) {
-	b := make([]byte, mostBytes)
-	for range mostQuestions {
-		if err := v.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+func (s *Server) serve(c *tcpConn) {
+	b := make([]byte, maxQuerySize)
+	for range maxQueriesPerConn {
+		if err := c.conn.SetDeadline(time.Now().Add(queryTimeout)); err != nil {
 			return
 		}
 		var size [2]byte
-		if _, err := io.ReadFull(v.conn, size[:]); err != nil {
+		if _, err := io.ReadFull(c.conn, size[:]); err != nil {
 			return
 		}
 		n := int(binary.BigEndian.Uint16(size[:]))
 		if n > len(b) {
 			return
 		}
-		if _, err := io.ReadFull(v.conn, b[:n]); err != nil {
+		if _, err := io.ReadFull(c.conn, b[:n]); err != nil {
 			return
 		}
-		reply := s.answer(time.Now(), b[:n], v.from, false)
+		reply := s.answer(time.Now(), b[:n], c.from, false)
 		if reply == nil {
 			return
 		}
-		if _, err := v.conn.Write(append(binary.BigEndian.AppendUint16(make([]byte, 0, 2+len(reply)), uint16(len(reply))), reply...)); err != nil {
+		if _, err := c.conn.Write(append(binary.BigEndian.AppendUint16(make([]byte, 0, 2+len(reply)), uint16(len(reply))), reply...)); err != nil {
 			return
 		}
 	}

@@ -12,13 +12,15 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// Normalize turns a zone file as providers export it and people type it into one that [Records] reads as it was meant, also at nodes of
-// earlier releases. A file that needs nothing comes back as it is. The remarks say what was left out or guessed.
+// Normalize converts an exported or hand-written zone file into one that [Records] reads as intended, also on nodes of
+// earlier releases. A file that needs no correction is returned unchanged. The remarks list what was dropped or
+// guessed.
 //
-// Records that the nodes give themselves (SOA, NS, A and AAAA of the domain) are left out, and so are duplicates. A name that evidently
-// lacks its final dot gets it, and international names become A-labels. Without a domain only the syntax is checked.
+// Records that the nodes provide (SOA, NS, A and AAAA of the domain) are dropped, and so are duplicates. A name that
+// evidently lacks its trailing dot gets it, and international names become A-labels. Without a domain, only the syntax
+// is checked.
 //
-// Normalize refuses no file that Records takes: where the corrections make it wrong, it stays as it is, with a remark.
+// Normalize rejects no file that Records accepts: if the corrected form is invalid, it returns the original with a remark.
 func Normalize(domain, text string) (normal string, remarks []string, err error) {
 	normal, remarks, err = correct(domain, text)
 	if domain == "" {
@@ -68,7 +70,7 @@ var (
 	unquotedText = regexp.MustCompile(`(?i)^[^;"]*\sTXT\s+[^\s";(]+(?:;|\s+[^\s;)])`)
 )
 
-// tidy undoes what web pages and word processors do to lines, and keeps their numbers.
+// tidy undoes the damage from web pages and word processors, and preserves line numbers.
 func tidy(text string) (tidied string, remarks []string) {
 	lines := strings.Split(text, "\n")
 	indent, seen := "", false
@@ -104,7 +106,7 @@ type zoneFile struct {
 	changed bool
 }
 
-// lines returns the records that stay, one a line.
+// lines returns the retained records, one per line.
 func (f *zoneFile) lines(all []dns.RR) (lines []string) {
 	var dropped []string
 	seen := map[string]bool{}
@@ -164,8 +166,8 @@ func (f *zoneFile) name(name string) string {
 	return name
 }
 
-// target returns the name that a record points to. One of several labels that would lie in the domain, where nothing has that name, is
-// a full name without its final dot, as the forms of registrars take it.
+// target returns the name that a record points to. A multi-label name that would fall inside the domain but has no
+// record there is treated as fully qualified, as registrars' forms do.
 func (f *zoneFile) target(name string) string {
 	name = f.name(name)
 	lower := strings.ToLower(name)
@@ -195,7 +197,7 @@ func checkSize(text string) error {
 
 func parseZone(domain, text string) ([]dns.RR, error) {
 	parser := dns.NewZoneParser(strings.NewReader(text), domain+".", "")
-	parser.SetDefaultTTL(usualTTL)
+	parser.SetDefaultTTL(defaultTTL)
 	var all []dns.RR
 	for rr, more := parser.Next(); more; rr, more = parser.Next() {
 		if all = append(all, rr); len(all) > maxRecords {

@@ -13,8 +13,8 @@ _dmarc TXT "v=DMARC1; p=reject"
 xn--bro-hoa CNAME xn--mller-kva.example.
 `
 
-// TestZoneFilesAsPeopleGetThem: each gives the records of cleanZone, at a node that knows nothing but Records.
-func TestZoneFilesAsPeopleGetThem(t *testing.T) {
+// Each file must yield the records of cleanZone on a node that only has Records.
+func TestNormalizeProviderExports(t *testing.T) {
 	want, err := Records(zoneDomain, cleanZone)
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ $TTL 5m
 	}
 }
 
-func TestZoneFilesThatStayAsTheyAre(t *testing.T) {
+func TestNormalizeKeepsCleanFiles(t *testing.T) {
 	for _, text := range []string{
 		added,
 		`a TXT "he said “no”"`,
@@ -67,7 +67,7 @@ func TestZoneFilesThatStayAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestZoneFilesWhoseFaultIsNamed(t *testing.T) {
+func TestNormalizeDiagnostics(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n@ TXT v=spf1 mx -all":                "line 2: text without double quotes",
 		"_dmarc TXT v=DMARC1;p=reject":          "put it in quotes",
@@ -84,17 +84,17 @@ func TestZoneFilesWhoseFaultIsNamed(t *testing.T) {
 		"a TXT x\nb":                            "line: 2",
 		"a TXT ( \"x\"\nb TXT y":                "line: 2",
 	} {
-		_, said, err := Normalize(zoneDomain, text)
+		_, messages, err := Normalize(zoneDomain, text)
 		if err != nil {
-			said = append(said, err.Error())
+			messages = append(messages, err.Error())
 		}
-		if len(said) != 1 || !strings.Contains(said[0], want) {
-			t.Errorf("%q: %q, want %q", text, said, want)
+		if len(messages) != 1 || !strings.Contains(messages[0], want) {
+			t.Errorf("%q: %q, want %q", text, messages, want)
 		}
 	}
 	const doubled = "meet.example.org CNAME a.example."
 	if normal, remarks, err := Normalize(zoneDomain, doubled); normal != doubled || len(remarks) != 1 || err != nil {
-		t.Errorf("a file that earlier releases take becomes %q: %q, %v", normal, remarks, err)
+		t.Errorf("a file that earlier releases accept becomes %q: %q, %v", normal, remarks, err)
 	}
 	if _, _, err := Normalize("", "@ MX mail"); err == nil {
 		t.Error("the syntax is not checked for a node that learns its domain from the cluster")

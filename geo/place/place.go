@@ -38,146 +38,147 @@ import (
 // Location is a point on the globe in degrees, north and east positive.
 type Location struct{ Lat, Lon float64 }
 
-// Node is one node of the cluster, as far as choosing it goes.
+// Node holds the properties of a cluster node that ranking uses.
 type Node struct {
-	// Name is a DNS label: the node's own name.
+	// Name is a DNS label.
 	Name string
-	// URL is the node's own address for pages (--node-url).
+	// URL is the node's own web address (--node-url).
 	URL string
-	// IPv4 and IPv6 are the public addresses that clients reach it by, best first.
+	// IPv4 and IPv6 are the node's public addresses, best first.
 	IPv4, IPv6 []netip.Addr
 	Region     string
 	Location   Location
 	Located    bool // Location is known
-	// Load is the share of the node that is used, 255 for all of it.
+	// Load is the node's utilization; 255 is 100 %.
 	Load uint8
-	// MinVersion and Newest are the versions of frames between nodes that it speaks.
+	// MinVersion and MaxVersion bound the inter-node protocol versions that it supports.
 	MinVersion, MaxVersion uint16
 	Draining, Dead         bool
 }
 
-// Client is who asks, as far as it is known.
+// Client is what is known about a client.
 type Client struct {
-	// Prefix is what is known of its address. It only spreads clients over equal nodes, and may be the zero value.
+	// Prefix only balances clients among equal nodes, and may be the zero value.
 	Prefix   netip.Prefix
 	Location Location
 	Located  bool // Location is known
-	// RTTs are round trips between nodes and the neighbourhood of the client.
+	// RTTs were measured from the client's network.
 	RTTs []Measurement
 }
 
-// Measurement is a measured round trip between a client and a node.
+// Measurement is the RTT between a client and a node.
 type Measurement struct {
 	Node string
 	RTT  time.Duration
 }
 
 const (
-	roomy, busy, full = 204, 242, 255 // load: up to 80 %, up to 95 %, all
+	lightLoad, heavyLoad, fullLoad = 204, 242, 255 // 80 %, 95 % and 100 %
 
-	loadCost   = 10 * time.Millisecond
-	spreadCost = 3 * time.Millisecond
-	leastTrip  = 5 * time.Millisecond
-	perMetre   = 16 * time.Nanosecond // 16 ms for 1000 km
-	somewhere  = 10_000_000           // metres to a place that is not known
+	loadCost        = 10 * time.Millisecond
+	spreadCost      = 3 * time.Millisecond
+	baseRTT         = 5 * time.Millisecond
+	rttPerMetre     = 16 * time.Nanosecond // 16 ms for 1000 km
+	unknownDistance = 10_000_000           // metres
 
-	nearby = 20 * time.Millisecond // more than the first node costs
+	nearMargin = 20 * time.Millisecond // allowed cost above the best node
 )
 
-// candidate is a node that may be chosen.
 type candidate struct {
 	node *Node
 	tier int
 	cost time.Duration
 }
 
-// Rank returns the at most n nodes that the client should use, the nearest first. It is empty when no node is fit. What it
-// returns shares the nodes' addresses.
+// Rank returns up to n nodes for the client, nearest first, or none if no node is usable. The result shares the nodes'
+// address slices.
 func Rank(nodes []Node, client Client, n int) []Node { return first(candidates(nodes, client), n) }
 
-// Near returns the at most n nodes that are all good for the client, the nearest first: any of them may be the one that it uses.
+// Near returns up to n nodes that are about equally good for the client, nearest first.
 func Near(nodes []Node, client Client, n int) []Node {
-	fit := candidates(nodes, client)
-	if far := slices.IndexFunc(fit, func(c candidate) bool { return c.tier != fit[0].tier || c.cost > fit[0].cost+nearby }); far >= 0 {
-		fit = fit[:far]
+	ranked := candidates(nodes, client)
+	if far := slices.IndexFunc(ranked, func(c candidate) bool { return c.tier != ranked[0].tier || c.cost > ranked[0].cost+nearMargin }); far >= 0 {
+		ranked = ranked[:far]
 	}
-	return first(fit, n)
+	return first(ranked, n)
 }
 
-func first(fit []candidate, n int) []Node {
-	best := make([]Node, 0, max(0, min(n, len(fit))))
-	for _, c := range fit[:cap(best)] {
+func first(ranked []candidate, n int) []Node {
+	best := make([]Node, 0, max(0, min(n, len(ranked))))
+	for _, c := range ranked[:cap(best)] {
 		best = append(best, *c.node)
 	}
 	return best
 }
 
-// candidates returns the nodes that are fit, the best first.
+// candidates returns the usable nodes, best first.
 func candidates(nodes []Node, client Client) []candidate {
-	version := spoken(nodes)
-	fit := make([]candidate, 0, len(nodes))
+	version := majorityVersion(nodes)
+	ranked := make([]candidate, 0, len(nodes))
 	for i := range nodes {
-		if node := &nodes[i]; node.fit() && node.speaks(version) {
-			fit = append(fit, candidate{node, node.tier(), cost(node, client)})
+		if node := &nodes[i]; node.usable() && node.supports(version) {
+			ranked = append(ranked, candidate{node, node.tier(), cost(node, client)})
 		}
 	}
-	slices.SortFunc(fit, func(a, b candidate) int {
+	slices.SortFunc(ranked, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.tier, b.tier), cmp.Compare(a.cost, b.cost), cmp.Compare(a.node.Name, b.node.Name))
 	})
-	return fit
+	return ranked
 }
 
-func (n *Node) fit() bool { return !n.Draining && !n.Dead }
+func (n *Node) usable() bool { return !n.Draining && !n.Dead }
 
-func (n *Node) speaks(version uint16) bool { return n.MinVersion <= version && version <= n.MaxVersion }
+func (n *Node) supports(version uint16) bool {
+	return n.MinVersion <= version && version <= n.MaxVersion
+}
 
 func (n *Node) tier() int {
 	switch {
-	case n.Load <= roomy:
+	case n.Load <= lightLoad:
 		return 0
-	case n.Load <= busy:
+	case n.Load <= heavyLoad:
 		return 1
 	}
 	return 2
 }
 
-// spoken returns the version that most nodes that are fit speak, the newest of several.
-func spoken(nodes []Node) uint16 {
+// majorityVersion returns the version that most usable nodes support. The newest wins a tie.
+func majorityVersion(nodes []Node) uint16 {
 	var best uint16
-	most := 0
+	bestCount := 0
 	for i := range nodes {
-		if !nodes[i].fit() {
+		if !nodes[i].usable() {
 			continue
 		}
 		count := 0
-		for j := range nodes { // the newest that a node speaks is the newest of what most speak, for some node
-			if nodes[j].fit() && nodes[j].speaks(nodes[i].MaxVersion) {
+		for j := range nodes { // the result is always some node's MaxVersion
+			if nodes[j].usable() && nodes[j].supports(nodes[i].MaxVersion) {
 				count++
 			}
 		}
-		if version := nodes[i].MaxVersion; count > most || count == most && version > best {
-			most, best = count, version
+		if version := nodes[i].MaxVersion; count > bestCount || count == bestCount && version > best {
+			bestCount, best = count, version
 		}
 	}
 	return best
 }
 
 func cost(node *Node, client Client) time.Duration {
-	used := float64(node.Load) / full
+	used := float64(node.Load) / fullLoad
 	load := time.Duration(float64(loadCost) * used * used)
 	for _, t := range client.RTTs {
 		if t.Node == node.Name {
 			return t.RTT + load
 		}
 	}
-	metres := float64(somewhere)
+	metres := float64(unknownDistance)
 	if node.Located && client.Located {
 		metres = Distance(node.Location, client.Location)
 	}
-	return leastTrip + time.Duration(metres*float64(perMetre)) + load + spread(node.Name, client.Prefix)
+	return baseRTT + time.Duration(metres*float64(rttPerMetre)) + load + spread(node.Name, client.Prefix)
 }
 
-// spread returns a part of spreadCost that depends on the two alone.
+// spread returns a deterministic fraction of spreadCost.
 func spread(name string, prefix netip.Prefix) time.Duration {
 	h := fnv.New64a()
 	b, _ := prefix.Masked().AppendBinary(make([]byte, 0, 32)) // never fails
@@ -189,7 +190,7 @@ func spread(name string, prefix netip.Prefix) time.Duration {
 	return time.Duration(x % uint64(spreadCost))
 }
 
-// Distance returns the metres between two places on the globe.
+// Distance returns the great-circle distance in metres.
 func Distance(a, b Location) float64 {
 	const radius = 6_371_000
 	lat1, lat2 := a.Lat*math.Pi/180, b.Lat*math.Pi/180

@@ -25,7 +25,7 @@ var (
 	berlin    = Client{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Location: Location{52.5, 13.4}, Located: true}
 )
 
-func three() []Node {
+func threeNodes() []Node {
 	return []Node{
 		{Name: "ap", Location: singapore, Located: true}, {Name: "eu", Location: frankfurt, Located: true}, {Name: "us", Location: virginia, Located: true},
 	}
@@ -33,13 +33,13 @@ func three() []Node {
 
 func TestRank(t *testing.T) {
 	with := func(change func(eu *Node)) []Node {
-		nodes := three()
+		nodes := threeNodes()
 		change(&nodes[1])
 		return nodes
 	}
-	measured := func(trips ...Measurement) Client {
+	measured := func(rtts ...Measurement) Client {
 		c := berlin
-		c.RTTs = trips
+		c.RTTs = rtts
 		return c
 	}
 	for name, c := range map[string]struct {
@@ -48,9 +48,9 @@ func TestRank(t *testing.T) {
 		n      int
 		want   []string
 	}{
-		"by distance":               {three(), berlin, 3, []string{"eu", "us", "ap"}},
-		"the best alone":            {three(), berlin, 1, []string{"eu"}},
-		"none":                      {three(), berlin, 0, nil},
+		"by distance":               {threeNodes(), berlin, 3, []string{"eu", "us", "ap"}},
+		"the best alone":            {threeNodes(), berlin, 1, []string{"eu"}},
+		"none":                      {threeNodes(), berlin, 0, nil},
 		"no nodes":                  {nil, berlin, 3, nil},
 		"dead":                      {with(func(eu *Node) { eu.Dead = true }), berlin, 3, []string{"us", "ap"}},
 		"draining":                  {with(func(eu *Node) { eu.Draining = true }), berlin, 3, []string{"us", "ap"}},
@@ -58,7 +58,7 @@ func TestRank(t *testing.T) {
 		"half used":                 {with(func(eu *Node) { eu.Load = 127 }), berlin, 3, []string{"eu", "us", "ap"}},
 		"another version":           {with(func(eu *Node) { eu.MinVersion, eu.MaxVersion = 3, 4 }), berlin, 3, []string{"us", "ap"}},
 		"a newer one that fits":     {with(func(eu *Node) { eu.MaxVersion = 4 }), berlin, 3, []string{"eu", "us", "ap"}},
-		"measured is believed":      {three(), measured(Measurement{"eu", ms(400)}, Measurement{"ap", ms(30)}, Measurement{"gone", ms(1)}), 3, []string{"ap", "us", "eu"}},
+		"measured is believed":      {threeNodes(), measured(Measurement{"eu", ms(400)}, Measurement{"ap", ms(30)}, Measurement{"gone", ms(1)}), 3, []string{"ap", "us", "eu"}},
 		"measured by a few ms":      {with(func(eu *Node) { eu.Location = virginia }), measured(Measurement{"eu", ms(90)}, Measurement{"us", ms(89)}), 2, []string{"us", "eu"}},
 		"a node of unknown place":   {with(func(eu *Node) { eu.Located = false }), berlin, 3, []string{"us", "ap", "eu"}},
 		"full ones after busy ones": {[]Node{{Name: "full", Load: 255}, {Name: "busy", Load: 230}}, berlin, 3, []string{"busy", "full"}},
@@ -71,7 +71,7 @@ func TestRank(t *testing.T) {
 	}
 }
 
-// TestNear: whoever is in an answer may get the client.
+// Any node in a DNS answer may get the client, so all must be near.
 func TestNear(t *testing.T) {
 	paris := Node{Name: "fr", Location: Location{48.9, 2.4}, Located: true}
 	for name, c := range map[string]struct {
@@ -79,11 +79,11 @@ func TestNear(t *testing.T) {
 		client Client
 		want   []string
 	}{
-		"three continents":     {three(), berlin, []string{"eu"}},
-		"two of one":           {append(three(), paris), berlin, []string{"eu", "fr"}},
-		"the near one is full": {append(three(), Node{Name: "fr", Location: paris.Location, Located: true, Load: 250}), berlin, []string{"eu"}},
-		"measured":             {append(three(), paris), Client{RTTs: []Measurement{{"eu", ms(50)}, {"fr", ms(29)}, {"us", ms(49)}, {"ap", ms(90)}}}, []string{"fr", "us"}},
-		"nobody knows where":   {three(), Client{}, []string{"ap", "eu", "us"}},
+		"three continents":     {threeNodes(), berlin, []string{"eu"}},
+		"two of one":           {append(threeNodes(), paris), berlin, []string{"eu", "fr"}},
+		"the near one is full": {append(threeNodes(), Node{Name: "fr", Location: paris.Location, Located: true, Load: 250}), berlin, []string{"eu"}},
+		"measured":             {append(threeNodes(), paris), Client{RTTs: []Measurement{{"eu", ms(50)}, {"fr", ms(29)}, {"us", ms(49)}, {"ap", ms(90)}}}, []string{"fr", "us"}},
+		"nobody knows where":   {threeNodes(), Client{}, []string{"ap", "eu", "us"}},
 		"nobody":               {nil, berlin, nil},
 	} {
 		got := names(Near(c.nodes, c.client, 3))
@@ -104,8 +104,8 @@ func TestDistance(t *testing.T) {
 	}
 }
 
-// TestEqualNodesShare counts whom many networks of one place are sent to by three nodes of one place, and by one that is half used.
-func TestEqualNodesShare(t *testing.T) {
+// TestEqualNodesShareClients ranks three co-located nodes for many networks, with equal and with unequal load.
+func TestEqualNodesShareClients(t *testing.T) {
 	nodes := []Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}
 	count := func() map[string]int {
 		all := map[string]int{}
@@ -122,16 +122,16 @@ func TestEqualNodesShare(t *testing.T) {
 	}
 	nodes[0].Load = 64
 	if all := count(); all["a"] > 700 || all["a"] == 0 {
-		t.Errorf("the one that is used by a quarter gets as many: %v", all)
+		t.Errorf("the node at 25 %% load does not get fewer clients: %v", all)
 	}
 	nodes[0].Load = 128
 	if all := count(); all["a"] > 100 {
-		t.Errorf("the one that is half used gets %v", all)
+		t.Errorf("the node at 50 %% load gets %v", all)
 	}
 }
 
-// TestMeasuredIsExact: what was measured is not shared by chance, however little the difference.
-func TestMeasuredIsExact(t *testing.T) {
+// The hash term must not override a measured RTT, however small the difference.
+func TestMeasuredRTTIsNotSpread(t *testing.T) {
 	for i := range 100 {
 		client := Client{Prefix: netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 0}), 24), RTTs: []Measurement{{"a", ms(21)}, {"b", ms(20)}}}
 		if got := Rank([]Node{{Name: "a"}, {Name: "b"}}, client, 1)[0].Name; got != "b" {
@@ -192,12 +192,12 @@ func TestRankProperties(t *testing.T) {
 				usable++
 			}
 		}
-		if usable > 0 && len(order) == 0 || 2*len(order) < usable && spokenByAll(nodes) {
+		if usable > 0 && len(order) == 0 || 2*len(order) < usable && haveCommonVersion(nodes) {
 			t.Fatalf("%d of %d nodes are chosen", len(order), usable)
 		}
 		for i := 1; i < len(order); i++ {
 			if order[i-1].tier() > order[i].tier() {
-				t.Fatalf("one with less room is before one with more: %v", got)
+				t.Fatalf("a higher load tier precedes a lower one: %v", got)
 			}
 		}
 		if len(order) == 0 {
@@ -216,7 +216,7 @@ func TestRankProperties(t *testing.T) {
 			t.Fatalf("%s is nearer, and others change places: %v, %v", got[i], got, after)
 		}
 
-		// A node that dies is missed by its own clients alone, unless its version was what held the others together.
+		// A node's death moves only its own clients, unless it changes the majority version.
 		for k := range nodes {
 			nodes[k].MinVersion, nodes[k].MaxVersion = 1, 1
 		}
@@ -231,7 +231,7 @@ func TestRankProperties(t *testing.T) {
 	})
 }
 
-func spokenByAll(nodes []Node) bool {
+func haveCommonVersion(nodes []Node) bool {
 	return !slices.ContainsFunc(nodes, func(n Node) bool { return n.MinVersion > 1 })
 }
 

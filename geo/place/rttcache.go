@@ -8,42 +8,39 @@ import (
 )
 
 const (
-	// mostTrips is how many nodes are remembered of one prefix: a page measures three.
-	mostTrips = 8
-	// remembered is how long a round trip counts.
-	remembered = 24 * time.Hour
-	// longestTrip is the longest that is believed.
-	longestTrip = 5 * time.Second
-	// A new round trip counts this much against what was known, so that one page that was busy, or lied, does not move everybody.
-	weight = 4
+	// A web client measures three nodes.
+	maxNodesPerNetwork = 8
+	rttLifetime        = 24 * time.Hour
+	maxRTT             = 5 * time.Second
+	// A new sample has a weight of 1/4, so that one busy or lying client cannot redirect its whole network.
+	smoothingDivisor = 4
 )
 
-// RTTCache are round trips between nodes and the neighbourhoods of clients, as pages measured them: networks of 24 bits in IPv4 and of 48 in
-// IPv6. It holds a limited number of networks; the one that was measured longest ago makes room.
+// RTTCache holds the RTTs that web clients have measured, per node and client network (IPv4 /24, IPv6 /48). When it is
+// full, it evicts the least recently measured network.
 type RTTCache struct {
-	limit int
-	order *list.List // of *neighbours, the one measured last in front
-	by    map[netip.Prefix]*list.Element
+	limit    int
+	lru      *list.List // of *networkEntry, most recently measured first
+	byPrefix map[netip.Prefix]*list.Element
 }
 
-// neighbours is one network.
-type neighbours struct {
-	prefix netip.Prefix
-	trips  []trip // the one measured last at the end
+type networkEntry struct {
+	prefix  netip.Prefix
+	samples []sample // oldest first
 }
 
-type trip struct {
+type sample struct {
 	node string
 	rtt  time.Duration
 	at   time.Time
 }
 
-// NewRTTCache returns an empty memory for at most limit networks, of about half a kilobyte each.
+// NewRTTCache returns a cache for at most limit networks, which take about 500 bytes each.
 func NewRTTCache(limit int) *RTTCache {
-	return &RTTCache{limit: limit, order: list.New(), by: make(map[netip.Prefix]*list.Element)}
+	return &RTTCache{limit: limit, lru: list.New(), byPrefix: make(map[netip.Prefix]*list.Element)}
 }
 
-// ClientNetwork returns the network around an address whose round trips are taken for alike. It is not valid when the address is not.
+// ClientNetwork returns the network whose addresses share RTTs with addr. It is invalid if addr is.
 func ClientNetwork(addr netip.Addr) netip.Prefix {
 	addr = addr.Unmap().WithZone("")
 	bits := 24
@@ -54,48 +51,48 @@ func ClientNetwork(addr netip.Addr) netip.Prefix {
 	return p
 }
 
-// Observe takes a round trip between an address and a node. What cannot be is ignored.
-func (l *RTTCache) Observe(now time.Time, addr netip.Addr, node string, rtt time.Duration) {
+// Observe records an RTT between an address and a node. It ignores implausible values.
+func (c *RTTCache) Observe(now time.Time, addr netip.Addr, node string, rtt time.Duration) {
 	prefix := ClientNetwork(addr)
-	if !prefix.IsValid() || rtt <= 0 || rtt > longestTrip || l.limit < 1 {
+	if !prefix.IsValid() || rtt <= 0 || rtt > maxRTT || c.limit < 1 {
 		return
 	}
-	at, known := l.by[prefix]
+	elem, known := c.byPrefix[prefix]
 	if !known {
-		if l.order.Len() >= l.limit {
-			oldest := l.order.Back()
-			delete(l.by, oldest.Value.(*neighbours).prefix) //nolint:forcetypeassert // the list holds nothing else
-			l.order.Remove(oldest)
+		if c.lru.Len() >= c.limit {
+			oldest := c.lru.Back()
+			delete(c.byPrefix, oldest.Value.(*networkEntry).prefix) //nolint:forcetypeassert // the list holds nothing else
+			c.lru.Remove(oldest)
 		}
-		at = l.order.PushFront(&neighbours{prefix: prefix})
-		l.by[prefix] = at
+		elem = c.lru.PushFront(&networkEntry{prefix: prefix})
+		c.byPrefix[prefix] = elem
 	}
-	l.order.MoveToFront(at)
-	at.Value.(*neighbours).observe(now, node, rtt) //nolint:forcetypeassert // the list holds nothing else
+	c.lru.MoveToFront(elem)
+	elem.Value.(*networkEntry).observe(now, node, rtt) //nolint:forcetypeassert // the list holds nothing else
 }
 
-func (n *neighbours) observe(now time.Time, node string, rtt time.Duration) {
-	if i := slices.IndexFunc(n.trips, func(t trip) bool { return t.node == node }); i >= 0 {
-		if before := n.trips[i]; now.Sub(before.at) < remembered {
-			rtt = before.rtt + (rtt-before.rtt)/weight
+func (n *networkEntry) observe(now time.Time, node string, rtt time.Duration) {
+	if i := slices.IndexFunc(n.samples, func(t sample) bool { return t.node == node }); i >= 0 {
+		if before := n.samples[i]; now.Sub(before.at) < rttLifetime {
+			rtt = before.rtt + (rtt-before.rtt)/smoothingDivisor
 		}
-		n.trips = slices.Delete(n.trips, i, i+1)
+		n.samples = slices.Delete(n.samples, i, i+1)
 	}
-	if len(n.trips) == mostTrips {
-		n.trips = slices.Delete(n.trips, 0, 1)
+	if len(n.samples) == maxNodesPerNetwork {
+		n.samples = slices.Delete(n.samples, 0, 1)
 	}
-	n.trips = append(n.trips, trip{node, rtt, now})
+	n.samples = append(n.samples, sample{node, rtt, now})
 }
 
-// Lookup returns what is known of the neighbourhood of an address, by the names of nodes.
-func (l *RTTCache) Lookup(now time.Time, addr netip.Addr) []Measurement {
-	at, known := l.by[ClientNetwork(addr)]
+// Lookup returns the RTTs of an address's network, sorted by node name.
+func (c *RTTCache) Lookup(now time.Time, addr netip.Addr) []Measurement {
+	elem, known := c.byPrefix[ClientNetwork(addr)]
 	if !known {
 		return nil
 	}
 	var all []Measurement
-	for _, t := range at.Value.(*neighbours).trips { //nolint:forcetypeassert // the list holds nothing else
-		if now.Sub(t.at) < remembered {
+	for _, t := range elem.Value.(*networkEntry).samples { //nolint:forcetypeassert // the list holds nothing else
+		if now.Sub(t.at) < rttLifetime {
 			all = append(all, Measurement{t.node, t.rtt})
 		}
 	}
@@ -108,5 +105,5 @@ func (l *RTTCache) Lookup(now time.Time, addr netip.Addr) []Measurement {
 	return all
 }
 
-// Len returns how many networks are remembered.
-func (l *RTTCache) Len() int { return l.order.Len() }
+// Len returns the number of networks.
+func (c *RTTCache) Len() int { return c.lru.Len() }

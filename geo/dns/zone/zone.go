@@ -65,7 +65,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-// Types of records and questions (RFC 1035 3.2.2, 3.2.3 and later ones).
+// Record and query types (RFC 1035 3.2.2, 3.2.3 and later RFCs).
 const (
 	TypeA     = 1
 	TypeNS    = 2
@@ -80,10 +80,10 @@ const (
 	TypeANY   = 255
 )
 
-// Seconds that others may keep what they were told, and the fields of the SOA (RFC 1035 3.3.13), which nobody transfers by.
+// TTLs and SOA timers in seconds (RFC 1035 3.3.13). No secondary server uses the timers.
 const (
 	addressTTL  = 30
-	slowTTL     = 300
+	longTTL     = 300
 	negativeTTL = 10
 
 	Refresh = 3600
@@ -93,9 +93,9 @@ const (
 )
 
 const (
-	nearest     = 3
-	nameServers = 4
-	services    = 8
+	maxAddresses   = 3
+	maxNameServers = 4
+	maxSRVTargets  = 8
 )
 
 const xmppService = "_xmpp-client._tcp"
@@ -103,45 +103,45 @@ const xmppService = "_xmpp-client._tcp"
 // Node is one node of the cluster.
 type Node struct {
 	place.Node
-	Mesh       uint16       // port of its gossip
+	Mesh       uint16       // gossip port
 	XMPP       uint16       // port for XMPP clients, 0 for none
-	NameServer []netip.Addr // those of its addresses at which it serves DNS
-	Started    uint64       // when it started, in unix milliseconds
-	// Internal keeps the node out of the address records of the domain: it answers to its own name alone.
+	NameServer []netip.Addr // the addresses that serve DNS
+	Started    uint64       // Unix milliseconds
+	// Internal omits the node from the domain's address records. Its own name still resolves.
 	Internal bool
 }
 
-// Code says how a question was answered (RFC 1035 4.1.1).
+// Code is an RCODE (RFC 1035 4.1.1).
 type Code uint8
 
-// The codes of answers.
+// Response codes.
 const (
 	NoError  Code = 0
 	NXDomain Code = 3
 	Refused  Code = 5
 )
 
-// Question is a name and a type, of class IN. The labels are in lower case, the first one first, without the root.
+// Question is a name and a type of class IN. The labels are in lower case, leftmost first, without the root.
 type Question struct {
 	Labels []string
 	Type   uint16
 }
 
-// Record is one record. Which fields it has depends on its type.
+// Record is a resource record. Its type determines which fields are set.
 type Record struct {
-	Name     string // "": the name that was asked for; without the dot at the end
+	Name     string // without the trailing dot; "" is the queried name
 	Type     uint16
 	TTL      uint32 // seconds
 	Addr     netip.Addr
-	Target   string // of NS and SRV; the master of an SOA
+	Target   string // for NS and SRV; MNAME for SOA
 	Port     uint16
-	Priority uint16 // priority of SRV: the lowest first
+	Priority uint16 // for SRV; lowest first
 	Serial   uint32
 	Text     string
-	Data     string // of the organisation's records, as it is on the wire (RFC 1035 3.2.1), in place of the fields above
+	Data     string // wire-format RDATA of a custom record (RFC 1035 3.2.1); replaces the fields above
 }
 
-// Answer is what a message says.
+// Answer is the content of a response.
 type Answer struct {
 	Code                          Code
 	Authoritative                 bool
@@ -150,64 +150,63 @@ type Answer struct {
 	Scope int
 }
 
-// Locate says who a client is and how many bits of its address that depends on.
+// Locate returns what is known about the client, and the number of address bits that this depends on.
 type Locate func() (place.Client, int)
 
-// Zone is what the domain's DNS says at one time.
+// Zone is an immutable snapshot of the domain's records.
 type Zone struct {
-	domain string
-	labels []string
-	serial uint32
-	byName map[string]Node
-	chosen []Node              // who is given to those who ask for the domain
-	count  int                 // nodes that are alive
-	family [2][]place.Node     // of those, who has an address of IPv4, of IPv6
-	xmpp   []place.Node        // of those, who serves XMPP over TCP
-	added  map[string][]Record // by the name in front of the domain; those that are only above one have none
+	domain    string
+	labels    []string
+	serial    uint32
+	byName    map[string]Node
+	eligible  []Node // nodes that answers for the domain may list
+	liveNodes int
+	family    [2][]place.Node     // eligible nodes with an IPv4 and an IPv6 address
+	xmpp      []place.Node        // eligible nodes that serve XMPP over TCP
+	custom    map[string][]Record // by relative name; an empty non-terminal has a nil entry
 }
 
-// New returns the zone of a domain (lower case, without a dot at the end). Added are records beside those of the nodes, whose names are the
-// domain or below it.
+// New returns the zone of a domain (lower case, without a trailing dot). added are custom records at or below the domain.
 func New(domain string, serial uint32, nodes []Node, added ...Record) *Zone {
-	z := &Zone{domain: domain, labels: strings.Split(domain, "."), serial: serial, byName: make(map[string]Node, len(nodes)), added: map[string][]Record{}}
+	z := &Zone{domain: domain, labels: strings.Split(domain, "."), serial: serial, byName: make(map[string]Node, len(nodes)), custom: map[string][]Record{}}
 	for _, r := range added {
 		below := strings.TrimSuffix(strings.TrimSuffix(r.Name, domain), ".")
 		r.Name = ""
-		z.added[below] = append(z.added[below], r)
+		z.custom[below] = append(z.custom[below], r)
 		for below != "" {
-			if _, below, _ = strings.Cut(below, "."); z.added[below] == nil {
-				z.added[below] = nil // there, without a record
+			if _, below, _ = strings.Cut(below, "."); z.custom[below] == nil {
+				z.custom[below] = nil // an empty non-terminal
 			}
 		}
 	}
-	var resting []Node
+	var draining []Node
 	for _, n := range nodes {
 		switch {
 		case n.Dead:
 			continue
 		case n.Draining:
-			resting = append(resting, n)
+			draining = append(draining, n)
 		default:
-			z.chosen = append(z.chosen, n)
+			z.eligible = append(z.eligible, n)
 		}
 		z.byName[n.Name] = n
 	}
-	z.count = len(z.byName)
-	if len(z.chosen) == 0 {
-		z.chosen = resting
-		for i := range z.chosen {
-			z.chosen[i].Draining = false
+	z.liveNodes = len(z.byName)
+	if len(z.eligible) == 0 {
+		z.eligible = draining
+		for i := range z.eligible {
+			z.eligible[i].Draining = false
 		}
 	}
-	slices.SortFunc(z.chosen, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.Name, b.Name)) })
-	for _, n := range z.chosen {
+	slices.SortFunc(z.eligible, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.Name, b.Name)) })
+	for _, n := range z.eligible {
 		if len(n.IPv4) > 0 && !n.Internal {
 			z.family[0] = append(z.family[0], n.Node)
 		}
 		if len(n.IPv6) > 0 && !n.Internal {
 			z.family[1] = append(z.family[1], n.Node)
 		}
-		if n.XMPP != 0 && !n.Internal && len(z.added[xmppService]) == 0 {
+		if n.XMPP != 0 && !n.Internal && len(z.custom[xmppService]) == 0 {
 			z.xmpp = append(z.xmpp, n.Node)
 		}
 	}
@@ -227,29 +226,29 @@ func (z *Zone) Answer(q Question, locate Locate) Answer {
 	}
 	below := q.Labels[:len(q.Labels)-len(z.labels)]
 	a := Answer{Authoritative: true}
-	there := true
+	found := true
 	switch {
 	case q.Type == TypeANY && z.exists(below):
-		a.Answer = []Record{{Type: TypeHINFO, TTL: slowTTL}}
+		a.Answer = []Record{{Type: TypeHINFO, TTL: longTTL}}
 	case len(below) == 0:
-		z.apex(&a, q.Type, locate)
+		z.answerApex(&a, q.Type, locate)
 	case len(below) == 2 && below[0] == "_atoll" && below[1] == "_udp":
 		if q.Type == TypeSRV {
-			z.srv(&a)
+			z.answerSRV(&a)
 		}
 	case len(z.xmpp) > 0 && strings.Join(below, ".") == xmppService:
 		if q.Type == TypeSRV {
-			z.xmppServers(&a, locate)
+			z.answerXMPP(&a, locate)
 		}
 	default:
 		var n Node
-		n, there = z.node(below)
-		if there {
-			own(&a, n, q.Type)
+		n, found = z.node(below)
+		if found {
+			answerNode(&a, n, q.Type)
 		}
 	}
-	z.add(&a, strings.Join(below, "."), q.Type)
-	if !there && !z.exists(below) {
+	z.answerCustom(&a, strings.Join(below, "."), q.Type)
+	if !found && !z.exists(below) {
 		a.Code = NXDomain
 	}
 	if len(a.Answer) == 0 {
@@ -260,67 +259,65 @@ func (z *Zone) Answer(q Question, locate Locate) Answer {
 	return a
 }
 
-// add answers with the organisation's records.
-func (z *Zone) add(a *Answer, below string, kind uint16) {
-	for _, r := range z.added[below] {
+func (z *Zone) answerCustom(a *Answer, below string, kind uint16) {
+	for _, r := range z.custom[below] {
 		if r.Type == kind {
 			a.Answer = append(a.Answer, r)
 		}
 	}
-	if alias := slices.IndexFunc(z.added[below], func(r Record) bool { return r.Type == TypeCNAME }); len(a.Answer) == 0 && alias >= 0 {
-		a.Answer = append(a.Answer, z.added[below][alias])
+	if alias := slices.IndexFunc(z.custom[below], func(r Record) bool { return r.Type == TypeCNAME }); len(a.Answer) == 0 && alias >= 0 {
+		a.Answer = append(a.Answer, z.custom[below][alias])
 	}
 }
 
-// exists reports whether a name, given by its labels below the domain, is there or has one below it.
+// exists reports whether a relative name has records or descendants.
 func (z *Zone) exists(below []string) bool {
 	name := strings.Join(below, ".")
 	switch name {
 	case "", "_udp", "_atoll._udp":
 		return true
 	}
-	if _, there := z.added[name]; there || len(z.xmpp) > 0 && (name == xmppService || name == "_tcp") {
+	if _, found := z.custom[name]; found || len(z.xmpp) > 0 && (name == xmppService || name == "_tcp") {
 		return true
 	}
-	_, there := z.node(below)
-	return there
+	_, found := z.node(below)
+	return found
 }
 
 func (z *Zone) node(below []string) (Node, bool) {
 	if len(below) != 1 {
 		return Node{}, false
 	}
-	n, there := z.byName[below[0]]
-	return n, there
+	n, found := z.byName[below[0]]
+	return n, found
 }
 
-func (z *Zone) apex(a *Answer, kind uint16, locate Locate) {
+func (z *Zone) answerApex(a *Answer, kind uint16, locate Locate) {
 	switch kind {
 	case TypeA:
-		z.near(a, 0, locate)
+		z.answerNearest(a, 0, locate)
 	case TypeAAAA:
-		z.near(a, 1, locate)
+		z.answerNearest(a, 1, locate)
 	case TypeSOA:
 		a.Answer = append(a.Answer, z.soa())
 	case TypeNS:
-		for _, n := range z.servers() {
-			a.Answer = append(a.Answer, Record{Type: TypeNS, TTL: slowTTL, Target: z.nameOf(n)})
+		for _, n := range z.nameServers() {
+			a.Answer = append(a.Answer, Record{Type: TypeNS, TTL: longTTL, Target: z.nameOf(n)})
 			a.Additional = append(a.Additional, z.glue(n)...)
 		}
 	case TypeTXT:
-		a.Answer = append(a.Answer, Record{Type: TypeTXT, TTL: addressTTL, Text: "atoll nodes=" + strconv.Itoa(z.count)})
+		a.Answer = append(a.Answer, Record{Type: TypeTXT, TTL: addressTTL, Text: "atoll nodes=" + strconv.Itoa(z.liveNodes)})
 	}
 }
 
-// near answers with the nodes that the client should use.
-func (z *Zone) near(a *Answer, family int, locate Locate) {
+func (z *Zone) answerNearest(a *Answer, family int, locate Locate) {
 	if len(z.family[family]) == 0 {
 		return
 	}
 	client, scope := locate()
-	ranked := place.Near(z.family[family], client, nearest)
-	if len(ranked) == 0 { // nobody is fit, which is no reason to send nobody anywhere
-		ranked = z.family[family][:min(nearest, len(z.family[family]))]
+	ranked := place.Near(z.family[family], client, maxAddresses)
+	if len(ranked) == 0 { // no node is usable, but any address is better than none
+		ranked = z.family[family][:min(maxAddresses, len(z.family[family]))]
 	}
 	a.Scope = scope
 	for _, n := range ranked {
@@ -335,8 +332,7 @@ func address(n place.Node, family int) Record {
 	return Record{Type: TypeAAAA, TTL: addressTTL, Addr: n.IPv6[0]}
 }
 
-// own answers a question for the name of a node.
-func own(a *Answer, n Node, kind uint16) {
+func answerNode(a *Answer, n Node, kind uint16) {
 	switch kind {
 	case TypeA:
 		for _, ip := range n.IPv4 {
@@ -351,8 +347,8 @@ func own(a *Answer, n Node, kind uint16) {
 	}
 }
 
-func (z *Zone) srv(a *Answer) {
-	for i, n := range z.chosen[:min(len(z.chosen), services)] {
+func (z *Zone) answerSRV(a *Answer) {
+	for i, n := range z.eligible[:min(len(z.eligible), maxSRVTargets)] {
 		if n.Mesh == 0 {
 			continue
 		}
@@ -361,12 +357,12 @@ func (z *Zone) srv(a *Answer) {
 	}
 }
 
-// xmppServers answers with the nodes that an XMPP client should try, in that order.
-func (z *Zone) xmppServers(a *Answer, locate Locate) {
+// answerXMPP lists the nodes in the order in which an XMPP client should try them.
+func (z *Zone) answerXMPP(a *Answer, locate Locate) {
 	client, scope := locate()
-	ranked := place.Rank(z.xmpp, client, nearest)
+	ranked := place.Rank(z.xmpp, client, maxAddresses)
 	if len(ranked) == 0 {
-		ranked = z.xmpp[:min(nearest, len(z.xmpp))]
+		ranked = z.xmpp[:min(maxAddresses, len(z.xmpp))]
 	}
 	a.Scope = scope
 	for i, near := range ranked {
@@ -376,43 +372,42 @@ func (z *Zone) xmppServers(a *Answer, locate Locate) {
 	}
 }
 
-// servers returns the nodes that serve DNS, those that run for longest. Without one the zone would be broken: whoever
-// answers is one.
-func (z *Zone) servers() []Node {
+// nameServers returns the longest-running nodes that serve DNS. A zone needs an NS record, so it falls back to one node.
+func (z *Zone) nameServers() []Node {
 	var all []Node
-	for _, n := range z.chosen {
-		if len(n.NameServer) > 0 && len(all) < nameServers {
+	for _, n := range z.eligible {
+		if len(n.NameServer) > 0 && len(all) < maxNameServers {
 			all = append(all, n)
 		}
 	}
 	if len(all) == 0 {
-		all = z.chosen[:min(1, len(z.chosen))]
+		all = z.eligible[:min(1, len(z.eligible))]
 	}
 	return all
 }
 
-// addresses are those of a node, under its name.
+// addresses returns a node's A and AAAA records.
 func (z *Zone) addresses(n Node) []Record {
 	var a Answer
-	own(&a, n, TypeA)
-	own(&a, n, TypeAAAA)
+	answerNode(&a, n, TypeA)
+	answerNode(&a, n, TypeAAAA)
 	for i := range a.Answer {
 		a.Answer[i].Name = z.nameOf(n)
 	}
 	return a.Answer
 }
 
-// glue are the addresses of a node at which it serves DNS, under its name.
+// glue returns the address records at which a node serves DNS.
 func (z *Zone) glue(n Node) []Record {
 	return slices.DeleteFunc(z.addresses(n), func(r Record) bool { return !slices.Contains(n.NameServer, r.Addr) })
 }
 
 func (z *Zone) soa() Record {
-	master := z.domain
-	if all := z.servers(); len(all) > 0 {
-		master = z.nameOf(all[0])
+	primary := z.domain
+	if all := z.nameServers(); len(all) > 0 {
+		primary = z.nameOf(all[0])
 	}
-	return Record{Type: TypeSOA, TTL: slowTTL, Target: master, Text: "hostmaster." + z.domain, Serial: z.serial}
+	return Record{Type: TypeSOA, TTL: longTTL, Target: primary, Text: "hostmaster." + z.domain, Serial: z.serial}
 }
 
 func (z *Zone) nameOf(n Node) string { return n.Name + "." + z.domain }

@@ -28,14 +28,14 @@ func node(name string, since uint64, ips ...string) Node {
 	return n
 }
 
-// at puts a node on the globe.
+// at sets a node's location.
 func at(n Node, lat, lon float64) Node {
 	n.Location, n.Located = place.Location{Lat: lat, Lon: lon}, true
 	return n
 }
 
-// four are two nodes in Europe, of which one has no IPv4, one in America and one in Asia.
-func four() []Node {
+// fourNodes returns two nodes in Europe, one of them without IPv4, one in America and one in Asia.
+func fourNodes() []Node {
 	return []Node{
 		at(node("eu", 10, "192.0.2.1", "2001:db8::1"), 50, 8),
 		at(node("fr", 20, "2001:db8::2"), 48, 2),
@@ -48,7 +48,7 @@ func berlin() (place.Client, int) {
 	return place.Client{Location: place.Location{Lat: 52, Lon: 13}, Located: true}, 16
 }
 
-func ask(z *Zone, name string, kind uint16) Answer {
+func query(z *Zone, name string, kind uint16) Answer {
 	return z.Answer(Question{Labels: strings.Split(name, "."), Type: kind}, berlin)
 }
 
@@ -86,7 +86,7 @@ func show(a Answer) []string {
 const negative = "authority meet.example.org SOA us.meet.example.org hostmaster.meet.example.org 7 ttl 10"
 
 func TestAnswers(t *testing.T) {
-	z := New(domain, 7, four())
+	z := New(domain, 7, fourNodes())
 	cases := map[string]struct {
 		name string
 		kind uint16
@@ -124,7 +124,7 @@ func TestAnswers(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, show(ask(z, c.name, c.kind))); diff != "" {
+			if diff := cmp.Diff(c.want, show(query(z, c.name, c.kind))); diff != "" {
 				t.Error(diff)
 			}
 		})
@@ -134,10 +134,10 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestAddedRecords has what the organisation and its authority for certificates want the zone to say.
-func TestAddedRecords(t *testing.T) {
+// TestCustomRecords covers the records of the operator and of a certificate authority.
+func TestCustomRecords(t *testing.T) {
 	alias := Record{Name: "_acme-challenge." + domain, Type: TypeCNAME, Data: "elsewhere"}
-	z := New(domain, 7, four(), alias, Record{Name: "_acme-challenge." + domain, Type: TypeTXT, Text: "one"}, Record{Name: "_acme-challenge." + domain, Type: TypeTXT, Text: "two"},
+	z := New(domain, 7, fourNodes(), alias, Record{Name: "_acme-challenge." + domain, Type: TypeTXT, Text: "one"}, Record{Name: "_acme-challenge." + domain, Type: TypeTXT, Text: "two"},
 		Record{Name: domain, Type: TypeTXT, Text: "spf"}, Record{Name: "a.b." + domain, Type: TypeCNAME, Data: "c"}, Record{Name: "us." + domain, Type: TypeTXT, Text: "more"})
 	for name, c := range map[string]struct {
 		name string
@@ -154,7 +154,7 @@ func TestAddedRecords(t *testing.T) {
 		"not of the type":            {domain, 15, []string{"0/0", negative}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, show(ask(z, c.name, c.kind))); diff != "" {
+			if diff := cmp.Diff(c.want, show(query(z, c.name, c.kind))); diff != "" {
 				t.Error(diff)
 			}
 		})
@@ -162,64 +162,64 @@ func TestAddedRecords(t *testing.T) {
 }
 
 func TestSRVNamesLiveNodesWithTheirMeshPort(t *testing.T) {
-	nodes := four()
+	nodes := fourNodes()
 	nodes[2].Mesh, nodes[3].Mesh, nodes[1].Dead = 1234, 0, true
 	want := []string{
 		"0/0", "SRV 0 1234 us.meet.example.org", "SRV 1 7946 eu.meet.example.org",
 		"additional us.meet.example.org A 192.0.2.3", "additional us.meet.example.org A 192.0.2.33",
 		"additional eu.meet.example.org A 192.0.2.1", "additional eu.meet.example.org AAAA 2001:db8::1",
 	}
-	if diff := cmp.Diff(want, show(ask(New(domain, 7, nodes), "_atoll._udp."+domain, TypeSRV))); diff != "" {
+	if diff := cmp.Diff(want, show(query(New(domain, 7, nodes), "_atoll._udp."+domain, TypeSRV))); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestSRVNamesTheNearestXMPPPorts(t *testing.T) {
 	const name = "_xmpp-client._tcp." + domain
-	nodes := four()
-	if a := ask(New(domain, 7, nodes), name, TypeSRV); a.Code != NXDomain {
+	nodes := fourNodes()
+	if a := query(New(domain, 7, nodes), name, TypeSRV); a.Code != NXDomain {
 		t.Errorf("without a port: %q", show(a))
 	}
 	nodes[0].XMPP, nodes[2].XMPP, nodes[3].XMPP, nodes[3].Draining = 5222, 5223, 5222, true
 	z := New(domain, 7, nodes)
 	want := []string{"0/16", "SRV 0 5222 eu.meet.example.org", "SRV 1 5223 us.meet.example.org", "additional eu.meet.example.org A 192.0.2.1"}
-	if diff := cmp.Diff(want, show(ask(z, name, TypeSRV))[:4]); diff != "" {
+	if diff := cmp.Diff(want, show(query(z, name, TypeSRV))[:4]); diff != "" {
 		t.Error(diff)
 	}
-	if a := ask(z, "_tcp."+domain, TypeA); a.Code != NoError {
+	if a := query(z, "_tcp."+domain, TypeA); a.Code != NoError {
 		t.Errorf("the name above it: %q", show(a))
 	}
 	own := Record{Name: name, Type: TypeSRV, Target: "chat.example.org", Port: 5222}
-	if diff := cmp.Diff([]string{"0/0", "SRV 0 5222 chat.example.org"}, show(ask(New(domain, 7, nodes, own), name, TypeSRV))); diff != "" {
+	if diff := cmp.Diff([]string{"0/0", "SRV 0 5222 chat.example.org"}, show(query(New(domain, 7, nodes, own), name, TypeSRV))); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestTheDrainingKeepTheirOwnNameOnly(t *testing.T) {
-	nodes := four()
+func TestDrainingNodeKeepsOnlyItsOwnName(t *testing.T) {
+	nodes := fourNodes()
 	nodes[0].Draining = true
 	z := New(domain, 7, nodes)
 	for _, kind := range []uint16{TypeA, TypeAAAA, TypeNS, TypeSRV} {
 		for _, name := range []string{domain, "_atoll._udp." + domain} {
-			if text := strings.Join(show(ask(z, name, kind)), "\n"); strings.Contains(text, "eu.") || strings.Contains(text, "192.0.2.1\n") || strings.Contains(text, "::1\n") {
+			if text := strings.Join(show(query(z, name, kind)), "\n"); strings.Contains(text, "eu.") || strings.Contains(text, "192.0.2.1\n") || strings.Contains(text, "::1\n") {
 				t.Errorf("%s %d: %s", name, kind, text)
 			}
 		}
 	}
-	if got := show(ask(z, "eu."+domain, TypeA)); !slices.Equal(got, []string{"0/0", "A 192.0.2.1"}) {
+	if got := show(query(z, "eu."+domain, TypeA)); !slices.Equal(got, []string{"0/0", "A 192.0.2.1"}) {
 		t.Errorf("its own name: %q", got)
 	}
 	for i := range nodes {
 		nodes[i].Draining = true
 	}
-	if got := show(ask(New(domain, 7, nodes), domain, TypeAAAA)); len(got) != 3 {
-		t.Errorf("all of them drain: %q", got)
+	if got := show(query(New(domain, 7, nodes), domain, TypeAAAA)); len(got) != 3 {
+		t.Errorf("all nodes draining: %q", got)
 	}
 }
 
-// TestNameServersHaveAddressesThatAnswer serves DNS at one of a node's addresses, and at none of another's.
-func TestNameServersHaveAddressesThatAnswer(t *testing.T) {
-	nodes := four()
+// One node serves DNS on one of its addresses, and another on none.
+func TestGlueListsOnlyDNSAddresses(t *testing.T) {
+	nodes := fourNodes()
 	nodes[0].NameServer = nodes[0].IPv4
 	nodes[1].NameServer = nil
 	nodes[2].NameServer = nodes[2].IPv4[1:]
@@ -228,24 +228,23 @@ func TestNameServersHaveAddressesThatAnswer(t *testing.T) {
 		"additional us.meet.example.org A 192.0.2.33", "additional eu.meet.example.org A 192.0.2.1",
 		"additional ap.meet.example.org A 192.0.2.4", "additional ap.meet.example.org AAAA 2001:db8::4",
 	}
-	if diff := cmp.Diff(want, show(ask(New(domain, 7, nodes), domain, TypeNS))); diff != "" {
+	if diff := cmp.Diff(want, show(query(New(domain, 7, nodes), domain, TypeNS))); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestTheDeadAreNowhere(t *testing.T) {
-	nodes := four()
+func TestDeadNodesAreOmitted(t *testing.T) {
+	nodes := fourNodes()
 	nodes[2].Dead = true
 	z := New(domain, 7, nodes)
-	if got := show(ask(z, domain, TypeA)); !slices.Equal(got, []string{"0/16", "A 192.0.2.1"}) {
+	if got := show(query(z, domain, TypeA)); !slices.Equal(got, []string{"0/16", "A 192.0.2.1"}) {
 		t.Errorf("%q", got)
 	}
-	if a := ask(z, "us."+domain, TypeA); a.Code != NXDomain {
+	if a := query(z, "us."+domain, TypeA); a.Code != NXDomain {
 		t.Errorf("its own name: %+v", a)
 	}
 }
 
-// TestInvariants draws clusters and questions.
 func TestInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var nodes []Node
@@ -266,7 +265,7 @@ func TestInvariants(t *testing.T) {
 		z := New(domain, 1, nodes)
 		below := rapid.SampledFrom([]string{"", "n0.", "n1.", "n2.", "_udp.", "_atoll._udp.", "x.", "x.n0."}).Draw(t, "name")
 		kind := rapid.SampledFrom([]uint16{TypeA, TypeAAAA, TypeNS, TypeSOA, TypeSRV, TypeTXT, TypeANY, 15, 43}).Draw(t, "type")
-		a := ask(z, below+domain, kind)
+		a := query(z, below+domain, kind)
 		dead := map[netip.Addr]bool{}
 		for _, n := range nodes {
 			for _, ip := range slices.Concat(n.IPv4, n.IPv6) {
@@ -279,10 +278,10 @@ func TestInvariants(t *testing.T) {
 			}
 		}
 		if !a.Authoritative || (len(a.Answer) == 0) != (len(a.Authority) == 1) {
-			t.Fatalf("an answer without records has one SOA: %+v", a)
+			t.Fatalf("want one SOA exactly if the answer is empty: %+v", a)
 		}
 		if a.Code == NXDomain && len(a.Answer) > 0 {
-			t.Fatalf("records of a name that is not there: %+v", a)
+			t.Fatalf("NXDOMAIN with records: %+v", a)
 		}
 		if a.Scope != 0 && (below != "" || kind != TypeA && kind != TypeAAAA) {
 			t.Fatalf("%s %d depends on the client", below, kind)
