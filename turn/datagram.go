@@ -8,30 +8,30 @@ import (
 	"github.com/atoll-mesh/atoll/turn/frame"
 )
 
-// pause is how long a socket that failed is left alone. It ends with Close only: pion would never come back to it.
-const pause = 50 * time.Millisecond
+// errorBackoff is the delay after a socket error. The read is retried until Close, because pion stops at the first error.
+const errorBackoff = 50 * time.Millisecond
 
-// datagrams is the UDP socket of clients, which pion reads from in one goroutine.
-type datagrams struct {
+// udpListener wraps the clients' UDP socket, which pion reads from one goroutine.
+type udpListener struct {
 	net.PacketConn
 
 	s       *Server
 	request request
 }
 
-// ReadFrom returns the next datagram that is TURN.
-func (d *datagrams) ReadFrom(p []byte) (int, net.Addr, error) {
+// ReadFrom returns the next valid TURN datagram.
+func (d *udpListener) ReadFrom(p []byte) (int, net.Addr, error) {
 	for {
 		n, from, err := d.PacketConn.ReadFrom(p)
 		if errors.Is(err, net.ErrClosed) || err != nil && d.s.isClosed() {
 			return 0, nil, err
 		}
 		if err != nil {
-			time.Sleep(pause)
+			time.Sleep(errorBackoff)
 			continue
 		}
 		if !frame.IsDatagram(p[:n]) {
-			d.s.stats.garbage.Add(1)
+			d.s.stats.invalid.Add(1)
 			continue
 		}
 		if frame.IsRequest(p[:n]) && !d.s.gate.Take(d.s.now(), clientOf(from).Addr()) {

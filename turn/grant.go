@@ -7,7 +7,7 @@ import (
 	"github.com/pion/turn/v5"
 )
 
-// request is the message that pion is serving. Only the goroutine that read it uses it.
+// request is the message that pion is handling. Only the goroutine that read it accesses it.
 type request struct {
 	raw []byte
 	// username and key are those of the last request that was authenticated.
@@ -23,21 +23,21 @@ type grant struct {
 	allocations int
 }
 
-// allocation identifies one. The same TCP port of a client may have a stream to each listener.
-type allocation struct {
+// allocationID identifies an allocation. One client TCP port may have a stream to each listener.
+type allocationID struct {
 	client
 	conn *net.TCPAddr // nil for UDP
 }
 
-func allocationOf(from net.Addr) allocation {
+func allocationIDOf(from net.Addr) allocationID {
 	conn, _ := from.(*net.TCPAddr)
-	return allocation{clientOf(from), conn}
+	return allocationID{clientOf(from), conn}
 }
 
-// request returns what a client is being served for. The caller holds mu.
+// request returns the client's current request. The caller holds mu.
 func (s *Server) request(from net.Addr) *request {
 	if _, stream := from.(*net.TCPAddr); !stream {
-		return &s.packets.request
+		return &s.udp.request
 	}
 	if c := s.conns[from]; c != nil {
 		return &c.request
@@ -45,12 +45,12 @@ func (s *Server) request(from net.Addr) *request {
 	return &request{}
 }
 
-// integrityKey returns the credential's user, and the key with which pion is to verify the request. Pion takes only one.
+// integrityKey returns the credential's user and the key that pion should verify the request with. pion accepts only one.
 func (s *Server) integrityKey(r *turn.RequestAttributes) (user string, key []byte, err error) {
 	var candidates [][]byte
 	for _, k := range s.cfg.Keys() {
 		var password string
-		if user, password, err = k.Check(wall(), r.Username, r.Method == stun.MethodAllocate); err != nil {
+		if user, password, err = k.Check(wallClock(), r.Username, r.Method == stun.MethodAllocate); err != nil {
 			return "", nil, err
 		}
 		candidates = append(candidates, turn.GenerateAuthKey(r.Username, s.cfg.Realm, password))
@@ -73,7 +73,7 @@ func (s *Server) integrityKey(r *turn.RequestAttributes) (user string, key []byt
 	return user, current.key, nil
 }
 
-// retainGrant counts an allocation for the credential of the request that is being served.
+// retainGrant counts an allocation against the credential of the current request.
 func (s *Server) retainGrant(from net.Addr) {
 	s.releaseGrant(from) // pion may report the end of the previous allocation late
 	s.mu.Lock()
@@ -85,14 +85,14 @@ func (s *Server) retainGrant(from net.Addr) {
 		s.grants[r.username] = g
 	}
 	g.allocations++
-	s.granted[allocationOf(from)] = g
+	s.granted[allocationIDOf(from)] = g
 }
 
 func (s *Server) releaseGrant(from net.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if g := s.granted[allocationOf(from)]; g != nil {
-		delete(s.granted, allocationOf(from))
+	if g := s.granted[allocationIDOf(from)]; g != nil {
+		delete(s.granted, allocationIDOf(from))
 		if g.allocations--; g.allocations == 0 {
 			delete(s.grants, g.username)
 		}

@@ -17,37 +17,37 @@ import (
 	"github.com/atoll-mesh/atoll/turn/quota"
 )
 
-// world is a server, a member with its media and another port, and a stranger, in virtual time.
-type world struct {
+// fixture is a TURN server, a cluster member and an outside host, in virtual time.
+type fixture struct {
 	*testing.T
 	net       *simnet.Network
 	server    *Server
 	host      *simnet.Host
 	key       credential.Key
-	media     *simnet.PacketConn // of the member
-	beside    *simnet.PacketConn // another port of the member
-	stranger  *simnet.PacketConn
+	media     *simnet.PacketConn // the member's media port
+	otherPort *simnet.PacketConn // another port of the member
+	outsider  *simnet.PacketConn
 	addresses int
 }
 
 const (
-	serverAt  = "192.0.2.1"
-	memberAt  = "192.0.2.2"
-	elsewhere = "198.51.100.9"
+	serverIP   = "192.0.2.1"
+	memberIP   = "192.0.2.2"
+	outsiderIP = "198.51.100.9"
 )
 
-// in runs f in a world, in which nothing may be left afterwards: a bubble does not end before its last goroutine.
-func in(t *testing.T, change func(*Config), f func(w *world)) {
+// withServer runs f in a synctest bubble, which also detects leaked goroutines.
+func withServer(t *testing.T, change func(*Config), f func(w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{T: t, net: simnet.New(1), key: credential.NewKey([]byte("secret of the cluster"))}
+		w := &fixture{T: t, net: simnet.New(1), key: credential.NewKey([]byte("secret of the cluster"))}
 		defer w.net.Close()
 		w.net.SetDefault(simnet.Link{Delay: 5 * time.Millisecond})
-		w.host = w.net.Host(serverAt)
-		member, stranger := w.net.Host(memberAt), w.net.Host(elsewhere)
-		w.media, w.beside, w.stranger = w.packets(member, ":10000"), w.packets(member, ":10001"), w.packets(stranger, ":10000")
+		w.host = w.net.Host(serverIP)
+		member, outsider := w.net.Host(memberIP), w.net.Host(outsiderIP)
+		w.media, w.otherPort, w.outsider = w.listenUDP(member, ":10000"), w.listenUDP(member, ":10001"), w.listenUDP(outsider, ":10000")
 		cfg := Config{
-			Realm: "meet.test", Keys: func() []credential.Key { return []credential.Key{w.key} }, UDP: w.packets(w.host, ":3478"), TCP: w.streams(":3478"), TLS: w.streams(":443"),
+			Realm: "meet.test", Keys: func() []credential.Key { return []credential.Key{w.key} }, UDP: w.listenUDP(w.host, ":3478"), TCP: w.listenTCP(":3478"), TLS: w.listenTCP(":443"),
 			Relays: []netip.Addr{w.host.Addr()},
 			Listen: func(network, address string) (net.PacketConn, error) { return w.host.ListenPacket(network, address) },
 		}
@@ -58,9 +58,9 @@ func in(t *testing.T, change func(*Config), f func(w *world)) {
 		if w.server, err = Start(cfg); err != nil {
 			t.Fatal(err)
 		}
-		w.server.SetPeers([]netip.AddrPort{netip.MustParseAddrPort(memberAt + ":10000")})
+		w.server.SetPeers([]netip.AddrPort{netip.MustParseAddrPort(memberIP + ":10000")})
 		var echoes []net.PacketConn
-		for _, c := range []*simnet.PacketConn{w.media, w.beside, w.stranger} {
+		for _, c := range []*simnet.PacketConn{w.media, w.otherPort, w.outsider} {
 			go echo(c)
 			echoes = append(echoes, c)
 		}
@@ -69,7 +69,7 @@ func in(t *testing.T, change func(*Config), f func(w *world)) {
 			t.Error(err)
 		}
 		if s := w.server.Stats(); s.Allocations != 0 || s.Streams != 0 {
-			t.Errorf("left behind: %+v", s)
+			t.Errorf("leaked: %+v", s)
 		}
 		for _, c := range echoes {
 			_ = c.Close()
@@ -77,7 +77,7 @@ func in(t *testing.T, change func(*Config), f func(w *world)) {
 	})
 }
 
-func (w *world) packets(h *simnet.Host, address string) *simnet.PacketConn {
+func (w *fixture) listenUDP(h *simnet.Host, address string) *simnet.PacketConn {
 	w.Helper()
 	c, err := h.ListenPacket("udp", address)
 	if err != nil {
@@ -86,7 +86,7 @@ func (w *world) packets(h *simnet.Host, address string) *simnet.PacketConn {
 	return c
 }
 
-func (w *world) streams(address string) net.Listener {
+func (w *fixture) listenTCP(address string) net.Listener {
 	w.Helper()
 	l, err := w.host.Listen("tcp", address)
 	if err != nil {
@@ -106,32 +106,32 @@ func echo(c net.PacketConn) {
 	}
 }
 
-// newHost is a client's machine at an address of its own.
-func (w *world) newHost() *simnet.Host {
+// newHost returns a client host with a unique address.
+func (w *fixture) newHost() *simnet.Host {
 	w.addresses++
 	return w.net.Host(netip.AddrFrom4([4]byte{203, 0, 113, byte(w.addresses)}).String())
 }
 
-// ways are how clients come.
-var ways = map[string]string{"UDP": "3478", "TCP": "3478", "TLS": "443"}
+// transports maps each client transport to its server port.
+var transports = map[string]string{"UDP": "3478", "TCP": "3478", "TLS": "443"}
 
 // dial opens a client's socket to the server.
-func (w *world) dial(h *simnet.Host, way string) net.PacketConn {
+func (w *fixture) dial(h *simnet.Host, transport string) net.PacketConn {
 	w.Helper()
-	if way == "UDP" {
-		return w.packets(h, ":0")
+	if transport == "UDP" {
+		return w.listenUDP(h, ":0")
 	}
-	c, err := h.Dial("tcp", net.JoinHostPort(serverAt, ways[way]))
+	c, err := h.Dial("tcp", net.JoinHostPort(serverIP, transports[transport]))
 	if err != nil {
 		w.Fatal(err)
 	}
 	return turn.NewSTUNConn(c)
 }
 
-// clientAs is pion's client with a credential.
-func (w *world) clientAs(conn net.PacketConn, way, username, password string) *turn.Client {
+// clientAs returns a pion client with the given credential.
+func (w *fixture) clientAs(conn net.PacketConn, transport, username, password string) *turn.Client {
 	w.Helper()
-	at := net.JoinHostPort(serverAt, ways[way])
+	at := net.JoinHostPort(serverIP, transports[transport])
 	c, err := turn.NewClient(&turn.ClientConfig{
 		STUNServerAddr: at, TURNServerAddr: at, Conn: conn, Username: username, Password: password,
 		LoggerFactory: &logging.DefaultLoggerFactory{DefaultLogLevel: logging.LogLevelDisabled},
@@ -146,7 +146,7 @@ func (w *world) clientAs(conn net.PacketConn, way, username, password string) *t
 }
 
 // allocate returns the relay of a client.
-func (w *world) allocate(c *turn.Client) net.PacketConn {
+func (w *fixture) allocate(c *turn.Client) net.PacketConn {
 	w.Helper()
 	relay, err := c.Allocate()
 	if err != nil {
@@ -155,8 +155,7 @@ func (w *world) allocate(c *turn.Client) net.PacketConn {
 	return relay
 }
 
-// end closes a client.
-func end(c *turn.Client, conn interface{ Close() error }, relay net.PacketConn) {
+func closeClient(c *turn.Client, conn interface{ Close() error }, relay net.PacketConn) {
 	if relay != nil {
 		_ = relay.Close()
 	}
@@ -164,16 +163,16 @@ func end(c *turn.Client, conn interface{ Close() error }, relay net.PacketConn) 
 	_ = conn.Close()
 }
 
-// comesBack sends something to a peer and reports whether it returns within a second.
-func (w *world) comesBack(relay net.PacketConn, peer net.Addr, what string) bool {
+// echoes reports whether a peer's echo arrives within a second.
+func (w *fixture) echoes(relay net.PacketConn, peer net.Addr, what string) bool {
 	w.Helper()
 	if _, err := relay.WriteTo([]byte(what), peer); err != nil {
 		return false
 	}
-	return w.hears(relay, what)
+	return w.receives(relay, what)
 }
 
-func (w *world) hears(relay net.PacketConn, what string) bool {
+func (w *fixture) receives(relay net.PacketConn, what string) bool {
 	w.Helper()
 	if err := relay.SetReadDeadline(time.Now().Add(time.Second)); err != nil {
 		w.Fatal(err)
@@ -190,8 +189,8 @@ func (w *world) hears(relay net.PacketConn, what string) bool {
 	}
 }
 
-// raw speaks TURN by hand.
-type raw struct {
+// rawClient builds TURN requests by hand.
+type rawClient struct {
 	*testing.T
 	conn     net.PacketConn
 	to       net.Addr
@@ -200,23 +199,23 @@ type raw struct {
 	password string
 }
 
-// raw opens a socket for a credential and asks for a nonce.
-func (w *world) raw(h *simnet.Host, way, username, password string) *raw {
+// newRawClient opens a socket and obtains a nonce.
+func (w *fixture) newRawClient(h *simnet.Host, transport, username, password string) *rawClient {
 	w.Helper()
-	port, err := strconv.Atoi(ways[way])
+	port, err := strconv.Atoi(transports[transport])
 	if err != nil {
 		w.Fatal(err)
 	}
-	r := &raw{T: w.T, conn: w.dial(h, way), to: &net.UDPAddr{IP: net.ParseIP(serverAt), Port: port}, username: username, password: password}
-	answer := r.ask(r.request(stun.MethodAllocate, false))
+	r := &rawClient{T: w.T, conn: w.dial(h, transport), to: &net.UDPAddr{IP: net.ParseIP(serverIP), Port: port}, username: username, password: password}
+	answer := r.roundTrip(r.request(stun.MethodAllocate, false))
 	if err := r.nonce.GetFrom(answer); err != nil {
 		w.Fatalf("%v: %v", answer, err)
 	}
 	return r
 }
 
-// request makes a request, with a transaction of its own.
-func (r *raw) request(method stun.Method, signed bool, more ...stun.Setter) []byte {
+// request builds a request with a new transaction ID.
+func (r *rawClient) request(method stun.Method, signed bool, more ...stun.Setter) []byte {
 	r.Helper()
 	setters := append([]stun.Setter{stun.TransactionID, stun.NewType(method, stun.ClassRequest), udpTransport{}}, more...)
 	if signed {
@@ -230,7 +229,7 @@ func (r *raw) request(method stun.Method, signed bool, more ...stun.Setter) []by
 	return m.Raw
 }
 
-// udpTransport asks for a relay on UDP (RFC 8656 18.8).
+// udpTransport is REQUESTED-TRANSPORT for UDP (RFC 8656 18.8).
 type udpTransport struct{}
 
 func (udpTransport) AddTo(m *stun.Message) error {
@@ -238,7 +237,7 @@ func (udpTransport) AddTo(m *stun.Message) error {
 	return nil
 }
 
-// lifetime asks for a lifetime.
+// lifetime is a LIFETIME attribute.
 type lifetime uint32
 
 func (l lifetime) AddTo(m *stun.Message) error {
@@ -246,8 +245,8 @@ func (l lifetime) AddTo(m *stun.Message) error {
 	return nil
 }
 
-// ask sends a request and returns the answer, nil when there is none within a second.
-func (r *raw) ask(request []byte) *stun.Message {
+// roundTrip sends a request and returns the response, or nil after a second.
+func (r *rawClient) roundTrip(request []byte) *stun.Message {
 	r.Helper()
 	if _, err := r.conn.WriteTo(request, r.to); err != nil {
 		return nil
@@ -267,8 +266,8 @@ func (r *raw) ask(request []byte) *stun.Message {
 	return m
 }
 
-// code returns the error that an answer gives, 0 for success, -1 for no answer.
-func code(m *stun.Message) int {
+// errorCode returns the response's error code, 0 for success and -1 for no response.
+func errorCode(m *stun.Message) int {
 	if m == nil {
 		return -1
 	}
@@ -279,5 +278,5 @@ func code(m *stun.Message) int {
 	return int(e.Code)
 }
 
-// few are limits that a test reaches.
-var few = quota.Limits{User: 3, Address: 4, Total: 100, Addresses: 2, UserRate: 10_000, AddressRate: 1_000_000, Burst: time.Second, Requests: 100}
+// smallLimits are low enough for a test to reach.
+var smallLimits = quota.Limits{User: 3, Address: 4, Total: 100, Addresses: 2, UserRate: 10_000, AddressRate: 1_000_000, Burst: time.Second, Requests: 100}

@@ -13,57 +13,55 @@ import (
 	"github.com/atoll-mesh/atoll/turn/quota"
 )
 
-// Why there is no relay.
 var (
 	errNoTCP  = errors.New("TCP relays are not supported")
 	errClosed = errors.New("the server is closed")
 )
 
-// relays opens the relays of allocations.
-type relays struct{ s *Server }
+// relayGenerator creates the relay sockets of allocations.
+type relayGenerator struct{ s *Server }
 
 // Validate implements turn.RelayAddressGenerator.
-func (relays) Validate() error { return nil }
+func (relayGenerator) Validate() error { return nil }
 
 // AllocateListener implements turn.RelayAddressGenerator.
-func (relays) AllocateListener(turn.AllocateListenerConfig) (net.Listener, net.Addr, error) {
+func (relayGenerator) AllocateListener(turn.AllocateListenerConfig) (net.Listener, net.Addr, error) {
 	return nil, nil, errNoTCP
 }
 
 // AllocateConn implements turn.RelayAddressGenerator.
-func (relays) AllocateConn(turn.AllocateConnConfig) (net.Conn, error) { return nil, errNoTCP }
+func (relayGenerator) AllocateConn(turn.AllocateConnConfig) (net.Conn, error) { return nil, errNoTCP }
 
 // AllocatePacketConn implements turn.RelayAddressGenerator.
-func (r relays) AllocatePacketConn(c turn.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
-	from := r.s.places.Load()
-	ip, err := from.relay(c.Network)
+func (r relayGenerator) AllocatePacketConn(c turn.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
+	from := r.s.addresses.Load()
+	ip, err := from.forNetwork(c.Network)
 	if err != nil {
 		return nil, nil, err
 	}
-	user, at, ok := ownerOf(c.UserID)
-	if !ok { // pion looks for an even port that is free, and closes the socket at once
+	user, at, ok := decodeUserID(c.UserID)
+	if !ok { // pion is probing for a free even port, and closes the socket at once
 		return r.s.listen(c.Network, ip, 0)
 	}
-	relay, err := r.s.open(user, at.Addr(), from)
+	relay, err := r.s.newRelay(user, at.Addr(), from)
 	if err != nil {
 		return nil, nil, err
 	}
-	var told net.Addr
-	if relay.PacketConn, told, err = r.s.listen(c.Network, ip, c.RequestedPort); err != nil {
-		relay.giveBack()
+	var advertised net.Addr
+	if relay.PacketConn, advertised, err = r.s.listen(c.Network, ip, c.RequestedPort); err != nil {
+		relay.release()
 		return nil, nil, err
 	}
 	if conn, ok := relay.PacketConn.(*net.UDPConn); ok {
-		_ = conn.SetReadBuffer(relayBuffer) // as far as the system lets
+		_ = conn.SetReadBuffer(relayBuffer) // best effort
 	}
-	return relay, told, nil
+	return relay, advertised, nil
 }
 
-// relayBuffer holds some hundred milliseconds of a relay's media.
+// relayBuffer holds a few hundred milliseconds of a relay's media.
 const relayBuffer = 512 << 10
 
-// relay returns the address that a relay of a network has.
-func (p *places) relay(network string) (netip.Addr, error) {
+func (p *relayAddresses) forNetwork(network string) (netip.Addr, error) {
 	for _, ip := range p.relays {
 		if ip.Is4() == (network == "udp4") {
 			return ip, nil
@@ -72,8 +70,8 @@ func (p *places) relay(network string) (netip.Addr, error) {
 	return netip.Addr{}, fmt.Errorf("no relay address for %s", network)
 }
 
-// listen opens a socket at an address, or at every one when the machine does not have it: then a NAT stands in front. It returns
-// the address that peers see too.
+// listen binds to ip, or to the wildcard address if the host does not have ip because it is behind a NAT. It also
+// returns the address that peers see.
 func (s *Server) listen(network string, ip netip.Addr, port int) (net.PacketConn, net.Addr, error) {
 	conn, err := s.cfg.Listen(network, net.JoinHostPort(ip.String(), strconv.Itoa(port)))
 	if err != nil {
@@ -89,49 +87,49 @@ func (s *Server) listen(network string, ip netip.Addr, port int) (net.PacketConn
 	return conn, &net.UDPAddr{IP: ip.AsSlice(), Port: local.Port}, nil
 }
 
-// relay is the socket of an allocation: nothing leaves or comes in that the policy does not let through.
+// relay is an allocation's socket. It enforces the peer policy and the quota in both directions.
 type relay struct {
 	net.PacketConn
 
-	s      *Server
-	places *places // of when it was opened: its client knows no others
-	share  *quota.Allocation
-	once   sync.Once
+	s         *Server
+	addresses *relayAddresses // as of its creation; its client knows no others
+	quota     *quota.Allocation
+	once      sync.Once
 }
 
-// open takes an allocation from the book.
-func (s *Server) open(user string, at netip.Addr, from *places) (*relay, error) {
+// newRelay acquires an allocation from the quota table.
+func (s *Server) newRelay(user string, at netip.Addr, from *relayAddresses) (*relay, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return nil, errClosed
 	}
-	share, err := s.book.Acquire(user, at)
+	alloc, err := s.quotas.Acquire(user, at)
 	if err != nil {
-		s.refuse(err)
+		s.countQuotaError(err)
 		return nil, err
 	}
-	s.held.Add(1)
-	return &relay{s: s, places: from, share: share}, nil
+	s.active.Add(1)
+	return &relay{s: s, addresses: from, quota: alloc}, nil
 }
 
-func (r *relay) giveBack() {
+func (r *relay) release() {
 	r.once.Do(func() {
 		r.s.mu.Lock()
-		r.s.book.Release(r.share)
+		r.s.quotas.Release(r.quota)
 		r.s.mu.Unlock()
-		r.s.held.Done()
+		r.s.active.Done()
 	})
 }
 
-// Close frees the socket and what it took.
+// Close closes the socket and releases its quota.
 func (r *relay) Close() error {
 	err := r.PacketConn.Close()
-	r.giveBack()
+	r.release()
 	return err
 }
 
-// ReadFrom returns the next packet from a peer that may be heard.
+// ReadFrom returns the next packet from an allowed peer.
 func (r *relay) ReadFrom(p []byte) (int, net.Addr, error) {
 	for {
 		n, from, err := r.PacketConn.ReadFrom(p)
@@ -139,15 +137,15 @@ func (r *relay) ReadFrom(p []byte) (int, net.Addr, error) {
 			return n, from, err
 		}
 		udp, ok := from.(*net.UDPAddr)
-		if ok && len(r.places.behind) > 0 {
-			if told, own := r.places.behind[plain(udp.AddrPort())]; own {
-				udp = net.UDPAddrFromAddrPort(told)
+		if ok && len(r.addresses.toPublic) > 0 {
+			if advertised, hairpin := r.addresses.toPublic[normalize(udp.AddrPort())]; hairpin {
+				udp = net.UDPAddrFromAddrPort(advertised)
 			}
 		}
 		switch {
 		case !ok || !r.s.policy.Load().Allows(udp.AddrPort()):
-			r.s.stats.strangers.Add(1)
-		case !r.share.Down(r.s.now(), n):
+			r.s.stats.forbiddenInbound.Add(1)
+		case !r.quota.Down(r.s.now(), n):
 			r.s.stats.overRate.Add(1)
 		default:
 			r.s.stats.downPackets.Add(1)
@@ -157,16 +155,16 @@ func (r *relay) ReadFrom(p []byte) (int, net.Addr, error) {
 	}
 }
 
-// WriteTo sends a packet to a peer that may be sent to. What may not, or cannot, be sent is dropped and counted, as a network does.
+// WriteTo sends a packet to an allowed peer. A packet that is denied or cannot be sent is dropped and counted.
 func (r *relay) WriteTo(p []byte, to net.Addr) (int, error) {
 	udp, ok := to.(*net.UDPAddr)
 	switch {
 	case !ok || !r.s.policy.Load().Allows(udp.AddrPort()):
 		r.s.stats.forbidden.Add(1)
-	case !r.share.Up(r.s.now(), len(p)):
+	case !r.quota.Up(r.s.now(), len(p)):
 		r.s.stats.overRate.Add(1)
 	default:
-		if local, own := r.places.own[plain(udp.AddrPort())]; own {
+		if local, hairpin := r.addresses.toLocal[normalize(udp.AddrPort())]; hairpin {
 			to = net.UDPAddrFromAddrPort(local)
 		}
 		if _, err := r.PacketConn.WriteTo(p, to); err != nil {

@@ -11,28 +11,27 @@ import (
 )
 
 const (
-	// strangerTime is how long a stream may be without an allocation.
-	strangerTime = 20 * time.Second
-	// farewellTime is how long a stream stays whose allocation has ended: its last answer is under way, or a new one comes.
-	farewellTime = 10 * time.Second
-	// writeTime is how long a client may take nothing.
-	writeTime = 10 * time.Second
-	// mostStrangers are streams without an allocation of one address: a crowd behind one NAT connects at once, over TCP and over TLS.
-	mostStrangers = 800
-	// busyStrangers takes its place while half of mostStreams are open, so that a few addresses cannot take the rest.
-	busyStrangers = 64
-	// mostStreams are streams of all.
-	mostStreams = 10_000
+	// pendingTimeout is how long a stream may stay open without an allocation.
+	pendingTimeout = 20 * time.Second
+	// lingerTimeout keeps a stream open after its allocation ends, for the last response or a new allocation.
+	lingerTimeout = 10 * time.Second
+	writeTimeout  = 10 * time.Second
+	// maxPendingConns bounds the streams without an allocation per address. Many clients behind one NAT may connect at
+	// once, over both TCP and TLS.
+	maxPendingConns = 800
+	// maxPendingConnsUnderLoad applies once half of maxStreams are open, so that a few addresses cannot take the rest.
+	maxPendingConnsUnderLoad = 64
+	maxStreams               = 10_000
 )
 
-// listener gives pion the streams of clients.
+// listener wraps the streams that pion accepts.
 type listener struct {
 	net.Listener
 
 	s *Server
 }
 
-// Accept returns the next stream that is not one too many. pion takes every error for the end, so there is one error only.
+// Accept returns the next stream within the limits. It fails only once it is closed, because pion stops at any error.
 func (l *listener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
@@ -40,17 +39,17 @@ func (l *listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		if err != nil {
-			time.Sleep(pause)
+			time.Sleep(errorBackoff)
 			continue
 		}
-		if wrapped := l.s.welcome(c); wrapped != nil {
+		if wrapped := l.s.addConn(c); wrapped != nil {
 			return wrapped, nil
 		}
-		_ = c.Close() // nobody is told: it was one too many
+		_ = c.Close()
 	}
 }
 
-// conn is the stream of a client. Read gives one whole frame at a time.
+// conn is a client's stream. Read returns one whole frame at a time.
 type conn struct {
 	net.Conn
 
@@ -58,16 +57,16 @@ type conn struct {
 	remote *net.TCPAddr
 	client client
 
-	buffer   [inbound]byte
-	from, to int // what of the buffer is not read yet
-	request  request
+	buffer     [inboundMTU]byte
+	start, end int // unread part of buffer
+	request    request
 
-	once   sync.Once
-	proven bool // it has an allocation; Server.mu guards it
+	once      sync.Once
+	allocated bool // guarded by Server.mu
 }
 
-// welcome takes a stream in, or returns nil.
-func (s *Server) welcome(raw net.Conn) *conn {
+// addConn registers a stream, or returns nil if it exceeds a limit.
+func (s *Server) addConn(raw net.Conn) *conn {
 	remote, ok := raw.RemoteAddr().(*net.TCPAddr)
 	if !ok {
 		return nil
@@ -77,55 +76,55 @@ func (s *Server) welcome(raw net.Conn) *conn {
 	at := quota.AddressKey(c.client.Addr())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.conns) >= mostStreams || s.strangers[at] >= strangerLimit(len(s.conns)) {
+	if s.closed || len(s.conns) >= maxStreams || s.pending[at] >= pendingLimit(len(s.conns)) {
 		s.stats.overStreams.Add(1)
 		return nil
 	}
-	s.strangers[at]++
+	s.pending[at]++
 	s.conns[c.remote] = c
-	s.held.Add(1)
-	_ = raw.SetReadDeadline(time.Now().Add(strangerTime))
+	s.active.Add(1)
+	_ = raw.SetReadDeadline(time.Now().Add(pendingTimeout))
 	return c
 }
 
-func strangerLimit(open int) int {
-	if open >= mostStreams/2 {
-		return busyStrangers
+func pendingLimit(open int) int {
+	if open >= maxStreams/2 {
+		return maxPendingConnsUnderLoad
 	}
-	return mostStrangers
+	return maxPendingConns
 }
 
-// prove takes note that a client has an allocation, or has none any more.
-func (s *Server) prove(from net.Addr, has bool) {
+// setAllocated records whether a client's stream has an allocation.
+func (s *Server) setAllocated(from net.Addr, has bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.conns[from]
-	if c == nil || c.proven == has {
+	if c == nil || c.allocated == has {
 		return
 	}
-	c.proven = has
-	var until time.Time
+	c.allocated = has
+	var deadline time.Time
 	if has {
-		s.known(c)
+		s.removePending(c)
 	} else {
-		s.strangers[quota.AddressKey(c.client.Addr())]++
-		until = time.Now().Add(farewellTime)
+		s.pending[quota.AddressKey(c.client.Addr())]++
+		deadline = time.Now().Add(lingerTimeout)
 	}
-	_ = c.SetReadDeadline(until)
+	_ = c.SetReadDeadline(deadline)
 }
 
-// known takes a stream from the strangers. The caller holds mu.
-func (s *Server) known(c *conn) {
+// removePending removes a stream from the pending count. The caller holds mu.
+func (s *Server) removePending(c *conn) {
 	at := quota.AddressKey(c.client.Addr())
-	if s.strangers[at]--; s.strangers[at] <= 0 {
-		delete(s.strangers, at)
+	if s.pending[at]--; s.pending[at] <= 0 {
+		delete(s.pending, at)
 	}
 }
 
 // RemoteAddr returns the same pointer every time: see Server.conns.
 func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
-// Close closes the stream. Who reads from it and the server may do so at once.
+// Close may be called by the reader and the server concurrently.
 func (c *conn) Close() error {
 	err := c.Conn.Close()
 	if errors.Is(err, net.ErrClosed) {
@@ -134,62 +133,60 @@ func (c *conn) Close() error {
 	c.once.Do(func() {
 		c.s.mu.Lock()
 		delete(c.s.conns, c.remote)
-		if !c.proven {
-			c.s.known(c)
+		if !c.allocated {
+			c.s.removePending(c)
 		}
 		c.s.mu.Unlock()
-		c.s.held.Done()
+		c.s.active.Done()
 	})
 	return err
 }
 
-// Read returns one whole frame.
 func (c *conn) Read(p []byte) (int, error) {
 	for {
-		held := c.buffer[c.from:c.to]
-		n, err := frame.Length(held)
+		buffered := c.buffer[c.start:c.end]
+		n, err := frame.Length(buffered)
 		if err != nil || n > len(p) {
-			c.s.stats.garbage.Add(1)
+			c.s.stats.invalid.Add(1)
 			return 0, errors.Join(frame.ErrInvalid, c.Close())
 		}
-		if n == 0 || n > len(held) {
+		if n == 0 || n > len(buffered) {
 			if err := c.fill(); err != nil {
 				return 0, err
 			}
 			continue
 		}
-		whole := held[:n]
-		c.from += n
-		if frame.IsRequest(whole) && !c.s.streamGate.Take(c.s.now(), c.client.Addr()) {
+		message := buffered[:n]
+		c.start += n
+		if frame.IsRequest(message) && !c.s.streamGate.Take(c.s.now(), c.client.Addr()) {
 			c.s.stats.limited.Add(1)
 			continue
 		}
-		c.request.raw = whole
-		return copy(p, whole), nil
+		c.request.raw = message
+		return copy(p, message), nil
 	}
 }
 
-// fill reads more behind what is held, which is less than one frame.
+// fill reads more bytes after the buffered partial frame.
 func (c *conn) fill() error {
-	c.to = copy(c.buffer[:], c.buffer[c.from:c.to])
-	c.from = 0
-	n, err := c.Conn.Read(c.buffer[c.to:])
-	c.to += n
+	c.end = copy(c.buffer[:], c.buffer[c.start:c.end])
+	c.start = 0
+	n, err := c.Conn.Read(c.buffer[c.end:])
+	c.end += n
 	if n > 0 {
 		return nil
 	}
-	var late net.Error
-	if errors.As(err, &late) && late.Timeout() {
+	var netErr net.Error
+	if errors.As(err, &netErr) && netErr.Timeout() {
 		c.s.stats.halfOpen.Add(1)
 	}
 	return err
 }
 
-// Write sends a frame.
 func (c *conn) Write(p []byte) (int, error) {
-	_ = c.SetWriteDeadline(time.Now().Add(writeTime)) // the write says what is wrong with it
+	_ = c.SetWriteDeadline(time.Now().Add(writeTimeout)) // Write reports any error
 	n, err := c.Conn.Write(p)
-	if err != nil { // half a frame may have left: nothing can follow it
+	if err != nil { // a partial frame may have been sent, so the stream is unusable
 		_ = c.Close()
 	}
 	return n, err

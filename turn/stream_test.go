@@ -15,28 +15,27 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-var openedTest = []netip.Prefix{netip.MustParsePrefix("203.0.113.0/24")}
+var allowedTestRanges = []netip.Prefix{netip.MustParsePrefix("203.0.113.0/24")}
 
-func (w *world) connect(h *simnet.Host, port string) net.Conn {
+func (w *fixture) connect(h *simnet.Host, port string) net.Conn {
 	w.Helper()
-	c, err := h.Dial("tcp", net.JoinHostPort(serverAt, port))
+	c, err := h.Dial("tcp", net.JoinHostPort(serverIP, port))
 	if err != nil {
 		w.Fatal(err)
 	}
 	return c
 }
 
-// ends reports how long it takes until a connection is closed from there, at most within.
-func ends(c net.Conn, within time.Duration) (time.Duration, bool) {
-	begun := time.Now()
-	_ = c.SetReadDeadline(begun.Add(within))
+// waitClosed returns how long the server takes to close a connection, waiting at most within.
+func waitClosed(c net.Conn, within time.Duration) (time.Duration, bool) {
+	started := time.Now()
+	_ = c.SetReadDeadline(started.Add(within))
 	_, err := io.Copy(io.Discard, c)
-	var late net.Error
-	return time.Since(begun), !(errors.As(err, &late) && late.Timeout())
+	var netErr net.Error
+	return time.Since(started), !(errors.As(err, &netErr) && netErr.Timeout())
 }
 
-// TestGarbageEndsAStream: at its first bytes.
-func TestGarbageEndsAStream(t *testing.T) {
+func TestInvalidFrameClosesStream(t *testing.T) {
 	for name, text := range map[string][]byte{
 		"TLS to the clear port":        {0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc},
 		"HTTP":                         []byte("GET / HTTP/1.1\r\n"),
@@ -47,14 +46,14 @@ func TestGarbageEndsAStream(t *testing.T) {
 		"a request and garbage behind": append(must(stun.Build(stun.TransactionID, stun.BindingRequest)).Raw, 0xFF),
 	} {
 		t.Run(name, func(t *testing.T) {
-			in(t, nil, func(w *world) {
+			withServer(t, nil, func(w *fixture) {
 				c := w.connect(w.newHost(), "3478")
 				defer c.Close()
 				if _, err := c.Write(text); err != nil {
 					t.Fatal(err)
 				}
-				if took, closed := ends(c, time.Minute); !closed || took > time.Second {
-					t.Errorf("closed: %v, after %v", closed, took)
+				if elapsed, closed := waitClosed(c, time.Minute); !closed || elapsed > time.Second {
+					t.Errorf("closed: %v, after %v", closed, elapsed)
 				}
 				if s := w.server.Stats(); s.Invalid != 1 || s.Streams != 0 {
 					t.Errorf("%+v", s)
@@ -71,8 +70,8 @@ func must(m *stun.Message, err error) *stun.Message {
 	return m
 }
 
-// TestStrangersGoSoon: silent ones, those that send a byte now and then, and those that ask and never prove themselves.
-func TestStrangersGoSoon(t *testing.T) {
+// The timeout applies to silent streams, to slow ones, and to those that never authenticate.
+func TestPendingConnsTimeOut(t *testing.T) {
 	for name, speak := range map[string]func(c net.Conn, k int){
 		"silent": func(net.Conn, int) {},
 		"drips a frame": func(c net.Conn, k int) {
@@ -83,7 +82,7 @@ func TestStrangersGoSoon(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in(t, nil, func(w *world) {
+			withServer(t, nil, func(w *fixture) {
 				c := w.connect(w.newHost(), "443")
 				defer c.Close()
 				done := make(chan struct{})
@@ -94,9 +93,9 @@ func TestStrangersGoSoon(t *testing.T) {
 						time.Sleep(2 * time.Second)
 					}
 				}()
-				took, closed := ends(c, time.Minute)
-				if !closed || took < strangerTime-time.Second || took > strangerTime+time.Second {
-					t.Errorf("closed: %v, after %v, want %v", closed, took, strangerTime)
+				elapsed, closed := waitClosed(c, time.Minute)
+				if !closed || elapsed < pendingTimeout-time.Second || elapsed > pendingTimeout+time.Second {
+					t.Errorf("closed: %v, after %v, want %v", closed, elapsed, pendingTimeout)
 				}
 				<-done
 				if s := w.server.Stats(); s.HalfOpen != 1 || s.Streams != 0 {
@@ -107,27 +106,26 @@ func TestStrangersGoSoon(t *testing.T) {
 	}
 }
 
-// TestStrangersOfAnAddressAreBounded opens streams without end, among which somebody with a credential still comes through from
-// another address.
-func TestStrangersOfAnAddressAreBounded(t *testing.T) {
-	in(t, nil, func(w *world) {
+// While one address opens streams without limit, a client at another address still gets an allocation.
+func TestPendingConnsAreBoundedPerAddress(t *testing.T) {
+	withServer(t, nil, func(w *fixture) {
 		crowd := w.newHost()
 		var all []net.Conn
-		for range mostStrangers + 20 {
+		for range maxPendingConns + 20 {
 			all = append(all, w.connect(crowd, "3478"))
 		}
 		time.Sleep(time.Second)
-		if s := w.server.Stats(); s.Streams != mostStrangers || s.OverStreams != 20 {
+		if s := w.server.Stats(); s.Streams != maxPendingConns || s.OverStreams != 20 {
 			t.Errorf("%+v", s)
 		}
 		username, password := w.key.Issue(time.Now(), "ann")
-		r := w.raw(w.newHost(), "TCP", username, password)
+		r := w.newRawClient(w.newHost(), "TCP", username, password)
 		defer r.conn.Close()
-		if got := code(r.ask(r.request(stun.MethodAllocate, true))); got != 0 {
+		if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
 			t.Errorf("answered %d", got)
 		}
-		time.Sleep(strangerTime)
-		if s := w.server.Stats(); s.Streams != 1 || s.HalfOpen != mostStrangers {
+		time.Sleep(pendingTimeout)
+		if s := w.server.Stats(); s.Streams != 1 || s.HalfOpen != maxPendingConns {
 			t.Errorf("%+v", s)
 		}
 		for _, c := range all {
@@ -135,16 +133,16 @@ func TestStrangersOfAnAddressAreBounded(t *testing.T) {
 		}
 		w.server.mu.Lock()
 		defer w.server.mu.Unlock()
-		if len(w.server.strangers) != 0 {
-			t.Errorf("left: %v", w.server.strangers)
+		if len(w.server.pending) != 0 {
+			t.Errorf("left: %v", w.server.pending)
 		}
 	})
 }
 
-// TestFramesInAnyPieces cuts a conversation into single bytes, and puts all of it into one write.
-func TestFramesInAnyPieces(t *testing.T) {
+// TestFragmentedFrames sends the requests byte by byte, and all in one write.
+func TestFragmentedFrames(t *testing.T) {
 	for _, piece := range []int{1, 7, 10_000} {
-		in(t, nil, func(w *world) {
+		withServer(t, nil, func(w *fixture) {
 			c := w.connect(w.newHost(), "3478")
 			defer c.Close()
 			var all []byte
@@ -167,15 +165,15 @@ func TestFramesInAnyPieces(t *testing.T) {
 	}
 }
 
-// TestACrowdBehindOneAddressGetsRelays: all connect before the first has an allocation, and none repeats a request.
-func TestACrowdBehindOneAddressGetsRelays(t *testing.T) {
-	in(t, nil, func(w *world) {
+// All clients connect before the first has an allocation, and none retransmits a request.
+func TestManyClientsBehindOneNAT(t *testing.T) {
+	withServer(t, nil, func(w *fixture) {
 		const streams = 800
 		office := w.newHost()
-		var crowd []*raw
+		var crowd []*rawClient
 		for i := range streams {
 			username, password := w.key.Issue(time.Now(), strconv.Itoa(i))
-			r := w.raw(office, "TCP", username, password)
+			r := w.newRawClient(office, "TCP", username, password)
 			defer r.conn.Close()
 			crowd = append(crowd, r)
 		}
@@ -193,9 +191,9 @@ func TestACrowdBehindOneAddressGetsRelays(t *testing.T) {
 	})
 }
 
-func TestABusyServerTakesFewerStrangers(t *testing.T) {
+func TestPendingLimitDropsUnderLoad(t *testing.T) {
 	for open, want := range map[int]int{0: 800, 4999: 800, 5000: 64} {
-		if got := strangerLimit(open); got != want {
+		if got := pendingLimit(open); got != want {
 			t.Errorf("with %d streams open an address may have %d without an allocation, want %d", open, got, want)
 		}
 	}

@@ -58,73 +58,72 @@ import (
 	"github.com/atoll-mesh/atoll/turn/quota"
 )
 
-// Config is what a Server is made of.
+// Config configures a [Server].
 type Config struct {
 	Realm string
-	Keys  func() []credential.Key // those that are valid now, at least one
-	// UDP, TCP and TLS are where clients come, each nil for none. TLS gives connections that have shaken hands. The server
-	// closes them. On a machine with several addresses UDP has to answer from the one that was asked; a client has one allocation for a
-	// port of its own, whichever address of the machine it asks.
+	Keys  func() []credential.Key // the currently valid keys; at least one
+	// UDP, TCP and TLS are the client-facing sockets. Each may be nil, and the server closes them. TLS yields
+	// connections whose handshake is complete. On a multihomed host, UDP must reply from the request's destination
+	// address. A client port has one allocation, whichever address of the host it contacts.
 	UDP net.PacketConn
 	TCP net.Listener
 	TLS net.Listener
-	// Relays are the addresses that peers see clients at; of each family the first counts. One that this machine does not have is
-	// a NAT's that keeps ports.
+	// Relays are the relayed addresses that peers see; the first of each family is used. An address that the host does
+	// not have is assumed to be that of a port-preserving NAT.
 	Relays []netip.Addr
-	// AllowedRanges are the ranges that the operator opened beside the members.
+	// AllowedRanges are peers that the operator allows in addition to the members.
 	AllowedRanges []netip.Prefix
-	Limits        quota.Limits // the zero value: DefaultLimits
-	// Hairpin are members that are at this machine under another address: a NAT stands in front that may not send back what comes from
-	// behind it. Packets for the first go to the second.
+	Limits        quota.Limits // default: DefaultLimits
+	// Hairpin maps the public addresses of members on this host to their local ones, because a NAT may not hairpin.
 	Hairpin map[netip.AddrPort]netip.AddrPort
-	// Listen opens the sockets of relays. Nil: net.ListenPacket.
+	// Listen opens relay sockets. Default: net.ListenPacket.
 	Listen func(network, address string) (net.PacketConn, error)
 }
 
-// DefaultLimits let an office of some hundred people in that shares an address. A browser makes an allocation per way to a server and
-// interface, and twice as many while it restarts ICE.
+// DefaultLimits admit an office of a few hundred people behind one address. A browser creates one allocation per server
+// URL and interface, and twice as many during an ICE restart.
 var DefaultLimits = quota.Limits{
 	User: 32, Address: 1000, Total: 5000, Addresses: 4,
 	UserRate: 20e6 / 8, AddressRate: 400e6 / 8, Burst: 500 * time.Millisecond, Requests: 1 << 16,
 }
 
 const (
-	// mostHeld are permissions, and channels, of one allocation.
-	mostHeld = 64
-	// requests are answered so often per second and address.
-	requests, requestBurst = 200, 1000
-	// streamBurst lets mostStrangers streams set their relays up at once: nobody repeats a request over TCP (RFC 8489 6.2.2).
+	// maxPermissions bounds the permissions, and separately the channels, of one allocation.
+	maxPermissions = 64
+	// Requests per second and address.
+	requestRate, requestBurst = 200, 1000
+	// streamBurst lets maxPendingConns streams allocate at once: clients do not retransmit over TCP (RFC 8489 6.2.2).
 	streamBurst = 8000
-	// inbound holds the largest frame, and one byte more by which pion knows that it is whole.
-	inbound = 2048
+	// inboundMTU exceeds the largest frame, so that pion does not take a frame for truncated.
+	inboundMTU = 2048
 )
 
 // Server is a running TURN server.
 type Server struct {
-	cfg     Config
-	begun   time.Time
-	policy  atomic.Pointer[peer.Policy]
-	places  atomic.Pointer[places]
-	gate    *quota.Gate
-	stats   counters
-	pion    *turn.Server
-	packets *datagrams
-	held    sync.WaitGroup // relays and streams
+	cfg       Config
+	started   time.Time
+	policy    atomic.Pointer[peer.Policy]
+	addresses atomic.Pointer[relayAddresses]
+	gate      *quota.Gate
+	stats     counters
+	pion      *turn.Server
+	udp       *udpListener
+	active    sync.WaitGroup // relays and streams
 
 	streamGate *quota.Gate
 
 	mu     sync.Mutex
 	closed bool
-	book   *quota.Table
-	// conns are by their remote address, which is the same pointer in everything that pion says.
-	conns     map[net.Addr]*conn
-	strangers map[netip.Addr]int // streams without an allocation
-	holdings  map[client]*holdings
-	grants    map[string]*grant // by username
-	granted   map[allocation]*grant
+	quotas *quota.Table
+	// conns is keyed by remote address, for which pion passes the same pointer to every callback.
+	conns   map[net.Addr]*conn
+	pending map[netip.Addr]int // streams without an allocation
+	usage   map[client]*allocationUsage
+	grants  map[string]*grant // by username
+	granted map[allocationID]*grant
 }
 
-// Start serves until Close. It relays to nobody until SetPeers.
+// Start serves until Close. No peer is allowed until SetPeers.
 func Start(cfg Config) (*Server, error) {
 	if cfg.Limits == (quota.Limits{}) {
 		cfg.Limits = DefaultLimits
@@ -133,20 +132,20 @@ func Start(cfg Config) (*Server, error) {
 		cfg.Listen = net.ListenPacket
 	}
 	s := &Server{
-		cfg: cfg, begun: time.Now(), gate: quota.NewGate(rand.Uint64(), requests, requestBurst), book: quota.NewTable(cfg.Limits),
-		conns: make(map[net.Addr]*conn), strangers: make(map[netip.Addr]int), holdings: make(map[client]*holdings),
-		streamGate: quota.NewGate(rand.Uint64(), requests, streamBurst), grants: make(map[string]*grant), granted: make(map[allocation]*grant),
+		cfg: cfg, started: time.Now(), gate: quota.NewGate(rand.Uint64(), requestRate, requestBurst), quotas: quota.NewTable(cfg.Limits),
+		conns: make(map[net.Addr]*conn), pending: make(map[netip.Addr]int), usage: make(map[client]*allocationUsage),
+		streamGate: quota.NewGate(rand.Uint64(), requestRate, streamBurst), grants: make(map[string]*grant), granted: make(map[allocationID]*grant),
 	}
 	s.SetAddresses(cfg.Relays, cfg.Hairpin)
 	s.SetPeers(nil)
 	config := turn.ServerConfig{
-		Realm: cfg.Realm, AuthHandler: s.authenticate, QuotaHandler: s.admit, EventHandler: s.events(), InboundMTU: inbound,
+		Realm: cfg.Realm, AuthHandler: s.authenticate, QuotaHandler: s.admit, EventHandler: s.events(), InboundMTU: inboundMTU,
 		LoggerFactory: &logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled},
 	}
 	if cfg.UDP != nil {
-		s.packets = &datagrams{PacketConn: cfg.UDP, s: s}
+		s.udp = &udpListener{PacketConn: cfg.UDP, s: s}
 		config.PacketConnConfigs = append(config.PacketConnConfigs, turn.PacketConnConfig{
-			PacketConn: s.packets, RelayAddressGenerator: relays{s}, PermissionHandler: s.permit,
+			PacketConn: s.udp, RelayAddressGenerator: relayGenerator{s}, PermissionHandler: s.permit,
 		})
 	}
 	for _, l := range []net.Listener{cfg.TCP, cfg.TLS} {
@@ -156,7 +155,7 @@ func Start(cfg Config) (*Server, error) {
 		wrapped := &listener{Listener: l, s: s}
 
 		config.ListenerConfigs = append(config.ListenerConfigs, turn.ListenerConfig{
-			Listener: wrapped, RelayAddressGenerator: relays{s}, PermissionHandler: s.permit,
+			Listener: wrapped, RelayAddressGenerator: relayGenerator{s}, PermissionHandler: s.permit,
 		})
 	}
 	var err error
@@ -166,28 +165,28 @@ func Start(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// SetPeers says where the media of live members is. It holds for packets from now on, also of relays that are there.
+// SetPeers sets the media addresses of the live members. It applies at once, also to existing relays.
 func (s *Server) SetPeers(members []netip.AddrPort) {
 	s.policy.Store(peer.New(members, s.cfg.AllowedRanges))
 }
 
-// places are where relays are, and Config.Own both ways.
-type places struct {
-	relays      []netip.Addr
-	own, behind map[netip.AddrPort]netip.AddrPort
+// relayAddresses holds Config.Relays, and Config.Hairpin in both directions.
+type relayAddresses struct {
+	relays            []netip.Addr
+	toLocal, toPublic map[netip.AddrPort]netip.AddrPort
 }
 
-// SetAddresses changes [Config].Relays and Own, for relays from now on: those that are there keep both.
-func (s *Server) SetAddresses(relays []netip.Addr, own map[netip.AddrPort]netip.AddrPort) {
-	p := &places{relays, own, make(map[netip.AddrPort]netip.AddrPort, len(own))}
-	for told, local := range own {
-		p.behind[local] = told
+// SetAddresses replaces [Config].Relays and Hairpin for new relays. Existing relays keep both.
+func (s *Server) SetAddresses(relays []netip.Addr, hairpin map[netip.AddrPort]netip.AddrPort) {
+	p := &relayAddresses{relays, hairpin, make(map[netip.AddrPort]netip.AddrPort, len(hairpin))}
+	for advertised, local := range hairpin {
+		p.toPublic[local] = advertised
 	}
-	s.places.Store(p)
+	s.addresses.Store(p)
 }
 
-// now is the time as the engines take it.
-func (s *Server) now() time.Duration { return time.Since(s.begun) }
+// now returns the monotonic time that the engines use.
+func (s *Server) now() time.Duration { return time.Since(s.started) }
 
 // Close ends every allocation and stream, and frees the ports.
 func (s *Server) Close() error {
@@ -206,6 +205,6 @@ func (s *Server) Close() error {
 	for _, c := range open {
 		err = errors.Join(err, c.Close())
 	}
-	s.held.Wait()
+	s.active.Wait()
 	return err
 }

@@ -19,52 +19,50 @@ import (
 )
 
 const (
-	networks = 16384
-	// fresh is how long the list of nodes is used before it is asked for again.
-	fresh = 200 * time.Millisecond
+	maxNetworks = 16384
+	nodeListTTL = 200 * time.Millisecond
 )
 
-// GeoIP says where an address is, and around it the largest network that is there too. Implemented by country.Database.
+// GeoIP returns an address's place and the largest enclosing network with that place. [country.Database] implements it.
 type GeoIP interface {
 	Lookup(addr netip.Addr) (country.Place, netip.Prefix)
 }
 
-// Ranker answers questions about who is near.
+// Ranker ranks the cluster's nodes by their proximity to a client.
 type Ranker struct {
-	places GeoIP
-	list   func() []place.Node
+	geoIP GeoIP
+	list  func() []place.Node
 
-	mu      sync.Mutex
-	learned *place.RTTCache
-	nodes   []place.Node
-	asked   time.Time
+	mu       sync.Mutex
+	rtts     *place.RTTCache
+	nodes    []place.Node
+	listedAt time.Time
 }
 
-// New returns a desk. List returns the nodes of the cluster, this one included.
-func New(places GeoIP, list func() []place.Node) *Ranker {
-	return &Ranker{places: places, list: list, learned: place.NewRTTCache(networks)}
+// New returns a Ranker. list returns the cluster's nodes, including this one.
+func New(geoIP GeoIP, list func() []place.Node) *Ranker {
+	return &Ranker{geoIP: geoIP, list: list, rtts: place.NewRTTCache(maxNetworks)}
 }
 
-// Nodes returns the nodes of the cluster as they were at most 200 ms ago. They must not be written to.
-func (d *Ranker) Nodes() []place.Node {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if now := time.Now(); d.nodes == nil || now.Sub(d.asked) > fresh {
-		d.nodes, d.asked = d.list(), now
+// Nodes returns the cluster's nodes as of at most 200 ms ago. The caller must not modify them.
+func (r *Ranker) Nodes() []place.Node {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now := time.Now(); r.nodes == nil || now.Sub(r.listedAt) > nodeListTTL {
+		r.nodes, r.listedAt = r.list(), now
 	}
-	return d.nodes
+	return r.nodes
 }
 
-// Locate returns what is known of clients in a network, and how many bits of an address that depends on: everybody with these
-// bits gets the same answer.
-func (d *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
+// Locate returns what is known about a network's clients, and its scope: all addresses that share that many bits get the same result.
+func (r *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
 	addr := network.Addr().Unmap()
-	where, around := d.places.Lookup(addr)
-	d.mu.Lock()
-	client.RTTs = d.learned.Lookup(time.Now(), addr)
-	d.mu.Unlock()
+	where, enclosing := r.geoIP.Lookup(addr)
+	r.mu.Lock()
+	client.RTTs = r.rtts.Lookup(time.Now(), addr)
+	r.mu.Unlock()
 	client.Location, client.Located = where.Location, where.Located
-	if bits = around.Bits(); client.RTTs != nil {
+	if bits = enclosing.Bits(); client.RTTs != nil {
 		bits = place.ClientNetwork(addr).Bits()
 	}
 	if addr.Is4() {
@@ -76,33 +74,33 @@ func (d *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
 	return client, bits
 }
 
-// Nearest returns the at most n nodes that a client should use, best first.
-func (d *Ranker) Nearest(addr netip.Addr, n int) []place.Node {
-	client, _ := d.Locate(netip.PrefixFrom(addr, addr.BitLen()))
-	return place.Rank(d.Nodes(), client, n)
+// Nearest returns up to n nodes for a client, best first.
+func (r *Ranker) Nearest(addr netip.Addr, n int) []place.Node {
+	client, _ := r.Locate(netip.PrefixFrom(addr, addr.BitLen()))
+	return place.Rank(r.Nodes(), client, n)
 }
 
-// NearestAllowed is Nearest among the nodes that are allowed.
-func (d *Ranker) NearestAllowed(addr netip.Addr, n int, allowed func(place.Node) bool) []place.Node {
-	client, _ := d.Locate(netip.PrefixFrom(addr, addr.BitLen()))
-	return place.Rank(slices.DeleteFunc(slices.Clone(d.Nodes()), func(one place.Node) bool { return !allowed(one) }), client, n)
+// NearestAllowed is Nearest among the allowed nodes.
+func (r *Ranker) NearestAllowed(addr netip.Addr, n int, allowed func(place.Node) bool) []place.Node {
+	client, _ := r.Locate(netip.PrefixFrom(addr, addr.BitLen()))
+	return place.Rank(slices.DeleteFunc(slices.Clone(r.Nodes()), func(node place.Node) bool { return !allowed(node) }), client, n)
 }
 
-// ObserveRTT takes a round trip that a client has measured to a node. It counts for its network only, and only for nodes that there are.
-func (d *Ranker) ObserveRTT(addr netip.Addr, node string, rtt time.Duration) {
-	for _, known := range d.Nodes() {
+// ObserveRTT records a client's RTT to a node, for the client's network only. Unknown nodes are ignored.
+func (r *Ranker) ObserveRTT(addr netip.Addr, node string, rtt time.Duration) {
+	for _, known := range r.Nodes() {
 		if known.Name == node {
-			d.mu.Lock()
-			d.learned.Observe(time.Now(), addr, known.Name, rtt)
-			d.mu.Unlock()
+			r.mu.Lock()
+			r.rtts.Observe(time.Now(), addr, known.Name, rtt)
+			r.mu.Unlock()
 			return
 		}
 	}
 }
 
-// Networks returns of how many networks round trips are known.
-func (d *Ranker) Networks() int {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.learned.Len()
+// Networks returns the number of networks with known RTTs.
+func (r *Ranker) Networks() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.rtts.Len()
 }

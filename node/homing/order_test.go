@@ -12,14 +12,14 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-// TestOrder asks for the addresses of the committed table, from one address and from the network around it.
+// TestOrder checks the committed ranking, both for single addresses and for their networks.
 func TestOrder(t *testing.T) {
 	text, err := os.ReadFile("../../geo/place/testdata/order.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var nodes []place.Node
-	d := New(country.Embedded(), func() []place.Node { return nodes })
+	r := New(country.Embedded(), func() []place.Node { return nodes })
 	addresses, countries := 0, map[string]bool{}
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
@@ -38,7 +38,7 @@ func TestOrder(t *testing.T) {
 				t.Errorf("%v is in %q, want %q", addr, where.Country, fields[1])
 			}
 			var got []string
-			for _, n := range d.Nearest(addr, 3) {
+			for _, n := range r.Nearest(addr, 3) {
 				got = append(got, n.Name)
 			}
 			if !slices.Equal(got, fields[2:]) {

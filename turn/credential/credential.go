@@ -31,30 +31,28 @@ import (
 )
 
 const (
-	// Lifetime is how long a credential makes allocations.
+	// Lifetime is how long a credential can create allocations.
 	Lifetime = 24 * time.Hour
-	// Grace is how much longer those are kept.
-	Grace = 24 * time.Hour
-	// skew is what nodes' clocks may differ by.
-	skew = 5 * time.Minute
-	// longest is the length of a username that is still looked at.
-	longest = 128
+	// Grace is how much longer existing allocations can be refreshed.
+	Grace          = 24 * time.Hour
+	maxClockSkew   = 5 * time.Minute
+	maxUsernameLen = 128
 )
 
-// What is wrong with a username.
+// Errors of [Key.Check].
 var (
 	ErrMalformed = errors.New("the username is not expiry:user")
 	ErrExpired   = errors.New("the credential has expired")
 	ErrFuture    = errors.New("the credential expires later than any that the cluster issues")
 )
 
-// Key makes and checks credentials. It shows itself to nobody who formats it.
+// Key issues and verifies credentials. Formatting it does not reveal it.
 type Key struct{ text string }
 
-// NewKey returns the key for secret bytes that all nodes of a cluster derive alike.
+// NewKey returns the key for a secret that all nodes of a cluster share.
 func NewKey(secret []byte) Key { return Key{hex.EncodeToString(secret)} }
 
-// Text is the key as coturn's static-auth-secret takes it.
+// Text returns the key in the form of coturn's static-auth-secret.
 func (k Key) Text() string { return k.text }
 
 // String hides the key.
@@ -63,8 +61,8 @@ func (k Key) String() string { return "TURN key (hidden)" }
 // GoString hides the key.
 func (k Key) GoString() string { return k.String() }
 
-// Issue returns a credential for a user, that allocates until Lifetime from now. The user must have no colon; it shows on
-// the wire, so it must be nobody's name.
+// Issue returns a credential that can allocate for Lifetime. user must not contain a colon. It is sent in the clear, so
+// it must not identify a person.
 func (k Key) Issue(now time.Time, user string) (username, password string) {
 	username = strconv.FormatInt(now.Add(Lifetime).Unix(), 10)
 	if user != "" {
@@ -73,10 +71,10 @@ func (k Key) Issue(now time.Time, user string) (username, password string) {
 	return username, k.password(username)
 }
 
-// Check returns the user that a username names and the password that goes with it. allocate says that it is to make an
-// allocation; otherwise it is for one that is there. The user of a username without one is the whole username.
+// Check returns a username's user and password. allocate is true for a new allocation and false for an existing one. If
+// the username has no user part, the whole username is the user.
 func (k Key) Check(now time.Time, username string, allocate bool) (user, password string, err error) {
-	if len(username) > longest {
+	if len(username) > maxUsernameLen {
 		return "", "", ErrMalformed
 	}
 	digits, user, named := strings.Cut(username, ":")
@@ -90,14 +88,14 @@ func (k Key) Check(now time.Time, username string, allocate bool) (user, passwor
 	if err != nil {
 		return "", "", ErrMalformed
 	}
-	expiry, last := time.Unix(seconds, 0), now
+	expiry, cutoff := time.Unix(seconds, 0), now
 	if !allocate {
-		last = now.Add(-Grace)
+		cutoff = now.Add(-Grace)
 	}
-	if expiry.Before(last) {
+	if expiry.Before(cutoff) {
 		return "", "", ErrExpired
 	}
-	if expiry.After(now.Add(Lifetime + skew)) {
+	if expiry.After(now.Add(Lifetime + maxClockSkew)) {
 		return "", "", ErrFuture
 	}
 	return user, k.password(username), nil

@@ -69,7 +69,7 @@ func TestDatagram(t *testing.T) {
 	}
 }
 
-func TestAllocation(t *testing.T) {
+func TestAllocateID(t *testing.T) {
 	request, err := stun.Build(stun.TransactionID, stun.NewType(stun.MethodAllocate, stun.ClassRequest))
 	if err != nil {
 		t.Fatal(err)
@@ -82,12 +82,12 @@ func TestAllocation(t *testing.T) {
 	} {
 		m := message(t, stun.TransactionID, kind)
 		if _, ok := AllocateID(m); ok || IsRequest(m) {
-			t.Errorf("%v is taken for a request", kind)
+			t.Errorf("%v is classified as a request", kind)
 		}
 	}
 }
 
-// FuzzStream cuts a stream into messages as the driver does: it comes to an end, whatever comes in.
+// FuzzStream splits a stream as the driver does, which must terminate on any input.
 func FuzzStream(f *testing.F) {
 	f.Add([]byte{0x40, 0, 0, 5, 1, 2, 3, 4, 5, 0, 0, 0, 0x40, 0, 0, 0})
 	f.Add(message(f, stun.TransactionID, stun.BindingRequest, stun.NewSoftware("test")))
@@ -101,19 +101,19 @@ func FuzzStream(f *testing.F) {
 				}
 				return
 			}
-			if n < channelHeader || n%4 != 0 || n > MaxSize {
+			if n < channelHeaderSize || n%4 != 0 || n > MaxSize {
 				t.Fatalf("%d of % x", n, b[:min(len(b), 8)])
 			}
-			for k := range min(n, len(b)) { // less never tells another length
+			for k := range min(n, len(b)) { // a prefix never gives another length
 				if m, err := Length(b[:k]); err != nil || m != 0 && m != n {
-					t.Fatalf("%d bytes tell %d, %v; all tell %d", k, m, err, n)
+					t.Fatalf("%d bytes give %d, %v; all give %d", k, m, err, n)
 				}
 			}
 			if n > len(b) {
 				return
 			}
 			if whole := b[:n]; whole[0]>>6 == 0 && !IsDatagram(whole) {
-				t.Fatalf("% x is no datagram", whole[:8])
+				t.Fatalf("% x is not a valid datagram", whole[:8])
 			}
 			b = b[n:]
 		}

@@ -7,7 +7,7 @@
 // node is both relay and media node and it fails, the client has no pair to fail over to. If they are two nodes, one of
 // them survives.
 //
-// This applies only if the other node is within [Near]. Every packet of a relayed client travels between the relay and
+// This applies only if the other node is within [MaxPreferredRTT]. Every packet of a relayed client travels between the relay and
 // the media node, so a relay on another continent would add delay to the whole call to avoid a single interruption. In
 // that case the own node comes first, and the other node is a fallback for a client that cannot reach the own node's
 // TURN server.
@@ -39,23 +39,22 @@ import (
 )
 
 const (
-	// MaxPreferredRTT is the round trip to another node up to which it comes first.
+	// MaxPreferredRTT is the RTT up to which another node is listed before the client's own.
 	MaxPreferredRTT = 100 * time.Millisecond
-	// nodes are how many nodes a client is told of.
-	nodes = 2
+	maxNodes        = 2
 )
 
-// Node is a node that relays.
+// Node is a node that may serve TURN.
 type Node struct {
 	Name      string
 	Self      bool
-	RTT       time.Duration // of the link to it; 0: not known
-	Draining  bool          // it takes nobody new
-	Addresses []netip.Addr  // best first; each costs a client allocations
-	Dialed    netip.Addr    // a further one, by which the client came; the zero value: none
-	TURN      uint16        // port on UDP and TCP, 0: none
-	TURNS     uint16        // port over TLS, 0: none
-	Names     []Name        // of TURN over TLS; none: its addresses
+	RTT       time.Duration // of the link to it; 0 if unknown
+	Draining  bool
+	Addresses []netip.Addr // best first; each costs a client allocations
+	Dialed    netip.Addr   // the address that the client connected to, if it is not among Addresses
+	TURN      uint16       // port on UDP and TCP, 0: none
+	TURNS     uint16       // port over TLS, 0: none
+	Names     []Name       // for TURN over TLS; if empty, Addresses are used
 }
 
 // Name is a host that a certificate covers, with a port.
@@ -64,7 +63,7 @@ type Name struct {
 	Port uint16
 }
 
-// Server is one way to one node (XEP-0215 3).
+// Server is one service entry (XEP-0215 3).
 type Server struct {
 	Type      string // stun, turn or turns
 	Host      string // as in a URI: an IPv6 address has brackets
@@ -72,12 +71,12 @@ type Server struct {
 	Transport string // udp or tcp
 }
 
-// Servers returns what a client is told: the best first. STUN servers come last; they need no credential.
+// Servers returns the servers to advertise, best first. STUN servers come last and need no credential.
 func Servers(all []Node) []Server {
 	chosen := choose(all)
 	var servers []Server
 	for _, n := range chosen {
-		hosts := n.numbers()
+		hosts := n.ipHosts()
 		if n.TURN != 0 {
 			for _, h := range hosts {
 				servers = append(servers, Server{"turn", h, n.TURN, "udp"})
@@ -92,7 +91,7 @@ func Servers(all []Node) []Server {
 			}
 		}
 		for _, name := range n.Names {
-			if s := (Server{"turns", inURI(name.Host), name.Port, "tcp"}); !slices.Contains(servers, s) {
+			if s := (Server{"turns", uriHost(name.Host), name.Port, "tcp"}); !slices.Contains(servers, s) {
 				servers = append(servers, s)
 			}
 		}
@@ -101,15 +100,14 @@ func Servers(all []Node) []Server {
 		if n.TURN == 0 {
 			continue
 		}
-		servers = append(servers, Server{"stun", inURI(n.Addresses[0].String()), n.TURN, "udp"})
+		servers = append(servers, Server{"stun", uriHost(n.Addresses[0].String()), n.TURN, "udp"})
 		if n.Dialed.IsValid() {
-			servers = append(servers, Server{"stun", inURI(n.Dialed.String()), n.TURN, "udp"})
+			servers = append(servers, Server{"stun", uriHost(n.Dialed.String()), n.TURN, "udp"})
 		}
 	}
 	return servers
 }
 
-// choose returns the nodes that a client is told of, in order.
 func choose(all []Node) []Node {
 	var others, own []Node
 	for _, n := range all {
@@ -117,7 +115,7 @@ func choose(all []Node) []Node {
 		case n.TURN == 0 && n.TURNS == 0 || len(n.Addresses) == 0:
 		case n.Self:
 			own = append(own, n)
-		case !n.Draining && n.RTT > 0: // one that no heartbeat has come from may not be there
+		case !n.Draining && n.RTT > 0: // a node without a heartbeat may be down
 			others = append(others, n)
 		}
 	}
@@ -126,22 +124,21 @@ func choose(all []Node) []Node {
 	if len(own) > 0 && len(others) > 0 && others[0].RTT <= MaxPreferredRTT {
 		order[0], order[1] = order[1], order[0]
 	}
-	return order[:min(len(order), nodes)]
+	return order[:min(len(order), maxNodes)]
 }
 
-// numbers returns the addresses by which a client is told of the node.
-func (n Node) numbers() (hosts []string) {
+func (n Node) ipHosts() (hosts []string) {
 	for _, ip := range n.Addresses {
-		hosts = append(hosts, inURI(ip.String()))
+		hosts = append(hosts, uriHost(ip.String()))
 	}
 	if n.Dialed.IsValid() {
-		hosts = append(hosts, inURI(n.Dialed.String()))
+		hosts = append(hosts, uriHost(n.Dialed.String()))
 	}
 	return hosts
 }
 
-// inURI returns a name or an address as the host of a URI.
-func inURI(host string) string {
+// uriHost formats a name or an address as the host of a URI.
+func uriHost(host string) string {
 	if strings.Contains(host, ":") {
 		return "[" + host + "]"
 	}

@@ -62,12 +62,12 @@ func TestOrder(t *testing.T) {
 	if d := own(); true {
 		d.Draining = true
 		if got := names(choose([]Node{d, far})); got[0] != "own" {
-			t.Errorf("who is served by a node that drains is told %v", got)
+			t.Errorf("a client of a draining node is offered %v", got)
 		}
 	}
 }
 
-func TestWaysToANode(t *testing.T) {
+func TestServersOfANode(t *testing.T) {
 	n := node("a", ms, "192.0.2.2", "2001:db8::2")
 	n.TURNS, n.Names = 443, []Name{{"a.meet.test", 443}, {"a.meet.test", 443}}
 	self := own()
@@ -87,8 +87,8 @@ func TestWaysToANode(t *testing.T) {
 	}
 }
 
-// TestTheAddressThatTheClientUsed is one more way to the node, and the last of each kind.
-func TestTheAddressThatTheClientUsed(t *testing.T) {
+// The dialed address is listed last for each transport.
+func TestDialedAddress(t *testing.T) {
 	self := own()
 	self.Dialed, self.TURNS = netip.MustParseAddr("198.51.100.7"), 443
 	want := []Server{
@@ -110,8 +110,8 @@ func TestTheAddressThatTheClientUsed(t *testing.T) {
 	}
 }
 
-// TestHostsStandInURIs: whatever a node is known by, type, host and port put together are a URI.
-func TestHostsStandInURIs(t *testing.T) {
+// Type, host and port must form a valid URI for every kind of host.
+func TestHostsAreValidInURIs(t *testing.T) {
 	for _, host := range []string{"", "a.meet.test", "192.0.2.1", "2001:db8::9"} {
 		n := node("a", ms, "2001:db8::2", "192.0.2.2")
 		if n.TURNS = 443; host != "" {

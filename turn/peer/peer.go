@@ -23,7 +23,7 @@ import (
 	"slices"
 )
 
-// Policy is what may be relayed to. The zero value is nothing.
+// Policy is a set of allowed peers. The zero value allows none.
 type Policy struct {
 	members map[netip.AddrPort]struct{}
 	hosts   map[netip.Addr]struct{} // of members
@@ -34,9 +34,9 @@ type Policy struct {
 func New(members []netip.AddrPort, ranges []netip.Prefix) *Policy {
 	p := &Policy{members: make(map[netip.AddrPort]struct{}, len(members)), hosts: make(map[netip.Addr]struct{}, len(members))}
 	for _, m := range members {
-		m = plain(m)
-		if m.Port() == 0 || among(m.Addr(), never) {
-			continue // nobody is there
+		m = unmap(m)
+		if m.Port() == 0 || inRanges(m.Addr(), alwaysDenied) {
+			continue
 		}
 		p.members[m] = struct{}{}
 		p.hosts[m.Addr()] = struct{}{}
@@ -52,52 +52,51 @@ func New(members []netip.AddrPort, ranges []netip.Prefix) *Policy {
 	return p
 }
 
-// Allows reports whether packets go to, and come from, an address and port.
+// Allows reports whether packets may be relayed to and from an address and port.
 func (p *Policy) Allows(peer netip.AddrPort) bool {
-	peer = plain(peer)
+	peer = unmap(peer)
 	if _, ok := p.members[peer]; ok {
 		return true
 	}
-	return peer.Port() != 0 && p.opened(peer.Addr())
+	return peer.Port() != 0 && p.inAllowedRange(peer.Addr())
 }
 
-// AllowsIP reports whether there is any port at an address that packets go to. It is what a permission is asked with (RFC 8656
-// 9), which knows no ports.
+// AllowsIP reports whether any port of an address is allowed. It decides permissions, which have no port (RFC 8656 9).
 func (p *Policy) AllowsIP(ip netip.Addr) bool {
 	ip = ip.Unmap()
 	if _, ok := p.hosts[ip]; ok {
 		return true
 	}
-	return p.opened(ip)
+	return p.inAllowedRange(ip)
 }
 
-func plain(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
+func unmap(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
 
-func (p *Policy) opened(ip netip.Addr) bool {
-	if len(p.ranges) == 0 || !ip.IsValid() || ip.Zone() != "" || among(ip, never) {
+func (p *Policy) inAllowedRange(ip netip.Addr) bool {
+	if len(p.ranges) == 0 || !ip.IsValid() || ip.Zone() != "" || inRanges(ip, alwaysDenied) {
 		return false
 	}
-	if !slices.ContainsFunc(p.ranges, func(r netip.Prefix) bool { return r.Contains(ip) && means(r, ip) }) {
+	if !slices.ContainsFunc(p.ranges, func(r netip.Prefix) bool { return r.Contains(ip) && coversExplicitly(r, ip) }) {
 		return false
 	}
-	for _, v4 := range inside(ip) {
-		if !p.opened(v4) {
+	for _, v4 := range embeddedIPv4(ip) {
+		if !p.inAllowedRange(v4) {
 			return false
 		}
 	}
 	return true
 }
 
-// means reports whether a range that contains an address was meant to: it lies within every reserved range around the address.
-func means(r netip.Prefix, ip netip.Addr) bool {
-	for _, around := range reserved {
-		if around.Contains(ip) && (r.Bits() < around.Bits() || !around.Contains(r.Addr())) {
+// coversExplicitly reports whether r lies within every reserved range that contains ip.
+func coversExplicitly(r netip.Prefix, ip netip.Addr) bool {
+	for _, block := range reserved {
+		if block.Contains(ip) && (r.Bits() < block.Bits() || !block.Contains(r.Addr())) {
 			return false
 		}
 	}
 	return true
 }
 
-func among(ip netip.Addr, ranges []netip.Prefix) bool {
+func inRanges(ip netip.Addr, ranges []netip.Prefix) bool {
 	return slices.ContainsFunc(ranges, func(r netip.Prefix) bool { return r.Contains(ip) })
 }

@@ -15,10 +15,10 @@ func addrs(texts ...string) (all []netip.AddrPort) {
 	return all
 }
 
-var house = addrs("198.51.100.7:10000", "10.0.0.5:10000", "[2001:db8::7]:10000", "127.0.0.1:10001", "224.0.0.1:10000", "0.0.0.0:10000", "9.9.9.9:0")
+var testMembers = addrs("198.51.100.7:10000", "10.0.0.5:10000", "[2001:db8::7]:10000", "127.0.0.1:10001", "224.0.0.1:10000", "0.0.0.0:10000", "9.9.9.9:0")
 
-func TestMembersAloneByDefault(t *testing.T) {
-	p := New(house, nil)
+func TestOnlyMembersByDefault(t *testing.T) {
+	p := New(testMembers, nil)
 	for peer, want := range map[string]bool{
 		"198.51.100.7:10000": true, "[::ffff:198.51.100.7]:10000": true, "10.0.0.5:10000": true, "[::ffff:10.0.0.5]:10000": true,
 		"[2001:db8::7]:10000": true, "127.0.0.1:10001": true,
@@ -37,12 +37,12 @@ func TestMembersAloneByDefault(t *testing.T) {
 		}
 	}
 	var nothing Policy
-	if nothing.Allows(house[0]) || nothing.AllowsIP(house[0].Addr()) {
+	if nothing.Allows(testMembers[0]) || nothing.AllowsIP(testMembers[0].Addr()) {
 		t.Error("the zero policy relays")
 	}
 }
 
-// forbidden are addresses inside the house, in every spelling.
+// forbidden lists internal addresses in every IPv4 and IPv6 form.
 var forbidden = func() (all []string) {
 	for _, v4 := range []string{
 		"0.0.0.0", "0.1.2.3", "10.0.0.6", "100.64.0.1", "127.0.0.1", "127.255.255.254", "169.254.1.1", "169.254.169.254", "172.16.0.1", "172.31.255.255",
@@ -57,30 +57,28 @@ var forbidden = func() (all []string) {
 	return append(all, "::1", "::", "fe80::1", "fe80::1%eth0", "fec0::1", "fc00::1", "fd00:ec2::254", "ff02::1", "2001:db8::1", "100::1", "5f00::1", "3fff::1", "2001:20::1")
 }()
 
-// TestOpenWorldIsNotTheHouse opens everything: reserved addresses stay closed, the public ones open.
-func TestOpenWorldIsNotTheHouse(t *testing.T) {
-	p := New(house, prefixes("0.0.0.0/0", "::/0"))
+func TestDefaultRouteExcludesReservedRanges(t *testing.T) {
+	p := New(testMembers, prefixes("0.0.0.0/0", "::/0"))
 	for _, text := range forbidden {
 		ip := netip.MustParseAddr(text)
-		if p.AllowsIP(ip) && ip.Unmap() != house[3].Addr() { // a member's host
-			t.Errorf("%s may be asked for", text)
+		if p.AllowsIP(ip) && ip.Unmap() != testMembers[3].Addr() { // a member's host
+			t.Errorf("a permission for %s is allowed", text)
 		}
 		if p.Allows(netip.AddrPortFrom(ip, 80)) {
-			t.Errorf("%s is relayed to", text)
+			t.Errorf("%s is allowed", text)
 		}
 	}
 	for _, text := range []string{"8.8.8.8", "::ffff:8.8.8.8", "2606:4700::1111", "172.32.0.1", "100.128.0.1", "168.63.129.17"} {
 		if ip := netip.MustParseAddr(text); !p.AllowsIP(ip) || !p.Allows(netip.AddrPortFrom(ip, 80)) {
-			t.Errorf("%s is closed", text)
+			t.Errorf("%s is denied", text)
 		}
 		if p.Allows(netip.AddrPortFrom(netip.MustParseAddr(text), 0)) {
-			t.Errorf("port 0 of %s is open", text)
+			t.Errorf("port 0 of %s is allowed", text)
 		}
 	}
 }
 
-// TestWhatIsNamedIsMeant opens ranges of the house by name.
-func TestWhatIsNamedIsMeant(t *testing.T) {
+func TestExplicitReservedRanges(t *testing.T) {
 	for _, c := range []struct {
 		open string
 		peer string
@@ -126,8 +124,8 @@ func split(s string) (all []string) {
 	}
 }
 
-// TestSpellingsAgree: whatever is open, an address that is another spelling of a closed one is closed.
-func TestSpellingsAgree(t *testing.T) {
+// With any ranges, the IPv6 forms of a denied IPv4 address are denied too.
+func TestEmbeddedIPv4FollowsIPv4(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v4 := netip.AddrFrom4([4]byte(rapid.SliceOfN(rapid.Byte(), 4, 4).Draw(t, "v4")))
 		ranges := prefixes("::/0")
@@ -140,13 +138,13 @@ func TestSpellingsAgree(t *testing.T) {
 		}
 		p := New(nil, ranges)
 		b := v4.As4()
-		spellings := []string{
+		forms := []string{
 			fmt.Sprintf("::%v", v4), fmt.Sprintf("64:ff9b::%v", v4), fmt.Sprintf("64:ff9b:1::%v", v4), fmt.Sprintf("2002:%02x%02x:%02x%02x::1", b[0], b[1], b[2], b[3]),
 			fmt.Sprintf("2001:0:808:808::%02x%02x:%02x%02x", ^b[0], ^b[1], ^b[2], ^b[3]), fmt.Sprintf("2a00::5efe:%v", v4),
 		}
-		for _, text := range spellings {
+		for _, text := range forms {
 			if p.AllowsIP(netip.MustParseAddr(text)) && !p.AllowsIP(v4) {
-				t.Fatalf("%s is open and %v is not, with %v", text, v4, ranges)
+				t.Fatalf("%s is allowed and %v is not, with %v", text, v4, ranges)
 			}
 		}
 		if mapped := netip.AddrFrom16(v4.As16()); p.AllowsIP(mapped) != p.AllowsIP(v4) {
@@ -155,10 +153,10 @@ func TestSpellingsAgree(t *testing.T) {
 	})
 }
 
-func TestAskingTakesNoMemory(t *testing.T) {
-	p := New(house, prefixes("0.0.0.0/0"))
+func TestAllowsDoesNotAllocate(t *testing.T) {
+	p := New(testMembers, prefixes("0.0.0.0/0"))
 	far := netip.MustParseAddrPort("8.8.8.8:53")
-	if n := testing.AllocsPerRun(100, func() { p.Allows(house[0]); p.Allows(far) }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { p.Allows(testMembers[0]); p.Allows(far) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -40,20 +40,20 @@ func (b *Bucket) Take(now time.Duration, n int) bool {
 
 // Allocation is what an allocation may send and receive: it takes from the buckets of its user and of its address.
 type Allocation struct {
-	client address
-	user   string
-	of     *user
-	at     *holder
+	client       address
+	user         string
+	userUsage    *user
+	addressUsage *usage
 }
 
 // Up takes n bytes for a packet from the client to a peer.
 func (s *Allocation) Up(now time.Duration, n int) bool {
-	return s.of.up.Take(now, n) && s.at.up.Take(now, n)
+	return s.userUsage.up.Take(now, n) && s.addressUsage.up.Take(now, n)
 }
 
 // Down takes n bytes for a packet from a peer to the client.
 func (s *Allocation) Down(now time.Duration, n int) bool {
-	return s.of.down.Take(now, n) && s.at.down.Take(now, n)
+	return s.userUsage.down.Take(now, n) && s.addressUsage.down.Take(now, n)
 }
 
 // Gate bounds how many requests a second are answered per address. Addresses share buckets when they come to the same of a fixed

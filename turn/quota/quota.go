@@ -22,17 +22,17 @@ import (
 	"time"
 )
 
-// Limits bound what is held at once. A bound of 0 is none.
+// Limits configures a [Table]. Zero means unlimited.
 type Limits struct {
-	User, Address, Total int // allocations
-	Addresses            int // of one user
-	// UserRate and AddressRate are bytes a second, each way. Up to Burst of that goes at once.
+	User, Address, Total int // concurrent allocations
+	Addresses            int // per user
+	// UserRate and AddressRate are in bytes per second and direction. Burst is the bucket size, as time at that rate.
 	UserRate, AddressRate int64
 	Burst                 time.Duration
-	Requests              int // that are remembered
+	Requests              int // transaction IDs kept for replay detection
 }
 
-// Why an allocation is refused.
+// Reasons for rejecting an allocation.
 var (
 	ErrUser      = errors.New("the user has too many allocations")
 	ErrAddress   = errors.New("the address has too many allocations")
@@ -41,45 +41,45 @@ var (
 	ErrReplay    = errors.New("replay of another client's request")
 )
 
-// remembered is how long a request is known: as long as a nonce is taken, and the minute that it is rounded by.
-const remembered = 61 * time.Minute
+// replayWindow is the nonce lifetime plus its rounding of one minute.
+const replayWindow = 61 * time.Minute
 
-// Table holds who has what. Not for several goroutines at once.
+// Table tracks allocations per user and address. It is not safe for concurrent use.
 type Table struct {
 	limits    Limits
 	total     int
 	users     map[string]*user
-	addresses map[address]*holder
+	addresses map[address]*usage
 
 	requests map[[12]byte]request
-	order    [][12]byte // of requests, the oldest first
+	order    [][12]byte // keys of requests, oldest first
 }
 
-type holder struct {
-	open     int
-	up, down Bucket
+type usage struct {
+	allocations int
+	up, down    Bucket
 }
 
 type user struct {
-	holder
+	usage
 
-	at map[address]int // allocations by address
+	byAddress map[address]int // allocations
 }
 
 type request struct {
-	client netip.AddrPort
-	until  time.Duration
+	client  netip.AddrPort
+	expires time.Duration
 }
 
-// address is an address as it is counted.
+// address is a result of AddressKey.
 type address = netip.Addr
 
-// NewTable returns an empty book.
+// NewTable returns an empty table.
 func NewTable(l Limits) *Table {
-	return &Table{limits: l, users: make(map[string]*user), addresses: make(map[address]*holder), requests: make(map[[12]byte]request)}
+	return &Table{limits: l, users: make(map[string]*user), addresses: make(map[address]*usage), requests: make(map[[12]byte]request)}
 }
 
-// AddressKey is the address that a client's is counted as.
+// AddressKey returns the address under which a client is counted: its IPv4 address or its IPv6 /64.
 func AddressKey(ip netip.Addr) netip.Addr {
 	if ip = ip.Unmap().WithZone(""); ip.Is6() {
 		p, _ := ip.Prefix(64) // never fails for an IPv6 address
@@ -88,79 +88,79 @@ func AddressKey(ip netip.Addr) netip.Addr {
 	return ip
 }
 
-// Check returns why one more allocation does not fit, or nil.
-func (b *Table) Check(name string, client netip.Addr) error {
-	over := func(n, most int) bool { return most > 0 && n >= most }
-	at, u, h := AddressKey(client), b.users[name], b.addresses[AddressKey(client)]
+// Check returns the limit that another allocation would exceed, or nil.
+func (t *Table) Check(name string, client netip.Addr) error {
+	over := func(n, limit int) bool { return limit > 0 && n >= limit }
+	key, u, h := AddressKey(client), t.users[name], t.addresses[AddressKey(client)]
 	switch {
-	case over(b.total, b.limits.Total):
+	case over(t.total, t.limits.Total):
 		return ErrTotal
-	case u != nil && over(u.open, b.limits.User):
+	case u != nil && over(u.allocations, t.limits.User):
 		return ErrUser
-	case u != nil && u.at[at] == 0 && over(len(u.at), b.limits.Addresses):
+	case u != nil && u.byAddress[key] == 0 && over(len(u.byAddress), t.limits.Addresses):
 		return ErrAddresses
-	case h != nil && over(h.open, b.limits.Address):
+	case h != nil && over(h.allocations, t.limits.Address):
 		return ErrAddress
 	}
 	return nil
 }
 
-// Acquire takes an allocation, or returns why it does not fit.
-func (b *Table) Acquire(name string, client netip.Addr) (*Allocation, error) {
-	if err := b.Check(name, client); err != nil {
+// Acquire counts an allocation, or returns the limit that it would exceed.
+func (t *Table) Acquire(name string, client netip.Addr) (*Allocation, error) {
+	if err := t.Check(name, client); err != nil {
 		return nil, err
 	}
-	at := AddressKey(client)
-	u, h := b.users[name], b.addresses[at]
+	key := AddressKey(client)
+	u, h := t.users[name], t.addresses[key]
 	if u == nil {
-		u = &user{at: make(map[address]int)}
-		u.up.set(b.limits.UserRate, b.limits.Burst)
-		u.down.set(b.limits.UserRate, b.limits.Burst)
-		b.users[name] = u
+		u = &user{byAddress: make(map[address]int)}
+		u.up.set(t.limits.UserRate, t.limits.Burst)
+		u.down.set(t.limits.UserRate, t.limits.Burst)
+		t.users[name] = u
 	}
 	if h == nil {
-		h = &holder{}
-		h.up.set(b.limits.AddressRate, b.limits.Burst)
-		h.down.set(b.limits.AddressRate, b.limits.Burst)
-		b.addresses[at] = h
+		h = &usage{}
+		h.up.set(t.limits.AddressRate, t.limits.Burst)
+		h.down.set(t.limits.AddressRate, t.limits.Burst)
+		t.addresses[key] = h
 	}
-	b.total++
-	u.open++
-	u.at[at]++
-	h.open++
-	return &Allocation{client: at, user: name, of: u, at: h}, nil
+	t.total++
+	u.allocations++
+	u.byAddress[key]++
+	h.allocations++
+	return &Allocation{client: key, user: name, userUsage: u, addressUsage: h}, nil
 }
 
-// Release gives an allocation back, once.
-func (b *Table) Release(s *Allocation) {
-	b.total--
-	if s.of.at[s.client]--; s.of.at[s.client] == 0 {
-		delete(s.of.at, s.client)
+// Release returns an allocation to the table. It must be called only once.
+func (t *Table) Release(s *Allocation) {
+	t.total--
+	if s.userUsage.byAddress[s.client]--; s.userUsage.byAddress[s.client] == 0 {
+		delete(s.userUsage.byAddress, s.client)
 	}
-	if s.of.open--; s.of.open == 0 {
-		delete(b.users, s.user)
+	if s.userUsage.allocations--; s.userUsage.allocations == 0 {
+		delete(t.users, s.user)
 	}
-	if s.at.open--; s.at.open == 0 {
-		delete(b.addresses, s.client)
+	if s.addressUsage.allocations--; s.addressUsage.allocations == 0 {
+		delete(t.addresses, s.client)
 	}
 }
 
-// Total is how many allocations there are.
-func (b *Table) Total() int { return b.total }
+// Total returns the number of allocations.
+func (t *Table) Total() int { return t.total }
 
-// CheckReplay takes note of an authentic request by its transaction. It returns ErrReplay when another client sent it before.
-func (b *Table) CheckReplay(now time.Duration, id [12]byte, client netip.AddrPort) error {
-	for len(b.order) > 0 && (b.requests[b.order[0]].until <= now || b.limits.Requests > 0 && len(b.order) >= b.limits.Requests) {
-		delete(b.requests, b.order[0])
-		b.order = b.order[1:]
+// CheckReplay records the transaction ID of an authenticated request. It returns ErrReplay if another client has used it.
+func (t *Table) CheckReplay(now time.Duration, id [12]byte, client netip.AddrPort) error {
+	for len(t.order) > 0 && (t.requests[t.order[0]].expires <= now || t.limits.Requests > 0 && len(t.order) >= t.limits.Requests) {
+		delete(t.requests, t.order[0])
+		t.order = t.order[1:]
 	}
-	if r, known := b.requests[id]; known {
+	if r, known := t.requests[id]; known {
 		if r.client != client {
 			return ErrReplay
 		}
 		return nil
 	}
-	b.requests[id] = request{client, now + remembered}
-	b.order = append(b.order, id)
+	t.requests[id] = request{client, now + replayWindow}
+	t.order = append(t.order, id)
 	return nil
 }

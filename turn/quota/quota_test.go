@@ -16,69 +16,69 @@ var (
 	limits = Limits{User: 3, Address: 4, Total: 6, Addresses: 2, UserRate: 1000, AddressRate: 1500, Burst: time.Second, Requests: 4}
 )
 
-func open(t *testing.T, b *Table, user string, at netip.Addr, want error) *Allocation {
+func acquire(t *testing.T, b *Table, user string, at netip.Addr, want error) *Allocation {
 	t.Helper()
 	s, err := b.Acquire(user, at)
 	if !errors.Is(err, want) {
 		t.Errorf("%s at %v: %v, want %v", user, at, err, want)
 	}
-	if fits := b.Check(user, at); err != nil && !errors.Is(fits, want) {
-		t.Errorf("%s at %v fits: %v, want %v", user, at, fits, want)
+	if checked := b.Check(user, at); err != nil && !errors.Is(checked, want) {
+		t.Errorf("Check of %s at %v: %v, want %v", user, at, checked, want)
 	}
 	return s
 }
 
 func TestAllocations(t *testing.T) {
 	b := NewTable(limits)
-	first := open(t, b, "ann", home, nil)
-	open(t, b, "ann", home, nil)
-	open(t, b, "ann", office, nil)
-	open(t, b, "ann", home, ErrUser)
+	first := acquire(t, b, "ann", home, nil)
+	acquire(t, b, "ann", home, nil)
+	acquire(t, b, "ann", office, nil)
+	acquire(t, b, "ann", home, ErrUser)
 	b.Release(first)
-	open(t, b, "ann", netip.MustParseAddr("192.0.2.3"), ErrAddresses)
-	open(t, b, "ann", home, nil)
-	open(t, b, "ben", home, nil)
-	open(t, b, "ben", home, nil)
-	open(t, b, "eve", home, ErrAddress)
-	open(t, b, "eve", netip.MustParseAddr("::ffff:192.0.2.1"), ErrAddress)
-	open(t, b, "eve", netip.MustParseAddr("2001:db8::1"), nil)
-	open(t, b, "eve", netip.MustParseAddr("2001:db8::2"), ErrTotal)
+	acquire(t, b, "ann", netip.MustParseAddr("192.0.2.3"), ErrAddresses)
+	acquire(t, b, "ann", home, nil)
+	acquire(t, b, "ben", home, nil)
+	acquire(t, b, "ben", home, nil)
+	acquire(t, b, "eve", home, ErrAddress)
+	acquire(t, b, "eve", netip.MustParseAddr("::ffff:192.0.2.1"), ErrAddress)
+	acquire(t, b, "eve", netip.MustParseAddr("2001:db8::1"), nil)
+	acquire(t, b, "eve", netip.MustParseAddr("2001:db8::2"), ErrTotal)
 }
 
-func TestOneSubscriberIsOneAddress(t *testing.T) {
+func TestAddressKey(t *testing.T) {
 	for a, b := range map[string]string{"2001:db8::1": "2001:db8::ffff:1", "192.0.2.1": "::ffff:192.0.2.1", "fe80::1%eth0": "fe80::2"} {
 		if AddressKey(netip.MustParseAddr(a)) != AddressKey(netip.MustParseAddr(b)) {
-			t.Errorf("%s and %s are two", a, b)
+			t.Errorf("%s and %s have different keys", a, b)
 		}
 	}
 	if AddressKey(netip.MustParseAddr("2001:db8:0:1::1")) == AddressKey(netip.MustParseAddr("2001:db8::1")) {
-		t.Error("two networks are one")
+		t.Error("two networks have the same key")
 	}
 }
 
-// TestRatesAreShared: what one allocation takes is not there for another of the same user, nor of the same address.
+// Allocations of one user, and of one address, draw from the same buckets.
 func TestRatesAreShared(t *testing.T) {
 	b := NewTable(limits)
-	one, two, other := open(t, b, "ann", home, nil), open(t, b, "ann", home, nil), open(t, b, "ben", home, nil)
+	one, two, other := acquire(t, b, "ann", home, nil), acquire(t, b, "ann", home, nil), acquire(t, b, "ben", home, nil)
 	if !one.Up(0, 600) || two.Up(0, 600) || !two.Up(0, 400) || one.Up(0, 1) {
-		t.Error("a user has not 1000 bytes at once")
+		t.Error("the user's burst is not 1000 bytes")
 	}
 	if !other.Up(0, 500) || other.Up(0, 100) {
-		t.Error("an address has not 1500 bytes at once")
+		t.Error("the address's burst is not 1500 bytes")
 	}
 	if !one.Down(0, 1000) {
-		t.Error("one way takes from the other")
+		t.Error("the directions share a bucket")
 	}
 	if one.Up(100*time.Millisecond, 101) || !one.Up(100*time.Millisecond, 100) {
-		t.Error("100 ms are not 100 bytes")
+		t.Error("100 ms do not refill 100 bytes")
 	}
 	if !one.Up(time.Hour, 1000) || one.Up(time.Hour, 1) {
-		t.Error("an idle hour saves up more than a burst")
+		t.Error("an idle hour accumulates more than the burst")
 	}
 	unbounded := NewTable(Limits{})
-	s := open(t, unbounded, "ann", home, nil)
+	s := acquire(t, unbounded, "ann", home, nil)
 	if !s.Up(0, 1<<30) || !s.Down(0, 1<<30) {
-		t.Error("there is a bound where none was set")
+		t.Error("a zero limit is enforced")
 	}
 }
 
@@ -92,38 +92,38 @@ func TestReplays(t *testing.T) {
 		}
 	}
 	request(0, 1, ann, nil)
-	request(time.Second, 1, ann, nil) // sent again
+	request(time.Second, 1, ann, nil) // a retransmission
 	request(time.Second, 1, eve, ErrReplay)
-	request(remembered-1, 1, eve, ErrReplay)
-	request(remembered, 1, eve, nil) // its nonce is stale by now
+	request(replayWindow-1, 1, eve, ErrReplay)
+	request(replayWindow, 1, eve, nil) // its nonce is stale by now
 	for id := byte(2); id < 8; id++ {
-		request(remembered, id, ann, nil)
+		request(replayWindow, id, ann, nil)
 	}
 	if len(b.requests) > limits.Requests || len(b.order) != len(b.requests) {
 		t.Errorf("%d of %d requests are remembered", len(b.requests), limits.Requests)
 	}
-	request(remembered, 7, eve, ErrReplay)
+	request(replayWindow, 7, eve, ErrReplay)
 }
 
-// TestNothingIsLeftBehind opens and closes in any order and counts beside it.
-func TestNothingIsLeftBehind(t *testing.T) {
+// TestReleaseLeavesNoState acquires and releases in random order, against a model.
+func TestReleaseLeavesNoState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := NewTable(limits)
-		var shares []*Allocation
+		var allocations []*Allocation
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
-			if len(shares) > 0 && rapid.Bool().Draw(t, "close") {
-				k := rapid.IntRange(0, len(shares)-1).Draw(t, "which")
-				b.Release(shares[k])
-				shares = append(shares[:k], shares[k+1:]...)
+			if len(allocations) > 0 && rapid.Bool().Draw(t, "close") {
+				k := rapid.IntRange(0, len(allocations)-1).Draw(t, "which")
+				b.Release(allocations[k])
+				allocations = append(allocations[:k], allocations[k+1:]...)
 				continue
 			}
 			user := fmt.Sprint(rapid.IntRange(0, 3).Draw(t, "user"))
 			at := netip.AddrFrom4([4]byte{192, 0, 2, rapid.ByteRange(0, 3).Draw(t, "address")})
 			if s, err := b.Acquire(user, at); err == nil {
-				shares = append(shares, s)
+				allocations = append(allocations, s)
 			}
 			users, addresses, both := map[string]int{}, map[netip.Addr]int{}, map[string]map[netip.Addr]bool{}
-			for _, s := range shares {
+			for _, s := range allocations {
 				users[s.user]++
 				addresses[s.client]++
 				if both[s.user] == nil {
@@ -141,11 +141,11 @@ func TestNothingIsLeftBehind(t *testing.T) {
 					t.Fatalf("%v has %d", at, n)
 				}
 			}
-			if len(shares) > limits.Total || b.Total() != len(shares) {
-				t.Fatalf("%d of %d", b.Total(), len(shares))
+			if len(allocations) > limits.Total || b.Total() != len(allocations) {
+				t.Fatalf("%d of %d", b.Total(), len(allocations))
 			}
 		}
-		for _, s := range shares {
+		for _, s := range allocations {
 			b.Release(s)
 		}
 		if b.Total() != 0 || len(b.users) != 0 || len(b.addresses) != 0 {
@@ -154,8 +154,8 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	})
 }
 
-func TestTakingTakesNoMemory(t *testing.T) {
-	s := open(t, NewTable(limits), "ann", home, nil)
+func TestUpAndDownDoNotAllocate(t *testing.T) {
+	s := acquire(t, NewTable(limits), "ann", home, nil)
 	if n := testing.AllocsPerRun(100, func() { s.Up(0, 1); s.Down(0, 1) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}

@@ -30,67 +30,67 @@ import (
 )
 
 const (
-	// ALPN is the protocol that says TURN over TLS (RFC 7443).
+	// ALPN is the protocol ID of TURN over TLS (RFC 7443).
 	ALPN = "stun.turn"
 
-	handshakeTime = 10 * time.Second
-	handshakes    = 4000
-	ofOneAddress  = 800
-	pause         = 50 * time.Millisecond
+	handshakeTimeout        = 10 * time.Second
+	maxHandshakes           = 4000
+	maxHandshakesPerAddress = 800
+	acceptBackoff           = 50 * time.Millisecond
 )
 
-// Port is the port. Nobody is served until both sides are listened to.
+// Port is a shared TLS port. The caller must accept from both of its listeners.
 type Port struct {
 	base       net.Listener
 	config     *tls.Config
-	http, turn *side
-	stats      struct{ failed, slow, tooMany atomic.Uint64 }
+	http, turn *subListener
+	stats      struct{ failed, timedOut, tooMany atomic.Uint64 }
 
-	ctx  context.Context //nolint:containedctx // the life of the port
+	ctx  context.Context //nolint:containedctx // the port's lifetime
 	stop context.CancelFunc
-	work sync.WaitGroup
+	wg   sync.WaitGroup
 
-	mu    sync.Mutex
-	total int
-	from  map[netip.Addr]int
+	mu        sync.Mutex
+	total     int
+	byAddress map[netip.Addr]int
 }
 
-// Listen takes a listener over. The configuration is HTTP's; TURN's protocol is added.
+// Listen takes ownership of base. config is the HTTP server's; Listen adds TURN's ALPN to a copy.
 func Listen(base net.Listener, config *tls.Config) *Port {
-	p := &Port{base: base, config: config.Clone(), from: make(map[netip.Addr]int)}
+	p := &Port{base: base, config: config.Clone(), byAddress: make(map[netip.Addr]int)}
 	p.config.NextProtos = append(slices.Clone(p.config.NextProtos), ALPN)
 	p.ctx, p.stop = context.WithCancel(context.Background())
-	p.http, p.turn = newSide(p), newSide(p)
-	p.work.Go(p.accept)
+	p.http, p.turn = newSubListener(p), newSubListener(p)
+	p.wg.Go(p.accept)
 	return p
 }
 
-// HTTP is the listener of HTTP. To close it leaves TURN alone, and the other way round.
+// HTTP returns the listener for HTTP. Each of the two listeners can be closed without affecting the other.
 func (p *Port) HTTP() net.Listener { return p.http }
 
-// TURN is the listener of TURN.
+// TURN returns the listener for TURN.
 func (p *Port) TURN() net.Listener { return p.turn }
 
-// Stats are connections that came to nothing.
+// Stats counts the connections that reached neither listener.
 type Stats struct {
-	Failed   uint64 // no handshake: another protocol, another idea of TLS, a client that went away
-	TimedOut uint64 // no handshake, or no word, in time
+	Failed   uint64 // failed handshakes: another protocol, incompatible TLS, or a disconnect
+	TimedOut uint64 // no handshake or first byte in time
 	TooMany  uint64
 }
 
-// Stats returns the counts so far.
+// Stats returns the current counters.
 func (p *Port) Stats() Stats {
-	return Stats{p.stats.failed.Load(), p.stats.slow.Load(), p.stats.tooMany.Load()}
+	return Stats{p.stats.failed.Load(), p.stats.timedOut.Load(), p.stats.tooMany.Load()}
 }
 
-// Close ends both listeners and handshakes. Connections that were handed on are their owners'.
+// Close closes both listeners and aborts handshakes. Connections that were already accepted stay open.
 func (p *Port) Close() error {
 	p.stop()
 	err := p.base.Close()
 	if errors.Is(err, net.ErrClosed) {
-		err = nil // it was closed before
+		err = nil
 	}
-	p.work.Wait()
+	p.wg.Wait()
 	return errors.Join(err, p.http.Close(), p.turn.Close())
 }
 
@@ -100,48 +100,47 @@ func (p *Port) accept() {
 		if errors.Is(err, net.ErrClosed) || err != nil && p.ctx.Err() != nil {
 			return
 		}
-		if err != nil { // for the moment there are no descriptors
+		if err != nil { // usually out of file descriptors
 			select {
-			case <-time.After(pause):
+			case <-time.After(acceptBackoff):
 			case <-p.ctx.Done():
 			}
 			continue
 		}
-		at := address(c)
-		if !p.enter(at) {
+		at := addressKey(c)
+		if !p.acquire(at) {
 			p.stats.tooMany.Add(1)
 			_ = c.Close()
 			continue
 		}
-		p.work.Go(func() {
-			defer p.leave(at)
+		p.wg.Go(func() {
+			defer p.release(at)
 			p.serve(c)
 		})
 	}
 }
 
-// serve shakes hands and hands on.
 func (p *Port) serve(raw net.Conn) {
-	until := time.Now().Add(handshakeTime)
-	ctx, cancel := context.WithDeadline(p.ctx, until)
+	deadline := time.Now().Add(handshakeTimeout)
+	ctx, cancel := context.WithDeadline(p.ctx, deadline)
 	defer cancel()
 	c := tls.Server(raw, p.config)
-	to, conn, err := p.sort(ctx, c, until)
-	if err == nil && to.take(ctx, conn) {
+	to, conn, err := p.detectProtocol(ctx, c, deadline)
+	if err == nil && to.deliver(ctx, conn) {
 		return
 	}
-	var late net.Error
+	var netErr net.Error
 	switch {
-	case errors.Is(ctx.Err(), context.DeadlineExceeded), errors.As(err, &late) && late.Timeout():
-		p.stats.slow.Add(1)
+	case errors.Is(ctx.Err(), context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout():
+		p.stats.timedOut.Add(1)
 	case err != nil:
 		p.stats.failed.Add(1)
 	}
 	_ = raw.Close()
 }
 
-// sort finds out what a client speaks.
-func (p *Port) sort(ctx context.Context, c *tls.Conn, until time.Time) (*side, net.Conn, error) {
+// detectProtocol performs the handshake and returns the listener for the client's protocol.
+func (p *Port) detectProtocol(ctx context.Context, c *tls.Conn, deadline time.Time) (*subListener, net.Conn, error) {
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -152,8 +151,8 @@ func (p *Port) sort(ctx context.Context, c *tls.Conn, until time.Time) (*side, n
 	default:
 		return p.http, c, nil
 	}
-	// Close ends the reading as well as the deadline does.
-	if err := c.SetReadDeadline(until); err != nil {
+	// Both the deadline and Close interrupt the read.
+	if err := c.SetReadDeadline(deadline); err != nil {
 		return nil, nil, err
 	}
 	end := context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Unix(1, 0)) })
@@ -178,42 +177,42 @@ func (p *Port) sort(ctx context.Context, c *tls.Conn, until time.Time) (*side, n
 type peeked struct {
 	*tls.Conn
 
-	first [1]byte
-	once  bool
+	first    [1]byte
+	replayed bool
 }
 
-// Read gives the first byte back first. Like every reader's it is called by one goroutine at a time.
+// Read replays the first byte. It is not safe for concurrent use.
 func (c *peeked) Read(b []byte) (int, error) {
-	if c.once || len(b) == 0 {
+	if c.replayed || len(b) == 0 {
 		return c.Conn.Read(b)
 	}
-	c.once = true
+	c.replayed = true
 	b[0] = c.first[0]
 	return 1, nil
 }
 
-func (p *Port) enter(at netip.Addr) bool {
+func (p *Port) acquire(at netip.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.total >= handshakes || p.from[at] >= ofOneAddress {
+	if p.total >= maxHandshakes || p.byAddress[at] >= maxHandshakesPerAddress {
 		return false
 	}
 	p.total++
-	p.from[at]++
+	p.byAddress[at]++
 	return true
 }
 
-func (p *Port) leave(at netip.Addr) {
+func (p *Port) release(at netip.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.total--
-	if p.from[at]--; p.from[at] == 0 {
-		delete(p.from, at)
+	if p.byAddress[at]--; p.byAddress[at] == 0 {
+		delete(p.byAddress, at)
 	}
 }
 
-// address is who a connection is counted as.
-func address(c net.Conn) netip.Addr {
+// addressKey returns the key for per-address limits: the IPv4 address or the IPv6 /64.
+func addressKey(c net.Conn) netip.Addr {
 	tcp, ok := c.RemoteAddr().(*net.TCPAddr)
 	if !ok {
 		return netip.Addr{}
@@ -227,20 +226,19 @@ func address(c net.Conn) netip.Addr {
 	return ip
 }
 
-// side is one of the two listeners.
-type side struct {
-	port    *Port
-	conns   chan net.Conn
-	closed  chan struct{}
-	closing sync.Once
+type subListener struct {
+	port      *Port
+	conns     chan net.Conn
+	closed    chan struct{}
+	closeOnce sync.Once
 }
 
-func newSide(p *Port) *side {
-	return &side{port: p, conns: make(chan net.Conn), closed: make(chan struct{})}
+func newSubListener(p *Port) *subListener {
+	return &subListener{port: p, conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
-// take hands a connection on, or reports that nobody took it.
-func (s *side) take(ctx context.Context, c net.Conn) bool {
+// deliver reports whether the connection was accepted.
+func (s *subListener) deliver(ctx context.Context, c net.Conn) bool {
 	select {
 	case s.conns <- c:
 		return true
@@ -251,7 +249,7 @@ func (s *side) take(ctx context.Context, c net.Conn) bool {
 }
 
 // Accept implements net.Listener.
-func (s *side) Accept() (net.Conn, error) {
+func (s *subListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-s.conns:
 		return c, nil
@@ -261,10 +259,10 @@ func (s *side) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (s *side) Close() error {
-	s.closing.Do(func() { close(s.closed) })
+func (s *subListener) Close() error {
+	s.closeOnce.Do(func() { close(s.closed) })
 	return nil
 }
 
 // Addr implements net.Listener.
-func (s *side) Addr() net.Addr { return s.port.base.Addr() }
+func (s *subListener) Addr() net.Addr { return s.port.base.Addr() }

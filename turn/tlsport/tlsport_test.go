@@ -20,7 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// certificate is made once: its end is that of virtual time.
+// certificate is created once, with an expiry that suits virtual time.
 var certificate = func() tls.Certificate {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -34,22 +34,22 @@ var certificate = func() tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }()
 
-const at = "192.0.2.1:443"
+const serverAddr = "192.0.2.1:443"
 
-// rig is a port with an HTTP server behind it, and everything that TURN gets.
-type rig struct {
+// fixture is a Port with an HTTP server and a TURN stub.
+type fixture struct {
 	*testing.T
-	net    *simnet.Network
-	port   *Port
-	client *simnet.Host
-	turn   chan string // what TURN's connections said first
-	asked  chan *http.Request
+	net      *simnet.Network
+	port     *Port
+	client   *simnet.Host
+	turn     chan string // the first bytes of each TURN connection
+	requests chan *http.Request
 }
 
-func in(t *testing.T, f func(r *rig)) {
+func withPort(t *testing.T, f func(r *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{T: t, net: simnet.New(1), turn: make(chan string, 100), asked: make(chan *http.Request, 100)}
+		r := &fixture{T: t, net: simnet.New(1), turn: make(chan string, 100), requests: make(chan *http.Request, 100)}
 		defer r.net.Close()
 		r.client = r.net.Host("192.0.2.9")
 		base, err := r.net.Host("192.0.2.1").Listen("tcp", ":443")
@@ -58,7 +58,7 @@ func in(t *testing.T, f func(r *rig)) {
 		}
 		r.port = Listen(base, &tls.Config{Certificates: []tls.Certificate{certificate}, NextProtos: []string{"h2", "http/1.1"}})
 		server := &http.Server{
-			Handler:     http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) { r.asked <- q }),
+			Handler:     http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) { r.requests <- q }),
 			ErrorLog:    log.New(io.Discard, "", 0),
 			IdleTimeout: time.Minute,
 		}
@@ -87,16 +87,16 @@ func in(t *testing.T, f func(r *rig)) {
 	})
 }
 
-func (r *rig) connect() net.Conn {
+func (r *fixture) connect() net.Conn {
 	r.Helper()
-	c, err := r.client.Dial("tcp", at)
+	c, err := r.client.Dial("tcp", serverAddr)
 	if err != nil {
 		r.Fatal(err)
 	}
 	return c
 }
 
-func (r *rig) shake(protocols ...string) *tls.Conn {
+func (r *fixture) handshake(protocols ...string) *tls.Conn {
 	r.Helper()
 	c := tls.Client(r.connect(), &tls.Config{InsecureSkipVerify: true, NextProtos: protocols, ServerName: "meet.test"})
 	if err := c.Handshake(); err != nil {
@@ -105,8 +105,8 @@ func (r *rig) shake(protocols ...string) *tls.Conn {
 	return c
 }
 
-// within returns what comes in a second.
-func within[T any](t *testing.T, c chan T) (v T, ok bool) {
+// receive waits up to a second for a value.
+func receive[T any](t *testing.T, c chan T) (v T, ok bool) {
 	t.Helper()
 	select {
 	case v = <-c:
@@ -116,7 +116,7 @@ func within[T any](t *testing.T, c chan T) (v T, ok bool) {
 	}
 }
 
-func TestWhoSpeaksWhat(t *testing.T) {
+func TestProtocolDetection(t *testing.T) {
 	const request = "GET /x HTTP/1.1\r\nHost: meet.test\r\n\r\n"
 	for name, c := range map[string]struct {
 		protocols []string
@@ -131,19 +131,19 @@ func TestWhoSpeaksWhat(t *testing.T) {
 		"HTTP, and no less so":     {[]string{"http/1.1", ALPN}, request, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in(t, func(r *rig) {
-				conn := r.shake(c.protocols...)
+			withPort(t, func(r *fixture) {
+				conn := r.handshake(c.protocols...)
 				defer conn.Close()
 				if _, err := io.WriteString(conn, c.say); err != nil {
 					t.Fatal(err)
 				}
 				if c.turn {
-					if said, ok := within(t, r.turn); !ok || said != c.say {
-						t.Errorf("TURN got %q (%v), want %q", said, ok, c.say)
+					if received, ok := receive(t, r.turn); !ok || received != c.say {
+						t.Errorf("TURN got %q (%v), want %q", received, ok, c.say)
 					}
 					return
 				}
-				q, ok := within(t, r.asked)
+				q, ok := receive(t, r.requests)
 				if !ok || q.URL.Path != "/x" || q.Host != "meet.test" {
 					t.Fatalf("HTTP got %+v", q)
 				}
@@ -156,12 +156,11 @@ func TestWhoSpeaksWhat(t *testing.T) {
 	}
 }
 
-// TestHTTP2 lets net/http speak it over both ends.
 func TestHTTP2(t *testing.T) {
-	in(t, func(r *rig) {
+	withPort(t, func(r *fixture) {
 		transport := &http.Transport{
 			ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
-			DialContext: func(context.Context, string, string) (net.Conn, error) { return r.client.Dial("tcp", at) },
+			DialContext: func(context.Context, string, string) (net.Conn, error) { return r.client.Dial("tcp", serverAddr) },
 		}
 		defer transport.CloseIdleConnections()
 		answer, err := (&http.Client{Transport: transport}).Get("https://meet.test/x")
@@ -169,33 +168,33 @@ func TestHTTP2(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = answer.Body.Close()
-		if q, ok := within(t, r.asked); !ok || answer.ProtoMajor != 2 || q.TLS == nil {
+		if q, ok := receive(t, r.requests); !ok || answer.ProtoMajor != 2 || q.TLS == nil {
 			t.Errorf("HTTP/%d, %+v", answer.ProtoMajor, q)
 		}
 	})
 }
 
-// TestSilence: nobody stays who does not shake hands, or says nothing afterwards.
-func TestSilence(t *testing.T) {
-	for name, begin := range map[string]func(r *rig) net.Conn{
-		"says nothing":               func(r *rig) net.Conn { return r.connect() },
-		"shakes hands and is silent": func(r *rig) net.Conn { return r.shake() },
-		"begins to shake hands": func(r *rig) net.Conn {
+// A client is disconnected if it does not complete the handshake, or sends nothing after it.
+func TestSilentClientsTimeOut(t *testing.T) {
+	for name, begin := range map[string]func(r *fixture) net.Conn{
+		"says nothing":               func(r *fixture) net.Conn { return r.connect() },
+		"shakes hands and is silent": func(r *fixture) net.Conn { return r.handshake() },
+		"begins to shake hands": func(r *fixture) net.Conn {
 			c := r.connect()
 			_, _ = c.Write([]byte{22, 3, 1, 0, 200, 1})
 			return c
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in(t, func(r *rig) {
+			withPort(t, func(r *fixture) {
 				c := begin(r)
 				defer c.Close()
-				begun := time.Now()
-				_ = c.SetReadDeadline(begun.Add(time.Minute))
+				started := time.Now()
+				_ = c.SetReadDeadline(started.Add(time.Minute))
 				_, err := io.Copy(io.Discard, c)
-				var late net.Error
-				if took := time.Since(begun); errors.As(err, &late) && late.Timeout() || took > handshakeTime+time.Second || took < handshakeTime-time.Second {
-					t.Errorf("closed after %v: %v", took, err)
+				var netErr net.Error
+				if elapsed := time.Since(started); errors.As(err, &netErr) && netErr.Timeout() || elapsed > handshakeTimeout+time.Second || elapsed < handshakeTimeout-time.Second {
+					t.Errorf("closed after %v: %v", elapsed, err)
 				}
 				synctest.Wait()
 				if s := r.port.Stats(); s != (Stats{TimedOut: 1}) {
@@ -207,7 +206,7 @@ func TestSilence(t *testing.T) {
 }
 
 func TestOtherProtocols(t *testing.T) {
-	in(t, func(r *rig) {
+	withPort(t, func(r *fixture) {
 		c := r.connect()
 		defer c.Close()
 		_, _ = io.WriteString(c, "GET / HTTP/1.1\r\n\r\n")
@@ -221,33 +220,32 @@ func TestOtherProtocols(t *testing.T) {
 	})
 }
 
-// TestACrowdIsBounded: one address has so many handshakes at once, and another comes through.
-func TestACrowdIsBounded(t *testing.T) {
-	in(t, func(r *rig) {
+func TestHandshakesAreBoundedPerAddress(t *testing.T) {
+	withPort(t, func(r *fixture) {
 		var crowd []net.Conn
-		for range ofOneAddress + 10 {
-			if c, err := r.client.Dial("tcp", at); err == nil { // one too many may be cut off before it knows that it is connected
+		for range maxHandshakesPerAddress + 10 {
+			if c, err := r.client.Dial("tcp", serverAddr); err == nil { // an excess connection may be reset before Dial returns
 				crowd = append(crowd, c)
 			}
-			synctest.Wait() // the network holds so many that nobody has accepted yet
+			synctest.Wait() // the simulated accept backlog is limited
 		}
 		time.Sleep(time.Second)
 		if s := r.port.Stats(); s.TooMany != 10 {
 			t.Errorf("%+v", s)
 		}
 		r.client = r.net.Host("192.0.2.10")
-		conn := r.shake(ALPN)
+		conn := r.handshake(ALPN)
 		defer conn.Close()
 		_, _ = conn.Write([]byte("\x00\x03\x00\x00"))
-		if _, ok := within(t, r.turn); !ok {
-			t.Error("another address does not come through")
+		if _, ok := receive(t, r.turn); !ok {
+			t.Error("another address is locked out")
 		}
-		time.Sleep(handshakeTime)
+		time.Sleep(handshakeTimeout)
 		synctest.Wait()
 		r.port.mu.Lock()
 		defer r.port.mu.Unlock()
-		if s := r.port.Stats(); s.TimedOut != ofOneAddress || len(r.port.from) != 0 || r.port.total != 0 {
-			t.Errorf("%+v, left %v", s, r.port.from)
+		if s := r.port.Stats(); s.TimedOut != maxHandshakesPerAddress || len(r.port.byAddress) != 0 || r.port.total != 0 {
+			t.Errorf("%+v, left %v", s, r.port.byAddress)
 		}
 		for _, c := range crowd {
 			_ = c.Close()
@@ -255,36 +253,34 @@ func TestACrowdIsBounded(t *testing.T) {
 	})
 }
 
-// TestOneSideCloses: the other goes on.
-func TestOneSideCloses(t *testing.T) {
-	in(t, func(r *rig) {
+func TestListenersCloseIndependently(t *testing.T) {
+	withPort(t, func(r *fixture) {
 		if err := r.port.TURN().Close(); err != nil {
 			t.Fatal(err)
 		}
-		turn := r.shake(ALPN)
+		turn := r.handshake(ALPN)
 		defer turn.Close()
 		if _, err := io.Copy(io.Discard, turn); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("TURN: %v", err)
 		}
-		web := r.shake("http/1.1")
+		web := r.handshake("http/1.1")
 		defer web.Close()
 		_, _ = io.WriteString(web, "GET /x HTTP/1.1\r\nHost: meet.test\r\n\r\n")
-		if _, ok := within(t, r.asked); !ok {
-			t.Error("HTTP ends with TURN")
+		if _, ok := receive(t, r.requests); !ok {
+			t.Error("closing TURN closed HTTP")
 		}
 	})
 }
 
-// TestCloseWaitsForNobody closes the port under handshakes, and under who is silent.
-func TestCloseWaitsForNobody(t *testing.T) {
-	in(t, func(r *rig) {
-		conns := []net.Conn{r.connect(), r.shake()}
-		begun := time.Now()
+func TestCloseInterruptsHandshakes(t *testing.T) {
+	withPort(t, func(r *fixture) {
+		conns := []net.Conn{r.connect(), r.handshake()}
+		started := time.Now()
 		if err := r.port.Close(); err != nil {
 			t.Error(err)
 		}
-		if took := time.Since(begun); took > time.Second {
-			t.Errorf("it took %v", took)
+		if elapsed := time.Since(started); elapsed > time.Second {
+			t.Errorf("it took %v", elapsed)
 		}
 		for _, c := range conns {
 			_ = c.Close()

@@ -11,14 +11,14 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestAllocationsAreBounded: per user, per address, and users to addresses.
+// The limits apply per user, per address, and to the addresses of one user.
 func TestAllocationsAreBounded(t *testing.T) {
-	in(t, func(c *Config) { c.Limits = few }, func(w *world) {
+	withServer(t, func(c *Config) { c.Limits = smallLimits }, func(w *fixture) {
 		allocate := func(h *simnet.Host, user string) int {
 			username, password := w.key.Issue(time.Now(), user)
-			r := w.raw(h, "UDP", username, password)
+			r := w.newRawClient(h, "UDP", username, password)
 			t.Cleanup(func() { _ = r.conn.Close() })
-			return code(r.ask(r.request(stun.MethodAllocate, true)))
+			return errorCode(r.roundTrip(r.request(stun.MethodAllocate, true)))
 		}
 		home, office, cafe := w.newHost(), w.newHost(), w.newHost()
 		for k, c := range []struct {
@@ -52,7 +52,7 @@ func TestAllocationsAreBounded(t *testing.T) {
 
 // TestBytesAreBounded sends twice the rate of a user, over two allocations.
 func TestBytesAreBounded(t *testing.T) {
-	in(t, func(c *Config) { c.Limits = few }, func(w *world) {
+	withServer(t, func(c *Config) { c.Limits = smallLimits }, func(w *fixture) {
 		h := w.newHost()
 		var relays []net.PacketConn
 		for range 2 {
@@ -61,9 +61,9 @@ func TestBytesAreBounded(t *testing.T) {
 			c := w.clientAs(conn, "UDP", username, password)
 			relay := w.allocate(c)
 			relays = append(relays, relay)
-			defer end(c, conn, relay)
-			if !w.comesBack(relay, w.media.LocalAddr(), "hello") {
-				t.Fatal("nothing comes back")
+			defer closeClient(c, conn, relay)
+			if !w.echoes(relay, w.media.LocalAddr(), "hello") {
+				t.Fatal("no echo")
 			}
 		}
 		time.Sleep(10 * time.Second)
@@ -78,64 +78,63 @@ func TestBytesAreBounded(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 		s := w.server.Stats()
-		sent, want := s.UpBytes-before.UpBytes, uint64(few.UserRate*(seconds+1))
+		sent, want := s.UpBytes-before.UpBytes, uint64(smallLimits.UserRate*(seconds+1))
 		if sent > want || sent < want*9/10 || s.OverRate == 0 {
 			t.Errorf("%d bytes in %d s, want %d; %+v", sent, seconds, want, s)
 		}
 	})
 }
 
-// TestHoldingsAreBounded asks for permissions and channels without end.
-func TestHoldingsAreBounded(t *testing.T) {
-	in(t, func(c *Config) { c.AllowedRanges = append(c.AllowedRanges, openedTest...) }, func(w *world) {
+func TestPermissionsAndChannelsAreBounded(t *testing.T) {
+	withServer(t, func(c *Config) { c.AllowedRanges = append(c.AllowedRanges, allowedTestRanges...) }, func(w *fixture) {
 		username, password := w.key.Issue(time.Now(), "ann")
-		r := w.raw(w.newHost(), "UDP", username, password)
+		r := w.newRawClient(w.newHost(), "UDP", username, password)
 		defer r.conn.Close()
-		if got := code(r.ask(r.request(stun.MethodAllocate, true, lifetime(3599)))); got != 0 {
+		if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true, lifetime(3599)))); got != 0 {
 			t.Fatalf("answered %d", got)
 		}
-		given := 0
+		granted := 0
 		for k := range 100 {
-			if code(r.ask(r.request(stun.MethodCreatePermission, true, peerAt{net.IPv4(203, 0, 113, byte(k)), 1}))) == 0 {
-				given++
+			if errorCode(r.roundTrip(r.request(stun.MethodCreatePermission, true, peerAddress{net.IPv4(203, 0, 113, byte(k)), 1}))) == 0 {
+				granted++
 			}
 		}
-		if given != mostHeld {
-			t.Errorf("%d permissions, want %d", given, mostHeld)
+		if granted != maxPermissions {
+			t.Errorf("%d permissions, want %d", granted, maxPermissions)
 		}
-		if got := code(r.ask(r.request(stun.MethodCreatePermission, true, peerAt{net.IPv4(203, 0, 113, 0), 1}))); got != 0 {
-			t.Errorf("one that is there is not refreshed: %d", got)
+		if got := errorCode(r.roundTrip(r.request(stun.MethodCreatePermission, true, peerAddress{net.IPv4(203, 0, 113, 0), 1}))); got != 0 {
+			t.Errorf("an existing permission was not refreshed: %d", got)
 		}
 		time.Sleep(6 * time.Minute)
-		if got := code(r.ask(r.request(stun.MethodCreatePermission, true, peerAt{net.IPv4(203, 0, 113, 99), 1}))); got != 0 {
+		if got := errorCode(r.roundTrip(r.request(stun.MethodCreatePermission, true, peerAddress{net.IPv4(203, 0, 113, 99), 1}))); got != 0 {
 			t.Errorf("after the others have ended: %d", got)
 		}
 		bound := 0
 		for k := range 100 {
-			if code(r.ask(r.request(stun.MethodChannelBind, true, channel(0x4000+k), peerAt{net.IPv4(203, 0, 113, 99), 1000 + k}))) == 0 {
+			if errorCode(r.roundTrip(r.request(stun.MethodChannelBind, true, channel(0x4000+k), peerAddress{net.IPv4(203, 0, 113, 99), 1000 + k}))) == 0 {
 				bound++
 			}
 		}
-		if bound != mostHeld {
-			t.Errorf("%d channels, want %d", bound, mostHeld)
+		if bound != maxPermissions {
+			t.Errorf("%d channels, want %d", bound, maxPermissions)
 		}
 		if err := w.server.Close(); err != nil {
 			t.Error(err)
 		}
 		w.server.mu.Lock()
 		defer w.server.mu.Unlock()
-		if len(w.server.holdings) != 0 {
-			t.Errorf("left: %v", w.server.holdings)
+		if len(w.server.usage) != 0 {
+			t.Errorf("left: %v", w.server.usage)
 		}
 	})
 }
 
-// TestRequestsAreBounded floods with requests for the own address, which anybody may ask.
+// TestRequestsAreBounded floods the server with Binding requests, which need no credential.
 func TestRequestsAreBounded(t *testing.T) {
-	in(t, nil, func(w *world) {
-		c := w.packets(w.newHost(), ":0")
+	withServer(t, nil, func(w *fixture) {
+		c := w.listenUDP(w.newHost(), ":0")
 		defer c.Close()
-		to := &net.UDPAddr{IP: net.ParseIP(serverAt), Port: 3478}
+		to := &net.UDPAddr{IP: net.ParseIP(serverIP), Port: 3478}
 		for range 3000 {
 			m, err := stun.Build(stun.TransactionID, stun.BindingRequest)
 			if err != nil {
@@ -161,13 +160,13 @@ func TestRequestsAreBounded(t *testing.T) {
 	})
 }
 
-// peerAt is an XOR-PEER-ADDRESS.
-type peerAt struct {
+// peerAddress is an XOR-PEER-ADDRESS.
+type peerAddress struct {
 	ip   net.IP
 	port int
 }
 
-func (p peerAt) AddTo(m *stun.Message) error {
+func (p peerAddress) AddTo(m *stun.Message) error {
 	return stun.XORMappedAddress{IP: p.ip, Port: p.port}.AddToAs(m, stun.AttrXORPeerAddress)
 }
 
