@@ -1,11 +1,10 @@
-// Command country makes the table of countries that is inside of the program, geo/country/table.gz; the package comment of
-// geo/country says how it is laid out.
+// Command country generates the embedded GeoIP table, geo/country/table.gz. The package comment of geo/country specifies its format.
 //
 //	npm install --no-save @ip-location-db/geo-whois-asn-country@2.3.2026061719 @ip-location-db/asn-country@2.3.2026061719
 //	go run ./tools/country -csv node_modules/@ip-location-db -day 20260617
 //
-// Where ranges overlap, which some do, the one that begins later counts: as a rule it is a part of the other. The first package
-// gives what APNIC has of 2001::/16 to Australia, where APNIC is: that is taken from the second.
+// Of two overlapping ranges the one that starts later wins, since it is usually nested in the other. The first package
+// assigns APNIC's share of 2001::/16 to Australia, APNIC's seat, so those ranges are taken from the second.
 package main
 
 import (
@@ -29,18 +28,18 @@ import (
 )
 
 func main() {
-	folder := flag.String("csv", "node_modules/@ip-location-db", "folder with the two packages")
+	dir := flag.String("csv", "node_modules/@ip-location-db", "folder with the two packages")
 	zones := flag.String("zones", "/usr/share/zoneinfo/zone.tab", "zone.tab of the time zone database")
-	day := flag.Uint("day", 0, "day of the data, yyyymmdd")
+	date := flag.Uint("day", 0, "day of the data, yyyymmdd")
 	out := flag.String("out", "geo/country/table.gz", "what to write")
 	flag.Parse()
-	if err := run(*folder, *zones, uint32(*day), *out); err != nil {
+	if err := run(*dir, *zones, uint32(*date), *out); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(folder, zones string, day uint32, out string) error {
+func run(dir, zones string, date uint32, out string) error {
 	tab, err := os.ReadFile(zones)
 	if err != nil {
 		return err
@@ -49,18 +48,18 @@ func run(folder, zones string, day uint32, out string) error {
 	if err != nil {
 		return err
 	}
-	var tables [2]steps
+	var tables [2]rangeTable
 	for i, family := range []string{"ipv4", "ipv6"} {
-		var layers [2]steps
+		var layers [2]rangeTable
 		for j, name := range []string{"geo-whois-asn-country", "asn-country"} {
-			path := filepath.Join(folder, name, name+"-"+family+".csv")
+			path := filepath.Join(dir, name, name+"-"+family+".csv")
 			if layers[j], err = load(path, []uint64{math.MaxUint32, math.MaxUint64}[i]); err != nil {
 				return fmt.Errorf("%s: %w", path, err)
 			}
 		}
-		tables[i] = over(layers[0], layers[1])
+		tables[i] = overlay(layers[0], layers[1])
 	}
-	packed, err := pack(day, points, tables[0], tables[1])
+	packed, err := pack(date, points, tables[0], tables[1])
 	if err != nil {
 		return err
 	}
@@ -70,25 +69,25 @@ func run(folder, zones string, day uint32, out string) error {
 	return os.WriteFile(out, packed, 0o644)
 }
 
-func load(path string, most uint64) (steps, error) {
+func load(path string, maxAddr uint64) (rangeTable, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return steps{}, err
+		return rangeTable{}, err
 	}
-	rows, err := read(file)
+	rows, err := readRows(file)
 	if err := errors.Join(err, file.Close()); err != nil {
-		return steps{}, err
+		return rangeTable{}, err
 	}
-	return flat(rows, most), nil
+	return flatten(rows, maxAddr), nil
 }
 
-// row is one range, both ends in it. IPv6 addresses are cut to their first 64 bits.
+// row is an inclusive range. IPv6 addresses are truncated to their first 64 bits.
 type row struct {
 	first, last uint64
 	country     string
 }
 
-func read(from io.Reader) ([]row, error) {
+func readRows(from io.Reader) ([]row, error) {
 	lines := csv.NewReader(from)
 	lines.FieldsPerRecord = 3
 	var rows []row
@@ -108,22 +107,22 @@ func read(from io.Reader) ([]row, error) {
 		if err != nil {
 			return nil, err
 		}
-		r := row{number(first, false), number(last, true), line[2]}
+		r := row{addrKey(first, false), addrKey(last, true), line[2]}
 		if last.Less(first) {
-			return nil, fmt.Errorf("%s to %s is no range", first, last)
+			return nil, fmt.Errorf("%s to %s is not a range", first, last)
 		}
 		if len(rows) > 0 && first.Is4() && r.first < rows[len(rows)-1].first {
 			return nil, fmt.Errorf("%s is out of order", first)
 		}
-		if r.first <= r.last { // some are a part of a network of 64 bits
+		if r.first <= r.last { // some cover only part of a /64
 			rows = append(rows, r)
 		}
 	}
 }
 
-// number returns an address as a number, IPv6 as that of its network. A network that a range has a part of only is none of
-// it: then last is before first.
-func number(a netip.Addr, last bool) uint64 {
+// addrKey returns an IPv4 address, or an IPv6 address's /64, as a number. A partly covered /64 is excluded from the
+// range, so last may end up before first.
+func addrKey(a netip.Addr, last bool) uint64 {
 	if a.Is4() {
 		b := a.As4()
 		return uint64(binary.BigEndian.Uint32(b[:]))
@@ -139,13 +138,13 @@ func number(a netip.Addr, last bool) uint64 {
 	return high
 }
 
-// steps are what begins where: sorted, "" for no country.
-type steps struct {
+// rangeTable holds sorted range starts and their countries; "" is no country.
+type rangeTable struct {
 	starts    []uint64
 	countries []string
 }
 
-func (s *steps) add(at uint64, name string) {
+func (s *rangeTable) add(at uint64, name string) {
 	if n := len(s.starts); n > 0 && s.starts[n-1] == at {
 		s.starts, s.countries = s.starts[:n-1], s.countries[:n-1]
 	}
@@ -155,8 +154,7 @@ func (s *steps) add(at uint64, name string) {
 	s.starts, s.countries = append(s.starts, at), append(s.countries, name)
 }
 
-// at returns what holds at x.
-func (s *steps) at(x uint64) string {
+func (s *rangeTable) at(x uint64) string {
 	i, exact := slices.BinarySearch(s.starts, x)
 	switch {
 	case exact:
@@ -167,11 +165,11 @@ func (s *steps) at(x uint64) string {
 	return s.countries[i-1]
 }
 
-// over returns what the upper steps say, and what the lower ones say where the upper say nothing, or nothing that is true.
-func over(upper, lower steps) steps {
+// overlay returns upper, with lower filling its gaps and its misassigned APNIC ranges.
+func overlay(upper, lower rangeTable) rangeTable {
 	starts := slices.Concat(upper.starts, lower.starts)
 	slices.Sort(starts)
-	var all steps
+	var all rangeTable
 	for _, x := range slices.Compact(starts) {
 		name := upper.at(x)
 		if name == "" || name == "AU" && x>>48 == 0x2001 {
@@ -182,13 +180,12 @@ func over(upper, lower steps) steps {
 	return all
 }
 
-// flat takes overlaps out of ranges.
-func flat(rows []row, most uint64) steps {
+// flatten resolves overlaps.
+func flatten(rows []row, maxAddr uint64) rangeTable {
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.first, b.first) })
-	var all steps
+	var all rangeTable
 	var open []row
-	// until ends the ranges that end before x.
-	until := func(x uint64) {
+	closeBefore := func(x uint64) {
 		for len(open) > 0 && open[len(open)-1].last < x {
 			ended := open[len(open)-1].last
 			open = slices.DeleteFunc(open, func(r row) bool { return r.last <= ended })
@@ -200,15 +197,15 @@ func flat(rows []row, most uint64) steps {
 		}
 	}
 	for _, r := range rows {
-		until(r.first)
+		closeBefore(r.first)
 		open = append(open, r)
 		all.add(r.first, r.country)
 	}
-	until(most) // what reaches to the very end needs no end
+	closeBefore(maxAddr) // a range that reaches maxAddr needs no end
 	return all
 }
 
-func pack(day uint32, points map[string]point, v4, v6 steps) ([]byte, error) {
+func pack(date uint32, points map[string]point, v4, v6 rangeTable) ([]byte, error) {
 	var codes []string
 	for code := range points {
 		codes = append(codes, code)
@@ -217,14 +214,14 @@ func pack(day uint32, points map[string]point, v4, v6 steps) ([]byte, error) {
 	if len(codes) > math.MaxUint8 {
 		return nil, fmt.Errorf("%d countries, at most 255", len(codes))
 	}
-	b := binary.BigEndian.AppendUint32([]byte("atoll country 1\n"), day)
+	b := binary.BigEndian.AppendUint32([]byte("atoll country 1\n"), date)
 	b = binary.BigEndian.AppendUint16(b, uint16(len(codes)))
 	for _, code := range codes {
 		b = append(b, code...)
 		b = binary.BigEndian.AppendUint16(b, uint16(points[code].lat))
 		b = binary.BigEndian.AppendUint16(b, uint16(points[code].lon))
 	}
-	for _, table := range []steps{v4, v6} {
+	for _, table := range []rangeTable{v4, v6} {
 		b = binary.BigEndian.AppendUint32(b, uint32(len(table.starts)))
 		var last uint64
 		for _, start := range table.starts {
@@ -257,24 +254,23 @@ func pack(day uint32, points map[string]point, v4, v6 steps) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// point is a place in hundredths of a degree.
+// point is a location in hundredths of a degree.
 type point struct{ lat, lon int16 }
 
-// chosen are zones that stand for their country instead of the first one in the table.
-var chosen = map[string]string{
+// preferredZones are the zones that represent their country instead of its first one in zone.tab.
+var preferredZones = map[string]string{
 	"AU": "Australia/Sydney", "BR": "America/Sao_Paulo", "CA": "America/Toronto", "EC": "America/Guayaquil", "ES": "Europe/Madrid",
 	"KZ": "Asia/Almaty", "MN": "Asia/Ulaanbaatar", "NZ": "Pacific/Auckland", "PT": "Europe/Lisbon", "RU": "Europe/Moscow",
 	"US": "America/Chicago", "UA": "Europe/Kyiv", "ID": "Asia/Jakarta", "PG": "Pacific/Port_Moresby",
 }
 
-// added are codes that the table of addresses has and zone.tab has not: Bouvet Island, Heard Island, the former Netherlands
-// Antilles, Kosovo.
-var added = map[string]point{"BV": {-5443, 340}, "HM": {-5310, 7352}, "AN": {1211, -6900}, "XK": {4267, 2117}}
+// extraCountries are in the address data but not in zone.tab: Bouvet Island, Heard Island, the former Netherlands Antilles, Kosovo.
+var extraCountries = map[string]point{"BV": {-5443, 340}, "HM": {-5310, 7352}, "AN": {1211, -6900}, "XK": {4267, 2117}}
 
 // cities reads zone.tab: code, coordinates (ISO 6709), zone.
 func cities(tab string) (map[string]point, error) {
 	points := make(map[string]point)
-	for code, p := range added {
+	for code, p := range extraCountries {
 		points[code] = p
 	}
 	for line := range strings.Lines(tab) {
@@ -283,7 +279,7 @@ func cities(tab string) (map[string]point, error) {
 			continue
 		}
 		code := fields[0]
-		if _, have := points[code]; have && chosen[code] != fields[2] {
+		if _, have := points[code]; have && preferredZones[code] != fields[2] {
 			continue
 		}
 		p, err := coordinates(fields[1])
@@ -292,7 +288,7 @@ func cities(tab string) (map[string]point, error) {
 		}
 		points[code] = p
 	}
-	if len(points) == len(added) {
+	if len(points) == len(extraCountries) {
 		return nil, errors.New("no zones")
 	}
 	return points, nil
@@ -302,7 +298,7 @@ func cities(tab string) (map[string]point, error) {
 func coordinates(text string) (point, error) {
 	cut := strings.LastIndexAny(text, "+-")
 	if cut < 1 {
-		return point{}, fmt.Errorf("%q are no coordinates", text)
+		return point{}, fmt.Errorf("invalid coordinates %q", text)
 	}
 	lat, err := angle(text[:cut], 2)
 	if err != nil {
@@ -319,7 +315,7 @@ func angle(text string, digits int) (int16, error) {
 		text += "00"
 	}
 	if _, err := fmt.Sscanf(text[1:], format, &degrees, &minutes, &seconds); err != nil {
-		return 0, fmt.Errorf("%q is no angle: %w", text, err)
+		return 0, fmt.Errorf("invalid angle %q: %w", text, err)
 	}
 	hundredths := int16(math.Round(100 * (float64(degrees) + float64(minutes)/60 + float64(seconds)/3600)))
 	if text[0] == '-' {

@@ -8,18 +8,18 @@ import (
 	"github.com/atoll-mesh/atoll/geo/country"
 )
 
-// TestPack makes a small table with everything that the real ones have: holes, neighbours, parts, double starts, both ends.
+// TestPack covers what real tables have: gaps, adjacent and nested ranges, repeated starts, and both ends of the address space.
 func TestPack(t *testing.T) {
-	load := func(text string, most uint64) steps {
-		rows, err := read(strings.NewReader(text))
+	load := func(text string, maxAddr uint64) rangeTable {
+		rows, err := readRows(strings.NewReader(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return flat(rows, most)
+		return flatten(rows, maxAddr)
 	}
-	v4 := over(load("16.0.0.0,16.255.255.255,DE\n16.1.0.0,16.1.0.255,FR\n16.1.0.7,16.1.0.7,DE\n17.0.0.0,17.255.255.255,DE\n"+
+	v4 := overlay(load("16.0.0.0,16.255.255.255,DE\n16.1.0.0,16.1.0.255,FR\n16.1.0.7,16.1.0.7,DE\n17.0.0.0,17.255.255.255,DE\n"+
 		"17.0.0.0,17.0.255.255,JP\n223.0.0.0,255.255.255.255,US\n", 1<<32-1), load("16.0.0.0,20.255.255.255,BR\n", 1<<32-1))
-	v6 := over(load("2001:200::,2001:3ff:ffff:ffff:ffff:ffff:ffff:ffff,AU\n2a00::,2a00::ffff,DE\n2a01::,2a01:0:0:1:7fff:ffff:ffff:ffff,FR\n"+
+	v6 := overlay(load("2001:200::,2001:3ff:ffff:ffff:ffff:ffff:ffff:ffff,AU\n2a00::,2a00::ffff,DE\n2a01::,2a01:0:0:1:7fff:ffff:ffff:ffff,FR\n"+
 		"2b00::,ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff,US\n", 1<<64-1), load("2001:200::,2001:200:ffff:ffff:ffff:ffff:ffff:ffff,JP\n", 1<<64-1))
 	points, err := cities("# no line\nDE\t+5230+01322\tEurope/Berlin\nDE\t+4742+00841\tEurope/Busingen\nFR\t+4852+00220\tEurope/Paris\n" +
 		"JP\t+353916+1394441\tAsia/Tokyo\nBR\t-0351-03225\tAmerica/Noronha\nBR\t-2332-04637\tAmerica/Sao_Paulo\n" +
@@ -51,9 +51,9 @@ func TestPack(t *testing.T) {
 	}
 }
 
-func TestReadRefuses(t *testing.T) {
+func TestReadRejectsInvalidRanges(t *testing.T) {
 	for _, text := range []string{"16.0.0.0,16.0.0.1\n", "16.0.0.0,x,DE\n", "16.0.0.9,16.0.0.1,DE\n", "17.0.0.0,17.0.0.1,DE\n16.0.0.0,16.0.0.1,DE\n"} {
-		if rows, err := read(strings.NewReader(text)); err == nil {
+		if rows, err := readRows(strings.NewReader(text)); err == nil {
 			t.Errorf("%q is %v", text, rows)
 		}
 	}

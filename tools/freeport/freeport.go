@@ -1,9 +1,9 @@
-// Package freeport gives tests ports of loopback that nobody takes before they do.
+// Package freeport reserves loopback ports for tests.
 //
-// A test that listens on port 0, closes, and tells a node the number has lost it when anybody listens on port 0 or dials meanwhile: the
-// system takes such numbers at random out of a range of its own (Linux: 32768 to 60999). Here they come from below that range, where only
-// who asks for a number gets it, and a listener at another address of loopback keeps a number from other tests and processes that ask here,
-// until the test ends. The next number is free too and given to nobody, because --mesh takes two.
+// A port found by listening on port 0 and closing can be taken by any other listen or dial before a node binds it,
+// because the kernel picks ephemeral ports at random (Linux: 32768 to 60999). This package picks ports below that
+// range, which are only ever bound explicitly. A listener on another loopback address reserves the port against other
+// users of this package, in any process, until the test ends. The next port is reserved too, because --mesh takes two.
 package freeport
 
 import (
@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	first, count = 20_000, 6_000
-	guard        = "127.99.99.99" // where the listener is that keeps a number
+	firstPort, portPairs = 20_000, 6_000
+	guardIP              = "127.99.99.99" // address of the listeners that reserve ports
 )
 
 // Get returns a port of 127.0.0.1 that is free for TCP and UDP.
@@ -27,26 +27,26 @@ func Get(t testing.TB) string {
 // At is Get at another address of this machine.
 func At(t testing.TB, ip netip.Addr) string {
 	t.Helper()
-	start := rand.IntN(count)
-	for i := range count {
-		at := uint16(first + 2*((start+i)%count))
-		kept, err := net.Listen("tcp4", netip.AddrPortFrom(netip.MustParseAddr(guard), at).String())
+	start := rand.IntN(portPairs)
+	for i := range portPairs {
+		at := uint16(firstPort + 2*((start+i)%portPairs))
+		reservation, err := net.Listen("tcp4", netip.AddrPortFrom(netip.MustParseAddr(guardIP), at).String())
 		if err != nil {
 			continue
 		}
 		address := netip.AddrPortFrom(ip, at).String()
-		if !free(address) || !free(netip.AddrPortFrom(ip, at+1).String()) {
-			_ = kept.Close()
+		if !isFree(address) || !isFree(netip.AddrPortFrom(ip, at+1).String()) {
+			_ = reservation.Close()
 			continue
 		}
-		t.Cleanup(func() { _ = kept.Close() })
+		t.Cleanup(func() { _ = reservation.Close() })
 		return address
 	}
 	t.Fatal("no port is free")
 	return ""
 }
 
-func free(address string) bool {
+func isFree(address string) bool {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return false

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestEveryPortIsGivenOnce asks for more than chance leaves apart, beside listeners that are there already.
-func TestEveryPortIsGivenOnce(t *testing.T) {
+// TestPortsAreUnique requests enough ports for random picks to collide, next to existing listeners.
+func TestPortsAreUnique(t *testing.T) {
 	const many = 400
 	given := make(map[uint16]bool)
 	for i := range many {
@@ -29,26 +29,25 @@ func TestEveryPortIsGivenOnce(t *testing.T) {
 	}
 }
 
-// TestATestGivesItsPortsBack lets another test have them.
-func TestATestGivesItsPortsBack(t *testing.T) {
+func TestPortsAreReleasedOnCleanup(t *testing.T) {
 	var at string
 	t.Run("one", func(t *testing.T) { at = Get(t) })
 	_, number, _ := strings.Cut(at, ":")
-	if err := listen(t, "tcp", net.JoinHostPort(guard, number)); err != nil {
+	if err := listen(t, "tcp", net.JoinHostPort(guardIP, number)); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestWhatIsTakenIsNotFree(t *testing.T) {
+func TestBoundPortIsNotFree(t *testing.T) {
 	for _, network := range []string{"tcp", "udp"} {
 		at := Get(t)
-		if !free(at) {
+		if !isFree(at) {
 			t.Errorf("%s is not free", at)
 		}
 		if err := listen(t, network, at); err != nil {
 			t.Fatal(err)
 		}
-		if free(at) {
+		if isFree(at) {
 			t.Errorf("%s is free beside a socket for %s", at, network)
 		}
 	}

@@ -1,10 +1,10 @@
-// Command image makes a container image of the program without a container engine. It writes an archive that `podman load` and
-// `docker load` take:
+// Command image builds a container image of the binary without a container engine. It writes an archive for `podman
+// load` and `docker load`:
 //
 //	image --program FILE --containerfile FILE --arch amd64 --tag atoll:1.0 --out FILE
 //
-// What the image is told, such as its user and its ports, stands in the last stage of the Containerfile, so that images built either way are
-// alike. The same program gives the same bytes.
+// The image's configuration, such as its user and ports, comes from the last stage of the Containerfile, so both ways
+// of building give equivalent images. The output is reproducible.
 package main
 
 import (
@@ -45,7 +45,7 @@ func write(program, containerfile, arch, tag, out string) error {
 	if err != nil {
 		return err
 	}
-	config, err := configOf(string(text))
+	config, err := parseContainerfile(string(text))
 	if err != nil {
 		return fmt.Errorf("%s: %w", containerfile, err)
 	}
@@ -64,7 +64,7 @@ func write(program, containerfile, arch, tag, out string) error {
 	return tarball.WriteToFile(out, ref, img)
 }
 
-// image returns one with the program at /atoll and an empty folder for its data.
+// image returns an image with the binary at /atoll and an empty data directory.
 func image(program []byte, config v1.Config, arch string) (v1.Image, error) {
 	files, err := files(program, config.User)
 	if err != nil {
@@ -87,9 +87,9 @@ func image(program []byte, config v1.Config, arch string) (v1.Image, error) {
 	return mutate.ConfigFile(img, file)
 }
 
-// mayListen is the extended attribute security.capability that `setcap cap_net_bind_service=+ep` gives a file (linux/capability.h,
+// capNetBindService is the extended attribute security.capability that `setcap cap_net_bind_service=+ep` gives a file (linux/capability.h,
 // VFS_CAP_REVISION_2 with the effective flag).
-const mayListen = "\x01\x00\x00\x02" + "\x00\x04\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
+const capNetBindService = "\x01\x00\x00\x02" + "\x00\x04\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
 
 func files(program []byte, user string) ([]byte, error) {
 	uid, gid, _ := strings.Cut(user, ":")
@@ -107,7 +107,7 @@ func files(program []byte, user string) ([]byte, error) {
 		tar.Header
 		contents []byte
 	}{
-		{tar.Header{Name: "atoll", Typeflag: tar.TypeReg, Mode: 0o755, PAXRecords: map[string]string{"SCHILY.xattr.security.capability": mayListen}}, program},
+		{tar.Header{Name: "atoll", Typeflag: tar.TypeReg, Mode: 0o755, PAXRecords: map[string]string{"SCHILY.xattr.security.capability": capNetBindService}}, program},
 		{tar.Header{Name: "data/", Typeflag: tar.TypeDir, Mode: 0o700, Uid: owner, Gid: group}, nil},
 	} {
 		f.Size, f.ModTime, f.Format = int64(len(f.contents)), time.Unix(0, 0), tar.FormatPAX
@@ -121,8 +121,8 @@ func files(program []byte, user string) ([]byte, error) {
 	return all.Bytes(), w.Close()
 }
 
-// configOf reads the last stage of a Containerfile. An instruction that it does not know is an error.
-func configOf(containerfile string) (v1.Config, error) {
+// parseContainerfile reads the last stage of a Containerfile. An unknown instruction is an error.
+func parseContainerfile(containerfile string) (v1.Config, error) {
 	config := v1.Config{ExposedPorts: map[string]struct{}{}, Volumes: map[string]struct{}{}, WorkingDir: "/"}
 	stage := containerfile[strings.LastIndex(containerfile, "\nFROM ")+1:]
 	for line := range strings.Lines(strings.ReplaceAll(stage, "\\\n", " ")) {
@@ -149,7 +149,7 @@ func configOf(containerfile string) (v1.Config, error) {
 		case "HEALTHCHECK":
 			config.Healthcheck, err = healthcheck(value)
 		default:
-			err = errors.New("not known here")
+			err = errors.New("unsupported instruction")
 		}
 		if err != nil {
 			return config, fmt.Errorf("%s: %w", instruction, err)

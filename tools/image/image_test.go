@@ -19,9 +19,9 @@ func read(t *testing.T) string {
 	return string(text)
 }
 
-// TestImageRunsAsTheContainerfileSays also checks that nothing but the program decides about the image's bytes.
-func TestImageRunsAsTheContainerfileSays(t *testing.T) {
-	config, err := configOf(read(t))
+// TestImageMatchesContainerfile also checks that the image is reproducible.
+func TestImageMatchesContainerfile(t *testing.T) {
+	config, err := parseContainerfile(read(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestImageRunsAsTheContainerfileSays(t *testing.T) {
 	}
 }
 
-func TestImageHoldsTheProgramAndItsFolder(t *testing.T) {
+func TestImageContents(t *testing.T) {
 	layer, err := files([]byte("program"), "65532:65532")
 	if err != nil {
 		t.Fatal(err)
@@ -77,13 +77,13 @@ func TestImageHoldsTheProgramAndItsFolder(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotUnderstoodIsRefused(t *testing.T) {
+func TestUnsupportedInputIsRejected(t *testing.T) {
 	for _, text := range []string{"\nFROM scratch\nSHELL [\"sh\"]\n", "\nFROM scratch\nCMD run\n", "\nFROM scratch\nHEALTHCHECK NONE\n"} {
-		if _, err := configOf(text); err == nil {
-			t.Errorf("%q is taken", text)
+		if _, err := parseContainerfile(text); err == nil {
+			t.Errorf("%q was accepted", text)
 		}
 	}
 	if _, err := files(nil, "nobody"); err == nil {
-		t.Error("a user by name is taken: there is no table of users in the image")
+		t.Error("a user name was accepted, but the image has no passwd file")
 	}
 }

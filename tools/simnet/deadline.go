@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// deadline wakes who waits at cond when it passes. The lock of the network is held when its methods are called.
+// deadline broadcasts on cond when it expires. Its methods require the network's lock.
 type deadline struct {
 	at    time.Time
 	timer *time.Timer

@@ -8,11 +8,11 @@ import (
 )
 
 func TestDatagramDelayIsExact(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.SetLink(a, b, Link{Delay: 40 * time.Millisecond})
 		n.SetLink(b, a, Link{Delay: 15 * time.Millisecond})
-		ca, cb := packets(t, a, ":5000"), packets(t, b, "10.0.0.2:6000")
+		ca, cb := listenUDP(t, a, ":5000"), listenUDP(t, b, "10.0.0.2:6000")
 		sendTo(t, ca, cb.LocalAddr(), []byte("there"))
 		if diff := cmp.Diff([]arrival{{40 * time.Millisecond, "there", "10.0.0.1:5000"}}, collect(t, cb, time.Second), cmp.AllowUnexported(arrival{})); diff != "" {
 			t.Error(diff)
@@ -25,7 +25,7 @@ func TestDatagramDelayIsExact(t *testing.T) {
 }
 
 func TestStreamDelayIsExact(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Delay: 40 * time.Millisecond})
 		l := must(b.Listen("tcp", ":80"))
@@ -50,12 +50,12 @@ func TestStreamDelayIsExact(t *testing.T) {
 }
 
 func TestDefaultLinkAndChangeWhileRunning(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		n.SetDefault(Link{Delay: 10 * time.Millisecond})
 		sendTo(t, ca, cb.LocalAddr(), []byte("1"))
-		n.SetDefault(Link{Delay: 30 * time.Millisecond}) // what is under way keeps its time
+		n.SetDefault(Link{Delay: 30 * time.Millisecond}) // packets in flight keep their delay
 		sendTo(t, ca, cb.LocalAddr(), []byte("2"))
 		n.SetLink(a, b, Link{Delay: 50 * time.Millisecond})
 		sendTo(t, ca, cb.LocalAddr(), []byte("3"))
@@ -73,10 +73,10 @@ func TestDefaultLinkAndChangeWhileRunning(t *testing.T) {
 func TestJitter(t *testing.T) {
 	for name, reorder := range map[string]bool{"in order": false, "reordered": true} {
 		t.Run(name, func(t *testing.T) {
-			in(t, 7, func(t *testing.T, n *Network) {
+			withNetwork(t, 7, func(t *testing.T, n *Network) {
 				a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 				n.SetLink(a, b, Link{Delay: 20 * time.Millisecond, Jitter: 30 * time.Millisecond, Reorder: reorder})
-				ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+				ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 				start := time.Now()
 				for i := range 200 {
 					sendTo(t, ca, cb.LocalAddr(), []byte{byte(i)})
@@ -87,12 +87,12 @@ func TestJitter(t *testing.T) {
 				swaps, early, late := 0, 0, 0
 				for i, p := range got {
 					sent := time.Duration(p.data[0]) * time.Millisecond
-					// Those that arrived while others were sent are read at once: only the rest tells its time.
+					// Packets that arrived during sending are read at once, so only the others have exact arrival times.
 					if p.after > 0 {
-						switch took := sending + p.after - sent; {
-						case took < 20*time.Millisecond:
+						switch elapsed := sending + p.after - sent; {
+						case elapsed < 20*time.Millisecond:
 							early++
-						case took > 50*time.Millisecond:
+						case elapsed > 50*time.Millisecond:
 							late++
 						}
 					}

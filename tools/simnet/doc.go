@@ -1,5 +1,5 @@
-// Package simnet is a network in memory. Inside a testing/synctest bubble its time is virtual: a day of a cluster passes
-// in the time that its computing takes, and durations come out exact.
+// Package simnet is an in-memory network. Inside a testing/synctest bubble its time is virtual: a simulated day takes
+// only its CPU time, and durations are exact.
 //
 //	network := simnet.New(seed)
 //	defer network.Close()
@@ -7,37 +7,36 @@
 //	network.Connect(a, b, simnet.Link{Delay: 40 * time.Millisecond, Loss: 0.02})
 //	conn, err := a.ListenPacket("udp", ":10000")
 //
-// # What there is
+// # Topology
 //
-// Hosts have addresses and sockets: packet sockets that behave like UDP and streams that behave like TCP. A [NAT] has a public
-// address and hosts of its own behind it. What stands in the same address space, hosts and NATs, is a [Site]; between
-// each two sites there are two directions, each with its own [Link], switch and [Stats]. A host behind a NAT reaches the world
-// through the directions of the NAT, without delay on the way to it. Directions without a link of their own use the
-// default of the network, which is perfect; a site reaches itself at once.
+// A [Host] has addresses, UDP-like packet sockets and TCP-like streams. A [NAT] has a public address and hosts behind
+// it. The hosts and NATs of one address space are each a [Site]. Every pair of sites has two directions, each with its
+// own [Link], cut state and [Stats]. A host behind a NAT uses the NAT's directions, and reaches the NAT without delay.
+// A direction without its own link uses the network's default, which is initially ideal. A site reaches itself without
+// delay.
 //
-// # A direction
+// # Links
 //
-// A packet is dropped when the direction is cut, when it is larger than the MTU, when it is drawn to be lost, or when the queue
-// in front of the rate is full. Otherwise it leaves the queue at its turn, and arrives delay plus jitter later, never before the
-// packet that was sent before it unless the link reorders. Sizes are those of the payload. A change of the link, and a cut,
-// holds for packets sent after it: what is under way arrives.
+// A packet is dropped if the direction is cut, if it exceeds the MTU, by random loss, or if the bottleneck queue is
+// full. Otherwise it leaves the queue in turn and arrives after delay plus jitter, in order unless the link reorders.
+// Sizes count the payload only. A link change or a cut affects only later packets; those in flight arrive.
 //
 // # Streams
 //
-// A stream is the same packets, of at most 1400 bytes, in order and complete: a lost one is sent again after
-// max(200 ms, two round trips), doubled each time; after 15 times the connection fails. Connecting takes one round trip.
-// A writer waits when 256 KiB are not read at the other end, and its segments wait in a full queue instead of being
+// A stream is delivered reliably and in order, in segments of at most 1400 bytes. A lost segment is retransmitted after
+// max(200 ms, two RTTs) with exponential backoff, and the connection fails after 15 retransmissions. Connecting takes
+// one RTT. A writer blocks when the peer has 256 KiB unread, and segments wait in a full queue instead of being
 // dropped. There is no congestion control.
 //
-// # Chance
+// # Randomness
 //
-// Every direction draws from its own generator, made from the seed of the network and the addresses of the two sites, twice
-// per packet. What happens in a direction depends on the order of the packets in it alone; a test that sends from one goroutine is
-// exactly reproducible. Packets that arrive at the same instant arrive in the order they were sent.
+// Each direction has its own generator, seeded from the network's seed and the two sites' addresses, and draws twice
+// per packet. A direction's behaviour therefore depends only on the order of its own packets, and a test that sends
+// from one goroutine is exactly reproducible. Packets with the same arrival time are delivered in sending order.
 //
-// # Ends
+// # Shutdown and faults
 //
-// There are no goroutines: one timer carries the network. [Network.Close] closes every socket and drops what is under
-// way, so that a bubble can end. [Host.Close] is a machine that loses its power: its sockets are closed and nobody is told.
-// [Host.Kill] ends its process only, and [Host.Stall] holds its packets back for a while.
+// The network runs on one timer and has no goroutines. [Network.Close] closes every socket and drops the packets in
+// flight, so that a bubble can end. [Host.Close] simulates a power loss: the sockets close and no peer is notified.
+// [Host.Kill] ends only the process, and [Host.Stall] delays the host's packets.
 package simnet

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// in runs f in a bubble with a network that is closed afterwards.
-func in(t *testing.T, seed uint64, f func(t *testing.T, n *Network)) {
+// withNetwork runs f in a bubble with a network that is closed afterwards.
+func withNetwork(t *testing.T, seed uint64, f func(t *testing.T, n *Network)) {
 	t.Helper()
 	t.Logf("seed %d", seed)
 	synctest.Test(t, func(t *testing.T) {
@@ -18,7 +18,7 @@ func in(t *testing.T, seed uint64, f func(t *testing.T, n *Network)) {
 	})
 }
 
-func packets(t *testing.T, h *Host, address string) *PacketConn {
+func listenUDP(t *testing.T, h *Host, address string) *PacketConn {
 	t.Helper()
 	c, err := h.ListenPacket("udp", address)
 	if err != nil {
@@ -34,7 +34,7 @@ func sendTo(t *testing.T, c *PacketConn, to net.Addr, b []byte) {
 	}
 }
 
-// arrival is a datagram and how long after start it came.
+// arrival is a datagram and its arrival time relative to start.
 type arrival struct {
 	after time.Duration
 	data  string
@@ -59,8 +59,8 @@ func collect(t *testing.T, c *PacketConn, within time.Duration) []arrival {
 	}
 }
 
-// streams returns the two ends of a stream from one host to another.
-func streams(t *testing.T, from, to *Host) (client, server net.Conn) {
+// streamPair returns the two ends of a stream from one host to another.
+func streamPair(t *testing.T, from, to *Host) (client, server net.Conn) {
 	t.Helper()
 	l, err := to.Listen("tcp", ":0")
 	if err != nil {

@@ -14,28 +14,28 @@ import (
 type Host struct {
 	net       *Network
 	realm     *realm
-	has       atomic.Pointer[[]netip.Addr]
+	addrs     atomic.Pointer[[]netip.Addr]
 	closed    bool
 	stalled   bool
-	held      []func() // what a stalled host sends and receives when it wakes
-	next      uint16   // ephemeral port
+	held      []func() // deliveries and sends deferred by a stall
+	nextPort  uint16   // ephemeral port
 	packets   map[netip.AddrPort]*PacketConn
 	listeners map[netip.AddrPort]*Listener
-	streams   map[pair]*StreamConn
+	streams   map[connKey]*StreamConn
 }
 
-// pair names a stream at one of its ends.
-type pair struct{ local, remote netip.AddrPort }
+// connKey identifies a stream at one of its ends.
+type connKey struct{ local, remote netip.AddrPort }
 
 func (n *Network) host(r *realm, addresses []string) *Host {
 	h := &Host{
-		net: n, realm: r, next: 49152,
+		net: n, realm: r, nextPort: 49152,
 		packets:   make(map[netip.AddrPort]*PacketConn),
 		listeners: make(map[netip.AddrPort]*Listener),
-		streams:   make(map[pair]*StreamConn),
+		streams:   make(map[connKey]*StreamConn),
 	}
-	all := r.settle(h, addresses)
-	h.has.Store(&all)
+	all := r.assign(h, addresses)
+	h.addrs.Store(&all)
 	n.hosts = append(n.hosts, h)
 	return h
 }
@@ -47,51 +47,51 @@ func (h *Host) name() string {
 	return h.addresses()[0].String()
 }
 
-func (h *Host) addresses() []netip.Addr { return *h.has.Load() }
+func (h *Host) addresses() []netip.Addr { return *h.addrs.Load() }
 
-// Readdress gives the host other addresses instead of those that it has. Its sockets stay; streams from the old addresses hear no more.
+// Readdress replaces the host's addresses. Its sockets stay open, but streams on the old addresses receive nothing more.
 func (h *Host) Readdress(addresses ...string) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	for _, a := range h.addresses() {
 		delete(h.realm.sites, a)
 	}
-	all := h.realm.settle(h, addresses)
-	h.has.Store(&all)
+	all := h.realm.assign(h, addresses)
+	h.addrs.Store(&all)
 }
 
 // Addr returns the first address of the host.
 func (h *Host) Addr() netip.Addr { return h.addresses()[0] }
 
-// Close takes the host off the network: its sockets are closed, nobody is told, and what is sent to it vanishes.
+// Close takes the host off the network. Its sockets close without notifying peers, and packets to it are dropped.
 func (h *Host) Close() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.close()
 }
 
-// Kill ends the process that has the host's sockets. The machine stays: it resets the streams, and refuses new ones.
+// Kill ends the process that owns the host's sockets. The machine stays up, resets existing streams and refuses new ones.
 func (h *Host) Kill() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.stalled, h.held = false, nil
 	for _, c := range h.streams {
-		h.refuse(c.local, c.remote)
+		h.sendReset(c.local, c.remote)
 	}
 	closed := h.closed
 	h.close()
 	h.closed = closed
 }
 
-// Stall holds back all that the host sends and receives, until [Host.Wake]. Others see a process that stands still. Unlike such a
-// process, the host's own timers go on.
+// Stall defers everything that the host sends and receives until [Host.Wake]. Peers see a suspended process, but the
+// host's own timers keep running.
 func (h *Host) Stall() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.stalled = true
 }
 
-// Wake ends a stall. What was held back goes on in its order.
+// Wake ends a stall and releases the deferred packets in order.
 func (h *Host) Wake() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -102,7 +102,7 @@ func (h *Host) Wake() {
 	}
 }
 
-// Open puts a closed host back on the network, without any socket: the machine starts again.
+// Open restarts a closed host, without any sockets.
 func (h *Host) Open() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -122,7 +122,6 @@ func (h *Host) close() {
 	}
 }
 
-// send sends a packet, unless the host is off.
 func (h *Host) send(p *packet) {
 	switch {
 	case h.closed || h.net.closed:
@@ -133,14 +132,14 @@ func (h *Host) send(p *packet) {
 	}
 }
 
-func (h *Host) arrive(p *packet, over *way) {
+func (h *Host) arrive(p *packet, dir *direction) {
 	switch {
 	case h.closed:
 	case h.stalled:
-		h.held = append(h.held, func() { h.arrive(p, over) })
+		h.held = append(h.held, func() { h.arrive(p, dir) })
 		return
 	case p.segment != nil:
-		over.delivered(p)
+		dir.delivered(p)
 		h.arriveSegment(p)
 		return
 	default:
@@ -148,15 +147,15 @@ func (h *Host) arrive(p *packet, over *way) {
 		if c == nil {
 			c = h.packets[netip.AddrPortFrom(netip.Addr{}, p.dst.Port())]
 		}
-		if c != nil && c.take(p) {
-			over.delivered(p)
+		if c != nil && c.enqueue(p) {
+			dir.delivered(p)
 			return
 		}
 	}
-	p.drop(&over.stats.Discarded)
+	p.drop(&dir.stats.Discarded)
 }
 
-// bind checks an address to listen on and gives it a port. An address without IP stands for all of the host.
+// bind validates a listening address and assigns a port. An address without an IP is the wildcard.
 func (h *Host) bind(network, address string, taken func(netip.AddrPort) bool) (netip.AddrPort, error) {
 	at, err := h.net.resolve(address)
 	switch {
@@ -178,9 +177,9 @@ func (h *Host) bind(network, address string, taken func(netip.AddrPort) bool) (n
 
 func (h *Host) ephemeral(a netip.Addr, taken func(netip.AddrPort) bool) (netip.AddrPort, error) {
 	for range 1 << 14 {
-		at := netip.AddrPortFrom(a, h.next)
-		if h.next++; h.next == 0 {
-			h.next = 49152
+		at := netip.AddrPortFrom(a, h.nextPort)
+		if h.nextPort++; h.nextPort == 0 {
+			h.nextPort = 49152
 		}
 		if !h.overlaps(at, taken) {
 			return at, nil
@@ -189,7 +188,7 @@ func (h *Host) ephemeral(a netip.Addr, taken func(netip.AddrPort) bool) (netip.A
 	return netip.AddrPort{}, os.NewSyscallError("bind", syscall.EADDRINUSE)
 }
 
-// overlaps tells whether a socket has the address, or all addresses, or the wildcard stands for one that is taken.
+// overlaps reports whether at conflicts with a bound address, taking wildcards on either side into account.
 func (h *Host) overlaps(at netip.AddrPort, taken func(netip.AddrPort) bool) bool {
 	if taken(at) || taken(netip.AddrPortFrom(netip.Addr{}, at.Port())) {
 		return true
@@ -215,8 +214,8 @@ func (h *Host) source(local netip.AddrPort, dst netip.Addr) (netip.AddrPort, err
 	return local, os.NewSyscallError("sendto", syscall.ENETUNREACH)
 }
 
-// shown returns the address that a socket says it has.
-func (h *Host) shown(local netip.AddrPort) netip.AddrPort {
+// localAddr returns the address that a socket reports.
+func (h *Host) localAddr(local netip.AddrPort) netip.AddrPort {
 	if !local.Addr().IsValid() {
 		return netip.AddrPortFrom(h.addresses()[0], local.Port())
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 func TestStallHoldsPacketsBack(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		stalled, other := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		a, b := packets(t, stalled, ":1"), packets(t, other, ":2")
+		a, b := listenUDP(t, stalled, ":1"), listenUDP(t, other, ":2")
 		stalled.Stall()
 		sendTo(t, a, b.LocalAddr(), []byte("out"))
 		sendTo(t, b, a.LocalAddr(), []byte("in"))
@@ -28,7 +28,7 @@ func TestStallHoldsPacketsBack(t *testing.T) {
 }
 
 func TestKillResetsStreams(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		server, client := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		must(server.Listen("tcp", ":80"))
 		conn := must(client.Dial("tcp", "10.0.0.1:80"))

@@ -10,18 +10,18 @@ import (
 	"sync"
 )
 
-// Listener takes the streams that others open.
+// Listener is a TCP-like listener.
 type Listener struct {
 	host    *Host
 	local   netip.AddrPort
 	changed *sync.Cond
-	waiting []*StreamConn
+	backlog []*StreamConn
 	closed  bool
 }
 
 var _ net.Listener = (*Listener)(nil)
 
-// Listen opens a listener on "ip:port". Without an IP it has all addresses of the host, port 0 is any free one.
+// Listen opens a listener on "ip:port". An empty IP is the wildcard, and port 0 picks a free port.
 func (h *Host) Listen(network, address string) (*Listener, error) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -34,14 +34,13 @@ func (h *Host) Listen(network, address string) (*Listener, error) {
 	return l, nil
 }
 
-// offer gives the listener a stream.
-func (l *Listener) offer(c *StreamConn) {
-	if l.closed || len(l.waiting) == backlog {
-		c.host.refuse(c.local, c.remote)
+func (l *Listener) enqueue(c *StreamConn) {
+	if l.closed || len(l.backlog) == backlog {
+		c.host.sendReset(c.local, c.remote)
 		c.fail(net.ErrClosed)
 		return
 	}
-	l.waiting = append(l.waiting, c)
+	l.backlog = append(l.backlog, c)
 	l.changed.Signal()
 }
 
@@ -53,25 +52,25 @@ func (l *Listener) Accept() (net.Conn, error) {
 		switch {
 		case l.closed:
 			return nil, &net.OpError{Op: "accept", Net: "tcp", Source: l.Addr(), Err: net.ErrClosed}
-		case len(l.waiting) > 0:
-			c := l.waiting[0]
-			l.waiting[0] = nil
-			l.waiting = l.waiting[1:]
+		case len(l.backlog) > 0:
+			c := l.backlog[0]
+			l.backlog[0] = nil
+			l.backlog = l.backlog[1:]
 			return c, nil
 		}
 		l.changed.Wait()
 	}
 }
 
-// Close closes the listener and resets the streams that nobody accepted.
+// Close closes the listener and resets the streams in its backlog.
 func (l *Listener) Close() error {
 	l.host.net.mu.Lock()
 	defer l.host.net.mu.Unlock()
 	if l.closed {
 		return &net.OpError{Op: "close", Net: "tcp", Source: l.Addr(), Err: net.ErrClosed}
 	}
-	for _, c := range l.waiting {
-		c.host.refuse(c.local, c.remote)
+	for _, c := range l.backlog {
+		c.host.sendReset(c.local, c.remote)
 		c.fail(net.ErrClosed)
 	}
 	l.close()
@@ -79,21 +78,21 @@ func (l *Listener) Close() error {
 }
 
 func (l *Listener) close() {
-	l.closed, l.waiting = true, nil
+	l.closed, l.backlog = true, nil
 	delete(l.host.listeners, l.local)
 	l.changed.Broadcast()
 }
 
-// Addr returns the address of the listener, the first of the host when it is bound to all.
-func (l *Listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.host.shown(l.local)) }
+// Addr returns the listener's address. For the wildcard, it has the host's first IP.
+func (l *Listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.host.localAddr(l.local)) }
 
 // Dial is DialContext without a context.
 func (h *Host) Dial(network, address string) (net.Conn, error) {
 	return h.DialContext(context.Background(), network, address)
 }
 
-// DialContext connects to "host:port", where the host is an address or a name of the network: a stream for networks of TCP,
-// a packet socket for those of UDP.
+// DialContext connects to "host:port", where host is an address or a name from [Network.Name]. It returns a stream for
+// TCP networks and a packet socket for UDP.
 func (h *Host) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	switch {
 	case strings.HasPrefix(network, "udp"):
@@ -126,7 +125,7 @@ func (h *Host) dialStream(ctx context.Context, address string) (*StreamConn, err
 		return nil, err
 	}
 	local, err = h.ephemeral(local.Addr(), func(a netip.AddrPort) bool {
-		return h.listeners[a] != nil || h.streams[pair{a, remote}] != nil
+		return h.listeners[a] != nil || h.streams[connKey{a, remote}] != nil
 	})
 	if err != nil {
 		return nil, err
@@ -137,7 +136,7 @@ func (h *Host) dialStream(ctx context.Context, address string) (*StreamConn, err
 		defer h.net.mu.Unlock()
 		c.changed.Broadcast()
 	})()
-	c.transmit(&segment{kind: open})
+	c.transmit(&segment{kind: segSYN})
 	for !c.established && c.err == nil && ctx.Err() == nil {
 		c.changed.Wait()
 	}

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// lose sends packets with 5 % loss and returns which arrived.
-func lose(t *testing.T, seed uint64, count int) (arrived []bool, stats Stats) {
-	in(t, seed, func(t *testing.T, n *Network) {
+// sendWithLoss sends packets with 5 % loss and returns which arrived.
+func sendWithLoss(t *testing.T, seed uint64, count int) (arrived []bool, stats Stats) {
+	withNetwork(t, seed, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.SetLink(a, b, Link{Delay: time.Millisecond, Loss: 0.05})
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		arrived = make([]bool, count)
 		for i := range count {
 			sendTo(t, ca, cb.LocalAddr(), []byte{byte(i), byte(i >> 8)})
@@ -26,7 +26,7 @@ func lose(t *testing.T, seed uint64, count int) (arrived []bool, stats Stats) {
 
 func TestLoss(t *testing.T) {
 	const count, seed = 20000, 4711
-	first, stats := lose(t, seed, count)
+	first, stats := sendWithLoss(t, seed, count)
 	mean, deviation := 0.05*count, math.Sqrt(count*0.05*0.95)
 	if lost := float64(stats.Lost); math.Abs(lost-mean) > 4*deviation {
 		t.Errorf("%v lost, want %v within %v", lost, mean, 4*deviation)
@@ -42,21 +42,21 @@ func TestLoss(t *testing.T) {
 		}
 		return true
 	}
-	if second, _ := lose(t, seed, count); !same(second) {
+	if second, _ := sendWithLoss(t, seed, count); !same(second) {
 		t.Error("the same seed lost other packets")
 	}
-	if other, _ := lose(t, seed+1, count); same(other) {
+	if other, _ := sendWithLoss(t, seed+1, count); same(other) {
 		t.Error("another seed lost the same packets")
 	}
 }
 
-func TestDirectionsDrawApart(t *testing.T) {
+func TestDirectionsHaveIndependentLoss(t *testing.T) {
 	// What b sends must not change what a loses.
 	run := func(noise bool) (lost uint64) {
-		in(t, 3, func(t *testing.T, n *Network) {
+		withNetwork(t, 3, func(t *testing.T, n *Network) {
 			a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 			n.Connect(a, b, Link{Loss: 0.5})
-			ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+			ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 			for range 1000 {
 				sendTo(t, ca, cb.LocalAddr(), []byte("x"))
 				if noise {
@@ -67,10 +67,10 @@ func TestDirectionsDrawApart(t *testing.T) {
 		})
 		return lost
 	}
-	in(t, 3, func(t *testing.T, n *Network) {
+	withNetwork(t, 3, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Loss: 0.5})
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		alike := 0
 		for range 1000 {
 			sendTo(t, ca, cb.LocalAddr(), []byte("x"))

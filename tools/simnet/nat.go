@@ -8,18 +8,18 @@ import (
 // Behaviour is what a mapping or a filter of a NAT depends on (RFC 4787 4.1, 5).
 type Behaviour uint8
 
-// What mappings and filters can depend on.
+// The behaviours of RFC 4787.
 const (
 	EndpointIndependent Behaviour = iota
 	AddressDependent
 	AddressAndPortDependent
 )
 
-// NATConfig is how a [NAT] behaves. The zero value is the friendliest that there is.
+// NATConfig configures a [NAT]. The zero value is the most permissive: a full-cone NAT.
 type NATConfig struct {
-	// Mapping says which packets from one inside address share an outside port.
+	// Mapping determines which packets from one internal address share an external port.
 	Mapping Behaviour
-	// Filtering says who may send to a mapped port: everybody, or who was sent to.
+	// Filtering determines who may send to a mapped port: anybody, or only previous destinations.
 	Filtering Behaviour
 	// Timeout is how long a mapping lives after the last packet from inside; 0 means 2 minutes.
 	Timeout time.Duration
@@ -27,8 +27,7 @@ type NATConfig struct {
 	Hairpin bool
 }
 
-// NAT translates between the hosts behind it and the network it stands in, for datagrams and streams. Outside ports
-// count up from 20000.
+// NAT translates datagrams and streams between its hosts and the outer network. External ports count up from 20000.
 type NAT struct {
 	net     *Network
 	cfg     NATConfig
@@ -36,29 +35,29 @@ type NAT struct {
 	inner   realm
 	public  netip.Addr
 	next    uint16
-	inside  map[mapped]*mapping
+	inside  map[mappingKey]*mapping
 	outside map[endpoint]*mapping // by outside port
 }
 
 const firstPort = 20000
 
-// endpoint is an address of one of the two protocols.
+// endpoint is a UDP or TCP address.
 type endpoint struct {
 	stream bool
 	addr   netip.AddrPort
 }
 
-// mapped is what a mapping is found by from inside; to is as much of the destination as the behaviour looks at.
-type mapped struct {
+// mappingKey identifies a mapping from inside. to is the destination, masked by the mapping behaviour.
+type mappingKey struct {
 	from endpoint
 	to   netip.AddrPort
 }
 
 type mapping struct {
-	key    mapped
+	key    mappingKey
 	port   endpoint
 	used   time.Time
-	sentTo map[netip.AddrPort]bool // as much of the destinations as the filter looks at
+	sentTo map[netip.AddrPort]bool // destinations, masked by the filtering behaviour
 }
 
 // NAT adds a NAT with a public address.
@@ -81,10 +80,10 @@ func (n *Network) nat(outer *realm, address string, cfg NATConfig) *NAT {
 	}
 	t := &NAT{
 		net: n, cfg: cfg, outer: outer, next: firstPort,
-		inside: make(map[mapped]*mapping), outside: make(map[endpoint]*mapping),
+		inside: make(map[mappingKey]*mapping), outside: make(map[endpoint]*mapping),
 	}
 	t.inner = realm{sites: make(map[netip.Addr]Site), nat: t}
-	t.public = outer.settle(t, []string{address})[0]
+	t.public = outer.assign(t, []string{address})[0]
 	return t
 }
 
@@ -105,8 +104,8 @@ func (t *NAT) name() string {
 	return t.public.String()
 }
 
-// seen returns as much of an address as b looks at.
-func (b Behaviour) seen(a netip.AddrPort) netip.AddrPort {
+// mask returns the part of an address that b depends on.
+func (b Behaviour) mask(a netip.AddrPort) netip.AddrPort {
 	switch b {
 	case EndpointIndependent:
 		return netip.AddrPort{}
@@ -116,32 +115,32 @@ func (b Behaviour) seen(a netip.AddrPort) netip.AddrPort {
 	return a
 }
 
-// outbound gives a packet its outside source address.
+// outbound rewrites a packet's source address.
 func (t *NAT) outbound(p *packet) {
 	stream, now := p.segment != nil, time.Now()
-	key := mapped{endpoint{stream, p.src}, t.cfg.Mapping.seen(p.dst)}
+	key := mappingKey{endpoint{stream, p.src}, t.cfg.Mapping.mask(p.dst)}
 	m := t.inside[key]
-	if m == nil || t.stale(m, now) {
+	if m == nil || t.expired(m, now) {
 		if m != nil {
-			t.forget(m)
+			t.remove(m)
 		}
-		m = &mapping{key: key, port: t.free(stream, now), sentTo: make(map[netip.AddrPort]bool)}
+		m = &mapping{key: key, port: t.allocatePort(stream, now), sentTo: make(map[netip.AddrPort]bool)}
 		t.inside[key], t.outside[m.port] = m, m
 	}
 	m.used = now
-	m.sentTo[t.cfg.Filtering.seen(p.dst)] = true
+	m.sentTo[t.cfg.Filtering.mask(p.dst)] = true
 	p.src = m.port.addr
 }
 
-func (t *NAT) stale(m *mapping, now time.Time) bool { return now.Sub(m.used) >= t.cfg.Timeout }
+func (t *NAT) expired(m *mapping, now time.Time) bool { return now.Sub(m.used) >= t.cfg.Timeout }
 
-func (t *NAT) forget(m *mapping) {
+func (t *NAT) remove(m *mapping) {
 	delete(t.inside, m.key)
 	delete(t.outside, m.port)
 }
 
-// free returns the next outside port that no live mapping has, or the next one when there is none.
-func (t *NAT) free(stream bool, now time.Time) endpoint {
+// allocatePort returns the next external port without a live mapping. If all are in use, it evicts one.
+func (t *NAT) allocatePort(stream bool, now time.Time) endpoint {
 	for tries := 0; ; tries++ {
 		e := endpoint{stream, netip.AddrPortFrom(t.public, t.next)}
 		if t.next++; t.next == 0 {
@@ -151,24 +150,24 @@ func (t *NAT) free(stream bool, now time.Time) endpoint {
 		if old == nil {
 			return e
 		}
-		if t.stale(old, now) || tries > 1<<16-firstPort {
-			t.forget(old)
+		if t.expired(old, now) || tries > 1<<16-firstPort {
+			t.remove(old)
 			return e
 		}
 	}
 }
 
-func (t *NAT) arrive(p *packet, over *way) {
+func (t *NAT) arrive(p *packet, dir *direction) {
 	m := t.outside[endpoint{p.segment != nil, p.dst}]
-	if m == nil || t.stale(m, time.Now()) || !m.sentTo[t.cfg.Filtering.seen(p.src)] {
-		p.drop(&over.stats.Filtered)
+	if m == nil || t.expired(m, time.Now()) || !m.sentTo[t.cfg.Filtering.mask(p.src)] {
+		p.drop(&dir.stats.Filtered)
 		return
 	}
 	p.dst = m.key.from.addr
 	to := t.inner.sites[p.dst.Addr()]
 	if to == nil {
-		p.drop(&over.stats.Discarded)
+		p.drop(&dir.stats.Discarded)
 		return
 	}
-	to.arrive(p, over)
+	to.arrive(p, dir)
 }

@@ -12,18 +12,18 @@ import (
 	"time"
 )
 
-// Network is the whole of it. All methods may be called from any goroutine.
+// Network is a simulated network. It is safe for concurrent use.
 type Network struct {
 	mu     sync.Mutex
 	seed   uint64
 	closed bool
 
-	public realm
-	hosts  []*Host
-	names  map[string]netip.Addr
-	links  Link // of directions without one of their own
-	ways   map[[2]Site]*way
-	strays uint64
+	public      realm
+	hosts       []*Host
+	names       map[string]netip.Addr
+	defaultLink Link
+	directions  map[[2]Site]*direction
+	unroutable  uint64
 
 	timer  *time.Timer
 	events events
@@ -33,27 +33,27 @@ type Network struct {
 // realm is an address space.
 type realm struct {
 	sites map[netip.Addr]Site
-	nat   *NAT // the way out, nil in the public one
+	nat   *NAT // the gateway; nil in the public realm
 }
 
-// Site is what a direction begins and ends at: a [*Host] or a [*NAT].
+// Site is an endpoint of a direction: a [*Host] or a [*NAT].
 type Site interface {
 	name() string
-	// arrive takes a packet that reached the site, at the current time and under the lock of the network.
-	arrive(p *packet, over *way)
+	// arrive delivers a packet to the site. The caller holds the network's lock.
+	arrive(p *packet, dir *direction)
 }
 
-// New returns an empty network whose chance is drawn from seed.
+// New returns an empty network whose randomness derives from seed.
 func New(seed uint64) *Network {
 	return &Network{
-		seed:   seed,
-		public: realm{sites: make(map[netip.Addr]Site)},
-		names:  make(map[string]netip.Addr),
-		ways:   make(map[[2]Site]*way),
+		seed:       seed,
+		public:     realm{sites: make(map[netip.Addr]Site)},
+		names:      make(map[string]netip.Addr),
+		directions: make(map[[2]Site]*direction),
 	}
 }
 
-// Close closes all sockets and forgets all packets.
+// Close closes all sockets and drops all packets.
 func (n *Network) Close() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -67,8 +67,7 @@ func (n *Network) Close() {
 	}
 }
 
-// Host adds a host with these addresses to the public network. It panics when an address is malformed or taken: that is a
-// mistake in the test.
+// Host adds a host with these addresses to the public network. It panics if an address is malformed or in use.
 func (n *Network) Host(addresses ...string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -82,14 +81,14 @@ func (n *Network) Name(name, address string) {
 	n.names[name] = netip.MustParseAddr(address).Unmap()
 }
 
-// Unroutable returns how many packets were sent to addresses that nobody has, or that a NAT would not send back inside.
+// Unroutable returns the number of packets sent to unassigned addresses, or to a NAT without hairpinning from inside.
 func (n *Network) Unroutable() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.strays
+	return n.unroutable
 }
 
-func (r *realm) settle(s Site, addresses []string) []netip.Addr {
+func (r *realm) assign(s Site, addresses []string) []netip.Addr {
 	if len(addresses) == 0 {
 		panic("simnet: a site needs an address")
 	}
@@ -104,12 +103,12 @@ func (r *realm) settle(s Site, addresses []string) []netip.Addr {
 	return parsed
 }
 
-// packet is what travels: a datagram, or a segment of a stream.
+// packet is a datagram or a stream segment.
 type packet struct {
 	src, dst netip.AddrPort
 	data     []byte
 	segment  *segment // nil: a datagram
-	lost     func()   // told, under the lock, when the packet will not arrive
+	onDrop   func()   // called under the lock if the packet is dropped
 }
 
 func (p *packet) size() int {
@@ -121,8 +120,8 @@ func (p *packet) size() int {
 
 func (p *packet) drop(counter *uint64) {
 	*counter++
-	if p.lost != nil {
-		p.lost()
+	if p.onDrop != nil {
+		p.onDrop()
 	}
 }
 
@@ -133,17 +132,17 @@ func (n *Network) send(h *Host, p *packet) {
 	for {
 		to := at.sites[p.dst.Addr()]
 		if to != nil && (to != from || from == h) {
-			n.way(from, to).send(p)
+			n.direction(from, to).send(p)
 			return
 		}
-		if to != nil { // a NAT that is asked for its own address from inside
+		if to != nil { // a packet from inside to the NAT's own address
 			if nat := to.(*NAT); nat.cfg.Hairpin {
-				n.way(from, to).send(p)
+				n.direction(from, to).send(p)
 				return
 			}
 		}
 		if to != nil || at.nat == nil {
-			p.drop(&n.strays)
+			p.drop(&n.unroutable)
 			return
 		}
 		at.nat.outbound(p)
@@ -151,15 +150,14 @@ func (n *Network) send(h *Host, p *packet) {
 	}
 }
 
-// way returns the direction between two sites.
-func (n *Network) way(from, to Site) *way {
+func (n *Network) direction(from, to Site) *direction {
 	key := [2]Site{from, to}
-	w := n.ways[key]
+	w := n.directions[key]
 	if w == nil {
 		h := fnv.New64a()
 		fmt.Fprintf(h, "%s>%s", from.name(), to.name())
-		w = &way{net: n, from: from, to: to, chance: rand.New(rand.NewPCG(n.seed, h.Sum64()))}
-		n.ways[key] = w
+		w = &direction{net: n, from: from, to: to, rng: rand.New(rand.NewPCG(n.seed, h.Sum64()))}
+		n.directions[key] = w
 	}
 	return w
 }
@@ -206,7 +204,7 @@ type event struct {
 	fire func()
 }
 
-// events is a heap by time and, at the same time, by age.
+// events is a heap ordered by time, then by insertion.
 type events []event
 
 func (e events) Len() int { return len(e) }

@@ -9,14 +9,13 @@ import (
 	"time"
 )
 
-// largest payload of a UDP datagram over IPv4.
-const largestDatagram = 65507
+// maxDatagramSize is the maximum UDP payload over IPv4.
+const maxDatagramSize = 65507
 
-// PacketConn is a UDP socket. Its addresses are [*net.UDPAddr]. A dialled one is also a [net.Conn] and hears its peer
-// alone.
+// PacketConn is a UDP socket. Its addresses are [*net.UDPAddr]. A dialled one is also a [net.Conn] and receives only from its peer.
 type PacketConn struct {
 	host   *Host
-	local  netip.AddrPort // without an IP: bound to all
+	local  netip.AddrPort // no IP: the wildcard
 	remote netip.AddrPort // set when dialled
 
 	ready  *sync.Cond
@@ -39,7 +38,7 @@ var (
 	_ net.Conn       = (*PacketConn)(nil)
 )
 
-// ListenPacket opens a packet socket on "ip:port". Without an IP it has all addresses of the host, port 0 is any free one.
+// ListenPacket opens a packet socket on "ip:port". An empty IP is the wildcard, and port 0 picks a free port.
 func (h *Host) ListenPacket(network, address string) (*PacketConn, error) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -75,8 +74,8 @@ func (h *Host) dialPacket(network, address string) (net.Conn, error) {
 	return c, nil
 }
 
-// take puts an arrived datagram into the buffer. It returns false when it is not wanted.
-func (c *PacketConn) take(p *packet) bool {
+// enqueue buffers a datagram, or returns false if the socket does not accept it.
+func (c *PacketConn) enqueue(p *packet) bool {
 	if c.closed || c.bytes+len(p.data) > c.limit || c.remote.IsValid() && p.src != c.remote {
 		return false
 	}
@@ -86,7 +85,7 @@ func (c *PacketConn) take(p *packet) bool {
 	return true
 }
 
-// ReadFrom waits for a datagram. What does not fit into b is lost.
+// ReadFrom waits for a datagram, and truncates it to len(b).
 func (c *PacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	n, from, err := c.ReadFromUDPAddrPort(b)
 	if err != nil {
@@ -102,9 +101,9 @@ func (c *PacketConn) ReadFromUDPAddrPort(b []byte) (int, netip.AddrPort, error) 
 	for {
 		switch {
 		case c.closed:
-			return 0, netip.AddrPort{}, c.fault("read", net.ErrClosed)
+			return 0, netip.AddrPort{}, c.opError("read", net.ErrClosed)
 		case c.read.passed():
-			return 0, netip.AddrPort{}, c.fault("read", os.ErrDeadlineExceeded)
+			return 0, netip.AddrPort{}, c.opError("read", os.ErrDeadlineExceeded)
 		case c.head < len(c.queue):
 			d := c.queue[c.head]
 			c.queue[c.head] = datagram{}
@@ -124,29 +123,29 @@ func (c *PacketConn) ReadFromUDPAddrPort(b []byte) (int, netip.AddrPort, error) 
 func (c *PacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	addr, ok := to.(*net.UDPAddr)
 	if !ok {
-		return 0, c.fault("write", &net.AddrError{Err: "not a UDP address", Addr: to.String()})
+		return 0, c.opError("write", &net.AddrError{Err: "not a UDP address", Addr: to.String()})
 	}
 	return c.WriteToUDPAddrPort(b, addr.AddrPort())
 }
 
-// WriteToUDPAddrPort is WriteTo for another kind of address.
+// WriteToUDPAddrPort is WriteTo for a [netip.AddrPort].
 func (c *PacketConn) WriteToUDPAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	to = netip.AddrPortFrom(to.Addr().Unmap(), to.Port())
 	switch {
 	case c.closed:
-		return 0, c.fault("write", net.ErrClosed)
+		return 0, c.opError("write", net.ErrClosed)
 	case c.write.passed():
-		return 0, c.fault("write", os.ErrDeadlineExceeded)
-	case len(b) > largestDatagram:
-		return 0, c.fault("write", os.NewSyscallError("sendto", syscall.EMSGSIZE))
+		return 0, c.opError("write", os.ErrDeadlineExceeded)
+	case len(b) > maxDatagramSize:
+		return 0, c.opError("write", os.NewSyscallError("sendto", syscall.EMSGSIZE))
 	case !to.IsValid() || to.Port() == 0:
-		return 0, c.fault("write", os.NewSyscallError("sendto", syscall.EINVAL))
+		return 0, c.opError("write", os.NewSyscallError("sendto", syscall.EINVAL))
 	}
 	src, err := c.host.source(c.local, to.Addr())
 	if err != nil {
-		return 0, c.fault("write", err)
+		return 0, c.opError("write", err)
 	}
 	c.host.send(&packet{src: src, dst: to, data: append([]byte(nil), b...)})
 	return len(b), nil
@@ -161,12 +160,12 @@ func (c *PacketConn) Read(b []byte) (int, error) {
 // Write sends to the peer of a dialled socket.
 func (c *PacketConn) Write(b []byte) (int, error) { return c.WriteToUDPAddrPort(b, c.remote) }
 
-// Close closes the socket; who waits in it is woken.
+// Close closes the socket and unblocks its readers.
 func (c *PacketConn) Close() error {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	if c.closed {
-		return c.fault("close", net.ErrClosed)
+		return c.opError("close", net.ErrClosed)
 	}
 	c.close()
 	return nil
@@ -181,8 +180,8 @@ func (c *PacketConn) close() {
 	c.ready.Broadcast()
 }
 
-// LocalAddr returns the address of the socket, the first of the host when it is bound to all.
-func (c *PacketConn) LocalAddr() net.Addr { return net.UDPAddrFromAddrPort(c.host.shown(c.local)) }
+// LocalAddr returns the socket's address. For the wildcard, it has the host's first IP.
+func (c *PacketConn) LocalAddr() net.Addr { return net.UDPAddrFromAddrPort(c.host.localAddr(c.local)) }
 
 // RemoteAddr returns the peer of a dialled socket, nil for others.
 func (c *PacketConn) RemoteAddr() net.Addr {
@@ -197,32 +196,32 @@ func (c *PacketConn) SetDeadline(t time.Time) error {
 	return c.change(func() { c.read.set(c.ready, t); c.write.set(c.ready, t) })
 }
 
-// SetReadDeadline sets the time at which reads give up, also those that wait.
+// SetReadDeadline sets the deadline for pending and future reads.
 func (c *PacketConn) SetReadDeadline(t time.Time) error {
 	return c.change(func() { c.read.set(c.ready, t) })
 }
 
-// SetWriteDeadline sets the time at which writes give up.
+// SetWriteDeadline sets the deadline for writes.
 func (c *PacketConn) SetWriteDeadline(t time.Time) error {
 	return c.change(func() { c.write.set(c.ready, t) })
 }
 
-// SetReadBuffer sets how many bytes may wait to be read; it is 1 MiB at first.
+// SetReadBuffer sets the receive buffer size. The default is 1 MiB.
 func (c *PacketConn) SetReadBuffer(bytes int) error { return c.change(func() { c.limit = bytes }) }
 
-// SetWriteBuffer changes nothing: writes do not wait.
+// SetWriteBuffer has no effect, because writes never block.
 func (c *PacketConn) SetWriteBuffer(int) error { return c.change(func() {}) }
 
 func (c *PacketConn) change(apply func()) error {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	if c.closed {
-		return c.fault("set", net.ErrClosed)
+		return c.opError("set", net.ErrClosed)
 	}
 	apply()
 	return nil
 }
 
-func (c *PacketConn) fault(op string, err error) error {
-	return &net.OpError{Op: op, Net: "udp", Source: net.UDPAddrFromAddrPort(c.host.shown(c.local)), Err: err}
+func (c *PacketConn) opError(op string, err error) error {
+	return &net.OpError{Op: op, Net: "udp", Source: net.UDPAddrFromAddrPort(c.host.localAddr(c.local)), Err: err}
 }

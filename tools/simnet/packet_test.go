@@ -11,12 +11,12 @@ import (
 )
 
 func TestReadDeadline(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
-		c := packets(t, n.Host("10.0.0.1"), ":1")
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
+		c := listenUDP(t, n.Host("10.0.0.1"), ":1")
 		start := time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			c.SetReadDeadline(time.Now().Add(time.Second)) // moves one that is waited for
+			c.SetReadDeadline(time.Now().Add(time.Second)) // moves the deadline of a pending read
 		}()
 		check(t, c.SetReadDeadline(start.Add(time.Hour)))
 		_, _, err := c.ReadFrom(make([]byte, 1))
@@ -31,9 +31,9 @@ func TestReadDeadline(t *testing.T) {
 	})
 }
 
-func TestCloseWakes(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
-		c := packets(t, n.Host("10.0.0.1"), ":1")
+func TestCloseUnblocksRead(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
+		c := listenUDP(t, n.Host("10.0.0.1"), ":1")
 		failed := make(chan error)
 		go func() {
 			_, _, err := c.ReadFrom(make([]byte, 1))
@@ -52,11 +52,11 @@ func TestCloseWakes(t *testing.T) {
 
 func TestNetworkClosesEverything(t *testing.T) {
 	// The bubble ends only when all of these return.
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		client, _ := streams(t, a, b)
+		client, _ := streamPair(t, a, b)
 		l := must(b.Listen("tcp", ":80"))
-		c := packets(t, a, ":1")
+		c := listenUDP(t, a, ":1")
 		n.Cut(a, b)
 		go c.ReadFrom(make([]byte, 1))
 		go l.Accept()
@@ -75,9 +75,9 @@ func TestNetworkClosesEverything(t *testing.T) {
 }
 
 func TestBinding(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		h := n.Host("10.0.0.1", "2001:db8::1")
-		packets(t, h, "10.0.0.1:5")
+		listenUDP(t, h, "10.0.0.1:5")
 		for address, want := range map[string]error{
 			"10.0.0.1:5": syscall.EADDRINUSE, ":5": syscall.EADDRINUSE, "0.0.0.0:5": syscall.EADDRINUSE, "10.0.0.9:6": syscall.EADDRNOTAVAIL,
 		} {
@@ -85,8 +85,8 @@ func TestBinding(t *testing.T) {
 				t.Errorf("%s: %v", address, err)
 			}
 		}
-		v6 := packets(t, h, "[2001:db8::1]:5")
-		wild := packets(t, h, ":6")
+		v6 := listenUDP(t, h, "[2001:db8::1]:5")
+		wild := listenUDP(t, h, ":6")
 		if _, err := h.ListenPacket("udp", "10.0.0.1:6"); !errors.Is(err, syscall.EADDRINUSE) {
 			t.Errorf("beside a wildcard: %v", err)
 		}
@@ -101,17 +101,17 @@ func TestBinding(t *testing.T) {
 		if _, err := wild.WriteTo(make([]byte, 70000), wild.LocalAddr()); !errors.Is(err, syscall.EMSGSIZE) {
 			t.Errorf("too long: %v", err)
 		}
-		one, two := packets(t, h, ":0"), packets(t, h, ":0")
+		one, two := listenUDP(t, h, ":0"), listenUDP(t, h, ":0")
 		if one.LocalAddr().String() == two.LocalAddr().String() {
 			t.Error("the same port twice")
 		}
 	})
 }
 
-func TestDialledSocketHearsItsPeer(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+func TestDialledSocketReceivesOnlyFromItsPeer(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		peer, other := packets(t, b, ":1"), packets(t, b, ":2")
+		peer, other := listenUDP(t, b, ":1"), listenUDP(t, b, ":2")
 		c := must(a.Dial("udp", "10.0.0.2:1"))
 		must(c.Write([]byte("hi")))
 		got := collect(t, peer, time.Second)
@@ -128,9 +128,9 @@ func TestDialledSocketHearsItsPeer(t *testing.T) {
 }
 
 func TestFullBuffer(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		check(t, cb.SetReadBuffer(2500))
 		for range 5 {
 			sendTo(t, ca, cb.LocalAddr(), make([]byte, 1000))
@@ -140,7 +140,7 @@ func TestFullBuffer(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		collect(t, cb, time.Second)
-		sendTo(t, ca, cb.LocalAddr(), make([]byte, 2500)) // what was read left room
+		sendTo(t, ca, cb.LocalAddr(), make([]byte, 2500)) // reading freed the buffer
 		if got := collect(t, cb, time.Second); len(got) != 1 {
 			t.Errorf("%d arrived", len(got))
 		}

@@ -10,10 +10,10 @@ import (
 )
 
 func TestCutIsOneWay(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Delay: 5 * time.Millisecond})
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		sendTo(t, ca, cb.LocalAddr(), []byte("under way"))
 		n.Cut(a, b)
 		sendTo(t, ca, cb.LocalAddr(), []byte("cut"))
@@ -36,13 +36,13 @@ func TestCutIsOneWay(t *testing.T) {
 }
 
 func TestPartitionAndHeal(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		hosts := []*Host{n.Host("10.0.0.1"), n.Host("10.0.0.2"), n.Host("10.0.0.3")}
 		conns := make([]*PacketConn, 3)
 		for i, h := range hosts {
-			conns[i] = packets(t, h, ":1")
+			conns[i] = listenUDP(t, h, ":1")
 		}
-		heard := func() (matrix [3]int) {
+		received := func() (matrix [3]int) {
 			for i, c := range conns {
 				for j, d := range conns {
 					if i != j {
@@ -56,21 +56,21 @@ func TestPartitionAndHeal(t *testing.T) {
 			return matrix
 		}
 		n.Partition([]Site{hosts[0]}, []Site{hosts[1], hosts[2]})
-		if got := heard(); got != [3]int{0, 1, 1} {
+		if got := received(); got != [3]int{0, 1, 1} {
 			t.Errorf("partitioned: %v", got)
 		}
 		n.Heal()
-		if got := heard(); got != [3]int{2, 2, 2} {
+		if got := received(); got != [3]int{2, 2, 2} {
 			t.Errorf("healed: %v", got)
 		}
 	})
 }
 
-func TestStreamWaitsForTheHealing(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+func TestStreamSurvivesPartition(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Delay: 10 * time.Millisecond})
-		client, server := streams(t, a, b)
+		client, server := streamPair(t, a, b)
 		n.Partition([]Site{a}, []Site{b})
 		start := time.Now()
 		must(client.Write([]byte("x")))
@@ -82,17 +82,17 @@ func TestStreamWaitsForTheHealing(t *testing.T) {
 		n.Heal()
 		check(t, server.SetReadDeadline(time.Time{}))
 		_, err := server.Read(buf)
-		// Tries 0.2, 0.6, 1.4, 3, 6.2 s fail; the one at 12.6 s passes.
+		// Retransmissions at 0.2, 0.6, 1.4, 3 and 6.2 s fail; the one at 12.6 s arrives.
 		if d := time.Since(start); err != nil || d != 12610*time.Millisecond {
 			t.Errorf("read %v after %v", err, d)
 		}
 	})
 }
 
-func TestStreamGivesUp(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+func TestStreamTimesOut(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		client, _ := streams(t, a, b)
+		client, _ := streamPair(t, a, b)
 		n.Cut(a, b)
 		start := time.Now()
 		must(client.Write([]byte("x")))
@@ -109,11 +109,11 @@ func TestStreamGivesUp(t *testing.T) {
 }
 
 func TestHostLosesPower(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Delay: 10 * time.Millisecond})
-		client, server := streams(t, a, b)
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		client, server := streamPair(t, a, b)
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		b.Close()
 		if _, err := server.Read(make([]byte, 1)); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("its own stream: %v", err)
@@ -123,7 +123,7 @@ func TestHostLosesPower(t *testing.T) {
 		}
 		check(t, client.SetReadDeadline(time.Now().Add(time.Minute)))
 		if _, err := client.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("the peer was told: %v", err)
+			t.Errorf("the peer was notified: %v", err)
 		}
 		sendTo(t, ca, cb.LocalAddr(), []byte("x"))
 		time.Sleep(time.Second) // virtual

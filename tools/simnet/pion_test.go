@@ -15,17 +15,17 @@ import (
 	"github.com/pion/ice/v4"
 )
 
-// TestICEAndDTLS connects two agents of pion in a bubble, one behind a NAT that lets in who was sent to alone, and shakes
-// hands over the pair they found: in virtual time, without a socket of the machine.
+// TestICEAndDTLS connects two pion agents in virtual time, one behind a filtering NAT, and runs a DTLS handshake over
+// the selected pair. It uses no real socket.
 func TestICEAndDTLS(t *testing.T) {
-	in(t, 5, func(t *testing.T, n *Network) {
+	withNetwork(t, 5, func(t *testing.T, n *Network) {
 		node := n.Host("192.0.2.1")
 		home := n.NAT("203.0.113.1", NATConfig{Filtering: AddressAndPortDependent})
 		n.Connect(node, home, Link{Delay: 40 * time.Millisecond, Jitter: time.Millisecond, Loss: 0.01})
 		start := time.Now()
 
-		server, serverConn := agent(t, packets(t, node, "192.0.2.1:10000"))
-		client, clientConn := agent(t, packets(t, home.Host("192.168.1.2"), "192.168.1.2:50000"))
+		server, serverConn := agent(t, listenUDP(t, node, "192.0.2.1:10000"))
+		client, clientConn := agent(t, listenUDP(t, home.Host("192.168.1.2"), "192.168.1.2:50000"))
 		candidates := gather(t, server)
 		gather(t, client)
 		for _, c := range candidates {
@@ -58,7 +58,7 @@ func TestICEAndDTLS(t *testing.T) {
 
 		certificate := selfSigned(t)
 		go func() {
-			conn, err := dtls.ServerWithOptions(packetEnd{serverSide}, serverSide.RemoteAddr(), dtls.WithCertificates(certificate))
+			conn, err := dtls.ServerWithOptions(packetConnAdapter{serverSide}, serverSide.RemoteAddr(), dtls.WithCertificates(certificate))
 			if err == nil {
 				buf := make([]byte, 100)
 				k, _ := conn.Read(buf)
@@ -66,7 +66,7 @@ func TestICEAndDTLS(t *testing.T) {
 			}
 			accepted <- result{conn, err}
 		}()
-		secure := must(dtls.ClientWithOptions(packetEnd{clientSide}, clientSide.RemoteAddr(),
+		secure := must(dtls.ClientWithOptions(packetConnAdapter{clientSide}, clientSide.RemoteAddr(),
 			dtls.WithCertificates(certificate), dtls.WithInsecureSkipVerify(true)))
 		must(secure.Write([]byte("hello")))
 		buf := make([]byte, 100)
@@ -86,14 +86,14 @@ func TestICEAndDTLS(t *testing.T) {
 	})
 }
 
-// packetEnd is a connected pair as dtls wants it.
-type packetEnd struct{ net.Conn }
+// packetConnAdapter adapts a connected ICE pair to the interface that dtls needs.
+type packetConnAdapter struct{ net.Conn }
 
-func (e packetEnd) ReadFrom(b []byte) (int, net.Addr, error) {
+func (e packetConnAdapter) ReadFrom(b []byte) (int, net.Addr, error) {
 	n, err := e.Read(b)
 	return n, e.RemoteAddr(), err
 }
-func (e packetEnd) WriteTo(b []byte, _ net.Addr) (int, error) { return e.Write(b) }
+func (e packetConnAdapter) WriteTo(b []byte, _ net.Addr) (int, error) { return e.Write(b) }
 
 func agent(t *testing.T, conn *PacketConn) (*ice.Agent, *ice.UDPMuxDefault) {
 	t.Helper()

@@ -7,11 +7,11 @@ import (
 )
 
 func TestRateAndQueue(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		// 1000 bytes take 8 ms; 5000 bytes may wait.
+		// 1000 bytes take 8 ms, and the queue holds 5000.
 		n.SetLink(a, b, Link{Rate: 1_000_000, Queue: 5000, Delay: 10 * time.Millisecond})
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		for i := range 8 {
 			sendTo(t, ca, cb.LocalAddr(), append([]byte{byte(i)}, make([]byte, 999)...))
 		}
@@ -35,10 +35,10 @@ func TestRateAndQueue(t *testing.T) {
 }
 
 func TestMTU(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.SetLink(a, b, Link{MTU: 1200})
-		ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+		ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 		sendTo(t, ca, cb.LocalAddr(), make([]byte, 1200))
 		sendTo(t, ca, cb.LocalAddr(), make([]byte, 1201))
 		if got := collect(t, cb, time.Second); len(got) != 1 || n.Stats(a, b).TooLarge != 1 {
@@ -48,10 +48,10 @@ func TestMTU(t *testing.T) {
 }
 
 func TestStreamFillsTheRate(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.SetLink(a, b, Link{Rate: 8_000_000, Queue: 3000}) // 1 MB/s
-		client, server := streams(t, a, b)
+		client, server := streamPair(t, a, b)
 		start := time.Now()
 		go func() {
 			client.Write(make([]byte, 1<<20))

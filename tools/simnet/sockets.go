@@ -2,14 +2,14 @@ package simnet
 
 import "net"
 
-// Sockets gives the sockets of a host as the interfaces of package net, for what takes its network as an argument.
+// Sockets adapts a host to the interfaces of package net, for code that takes its network as an argument.
 type Sockets struct{ *Host }
 
 // ListenPacket opens a packet socket; see [Host.ListenPacket].
 func (s Sockets) ListenPacket(network, address string) (net.PacketConn, error) {
 	c, err := s.Host.ListenPacket(network, address)
 	if err != nil {
-		return nil, err // not c, which would be an interface of a nil pointer
+		return nil, err // not c, which would be a non-nil interface
 	}
 	return c, nil
 }

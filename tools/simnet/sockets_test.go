@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestSocketsAreInterfaces uses a host as a network of interfaces; what fails must be a nil interface.
+// A failed call must return a nil interface.
 func TestSocketsAreInterfaces(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		var network interface {
 			ListenPacket(network, address string) (net.PacketConn, error)
 			Listen(network, address string) (net.Listener, error)

@@ -10,32 +10,32 @@ import (
 	"time"
 )
 
-// orphan is how long a stream that was closed here waits for its peer to close it (Linux: tcp_fin_timeout).
-const orphan = time.Minute
+// finTimeout is how long a closed stream waits for the peer's FIN (Linux: tcp_fin_timeout).
+const finTimeout = time.Minute
 
 // StreamConn is one end of a stream. Its addresses are [*net.TCPAddr].
 type StreamConn struct {
 	host          *Host
 	local, remote netip.AddrPort
-	listener      *Listener // of an accepted stream, until it is settled
+	listener      *Listener // of an incoming stream, until the handshake completes
 
 	changed     *sync.Cond
 	established bool
-	closed      bool  // by its user
-	broken      bool  // nothing is sent any more
-	err         error // why it is broken
+	closed      bool  // Close was called
+	broken      bool  // failed; nothing more is sent
+	err         error // cause of the failure
 
-	// Receiving: what can be read, what came too early, and the number of what comes next.
-	buffer []byte
-	early  map[uint64]*segment
-	next   uint64
-	ended  bool // the peer sends nothing any more
-	unread int  // read here and not yet told to the peer
+	// Receive state.
+	buffer      []byte
+	outOfOrder  map[uint64]*segment
+	expectedSeq uint64
+	finReceived bool
+	consumed    int // bytes read since the last window update
 
-	// Sending.
-	number uint64
-	room   int // bytes that the peer has room for
-	ending bool
+	// Send state.
+	nextSeq    uint64
+	sendWindow int // bytes
+	finSent    bool
 
 	read, write deadline
 }
@@ -45,41 +45,40 @@ var _ net.Conn = (*StreamConn)(nil)
 func newStream(h *Host, local, remote netip.AddrPort) *StreamConn {
 	c := &StreamConn{
 		host: h, local: local, remote: remote, changed: sync.NewCond(&h.net.mu),
-		early: make(map[uint64]*segment), room: window,
+		outOfOrder: make(map[uint64]*segment), sendWindow: window,
 	}
-	h.streams[pair{local, remote}] = c
+	h.streams[connKey{local, remote}] = c
 	return c
 }
 
-// arrive applies a segment of the peer.
 func (c *StreamConn) arrive(s *segment) {
 	switch s.kind {
-	case accepted:
+	case segSYNACK:
 		c.established = true
-		c.transmit(&segment{kind: settled})
-	case settled:
+		c.transmit(&segment{kind: segACK})
+	case segACK:
 		c.established = true
 		if l := c.listener; l != nil {
 			c.listener = nil
-			l.offer(c)
+			l.enqueue(c)
 		}
-	case credit:
-		c.room += s.read
-	case reset:
+	case segWindowUpdate:
+		c.sendWindow += s.read
+	case segRST:
 		err := error(syscall.ECONNRESET)
 		if !c.established && c.listener == nil {
 			err = syscall.ECONNREFUSED
 		}
 		c.fail(err)
-	case data:
-		c.early[s.number] = s
-		for c.early[c.next] != nil {
-			in := c.early[c.next]
-			delete(c.early, c.next)
-			c.next++
-			c.ended = c.ended || in.end
-			if c.closed && len(in.data) > 0 { // nobody will read it
-				c.host.refuse(c.local, c.remote)
+	case segData:
+		c.outOfOrder[s.seq] = s
+		for c.outOfOrder[c.expectedSeq] != nil {
+			in := c.outOfOrder[c.expectedSeq]
+			delete(c.outOfOrder, c.expectedSeq)
+			c.expectedSeq++
+			c.finReceived = c.finReceived || in.fin
+			if c.closed && len(in.data) > 0 { // data for a closed stream
+				c.host.sendReset(c.local, c.remote)
 				c.fail(net.ErrClosed)
 				return
 			}
@@ -90,14 +89,13 @@ func (c *StreamConn) arrive(s *segment) {
 	c.changed.Broadcast()
 }
 
-// finish forgets a stream that both ends closed.
+// finish removes a stream that both ends have closed.
 func (c *StreamConn) finish() {
-	if c.closed && c.ended {
-		delete(c.host.streams, pair{c.local, c.remote})
+	if c.closed && c.finReceived {
+		delete(c.host.streams, connKey{c.local, c.remote})
 	}
 }
 
-// fail breaks the stream.
 func (c *StreamConn) fail(err error) {
 	if c.err == nil {
 		c.err = err
@@ -105,7 +103,7 @@ func (c *StreamConn) fail(err error) {
 	c.broken = true
 	c.read.stop()
 	c.write.stop()
-	delete(c.host.streams, pair{c.local, c.remote})
+	delete(c.host.streams, connKey{c.local, c.remote})
 	c.changed.Broadcast()
 }
 
@@ -116,9 +114,9 @@ func (c *StreamConn) Read(b []byte) (int, error) {
 	for {
 		switch {
 		case c.closed:
-			return 0, c.fault("read", net.ErrClosed)
+			return 0, c.opError("read", net.ErrClosed)
 		case c.read.passed():
-			return 0, c.fault("read", os.ErrDeadlineExceeded)
+			return 0, c.opError("read", os.ErrDeadlineExceeded)
 		case len(b) == 0:
 			return 0, nil
 		case len(c.buffer) > 0:
@@ -126,43 +124,43 @@ func (c *StreamConn) Read(b []byte) (int, error) {
 			if c.buffer = c.buffer[n:]; len(c.buffer) == 0 {
 				c.buffer = nil
 			}
-			c.credit(n)
+			c.updateWindow(n)
 			return n, nil
-		case c.ended:
+		case c.finReceived:
 			return 0, io.EOF
 		case c.err != nil:
-			return 0, c.fault("read", c.err)
+			return 0, c.opError("read", c.err)
 		}
 		c.changed.Wait()
 	}
 }
 
-// credit makes room for the peer, a quarter of the window at a time.
-func (c *StreamConn) credit(n int) {
-	if c.unread += n; c.unread >= window/4 && !c.ended && !c.broken {
-		c.transmit(&segment{kind: credit, read: c.unread})
-		c.unread = 0
+// updateWindow sends a window update after every quarter of the window.
+func (c *StreamConn) updateWindow(n int) {
+	if c.consumed += n; c.consumed >= window/4 && !c.finReceived && !c.broken {
+		c.transmit(&segment{kind: segWindowUpdate, read: c.consumed})
+		c.consumed = 0
 	}
 }
 
-// Write sends b. It waits while the peer has no room.
+// Write sends b. It blocks while the peer's window is full.
 func (c *StreamConn) Write(b []byte) (sent int, err error) {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	for {
 		switch {
 		case c.closed:
-			return sent, c.fault("write", net.ErrClosed)
-		case c.ending:
-			return sent, c.fault("write", syscall.EPIPE)
+			return sent, c.opError("write", net.ErrClosed)
+		case c.finSent:
+			return sent, c.opError("write", syscall.EPIPE)
 		case c.err != nil:
-			return sent, c.fault("write", c.err)
+			return sent, c.opError("write", c.err)
 		case c.write.passed():
-			return sent, c.fault("write", os.ErrDeadlineExceeded)
+			return sent, c.opError("write", os.ErrDeadlineExceeded)
 		case sent == len(b):
 			return sent, nil
-		case c.room > 0:
-			n := min(len(b)-sent, c.room, segmentData)
+		case c.sendWindow > 0:
+			n := min(len(b)-sent, c.sendWindow, maxSegmentSize)
 			c.send(append([]byte(nil), b[sent:sent+n]...), false)
 			sent += n
 			continue
@@ -172,36 +170,35 @@ func (c *StreamConn) Write(b []byte) (sent int, err error) {
 }
 
 func (c *StreamConn) send(b []byte, end bool) {
-	c.transmit(&segment{kind: data, number: c.number, data: b, end: end})
-	c.number++
-	c.room -= len(b)
+	c.transmit(&segment{kind: segData, seq: c.nextSeq, data: b, fin: end})
+	c.nextSeq++
+	c.sendWindow -= len(b)
 }
 
-// CloseWrite tells the peer that nothing follows. Reading goes on.
+// CloseWrite half-closes the stream.
 func (c *StreamConn) CloseWrite() error {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	if c.closed {
-		return c.fault("close", net.ErrClosed)
+		return c.opError("close", net.ErrClosed)
 	}
-	c.end()
+	c.sendFIN()
 	return nil
 }
 
-func (c *StreamConn) end() {
-	if !c.ending && !c.broken {
-		c.ending = true
+func (c *StreamConn) sendFIN() {
+	if !c.finSent && !c.broken {
+		c.finSent = true
 		c.send(nil, true)
 	}
 }
 
-// Close closes the stream; who waits in it is woken. What was written still arrives. When something was not read the peer
-// is told by a reset, as TCP does.
+// Close closes the stream and unblocks its readers and writers. Written data still arrives. As in TCP, unread data causes a reset.
 func (c *StreamConn) Close() error {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	if c.closed {
-		return c.fault("close", net.ErrClosed)
+		return c.opError("close", net.ErrClosed)
 	}
 	c.closed = true
 	c.read.stop()
@@ -209,14 +206,14 @@ func (c *StreamConn) Close() error {
 	c.changed.Broadcast()
 	if len(c.buffer) > 0 && !c.broken {
 		c.buffer = nil
-		c.host.refuse(c.local, c.remote)
+		c.host.sendReset(c.local, c.remote)
 		c.fail(net.ErrClosed)
 		return nil
 	}
-	c.end()
+	c.sendFIN()
 	c.finish()
-	c.host.net.after(orphan, func() {
-		if key := (pair{c.local, c.remote}); c.host.streams[key] == c {
+	c.host.net.after(finTimeout, func() {
+		if key := (connKey{c.local, c.remote}); c.host.streams[key] == c {
 			delete(c.host.streams, key)
 		}
 	})
@@ -226,7 +223,7 @@ func (c *StreamConn) Close() error {
 // LocalAddr returns the address of this end.
 func (c *StreamConn) LocalAddr() net.Addr { return net.TCPAddrFromAddrPort(c.local) }
 
-// RemoteAddr returns the address of the other end, as it is seen from here.
+// RemoteAddr returns the peer's address after any NAT.
 func (c *StreamConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) }
 
 // SetDeadline sets the read and the write deadline.
@@ -234,12 +231,12 @@ func (c *StreamConn) SetDeadline(t time.Time) error {
 	return c.change(func() { c.read.set(c.changed, t); c.write.set(c.changed, t) })
 }
 
-// SetReadDeadline sets the time at which reads give up, also those that wait.
+// SetReadDeadline sets the deadline for pending and future reads.
 func (c *StreamConn) SetReadDeadline(t time.Time) error {
 	return c.change(func() { c.read.set(c.changed, t) })
 }
 
-// SetWriteDeadline sets the time at which writes give up, also those that wait.
+// SetWriteDeadline sets the deadline for pending and future writes.
 func (c *StreamConn) SetWriteDeadline(t time.Time) error {
 	return c.change(func() { c.write.set(c.changed, t) })
 }
@@ -248,13 +245,13 @@ func (c *StreamConn) change(apply func()) error {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	if c.closed || c.broken {
-		return c.fault("set", net.ErrClosed)
+		return c.opError("set", net.ErrClosed)
 	}
 	apply()
 	return nil
 }
 
-func (c *StreamConn) fault(op string, err error) error {
+func (c *StreamConn) opError(op string, err error) error {
 	return &net.OpError{
 		Op: op, Net: "tcp", Err: err,
 		Source: net.TCPAddrFromAddrPort(c.local), Addr: net.TCPAddrFromAddrPort(c.remote),

@@ -21,20 +21,20 @@ import (
 func TestStreamIsAConn(t *testing.T) {
 	nettest.TestConn(t, func() (net.Conn, net.Conn, func(), error) {
 		n := New(1)
-		client, server := streams(t, n.Host("10.0.0.1"), n.Host("10.0.0.2"))
+		client, server := streamPair(t, n.Host("10.0.0.1"), n.Host("10.0.0.2"))
 		return client, server, n.Close, nil
 	})
 }
 
-func TestStreamSurvivesLossAndDisorder(t *testing.T) {
-	in(t, 99, func(t *testing.T, n *Network) {
+func TestStreamSurvivesLossAndReordering(t *testing.T) {
+	withNetwork(t, 99, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Delay: 30 * time.Millisecond, Jitter: 20 * time.Millisecond, Reorder: true, Loss: 0.05})
-		client, server := streams(t, a, b)
+		client, server := streamPair(t, a, b)
 		sent := make([]byte, 2<<20)
-		chance := rand.New(rand.NewPCG(99, 1))
+		rng := rand.New(rand.NewPCG(99, 1))
 		for i := range sent {
-			sent[i] = byte(chance.Uint32())
+			sent[i] = byte(rng.Uint32())
 		}
 		go func() {
 			client.Write(sent)
@@ -50,9 +50,9 @@ func TestStreamSurvivesLossAndDisorder(t *testing.T) {
 	})
 }
 
-func TestWriterWaitsForTheReader(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
-		client, server := streams(t, n.Host("10.0.0.1"), n.Host("10.0.0.2"))
+func TestFlowControl(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
+		client, server := streamPair(t, n.Host("10.0.0.1"), n.Host("10.0.0.2"))
 		check(t, client.SetWriteDeadline(time.Now().Add(time.Second)))
 		k, err := client.Write(make([]byte, 1<<20))
 		if k != window || !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -72,8 +72,8 @@ func TestWriterWaitsForTheReader(t *testing.T) {
 }
 
 func TestHalfClose(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
-		client, server := streams(t, n.Host("10.0.0.1"), n.Host("10.0.0.2"))
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
+		client, server := streamPair(t, n.Host("10.0.0.1"), n.Host("10.0.0.2"))
 		must(client.Write([]byte("question")))
 		check(t, client.(*StreamConn).CloseWrite())
 		if b, err := io.ReadAll(server); string(b) != "question" || err != nil {
@@ -90,10 +90,10 @@ func TestHalfClose(t *testing.T) {
 	})
 }
 
-func TestWriteToWhoClosed(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+func TestWriteToClosedPeer(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		client, server := streams(t, a, b)
+		client, server := streamPair(t, a, b)
 		check(t, server.Close())
 		must(client.Write([]byte("x")))
 		synctest.Wait()
@@ -103,36 +103,35 @@ func TestWriteToWhoClosed(t *testing.T) {
 	})
 }
 
-func TestStreamsAreForgotten(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+func TestClosedStreamsAreRemoved(t *testing.T) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-		c1, s1 := streams(t, a, b)
+		c1, s1 := streamPair(t, a, b)
 		check(t, c1.Close())
 		synctest.Wait()
 		check(t, s1.Close())
-		c2, _ := streams(t, a, b) // closed on one side alone
+		c2, _ := streamPair(t, a, b) // closed on one side only
 		check(t, c2.Close())
 		synctest.Wait()
-		if known(a) != 1 || known(b) != 1 {
-			t.Errorf("%d and %d streams", known(a), known(b))
+		if streamCount(a) != 1 || streamCount(b) != 1 {
+			t.Errorf("%d and %d streams", streamCount(a), streamCount(b))
 		}
-		time.Sleep(orphan)
+		time.Sleep(finTimeout)
 		synctest.Wait()
-		if known(a) != 0 {
-			t.Errorf("%d orphans", known(a))
+		if streamCount(a) != 0 {
+			t.Errorf("%d orphans", streamCount(a))
 		}
 	})
 }
 
-// known returns how many streams a host knows of.
-func known(h *Host) int {
+func streamCount(h *Host) int {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	return len(h.streams)
 }
 
 func TestDialRefused(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Connect(a, b, Link{Delay: 20 * time.Millisecond})
 		start := time.Now()
@@ -147,14 +146,14 @@ func TestDialRefused(t *testing.T) {
 		if d := time.Since(start); !errors.Is(err, os.ErrDeadlineExceeded) || d != 3*time.Second {
 			t.Errorf("%v after %v", err, d)
 		}
-		if known(a) != 0 || n.Unroutable() == 0 {
-			t.Errorf("%d streams, %d strays", known(a), n.Unroutable())
+		if streamCount(a) != 0 || n.Unroutable() == 0 {
+			t.Errorf("%d streams, %d unroutable packets", streamCount(a), n.Unroutable())
 		}
 	})
 }
 
 func TestListenerCloses(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		l := must(b.Listen("tcp", ":80"))
 		client := must(a.Dial("tcp", "10.0.0.2:80"))
@@ -173,7 +172,7 @@ func TestListenerCloses(t *testing.T) {
 }
 
 func TestHTTP(t *testing.T) {
-	in(t, 1, func(t *testing.T, n *Network) {
+	withNetwork(t, 1, func(t *testing.T, n *Network) {
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		n.Name("meet.test", "10.0.0.2")
 		n.Connect(a, b, Link{Delay: 50 * time.Millisecond})

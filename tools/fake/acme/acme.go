@@ -1,4 +1,5 @@
-// Package acme is a real ACME authority for tests: Let's Encrypt's pebble, in the test's process. Its certificates are worth nothing elsewhere.
+// Package acme runs Let's Encrypt's pebble in the test's process as an ACME certificate authority. Nothing else trusts
+// its certificates.
 package acme
 
 import (
@@ -29,28 +30,29 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Config says where the authority looks for what it asks for.
+// Config configures an [Authority].
 type Config struct {
-	HTTP, TLS int           // ports of http-01 and tls-alpn-01
-	Resolver  string        // that it looks names up with, by TCP: host:port
-	Lifetime  time.Duration // of certificates; 0: 90 days
-	// Bindings are the HMAC keys of external accounts, by their identifier. With any, every account needs one.
+	HTTP, TLS int           // ports for the http-01 and tls-alpn-01 challenges
+	Resolver  string        // host:port of its DNS server, queried over TCP
+	Lifetime  time.Duration // of certificates; default 90 days
+	// Bindings maps external account IDs to HMAC keys. If it is not empty, every account needs a binding.
 	Bindings map[string][]byte
 	// Profile is offered in place of "default".
 	Profile string
 }
 
-// CAAIdentity is what CAA records call the authority.
+// CAAIdentity is the authority's name in CAA records.
 const CAAIdentity = "pebble.example"
 
-// Authority is one that runs.
+// Authority is a running certificate authority.
 type Authority struct {
-	URL string // of its directory
-	// Root is a file with the certificate that vouches for the URL: SSL_CERT_FILE of other processes. This one trusts it already.
+	URL string // directory URL
+	// Root is the path of the certificate that URL is served with, for SSL_CERT_FILE of other processes. This process
+	// already trusts it.
 	Root   string
-	Issuer []byte       // PEM of the root of its certificates, which nothing trusts by itself
-	Orders atomic.Int32 // that were asked for
-	// Override answers in its place, when it is set.
+	Issuer []byte       // PEM root of the issued certificates; not trusted by default
+	Orders atomic.Int32 // orders requested so far
+	// Override, if set, handles requests instead of pebble.
 	Override atomic.Pointer[http.Handler]
 	manage   http.Handler
 
@@ -66,7 +68,7 @@ func (a *Authority) Payloads() []string {
 }
 
 func (a *Authority) record(r *http.Request) {
-	body, _ := io.ReadAll(r.Body) // pebble refuses what is cut short
+	body, _ := io.ReadAll(r.Body) // pebble rejects a truncated body
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	var signed struct{ Payload string }
 	if json.Unmarshal(body, &signed) != nil {
@@ -79,16 +81,16 @@ func (a *Authority) record(r *http.Request) {
 	}
 }
 
-// RequestRenewal has the authority want a certificate renewed at some time, as it does when it is to be revoked.
+// RequestRenewal sets a certificate's suggested renewal time (ARI), as a CA does before a revocation.
 func (a *Authority) RequestRenewal(t *testing.T, c *x509.Certificate, at time.Time) {
 	t.Helper()
 	window := map[string]any{"suggestedWindow": map[string]time.Time{"start": at, "end": at.Add(time.Minute)}}
-	says, err := json.Marshal(window)
+	renewalInfo, err := json.Marshal(window)
 	if err != nil {
 		t.Fatal(err)
 	}
 	body, err := json.Marshal(map[string]string{
-		"Certificate": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})), "ARIResponse": string(says),
+		"Certificate": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})), "ARIResponse": string(renewalInfo),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -101,41 +103,41 @@ func (a *Authority) RequestRenewal(t *testing.T, c *x509.Certificate, at time.Ti
 	}
 }
 
-// Start runs an authority until the test ends. It asks without the pauses and refuses without the dice that pebble has for its users.
+// Start runs an authority until the test ends. It disables pebble's validation delays and random rejections.
 func Start(t *testing.T, cfg Config) *Authority {
 	t.Helper()
 	for name, value := range map[string]string{"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"} {
 		t.Setenv(name, value)
 	}
-	quiet := log.New(io.Discard, "", 0)
+	logger := log.New(io.Discard, "", 0)
 	store := db.NewMemoryStore()
 	for id, key := range cfg.Bindings {
 		if err := store.AddExternalAccountKeyByID(id, base64.RawURLEncoding.EncodeToString(key)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	issuer := ca.New(quiet, store, "", "ecdsa", 0, 1, map[string]ca.Profile{cmp.Or(cfg.Profile, "default"): {ValidityPeriod: uint64(cfg.Lifetime.Seconds())}})
-	front := wfe.New(quiet, store, va.New(quiet, cfg.HTTP, cfg.TLS, true, cfg.Resolver, store), issuer, []string{CAAIdentity}, true, len(cfg.Bindings) > 0, 0, 0)
+	issuer := ca.New(logger, store, "", "ecdsa", 0, 1, map[string]ca.Profile{cmp.Or(cfg.Profile, "default"): {ValidityPeriod: uint64(cfg.Lifetime.Seconds())}})
+	front := wfe.New(logger, store, va.New(logger, cfg.HTTP, cfg.TLS, true, cfg.Resolver, store), issuer, []string{CAAIdentity}, true, len(cfg.Bindings) > 0, 0, 0)
 	pebble := front.Handler()
 	a := &Authority{manage: front.ManagementHandler(), Issuer: issuer.GetRootCert(0).PEM()}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/order-plz" {
 			a.Orders.Add(1)
 		}
-		if instead := a.Override.Load(); instead != nil {
-			(*instead).ServeHTTP(w, r)
+		if override := a.Override.Load(); override != nil {
+			(*override).ServeHTTP(w, r)
 			return
 		}
 		a.record(r)
 		pebble.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
-	usual := http.DefaultTransport
-	trusting := usual.(*http.Transport).Clone()
+	original := http.DefaultTransport
+	trusting := original.(*http.Transport).Clone()
 	trusting.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 	trusting.TLSClientConfig.RootCAs.AddCert(server.Certificate())
 	http.DefaultTransport = trusting
-	t.Cleanup(func() { http.DefaultTransport = usual })
+	t.Cleanup(func() { http.DefaultTransport = original })
 	a.Root = filepath.Join(t.TempDir(), "root.pem")
 	if err := os.WriteFile(a.Root, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
@@ -144,7 +146,7 @@ func Start(t *testing.T, cfg Config) *Authority {
 	return a
 }
 
-// Resolver answers every question for an IPv4 address with 127.0.0.1, until the test ends, and returns where it does.
+// Resolver runs a DNS server that answers every A query with 127.0.0.1 until the test ends, and returns its address.
 func Resolver(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -156,7 +158,7 @@ func Resolver(t *testing.T) string {
 		if q := query.Question[0]; q.Qtype == dns.TypeA {
 			reply.Answer = append(reply.Answer, &dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(127, 0, 0, 1)})
 		}
-		_ = w.WriteMsg(reply) // who does not get it asks again
+		_ = w.WriteMsg(reply) // the client retries
 	})}
 	go func() { _ = server.ActivateAndServe() }() // ends with its listener
 	t.Cleanup(func() { _ = listener.Close() })

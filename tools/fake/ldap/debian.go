@@ -11,37 +11,37 @@ import (
 	"time"
 )
 
-// Host is where Debian's servers run, with the people and groups that [Host.OpenLDAP] and [Host.ActiveDirectory] name. Needs root.
+// Host is where Debian's LDAP servers run, with the users and groups that [Host.OpenLDAP] and [Host.ActiveDirectory]
+// list. They need root.
 type Host struct {
 	IP            string
-	CommandPrefix []string // what commands begin with there, such as ip netns exec NAME; nil on this machine
+	CommandPrefix []string // such as ip netns exec NAME; nil for this machine
 	// OwnCertificate makes Samba generate its certificate, as a new installation does: for the common name DC1.example.org, without
 	// subject alternative names. [Server.Certificate] is then Samba's ca.pem, and [Server.Leaf] its cert.pem.
 	OwnCertificate bool
 }
 
 const (
-	// Base is the entry above all others of Debian's servers.
+	// Base is the base DN of both servers.
 	Base = "dc=example,dc=org"
-	// Reader is an entry of slapd that may look people up, by the password look.
+	// Reader is slapd's search account. Its password is "look".
 	Reader = "cn=reader," + Base
-	// Password is everybody's with Active Directory, also that of reader@example.org.
+	// Password is the password of the Active Directory accounts, including reader@example.org.
 	Password = "Geheim-2026!"
 	// StudentPassword is the one exception.
 	StudentPassword = "Student-2026!"
 )
 
-// debian is a server of Debian's that a test has started.
-type debian struct {
+type debianServer struct {
 	testing.TB
 	Host
 	*Server
-	folder string
+	dir string
 }
 
-func (h Host) server(t testing.TB) debian {
+func (h Host) server(t testing.TB) debianServer {
 	t.Helper()
-	s := debian{t, h, &Server{URL: "ldap://" + h.IP}, t.TempDir()}
+	s := debianServer{t, h, &Server{URL: "ldap://" + h.IP}, t.TempDir()}
 	var key []byte
 	s.Certificate, key = Certificate(t, h.IP, "dc1.example.org", "dc2.example.org")
 	s.write("cert.pem", string(s.Certificate))
@@ -49,16 +49,16 @@ func (h Host) server(t testing.TB) debian {
 	return s
 }
 
-func (s debian) file(name string) string { return filepath.Join(s.folder, name) }
+func (s debianServer) file(name string) string { return filepath.Join(s.dir, name) }
 
-func (s debian) write(name, text string) {
+func (s debianServer) write(name, text string) {
 	s.Helper()
 	if err := os.WriteFile(s.file(name), []byte(text), 0o600); err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s debian) read(name string) []byte {
+func (s debianServer) read(name string) []byte {
 	s.Helper()
 	contents, err := os.ReadFile(s.file(name))
 	if err != nil {
@@ -67,7 +67,7 @@ func (s debian) read(name string) []byte {
 	return contents
 }
 
-func (s debian) command(argv ...string) *exec.Cmd {
+func (s debianServer) command(argv ...string) *exec.Cmd {
 	argv = append(append([]string{}, s.CommandPrefix...), argv...)
 	c := exec.Command(argv[0], argv[1:]...)
 	c.Env = append(os.Environ(), "LDAPTLS_CACERT="+s.file("cert.pem"))
@@ -77,7 +77,7 @@ func (s debian) command(argv ...string) *exec.Cmd {
 	return c
 }
 
-func (s debian) run(input string, argv ...string) {
+func (s debianServer) run(input string, argv ...string) {
 	s.Helper()
 	c := s.command(argv...)
 	c.Stdin = strings.NewReader(input)
@@ -86,8 +86,8 @@ func (s debian) run(input string, argv ...string) {
 	}
 }
 
-// serve runs a server until the test ends, and returns when it answers.
-func (s debian) serve(argv ...string) {
+// serve runs a server until the test ends, and returns once it responds.
+func (s debianServer) serve(argv ...string) {
 	s.Helper()
 	c := s.command(argv...)
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -98,20 +98,21 @@ func (s debian) serve(argv ...string) {
 		_ = syscall.Kill(-c.Process.Pid, syscall.SIGTERM)
 		_ = c.Wait()
 	})
-	for until := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		out, err := s.command("ldapsearch", "-x", "-ZZ", "-H", s.URL, "-s", "base", "-b", "").CombinedOutput()
 		if err == nil {
 			return
 		}
-		if time.Now().After(until) {
+		if time.Now().After(deadline) {
 			s.Fatalf("%s does not answer: %v\n%s", c, err, out)
 		}
 	}
 }
 
-// OpenLDAP runs slapd with the overlay memberof: Anna Ng (anna, sésame) is one of the Math Teachers, and bob (bob) like her of staff, a group of POSIX.
-// Below ou=people are carl (carl), whose employeeType is staff and whose primary group is teachers; dora (dora), a student; Eve Adams (eve), who has
-// no uid; and finn (finn), whose first uid, bob2, is a member of staff. cn=atoll,ou=services has the password look.
+// OpenLDAP runs slapd with the memberof overlay. Users are given as (uid, password) or (password). Anna Ng (anna,
+// sésame) is in Math Teachers; she and bob (bob) are in the POSIX group staff. Below ou=people are carl (carl), whose
+// employeeType is staff and whose primary group is teachers; dora (dora), a student; Eve Adams (eve), who has no uid;
+// and finn (finn), whose first uid, bob2, is a member of staff. cn=atoll,ou=services has the password look.
 func (h Host) OpenLDAP(t testing.TB) *Server {
 	t.Helper()
 	s := h.server(t)
@@ -132,7 +133,7 @@ rootdn cn=reader,dc=example,dc=org
 rootpw look
 directory FOLDER
 overlay memberof
-`, "FOLDER", s.folder))
+`, "FOLDER", s.dir))
 	s.serve("slapd", "-d", "0", "-f", s.file("slapd.conf"), "-h", s.URL)
 	s.run(`
 dn: dc=example,dc=org
@@ -217,8 +218,8 @@ userPassword: finn
 	return s.Server
 }
 
-// ActiveDirectory runs samba as the controller of example.org: Anna Ng (anna) is one of the Math-Teachers, who are staff. late has to change the password,
-// and off is disabled. Domain Users are members of Campus.
+// ActiveDirectory runs Samba as the domain controller of example.org. Anna Ng (anna) is in Math-Teachers, which is a
+// member of Staff. late must change the password, and off is disabled. Domain Users is a member of Campus.
 //
 // OU=School has two namesakes. The teacher John Smith has the account name jsmith and the UPN john.smith@school.example. The student Jane Smith has the
 // account name s1001, the UPN jsmith@school.example and the password [StudentPassword]. The account noupn has no UPN.
@@ -227,8 +228,8 @@ func (h Host) ActiveDirectory(t testing.TB) *Server {
 	s := h.server(t)
 	provision := []string{
 		"samba-tool", "domain", "provision", "--realm=EXAMPLE.ORG", "--domain=EXAMPLE", "--adminpass=" + Password, "--server-role=dc", "--dns-backend=NONE",
-		"--host-ip=" + h.IP, "--host-name=dc1", "--targetdir=" + s.folder, "--option=interfaces=" + h.IP + "/8", "--option=bind interfaces only=yes",
-		"--option=server services=ldap", "--option=log file=" + s.file("log"), "--option=pid directory=" + s.folder,
+		"--host-ip=" + h.IP, "--host-name=dc1", "--targetdir=" + s.dir, "--option=interfaces=" + h.IP + "/8", "--option=bind interfaces only=yes",
+		"--option=server services=ldap", "--option=log file=" + s.file("log"), "--option=pid directory=" + s.dir,
 	}
 	if !h.OwnCertificate {
 		provision = append(provision, "--option=tls certfile="+s.file("cert.pem"), "--option=tls keyfile="+s.file("key.pem"), "--option=tls cafile="+s.file("cert.pem"))

@@ -1,8 +1,9 @@
-// Package ldap is a small LDAP server for tests (RFC 4511): simple bind, StartTLS, "Who am I?" (RFC 4532), and searches with &, |, ! and = over
-// entries that never change.
+// Package ldap is a small LDAP server for tests (RFC 4511): simple bind, StartTLS, "Who am I?" (RFC 4532), and searches
+// with &, |, ! and = over fixed entries.
 //
-// It takes an attribute that nobody has for one that does not match, lets anybody search who has bound, and closes with the test. As in Active
-// Directory, an entry with the empty DN is the root DSE, and its tokenGroups hold the objectSid of the entry that is bound.
+// A filter on an unknown attribute does not match, any bound client may search, and the server closes with the test. As
+// in Active Directory, an entry with the empty DN is the root DSE, and its tokenGroups hold the objectSid of the bound
+// entry.
 package ldap
 
 import (
@@ -25,7 +26,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// Entry is one entry. Its userPassword is what it binds with.
+// Entry is a directory entry. It binds with its userPassword.
 type Entry struct {
 	DN         string
 	Attributes map[string][]string
@@ -35,19 +36,19 @@ type Entry struct {
 	Inactivated bool
 }
 
-// Server serves entries.
+// Server is a running LDAP server.
 type Server struct {
 	URL         string // ldap://
-	Certificate []byte // of itself, as PEM
+	Certificate []byte // PEM
 	Leaf        []byte // see [Host.OwnCertificate]
-	Anonymous   bool   // who has not bound may search
+	Anonymous   bool   // allow searches without a bind
 	SizeLimit   int    // entries per search; 0: no limit
 
 	entries []Entry
 	config  *tls.Config
 
-	mu    sync.Mutex // guards
-	asked []string
+	mu       sync.Mutex // guards requests
+	requests []string
 }
 
 // Start starts a server on loopback.
@@ -57,7 +58,7 @@ func Start(t testing.TB, entries ...Entry) *Server {
 	return StartWith(t, certificate, key, entries...)
 }
 
-// StartWith starts a server on loopback that presents a certificate. Certificate and key are PEM.
+// StartWith starts a server on loopback with the given PEM certificate and key.
 func StartWith(t testing.TB, certificate, key []byte, entries ...Entry) *Server {
 	t.Helper()
 	pair, err := tls.X509KeyPair(certificate, key)
@@ -107,30 +108,30 @@ func Certificate(t testing.TB, ip string, names ...string) (certificate, key []b
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: bytes})
 }
 
-// Requests returns what was asked so far: "starttls", "bind <DN>", "search <filter>".
+// Requests returns the requests so far: "starttls", "whoami", "bind <DN>", "search <filter>".
 func (s *Server) Requests() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.asked)
+	return slices.Clone(s.requests)
 }
 
-func (s *Server) note(what string) {
+func (s *Server) record(what string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.asked = append(s.asked, what)
+	s.requests = append(s.requests, what)
 }
 
 func (s *Server) serve(c net.Conn) {
 	defer func() { _ = c.Close() }()
-	may := s.Anonymous
+	authorized := s.Anonymous
 	var bound Entry
 	for {
 		message, err := ber.ReadPacket(c)
 		if err != nil || len(message.Children) < 2 {
 			return
 		}
-		id, question := message.Children[0], message.Children[1]
-		answer := func(kind ber.Tag, code int64, parts ...*ber.Packet) {
+		id, request := message.Children[0], message.Children[1]
+		respond := func(kind ber.Tag, code int64, parts ...*ber.Packet) {
 			body := ber.Encode(ber.ClassApplication, ber.TypeConstructed, kind, nil, "")
 			if parts == nil {
 				parts = result(code)
@@ -138,55 +139,55 @@ func (s *Server) serve(c net.Conn) {
 			for _, part := range parts {
 				body.AppendChild(part)
 			}
-			whole := ber.NewSequence("")
-			whole.AppendChild(ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagInteger, id.Value, ""))
-			whole.AppendChild(body)
-			_, _ = c.Write(whole.Bytes())
+			envelope := ber.NewSequence("")
+			envelope.AppendChild(ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagInteger, id.Value, ""))
+			envelope.AppendChild(body)
+			_, _ = c.Write(envelope.Bytes())
 		}
-		switch question.Tag {
+		switch request.Tag {
 		case ldap.ApplicationExtendedRequest:
-			if question.Children[0].Data.String() == ldap.ControlTypeWhoAmI {
-				s.note("whoami")
+			if request.Children[0].Data.String() == ldap.ControlTypeWhoAmI {
+				s.record("whoami")
 				if bound.AuthzID == "" {
-					answer(ldap.ApplicationExtendedResponse, ldap.LDAPResultProtocolError)
+					respond(ldap.ApplicationExtendedResponse, ldap.LDAPResultProtocolError)
 				} else {
-					answer(ldap.ApplicationExtendedResponse, 0, append(result(ldap.LDAPResultSuccess), ber.NewString(ber.ClassContext, ber.TypePrimitive, 11, bound.AuthzID, ""))...)
+					respond(ldap.ApplicationExtendedResponse, 0, append(result(ldap.LDAPResultSuccess), ber.NewString(ber.ClassContext, ber.TypePrimitive, 11, bound.AuthzID, ""))...)
 				}
 				continue
 			}
-			s.note("starttls")
-			answer(ldap.ApplicationExtendedResponse, ldap.LDAPResultSuccess)
+			s.record("starttls")
+			respond(ldap.ApplicationExtendedResponse, ldap.LDAPResultSuccess)
 			c = tls.Server(c, s.config)
 		case ldap.ApplicationBindRequest:
-			dn, _ := question.Children[1].Value.(string)
-			s.note("bind " + dn)
-			bound, may = s.bind(dn, question.Children[2].Data.String())
+			dn, _ := request.Children[1].Value.(string)
+			s.record("bind " + dn)
+			bound, authorized = s.bind(dn, request.Children[2].Data.String())
 			switch {
 			case bound.Inactivated:
-				may = false
-				answer(ldap.ApplicationBindResponse, 0, append(result(ldap.LDAPResultUnwillingToPerform)[:2], text("Account inactivated. Contact system administrator."))...)
-			case may:
-				answer(ldap.ApplicationBindResponse, ldap.LDAPResultSuccess)
+				authorized = false
+				respond(ldap.ApplicationBindResponse, 0, append(result(ldap.LDAPResultUnwillingToPerform)[:2], text("Account inactivated. Contact system administrator."))...)
+			case authorized:
+				respond(ldap.ApplicationBindResponse, ldap.LDAPResultSuccess)
 			default:
-				answer(ldap.ApplicationBindResponse, ldap.LDAPResultInvalidCredentials)
+				respond(ldap.ApplicationBindResponse, ldap.LDAPResultInvalidCredentials)
 			}
 		case ldap.ApplicationSearchRequest:
-			base, _ := question.Children[0].Value.(string)
-			filter, _ := ldap.DecompileFilter(question.Children[6])
-			s.note("search " + filter)
-			if !may && base != "" {
-				answer(ldap.ApplicationSearchResultDone, ldap.LDAPResultInsufficientAccessRights)
+			base, _ := request.Children[0].Value.(string)
+			filter, _ := ldap.DecompileFilter(request.Children[6])
+			s.record("search " + filter)
+			if !authorized && base != "" {
+				respond(ldap.ApplicationSearchResultDone, ldap.LDAPResultInsufficientAccessRights)
 				continue
 			}
-			found, code := s.search(base, question.Children[1].Value == int64(ldap.ScopeBaseObject), question.Children[6])
+			found, code := s.search(base, request.Children[1].Value == int64(ldap.ScopeBaseObject), request.Children[6])
 			for _, e := range found {
 				if e.DN == "" {
 					e.Attributes = maps.Clone(e.Attributes)
 					e.Attributes["tokenGroups"] = bound.Attributes["objectSid"]
 				}
-				answer(ldap.ApplicationSearchResultEntry, 0, text(e.DN), e.attributes())
+				respond(ldap.ApplicationSearchResultEntry, 0, text(e.DN), e.attributes())
 			}
-			answer(ldap.ApplicationSearchResultDone, code)
+			respond(ldap.ApplicationSearchResultDone, code)
 		default:
 			return
 		}
@@ -255,13 +256,13 @@ func (e Entry) matches(filter *ber.Packet) bool {
 func (e Entry) attributes() *ber.Packet {
 	all := ber.NewSequence("")
 	for name, values := range e.Attributes {
-		one, set := ber.NewSequence(""), ber.Encode(ber.ClassUniversal, ber.TypeConstructed, ber.TagSet, nil, "")
+		attribute, set := ber.NewSequence(""), ber.Encode(ber.ClassUniversal, ber.TypeConstructed, ber.TagSet, nil, "")
 		for _, v := range values {
 			set.AppendChild(text(v))
 		}
-		one.AppendChild(text(name))
-		one.AppendChild(set)
-		all.AppendChild(one)
+		attribute.AppendChild(text(name))
+		attribute.AppendChild(set)
+		all.AppendChild(attribute)
 	}
 	return all
 }

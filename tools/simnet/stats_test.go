@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBooksBalance sends at random over random links and holds the statistics against what was sent and read.
-func TestBooksBalance(t *testing.T) {
+// TestStatsAddUp sends random traffic over random links and compares the statistics with what was sent and read.
+func TestStatsAddUp(t *testing.T) {
 	type step struct {
 		wait time.Duration
 		size int
@@ -40,7 +40,7 @@ func TestBooksBalance(t *testing.T) {
 			n := New(seed)
 			defer n.Close()
 			a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
-			ca, cb := packets(t, a, ":1"), packets(t, b, ":1")
+			ca, cb := listenUDP(t, a, ":1"), listenUDP(t, b, ":1")
 			for i, s := range steps {
 				n.SetLink(a, b, s.link)
 				if s.cut {
