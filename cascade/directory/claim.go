@@ -19,7 +19,7 @@ type claim struct {
 	id             uint64
 	answered       map[identity.Name]bool // by the servers that were asked
 	retained       bool                   // a server knows the room, but no live holder
-	retransmission deadline
+	retransmission timer
 }
 
 // Claim looks a room up. It has no timeout: it goes on until [Claimed] says that the room exists or is absent, or until
@@ -32,21 +32,21 @@ func (c *Client) Claim(now time.Time, room string) []Effect {
 	c.lastID = max(c.lastID+1, uint64(max(now.UnixMicro(), 0)))
 	cl := &claim{client: c, room: room, id: c.lastID, answered: map[identity.Name]bool{}}
 	c.claims[room] = cl
-	cl.retransmission = deadline{key: "claim " + room, due: cl.retransmit}
-	c.agenda.set(&cl.retransmission, now.Add(retransmitInterval))
-	return cl.ask()
+	cl.retransmission = timer{key: "claim " + room, fire: cl.retransmit}
+	c.timers.set(&cl.retransmission, now.Add(retransmitInterval))
+	return cl.query()
 }
 
 func (cl *claim) retransmit(now time.Time) (out []Effect) {
-	cl.client.agenda.set(&cl.retransmission, now.Add(retransmitInterval))
+	cl.client.timers.set(&cl.retransmission, now.Add(retransmitInterval))
 	for _, n := range cl.client.live {
-		out = append(out, cl.again(n)...)
+		out = append(out, cl.resend(n)...)
 	}
 	return out
 }
 
-// ask asks the servers that were not asked yet, and ends the claim if the answers of all of them are conclusive.
-func (cl *claim) ask() (out []Effect) {
+// query asks the servers that were not asked yet, and ends the claim if the answers of all of them are conclusive.
+func (cl *claim) query() (out []Effect) {
 	waiting := false
 	for _, n := range Servers(cl.room, cl.client.allowed(cl.room, cl.client.live)) {
 		answered, asked := cl.answered[n]
@@ -73,34 +73,34 @@ func (c *Client) isCutOff(room string) bool {
 	return c.joining || len(dead) > len(live) || len(dead) > 0 && !slices.ContainsFunc(Servers(room, slices.Concat(live, dead)), c.alive)
 }
 
-func (cl *claim) again(peer identity.Name) []Effect {
+func (cl *claim) resend(peer identity.Name) []Effect {
 	if answered, asked := cl.answered[peer]; asked && !answered {
 		return []Effect{Send{peer, wire.Claim{Room: cl.room, ID: cl.id}}}
 	}
 	return nil
 }
 
-func (cl *claim) answer(from identity.Name, f wire.ClaimAnswer) ([]Effect, error) {
+func (cl *claim) handleAnswer(from identity.Name, f wire.ClaimAnswer) ([]Effect, error) {
 	if _, asked := cl.answered[from]; !asked {
 		return nil, fmt.Errorf("unsolicited answer from %s", from)
 	}
 	cl.answered[from] = true
 	if !f.Known {
-		return cl.ask(), nil
+		return cl.query(), nil
 	}
 	if holders := cl.client.others(cl.room, f.Holders); len(holders) > 0 {
 		return cl.finish(Claimed{Room: cl.room, Answer: Exists, Holders: holders, State: f.State}), nil
 	}
 	cl.retained = true // another server may know a live holder
-	return append([]Effect{Claimed{Room: cl.room, State: f.State}}, cl.ask()...), nil
+	return append([]Effect{Claimed{Room: cl.room, State: f.State}}, cl.query()...), nil
 }
 
-func (cl *claim) finish(with Claimed) []Effect {
+func (cl *claim) finish(result Claimed) []Effect {
 	cl.cancel()
-	return []Effect{with}
+	return []Effect{result}
 }
 
 func (cl *claim) cancel() {
-	cl.client.agenda.remove(&cl.retransmission)
+	cl.client.timers.remove(&cl.retransmission)
 	delete(cl.client.claims, cl.room)
 }

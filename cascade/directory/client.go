@@ -17,15 +17,15 @@ type Client struct {
 	dead    []identity.Name // in order
 	joining bool
 	claims  map[string]*claim
-	rooms   map[string]*tenure
+	rooms   map[string]*registration
 	filter  Filter // nil: no room is bound
 	lastID  uint64
-	agenda  agenda
+	timers  timerHeap
 }
 
 // NewClient returns a client that holds nothing and knows of no other member.
 func NewClient(self identity.Name) *Client {
-	return &Client{self: self, live: []identity.Name{self}, claims: map[string]*claim{}, rooms: map[string]*tenure{}}
+	return &Client{self: self, live: []identity.Name{self}, claims: map[string]*claim{}, rooms: map[string]*registration{}}
 }
 
 // Membership is the cluster as one node sees it.
@@ -50,7 +50,7 @@ func (c *Client) SetMembership(m Membership) []Effect {
 // reassign chooses the servers of every claim and room again.
 func (c *Client) reassign() (out []Effect) {
 	for _, name := range slices.Sorted(maps.Keys(c.claims)) {
-		out = append(out, c.claims[name].ask()...)
+		out = append(out, c.claims[name].query()...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.rooms)) {
 		out = append(out, c.rooms[name].register()...)
@@ -63,10 +63,10 @@ func (c *Client) reassign() (out []Effect) {
 // said again.
 func (c *Client) LinkUp(_ time.Time, peer identity.Name) (out []Effect) {
 	for _, name := range slices.Sorted(maps.Keys(c.claims)) {
-		out = append(out, c.claims[name].again(peer)...)
+		out = append(out, c.claims[name].resend(peer)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.rooms)) {
-		out = append(out, c.rooms[name].again(peer)...)
+		out = append(out, c.rooms[name].resend(peer)...)
 	}
 	return out
 }
@@ -79,7 +79,7 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 			return nil, fmt.Errorf("answer from %s is too large: %d holders and %d bytes of room state", from, len(f.Holders), len(f.State))
 		}
 		if cl := c.claims[f.Room]; cl != nil && cl.id == f.ID {
-			return cl.answer(from, f)
+			return cl.handleAnswer(from, f)
 		}
 		return nil, nil // too late
 	case wire.Holders:
@@ -87,7 +87,7 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 			return nil, fmt.Errorf("too many holders (%d) from %s", len(f.Nodes), from)
 		}
 		if t := c.rooms[f.Room]; t != nil {
-			return t.listed(now, from, f.Nodes), nil
+			return t.handleHolders(now, from, f.Nodes), nil
 		}
 		return nil, nil // of a room that was dropped
 	}
@@ -95,10 +95,10 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 }
 
 // Tick retransmits claims, renews leases and forgets old lists.
-func (c *Client) Tick(now time.Time) []Effect { return c.agenda.tick(now) }
+func (c *Client) Tick(now time.Time) []Effect { return c.timers.tick(now) }
 
 // Next returns when Tick is to be called; the zero time says never.
-func (c *Client) Next() time.Time { return c.agenda.next() }
+func (c *Client) Next() time.Time { return c.timers.next() }
 
 // Servers returns the nodes that the client has to do with: the servers of the rooms that it holds or claims. The node
 // itself is not among them.

@@ -345,7 +345,7 @@ func live(t *testing.T, seed uint64) {
 	}
 
 	// What nobody refreshed is forgotten.
-	c.run(2*ttl + time.Second)
+	c.run(2*leaseTTL + time.Second)
 	for _, room := range rooms {
 		holders := c.holders(room)
 		for _, name := range holders {
@@ -385,14 +385,14 @@ func live(t *testing.T, seed uint64) {
 			c.drop(c.nodes[name], room)
 		}
 	}
-	c.run(ttl + retention + time.Second)
+	c.run(leaseTTL + retention + time.Second)
 	for _, name := range c.up() {
 		n := c.nodes[name]
-		if s := n.service; len(s.rooms) != 0 || len(s.leases) != 0 || s.headers != 0 || len(s.agenda.list) != 0 || s.Rooms() != 0 {
-			t.Errorf("left at the service of %s: %d rooms, %d holders, %d bytes, %d deadlines", name, len(s.rooms), len(s.leases), s.headers, len(s.agenda.list))
+		if s := n.service; len(s.rooms) != 0 || len(s.leases) != 0 || s.stateBytes != 0 || len(s.timers.timers) != 0 || s.Rooms() != 0 {
+			t.Errorf("left at the service of %s: %d rooms, %d holders, %d bytes, %d deadlines", name, len(s.rooms), len(s.leases), s.stateBytes, len(s.timers.timers))
 		}
-		if cl := n.client; len(cl.rooms) != 0 || len(cl.claims) != 0 || len(cl.agenda.list) != 0 || len(cl.Servers()) != 0 {
-			t.Errorf("left at the client of %s: %d rooms, %d claims, %d deadlines", name, len(cl.rooms), len(cl.claims), len(cl.agenda.list))
+		if cl := n.client; len(cl.rooms) != 0 || len(cl.claims) != 0 || len(cl.timers.timers) != 0 || len(cl.Servers()) != 0 {
+			t.Errorf("left at the client of %s: %d rooms, %d claims, %d deadlines", name, len(cl.rooms), len(cl.claims), len(cl.timers.timers))
 		}
 		if len(n.asked) != 0 {
 			t.Errorf("claims of %s without an end: %v", name, n.asked)

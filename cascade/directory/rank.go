@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// servers is how many nodes serve a room.
-const servers = 3
+// serverCount is how many nodes serve a room.
+const serverCount = 3
 
 type ranked struct {
 	score uint64
@@ -38,13 +38,13 @@ func Rank(key string, nodes []identity.Name) []identity.Name {
 // Servers returns the nodes that serve a room when these are alive: the first three, or all when there are fewer.
 func Servers(room string, live []identity.Name) []identity.Name {
 	k := hash(room)
-	best := make([]ranked, 0, servers+1)
+	best := make([]ranked, 0, serverCount+1)
 	for _, n := range live {
 		best = append(best, ranked{mix(k ^ mix(hash(string(n)))), n})
 		for i := len(best) - 1; i > 0 && compareRanked(best[i], best[i-1]) < 0; i-- {
 			best[i], best[i-1] = best[i-1], best[i]
 		}
-		best = best[:min(len(best), servers)]
+		best = best[:min(len(best), serverCount)]
 	}
 	out := make([]identity.Name, len(best))
 	for i, r := range best {

@@ -24,10 +24,10 @@ func (s *Service) Forget(match func(room string) bool) {
 		if !match(name) {
 			continue
 		}
-		s.agenda.remove(&e.retained)
+		s.timers.remove(&e.retained)
 		s.forgetIfUnused(e)
 		for holder := range e.leases {
-			s.end(e, holder)
+			s.removeLease(e, holder)
 		}
 	}
 }

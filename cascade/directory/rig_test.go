@@ -62,7 +62,7 @@ func contains(names []identity.Name, one identity.Name) bool {
 }
 
 func leaseOf(room string, incarnation uint64, header string) wire.Lease {
-	f := wire.Lease{Room: room, Incarnation: incarnation, TTL: ttl}
+	f := wire.Lease{Room: room, Incarnation: incarnation, TTL: leaseTTL}
 	if header != "" {
 		f.HasState, f.State = true, []byte(header)
 	}

@@ -13,10 +13,10 @@ import (
 
 // What a service keeps at most.
 const (
-	maxRooms   = 100_000
-	maxLeases  = 20_000    // of one peer
-	maxHeaders = 128 << 20 // bytes
-	maxTTL     = time.Minute
+	maxRooms      = 100_000
+	maxLeases     = 20_000    // of one peer
+	maxStateBytes = 128 << 20 // bytes
+	maxTTL        = time.Minute
 )
 
 // retention is how long a room's state outlives a lease that was not released. A lease outlives its holder by at least
@@ -28,24 +28,24 @@ var ErrFull = errors.New("directory is full")
 
 // Service is the serving side of the directory on one node.
 type Service struct {
-	live    map[identity.Name]bool
-	rooms   map[string]*entry
-	leases  map[identity.Name]int // of each peer
-	headers int                   // bytes
-	agenda  agenda
+	live       map[identity.Name]bool
+	rooms      map[string]*entry
+	leases     map[identity.Name]int // of each peer
+	stateBytes int                   // bytes
+	timers     timerHeap
 }
 
 // entry is a room that somebody holds, or whose state is retained.
 type entry struct {
-	name     string
-	leases   map[identity.Name]*lease
-	header   []byte
-	retained deadline
+	name      string
+	leases    map[identity.Name]*lease
+	roomState []byte
+	retained  timer
 }
 
 type lease struct {
 	incarnation uint64
-	expiry      deadline
+	expiry      timer
 }
 
 // NewService returns a service that knows of no rooms.
@@ -70,37 +70,37 @@ func (s *Service) Handle(now time.Time, from identity.Name, frame wire.Frame) ([
 	}
 	switch f := frame.(type) {
 	case wire.Claim:
-		return s.claim(from, f), nil
+		return s.handleClaim(from, f), nil
 	case wire.Lease:
-		return s.lease(now, from, f)
+		return s.handleLease(now, from, f)
 	case wire.Release:
 		e := s.rooms[room]
 		if e == nil || e.leases[from] == nil || f.Incarnation < e.leases[from].incarnation {
 			return nil, nil
 		}
-		return s.end(e, from), nil
+		return s.removeLease(e, from), nil
 	}
 	return nil, fmt.Errorf("unexpected %T from %s for a directory server", frame, from)
 }
 
 // Tick forgets leases that were not taken again in time.
-func (s *Service) Tick(now time.Time) []Effect { return s.agenda.tick(now) }
+func (s *Service) Tick(now time.Time) []Effect { return s.timers.tick(now) }
 
 // Next returns when Tick is to be called; the zero time says never.
-func (s *Service) Next() time.Time { return s.agenda.next() }
+func (s *Service) Next() time.Time { return s.timers.next() }
 
 // Rooms returns how many rooms the service knows.
 func (s *Service) Rooms() int { return len(s.rooms) }
 
-func (s *Service) claim(from identity.Name, f wire.Claim) []Effect {
+func (s *Service) handleClaim(from identity.Name, f wire.Claim) []Effect {
 	answer := wire.ClaimAnswer{Room: f.Room, ID: f.ID}
 	if e := s.rooms[f.Room]; e != nil {
-		answer.Known, answer.Holders, answer.State = true, e.holders(), e.header
+		answer.Known, answer.Holders, answer.State = true, e.holders(), e.roomState
 	}
 	return []Effect{Send{from, answer}}
 }
 
-func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effect, error) {
+func (s *Service) handleLease(now time.Time, from identity.Name, f wire.Lease) ([]Effect, error) {
 	if f.TTL <= 0 {
 		return nil, fmt.Errorf("lease from %s has the invalid TTL %v", from, f.TTL)
 	}
@@ -118,19 +118,19 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 	if l != nil && f.Incarnation < l.incarnation {
 		return nil, nil
 	}
-	fresh := l == nil
-	if fresh {
+	isNew := l == nil
+	if isNew {
 		switch {
 		case len(e.leases) >= wire.MaxHolders:
 			return nil, fmt.Errorf("%w: %d nodes hold the room", ErrFull, len(e.leases))
 		case s.leases[from] >= maxLeases:
 			return nil, fmt.Errorf("%w: %d leases held by %s", ErrFull, s.leases[from], from)
 		}
-		l = &lease{expiry: deadline{
+		l = &lease{expiry: timer{
 			key: f.Room + "\x00" + string(from),
-			due: func(time.Time) []Effect {
+			fire: func(time.Time) []Effect {
 				s.retain(e, l)
-				return s.end(e, from)
+				return s.removeLease(e, from)
 			},
 		}}
 		s.rooms[f.Room], e.leases[from] = e, l
@@ -139,13 +139,13 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 		s.retain(e, l)
 	}
 	l.incarnation = f.Incarnation
-	s.agenda.set(&l.expiry, now.Add(min(f.TTL, maxTTL)))
+	s.timers.set(&l.expiry, now.Add(min(f.TTL, maxTTL)))
 	var err error
 	if f.HasState {
-		err = s.keep(e, f.State)
+		err = s.storeState(e, f.State)
 	}
-	if fresh {
-		return s.tell(e, from), err
+	if isNew {
+		return s.notifyHolders(e, from), err
 	}
 	answer := wire.Holders{Room: e.name, Nodes: e.holders()}
 	if f.HasState && err == nil {
@@ -154,46 +154,46 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 	return []Effect{Send{from, answer}}, err
 }
 
-func (s *Service) keep(e *entry, header []byte) error {
-	n := s.headers - len(e.header) + len(header)
-	if n > maxHeaders {
-		return fmt.Errorf("%w: %d bytes of room state", ErrFull, s.headers)
+func (s *Service) storeState(e *entry, state []byte) error {
+	n := s.stateBytes - len(e.roomState) + len(state)
+	if n > maxStateBytes {
+		return fmt.Errorf("%w: %d bytes of room state", ErrFull, s.stateBytes)
 	}
-	s.headers, e.header = n, header
+	s.stateBytes, e.roomState = n, state
 	return nil
 }
 
 // retain keeps a room's state for the sessions of a holder that has vanished.
 func (s *Service) retain(e *entry, l *lease) {
-	e.retained.key, e.retained.due = e.name, func(time.Time) []Effect {
+	e.retained.key, e.retained.fire = e.name, func(time.Time) []Effect {
 		s.forgetIfUnused(e)
 		return nil
 	}
 	if until := l.expiry.at.Add(retention); until.After(e.retained.at) {
-		s.agenda.set(&e.retained, until)
+		s.timers.set(&e.retained, until)
 	}
 }
 
 func (s *Service) forgetIfUnused(e *entry) {
 	if len(e.leases) == 0 && e.retained.index == 0 {
-		s.headers -= len(e.header)
+		s.stateBytes -= len(e.roomState)
 		delete(s.rooms, e.name)
 	}
 }
 
-// end ends a lease.
-func (s *Service) end(e *entry, holder identity.Name) []Effect {
-	s.agenda.remove(&e.leases[holder].expiry)
+// removeLease ends a lease.
+func (s *Service) removeLease(e *entry, holder identity.Name) []Effect {
+	s.timers.remove(&e.leases[holder].expiry)
 	delete(e.leases, holder)
 	if s.leases[holder]--; s.leases[holder] == 0 {
 		delete(s.leases, holder)
 	}
 	s.forgetIfUnused(e)
-	return s.tell(e, "")
+	return s.notifyHolders(e, "")
 }
 
-// tell tells all holders of each other: those that are alive, and the one that is there anyway because it just sent.
-func (s *Service) tell(e *entry, sender identity.Name) []Effect {
+// notifyHolders tells all holders of each other: those that are alive, and the one that is there anyway because it just sent.
+func (s *Service) notifyHolders(e *entry, sender identity.Name) []Effect {
 	holders := e.holders()
 	var out []Effect
 	for _, n := range holders {

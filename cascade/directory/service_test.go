@@ -34,20 +34,20 @@ func TestServiceForgetsLeases(t *testing.T) {
 	s, ok := newService(), must(t)
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 1, "h")))
 	ok(s.Handle(at(5*time.Second), nodeB, leaseOf("r", 1, "")))
-	if got, want := s.Next(), at(ttl); got != want {
+	if got, want := s.Next(), at(leaseTTL); got != want {
 		t.Errorf("next at %v, want %v", got, want)
 	}
 	ok(s.Handle(at(6*time.Second), nodeB, leaseOf("r", 1, "")))
-	expect(t, s.Tick(at(ttl-1)))
-	expect(t, s.Tick(at(ttl)), Send{nodeB, holders("r", nodeB)})
-	expect(t, s.Tick(at(ttl+6*time.Second-1)))
+	expect(t, s.Tick(at(leaseTTL-1)))
+	expect(t, s.Tick(at(leaseTTL)), Send{nodeB, holders("r", nodeB)})
+	expect(t, s.Tick(at(leaseTTL+6*time.Second-1)))
 	if s.Rooms() != 1 {
 		t.Error("the lease ended early")
 	}
-	expect(t, s.Tick(at(ttl+6*time.Second)))
-	expect(t, s.Tick(at(ttl+6*time.Second+retention)))
-	if s.Rooms() != 0 || !s.Next().IsZero() || s.headers != 0 {
-		t.Errorf("left: %d rooms, %d bytes, next %v", s.Rooms(), s.headers, s.Next())
+	expect(t, s.Tick(at(leaseTTL+6*time.Second)))
+	expect(t, s.Tick(at(leaseTTL+6*time.Second+retention)))
+	if s.Rooms() != 0 || !s.Next().IsZero() || s.stateBytes != 0 {
+		t.Errorf("left: %d rooms, %d bytes, next %v", s.Rooms(), s.stateBytes, s.Next())
 	}
 	expect(t, ok(s.Handle(at(time.Hour), nodeC, wire.Claim{Room: "r", ID: 1})), Send{nodeC, wire.ClaimAnswer{Room: "r", ID: 1}})
 }
@@ -99,8 +99,8 @@ func TestServiceKeepsTheLastHeader(t *testing.T) {
 	}
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 1, "")))
 	ok(s.Handle(at(0), nodeB, wire.Release{Room: "r", Incarnation: 1}))
-	if got := header(); got != "second" || s.headers != len("second") {
-		t.Errorf("%q of %d bytes", got, s.headers)
+	if got := header(); got != "second" || s.stateBytes != len("second") {
+		t.Errorf("%q of %d bytes", got, s.stateBytes)
 	}
 }
 
@@ -166,14 +166,14 @@ func TestServiceIsBounded(t *testing.T) {
 
 	// Of headers: the lease counts all the same.
 	large := strings.Repeat("h", wire.MaxRoomState)
-	for i := range maxHeaders / wire.MaxRoomState {
+	for i := range maxStateBytes / wire.MaxRoomState {
 		take(nodeA, leaseOf(fmt.Sprint("large", i), 1, large))
 	}
 	full("headers", nodeB, leaseOf("last", 1, "h"))
 	take(nodeB, leaseOf("large1", 1, "small"))
 	take(nodeB, leaseOf("last", 1, "h"))
-	if s.headers > maxHeaders {
-		t.Errorf("%d bytes of headers", s.headers)
+	if s.stateBytes > maxStateBytes {
+		t.Errorf("%d bytes of headers", s.stateBytes)
 	}
 }
 
@@ -186,11 +186,11 @@ func TestStateOutlivesTheSessionsOfAVanishedHolder(t *testing.T) {
 			s.Tick(at(visit))
 			must(t)(s.Handle(at(visit), visitor, leaseOf("r", 2, "")))
 			must(t)(s.Handle(at(visit), visitor, wire.Release{Room: "r", Incarnation: 2}))
-			last := at(refresh + 90*time.Second)
+			last := at(renewInterval + 90*time.Second)
 			s.Tick(last)
 			expect(t, must(t)(s.Handle(last, nodeC, wire.Claim{Room: "r"})), Send{nodeC, wire.ClaimAnswer{Room: "r", Known: true, State: []byte("locked")}})
-			if s.Tick(at(ttl + retention)); s.Rooms() != 0 || s.headers != 0 {
-				t.Errorf("after a visit of %s at %v, %d rooms and %d bytes are left", name, visit, s.Rooms(), s.headers)
+			if s.Tick(at(leaseTTL + retention)); s.Rooms() != 0 || s.stateBytes != 0 {
+				t.Errorf("after a visit of %s at %v, %d rooms and %d bytes are left", name, visit, s.Rooms(), s.stateBytes)
 			}
 		}
 	}

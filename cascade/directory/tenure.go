@@ -12,63 +12,63 @@ import (
 
 // When leases are taken, and how long they and what they bring count.
 const (
-	refresh     = 10 * time.Second
-	ttl         = 30 * time.Second
-	copyPause   = time.Second // between copies of a header that changes often
-	copyRefresh = 6           // of so many leases one has the header in any case
+	renewInterval    = 10 * time.Second
+	leaseTTL         = 30 * time.Second
+	minStateInterval = time.Second // between copies of a header that changes often
+	renewalsPerState = 6           // of so many leases one has the header in any case
 )
 
-// tenure is a room that this node holds.
-type tenure struct {
+// registration is a room that this node holds.
+type registration struct {
 	client      *Client
 	room        string
 	incarnation uint64
-	header      []byte
-	change      uint64 // counts the changes of header
+	roomState   []byte
+	revision    uint64 // counts the changes of header
 	servers     map[identity.Name]*server
 	others      []identity.Name // as last told
-	refreshAt   time.Time
-	refreshes   int
-	copied      time.Time // when a header was last sent because it changed
-	copyAt      time.Time // when a change is to be sent; zero: none waits
-	step        deadline
+	renewAt     time.Time
+	renewals    int
+	stateSentAt time.Time // when a header was last sent because it changed
+	stateDueAt  time.Time // when a change is to be sent; zero: none waits
+	timer       timer
 }
 
 // server is one of the three, or one that was and whose list still counts.
 type server struct {
-	current bool
-	has     uint64 // change of the header that it was sent
-	list    []identity.Name
-	until   time.Time // the list counts; zero: there is none
+	current  bool
+	revision uint64 // change of the header that it was sent
+	holders  []identity.Name
+	expiry   time.Time // the list counts; zero: there is none
 }
 
 // Hold registers the node as a holder of the room, or changes what it registered. The header is a copy as
 // wire.AppendRoomState writes it, nil when there is none; it is kept and must not be changed.
-func (c *Client) Hold(now time.Time, room string, incarnation uint64, header []byte) []Effect {
+func (c *Client) Hold(now time.Time, room string, incarnation uint64, state []byte) []Effect {
 	t := c.rooms[room]
 	if t == nil {
-		t = &tenure{client: c, room: room, incarnation: incarnation, servers: map[identity.Name]*server{}, refreshAt: now.Add(refresh)}
-		t.step = deadline{key: "room " + room, due: t.due}
+		t = &registration{client: c, room: room, incarnation: incarnation, servers: map[identity.Name]*server{}, renewAt: now.Add(renewInterval)}
+		t.timer = timer{key: "room " + room, fire: t.onTimer}
 		c.rooms[room] = t
-		t.setHeader(header)
+		t.setState(state)
 		out := t.register()
 		t.schedule()
 		return out
 	}
 	t.incarnation = incarnation
-	t.setHeader(header)
-	return t.leases(false)
+	t.setState(state)
+	return t.renewAll(false)
 }
 
 // Update gives the copy of a held room's header to its servers when it changed. An urgent change does not wait for
 // the pause between copies.
-func (c *Client) Update(now time.Time, room string, header []byte, urgent bool) (out []Effect) {
+func (c *Client) Update(now time.Time, room string, state []byte, urgent bool) (out []Effect) {
 	t := c.rooms[room]
-	if t == nil || !t.setHeader(header) {
+	if t == nil || !t.setState(state) {
 		return nil
 	}
-	if t.copyAt = t.copied.Add(copyPause); urgent || !t.copyAt.After(now) {
-		out = t.copy(now)
+	if t.stateDueAt = t.stateSentAt.Add(minStateInterval); urgent || !t.stateDueAt.After(now) {
+		out = t.sendState(now)
 	}
 	t.schedule()
 	return out
@@ -83,9 +83,9 @@ func (c *Client) Drop(_ time.Time, room string) (out []Effect) {
 	if t == nil {
 		return nil
 	}
-	c.agenda.remove(&t.step)
+	c.timers.remove(&t.timer)
 	delete(c.rooms, room)
-	for _, n := range t.names() {
+	for _, n := range t.serverNames() {
 		if t.servers[n].current {
 			out = append(out, Send{n, wire.Release{Room: room, Incarnation: t.incarnation}})
 		}
@@ -93,19 +93,19 @@ func (c *Client) Drop(_ time.Time, room string) (out []Effect) {
 	return out
 }
 
-func (t *tenure) setHeader(header []byte) (changed bool) {
-	if len(header) > wire.MaxRoomState || bytes.Equal(header, t.header) {
+func (t *registration) setState(state []byte) (changed bool) {
+	if len(state) > wire.MaxRoomState || bytes.Equal(state, t.roomState) {
 		return false
 	}
-	t.header = header
-	t.change++
+	t.roomState = state
+	t.revision++
 	return true
 }
 
 // register takes leases at servers that are new and gives them back at those that no longer are.
-func (t *tenure) register() (out []Effect) {
-	three := slices.Sorted(slices.Values(Servers(t.room, t.client.allowed(t.room, t.client.live))))
-	for _, n := range three {
+func (t *registration) register() (out []Effect) {
+	current := slices.Sorted(slices.Values(Servers(t.room, t.client.allowed(t.room, t.client.live))))
+	for _, n := range current {
 		s := t.servers[n]
 		if s == nil {
 			s = &server{}
@@ -113,15 +113,15 @@ func (t *tenure) register() (out []Effect) {
 		}
 		if !s.current {
 			s.current = true
-			out = append(out, t.lease(n, true))
+			out = append(out, t.renew(n, true))
 		}
 	}
-	for _, n := range t.names() {
+	for _, n := range t.serverNames() {
 		s := t.servers[n]
-		if !s.current || slices.Contains(three, n) {
+		if !s.current || slices.Contains(current, n) {
 			continue
 		}
-		if s.current = false; s.until.IsZero() {
+		if s.current = false; s.expiry.IsZero() {
 			delete(t.servers, n)
 		}
 		if t.client.alive(n) {
@@ -131,61 +131,61 @@ func (t *tenure) register() (out []Effect) {
 	return out
 }
 
-// leases takes all leases anew.
-func (t *tenure) leases(header bool) (out []Effect) {
-	for _, n := range t.names() {
+// renewAll takes all leases anew.
+func (t *registration) renewAll(state bool) (out []Effect) {
+	for _, n := range t.serverNames() {
 		if t.servers[n].current {
-			out = append(out, t.lease(n, header))
+			out = append(out, t.renew(n, state))
 		}
 	}
 	return out
 }
 
-// lease takes one lease, with a copy of the header when the server lacks it or it is wanted in any case.
-func (t *tenure) lease(n identity.Name, header bool) Effect {
+// renew takes one lease, with a copy of the header when the server lacks it or it is wanted in any case.
+func (t *registration) renew(n identity.Name, state bool) Effect {
 	s := t.servers[n]
-	f := wire.Lease{Room: t.room, Incarnation: t.incarnation, TTL: ttl}
-	if (header || s.has != t.change) && len(t.header) > 0 {
-		f.HasState, f.State = true, t.header
+	f := wire.Lease{Room: t.room, Incarnation: t.incarnation, TTL: leaseTTL}
+	if (state || s.revision != t.revision) && len(t.roomState) > 0 {
+		f.HasState, f.State = true, t.roomState
 	}
-	s.has = t.change
+	s.revision = t.revision
 	return Send{n, f}
 }
 
-// copy gives a changed header to the servers that lack it.
-func (t *tenure) copy(now time.Time) (out []Effect) {
-	for _, n := range t.names() {
-		if s := t.servers[n]; s.current && s.has != t.change {
-			out = append(out, t.lease(n, false))
+// sendState gives a changed header to the servers that lack it.
+func (t *registration) sendState(now time.Time) (out []Effect) {
+	for _, n := range t.serverNames() {
+		if s := t.servers[n]; s.current && s.revision != t.revision {
+			out = append(out, t.renew(n, false))
 		}
 	}
-	t.copied, t.copyAt = now, time.Time{}
+	t.stateSentAt, t.stateDueAt = now, time.Time{}
 	return out
 }
 
-func (t *tenure) again(peer identity.Name) []Effect {
+func (t *registration) resend(peer identity.Name) []Effect {
 	if s := t.servers[peer]; s != nil && s.current {
-		return []Effect{t.lease(peer, true)}
+		return []Effect{t.renew(peer, true)}
 	}
 	return nil
 }
 
-// listed takes a server's list. One that comes from another node was under way when the servers changed.
-func (t *tenure) listed(now time.Time, from identity.Name, nodes []identity.Name) []Effect {
+// handleHolders takes a server's list. One that comes from another node was under way when the servers changed.
+func (t *registration) handleHolders(now time.Time, from identity.Name, nodes []identity.Name) []Effect {
 	s := t.servers[from]
 	if s == nil {
 		return nil
 	}
-	s.list, s.until = nodes, now.Add(ttl)
+	s.holders, s.expiry = nodes, now.Add(leaseTTL)
 	t.schedule()
 	return t.merge()
 }
 
 // merge tells who holds the room when that changed.
-func (t *tenure) merge() []Effect {
+func (t *registration) merge() []Effect {
 	var all []identity.Name
 	for _, s := range t.servers {
-		all = append(all, s.list...)
+		all = append(all, s.holders...)
 	}
 	others := t.client.others(t.room, all)
 	if slices.Equal(others, t.others) {
@@ -195,38 +195,38 @@ func (t *tenure) merge() []Effect {
 	return []Effect{HoldersChanged{t.room, others}}
 }
 
-func (t *tenure) due(now time.Time) (out []Effect) {
+func (t *registration) onTimer(now time.Time) (out []Effect) {
 	for n, s := range t.servers {
-		if s.until.IsZero() || s.until.After(now) {
+		if s.expiry.IsZero() || s.expiry.After(now) {
 			continue
 		}
-		if s.list, s.until = nil, (time.Time{}); !s.current {
+		if s.holders, s.expiry = nil, (time.Time{}); !s.current {
 			delete(t.servers, n)
 		}
 	}
-	if !t.copyAt.IsZero() && !t.copyAt.After(now) {
-		out = t.copy(now)
+	if !t.stateDueAt.IsZero() && !t.stateDueAt.After(now) {
+		out = t.sendState(now)
 	}
-	if !t.refreshAt.After(now) {
-		t.refreshes++
-		t.refreshAt = now.Add(refresh)
-		out = append(out, t.leases(t.refreshes%copyRefresh == 0)...)
+	if !t.renewAt.After(now) {
+		t.renewals++
+		t.renewAt = now.Add(renewInterval)
+		out = append(out, t.renewAll(t.renewals%renewalsPerState == 0)...)
 	}
 	t.schedule()
 	return append(out, t.merge()...)
 }
 
-func (t *tenure) schedule() {
-	next := t.refreshAt
-	if !t.copyAt.IsZero() && t.copyAt.Before(next) {
-		next = t.copyAt
+func (t *registration) schedule() {
+	next := t.renewAt
+	if !t.stateDueAt.IsZero() && t.stateDueAt.Before(next) {
+		next = t.stateDueAt
 	}
 	for _, s := range t.servers {
-		if !s.until.IsZero() && s.until.Before(next) {
-			next = s.until
+		if !s.expiry.IsZero() && s.expiry.Before(next) {
+			next = s.expiry
 		}
 	}
-	t.client.agenda.set(&t.step, next)
+	t.client.timers.set(&t.timer, next)
 }
 
-func (t *tenure) names() []identity.Name { return slices.Sorted(maps.Keys(t.servers)) }
+func (t *registration) serverNames() []identity.Name { return slices.Sorted(maps.Keys(t.servers)) }

@@ -32,7 +32,7 @@ func toAll(f wire.Frame) []Effect { return []Effect{Send{nodeA, f}, Send{nodeB, 
 func TestHolderRefreshes(t *testing.T) {
 	c, room := holder(t, "h")
 	for i := 1; i < 20; i++ {
-		if got := c.Next(); got != at(time.Duration(i)*refresh) {
+		if got := c.Next(); got != at(time.Duration(i)*renewInterval) {
 			t.Fatalf("refresh %d at %v", i, got.Sub(start))
 		}
 		header := ""
@@ -54,9 +54,9 @@ func TestHeaderIsSentWhenItChanged(t *testing.T) {
 		t.Errorf("next at %v", got.Sub(start))
 	}
 	expect(t, c.Tick(at(2*time.Second)), toAll(leaseOf(room, 5, "k"))...)
-	expect(t, c.Tick(at(refresh)), toAll(leaseOf(room, 5, ""))...)
-	expect(t, c.Update(at(refresh), room, make([]byte, wire.MaxRoomState+1), false))
-	expect(t, c.Update(at(refresh), "another", []byte("x"), false))
+	expect(t, c.Tick(at(renewInterval)), toAll(leaseOf(room, 5, ""))...)
+	expect(t, c.Update(at(renewInterval), room, make([]byte, wire.MaxRoomState+1), false))
+	expect(t, c.Update(at(renewInterval), "another", []byte("x"), false))
 }
 
 func TestHolderWithoutAHeaderSendsNone(t *testing.T) {
@@ -71,8 +71,8 @@ func TestHoldAgain(t *testing.T) {
 	c, room := holder(t, "h")
 	expect(t, c.Hold(at(time.Second), room, 6, []byte("h")), toAll(leaseOf(room, 6, ""))...)
 	expect(t, c.Hold(at(2*time.Second), room, 6, []byte("i")), toAll(leaseOf(room, 6, "i"))...)
-	expect(t, c.Tick(at(refresh)), toAll(leaseOf(room, 6, ""))...)
-	expect(t, c.Drop(at(refresh), room), toAll(wire.Release{Room: room, Incarnation: 6})...)
+	expect(t, c.Tick(at(renewInterval)), toAll(leaseOf(room, 6, ""))...)
+	expect(t, c.Drop(at(renewInterval), room), toAll(wire.Release{Room: room, Incarnation: 6})...)
 }
 
 func TestDropLeavesNothing(t *testing.T) {
@@ -89,7 +89,7 @@ func TestDropLeavesNothing(t *testing.T) {
 func TestServersChange(t *testing.T) {
 	c, room := holder(t, "h")
 	must(t)(c.Handle(at(1), nodeB, holders(room, self)))
-	c.Tick(at(refresh)) // all have the header
+	c.Tick(at(renewInterval)) // all have the header
 	// nodeB dies: the new one gets a lease with the header, nodeB nothing.
 	live := without(members, nodeB)
 	now := Servers(room, live)
@@ -106,7 +106,7 @@ func TestServersChange(t *testing.T) {
 	expect(t, c.SetMembership(Membership{Live: live})) // the same again
 	// It comes back, and has forgotten everything; the other gets its lease back.
 	expect(t, c.SetMembership(Membership{Live: members}), Send{nodeB, leaseOf(room, 5, "h")}, Send{fresh, wire.Release{Room: room, Incarnation: 5}})
-	expect(t, c.Tick(at(2*refresh)), toAll(leaseOf(room, 5, ""))...)
+	expect(t, c.Tick(at(2*renewInterval)), toAll(leaseOf(room, 5, ""))...)
 	if n := len(c.rooms[room].servers); n != 3 {
 		t.Errorf("%d servers, one of which never said anything", n)
 	}
@@ -156,8 +156,8 @@ func TestListsGrowOld(t *testing.T) {
 		}
 		return out
 	}
-	expect(t, told(ttl+2*time.Second-1))
-	expect(t, told(ttl+2*time.Second), HoldersChanged{Room: room})
+	expect(t, told(leaseTTL+2*time.Second-1))
+	expect(t, told(leaseTTL+2*time.Second), HoldersChanged{Room: room})
 }
 
 // When the servers change, the lists of those that were count on until they are old: the new ones do not know everybody yet.
@@ -180,7 +180,7 @@ func TestFormerServersCount(t *testing.T) {
 	if n := len(c.rooms[room].servers); n <= 3 {
 		t.Fatalf("the change of servers changed nothing: %v", next)
 	}
-	for c.Next().Before(at(2 * ttl)) {
+	for c.Next().Before(at(2 * leaseTTL)) {
 		now := c.Next()
 		c.Tick(now)
 		for _, n := range next {

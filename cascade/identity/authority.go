@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	leafBefore = time.Hour      // how long before its making a leaf is valid
-	leafAfter  = 24 * time.Hour // and after
-	leafRenew  = 12 * time.Hour // when to make the next
-	leafSlack  = time.Minute    // what clocks may differ at the edges of a leaf's time
+	leafBackdate   = time.Hour      // how long before its making a leaf is valid
+	leafLifetime   = 24 * time.Hour // and after
+	leafRenewAfter = 12 * time.Hour // when to make the next
+	maxClockSkew   = time.Minute    // what clocks may differ at the edges of a leaf's time
 )
 
 // ErrSecretMismatch is the error of a certificate that our own authority did not sign.
@@ -70,8 +70,8 @@ func (a Authority) Issue(key Key, now time.Time) (tls.Certificate, error) {
 		SerialNumber:          serial.Add(serial, big.NewInt(1)),
 		Subject:               pkix.Name{CommonName: name},
 		DNSNames:              []string{name},
-		NotBefore:             now.Add(-leafBefore),
-		NotAfter:              now.Add(leafAfter),
+		NotBefore:             now.Add(-leafBackdate),
+		NotAfter:              now.Add(leafLifetime),
 		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
@@ -90,8 +90,8 @@ func (a Authority) Issue(key Key, now time.Time) (tls.Certificate, error) {
 // NeedsRenewal reports whether a certificate that Issue made should be replaced by a new one: half of its day is over, or the clock
 // was set back to before it.
 func NeedsRenewal(certificate tls.Certificate, now time.Time) bool {
-	made := certificate.Leaf.NotBefore.Add(leafBefore)
-	return now.Before(made.Add(-leafSlack)) || !now.Before(made.Add(leafRenew))
+	issued := certificate.Leaf.NotBefore.Add(leafBackdate)
+	return now.Before(issued.Add(-maxClockSkew)) || !now.Before(issued.Add(leafRenewAfter))
 }
 
 // Verify returns the name of the node whose certificate leaf is: issued by this authority, in its time, and named after its
@@ -114,9 +114,9 @@ func (a Authority) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
 	switch {
 	case leaf.IsCA:
 		return "", fmt.Errorf("certificate of %s is a CA certificate", name)
-	case now.Before(leaf.NotBefore.Add(-leafSlack)):
+	case now.Before(leaf.NotBefore.Add(-maxClockSkew)):
 		return "", fmt.Errorf("certificate of %s is not valid for another %v: its clock or ours is wrong", name, leaf.NotBefore.Sub(now).Round(time.Second))
-	case now.After(leaf.NotAfter.Add(leafSlack)):
+	case now.After(leaf.NotAfter.Add(maxClockSkew)):
 		return "", fmt.Errorf("certificate of %s expired %v ago: its clock or ours is wrong", name, now.Sub(leaf.NotAfter).Round(time.Second))
 	}
 	return name, nil

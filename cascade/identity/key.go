@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	pemType     = "PRIVATE KEY"
-	nameLetters = 10
+	pemType    = "PRIVATE KEY"
+	nameLength = 10
 )
 
 // Name is what a node is called: ten letters and digits, a DNS label.
@@ -21,8 +21,8 @@ type Name string
 
 // ParseName returns s as a Name, or an error when it has another form.
 func ParseName(s string) (Name, error) {
-	if len(s) != nameLetters {
-		return "", fmt.Errorf("node name %.16q: want %d characters", s, nameLetters)
+	if len(s) != nameLength {
+		return "", fmt.Errorf("node name %.16q: want %d characters", s, nameLength)
 	}
 	for i := range len(s) {
 		if c := s[i]; !('a' <= c && c <= 'z' || '2' <= c && c <= '7') {
@@ -94,7 +94,7 @@ func NameOf(public ed25519.PublicKey) Name {
 		panic("identity: " + err.Error()) // an Ed25519 key always has this form
 	}
 	sum := sha256.Sum256(der)
-	return Name(encoding.EncodeToString(sum[:])[:nameLetters])
+	return Name(encoding.EncodeToString(sum[:])[:nameLength])
 }
 
 // String shows whose key it is, never the key.

@@ -19,10 +19,10 @@ type Keyring struct {
 	current     atomic.Pointer[generation]
 	authorities func() []Authority
 
-	mu       sync.Mutex
-	watchers map[*func()]struct{}
-	leaf     tls.Certificate
-	leafBy   Secret
+	mu         sync.Mutex
+	watchers   map[*func()]struct{}
+	leaf       tls.Certificate
+	leafSecret Secret
 }
 
 // generation is the immutable state of a keyring between two changes.
@@ -119,12 +119,12 @@ func (k *Keyring) NamingKeys(purpose string) Keys {
 func (k *Keyring) Certificate(key Key, now time.Time) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if a := k.authorities()[0]; k.leaf.Leaf == nil || k.leafBy != a.secret || !key.private.Equal(k.leaf.PrivateKey) || NeedsRenewal(k.leaf, now) {
+	if a := k.authorities()[0]; k.leaf.Leaf == nil || k.leafSecret != a.secret || !key.private.Equal(k.leaf.PrivateKey) || NeedsRenewal(k.leaf, now) {
 		leaf, err := a.Issue(key, now)
 		if err != nil {
 			return nil, err
 		}
-		k.leaf, k.leafBy = leaf, a.secret
+		k.leaf, k.leafSecret = leaf, a.secret
 	}
 	return new(k.leaf), nil
 }

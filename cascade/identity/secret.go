@@ -15,12 +15,12 @@ const (
 	prefix       = "atoll1-"
 	secretBytes  = 32
 	checkBytes   = 4
-	secretLetter = 58 // characters after the prefix
+	secretLength = 58 // characters after the prefix
 )
 
-// fewest is how many different values a secret's 32 bytes must have. Random bytes have about 30; fewer than 16 come once
+// minDistinctBytes is how many different values a secret's 32 bytes must have. Random bytes have about 30; fewer than 16 come once
 // in 10^17 secrets.
-const fewest = 16
+const minDistinctBytes = 16
 
 var encoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
@@ -52,8 +52,8 @@ func ParseSecret(text string) (Secret, error) {
 	if !ok {
 		return Secret{}, fmt.Errorf("not a secret: it must begin with %q; generate one with `atoll secret`", prefix)
 	}
-	if len(letters) != secretLetter {
-		return Secret{}, fmt.Errorf("the secret has %d characters after %q, want %d; was it truncated?", len(letters), prefix, secretLetter)
+	if len(letters) != secretLength {
+		return Secret{}, fmt.Errorf("the secret has %d characters after %q, want %d; was it truncated?", len(letters), prefix, secretLength)
 	}
 	for i := range len(letters) {
 		if c := letters[i]; !('a' <= c && c <= 'z' || '2' <= c && c <= '7') {
@@ -113,7 +113,7 @@ func (s Secret) weak() bool {
 			steps[b-s.bytes[i-1]] = true
 		}
 	}
-	return count(values) < fewest || count(steps) < fewest
+	return count(values) < minDistinctBytes || count(steps) < minDistinctBytes
 }
 
 func count(seen [256]bool) int {

@@ -6,13 +6,13 @@ import (
 	"fmt"
 )
 
-// signed is what stands before every message when it is signed: a signature is of no use where another protocol wants one
+// signaturePrefix is what stands before every message when it is signed: a signature is of no use where another protocol wants one
 // by the same key.
-const signed = "atoll signed message\x00"
+const signaturePrefix = "atoll signed message\x00"
 
 // Sign signs a message with the node's key, for [Verify]. What the message is for must be said in it.
 func (k Key) Sign(message []byte) []byte {
-	return ed25519.Sign(k.private, append([]byte(signed), message...))
+	return ed25519.Sign(k.private, append([]byte(signaturePrefix), message...))
 }
 
 // Verify checks that the node of that name signed the message: that the public key has the name, and that the signature is by
@@ -24,7 +24,7 @@ func Verify(name Name, public, message, signature []byte) error {
 	if other := NameOf(public); other != name {
 		return fmt.Errorf("public key belongs to %s, not to %s", other, name)
 	}
-	if !ed25519.Verify(public, append([]byte(signed), message...), signature) {
+	if !ed25519.Verify(public, append([]byte(signaturePrefix), message...), signature) {
 		return errors.New("invalid signature for node " + string(name))
 	}
 	return nil

@@ -2,24 +2,24 @@ package link
 
 import "time"
 
-// alarm calls ring at the earliest of the deadlines that it was given. Its owner's lock guards it. It needs no stopping: the engines run out of
+// deadlineTimer calls ring at the earliest of the deadlines that it was given. Its owner's lock guards it. It needs no stopping: the engines run out of
 // deadlines soon after their last packet.
-type alarm struct {
-	ring  func()
+type deadlineTimer struct {
+	fire  func()
 	timer *time.Timer
 	at    time.Time
 }
 
-func (a *alarm) set(now, deadline time.Time) {
+func (a *deadlineTimer) set(now, deadline time.Time) {
 	if deadline.IsZero() || !a.at.IsZero() && !deadline.Before(a.at) {
 		return
 	}
 	a.at = deadline
 	if a.timer == nil {
-		a.timer = time.AfterFunc(deadline.Sub(now), a.ring)
+		a.timer = time.AfterFunc(deadline.Sub(now), a.fire)
 		return
 	}
 	a.timer.Reset(deadline.Sub(now))
 }
 
-func (a *alarm) clear() { a.at = time.Time{} }
+func (a *deadlineTimer) clear() { a.at = time.Time{} }

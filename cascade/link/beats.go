@@ -11,87 +11,87 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link/liveness"
 )
 
-// beats sends and takes heartbeats. One goroutine sends those to all peers.
-type beats struct {
-	e        *Endpoint
-	clock    liveness.Clock
-	label    [10]byte
-	openers  func() []beatKey   // of the socket's goroutine
-	opened   liveness.Heartbeat // the same
-	sealers  func() []beatKey   // of run
-	wake     chan struct{}
-	rejected atomic.Uint64
-	strange  atomic.Uint64
+// heartbeats sends and takes heartbeats. One goroutine sends those to all peers.
+type heartbeats struct {
+	e           *Endpoint
+	clock       liveness.Clock
+	label       [10]byte
+	receiveKeys func() []heartbeatKey // of the socket's goroutine
+	parsed      liveness.Heartbeat    // the same
+	sendKeys    func() []heartbeatKey // of run
+	wake        chan struct{}
+	rejected    atomic.Uint64
+	nonMember   atomic.Uint64
 
-	mu  sync.Mutex
-	all []*watched // by name
-	by  map[identity.Name]*watched
-	due time.Time // when run wakes
+	mu     sync.Mutex
+	all    []*monitor // by name
+	byName map[identity.Name]*monitor
+	due    time.Time // when run wakes
 }
 
-// beatKey authenticates heartbeats with one secret.
-type beatKey struct {
+// heartbeatKey authenticates heartbeats with one secret.
+type heartbeatKey struct {
 	*liveness.Codec
 	secret identity.Fingerprint
 }
 
-func newBeatKey(s identity.Secret) beatKey {
-	return beatKey{liveness.NewCodec(identity.HeartbeatKey(s)), s.Fingerprint()}
+func newHeartbeatKey(s identity.Secret) heartbeatKey {
+	return heartbeatKey{liveness.NewCodec(identity.HeartbeatKey(s)), s.Fingerprint()}
 }
 
-// watched is a peer and what is known of it.
-type watched struct {
-	p       *peer
-	watch   *liveness.Detector
-	media   int64 // the last that was counted, see peer.heard
-	told    told
-	secrets [identity.MaxSecrets]identity.Fingerprint // by the last heartbeat
+// monitor is a peer and what is known of it.
+type monitor struct {
+	p         *peer
+	detector  *liveness.Detector
+	lastMedia int64 // the last that was counted, see peer.heard
+	reported  peerStatus
+	secrets   [identity.MaxSecrets]identity.Fingerprint // by the last heartbeat
 }
 
-// told is what the peer was told of its heartbeats.
-type told struct {
-	link    bool
-	path    netip.AddrPort
-	started uint64
+// peerStatus is what the peer was told of its heartbeats.
+type peerStatus struct {
+	wantsLink bool
+	path      netip.AddrPort
+	started   uint64
 }
 
-func (w *watched) news() told {
-	t := told{link: w.watch.LinkWanted(), started: w.watch.Started()}
-	if w.watch.Receiving() {
-		t.path = w.watch.Path()
+func (w *monitor) status() peerStatus {
+	t := peerStatus{wantsLink: w.detector.LinkWanted(), started: w.detector.Started()}
+	if w.detector.Receiving() {
+		t.path = w.detector.Path()
 	}
 	return t
 }
 
-func newBeats(e *Endpoint) *beats {
-	return &beats{
-		e: e, clock: liveness.NewClock(e.began), label: liveness.Label(e.self),
-		openers: identity.Derived(e.cfg.Keyring, newBeatKey), sealers: identity.Derived(e.cfg.Keyring, newBeatKey), wake: make(chan struct{}, 1),
+func newHeartbeats(e *Endpoint) *heartbeats {
+	return &heartbeats{
+		e: e, clock: liveness.NewClock(e.start), label: liveness.Label(e.self),
+		receiveKeys: identity.Derived(e.cfg.Keyring, newHeartbeatKey), sendKeys: identity.Derived(e.cfg.Keyring, newHeartbeatKey), wake: make(chan struct{}, 1),
 	}
 }
 
 // set takes the peers, by name.
-func (b *beats) set(now time.Time, peers []*peer) {
+func (b *heartbeats) set(now time.Time, peers []*peer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	before := b.by
-	b.all = make([]*watched, 0, len(peers))
-	b.by = make(map[identity.Name]*watched, len(peers))
+	before := b.byName
+	b.all = make([]*monitor, 0, len(peers))
+	b.byName = make(map[identity.Name]*monitor, len(peers))
 	for _, p := range peers {
 		w := before[p.name]
 		if w == nil || w.p != p {
-			w = &watched{p: p, watch: liveness.NewDetector(now, b.clock, b.e.self, p.name, b.e.cfg.Hello.Started)}
+			w = &monitor{p: p, detector: liveness.NewDetector(now, b.clock, b.e.self, p.name, b.e.cfg.Hello.Started)}
 		}
 		p.mu.Lock()
-		w.watch.Configure(now, p.want.Media, p.want.Link, p.want.Addrs)
+		w.detector.Configure(now, p.want.Media, p.want.Link, p.want.Addrs)
 		p.mu.Unlock()
 		b.all = append(b.all, w)
-		b.by[p.name] = w
+		b.byName[p.name] = w
 	}
-	b.poke()
+	b.notify()
 }
 
-func (b *beats) poke() {
+func (b *heartbeats) notify() {
 	select {
 	case b.wake <- struct{}{}:
 	default:
@@ -99,9 +99,9 @@ func (b *beats) poke() {
 }
 
 // receive takes a datagram that is not QUIC. The socket's goroutine calls it.
-func (b *beats) receive(from netip.AddrPort, datagram []byte) {
-	keys := b.openers()
-	signer := slices.IndexFunc(keys, func(k beatKey) bool { return k.Parse(datagram, b.label, &b.opened) == nil })
+func (b *heartbeats) receive(from netip.AddrPort, datagram []byte) {
+	keys := b.receiveKeys()
+	signer := slices.IndexFunc(keys, func(k heartbeatKey) bool { return k.Parse(datagram, b.label, &b.parsed) == nil })
 	if signer < 0 {
 		b.rejected.Add(1)
 		return
@@ -109,44 +109,44 @@ func (b *beats) receive(from netip.AddrPort, datagram []byte) {
 	now := time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w := b.by[identity.Name(b.opened.From[:])]
+	w := b.byName[identity.Name(b.parsed.From[:])]
 	if w == nil {
-		b.strange.Add(1)
+		b.nonMember.Add(1)
 		return
 	}
-	if w.watch.Receive(now, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), &b.opened) {
+	if w.detector.Receive(now, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), &b.parsed) {
 		w.secrets[0] = keys[signer].secret
-		copy(w.secrets[1:], b.opened.Secrets[:])
+		copy(w.secrets[1:], b.parsed.Secrets[:])
 	}
-	if rtt, _ := w.watch.RTT(now); rtt > 0 {
+	if rtt, _ := w.detector.RTT(now); rtt > 0 {
 		w.p.rtt.Store(int64(rtt))
 	}
-	if w.watch.Changed() || w.news() != w.told || w.watch.Next().Before(b.due) {
-		b.poke()
+	if w.detector.Changed() || w.status() != w.reported || w.detector.Next().Before(b.due) {
+		b.notify()
 	}
 }
 
-// letter is a heartbeat to be sent.
-type letter struct {
-	beat liveness.Heartbeat
-	to   []netip.AddrPort
+// outgoingHeartbeat is a heartbeat to be sent.
+type outgoingHeartbeat struct {
+	heartbeat liveness.Heartbeat
+	to        []netip.AddrPort
 }
 
-// turn is a change that a peer is to be told.
-type turn struct {
+// transition is a change that a peer is to be told.
+type transition struct {
 	p       *peer
 	state   State
 	changed bool
-	told    told
-	before  told
+	after   peerStatus
+	before  peerStatus
 }
 
 // run sends heartbeats until the endpoint ends.
-func (b *beats) run() {
+func (b *heartbeats) run() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	var letters []letter
-	var turns []turn
+	var outgoing []outgoingHeartbeat
+	var transitions []transition
 	var datagram []byte
 	for {
 		select {
@@ -157,19 +157,19 @@ func (b *beats) run() {
 		}
 		now := time.Now()
 		var next time.Time
-		letters, turns, next = b.tick(now, letters[:0], turns[:0])
-		keys := b.sealers()
-		for i := range letters {
+		outgoing, transitions, next = b.tick(now, outgoing[:0], transitions[:0])
+		keys := b.sendKeys()
+		for i := range outgoing {
 			for j, k := range keys[1:] {
-				letters[i].beat.Secrets[j] = k.secret
+				outgoing[i].heartbeat.Secrets[j] = k.secret
 			}
-			datagram = keys[0].Append(datagram[:0], &letters[i].beat)
-			for _, to := range letters[i].to {
+			datagram = keys[0].Append(datagram[:0], &outgoing[i].heartbeat)
+			for _, to := range outgoing[i].to {
 				_ = b.e.socket.send(datagram, to) // as good as lost
 			}
 		}
-		for _, t := range turns {
-			b.tell(now, t)
+		for _, t := range transitions {
+			b.dispatch(now, t)
 		}
 		if next.IsZero() {
 			timer.Stop()
@@ -180,7 +180,7 @@ func (b *beats) run() {
 }
 
 // tick returns what is to be sent and told, and when to come back.
-func (b *beats) tick(now time.Time, letters []letter, turns []turn) ([]letter, []turn, time.Time) {
+func (b *heartbeats) tick(now time.Time, outgoing []outgoingHeartbeat, transitions []transition) ([]outgoingHeartbeat, []transition, time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var late time.Duration
@@ -189,49 +189,49 @@ func (b *beats) tick(now time.Time, letters []letter, turns []turn) ([]letter, [
 	}
 	var next time.Time
 	for _, w := range b.all {
-		if media := w.p.heard.Load(); media != w.media {
-			w.media = media
-			w.watch.OnMedia(b.e.began.Add(time.Duration(media)))
+		if media := w.p.lastMedia.Load(); media != w.lastMedia {
+			w.lastMedia = media
+			w.detector.OnMedia(b.e.start.Add(time.Duration(media)))
 		}
-		w.watch.Tick(now, late)
-		state, changed := w.watch.State()
+		w.detector.Tick(now, late)
+		state, changed := w.detector.State()
 		if changed && state != Alive {
-			w.p.tally.outages.Add(1)
+			w.p.stats.outages.Add(1)
 		}
-		if news := w.news(); changed || news != w.told {
-			turns = append(turns, turn{w.p, state, changed, news, w.told})
-			w.told = news
+		if status := w.status(); changed || status != w.reported {
+			transitions = append(transitions, transition{w.p, state, changed, status, w.reported})
+			w.reported = status
 		}
-		if w.watch.Due(now) {
-			if len(letters) < cap(letters) {
-				letters = letters[:len(letters)+1]
+		if w.detector.Due(now) {
+			if len(outgoing) < cap(outgoing) {
+				outgoing = outgoing[:len(outgoing)+1]
 			} else {
-				letters = append(letters, letter{})
+				outgoing = append(outgoing, outgoingHeartbeat{})
 			}
-			l := &letters[len(letters)-1]
-			l.beat = w.watch.Send(now)
-			l.to = w.watch.Targets(l.to[:0])
+			l := &outgoing[len(outgoing)-1]
+			l.heartbeat = w.detector.Send(now)
+			l.to = w.detector.Targets(l.to[:0])
 		}
-		if at := w.watch.Next(); next.IsZero() || at.Before(next) {
+		if at := w.detector.Next(); next.IsZero() || at.Before(next) {
 			next = at
 		}
 	}
 	b.due = next
-	return letters, turns, next
+	return outgoing, transitions, next
 }
 
-func (b *beats) tell(now time.Time, t turn) {
+func (b *heartbeats) dispatch(now time.Time, t transition) {
 	if t.p.ctx.Err() != nil {
 		return
 	}
-	if t.told != t.before {
-		t.p.hears(t.told.link, t.told.path)
+	if t.after != t.before {
+		t.p.onStatus(t.after.wantsLink, t.after.path)
 	}
-	if t.told.started != t.before.started {
-		t.p.restarted(t.told.started)
+	if t.after.started != t.before.started {
+		t.p.onStartTime(t.after.started)
 	}
 	if t.changed {
-		t.p.turned(t.state == Alive, now)
+		t.p.onLiveness(t.state == Alive, now)
 		b.e.cfg.Handler.Liveness(t.p.name, t.state)
 	}
 }

@@ -109,7 +109,7 @@ func TestFallback(t *testing.T) {
 		m.run(3*time.Second, 2e6)
 		m.cutPair(m.from, m.to, true)
 		time.Sleep(2 * time.Second)
-		m.setPath(simnet.Link{Delay: 50 * ms, MTU: leastPacket})
+		m.setPath(simnet.Link{Delay: 50 * ms, MTU: minPacketSize})
 		m.cutPair(m.from, m.to, false)
 		time.Sleep(15 * time.Second)
 		plain := m.run(2*time.Second, 2e6)

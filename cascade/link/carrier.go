@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// piecesSince is the first version whose nodes reassemble fragmented datagrams.
-const piecesSince = 3
+// fragmentsVersion is the first version whose nodes reassemble fragmented datagrams.
+const fragmentsVersion = 3
 
 // carrier moves the datagrams in a peer's outbox to that peer.
 type carrier interface {
@@ -30,23 +30,23 @@ type carrier interface {
 // newCarrier returns the best carrier for the version that the Hellos agreed on.
 func newCarrier(l *control) carrier {
 	switch {
-	case l.version >= repairSince:
+	case l.version >= repairVersion:
 		return newRepairedCarrier(l)
-	case l.version >= piecesSince:
-		return newPlainCarrier(l, []uint16{mediaPacket, leastPacket})
+	case l.version >= fragmentsVersion:
+		return newPlainCarrier(l, []uint16{mediaPacketSize, minPacketSize})
 	}
-	return newPlainCarrier(l, []uint16{widePacket, mediaPacket, leastPacket})
+	return newPlainCarrier(l, []uint16{legacyPacketSize, mediaPacketSize, minPacketSize})
 }
 
 var errTooLarge = errors.New("datagram exceeds the path MTU")
 
 // datagramSender sends each datagram in a DATAGRAM frame, or in two when it is too large for one.
 type datagramSender struct {
-	conn      *quic.Conn
-	tracer    *tracer
-	fragments bool // the peer reassembles them
-	pieces    []byte
-	number    uint16 // of the last fragmented datagram
+	conn       *quic.Conn
+	tracer     *tracer
+	fragments  bool // the peer reassembles them
+	buf        []byte
+	fragmentID uint16 // of the last fragmented datagram
 }
 
 // send sends a datagram. An error of [errTooLarge] concerns this datagram alone.
@@ -59,13 +59,13 @@ func (d *datagramSender) send(datagram []byte) error {
 	case !d.fragments || len(datagram) > wire.MaxFragmentedSize(int(large.MaxDatagramPayloadSize)):
 		return errTooLarge
 	}
-	d.number++
+	d.fragmentID++
 	var first int
-	d.pieces, first = wire.AppendFragments(d.pieces[:0], d.number, datagram, int(large.MaxDatagramPayloadSize))
-	if err := d.enqueue(d.pieces[:first]); err != nil {
+	d.buf, first = wire.AppendFragments(d.buf[:0], d.fragmentID, datagram, int(large.MaxDatagramPayloadSize))
+	if err := d.enqueue(d.buf[:first]); err != nil {
 		return err
 	}
-	return d.enqueue(d.pieces[first:])
+	return d.enqueue(d.buf[first:])
 }
 
 // enqueue hands a datagram to quic-go, which copies it.

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	maxQueued  = 8 << 20 // bytes that wait to be sent
-	keepBuffer = 64 << 10
-	leastRead  = 4 << 10
-	unwanted   = 10 * time.Second
+	maxQueued     = 8 << 20 // bytes that wait to be sent
+	maxIdleBuffer = 64 << 10
+	minReadSize   = 4 << 10
+	lingerTimeout = 10 * time.Second
 )
 
 // control is a control connection whose ends have agreed.
@@ -34,8 +34,8 @@ type control struct {
 	queued  atomic.Int64
 	shim    *shim
 	media   carrier
-	look    chan struct{} // whether it is wanted may have changed
-	nudge   chan struct{} // the peer came alive
+	recheck chan struct{} // whether it is wanted may have changed
+	revived chan struct{} // the peer came alive
 	ready   chan struct{} // closed when LinkUp was said
 	done    chan struct{} // closed when LinkDown was
 	opened  atomic.Uint32 // lanes that the peer opened, as bits
@@ -47,15 +47,15 @@ type control struct {
 	inbound []*quic.Conn // media connections of the peer, oldest first
 	proofs  wire.Proofs  // the latest of the peer
 
-	delivering sync.Mutex // the handler gets one datagram at a time
+	deliverMu sync.Mutex // the handler gets one datagram at a time
 }
 
 // lane is the sending end of one.
 type lane struct {
-	mu      sync.Mutex
-	waiting []byte
-	open    bool
-	wake    chan struct{}
+	mu     sync.Mutex
+	queued []byte
+	open   bool
+	wake   chan struct{}
 }
 
 // newer reports whether a is of a later start than b, or was sent later.
@@ -66,15 +66,15 @@ func newer(a, b wire.Hello) bool {
 	return a.Clock > b.Clock
 }
 
-// meet makes a link of a connection when both fit.
-func (p *peer) meet(conn *quic.Conn, shim *shim, stream *quic.Stream, hello wire.Hello) (*control, error) {
-	version, err := p.e.agree(p.name, hello, time.Now())
+// newControl makes a link of a connection when both fit.
+func (p *peer) newControl(conn *quic.Conn, shim *shim, stream *quic.Stream, hello wire.Hello) (*control, error) {
+	version, err := p.e.negotiate(p.name, hello, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	l := &control{
 		p: p, conn: conn, shim: shim, stream: stream, hello: hello, version: version,
-		look: make(chan struct{}, 1), nudge: make(chan struct{}, 1),
+		recheck: make(chan struct{}, 1), revived: make(chan struct{}, 1),
 		ready: make(chan struct{}), done: make(chan struct{}),
 	}
 	l.ctx, l.cancel = context.WithCancel(conn.Context())
@@ -88,21 +88,21 @@ func (p *peer) meet(conn *quic.Conn, shim *shim, stream *quic.Stream, hello wire
 // serve is the life of a link, from LinkUp to LinkDown.
 func (l *control) serve() {
 	p := l.p
-	if p.before != nil {
-		<-p.before.done
+	if p.previous != nil {
+		<-p.previous.done
 	}
-	p.out.empty()
+	p.out.dropAll()
 	p.up.Store(l)
 	if p.e.rekeyed.Load() || len(p.e.cfg.Keyring.Secrets()) > 1 {
 		l.rekey()
 	}
 	p.e.mu.Lock()
-	p.e.announce()
+	p.e.broadcastChange()
 	p.e.mu.Unlock()
 	p.e.cfg.Handler.LinkUp(p.name, l.hello)
 	close(l.ready)
 	l.start(l.acceptLanes)
-	l.start(l.listen)
+	l.start(l.readHelloStream)
 	l.start(func() { l.media.run(l.ctx) })
 	l.wait()
 
@@ -110,21 +110,21 @@ func (l *control) serve() {
 	l.mu.Lock()
 	l.ended = true
 	if l.reason == nil {
-		l.reason = explain(context.Cause(l.conn.Context()))
+		l.reason = describeError(context.Cause(l.conn.Context()))
 	}
 	reason := l.reason
 	l.mu.Unlock()
 	l.cancel()
 	l.running.Wait()
-	p.out.empty()
+	p.out.dropAll()
 	p.e.cfg.Handler.LinkDown(p.name, reason)
-	p.leave(l)
+	p.uninstall(l)
 }
 
 // wait returns when the link is over.
 func (l *control) wait() {
 	p := l.p
-	timer := time.NewTimer(unwanted)
+	timer := time.NewTimer(lingerTimeout)
 	defer timer.Stop()
 	waiting := true
 	for {
@@ -132,13 +132,13 @@ func (l *control) wait() {
 		case <-l.conn.Context().Done():
 			return
 		case <-p.ctx.Done():
-			code, why := codeStranger, errGone
+			code, cause := codeNotMember, errNotMember
 			if p.e.ctx.Err() != nil {
-				code, why = codeStops, errStops
+				code, cause = codeShutdown, errShutdown
 			}
-			l.fail(code, why)
+			l.fail(code, cause)
 			return
-		case <-l.nudge:
+		case <-l.revived:
 			_ = l.stream.TryWriteAll([]byte{0}) // what cannot be written is on its way already
 		case <-timer.C:
 			waiting = false
@@ -146,8 +146,8 @@ func (l *control) wait() {
 				l.fail(codeUnwanted, errUnwanted)
 				return
 			}
-		case <-l.look:
-			if p.e.self < p.name && p.left(addrPort(l.conn.RemoteAddr())) {
+		case <-l.recheck:
+			if p.e.self < p.name && p.movedFrom(addrPort(l.conn.RemoteAddr())) {
 				l.fail(codeReplaced, errMoved)
 				return
 			}
@@ -156,7 +156,7 @@ func (l *control) wait() {
 			}
 			if wanted := l.wanted(); wanted == waiting {
 				if waiting = !wanted; waiting {
-					timer.Reset(unwanted)
+					timer.Reset(lingerTimeout)
 				} else {
 					timer.Stop()
 				}
@@ -183,53 +183,53 @@ func (l *control) start(f func()) bool {
 }
 
 // fail closes the connection for a reason; the first counts.
-func (l *control) fail(code quic.ApplicationErrorCode, why error) {
+func (l *control) fail(code quic.ApplicationErrorCode, cause error) {
 	l.mu.Lock()
 	if l.reason == nil && l.conn.Context().Err() == nil {
-		l.reason = why
+		l.reason = cause
 	}
 	l.mu.Unlock()
-	_ = l.conn.CloseWithError(code, fmt.Sprintf("%.200v", why))
+	_ = l.conn.CloseWithError(code, fmt.Sprintf("%.200v", cause))
 }
 
-// revive takes that the peer came alive; long says that it was dead for long.
-func (l *control) revive(long bool) {
+// onAlive takes that the peer came alive; long says that it was dead for long.
+func (l *control) onAlive(longOutage bool) {
 	select {
-	case l.nudge <- struct{}{}:
+	case l.revived <- struct{}{}:
 	default:
 	}
-	if long {
+	if longOutage {
 		l.media.renew()
 	}
 }
 
-// listen reads the stream of the hellos: zeros.
-func (l *control) listen() {
+// readHelloStream reads the stream of the hellos: zeros.
+func (l *control) readHelloStream() {
 	var b [16]byte
 	for {
 		n, err := l.stream.Read(b[:])
 		for _, x := range b[:n] {
 			if x != 0 {
-				l.fail(codeGarbage, errors.New("duplicate hello"))
+				l.fail(codeFraming, errors.New("duplicate hello"))
 				return
 			}
 		}
 		if err != nil {
-			l.over(err)
+			l.onStreamError(err)
 			return
 		}
 	}
 }
 
-// over closes the connection because one of its streams ended, if it is not the connection that did.
-func (l *control) over(err error) {
+// onStreamError closes the connection because one of its streams ended, if it is not the connection that did.
+func (l *control) onStreamError(err error) {
 	var stream *quic.StreamError
 	switch {
 	case l.ctx.Err() != nil:
 	case errors.As(err, &stream), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		l.fail(codeGarbage, errors.New("a control stream ended unexpectedly"))
+		l.fail(codeFraming, errors.New("a control stream ended unexpectedly"))
 	default:
-		l.fail(codeGarbage, explain(err))
+		l.fail(codeFraming, describeError(err))
 	}
 }
 
@@ -237,9 +237,9 @@ func (l *control) over(err error) {
 func (l *control) send(number uint8, f wire.Frame) bool {
 	n := &l.lanes[number]
 	n.mu.Lock()
-	before := len(n.waiting)
-	n.waiting = wire.AppendFramed(n.waiting, f, l.version)
-	added := len(n.waiting) - before
+	before := len(n.queued)
+	n.queued = wire.AppendFramed(n.queued, f, l.version)
+	added := len(n.queued) - before
 	if added > 0 && !n.open {
 		n.open = l.start(func() { l.write(number) })
 	}
@@ -249,7 +249,7 @@ func (l *control) send(number uint8, f wire.Frame) bool {
 		l.p.e.errorLog.warn("malformed frame", l.p.name, nil, wire.Valid(f))
 		return false
 	}
-	l.p.tally.framesOut.add(added)
+	l.p.stats.framesOut.add(added)
 	if l.queued.Add(int64(added)) > maxQueued {
 		l.fail(codeOverflow, fmt.Errorf("send queue exceeds %d bytes", maxQueued))
 		return false
@@ -265,7 +265,7 @@ func (l *control) send(number uint8, f wire.Frame) bool {
 func (l *control) write(number uint8) {
 	stream, err := l.conn.OpenUniStreamSync(l.ctx)
 	if err != nil {
-		l.over(err)
+		l.onStreamError(err)
 		return
 	}
 	n := &l.lanes[number]
@@ -273,7 +273,7 @@ func (l *control) write(number uint8) {
 	first := 1
 	for {
 		if _, err := stream.Write(sending); err != nil {
-			l.over(err)
+			l.onStreamError(err)
 			return
 		}
 		l.queued.Add(int64(first - len(sending)))
@@ -281,10 +281,10 @@ func (l *control) write(number uint8) {
 		for empty := true; empty; {
 			n.mu.Lock()
 			spare := sending[:0]
-			if cap(spare) > keepBuffer {
+			if cap(spare) > maxIdleBuffer {
 				spare = nil
 			}
-			sending, n.waiting = n.waiting, spare
+			sending, n.queued = n.queued, spare
 			n.mu.Unlock()
 			if empty = len(sending) == 0; empty {
 				select {
@@ -312,22 +312,22 @@ func (l *control) acceptLanes() {
 func (l *control) read(stream *quic.ReceiveStream) {
 	var number [1]byte
 	if _, err := io.ReadFull(stream, number[:]); err != nil {
-		l.over(err)
+		l.onStreamError(err)
 		return
 	}
 	bit := uint32(1) << number[0]
 	if number[0] >= wire.Lanes || l.opened.Or(bit)&bit != 0 {
-		l.fail(codeGarbage, fmt.Errorf("lane %d does not exist or is already open", number[0]))
+		l.fail(codeFraming, fmt.Errorf("lane %d does not exist or is already open", number[0]))
 		return
 	}
 	r := reader{stream: stream}
 	for {
 		frame, err := r.next()
 		if err != nil {
-			l.over(err)
+			l.onStreamError(err)
 			return
 		}
-		l.p.tally.framesIn.add(len(frame))
+		l.p.stats.framesIn.add(len(frame))
 		f, err := wire.Parse(frame, l.version)
 		switch proofs, isProofs := f.(wire.Proofs); {
 		case isProofs:
@@ -335,7 +335,7 @@ func (l *control) read(stream *quic.ReceiveStream) {
 			l.proofs = proofs
 			l.mu.Unlock()
 		case errors.Is(err, wire.ErrUnknown):
-			l.p.tally.unknown.Add(1)
+			l.p.stats.unknown.Add(1)
 		case err != nil:
 			l.p.e.Misbehaved(l.p.name, err)
 		default:
@@ -363,8 +363,8 @@ func (r *reader) next() ([]byte, error) {
 			return frame, nil
 		}
 		switch {
-		case len(rest) == 0 && cap(r.buf) > keepBuffer, cap(r.buf) == 0:
-			r.buf = make([]byte, 0, leastRead)
+		case len(rest) == 0 && cap(r.buf) > maxIdleBuffer, cap(r.buf) == 0:
+			r.buf = make([]byte, 0, minReadSize)
 		case r.start > 0:
 			r.buf = r.buf[:copy(r.buf[:cap(r.buf)], rest)]
 		case len(r.buf) == cap(r.buf):

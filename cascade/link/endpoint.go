@@ -62,39 +62,39 @@ type Peer struct {
 }
 
 const (
-	maxPeers     = 1024
-	maxWaiting   = 64 // connections from nodes that are no members
-	maxArriving  = 4  // connections from one member that have no place yet
-	waitForPlace = 10 * time.Second
+	maxPeers           = 1024
+	maxUnknownConns    = 64 // connections from nodes that are no members
+	maxPendingConns    = 4  // connections from one member that have no place yet
+	pendingConnTimeout = 10 * time.Second
 )
 
 // Endpoint is a node's end of all its links.
 type Endpoint struct {
-	cfg      Config
-	self     identity.Name
-	log      *slog.Logger
-	errorLog errorLog
-	rekeyed  atomic.Bool // the keyring has changed since the start
-	unwatch  func()
-	socket   socket
-	mux      *shimMux
-	direct   server // on the socket
-	repaired server // on the mux
-	gate     gate
-	dials    [2]chan struct{} // turns to dial those that are not heard, and those that are
-	beats    *beats
-	began    time.Time
-	ctx      context.Context // the endpoint's life
-	cancel   context.CancelFunc
-	running  sync.WaitGroup
+	cfg        Config
+	self       identity.Name
+	log        *slog.Logger
+	errorLog   errorLog
+	rekeyed    atomic.Bool // the keyring has changed since the start
+	unwatch    func()
+	socket     socket
+	mux        *shimMux
+	direct     server // on the socket
+	repaired   server // on the mux
+	handshakes handshakeLimiter
+	dialSlots  [2]chan struct{} // turns to dial those that are not heard, and those that are
+	heartbeats *heartbeats
+	start      time.Time
+	ctx        context.Context // the endpoint's life
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
 
 	peers atomic.Pointer[map[identity.Name]*peer] // replaced, never changed
 
-	mu      sync.Mutex // for writing peers, and
-	closed  bool
-	changed chan struct{} // closed when a peer or a link is new
-	waiting int
-	leaving map[identity.Name]*control // links of nodes that are no members any more
+	mu           sync.Mutex // for writing peers, and
+	closed       bool
+	changed      chan struct{} // closed when a peer or a link is new
+	unknownConns int
+	leaving      map[identity.Name]*control // links of nodes that are no members any more
 }
 
 // server is QUIC on one packet connection.
@@ -111,16 +111,16 @@ func Listen(cfg Config) (*Endpoint, error) {
 	}
 	e := &Endpoint{
 		cfg: cfg, self: self, log: cfg.Log,
-		changed: make(chan struct{}), began: time.Now(), leaving: make(map[identity.Name]*control),
+		changed: make(chan struct{}), start: time.Now(), leaving: make(map[identity.Name]*control),
 	}
 	e.errorLog.log = cfg.Log
-	e.dials = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
+	e.dialSlots = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
 	if _, err := e.Certificate(); err != nil {
 		return nil, fmt.Errorf("create the node's certificate: %w", err)
 	}
 	e.peers.Store(&map[identity.Name]*peer{})
 	e.ctx, e.cancel = context.WithCancel(context.Background())
-	e.beats = newBeats(e)
+	e.heartbeats = newHeartbeats(e)
 	e.mux = newShimMux()
 	e.socket = newSocket(cfg.Conn, e.receive)
 	reset := quic.StatelessResetKey(sha256.Sum256(append([]byte("atoll stateless reset\x00"), cfg.Key.Private().Seed()...)))
@@ -129,10 +129,10 @@ func Listen(cfg Config) (*Endpoint, error) {
 		StatelessResetKey:                &reset, // lasts: peers notice at once that the node started again
 		DisableVersionNegotiationPackets: true,
 		VerifySourceAddress:              func(net.Addr) bool { return true },
-		ConnContext:                      e.gate.enter,
+		ConnContext:                      e.handshakes.acquire,
 	}
 	// Only linked members get through a shim, so this transport needs no Retry.
-	e.repaired.transport = &quic.Transport{Conn: e.mux, DisableVersionNegotiationPackets: true, ConnContext: e.gate.enter}
+	e.repaired.transport = &quic.Transport{Conn: e.mux, DisableVersionNegotiationPackets: true, ConnContext: e.handshakes.acquire}
 	var errDirect, errRepaired error
 	e.direct.listener, errDirect = e.direct.transport.Listen(e.serverTLS(protocolControl, protocolMedia), serverConfig())
 	e.repaired.listener, errRepaired = e.repaired.transport.Listen(e.serverTLS(protocolMedia), serverConfig())
@@ -143,7 +143,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 	e.unwatch = cfg.Keyring.Watch(e.rekey)
 	e.running.Go(func() { e.accept(e.direct.listener) })
 	e.running.Go(func() { e.accept(e.repaired.listener) })
-	e.running.Go(e.beats.run)
+	e.running.Go(e.heartbeats.run)
 	return e, nil
 }
 
@@ -196,12 +196,12 @@ func (e *Endpoint) SetPeers(all []Peer) {
 		}
 	}
 	e.peers.Store(&after)
-	e.beats.set(now, slices.SortedFunc(maps.Values(after), byName))
-	e.announce()
+	e.heartbeats.set(now, slices.SortedFunc(maps.Values(after), byName))
+	e.broadcastChange()
 }
 
-// announce wakes who waits for a peer or a link. The lock is held.
-func (e *Endpoint) announce() {
+// broadcastChange wakes who waits for a peer or a link. The lock is held.
+func (e *Endpoint) broadcastChange() {
 	close(e.changed)
 	e.changed = make(chan struct{})
 }
@@ -229,7 +229,7 @@ func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) b
 // receive takes a datagram that is not QUIC.
 func (e *Endpoint) receive(from netip.AddrPort, datagram []byte) {
 	if !e.mux.receive(datagram) {
-		e.beats.receive(from, datagram)
+		e.heartbeats.receive(from, datagram)
 	}
 }
 
@@ -240,22 +240,22 @@ func (e *Endpoint) accept(listener *quic.Listener) {
 		if err != nil {
 			return
 		}
-		e.gate.leave(conn.Context())
-		e.running.Go(func() { e.accepted(conn) })
+		e.handshakes.release(conn.Context())
+		e.running.Go(func() { e.handleConn(conn) })
 	}
 }
 
-func (e *Endpoint) accepted(conn *quic.Conn) {
+func (e *Endpoint) handleConn(conn *quic.Conn) {
 	state := conn.ConnectionState().TLS
 	name, err := identity.PeerName(state.PeerCertificates[0]) // TLS has verified it
 	if err != nil || name == e.self {
-		_ = conn.CloseWithError(codeMisfit, "a node cannot connect to itself")
+		_ = conn.CloseWithError(codeMismatch, "a node cannot connect to itself")
 		return
 	}
-	p, err := e.await(conn, name)
+	p, err := e.awaitMember(conn, name)
 	if err != nil {
 		e.errorLog.warn("refused a connection", "", conn.RemoteAddr(), err)
-		_ = conn.CloseWithError(codeStranger, err.Error())
+		_ = conn.CloseWithError(codeNotMember, err.Error())
 		return
 	}
 	if state.NegotiatedProtocol == protocolMedia {
@@ -265,24 +265,24 @@ func (e *Endpoint) accepted(conn *quic.Conn) {
 	}
 }
 
-// await returns the peer of that name, when it becomes one soon.
-func (e *Endpoint) await(conn *quic.Conn, name identity.Name) (*peer, error) {
+// awaitMember returns the peer of that name, when it becomes one soon.
+func (e *Endpoint) awaitMember(conn *quic.Conn, name identity.Name) (*peer, error) {
 	if p := e.peer(name); p != nil {
 		return p, nil
 	}
 	e.mu.Lock()
-	if e.waiting >= maxWaiting {
+	if e.unknownConns >= maxUnknownConns {
 		e.mu.Unlock()
 		return nil, fmt.Errorf("%s is not a known member, and too many unknown nodes are waiting", name)
 	}
-	e.waiting++
+	e.unknownConns++
 	e.mu.Unlock()
 	defer func() {
 		e.mu.Lock()
-		e.waiting--
+		e.unknownConns--
 		e.mu.Unlock()
 	}()
-	ctx, cancel := context.WithTimeout(conn.Context(), waitForPlace)
+	ctx, cancel := context.WithTimeout(conn.Context(), pendingConnTimeout)
 	defer cancel()
 	for {
 		e.mu.Lock()
@@ -295,7 +295,7 @@ func (e *Endpoint) await(conn *quic.Conn, name identity.Name) (*peer, error) {
 		select {
 		case <-changed:
 		case <-e.ctx.Done():
-			return nil, errStops
+			return nil, errShutdown
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%s is not a known member", name)
 		}

@@ -11,46 +11,46 @@ import (
 const (
 	faultWindow = time.Minute
 	maxFaults   = 100 // in a window
-	banned      = time.Minute
+	banDuration = time.Minute
 )
 
 // faults counts what a peer sent that was refused.
 type faults struct {
-	window time.Time // begin
-	count  int
-	until  time.Time // no link before
+	windowStart time.Time // begin
+	count       int
+	bannedUntil time.Time // no link before
 }
 
 // add counts one, and reports whether it was one too many.
 func (f *faults) add(now time.Time) bool {
-	if now.Sub(f.window) >= faultWindow {
-		f.window, f.count = now, 0
+	if now.Sub(f.windowStart) >= faultWindow {
+		f.windowStart, f.count = now, 0
 	}
 	if f.count++; f.count <= maxFaults {
 		return false
 	}
-	f.window, f.count, f.until = now, 0, now.Add(banned)
+	f.windowStart, f.count, f.bannedUntil = now, 0, now.Add(banDuration)
 	return true
 }
 
-// rest returns how long there is to be no link.
-func (f *faults) rest(now time.Time) time.Duration { return max(f.until.Sub(now), 0) }
+// banRemaining returns how long there is to be no link.
+func (f *faults) banRemaining(now time.Time) time.Duration { return max(f.bannedUntil.Sub(now), 0) }
 
 // Misbehaved counts something of a peer that was refused. After more than 100 in a minute the link is closed for a minute.
-func (e *Endpoint) Misbehaved(peer identity.Name, what error) {
+func (e *Endpoint) Misbehaved(peer identity.Name, reason error) {
 	p := e.peer(peer)
 	if p == nil {
 		return
 	}
-	p.tally.refused.Add(1)
-	e.errorLog.warn("refused a frame", peer, nil, what)
+	p.stats.refused.Add(1)
+	e.errorLog.warn("refused a frame", peer, nil, reason)
 	now := time.Now()
 	p.mu.Lock()
-	over := p.faults.add(now)
-	l := p.place
+	exceeded := p.faults.add(now)
+	l := p.current
 	p.mu.Unlock()
-	if over {
-		err := fmt.Errorf("more than %d refused frames in a minute, most recently: %w", maxFaults, what)
+	if exceeded {
+		err := fmt.Errorf("more than %d refused frames in a minute, most recently: %w", maxFaults, reason)
 		e.errorLog.warn("closed a link", peer, nil, err)
 		if l != nil {
 			l.fail(codeRefused, errors.New("too many refused frames"))

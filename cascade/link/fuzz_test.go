@@ -28,7 +28,7 @@ func FuzzReader(f *testing.F) {
 		for {
 			want, next, bad := wire.Split(rest)
 			got, err := r.next()
-			if cap(r.buf) > max(2*len(b), leastRead) {
+			if cap(r.buf) > max(2*len(b), minReadSize) {
 				t.Fatalf("room for %d bytes of %d", cap(r.buf), len(b))
 			}
 			if want == nil || bad != nil {
@@ -54,7 +54,7 @@ func FuzzHello(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		in := bytes.NewReader(b)
 		h, err := readHello(in)
-		if read := len(b) - in.Len(); read > maxHello+4 {
+		if read := len(b) - in.Len(); read > maxHelloSize+4 {
 			t.Fatalf("%d bytes were read", read)
 		}
 		if err != nil {
@@ -62,7 +62,7 @@ func FuzzHello(f *testing.F) {
 		}
 		e := &Endpoint{self: "bbbbbbbbbb"}
 		e.cfg.Hello = wire.Hello{Oldest: 1, Newest: 2, Name: e.self}
-		if version, err := e.agree("aaaaaaaaaa", h, time.Unix(0, 0)); err == nil && (h.Name != "aaaaaaaaaa" || version < 1 || version > 2 || h.Clock > 61_000) {
+		if version, err := e.negotiate("aaaaaaaaaa", h, time.Unix(0, 0)); err == nil && (h.Name != "aaaaaaaaaa" || version < 1 || version > 2 || h.Clock > 61_000) {
 			t.Fatalf("%+v is taken, version %d", h, version)
 		}
 	})

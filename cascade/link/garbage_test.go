@@ -114,7 +114,7 @@ func TestGarbageIsRefusedWithoutAllocation(t *testing.T) {
 	one.start()
 	defer one.stop()
 	from := netip.MustParseAddrPort("[::ffff:10.6.6.6]:4444")
-	b := one.e.beats
+	b := one.e.heartbeats
 	forged := liveness.NewCodec([]byte("guessed")).Append(nil, &liveness.Heartbeat{From: liveness.Label(one.name()), To: b.label})
 	member := liveness.NewCodec(identity.HeartbeatKey(one.secret)).Append(nil, &liveness.Heartbeat{From: liveness.Label("nobody2345"), To: b.label})
 	for name, f := range map[string]func(){
@@ -127,7 +127,7 @@ func TestGarbageIsRefusedWithoutAllocation(t *testing.T) {
 			t.Errorf("%s: %v allocations", name, got)
 		}
 	}
-	if b.rejected.Load() == 0 || b.strange.Load() == 0 {
-		t.Error(fmt.Sprint("not counted: ", b.rejected.Load(), b.strange.Load()))
+	if b.rejected.Load() == 0 || b.nonMember.Load() == 0 {
+		t.Error(fmt.Sprint("not counted: ", b.rejected.Load(), b.nonMember.Load()))
 	}
 }

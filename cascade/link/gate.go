@@ -11,54 +11,54 @@ import (
 )
 
 const (
-	maxHandshakes     = 256
-	maxHandshakesEach = 64 // of one address
+	maxHandshakes        = 256
+	maxHandshakesPerAddr = 64 // of one address
 )
 
-// gate bounds how many handshakes of others are under way.
-type gate struct {
-	mu     sync.Mutex
-	total  int
-	from   map[netip.Addr]int
-	passed uint64
+// handshakeLimiter bounds how many handshakes of others are under way.
+type handshakeLimiter struct {
+	mu       sync.Mutex
+	total    int
+	perAddr  map[netip.Addr]int
+	admitted uint64
 }
 
-type gateKey struct{}
+type releaseKey struct{}
 
-var errCrowded = errors.New("too many handshakes")
+var errTooManyHandshakes = errors.New("too many handshakes")
 
-// enter is asked when a connection begins whose address is verified; its context ends with the connection.
-func (g *gate) enter(ctx context.Context, info *quic.ClientInfo) (context.Context, error) {
+// acquire is asked when a connection begins whose address is verified; its context ends with the connection.
+func (g *handshakeLimiter) acquire(ctx context.Context, info *quic.ClientInfo) (context.Context, error) {
 	var addr netip.Addr
 	if udp, ok := info.RemoteAddr.(*net.UDPAddr); ok {
 		addr = udp.AddrPort().Addr().Unmap()
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.total >= maxHandshakes || g.from[addr] >= maxHandshakesEach {
-		return nil, errCrowded
+	if g.total >= maxHandshakes || g.perAddr[addr] >= maxHandshakesPerAddr {
+		return nil, errTooManyHandshakes
 	}
-	if g.from == nil {
-		g.from = make(map[netip.Addr]int)
+	if g.perAddr == nil {
+		g.perAddr = make(map[netip.Addr]int)
 	}
 	g.total++
-	g.from[addr]++
-	g.passed++
-	out := sync.OnceFunc(func() {
+	g.perAddr[addr]++
+	g.admitted++
+	release := sync.OnceFunc(func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.total--
-		if g.from[addr]--; g.from[addr] == 0 {
-			delete(g.from, addr)
+		if g.perAddr[addr]--; g.perAddr[addr] == 0 {
+			delete(g.perAddr, addr)
 		}
 	})
-	context.AfterFunc(ctx, out)
-	return context.WithValue(ctx, gateKey{}, out), nil
+	context.AfterFunc(ctx, release)
+	return context.WithValue(ctx, releaseKey{}, release), nil
 }
 
-// leave is told when a handshake is over.
-func (g *gate) leave(ctx context.Context) {
-	if out, ok := ctx.Value(gateKey{}).(func()); ok {
-		out()
+// release is told when a handshake is over.
+func (g *handshakeLimiter) release(ctx context.Context) {
+	if release, ok := ctx.Value(releaseKey{}).(func()); ok {
+		release()
 	}
 }

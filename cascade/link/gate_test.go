@@ -12,7 +12,7 @@ import (
 
 func TestGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var g gate
+		var g handshakeLimiter
 		from := func(ip string) *quic.ClientInfo {
 			return &quic.ClientInfo{RemoteAddr: net.UDPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(ip), 1))}
 		}
@@ -21,7 +21,7 @@ func TestGate(t *testing.T) {
 		enter := func(ip string, n int) (passed int) {
 			for range n {
 				ctx, cancel := context.WithCancel(t.Context())
-				in, err := g.enter(ctx, from(ip))
+				in, err := g.acquire(ctx, from(ip))
 				if err != nil {
 					cancel()
 					continue
@@ -31,7 +31,7 @@ func TestGate(t *testing.T) {
 			}
 			return passed
 		}
-		if n := enter("10.0.0.1", 1000); n != maxHandshakesEach {
+		if n := enter("10.0.0.1", 1000); n != maxHandshakesPerAddr {
 			t.Errorf("%d of one address", n)
 		}
 		for _, ip := range []string{"10.0.0.2", "10.0.0.3", "10.0.0.4", "10.0.0.5"} {
@@ -40,7 +40,7 @@ func TestGate(t *testing.T) {
 		if len(inside) != maxHandshakes {
 			t.Errorf("%d in all", len(inside))
 		}
-		g.leave(inside[0]) // its handshake is over, and its connection later
+		g.release(inside[0]) // its handshake is over, and its connection later
 		ends[0]()
 		ends[1]() // its handshake failed
 		synctest.Wait()
@@ -51,8 +51,8 @@ func TestGate(t *testing.T) {
 			end()
 		}
 		synctest.Wait()
-		if g.total != 0 || len(g.from) != 0 {
-			t.Errorf("%d are left, %d addresses", g.total, len(g.from))
+		if g.total != 0 || len(g.perAddr) != 0 {
+			t.Errorf("%d are left, %d addresses", g.total, len(g.perAddr))
 		}
 	})
 }

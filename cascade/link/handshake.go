@@ -21,37 +21,37 @@ const (
 	protocolMedia   = "atoll-media-1"
 
 	// Bytes of UDP payload:
-	leastPacket = 1200 // what QUIC asks of every path (RFC 9000, section 14)
-	mediaPacket = 1232 // what passes on every path of IPv6, whose MTU is 1280 at least
-	widePacket  = 1280 // what holds every packet of a browser whole
+	minPacketSize    = 1200 // what QUIC asks of every path (RFC 9000, section 14)
+	mediaPacketSize  = 1232 // what passes on every path of IPv6, whose MTU is 1280 at least
+	legacyPacketSize = 1280 // what holds every packet of a browser whole
 
-	handshakeSilence = 10 * time.Second // of a peer that is heard: it is slow
-	unheardSilence   = 3 * time.Second
+	handshakeTimeout = 10 * time.Second // of a peer that is heard: it is slow
+	blindDialTimeout = 3 * time.Second
 	maxDials         = 4 // at once, of peers that are heard; and as many of others
-	silence          = 15 * time.Second
+	idleTimeout      = 15 * time.Second
 	keepAlive        = 5 * time.Second
-	maxHello         = 1024
-	maxDrift         = time.Minute
+	maxHelloSize     = 1024
+	maxClockSkew     = time.Minute
 )
 
 // Why a connection is closed: application error codes of QUIC.
 const (
-	codeStops    quic.ApplicationErrorCode = 0
-	codeUnwanted quic.ApplicationErrorCode = 1
-	codeReplaced quic.ApplicationErrorCode = 2
-	codeStranger quic.ApplicationErrorCode = 3
-	codeMisfit   quic.ApplicationErrorCode = 4
-	codeGarbage  quic.ApplicationErrorCode = 5
-	codeOverflow quic.ApplicationErrorCode = 6
-	codeRefused  quic.ApplicationErrorCode = 7
+	codeShutdown  quic.ApplicationErrorCode = 0
+	codeUnwanted  quic.ApplicationErrorCode = 1
+	codeReplaced  quic.ApplicationErrorCode = 2
+	codeNotMember quic.ApplicationErrorCode = 3
+	codeMismatch  quic.ApplicationErrorCode = 4
+	codeFraming   quic.ApplicationErrorCode = 5
+	codeOverflow  quic.ApplicationErrorCode = 6
+	codeRefused   quic.ApplicationErrorCode = 7
 )
 
 var (
-	errStops    = errors.New("the node is shutting down")
-	errUnwanted = errors.New("neither node needs the link")
-	errGone     = errors.New("no longer a member")
-	errNoAnswer = errors.New("no answer")
-	errMoved    = errors.New("the peer's address has changed")
+	errShutdown  = errors.New("the node is shutting down")
+	errUnwanted  = errors.New("neither node needs the link")
+	errNotMember = errors.New("no longer a member")
+	errNoAnswer  = errors.New("no answer")
+	errMoved     = errors.New("the peer's address has changed")
 )
 
 func (e *Endpoint) serverTLS(protocols ...string) *tls.Config {
@@ -130,8 +130,8 @@ func serverConfig() *quic.Config {
 func clientConfig() *quic.Config {
 	return &quic.Config{
 		Versions:                       []quic.Version{quic.Version1},
-		HandshakeIdleTimeout:           handshakeSilence,
-		MaxIdleTimeout:                 silence,
+		HandshakeIdleTimeout:           handshakeTimeout,
+		MaxIdleTimeout:                 idleTimeout,
 		KeepAlivePeriod:                keepAlive,
 		InitialStreamReceiveWindow:     256 << 10,
 		MaxStreamReceiveWindow:         4 << 20,
@@ -139,7 +139,7 @@ func clientConfig() *quic.Config {
 		MaxConnectionReceiveWindow:     8 << 20,
 		MaxIncomingStreams:             -1,
 		MaxIncomingUniStreams:          wire.Lanes,
-		InitialPacketSize:              leastPacket,
+		InitialPacketSize:              minPacketSize,
 		DisablePathMTUDiscovery:        true,
 		EnableDatagrams:                true,
 	}
@@ -157,13 +157,13 @@ func mediaConfig(packet uint16, t *tracer) *quic.Config {
 func (e *Endpoint) dial(
 	ctx context.Context, transport *quic.Transport, peer identity.Name, addr net.Addr, protocol string, config *quic.Config, heard bool,
 ) (*quic.Conn, error) {
-	turns := e.dials[1]
+	slots := e.dialSlots[1]
 	if !heard {
-		turns, config.HandshakeIdleTimeout = e.dials[0], unheardSilence
+		slots, config.HandshakeIdleTimeout = e.dialSlots[0], blindDialTimeout
 	}
 	select {
-	case turns <- struct{}{}:
-		defer func() { <-turns }()
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -175,7 +175,7 @@ func (e *Endpoint) dial(
 		err = context.DeadlineExceeded
 	}
 	if err != nil {
-		if err = explain(err); heard && errors.Is(err, errNoAnswer) {
+		if err = describeError(err); heard && errors.Is(err, errNoAnswer) {
 			err = fmt.Errorf("heartbeats pass but %d-byte packets do not: the path has an MTU below 1280, or a firewall drops QUIC", config.InitialPacketSize)
 		}
 		return nil, err
@@ -185,14 +185,14 @@ func (e *Endpoint) dial(
 		err = fmt.Errorf("found node %s at the address of %s", name, peer)
 	}
 	if err != nil {
-		_ = conn.CloseWithError(codeMisfit, err.Error())
+		_ = conn.CloseWithError(codeMismatch, err.Error())
 		return nil, err
 	}
 	return conn, nil
 }
 
-// explain says in our own words why a connection ended.
-func explain(err error) error {
+// describeError says in our own words why a connection ended.
+func describeError(err error) error {
 	var (
 		application *quic.ApplicationError
 		transport   *quic.TransportError
@@ -206,7 +206,7 @@ func explain(err error) error {
 	case errors.As(err, &transport) && transport.Remote && transport.ErrorCode.IsCryptoError():
 		return errors.New("the peer rejected our certificate: it has a different secret, or its clock or ours is wrong")
 	case errors.As(err, &idle):
-		return fmt.Errorf("nothing received for %v", silence)
+		return fmt.Errorf("nothing received for %v", idleTimeout)
 	case errors.As(err, &handshake), errors.Is(err, context.DeadlineExceeded):
 		return errNoAnswer
 	case errors.As(err, &reset):
@@ -229,8 +229,8 @@ func readHello(r io.Reader) (wire.Hello, error) {
 		return wire.Hello{}, err
 	}
 	length := int(head[0])<<24 | int(head[1])<<16 | int(head[2])<<8 | int(head[3])
-	if length == 0 || length > maxHello {
-		return wire.Hello{}, fmt.Errorf("hello of %d bytes, want 1 to %d", length, maxHello)
+	if length == 0 || length > maxHelloSize {
+		return wire.Hello{}, fmt.Errorf("hello of %d bytes, want 1 to %d", length, maxHelloSize)
 	}
 	body := make([]byte, length)
 	if _, err := io.ReadFull(r, body); err != nil {
@@ -247,14 +247,14 @@ func readHello(r io.Reader) (wire.Hello, error) {
 	return h, nil
 }
 
-// agree returns the version to speak with a peer that says h.
-func (e *Endpoint) agree(peer identity.Name, h wire.Hello, now time.Time) (uint16, error) {
+// negotiate returns the version to speak with a peer that says h.
+func (e *Endpoint) negotiate(peer identity.Name, h wire.Hello, now time.Time) (uint16, error) {
 	if h.Name != peer {
 		return 0, fmt.Errorf("hello names node %s, but the certificate belongs to %s", h.Name, peer)
 	}
-	drift := time.UnixMilli(int64(h.Clock)).Sub(now).Round(time.Second)
-	if drift.Abs() > maxDrift {
-		return 0, fmt.Errorf("the clocks of %s and %s differ by %v, the limit is %v", peer, e.self, drift.Abs(), maxDrift)
+	skew := time.UnixMilli(int64(h.Clock)).Sub(now).Round(time.Second)
+	if skew.Abs() > maxClockSkew {
+		return 0, fmt.Errorf("the clocks of %s and %s differ by %v, the limit is %v", peer, e.self, skew.Abs(), maxClockSkew)
 	}
 	return wire.Negotiate(e.cfg.Hello, h)
 }

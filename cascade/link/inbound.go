@@ -14,7 +14,7 @@ const maxRepairedConns = 4
 
 // receive delivers the datagrams of a media connection of the peer, until it or the link ends.
 func (l *control) receive(conn *quic.Conn) {
-	defer func() { _ = conn.CloseWithError(codeStops, "the link ended") }()
+	defer func() { _ = conn.CloseWithError(codeShutdown, "the link ended") }()
 	replaced, ok := l.admit(conn)
 	if !ok {
 		return
@@ -25,7 +25,7 @@ func (l *control) receive(conn *quic.Conn) {
 	}
 	p := l.p
 	p.e.checkMedia(conn) // it may have waited for the link
-	var pieces wire.Reassembler
+	var reassembler wire.Reassembler
 	<-l.ready
 	for {
 		datagram, err := conn.ReceiveDatagram(l.ctx)
@@ -33,15 +33,15 @@ func (l *control) receive(conn *quic.Conn) {
 			return
 		}
 		now := time.Now()
-		p.heard.Store(int64(now.Sub(p.e.began)))
-		datagram = pieces.Push(datagram)
+		p.lastMedia.Store(int64(now.Sub(p.e.start)))
+		datagram = reassembler.Push(datagram)
 		if datagram == nil || wire.IsPadding(datagram) {
 			continue
 		}
-		p.tally.received(len(datagram))
-		l.delivering.Lock()
+		p.stats.received(len(datagram))
+		l.deliverMu.Lock()
 		p.e.cfg.Handler.Datagram(p.name, datagram, now)
-		l.delivering.Unlock()
+		l.deliverMu.Unlock()
 	}
 }
 
@@ -54,7 +54,7 @@ func (l *control) admit(conn *quic.Conn) (replaced *quic.Conn, ok bool) {
 	}
 	l.running.Add(1)
 	l.inbound = slices.DeleteFunc(l.inbound, func(c *quic.Conn) bool { return c.Context().Err() != nil })
-	if len(l.inbound) == maxRepairedConns || len(l.inbound) == 1 && l.version < repairSince {
+	if len(l.inbound) == maxRepairedConns || len(l.inbound) == 1 && l.version < repairVersion {
 		replaced = l.inbound[0]
 		l.inbound = slices.Delete(l.inbound, 0, 1)
 	}

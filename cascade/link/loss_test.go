@@ -10,7 +10,7 @@ import (
 
 const (
 	ms           = time.Millisecond
-	plainVersion = repairSince - 1
+	plainVersion = repairVersion - 1
 )
 
 // lossCase is a minute of video over a path that loses packets in both directions, counted from the first packet on.
@@ -64,7 +64,7 @@ func TestOverheadOnACleanLink(t *testing.T) {
 			p := m.run(5*time.Second, 9e6)
 			perByte[version] = float64(m.wireBytes()-before) / float64(p.video.sent*videoPacket+p.audio.sent*audioPacket)
 			m.settle()
-			if p.video.delivered() != 1 || m.carrier().Repairing != (version >= repairSince) {
+			if p.video.delivered() != 1 || m.carrier().Repairing != (version >= repairVersion) {
 				t.Errorf("version %d: %v, %+v", version, p, m.carrier())
 			}
 		})

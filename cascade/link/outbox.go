@@ -19,8 +19,8 @@ const (
 	Classes // how many there are
 )
 
-// refusal is how long the outbox refuses a class that it has dropped.
-const refusal = 200 * time.Millisecond
+// dropHoldTime is how long the outbox refuses a class that it has dropped.
+const dropHoldTime = 200 * time.Millisecond
 
 // outboxLimits bound what waits in an outbox.
 type outboxLimits struct {
@@ -38,15 +38,15 @@ var (
 
 // outbox holds the media datagrams that wait to be sent to one peer.
 type outbox struct {
-	tally *tally
+	stats *peerStats
 	wake  chan struct{} // the carrier may have something to send
 
-	mu      sync.Mutex
-	limits  outboxLimits
-	order   uint64
-	bytes   int
-	queues  [Classes]queue
-	refused [Classes]time.Time // until then
+	mu           sync.Mutex
+	limits       outboxLimits
+	order        uint64
+	bytes        int
+	queues       [Classes]queue
+	refusedUntil [Classes]time.Time // until then
 }
 
 // item is a datagram that waits.
@@ -79,8 +79,8 @@ func (q *queue) pop() item {
 	return i
 }
 
-func newOutbox(t *tally) *outbox {
-	return &outbox{tally: t, wake: make(chan struct{}, 1), limits: plainLimits}
+func newOutbox(t *peerStats) *outbox {
+	return &outbox{stats: t, wake: make(chan struct{}, 1), limits: plainLimits}
 }
 
 func (o *outbox) setLimits(limits outboxLimits) {
@@ -96,8 +96,8 @@ func (o *outbox) put(now time.Time, class Class, datagram []byte) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.shed(now, len(datagram))
-	if len(datagram) == 0 || len(datagram) > wire.MaxDatagram || now.Before(o.refused[class]) {
-		o.tally.dropped(class, len(datagram))
+	if len(datagram) == 0 || len(datagram) > wire.MaxDatagram || now.Before(o.refusedUntil[class]) {
+		o.stats.dropped(class, len(datagram))
 		return false
 	}
 	o.order++
@@ -136,12 +136,12 @@ func release(data *[]byte) { payloads.Put(data) }
 
 // shed makes room for more bytes, and for what is not too old.
 func (o *outbox) shed(now time.Time, more int) {
-	for c := Discardable; o.pressed(now, more); c-- {
+	for c := Discardable; o.overLimit(now, more); c-- {
 		if c == Audio {
 			break
 		}
 		if o.queues[c].len() > 0 {
-			o.refused[c] = now.Add(refusal)
+			o.refusedUntil[c] = now.Add(dropHoldTime)
 		}
 		for o.queues[c].len() > 0 {
 			o.drop(c)
@@ -152,8 +152,8 @@ func (o *outbox) shed(now time.Time, more int) {
 	}
 }
 
-// pressed reports whether too much waits, or for too long.
-func (o *outbox) pressed(now time.Time, more int) bool {
+// overLimit reports whether too much waits, or for too long.
+func (o *outbox) overLimit(now time.Time, more int) bool {
 	if o.bytes+more > o.limits.bytes {
 		return o.bytes > 0
 	}
@@ -168,12 +168,12 @@ func (o *outbox) pressed(now time.Time, more int) bool {
 func (o *outbox) drop(c Class) {
 	i := o.queues[c].pop()
 	o.bytes -= len(*i.data)
-	o.tally.dropped(c, len(*i.data))
+	o.stats.dropped(c, len(*i.data))
 	release(i.data)
 }
 
-// empty drops everything: the link is gone.
-func (o *outbox) empty() {
+// dropAll drops everything: the link is gone.
+func (o *outbox) dropAll() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for c := range Classes {
@@ -181,5 +181,5 @@ func (o *outbox) empty() {
 			o.drop(c)
 		}
 	}
-	o.refused = [Classes]time.Time{}
+	o.refusedUntil = [Classes]time.Time{}
 }

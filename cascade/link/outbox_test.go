@@ -23,9 +23,9 @@ func drained(o *outbox, now time.Time) string {
 	}
 }
 
-func filled(t *testing.T, now time.Time, what string) (*outbox, *tally) {
+func filled(t *testing.T, now time.Time, what string) (*outbox, *peerStats) {
 	t.Helper()
-	tally := new(tally)
+	tally := new(peerStats)
 	o := newOutbox(tally)
 	for i := 0; i < len(what); i += 2 {
 		if !o.put(now, Class(bytes.IndexByte([]byte("asvd"), what[i])), []byte(what[i+1:i+2])) {
@@ -48,7 +48,7 @@ func TestOutboxOrder(t *testing.T) {
 
 func TestOutboxCopies(t *testing.T) {
 	now := time.Unix(1000, 0)
-	o := newOutbox(new(tally))
+	o := newOutbox(new(peerStats))
 	b := []byte("x")
 	o.put(now, Audio, b)
 	b[0] = 'y'
@@ -96,7 +96,7 @@ func TestOutboxRefusesWhatItDropped(t *testing.T) {
 		t.Error("the wrong class is refused")
 	}
 	drained(o, now)
-	now = now.Add(refusal)
+	now = now.Add(dropHoldTime)
 	if !o.put(now, Video, []byte("6")) {
 		t.Error("refused for ever")
 	}
@@ -116,7 +116,7 @@ func TestAudioIsDroppedLast(t *testing.T) {
 
 func TestOutboxIsBounded(t *testing.T) {
 	now := time.Unix(1000, 0)
-	o := newOutbox(new(tally))
+	o := newOutbox(new(peerStats))
 	packet := make([]byte, 1200)
 	fits := plainLimits.bytes / len(packet)
 	for range fits {
@@ -145,7 +145,7 @@ func TestOutboxIsBounded(t *testing.T) {
 
 func TestOutboxAllocatesNothing(t *testing.T) {
 	now := time.Unix(1000, 0)
-	o := newOutbox(new(tally))
+	o := newOutbox(new(peerStats))
 	packet := make([]byte, 1200)
 	once := func() {
 		now = now.Add(time.Millisecond)

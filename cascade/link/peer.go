@@ -17,53 +17,53 @@ import (
 )
 
 const (
-	leastPause = 100 * time.Millisecond
-	mostPause  = 2 * time.Second
-	settled    = 5 * time.Second // a link that lasted so long may be dialled anew at once
-	patient    = 2 * time.Second // an attempt this old is given up when the peer comes alive
-	longDead   = time.Second
-	spread     = time.Millisecond // for each peer: not all are to be dialled at one instant
+	minBackoff     = 100 * time.Millisecond
+	maxBackoff     = 2 * time.Second
+	stableDuration = 5 * time.Second // a link that lasted so long may be dialled anew at once
+	staleDialAge   = 2 * time.Second // an attempt this old is given up when the peer comes alive
+	longOutage     = time.Second
+	dialJitter     = time.Millisecond // for each peer: not all are to be dialled at one instant
 )
 
 // peer is another member.
 type peer struct {
-	e      *Endpoint
-	name   identity.Name
-	ctx    context.Context // the life of the membership
-	cancel context.CancelFunc
-	out    *outbox
-	tally  tally
-	heard  atomic.Int64            // when media came last, since the endpoint began
-	rtt    atomic.Int64            // smoothed, by heartbeats
-	demand atomic.Int64            // bits per second
-	up     atomic.Pointer[control] // between LinkUp and LinkDown
-	before *control                // of an earlier membership, may not be down yet
+	e         *Endpoint
+	name      identity.Name
+	ctx       context.Context // the life of the membership
+	cancel    context.CancelFunc
+	out       *outbox
+	stats     peerStats
+	lastMedia atomic.Int64            // when media came last, since the endpoint began
+	rtt       atomic.Int64            // smoothed, by heartbeats
+	demand    atomic.Int64            // bits per second
+	up        atomic.Pointer[control] // between LinkUp and LinkDown
+	previous  *control                // of an earlier membership, may not be down yet
 
-	mu       sync.Mutex
-	want     Peer
-	theirs   bool // the peer wants a link
-	path     netip.AddrPort
-	alive    bool
-	died     time.Time
-	place    *control // up, or about to be, or about to end
-	arriving int
-	dialling bool
-	attempt  attempt
-	lacks    string        // why there is no link, or no media
-	kick     chan struct{} // do not pause
-	faults   faults
+	mu           sync.Mutex
+	want         Peer
+	remoteWants  bool // the peer wants a link
+	path         netip.AddrPort
+	alive        bool
+	diedAt       time.Time
+	current      *control // up, or about to be, or about to end
+	pendingConns int
+	dialling     bool
+	attempt      dialAttempt
+	lastError    string        // why there is no link, or no media
+	redial       chan struct{} // do not pause
+	faults       faults
 }
 
-// attempt is a connection that is being dialled. Its address is not valid when there is none.
-type attempt struct {
+// dialAttempt is a connection that is being dialled. Its address is not valid when there is none.
+type dialAttempt struct {
 	addr  netip.AddrPort
-	begun time.Time
+	start time.Time
 	stop  context.CancelFunc
 }
 
 func newPeer(e *Endpoint, name identity.Name, before *control) *peer {
-	p := &peer{e: e, name: name, before: before, kick: make(chan struct{}, 1)}
-	p.out = newOutbox(&p.tally)
+	p := &peer{e: e, name: name, previous: before, redial: make(chan struct{}, 1)}
+	p.out = newOutbox(&p.stats)
 	p.ctx, p.cancel = context.WithCancel(e.ctx)
 	return p
 }
@@ -75,7 +75,7 @@ func (p *peer) remove() *control {
 	p.cancel()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.place
+	return p.current
 }
 
 // set takes what this node wants of the peer. The endpoint is not closed.
@@ -86,7 +86,7 @@ func (p *peer) set(want Peer) {
 		signal(p.out.wake) // for the carrier's warm-up
 	}
 	p.want = want
-	p.consider()
+	p.reconcile()
 }
 
 func (p *peer) carriesMedia() bool {
@@ -95,60 +95,60 @@ func (p *peer) carriesMedia() bool {
 	return p.want.Media
 }
 
-// hears takes what heartbeats say.
-func (p *peer) hears(wantsLink bool, path netip.AddrPort) {
+// onStatus takes what heartbeats say.
+func (p *peer) onStatus(wantsLink bool, path netip.AddrPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.theirs, p.path = wantsLink, path
-	p.hasten(path.IsValid() && p.attempt.addr != path)
-	p.consider()
+	p.remoteWants, p.path = wantsLink, path
+	p.dialNow(path.IsValid() && p.attempt.addr != path)
+	p.reconcile()
 }
 
-// hasten ends the attempt under way, when there is one and it should. The lock is held.
-func (p *peer) hasten(end bool) {
+// dialNow ends the attempt under way, when there is one and it should. The lock is held.
+func (p *peer) dialNow(end bool) {
 	if end && p.attempt.addr.IsValid() {
 		p.attempt.stop()
-		p.attempt = attempt{}
+		p.attempt = dialAttempt{}
 	}
 	select {
-	case p.kick <- struct{}{}:
+	case p.redial <- struct{}{}:
 	default:
 	}
 }
 
-// turned takes that the peer came alive or died.
-func (p *peer) turned(alive bool, now time.Time) {
+// onLiveness takes that the peer came alive or died.
+func (p *peer) onLiveness(alive bool, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.alive = alive
 	if !alive {
-		p.died = now
+		p.diedAt = now
 		return
 	}
-	long := p.died.IsZero() || now.Sub(p.died) >= longDead
-	p.hasten(long && now.Sub(p.attempt.begun) > patient)
+	long := p.diedAt.IsZero() || now.Sub(p.diedAt) >= longOutage
+	p.dialNow(long && now.Sub(p.attempt.start) > staleDialAge)
 	if l := p.up.Load(); l != nil {
-		l.revive(!p.died.IsZero() && now.Sub(p.died) >= longDead)
+		l.onAlive(!p.diedAt.IsZero() && now.Sub(p.diedAt) >= longOutage)
 	}
 }
 
-// restarted takes that the peer's heartbeats show another start.
-func (p *peer) restarted(started uint64) {
+// onStartTime takes that the peer's heartbeats show another start.
+func (p *peer) onStartTime(started uint64) {
 	p.mu.Lock()
-	l := p.place
+	l := p.current
 	p.mu.Unlock()
 	if l != nil && l.hello.Started != started {
 		l.fail(codeReplaced, errors.New("the peer restarted"))
 	}
 }
 
-func (p *peer) wanted() bool { return (p.want.Link || p.theirs) && p.ctx.Err() == nil }
+func (p *peer) wanted() bool { return (p.want.Link || p.remoteWants) && p.ctx.Err() == nil }
 
-// consider starts what is wanted now. The lock is held.
-func (p *peer) consider() {
-	if p.place != nil {
+// reconcile starts what is wanted now. The lock is held.
+func (p *peer) reconcile() {
+	if p.current != nil {
 		select {
-		case p.place.look <- struct{}{}:
+		case p.current.recheck <- struct{}{}:
 		default:
 		}
 	}
@@ -160,92 +160,92 @@ func (p *peer) consider() {
 
 // dial keeps the control connection while it is wanted.
 func (p *peer) dial() {
-	pause := leastPause
-	p.rest(rand.N(spread*time.Duration(1+len(*p.e.peers.Load()))), nil)
-	for try := 0; ; try++ {
+	backoff := minBackoff
+	p.sleep(rand.N(dialJitter*time.Duration(1+len(*p.e.peers.Load()))), nil)
+	for attempts := 0; ; attempts++ {
 		p.mu.Lock()
 		if !p.wanted() {
 			p.dialling = false
 			p.mu.Unlock()
 			return
 		}
-		addr := p.target(try)
+		addr := p.dialAddr(attempts)
 		ctx, cancel := context.WithCancel(p.ctx)
 		now := time.Now()
-		p.attempt = attempt{addr, now, cancel}
-		banned := p.faults.rest(now)
+		p.attempt = dialAttempt{addr, now, cancel}
+		banned := p.faults.banRemaining(now)
 		p.mu.Unlock()
 
 		var l *control
 		err := error(errNoAddress)
 		switch {
 		case banned > 0:
-			p.rest(banned, nil)
+			p.sleep(banned, nil)
 			cancel()
 			continue
 		case addr.IsValid():
 			l, err = p.connect(ctx, addr)
 		}
-		givenUp := ctx.Err() != nil
+		canceled := ctx.Err() != nil
 		cancel()
 		p.mu.Lock()
-		p.attempt = attempt{}
+		p.attempt = dialAttempt{}
 		p.mu.Unlock()
-		if !givenUp {
-			p.lack(err)
+		if !canceled {
+			p.setLastError(err)
 		}
 		if err == nil {
-			begun := time.Now()
+			start := time.Now()
 			l.serve()
-			if time.Since(begun) > settled {
-				pause = leastPause
+			if time.Since(start) > stableDuration {
+				backoff = minBackoff
 			}
-			try = -1
-		} else if !givenUp {
+			attempts = -1
+		} else if !canceled {
 			p.e.errorLog.warn("no link", p.name, udpAddr(addr), err)
 		}
-		if p.rest(pause/2+rand.N(pause/2), p.kick) {
-			pause, try = leastPause, -1
+		if p.sleep(backoff/2+rand.N(backoff/2), p.redial) {
+			backoff, attempts = minBackoff, -1
 			continue
 		}
-		pause = min(2*pause, mostPause)
+		backoff = min(2*backoff, maxBackoff)
 	}
 }
 
 var errNoAddress = errors.New("no address is known")
 
-// lack keeps why an attempt failed, or that one did not.
-func (p *peer) lack(err error) {
+// setLastError keeps why an attempt failed, or that one did not.
+func (p *peer) setLastError(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lacks = ""
+	p.lastError = ""
 	if err != nil {
-		p.lacks = err.Error()
+		p.lastError = err.Error()
 	}
 }
 
-// needs reports whether a link is wanted, and what it lacks.
-func (p *peer) needs() (link bool, lacks string) {
+// status reports whether a link is wanted, and what it lacks.
+func (p *peer) status() (link bool, lastError string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.wanted(), p.lacks
+	return p.wanted(), p.lastError
 }
 
-// rest waits, and reports whether kick ended it.
-func (p *peer) rest(d time.Duration, kick <-chan struct{}) bool {
+// sleep waits, and reports whether kick ended it.
+func (p *peer) sleep(d time.Duration, interrupt <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
 	case <-p.ctx.Done():
-	case <-kick:
+	case <-interrupt:
 		return true
 	}
 	return false
 }
 
-// target returns where to dial: the address that heartbeats come from, then the others in turn. The lock is held.
-func (p *peer) target(try int) netip.AddrPort {
+// dialAddr returns where to dial: the address that heartbeats come from, then the others in turn. The lock is held.
+func (p *peer) dialAddr(attempts int) netip.AddrPort {
 	all := p.want.Addrs
 	if p.path.IsValid() && !slices.Contains(all, p.path) || len(all) > 0 && p.path.IsValid() && all[0] != p.path {
 		all = append([]netip.AddrPort{p.path}, all...)
@@ -253,11 +253,11 @@ func (p *peer) target(try int) netip.AddrPort {
 	if len(all) == 0 {
 		return netip.AddrPort{}
 	}
-	return all[try%len(all)]
+	return all[attempts%len(all)]
 }
 
-// first returns the first address that was said.
-func (p *peer) first() netip.AddrPort {
+// firstAddr returns the first address that was said.
+func (p *peer) firstAddr() netip.AddrPort {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.want.Addrs) == 0 {
@@ -276,8 +276,8 @@ func (p *peer) mediaAddr(control *quic.Conn) netip.AddrPort {
 	return addrPort(control.RemoteAddr())
 }
 
-// left reports whether the peer is no longer at an address that was dialled.
-func (p *peer) left(addr netip.AddrPort) bool {
+// movedFrom reports whether the peer is no longer at an address that was dialled.
+func (p *peer) movedFrom(addr netip.AddrPort) bool {
 	addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -293,44 +293,44 @@ func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, erro
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.CloseWithError(codeStops, "dial canceled") })
+	stop := context.AfterFunc(ctx, func() { _ = conn.CloseWithError(codeShutdown, "dial canceled") })
 	defer stop()
-	l, err := p.greet(ctx, conn)
+	l, err := p.clientHandshake(ctx, conn)
 	if err == nil {
-		err = p.take(l)
+		err = p.install(l)
 	}
 	if err != nil {
-		_ = conn.CloseWithError(codeMisfit, err.Error())
+		_ = conn.CloseWithError(codeMismatch, err.Error())
 		return nil, err
 	}
 	return l, nil
 }
 
-// greet says hello first.
-func (p *peer) greet(ctx context.Context, conn *quic.Conn) (*control, error) {
+// clientHandshake says hello first.
+func (p *peer) clientHandshake(ctx context.Context, conn *quic.Conn) (*control, error) {
 	shim, err := p.e.mux.open(p, conn)
 	if err != nil {
 		return nil, err
 	}
 	stream, err := conn.OpenStreamSync(ctx)
 	if err != nil {
-		return nil, explain(err)
+		return nil, describeError(err)
 	}
-	_ = stream.SetDeadline(time.Now().Add(waitForPlace + 2*time.Second))
+	_ = stream.SetDeadline(time.Now().Add(pendingConnTimeout + 2*time.Second))
 	if _, err := stream.Write(p.e.hello()); err != nil {
-		return nil, explain(err)
+		return nil, describeError(err)
 	}
 	hello, err := readHello(stream)
 	if err != nil {
-		return nil, explain(err)
+		return nil, describeError(err)
 	}
 	_ = stream.SetDeadline(time.Time{})
-	return p.meet(conn, shim, stream, hello)
+	return p.newControl(conn, shim, stream, hello)
 }
 
 // acceptControl takes a control connection from the peer.
 func (p *peer) acceptControl(conn *quic.Conn) {
-	l, code, err := p.greeted(conn)
+	l, code, err := p.serverHandshake(conn)
 	if err != nil {
 		if conn.Context().Err() == nil && p.ctx.Err() == nil { // else the other one knows why
 			p.e.errorLog.warn("refused a link", p.name, conn.RemoteAddr(), err)
@@ -341,72 +341,72 @@ func (p *peer) acceptControl(conn *quic.Conn) {
 	l.serve()
 }
 
-func (p *peer) greeted(conn *quic.Conn) (*control, quic.ApplicationErrorCode, error) {
+func (p *peer) serverHandshake(conn *quic.Conn) (*control, quic.ApplicationErrorCode, error) {
 	if p.name > p.e.self {
-		return nil, codeMisfit, errors.New("only the node with the lower name may dial")
+		return nil, codeMismatch, errors.New("only the node with the lower name may dial")
 	}
-	if !p.arrive() {
+	if !p.addPending() {
 		return nil, codeReplaced, errors.New("too many concurrent connections")
 	}
-	defer p.arrived()
-	ctx, cancel := context.WithTimeout(p.ctx, handshakeSilence)
+	defer p.removePending()
+	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
 	stream, err := conn.AcceptStream(ctx)
 	if err != nil {
-		return nil, codeGarbage, explain(err)
+		return nil, codeFraming, describeError(err)
 	}
-	_ = stream.SetDeadline(time.Now().Add(2 * handshakeSilence))
+	_ = stream.SetDeadline(time.Now().Add(2 * handshakeTimeout))
 	hello, err := readHello(stream)
 	if err != nil {
-		return nil, codeGarbage, explain(err)
+		return nil, codeFraming, describeError(err)
 	}
 	shim, err := p.e.mux.open(p, conn)
 	if err != nil {
-		return nil, codeMisfit, err
+		return nil, codeMismatch, err
 	}
-	l, err := p.meet(conn, shim, stream, hello)
+	l, err := p.newControl(conn, shim, stream, hello)
 	if err != nil {
-		return nil, codeMisfit, err
+		return nil, codeMismatch, err
 	}
-	if err := p.take(l); err != nil {
+	if err := p.install(l); err != nil {
 		return nil, codeReplaced, err
 	}
 	if _, err := stream.Write(p.e.hello()); err != nil {
-		p.leave(l)
-		return nil, codeGarbage, explain(err)
+		p.uninstall(l)
+		return nil, codeFraming, describeError(err)
 	}
 	_ = stream.SetDeadline(time.Time{})
 	return l, 0, nil
 }
 
-// arrive counts a connection that has no place yet.
-func (p *peer) arrive() bool {
+// addPending counts a connection that has no place yet.
+func (p *peer) addPending() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.arriving >= maxArriving || p.faults.rest(time.Now()) > 0 {
+	if p.pendingConns >= maxPendingConns || p.faults.banRemaining(time.Now()) > 0 {
 		return false
 	}
-	p.arriving++
+	p.pendingConns++
 	return true
 }
 
-func (p *peer) arrived() {
+func (p *peer) removePending() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.arriving--
+	p.pendingConns--
 }
 
-// take gives l the place of the peer's link, when it is newer than the one that has it or that one is over.
-func (p *peer) take(l *control) error {
+// install gives l the place of the peer's link, when it is newer than the one that has it or that one is over.
+func (p *peer) install(l *control) error {
 	for {
 		p.mu.Lock()
-		before := p.place
+		before := p.current
 		if p.ctx.Err() != nil {
 			p.mu.Unlock()
-			return errGone
+			return errNotMember
 		}
 		if before == nil {
-			p.place = l
+			p.current = l
 			p.mu.Unlock()
 			return nil
 		}
@@ -421,10 +421,10 @@ func (p *peer) take(l *control) error {
 	}
 }
 
-// leave gives the place up.
-func (p *peer) leave(l *control) {
+// uninstall gives the place up.
+func (p *peer) uninstall(l *control) {
 	p.mu.Lock()
-	p.place = nil
+	p.current = nil
 	p.mu.Unlock()
 	p.e.mu.Lock()
 	if p.e.leaving[p.name] == l {
@@ -436,21 +436,21 @@ func (p *peer) leave(l *control) {
 
 // acceptMedia takes a media connection from the peer, as soon as there is a link.
 func (p *peer) acceptMedia(conn *quic.Conn) {
-	l, err := p.link(conn)
+	l, err := p.awaitLink(conn)
 	if err != nil {
-		_ = conn.CloseWithError(codeStranger, err.Error())
+		_ = conn.CloseWithError(codeNotMember, err.Error())
 		return
 	}
 	l.receive(conn)
 }
 
-// link waits for the link that a media connection belongs to.
-func (p *peer) link(conn *quic.Conn) (*control, error) {
-	if !p.arrive() {
+// awaitLink waits for the link that a media connection belongs to.
+func (p *peer) awaitLink(conn *quic.Conn) (*control, error) {
+	if !p.addPending() {
 		return nil, errors.New("too many concurrent connections")
 	}
-	defer p.arrived()
-	ctx, cancel := context.WithTimeout(p.ctx, waitForPlace)
+	defer p.removePending()
+	ctx, cancel := context.WithTimeout(p.ctx, pendingConnTimeout)
 	defer cancel()
 	for {
 		p.e.mu.Lock()

@@ -26,7 +26,7 @@ func (c *plainCarrier) ready() bool           { return c.up.Load() }
 func (c *plainCarrier) renew()                { signal(c.renewal) }
 func (c *plainCarrier) budget() int           { return 0 }
 func (c *plainCarrier) report() CarrierReport { return CarrierReport{} }
-func (c *plainCarrier) peerMoved() bool       { return c.ready() && c.l.p.left(*c.to.Load()) }
+func (c *plainCarrier) peerMoved() bool       { return c.ready() && c.l.p.movedFrom(*c.to.Load()) }
 
 func (c *plainCarrier) run(ctx context.Context) {
 	p := c.l.p
@@ -36,10 +36,10 @@ func (c *plainCarrier) run(ctx context.Context) {
 		c.up.Store(false)
 		stop()
 	}()
-	pause := leastPause
+	backoff := minBackoff
 	wait := func() {
-		p.rest(pause/2+rand.N(pause/2), ctx.Done())
-		pause = min(2*pause, mostPause)
+		p.sleep(backoff/2+rand.N(backoff/2), ctx.Done())
+		backoff = min(2*backoff, maxBackoff)
 	}
 	for ctx.Err() == nil {
 		sender := c.dial(ctx)
@@ -54,12 +54,12 @@ func (c *plainCarrier) run(ctx context.Context) {
 			stopPump()
 		}
 		c.up.Store(true)
-		begun := time.Now()
+		start := time.Now()
 		select {
 		case <-sender.conn.Context().Done():
 			c.up.Store(false)
-			if time.Since(begun) > settled {
-				pause = leastPause
+			if time.Since(start) > stableDuration {
+				backoff = minBackoff
 			}
 			wait()
 		case <-c.renewal:
@@ -74,12 +74,12 @@ func (c *plainCarrier) dial(ctx context.Context) *datagramSender {
 	tracer, to := newTracer(p.out.wake), p.mediaAddr(c.l.conn)
 	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(to), protocolMedia, mediaConfig(c.packetSizes[0], tracer), true)
 	if err == nil {
-		p.lack(nil)
+		p.setLastError(nil)
 		c.to.Store(&to)
-		return &datagramSender{conn: conn, tracer: tracer, fragments: c.l.version >= piecesSince}
+		return &datagramSender{conn: conn, tracer: tracer, fragments: c.l.version >= fragmentsVersion}
 	}
 	if ctx.Err() == nil {
-		p.lack(err)
+		p.setLastError(err)
 		p.e.errorLog.warn("no media connection", p.name, c.l.conn.RemoteAddr(), err)
 	}
 	c.packetSizes = append(c.packetSizes[1:], c.packetSizes[0]) // the path may be too narrow for the larger ones
@@ -96,7 +96,7 @@ func (c *plainCarrier) pump(ctx context.Context, sender *datagramSender) {
 				break
 			}
 			err := sender.send(*data)
-			p.tally.outcome(class, len(*data), err)
+			p.stats.outcome(class, len(*data), err)
 			release(data)
 			if err != nil && !errors.Is(err, errTooLarge) {
 				return

@@ -185,7 +185,7 @@ func TestCertificates(t *testing.T) {
 				defer f.close()
 				n.e.SetPeers([]Peer{f.peer()})
 				f.leaf = c.leaf(f, r)
-				if _, _, err := f.link(n, f.hello()); err == nil || !strings.Contains(explain(err).Error(), "rejected our certificate") {
+				if _, _, err := f.link(n, f.hello()); err == nil || !strings.Contains(describeError(err).Error(), "rejected our certificate") {
 					t.Errorf("%v", err)
 				}
 				if log := n.logged(); !strings.Contains(log, c.want) || strings.Count(log, "\n") != min(len(c.want), 1) {

@@ -41,7 +41,7 @@ func (l *control) rekey() {
 		}
 	}
 	if !trusted {
-		l.fail(codeStranger, errSecretRemoved)
+		l.fail(codeNotMember, errSecretRemoved)
 		return
 	}
 	l.send(0, ours)
@@ -53,7 +53,7 @@ func (l *control) rekey() {
 // checkMedia closes a media connection whose secret has been removed. One that runs through a shim is authenticated by its link.
 func (e *Endpoint) checkMedia(conn *quic.Conn) {
 	if _, shimmed := conn.LocalAddr().(shimAddr); !shimmed && !e.certified(conn) {
-		_ = conn.CloseWithError(codeStranger, errSecretRemoved.Error())
+		_ = conn.CloseWithError(codeNotMember, errSecretRemoved.Error())
 	}
 }
 

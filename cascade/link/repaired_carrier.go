@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// repairSince is the first version whose nodes repair loss.
-	repairSince = 5
+	// repairVersion is the first version whose nodes repair loss.
+	repairVersion = 5
 
 	slowStartRoundTrips = 8 // in which slow start opens a new connection's window to any bitrate
 	idleCheckInterval   = 500 * time.Millisecond
@@ -33,7 +33,7 @@ type repairedCarrier struct {
 }
 
 func newRepairedCarrier(l *control) *repairedCarrier {
-	return &repairedCarrier{l: l, renewal: make(chan struct{}, 1), fallback: newPlainCarrier(l, []uint16{leastPacket})}
+	return &repairedCarrier{l: l, renewal: make(chan struct{}, 1), fallback: newPlainCarrier(l, []uint16{minPacketSize})}
 }
 
 func (c *repairedCarrier) ready() bool { return c.l.shim.current.Load() != nil || c.fallback.ready() }
@@ -71,7 +71,7 @@ func (c *repairedCarrier) run(ctx context.Context) {
 func (c *repairedCarrier) maintain(ctx context.Context) {
 	for conn := c.connect(ctx); conn != nil; conn = c.connect(ctx) {
 		c.serve(ctx, conn)
-		sleep(ctx, leastPause)
+		sleep(ctx, minBackoff)
 	}
 }
 
@@ -108,7 +108,7 @@ func (c *repairedCarrier) dial(ctx context.Context) *repairedConn {
 
 // serve sends over a connection and its successors, until one of them ends.
 func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
-	c.l.p.lack(nil)
+	c.l.p.setLastError(nil)
 	c.l.p.out.setLimits(repairedLimits)
 	c.l.shim.current.Store(conn)
 	defer func() { c.l.shim.current.Swap(nil).close() }()
@@ -117,12 +117,12 @@ func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 	if conn.train(ctx) {
 		conn.awaitBackoff(ctx)
 	}
-	for pause := time.Duration(0); conn.conn.Context().Err() == nil && sleep(ctx, pause); {
+	for backoff := time.Duration(0); conn.conn.Context().Err() == nil && sleep(ctx, backoff); {
 		if !c.l.p.carriesMedia() { // an idle link is not worth a handshake
-			pause = idleCheckInterval
+			backoff = idleCheckInterval
 			continue
 		}
-		pause = min(2*pause+leastPause, mostPause)
+		backoff = min(2*backoff+minBackoff, maxBackoff)
 		next := c.dial(ctx)
 		if next == nil {
 			continue
@@ -132,7 +132,7 @@ func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 			continue
 		}
 		c.replace(ctx, conn, next)
-		conn, pause = next, 0
+		conn, backoff = next, 0
 		conn.awaitBackoff(ctx)
 	}
 }
@@ -190,7 +190,7 @@ func (c *repairedCarrier) sendNext() (sent bool, delay time.Duration) {
 	switch {
 	case data != nil:
 		out.countPayload(len(*data))
-		p.tally.outcome(class, len(*data), conn.send(*data))
+		p.stats.outcome(class, len(*data), conn.send(*data))
 		release(data)
 		return true, 0
 	case classes == Classes && (probing || c.warmingUp(conn)):

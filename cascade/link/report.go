@@ -46,29 +46,29 @@ type CarrierReport struct {
 // Peers returns a report on every peer, by name.
 func (e *Endpoint) Peers() []Report {
 	now := time.Now()
-	e.beats.mu.Lock()
-	defer e.beats.mu.Unlock()
-	all := make([]Report, 0, len(e.beats.all))
-	for _, w := range e.beats.all {
+	e.heartbeats.mu.Lock()
+	defer e.heartbeats.mu.Unlock()
+	all := make([]Report, 0, len(e.heartbeats.all))
+	for _, w := range e.heartbeats.all {
 		p := w.p
 		r := Report{
-			Name: p.name, Addr: w.watch.Path(), Loss: w.watch.Loss(), Outages: p.tally.outages.Load(),
-			Received: p.tally.mediaIn.count(), FramesOut: p.tally.framesOut.count(), FramesIn: p.tally.framesIn.count(),
-			Unknown: p.tally.unknown.Load(), Misbehaved: p.tally.refused.Load(), Repair: p.tally.repair.count(),
+			Name: p.name, Addr: w.detector.Path(), Loss: w.detector.Loss(), Outages: p.stats.outages.Load(),
+			Received: p.stats.mediaIn.count(), FramesOut: p.stats.framesOut.count(), FramesIn: p.stats.framesIn.count(),
+			Unknown: p.stats.unknown.Load(), Misbehaved: p.stats.refused.Load(), Repair: p.stats.repair.count(),
 		}
 		r.Secrets = slices.DeleteFunc(slices.Clone(w.secrets[:]), func(f identity.Fingerprint) bool { return f == identity.Fingerprint{} })
-		r.Alive = w.watch.LastState() == Alive
-		r.RTT, r.MinRTT = w.watch.RTT(now)
+		r.Alive = w.detector.LastState() == Alive
+		r.RTT, r.MinRTT = w.detector.RTT(now)
 		for c := range Classes {
-			r.Sent[c], r.Dropped[c] = p.tally.mediaOut[c].count(), p.tally.mediaDrop[c].count()
+			r.Sent[c], r.Dropped[c] = p.stats.mediaOut[c].count(), p.stats.mediaDrop[c].count()
 		}
 		if l := p.up.Load(); l != nil {
 			r.Control, r.Media, r.Version, r.Region = true, l.media.ready(), l.version, l.hello.Region
 			r.Carrier = l.media.report()
 		}
-		r.Wanted, r.DownReason = p.needs()
+		r.Wanted, r.DownReason = p.status()
 		if !r.Addr.IsValid() {
-			r.Addr = p.first()
+			r.Addr = p.firstAddr()
 		}
 		all = append(all, r)
 	}
@@ -84,7 +84,7 @@ type PortStats struct {
 
 // PortStats returns the counts so far.
 func (e *Endpoint) PortStats() PortStats {
-	e.gate.mu.Lock()
-	defer e.gate.mu.Unlock()
-	return PortStats{e.beats.rejected.Load(), e.beats.strange.Load(), e.gate.passed}
+	e.handshakes.mu.Lock()
+	defer e.handshakes.mu.Unlock()
+	return PortStats{e.heartbeats.rejected.Load(), e.heartbeats.nonMember.Load(), e.handshakes.admitted}
 }

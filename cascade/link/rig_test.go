@@ -75,16 +75,16 @@ type node struct {
 	newest uint16
 	e      *Endpoint
 
-	mu     sync.Mutex
-	log    bytes.Buffer
-	events []string
-	frames []wire.Frame
-	media  []string
-	up     map[identity.Name]int
-	pause  time.Duration         // in LinkUp
-	mute   atomic.Bool           // sends no heartbeats
-	sink   func(datagram []byte) // takes media instead of the list
-	on     func(peer identity.Name, f wire.Frame)
+	mu      sync.Mutex
+	log     bytes.Buffer
+	events  []string
+	frames  []wire.Frame
+	media   []string
+	up      map[identity.Name]int
+	backoff time.Duration         // in LinkUp
+	mute    atomic.Bool           // sends no heartbeats
+	sink    func(datagram []byte) // takes media instead of the list
+	on      func(peer identity.Name, f wire.Frame)
 }
 
 func (n *node) name() identity.Name { return n.key.Name() }
@@ -222,7 +222,7 @@ func (n *node) note(format string, args ...any) {
 
 // LinkUp takes note.
 func (n *node) LinkUp(peer identity.Name, _ wire.Hello) {
-	time.Sleep(n.pause)
+	time.Sleep(n.backoff)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.up[peer]++; n.up[peer] != 1 {

@@ -15,13 +15,13 @@ type shimReceiver struct {
 	mu       sync.Mutex
 	receiver *repair.Receiver
 	acks     *repair.AckQueue
-	alarm    alarm
+	timer    deadlineTimer
 }
 
 func (r *shimReceiver) init(now time.Time, s *shim, write func(repair.Packet)) {
 	r.shimAddr, r.shim = shimAddr(s.peer.name), s
 	r.receiver, r.acks = repair.NewReceiver(now, write), repair.NewAckQueue(write)
-	r.alarm.ring = r.tick
+	r.timer.fire = r.tick
 }
 
 func (r *shimReceiver) receive(p repair.Packet) []byte {
@@ -29,7 +29,7 @@ func (r *shimReceiver) receive(p repair.Packet) []byte {
 	defer r.mu.Unlock()
 	now := time.Now()
 	packet := r.receiver.Receive(now, p)
-	r.alarm.set(now, r.receiver.Deadline())
+	r.timer.set(now, r.receiver.Deadline())
 	return packet
 }
 
@@ -38,7 +38,7 @@ func (r *shimReceiver) writeQUIC(packet []byte) {
 	defer r.mu.Unlock()
 	now := time.Now()
 	r.acks.Push(now, packet)
-	r.alarm.set(now, r.acks.Deadline(r.receiver.OldestGap()))
+	r.timer.set(now, r.acks.Deadline(r.receiver.OldestGap()))
 }
 
 func (r *shimReceiver) tick() {
@@ -47,7 +47,7 @@ func (r *shimReceiver) tick() {
 	now, rtt := time.Now(), r.shim.roundTrip()
 	r.receiver.Tick(now, rtt)
 	r.acks.Tick(now, rtt, r.receiver.OldestGap())
-	r.alarm.clear()
-	r.alarm.set(now, r.receiver.Deadline())
-	r.alarm.set(now, r.acks.Deadline(r.receiver.OldestGap()))
+	r.timer.clear()
+	r.timer.set(now, r.receiver.Deadline())
+	r.timer.set(now, r.acks.Deadline(r.receiver.OldestGap()))
 }

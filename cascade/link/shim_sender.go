@@ -18,20 +18,20 @@ type shimSender struct {
 	mu         sync.Mutex
 	sender     *repair.Sender
 	controller congestion.Controller
-	alarm      alarm
+	timer      deadlineTimer
 }
 
 func (s *shimSender) init(now time.Time, owner *shim, write func(repair.Packet)) {
 	s.shim, s.write = owner, write
 	s.sender = repair.NewSender(now, &s.controller, s.transmit)
-	s.alarm.ring = s.tick
+	s.timer.fire = s.tick
 }
 
 // transmit is called with the lock held.
 func (s *shimSender) transmit(p repair.Packet) {
 	s.controller.OnSent(time.Now(), p.WireSize())
 	if p.Kind != repair.KindData {
-		s.shim.peer.tally.repair.add(len(p.Body))
+		s.shim.peer.stats.repair.add(len(p.Body))
 	}
 	s.write(p)
 }
@@ -41,7 +41,7 @@ func (s *shimSender) send(packet []byte) {
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.sender.Send(now, packet)
-	s.alarm.set(now, s.sender.Deadline(s.shim.roundTrip()))
+	s.timer.set(now, s.sender.Deadline(s.shim.roundTrip()))
 }
 
 func (s *shimSender) tick() {
@@ -49,8 +49,8 @@ func (s *shimSender) tick() {
 	defer s.mu.Unlock()
 	now, rtt := time.Now(), s.shim.roundTrip()
 	s.sender.Tick(now, rtt)
-	s.alarm.clear()
-	s.alarm.set(now, s.sender.Deadline(rtt))
+	s.timer.clear()
+	s.timer.set(now, s.sender.Deadline(rtt))
 }
 
 func (s *shimSender) handleFeedback(feedback repair.Packet) {
@@ -61,7 +61,7 @@ func (s *shimSender) handleFeedback(feedback repair.Packet) {
 	if !ok {
 		return
 	}
-	p.heard.Store(int64(now.Sub(p.e.began)))
+	p.lastMedia.Store(int64(now.Sub(p.e.start)))
 	s.controller.SetDemand(int(p.demand.Load()))
 	s.controller.OnReport(now, rtt, report)
 	s.budget.Store(int64(s.controller.Budget()))

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/net/ipv4"
 )
 
-// firstQUIC is the least first byte of a QUIC packet.
-const firstQUIC = 0x40
+// minQUICFirstByte is the least first byte of a QUIC packet.
+const minQUICFirstByte = 0x40
 
 // socket is a packet connection beneath quic-go that keeps heartbeats for itself.
 type socket interface {
@@ -18,44 +18,44 @@ type socket interface {
 	send(datagram []byte, to netip.AddrPort) error
 }
 
-// take takes a datagram that is not QUIC; it is valid during the call.
-type take func(from netip.AddrPort, datagram []byte)
+// datagramHandler takes a datagram that is not QUIC; it is valid during the call.
+type datagramHandler func(from netip.AddrPort, datagram []byte)
 
-func newSocket(conn net.PacketConn, take take) socket {
+func newSocket(conn net.PacketConn, handle datagramHandler) socket {
 	if udp, ok := conn.(*net.UDPConn); ok {
-		return &udpSocket{UDPConn: udp, batch: ipv4.NewPacketConn(udp), take: take}
+		return &udpSocket{UDPConn: udp, batch: ipv4.NewPacketConn(udp), handle: handle}
 	}
-	return &anySocket{PacketConn: conn, take: take}
+	return &genericSocket{PacketConn: conn, handle: handle}
 }
 
-// anySocket is a socket on any packet connection.
-type anySocket struct {
+// genericSocket is a socket on any packet connection.
+type genericSocket struct {
 	net.PacketConn
-	take take
+	handle datagramHandler
 }
 
 // ReadFrom returns the next packet of QUIC.
-func (s *anySocket) ReadFrom(b []byte) (int, net.Addr, error) {
-	return readQUIC(s.PacketConn, s.take, b)
+func (s *genericSocket) ReadFrom(b []byte) (int, net.Addr, error) {
+	return readQUIC(s.PacketConn, s.handle, b)
 }
 
-func readQUIC(conn net.PacketConn, take take, b []byte) (int, net.Addr, error) {
+func readQUIC(conn net.PacketConn, handle datagramHandler, b []byte) (int, net.Addr, error) {
 	for {
 		n, from, err := conn.ReadFrom(b)
-		if err != nil || n > 0 && b[0] >= firstQUIC {
+		if err != nil || n > 0 && b[0] >= minQUICFirstByte {
 			return n, from, err
 		}
-		take(addrPort(from), b[:n])
+		handle(addrPort(from), b[:n])
 	}
 }
 
-func (s *anySocket) send(datagram []byte, to netip.AddrPort) error {
+func (s *genericSocket) send(datagram []byte, to netip.AddrPort) error {
 	_, err := s.WriteTo(datagram, net.UDPAddrFromAddrPort(to))
 	return err
 }
 
 // SetReadBuffer sets the size of the buffer for what arrived, where there is one.
-func (s *anySocket) SetReadBuffer(bytes int) error {
+func (s *genericSocket) SetReadBuffer(bytes int) error {
 	if c, ok := s.PacketConn.(interface{ SetReadBuffer(bytes int) error }); ok {
 		return c.SetReadBuffer(bytes)
 	}
@@ -63,7 +63,7 @@ func (s *anySocket) SetReadBuffer(bytes int) error {
 }
 
 // SetWriteBuffer sets the size of the buffer for what is to be sent, where there is one.
-func (s *anySocket) SetWriteBuffer(bytes int) error {
+func (s *genericSocket) SetWriteBuffer(bytes int) error {
 	if c, ok := s.PacketConn.(interface{ SetWriteBuffer(bytes int) error }); ok {
 		return c.SetWriteBuffer(bytes)
 	}
@@ -73,12 +73,14 @@ func (s *anySocket) SetWriteBuffer(bytes int) error {
 // udpSocket is a socket of the system. quic-go finds all that a [net.UDPConn] can do, and a ReadBatch of our own.
 type udpSocket struct {
 	*net.UDPConn
-	batch *ipv4.PacketConn
-	take  take
+	batch  *ipv4.PacketConn
+	handle datagramHandler
 }
 
 // ReadFrom returns the next packet of QUIC, on systems where quic-go does not read batches.
-func (s *udpSocket) ReadFrom(b []byte) (int, net.Addr, error) { return readQUIC(s.UDPConn, s.take, b) }
+func (s *udpSocket) ReadFrom(b []byte) (int, net.Addr, error) {
+	return readQUIC(s.UDPConn, s.handle, b)
+}
 
 // ReadBatch returns the next packets of QUIC. Buffers keep their messages, since quic-go knows them by their place: packets
 // behind a heartbeat are copied forward.
@@ -91,8 +93,8 @@ func (s *udpSocket) ReadBatch(messages []ipv4.Message, flags int) (int, error) {
 		kept := 0
 		for i := range messages[:n] {
 			m := &messages[i]
-			if data := m.Buffers[0][:m.N]; m.N == 0 || data[0] < firstQUIC {
-				s.take(addrPort(m.Addr), data)
+			if data := m.Buffers[0][:m.N]; m.N == 0 || data[0] < minQUICFirstByte {
+				s.handle(addrPort(m.Addr), data)
 				continue
 			}
 			if kept < i {
@@ -129,11 +131,11 @@ func udpAddr(a netip.AddrPort) net.Addr {
 }
 
 // unmapped returns at most most addresses, in the form in which those of arriving datagrams are compared.
-func unmapped(all []netip.AddrPort, most int) []netip.AddrPort {
-	out := make([]netip.AddrPort, 0, min(len(all), most))
+func unmapped(all []netip.AddrPort, limit int) []netip.AddrPort {
+	out := make([]netip.AddrPort, 0, min(len(all), limit))
 	for _, a := range all {
 		a = netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
-		if a.Addr().IsValid() && a.Port() != 0 && len(out) < most && !slices.Contains(out, a) {
+		if a.Addr().IsValid() && a.Port() != 0 && len(out) < limit && !slices.Contains(out, a) {
 			out = append(out, a)
 		}
 	}

@@ -15,8 +15,8 @@ func (c *counter) add(size int) {
 
 func (c *counter) count() Count { return Count{c.packets.Load(), c.bytes.Load()} }
 
-// tally counts what goes over the links with one peer, since it is a member.
-type tally struct {
+// peerStats counts what goes over the links with one peer, since it is a member.
+type peerStats struct {
 	mediaOut  [Classes]counter
 	mediaDrop [Classes]counter
 	mediaIn   counter
@@ -29,7 +29,7 @@ type tally struct {
 }
 
 // outcome counts a datagram that left the outbox.
-func (t *tally) outcome(c Class, size int, err error) {
+func (t *peerStats) outcome(c Class, size int, err error) {
 	if err != nil {
 		t.dropped(c, size)
 		return
@@ -37,5 +37,5 @@ func (t *tally) outcome(c Class, size int, err error) {
 	t.mediaOut[c].add(size)
 }
 
-func (t *tally) dropped(c Class, size int) { t.mediaDrop[c].add(size) }
-func (t *tally) received(size int)         { t.mediaIn.add(size) }
+func (t *peerStats) dropped(c Class, size int) { t.mediaDrop[c].add(size) }
+func (t *peerStats) received(size int)         { t.mediaIn.add(size) }

@@ -133,7 +133,7 @@ func TestWaitingIsBounded(t *testing.T) {
 		const more = 6
 		host := r.net.Host("10.0.1.1") // one address: handshakes that are over do not count
 		var conns []*quic.Conn
-		for i := range maxWaiting + more {
+		for i := range maxUnknownConns + more {
 			f := newFakeAt(t, r, true, host, uint16(1000+i))
 			defer f.close()
 			go func() {
@@ -155,7 +155,7 @@ func TestWaitingIsBounded(t *testing.T) {
 				}
 			}
 		}
-		if refused != more || len(conns) != maxWaiting+more {
+		if refused != more || len(conns) != maxUnknownConns+more {
 			t.Errorf("%d of %d were refused, want %d", refused, len(conns), more)
 		}
 		if log := n.logged(); strings.Count(log, "\n") != 1 {
@@ -164,8 +164,8 @@ func TestWaitingIsBounded(t *testing.T) {
 		time.Sleep(15 * time.Second)
 		n.e.mu.Lock()
 		defer n.e.mu.Unlock()
-		if n.e.waiting != 0 {
-			t.Errorf("%d still wait", n.e.waiting)
+		if n.e.unknownConns != 0 {
+			t.Errorf("%d still wait", n.e.unknownConns)
 		}
 	})
 }
@@ -285,7 +285,7 @@ func TestOldLinkEndsBeforeTheNewBegins(t *testing.T) {
 func TestMediaWaitsForLinkUp(t *testing.T) {
 	in(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		b.pause = 2 * time.Second
+		b.backoff = 2 * time.Second
 		r.mesh(true, true)
 		for range 300 {
 			a.e.SendMedia(b.name(), Audio, []byte("x")) // the rig complains when it comes too early

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 )
 
-// advertised returns the address that others are told: what is configured, completed by what the socket is bound to.
-func advertised(configured, bound netip.AddrPort) (netip.AddrPort, error) {
+// advertiseAddr returns the address that others are told: what is configured, completed by what the socket is bound to.
+func advertiseAddr(configured, bound netip.AddrPort) (netip.AddrPort, error) {
 	ip, port := configured.Addr().Unmap(), configured.Port()
 	if port == 0 {
 		port = bound.Port()

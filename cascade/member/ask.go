@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	questionVersion = 1
-	mostSealed      = 16 << 10
-	nonceSize       = 12
-	// questionTime bounds a question with its answer: whoever answers may look something up first.
-	questionTime  = 15 * time.Second
-	mostQuestions = 8 // answered at once
+	queryVersion   = 1
+	maxMessageSize = 16 << 10
+	nonceSize      = 12
+	// queryTimeout bounds a question with its answer: whoever answers may look something up first.
+	queryTimeout         = 15 * time.Second
+	maxConcurrentQueries = 8 // answered at once
 )
 
 // Query is what one node asks another that it need not be in a cluster with yet.
@@ -55,62 +55,62 @@ type Response struct {
 // Member returns enough of the node that answered to send it a request.
 func (a Response) Member() Member { return Member{Name: a.From, Addr: a.Addr, Meta: Meta{RPC: a.RPC}} }
 
-// envelope seals questions and answers with a key that every node of the cluster has.
-type envelope struct {
+// queryCipher seals questions and answers with a key that every node of the cluster has.
+type queryCipher struct {
 	label []byte // with its header
 	aead  cipher.AEAD
 }
 
-func newEnvelope(secret identity.Secret) envelope {
+func newQueryCipher(secret identity.Secret) queryCipher {
 	block, _ := aes.NewCipher(secret.Derive("gossip question")) // fails for other lengths only
 	aead, _ := cipher.NewGCM(block)                             // fails for other ciphers only
-	return envelope{labelOf(secret, "gossip question label"), aead}
+	return queryCipher{labelOf(secret, "gossip question label"), aead}
 }
 
 // write seals a value and writes it. About is what it belongs to: an answer belongs to its question's nonce.
-func (e envelope) write(w io.Writer, before []byte, value any, about []byte) (nonce []byte, err error) {
+func (e queryCipher) write(w io.Writer, prefix []byte, value any, aad []byte) (nonce []byte, err error) {
 	plain, err := json.Marshal(value)
 	if err != nil {
 		return nil, err
 	}
 	size := len(plain) + e.aead.Overhead()
-	if size > mostSealed {
-		return nil, fmt.Errorf("message has %d bytes, the limit is %d", size, mostSealed)
+	if size > maxMessageSize {
+		return nil, fmt.Errorf("message has %d bytes, the limit is %d", size, maxMessageSize)
 	}
 	nonce = make([]byte, nonceSize)
 	_, _ = rand.Read(nonce) // never fails
-	b := append(append(append([]byte{}, before...), questionVersion), nonce...)
+	b := append(append(append([]byte{}, prefix...), queryVersion), nonce...)
 	b = binary.BigEndian.AppendUint16(b, uint16(size))
-	_, err = w.Write(e.aead.Seal(b, nonce, plain, about))
+	_, err = w.Write(e.aead.Seal(b, nonce, plain, aad))
 	return nonce, err
 }
 
 // read reads what write wrote.
-func (e envelope) read(r io.Reader, value any, about []byte) (nonce []byte, err error) {
+func (e queryCipher) read(r io.Reader, value any, aad []byte) (nonce []byte, err error) {
 	var version [1]byte
 	if _, err := io.ReadFull(r, version[:]); err != nil {
 		return nil, err
 	}
 	switch version[0] {
-	case questionVersion:
+	case queryVersion:
 	case hasLabel:
 		return nil, errOtherSecret
 	default:
-		return nil, fmt.Errorf("version %d, want %d", version[0], questionVersion)
+		return nil, fmt.Errorf("version %d, want %d", version[0], queryVersion)
 	}
 	head := make([]byte, nonceSize+2)
 	if _, err := io.ReadFull(r, head); err != nil {
 		return nil, err
 	}
 	size := int(binary.BigEndian.Uint16(head[nonceSize:]))
-	if size > mostSealed {
-		return nil, fmt.Errorf("message has %d bytes, the limit is %d", size, mostSealed)
+	if size > maxMessageSize {
+		return nil, fmt.Errorf("message has %d bytes, the limit is %d", size, maxMessageSize)
 	}
-	sealed := make([]byte, size)
-	if _, err := io.ReadFull(r, sealed); err != nil {
+	ciphertext := make([]byte, size)
+	if _, err := io.ReadFull(r, ciphertext); err != nil {
 		return nil, err
 	}
-	plain, err := e.aead.Open(nil, head[:nonceSize], sealed, about)
+	plain, err := e.aead.Open(nil, head[:nonceSize], ciphertext, aad)
 	if err != nil {
 		return nil, err
 	}
@@ -118,32 +118,32 @@ func (e envelope) read(r io.Reader, value any, about []byte) (nonce []byte, err 
 }
 
 var (
-	aboutQuestion = []byte("atoll question")
-	aboutAnswer   = []byte("atoll answer")
+	queryAAD    = []byte("atoll question")
+	responseAAD = []byte("atoll answer")
 )
 
 // SendQuery asks the node whose gossip is at an address.
 func SendQuery(ctx context.Context, network Network, secret identity.Secret, addr netip.AddrPort, q Query) (Response, error) {
 	var a Response
-	e := newEnvelope(secret)
-	ctx, cancel := context.WithTimeout(ctx, questionTime)
+	e := newQueryCipher(secret)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	began := time.Now()
+	start := time.Now()
 	conn, err := network.DialContext(ctx, "tcp", addr.String())
 	if err != nil {
 		return a, fmt.Errorf("query: %w", err) // it names the address
 	}
 	defer func() { _ = conn.Close() }()
-	took := time.Since(began)
+	rtt := time.Since(start)
 	deadline, _ := ctx.Deadline()
 	_ = conn.SetDeadline(deadline)
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })
 	defer stop()
-	nonce, err := e.write(conn, e.label, q, aboutQuestion)
+	nonce, err := e.write(conn, e.label, q, queryAAD)
 	if err == nil {
-		_, err = e.read(conn, &a, append(append([]byte{}, aboutAnswer...), nonce...))
+		_, err = e.read(conn, &a, append(append([]byte{}, responseAAD...), nonce...))
 	}
-	a.Addr, a.RTT, a.Received = addr, took, time.Now()
+	a.Addr, a.RTT, a.Received = addr, rtt, time.Now()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return a, fmt.Errorf("query %v: the node does not answer; does it have a different secret?", addr)
@@ -154,26 +154,26 @@ func SendQuery(ctx context.Context, network Network, secret identity.Secret, add
 	return a, nil
 }
 
-// clerk answers questions.
-type clerk struct {
-	self      identity.Name
-	domain    string
-	do        func(ctx context.Context, from netip.Addr, task []byte) []byte
-	acceptTLS func(net.Conn) error
-	busy      atomic.Int32
+// rpcServer answers questions.
+type rpcServer struct {
+	self       identity.Name
+	domain     string
+	handleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
+	acceptTLS  func(net.Conn) error
+	active     atomic.Int32
 }
 
 // serve answers one question. The label has been read.
-func (d *clerk) serve(ctx context.Context, conn net.Conn, e envelope) error {
-	if d.busy.Add(1) > mostQuestions {
-		d.busy.Add(-1)
+func (d *rpcServer) serve(ctx context.Context, conn net.Conn, e queryCipher) error {
+	if d.active.Add(1) > maxConcurrentQueries {
+		d.active.Add(-1)
 		return errors.New("too many concurrent queries")
 	}
-	defer d.busy.Add(-1)
-	ctx, cancel := context.WithTimeout(ctx, questionTime)
+	defer d.active.Add(-1)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	var q Query
-	nonce, err := e.read(conn, &q, aboutQuestion)
+	nonce, err := e.read(conn, &q, queryAAD)
 	if err != nil {
 		return fmt.Errorf("read a query: %w", err)
 	}
@@ -184,10 +184,10 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn, e envelope) error {
 		return fmt.Errorf("read a query: %w", err)
 	}
 	a := Response{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, ClientAddr: from.Addr().Unmap().WithZone("")}
-	if d.do != nil && len(q.Task) > 0 {
-		a.Result = d.do(ctx, a.ClientAddr, q.Task)
+	if d.handleTask != nil && len(q.Task) > 0 {
+		a.Result = d.handleTask(ctx, a.ClientAddr, q.Task)
 	}
 	a.Clock = time.Now().UnixMilli()
-	_, err = e.write(conn, nil, a, append(append([]byte{}, aboutAnswer...), nonce...))
+	_, err = e.write(conn, nil, a, append(append([]byte{}, responseAAD...), nonce...))
 	return err
 }

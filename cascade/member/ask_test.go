@@ -56,7 +56,7 @@ func TestAStrangerAsksWhomItRemembers(t *testing.T) {
 		nodes := w.cluster(2)
 		s := w.stranger()
 		s.Folder = nodes[1].folder
-		w.within(10*time.Second, "a member is remembered", func() bool { b, err := s.Folder.Read(memoryFile); return err == nil && len(b) > 0 })
+		w.within(10*time.Second, "a member is remembered", func() bool { b, err := s.Folder.Read(knownMembersFile); return err == nil && len(b) > 0 })
 		if a, err := s.Query(w.t.Context()); err != nil || a.From != nodes[0].name() {
 			t.Errorf("%+v, %v", a, err)
 		}
@@ -101,7 +101,7 @@ func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
 		if err != nil || string(a.Result) != `{"did":"this"}` || from != netip.MustParseAddr("10.7.7.7") {
 			t.Errorf("%+v, %v, for %v", a, err, from)
 		}
-		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{Task: []byte(`"` + strings.Repeat("x", mostSealed) + `"`)}); err == nil {
+		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{Task: []byte(`"` + strings.Repeat("x", maxMessageSize) + `"`)}); err == nil {
 			t.Error("too long a task is asked for")
 		}
 	})
@@ -111,9 +111,9 @@ func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
 func TestQuestionsHoldNobodyUp(t *testing.T) {
 	in(t, 1, func(w *world) {
 		n := w.add()
-		e := newEnvelope(w.secret)
+		e := newQueryCipher(w.secret)
 		s := w.stranger()
-		for range 2 * mostQuestions {
+		for range 2 * maxConcurrentQueries {
 			conn, err := s.Network.DialContext(w.t.Context(), "tcp", n.list.Addr().String())
 			if err != nil {
 				t.Fatal(err)
@@ -128,7 +128,7 @@ func TestQuestionsHoldNobodyUp(t *testing.T) {
 		}
 		w.add(n.address())
 		w.within(5*time.Second, "others join meanwhile", one(w.nodes...))
-		time.Sleep(greetTimeout)
+		time.Sleep(labelTimeout)
 		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{}); err != nil {
 			t.Errorf("after their time: %v", err)
 		}
@@ -139,7 +139,7 @@ func TestQuestionsHoldNobodyUp(t *testing.T) {
 // TestAnAnswerIsToOneQuestion takes an answer for another question's.
 func TestAnAnswerIsToOneQuestion(t *testing.T) {
 	secret := identity.NewSecret()
-	e := newEnvelope(secret)
+	e := newQueryCipher(secret)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -153,8 +153,8 @@ func TestAnAnswerIsToOneQuestion(t *testing.T) {
 		defer func() { _ = conn.Close() }()
 		_, _ = io.ReadFull(conn, make([]byte, len(e.label)))
 		var q Query
-		if _, err := e.read(conn, &q, aboutQuestion); err == nil {
-			_, _ = e.write(conn, nil, Response{Domain: "evil.example"}, append(append([]byte{}, aboutAnswer...), make([]byte, nonceSize)...))
+		if _, err := e.read(conn, &q, queryAAD); err == nil {
+			_, _ = e.write(conn, nil, Response{Domain: "evil.example"}, append(append([]byte{}, responseAAD...), make([]byte, nonceSize)...))
 		}
 	}()
 	if a, err := SendQuery(t.Context(), Sockets{}, secret, netip.MustParseAddrPort(l.Addr().String()), Query{}); err == nil {
@@ -181,18 +181,18 @@ func TestAnotherDomainIsSaid(t *testing.T) {
 
 // FuzzQuestion reads what it likes, and seals of it what it likes.
 func FuzzQuestion(f *testing.F) {
-	e := newEnvelope(identity.NewSecret())
+	e := newQueryCipher(identity.NewSecret())
 	f.Add([]byte(`{"from":"ubiig7mfa4","task":{}}`), true)
 	f.Add([]byte(`{"task":"`), true)
-	f.Add(append([]byte{questionVersion}, make([]byte, 40)...), false)
+	f.Add(append([]byte{queryVersion}, make([]byte, 40)...), false)
 	f.Fuzz(func(t *testing.T, b []byte, sealed bool) {
 		if sealed {
 			nonce := make([]byte, nonceSize)
 			size := len(b) + e.aead.Overhead()
-			b = append([]byte{questionVersion}, e.aead.Seal(append(nonce, byte(size>>8), byte(size)), nonce, b, aboutQuestion)...)
+			b = append([]byte{queryVersion}, e.aead.Seal(append(nonce, byte(size>>8), byte(size)), nonce, b, queryAAD)...)
 		}
 		var q Query
-		_, err := e.read(strings.NewReader(string(b)), &q, aboutQuestion)
+		_, err := e.read(strings.NewReader(string(b)), &q, queryAAD)
 		if err == nil && !sealed {
 			t.Fatal("what nobody sealed is read")
 		}

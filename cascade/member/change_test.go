@@ -103,7 +103,7 @@ func TestChangedMayBlock(t *testing.T) {
 		if got := b.sees(Alive); !slices.Equal(got, want) {
 			t.Errorf("%v, want %v", got, want)
 		}
-		if got := len(living(a.list.Members())); got != 3 {
+		if got := len(alivePeers(a.list.Members())); got != 3 {
 			t.Errorf("the blocked one has %d others", got)
 		}
 		close(block)

@@ -29,13 +29,13 @@ type gossipCipher struct {
 	secret identity.Secret
 	label  []byte // with its header
 	aead   cipher.AEAD
-	query  envelope
+	query  queryCipher
 }
 
 func newGossipCipher(secret identity.Secret) *gossipCipher {
 	block, _ := aes.NewCipher(identity.GossipKey(secret)) // fails for other lengths only
 	aead, _ := cipher.NewGCMWithRandomNonce(block)        // fails for other ciphers only
-	return &gossipCipher{secret, labelOf(secret, "gossip label"), aead, newEnvelope(secret)}
+	return &gossipCipher{secret, labelOf(secret, "gossip label"), aead, newQueryCipher(secret)}
 }
 
 func labelOf(secret identity.Secret, purpose string) []byte {
@@ -48,11 +48,11 @@ func (c *gossipCipher) seal(dst, header, plain []byte) []byte {
 	return c.aead.Seal(dst, nil, plain, slices.Concat(header, c.label[labelHeader:]))
 }
 
-func (c *gossipCipher) open(header, sealed []byte) ([]byte, error) {
-	if len(sealed) <= sealOverhead || sealed[0] != cipherVersion {
+func (c *gossipCipher) open(header, ciphertext []byte) ([]byte, error) {
+	if len(ciphertext) <= sealOverhead || ciphertext[0] != cipherVersion {
 		return nil, errNotEncrypted
 	}
-	return c.aead.Open(nil, nil, sealed[1:], slices.Concat(header, c.label[labelHeader:]))
+	return c.aead.Open(nil, nil, ciphertext[1:], slices.Concat(header, c.label[labelHeader:]))
 }
 
 // encryptedStream is a stream as memberlist sees it. Memberlist writes each message with one call.
@@ -89,11 +89,11 @@ func (s *encryptedStream) readMessage() ([]byte, error) {
 	if header[0] != encryptedType {
 		return nil, errNotEncrypted
 	}
-	sealed, err := io.ReadAll(io.LimitReader(s.stream, int64(binary.BigEndian.Uint32(header[1:]))))
+	ciphertext, err := io.ReadAll(io.LimitReader(s.stream, int64(binary.BigEndian.Uint32(header[1:]))))
 	if err != nil {
 		return nil, err
 	}
-	return s.cipher.open(header, sealed)
+	return s.cipher.open(header, ciphertext)
 }
 
 // bind records the secret of a stream, and reports whether the keyring still holds it.

@@ -9,27 +9,27 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// arbitrate finds out who answers at an address that several members have.
-func (l *List) arbitrate() {
+// resolveConflicts finds out who answers at an address that several members have.
+func (l *List) resolveConflicts() {
 	for {
-		claims := l.table.claimants()
-		holders := make(map[netip.AddrPort]identity.Name)
-		for _, addr := range sortedAddrs(claims) {
-			for _, name := range claims[addr] {
-				if l.ctx.Err() == nil && l.answers(name, addr) {
-					holders[addr] = name
+		conflicts := l.table.conflicts()
+		owners := make(map[netip.AddrPort]identity.Name)
+		for _, addr := range sortedAddrs(conflicts) {
+			for _, name := range conflicts[addr] {
+				if l.ctx.Err() == nil && l.ping(name, addr) {
+					owners[addr] = name
 					break
 				}
 			}
 		}
-		l.table.settle(holders)
-		var later <-chan time.Time
-		if len(claims) > 0 {
-			later = time.After(roundInterval)
+		l.table.setOwners(owners)
+		var retry <-chan time.Time
+		if len(conflicts) > 0 {
+			retry = time.After(roundInterval)
 		}
 		select {
-		case <-l.claims:
-		case <-later:
+		case <-l.conflictCheck:
+		case <-retry:
 		case <-l.ctx.Done():
 			return
 		}
@@ -37,10 +37,10 @@ func (l *List) arbitrate() {
 }
 
 // Ping asks by UDP whether the node of that name is at the address, and reports whether it answered.
-func (l *List) Ping(name identity.Name, addr netip.AddrPort) bool { return l.answers(name, addr) }
+func (l *List) Ping(name identity.Name, addr netip.AddrPort) bool { return l.ping(name, addr) }
 
-// answers reports whether the node of that name is at the address.
-func (l *List) answers(name identity.Name, addr netip.AddrPort) bool {
+// ping reports whether the node of that name is at the address.
+func (l *List) ping(name identity.Name, addr netip.AddrPort) bool {
 	for range 3 {
 		if _, err := l.gossip.Load().Ping(string(name), net.UDPAddrFromAddrPort(addr)); err == nil {
 			return true
@@ -52,9 +52,9 @@ func (l *List) answers(name identity.Name, addr netip.AddrPort) bool {
 	return false
 }
 
-func sortedAddrs(claims map[netip.AddrPort][]identity.Name) []netip.AddrPort {
+func sortedAddrs(conflicts map[netip.AddrPort][]identity.Name) []netip.AddrPort {
 	var all []netip.AddrPort
-	for addr := range claims {
+	for addr := range conflicts {
 		all = append(all, addr)
 	}
 	slices.SortFunc(all, netip.AddrPort.Compare)

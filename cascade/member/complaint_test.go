@@ -37,7 +37,7 @@ func TestEveryComplaintHasWords(t *testing.T) {
 func TestOperatorsHearOfWhatMatters(t *testing.T) {
 	out := &lines{}
 	log := slog.New(slog.NewTextHandler(out, nil))
-	j := journal{log, newComplaints(log), func() bool { return false }}
+	j := logWriter{log, newComplaints(log), func() bool { return false }}
 	healed := "2026/01/01 00:00:00 [WARN] memberlist: Was able to connect to klmnopqrst over TCP but UDP probes failed, network may be misconfigured\n"
 	for _, line := range []string{
 		healed, // once, when a cut heals

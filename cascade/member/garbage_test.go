@@ -51,7 +51,7 @@ func TestGarbageChangesNothing(t *testing.T) {
 						_ = c.Close()
 					} // the others stay and say nothing more
 				}
-				if got := streams(nodes[0]); got > 2*mostStreams {
+				if got := streams(nodes[0]); got > 2*maxPendingStreams {
 					t.Errorf("%d streams at once", got)
 				}
 				w.within(10*time.Second, "the cluster is whole", one(nodes...))
@@ -93,7 +93,7 @@ func TestSilentStreamsDoNotShutOthersOut(t *testing.T) {
 			}
 		}()
 		time.Sleep(10 * time.Second)
-		if got := streams(first); got < mostStreams/2 || got > 2*mostStreams {
+		if got := streams(first); got < maxPendingStreams/2 || got > 2*maxPendingStreams {
 			t.Errorf("%d streams at once", got)
 		}
 		second := w.add(first.address())
@@ -119,7 +119,7 @@ func TestLongStreamIsCutOff(t *testing.T) {
 				break
 			}
 		}
-		if sent < mostBytes || sent > mostBytes+1<<20 {
+		if sent < maxStreamBytes || sent > maxStreamBytes+1<<20 {
 			t.Errorf("took %d bytes", sent)
 		}
 	})

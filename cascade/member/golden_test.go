@@ -30,7 +30,7 @@ func TestGolden(t *testing.T) {
 			Lat: 5012, Lon: -868, Located: true, Load: 17, DNS: true, Drain: true, Oldest: 1, Newest: 2, Started: 1_785_000_000_000,
 		},
 	}
-	got, err := open("tbunkz623y", then)
+	got, err := verifyRecord("tbunkz623y", then)
 	same := cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(record{}), same); err != nil || diff != "" {
 		t.Errorf("read otherwise than it was: %v %s", err, diff)

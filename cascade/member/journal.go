@@ -5,28 +5,28 @@ import (
 	"log/slog"
 )
 
-// journal takes memberlist's log. It is for those who debug gossip; what operators must know is said in words of our own.
-type journal struct {
-	log    *slog.Logger
-	gripes *complaints
-	past   func() bool // the node has moved: what fails now says nothing of the network
+// logWriter takes memberlist's log. It is for those who debug gossip; what operators must know is said in words of our own.
+type logWriter struct {
+	log        *slog.Logger
+	problems   *complaints
+	superseded func() bool // the node has moved: what fails now says nothing of the network
 }
 
-func (j journal) Write(line []byte) (int, error) {
+func (j logWriter) Write(line []byte) (int, error) {
 	text := bytes.TrimSpace(line)
 	if i := bytes.IndexByte(text, '['); i >= 0 {
 		text = text[i:] // what stands before is the time
 	}
 	switch {
-	case j.past():
+	case j.superseded():
 	case bytes.Contains(text, []byte("over TCP but UDP probes failed")):
 		_, rest, _ := bytes.Cut(text, []byte("connect to "))
 		name, _, _ := bytes.Cut(rest, []byte(" "))
-		if j.gripes.doubts.noUDP(string(name)) {
-			j.gripes.say(noUDP, "peer", string(name))
+		if j.problems.doubts.noUDP(string(name)) {
+			j.problems.say(noUDP, "peer", string(name))
 		}
 	case bytes.Contains(text, []byte("handler queue full")):
-		j.gripes.say(overload)
+		j.problems.say(overload)
 	}
 	j.log.Debug("memberlist", "line", string(text))
 	return len(line), nil

@@ -29,7 +29,7 @@ func newDesk(t *testing.T) desk {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table.restamp = make(chan struct{}, 1)
+	table.reannounce = make(chan struct{}, 1)
 	return desk{table, key, out}
 }
 
@@ -103,7 +103,7 @@ func TestLiesAreRefused(t *testing.T) {
 
 func TestHonestMemberIsTaken(t *testing.T) {
 	d, key, r := newDesk(t), identity.NewKey(), honest()
-	r.issued += uint64(ahead.Milliseconds()) - 1000 // nearly a minute ahead
+	r.issued += uint64(maxClockSkew.Milliseconds()) - 1000 // nearly a minute ahead
 	node := nodeOf(key, r)
 	if err := d.notifyAlive(0, node); err != nil {
 		t.Fatal(err)
@@ -127,7 +127,7 @@ func TestOldMetadataDoesNotComeBack(t *testing.T) {
 	if err := d.notifyAlive(0, nodeOf(key, moved)); err != nil || region() != "us" {
 		t.Fatalf("newer metadata: %v, region %s", err, region())
 	}
-	if addrOf(known) != moved.addr || !bytes.Equal(known.Meta, must(moved.seal(key))) {
+	if addrOf(known) != moved.addr || !bytes.Equal(known.Meta, must(moved.sign(key))) {
 		t.Errorf("memberlist's entry is %v", known)
 	}
 	if err := d.notifyAlive(0, old); err == nil || region() != "us" || addrOf(known) != moved.addr {
@@ -157,22 +157,22 @@ func TestFarewellIsTakenFromWhoSignedIt(t *testing.T) {
 	stays := r
 	stays.issued += 3
 	for _, b := range [][]byte{
-		nil, {1}, node.Meta, must(leaving.seal(key)), must(elsewhere.seal(key)), must(stays.seal(key)), must(leaving.seal(identity.NewKey())),
+		nil, {1}, node.Meta, must(leaving.sign(key)), must(elsewhere.sign(key)), must(stays.sign(key)), must(leaving.sign(identity.NewKey())),
 	} {
-		d.farewell(b)
+		d.handleLeave(b)
 		if state() != Alive || !bytes.Equal(d.members[key.Name()].raw, node.Meta) {
 			t.Fatalf("%x makes it %v", b, state())
 		}
 	}
 	leaving.issued++
-	sealed := must(leaving.seal(key))
+	sealed := must(leaving.sign(key))
 	forged := bytes.Clone(sealed)
 	forged[len(forged)-1] ^= 1
-	d.farewell(forged)
+	d.handleLeave(forged)
 	if state() != Alive {
 		t.Error("a forged one is taken")
 	}
-	d.farewell(sealed)
+	d.handleLeave(sealed)
 	if state() != Left {
 		t.Error("it is not taken")
 	}
@@ -184,17 +184,17 @@ func TestFarewellIsTakenFromWhoSignedIt(t *testing.T) {
 
 func TestMembersAreBounded(t *testing.T) {
 	d := newDesk(t)
-	for i := range most + 10 {
+	for i := range maxMembers + 10 {
 		r := honest()
 		r.addr = addrPort(fmt.Sprintf("10.%d.%d.1:1", i/200, i%200))
 		node := nodeOf(identity.NewKey(), r)
-		if err := d.notifyAlive(0, node); (err == nil) != (i < most) {
+		if err := d.notifyAlive(0, node); (err == nil) != (i < maxMembers) {
 			t.Fatalf("member %d: %v", i, err)
 		} else if err == nil {
 			d.notifyJoin(0, node)
 		}
 	}
-	if got := len(d.view(time.Now())); got != most+1 {
+	if got := len(d.view(time.Now())); got != maxMembers+1 {
 		t.Errorf("%d members", got)
 	}
 }
@@ -212,11 +212,11 @@ func TestOwnWordsOfBefore(t *testing.T) {
 	d := newDesk(t)
 	before := d.own.boot
 	r := record{addr: d.own.addr, boot: before + 5000, issued: before + 5001}
-	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || !poked(d.restamp) || d.own.boot != before+5001 || d.own.issued < d.own.boot {
+	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || !poked(d.reannounce) || d.own.boot != before+5001 || d.own.issued < d.own.boot {
 		t.Errorf("newer, same address: %v, boot %d", err, d.own.boot-before)
 	}
 	r = record{addr: addrPort("10.0.0.9:1"), boot: before - 5000, issued: before}
-	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || poked(d.restamp) {
+	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || poked(d.reannounce) {
 		t.Errorf("older, another address: %v", err)
 	}
 	if d.lines.String() != "" {
@@ -224,7 +224,7 @@ func TestOwnWordsOfBefore(t *testing.T) {
 	}
 	r.boot += 20_000
 	r.issued += 20_000
-	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || poked(d.restamp) || len(d.lines.with("copy of this node's key")) != 1 {
+	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || poked(d.reannounce) || len(d.lines.with("copy of this node's key")) != 1 {
 		t.Errorf("newer, another address: %v, lines %s", err, d.lines)
 	}
 	if err := d.notifyAlive(0, nodeOf(identity.NewKey(), r)); err != nil || len(d.members) > 0 {
@@ -267,7 +267,7 @@ func TestClockThatIsAheadIsRefused(t *testing.T) {
 		liar.list.table.mu.Lock()
 		future := liar.list.table.own
 		future.boot += 2 * uint64(time.Minute.Milliseconds())
-		must(0, liar.list.table.stamp(future))
+		must(0, liar.list.table.sign(future))
 		liar.list.table.mu.Unlock()
 		must(0, liar.list.gossip.Load().UpdateNode(time.Second))
 		_, _ = liar.list.gossip.Load().Join([]string{nodes[0].list.Addr().String()})

@@ -53,7 +53,7 @@ const (
 	gossipInterval = 100 * time.Millisecond
 	gossipNodes    = 4
 	syncInterval   = 20 * time.Second
-	deadFor        = 10 * time.Minute // that dead members are gossiped to, and listed
+	deadRetention  = 10 * time.Minute // that dead members are gossiped to, and listed
 	streamTimeout  = 5 * time.Second
 	updateTimeout  = time.Second
 )
@@ -65,19 +65,19 @@ type List struct {
 	self      identity.Name
 	cfg       Config
 	log       *slog.Logger
-	gripes    *complaints
+	problems  *complaints
 	table     *table
 	transport *transport
 	gossip    atomic.Pointer[memberlist.Memberlist] // of this era
-	memory    *memory
+	known     *knownMembers
 
-	restamp chan struct{} // the own metadata is to be told anew
-	claims  chan struct{} // two members have one address
+	reannounce    chan struct{} // the own metadata is to be told anew
+	conflictCheck chan struct{} // two members have one address
 
-	ending sync.Mutex // guards left and closed
-	left   bool
-	closed bool
-	leaves sync.WaitGroup
+	closeMu sync.Mutex // guards left and closed
+	left    bool
+	closed  bool
+	leaves  sync.WaitGroup
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -97,44 +97,44 @@ func Start(cfg Config) (*List, error) {
 		return nil, err
 	}
 	l := &List{
-		self: cfg.Key.Name(), cfg: cfg, log: cfg.Log, gripes: newComplaints(cfg.Log),
-		restamp: make(chan struct{}, 1), claims: make(chan struct{}, 1),
+		self: cfg.Key.Name(), cfg: cfg, log: cfg.Log, problems: newComplaints(cfg.Log),
+		reannounce: make(chan struct{}, 1), conflictCheck: make(chan struct{}, 1),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	l.transport, err = openTransport(cfg.Network, cfg.Bind, cfg.Keyring, l.gripes)
+	l.transport, err = openTransport(cfg.Network, cfg.Bind, cfg.Keyring, l.problems)
 	if err != nil {
 		l.cancel()
 		return nil, fmt.Errorf("start gossip: %w", err)
 	}
-	addr, err := advertised(cfg.Advertise, l.transport.addr())
+	addr, err := advertiseAddr(cfg.Advertise, l.transport.addr())
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
+		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())
 	}
-	l.table, err = newTable(cfg.Key, addr, cfg.Self, l.gripes)
+	l.table, err = newTable(cfg.Key, addr, cfg.Self, l.problems)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
+		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())
 	}
-	l.table.restamp = l.restamp
-	clerk := &clerk{self: l.self, domain: cfg.Domain, do: cfg.HandleTask, acceptTLS: cfg.AcceptTLS}
-	l.transport.clerk.Store(clerk)
-	l.memory = recall(cfg.Folder, l.log)
-	l.expectsPeers = len(seeds) > 0 || len(l.memory.places()) > 0
-	if err := l.begin(); err != nil {
-		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
+	l.table.reannounce = l.reannounce
+	server := &rpcServer{self: l.self, domain: cfg.Domain, handleTask: cfg.HandleTask, acceptTLS: cfg.AcceptTLS}
+	l.transport.server.Store(server)
+	l.known = loadKnownMembers(cfg.Folder, l.log)
+	l.expectsPeers = len(seeds) > 0 || len(l.known.addrs()) > 0
+	if err := l.startGeneration(); err != nil {
+		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())
 	}
-	l.done.Go(l.tell)
-	l.done.Go(l.update)
-	l.done.Go(l.arbitrate)
+	l.done.Go(l.notifyLoop)
+	l.done.Go(l.announceLoop)
+	l.done.Go(l.resolveConflicts)
 	l.done.Go(func() { l.rejoin(seeds) })
 	return l, nil
 }
 
-func (l *List) abandon() error {
+func (l *List) abort() error {
 	l.cancel()
 	return l.transport.Shutdown()
 }
 
-func (l *List) settings(e *era) *memberlist.Config {
+func (l *List) memberlistConfig(e *generation) *memberlist.Config {
 	c := memberlist.DefaultWANConfig()
 	c.Name = string(l.self)
 	c.Transport = e
@@ -146,11 +146,11 @@ func (l *List) settings(e *era) *memberlist.Config {
 	c.GossipInterval, c.GossipNodes = gossipInterval, gossipNodes
 	c.RetransmitMult = 6 // with 4 one change in thirty misses one of 36 nodes, which then waits for a push/pull
 	c.PushPullInterval = syncInterval
-	c.GossipToTheDeadTime = deadFor
+	c.GossipToTheDeadTime = deadRetention
 	c.DeadNodeReclaimTime = time.Second
 	c.TCPTimeout = streamTimeout
 	c.EnableCompression = false // keys and signatures do not compress, and each try costs 64 KiB
-	c.LogOutput = journal{l.log, l.gripes, func() bool { return l.table.current() != e.number }}
+	c.LogOutput = logWriter{l.log, l.problems, func() bool { return l.table.currentGeneration() != e.number }}
 	c.Delegate, c.Ping, c.Events, c.Alive = delegate{l}, delegate{l}, e, e
 	return c
 }
@@ -165,58 +165,58 @@ func (l *List) ExpectsPeers() bool { return l.expectsPeers }
 func (l *List) Members() []Member { return l.table.view(time.Now()) }
 
 // DuplicateAddr returns where another node runs with a copy of this node's key, as was heard in the last two minutes, or the zero address.
-func (l *List) DuplicateAddr() netip.AddrPort { return l.table.copied(time.Now()) }
+func (l *List) DuplicateAddr() netip.AddrPort { return l.table.duplicateAddr(time.Now()) }
 
 // Update changes what the node says of itself. Started stays what it was when it is 0.
 func (l *List) Update(m Meta) error {
-	if err := l.table.say(m); err != nil {
+	if err := l.table.setMeta(m); err != nil {
 		return fmt.Errorf("update metadata: %w", err)
 	}
-	poke(l.restamp)
+	signal(l.reannounce)
 	return nil
 }
 
 // Leave tells the others that the node goes, and waits until some have heard, at most for the timeout. The node stays able
 // to answer until Close.
 func (l *List) Leave(timeout time.Duration) error {
-	l.ending.Lock()
+	l.closeMu.Lock()
 	if l.left || l.closed {
-		l.ending.Unlock()
+		l.closeMu.Unlock()
 		return nil
 	}
 	l.left = true
 	l.leaves.Add(1)
-	l.ending.Unlock()
+	l.closeMu.Unlock()
 	defer l.leaves.Done()
 	l.table.leave()
 	deadline := time.Now().Add(timeout)
-	l.sayFarewell()
+	l.announceLeave()
 	first := l.gossip.Load().UpdateNode(timeout/2 + 1)
-	l.sayFarewell() // the first may have been lost
+	l.announceLeave() // the first may have been lost
 	if err := l.gossip.Load().Leave(max(time.Until(deadline), time.Millisecond)); err != nil {
 		return fmt.Errorf("leave the cluster: %w", errors.Join(first, err))
 	}
 	return nil
 }
 
-// sayFarewell tells every member that the node leaves. That it is gone travels by gossip and may overtake there that it meant to.
-func (l *List) sayFarewell() {
-	sealed := l.table.metadata()
-	for _, m := range living(l.Members()) {
+// announceLeave tells every member that the node leaves. That it is gone travels by gossip and may overtake there that it meant to.
+func (l *List) announceLeave() {
+	metadata := l.table.metadata()
+	for _, m := range alivePeers(l.Members()) {
 		// Who does not get it hears it by gossip.
-		_ = l.gossip.Load().SendToAddress(memberlist.Address{Addr: m.Addr.String(), Name: string(m.Name)}, sealed)
+		_ = l.gossip.Load().SendToAddress(memberlist.Address{Addr: m.Addr.String(), Name: string(m.Name)}, metadata)
 	}
 }
 
 // Close ends the node's part without a word to the others; see Leave.
 func (l *List) Close() error {
-	l.ending.Lock()
+	l.closeMu.Lock()
 	if l.closed {
-		l.ending.Unlock()
+		l.closeMu.Unlock()
 		return nil
 	}
 	l.closed = true
-	l.ending.Unlock()
+	l.closeMu.Unlock()
 	l.leaves.Wait()
 	l.cancel()
 	err := l.gossip.Load().Shutdown()
@@ -224,7 +224,7 @@ func (l *List) Close() error {
 		l.log.Debug("cannot close the gossip sockets", "error", failed)
 	}
 	l.done.Wait()
-	l.memory.keep(time.Now(), l.cfg.Folder, l.log)
+	l.known.save(time.Now(), l.cfg.Folder, l.log)
 	if err != nil {
 		return fmt.Errorf("close gossip: %w", err)
 	}
@@ -232,19 +232,19 @@ func (l *List) Close() error {
 }
 
 func (l *List) leaving() bool {
-	l.ending.Lock()
-	defer l.ending.Unlock()
+	l.closeMu.Lock()
+	defer l.closeMu.Unlock()
 	return l.left
 }
 
-// tell passes changes on.
-func (l *List) tell() {
-	var told []Member
+// notifyLoop passes changes on.
+func (l *List) notifyLoop() {
+	var reported []Member
 	for {
 		now := l.Members()
-		if !slices.EqualFunc(told, now, Member.equal) {
-			l.report(told, now)
-			told = now
+		if !slices.EqualFunc(reported, now, Member.equal) {
+			l.logChanges(reported, now)
+			reported = now
 			if l.cfg.Changed != nil {
 				l.cfg.Changed(slices.Clone(now))
 			}
@@ -254,15 +254,15 @@ func (l *List) tell() {
 		case <-l.ctx.Done():
 			return
 		}
-		poke(l.claims)
+		signal(l.conflictCheck)
 	}
 }
 
-// update makes memberlist spread the own metadata again.
-func (l *List) update() {
+// announceLoop makes memberlist spread the own metadata again.
+func (l *List) announceLoop() {
 	for {
 		select {
-		case <-l.restamp:
+		case <-l.reannounce:
 			if err := l.gossip.Load().UpdateNode(updateTimeout); err != nil {
 				l.log.Debug("gossip is slow to spread the metadata", "error", err)
 			}
@@ -272,8 +272,8 @@ func (l *List) update() {
 	}
 }
 
-// poke fills a channel of one unless it is full.
-func poke(c chan struct{}) {
+// signal fills a channel of one unless it is full.
+func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

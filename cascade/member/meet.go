@@ -39,22 +39,22 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	known := recall(s.Folder, s.Log).places()
+	known := loadKnownMembers(s.Folder, s.Log).addrs()
 	known = known[:min(len(known), seedsPerRound)]
 	if len(known) == 0 && len(seeds) == 0 {
 		return Response{}, ErrNoSeeds
 	}
-	answers := make(chan Response, 1)
+	responses := make(chan Response, 1)
 	var mu sync.Mutex
 	var errs []error
-	var wait sync.WaitGroup
-	ask := func(places []netip.AddrPort) {
-		for _, addr := range places {
-			wait.Go(func() {
+	var wg sync.WaitGroup
+	query := func(addrs []netip.AddrPort) {
+		for _, addr := range addrs {
+			wg.Go(func() {
 				a, err := SendQuery(ctx, s.Network, s.Keyring.Primary(), addr, Query{From: s.Name})
 				if err == nil && a.From != s.Name {
 					select {
-					case answers <- a:
+					case responses <- a:
 						cancel()
 					default: // another was faster
 					}
@@ -66,27 +66,27 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 			})
 		}
 	}
-	ask(known)
-	for _, one := range seeds {
-		wait.Go(func() { // one that is slow to resolve does not hold up the others
-			found, err := one.resolve(ctx, s.Resolver)
-			ask(found[:min(len(found), seedsPerRound)])
+	query(known)
+	for _, seed := range seeds {
+		wg.Go(func() { // one that is slow to resolve does not hold up the others
+			found, err := seed.resolve(ctx, s.Resolver)
+			query(found[:min(len(found), seedsPerRound)])
 			mu.Lock()
 			defer mu.Unlock()
 			errs = append(errs, err)
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	select {
-	case a := <-answers:
+	case a := <-responses:
 		return a, nil
 	default:
 	}
 	return Response{}, errors.Join(errs...)
 }
 
-// meetPause is how long a node waits between rounds of questions.
-const meetPause = 300 * time.Millisecond
+// queryRetryInterval is how long a node waits between rounds of questions.
+const queryRetryInterval = 300 * time.Millisecond
 
 // QueryWithRetry is Meet again and again, until somebody answers, nobody can, or the context ends.
 func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
@@ -95,7 +95,7 @@ func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
 		if err == nil || errors.Is(err, ErrNoSeeds) {
 			return a, err
 		}
-		timer := time.NewTimer(meetPause)
+		timer := time.NewTimer(queryRetryInterval)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
@@ -109,30 +109,30 @@ func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
 // are missing.
 func (s SeedClient) QueryAll(ctx context.Context) ([]Response, error) {
 	seeds, err := parseSeeds(s.Join)
-	var answers []Response
+	var responses []Response
 	var mu sync.Mutex
-	var wait sync.WaitGroup
-	note := func(a Response, failure error) {
+	var wg sync.WaitGroup
+	collect := func(a Response, failure error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if err = errors.Join(err, failure); failure == nil {
-			answers = append(answers, a)
+			responses = append(responses, a)
 		}
 	}
-	for _, one := range seeds {
-		wait.Go(func() {
-			found, err := one.resolve(ctx, s.Resolver)
+	for _, seed := range seeds {
+		wg.Go(func() {
+			found, err := seed.resolve(ctx, s.Resolver)
 			if len(found) == 0 {
-				note(Response{}, cmp.Or(err, errors.New(one.text+" has no usable address")))
+				collect(Response{}, cmp.Or(err, errors.New(seed.text+" has no usable address")))
 			}
 			for _, addr := range found {
-				wait.Go(func() { note(SendQuery(ctx, s.Network, s.Keyring.Primary(), addr, Query{From: s.Name})) })
+				wg.Go(func() { collect(SendQuery(ctx, s.Network, s.Keyring.Primary(), addr, Query{From: s.Name})) })
 			}
 		})
 	}
-	wait.Wait()
-	return answers, err
+	wg.Wait()
+	return responses, err
 }
 
 // KnowsMembers reports whether the node remembers members from an earlier run.
-func (s SeedClient) KnowsMembers() bool { return len(recall(s.Folder, s.Log).places()) > 0 }
+func (s SeedClient) KnowsMembers() bool { return len(loadKnownMembers(s.Folder, s.Log).addrs()) > 0 }

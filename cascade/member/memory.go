@@ -18,45 +18,45 @@ import (
 )
 
 const (
-	memoryFile = "members"
-	remembered = 64
-	// longAgo is when a member is not looked for any more; the times are written anew after stale.
-	longAgo = 30 * 24 * time.Hour
-	stale   = time.Hour
-	heading = "# members of the cluster that were seen last, written by the node: name, gossip address, when (unix seconds)\n"
+	knownMembersFile = "members"
+	maxKnownMembers  = 64
+	// knownMemberTTL is when a member is not looked for any more; the times are written anew after stale.
+	knownMemberTTL  = 30 * 24 * time.Hour
+	rewriteInterval = time.Hour
+	fileHeader      = "# members of the cluster that were seen last, written by the node: name, gossip address, when (unix seconds)\n"
 )
 
-// sighting is where a member was last.
-type sighting struct {
-	name identity.Name
-	addr netip.AddrPort
-	last time.Time
+// knownMember is where a member was last.
+type knownMember struct {
+	name     identity.Name
+	addr     netip.AddrPort
+	lastSeen time.Time
 }
 
-// memory is which members were seen last, so that a node finds its cluster again after whatever time and without seeds.
-type memory struct {
+// knownMembers is which members were seen last, so that a node finds its cluster again after whatever time and without seeds.
+type knownMembers struct {
 	mu      sync.Mutex
-	seen    map[identity.Name]sighting
+	seen    map[identity.Name]knownMember
 	dirty   bool
 	written time.Time
 }
 
-// recall reads the folder. Nothing in it is needed: what cannot be read is complained of and forgotten.
-func recall(folder Folder, log *slog.Logger) *memory {
-	m := &memory{seen: make(map[identity.Name]sighting)}
+// loadKnownMembers reads the folder. Nothing in it is needed: what cannot be read is complained of and forgotten.
+func loadKnownMembers(folder Folder, log *slog.Logger) *knownMembers {
+	m := &knownMembers{seen: make(map[identity.Name]knownMember)}
 	if folder == nil {
 		return m
 	}
-	contents, err := folder.Read(memoryFile)
+	contents, err := folder.Read(knownMembersFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m
 	}
-	var all []sighting
+	var all []knownMember
 	if err == nil {
-		all, err = parseMemory(contents)
+		all, err = parseKnownMembers(contents)
 	}
 	if err != nil {
-		log.Warn("cannot read the list of known members", "file", memoryFile, "error", err)
+		log.Warn("cannot read the list of known members", "file", knownMembersFile, "error", err)
 	}
 	for _, s := range all {
 		m.seen[s.name] = s
@@ -64,14 +64,14 @@ func recall(folder Folder, log *slog.Logger) *memory {
 	return m
 }
 
-func parseMemory(contents []byte) ([]sighting, error) {
-	var all []sighting
+func parseKnownMembers(contents []byte) ([]knownMember, error) {
+	var all []knownMember
 	for line := range strings.Lines(string(contents)) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
-		if len(all) == remembered {
-			return all, fmt.Errorf("more than %d lines", remembered)
+		if len(all) == maxKnownMembers {
+			return all, fmt.Errorf("more than %d lines", maxKnownMembers)
 		}
 		fields := strings.Fields(line)
 		if len(fields) != 3 {
@@ -89,13 +89,13 @@ func parseMemory(contents []byte) ([]sighting, error) {
 		if err != nil {
 			return all, fmt.Errorf("line %.64q: invalid time", line)
 		}
-		all = append(all, sighting{name, addr, time.Unix(int64(last), 0)})
+		all = append(all, knownMember{name, addr, time.Unix(int64(last), 0)})
 	}
 	return all, nil
 }
 
-// note remembers who is there now.
-func (m *memory) note(now time.Time, members []Member) {
+// observe remembers who is there now.
+func (m *knownMembers) observe(now time.Time, members []Member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	at := make(map[netip.AddrPort]identity.Name)
@@ -105,29 +105,29 @@ func (m *memory) note(now time.Time, members []Member) {
 		}
 		at[one.Addr] = one.Name
 		if !one.Self {
-			m.dirty = m.dirty || m.seen[one.Name].addr != one.Addr || now.Sub(m.written) > stale
-			m.seen[one.Name] = sighting{one.Name, one.Addr, now}
+			m.dirty = m.dirty || m.seen[one.Name].addr != one.Addr || now.Sub(m.written) > rewriteInterval
+			m.seen[one.Name] = knownMember{one.Name, one.Addr, now}
 		}
 	}
 	for name, s := range m.seen {
-		if holder, taken := at[s.addr]; taken && holder != name || now.Sub(s.last) > longAgo {
+		if holder, taken := at[s.addr]; taken && holder != name || now.Sub(s.lastSeen) > knownMemberTTL {
 			delete(m.seen, name)
 			m.dirty = true
 		}
 	}
-	for _, s := range m.sorted()[min(len(m.seen), remembered):] {
+	for _, s := range m.sorted()[min(len(m.seen), maxKnownMembers):] {
 		delete(m.seen, s.name)
 	}
 }
 
 // sorted returns the sightings, the last first.
-func (m *memory) sorted() []sighting {
-	all := make([]sighting, 0, len(m.seen))
+func (m *knownMembers) sorted() []knownMember {
+	all := make([]knownMember, 0, len(m.seen))
 	for _, s := range m.seen {
 		all = append(all, s)
 	}
-	slices.SortFunc(all, func(a, b sighting) int {
-		if c := b.last.Compare(a.last); c != 0 {
+	slices.SortFunc(all, func(a, b knownMember) int {
+		if c := b.lastSeen.Compare(a.lastSeen); c != 0 {
 			return c
 		}
 		return cmp.Compare(a.name, b.name)
@@ -135,8 +135,8 @@ func (m *memory) sorted() []sighting {
 	return all
 }
 
-// places returns where members were, the last seen first.
-func (m *memory) places() []netip.AddrPort {
+// addrs returns where members were, the last seen first.
+func (m *knownMembers) addrs() []netip.AddrPort {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var all []netip.AddrPort
@@ -146,19 +146,19 @@ func (m *memory) places() []netip.AddrPort {
 	return all
 }
 
-// keep writes to the folder what changed.
-func (m *memory) keep(now time.Time, folder Folder, log *slog.Logger) {
+// save writes to the folder what changed.
+func (m *knownMembers) save(now time.Time, folder Folder, log *slog.Logger) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if folder == nil || !m.dirty {
 		return
 	}
-	b := bytes.NewBufferString(heading)
+	b := bytes.NewBufferString(fileHeader)
 	for _, s := range m.sorted() {
-		fmt.Fprintf(b, "%s %s %d\n", s.name, s.addr, s.last.Unix())
+		fmt.Fprintf(b, "%s %s %d\n", s.name, s.addr, s.lastSeen.Unix())
 	}
-	if err := folder.Write(memoryFile, b.Bytes()); err != nil {
-		log.Warn("cannot save the list of known members", "file", memoryFile, "error", err)
+	if err := folder.Write(knownMembersFile, b.Bytes()); err != nil {
+		log.Warn("cannot save the list of known members", "file", knownMembersFile, "error", err)
 	}
 	m.dirty, m.written = false, now
 }

@@ -44,9 +44,9 @@ func (r record) newer(o record) bool {
 	return r.boot > o.boot || r.boot == o.boot && r.issued > o.issued
 }
 
-// seal returns the signed form.
-func (r record) seal(key identity.Key) ([]byte, error) {
-	if err := r.check(); err != nil {
+// sign returns the signed form.
+func (r record) sign(key identity.Key) ([]byte, error) {
+	if err := r.validate(); err != nil {
 		return nil, err
 	}
 	return r.encode(key), nil
@@ -107,11 +107,11 @@ func (r record) encode(key identity.Key) []byte {
 	if r.meta.XMPP != 0 {
 		b = binary.BigEndian.AppendUint16(b, r.meta.XMPP)
 	}
-	return append(b, key.Sign(signed(b))...)
+	return append(b, key.Sign(signatureInput(b))...)
 }
 
-// everywhere are the bits of DNS at all addresses.
-const everywhere = 0xff
+// dnsAllAddrs are the bits of DNS at all addresses.
+const dnsAllAddrs = 0xff
 
 // hosts are the IPs of Media and of Link at the places of their bits, invalid where there is none.
 func (m Meta) hosts() (all [maxMedia + maxLinks]netip.Addr) {
@@ -126,7 +126,7 @@ func (m Meta) hosts() (all [maxMedia + maxLinks]netip.Addr) {
 
 func (m Meta) dnsBits() (bits byte) {
 	if len(m.DNSAt) == 0 {
-		return everywhere
+		return dnsAllAddrs
 	}
 	for i, ip := range m.hosts() {
 		if ip.IsValid() && slices.Contains(m.DNSAt, ip) {
@@ -138,7 +138,7 @@ func (m Meta) dnsBits() (bits byte) {
 
 // dnsAt returns the IPs that bits stand for, each once.
 func (m Meta) dnsAt(bits byte) (all []netip.Addr) {
-	if bits == everywhere {
+	if bits == dnsAllAddrs {
 		return nil
 	}
 	for i, ip := range m.hosts() {
@@ -150,7 +150,7 @@ func (m Meta) dnsAt(bits byte) (all []netip.Addr) {
 	return all
 }
 
-func signed(b []byte) []byte { return append([]byte(recordContext), b...) }
+func signatureInput(b []byte) []byte { return append([]byte(recordContext), b...) }
 
 func appendAddr(b []byte, a netip.AddrPort) []byte {
 	ip := a.Addr().AsSlice()
@@ -158,15 +158,15 @@ func appendAddr(b []byte, a netip.AddrPort) []byte {
 	return binary.BigEndian.AppendUint16(b, a.Port())
 }
 
-// open returns what is in metadata of the node with this name, when that node signed it.
-func open(name identity.Name, b []byte) (record, error) {
+// verifyRecord returns what is in metadata of the node with this name, when that node signed it.
+func verifyRecord(name identity.Name, b []byte) (record, error) {
 	r, err := parseRecord(b)
 	if err != nil {
 		return record{}, err
 	}
 	r.name = name
 	end := len(b) - ed25519.SignatureSize
-	if err := identity.Verify(name, b[1:1+ed25519.PublicKeySize], signed(b[:end]), b[end:]); err != nil {
+	if err := identity.Verify(name, b[1:1+ed25519.PublicKeySize], signatureInput(b[:end]), b[end:]); err != nil {
 		return record{}, fmt.Errorf("metadata: %w", err)
 	}
 	return r, nil
@@ -182,8 +182,8 @@ func signer(b []byte) (identity.Name, error) {
 
 // parseRecord reads metadata without asking who signed it.
 func parseRecord(b []byte) (record, error) {
-	const least = 1 + ed25519.PublicKeySize + ed25519.SignatureSize
-	if len(b) < least || len(b) > maxRecord {
+	const minSize = 1 + ed25519.PublicKeySize + ed25519.SignatureSize
+	if len(b) < minSize || len(b) > maxRecord {
 		return record{}, fmt.Errorf("metadata has an invalid size of %d bytes", len(b))
 	}
 	if b[0] != recordVersion {
@@ -201,12 +201,12 @@ func parseRecord(b []byte) (record, error) {
 	r.meta.Lat, r.meta.Lon = int16(d.uint16()), int16(d.uint16())
 	r.meta.Oldest, r.meta.Newest = d.uint16(), d.uint16()
 	r.meta.Region, r.meta.Build = d.text(), d.text()
-	if r.meta.Link = d.addrs(maxLinks); d.many > 0 {
-		return record{}, fmt.Errorf("metadata has %d link addresses, the limit is %d", d.many, maxLinks)
+	if r.meta.Link = d.addrs(maxLinks); d.excessCount > 0 {
+		return record{}, fmt.Errorf("metadata has %d link addresses, the limit is %d", d.excessCount, maxLinks)
 	}
 	if len(d.b) > 0 { // older nodes end here
-		if r.meta.Media = d.addrs(maxMedia); d.many > 0 {
-			return record{}, fmt.Errorf("metadata has %d media addresses, the limit is %d", d.many, maxMedia)
+		if r.meta.Media = d.addrs(maxMedia); d.excessCount > 0 {
+			return record{}, fmt.Errorf("metadata has %d media addresses, the limit is %d", d.excessCount, maxMedia)
 		}
 		r.meta.TURN, r.meta.TURNS = d.uint16(), d.uint16()
 	}
@@ -228,14 +228,14 @@ func parseRecord(b []byte) (record, error) {
 	if len(d.b) > 0 {
 		r.meta.XMPP = d.uint16()
 	}
-	if d.short {
+	if d.truncated {
 		return record{}, errors.New("metadata is truncated")
 	}
-	return r, r.check()
+	return r, r.validate()
 }
 
-// check finds what no node would say of itself.
-func (r record) check() error {
+// validate finds what no node would say of itself.
+func (r record) validate() error {
 	switch m := r.meta; {
 	case !usable(r.addr):
 		return fmt.Errorf("metadata has the invalid gossip address %v", r.addr)
@@ -247,9 +247,9 @@ func (r record) check() error {
 		return fmt.Errorf("metadata has %d media addresses, the limit is %d", len(m.Media), maxMedia)
 	case slices.ContainsFunc(m.Media, func(a netip.AddrPort) bool { return !usable(a) }):
 		return fmt.Errorf("metadata has invalid media addresses %v", m.Media)
-	case len(m.URL) > maxURL, !plain(m.URL):
+	case len(m.URL) > maxURL, !printable(m.URL):
 		return errors.New("metadata has a URL that is too long or not printable")
-	case len(m.Region) > maxText, len(m.Build) > maxText, !plain(m.Region), !plain(m.Build):
+	case len(m.Region) > maxText, len(m.Build) > maxText, !printable(m.Region), !printable(m.Build):
 		return errors.New("metadata has a region or build that is too long or not printable")
 	case m.Oldest > m.Newest:
 		return fmt.Errorf("metadata has the invalid protocol version range %d to %d", m.Oldest, m.Newest)
@@ -266,7 +266,7 @@ func usable(a netip.AddrPort) bool {
 	return ip.IsValid() && ip == ip.Unmap() && ip.Zone() == "" && !ip.IsUnspecified() && !ip.IsMulticast() && a.Port() != 0
 }
 
-func plain(s string) bool {
+func printable(s string) bool {
 	if !utf8.ValidString(s) {
 		return false
 	}
@@ -280,14 +280,14 @@ func plain(s string) bool {
 
 // decoder reads fields and remembers when there were too few bytes.
 type decoder struct {
-	b     []byte
-	short bool
-	many  int // a count that was too large
+	b           []byte
+	truncated   bool
+	excessCount int // a count that was too large
 }
 
 func (d *decoder) take(n int) []byte {
 	if len(d.b) < n {
-		d.short, d.b = true, nil
+		d.truncated, d.b = true, nil
 		return make([]byte, n)
 	}
 	taken := d.b[:n]
@@ -307,10 +307,10 @@ func (d *decoder) addr() netip.AddrPort {
 }
 
 // addrs reads a count and as many addresses.
-func (d *decoder) addrs(most int) (all []netip.AddrPort) {
+func (d *decoder) addrs(limit int) (all []netip.AddrPort) {
 	count := int(d.uint8())
-	if count > most {
-		d.many = count
+	if count > limit {
+		d.excessCount = count
 		return nil
 	}
 	for range count {

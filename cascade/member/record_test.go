@@ -43,7 +43,7 @@ func drawRecord(t *rapid.T, name identity.Name) record {
 		},
 	}
 	r.meta.DNSAt = r.meta.dnsAt(rapid.Byte().Draw(t, "dns at"))
-	if r.check() != nil {
+	if r.validate() != nil {
 		t.Skip("nobody says that")
 	}
 	return r
@@ -53,11 +53,11 @@ func TestRecordComesBackAsItWas(t *testing.T) {
 	key := identity.NewKey()
 	rapid.Check(t, func(t *rapid.T) {
 		r := drawRecord(t, key.Name())
-		sealed, err := r.seal(key)
+		sealed, err := r.sign(key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := open(key.Name(), sealed)
+		got, err := verifyRecord(key.Name(), sealed)
 		if d := cmp.Diff(r, got, recordDiff); err != nil || d != "" {
 			t.Fatal(err, d)
 		}
@@ -83,7 +83,7 @@ func TestLargestRecordFits(t *testing.T) {
 	r.meta.Link = []netip.AddrPort{r.addr, r.addr, r.addr, r.addr}
 	r.meta.Media, r.meta.Bindings, r.meta.XMPP = r.meta.Link, 7, 5222
 	r.meta.Region, r.meta.Build, r.meta.URL = strings.Repeat("x", maxText), strings.Repeat("x", maxText), strings.Repeat("x", maxURL)
-	sealed, err := r.seal(key)
+	sealed, err := r.sign(key)
 	if err != nil || len(sealed) > maxRecord {
 		t.Errorf("%d bytes, %v", len(sealed), err)
 	}
@@ -92,20 +92,20 @@ func TestLargestRecordFits(t *testing.T) {
 
 func TestEveryByteIsSigned(t *testing.T) {
 	key := identity.NewKey()
-	sealed := must(sample().seal(key))
+	sealed := must(sample().sign(key))
 	for i := range sealed {
 		for _, bit := range []byte{1, 0x80} {
 			b := bytes.Clone(sealed)
 			b[i] ^= bit
-			if _, err := open(key.Name(), b); err == nil {
+			if _, err := verifyRecord(key.Name(), b); err == nil {
 				t.Errorf("byte %d can be changed", i)
 			}
 		}
 	}
-	if _, err := open(identity.NewKey().Name(), sealed); err == nil {
+	if _, err := verifyRecord(identity.NewKey().Name(), sealed); err == nil {
 		t.Error("it is taken as another's")
 	}
-	if _, err := open(key.Name(), must(sample().seal(identity.NewKey()))); err == nil {
+	if _, err := verifyRecord(key.Name(), must(sample().sign(identity.NewKey()))); err == nil {
 		t.Error("another's is taken as its own")
 	}
 }
@@ -114,24 +114,24 @@ func TestLaterVersionsMayAppend(t *testing.T) {
 	key := identity.NewKey()
 	want := sample()
 	want.meta.XMPP = 5222 // today's last field
-	sealed := must(want.seal(key))
+	sealed := must(want.sign(key))
 	b := append(sealed[:len(sealed)-64:len(sealed)-64], "what is not known yet"...)
-	b = append(b, key.Sign(signed(b))...)
-	got, err := open(key.Name(), b)
+	b = append(b, key.Sign(signatureInput(b))...)
+	got, err := verifyRecord(key.Name(), b)
 	want.name = key.Name()
 	if d := cmp.Diff(want, got, recordDiff); err != nil || d != "" {
 		t.Error(err, d)
 	}
 	b[0] = 2
-	b = append(b[:len(b)-64], key.Sign(signed(b[:len(b)-64]))...)
-	if _, err := open(key.Name(), b); err == nil || !strings.Contains(err.Error(), "version 2") {
+	b = append(b[:len(b)-64], key.Sign(signatureInput(b[:len(b)-64]))...)
+	if _, err := verifyRecord(key.Name(), b); err == nil || !strings.Contains(err.Error(), "version 2") {
 		t.Errorf("version 2: %v", err)
 	}
 }
 
 func TestShortRecordIsRefused(t *testing.T) {
 	key := identity.NewKey()
-	sealed := must(sample().seal(key))
+	sealed := must(sample().sign(key))
 	authority := len(sealed) - 64 - 4 // what older nodes say ends before where they order certificates
 	ports := authority - 4            // or before the ports of HTTPS and HTTP
 	newest := ports - 1               // or before the addresses of DNS
@@ -141,8 +141,8 @@ func TestShortRecordIsRefused(t *testing.T) {
 		if end == authority || end == ports || end == newest || end == old || end == older {
 			continue
 		}
-		b := append(sealed[:end:end], key.Sign(signed(sealed[:end]))...)
-		if _, err := open(key.Name(), b); err == nil {
+		b := append(sealed[:end:end], key.Sign(signatureInput(sealed[:end]))...)
+		if _, err := verifyRecord(key.Name(), b); err == nil {
 			t.Errorf("cut to %d bytes it is taken", end)
 		}
 	}
@@ -161,30 +161,30 @@ func TestWordForm(t *testing.T) {
 		1, 4, 192, 0, 2, 1, 0x27, 0x10, 0x0d, 0x96, 0x01, 0xbb,
 		11, 'h', 't', 't', 'p', 's', ':', '/', '/', 'a', '.', 'b', 0x31, 0x20, 0xfb, 0x1f, 0x90, 0, 0, 0, 9)
 	want = append(want, key.Sign([]byte("atoll member metadata"+string(want)))...)
-	if got := must(sample().seal(key)); !bytes.Equal(got, want) {
+	if got := must(sample().sign(key)); !bytes.Equal(got, want) {
 		t.Errorf("%x\nwant %x", got, want)
 	}
 }
 
 func FuzzRecord(f *testing.F) {
 	key := identity.NewKey()
-	f.Add(must(sample().seal(key)))
-	f.Add(must(record{addr: addrPort("[::1]:1")}.seal(key)))
+	f.Add(must(sample().sign(key)))
+	f.Add(must(record{addr: addrPort("[::1]:1")}.sign(key)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := parseRecord(b)
 		if err != nil {
 			return
 		}
 		r.name = key.Name()
-		sealed, err := r.seal(key)
+		sealed, err := r.sign(key)
 		if err != nil {
 			t.Fatalf("taken, and cannot be said: %v", err)
 		}
-		again, err := open(key.Name(), sealed)
+		again, err := verifyRecord(key.Name(), sealed)
 		if d := cmp.Diff(r, again, recordDiff); err != nil || d != "" {
 			t.Fatal(err, d)
 		}
-		if _, err := open(key.Name(), b); err == nil && !bytes.HasPrefix(b[1:], key.Public()) {
+		if _, err := verifyRecord(key.Name(), b); err == nil && !bytes.HasPrefix(b[1:], key.Public()) {
 			t.Fatal("taken without the key's signature")
 		}
 	})
@@ -199,10 +199,10 @@ func TestOlderNodesAreUnderstood(t *testing.T) {
 	r.name = key.Name()
 	r.meta.HTTPS, r.meta.HTTP, r.meta.Authority = 0, 0, 0
 	for _, missing := range []int{4, 8, 9, 10, 15} { // the authority; the ports; the addresses of DNS; the URL; the count and the two ports of TURN too
-		b := must(r.seal(key))
+		b := must(r.sign(key))
 		b = b[:len(b)-64-missing]
-		b = append(b, key.Sign(signed(b))...)
-		got, err := open(key.Name(), b)
+		b = append(b, key.Sign(signatureInput(b))...)
+		got, err := verifyRecord(key.Name(), b)
 		if d := cmp.Diff(r, got, recordDiff); err != nil || d != "" {
 			t.Error(missing, err, d)
 		}

@@ -10,44 +10,44 @@ import (
 )
 
 const (
-	roundInterval = 5 * time.Second
-	firstPause    = 500 * time.Millisecond
+	roundInterval    = 5 * time.Second
+	minRoundInterval = 500 * time.Millisecond
 	// After an exchange with an address that belongs to no member (a seed behind another address than it advertises) it is left
 	// alone for this long.
-	metFor = 15 * time.Second
-	// young is how long a node that came into a cluster makes sure that it knows all of it: a message lost in the crowd of a common
+	exchangeCooldown = 15 * time.Second
+	// settleDuration is how long a node that came into a cluster makes sure that it knows all of it: a message lost in the crowd of a common
 	// start is otherwise repaired by the next push/pull, up to a minute later.
-	young = 10 * time.Second
+	settleDuration = 10 * time.Second
 
-	seedsPerRound = 8
-	lastPerRound  = 2
-	luckyPerRound = 2
+	seedsPerRound  = 8
+	recentPerRound = 2
+	randomPerRound = 2
 )
 
 // rejoin looks for those who are not there, for ever.
 func (l *List) rejoin(seeds []seed) {
-	met := make(map[netip.AddrPort]time.Time)
+	exchanged := make(map[netip.AddrPort]time.Time)
 	var joined time.Time
 	var peers int
-	for pause := firstPause; ; pause = min(2*pause, roundInterval) {
+	for interval := minRoundInterval; ; interval = min(2*interval, roundInterval) {
 		now := time.Now()
 		members := l.Members()
-		poke(l.table.changed) // for those who have been dead for long enough
-		l.memory.note(now, members)
-		l.memory.keep(now, l.cfg.Folder, l.log)
-		alive := living(members)
+		signal(l.table.changed) // for those who have been dead for long enough
+		l.known.observe(now, members)
+		l.known.save(now, l.cfg.Folder, l.log)
+		alive := alivePeers(members)
 		if len(alive) > peers {
-			joined, pause = now, firstPause
+			joined, interval = now, minRoundInterval
 		}
 		peers = len(alive)
 		if !l.leaving() {
-			targets := l.targets(now, seeds, alive, met)
-			if peers > 0 && now.Sub(joined) < young {
+			targets := l.targets(now, seeds, alive, exchanged)
+			if peers > 0 && now.Sub(joined) < settleDuration {
 				targets = append(targets, target{addr: alive[rand.IntN(peers)].Addr})
 			}
-			l.meet(targets, met)
+			l.exchangeState(targets, exchanged)
 		}
-		if !l.rest(jitter(pause)) {
+		if !l.sleep(jitter(interval)) {
 			return
 		}
 	}
@@ -55,14 +55,14 @@ func (l *List) rejoin(seeds []seed) {
 
 // target is where a round goes to.
 type target struct {
-	addr  netip.AddrPort
-	asked bool // it is a seed, or nobody else is known: whoever runs the node expects an answer
+	addr     netip.AddrPort
+	expected bool // it is a seed, or nobody else is known: whoever runs the node expects an answer
 }
 
 func jitter(d time.Duration) time.Duration { return d*4/5 + rand.N(d*2/5) }
 
-// rest waits for the next round, and returns false at the end.
-func (l *List) rest(d time.Duration) bool {
+// sleep waits for the next round, and returns false at the end.
+func (l *List) sleep(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -72,39 +72,39 @@ func (l *List) rest(d time.Duration) bool {
 	return l.ctx.Err() == nil
 }
 
-// living returns the other members that are alive.
-func living(members []Member) []Member {
+// alivePeers returns the other members that are alive.
+func alivePeers(members []Member) []Member {
 	return slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Self || m.State != Alive })
 }
 
 // targets returns the addresses to exchange states with in this round.
-func (l *List) targets(now time.Time, seeds []seed, alive []Member, met map[netip.AddrPort]time.Time) []target {
+func (l *List) targets(now time.Time, seeds []seed, alive []Member, exchanged map[netip.AddrPort]time.Time) []target {
 	known := map[netip.AddrPort]bool{l.Addr(): true, l.transport.addr(): true}
 	for _, m := range alive {
 		known[m.Addr] = true
 	}
-	for addr, when := range met {
+	for addr, when := range exchanged {
 		switch {
-		case now.Sub(when) > metFor:
-			delete(met, addr)
+		case now.Sub(when) > exchangeCooldown:
+			delete(exchanged, addr)
 		case len(alive) > 0:
 			known[addr] = true
 		}
 	}
 	var chosen []target
-	choose := func(from []netip.AddrPort, most int, asked bool) {
+	choose := func(from []netip.AddrPort, limit int, expected bool) {
 		for _, addr := range from {
-			if most > 0 && !known[addr] {
+			if limit > 0 && !known[addr] {
 				known[addr] = true
-				chosen = append(chosen, target{addr, asked || len(alive) == 0})
-				most--
+				chosen = append(chosen, target{addr, expected || len(alive) == 0})
+				limit--
 			}
 		}
 	}
 	choose(shuffled(l.resolve(seeds)), seedsPerRound, true)
-	places := l.memory.places()
-	choose(places, lastPerRound, false)
-	choose(shuffled(places), luckyPerRound, false)
+	addrs := l.known.addrs()
+	choose(addrs, recentPerRound, false)
+	choose(shuffled(addrs), randomPerRound, false)
 	return chosen
 }
 
@@ -117,36 +117,36 @@ func shuffled(all []netip.AddrPort) []netip.AddrPort {
 // resolve returns where the seeds are now.
 func (l *List) resolve(seeds []seed) []netip.AddrPort {
 	found := make([][]netip.AddrPort, len(seeds))
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, s := range seeds {
-		wait.Go(func() {
+		wg.Go(func() {
 			var err error
 			if found[i], err = s.resolve(l.ctx, l.cfg.Resolver); err != nil && l.ctx.Err() == nil {
-				l.gripes.say(deafSeed, "seed", s.text, "error", err)
+				l.problems.say(deafSeed, "seed", s.text, "error", err)
 			}
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	return slices.Concat(found...)
 }
 
-// meet exchanges states with the targets, all at once.
-func (l *List) meet(targets []target, met map[netip.AddrPort]time.Time) {
+// exchangeState exchanges states with the targets, all at once.
+func (l *List) exchangeState(targets []target, exchanged map[netip.AddrPort]time.Time) {
 	errs := make([]error, len(targets))
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, t := range targets {
-		wait.Go(func() { _, errs[i] = l.gossip.Load().Join([]string{t.addr.String()}) })
+		wg.Go(func() { _, errs[i] = l.gossip.Load().Join([]string{t.addr.String()}) })
 	}
-	wait.Wait()
+	wg.Wait()
 	for i, t := range targets {
 		switch reason := reasonOf(errs[i]); {
 		case errs[i] == nil:
-			met[t.addr] = time.Now()
+			exchanged[t.addr] = time.Now()
 		case l.ctx.Err() != nil, reason == errOtherSecret.Error(): // the second has been said
-		case t.asked:
-			l.gripes.say(deafSeed, "addr", t.addr.String(), "error", reason)
+		case t.expected:
+			l.problems.say(deafSeed, "addr", t.addr.String(), "error", reason)
 		default:
-			l.gripes.say(deafMember, "addr", t.addr.String(), "error", reason)
+			l.problems.say(deafMember, "addr", t.addr.String(), "error", reason)
 		}
 	}
 }

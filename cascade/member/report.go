@@ -2,8 +2,8 @@ package member
 
 import "slices"
 
-// report says what became of the members.
-func (l *List) report(before, now []Member) {
+// logChanges says what became of the members.
+func (l *List) logChanges(before, now []Member) {
 	for _, m := range now {
 		if m.Self {
 			continue

@@ -179,9 +179,9 @@ func TestClockWentBack(t *testing.T) {
 		n.list.table.mu.Lock()
 		future := n.list.table.own
 		future.boot += 30_000
-		must(0, n.list.table.stamp(future))
+		must(0, n.list.table.sign(future))
 		n.list.table.mu.Unlock()
-		poke(n.list.restamp)
+		signal(n.list.reannounce)
 		time.Sleep(10 * time.Second)
 		n.stop()
 		n.start(func(c *Config) { c.Join, c.Self.Build = []string{nodes[0].address()}, "new" })

@@ -79,5 +79,5 @@ func streams(n *node) int {
 	t := n.list.transport
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.streams) + len(t.waiting)
+	return len(t.streams) + len(t.pending)
 }

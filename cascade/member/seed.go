@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	defaultPort    = 7946
-	mostSeeds      = 64
-	mostPerSeed    = 16
-	resolveTimeout = 3 * time.Second
+	defaultPort     = 7946
+	maxSeeds        = 64
+	maxAddrsPerSeed = 16
+	resolveTimeout  = 3 * time.Second
 )
 
 // seed is an address or a name to join.
@@ -28,8 +28,8 @@ type seed struct {
 }
 
 func parseSeeds(texts []string) ([]seed, error) {
-	if len(texts) > mostSeeds {
-		return nil, fmt.Errorf("%d nodes to join, the limit is %d", len(texts), mostSeeds)
+	if len(texts) > maxSeeds {
+		return nil, fmt.Errorf("%d nodes to join, the limit is %d", len(texts), maxSeeds)
 	}
 	var all []seed
 	for _, text := range texts {
@@ -89,12 +89,12 @@ func (s seed) resolve(ctx context.Context, r Resolver) ([]netip.AddrPort, error)
 	}
 	var all []netip.AddrPort
 	var errs []error
-	for _, one := range services[:min(len(services), mostPerSeed)] {
+	for _, one := range services[:min(len(services), maxAddrsPerSeed)] {
 		found, err := lookup(ctx, r, one.Target, one.Port)
 		all, errs = append(all, found...), append(errs, err)
 	}
 	if len(all) > 0 {
-		return all[:min(len(all), mostPerSeed)], nil
+		return all[:min(len(all), maxAddrsPerSeed)], nil
 	}
 	return nil, errors.Join(errs...)
 }
@@ -110,5 +110,5 @@ func lookup(ctx context.Context, r Resolver, host string, port uint16) ([]netip.
 			all = append(all, a)
 		}
 	}
-	return all[:min(len(all), mostPerSeed)], nil
+	return all[:min(len(all), maxAddrsPerSeed)], nil
 }

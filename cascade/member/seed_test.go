@@ -115,7 +115,7 @@ func TestSeedsAreRead(t *testing.T) {
 			t.Errorf("%q is %+v", text, got)
 		}
 	}
-	if _, err := parseSeeds(make([]string, mostSeeds+1)); err == nil {
+	if _, err := parseSeeds(make([]string, maxSeeds+1)); err == nil {
 		t.Error("too many seeds")
 	}
 }
@@ -129,7 +129,7 @@ func TestSeedsHaveBoundedAddresses(t *testing.T) {
 	names.write("meet.example", append(many, "0.0.0.0", "10.0.0.1", "224.0.0.1")...)
 	s := seed{host: "meet.example"}
 	got, err := s.resolve(t.Context(), names)
-	if err != nil || len(got) != mostPerSeed || !slices.Contains(got, addrPort("10.0.0.1:7946")) {
+	if err != nil || len(got) != maxAddrsPerSeed || !slices.Contains(got, addrPort("10.0.0.1:7946")) {
 		t.Errorf("%v, %v", got, err)
 	}
 	names.write("meet.example", "0.0.0.0", "224.0.0.1", "10.0.0.1", "10.0.0.1")

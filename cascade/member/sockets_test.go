@@ -32,7 +32,7 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 		}
 		var once sync.Once
 		c.Changed = func(all []Member) {
-			if len(living(all)) == size-1 {
+			if len(alivePeers(all)) == size-1 {
 				once.Do(func() { complete <- struct{}{} })
 			}
 		}
@@ -50,7 +50,7 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 		case <-complete:
 		case <-limit:
 			for _, l := range lists {
-				t.Logf("%s sees %d", l.self, len(living(l.Members())))
+				t.Logf("%s sees %d", l.self, len(alivePeers(l.Members())))
 			}
 			t.Fatal("no cluster within three minutes")
 		}
@@ -133,9 +133,9 @@ func (b *busy) ListenPacket(network, address string) (net.PacketConn, error) {
 }
 
 func TestBothProtocolsHaveOnePort(t *testing.T) {
-	gripes := newComplaints(slog.New(slog.DiscardHandler))
+	problems := newComplaints(slog.New(slog.DiscardHandler))
 	b := &busy{taken: 3}
-	tr, err := openTransport(b, "127.0.0.1:0", identity.NewKeyring(identity.NewSecret()), gripes)
+	tr, err := openTransport(b, "127.0.0.1:0", identity.NewKeyring(identity.NewSecret()), problems)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,16 +148,16 @@ func TestBothProtocolsHaveOnePort(t *testing.T) {
 	}
 	// A port that is asked for is tried once, and given back.
 	free := freeport.Get(t)
-	if _, err := openTransport(&busy{taken: 1}, free, identity.NewKeyring(identity.NewSecret()), gripes); err == nil {
+	if _, err := openTransport(&busy{taken: 1}, free, identity.NewKeyring(identity.NewSecret()), problems); err == nil {
 		t.Error("no error")
 	}
-	tr, err = openTransport(Sockets{}, free, identity.NewKeyring(identity.NewSecret()), gripes)
+	tr, err = openTransport(Sockets{}, free, identity.NewKeyring(identity.NewSecret()), problems)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_ = tr.Shutdown()
 	for _, bind := range []string{"", "127.0.0.1", "127.0.0.1:x"} {
-		if _, err := openTransport(Sockets{}, bind, identity.NewKeyring(identity.NewSecret()), gripes); err == nil {
+		if _, err := openTransport(Sockets{}, bind, identity.NewKeyring(identity.NewSecret()), problems); err == nil {
 			t.Errorf("bound to %q", bind)
 		}
 	}
@@ -194,14 +194,14 @@ func TestAdvertisedAddress(t *testing.T) {
 		{"0.0.0.0:5", "10.0.0.1:7", "10.0.0.1:5"},
 		{"[::ffff:192.0.2.1]:5", "[::]:7", "192.0.2.1:5"},
 	} {
-		if got, err := advertised(addrPort(c[0]), addrPort(c[1])); err != nil || got.String() != c[2] {
+		if got, err := advertiseAddr(addrPort(c[0]), addrPort(c[1])); err != nil || got.String() != c[2] {
 			t.Errorf("%v: %v, %v", c, got, err)
 		}
 	}
-	if _, err := advertised(addrPort("224.0.0.1:1"), addrPort("10.0.0.1:7")); err == nil {
+	if _, err := advertiseAddr(addrPort("224.0.0.1:1"), addrPort("10.0.0.1:7")); err == nil {
 		t.Error("multicast")
 	}
-	if got, err := advertised(addrPort("0.0.0.0:0"), addrPort("[::]:7")); err == nil {
+	if got, err := advertiseAddr(addrPort("0.0.0.0:0"), addrPort("[::]:7")); err == nil {
 		t.Errorf("without any IP: %v", got)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// greetTimeout is how long a stream may take to show its label.
-const greetTimeout = 3 * time.Second
+// labelTimeout is how long a stream may take to show its label.
+const labelTimeout = 3 * time.Second
 
 // tlsHandshake is the first byte of a TLS connection (RFC 8446 5.1).
 const tlsHandshake = 22
@@ -25,26 +25,26 @@ var (
 type stream struct {
 	net.Conn
 	transport *transport
-	left      int
+	remaining int
 	dialled   bool
-	begun     bool            // something was read
+	hasRead   bool            // something was read
 	secret    identity.Secret // zero until the label is known; guarded by the transport's mu
 }
 
 // accept takes the streams of others.
 func (t *transport) accept() {
-	for pause := pauseFirst; ; {
+	for backoff := minBackoff; ; {
 		conn, err := t.listener.Accept()
 		if err != nil {
-			if !t.retry(err, &pause) {
+			if !t.retry(err, &backoff) {
 				return
 			}
 			continue
 		}
-		pause = pauseFirst
-		s := &stream{Conn: conn, transport: t, left: mostBytes}
+		backoff = minBackoff
+		s := &stream{Conn: conn, transport: t, remaining: maxStreamBytes}
 		if t.track(s) {
-			t.done.Go(func() { t.greet(s) })
+			t.done.Go(func() { t.dispatch(s) })
 		}
 	}
 }
@@ -61,10 +61,10 @@ func (t *transport) track(s *stream) bool {
 	t.streams[s] = struct{}{}
 	var oldest *stream
 	if !s.dialled {
-		t.waiting = append(t.waiting, s)
-		if len(t.waiting) > mostStreams {
-			oldest = t.waiting[0]
-			t.waiting = slices.Delete(t.waiting, 0, 1)
+		t.pending = append(t.pending, s)
+		if len(t.pending) > maxPendingStreams {
+			oldest = t.pending[0]
+			t.pending = slices.Delete(t.pending, 0, 1)
 		}
 	}
 	t.mu.Unlock()
@@ -74,37 +74,37 @@ func (t *transport) track(s *stream) bool {
 	return true
 }
 
-func (t *transport) answered(s *stream) {
+func (t *transport) markAnswered(s *stream) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if i := slices.Index(t.waiting, s); i >= 0 {
-		t.waiting = slices.Delete(t.waiting, i, i+1)
+	if i := slices.Index(t.pending, s); i >= 0 {
+		t.pending = slices.Delete(t.pending, i, i+1)
 	}
 }
 
-// greet reads the label of a stream that another opened.
-func (t *transport) greet(s *stream) {
-	_ = s.SetDeadline(time.Now().Add(greetTimeout))
+// dispatch reads the label of a stream that another opened.
+func (t *transport) dispatch(s *stream) {
+	_ = s.SetDeadline(time.Now().Add(labelTimeout))
 	head := make([]byte, labelSize)
 	_, err := io.ReadFull(s.Conn, head[:1])
 	if err == nil && head[0] == hasLabel {
 		_, err = io.ReadFull(s.Conn, head[1:])
 	}
-	clerk := t.clerk.Load()
+	server := t.server.Load()
 	c, isQuery := t.cipherOf(head)
 	ours := c != nil && t.bind(s, c.secret)
 	switch {
 	case err != nil && head[0] != hasLabel: // nothing came
-	case head[0] == tlsHandshake && clerk != nil && clerk.acceptTLS != nil:
+	case head[0] == tlsHandshake && server != nil && server.acceptTLS != nil:
 		// The stream counts as waiting during the handshake, which bounds those of strangers.
-		if err = clerk.acceptTLS(&replayedConn{Conn: s.Conn, head: head[:1]}); err == nil {
-			t.forget(s)
+		if err = server.acceptTLS(&replayedConn{Conn: s.Conn, head: head[:1]}); err == nil {
+			t.untrack(s)
 			return
 		}
-		t.gripes.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
-	case ours && isQuery && clerk != nil:
-		if err := clerk.serve(t.ctx, s, c.query); err != nil {
-			t.gripes.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
+		t.problems.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
+	case ours && isQuery && server != nil:
+		if err := server.serve(t.ctx, s, c.query); err != nil {
+			t.problems.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
 		}
 	case ours && !isQuery:
 		select {
@@ -113,17 +113,17 @@ func (t *transport) greet(s *stream) {
 		case <-t.ctx.Done():
 		}
 	case head[0] == hasLabel && head[1] == labelSize-labelHeader && err == nil:
-		t.gripes.say(otherSecret, "addr", s.RemoteAddr().String())
-		t.tellLabel(s)
+		t.problems.say(otherSecret, "addr", s.RemoteAddr().String())
+		t.replyWithLabel(s)
 	default:
-		t.gripes.say(notGossip, "addr", s.RemoteAddr().String())
+		t.problems.say(notGossip, "addr", s.RemoteAddr().String())
 	}
 	_ = s.Close()
 }
 
-// tellLabel answers a stream of another secret with our label. What it sent is read for a moment: closing on unread bytes
+// replyWithLabel answers a stream of another secret with our label. What it sent is read for a moment: closing on unread bytes
 // would reset the stream and lose the answer.
-func (t *transport) tellLabel(s *stream) {
+func (t *transport) replyWithLabel(s *stream) {
 	if _, err := s.Conn.Write(t.ciphers()[0].label); err != nil {
 		return
 	}
@@ -135,38 +135,38 @@ func (t *transport) tellLabel(s *stream) {
 
 // Read reads, and ends with an error when there is more than any member sends, or when the other end says that its secret is another.
 func (s *stream) Read(b []byte) (int, error) {
-	if s.left <= 0 {
+	if s.remaining <= 0 {
 		return 0, errTooLong
 	}
-	n, err := s.Conn.Read(b[:min(len(b), s.left)])
-	s.left -= n
-	if s.dialled && !s.begun && n > 0 && b[0] == hasLabel {
-		s.transport.gripes.say(otherSecret, "addr", s.RemoteAddr().String())
+	n, err := s.Conn.Read(b[:min(len(b), s.remaining)])
+	s.remaining -= n
+	if s.dialled && !s.hasRead && n > 0 && b[0] == hasLabel {
+		s.transport.problems.say(otherSecret, "addr", s.RemoteAddr().String())
 		return 0, errOtherSecret
 	}
-	s.begun = s.begun || n > 0
+	s.hasRead = s.hasRead || n > 0
 	return n, err
 }
 
 // Write writes. Memberlist answers a stream of another only after it was read whole.
 func (s *stream) Write(b []byte) (int, error) {
 	if !s.dialled {
-		s.transport.answered(s)
+		s.transport.markAnswered(s)
 	}
 	return s.Conn.Write(b)
 }
 
 // Close closes the stream.
 func (s *stream) Close() error {
-	s.transport.forget(s)
+	s.transport.untrack(s)
 	return s.Conn.Close()
 }
 
-func (t *transport) forget(s *stream) {
+func (t *transport) untrack(s *stream) {
 	t.mu.Lock()
 	delete(t.streams, s)
 	t.mu.Unlock()
-	t.answered(s)
+	t.markAnswered(s)
 }
 
 // replayedConn is a connection with the bytes that have already been read from it.

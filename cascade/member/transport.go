@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	hasLabel    = 244             // memberlist's mark of a label
-	dialTimeout = 3 * time.Second // the longest round trip, and one lost SYN
-	mostStreams = 128             // that others opened and that are not answered yet
-	mostBytes   = 1 << 20         // of one stream; a state of 1024 members is 700 KB
-	portTries   = 16
-	readBuffer  = 2 << 20
-	pauseFirst  = 5 * time.Millisecond
-	pauseLast   = time.Second
+	hasLabel          = 244             // memberlist's mark of a label
+	dialTimeout       = 3 * time.Second // the longest round trip, and one lost SYN
+	maxPendingStreams = 128             // that others opened and that are not answered yet
+	maxStreamBytes    = 1 << 20         // of one stream; a state of 1024 members is 700 KB
+	maxPortAttempts   = 16
+	readBuffer        = 2 << 20
+	minBackoff        = 5 * time.Millisecond
+	maxBackoff        = time.Second
 )
 
 // transport carries memberlist's packets and streams, and keeps away those of others.
@@ -35,8 +35,8 @@ type transport struct {
 	keyring  *identity.Keyring
 	ciphers  func() []*gossipCipher
 	unwatch  func()
-	gripes   *complaints
-	clerk    atomic.Pointer[clerk] // nil until somebody can answer questions
+	problems *complaints
+	server   atomic.Pointer[rpcServer] // nil until somebody can answer questions
 	packets  chan *memberlist.Packet
 	accepted chan net.Conn
 
@@ -47,20 +47,20 @@ type transport struct {
 	mu      sync.Mutex
 	closed  bool
 	streams map[*stream]struct{}
-	waiting []*stream // accepted and not answered, the oldest first
+	pending []*stream // accepted and not answered, the oldest first
 }
 
 // openTransport listens on the same port for packets and streams.
-func openTransport(network Network, bind string, keyring *identity.Keyring, gripes *complaints) (*transport, error) {
+func openTransport(network Network, bind string, keyring *identity.Keyring, problems *complaints) (*transport, error) {
 	host, port, err := net.SplitHostPort(bind)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %q: %w", bind, err)
 	}
 	t := &transport{
-		network: network, gripes: gripes, keyring: keyring, ciphers: identity.Derived(keyring, newGossipCipher),
+		network: network, problems: problems, keyring: keyring, ciphers: identity.Derived(keyring, newGossipCipher),
 		packets: make(chan *memberlist.Packet), accepted: make(chan net.Conn), streams: make(map[*stream]struct{}),
 	}
-	for range portTries {
+	for range maxPortAttempts {
 		if t.listener, err = network.Listen("tcp", bind); err != nil {
 			return nil, fmt.Errorf("listen for gossip (TCP): %w", err)
 		}
@@ -99,24 +99,24 @@ func (t *transport) StreamCh() <-chan net.Conn { return t.accepted }
 
 func (t *transport) readPackets() {
 	b := make([]byte, 1<<16)
-	for pause := pauseFirst; ; {
+	for backoff := minBackoff; ; {
 		n, from, err := t.conn.ReadFrom(b)
 		if err != nil {
-			if !t.retry(err, &pause) {
+			if !t.retry(err, &backoff) {
 				return
 			}
 			continue
 		}
-		pause = pauseFirst
+		backoff = minBackoff
 		now := time.Now()
 		c, isQuery := t.cipherOf(b[:n])
 		if c == nil || isQuery {
-			t.strange(b[:n], from)
+			t.reject(b[:n], from)
 			continue
 		}
 		plain, err := c.open(nil, b[labelSize:n])
 		if err != nil {
-			t.gripes.say(notGossip, "addr", from.String())
+			t.problems.say(notGossip, "addr", from.String())
 			continue
 		}
 		select {
@@ -137,23 +137,23 @@ func (t *transport) cipherOf(b []byte) (c *gossipCipher, isQuery bool) {
 	return nil, false
 }
 
-// strange complains of what came without our label.
-func (t *transport) strange(b []byte, from net.Addr) {
+// reject complains of what came without our label.
+func (t *transport) reject(b []byte, from net.Addr) {
 	kind := notGossip
 	if len(b) > 2 && b[0] == hasLabel && len(b) > 2+int(b[1]) && b[1] == labelSize-labelHeader {
 		kind = otherSecret
 	}
-	t.gripes.say(kind, "addr", from.String())
+	t.problems.say(kind, "addr", from.String())
 }
 
 // retry waits before the next try after an error, longer each time; it returns false when there is none.
-func (t *transport) retry(err error, pause *time.Duration) bool {
+func (t *transport) retry(err error, backoff *time.Duration) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return false
 	}
-	timer := time.NewTimer(*pause)
+	timer := time.NewTimer(*backoff)
 	defer timer.Stop()
-	*pause = min(2**pause, pauseLast)
+	*backoff = min(2**backoff, maxBackoff)
 	select {
 	case <-timer.C:
 		return true
@@ -188,7 +188,7 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 		return nil, err
 	}
 	c := t.ciphers()[0]
-	s := &stream{Conn: conn, transport: t, left: mostBytes, dialled: true, secret: c.secret}
+	s := &stream{Conn: conn, transport: t, remaining: maxStreamBytes, dialled: true, secret: c.secret}
 	if !t.track(s) {
 		return nil, net.ErrClosed
 	}
@@ -211,7 +211,7 @@ func (t *transport) Shutdown() error {
 	t.mu.Lock()
 	t.closed = true
 	open := t.streams
-	t.streams, t.waiting = make(map[*stream]struct{}), nil
+	t.streams, t.pending = make(map[*stream]struct{}), nil
 	t.mu.Unlock()
 	t.cancel()
 	err := errors.Join(t.listener.Close(), t.conn.Close())

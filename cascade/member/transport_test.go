@@ -17,8 +17,8 @@ func TestOnlyPacketsWithTheLabelComeIn(t *testing.T) {
 		n := simnet.New(1)
 		defer n.Close()
 		out := &lines{}
-		gripes := newComplaints(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug})))
-		tr := must(openTransport(simnet.Sockets{Host: n.Host("10.0.0.1")}, ":7946", identity.NewKeyring(identity.NewSecret()), gripes))
+		problems := newComplaints(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug})))
+		tr := must(openTransport(simnet.Sockets{Host: n.Host("10.0.0.1")}, ":7946", identity.NewKeyring(identity.NewSecret()), problems))
 		other := must(n.Host("10.0.0.2").ListenPacket("udp", ":7"))
 		send := func(s string) { must(other.WriteTo([]byte(s), net.UDPAddrFromAddrPort(tr.addr()))) }
 		for _, s := range []string{

@@ -30,7 +30,7 @@ func (n Network) Backup(path, downstream []identity.Name, current identity.Name)
 			slices.ContainsFunc(downstream, func(d identity.Name) bool { return n.sameRegion(d, via) })
 	}
 	var best, kept candidate
-	for via := range n.Table.told {
+	for via := range n.Table.remote {
 		if !n.forwards(via, upstream) || revisits(via) {
 			continue
 		}
@@ -62,7 +62,7 @@ func (p *Subscriptions) AssignBackups(choose func(source room.SourceName, path [
 		}
 		if via := choose(s.source, s.path, s.backup); via != s.backup {
 			s.backup = via
-			sends = append(sends, Send{s.upstream(), wire.Backup{Room: p.room, Sub: s.number, Via: via}})
+			sends = append(sends, Send{s.upstream(), wire.Backup{Room: p.room, Sub: s.id, Via: via}})
 		}
 	}
 	return sends

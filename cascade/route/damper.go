@@ -3,19 +3,19 @@ package route
 import "time"
 
 const (
-	degradeDwell = 3 * time.Second // that a link is bad before it is avoided
+	degradeDelay = 3 * time.Second // that a link is bad before it is avoided
 
-	minCutHold     = 2 * time.Second // that a link is good before it is used again
-	maxCutHold     = 30 * time.Second
+	minOutageHold  = 2 * time.Second // that a link is good before it is used again
+	maxOutageHold  = 30 * time.Second
 	minQualityHold = 10 * time.Second
 	maxQualityHold = 5 * time.Minute
-	relapseWindow  = 30 * time.Second // in which another failure doubles the hold
+	flapWindow     = 30 * time.Second // in which another failure doubles the hold
 )
 
-// dwell measures how long a condition has held without a break.
-type dwell struct{ since time.Time }
+// holdTimer measures how long a condition has held without a break.
+type holdTimer struct{ since time.Time }
 
-func (d *dwell) lasted(now time.Time, condition bool, limit time.Duration) bool {
+func (d *holdTimer) lasted(now time.Time, condition bool, limit time.Duration) bool {
 	if !condition {
 		d.since = time.Time{}
 		return false
@@ -29,39 +29,39 @@ func (d *dwell) lasted(now time.Time, condition bool, limit time.Duration) bool 
 // damper is route flap damping for one link.
 type damper struct {
 	avoided  bool
-	pending  dwell // toward the other state
+	pending  holdTimer // toward the other state
 	hold     time.Duration
 	restored time.Time
 }
 
 // fail says that the link is down.
 func (d *damper) fail(now time.Time) {
-	d.pending = dwell{}
+	d.pending = holdTimer{}
 	if !d.avoided {
-		d.avoid(now, minCutHold, maxCutHold)
+		d.avoid(now, minOutageHold, maxOutageHold)
 	}
 }
 
-// judge takes the state of a link that is up. Between bad and good lies the dead band.
-func (d *damper) judge(now time.Time, bad, good bool) {
+// update takes the state of a link that is up. Between bad and good lies the dead band.
+func (d *damper) update(now time.Time, bad, good bool) {
 	switch {
 	case d.avoided && d.pending.lasted(now, good, d.hold):
 		d.restore(now)
-	case !d.avoided && d.pending.lasted(now, bad, degradeDwell):
+	case !d.avoided && d.pending.lasted(now, bad, degradeDelay):
 		d.avoid(now, minQualityHold, maxQualityHold)
 	}
 }
 
 func (d *damper) avoid(now time.Time, minHold, maxHold time.Duration) {
-	if now.Sub(d.restored) > relapseWindow {
+	if now.Sub(d.restored) > flapWindow {
 		d.hold = 0
 	}
-	d.avoided, d.pending, d.hold = true, dwell{}, min(max(2*d.hold, minHold), maxHold)
+	d.avoided, d.pending, d.hold = true, holdTimer{}, min(max(2*d.hold, minHold), maxHold)
 }
 
 func (d *damper) restore(now time.Time) {
 	if d.avoided {
 		d.restored = now
 	}
-	d.avoided, d.pending = false, dwell{}
+	d.avoided, d.pending = false, holdTimer{}
 }

@@ -18,9 +18,9 @@ const (
 
 // detour is the choice between the direct link to an origin and a third node.
 type detour struct {
-	direct  damper
-	via     identity.Name // while the direct link is avoided
-	outdone dwell         // another third node is much better
+	direct       damper
+	via          identity.Name // while the direct link is avoided
+	outperformed holdTimer     // another third node is much better
 }
 
 type candidate struct {
@@ -50,7 +50,7 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 		return Route{} // the link is being dialed
 	}
 	var best, chosen candidate
-	for via := range n.Table.told {
+	for via := range n.Table.remote {
 		if up && !d.direct.avoided && !muchBetter(n.Table.through(via, origin), direct) {
 			continue
 		}
@@ -63,8 +63,8 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 		}
 		best = cheaper(best, c)
 	}
-	if chosen.Via == "" || d.outdone.lasted(now, muchBetter(best.quality, chosen.quality), minQualityHold) {
-		chosen, d.outdone = best, dwell{}
+	if chosen.Via == "" || d.outperformed.lasted(now, muchBetter(best.quality, chosen.quality), minQualityHold) {
+		chosen, d.outperformed = best, holdTimer{}
 	}
 	switch {
 	case chosen.Via == "" || up && muchBetter(direct, chosen.quality) && chosen.loss > max(direct.loss, repairedLoss):
@@ -73,7 +73,7 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 		d.direct.fail(now)
 	default:
 		recovered := direct.cost() <= chosen.cost()+returnMargin && direct.loss <= max(cleanLoss, chosen.loss)
-		d.direct.judge(now, muchBetter(chosen.quality, direct), recovered)
+		d.direct.update(now, muchBetter(chosen.quality, direct), recovered)
 	}
 	if !d.direct.avoided {
 		chosen = candidate{}

@@ -18,7 +18,7 @@ const (
 // sibling is another holder in this node's region.
 type sibling struct {
 	damper
-	met bool // its link has been usable
+	wasUsable bool // its link has been usable
 }
 
 // ingress returns the node that brings an origin's sources into this node's region, "" if none does.
@@ -47,10 +47,10 @@ func (p *Planner) near(now time.Time, n Network, node identity.Name) bool {
 		return false
 	}
 	rtt, loss := n.Table.link(p.self, node).baseRTT(), n.Table.quality(p.self, node).loss
-	if !s.met {
+	if !s.wasUsable {
 		*s = sibling{damper{avoided: rtt > nearRTT}, true}
 	}
-	s.judge(now, rtt > farRTT || loss > siblingLoss, rtt <= nearRTT && loss <= repairedLoss)
+	s.update(now, rtt > farRTT || loss > siblingLoss, rtt <= nearRTT && loss <= repairedLoss)
 	return !s.avoided
 }
 

@@ -67,7 +67,7 @@ func TestLearnIsBounded(t *testing.T) {
 			t.Fatalf("node %d: %v", i, err)
 		}
 	}
-	if err := table.Learn(start.Add(forgetUnheard), node(1), state(1, up(2))); err != nil {
+	if err := table.Learn(start.Add(linkStateTimeout), node(1), state(1, up(2))); err != nil {
 		t.Error(err)
 	}
 }

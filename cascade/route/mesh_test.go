@@ -469,7 +469,7 @@ func (m *mesh) settled() []string {
 			from := index(u.Path[len(u.Path)-2])
 			if !slices.Equal(senders, []int{from}) {
 				m.fault("node %d pulls %s by %q; it is sent by %v", i, source, u.Path, senders)
-			} else if p := m.sites[from].relay[node(i)][source]; !slices.Equal(p.Heights, heights) || !reflect.DeepEqual(p, m.sites[from].serving.pull(node(i), source)) {
+			} else if p := m.sites[from].relay[node(i)][source]; !slices.Equal(p.Heights, heights) || !reflect.DeepEqual(p, m.sites[from].serving.demand(node(i), source)) {
 				m.fault("node %d pulls %s and gets %+v", i, source, p)
 			}
 			if !m.muted[source] && !m.has(i, source) {

@@ -45,7 +45,7 @@ func (w *world) network(self int) Network {
 		}
 		if i != self {
 			t.Set(w.now, node(i), rows[node(self)])
-			t.told[node(i)] = &telling{at: w.now, rows: rows}
+			t.remote[node(i)] = &linkState{at: w.now, rows: rows}
 		}
 	}
 	return Network{t, func(n identity.Name) Node { return w.nodes[index(n)] }, w.holders}
@@ -193,14 +193,14 @@ func TestReachableIsNotRecomputedForJitter(t *testing.T) {
 
 // TestTransitNeedsMediaConnections: node 2 is to forward from node 0 to node 1.
 func TestTransitNeedsMediaConnections(t *testing.T) {
-	noMedia := func(t *Table, from, to int) { t.told[node(from)].rows[node(to)] = Link{Up: true} }
+	noMedia := func(t *Table, from, to int) { t.remote[node(from)].rows[node(to)] = Link{Up: true} }
 	for name, c := range map[string]struct {
 		change func(*Table)
 		want   bool
 	}{
 		"first leg":    {func(t *Table) { noMedia(t, 0, 2) }, false},
 		"second leg":   {func(t *Table) { noMedia(t, 2, 1) }, false},
-		"unknown rows": {func(t *Table) { delete(t.told, node(0)); delete(t.told[node(2)].rows, node(1)) }, true},
+		"unknown rows": {func(t *Table) { delete(t.remote, node(0)); delete(t.remote[node(2)].rows, node(1)) }, true},
 		"stale row":    {func(t *Table) { noMedia(t, 0, 2); t.Set(start, node(0), Link{}) }, true},
 	} {
 		n := newWorld("eu", "us", "ap").network(1)

@@ -165,7 +165,7 @@ func TestHeightsAreBounded(t *testing.T) {
 	a.want(1, 100)
 	for i := range 100 {
 		for _, s := range a.want(1, 101+i) {
-			if f, ok := s.Frame.(wire.Update); !ok || len(f.Heights) > mostHeights || f.Height != 101+i || wire.Valid(f) != nil {
+			if f, ok := s.Frame.(wire.Update); !ok || len(f.Heights) > maxHeights || f.Height != 101+i || wire.Valid(f) != nil {
 				t.Fatalf("%+v", s)
 			}
 		}
@@ -186,14 +186,14 @@ func TestMakeBeforeBreak(t *testing.T) {
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 0), h(180)}}) {
 		t.Error(got)
 	}
-	if a.below(source(1), rankDetour) {
+	if a.ranksBelow(source(1), rankDetour) {
 		t.Error("it will come by a relay")
 	}
 	a.OnFirstPacket(a.now, 1) // the old one goes on
 	a.check(a.answer(2, 2, wire.CodeOK))
 	a.check(a.want(1, 360, 180), update(2, 2, 360, 180))
 	a.OnFirstPacket(a.now, 2)
-	a.check(a.until(overlap), unsubscribe(1, 1))
+	a.check(a.until(switchOverlap), unsubscribe(1, 1))
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(360, 180)}}) {
 		t.Error(got)
 	}
@@ -216,11 +216,11 @@ func TestMakeBeforeBreak(t *testing.T) {
 	// The source moves to another origin; the relay stays.
 	a.check(a.way(1, 2), subscribe(6, 1, h(720, 360, 180), 1, 2, 0))
 	a.OnFirstPacket(a.now, 6)
-	a.check(a.until(overlap), unsubscribe(1, 3))
+	a.check(a.until(switchOverlap), unsubscribe(1, 3))
 	a.ways[node(4)] = node(2)
 	a.check(a.SetDemand(a.now, source(1), node(4), h(720, 360, 180)), subscribe(7, 1, h(720, 360, 180), 4, 2, 0))
 	a.OnFirstPacket(a.now, 7)
-	a.check(a.until(overlap), unsubscribe(2, 6))
+	a.check(a.until(switchOverlap), unsubscribe(2, 6))
 	a.check(a.SetDemand(a.now, source(1), node(0), h(720, 360, 180)), unsubscribe(2, 7)) // to us
 	a.quiet()
 }
@@ -249,7 +249,7 @@ func TestRefused(t *testing.T) {
 	a.OnFirstPacket(a.now, 11)
 	a.check(a.way(1, 1), subscribe(12, 1, h(180), 1, 0))
 	a.check(a.answer(1, 12, wire.CodeUnknownSource))
-	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(180)}}) || a.below(source(1), rankDetour) {
+	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(180)}}) || a.ranksBelow(source(1), rankDetour) {
 		t.Error(got)
 	}
 	a.check(a.want(1, 360, 180), update(2, 11, 360, 180))

@@ -33,8 +33,8 @@ func (t *Table) link(from, to identity.Name) Link {
 	if own := t.own[to]; from == t.self && own != nil {
 		return own.Link
 	}
-	if told := t.told[from]; told != nil {
-		return told.rows[to]
+	if remote := t.remote[from]; remote != nil {
+		return remote.rows[to]
 	}
 	return Link{}
 }

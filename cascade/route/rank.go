@@ -11,16 +11,16 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// promotion is how long a node subscribes directly for a peer that it had to refuse as a relay. It covers the peer's next attempt.
-const promotion = retryLast + time.Second
+// promotionDuration is how long a node subscribes directly for a peer that it had to refuse as a relay. It covers the peer's next attempt.
+const promotionDuration = maxBackoff + time.Second
 
 // permitted returns the routes of a source that let this node go on serving it, or all routes if none does.
-func (p *Subscriptions) permitted(now time.Time, u *pull) []Route {
+func (p *Subscriptions) permitted(now time.Time, u *remoteSource) []Route {
 	limit := p.serving.maxRank(u.source)
-	if now.Before(u.promoted) {
+	if now.Before(u.promotedUntil) {
 		limit = rankDirect
 	}
-	all := slices.DeleteFunc(slices.Clone(p.routes(u.origin)), func(r Route) bool { return p.gone[r.upstream(u.origin)] })
+	all := slices.DeleteFunc(slices.Clone(p.routes(u.origin)), func(r Route) bool { return p.disconnected[r.upstream(u.origin)] })
 	for ; limit < rankLeaf; limit++ {
 		if low := slices.DeleteFunc(slices.Clone(all), func(r Route) bool { return r.rank() > limit }); len(low) > 0 {
 			return low
@@ -40,9 +40,9 @@ func (s *Serving) maxRank(source room.SourceName) routeRank {
 	return limit
 }
 
-// below reports whether all subscriptions of a source have a lower rank.
-func (p *Subscriptions) below(source room.SourceName, rank routeRank) bool {
-	u := p.pulls[source]
+// ranksBelow reports whether all subscriptions of a source have a lower rank.
+func (p *Subscriptions) ranksBelow(source room.SourceName, rank routeRank) bool {
+	u := p.sources[source]
 	return u == nil || (u.current == nil || u.current.route.rank() < rank) && (u.old == nil || u.old.route.rank() < rank)
 }
 
@@ -58,14 +58,14 @@ func (p *Subscriptions) Admit(now time.Time, f wire.Subscribe) bool {
 	if !p.hasRouteBelow(f.Path[0], rank) || rank == rankLeaf && throughSubscriber {
 		return false
 	}
-	if p.below(f.Source, rank) {
+	if p.ranksBelow(f.Source, rank) {
 		return true
 	}
-	switch u := p.pulls[f.Source]; {
-	case !u.idle.IsZero():
-		u.idle = now.Add(-idleDwell)
+	switch u := p.sources[f.Source]; {
+	case !u.idleSince.IsZero():
+		u.idleSince = now.Add(-unsubscribeDelay)
 	case rank == rankDetour:
-		u.promoted = now.Add(promotion)
+		u.promotedUntil = now.Add(promotionDuration)
 	}
 	return false
 }
@@ -77,14 +77,14 @@ func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 	var changes []Demand
 	for _, node := range slices.Sorted(maps.Keys(p.serving.peers)) {
 		subs := p.serving.peers[node].subs
-		for _, number := range slices.Sorted(maps.Keys(subs)) {
-			d := subs[number]
+		for _, id := range slices.Sorted(maps.Keys(subs)) {
+			d := subs[id]
 			// A direct subscription is left from before the source moved away: it makes this node a relay.
-			u, rank := p.pulls[d.source], max(d.route.rank(), rankDetour)
+			u, rank := p.sources[d.source], max(d.route.rank(), rankDetour)
 			if u == nil || u.origin == p.self {
 				continue
 			}
-			if !p.below(d.source, rank) || rank == rankLeaf && !p.hasRouteBelow(u.origin, rank) {
+			if !p.ranksBelow(d.source, rank) || rank == rankLeaf && !p.hasRouteBelow(u.origin, rank) {
 				end, change := p.serving.revoke(node, d)
 				sends, changes = append(sends, end), append(changes, change...)
 				continue
@@ -97,7 +97,7 @@ func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 				continue
 			}
 			d.detour = s.route.Via
-			sends = append(sends, Send{node, wire.Routed{Room: p.room, Sub: number, Path: append(slices.Clone(s.path), node)}})
+			sends = append(sends, Send{node, wire.Routed{Room: p.room, Sub: id, Path: append(slices.Clone(s.path), node)}})
 		}
 	}
 	return sends, changes

@@ -31,7 +31,7 @@ func TestNodesDisagree(t *testing.T) {
 	}
 	a.check(a.answer(2, 1, wire.CodeNoRoute), subscribe(2, 1, h(180), 1, 0))
 	a.OnFirstPacket(a.now, 2)
-	a.check(a.until(retryFirst), withRole(wire.RoleIngress, subscribe(3, 1, h(180), 1, 2, 0)))
+	a.check(a.until(minBackoff), withRole(wire.RoleIngress, subscribe(3, 1, h(180), 1, 2, 0)))
 	if a.HandleRouted(node(3), wire.Routed{Sub: 3, Path: path(1, 3, 0)}) == nil {
 		t.Error("another node than the ingress sets the path")
 	}
@@ -49,16 +49,16 @@ func TestIngressRefusesItsOwnRelay(t *testing.T) {
 func TestTransitLease(t *testing.T) {
 	s := NewServing(node(0), "r")
 	f := request(wire.RoleTransit, 0, 2, 1)
-	renewed := start.Add(renewEvery)
+	renewed := start.Add(renewInterval)
 	s.Subscribe(start, node(1), f, origins, direct)
 	s.PeerGone(node(1))
 	if answer, changes, err := s.Subscribe(renewed, node(1), f, origins, direct); answer.Code != wire.CodeOK || changes != nil || err != nil {
 		t.Errorf("renewal: %v, %v, %v", answer, changes, err)
 	}
-	if ends, _ := s.Expire(start.Add(lease)); ends != nil {
+	if ends, _ := s.Expire(start.Add(transitLease)); ends != nil {
 		t.Errorf("ended early: %v", ends)
 	}
-	if ends, _ := s.Expire(renewed.Add(lease)); len(ends) != 1 || len(s.peers) != 0 {
+	if ends, _ := s.Expire(renewed.Add(transitLease)); len(ends) != 1 || len(s.peers) != 0 {
 		t.Errorf("after the lease: %v, %d peers", ends, len(s.peers))
 	}
 }

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	hopCost   = time.Millisecond
-	bandLeast = 5 * time.Millisecond
-	bandRatio = 20 // 5 %
+	hopCost         = time.Millisecond
+	minHysteresis   = 5 * time.Millisecond
+	hysteresisRatio = 20 // 5 %
 )
 
 // Via returns where to send what is to get to a node: the node itself when the link to it is up, else the relay that the
@@ -27,14 +27,14 @@ func (t *Table) Via(now time.Time, target identity.Name, allowed func(identity.N
 	}
 	costs := t.costs(target)
 	if len(costs) == 0 {
-		delete(t.order, target)
+		delete(t.relayRanks, target)
 		return "", false
 	}
-	order := settle(t.order[target], costs)
-	if len(t.order) >= maxOrders {
-		clear(t.order)
+	order := rankRelays(t.relayRanks[target], costs)
+	if len(t.relayRanks) >= maxRelayRanks {
+		clear(t.relayRanks)
 	}
-	t.order[target] = order
+	t.relayRanks[target] = order
 	for _, relay := range order {
 		if allowed(relay) {
 			return relay, true
@@ -46,8 +46,8 @@ func (t *Table) Via(now time.Time, target identity.Name, allowed func(identity.N
 // costs returns the relays to a target and what the way over each costs.
 func (t *Table) costs(target identity.Name) map[identity.Name]time.Duration {
 	costs := make(map[identity.Name]time.Duration)
-	for relay, told := range t.told {
-		if l := told.rows[target]; l.Up && t.Up(relay) {
+	for relay, remote := range t.remote {
+		if l := remote.rows[target]; l.Up && t.Up(relay) {
 			costs[relay] = t.own[relay].cost() + l.cost()
 		}
 	}
@@ -58,21 +58,21 @@ func (l Link) cost() time.Duration {
 	return l.RTT/2 + hopCost + 2*l.RTT*time.Duration(l.Loss)/1000
 }
 
-// settle returns the relays in the order of preference, which was order before. Of any two, the first is at most
+// rankRelays returns the relays in the order of preference, which was order before. Of any two, the first is at most
 // the dead band worse than the second.
-func settle(order []identity.Name, costs map[identity.Name]time.Duration) []identity.Name {
+func rankRelays(order []identity.Name, costs map[identity.Name]time.Duration) []identity.Name {
 	kept := slices.DeleteFunc(slices.Clone(order), func(n identity.Name) bool { _, ok := costs[n]; return !ok })
 	added := slices.DeleteFunc(slices.Collect(maps.Keys(costs)), func(n identity.Name) bool { return slices.Contains(kept, n) })
 	slices.SortFunc(added, func(a, b identity.Name) int { return cmp.Or(cmp.Compare(costs[a], costs[b]), cmp.Compare(a, b)) })
-	var settled []identity.Name
+	var ranked []identity.Name
 	for _, n := range append(kept, added...) {
-		at := slices.IndexFunc(settled, func(o identity.Name) bool {
-			return costs[o]-costs[n] > max(bandLeast, costs[o]/bandRatio)
+		at := slices.IndexFunc(ranked, func(o identity.Name) bool {
+			return costs[o]-costs[n] > max(minHysteresis, costs[o]/hysteresisRatio)
 		})
 		if at < 0 {
-			at = len(settled)
+			at = len(ranked)
 		}
-		settled = slices.Insert(settled, at, n)
+		ranked = slices.Insert(ranked, at, n)
 	}
-	return settled
+	return ranked
 }

@@ -127,7 +127,7 @@ func TestSettle(t *testing.T) {
 				}
 			}
 			was := order
-			order = settle(order, costs)
+			order = rankRelays(order, costs)
 			if len(order) != len(costs) {
 				t.Fatalf("%d of %d relays", len(order), len(costs))
 			}
@@ -143,7 +143,7 @@ func TestSettle(t *testing.T) {
 					t.Fatalf("%v gave way to %v", old, costs[order[0]])
 				}
 			}
-			if again := settle(order, costs); !slices.Equal(again, order) {
+			if again := rankRelays(order, costs); !slices.Equal(again, order) {
 				t.Fatal("it does not stay")
 			}
 		}

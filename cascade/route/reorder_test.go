@@ -14,7 +14,7 @@ func TestOvertakenSubscribe(t *testing.T) {
 	}{
 		"the link heals":    {func(s *Serving) { s.Expire(start) }, 2},
 		"the peer restarts": {func(s *Serving) { s.PeerGone(node(1)) }, 1},
-		"much later":        {func(s *Serving) { s.Expire(start); s.Expire(start.Add(lease)) }, 1},
+		"much later":        {func(s *Serving) { s.Expire(start); s.Expire(start.Add(transitLease)) }, 1},
 	} {
 		s := NewServing(node(0), "r")
 		transit := ask(2, 0, 180, 0, 2, 1)

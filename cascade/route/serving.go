@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	maxSubs = 4096           // of one peer in one room
-	lease   = 5 * renewEvery // of a transit subscription
+	maxSubs      = 4096              // of one peer in one room
+	transitLease = 5 * renewInterval // of a transit subscription
 )
 
 // Demand says what a peer gets of a source from now on, and under which number.
@@ -29,11 +29,11 @@ type Demand struct {
 type Serving struct {
 	self  identity.Name
 	room  string
-	peers map[identity.Name]*puller
+	peers map[identity.Name]*subscriber
 	ended tombstones
 }
 
-type puller struct {
+type subscriber struct {
 	subs    map[uint32]*served
 	sources map[room.SourceName][]*served // in the order of their coming
 }
@@ -48,8 +48,8 @@ type served struct {
 	expires time.Time     // of a transit subscription
 }
 
-// wish returns the heights that a peer asks for, and whether it takes one encoding at a time.
-func wish(height int, heights []int) (all []int, single bool) {
+// requestedHeights returns the heights that a peer asks for, and whether it takes one encoding at a time.
+func requestedHeights(height int, heights []int) (all []int, single bool) {
 	if len(heights) > 0 || height == 0 {
 		return heights, false
 	}
@@ -58,7 +58,7 @@ func wish(height int, heights []int) (all []int, single bool) {
 
 // NewServing returns the serving side of a room that nobody pulls from.
 func NewServing(self identity.Name, name string) *Serving {
-	return &Serving{self: self, room: name, peers: make(map[identity.Name]*puller), ended: make(tombstones)}
+	return &Serving{self: self, room: name, peers: make(map[identity.Name]*subscriber), ended: make(tombstones)}
 }
 
 // Subscribe takes a peer's wish and returns the answer to it. Origin returns at which node a source of the room begins,
@@ -66,42 +66,42 @@ func NewServing(self identity.Name, name string) *Serving {
 func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe, origin func(room.SourceName) (identity.Name, bool),
 	admit func(time.Time, wire.Subscribe) bool,
 ) (wire.Subscribed, []Demand, error) {
-	answer := wire.Subscribed{Room: s.room, Sub: f.Sub, Code: wire.CodeNoRoute}
-	if err := s.fits(from, f); err != nil {
-		return answer, nil, err
+	reply := wire.Subscribed{Room: s.room, Sub: f.Sub, Code: wire.CodeNoRoute}
+	if err := s.validate(from, f); err != nil {
+		return reply, nil, err
 	}
 	route := FromSubscribe(f)
 	if d := s.find(from, f.Sub); d != nil {
 		if d.source != f.Source || d.route != route { // the peer has restarted within the lease
-			answer.Code = wire.CodeBusy
-			return answer, nil, nil
+			reply.Code = wire.CodeBusy
+			return reply, nil, nil
 		}
-		answer.Code, d.expires = wire.CodeOK, now.Add(lease)
-		return answer, s.Update(from, wire.Update{Sub: f.Sub, Height: f.Height, Heights: f.Heights}), nil
+		reply.Code, d.expires = wire.CodeOK, now.Add(transitLease)
+		return reply, s.Update(from, wire.Update{Sub: f.Sub, Height: f.Height, Heights: f.Heights}), nil
 	}
-	begins, known := origin(f.Source)
+	actualOrigin, known := origin(f.Source)
 	switch peer := s.peers[from]; {
-	case !known || begins != f.Path[0]: // it has moved and one of us does not know yet
-		answer.Code = wire.CodeUnknownSource
-		return answer, nil, nil
+	case !known || actualOrigin != f.Path[0]: // it has moved and one of us does not know yet
+		reply.Code = wire.CodeUnknownSource
+		return reply, nil, nil
 	case s.ended.has(from, f.Sub), route.relayed() && !admit(now, f):
-		return answer, nil, nil
+		return reply, nil, nil
 	case peer != nil && len(peer.subs) >= maxSubs:
-		answer.Code = wire.CodeBusy
-		return answer, nil, nil
+		reply.Code = wire.CodeBusy
+		return reply, nil, nil
 	}
 	d := &served{sub: f.Sub, source: f.Source, route: route}
 	if route.Transit() != "" {
-		d.expires = now.Add(lease)
+		d.expires = now.Add(transitLease)
 	}
 	if !f.Standby {
-		d.heights, d.single = wish(f.Height, f.Heights)
+		d.heights, d.single = requestedHeights(f.Height, f.Heights)
 	}
-	answer.Code = wire.CodeOK
-	return answer, s.change(from, f.Source, func() {
+	reply.Code = wire.CodeOK
+	return reply, s.change(from, f.Source, func() {
 		peer := s.peers[from]
 		if peer == nil {
-			peer = &puller{make(map[uint32]*served), make(map[room.SourceName][]*served)}
+			peer = &subscriber{make(map[uint32]*served), make(map[room.SourceName][]*served)}
 			s.peers[from] = peer
 		}
 		peer.subs[f.Sub] = d
@@ -109,8 +109,8 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 	}), nil
 }
 
-// fits returns what is wrong with a wish whatever the state of the room.
-func (s *Serving) fits(from identity.Name, f wire.Subscribe) error {
+// validate returns what is wrong with a wish whatever the state of the room.
+func (s *Serving) validate(from identity.Name, f wire.Subscribe) error {
 	n, taken := len(f.Path), s.find(from, f.Sub)
 	switch {
 	case n != 2 && n != 3 || f.Path[n-1] != from || FromSubscribe(f).upstream(f.Path[0]) != s.self || from == s.self ||
@@ -130,7 +130,7 @@ func (s *Serving) Update(from identity.Name, f wire.Update) []Demand {
 	if d == nil || f.Height < 0 {
 		return nil
 	}
-	return s.change(from, d.source, func() { d.heights, d.single = wish(f.Height, f.Heights) })
+	return s.change(from, d.source, func() { d.heights, d.single = requestedHeights(f.Height, f.Heights) })
 }
 
 // Unsubscribe ends a subscription.
@@ -230,7 +230,7 @@ func (s *Serving) Relaying() bool {
 
 // Sub returns the number under which a peer gets the packets of a source.
 func (s *Serving) Sub(node identity.Name, source room.SourceName) (uint32, bool) {
-	p := s.pull(node, source)
+	p := s.demand(node, source)
 	return p.Sub, len(p.Heights) > 0
 }
 
@@ -261,8 +261,8 @@ func (s *Serving) remove(node identity.Name, d *served) {
 	}
 }
 
-// pull merges the subscriptions of a peer for a source: all heights, under the newest number.
-func (s *Serving) pull(node identity.Name, source room.SourceName) Demand {
+// demand merges the subscriptions of a peer for a source: all heights, under the newest number.
+func (s *Serving) demand(node identity.Name, source room.SourceName) Demand {
 	p := Demand{Node: node, Source: source}
 	if peer := s.peers[node]; peer != nil {
 		for _, d := range peer.sources[source] {
@@ -275,10 +275,10 @@ func (s *Serving) pull(node identity.Name, source room.SourceName) Demand {
 }
 
 // change returns what by changes of what a peer gets of a source.
-func (s *Serving) change(node identity.Name, source room.SourceName, by func()) []Demand {
-	before := s.pull(node, source)
-	by()
-	after := s.pull(node, source)
+func (s *Serving) change(node identity.Name, source room.SourceName, mutate func()) []Demand {
+	before := s.demand(node, source)
+	mutate()
+	after := s.demand(node, source)
 	if after.Sub != before.Sub || after.Single != before.Single || !slices.Equal(after.Heights, before.Heights) {
 		return []Demand{after}
 	}

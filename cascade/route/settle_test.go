@@ -66,7 +66,7 @@ func TestMeshSettles(t *testing.T) {
 			}
 			m.run(time.Duration(rapid.SampledFrom([]int{0, 20, 60, 120, 400, 1000, 3000, 7000}).Draw(t, "pause")) * time.Millisecond)
 		}
-		m.run(maxCutHold + 20*time.Second)
+		m.run(maxOutageHold + 20*time.Second)
 		for _, fault := range m.settled() {
 			t.Error(fault)
 		}

@@ -11,19 +11,19 @@ import (
 )
 
 const (
-	announceEvery  = 2 * time.Second
-	announceApart  = 100 * time.Millisecond
-	changeRatio    = 10 // a tenth of the round trip
-	changeLeast    = time.Millisecond
-	forgetUnheard  = 10 * time.Second
-	forgetCut      = 5 * time.Second
-	forgetDownLink = time.Minute
+	announceInterval    = 2 * time.Second
+	minAnnounceInterval = 100 * time.Millisecond
+	rttChangeRatio      = 10 // a tenth of the round trip
+	minRTTChange        = time.Millisecond
+	linkStateTimeout    = 10 * time.Second
+	downPeerTimeout     = 5 * time.Second
+	downLinkTimeout     = time.Minute
 
-	maxRows   = 512
-	maxNodes  = 512 // that tell us rows
-	maxOrders = 512
-	maxRTT    = time.Minute
-	maxLoss   = 1000
+	maxRows       = 512
+	maxNodes      = 512 // that tell us rows
+	maxRelayRanks = 512
+	maxRTT        = time.Minute
+	maxLoss       = 1000
 )
 
 // Link is what one node measures of its link to another.
@@ -43,25 +43,25 @@ type Edge struct {
 
 // Table holds a node's own links and what other nodes said of theirs.
 type Table struct {
-	self  identity.Name
-	own   map[identity.Name]*ownLink
-	told  map[identity.Name]*telling
-	order map[identity.Name][]identity.Name // relays by target, see settle
-	reach []identity.Name                   // the result of Reachable; nil: stale
+	self       identity.Name
+	own        map[identity.Name]*ownLink
+	remote     map[identity.Name]*linkState
+	relayRanks map[identity.Name][]identity.Name // relays by target, see settle
+	reachable  []identity.Name                   // the result of Reachable; nil: stale
 
-	seq     uint64
-	said    time.Time // when the last announcement was made
-	changed time.Time // since when there is something that does not wait for the next; zero: nothing
+	seq         uint64
+	announcedAt time.Time // when the last announcement was made
+	changedAt   time.Time // since when there is something that does not wait for the next; zero: nothing
 }
 
 type ownLink struct {
 	Link
-	said  Link
-	since time.Time // Up is as it is
-	set   time.Time
+	announced Link
+	since     time.Time // Up is as it is
+	updatedAt time.Time
 }
 
-type telling struct {
+type linkState struct {
 	seq  uint64
 	at   time.Time
 	rows map[identity.Name]Link
@@ -70,10 +70,10 @@ type telling struct {
 // NewTable returns the empty table of a node.
 func NewTable(self identity.Name) *Table {
 	return &Table{
-		self:  self,
-		own:   make(map[identity.Name]*ownLink),
-		told:  make(map[identity.Name]*telling),
-		order: make(map[identity.Name][]identity.Name),
+		self:       self,
+		own:        make(map[identity.Name]*ownLink),
+		remote:     make(map[identity.Name]*linkState),
+		relayRanks: make(map[identity.Name][]identity.Name),
 	}
 }
 
@@ -88,27 +88,27 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 		t.own[peer] = o
 	}
 	if l.Up != o.Up {
-		o.since, t.reach = now, nil
-		if told := t.told[peer]; l.Up && told != nil {
-			told.seq = 0 // it may have started anew, by a clock that was set back
+		o.since, t.reachable = now, nil
+		if remote := t.remote[peer]; l.Up && remote != nil {
+			remote.seq = 0 // it may have started anew, by a clock that was set back
 		}
 	}
 	if l.Up {
-		delete(t.order, peer)
+		delete(t.relayRanks, peer)
 	}
-	o.Link, o.set = l, now
-	if t.changed.IsZero() && worthTelling(o.said, l) {
-		t.changed = now
+	o.Link, o.updatedAt = l, now
+	if t.changedAt.IsZero() && isSignificant(o.announced, l) {
+		t.changedAt = now
 	}
 }
 
-// worthTelling reports whether the others should hear of l at once when they were told said.
-func worthTelling(said, l Link) bool {
-	if l.Up != said.Up || l.Up && l.Media != said.Media {
+// isSignificant reports whether the others should hear of l at once when they were told said.
+func isSignificant(announced, l Link) bool {
+	if l.Up != announced.Up || l.Up && l.Media != announced.Media {
 		return true
 	}
-	by := (l.baseRTT() - said.baseRTT()).Abs()
-	return l.Up && by > said.baseRTT()/changeRatio && by > changeLeast
+	change := (l.baseRTT() - announced.baseRTT()).Abs()
+	return l.Up && change > announced.baseRTT()/rttChangeRatio && change > minRTTChange
 }
 
 // Learn takes what another node says of its links. An error means that the frame is nonsense; a stale one is passed over.
@@ -122,10 +122,10 @@ func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error
 	}
 	rows := make(map[identity.Name]Link, len(f.Rows))
 	for _, r := range f.Rows {
-		switch _, twice := rows[r.Node]; {
+		switch _, duplicate := rows[r.Node]; {
 		case r.Node == from:
 			return fmt.Errorf("link state from %s: link to itself", from)
-		case twice:
+		case duplicate:
 			return fmt.Errorf("link state from %s: duplicate link to %s", from, r.Node)
 		case r.RTT < 0 || r.RTT > maxRTT || r.Loss > maxLoss:
 			return fmt.Errorf("link state from %s: invalid RTT %v or loss %d permille", from, r.RTT, r.Loss)
@@ -135,20 +135,20 @@ func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error
 		}
 		rows[r.Node] = Link{r.RTT, r.Loss, r.Up, r.MinRTT, r.Media}
 	}
-	told := t.told[from]
-	if told == nil {
-		if len(t.told) >= maxNodes {
-			return fmt.Errorf("link state from %s: the table is full with %d nodes", from, len(t.told))
+	remote := t.remote[from]
+	if remote == nil {
+		if len(t.remote) >= maxNodes {
+			return fmt.Errorf("link state from %s: the table is full with %d nodes", from, len(t.remote))
 		}
-		told = &telling{}
-		t.told[from] = told
-	} else if f.Seq <= told.seq {
+		remote = &linkState{}
+		t.remote[from] = remote
+	} else if f.Seq <= remote.seq {
 		return nil
 	}
-	if !maps.EqualFunc(told.rows, rows, func(a, b Link) bool { return a.Up == b.Up }) {
-		t.reach = nil
+	if !maps.EqualFunc(remote.rows, rows, func(a, b Link) bool { return a.Up == b.Up }) {
+		t.reachable = nil
 	}
-	*told = telling{f.Seq, now, rows}
+	*remote = linkState{f.Seq, now, rows}
 	return nil
 }
 
@@ -156,15 +156,15 @@ func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error
 func (t *Table) Announce(now time.Time) (wire.LinkState, []identity.Name, bool) {
 	t.expire(now)
 	to := t.up()
-	if due := t.due(); len(to) == 0 || now.Before(due) {
+	if due := t.nextAnnouncement(); len(to) == 0 || now.Before(due) {
 		return wire.LinkState{}, nil, false
 	}
 	t.seq = max(t.seq+1, uint64(max(now.UnixMilli(), 0)))
-	t.said, t.changed = now, time.Time{}
+	t.announcedAt, t.changedAt = now, time.Time{}
 	state := wire.LinkState{Seq: t.seq}
 	for _, name := range slices.Sorted(maps.Keys(t.own)) {
 		o := t.own[name]
-		o.said = o.Link
+		o.announced = o.Link
 		if o.Up || len(t.own) <= maxRows {
 			state.Rows = append(state.Rows, wire.LinkRow{
 				Node: name, RTT: min(max(o.RTT, 0), maxRTT), Loss: min(o.Loss, maxLoss), Up: o.Up,
@@ -176,15 +176,15 @@ func (t *Table) Announce(now time.Time) (wire.LinkState, []identity.Name, bool) 
 	return state, to, true
 }
 
-// due returns when the next announcement is, if there is somebody to hear it.
-func (t *Table) due() time.Time {
-	if t.changed.IsZero() {
-		return t.said.Add(announceEvery)
+// nextAnnouncement returns when the next announcement is, if there is somebody to hear it.
+func (t *Table) nextAnnouncement() time.Time {
+	if t.changedAt.IsZero() {
+		return t.announcedAt.Add(announceInterval)
 	}
-	if soonest := t.said.Add(announceApart); soonest.After(t.changed) {
+	if soonest := t.announcedAt.Add(minAnnounceInterval); soonest.After(t.changedAt) {
 		return soonest
 	}
-	return t.changed
+	return t.changedAt
 }
 
 // Next returns when Announce is to be called, or what can be reached may change by itself. Zero means not before
@@ -192,32 +192,32 @@ func (t *Table) due() time.Time {
 func (t *Table) Next() time.Time {
 	var next time.Time
 	if len(t.up()) > 0 {
-		next = t.due()
+		next = t.nextAnnouncement()
 	}
-	for name, told := range t.told {
-		next = sooner(next, t.end(name, told))
+	for name, remote := range t.remote {
+		next = earliest(next, t.expiry(name, remote))
 	}
 	return next
 }
 
-// end returns when what a node told is forgotten.
-func (t *Table) end(name identity.Name, told *telling) time.Time {
-	end := told.at.Add(forgetUnheard)
+// expiry returns when what a node told is forgotten.
+func (t *Table) expiry(name identity.Name, remote *linkState) time.Time {
+	end := remote.at.Add(linkStateTimeout)
 	if o := t.own[name]; o != nil && !o.Up {
-		end = sooner(end, o.since.Add(forgetCut))
+		end = earliest(end, o.since.Add(downPeerTimeout))
 	}
 	return end
 }
 
 func (t *Table) expire(now time.Time) {
-	for name, told := range t.told {
-		if !now.Before(t.end(name, told)) {
-			delete(t.told, name)
-			t.reach = nil
+	for name, remote := range t.remote {
+		if !now.Before(t.expiry(name, remote)) {
+			delete(t.remote, name)
+			t.reachable = nil
 		}
 	}
 	for name, o := range t.own {
-		if !o.Up && now.Sub(o.set) >= forgetDownLink {
+		if !o.Up && now.Sub(o.updatedAt) >= downLinkTimeout {
 			delete(t.own, name)
 		}
 	}
@@ -244,26 +244,26 @@ func (t *Table) Up(peer identity.Name) bool {
 // Reachable returns the nodes that can be reached directly or over one relay, sorted. The caller must not change the result.
 func (t *Table) Reachable(now time.Time) []identity.Name {
 	t.expire(now)
-	if t.reach != nil {
-		return t.reach
+	if t.reachable != nil {
+		return t.reachable
 	}
 	reached := make(map[identity.Name]bool, len(t.own))
 	for _, relay := range t.up() {
 		reached[relay] = true
-		if told := t.told[relay]; told != nil {
-			for name, l := range told.rows {
+		if remote := t.remote[relay]; remote != nil {
+			for name, l := range remote.rows {
 				if l.Up && name != t.self {
 					reached[name] = true
 				}
 			}
 		}
 	}
-	t.reach = slices.Clip(slices.Sorted(maps.Keys(reached)))
-	return t.reach
+	t.reachable = slices.Clip(slices.Sorted(maps.Keys(reached)))
+	return t.reachable
 }
 
 // ReachableStale reports whether a link has gone up or down, or was forgotten, since the last call of Reachable.
-func (t *Table) ReachableStale() bool { return t.reach == nil }
+func (t *Table) ReachableStale() bool { return t.reachable == nil }
 
 // Links returns what is known of all links, sorted: the own ones first.
 func (t *Table) Links(now time.Time) []Edge {
@@ -272,8 +272,8 @@ func (t *Table) Links(now time.Time) []Edge {
 	for _, to := range slices.Sorted(maps.Keys(t.own)) {
 		edges = append(edges, Edge{t.self, to, t.own[to].Link})
 	}
-	for _, from := range slices.Sorted(maps.Keys(t.told)) {
-		rows := t.told[from].rows
+	for _, from := range slices.Sorted(maps.Keys(t.remote)) {
+		rows := t.remote[from].rows
 		for _, to := range slices.Sorted(maps.Keys(rows)) {
 			edges = append(edges, Edge{from, to, rows[to]})
 		}
@@ -281,8 +281,8 @@ func (t *Table) Links(now time.Time) []Edge {
 	return edges
 }
 
-// sooner returns the earlier of two times; a zero one is none.
-func sooner(a, b time.Time) time.Time {
+// earliest returns the earlier of two times; a zero one is none.
+func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}

@@ -33,7 +33,7 @@ func (t tombstones) forget(node identity.Name) {
 func (t tombstones) expire(now time.Time) {
 	for k, until := range t {
 		if until.IsZero() {
-			t[k] = now.Add(lease)
+			t[k] = now.Add(transitLease)
 		} else if due(now, until) {
 			delete(t, k)
 		}

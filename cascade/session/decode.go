@@ -169,7 +169,7 @@ func (o *Occupancy) field(tag uint64, v []byte) error {
 	case tagOccupancyPresence:
 		return octets(&o.Presence, v)
 	case tagOccupancyJoined:
-		return moment(&o.Joined, v)
+		return timestamp(&o.Joined, v)
 	case tagOccupancyOther:
 		return add(&o.Others, maxOthers, room.EndpointID(v))
 	case tagOccupancySeen:
@@ -227,7 +227,7 @@ func (a *Absentee) field(tag uint64, v []byte) error {
 	case tagAbsenteeEndpoint:
 		return text(&a.Endpoint, v)
 	case tagAbsenteeDeadline:
-		return moment(&a.Deadline, v)
+		return timestamp(&a.Deadline, v)
 	}
 	return nil
 }
@@ -458,7 +458,7 @@ func (r *Rewrite) field(tag uint64, v []byte) error {
 	case tagRewriteLastTL0:
 		return number(&r.LastTL0, v)
 	case tagRewriteLastSent:
-		return moment(&r.LastSent, v)
+		return timestamp(&r.LastSent, v)
 	case tagRewritePackets:
 		return number(&r.Packets, v)
 	case tagRewriteOctets:
@@ -509,7 +509,7 @@ func flag(to *bool, v []byte) error {
 	return err
 }
 
-func moment(to *time.Time, v []byte) error {
+func timestamp(to *time.Time, v []byte) error {
 	if len(v) != 8 {
 		return errors.New("invalid time")
 	}

@@ -69,11 +69,11 @@ func (p *Participant) Minimize() {
 		p.Forwarding.Slots[i].Rewrite.InSSRC = 0
 	}
 	p.Forwarding.NextTransportSeq = 0
-	p.Forwarding.BandwidthEstimate = p.Forwarding.BandwidthEstimate.coarse()
+	p.Forwarding.BandwidthEstimate = p.Forwarding.BandwidthEstimate.roundDown()
 }
 
-// coarse keeps the three most significant bits of b.
-func (b Bitrate) coarse() Bitrate {
+// roundDown keeps the three most significant bits of b.
+func (b Bitrate) roundDown() Bitrate {
 	dropped := max(bits.Len64(uint64(b))-3, 0)
 	return b >> dropped << dropped
 }

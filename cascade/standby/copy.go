@@ -10,23 +10,23 @@ import (
 // RefreshInterval is how often a standby is told of a record that has not changed.
 const RefreshInterval = 10 * time.Second
 
-// unsure is how long an answer is awaited until the value is sent again, whole.
-const unsure = 3 * time.Second
+// ackTimeout is how long an answer is awaited until the value is sent again, whole.
+const ackTimeout = 3 * time.Second
 
-// refusal is how long a standby that has no room for a record is left in peace.
-const refusal = time.Minute
+// refusalBackoff is how long a standby that has no room for a record is left in peace.
+const refusalBackoff = time.Minute
 
 // Replicator is what a holder knows of its standby's record of one session: what it sent last, and whether that is there.
 type Replicator struct {
-	token   string
-	prefix  *Prefix
-	value   []byte // what follows the prefix
-	sum     uint64
-	at      time.Time
-	asked   time.Time // when the first was sent that is not answered
-	amended bool      // it was sent as a change
-	sure    bool      // the standby has it
-	refused bool      // the standby has no room for it
+	token        string
+	prefix       *Prefix
+	value        []byte // what follows the prefix
+	sum          uint64
+	sentAt       time.Time
+	unackedSince time.Time // when the first was sent that is not answered
+	sentDelta    bool      // it was sent as a change
+	acked        bool      // the standby has it
+	refused      bool      // the standby has no room for it
 }
 
 // NewReplicator returns the copy of a session at a standby that was sent nothing yet.
@@ -45,19 +45,19 @@ func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Fr
 	if idle && c.refused {
 		return nil // it is remembered for the next attempt
 	}
-	amends := c.sure
-	if amends || c.value == nil {
-		c.asked = now
+	useDelta := c.acked
+	if useDelta || c.value == nil {
+		c.unackedSince = now
 	}
-	c.at, c.amended, c.sure, c.refused = now, amends, false, false
-	if amends {
+	c.sentAt, c.sentDelta, c.acked, c.refused = now, useDelta, false, false
+	if useDelta {
 		delta := appendDelta(append(make([]byte, 0, 512), prefix.deltaFrom(c.prefix)...), c.value, value)
 		if len(delta) < size/2 && len(delta) <= wire.MaxPartSize {
 			return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: delta}}
 		}
 		clear(delta)
 	}
-	c.amended = false
+	c.sentDelta = false
 	parts := slices.Collect(slices.Chunk(slices.Concat(prefix.bytes, value), wire.MaxPartSize))
 	frames := make([]wire.Frame, len(parts))
 	for i, part := range parts {
@@ -74,11 +74,11 @@ func (c *Replicator) remember(prefix *Prefix, value []byte, sum uint64) {
 func (c *Replicator) Due(now time.Time) bool {
 	wait := RefreshInterval
 	if c.refused {
-		wait = refusal
-	} else if !c.sure {
-		wait = unsure
+		wait = refusalBackoff
+	} else if !c.acked {
+		wait = ackTimeout
 	}
-	return c.value != nil && now.Sub(c.at) >= wait
+	return c.value != nil && now.Sub(c.sentAt) >= wait
 }
 
 // Refresh is Push of the value that was pushed last.
@@ -86,32 +86,32 @@ func (c *Replicator) Refresh(now time.Time) []wire.Frame {
 	switch {
 	case c.value == nil:
 		return nil
-	case !c.sure:
+	case !c.acked:
 		value := slices.Clone(c.value)
 		defer clear(value)
 		return c.Push(now, c.prefix, value)
 	}
-	c.at, c.asked, c.amended, c.sure = now, now, true, false
+	c.sentAt, c.unackedSince, c.sentDelta, c.acked = now, now, true, false
 	return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
 }
 
 // HandleAck takes the standby's answer, and reports whether it has what was sent last.
 func (c *Replicator) HandleAck(sum uint64) bool {
-	c.sure = sum == c.sum
+	c.acked = sum == c.sum
 	switch {
-	case c.sure:
+	case c.acked:
 		c.refused = false // what was refused was a change that came before
-	case sum == 0 && c.amended:
-		c.at = time.Time{} // all of it, at the next push
+	case sum == 0 && c.sentDelta:
+		c.sentAt = time.Time{} // all of it, at the next push
 	case sum == 0:
 		c.refused = true
 	}
-	return c.sure
+	return c.acked
 }
 
 // Overdue reports whether the standby should have answered.
 func (c *Replicator) Overdue(now time.Time) bool {
-	return c.value != nil && !c.sure && now.Sub(c.asked) >= unsure
+	return c.value != nil && !c.acked && now.Sub(c.unackedSince) >= ackTimeout
 }
 
 // Wipe overwrites the value. The Copy is then as new.

@@ -64,7 +64,7 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 			}
 		}
 		for range 4 { // one of these is more than unsure away
-			now = now.Add(unsure)
+			now = now.Add(ackTimeout)
 			if answer, due := give(t, k, now, c.Push(now, NewPrefix(nil), []byte("value "+value+" end"))); due {
 				c.HandleAck(answer.Sum)
 			}
@@ -143,10 +143,10 @@ func TestRefusedRecordIsTheLast(t *testing.T) {
 	answer, _ := give(t, full, start, c.Push(start, NewPrefix(nil), []byte("old")))
 	c.HandleAck(answer.Sum)
 	c.Push(start.Add(time.Second), NewPrefix(nil), []byte("new"))
-	if c.Due(start.Add(refusal-1)) || !c.Due(start.Add(refusal)) {
+	if c.Due(start.Add(refusalBackoff-1)) || !c.Due(start.Add(refusalBackoff)) {
 		t.Error("it is not tried again when it is time")
 	}
-	give(t, free, start.Add(refusal), c.Refresh(start.Add(refusal)))
+	give(t, free, start.Add(refusalBackoff), c.Refresh(start.Add(refusalBackoff)))
 	if got := free.Take(token); string(got) != "new" {
 		t.Errorf("kept is %q", got)
 	}
@@ -171,7 +171,7 @@ func TestSilentStandby(t *testing.T) {
 // TestUnansweredValueIsSentAgain, although it has not changed, before it would be repeated.
 func TestUnansweredValueIsSentAgain(t *testing.T) {
 	c := NewReplicator(tokenOf(nodeA, 1).String())
-	for after, want := range map[time.Duration]int{unsure - time.Second: 0, unsure: 1} {
+	for after, want := range map[time.Duration]int{ackTimeout - time.Second: 0, ackTimeout: 1} {
 		c.Wipe()
 		c.Push(start, NewPrefix(nil), []byte("value"))
 		if got := len(c.Push(start.Add(after), NewPrefix(nil), []byte("value"))); got != want {

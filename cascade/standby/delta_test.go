@@ -74,8 +74,8 @@ func TestDeltaOfHostileValuesIsCheap(t *testing.T) {
 			next[i] = prev[i-30-i/90%2*30]
 		}
 	}
-	if _, rest := compare(nil, prev, next, work); rest > 0 || rest < -len(prev) {
-		t.Errorf("%d of %d are left, want all spent and little more", rest, work)
+	if _, rest := appendDeltaWithin(nil, prev, next, maxDeltaCost); rest > 0 || rest < -len(prev) {
+		t.Errorf("%d of %d are left, want all spent and little more", rest, maxDeltaCost)
 	}
 	if got, err := amended(prev, appendDelta(nil, prev, next), 1<<21); err != nil || !bytes.Equal(got, next) {
 		t.Errorf("the change does not make the value: %v", err)
@@ -115,7 +115,7 @@ func FuzzAmend(f *testing.F) {
 
 // amended returns the whole value that a delta makes of prev.
 func amended(prev, delta []byte, limit int) ([]byte, error) {
-	kept, tail, err := amend(prev, delta, limit)
+	kept, tail, err := applyDelta(prev, delta, limit)
 	if err != nil {
 		return nil, err
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// keep is how long a record stays that is not pushed again: a holder repeats it every [Repeat], and a client comes back within a
+// recordTTL is how long a record stays that is not pushed again: a holder repeats it every [Repeat], and a client comes back within a
 // minute or not at all.
-const keep = 90 * time.Second
+const recordTTL = 90 * time.Second
 
-// stale is how old a record may become while its holder lives: a stream of 800 packets a second uses fewer numbers until then than
+// maxRecordAge is how old a record may become while its holder lives: a stream of 800 packets a second uses fewer numbers until then than
 // session.JumpRTP.
-const stale = 2 * RefreshInterval
+const maxRecordAge = 2 * RefreshInterval
 
 // Limits bounds what a Keeper holds. A field that is zero stands for its default.
 type Limits struct {
@@ -42,18 +42,18 @@ var ErrFull = errors.New("store record: standby storage is full")
 
 // record is what a holder pushed.
 type record struct {
-	holder identity.Name
-	token  session.Token
-	at     time.Time
+	holder    identity.Name
+	token     session.Token
+	updatedAt time.Time
 	storedValue
 
-	coming [][]byte // the parts so far of the next value
-	parts  uint16
+	pending [][]byte // the parts so far of the next value
+	parts   uint16
 }
 
 func (r *record) size() int {
 	n := len(r.value)
-	for _, part := range r.coming {
+	for _, part := range r.pending {
 		n += len(part)
 	}
 	return n
@@ -61,136 +61,136 @@ func (r *record) size() int {
 
 func (r *record) wipe() {
 	r.storedValue.wipe()
-	r.wipeComing()
+	r.wipePending()
 }
 
-func (r *record) wipeComing() {
-	for _, part := range r.coming {
+func (r *record) wipePending() {
+	for _, part := range r.pending {
 		clear(part)
 	}
-	r.coming, r.parts = nil, 0
+	r.pending, r.parts = nil, 0
 }
 
 type usage struct{ records, bytes int }
 
 // Store holds the records that other nodes pushed here.
 type Store struct {
-	limits  Limits
-	records map[string]*record // by address
-	each    map[identity.Name]usage
-	all     usage
+	limits    Limits
+	records   map[string]*record // by address
+	perHolder map[identity.Name]usage
+	total     usage
 }
 
 // NewStore returns an empty Keeper.
 func NewStore(l Limits) *Store {
-	return &Store{limits: l.orDefault(), records: make(map[string]*record), each: make(map[identity.Name]usage)}
+	return &Store{limits: l.orDefault(), records: make(map[string]*record), perHolder: make(map[identity.Name]usage)}
 }
 
 // Put takes a part of a record. Its value is the Keeper's from then on. With the last part, and when it is refused, it is to be
 // answered.
-func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (answer wire.StandbyAck, due bool, err error) {
-	answer.Token = f.Token
+func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ack wire.StandbyAck, due bool, err error) {
+	ack.Token = f.Token
 	t, ok := session.ParseToken(f.Token)
 	if !ok {
 		clear(f.Value)
-		return answer, true, fmt.Errorf("store record: malformed token")
+		return ack, true, fmt.Errorf("store record: malformed token")
 	}
 	r := k.records[t.Address]
 	if r != nil && (r.holder != from || !r.token.Equal(t)) {
 		// The session has moved: its new holder pushes from now on, as soon as the old one's word does not count.
 		if !r.token.Equal(t) {
 			clear(f.Value)
-			return answer, true, fmt.Errorf("store record: the token's address belongs to another session")
+			return ack, true, fmt.Errorf("store record: the token's address belongs to another session")
 		}
 		k.drop(r)
 		r = nil
 	}
 	if r == nil {
-		u := k.each[from]
-		if u.records >= k.limits.RecordsPerHolder || k.all.records >= k.limits.Records {
+		u := k.perHolder[from]
+		if u.records >= k.limits.RecordsPerHolder || k.total.records >= k.limits.Records {
 			clear(f.Value)
-			return answer, true, ErrFull
+			return ack, true, ErrFull
 		}
-		r = &record{holder: from, token: t, at: now}
+		r = &record{holder: from, token: t, updatedAt: now}
 		k.records[t.Address] = r
-		k.count(from, 1, 0)
+		k.account(from, 1, 0)
 	}
 	if f.Part == 0 {
-		k.count(from, 0, -(r.size() - len(r.value)))
-		r.wipeComing()
+		k.account(from, 0, -(r.size() - len(r.value)))
+		r.wipePending()
 		r.parts = f.Parts
 	}
-	if int(f.Part) != len(r.coming) || f.Parts != r.parts { // a part was lost: the next value is whole
+	if int(f.Part) != len(r.pending) || f.Parts != r.parts { // a part was lost: the next value is whole
 		clear(f.Value)
-		return answer, false, nil
+		return ack, false, nil
 	}
-	if k.over(from, len(f.Value)) {
+	if k.exceedsLimit(from, len(f.Value)) {
 		clear(f.Value)
 		k.drop(r)
-		return answer, true, ErrFull
+		return ack, true, ErrFull
 	}
-	r.coming = append(r.coming, f.Value)
-	k.count(from, 0, len(f.Value))
-	if len(r.coming) < int(r.parts) {
-		return answer, false, nil
+	r.pending = append(r.pending, f.Value)
+	k.account(from, 0, len(f.Value))
+	if len(r.pending) < int(r.parts) {
+		return ack, false, nil
 	}
-	parts := r.coming
+	parts := r.pending
 	value := parts[0]
 	if len(parts) > 1 {
 		value = slices.Concat(parts...)
-		r.wipeComing()
+		r.wipePending()
 	}
-	r.coming, r.parts = nil, 0
-	k.count(from, 0, -len(r.value)) // the parts are counted
+	r.pending, r.parts = nil, 0
+	k.account(from, 0, -len(r.value)) // the parts are counted
 	r.replace(0, value)
-	r.at = now
-	answer.Sum = r.sum
-	return answer, true, nil
+	r.updatedAt = now
+	ack.Sum = r.sum
+	return ack, true, nil
 }
 
 // ApplyDelta changes a record. The answer says what is kept then: nothing when it is another than the one to be changed.
 func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
-	answer := wire.StandbyAck{Token: f.Token}
+	ack := wire.StandbyAck{Token: f.Token}
 	t, ok := session.ParseToken(f.Token)
 	r := k.records[t.Address]
 	if !ok || r == nil || r.holder != from || !r.token.Equal(t) || r.value == nil || r.sum != f.Base {
-		return answer, nil
+		return ack, nil
 	}
-	kept, tail, err := amend(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts)
+	kept, tail, err := applyDelta(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts)
 	growth := kept + len(tail) - len(r.value)
 	switch {
 	case err != nil:
-	case k.over(from, growth):
+	case k.exceedsLimit(from, growth):
 		clear(tail)
 		err = ErrFull
 	}
 	if err != nil {
 		k.drop(r)
-		return answer, err
+		return ack, err
 	}
-	k.count(from, 0, growth)
+	k.account(from, 0, growth)
 	r.replace(kept, tail)
-	r.at = now
-	answer.Sum = r.sum
-	return answer, nil
+	r.updatedAt = now
+	ack.Sum = r.sum
+	return ack, nil
 }
 
-// over reports whether a holder may not leave so many bytes more.
-func (k *Store) over(holder identity.Name, more int) bool {
-	return k.each[holder].bytes+more > k.limits.BytesPerHolder || k.all.bytes+more > k.limits.Bytes
+// exceedsLimit reports whether a holder may not leave so many bytes more.
+func (k *Store) exceedsLimit(holder identity.Name, more int) bool {
+	return k.perHolder[holder].bytes+more > k.limits.BytesPerHolder || k.total.bytes+more > k.limits.Bytes
 }
 
-func (k *Store) count(holder identity.Name, records, bytes int) {
-	u := k.each[holder]
+func (k *Store) account(holder identity.Name, records, bytes int) {
+	u := k.perHolder[holder]
 	u.records, u.bytes = u.records+records, u.bytes+bytes
-	if k.each[holder] = u; u == (usage{}) {
-		delete(k.each, holder)
+	if k.perHolder[holder] = u; u == (usage{}) {
+		delete(k.perHolder, holder)
 	}
-	k.all.records, k.all.bytes = k.all.records+records, k.all.bytes+bytes
+	k.total.records, k.total.bytes = k.total.records+records, k.total.bytes+bytes
 }
 
 func (k *Store) drop(r *record) {
-	k.count(r.holder, -1, -r.size())
+	k.account(r.holder, -1, -r.size())
 	r.wipe()
 	delete(k.records, r.token.Address)
 }
@@ -204,7 +204,7 @@ func (k *Store) Delete(from identity.Name, f wire.StandbyDelete) {
 }
 
 // Find returns who pushed the record of a session. known says that there is one, proven that the token is its own.
-func (k *Store) Find(t session.Token) (holder identity.Name, known, proven bool) {
+func (k *Store) Find(t session.Token) (holder identity.Name, known, authentic bool) {
 	r := k.records[t.Address]
 	if r == nil || r.value == nil {
 		return "", false, false
@@ -235,7 +235,7 @@ func (k *Store) Take(t session.Token) []byte {
 // lives says less of the counters than a jump makes up for.
 func (k *Store) Tick(now time.Time, alive func(holder identity.Name) bool) {
 	for _, r := range k.records {
-		if age := now.Sub(r.at); age >= keep || age >= stale && alive(r.holder) {
+		if age := now.Sub(r.updatedAt); age >= recordTTL || age >= maxRecordAge && alive(r.holder) {
 			k.drop(r)
 		}
 	}
@@ -249,4 +249,4 @@ func (k *Store) Close() {
 }
 
 // Len returns how many records there are, and their bytes.
-func (k *Store) Len() (records, bytes int) { return k.all.records, k.all.bytes }
+func (k *Store) Len() (records, bytes int) { return k.total.records, k.total.bytes }

@@ -123,13 +123,13 @@ func TestRecordEnds(t *testing.T) {
 	}
 	k.Delete(nodeA, wire.StandbyDelete{Token: tokenOf(nodeA, 0).String()})
 	_ = kept(k, start.Add(RefreshInterval), nodeA, whole(tokenOf(nodeA, 1), "w"))
-	k.Tick(start.Add(keep), nobody)
+	k.Tick(start.Add(recordTTL), nobody)
 	if n, _ := k.Len(); n != 1 {
 		t.Errorf("%d records are left, want the one that was repeated", n)
 	}
 	k.Close()
-	if n, b := k.Len(); n != 0 || b != 0 || len(k.each) != 0 {
-		t.Errorf("%d records, %d bytes, %v", n, b, k.each)
+	if n, b := k.Len(); n != 0 || b != 0 || len(k.perHolder) != 0 {
+		t.Errorf("%d records, %d bytes, %v", n, b, k.perHolder)
 	}
 }
 
@@ -190,12 +190,12 @@ func TestKeeperIsBounded(t *testing.T) {
 					each[r.holder] = usage{u.records + 1, u.bytes + r.size()}
 					all = usage{all.records + 1, all.bytes + r.size()}
 				}
-				if all != k.all || all.records > limits.Records || all.bytes > limits.Bytes {
-					t.Fatalf("all %+v, counted %+v", all, k.all)
+				if all != k.total || all.records > limits.Records || all.bytes > limits.Bytes {
+					t.Fatalf("all %+v, counted %+v", all, k.total)
 				}
 				for _, n := range nodes {
-					if u := each[n]; u != k.each[n] || u.records > limits.RecordsPerHolder || u.bytes > limits.BytesPerHolder {
-						t.Fatalf("%s: %+v, counted %+v", n, u, k.each[n])
+					if u := each[n]; u != k.perHolder[n] || u.records > limits.RecordsPerHolder || u.bytes > limits.BytesPerHolder {
+						t.Fatalf("%s: %+v, counted %+v", n, u, k.perHolder[n])
 					}
 				}
 			},
@@ -247,11 +247,11 @@ func TestStaleRecordIsNotGoneOnWith(t *testing.T) {
 		_ = kept(k, start, holder, whole(tokenOf(nodeA, n), "v"))
 	}
 	lives := func(n identity.Name) bool { return n == nodeA }
-	k.Tick(start.Add(stale-time.Second), lives)
+	k.Tick(start.Add(maxRecordAge-time.Second), lives)
 	if n, _ := k.Len(); n != 2 {
 		t.Errorf("%d records before they are stale", n)
 	}
-	k.Tick(start.Add(stale), lives)
+	k.Tick(start.Add(maxRecordAge), lives)
 	if _, known, _ := k.Find(tokenOf(nodeA, 0)); known {
 		t.Error("the record of a holder that lives and does not say more is kept")
 	}
@@ -264,14 +264,14 @@ func TestTrail(t *testing.T) {
 	trail := NewRedirects()
 	trail.Set("first", nodeA)
 	trail.Set("first", nodeB)
-	for i := range longest - 1 {
+	for i := range maxRedirects - 1 {
 		trail.Set(fmt.Sprint(i), nodeC)
 	}
 	if got := trail.Lookup("first"); got != nodeB {
 		t.Errorf("first went to %q", got)
 	}
 	trail.Set("one more", nodeC)
-	if got := trail.Lookup("first"); got != "" || len(trail.to) != longest || len(trail.order) != longest {
+	if got := trail.Lookup("first"); got != "" || len(trail.to) != maxRedirects || len(trail.order) != maxRedirects {
 		t.Errorf("first went to %q, %d are known", got, len(trail.to))
 	}
 	trail.Clear("one more")

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	patience = 1200 * time.Millisecond // for one answer
-	asks     = 8                       // in all
-	standbys = 2                       // that are asked
+	queryTimeout    = 1200 * time.Millisecond // for one answer
+	maxQueries      = 8                       // in all
+	standbysQueried = 2                       // that are asked
 )
 
 // View is who is in the cluster.
@@ -40,25 +40,25 @@ const (
 
 // Search looks for one session. It ends with an answer, or when nobody is left to ask; how long the client waits is its caller's.
 type Search struct {
-	token   session.Token
-	self    identity.Name
-	state   State
-	at      identity.Name   // where it is said to be, "": nobody says
-	holders []identity.Name // where it was said to be and is not
-	without []identity.Name // sorted: they are dead or do not have it
-	asked   map[identity.Name]int
-	to      identity.Name // whose answer is awaited, "": nobody's
-	until   time.Time
-	// grace is until when a node may answer that seemed dead after it was asked. It keeps no copy of a record that it has sent.
-	grace time.Time
-	count int
+	token         session.Token
+	self          identity.Name
+	state         State
+	location      identity.Name   // where it is said to be, "": nobody says
+	formerHolders []identity.Name // where it was said to be and is not
+	excluded      []identity.Name // sorted: they are dead or do not have it
+	queried       map[identity.Name]int
+	pending       identity.Name // whose answer is awaited, "": nobody's
+	deadline      time.Time
+	// graceUntil is until when a node may answer that seemed dead after it was asked. It keeps no copy of a record that it has sent.
+	graceUntil time.Time
+	queries    int
 	// locates says that the search is only for the holder.
 	locates bool
 }
 
 // NewSearch returns a search by the node self for the session of a token.
 func NewSearch(self identity.Name, t session.Token) *Search {
-	return &Search{token: t, self: self, at: identity.Name(t.Node), asked: make(map[identity.Name]int)}
+	return &Search{token: t, self: self, location: identity.Name(t.Node), queried: make(map[identity.Name]int)}
 }
 
 // NewLocator returns a search for the holder of a session. If the likely nodes do not know it, the search asks all others: the session
@@ -73,65 +73,65 @@ func NewLocator(self identity.Name, t session.Token) *Search {
 }
 
 // Holder returns the node that has the session when the state is Located.
-func (s *Search) Holder() identity.Name { return s.at }
+func (s *Search) Holder() identity.Name { return s.location }
 
 // State returns how far the search has come.
 func (s *Search) State() State { return s.state }
 
 // Excluded returns the nodes that are dead or do not have the session, in order.
-func (s *Search) Excluded() []identity.Name { return slices.Clone(s.without) }
+func (s *Search) Excluded() []identity.Name { return slices.Clone(s.excluded) }
 
 // Next returns whom to ask now, or "" and the time until which an answer is awaited. It looks at the view anew each time: whoever
 // dies is not waited for while there is another to ask. When the state is not Searching it returns nobody.
-func (s *Search) Next(now time.Time, v View) (ask identity.Name, until time.Time) {
+func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.Time) {
 	if s.state != Searching {
 		return "", time.Time{}
 	}
-	if s.to != "" {
-		if now.Before(s.until) && slices.Contains(v.Alive, s.to) {
-			return "", s.until
+	if s.pending != "" {
+		if now.Before(s.deadline) && slices.Contains(v.Alive, s.pending) {
+			return "", s.deadline
 		}
-		s.lacks(s.to)
-		s.to, s.grace = "", s.until
+		s.exclude(s.pending)
+		s.pending, s.graceUntil = "", s.deadline
 	}
-	if ask = s.candidate(v); s.count >= asks+standbys*len(v.Regions) {
-		ask = ""
+	if target = s.candidate(v); s.queries >= maxQueries+standbysQueried*len(v.Regions) {
+		target = ""
 	}
-	if ask == "" && s.locates {
-		ask = s.unasked(v)
+	if target == "" && s.locates {
+		target = s.unqueried(v)
 	}
-	if ask == "" {
-		if now.Before(s.grace) {
-			return "", s.grace
+	if target == "" {
+		if now.Before(s.graceUntil) {
+			return "", s.graceUntil
 		}
 		s.state = Unknown
 		return "", time.Time{}
 	}
-	s.count++
-	s.asked[ask] = len(s.without)
-	s.to, s.until = ask, now.Add(patience)
-	return ask, s.until
+	s.queries++
+	s.queried[target] = len(s.excluded)
+	s.pending, s.deadline = target, now.Add(queryTimeout)
+	return target, s.deadline
 }
 
 // candidate returns who is to be asked next, "" when nobody is.
 func (s *Search) candidate(v View) identity.Name {
-	if s.count == 0 {
+	if s.queries == 0 {
 		return s.self
 	}
-	if s.at != "" {
-		if slices.Contains(v.Alive, s.at) && !slices.Contains(s.without, s.at) && s.fresh(s.at) {
-			return s.at
+	if s.location != "" {
+		if slices.Contains(v.Alive, s.location) && !slices.Contains(s.excluded, s.location) && s.worthQuerying(s.location) {
+			return s.location
 		}
-		if !s.locates || s.at != s.self && !slices.Contains(v.Alive, s.at) {
-			s.lacks(s.at)
+		if !s.locates || s.location != s.self && !slices.Contains(v.Alive, s.location) {
+			s.exclude(s.location)
 		}
-		s.holders = append(s.holders, s.at)
-		s.at = ""
+		s.formerHolders = append(s.formerHolders, s.location)
+		s.location = ""
 	}
 	groups := slices.Insert(slices.Clone(v.Regions), min(1, len(v.Regions)), v.Standbys)
-	for rank := range standbys {
+	for rank := range standbysQueried {
 		for _, group := range groups {
-			if likely := Choose(s.token.Address, group, s.holders); rank < len(likely) && s.fresh(likely[rank]) {
+			if likely := Choose(s.token.Address, group, s.formerHolders); rank < len(likely) && s.worthQuerying(likely[rank]) {
 				return likely[rank]
 			}
 		}
@@ -139,35 +139,35 @@ func (s *Search) candidate(v View) identity.Name {
 	return ""
 }
 
-// unasked returns a node that has not been asked yet, "" when there is none.
-func (s *Search) unasked(v View) identity.Name {
+// unqueried returns a node that has not been asked yet, "" when there is none.
+func (s *Search) unqueried(v View) identity.Name {
 	for _, n := range Choose(s.token.Address, v.Alive, nil) {
-		if _, asked := s.asked[n]; !asked {
+		if _, asked := s.queried[n]; !asked {
 			return n
 		}
 	}
 	return ""
 }
 
-// fresh reports whether a node may have something else to say than before.
-func (s *Search) fresh(n identity.Name) bool {
-	knew, asked := s.asked[n]
-	return !asked || knew < len(s.without)
+// worthQuerying reports whether a node may have something else to say than before.
+func (s *Search) worthQuerying(n identity.Name) bool {
+	knew, asked := s.queried[n]
+	return !asked || knew < len(s.excluded)
 }
 
-func (s *Search) lacks(n identity.Name) {
-	if at, known := slices.BinarySearch(s.without, n); !known {
-		s.without = slices.Insert(s.without, at, n)
+func (s *Search) exclude(n identity.Name) {
+	if at, known := slices.BinarySearch(s.excluded, n); !known {
+		s.excluded = slices.Insert(s.excluded, at, n)
 	}
 }
 
 // HandleReply takes what a node says. An answer that is not awaited any more is nothing, unless it is the session itself.
 func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at identity.Name) {
-	itself := code == wire.SessionSent || code == wire.SessionRecord || code == wire.SessionReleased
-	if s.state != Searching || from != s.to && !itself {
+	hasSession := code == wire.SessionSent || code == wire.SessionRecord || code == wire.SessionReleased
+	if s.state != Searching || from != s.pending && !hasSession {
 		return
 	}
-	s.to = ""
+	s.pending = ""
 	switch code {
 	case wire.SessionSent:
 		s.state = Local
@@ -180,14 +180,14 @@ func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at ident
 			s.state = Local
 			return
 		}
-		if s.at = at; at == from && s.locates {
+		if s.location = at; at == from && s.locates {
 			s.state = Located
 		}
 	case wire.SessionFailed: // it lives: nobody may go on with what is kept of it
 		s.state = Unknown
 	case wire.SessionUnknown:
-		if from == s.at && !s.locates {
-			s.lacks(from)
+		if from == s.location && !s.locates {
+			s.exclude(from)
 		}
 	}
 }

@@ -101,7 +101,7 @@ func TestSearch(t *testing.T) {
 			w.holder, w.trail[nodeA], w.trail[nodeB] = nodeD, nodeB, nodeD
 		}, Local, 40 * time.Millisecond},
 		"holder dead":            {func(w *world) { w.keepAs(nodeA); w.dead[nodeA] = true }, Found, 30 * time.Millisecond},
-		"holder does not answer": {func(w *world) { w.keepAs(nodeA); w.slow[nodeA] = true }, Found, patience + 40*time.Millisecond},
+		"holder does not answer": {func(w *world) { w.keepAs(nodeA); w.slow[nodeA] = true }, Found, queryTimeout + 40*time.Millisecond},
 		"holder began anew":      {func(w *world) { w.keepAs(nodeA) }, Found, 50 * time.Millisecond},
 		"moved, then its holder died": {func(w *world) {
 			w.keepAs(nodeB)
@@ -216,7 +216,7 @@ func TestSearchAlwaysEnds(t *testing.T) {
 		delete(w.dead, from)
 		delete(w.slow, from)
 		_, took, asked := w.run(t, from)
-		if len(asked) > asks || took > asks*patience+time.Second {
+		if len(asked) > maxQueries || took > maxQueries*queryTimeout+time.Second {
 			t.Fatalf("asked %v for %v", asked, took)
 		}
 	})

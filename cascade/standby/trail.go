@@ -2,8 +2,8 @@ package standby
 
 import "github.com/atoll-mesh/atoll/cascade/identity"
 
-// longest is how many sessions a Trail knows: as many as a node may hold. The one that left first is forgotten.
-const longest = 20_000
+// maxRedirects is how many sessions a Trail knows: as many as a node may hold. The one that left first is forgotten.
+const maxRedirects = 20_000
 
 // Redirects is where the sessions went that left this node.
 type Redirects struct {
@@ -18,12 +18,12 @@ func NewRedirects() *Redirects { return &Redirects{to: make(map[string]identity.
 // Set notes that a session went to a node.
 func (t *Redirects) Set(address string, to identity.Name) {
 	if _, known := t.to[address]; !known {
-		if len(t.order) < longest {
+		if len(t.order) < maxRedirects {
 			t.order = append(t.order, address)
 		} else {
 			delete(t.to, t.order[t.next])
 			t.order[t.next] = address
-			t.next = (t.next + 1) % longest
+			t.next = (t.next + 1) % maxRedirects
 		}
 	}
 	t.to[address] = to

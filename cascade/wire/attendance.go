@@ -22,8 +22,8 @@ func (f *Attendance) fields(c *coder) {
 	list(c, &f.Attendees, maxOps, func(c *coder, a *room.Attendee) {
 		endpoint(c, &a.ID)
 		text(c, &a.Name, maxID)
-		number(c, &a.Joined, 0, anything)
-		number(c, &a.Left, 0, anything)
+		number(c, &a.Joined, 0, maxUint64)
+		number(c, &a.Left, 0, maxUint64)
 		duration(c, &a.Attended, time.Millisecond, 0, maxAttended)
 		duration(c, &a.Spoke, time.Millisecond, 0, maxAttended)
 	})

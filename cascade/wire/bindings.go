@@ -33,6 +33,6 @@ func (f *Bindings) fields(c *coder) {
 func (c *coder) bindings(rules *[]Binding) {
 	list(c, rules, MaxBindings, func(c *coder, b *Binding) {
 		text(c, &b.Pattern, MaxRoom)
-		plain(c, &b.Regions, MaxBindingRegions, func(c *coder, region *string) { text(c, region, maxLabel) })
+		array(c, &b.Regions, MaxBindingRegions, func(c *coder, region *string) { text(c, region, maxLabel) })
 	})
 }

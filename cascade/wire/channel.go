@@ -44,27 +44,27 @@ func (ChannelText) frame() uint64   { return typeChannelText }
 func (ChannelClosed) frame() uint64 { return typeChannelClosed }
 
 func (f *ChannelOpen) fields(c *coder) {
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	text(c, &f.Conference, maxLabel)
 	endpoint(c, &f.Endpoint)
 	text(c, &f.Password, maxLabel)
 }
 
 func (f *ChannelOpened) fields(c *coder) {
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	c.flag(&f.OK)
 	optional(c, &f.At, name)
 }
 
 func (f *ChannelText) fields(c *coder) {
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	c.flag(&f.Opener)
-	number(c, &f.Seq, 1, anything)
+	number(c, &f.Seq, 1, maxUint64)
 	c.bytes(&f.Text, maxChannelText)
 }
 
 func (f *ChannelClosed) fields(c *coder) {
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	c.flag(&f.Opener)
 	number(c, &f.Status, 1000, 4999)
 	text(c, &f.Reason, maxReason)

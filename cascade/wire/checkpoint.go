@@ -30,9 +30,9 @@ func (Checkpoints) frame() uint64 { return typeCheckpoints }
 
 func (f *Checkpoints) fields(c *coder) {
 	list(c, &f.List, MaxCheckpoints, func(c *coder, p *Checkpoint) {
-		number(c, &p.Meeting, 0, anything)
-		number(c, &p.At, 0, anything)
+		number(c, &p.Meeting, 0, maxUint64)
+		number(c, &p.At, 0, maxUint64)
 		number(c, &p.Phase, 0, uint64(Ended))
-		number(c, &p.Sum, 0, anything)
+		number(c, &p.Sum, 0, maxUint64)
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-const anything = 1<<64 - 1
+const maxUint64 = 1<<64 - 1
 
 var errTruncated = errors.New("truncated")
 
@@ -52,14 +52,14 @@ func (c *coder) uvarint(v *uint64) {
 	}
 }
 
-func number[T ~uint8 | ~uint16 | ~uint32 | ~uint64](c *coder, v *T, least, most uint64) {
+func number[T ~uint8 | ~uint16 | ~uint32 | ~uint64](c *coder, v *T, lo, hi uint64) {
 	x := uint64(*v)
 	c.uvarint(&x)
 	if c.err != nil {
 		return
 	}
-	if x < least || x > most {
-		c.fail("number %d, want %d to %d", x, least, most)
+	if x < lo || x > hi {
+		c.fail("number %d, want %d to %d", x, lo, hi)
 		return
 	}
 	if c.reading {
@@ -83,7 +83,7 @@ func (c *coder) heights(greatest int, v *[]int) {
 	if c.version < 4 {
 		return
 	}
-	plain(c, v, maxHeights, (*coder).height)
+	array(c, v, maxHeights, (*coder).height)
 	for i, h := range *v {
 		if c.err == nil && (i == 0 && h != greatest || i > 0 && h >= (*v)[i-1]) {
 			c.fail("heights %d do not descend from %d", *v, greatest)
@@ -91,13 +91,13 @@ func (c *coder) heights(greatest int, v *[]int) {
 	}
 }
 
-func duration(c *coder, v *time.Duration, unit, least, most time.Duration) {
+func duration(c *coder, v *time.Duration, unit, lo, hi time.Duration) {
 	if *v < 0 {
 		c.fail("invalid duration %v", *v)
 		return
 	}
 	x := uint64(*v / unit)
-	if number(c, &x, uint64(least/unit), uint64(most/unit)); c.reading && c.err == nil {
+	if number(c, &x, uint64(lo/unit), uint64(hi/unit)); c.reading && c.err == nil {
 		*v = time.Duration(x) * unit
 	}
 }
@@ -113,8 +113,8 @@ func (c *coder) flag(v *bool) {
 	}
 }
 
-// take returns the next n bytes that are to be read.
-func (c *coder) take(n uint64) []byte {
+// read returns the next n bytes that are to be read.
+func (c *coder) read(n uint64) []byte {
 	if c.err == nil && n > uint64(len(c.buf)) {
 		c.err = errTruncated
 	}
@@ -132,7 +132,7 @@ func (c *coder) bytes(v *[]byte, limit int) {
 		return
 	}
 	if c.reading {
-		*v = slices.Clone(c.take(n))
+		*v = slices.Clone(c.read(n))
 		return
 	}
 	c.buf = append(c.buf, *v...)
@@ -140,7 +140,7 @@ func (c *coder) bytes(v *[]byte, limit int) {
 
 func (c *coder) fixed(v *[]byte, size int) {
 	if c.reading {
-		*v = slices.Clone(c.take(uint64(size)))
+		*v = slices.Clone(c.read(uint64(size)))
 		return
 	}
 	if len(*v) != size {
@@ -156,7 +156,7 @@ func text[T ~string](c *coder, v *T, limit int) {
 		return
 	}
 	if c.reading {
-		*v = T(c.take(n))
+		*v = T(c.read(n))
 	} else {
 		c.buf = append(c.buf, *v...)
 	}
@@ -208,7 +208,7 @@ func (c *coder) record(fields func(*coder)) {
 	if c.reading {
 		var n uint64
 		c.uvarint(&n)
-		inner := c.take(n)
+		inner := c.read(n)
 		rest := c.buf
 		c.buf = inner
 		fields(c)
@@ -222,12 +222,12 @@ func (c *coder) record(fields func(*coder)) {
 
 // list is a count and so many records.
 func list[T any](c *coder, v *[]T, limit int, fields func(*coder, *T)) {
-	plain(c, v, limit, func(c *coder, v *T) { c.record(func(c *coder) { fields(c, v) }) })
+	array(c, v, limit, func(c *coder, v *T) { c.record(func(c *coder) { fields(c, v) }) })
 }
 
-// plain is a count and so many items without lengths of their own. The list grows as items are read: a count alone
+// array is a count and so many items without lengths of their own. The list grows as items are read: a count alone
 // allocates nothing.
-func plain[T any](c *coder, v *[]T, limit int, item func(*coder, *T)) {
+func array[T any](c *coder, v *[]T, limit int, item func(*coder, *T)) {
 	n := uint64(len(*v))
 	if number(c, &n, 0, uint64(limit)); c.err != nil {
 		return

@@ -120,20 +120,20 @@ func (f *Replica) fields(c *coder) {
 
 func (f *Command) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	endpoint(c, &f.From)
 	c.bytes(&f.Stanza, maxStanza)
 }
 
 func (f *CommandRefused) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	optional(c, &f.Sequencer, name)
 }
 
 func (f *CommandDone) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 }
 
 func (f *Deliver) fields(c *coder) {
@@ -174,5 +174,5 @@ func (f *MuteRequest) fields(c *coder) {
 func (f *DominantSpeaker) fields(c *coder) {
 	c.room(&f.Room)
 	optional(c, &f.Endpoint, endpoint)
-	plain(c, &f.Previous, maxPrevious, endpoint)
+	array(c, &f.Previous, maxPreviousSpeakers, endpoint)
 }

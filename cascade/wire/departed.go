@@ -16,7 +16,7 @@ func (Departed) frame() uint64 { return typeDeparted }
 func (f *Departed) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.Endpoint)
-	number(c, &f.Epoch, 0, anything)
-	number(c, &f.Joined, 0, anything)
-	number(c, &f.Expires, 0, anything)
+	number(c, &f.Epoch, 0, maxUint64)
+	number(c, &f.Joined, 0, maxUint64)
+	number(c, &f.Expires, 0, maxUint64)
 }

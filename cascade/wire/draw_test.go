@@ -19,7 +19,7 @@ var messages = []room.Message{room.Digest{}, room.Ops{}, room.Snapshot{}, room.C
 // each calls f for every type of frame, and for every message inside a Replica.
 func each(t *testing.T, f func(t *testing.T, draw func(*rapid.T) Frame)) {
 	t.Helper()
-	for _, blank := range blank {
+	for _, blank := range frameTypes {
 		if _, ok := blank.(Replica); ok {
 			continue
 		}

@@ -75,8 +75,8 @@ const (
 	typeCheckpoints    = 81
 )
 
-// blank has an empty frame of every type.
-var blank = func() map[uint64]Frame {
+// frameTypes has an empty frame of every type.
+var frameTypes = func() map[uint64]Frame {
 	all := map[uint64]Frame{}
 	for _, f := range [...]Frame{
 		Hello{},
@@ -177,7 +177,7 @@ func Parse(b []byte, version uint16) (Frame, error) {
 	if c.uvarint(&number); c.err != nil {
 		return nil, fmt.Errorf("parse frame: %w", c.err)
 	}
-	f, ok := blank[number]
+	f, ok := frameTypes[number]
 	if !ok {
 		return nil, fmt.Errorf("parse frame: %w %d", ErrUnknown, number)
 	}

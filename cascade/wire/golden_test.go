@@ -200,7 +200,7 @@ func TestSamplesAreComplete(t *testing.T) {
 	for _, f := range samples() {
 		have[label(f)] = true
 	}
-	for _, f := range blank {
+	for _, f := range frameTypes {
 		if _, ok := f.(Replica); !ok && !have[label(f)] {
 			t.Errorf("no sample of %s", label(f))
 		}

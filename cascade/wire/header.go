@@ -9,7 +9,7 @@ import (
 // AppendRoomState appends the parts of a room's header as directory servers keep them, who do not look inside.
 func AppendRoomState(dst []byte, parts []room.State) []byte {
 	c := coder{buf: dst, version: Version}
-	c.header(&parts)
+	c.roomState(&parts)
 	if c.err != nil || len(c.buf)-len(dst) > MaxRoomState {
 		return dst
 	}
@@ -23,14 +23,14 @@ func ParseRoomState(b []byte) ([]room.State, error) {
 	}
 	var parts []room.State
 	c := coder{buf: b, reading: true}
-	if c.header(&parts); c.err != nil {
+	if c.roomState(&parts); c.err != nil {
 		return nil, fmt.Errorf("parse room state: %w", c.err)
 	}
 	return parts, nil
 }
 
-// header begins with the version of the writer. Newer ones only append to records.
-func (c *coder) header(parts *[]room.State) {
+// roomState begins with the version of the writer. Newer ones only append to records.
+func (c *coder) roomState(parts *[]room.State) {
 	version := c.version
 	number(c, &version, 1, 1<<16-1)
 	c.version = version

@@ -18,8 +18,8 @@ func (f *HistoryRequest) fields(c *coder) { c.room(&f.Room) }
 
 func (f *HistoryReply) fields(c *coder) {
 	c.room(&f.Room)
-	list(c, &f.Past, maxPast, func(c *coder, p *room.Past) {
-		number(c, &p.At, 0, anything)
+	list(c, &f.Past, maxHistory, func(c *coder, p *room.Past) {
+		number(c, &p.At, 0, maxUint64)
 		utterance(c, &p.Say)
 	})
 }

@@ -10,18 +10,18 @@ const (
 
 // Lane returns the stream that a frame takes. Frames of one room stay in order, whatever they are about.
 func Lane(f Frame) uint8 {
-	var of string
+	var roomName string
 	switch f := f.(type) {
 	case Hello, LinkState:
 		return laneLink
 	case Relayed:
 		return laneRelay
 	default:
-		of = RoomOf(f)
+		roomName = RoomOf(f)
 	}
 	sum := uint32(2166136261) // FNV-1a
-	for i := range len(of) {
-		sum = (sum ^ uint32(of[i])) * 16777619
+	for i := range len(roomName) {
+		sum = (sum ^ uint32(roomName[i])) * 16777619
 	}
 	return uint8(1 + sum%(laneRelay-1))
 }

@@ -46,7 +46,7 @@ type Holders struct {
 }
 
 // RoomStateSum identifies a copy of a room's state. It is never 0.
-func RoomStateSum(header []byte) uint32 { return max(1, crc32.ChecksumIEEE(header)) }
+func RoomStateSum(state []byte) uint32 { return max(1, crc32.ChecksumIEEE(state)) }
 
 func (Claim) frame() uint64       { return typeClaim }
 func (ClaimAnswer) frame() uint64 { return typeClaimAnswer }
@@ -56,12 +56,12 @@ func (Holders) frame() uint64     { return typeHolders }
 
 func (f *Claim) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 }
 
 func (f *ClaimAnswer) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	c.flag(&f.Known)
 	nodes(c, &f.Holders)
 	c.bytes(&f.State, MaxRoomState)
@@ -72,7 +72,7 @@ func (f *ClaimAnswer) fields(c *coder) {
 
 func (f *Lease) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.Incarnation, 0, anything)
+	number(c, &f.Incarnation, 0, maxUint64)
 	duration(c, &f.TTL, time.Millisecond, time.Millisecond, time.Hour)
 	c.flag(&f.HasState)
 	if f.HasState {
@@ -84,7 +84,7 @@ func (f *Lease) fields(c *coder) {
 
 func (f *Release) fields(c *coder) {
 	c.room(&f.Room)
-	number(c, &f.Incarnation, 0, anything)
+	number(c, &f.Incarnation, 0, maxUint64)
 }
 
 func (f *Holders) fields(c *coder) {
@@ -97,7 +97,7 @@ func (f *Holders) fields(c *coder) {
 
 // nodes are names in ascending order, none twice.
 func nodes(c *coder, v *[]identity.Name) {
-	plain(c, v, MaxHolders, name)
+	array(c, v, MaxHolders, name)
 	for i := 1; i < len(*v); i++ {
 		if (*v)[i-1] >= (*v)[i] {
 			c.fail("nodes not in ascending order")

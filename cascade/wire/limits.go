@@ -40,18 +40,18 @@ const (
 
 // Items of a list.
 const (
-	maxNodes      = 1024
-	maxPrevious   = 128
-	maxTerms      = 1024 // in one context
-	maxOps        = 4096 // also occupants and writes of one message
-	maxRegisters  = 8192 // of one message
-	maxParts      = 4096
-	maxSources    = 256
-	maxEncodings  = 32
-	maxHeights    = 32
-	maxCandidates = 32
-	maxPast       = 64
-	maxGuests     = 1024
+	maxNodes            = 1024
+	maxPreviousSpeakers = 128
+	maxTerms            = 1024 // in one context
+	maxOps              = 4096 // also occupants and writes of one message
+	maxRegisters        = 8192 // of one message
+	maxParts            = 4096
+	maxSources          = 256
+	maxEncodings        = 32
+	maxHeights          = 32
+	maxCandidates       = 32
+	maxHistory          = 64
+	maxGuests           = 1024
 )
 
 const maxHeight = 1<<16 - 1

@@ -25,7 +25,7 @@ type LinkRow struct {
 func (LinkState) frame() uint64 { return typeLinkState }
 
 func (f *LinkState) fields(c *coder) {
-	number(c, &f.Seq, 0, anything)
+	number(c, &f.Seq, 0, maxUint64)
 	list(c, &f.Rows, maxNodes, func(c *coder, r *LinkRow) {
 		name(c, &r.Node)
 		duration(c, &r.RTT, time.Microsecond, 0, time.Minute)

@@ -22,5 +22,5 @@ func guest(c *coder, g *room.Guest) {
 	text(c, &g.JID, maxJID)
 	text(c, &g.Name, maxID)
 	text(c, &g.Email, maxID)
-	number(c, &g.Since, 0, anything)
+	number(c, &g.Since, 0, maxUint64)
 }

@@ -12,5 +12,5 @@ func (ConnectionLost) frame() uint64 { return typeConnectionLost }
 
 func (f *ConnectionLost) fields(c *coder) {
 	c.room(&f.Room)
-	plain(c, &f.Endpoints, maxOps, endpoint)
+	array(c, &f.Endpoints, maxOps, endpoint)
 }

@@ -53,13 +53,13 @@ func (c *coder) message(m room.Message) room.Message {
 		c.shardVersion(&m.Yours)
 		c.context(&m.Context)
 		if c.reading && len(c.buf) > 0 || !c.reading && m.Sum != 0 { // later than version 2; who does not know it skips it
-			number(c, &m.Sum, 1, anything)
+			number(c, &m.Sum, 1, maxUint64)
 		}
 		return m
 	case messageOps:
 		m, _ := m.(room.Ops)
-		number(c, &m.Incarnation, 0, anything)
-		number(c, &m.First, 0, anything-maxOps)
+		number(c, &m.Incarnation, 0, maxUint64)
+		number(c, &m.First, 0, maxUint64-maxOps)
 		list(c, &m.Ops, maxOps, op)
 		return m
 	case messageSnapshot:
@@ -153,8 +153,8 @@ func utterance(c *coder, u *room.Utterance) {
 func occupant(c *coder, o *room.Occupant) {
 	endpoint(c, &o.Endpoint)
 	text(c, &o.JID, maxJID)
-	number(c, &o.Joined, 0, anything)
-	number(c, &o.Epoch, 0, anything)
+	number(c, &o.Joined, 0, maxUint64)
+	number(c, &o.Epoch, 0, maxUint64)
 	c.context(&o.Admitted)
 	c.bytes(&o.Presence, maxPresence)
 	list(c, &o.Sources, maxSources, func(c *coder, s *room.Source) {
@@ -181,28 +181,28 @@ func (c *coder) part(part, parts *uint16) {
 }
 
 func (c *coder) shardVersion(v *room.ShardVersion) {
-	number(c, &v.Incarnation, 0, anything)
-	number(c, &v.Seq, 0, anything)
+	number(c, &v.Incarnation, 0, maxUint64)
+	number(c, &v.Seq, 0, maxUint64)
 }
 
 func (c *coder) term(v *room.Term) {
-	number(c, &v.Since, 0, anything)
+	number(c, &v.Since, 0, maxUint64)
 	name(c, &v.Node)
 }
 
 func (c *coder) dot(v *room.Dot) {
 	c.term(&v.Term)
-	number(c, &v.Seq, 1, anything)
+	number(c, &v.Seq, 1, maxUint64)
 }
 
 // context is a list in ascending order of the terms.
 func (c *coder) context(v *room.Context) {
-	table(c, v, maxTerms, room.Term.Compare, (*coder).term, func(c *coder, n *uint64) { number(c, n, 1, anything) })
+	sortedMap(c, v, maxTerms, room.Term.Compare, (*coder).term, func(c *coder, n *uint64) { number(c, n, 1, maxUint64) })
 }
 
 // vector is a list in ascending order of the nodes.
 func (c *coder) vector(v *room.Vector) {
-	table(c, v, maxNodes, compareNames, name, (*coder).shardVersion)
+	sortedMap(c, v, maxNodes, compareNames, name, (*coder).shardVersion)
 }
 
 func compareNames(a, b identity.Name) int {
@@ -215,8 +215,8 @@ func compareNames(a, b identity.Name) int {
 	return 0
 }
 
-// table is a map, as a list in ascending order of its keys.
-func table[M ~map[K]V, K comparable, V any](
+// sortedMap is a map, as a list in ascending order of its keys.
+func sortedMap[M ~map[K]V, K comparable, V any](
 	c *coder, v *M, limit int, compare func(K, K) int, key func(*coder, *K), value func(*coder, *V),
 ) {
 	type row struct {
@@ -227,7 +227,7 @@ func table[M ~map[K]V, K comparable, V any](
 	for _, k := range slices.SortedFunc(maps.Keys(*v), compare) {
 		rows = append(rows, row{k, (*v)[k]})
 	}
-	plain(c, &rows, limit, func(c *coder, r *row) {
+	array(c, &rows, limit, func(c *coder, r *row) {
 		key(c, &r.key)
 		value(c, &r.value)
 	})

@@ -168,7 +168,7 @@ func (f *Transfer) fields(c *coder) {
 	c.room(&f.Room)
 	endpoint(c, &f.Endpoint)
 	c.move(&f.Move)
-	number(c, &f.Epoch, 1, anything)
+	number(c, &f.Epoch, 1, maxUint64)
 	c.bytes(&f.Value, MaxValue)
 	list(c, &f.Subscriptions, maxSources, func(c *coder, p *Subscription) {
 		number(c, &p.Sub, 0, FirstTunnel-1)

@@ -73,7 +73,7 @@ func TestPiecesAreNoFlow(t *testing.T) {
 	if p.Push(pieces[:first]) != nil || p.Push(pieces[first:]) != nil {
 		t.Error("a datagram is larger than any may be")
 	}
-	for _, garbage := range [][]byte{{}, {firstPiece}, {secondPiece, 0, 1}} {
+	for _, garbage := range [][]byte{{}, {firstFragment}, {secondFragment, 0, 1}} {
 		if got := p.Push(garbage); len(got) > 0 {
 			t.Errorf("%x became %x", garbage, got)
 		}

@@ -11,5 +11,5 @@ type Proofs struct{ MACs [][]byte }
 func (Proofs) frame() uint64 { return typeProofs }
 
 func (f *Proofs) fields(c *coder) {
-	plain(c, &f.MACs, maxProofs, func(c *coder, mac *[]byte) { c.bytes(mac, proofSize) })
+	array(c, &f.MACs, maxProofs, func(c *coder, mac *[]byte) { c.bytes(mac, proofSize) })
 }

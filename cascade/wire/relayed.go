@@ -30,7 +30,7 @@ func (f *Relayed) signed(c *coder) {
 	name(c, &f.Target)
 	c.fixed(&f.Key, 32)
 	number(c, &f.Started, 0, 1<<48-1)
-	number(c, &f.Counter, 0, anything)
+	number(c, &f.Counter, 0, maxUint64)
 	number(c, &f.Version, 1, 1<<16-1)
 	c.bytes(&f.Frame, MaxInner)
 	if c.err != nil {

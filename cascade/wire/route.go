@@ -53,7 +53,7 @@ func (f *Routed) fields(c *coder) {
 
 // path is two nodes or more, all different.
 func (c *coder) path(v *[]identity.Name, limit int) {
-	plain(c, v, limit, name)
+	array(c, v, limit, name)
 	distinct := len(slices.Compact(slices.Sorted(slices.Values(*v))))
 	if c.err == nil && (distinct < 2 || distinct != len(*v)) {
 		c.fail("invalid path %q", *v)

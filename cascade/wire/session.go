@@ -71,7 +71,7 @@ func (StandbyDelta) frame() uint64  { return typeStandbyDelta }
 func (StandbyAck) frame() uint64    { return typeStandbyAck }
 
 func (f *SessionQuery) fields(c *coder) {
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	token(c, &f.Token)
 	nodes(c, &f.Exclude)
 	if c.reading && len(c.buf) > 0 || !c.reading && f.Locate { // older nodes omit and skip it
@@ -82,10 +82,10 @@ func (f *SessionQuery) fields(c *coder) {
 }
 
 func (f *SessionReply) fields(c *coder) {
-	number(c, &f.ID, 0, anything)
+	number(c, &f.ID, 0, maxUint64)
 	number(c, &f.Code, uint64(SessionUnknown), uint64(SessionReleased))
 	optional(c, &f.At, name)
-	c.pieces(&f.Part, &f.Parts)
+	c.valuePart(&f.Part, &f.Parts)
 	c.bytes(&f.Value, MaxPartSize)
 	switch {
 	case (f.Code == SessionRedirect) != (f.At != ""):
@@ -97,19 +97,19 @@ func (f *SessionReply) fields(c *coder) {
 
 func (f *StandbyRecord) fields(c *coder) {
 	token(c, &f.Token)
-	c.pieces(&f.Part, &f.Parts)
+	c.valuePart(&f.Part, &f.Parts)
 	c.bytes(&f.Value, MaxPartSize)
 }
 
 func (f *StandbyDelta) fields(c *coder) {
 	token(c, &f.Token)
-	number(c, &f.Base, 0, anything)
+	number(c, &f.Base, 0, maxUint64)
 	c.bytes(&f.Delta, MaxPartSize)
 }
 
 func (f *StandbyAck) fields(c *coder) {
 	token(c, &f.Token)
-	number(c, &f.Sum, 0, anything)
+	number(c, &f.Sum, 0, maxUint64)
 }
 
 func (f *StandbyDelete) fields(c *coder) { token(c, &f.Token) }
@@ -120,8 +120,8 @@ func token(c *coder, v *string) {
 	}
 }
 
-// pieces is a part of a value that may be longer than a frame.
-func (c *coder) pieces(part, parts *uint16) {
+// valuePart is a part of a value that may be longer than a frame.
+func (c *coder) valuePart(part, parts *uint16) {
 	number(c, part, 0, MaxValueParts-1)
 	number(c, parts, uint64(*part)+1, MaxValueParts)
 }

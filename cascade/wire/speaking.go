@@ -12,5 +12,5 @@ func (Speaking) frame() uint64 { return typeSpeaking }
 
 func (f *Speaking) fields(c *coder) {
 	c.room(&f.Room)
-	plain(c, &f.Sources, maxOps, source)
+	array(c, &f.Sources, maxOps, source)
 }

@@ -62,10 +62,10 @@ func (m *Mesh) learnBindings(now time.Time, from identity.Name, f wire.Bindings)
 
 func (m *Mesh) bindMembers(now time.Time, all []member.Member) {
 	peers := make(map[identity.Name]binding.Peer, len(all))
-	for _, one := range all {
-		if !one.Self && one.Newest >= wire.BindingsVersion {
-			_, isMember := m.members[one.Name]
-			peers[one.Name] = binding.Peer{Region: one.Region, Digest: one.Bindings, Member: isMember}
+	for _, node := range all {
+		if !node.Self && node.Newest >= wire.BindingsVersion {
+			_, isMember := m.members[node.Name]
+			peers[node.Name] = binding.Peer{Region: node.Region, Digest: node.Bindings, Member: isMember}
 		}
 	}
 	m.bindings.registry.SetPeers(peers)
@@ -80,7 +80,7 @@ func (m *Mesh) rebind(now time.Time) {
 	}
 	m.bindings.policy.Store(policy)
 	m.service.Forget(func(name string) bool { return !policy.Area(name).Has(m.self) })
-	m.directory(m.client.Restrict(func(name string, nodes []identity.Name) []identity.Name { return policy.Area(name).Filter(nodes) }))
+	m.applyEffects(m.client.Restrict(func(name string, nodes []identity.Name) []identity.Name { return policy.Area(name).Filter(nodes) }))
 	for name, e := range m.rooms {
 		was, is := before.Area(name), policy.Area(name)
 		if !was.Bound() && !is.Bound() {
@@ -109,8 +109,8 @@ func (m *Mesh) permits(peer identity.Name, f wire.Frame) bool {
 	return m.MayCarry(name, m.self, peer)
 }
 
-// relays returns the test for the next hop of a frame about a room. The frames of a bridge channel name no room.
-func (m *Mesh) relays(name string, to identity.Name) func(identity.Name) bool {
+// relayFilter returns the test for the next hop of a frame about a room. The frames of a bridge channel name no room.
+func (m *Mesh) relayFilter(name string, to identity.Name) func(identity.Name) bool {
 	policy := m.Policy()
 	allowed := func(n identity.Name) bool { return policy.MayRelay(n, m.self, to) }
 	if name != "" {

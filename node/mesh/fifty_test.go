@@ -81,7 +81,7 @@ func cpu() time.Duration {
 func TestFiftyNodes(t *testing.T) {
 	nodes, rooms := 50, 20
 	if underRace {
-		nodes, rooms = small+4, 5
+		nodes, rooms = maxFullMesh+4, 5
 	}
 	loopback := netip.MustParseAddr("127.0.0.1")
 	secret := identity.NewSecret()

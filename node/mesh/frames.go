@@ -23,12 +23,12 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
 	m.sendBindings(peer)
 	m.sendCheckpoints(peer, wire.Checkpoints{List: m.checkpoints.Latest(time.Now(), wire.MaxCheckpoints)})
-	m.directory(m.client.LinkUp(time.Now(), peer))
+	m.applyEffects(m.client.LinkUp(time.Now(), peer))
 	for _, e := range m.rooms {
 		e.room.Linked(peer)
 	}
-	m.reachDue = true
-	m.settle(time.Now())
+	m.reachStale = true
+	m.propagate(time.Now())
 }
 
 func (h handler) LinkDown(peer identity.Name, reason error) {
@@ -43,8 +43,8 @@ func (h handler) LinkDown(peer identity.Name, reason error) {
 	for _, e := range m.rooms {
 		e.room.Unlinked(peer)
 	}
-	m.reachDue = true
-	m.settle(time.Now())
+	m.reachStale = true
+	m.propagate(time.Now())
 	if mover := m.mover.Load(); mover != nil {
 		(*mover).Unlinked(peer)
 	}
@@ -60,13 +60,13 @@ func (h handler) Liveness(peer identity.Name, s link.State) {
 	}
 	m.dead[peer] = s == link.Dead
 	m.announce(now)
-	m.live(now)
-	m.reachDue = true
-	m.settle(now)
+	m.updateLiveness(now)
+	m.reachStale = true
+	m.propagate(now)
 }
 
 func (h handler) Frame(peer identity.Name, f wire.Frame) {
-	if err := h.m.frame(peer, f, false); err != nil {
+	if err := h.m.handleFrame(peer, f, false); err != nil {
 		if relayed := (*relayedError)(nil); errors.As(err, &relayed) {
 			peer = relayed.origin // the one in between does not read what it passes on
 		}
@@ -75,11 +75,11 @@ func (h handler) Frame(peer identity.Name, f wire.Frame) {
 }
 
 func (h handler) Datagram(peer identity.Name, datagram []byte, arrived time.Time) {
-	h.m.packet(peer, datagram, arrived)
+	h.m.handleDatagram(peer, datagram, arrived)
 }
 
-// frame takes a frame that a node sent; relayed says that another one passed it on.
-func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
+// handleFrame takes a frame that a node sent; relayed says that another one passed it on.
+func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	if !m.permits(from, f) {
 		return nil // the sender may not know the rule yet
 	}
@@ -95,11 +95,11 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 			}
 			return nil
 		case wire.Claim, wire.Lease, wire.Release:
-			return m.handle(now, from, f, m.service.Handle)
+			return m.handleDirectoryFrame(now, from, f, m.service.Handle)
 		case wire.ClaimAnswer, wire.Holders:
-			return m.handle(now, from, f, m.client.Handle)
+			return m.handleDirectoryFrame(now, from, f, m.client.Handle)
 		case wire.Prepare, wire.Prepared, wire.ClientCredentials, wire.PathState, wire.Transfer, wire.TransferReply, wire.CancelMove:
-			return m.moved(from, f, relayed)
+			return m.handleMoveFrame(from, f, relayed)
 		}
 		m.deliver(from, name, f)
 		return nil
@@ -109,7 +109,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 	}
 	switch f := f.(type) {
 	case wire.SessionQuery, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
-		return m.session(from, f, relayed)
+		return m.handleSessionFrame(from, f, relayed)
 	case wire.Checkpoints:
 		m.learnCheckpoints(now, from, f)
 		return nil
@@ -121,15 +121,15 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		defer m.mu.Unlock()
 		err := m.table.Learn(now, from, f)
 		if m.table.ReachableStale() { // most frames only update RTT and loss, which the rooms poll
-			m.reachDue = true
-			m.settle(now)
+			m.reachStale = true
+			m.propagate(now)
 		}
 		return err
 	case wire.Relayed:
 		if relayed {
 			return fmt.Errorf("nested relayed frame")
 		}
-		return m.pass(from, f)
+		return m.handleRelayed(from, f)
 	}
 	return fmt.Errorf("unexpected frame %T", f)
 }
@@ -149,12 +149,12 @@ func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 	}
 }
 
-// handle gives a frame to an engine of the directory.
-func (m *Mesh) handle(now time.Time, from identity.Name, f wire.Frame, engine func(time.Time, identity.Name, wire.Frame) ([]directory.Effect, error)) error {
+// handleDirectoryFrame gives a frame to an engine of the directory.
+func (m *Mesh) handleDirectoryFrame(now time.Time, from identity.Name, f wire.Frame, engine func(time.Time, identity.Name, wire.Frame) ([]directory.Effect, error)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	effects, err := engine(now, from, f)
-	m.directory(effects)
+	m.applyEffects(effects)
 	if errors.Is(err, directory.ErrFull) { // ours to be sorry for
 		m.log.Warn("the room directory is full", "peer", string(from))
 		return nil

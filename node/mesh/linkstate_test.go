@@ -36,7 +36,7 @@ func newSparseMesh(tb testing.TB, rooms int) *sparseMesh {
 	self := identity.NewKey().Name()
 	m := &sparseMesh{neighbour: identity.NewKey().Name(), Mesh: &Mesh{
 		self: self, table: route.NewTable(self), client: directory.NewClient(self),
-		members: make(map[identity.Name]member.Member), rooms: make(map[string]*entry), errands: make(map[identity.Name]time.Time),
+		members: make(map[identity.Name]member.Member), rooms: make(map[string]*entry), linkRequests: make(map[identity.Name]time.Time),
 	}}
 	m.bindings.registry = binding.NewRegistry(self, "", nil)
 	m.members[m.neighbour] = member.Member{}
@@ -48,7 +48,7 @@ func newSparseMesh(tb testing.TB, rooms int) *sparseMesh {
 	for i := range rooms {
 		m.rooms[fmt.Sprint(i)] = &entry{room: &m.room, holders: []identity.Name{m.neighbour}}
 	}
-	m.peersSet = m.peers()
+	m.linkPeers = m.peers()
 	m.table.Set(time.Now(), m.neighbour, route.Link{Up: true})
 	m.receiveLinkState(tb)
 	return m
@@ -58,7 +58,7 @@ func newSparseMesh(tb testing.TB, rooms int) *sparseMesh {
 func (m *sparseMesh) receiveLinkState(tb testing.TB) {
 	m.state.Seq++
 	m.state.Rows[0].RTT = time.Duration(m.state.Seq%100) * time.Millisecond
-	if err := m.frame(m.neighbour, m.state, false); err != nil {
+	if err := m.handleFrame(m.neighbour, m.state, false); err != nil {
 		tb.Fatal(err)
 	}
 }

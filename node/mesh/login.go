@@ -12,22 +12,22 @@ import (
 // loginGrace is how long it may take until all nodes have turned login on or off, and have heard so of each other.
 const loginGrace = 4 * time.Second
 
-// apart reports whether a node shares no rooms with this one because only one of the two has login: whoever was let in there could come here
+// hasLoginMismatch reports whether a node shares no rooms with this one because only one of the two has login: whoever was let in there could come here
 // without one. A running member that follows the cluster's settings has loginGrace to agree again.
-func (m *Mesh) apart(now time.Time, one member.Member) bool {
-	if one.Self || one.Login == m.meta.Login {
+func (m *Mesh) hasLoginMismatch(now time.Time, node member.Member) bool {
+	if node.Self || node.Login == m.meta.Login {
 		return false
 	}
-	known, isMember := m.members[one.Name]
-	deadline, noticed := m.loginDeadlines[one.Name]
-	return !isMember || known.Started != one.Started || one.Newest < wire.SettingsVersion || noticed && !now.Before(deadline)
+	known, isMember := m.members[node.Name]
+	deadline, noticed := m.loginDeadlines[node.Name]
+	return !isMember || known.Started != node.Started || node.Newest < wire.SettingsVersion || noticed && !now.Before(deadline)
 }
 
 // trackLogin starts the grace period of the members that differ, and ends that of all others.
 func (m *Mesh) trackLogin(now time.Time) {
 	deadlines := make(map[identity.Name]time.Time)
-	for name, one := range m.members {
-		if one.Login != m.meta.Login {
+	for name, node := range m.members {
+		if node.Login != m.meta.Login {
 			deadlines[name] = cmp.Or(m.loginDeadlines[name], now.Add(loginGrace))
 		}
 	}

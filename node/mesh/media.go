@@ -24,14 +24,14 @@ type flow struct {
 // sinks are who takes what. Reads take no lock.
 type sinks struct{ all sync.Map } // flow to Sink
 
-func (s *sinks) add(f flow, to Sink) (fresh bool) {
-	_, there := s.all.Swap(f, to)
-	return !there
+func (s *sinks) add(f flow, to Sink) (added bool) {
+	_, existed := s.all.Swap(f, to)
+	return !existed
 }
 
-func (s *sinks) remove(f flow) (was bool) {
-	_, was = s.all.LoadAndDelete(f)
-	return was
+func (s *sinks) remove(f flow) (removed bool) {
+	_, removed = s.all.LoadAndDelete(f)
+	return removed
 }
 
 func (s *sinks) get(f flow) Sink {
@@ -52,44 +52,44 @@ func (s *sinks) count() (n int) {
 func (m *Mesh) NextSub() uint32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sub = m.sub&(1<<24-1) + 1
-	return m.sub
+	m.lastSub = m.lastSub&(1<<24-1) + 1
+	return m.lastSub
 }
 
 // AddMediaSink has the media of our subscription sub, as far as it comes from the peer, taken by to.
 func (m *Mesh) AddMediaSink(peer identity.Name, sub uint32, to Sink) {
-	if m.in.add(flow{peer, sub}, to) {
-		m.moves(peer, 1)
+	if m.mediaSinks.add(flow{peer, sub}, to) {
+		m.countFlows(peer, 1)
 	}
 }
 
 // RemoveMediaSink ends Receive.
 func (m *Mesh) RemoveMediaSink(peer identity.Name, sub uint32) {
-	if m.in.remove(flow{peer, sub}) {
-		m.moves(peer, -1)
+	if m.mediaSinks.remove(flow{peer, sub}) {
+		m.countFlows(peer, -1)
 	}
 }
 
 // AddFeedbackSink has the feedback about the peer's subscription sub taken by to.
 func (m *Mesh) AddFeedbackSink(peer identity.Name, sub uint32, to Sink) {
-	if m.out.add(flow{peer, sub}, to) {
-		m.moves(peer, 1)
+	if m.feedbackSinks.add(flow{peer, sub}, to) {
+		m.countFlows(peer, 1)
 	}
 }
 
 // RemoveFeedbackSink ends Serve.
 func (m *Mesh) RemoveFeedbackSink(peer identity.Name, sub uint32) {
-	if m.out.remove(flow{peer, sub}) {
-		m.moves(peer, -1)
+	if m.feedbackSinks.remove(flow{peer, sub}) {
+		m.countFlows(peer, -1)
 	}
 }
 
-// moves counts the subscriptions with a peer: a link that carries media is watched more closely.
-func (m *Mesh) moves(peer identity.Name, n int) {
+// countFlows counts the subscriptions with a peer: a link that carries media is watched more closely.
+func (m *Mesh) countFlows(peer identity.Name, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.moving[peer] += n; m.moving[peer] <= 0 {
-		delete(m.moving, peer)
+	if m.mediaFlows[peer] += n; m.mediaFlows[peer] <= 0 {
+		delete(m.mediaFlows, peer)
 	}
 }
 
@@ -98,25 +98,25 @@ var buffers = sync.Pool{New: func() any { b := make([]byte, 0, 2048); return &b 
 
 // SendMedia sends a packet of the peer's subscription sub to it.
 func (m *Mesh) SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte) {
-	m.datagram(peer, sub, encoding, false, class, packet)
+	m.sendDatagram(peer, sub, encoding, false, class, packet)
 }
 
 // SendFeedback sends RTCP about our subscription sub to the peer that it is served by.
 func (m *Mesh) SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte) {
-	m.datagram(peer, sub, encoding, true, link.Audio, compound)
+	m.sendDatagram(peer, sub, encoding, true, link.Audio, compound)
 }
 
-func (m *Mesh) datagram(peer identity.Name, sub uint32, encoding int, feedback bool, class link.Class, packet []byte) {
+func (m *Mesh) sendDatagram(peer identity.Name, sub uint32, encoding int, feedback bool, class link.Class, packet []byte) {
 	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
 	*b = append(wire.AppendFlow((*b)[:0], wire.Flow{Sub: sub, Encoding: encoding, Feedback: feedback}), packet...)
 	m.links.SendMedia(peer, class, *b)
 	buffers.Put(b)
 }
 
-// packet takes a datagram from a peer.
-func (m *Mesh) packet(peer identity.Name, datagram []byte, arrived time.Time) {
+// handleDatagram takes a datagram from a peer.
+func (m *Mesh) handleDatagram(peer identity.Name, datagram []byte, arrived time.Time) {
 	if wire.IsTransit(datagram) {
-		m.transit(peer, datagram, arrived)
+		m.handleTransit(peer, datagram, arrived)
 		return
 	}
 	f, packet, err := wire.ParseFlow(datagram)
@@ -125,7 +125,7 @@ func (m *Mesh) packet(peer identity.Name, datagram []byte, arrived time.Time) {
 		return
 	}
 	if t, ok := f.Tunnel(); ok {
-		m.tunnelled(peer, t, packet)
+		m.handleTunnelPacket(peer, t, packet)
 		return
 	}
 	if to := m.sink(peer, f); to != nil { // what comes late is for nobody
@@ -135,7 +135,7 @@ func (m *Mesh) packet(peer identity.Name, datagram []byte, arrived time.Time) {
 
 func (m *Mesh) sink(peer identity.Name, f wire.Flow) Sink {
 	if f.Feedback {
-		return m.out.get(flow{peer, f.Sub})
+		return m.feedbackSinks.get(flow{peer, f.Sub})
 	}
-	return m.in.get(flow{peer, f.Sub})
+	return m.mediaSinks.get(flow{peer, f.Sub})
 }

@@ -19,14 +19,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/address"
 )
 
-func (m *Mesh) membership(cfg Config) member.Config {
+func (m *Mesh) memberConfig(cfg Config) member.Config {
 	meta := member.Meta{
 		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located, URL: cfg.URL, DNS: cfg.DNS,
 		Oldest: wire.OldestVersion, Newest: wire.Version, Build: cfg.Build, Started: m.started,
 		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login,
 		Bindings: m.bindings.registry.Digest(), Drain: cfg.Draining, RPC: cfg.AcceptRPC != nil,
 	}
-	m.place(&meta, Addresses{cfg.Advertise, cfg.Media, cfg.DNSAt})
+	m.setAddresses(&meta, Addresses{cfg.Advertise, cfg.Media, cfg.DNSAt})
 	var advertise netip.AddrPort
 	if len(cfg.Advertise) > 0 {
 		advertise = netip.AddrPortFrom(cfg.Advertise[0], cfg.Port)
@@ -35,17 +35,17 @@ func (m *Mesh) membership(cfg Config) member.Config {
 		Advertise: advertise,
 		Network:   cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
 		Key: cfg.Key, Keyring: cfg.Keyring, Self: meta, Join: cfg.Join, Resolver: cfg.Resolver, Folder: cfg.Folder,
-		Log: cfg.Log, Changed: m.changed, Domain: cfg.Domain, HandleTask: cfg.HandleTask, AcceptTLS: cfg.AcceptRPC,
+		Log: cfg.Log, Changed: m.onMembers, Domain: cfg.Domain, HandleTask: cfg.HandleTask, AcceptTLS: cfg.AcceptRPC,
 	}
 }
 
-// place says in the metadata where the node is.
-func (m *Mesh) place(meta *member.Meta, p Addresses) {
-	meta.Media, meta.Link = address.Limit(p.Media, mostAddresses, netip.AddrPort.Addr), nil
+// setAddresses says in the metadata where the node is.
+func (m *Mesh) setAddresses(meta *member.Meta, p Addresses) {
+	meta.Media, meta.Link = address.Limit(p.Media, maxAddresses, netip.AddrPort.Addr), nil
 	for _, a := range p.Advertise {
 		meta.Link = append(meta.Link, netip.AddrPortFrom(a, m.port))
 	}
-	meta.Link = address.Limit(meta.Link, mostAddresses, netip.AddrPort.Addr)
+	meta.Link = address.Limit(meta.Link, maxAddresses, netip.AddrPort.Addr)
 	meta.DNSAt = p.DNSAt
 }
 
@@ -54,7 +54,7 @@ func (m *Mesh) SetAddresses(p Addresses) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	meta := m.meta
-	m.place(&meta, p)
+	m.setAddresses(&meta, p)
 	if m.closed || len(p.Advertise) == 0 || slices.Equal(meta.Link, m.meta.Link) && slices.Equal(meta.Media, m.meta.Media) && slices.Equal(meta.DNSAt, m.meta.DNSAt) {
 		return nil
 	}
@@ -62,14 +62,14 @@ func (m *Mesh) SetAddresses(p Addresses) error {
 	return m.list.Move(p.Advertise[0], meta)
 }
 
-// mostAddresses is how many addresses of links, and of media, gossip carries.
-const mostAddresses = 4
+// maxAddresses is how many addresses of links, and of media, gossip carries.
+const maxAddresses = 4
 
 // degrees returns an angle in hundredths of a degree.
 func degrees(angle float64) int16 { return int16(math.Round(angle * 100)) }
 
-// changed takes the members as gossip knows them.
-func (m *Mesh) changed(all []member.Member) {
+// onMembers takes the members as gossip knows them.
+func (m *Mesh) onMembers(all []member.Member) {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -80,13 +80,13 @@ func (m *Mesh) changed(all []member.Member) {
 // selectMembers decides which of the gossiped nodes this one works with.
 func (m *Mesh) selectMembers(now time.Time) {
 	before, members := m.members, make(map[identity.Name]member.Member, len(m.gossiped))
-	for _, one := range m.gossiped {
-		if one.Self || one.State == member.Left || m.apart(now, one) {
+	for _, node := range m.gossiped {
+		if node.Self || node.State == member.Left || m.hasLoginMismatch(now, node) {
 			continue
 		}
-		members[one.Name] = one
-		if _, known := before[one.Name]; !known {
-			m.seen[one.Name] = now
+		members[node.Name] = node
+		if _, known := before[node.Name]; !known {
+			m.memberSince[node.Name] = now
 		}
 	}
 	m.members = members
@@ -94,28 +94,28 @@ func (m *Mesh) selectMembers(now time.Time) {
 	m.transitPeers.set(m.members)
 	for name := range before {
 		if _, still := m.members[name]; !still {
-			delete(m.seen, name)
+			delete(m.memberSince, name)
 			delete(m.dead, name)
 			delete(m.relayed, name)
 			m.table.Set(now, name, route.Link{})
-			m.reachDue = true
+			m.reachStale = true
 		}
 	}
 	m.bindMembers(now, m.gossiped)
-	m.live(now)
-	m.settle(now)
+	m.updateLiveness(now)
+	m.propagate(now)
 }
 
-// newcomer is how long a member counts as alive whose heartbeats have not been heard yet.
-const newcomer = 3 * time.Second
+// firstHeartbeatTimeout is how long a member counts as alive whose heartbeats have not been heard yet.
+const firstHeartbeatTimeout = 3 * time.Second
 
-// live tells the directory who can be asked.
-func (m *Mesh) live(now time.Time) {
+// updateLiveness tells the directory who can be asked.
+func (m *Mesh) updateLiveness(now time.Time) {
 	names := []identity.Name{m.self}
 	var silent []identity.Name
-	for name, one := range m.members {
+	for name, node := range m.members {
 		dead, heard := m.dead[name]
-		if dead || !heard && (one.State != member.Alive || now.Sub(m.seen[name]) > newcomer) {
+		if dead || !heard && (node.State != member.Alive || now.Sub(m.memberSince[name]) > firstHeartbeatTimeout) {
 			silent = append(silent, name)
 			continue
 		}
@@ -124,22 +124,22 @@ func (m *Mesh) live(now time.Time) {
 	slices.Sort(names)
 	if !slices.Equal(names, m.alive) {
 		m.alive = names
-		m.directory(m.service.SetLive(now, names))
+		m.applyEffects(m.service.SetLive(now, names))
 		for _, e := range m.rooms { // a room that is opening has no lease by which the directory would tell it
-			m.hold(e, slices.DeleteFunc(slices.Clone(e.holders), func(n identity.Name) bool { return !slices.Contains(names, n) }))
+			m.setHolders(e, slices.DeleteFunc(slices.Clone(e.holders), func(n identity.Name) bool { return !slices.Contains(names, n) }))
 		}
 	}
-	m.directory(m.client.SetMembership(directory.Membership{Live: names, Dead: silent, Joining: len(m.members) == 0 && now.Before(m.joinDeadline)}))
+	m.applyEffects(m.client.SetMembership(directory.Membership{Live: names, Dead: silent, Joining: len(m.members) == 0 && now.Before(m.joinDeadline)}))
 }
 
-// settle tells links and rooms what has changed since it was last called.
-func (m *Mesh) settle(now time.Time) {
-	if peers := m.peers(); !slices.EqualFunc(peers, m.peersSet, samePeer) {
-		m.peersSet = peers
+// propagate tells links and rooms what has changed since it was last called.
+func (m *Mesh) propagate(now time.Time) {
+	if peers := m.peers(); !slices.EqualFunc(peers, m.linkPeers, samePeer) {
+		m.linkPeers = peers
 		m.links.SetPeers(peers)
 	}
-	if m.reachDue {
-		m.reachDue = false
+	if m.reachStale {
+		m.reachStale = false
 		reach, before := m.table.Reachable(now), m.detours
 		m.detours = slices.ContainsFunc(reach, func(n identity.Name) bool { return !m.table.Up(n) })
 		if !m.detours && !before && slices.Equal(reach, m.reach) {
@@ -152,9 +152,9 @@ func (m *Mesh) settle(now time.Time) {
 	}
 }
 
-// small is how many nodes are all linked to each other. A node's first join of a room asks a directory server and then the holders,
+// maxFullMesh is how many nodes are all linked to each other. A node's first join of a room asks a directory server and then the holders,
 // which takes two round trips over links that stand, and up to ten otherwise.
-const small = 16
+const maxFullMesh = 16
 
 func samePeer(a, b link.Peer) bool {
 	return a.Name == b.Name && a.Link == b.Link && a.Media == b.Media && slices.Equal(a.Addrs, b.Addrs)
@@ -162,11 +162,11 @@ func samePeer(a, b link.Peer) bool {
 
 // peers are all members, with those linked to that share a room or keep the directory of one.
 func (m *Mesh) peers() []link.Peer {
-	maps.DeleteFunc(m.errands, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
-	maps.DeleteFunc(m.doubts, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
-	everybody := len(m.members) < small
+	maps.DeleteFunc(m.linkRequests, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
+	maps.DeleteFunc(m.suspects, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
+	fullMesh := len(m.members) < maxFullMesh
 	wanted := make(map[identity.Name]bool)
-	if !everybody { // else thousands of rooms need not be looked through
+	if !fullMesh { // else thousands of rooms need not be looked through
 		for _, e := range m.rooms {
 			for _, n := range e.holders {
 				wanted[n] = true
@@ -175,13 +175,13 @@ func (m *Mesh) peers() []link.Peer {
 		for _, n := range m.client.Servers() {
 			wanted[n] = true
 		}
-		for n := range m.errands {
+		for n := range m.linkRequests {
 			wanted[n] = true
 		}
 	}
 	all := make([]link.Peer, 0, len(m.members))
-	for name, one := range m.members {
-		all = append(all, link.Peer{Name: name, Addrs: one.Link, Link: everybody || wanted[name] || m.bindings.registry.Stale(name), Media: m.moving[name] > 0 || !m.doubts[name].IsZero()})
+	for name, node := range m.members {
+		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: fullMesh || wanted[name] || m.bindings.registry.Stale(name), Media: m.mediaFlows[name] > 0 || !m.suspects[name].IsZero()})
 	}
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all

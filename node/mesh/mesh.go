@@ -56,8 +56,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
-// beat is how often the engines are asked what is due.
-const beat = 50 * time.Millisecond
+// tickInterval is how often the engines are asked what is due.
+const tickInterval = 50 * time.Millisecond
 
 // Config says who the node is and where it listens.
 type Config struct {
@@ -119,40 +119,40 @@ type Mesh struct {
 	list    *member.List
 	region  string
 
-	mover    atomic.Pointer[Mover]
-	recorder atomic.Pointer[Recorder]
-	sessions atomic.Pointer[Sessions]
-	tunnels  tunnels
-	shedding shedding
-	bindings bindings
-	in       sinks // by subscription of ours
-	out      sinks // by peer and subscription of theirs
+	mover         atomic.Pointer[Mover]
+	recorder      atomic.Pointer[Recorder]
+	sessions      atomic.Pointer[Sessions]
+	tunnels       tunnels
+	shedding      shedding
+	bindings      bindings
+	mediaSinks    sinks // by subscription of ours
+	feedbackSinks sinks // by peer and subscription of theirs
 
 	transitPeers transitPeers
 	checkpoints  *checkpoint.Store
 
-	mu       sync.Mutex
-	closed   bool
-	members  map[identity.Name]member.Member
-	seen     map[identity.Name]time.Time // since when it is a member
-	dead     map[identity.Name]bool      // heartbeats say so
-	linked   map[identity.Name]wire.Hello
-	table    *route.Table
-	service  *directory.Service
-	client   *directory.Client
-	rooms    map[string]*entry
-	moving   map[identity.Name]int // subscriptions, both ways
-	relayed  map[identity.Name]relayedFrom
-	counter  uint64
-	sub      uint32
-	errands  map[identity.Name]time.Time // until when a link is wanted besides
-	doubts   map[identity.Name]time.Time // until when it is to be noticed quickly that a node is dead
-	rtt      map[identity.Name]time.Duration
-	alive    []identity.Name // members that the directory can ask
-	reach    []identity.Name
-	detours  bool        // some of them are reached over another only
-	peersSet []link.Peer // what the links were told last
-	reachDue bool
+	mu           sync.Mutex
+	closed       bool
+	members      map[identity.Name]member.Member
+	memberSince  map[identity.Name]time.Time // since when it is a member
+	dead         map[identity.Name]bool      // heartbeats say so
+	linked       map[identity.Name]wire.Hello
+	table        *route.Table
+	service      *directory.Service
+	client       *directory.Client
+	rooms        map[string]*entry
+	mediaFlows   map[identity.Name]int // subscriptions, both ways
+	relayed      map[identity.Name]relayPosition
+	relayCounter uint64
+	lastSub      uint32
+	linkRequests map[identity.Name]time.Time // until when a link is wanted besides
+	suspects     map[identity.Name]time.Time // until when it is to be noticed quickly that a node is dead
+	rtt          map[identity.Name]time.Duration
+	alive        []identity.Name // members that the directory can ask
+	reach        []identity.Name
+	detours      bool        // some of them are reached over another only
+	linkPeers    []link.Peer // what the links were told last
+	reachStale   bool
 	// joinDeadline is until when a node that has met no member yet expects some. After that it takes itself for the first.
 	joinDeadline time.Time
 
@@ -168,17 +168,17 @@ func Start(cfg Config) (*Mesh, error) {
 	now := time.Now()
 	m := &Mesh{
 		self: cfg.Key.Name(), key: cfg.Key, log: cfg.Log, started: uint64(now.UnixMilli()), region: cfg.Region,
-		members: make(map[identity.Name]member.Member),
-		seen:    make(map[identity.Name]time.Time),
-		dead:    make(map[identity.Name]bool),
-		linked:  make(map[identity.Name]wire.Hello),
-		rooms:   make(map[string]*entry),
-		rtt:     make(map[identity.Name]time.Duration),
-		moving:  make(map[identity.Name]int),
-		errands: make(map[identity.Name]time.Time),
-		doubts:  make(map[identity.Name]time.Time),
-		relayed: make(map[identity.Name]relayedFrom),
-		stop:    make(chan struct{}),
+		members:      make(map[identity.Name]member.Member),
+		memberSince:  make(map[identity.Name]time.Time),
+		dead:         make(map[identity.Name]bool),
+		linked:       make(map[identity.Name]wire.Hello),
+		rooms:        make(map[string]*entry),
+		rtt:          make(map[identity.Name]time.Duration),
+		mediaFlows:   make(map[identity.Name]int),
+		linkRequests: make(map[identity.Name]time.Time),
+		suspects:     make(map[identity.Name]time.Time),
+		relayed:      make(map[identity.Name]relayPosition),
+		stop:         make(chan struct{}),
 	}
 	m.checkpoints = cmp.Or(cfg.Checkpoints, new(checkpoint.Store))
 	m.table = route.NewTable(m.self)
@@ -199,7 +199,7 @@ func Start(cfg Config) (*Mesh, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open links: %w", err), conn.Close())
 	}
-	membership := m.membership(cfg)
+	membership := m.memberConfig(cfg)
 	m.meta = membership.Self
 	m.list, err = member.Start(membership)
 	if err != nil {
@@ -208,7 +208,7 @@ func Start(cfg Config) (*Mesh, error) {
 	if m.list.ExpectsPeers() {
 		m.mu.Lock()
 		m.joinDeadline = now.Add(LookupTimeout)
-		m.live(now)
+		m.updateLiveness(now)
 		m.mu.Unlock()
 	}
 	m.done.Go(m.run)
@@ -246,17 +246,17 @@ func (m *Mesh) Close() error {
 	m.mu.Unlock()
 	close(m.stop)
 	m.done.Wait()
-	if err := m.list.Leave(leavePatience); err != nil { // who did not hear it will see that the heartbeats end
+	if err := m.list.Leave(leaveTimeout); err != nil { // who did not hear it will see that the heartbeats end
 		m.log.Info("cannot leave the cluster cleanly", "error", err)
 	}
 	return errors.Join(m.list.Close(), m.links.Close())
 }
 
-// leavePatience bounds how long telling the others takes.
-const leavePatience = time.Second
+// leaveTimeout bounds how long telling the others takes.
+const leaveTimeout = time.Second
 
 func (m *Mesh) run() {
-	ticker := time.NewTicker(beat)
+	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -273,11 +273,11 @@ func (m *Mesh) tick(now time.Time) {
 	if len(m.loginDeadlines) > 0 {
 		m.selectMembers(now)
 	}
-	m.live(now)
-	m.directory(m.service.Tick(now))
-	m.directory(m.client.Tick(now))
+	m.updateLiveness(now)
+	m.applyEffects(m.service.Tick(now))
+	m.applyEffects(m.client.Tick(now))
 	m.announce(now)
-	m.settle(now)
+	m.propagate(now)
 	m.mu.Unlock()
 	m.shedding.tick(now, m.self, m.links, m.PeerVersion)
 	m.shedding.tickLegs(now, m.links)
@@ -297,5 +297,5 @@ func (m *Mesh) announce(now time.Time) {
 	for peer := range m.linked {
 		m.links.Send(peer, 0, state)
 	}
-	m.reachDue = true
+	m.reachStale = true
 }

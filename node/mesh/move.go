@@ -19,8 +19,8 @@ type Mover interface {
 // SetMover says who takes the frames of participants that move. Without one they are dropped.
 func (m *Mesh) SetMover(to Mover) { m.mover.Store(&to) }
 
-// moved gives a frame to the mover. What is about keys counts only from the node itself.
-func (m *Mesh) moved(from identity.Name, f wire.Frame, relayed bool) error {
+// handleMoveFrame gives a frame to the mover. What is about keys counts only from the node itself.
+func (m *Mesh) handleMoveFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	if relayed {
 		return fmt.Errorf("%T must not be relayed", f)
 	}
@@ -43,8 +43,8 @@ func (m *Mesh) Linked(to identity.Name) bool {
 	return linked && !m.dead[to]
 }
 
-// end is this node's end of a tunnel.
-type end struct {
+// tunnelEnd is this node's end of a tunnel.
+type tunnelEnd struct {
 	peer   identity.Name
 	move   uint32
 	theirs bool // the peer gave the number
@@ -55,33 +55,33 @@ type tunnels struct{ all sync.Map } // end to func(sealed []byte, uplink bool)
 
 // OpenTunnel has the sealed packets of a tunnel with a peer taken by to, until CloseTunnel. To is called from the link's
 // goroutine and must not block; the packet is valid during the call and may be written to.
-func (m *Mesh) OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(sealed []byte, uplink bool)) {
-	if _, there := m.tunnels.all.Swap(end{peer, move, theirs}, to); !there {
-		m.moves(peer, 1)
+func (m *Mesh) OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(packet []byte, uplink bool)) {
+	if _, existed := m.tunnels.all.Swap(tunnelEnd{peer, move, theirs}, to); !existed {
+		m.countFlows(peer, 1)
 	}
 }
 
 // CloseTunnel ends OpenTunnel.
 func (m *Mesh) CloseTunnel(peer identity.Name, move uint32, theirs bool) {
-	if _, was := m.tunnels.all.LoadAndDelete(end{peer, move, theirs}); was {
-		m.moves(peer, -1)
+	if _, existed := m.tunnels.all.LoadAndDelete(tunnelEnd{peer, move, theirs}); existed {
+		m.countFlows(peer, -1)
 	}
 }
 
 // Tunnel sends a sealed packet, which it copies, to the other end of a tunnel. Theirs says that the peer gave the number,
 // uplink that the packet comes from the client.
-func (m *Mesh) Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, sealed []byte) bool {
+func (m *Mesh) Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, packet []byte) bool {
 	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
-	*b = append(wire.AppendFlow((*b)[:0], wire.Tunnel{Move: move, Theirs: theirs, Uplink: uplink}.Flow()), sealed...)
+	*b = append(wire.AppendFlow((*b)[:0], wire.Tunnel{Move: move, Theirs: theirs, Uplink: uplink}.Flow()), packet...)
 	sent := m.links.SendMedia(peer, class, *b)
 	buffers.Put(b)
 	return sent
 }
 
-// tunnelled takes a sealed packet from a peer.
-func (m *Mesh) tunnelled(peer identity.Name, t wire.Tunnel, sealed []byte) {
-	if to, ok := m.tunnels.all.Load(end{peer, t.Move, !t.Theirs}); ok { // what comes late is for nobody
-		to.(func([]byte, bool))(sealed, t.Uplink) //nolint:forcetypeassert // the map holds nothing else
+// handleTunnelPacket takes a sealed packet from a peer.
+func (m *Mesh) handleTunnelPacket(peer identity.Name, t wire.Tunnel, packet []byte) {
+	if to, ok := m.tunnels.all.Load(tunnelEnd{peer, t.Move, !t.Theirs}); ok { // what comes late is for nobody
+		to.(func([]byte, bool))(packet, t.Uplink) //nolint:forcetypeassert // the map holds nothing else
 	}
 }
 

@@ -15,4 +15,4 @@ func (m *Mesh) HasHeartbeats(name identity.Name) bool {
 }
 
 // Ping asks a member by UDP gossip, and reports whether it answered.
-func (m *Mesh) Ping(one member.Member) bool { return m.list.Ping(one.Name, one.Addr) }
+func (m *Mesh) Ping(node member.Member) bool { return m.list.Ping(node.Name, node.Addr) }

@@ -20,8 +20,8 @@ func (e *relayedError) Error() string {
 }
 func (e *relayedError) Unwrap() error { return e.err }
 
-// relayedFrom is how far the relayed frames of a node have come: none is taken twice.
-type relayedFrom struct{ started, counter uint64 }
+// relayPosition is how far the relayed frames of a node have come: none is taken twice.
+type relayPosition struct{ started, counter uint64 }
 
 // send sends a frame: directly when the peer is linked and heard, else over a member that reaches it.
 func (m *Mesh) send(to identity.Name, f wire.Frame) bool {
@@ -33,22 +33,22 @@ func (m *Mesh) send(to identity.Name, f wire.Frame) bool {
 	if linked && !m.dead[to] {
 		return m.links.Send(to, lane, f)
 	}
-	next, ok := m.table.Via(time.Now(), to, m.relays(wire.RoomOf(f), to))
+	next, ok := m.table.Via(time.Now(), to, m.relayFilter(wire.RoomOf(f), to))
 	if !ok || next == to {
 		return linked && m.links.Send(to, lane, f)
 	}
-	m.counter++
+	m.relayCounter++
 	version := min(wire.Version, max(m.members[to].Newest, wire.OldestVersion))
 	r := wire.Relayed{
-		Origin: m.self, Target: to, Key: m.key.Public(), Started: m.started, Counter: m.counter,
+		Origin: m.self, Target: to, Key: m.key.Public(), Started: m.started, Counter: m.relayCounter,
 		Version: version, Frame: wire.Append(nil, f, version),
 	}
 	r.Signature = m.key.Sign(r.Signed())
 	return m.links.Send(next, lane, r)
 }
 
-// pass takes a relayed frame: for this node, or for one that it reaches.
-func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
+// handleRelayed takes a relayed frame: for this node, or for one that it reaches.
+func (m *Mesh) handleRelayed(from identity.Name, r wire.Relayed) error {
 	m.mu.Lock()
 	if r.Target != m.self {
 		defer m.mu.Unlock()
@@ -56,7 +56,7 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 			return fmt.Errorf("frame from %s to %s was relayed twice", r.Origin, r.Target)
 		}
 		if _, member := m.members[r.Target]; member { // the sender chose this node by heartbeats, which need no link
-			m.errands[r.Target] = time.Now().Add(errand)
+			m.linkRequests[r.Target] = time.Now().Add(linkRequestDuration)
 		}
 		if _, linked := m.linked[r.Target]; linked { // else replicas repair the loss
 			m.links.Send(r.Target, wire.Lane(r), r)
@@ -71,7 +71,7 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 	if err := identity.Verify(r.Origin, r.Key, r.Signed(), r.Signature); err != nil {
 		return fmt.Errorf("relayed frame from %s: %w", r.Origin, err)
 	}
-	if !m.next(r) {
+	if !m.checkReplay(r) {
 		return nil // it came before, or was overtaken when the way changed, which is nobody's fault
 	}
 	f, err := wire.Parse(r.Frame, r.Version)
@@ -79,7 +79,7 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 		return nil
 	}
 	if err == nil {
-		err = m.frame(r.Origin, f, true)
+		err = m.handleFrame(r.Origin, f, true)
 	}
 	if err != nil {
 		return &relayedError{r.Origin, err}
@@ -87,14 +87,14 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 	return nil
 }
 
-// next reports whether a relayed frame is newer than all that came from its origin, which then is the newest.
-func (m *Mesh) next(r wire.Relayed) bool {
+// checkReplay reports whether a relayed frame is newer than all that came from its origin, which then is the newest.
+func (m *Mesh) checkReplay(r wire.Relayed) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last := m.relayed[r.Origin]
 	if r.Started < last.started || r.Started == last.started && r.Counter <= last.counter {
 		return false
 	}
-	m.relayed[r.Origin] = relayedFrom{r.Started, r.Counter}
+	m.relayed[r.Origin] = relayPosition{r.Started, r.Counter}
 	return true
 }

@@ -16,7 +16,7 @@ func TestRelaysAreNotToBlame(t *testing.T) {
 	origin, self, relay := identity.NewKey(), identity.NewKey().Name(), identity.NewKey().Name()
 	m := &Mesh{
 		self: self, members: map[identity.Name]member.Member{origin.Name(): {}}, table: route.NewTable(self),
-		relayed: make(map[identity.Name]relayedFrom), rooms: make(map[string]*entry),
+		relayed: make(map[identity.Name]relayPosition), rooms: make(map[string]*entry),
 	}
 	frame := func(counter uint64, f wire.Frame) wire.Relayed {
 		r := wire.Relayed{
@@ -28,7 +28,7 @@ func TestRelaysAreNotToBlame(t *testing.T) {
 	}
 	update := wire.Update{Room: "room", Sub: 1, Height: 1}
 	for _, counter := range []uint64{2, 2, 1, 3} {
-		if err := m.pass(relay, frame(counter, update)); err != nil {
+		if err := m.handleRelayed(relay, frame(counter, update)); err != nil {
 			t.Errorf("frame %d, in its turn or not: %v", counter, err)
 		}
 	}
@@ -36,21 +36,21 @@ func TestRelaysAreNotToBlame(t *testing.T) {
 		t.Errorf("it came as far as %d", last.counter)
 	}
 	var wrong *relayedError
-	if err := m.pass(relay, frame(4, wire.LinkState{Seq: 1})); !errors.As(err, &wrong) || wrong.origin != origin.Name() {
+	if err := m.handleRelayed(relay, frame(4, wire.LinkState{Seq: 1})); !errors.As(err, &wrong) || wrong.origin != origin.Name() {
 		t.Errorf("the state of links: %v", err)
 	}
 	forged := frame(5, update)
 	forged.Counter = 6
-	if err := m.pass(relay, forged); err == nil || errors.As(err, &wrong) {
+	if err := m.handleRelayed(relay, forged); err == nil || errors.As(err, &wrong) {
 		t.Errorf("a broken seal: %v", err)
 	}
 }
 
 func TestRelayDialsTheTarget(t *testing.T) {
-	m := &Mesh{self: "relay", members: map[identity.Name]member.Member{"target": {}}, errands: make(map[identity.Name]time.Time)}
+	m := &Mesh{self: "relay", members: map[identity.Name]member.Member{"target": {}}, linkRequests: make(map[identity.Name]time.Time)}
 	for target, want := range map[identity.Name]bool{"target": true, "stranger": false} {
-		err := m.pass("origin", wire.Relayed{Origin: "origin", Target: target})
-		if _, dials := m.errands[target]; err != nil || dials != want {
+		err := m.handleRelayed("origin", wire.Relayed{Origin: "origin", Target: target})
+		if _, dials := m.linkRequests[target]; err != nil || dials != want {
 			t.Errorf("%s: dials = %t, error %v", target, dials, err)
 		}
 	}

@@ -16,7 +16,7 @@ func (m *Mesh) Members() []member.Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range all {
-		if all[i].State == member.Alive && m.apart(time.Now(), all[i]) {
+		if all[i].State == member.Alive && m.hasLoginMismatch(time.Now(), all[i]) {
 			all[i].State = member.LoginMismatch
 		}
 	}
@@ -37,7 +37,9 @@ func (m *Mesh) Links() []link.Report {
 func (m *Mesh) PortStats() link.PortStats { return m.links.PortStats() }
 
 // Subscriptions returns how many sources of other nodes this one asked for and how many it serves to others.
-func (m *Mesh) Subscriptions() (pulled, served int) { return m.in.count(), m.out.count() }
+func (m *Mesh) Subscriptions() (subscribed, served int) {
+	return m.mediaSinks.count(), m.feedbackSinks.count()
+}
 
 // Addr returns the address that others gossip with.
 func (m *Mesh) Addr() netip.AddrPort { return m.list.Addr() }

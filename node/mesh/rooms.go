@@ -16,7 +16,7 @@ const LookupTimeout = 4 * time.Second
 type Room interface {
 	// Claimed answers Enter, with the room's header as far as the directory has it. It is called until the answer is no longer
 	// unknown, which may be never.
-	Claimed(answer directory.Answer, header []byte)
+	Claimed(answer directory.Answer, roomState []byte)
 	// Holders tells which other nodes hold the room.
 	Holders(nodes []identity.Name)
 	// Reachable tells which nodes can be reached, directly or over one other. It is called whenever ways to them may have changed.
@@ -49,7 +49,7 @@ func (m *Mesh) Enter(name string, r Room) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.rooms[name] != nil { // its Leave is on the way: nothing of it is to be found by the claim
-		m.directory(m.client.Drop(now, name))
+		m.applyEffects(m.client.Drop(now, name))
 	}
 	m.rooms[name] = &entry{room: r}
 	// Before the answer, which may come at once: who does not know that the others can be reached takes their place.
@@ -57,21 +57,21 @@ func (m *Mesh) Enter(name string, r Room) {
 	for peer := range m.linked {
 		r.Linked(peer)
 	}
-	m.directory(m.client.Claim(now, name))
+	m.applyEffects(m.client.Claim(now, name))
 }
 
 // Hold says that this node holds the room from now on, and what its header is. An urgent header is sent at once.
-func (m *Mesh) Hold(name string, incarnation uint64, header []byte, urgent bool) {
+func (m *Mesh) Hold(name string, incarnation uint64, roomState []byte, urgent bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.rooms[name]
 	switch {
 	case e == nil:
 	case e.held:
-		m.directory(m.client.Update(time.Now(), name, header, urgent))
+		m.applyEffects(m.client.Update(time.Now(), name, roomState, urgent))
 	default:
 		e.held = true
-		m.directory(m.client.Hold(time.Now(), name, incarnation, header))
+		m.applyEffects(m.client.Hold(time.Now(), name, incarnation, roomState))
 	}
 }
 
@@ -82,7 +82,7 @@ func (m *Mesh) Leave(name string, r Room) {
 	if e := m.rooms[name]; e == nil || e.room != r { // it was entered anew meanwhile
 		return
 	}
-	m.directory(m.client.Drop(time.Now(), name))
+	m.applyEffects(m.client.Drop(time.Now(), name))
 	delete(m.rooms, name)
 }
 
@@ -100,8 +100,8 @@ func (m *Mesh) RTT(peer identity.Name) time.Duration {
 	return m.rtt[peer]
 }
 
-// directory carries out what the directory's engines want.
-func (m *Mesh) directory(effects []directory.Effect) {
+// applyEffects carries out what the directory's engines want.
+func (m *Mesh) applyEffects(effects []directory.Effect) {
 	now := time.Now()
 	for len(effects) > 0 {
 		e := effects[0]
@@ -109,7 +109,7 @@ func (m *Mesh) directory(effects []directory.Effect) {
 		switch e := e.(type) {
 		case directory.Send:
 			if e.To == m.self {
-				more, err := m.local(now, e.Frame)
+				more, err := m.handleLocalFrame(now, e.Frame)
 				if err != nil {
 					m.log.Error("cannot handle a local directory frame", "error", err)
 				}
@@ -120,20 +120,20 @@ func (m *Mesh) directory(effects []directory.Effect) {
 		case directory.Claimed:
 			if r := m.rooms[e.Room]; r != nil {
 				if !r.held { // otherwise its leases name the holders
-					m.hold(r, e.Holders)
+					m.setHolders(r, e.Holders)
 				}
 				r.room.Claimed(e.Answer, e.State)
 			}
 		case directory.HoldersChanged:
 			if r := m.rooms[e.Room]; r != nil {
-				m.hold(r, e.Nodes)
+				m.setHolders(r, e.Nodes)
 			}
 		}
 	}
 }
 
-// local gives a frame that the node sends to itself to the other half of the directory.
-func (m *Mesh) local(now time.Time, f wire.Frame) ([]directory.Effect, error) {
+// handleLocalFrame gives a frame that the node sends to itself to the other half of the directory.
+func (m *Mesh) handleLocalFrame(now time.Time, f wire.Frame) ([]directory.Effect, error) {
 	switch f.(type) {
 	case wire.ClaimAnswer, wire.Holders:
 		return m.client.Handle(now, m.self, f)
@@ -141,7 +141,7 @@ func (m *Mesh) local(now time.Time, f wire.Frame) ([]directory.Effect, error) {
 	return m.service.Handle(now, m.self, f)
 }
 
-func (m *Mesh) hold(e *entry, nodes []identity.Name) {
+func (m *Mesh) setHolders(e *entry, nodes []identity.Name) {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n identity.Name) bool { return n == m.self })
 	slices.Sort(nodes)
 	if !slices.Equal(nodes, e.holders) {
@@ -151,7 +151,7 @@ func (m *Mesh) hold(e *entry, nodes []identity.Name) {
 }
 
 // Misbehaved notes that a node sent what it may not.
-func (m *Mesh) Misbehaved(node identity.Name, what error) { m.links.Misbehaved(node, what) }
+func (m *Mesh) Misbehaved(node identity.Name, reason error) { m.links.Misbehaved(node, reason) }
 
 // Direct reports whether the link to a node is up.
 func (m *Mesh) Direct(node identity.Name) bool {

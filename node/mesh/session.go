@@ -17,8 +17,8 @@ type Sessions interface {
 // SetSessions says who takes the frames about sessions and bridge channels. Without one they are dropped.
 func (m *Mesh) SetSessions(to Sessions) { m.sessions.Store(&to) }
 
-// session gives a frame to who takes those. What holds a token or keys counts only from the node itself.
-func (m *Mesh) session(from identity.Name, f wire.Frame, relayed bool) error {
+// handleSessionFrame gives a frame to who takes those. What holds a token or keys counts only from the node itself.
+func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f.(type) {
 	case wire.SessionQuery, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete:
 		if relayed {
@@ -31,8 +31,8 @@ func (m *Mesh) session(from identity.Name, f wire.Frame, relayed bool) error {
 	return nil
 }
 
-// errand is how long a link is wanted that was asked for by Want.
-const errand = 60 * time.Second
+// linkRequestDuration is how long a link is wanted that was asked for by Want.
+const linkRequestDuration = 60 * time.Second
 
 // RequestLink asks for a link to a node for a minute, and reports whether there is one already.
 func (m *Mesh) RequestLink(peer identity.Name) bool {
@@ -42,17 +42,17 @@ func (m *Mesh) RequestLink(peer identity.Name) bool {
 	if _, member := m.members[peer]; !member {
 		return false
 	}
-	_, wanted := m.errands[peer]
-	m.errands[peer] = now.Add(errand)
+	_, wanted := m.linkRequests[peer]
+	m.linkRequests[peer] = now.Add(linkRequestDuration)
 	if !wanted { // it is called for every standby record, and settle looks through all rooms
-		m.settle(now)
+		m.propagate(now)
 	}
 	_, linked := m.linked[peer]
 	return linked && !m.dead[peer]
 }
 
-// doubt is how long a node is watched closely that may be dead.
-const doubt = 5 * time.Second
+// suspectDuration is how long a node is watched closely that may be dead.
+const suspectDuration = 5 * time.Second
 
 // Suspect has it noticed within a moment whether a node is dead: somebody came from there.
 func (m *Mesh) Suspect(peer identity.Name) {
@@ -60,8 +60,8 @@ func (m *Mesh) Suspect(peer identity.Name) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, member := m.members[peer]; member {
-		m.doubts[peer] = now.Add(doubt)
-		m.settle(now)
+		m.suspects[peer] = now.Add(suspectDuration)
+		m.propagate(now)
 	}
 }
 

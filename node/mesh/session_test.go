@@ -17,16 +17,16 @@ func TestRelayedFramesOfSessions(t *testing.T) {
 	m, taken := &Mesh{}, new(counter)
 	m.SetSessions(taken)
 	for _, f := range []wire.Frame{wire.SessionQuery{}, wire.SessionReply{}, wire.StandbyRecord{}, wire.StandbyDelta{}, wire.StandbyAck{}, wire.StandbyDelete{}} {
-		if err := m.session("another", f, true); err == nil || *taken != 0 {
+		if err := m.handleSessionFrame("another", f, true); err == nil || *taken != 0 {
 			t.Errorf("a relayed %T is taken", f)
 		}
-		if err := m.session("another", f, false); err != nil || *taken != 1 {
+		if err := m.handleSessionFrame("another", f, false); err != nil || *taken != 1 {
 			t.Errorf("%T: %v", f, err)
 		}
 		*taken = 0
 	}
 	for _, f := range []wire.Frame{wire.ChannelOpen{}, wire.ChannelOpened{}, wire.ChannelText{}, wire.ChannelClosed{}} {
-		if err := m.session("another", f, true); err != nil || *taken != 1 {
+		if err := m.handleSessionFrame("another", f, true); err != nil || *taken != 1 {
 			t.Errorf("a relayed %T: %v", f, err)
 		}
 		*taken = 0

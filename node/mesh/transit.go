@@ -60,14 +60,14 @@ func (m *Mesh) prime(peer identity.Name) {
 		return
 	}
 	now := time.Now()
-	m.errands[peer] = now.Add(errand) // a third node may share no room with either end
-	if until := now.Add(primeTime); until.After(m.doubts[peer]) {
-		m.doubts[peer] = until
+	m.linkRequests[peer] = now.Add(linkRequestDuration) // a third node may share no room with either end
+	if until := now.Add(primeTime); until.After(m.suspects[peer]) {
+		m.suspects[peer] = until
 	}
 }
 
-// transit forwards a datagram once, or delivers one that was forwarded.
-func (m *Mesh) transit(from identity.Name, datagram []byte, arrived time.Time) {
+// handleTransit forwards a datagram once, or delivers one that was forwarded.
+func (m *Mesh) handleTransit(from identity.Name, datagram []byte, arrived time.Time) {
 	t, node, inner, err := wire.ParseTransit(datagram)
 	if err != nil {
 		m.links.Misbehaved(from, err)
@@ -82,7 +82,7 @@ func (m *Mesh) transit(from identity.Name, datagram []byte, arrived time.Time) {
 		return
 	}
 	if t.Class == wire.ClassBitrate {
-		m.transitBitrate(arrived, from, peer, t.Forwarded, inner)
+		m.handleTransitBitrate(arrived, from, peer, t.Forwarded, inner)
 		return
 	}
 	if !t.Forwarded {
@@ -108,8 +108,8 @@ type transitPeers struct {
 
 func (p *transitPeers) set(members map[identity.Name]member.Member) {
 	names := make(map[string]identity.Name, len(members))
-	for name, one := range members {
-		if one.Newest >= wire.RolesVersion {
+	for name, node := range members {
+		if node.Newest >= wire.RolesVersion {
 			names[string(name)] = name
 		}
 	}

@@ -90,8 +90,8 @@ func (s *shedding) share(now time.Time, sender, peer identity.Name, demand, budg
 	return split.Share(sender, budget)
 }
 
-// transitBitrate takes a sender's demand, or a third node's answer to ours.
-func (m *Mesh) transitBitrate(now time.Time, from, peer identity.Name, answer bool, inner []byte) {
+// handleTransitBitrate takes a sender's demand, or a third node's answer to ours.
+func (m *Mesh) handleTransitBitrate(now time.Time, from, peer identity.Name, answer bool, inner []byte) {
 	bitrate, err := wire.ParseBitrate(inner)
 	if err != nil {
 		m.links.Misbehaved(from, err)

@@ -13,12 +13,12 @@ import (
 func TestTransitLegStaysLinkedInALargeCluster(t *testing.T) {
 	m := &Mesh{
 		members: make(map[identity.Name]member.Member), client: directory.NewClient("self"),
-		errands: make(map[identity.Name]time.Time), doubts: make(map[identity.Name]time.Time),
+		linkRequests: make(map[identity.Name]time.Time), suspects: make(map[identity.Name]time.Time),
 	}
 	var rules binding.Rules
 	m.bindings.registry = binding.NewRegistry("self", "", rules)
 	var leg identity.Name
-	for range small {
+	for range maxFullMesh {
 		leg = identity.NewKey().Name()
 		m.members[leg] = member.Member{}
 	}

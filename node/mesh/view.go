@@ -20,8 +20,8 @@ func (m *Mesh) View() View {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := View{Regions: make(map[identity.Name]string, len(m.members)), Reachable: slices.Clone(m.reach), Links: m.table.Links(time.Now())}
-	for name, one := range m.members {
-		v.Regions[name] = one.Region
+	for name, node := range m.members {
+		v.Regions[name] = node.Region
 	}
 	return v
 }

@@ -83,7 +83,7 @@ func (s *Codec) Append(dst []byte, b *Heartbeat) []byte {
 			dst = append(dst, f[:]...)
 		}
 	}
-	return append(dst, s.seal(dst[start:])...)
+	return append(dst, s.tag(dst[start:])...)
 }
 
 // Parse reads a heartbeat to the node self into b. It allocates nothing, and b is not changed when there is an error.
@@ -95,7 +95,7 @@ func (s *Codec) Parse(datagram []byte, self [nameSize]byte, b *Heartbeat) error 
 		return ErrWrongReceiver
 	}
 	end := len(datagram) - macSize
-	if !hmac.Equal(s.seal(datagram[:end]), datagram[end:]) {
+	if !hmac.Equal(s.tag(datagram[:end]), datagram[end:]) {
 		return ErrMAC
 	}
 	*b = Heartbeat{
@@ -118,8 +118,8 @@ func (s *Codec) Parse(datagram []byte, self [nameSize]byte, b *Heartbeat) error 
 	return nil
 }
 
-// seal returns the first bytes of the code; they are valid until the next call.
-func (s *Codec) seal(b []byte) []byte {
+// tag returns the first bytes of the code; they are valid until the next call.
+func (s *Codec) tag(b []byte) []byte {
 	s.mac.Reset()
 	s.mac.Write(b)
 	return s.mac.Sum(s.sum[:0])[:macSize]

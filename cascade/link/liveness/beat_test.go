@@ -31,7 +31,7 @@ func TestBeatRoundTrip(t *testing.T) {
 func TestLongerBeatOfALaterVersion(t *testing.T) {
 	s := NewCodec([]byte("key"))
 	b := append(s.Append(nil, &example)[:fieldSize], "more"...)
-	b = append(b, s.seal(b)...)
+	b = append(b, s.tag(b)...)
 	var got Heartbeat
 	if err := s.Parse(b, Label(nameB), &got); err != nil || got != example {
 		t.Errorf("%v, %+v", err, got)
@@ -98,7 +98,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add([]byte{1}, false)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
 		if seal && len(b) >= Size { // what a member may send
-			b = append(bytes.Clone(b[:len(b)-macSize]), s.seal(b[:len(b)-macSize])...)
+			b = append(bytes.Clone(b[:len(b)-macSize]), s.tag(b[:len(b)-macSize])...)
 		}
 		var got Heartbeat
 		err := s.Parse(b, Label(nameB), &got)
@@ -110,13 +110,13 @@ func FuzzOpen(f *testing.F) {
 		}
 		w := NewDetector(start, NewClock(start), nameB, nameA, 1)
 		for i := range 5 {
-			now := start.Add(slow * 2)
+			now := start.Add(slowInterval * 2)
 			got.Sent += uint64(i)
 			w.Receive(now, addrA, &got)
 			w.Tick(now, 0)
 			w.State()
 			w.Send(now)
-			if rtt, _ := w.RTT(now); rtt < 0 || rtt > keptRound || !(w.Loss() >= 0 && w.Loss() <= 1) {
+			if rtt, _ := w.RTT(now); rtt < 0 || rtt > maxRTT || !(w.Loss() >= 0 && w.Loss() <= 1) {
 				t.Fatalf("round trip %v, loss %v of %+v", rtt, w.Loss(), got)
 			}
 		}

@@ -25,14 +25,14 @@ func (s State) String() string {
 }
 
 const (
-	slow      = time.Second
-	fast      = 20 * time.Millisecond
-	silence   = 3 * time.Second // slow
-	linger    = 10              // heartbeats at the fast pace that say it ends
-	patience  = 30 * time.Second
-	grace     = 40 * time.Millisecond
-	revival   = 3 // heartbeats, when the peer sends fast
-	keptRound = time.Minute
+	slowInterval       = time.Second
+	fastInterval       = 20 * time.Millisecond
+	slowTimeout        = 3 * time.Second // slow
+	lingerHeartbeats   = 10              // heartbeats at the fast pace that say it ends
+	fastRateTimeout    = 30 * time.Second
+	lateTickGrace      = 40 * time.Millisecond
+	recoveryHeartbeats = 3 // heartbeats, when the peer sends fast
+	maxRTT             = time.Minute
 )
 
 // MaxAddrs is how many addresses of a peer are tried.
@@ -51,72 +51,72 @@ func (c Clock) at(now time.Time) uint64 {
 
 // Detector is what one node knows of one peer.
 type Detector struct {
-	from, to [nameSize]byte
-	started  uint64 // of this node
-	clock    Clock
-	since    time.Time
+	from, to  [nameSize]byte
+	started   uint64 // of this node
+	clock     Clock
+	createdAt time.Time
 
 	wantFast, wantLink bool
-	asked              time.Time // when the fast pace was first wanted
+	fastRequestedAt    time.Time // when the fast pace was first wanted
 	addrs              []netip.AddrPort
 
 	// Sending.
-	sequence uint32
-	said     Flags
-	sentAt   time.Time
-	next     time.Time
-	ending   int // heartbeats left that say that the fast pace ends
-	pace     time.Duration
+	sequence   uint32
+	sentFlags  Flags
+	sentAt     time.Time
+	next       time.Time
+	lingerLeft int // heartbeats left that say that the fast pace ends
+	interval   time.Duration
 
 	// Receiving.
-	state     State
-	hearing   bool
-	heard     time.Time // heartbeat or media
-	beat      time.Time // heartbeat
-	lenient   time.Time // silence is not concluded before
-	revived   int
-	peerFlags Flags
-	peerHears bool
-	peerStart uint64
-	lastSent  uint64 // of the peer's clock
-	lastEcho  uint64 // of ours
-	received  uint32
-	highest   uint32
-	gap       gap
-	path      netip.AddrPort
-	pathHeard time.Time
+	state         State
+	receiving     bool
+	lastActivity  time.Time // heartbeat or media
+	lastHeartbeat time.Time // heartbeat
+	graceUntil    time.Time // silence is not concluded before
+	recoveryCount int
+	peerFlags     Flags
+	peerReceiving bool
+	peerStart     uint64
+	lastSent      uint64 // of the peer's clock
+	lastEcho      uint64 // of ours
+	received      uint32
+	highest       uint32
+	intervals     intervalStats
+	path          netip.AddrPort
+	pathActiveAt  time.Time
 
-	round round
-	loss  loss
+	rtt  rttStats
+	loss lossStats
 }
 
 // NewDetector returns the watch of the node self, which started at a time in Unix milliseconds, over a peer.
 func NewDetector(now time.Time, clock Clock, self, peer identity.Name, started uint64) *Detector {
 	return &Detector{
-		from: Label(self), to: Label(peer), started: started, clock: clock, since: now, next: now, pace: slow,
+		from: Label(self), to: Label(peer), started: started, clock: clock, createdAt: now, next: now, interval: slowInterval,
 	}
 }
 
 // Configure sets what this node wants of the peer: heartbeats at the fast pace, a link; and where it may be found.
-func (w *Detector) Configure(now time.Time, fastPace, link bool, addrs []netip.AddrPort) {
-	if fastPace && !w.wantFast {
-		w.asked = now
+func (w *Detector) Configure(now time.Time, fastRate, link bool, addrs []netip.AddrPort) {
+	if fastRate && !w.wantFast {
+		w.fastRequestedAt = now
 	}
-	w.wantFast, w.wantLink = fastPace, link
+	w.wantFast, w.wantLink = fastRate, link
 	if len(addrs) > MaxAddrs {
 		addrs = addrs[:MaxAddrs]
 	}
 	if !slices.Equal(addrs, w.addrs) {
 		w.addrs = slices.Clone(addrs)
 	}
-	w.hurry(now)
+	w.expedite(now)
 }
 
 // Receive takes a heartbeat that came from an address. It reports whether it counted.
 func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) bool {
-	ours := b.Echo >= w.clock.at(w.clock.start) && b.Echo <= w.clock.at(now)
-	answers := ours && b.Echo > w.lastEcho
-	if b.Sent <= w.lastSent && !answers {
+	validEcho := b.Echo >= w.clock.at(w.clock.start) && b.Echo <= w.clock.at(now)
+	newEcho := validEcho && b.Echo > w.lastEcho
+	if b.Sent <= w.lastSent && !newEcho {
 		return false
 	}
 	if b.Started != w.peerStart {
@@ -129,116 +129,116 @@ func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) boo
 	w.received++
 	w.lastSent = b.Sent
 
-	between := now.Sub(w.beat)
-	if b.Flags&w.peerFlags&SendsFast != 0 && w.hearing {
-		w.gap.add(between)
+	gap := now.Sub(w.lastHeartbeat)
+	if b.Flags&w.peerFlags&SendsFast != 0 && w.receiving {
+		w.intervals.add(gap)
 	}
-	if !w.hearing && between > slowest {
-		w.revived = 0
+	if !w.receiving && gap > maxRecoveryGap {
+		w.recoveryCount = 0
 	}
-	w.move(now, from)
+	w.updatePath(now, from)
 	w.peerFlags = b.Flags
-	w.beat = now
-	w.revived++
-	if !w.hearing && (!w.quick() || w.revived >= revival) {
-		w.hearing = true
-		w.gap = gap{}
+	w.lastHeartbeat = now
+	w.recoveryCount++
+	if !w.receiving && (!w.fastDetection() || w.recoveryCount >= recoveryHeartbeats) {
+		w.receiving = true
+		w.intervals = intervalStats{}
 	}
-	w.peerHears = b.Flags&Receiving != 0 && ours
+	w.peerReceiving = b.Flags&Receiving != 0 && validEcho
 	w.OnMedia(now)
-	if answers {
+	if newEcho {
 		w.lastEcho = b.Echo
-		w.round.add(now, time.Duration(w.clock.at(now)-b.Echo)*time.Microsecond-time.Duration(b.Hold)*time.Microsecond)
+		w.rtt.add(now, time.Duration(w.clock.at(now)-b.Echo)*time.Microsecond-time.Duration(b.Hold)*time.Microsecond)
 	}
-	if ours {
-		w.loss.report(b.Highest, b.Received, w.state == Alive, w.pace == fast)
+	if validEcho {
+		w.loss.report(b.Highest, b.Received, w.state == Alive, w.interval == fastInterval)
 	}
-	w.hurry(now)
+	w.expedite(now)
 	return true
 }
 
-// slowest is the gap after which heartbeats that revive a peer are counted anew.
-const slowest = 250 * time.Millisecond
+// maxRecoveryGap is the gap after which heartbeats that revive a peer are counted anew.
+const maxRecoveryGap = 250 * time.Millisecond
 
-// move follows the peer to another address when the one that is known is silent.
-func (w *Detector) move(now time.Time, from netip.AddrPort) {
+// updatePath follows the peer to another address when the one that is known is silent.
+func (w *Detector) updatePath(now time.Time, from netip.AddrPort) {
 	if from != w.path {
-		if w.hearing && w.path.IsValid() && now.Sub(w.pathHeard) <= w.limit()/2 {
+		if w.receiving && w.path.IsValid() && now.Sub(w.pathActiveAt) <= w.timeout()/2 {
 			return
 		}
 		w.path = from
 	}
-	w.pathHeard = now
+	w.pathActiveAt = now
 }
 
 // OnMedia says that media came from the peer.
 func (w *Detector) OnMedia(at time.Time) {
-	if at.After(w.heard) {
-		w.heard = at
+	if at.After(w.lastActivity) {
+		w.lastActivity = at
 	}
 }
 
 // Tick concludes what follows from silence. late is how much later than at Next it is called.
 func (w *Detector) Tick(now time.Time, late time.Duration) {
-	if late > fast {
-		w.lenient = now.Add(grace)
+	if late > fastInterval {
+		w.graceUntil = now.Add(lateTickGrace)
 	}
-	if w.hearing && !now.Before(w.ends()) {
-		w.hearing, w.peerHears, w.revived = false, false, 0
+	if w.receiving && !now.Before(w.deadline()) {
+		w.receiving, w.peerReceiving, w.recoveryCount = false, false, 0
 	}
-	w.hurry(now)
+	w.expedite(now)
 }
 
 // State returns whether the peer is alive, and whether that is different from what it was at the last call.
 func (w *Detector) State() (s State, changed bool) {
 	before := w.state
 	w.state = Dead
-	if w.hearing && w.peerHears {
+	if w.receiving && w.peerReceiving {
 		w.state = Alive
 	}
 	return w.state, w.state != before
 }
 
 // Changed reports whether State would tell something new.
-func (w *Detector) Changed() bool { return (w.hearing && w.peerHears) != (w.state == Alive) }
+func (w *Detector) Changed() bool { return (w.receiving && w.peerReceiving) != (w.state == Alive) }
 
 // LastState returns what State returned last.
 func (w *Detector) LastState() State { return w.state }
 
-// limit is how long silence may last.
-func (w *Detector) limit() time.Duration {
-	if w.quick() {
-		return w.gap.limit()
+// timeout is how long silence may last.
+func (w *Detector) timeout() time.Duration {
+	if w.fastDetection() {
+		return w.intervals.timeout()
 	}
-	return silence
+	return slowTimeout
 }
 
-// quick reports whether the peer's silence is to be noticed quickly, and can be.
-func (w *Detector) quick() bool { return w.wantFast && w.peerFlags&SendsFast != 0 }
+// fastDetection reports whether the peer's silence is to be noticed quickly, and can be.
+func (w *Detector) fastDetection() bool { return w.wantFast && w.peerFlags&SendsFast != 0 }
 
-func (w *Detector) ends() time.Time {
-	end := w.heard.Add(w.limit())
-	if due, ok := w.answerDue(); ok && due.Before(end) {
+func (w *Detector) deadline() time.Time {
+	end := w.lastActivity.Add(w.timeout())
+	if due, ok := w.replyDeadline(); ok && due.Before(end) {
 		end = due
 	}
-	if w.lenient.After(end) {
-		return w.lenient
+	if w.graceUntil.After(end) {
+		return w.graceUntil
 	}
 	return end
 }
 
-// answerDue returns when a peer has to have answered that was asked to send fast, and has been silent since.
-func (w *Detector) answerDue() (due time.Time, asked bool) {
-	if !w.wantFast || w.heard.After(w.asked) || w.round.smoothed == 0 {
+// replyDeadline returns when a peer has to have answered that was asked to send fast, and has been silent since.
+func (w *Detector) replyDeadline() (due time.Time, asked bool) {
+	if !w.wantFast || w.lastActivity.After(w.fastRequestedAt) || w.rtt.smoothed == 0 {
 		return time.Time{}, false
 	}
-	return w.asked.Add(2*w.round.smoothed + longest), true
+	return w.fastRequestedAt.Add(2*w.rtt.smoothed + maxFastTimeout), true
 }
 
 // Next returns when Tick, and Send if it is due, are to be called.
 func (w *Detector) Next() time.Time {
-	if w.hearing && w.ends().Before(w.next) {
-		return w.ends()
+	if w.receiving && w.deadline().Before(w.next) {
+		return w.deadline()
 	}
 	return w.next
 }
@@ -248,62 +248,62 @@ func (w *Detector) Due(now time.Time) bool { return !now.Before(w.next) }
 
 // Send returns the heartbeat to be sent now.
 func (w *Detector) Send(now time.Time) Heartbeat {
-	pace := w.paceNow(now)
+	interval := w.currentInterval(now)
 	switch {
-	case pace == slow && w.pace == fast:
-		if w.ending == 0 {
-			w.ending = linger
+	case interval == slowInterval && w.interval == fastInterval:
+		if w.lingerLeft == 0 {
+			w.lingerLeft = lingerHeartbeats
 		}
-		if w.ending--; w.ending > 0 {
-			pace = fast
+		if w.lingerLeft--; w.lingerLeft > 0 {
+			interval = fastInterval
 		}
 	default:
-		w.ending = 0
+		w.lingerLeft = 0
 	}
-	w.pace = pace
-	w.said = w.flags(now)
+	w.interval = interval
+	w.sentFlags = w.flags(now)
 	w.sequence++
 	w.sentAt = now
-	w.next = w.after(now, pace)
+	w.next = w.nextTick(now, interval)
 	b := Heartbeat{
-		Flags: w.said, From: w.from, To: w.to, Started: w.started, Sequence: w.sequence,
+		Flags: w.sentFlags, From: w.from, To: w.to, Started: w.started, Sequence: w.sequence,
 		Sent: w.clock.at(now), Received: w.received, Highest: w.highest,
 	}
 	if w.lastSent != 0 {
 		b.Echo = w.lastSent
-		b.Hold = uint32(min(now.Sub(w.beat).Microseconds(), 1<<32-1))
+		b.Hold = uint32(min(now.Sub(w.lastHeartbeat).Microseconds(), 1<<32-1))
 	}
 	return b
 }
 
-// after returns the next of the times at which all heartbeats of a node go: it wakes for them once.
-func (w *Detector) after(now time.Time, pace time.Duration) time.Time {
-	return now.Add(pace - now.Sub(w.clock.start)%pace)
+// nextTick returns the next of the times at which all heartbeats of a node go: it wakes for them once.
+func (w *Detector) nextTick(now time.Time, interval time.Duration) time.Time {
+	return now.Add(interval - now.Sub(w.clock.start)%interval)
 }
 
-func (w *Detector) paceNow(now time.Time) time.Duration {
-	if !w.wantFast && (!w.hearing || w.peerFlags&WantsFast == 0) {
-		return slow
+func (w *Detector) currentInterval(now time.Time) time.Duration {
+	if !w.wantFast && (!w.receiving || w.peerFlags&WantsFast == 0) {
+		return slowInterval
 	}
-	last := w.heard
-	if last.Before(w.since) {
-		last = w.since
+	last := w.lastActivity
+	if last.Before(w.createdAt) {
+		last = w.createdAt
 	}
-	if now.Sub(last) > patience {
-		return slow
+	if now.Sub(last) > fastRateTimeout {
+		return slowInterval
 	}
-	return fast
+	return fastInterval
 }
 
 func (w *Detector) flags(now time.Time) Flags {
 	var f Flags
-	if w.hearing {
+	if w.receiving {
 		f |= Receiving
 	}
 	if w.wantFast {
 		f |= WantsFast
 	}
-	if w.paceNow(now) == fast {
+	if w.currentInterval(now) == fastInterval {
 		f |= SendsFast
 	}
 	if w.wantLink {
@@ -312,12 +312,12 @@ func (w *Detector) flags(now time.Time) Flags {
 	return f
 }
 
-// hurry brings the next heartbeat forward when it says something new.
-func (w *Detector) hurry(now time.Time) {
-	if w.flags(now) == w.said {
+// expedite brings the next heartbeat forward when it says something new.
+func (w *Detector) expedite(now time.Time) {
+	if w.flags(now) == w.sentFlags {
 		return
 	}
-	soon := w.sentAt.Add(fast)
+	soon := w.sentAt.Add(fastInterval)
 	if soon.Before(now) {
 		soon = now
 	}
@@ -328,7 +328,7 @@ func (w *Detector) hurry(now time.Time) {
 
 // Targets appends the addresses that a heartbeat is to be sent to.
 func (w *Detector) Targets(dst []netip.AddrPort) []netip.AddrPort {
-	if w.hearing && w.path.IsValid() {
+	if w.receiving && w.path.IsValid() {
 		return append(dst, w.path)
 	}
 	start := len(dst)
@@ -343,18 +343,18 @@ func (w *Detector) Targets(dst []netip.AddrPort) []netip.AddrPort {
 func (w *Detector) Path() netip.AddrPort { return w.path }
 
 // Receiving reports whether heartbeats of the peer arrive.
-func (w *Detector) Receiving() bool { return w.hearing }
+func (w *Detector) Receiving() bool { return w.receiving }
 
 // LinkWanted reports whether the peer says that it wants a link.
-func (w *Detector) LinkWanted() bool { return w.hearing && w.peerFlags&WantsLink != 0 }
+func (w *Detector) LinkWanted() bool { return w.receiving && w.peerFlags&WantsLink != 0 }
 
 // Started returns when the peer started, by its heartbeats; 0 when none counted.
 func (w *Detector) Started() uint64 { return w.peerStart }
 
 // RTT returns the smoothed round trip and the least one of the last 10 s, 0 when unknown.
-func (w *Detector) RTT(now time.Time) (smoothed, least time.Duration) {
-	return w.round.smoothed, w.round.least(now)
+func (w *Detector) RTT(now time.Time) (smoothed, minimum time.Duration) {
+	return w.rtt.smoothed, w.rtt.min(now)
 }
 
 // Loss returns the share of heartbeats to the peer that are lost, 0 to 1.
-func (w *Detector) Loss() float64 { return w.loss.share }
+func (w *Detector) Loss() float64 { return w.loss.rate }

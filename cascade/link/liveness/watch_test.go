@@ -88,7 +88,7 @@ func TestDoubt(t *testing.T) {
 		cut  bool
 		want []event
 	}{
-		"dead":  {true, []event{{20*time.Second + 500*ms + 2*80*ms + longest, Dead}}},
+		"dead":  {true, []event{{20*time.Second + 500*ms + 2*80*ms + maxFastTimeout, Dead}}},
 		"alive": {false, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,33 +118,33 @@ func TestThreeHeartbeatsReviveAtTheFastPace(t *testing.T) {
 		p.run(ms)
 		heard += int(p.a.w.received - before)
 	}
-	if heard != revival {
-		t.Errorf("hears after %d heartbeats, want %d", heard, revival)
+	if heard != recoveryHeartbeats {
+		t.Errorf("hears after %d heartbeats, want %d", heard, recoveryHeartbeats)
 	}
 }
 
 func TestSilenceLimitFollowsTheGaps(t *testing.T) {
-	var g gap
-	if g.limit() != 80*ms {
-		t.Errorf("limit %v at first", g.limit())
+	var g intervalStats
+	if g.timeout() != 80*ms {
+		t.Errorf("limit %v at first", g.timeout())
 	}
 	for range 100 {
 		g.add(20 * ms)
 	}
-	if g.limit() != 80*ms || g.mean != 20*ms {
-		t.Errorf("limit %v of a steady peer, mean %v", g.limit(), g.mean)
+	if g.timeout() != 80*ms || g.mean != 20*ms {
+		t.Errorf("limit %v of a steady peer, mean %v", g.timeout(), g.mean)
 	}
 	for i := range 100 {
 		g.add(time.Duration(i%2) * 40 * ms)
 	}
-	if g.limit() < 120*ms || g.limit() > 160*ms {
-		t.Errorf("limit %v of an unsteady peer, want about 20+6*20 ms", g.limit())
+	if g.timeout() < 120*ms || g.timeout() > 160*ms {
+		t.Errorf("limit %v of an unsteady peer, want about 20+6*20 ms", g.timeout())
 	}
 	for range 100 {
 		g.add(time.Second)
 	}
-	if g.limit() != 250*ms {
-		t.Errorf("limit %v of a very slow peer", g.limit())
+	if g.timeout() != 250*ms {
+		t.Errorf("limit %v of a very slow peer", g.timeout())
 	}
 }
 
