@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// retransmitInterval is how often a server is asked until it answers. A relayed frame can be lost without a new link.
+// retransmitInterval is how often a claim is repeated until the server answers. A relayed frame can be lost without a new link.
 const retransmitInterval = time.Second
 
 // claim is a lookup whose answer is still [Unknown].
@@ -17,18 +17,18 @@ type claim struct {
 	client         *Client
 	room           string
 	id             uint64
-	answered       map[identity.Name]bool // by the servers that were asked
+	answered       map[identity.Name]bool // has a key for each queried server
 	retained       bool                   // a server knows the room, but no live holder
 	retransmission timer
 }
 
-// Claim looks a room up. It has no timeout: it goes on until [Claimed] says that the room exists or is absent, or until
-// [Client.Drop]. While one for the room is under way it does nothing.
+// Claim looks a room up. It has no timeout: it continues until [Claimed] reports that the room exists or is absent, or until [Client.Drop].
+// It does nothing while a claim for the room is pending.
 func (c *Client) Claim(now time.Time, room string) []Effect {
 	if c.claims[room] != nil {
 		return nil
 	}
-	// An answer to a claim of a former life of this node must not count.
+	// IDs follow the clock, so that answers to claims from before a restart do not match.
 	c.lastID = max(c.lastID+1, uint64(max(now.UnixMicro(), 0)))
 	cl := &claim{client: c, room: room, id: c.lastID, answered: map[identity.Name]bool{}}
 	c.claims[room] = cl
@@ -45,7 +45,7 @@ func (cl *claim) retransmit(now time.Time) (out []Effect) {
 	return out
 }
 
-// query asks the servers that were not asked yet, and ends the claim if the answers of all of them are conclusive.
+// query sends the claim to servers that have not received it, and ends it once all have answered conclusively.
 func (cl *claim) query() (out []Effect) {
 	waiting := false
 	for _, n := range Servers(cl.room, cl.client.allowed(cl.room, cl.client.live)) {

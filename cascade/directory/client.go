@@ -10,11 +10,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Client is the asking side of the directory on one node: claims, and the rooms that the node holds.
+// Client is a node's client side of the directory: its claims and the rooms that it holds.
 type Client struct {
 	self    identity.Name
-	live    []identity.Name // in order, self among them
-	dead    []identity.Name // in order
+	live    []identity.Name // sorted, including self
+	dead    []identity.Name // sorted
 	joining bool
 	claims  map[string]*claim
 	rooms   map[string]*registration
@@ -23,20 +23,20 @@ type Client struct {
 	timers  timerHeap
 }
 
-// NewClient returns a client that holds nothing and knows of no other member.
+// NewClient returns a client without rooms or other members.
 func NewClient(self identity.Name) *Client {
 	return &Client{self: self, live: []identity.Name{self}, claims: map[string]*claim{}, rooms: map[string]*registration{}}
 }
 
 // Membership is the cluster as one node sees it.
 type Membership struct {
-	// Live are the members that are heard, and Dead the others that have not left. The node itself is always alive.
+	// Live are the members whose heartbeats arrive, and Dead the others that have not left. The node itself is always alive.
 	Live, Dead []identity.Name
-	// Joining says that the node expects members that it has not met yet.
+	// Joining is set while the node expects members that it has not contacted yet.
 	Joining bool
 }
 
-// SetMembership says which members can be asked.
+// SetMembership sets the members that can be queried.
 func (c *Client) SetMembership(m Membership) []Effect {
 	live := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(m.Live), c.self))))
 	dead := slices.Sorted(slices.Values(m.Dead))
@@ -59,8 +59,7 @@ func (c *Client) reassign() (out []Effect) {
 	return out
 }
 
-// LinkUp says that what is sent to the peer from now on arrives there, and that what was sent before may not have: it is
-// said again.
+// LinkUp resends pending claims and leases to a peer whose link has come up, because earlier frames may have been lost.
 func (c *Client) LinkUp(_ time.Time, peer identity.Name) (out []Effect) {
 	for _, name := range slices.Sorted(maps.Keys(c.claims)) {
 		out = append(out, c.claims[name].resend(peer)...)
@@ -71,7 +70,7 @@ func (c *Client) LinkUp(_ time.Time, peer identity.Name) (out []Effect) {
 	return out
 }
 
-// Handle takes a ClaimAnswer or Holders. An error is the sender's fault.
+// Handle handles a ClaimAnswer or Holders. An error is the sender's fault.
 func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]Effect, error) {
 	switch f := frame.(type) {
 	case wire.ClaimAnswer:
@@ -81,7 +80,7 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 		if cl := c.claims[f.Room]; cl != nil && cl.id == f.ID {
 			return cl.handleAnswer(from, f)
 		}
-		return nil, nil // too late
+		return nil, nil // the claim has ended
 	case wire.Holders:
 		if len(f.Nodes) > wire.MaxHolders {
 			return nil, fmt.Errorf("too many holders (%d) from %s", len(f.Nodes), from)
@@ -89,7 +88,7 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 		if t := c.rooms[f.Room]; t != nil {
 			return t.handleHolders(now, from, f.Nodes), nil
 		}
-		return nil, nil // of a room that was dropped
+		return nil, nil // the room was dropped
 	}
 	return nil, fmt.Errorf("unexpected %T from %s for a directory client", frame, from)
 }
@@ -97,11 +96,10 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 // Tick retransmits claims, renews leases and forgets old lists.
 func (c *Client) Tick(now time.Time) []Effect { return c.timers.tick(now) }
 
-// Next returns when Tick is to be called; the zero time says never.
+// Next returns when to call Tick, or the zero time if no timer is set.
 func (c *Client) Next() time.Time { return c.timers.next() }
 
-// Servers returns the nodes that the client has to do with: the servers of the rooms that it holds or claims. The node
-// itself is not among them.
+// Servers returns the servers of the rooms that the client holds or claims, except this node.
 func (c *Client) Servers() []identity.Name {
 	all := map[identity.Name]bool{}
 	for _, cl := range c.claims {
@@ -120,7 +118,7 @@ func (c *Client) Servers() []identity.Name {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// others returns those of the nodes that are alive and may carry the room, without this one, in order.
+// others returns the given nodes that are alive and may carry the room, sorted and without this node.
 func (c *Client) others(room string, nodes []identity.Name) []identity.Name {
 	var out []identity.Name
 	for _, n := range c.allowed(room, nodes) {

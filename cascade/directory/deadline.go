@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// timer is when something is due, at most once in an agenda.
+// timer is an entry of a timerHeap.
 type timer struct {
 	at    time.Time
-	key   string // orders what is due at the same time
+	key   string // orders timers with the same deadline
 	fire  func(now time.Time) []Effect
-	index int // in the agenda, from 1; 0: not in it
+	index int // position in the heap plus 1; 0 if not scheduled
 }
 
-// timerHeap is all that is due, the next first.
+// timerHeap is a min-heap of timers. It implements heap.Interface.
 type timerHeap struct{ timers []*timer }
 
-// set puts d in, or moves it.
+// set schedules or reschedules d.
 func (a *timerHeap) set(d *timer, at time.Time) {
 	d.at = at
 	if d.index == 0 {
@@ -33,7 +33,7 @@ func (a *timerHeap) remove(d *timer) {
 	}
 }
 
-// next returns when the next is due; the zero time when nothing is.
+// next returns the earliest deadline, or the zero time.
 func (a *timerHeap) next() time.Time {
 	if len(a.timers) == 0 {
 		return time.Time{}
@@ -41,7 +41,7 @@ func (a *timerHeap) next() time.Time {
 	return a.timers[0].at
 }
 
-// tick carries out what is due. What that sets anew lies behind now.
+// tick fires the expired timers. They may only set deadlines after now.
 func (a *timerHeap) tick(now time.Time) (out []Effect) {
 	for len(a.timers) > 0 && !a.timers[0].at.After(now) {
 		d := a.timers[0]
@@ -51,7 +51,6 @@ func (a *timerHeap) tick(now time.Time) (out []Effect) {
 	return out
 }
 
-// Len, Less, Swap, Push and Pop are those of heap.Interface.
 func (a *timerHeap) Len() int { return len(a.timers) }
 
 func (a *timerHeap) Less(i, j int) bool {

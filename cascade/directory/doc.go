@@ -28,7 +28,7 @@
 // A lease carries the incarnation of its holder's shard of the room. A server ignores a lease or release as stale if
 // its incarnation is lower than that of the stored lease.
 //
-// A lease also carries a copy of the room state (Header in the frames) in three cases: when the state has changed since
+// A lease also carries a copy of the room state in three cases: when the state has changed since
 // the last copy, at most once a second unless it is urgent; when the server or the link to it is new;
 // and once a minute regardless. A server stores one copy per room, the last that it received, and treats it as opaque.
 // The copy is for the next node that opens the room: that node must know the room's restrictions even when all current

@@ -5,10 +5,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Effect is what follows from a call: [Send], [Claimed] or [HoldersChanged]. Effects are carried out in order.
+// Effect is an output of a call: [Send], [Claimed] or [HoldersChanged]. The driver applies effects in order.
 type Effect interface{ effect() }
 
-// Send is a frame for another node, or for this one: then it goes to the own [Service] or [Client].
+// Send is a frame to send. A frame for this node goes to its own [Service] or [Client].
 type Send struct {
 	To    identity.Name
 	Frame wire.Frame
@@ -24,18 +24,18 @@ const (
 	Absent
 )
 
-// Claimed reports what a claim has found. The claim goes on if the answer is [Unknown].
+// Claimed reports the result of a claim. The claim continues if the answer is [Unknown].
 type Claimed struct {
 	Room    string
 	Answer  Answer
-	Holders []identity.Name // the other nodes that hold it and are alive, in order
-	State   []byte          // the server's copy of the header, as wire.AppendRoomState wrote it; may be missing
+	Holders []identity.Name // the other live holders, sorted
+	State   []byte          // the server's copy, encoded by wire.AppendRoomState; may be empty
 }
 
-// HoldersChanged says which other nodes hold a room that this one holds.
+// HoldersChanged lists the other holders of a room that this node holds.
 type HoldersChanged struct {
 	Room  string
-	Nodes []identity.Name // alive, in order
+	Nodes []identity.Name // alive, sorted
 }
 
 func (Send) effect()           {}

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// serverCount is how many nodes serve a room.
+// serverCount is the number of directory servers per room.
 const serverCount = 3
 
 type ranked struct {
@@ -19,8 +19,8 @@ func compareRanked(a, b ranked) int {
 	return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.node, b.node))
 }
 
-// Rank returns the nodes in the order of rendezvous hashing for the key. It changes nothing for the others when a node
-// comes or goes, and is the same on every node and in every version.
+// Rank orders nodes by rendezvous hashing of the key. Adding or removing a node does not reorder the others. The order is the same on every
+// node and in every version.
 func Rank(key string, nodes []identity.Name) []identity.Name {
 	k := hash(key)
 	order := make([]ranked, len(nodes))
@@ -35,7 +35,7 @@ func Rank(key string, nodes []identity.Name) []identity.Name {
 	return out
 }
 
-// Servers returns the nodes that serve a room when these are alive: the first three, or all when there are fewer.
+// Servers returns a room's servers among the live nodes: the first three, or all if there are fewer.
 func Servers(room string, live []identity.Name) []identity.Name {
 	k := hash(room)
 	best := make([]ranked, 0, serverCount+1)

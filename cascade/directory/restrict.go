@@ -18,7 +18,7 @@ func (c *Client) allowed(room string, nodes []identity.Name) []identity.Name {
 	return c.filter(room, nodes)
 }
 
-// Forget drops the leases and the header of the rooms that match. It notifies nobody.
+// Forget drops the leases and the state of the rooms that match, without notifying their holders.
 func (s *Service) Forget(match func(room string) bool) {
 	for name, e := range s.rooms {
 		if !match(name) {

@@ -11,31 +11,31 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// What a service keeps at most.
+// Storage limits of a service.
 const (
 	maxRooms      = 100_000
-	maxLeases     = 20_000    // of one peer
-	maxStateBytes = 128 << 20 // bytes
+	maxLeases     = 20_000 // per peer
+	maxStateBytes = 128 << 20
 	maxTTL        = time.Minute
 )
 
-// retention is how long a room's state outlives a lease that was not released. A lease outlives its holder by at least
-// ttl - refresh, and the sum exceeds the 90 s for which a standby keeps that holder's sessions.
+// retention is how long a room's state outlives a lease that was not released. A lease outlives its holder by at least leaseTTL -
+// renewInterval, and the sum exceeds the 90 s for which a standby keeps that holder's sessions.
 const retention = 75 * time.Second
 
-// ErrFull is the error of a lease that the service has no room for. It is not the sender's fault.
+// ErrFull is returned for a lease that exceeds the service's limits. It is not the sender's fault.
 var ErrFull = errors.New("directory is full")
 
-// Service is the serving side of the directory on one node.
+// Service is a node's server side of the directory.
 type Service struct {
 	live       map[identity.Name]bool
 	rooms      map[string]*entry
-	leases     map[identity.Name]int // of each peer
-	stateBytes int                   // bytes
+	leases     map[identity.Name]int // per peer
+	stateBytes int
 	timers     timerHeap
 }
 
-// entry is a room that somebody holds, or whose state is retained.
+// entry is a room that has holders or retained state.
 type entry struct {
 	name      string
 	leases    map[identity.Name]*lease
@@ -48,12 +48,12 @@ type lease struct {
 	expiry      timer
 }
 
-// NewService returns a service that knows of no rooms.
+// NewService returns an empty service.
 func NewService() *Service {
 	return &Service{rooms: map[string]*entry{}, leases: map[identity.Name]int{}}
 }
 
-// SetLive says which members are alive.
+// SetLive sets the live members.
 func (s *Service) SetLive(_ time.Time, names []identity.Name) []Effect {
 	s.live = make(map[identity.Name]bool, len(names))
 	for _, n := range names {
@@ -62,7 +62,7 @@ func (s *Service) SetLive(_ time.Time, names []identity.Name) []Effect {
 	return nil
 }
 
-// Handle takes a Claim, Lease or Release. An error is the sender's fault unless it is [ErrFull].
+// Handle handles a Claim, Lease or Release. An error is the sender's fault unless it is [ErrFull].
 func (s *Service) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]Effect, error) {
 	room := wire.RoomOf(frame)
 	if room == "" || len(room) > wire.MaxRoom {
@@ -83,13 +83,13 @@ func (s *Service) Handle(now time.Time, from identity.Name, frame wire.Frame) ([
 	return nil, fmt.Errorf("unexpected %T from %s for a directory server", frame, from)
 }
 
-// Tick forgets leases that were not taken again in time.
+// Tick expires the leases that were not renewed.
 func (s *Service) Tick(now time.Time) []Effect { return s.timers.tick(now) }
 
-// Next returns when Tick is to be called; the zero time says never.
+// Next returns when to call Tick, or the zero time if no timer is set.
 func (s *Service) Next() time.Time { return s.timers.next() }
 
-// Rooms returns how many rooms the service knows.
+// Rooms returns the number of stored rooms.
 func (s *Service) Rooms() int { return len(s.rooms) }
 
 func (s *Service) handleClaim(from identity.Name, f wire.Claim) []Effect {
@@ -181,7 +181,6 @@ func (s *Service) forgetIfUnused(e *entry) {
 	}
 }
 
-// removeLease ends a lease.
 func (s *Service) removeLease(e *entry, holder identity.Name) []Effect {
 	s.timers.remove(&e.leases[holder].expiry)
 	delete(e.leases, holder)
@@ -192,7 +191,7 @@ func (s *Service) removeLease(e *entry, holder identity.Name) []Effect {
 	return s.notifyHolders(e, "")
 }
 
-// notifyHolders tells all holders of each other: those that are alive, and the one that is there anyway because it just sent.
+// notifyHolders sends the list of holders to the live holders, and to sender, which has just shown that it is alive.
 func (s *Service) notifyHolders(e *entry, sender identity.Name) []Effect {
 	holders := e.holders()
 	var out []Effect
@@ -204,5 +203,5 @@ func (s *Service) notifyHolders(e *entry, sender identity.Name) []Effect {
 	return out
 }
 
-// holders returns a new list, in order.
+// holders returns a new sorted slice.
 func (e *entry) holders() []identity.Name { return slices.Sorted(maps.Keys(e.leases)) }

@@ -10,12 +10,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// When leases are taken, and how long they and what they bring count.
 const (
 	renewInterval    = 10 * time.Second
 	leaseTTL         = 30 * time.Second
-	minStateInterval = time.Second // between copies of a header that changes often
-	renewalsPerState = 6           // of so many leases one has the header in any case
+	minStateInterval = time.Second // between updates of room state that changes often
+	renewalsPerState = 6           // every sixth renewal carries the room state, changed or not
 )
 
 // registration is a room that this node holds.
@@ -24,26 +23,26 @@ type registration struct {
 	room        string
 	incarnation uint64
 	roomState   []byte
-	revision    uint64 // counts the changes of header
+	revision    uint64 // counts the changes of roomState
 	servers     map[identity.Name]*server
-	others      []identity.Name // as last told
+	others      []identity.Name // as last reported
 	renewAt     time.Time
 	renewals    int
-	stateSentAt time.Time // when a header was last sent because it changed
-	stateDueAt  time.Time // when a change is to be sent; zero: none waits
+	stateSentAt time.Time // when a change was last sent
+	stateDueAt  time.Time // when to send a pending change; zero if there is none
 	timer       timer
 }
 
-// server is one of the three, or one that was and whose list still counts.
+// server is one of a room's three servers, or a former one whose list of holders is still valid.
 type server struct {
 	current  bool
-	revision uint64 // change of the header that it was sent
+	revision uint64 // of the room state last sent to it
 	holders  []identity.Name
-	expiry   time.Time // the list counts; zero: there is none
+	expiry   time.Time // of holders; zero if there is no list
 }
 
-// Hold registers the node as a holder of the room, or changes what it registered. The header is a copy as
-// wire.AppendRoomState writes it, nil when there is none; it is kept and must not be changed.
+// Hold registers the node as a holder of the room, or updates its registration. The state is encoded by wire.AppendRoomState and may be
+// nil. Hold keeps it, so the caller must not modify it.
 func (c *Client) Hold(now time.Time, room string, incarnation uint64, state []byte) []Effect {
 	t := c.rooms[room]
 	if t == nil {
@@ -60,8 +59,7 @@ func (c *Client) Hold(now time.Time, room string, incarnation uint64, state []by
 	return t.renewAll(false)
 }
 
-// Update gives the copy of a held room's header to its servers when it changed. An urgent change does not wait for
-// the pause between copies.
+// Update sends a held room's state to its servers if it has changed. An urgent change ignores the rate limit.
 func (c *Client) Update(now time.Time, room string, state []byte, urgent bool) (out []Effect) {
 	t := c.rooms[room]
 	if t == nil || !t.setState(state) {
@@ -74,7 +72,7 @@ func (c *Client) Update(now time.Time, room string, state []byte, urgent bool) (
 	return out
 }
 
-// Drop ends the node's holding of a room, and its claim.
+// Drop releases a room and cancels its claim.
 func (c *Client) Drop(_ time.Time, room string) (out []Effect) {
 	if cl := c.claims[room]; cl != nil {
 		cl.cancel()
@@ -102,7 +100,7 @@ func (t *registration) setState(state []byte) (changed bool) {
 	return true
 }
 
-// register takes leases at servers that are new and gives them back at those that no longer are.
+// register acquires leases at new servers and releases those at former ones.
 func (t *registration) register() (out []Effect) {
 	current := slices.Sorted(slices.Values(Servers(t.room, t.client.allowed(t.room, t.client.live))))
 	for _, n := range current {
@@ -131,28 +129,27 @@ func (t *registration) register() (out []Effect) {
 	return out
 }
 
-// renewAll takes all leases anew.
-func (t *registration) renewAll(state bool) (out []Effect) {
+func (t *registration) renewAll(force bool) (out []Effect) {
 	for _, n := range t.serverNames() {
 		if t.servers[n].current {
-			out = append(out, t.renew(n, state))
+			out = append(out, t.renew(n, force))
 		}
 	}
 	return out
 }
 
-// renew takes one lease, with a copy of the header when the server lacks it or it is wanted in any case.
-func (t *registration) renew(n identity.Name, state bool) Effect {
+// renew renews one lease. It includes the room state if forced to, or if the server's copy is outdated.
+func (t *registration) renew(n identity.Name, force bool) Effect {
 	s := t.servers[n]
 	f := wire.Lease{Room: t.room, Incarnation: t.incarnation, TTL: leaseTTL}
-	if (state || s.revision != t.revision) && len(t.roomState) > 0 {
+	if (force || s.revision != t.revision) && len(t.roomState) > 0 {
 		f.HasState, f.State = true, t.roomState
 	}
 	s.revision = t.revision
 	return Send{n, f}
 }
 
-// sendState gives a changed header to the servers that lack it.
+// sendState sends the room state to the servers whose copy is outdated.
 func (t *registration) sendState(now time.Time) (out []Effect) {
 	for _, n := range t.serverNames() {
 		if s := t.servers[n]; s.current && s.revision != t.revision {
@@ -170,7 +167,7 @@ func (t *registration) resend(peer identity.Name) []Effect {
 	return nil
 }
 
-// handleHolders takes a server's list. One that comes from another node was under way when the servers changed.
+// handleHolders stores a server's list. A list from any other node was in flight when the servers changed.
 func (t *registration) handleHolders(now time.Time, from identity.Name, nodes []identity.Name) []Effect {
 	s := t.servers[from]
 	if s == nil {
@@ -181,7 +178,7 @@ func (t *registration) handleHolders(now time.Time, from identity.Name, nodes []
 	return t.merge()
 }
 
-// merge tells who holds the room when that changed.
+// merge combines the servers' lists and reports a change of the holders.
 func (t *registration) merge() []Effect {
 	var all []identity.Name
 	for _, s := range t.servers {

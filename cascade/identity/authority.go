@@ -13,17 +13,16 @@ import (
 )
 
 const (
-	leafBackdate   = time.Hour      // how long before its making a leaf is valid
-	leafLifetime   = 24 * time.Hour // and after
-	leafRenewAfter = 12 * time.Hour // when to make the next
-	maxClockSkew   = time.Minute    // what clocks may differ at the edges of a leaf's time
+	leafBackdate   = time.Hour
+	leafLifetime   = 24 * time.Hour // from issuance
+	leafRenewAfter = 12 * time.Hour
+	maxClockSkew   = time.Minute // tolerated at both ends of the validity period
 )
 
-// ErrSecretMismatch is the error of a certificate that our own authority did not sign.
+// ErrSecretMismatch is returned for a certificate that this cluster's CA did not sign.
 var ErrSecretMismatch = errors.New("the peer has a different secret")
 
-// Authority is the certificate authority of a cluster. It follows from the secret, so every node has it and none must
-// be asked.
+// Authority is a cluster's certificate authority. It is derived from the secret, so every node can issue certificates on its own.
 type Authority struct {
 	secret      Secret
 	key         ed25519.PrivateKey
@@ -31,7 +30,7 @@ type Authority struct {
 	pool        *x509.CertPool
 }
 
-// Authority returns the certificate authority that the secret stands for: the same at every node of the cluster.
+// Authority derives the cluster's certificate authority from the secret.
 func (s Secret) Authority() Authority {
 	key := ed25519.NewKeyFromSeed(s.Derive("authority"))
 	public, _ := key.Public().(ed25519.PublicKey)
@@ -40,7 +39,7 @@ func (s Secret) Authority() Authority {
 		Subject:               pkix.Name{CommonName: "atoll cluster"},
 		SubjectKeyId:          public[:20],
 		NotBefore:             time.Unix(0, 0).UTC(),
-		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no end
+		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no expiry
 		KeyUsage:              x509.KeyUsageCertSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
@@ -48,18 +47,18 @@ func (s Secret) Authority() Authority {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, key)
 	if err != nil {
-		panic("identity: " + err.Error()) // the template is always the same
+		panic("identity: " + err.Error()) // the template is constant
 	}
 	certificate, err := x509.ParseCertificate(der)
 	if err != nil {
-		panic("identity: " + err.Error()) // it was just made
+		panic("identity: " + err.Error()) // the certificate was just created
 	}
 	pool := x509.NewCertPool()
 	pool.AddCert(certificate)
 	return Authority{s, key, certificate, pool}
 }
 
-// Issue makes a certificate for a node's own key: valid from an hour before now to a day after. See [Stale].
+// Issue creates a certificate for a node's key, valid from an hour before now to a day after. See [NeedsRenewal].
 func (a Authority) Issue(key Key, now time.Time) (tls.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	if err != nil {
@@ -87,17 +86,16 @@ func (a Authority) Issue(key Key, now time.Time) (tls.Certificate, error) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key.private, Leaf: leaf}, nil
 }
 
-// NeedsRenewal reports whether a certificate that Issue made should be replaced by a new one: half of its day is over, or the clock
-// was set back to before it.
+// NeedsRenewal reports whether half of a certificate's lifetime has passed, or the clock was set back to before its issuance.
 func NeedsRenewal(certificate tls.Certificate, now time.Time) bool {
 	issued := certificate.Leaf.NotBefore.Add(leafBackdate)
 	return now.Before(issued.Add(-maxClockSkew)) || !now.Before(issued.Add(leafRenewAfter))
 }
 
-// Verify returns the name of the node whose certificate leaf is: issued by this authority, in its time, and named after its
-// own key. The error is [ErrSecretMismatch] when another authority issued it.
+// Verify checks a certificate's issuer, validity period and name, and returns the node's name. The error is [ErrSecretMismatch] if another
+// authority issued it.
 func (a Authority) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
-	// The time is checked below: outside of it, who issued a certificate still tells more.
+	// The validity period is checked last, because a wrong issuer is the more useful error.
 	at := leaf.NotBefore
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: a.pool, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	var unknown x509.UnknownAuthorityError
@@ -122,8 +120,7 @@ func (a Authority) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
 	return name, nil
 }
 
-// PeerName returns the name of the node whose certificate this is, which must be the one that its key has. It does not ask who
-// issued it; see [Authority.Verify].
+// PeerName returns the node name in a certificate, which must match its key. It does not check the issuer; see [Authority.Verify].
 func PeerName(certificate *x509.Certificate) (Name, error) {
 	public, ok := certificate.PublicKey.(ed25519.PublicKey)
 	if !ok {

@@ -11,7 +11,7 @@ type Fingerprint [6]byte
 // Fingerprint returns the secret's public name.
 func (s Secret) Fingerprint() Fingerprint { return Fingerprint(s.Derive("fingerprint")) }
 
-// Fingerprints returns those of the secrets, in their order.
+// Fingerprints returns the fingerprint of each secret.
 func Fingerprints(secrets []Secret) []Fingerprint {
 	all := make([]Fingerprint, len(secrets))
 	for i, s := range secrets {

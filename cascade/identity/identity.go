@@ -55,15 +55,15 @@ import (
 
 const keyFile = "node.key" // in the data folder
 
-// Folder is the place where a node keeps what must outlive it. Files are readable for their owner only.
+// Folder is a node's persistent storage. Its files are readable by their owner only.
 type Folder interface {
-	// Read returns the contents of a file; the error is fs.ErrNotExist when there is none.
+	// Read returns a file's contents, or fs.ErrNotExist.
 	Read(name string) ([]byte, error)
-	// Write puts a file in place whole, or not at all.
+	// Write replaces a file atomically.
 	Write(name string, contents []byte) error
 }
 
-// LoadKey returns the node's key from the folder, and makes one when there is none.
+// LoadKey reads the node's key from the folder, or generates and stores one.
 func LoadKey(folder Folder) (Key, error) {
 	contents, err := folder.Read(keyFile)
 	if errors.Is(err, fs.ErrNotExist) {

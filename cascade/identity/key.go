@@ -16,10 +16,10 @@ const (
 	nameLength = 10
 )
 
-// Name is what a node is called: ten letters and digits, a DNS label.
+// Name is a node's name: a DNS label of ten letters and digits.
 type Name string
 
-// ParseName returns s as a Name, or an error when it has another form.
+// ParseName validates s as a Name.
 func ParseName(s string) (Name, error) {
 	if len(s) != nameLength {
 		return "", fmt.Errorf("node name %.16q: want %d characters", s, nameLength)
@@ -32,21 +32,21 @@ func ParseName(s string) (Name, error) {
 	return Name(s), nil
 }
 
-// Key is a node's own key.
+// Key is a node's private key.
 type Key struct {
 	private ed25519.PrivateKey
 }
 
-// NewKey makes a key from the system's random source.
+// NewKey generates a random key.
 func NewKey() Key {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		panic("identity: " + err.Error()) // crypto/rand never fails: it ends the process instead
+		panic("identity: " + err.Error()) // crypto/rand crashes instead of failing
 	}
 	return Key{private}
 }
 
-// ParseKey returns the key of a PEM file with one PKCS #8 Ed25519 key.
+// ParseKey parses a PEM file with one PKCS #8 Ed25519 key.
 func ParseKey(contents []byte) (Key, error) {
 	block, rest := pem.Decode(contents)
 	if block == nil || block.Type != pemType {
@@ -70,7 +70,7 @@ func ParseKey(contents []byte) (Key, error) {
 func (k Key) PEM() []byte {
 	der, err := x509.MarshalPKCS8PrivateKey(k.private)
 	if err != nil {
-		panic("identity: " + err.Error()) // an Ed25519 key always has this form
+		panic("identity: " + err.Error()) // cannot fail for an Ed25519 key
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: der})
 }
@@ -87,18 +87,18 @@ func (k Key) Public() ed25519.PublicKey {
 // Name returns the name of the node that holds the key.
 func (k Key) Name() Name { return NameOf(k.Public()) }
 
-// NameOf returns the name of the node that holds the private half of a key.
+// NameOf returns the name of the node with this public key.
 func NameOf(public ed25519.PublicKey) Name {
 	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
-		panic("identity: " + err.Error()) // an Ed25519 key always has this form
+		panic("identity: " + err.Error()) // cannot fail for an Ed25519 key
 	}
 	sum := sha256.Sum256(der)
 	return Name(encoding.EncodeToString(sum[:])[:nameLength])
 }
 
-// String shows whose key it is, never the key.
+// String names the key's node and never reveals the key.
 func (k Key) String() string { return "key of " + string(k.Name()) }
 
-// Format shows whose key it is for every verb.
+// Format prints String for every verb.
 func (k Key) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(k.String())) }

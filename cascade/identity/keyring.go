@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// MaxSecrets is how many secrets a keyring holds.
+// MaxSecrets is the capacity of a keyring.
 const MaxSecrets = 4
 
 // Keyring holds the secrets of a node. The first one, the primary, signs, and all of them verify. It is safe for concurrent use.
@@ -40,7 +40,7 @@ func NewKeyring(secrets ...Secret) *Keyring {
 	return k
 }
 
-// Set replaces the secrets, and returns after all watchers have.
+// Set replaces the secrets, and returns after all watchers have returned.
 func (k *Keyring) Set(secrets ...Secret) {
 	k.mu.Lock()
 	removed := slices.DeleteFunc(slices.Clone(k.current.Load().known), func(s Secret) bool { return slices.Contains(secrets, s) })
@@ -52,7 +52,7 @@ func (k *Keyring) Set(secrets ...Secret) {
 	}
 }
 
-// Watch has changed called after every Set, until stop is called.
+// Watch calls changed after every Set, until stop is called.
 func (k *Keyring) Watch(changed func()) (stop func()) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -115,7 +115,7 @@ func (k *Keyring) NamingKeys(purpose string) Keys {
 	return cached(k, func(g *generation) []Secret { return g.known }, func(s Secret) []byte { return s.Derive(purpose) })
 }
 
-// Certificate returns a certificate for a node's key from the authority of the primary secret. It is reused until it is [Stale].
+// Certificate returns a certificate for a node's key from the primary secret's authority. It is cached until [NeedsRenewal].
 func (k *Keyring) Certificate(key Key, now time.Time) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -18,31 +18,29 @@ const (
 	secretLength = 58 // characters after the prefix
 )
 
-// minDistinctBytes is how many different values a secret's 32 bytes must have. Random bytes have about 30; fewer than 16 come once
+// minDistinctBytes is the minimum number of distinct values among a secret's 32 bytes. Random bytes have about 30, and fewer than 16 once
 // in 10^17 secrets.
 const minDistinctBytes = 16
 
 var encoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
-// Secret is a cluster's secret. The zero value is no secret. It never shows itself in logs or in formatted text; see
-// Reveal.
+// Secret is a cluster's secret. The zero value means none. It is hidden in logs and formatted text; see Reveal.
 type Secret struct {
 	bytes [secretBytes]byte
 }
 
-// NewSecret makes a secret from the system's random source.
+// NewSecret generates a random secret.
 func NewSecret() Secret {
 	var s Secret
 	for {
-		_, _ = rand.Read(s.bytes[:]) // never fails: crypto/rand ends the process instead
+		_, _ = rand.Read(s.bytes[:]) // crypto/rand crashes instead of failing
 		if !s.weak() {
 			return s
 		}
 	}
 }
 
-// ParseSecret returns the secret that text stands for. White space around it is ignored. The error says what is wrong
-// and never repeats the text.
+// ParseSecret parses a secret's text form, ignoring surrounding white space. The error never contains the text.
 func ParseSecret(text string) (Secret, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -66,7 +64,7 @@ func ParseSecret(text string) (Secret, error) {
 	}
 	var s Secret
 	copy(s.bytes[:], decoded)
-	if s.Reveal() != text { // the checksum, and the two bits that the last letter has to spare
+	if s.Reveal() != text { // checks the checksum and the last character's two spare bits
 		return Secret{}, errors.New("the secret's checksum does not match; a letter was mistyped")
 	}
 	if s.weak() {
@@ -75,7 +73,7 @@ func ParseSecret(text string) (Secret, error) {
 	return s, nil
 }
 
-// Reveal returns the text form, which whoever holds it can join the cluster with.
+// Reveal returns the text form. Anyone who has it can join the cluster.
 func (s Secret) Reveal() string {
 	sum := sha256.Sum256(append([]byte("atoll1"), s.bytes[:]...))
 	return prefix + encoding.EncodeToString(append(s.bytes[:], sum[:checkBytes]...))
@@ -104,7 +102,7 @@ func (s Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(s.String()))
 // MarshalText hides the secret.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// weak reports whether the bytes show a pattern: few different values, or few different steps from byte to byte.
+// weak reports whether the bytes have few distinct values, or few distinct differences between neighbours.
 func (s Secret) weak() bool {
 	var values, steps [256]bool
 	for i, b := range s.bytes {
@@ -126,12 +124,12 @@ func count(seen [256]bool) int {
 	return n
 }
 
-// Derive returns a key of 32 bytes for one purpose (HKDF-SHA-256, RFC 5869, with the purpose as info): the same at every
-// node of the cluster, and of no help in finding the secret or the key of another purpose.
+// Derive returns a 32-byte key for one purpose (HKDF-SHA-256, RFC 5869, with the purpose as info). It is the same at every node of the
+// cluster, and reveals neither the secret nor the keys of other purposes.
 func (s Secret) Derive(purpose string) []byte {
 	key, err := hkdf.Key(sha256.New, s.bytes[:], nil, "atoll1 "+purpose, sha256.Size)
 	if err != nil {
-		panic(err) // only for a length that HKDF cannot give
+		panic(err) // only for a length that HKDF cannot produce
 	}
 	return key
 }

@@ -6,17 +6,15 @@ import (
 	"fmt"
 )
 
-// signaturePrefix is what stands before every message when it is signed: a signature is of no use where another protocol wants one
-// by the same key.
+// signaturePrefix separates these signatures from those of other protocols that use the same key.
 const signaturePrefix = "atoll signed message\x00"
 
-// Sign signs a message with the node's key, for [Verify]. What the message is for must be said in it.
+// Sign signs a message with the node's key, for [Verify]. The message must state its own purpose.
 func (k Key) Sign(message []byte) []byte {
 	return ed25519.Sign(k.private, append([]byte(signaturePrefix), message...))
 }
 
-// Verify checks that the node of that name signed the message: that the public key has the name, and that the signature is by
-// the key.
+// Verify checks that the public key matches the name, and that the signature over the message is valid.
 func Verify(name Name, public, message, signature []byte) error {
 	if len(public) != ed25519.PublicKeySize {
 		return fmt.Errorf("public key of %s has %d bytes, want %d", name, len(public), ed25519.PublicKeySize)
@@ -30,8 +28,8 @@ func Verify(name Name, public, message, signature []byte) error {
 	return nil
 }
 
-// GossipKey returns the key that gossip between nodes is encrypted with, 32 bytes.
+// GossipKey returns the 32-byte key that encrypts gossip.
 func GossipKey(secret Secret) []byte { return secret.Derive("gossip") }
 
-// HeartbeatKey returns the key that heartbeats between nodes are authenticated with, 32 bytes.
+// HeartbeatKey returns the 32-byte key that authenticates heartbeats.
 func HeartbeatKey(secret Secret) []byte { return secret.Derive("heartbeat") }

@@ -2,8 +2,8 @@ package link
 
 import "time"
 
-// deadlineTimer calls ring at the earliest of the deadlines that it was given. Its owner's lock guards it. It needs no stopping: the engines run out of
-// deadlines soon after their last packet.
+// deadlineTimer calls fire at the earliest deadline set. Its owner's lock guards it. It needs no stop method, because the engines run out
+// of deadlines soon after their last packet.
 type deadlineTimer struct {
 	fire  func()
 	timer *time.Timer

@@ -11,20 +11,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link/liveness"
 )
 
-// heartbeats sends and takes heartbeats. One goroutine sends those to all peers.
+// heartbeats sends and receives heartbeats. One goroutine sends to all peers.
 type heartbeats struct {
 	e           *Endpoint
 	clock       liveness.Clock
 	label       [10]byte
-	receiveKeys func() []heartbeatKey // of the socket's goroutine
-	parsed      liveness.Heartbeat    // the same
-	sendKeys    func() []heartbeatKey // of run
+	receiveKeys func() []heartbeatKey // used by the socket's goroutine
+	parsed      liveness.Heartbeat    // used by the socket's goroutine
+	sendKeys    func() []heartbeatKey // used by run
 	wake        chan struct{}
 	rejected    atomic.Uint64
 	nonMember   atomic.Uint64
 
 	mu     sync.Mutex
-	all    []*monitor // by name
+	all    []*monitor // sorted by name
 	byName map[identity.Name]*monitor
 	due    time.Time // when run wakes
 }
@@ -39,16 +39,16 @@ func newHeartbeatKey(s identity.Secret) heartbeatKey {
 	return heartbeatKey{liveness.NewCodec(identity.HeartbeatKey(s)), s.Fingerprint()}
 }
 
-// monitor is a peer and what is known of it.
+// monitor is the failure detector of one peer.
 type monitor struct {
 	p         *peer
 	detector  *liveness.Detector
-	lastMedia int64 // the last that was counted, see peer.heard
+	lastMedia int64 // the last value seen of peer.lastMedia
 	reported  peerStatus
-	secrets   [identity.MaxSecrets]identity.Fingerprint // by the last heartbeat
+	secrets   [identity.MaxSecrets]identity.Fingerprint // from the last heartbeat
 }
 
-// peerStatus is what the peer was told of its heartbeats.
+// peerStatus is the part of a detector's state that is reported to the peer object.
 type peerStatus struct {
 	wantsLink bool
 	path      netip.AddrPort
@@ -70,7 +70,7 @@ func newHeartbeats(e *Endpoint) *heartbeats {
 	}
 }
 
-// set takes the peers, by name.
+// set replaces the peers, which are sorted by name.
 func (b *heartbeats) set(now time.Time, peers []*peer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -98,7 +98,7 @@ func (b *heartbeats) notify() {
 	}
 }
 
-// receive takes a datagram that is not QUIC. The socket's goroutine calls it.
+// receive handles a datagram that is not QUIC, on the socket's goroutine.
 func (b *heartbeats) receive(from netip.AddrPort, datagram []byte) {
 	keys := b.receiveKeys()
 	signer := slices.IndexFunc(keys, func(k heartbeatKey) bool { return k.Parse(datagram, b.label, &b.parsed) == nil })
@@ -126,13 +126,12 @@ func (b *heartbeats) receive(from netip.AddrPort, datagram []byte) {
 	}
 }
 
-// outgoingHeartbeat is a heartbeat to be sent.
 type outgoingHeartbeat struct {
 	heartbeat liveness.Heartbeat
 	to        []netip.AddrPort
 }
 
-// transition is a change that a peer is to be told.
+// transition is a change of state or status to report.
 type transition struct {
 	p       *peer
 	state   State
@@ -165,7 +164,7 @@ func (b *heartbeats) run() {
 			}
 			datagram = keys[0].Append(datagram[:0], &outgoing[i].heartbeat)
 			for _, to := range outgoing[i].to {
-				_ = b.e.socket.send(datagram, to) // as good as lost
+				_ = b.e.socket.send(datagram, to) // an error counts as loss
 			}
 		}
 		for _, t := range transitions {
@@ -179,7 +178,7 @@ func (b *heartbeats) run() {
 	}
 }
 
-// tick returns what is to be sent and told, and when to come back.
+// tick returns the heartbeats to send, the transitions to report, and the next deadline.
 func (b *heartbeats) tick(now time.Time, outgoing []outgoingHeartbeat, transitions []transition) ([]outgoingHeartbeat, []transition, time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

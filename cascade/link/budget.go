@@ -2,8 +2,8 @@ package link
 
 import "github.com/atoll-mesh/atoll/cascade/identity"
 
-// Budget returns the bits per second of media datagrams that the link to a peer carries now. Limited is false while the link has shown no
-// limit, and for a link without loss repair.
+// Budget returns the media bitrate that the link to a peer can currently carry. Limited is false while the link has shown no limit, and for
+// a link without loss repair.
 func (e *Endpoint) Budget(peer identity.Name) (bitrate int, limited bool) {
 	if p := e.peer(peer); p != nil {
 		if l := p.up.Load(); l != nil {
@@ -13,8 +13,8 @@ func (e *Endpoint) Budget(peer identity.Name) (bitrate int, limited bool) {
 	return bitrate, bitrate > 0
 }
 
-// SetDemand takes the bits per second that the caller would send to a peer if it shed nothing. While the demand is above the budget, the link
-// probes for more with padding.
+// SetDemand sets the bitrate that the caller would send to a peer without shedding. While the demand exceeds the budget, the link probes
+// with padding.
 func (e *Endpoint) SetDemand(peer identity.Name, bitrate int) {
 	p := e.peer(peer)
 	if p == nil {

@@ -14,7 +14,7 @@ const fragmentsVersion = 3
 
 // carrier moves the datagrams in a peer's outbox to that peer.
 type carrier interface {
-	// run keeps media connections until the context ends.
+	// run maintains media connections until the context ends.
 	run(ctx context.Context)
 	// ready reports whether there is a media connection.
 	ready() bool

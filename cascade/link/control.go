@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	maxQueued     = 8 << 20 // bytes that wait to be sent
+	maxQueued     = 8 << 20 // bytes in all send queues
 	maxIdleBuffer = 64 << 10
 	minReadSize   = 4 << 10
 	lingerTimeout = 10 * time.Second
 )
 
-// control is a control connection whose ends have agreed.
+// control is a control connection that has exchanged Hellos.
 type control struct {
 	p       *peer
 	conn    *quic.Conn
-	stream  *quic.Stream // of the hellos
+	stream  *quic.Stream // carried the Hellos
 	hello   wire.Hello
 	version uint16
 	ctx     context.Context // ends when serve does
@@ -34,23 +34,23 @@ type control struct {
 	queued  atomic.Int64
 	shim    *shim
 	media   carrier
-	recheck chan struct{} // whether it is wanted may have changed
+	recheck chan struct{} // the demand for the link may have changed
 	revived chan struct{} // the peer came alive
-	ready   chan struct{} // closed when LinkUp was said
-	done    chan struct{} // closed when LinkDown was
-	opened  atomic.Uint32 // lanes that the peer opened, as bits
+	ready   chan struct{} // closed after LinkUp
+	done    chan struct{} // closed after LinkDown
+	opened  atomic.Uint32 // bitmap of the lanes that the peer has opened
 
 	mu      sync.Mutex
 	ended   bool
 	reason  error
 	running sync.WaitGroup
 	inbound []*quic.Conn // media connections of the peer, oldest first
-	proofs  wire.Proofs  // the latest of the peer
+	proofs  wire.Proofs  // the peer's latest
 
-	deliverMu sync.Mutex // the handler gets one datagram at a time
+	deliverMu sync.Mutex // serialises Handler.Datagram
 }
 
-// lane is the sending end of one.
+// lane is the send queue of one lane.
 type lane struct {
 	mu     sync.Mutex
 	queued []byte
@@ -58,7 +58,7 @@ type lane struct {
 	wake   chan struct{}
 }
 
-// newer reports whether a is of a later start than b, or was sent later.
+// newer orders Hellos by start time, then by send time.
 func newer(a, b wire.Hello) bool {
 	if a.Started != b.Started {
 		return a.Started > b.Started
@@ -66,7 +66,7 @@ func newer(a, b wire.Hello) bool {
 	return a.Clock > b.Clock
 }
 
-// newControl makes a link of a connection when both fit.
+// newControl validates the peer's Hello and returns the link.
 func (p *peer) newControl(conn *quic.Conn, shim *shim, stream *quic.Stream, hello wire.Hello) (*control, error) {
 	version, err := p.e.negotiate(p.name, hello, time.Now())
 	if err != nil {
@@ -85,7 +85,7 @@ func (p *peer) newControl(conn *quic.Conn, shim *shim, stream *quic.Stream, hell
 	return l, nil
 }
 
-// serve is the life of a link, from LinkUp to LinkDown.
+// serve runs a link from LinkUp to LinkDown.
 func (l *control) serve() {
 	p := l.p
 	if p.previous != nil {
@@ -121,7 +121,7 @@ func (l *control) serve() {
 	p.uninstall(l)
 }
 
-// wait returns when the link is over.
+// wait blocks until the link has ended.
 func (l *control) wait() {
 	p := l.p
 	timer := time.NewTimer(lingerTimeout)
@@ -139,7 +139,7 @@ func (l *control) wait() {
 			l.fail(code, cause)
 			return
 		case <-l.revived:
-			_ = l.stream.TryWriteAll([]byte{0}) // what cannot be written is on its way already
+			_ = l.stream.TryWriteAll([]byte{0}) // if this would block, earlier bytes are still in flight
 		case <-timer.C:
 			waiting = false
 			if !l.wanted() {
@@ -171,7 +171,7 @@ func (l *control) wanted() bool {
 	return l.p.wanted()
 }
 
-// start runs f, which ends with the link.
+// start runs f in a goroutine that serve waits for, unless the link has ended.
 func (l *control) start(f func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -182,7 +182,7 @@ func (l *control) start(f func()) bool {
 	return true
 }
 
-// fail closes the connection for a reason; the first counts.
+// fail closes the connection. Only the first reason is kept.
 func (l *control) fail(code quic.ApplicationErrorCode, cause error) {
 	l.mu.Lock()
 	if l.reason == nil && l.conn.Context().Err() == nil {
@@ -192,7 +192,7 @@ func (l *control) fail(code quic.ApplicationErrorCode, cause error) {
 	_ = l.conn.CloseWithError(code, fmt.Sprintf("%.200v", cause))
 }
 
-// onAlive takes that the peer came alive; long says that it was dead for long.
+// onAlive is called when the peer has come alive again.
 func (l *control) onAlive(longOutage bool) {
 	select {
 	case l.revived <- struct{}{}:
@@ -203,7 +203,7 @@ func (l *control) onAlive(longOutage bool) {
 	}
 }
 
-// readHelloStream reads the stream of the hellos: zeros.
+// readHelloStream drains the stream of the Hellos, which may only carry zeros.
 func (l *control) readHelloStream() {
 	var b [16]byte
 	for {
@@ -221,7 +221,7 @@ func (l *control) readHelloStream() {
 	}
 }
 
-// onStreamError closes the connection because one of its streams ended, if it is not the connection that did.
+// onStreamError closes the connection after one of its streams has failed, unless it is already closed.
 func (l *control) onStreamError(err error) {
 	var stream *quic.StreamError
 	switch {
@@ -261,7 +261,7 @@ func (l *control) send(number uint8, f wire.Frame) bool {
 	return open
 }
 
-// write is the writer of a lane.
+// write runs the writer of one lane.
 func (l *control) write(number uint8) {
 	stream, err := l.conn.OpenUniStreamSync(l.ctx)
 	if err != nil {
@@ -297,7 +297,6 @@ func (l *control) write(number uint8) {
 	}
 }
 
-// acceptLanes takes the lanes that the peer opens.
 func (l *control) acceptLanes() {
 	for {
 		stream, err := l.conn.AcceptUniStream(l.ctx)
@@ -308,7 +307,7 @@ func (l *control) acceptLanes() {
 	}
 }
 
-// read is the reader of a lane.
+// read runs the reader of one lane.
 func (l *control) read(stream *quic.ReceiveStream) {
 	var number [1]byte
 	if _, err := io.ReadFull(stream, number[:]); err != nil {
@@ -344,14 +343,14 @@ func (l *control) read(stream *quic.ReceiveStream) {
 	}
 }
 
-// reader cuts frames off a stream.
+// reader splits a stream into frames.
 type reader struct {
 	stream io.Reader
-	buf    []byte // from start on: read and not yet cut
+	buf    []byte // buf[start:] has been read but not returned
 	start  int
 }
 
-// next returns the next frame, which is valid until the next call. An error ends the stream.
+// next returns the next frame, which is valid until the next call. An error is fatal to the stream.
 func (r *reader) next() ([]byte, error) {
 	for {
 		frame, rest, err := wire.Split(r.buf[r.start:])

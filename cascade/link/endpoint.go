@@ -21,7 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Config is what an endpoint needs.
+// Config configures an Endpoint.
 type Config struct {
 	Conn    net.PacketConn // UDP; the endpoint closes it
 	Key     identity.Key
@@ -31,20 +31,20 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Handler hears what happens. Its methods must not block.
+// Handler receives an endpoint's events. Its methods must not block.
 type Handler interface {
-	// LinkUp says that frames can be sent to the peer, LinkDown that they no longer can.
+	// Frames can be sent to the peer from LinkUp until LinkDown.
 	LinkUp(peer identity.Name, hello wire.Hello)
 	LinkDown(peer identity.Name, reason error)
-	// Frame takes a frame. Those of one lane come in order.
+	// Frame delivers a frame. The frames of one lane arrive in order.
 	Frame(peer identity.Name, f wire.Frame)
-	// Datagram takes a media datagram, which is valid during the call.
+	// Datagram delivers a media datagram, which is valid during the call.
 	Datagram(peer identity.Name, datagram []byte, arrived time.Time)
-	// Liveness says that heartbeats go both ways, or no longer do. The first is always Alive.
+	// Liveness reports that heartbeats have started or stopped flowing in both directions. The first state is always Alive.
 	Liveness(peer identity.Name, s State)
 }
 
-// State is what heartbeats say of a peer.
+// State is a peer's liveness.
 type State = liveness.State
 
 // The states of a peer.
@@ -58,13 +58,13 @@ type Peer struct {
 	Name  identity.Name
 	Addrs []netip.AddrPort // best first
 	Link  bool             // a link is wanted
-	Media bool             // the link carries media: its death is to be noticed quickly
+	Media bool             // the link carries media, and needs fast failure detection
 }
 
 const (
 	maxPeers           = 1024
-	maxUnknownConns    = 64 // connections from nodes that are no members
-	maxPendingConns    = 4  // connections from one member that have no place yet
+	maxUnknownConns    = 64 // from nodes that are not members
+	maxPendingConns    = 4  // from one member, not yet part of a link
 	pendingConnTimeout = 10 * time.Second
 )
 
@@ -81,20 +81,20 @@ type Endpoint struct {
 	direct     server // on the socket
 	repaired   server // on the mux
 	handshakes handshakeLimiter
-	dialSlots  [2]chan struct{} // turns to dial those that are not heard, and those that are
+	dialSlots  [2]chan struct{} // semaphores for peers without and with heartbeats
 	heartbeats *heartbeats
 	start      time.Time
-	ctx        context.Context // the endpoint's life
+	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
 
-	peers atomic.Pointer[map[identity.Name]*peer] // replaced, never changed
+	peers atomic.Pointer[map[identity.Name]*peer] // copy-on-write
 
-	mu           sync.Mutex // for writing peers, and
+	mu           sync.Mutex // guards writes to peers, and the fields below
 	closed       bool
-	changed      chan struct{} // closed when a peer or a link is new
+	changed      chan struct{} // closed when a peer or a link is added
 	unknownConns int
-	leaving      map[identity.Name]*control // links of nodes that are no members any more
+	leaving      map[identity.Name]*control // links of former members
 }
 
 // server is QUIC on one packet connection.
@@ -126,7 +126,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 	reset := quic.StatelessResetKey(sha256.Sum256(append([]byte("atoll stateless reset\x00"), cfg.Key.Private().Seed()...)))
 	e.direct.transport = &quic.Transport{
 		Conn:                             e.socket,
-		StatelessResetKey:                &reset, // lasts: peers notice at once that the node started again
+		StatelessResetKey:                &reset, // stable across restarts, so peers notice a restart at once
 		DisableVersionNegotiationPackets: true,
 		VerifySourceAddress:              func(net.Addr) bool { return true },
 		ConnContext:                      e.handshakes.acquire,
@@ -147,7 +147,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 	return e, nil
 }
 
-// Close ends all links and the socket, and waits until everything has ended.
+// Close closes all links and the socket, and waits for all goroutines.
 func (e *Endpoint) Close() error {
 	e.mu.Lock()
 	if e.closed {
@@ -163,7 +163,7 @@ func (e *Endpoint) Close() error {
 	return errors.Join(err, e.mux.Close(), e.repaired.transport.Close(), e.direct.transport.Close(), e.cfg.Conn.Close())
 }
 
-// SetPeers says who the other members are: all of them, each time. Links with others end.
+// SetPeers replaces the set of members. Links to all other nodes are closed.
 func (e *Endpoint) SetPeers(all []Peer) {
 	if len(all) > maxPeers {
 		all = all[:maxPeers]
@@ -200,7 +200,7 @@ func (e *Endpoint) SetPeers(all []Peer) {
 	e.broadcastChange()
 }
 
-// broadcastChange wakes who waits for a peer or a link. The lock is held.
+// broadcastChange wakes the goroutines that wait for a peer or a link. The lock is held.
 func (e *Endpoint) broadcastChange() {
 	close(e.changed)
 	e.changed = make(chan struct{})
@@ -208,8 +208,8 @@ func (e *Endpoint) broadcastChange() {
 
 func (e *Endpoint) peer(name identity.Name) *peer { return (*e.peers.Load())[name] }
 
-// Send sends a frame on a lane, 0 to wire.Lanes-1. It returns false when there is no link, or when more waits than may: then
-// the link is closed.
+// Send queues a frame on a lane, 0 to wire.Lanes-1. It returns false if there is no link, or if the send queue overflows, which closes the
+// link.
 func (e *Endpoint) Send(peer identity.Name, lane uint8, f wire.Frame) bool {
 	p := e.peer(peer)
 	if p == nil || lane >= wire.Lanes {
@@ -219,21 +219,21 @@ func (e *Endpoint) Send(peer identity.Name, lane uint8, f wire.Frame) bool {
 	return l != nil && l.send(lane, f)
 }
 
-// SendMedia sends a media datagram, which it copies. It returns false when there is no link or the datagram was dropped; one
-// that was taken may still be dropped later.
+// SendMedia queues a copy of a media datagram. It returns false if there is no link or the datagram was dropped. A queued datagram may
+// still be dropped later.
 func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) bool {
 	p := e.peer(peer)
 	return p != nil && class < Classes && p.up.Load() != nil && p.out.put(time.Now(), class, datagram)
 }
 
-// receive takes a datagram that is not QUIC.
+// receive handles a datagram that is not QUIC.
 func (e *Endpoint) receive(from netip.AddrPort, datagram []byte) {
 	if !e.mux.receive(datagram) {
 		e.heartbeats.receive(from, datagram)
 	}
 }
 
-// accept takes connections that passed TLS.
+// accept handles the connections that have completed TLS.
 func (e *Endpoint) accept(listener *quic.Listener) {
 	for {
 		conn, err := listener.Accept(e.ctx)
@@ -265,7 +265,7 @@ func (e *Endpoint) handleConn(conn *quic.Conn) {
 	}
 }
 
-// awaitMember returns the peer of that name, when it becomes one soon.
+// awaitMember returns the named peer, waiting briefly for the node to become a member.
 func (e *Endpoint) awaitMember(conn *quic.Conn, name identity.Name) (*peer, error) {
 	if p := e.peer(name); p != nil {
 		return p, nil

@@ -10,18 +10,18 @@ import (
 
 const (
 	faultWindow = time.Minute
-	maxFaults   = 100 // in a window
+	maxFaults   = 100 // per faultWindow
 	banDuration = time.Minute
 )
 
-// faults counts what a peer sent that was refused.
+// faults counts a peer's rejected frames.
 type faults struct {
-	windowStart time.Time // begin
+	windowStart time.Time
 	count       int
-	bannedUntil time.Time // no link before
+	bannedUntil time.Time
 }
 
-// add counts one, and reports whether it was one too many.
+// add counts a fault, and reports whether it exceeds the limit.
 func (f *faults) add(now time.Time) bool {
 	if now.Sub(f.windowStart) >= faultWindow {
 		f.windowStart, f.count = now, 0
@@ -33,10 +33,9 @@ func (f *faults) add(now time.Time) bool {
 	return true
 }
 
-// banRemaining returns how long there is to be no link.
 func (f *faults) banRemaining(now time.Time) time.Duration { return max(f.bannedUntil.Sub(now), 0) }
 
-// Misbehaved counts something of a peer that was refused. After more than 100 in a minute the link is closed for a minute.
+// Misbehaved counts a rejected frame or datagram of a peer. More than 100 in a minute close the link for a minute.
 func (e *Endpoint) Misbehaved(peer identity.Name, reason error) {
 	p := e.peer(peer)
 	if p == nil {

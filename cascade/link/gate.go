@@ -12,10 +12,10 @@ import (
 
 const (
 	maxHandshakes        = 256
-	maxHandshakesPerAddr = 64 // of one address
+	maxHandshakesPerAddr = 64
 )
 
-// handshakeLimiter bounds how many handshakes of others are under way.
+// handshakeLimiter bounds the number of concurrent incoming handshakes.
 type handshakeLimiter struct {
 	mu       sync.Mutex
 	total    int
@@ -27,7 +27,7 @@ type releaseKey struct{}
 
 var errTooManyHandshakes = errors.New("too many handshakes")
 
-// acquire is asked when a connection begins whose address is verified; its context ends with the connection.
+// acquire is called for each new connection with a validated address. The context ends with the connection.
 func (g *handshakeLimiter) acquire(ctx context.Context, info *quic.ClientInfo) (context.Context, error) {
 	var addr netip.Addr
 	if udp, ok := info.RemoteAddr.(*net.UDPAddr); ok {
@@ -56,7 +56,7 @@ func (g *handshakeLimiter) acquire(ctx context.Context, info *quic.ClientInfo) (
 	return context.WithValue(ctx, releaseKey{}, release), nil
 }
 
-// release is told when a handshake is over.
+// release is called when a handshake has completed.
 func (g *handshakeLimiter) release(ctx context.Context) {
 	if release, ok := ctx.Value(releaseKey{}).(func()); ok {
 		release()

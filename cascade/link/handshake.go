@@ -20,21 +20,21 @@ const (
 	protocolControl = "atoll-control-1"
 	protocolMedia   = "atoll-media-1"
 
-	// Bytes of UDP payload:
-	minPacketSize    = 1200 // what QUIC asks of every path (RFC 9000, section 14)
-	mediaPacketSize  = 1232 // what passes on every path of IPv6, whose MTU is 1280 at least
-	legacyPacketSize = 1280 // what holds every packet of a browser whole
+	// UDP payload sizes.
+	minPacketSize    = 1200 // the minimum that QUIC requires of a path (RFC 9000, section 14)
+	mediaPacketSize  = 1232 // fits every IPv6 path, whose MTU is at least 1280
+	legacyPacketSize = 1280 // holds any browser packet without fragmentation
 
-	handshakeTimeout = 10 * time.Second // of a peer that is heard: it is slow
+	handshakeTimeout = 10 * time.Second // for a peer whose heartbeats arrive, which is merely slow
 	blindDialTimeout = 3 * time.Second
-	maxDials         = 4 // at once, of peers that are heard; and as many of others
+	maxDials         = 4 // concurrent dials to peers with heartbeats; as many again to others
 	idleTimeout      = 15 * time.Second
 	keepAlive        = 5 * time.Second
 	maxHelloSize     = 1024
 	maxClockSkew     = time.Minute
 )
 
-// Why a connection is closed: application error codes of QUIC.
+// QUIC application error codes.
 const (
 	codeShutdown  quic.ApplicationErrorCode = 0
 	codeUnwanted  quic.ApplicationErrorCode = 1
@@ -58,7 +58,7 @@ func (e *Endpoint) serverTLS(protocols ...string) *tls.Config {
 	base := &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             protocols,
-		ClientAuth:             tls.RequireAnyClientCert, // verified below, for our own words
+		ClientAuth:             tls.RequireAnyClientCert, // verified below, for clearer errors
 		SessionTicketsDisabled: true,
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return e.Certificate() },
 	}
@@ -78,8 +78,8 @@ func (e *Endpoint) serverTLS(protocols ...string) *tls.Config {
 	return outer
 }
 
-// clientTLS leaves the certificate of the other node to be verified when TLS is done: so that one gets ours and can say why it
-// refuses it, when it does.
+// clientTLS defers verifying the server's certificate until after the handshake, so that the server receives this node's certificate and
+// can log why it rejects it.
 func (e *Endpoint) clientTLS(protocol string) *tls.Config {
 	return &tls.Config{
 		MinVersion:           tls.VersionTLS13,
@@ -89,18 +89,18 @@ func (e *Endpoint) clientTLS(protocol string) *tls.Config {
 	}
 }
 
-// Certificate returns the one by which other nodes know this one.
+// Certificate returns this node's certificate from the cluster's CA.
 func (e *Endpoint) Certificate() (*tls.Certificate, error) {
 	return e.cfg.Keyring.Certificate(e.cfg.Key, time.Now())
 }
 
-// ClientTLS is for other connections than links, to a server that shows its [Endpoint.Certificate] to who asks for the node's name: only that
-// node is taken.
+// ClientTLS returns the configuration for a connection other than a link. It accepts only the named node, whose server must present its
+// [Endpoint.Certificate] to clients that ask for that name.
 func (e *Endpoint) ClientTLS(peer identity.Name) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		ServerName:         string(peer),
-		InsecureSkipVerify: true, // verified below, by the cluster's own authority
+		InsecureSkipVerify: true, // verified below against the cluster's CA
 		VerifyConnection: func(state tls.ConnectionState) error {
 			name, err := e.verify(state)
 			if err == nil && name != peer {
@@ -125,8 +125,8 @@ func serverConfig() *quic.Config {
 	return c
 }
 
-// The size of a packet is fixed: quic-go raises it where the path allows and never lowers it again, so that a path that becomes
-// narrower would let heartbeats pass and no room.
+// The packet size is fixed. quic-go raises it where the path allows but never lowers it, so a path whose MTU shrinks would pass heartbeats
+// but no room traffic.
 func clientConfig() *quic.Config {
 	return &quic.Config{
 		Versions:                       []quic.Version{quic.Version1},
@@ -152,8 +152,8 @@ func mediaConfig(packet uint16, t *tracer) *quic.Config {
 	return c
 }
 
-// dial connects to a peer at an address. What answers is the peer. Few are dialled at once, so that a slow node gets
-// somewhere; those whose heartbeats are not heard do not hold up the others.
+// dial connects to an address and verifies that the peer answers there. Concurrent dials are limited so that a slow node makes progress,
+// and peers without heartbeats have their own limit so that they do not delay the others.
 func (e *Endpoint) dial(
 	ctx context.Context, transport *quic.Transport, peer identity.Name, addr net.Addr, protocol string, config *quic.Config, heard bool,
 ) (*quic.Conn, error) {
@@ -191,7 +191,7 @@ func (e *Endpoint) dial(
 	return conn, nil
 }
 
-// describeError says in our own words why a connection ended.
+// describeError rephrases quic-go's connection errors for operators.
 func describeError(err error) error {
 	var (
 		application *quic.ApplicationError
@@ -215,14 +215,14 @@ func describeError(err error) error {
 	return err
 }
 
-// hello returns our Hello as it is sent now.
+// hello returns this node's encoded Hello with the current time.
 func (e *Endpoint) hello() []byte {
 	h := e.cfg.Hello
 	h.Clock = uint64(time.Now().UnixMilli())
 	return wire.AppendFramed(nil, h, h.Newest)
 }
 
-// readHello reads a Hello and nothing behind it.
+// readHello reads exactly one Hello.
 func readHello(r io.Reader) (wire.Hello, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -247,7 +247,7 @@ func readHello(r io.Reader) (wire.Hello, error) {
 	return h, nil
 }
 
-// negotiate returns the version to speak with a peer that says h.
+// negotiate validates a peer's Hello and returns the protocol version to use.
 func (e *Endpoint) negotiate(peer identity.Name, h wire.Hello, now time.Time) (uint16, error) {
 	if h.Name != peer {
 		return 0, fmt.Errorf("hello names node %s, but the certificate belongs to %s", h.Name, peer)

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// maxRepairedConns is the connection in use, its successor, and room for some whose end was lost on the way.
+// maxRepairedConns allows for the connection in use, its successor, and some whose close was lost.
 const maxRepairedConns = 4
 
 // receive delivers the datagrams of a media connection of the peer, until it or the link ends.
@@ -45,7 +45,7 @@ func (l *control) receive(conn *quic.Conn) {
 	}
 }
 
-// admit counts a media connection as running unless the link has ended, and returns the one that must make way for it.
+// admit registers a media connection unless the link has ended, and returns the one that it replaces.
 func (l *control) admit(conn *quic.Conn) (replaced *quic.Conn, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

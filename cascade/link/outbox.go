@@ -7,22 +7,21 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Class says how much a media datagram matters when a link is too thin for all.
+// Class is the priority of a media datagram on a congested link.
 type Class uint8
 
-// The classes, from the one that goes last when something must go.
+// The classes, from highest to lowest priority.
 const (
 	Audio Class = iota
 	Speaker
 	Video
 	Discardable
-	Classes // how many there are
+	Classes // the number of classes
 )
 
 // dropHoldTime is how long the outbox refuses a class that it has dropped.
 const dropHoldTime = 200 * time.Millisecond
 
-// outboxLimits bound what waits in an outbox.
 type outboxLimits struct {
 	bytes      int
 	delay      time.Duration
@@ -46,17 +45,16 @@ type outbox struct {
 	order        uint64
 	bytes        int
 	queues       [Classes]queue
-	refusedUntil [Classes]time.Time // until then
+	refusedUntil [Classes]time.Time
 }
 
-// item is a datagram that waits.
 type item struct {
 	data  *[]byte
 	at    time.Time
 	order uint64
 }
 
-// queue is one class, oldest first.
+// queue is the FIFO of one class.
 type queue struct {
 	items []item
 	head  int
@@ -107,7 +105,7 @@ func (o *outbox) put(now time.Time, class Class, datagram []byte) bool {
 	return true
 }
 
-// get takes the next datagram of the classes below limit; release gives it back. It is nil when nothing waits.
+// get dequeues the next datagram of the classes below limit, or returns nil. The caller passes the datagram to release.
 func (o *outbox) get(now time.Time, limit Class) (data *[]byte, class Class) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -134,7 +132,7 @@ func pooledCopy(b []byte) *[]byte {
 
 func release(data *[]byte) { payloads.Put(data) }
 
-// shed makes room for more bytes, and for what is not too old.
+// shed drops datagrams until more bytes fit and none is too old.
 func (o *outbox) shed(now time.Time, more int) {
 	for c := Discardable; o.overLimit(now, more); c-- {
 		if c == Audio {
@@ -152,7 +150,7 @@ func (o *outbox) shed(now time.Time, more int) {
 	}
 }
 
-// overLimit reports whether too much waits, or for too long.
+// overLimit reports whether the size or the delay limit is exceeded.
 func (o *outbox) overLimit(now time.Time, more int) bool {
 	if o.bytes+more > o.limits.bytes {
 		return o.bytes > 0
@@ -172,7 +170,7 @@ func (o *outbox) drop(c Class) {
 	release(i.data)
 }
 
-// dropAll drops everything: the link is gone.
+// dropAll empties the outbox when a link starts or ends.
 func (o *outbox) dropAll() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -19,25 +19,25 @@ import (
 const (
 	minBackoff     = 100 * time.Millisecond
 	maxBackoff     = 2 * time.Second
-	stableDuration = 5 * time.Second // a link that lasted so long may be dialled anew at once
-	staleDialAge   = 2 * time.Second // an attempt this old is given up when the peer comes alive
+	stableDuration = 5 * time.Second // a link that lasted this long resets the back-off
+	staleDialAge   = 2 * time.Second // an attempt this old is canceled when the peer comes alive
 	longOutage     = time.Second
-	dialJitter     = time.Millisecond // for each peer: not all are to be dialled at one instant
+	dialJitter     = time.Millisecond // per peer, so that not all are dialled at once
 )
 
 // peer is another member.
 type peer struct {
 	e         *Endpoint
 	name      identity.Name
-	ctx       context.Context // the life of the membership
+	ctx       context.Context // ends with the membership
 	cancel    context.CancelFunc
 	out       *outbox
 	stats     peerStats
-	lastMedia atomic.Int64            // when media came last, since the endpoint began
-	rtt       atomic.Int64            // smoothed, by heartbeats
+	lastMedia atomic.Int64            // time since Endpoint.start
+	rtt       atomic.Int64            // smoothed, from heartbeats
 	demand    atomic.Int64            // bits per second
-	up        atomic.Pointer[control] // between LinkUp and LinkDown
-	previous  *control                // of an earlier membership, may not be down yet
+	up        atomic.Pointer[control] // set between LinkUp and LinkDown
+	previous  *control                // from an earlier membership; may not be down yet
 
 	mu           sync.Mutex
 	want         Peer
@@ -45,16 +45,16 @@ type peer struct {
 	path         netip.AddrPort
 	alive        bool
 	diedAt       time.Time
-	current      *control // up, or about to be, or about to end
+	current      *control // the link that is starting, up or ending
 	pendingConns int
 	dialling     bool
 	attempt      dialAttempt
-	lastError    string        // why there is no link, or no media
-	redial       chan struct{} // do not pause
+	lastError    string        // why the link or its media connection is down
+	redial       chan struct{} // skips the back-off
 	faults       faults
 }
 
-// dialAttempt is a connection that is being dialled. Its address is not valid when there is none.
+// dialAttempt is a dial in progress. Its address is invalid if there is none.
 type dialAttempt struct {
 	addr  netip.AddrPort
 	start time.Time
@@ -70,7 +70,7 @@ func newPeer(e *Endpoint, name identity.Name, before *control) *peer {
 
 func byName(a, b *peer) int { return strings.Compare(string(a.name), string(b.name)) }
 
-// remove ends the membership. It returns the link that is still to end.
+// remove ends the membership, and returns the link that has yet to close.
 func (p *peer) remove() *control {
 	p.cancel()
 	p.mu.Lock()
@@ -78,7 +78,7 @@ func (p *peer) remove() *control {
 	return p.current
 }
 
-// set takes what this node wants of the peer. The endpoint is not closed.
+// set updates the peer's addresses and this node's demand for a link. The endpoint must be open.
 func (p *peer) set(want Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -95,7 +95,7 @@ func (p *peer) carriesMedia() bool {
 	return p.want.Media
 }
 
-// onStatus takes what heartbeats say.
+// onStatus handles a change in the peer's heartbeats.
 func (p *peer) onStatus(wantsLink bool, path netip.AddrPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -104,7 +104,7 @@ func (p *peer) onStatus(wantsLink bool, path netip.AddrPort) {
 	p.reconcile()
 }
 
-// dialNow ends the attempt under way, when there is one and it should. The lock is held.
+// dialNow skips the back-off, and cancels the current attempt if end is set. The lock is held.
 func (p *peer) dialNow(end bool) {
 	if end && p.attempt.addr.IsValid() {
 		p.attempt.stop()
@@ -116,7 +116,6 @@ func (p *peer) dialNow(end bool) {
 	}
 }
 
-// onLiveness takes that the peer came alive or died.
 func (p *peer) onLiveness(alive bool, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -132,7 +131,7 @@ func (p *peer) onLiveness(alive bool, now time.Time) {
 	}
 }
 
-// onStartTime takes that the peer's heartbeats show another start.
+// onStartTime closes the link if the peer's heartbeats show that it has restarted.
 func (p *peer) onStartTime(started uint64) {
 	p.mu.Lock()
 	l := p.current
@@ -144,7 +143,7 @@ func (p *peer) onStartTime(started uint64) {
 
 func (p *peer) wanted() bool { return (p.want.Link || p.remoteWants) && p.ctx.Err() == nil }
 
-// reconcile starts what is wanted now. The lock is held.
+// reconcile starts dialling, or has the link check whether it is still wanted. The lock is held.
 func (p *peer) reconcile() {
 	if p.current != nil {
 		select {
@@ -158,7 +157,7 @@ func (p *peer) reconcile() {
 	}
 }
 
-// dial keeps the control connection while it is wanted.
+// dial maintains the control connection while a link is wanted.
 func (p *peer) dial() {
 	backoff := minBackoff
 	p.sleep(rand.N(dialJitter*time.Duration(1+len(*p.e.peers.Load()))), nil)
@@ -214,7 +213,6 @@ func (p *peer) dial() {
 
 var errNoAddress = errors.New("no address is known")
 
-// setLastError keeps why an attempt failed, or that one did not.
 func (p *peer) setLastError(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -224,14 +222,14 @@ func (p *peer) setLastError(err error) {
 	}
 }
 
-// status reports whether a link is wanted, and what it lacks.
+// status reports whether a link is wanted, and why the last attempt failed.
 func (p *peer) status() (link bool, lastError string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.wanted(), p.lastError
 }
 
-// sleep waits, and reports whether kick ended it.
+// sleep waits for d, and reports whether it was interrupted.
 func (p *peer) sleep(d time.Duration, interrupt <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -244,7 +242,7 @@ func (p *peer) sleep(d time.Duration, interrupt <-chan struct{}) bool {
 	return false
 }
 
-// dialAddr returns where to dial: the address that heartbeats come from, then the others in turn. The lock is held.
+// dialAddr returns the source address of the heartbeats first, then the others in turn. The lock is held.
 func (p *peer) dialAddr(attempts int) netip.AddrPort {
 	all := p.want.Addrs
 	if p.path.IsValid() && !slices.Contains(all, p.path) || len(all) > 0 && p.path.IsValid() && all[0] != p.path {
@@ -256,7 +254,7 @@ func (p *peer) dialAddr(attempts int) netip.AddrPort {
 	return all[attempts%len(all)]
 }
 
-// firstAddr returns the first address that was said.
+// firstAddr returns the first advertised address.
 func (p *peer) firstAddr() netip.AddrPort {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -266,7 +264,7 @@ func (p *peer) firstAddr() netip.AddrPort {
 	return p.want.Addrs[0]
 }
 
-// mediaAddr returns where the media of a link goes.
+// mediaAddr returns the destination of a link's media.
 func (p *peer) mediaAddr(control *quic.Conn) netip.AddrPort {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -306,7 +304,7 @@ func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, erro
 	return l, nil
 }
 
-// clientHandshake says hello first.
+// clientHandshake sends this node's Hello and reads the peer's.
 func (p *peer) clientHandshake(ctx context.Context, conn *quic.Conn) (*control, error) {
 	shim, err := p.e.mux.open(p, conn)
 	if err != nil {
@@ -328,11 +326,10 @@ func (p *peer) clientHandshake(ctx context.Context, conn *quic.Conn) (*control, 
 	return p.newControl(conn, shim, stream, hello)
 }
 
-// acceptControl takes a control connection from the peer.
 func (p *peer) acceptControl(conn *quic.Conn) {
 	l, code, err := p.serverHandshake(conn)
 	if err != nil {
-		if conn.Context().Err() == nil && p.ctx.Err() == nil { // else the other one knows why
+		if conn.Context().Err() == nil && p.ctx.Err() == nil { // otherwise the peer knows the reason
 			p.e.errorLog.warn("refused a link", p.name, conn.RemoteAddr(), err)
 		}
 		_ = conn.CloseWithError(code, err.Error())
@@ -379,7 +376,7 @@ func (p *peer) serverHandshake(conn *quic.Conn) (*control, quic.ApplicationError
 	return l, 0, nil
 }
 
-// addPending counts a connection that has no place yet.
+// addPending counts a connection that is not part of a link yet.
 func (p *peer) addPending() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -396,7 +393,7 @@ func (p *peer) removePending() {
 	p.pendingConns--
 }
 
-// install gives l the place of the peer's link, when it is newer than the one that has it or that one is over.
+// install makes l the peer's link, if it is newer than the current one or that one has ended.
 func (p *peer) install(l *control) error {
 	for {
 		p.mu.Lock()
@@ -421,7 +418,6 @@ func (p *peer) install(l *control) error {
 	}
 }
 
-// uninstall gives the place up.
 func (p *peer) uninstall(l *control) {
 	p.mu.Lock()
 	p.current = nil
@@ -434,7 +430,7 @@ func (p *peer) uninstall(l *control) {
 	close(l.done)
 }
 
-// acceptMedia takes a media connection from the peer, as soon as there is a link.
+// acceptMedia serves a media connection from the peer once there is a link.
 func (p *peer) acceptMedia(conn *quic.Conn) {
 	l, err := p.awaitLink(conn)
 	if err != nil {

@@ -68,7 +68,7 @@ func (c *plainCarrier) run(ctx context.Context) {
 	}
 }
 
-// dial returns nil when it has failed and has noted why.
+// dial logs the error and returns nil if it fails.
 func (c *plainCarrier) dial(ctx context.Context) *datagramSender {
 	p := c.l.p
 	tracer, to := newTracer(p.out.wake), p.mediaAddr(c.l.conn)

@@ -27,7 +27,7 @@ type repairedCarrier struct {
 	l        *control
 	renewal  chan struct{}
 	fallback *plainCarrier
-	failing  bool // the last dial
+	failing  bool // the last dial failed
 
 	previous atomic.Pointer[repairedConn] // takes what does not yet fit into the window of the current one
 }

@@ -9,21 +9,21 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 )
 
-// Report is what is known of one peer and the link with it. Counts are since the peer is a member.
+// Report describes one peer and the link to it. Counters start when the peer becomes a member.
 type Report struct {
 	Name       identity.Name
-	Addr       netip.AddrPort // that heartbeats come from, or the first that was said
-	Alive      bool           // heartbeats go both ways
+	Addr       netip.AddrPort // source of its heartbeats, or its first advertised address
+	Alive      bool           // heartbeats flow in both directions
 	Outages    uint64         // how often Alive became false
-	RTT        time.Duration  // smoothed; 0: not known
+	RTT        time.Duration  // smoothed; 0 if unknown
 	MinRTT     time.Duration  // of the last 10 s
 	Loss       float64        // of heartbeats to the peer, 0 to 1
-	Wanted     bool           // by this node or the peer: a link
+	Wanted     bool           // this node or the peer wants a link
 	Control    bool           // frames can be sent
 	Media      bool           // media can be sent
-	DownReason string         // why the last attempt at either failed, as far as this node makes them
-	Version    uint16         // spoken on the link, 0: there is none
-	Region     string         // by the peer's Hello
+	DownReason string         // error of this node's last attempt to dial either connection
+	Version    uint16         // negotiated; 0 without a link
+	Region     string         // from the peer's Hello
 	Carrier    CarrierReport
 	// Secrets are the peer's, by its last valid heartbeat. The first signed that heartbeat; the others are the peer's claim.
 	Secrets []identity.Fingerprint
@@ -43,7 +43,7 @@ type CarrierReport struct {
 	repair.Loss
 }
 
-// Peers returns a report on every peer, by name.
+// Peers returns a report for every peer, sorted by name.
 func (e *Endpoint) Peers() []Report {
 	now := time.Now()
 	e.heartbeats.mu.Lock()
@@ -75,14 +75,14 @@ func (e *Endpoint) Peers() []Report {
 	return all
 }
 
-// PortStats counts what came to the port from nobody that is a member.
+// PortStats counts traffic on the link port that does not come from a member.
 type PortStats struct {
 	Datagrams  uint64 // neither QUIC nor a heartbeat of this cluster
-	Heartbeats uint64 // of this cluster, by nobody that is a member here
-	Handshakes uint64 // begun, those of members among them
+	Heartbeats uint64 // valid, but from a node that is not a member
+	Handshakes uint64 // started, including those of members
 }
 
-// PortStats returns the counts so far.
+// PortStats returns the current counters.
 func (e *Endpoint) PortStats() PortStats {
 	e.handshakes.mu.Lock()
 	defer e.handshakes.mu.Unlock()

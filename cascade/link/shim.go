@@ -62,7 +62,7 @@ func (s *shim) writer(key [repair.KeySize]byte) func(repair.Packet) {
 
 func (s *shim) roundTrip() time.Duration { return time.Duration(s.peer.rtt.Load()) }
 
-// receive takes a datagram with the link's id and reports whether it is authentic. The socket's goroutine calls it.
+// receive handles a datagram with the link's id, on the socket's goroutine, and reports whether it is authentic.
 func (s *shim) receive(datagram []byte) bool {
 	p, ok := s.inbound.Parse(datagram)
 	if !ok {

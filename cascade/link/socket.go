@@ -8,17 +8,16 @@ import (
 	"golang.org/x/net/ipv4"
 )
 
-// minQUICFirstByte is the least first byte of a QUIC packet.
 const minQUICFirstByte = 0x40
 
-// socket is a packet connection beneath quic-go that keeps heartbeats for itself.
+// socket is the packet connection beneath quic-go. It diverts the datagrams that are not QUIC.
 type socket interface {
 	net.PacketConn
-	// send sends a heartbeat.
+	// send sends a datagram that is not QUIC.
 	send(datagram []byte, to netip.AddrPort) error
 }
 
-// datagramHandler takes a datagram that is not QUIC; it is valid during the call.
+// datagramHandler receives a datagram that is not QUIC, valid during the call.
 type datagramHandler func(from netip.AddrPort, datagram []byte)
 
 func newSocket(conn net.PacketConn, handle datagramHandler) socket {
@@ -28,13 +27,13 @@ func newSocket(conn net.PacketConn, handle datagramHandler) socket {
 	return &genericSocket{PacketConn: conn, handle: handle}
 }
 
-// genericSocket is a socket on any packet connection.
+// genericSocket wraps any packet connection.
 type genericSocket struct {
 	net.PacketConn
 	handle datagramHandler
 }
 
-// ReadFrom returns the next packet of QUIC.
+// ReadFrom returns the next QUIC packet.
 func (s *genericSocket) ReadFrom(b []byte) (int, net.Addr, error) {
 	return readQUIC(s.PacketConn, s.handle, b)
 }
@@ -54,7 +53,7 @@ func (s *genericSocket) send(datagram []byte, to netip.AddrPort) error {
 	return err
 }
 
-// SetReadBuffer sets the size of the buffer for what arrived, where there is one.
+// SetReadBuffer sets the receive buffer size if the connection has one.
 func (s *genericSocket) SetReadBuffer(bytes int) error {
 	if c, ok := s.PacketConn.(interface{ SetReadBuffer(bytes int) error }); ok {
 		return c.SetReadBuffer(bytes)
@@ -62,7 +61,7 @@ func (s *genericSocket) SetReadBuffer(bytes int) error {
 	return nil
 }
 
-// SetWriteBuffer sets the size of the buffer for what is to be sent, where there is one.
+// SetWriteBuffer sets the send buffer size if the connection has one.
 func (s *genericSocket) SetWriteBuffer(bytes int) error {
 	if c, ok := s.PacketConn.(interface{ SetWriteBuffer(bytes int) error }); ok {
 		return c.SetWriteBuffer(bytes)
@@ -70,20 +69,20 @@ func (s *genericSocket) SetWriteBuffer(bytes int) error {
 	return nil
 }
 
-// udpSocket is a socket of the system. quic-go finds all that a [net.UDPConn] can do, and a ReadBatch of our own.
+// udpSocket wraps a [net.UDPConn]. quic-go still detects all its capabilities, but uses this ReadBatch.
 type udpSocket struct {
 	*net.UDPConn
 	batch  *ipv4.PacketConn
 	handle datagramHandler
 }
 
-// ReadFrom returns the next packet of QUIC, on systems where quic-go does not read batches.
+// ReadFrom returns the next QUIC packet, on systems where quic-go does not read batches.
 func (s *udpSocket) ReadFrom(b []byte) (int, net.Addr, error) {
 	return readQUIC(s.UDPConn, s.handle, b)
 }
 
-// ReadBatch returns the next packets of QUIC. Buffers keep their messages, since quic-go knows them by their place: packets
-// behind a heartbeat are copied forward.
+// ReadBatch returns the next QUIC packets. quic-go identifies buffers by their index, so packets after a heartbeat are copied forward
+// instead of being swapped.
 func (s *udpSocket) ReadBatch(messages []ipv4.Message, flags int) (int, error) {
 	for {
 		n, err := s.batch.ReadBatch(messages, flags)
@@ -130,7 +129,7 @@ func udpAddr(a netip.AddrPort) net.Addr {
 	return net.UDPAddrFromAddrPort(a)
 }
 
-// unmapped returns at most most addresses, in the form in which those of arriving datagrams are compared.
+// unmapped returns up to limit addresses, normalised like the source addresses of received datagrams.
 func unmapped(all []netip.AddrPort, limit int) []netip.AddrPort {
 	out := make([]netip.AddrPort, 0, min(len(all), limit))
 	for _, a := range all {

@@ -2,10 +2,10 @@ package link
 
 import "sync/atomic"
 
-// Count is packets and their bytes.
+// Count is a number of packets and their total size.
 type Count struct{ Packets, Bytes uint64 }
 
-// counter is a Count that is still counting.
+// counter is an atomic Count.
 type counter struct{ packets, bytes atomic.Uint64 }
 
 func (c *counter) add(size int) {
@@ -15,7 +15,7 @@ func (c *counter) add(size int) {
 
 func (c *counter) count() Count { return Count{c.packets.Load(), c.bytes.Load()} }
 
-// peerStats counts what goes over the links with one peer, since it is a member.
+// peerStats counts the traffic with one peer since it became a member.
 type peerStats struct {
 	mediaOut  [Classes]counter
 	mediaDrop [Classes]counter

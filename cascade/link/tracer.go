@@ -54,7 +54,7 @@ func (t *tracer) dequeued(bytes int) {
 	}
 }
 
-// RecordEvent takes what quic-go did.
+// RecordEvent handles a qlog event.
 func (t *tracer) RecordEvent(event qlogwriter.Event) {
 	switch e := event.(type) {
 	case qlog.PacketSent:
@@ -101,7 +101,6 @@ func (t *tracer) setWindow(bytes int) {
 // AddProducer makes a tracer the [qlogwriter.Trace] of its connection.
 func (t *tracer) AddProducer() qlogwriter.Recorder { return t }
 
-// Close has nothing to do.
 func (t *tracer) Close() error { return nil }
 
 // signal wakes the reader of a channel of capacity one, without waiting.

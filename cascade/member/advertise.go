@@ -5,7 +5,7 @@ import (
 	"net/netip"
 )
 
-// advertiseAddr returns the address that others are told: what is configured, completed by what the socket is bound to.
+// advertiseAddr returns the configured address, with a missing IP or port taken from the bound one.
 func advertiseAddr(configured, bound netip.AddrPort) (netip.AddrPort, error) {
 	ip, port := configured.Addr().Unmap(), configured.Port()
 	if port == 0 {

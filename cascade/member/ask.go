@@ -22,40 +22,40 @@ const (
 	queryVersion   = 1
 	maxMessageSize = 16 << 10
 	nonceSize      = 12
-	// queryTimeout bounds a question with its answer: whoever answers may look something up first.
+	// queryTimeout bounds a query and its response, including any lookup that the responder makes.
 	queryTimeout         = 15 * time.Second
-	maxConcurrentQueries = 8 // answered at once
+	maxConcurrentQueries = 8
 )
 
-// Query is what one node asks another that it need not be in a cluster with yet.
+// Query is a request to a node that the sender need not share a cluster with yet.
 type Query struct {
 	From identity.Name `json:"from"`
-	// Task is what the other is to do, in a form that is agreed elsewhere; it may be empty.
+	// Task is an optional request in a format that the callers define.
 	Task json.RawMessage `json:"task,omitempty"`
 }
 
-// Response is what a node says of itself and of who asks.
+// Response describes the responder, and the querying node as the responder sees it.
 type Response struct {
 	Version    int             `json:"version"`
 	From       identity.Name   `json:"from"`
 	Domain     string          `json:"domain"` // of the cluster
-	ClientAddr netip.Addr      `json:"you"`    // where the question came from
-	Clock      int64           `json:"clock"`  // unix milliseconds when it was answered
+	ClientAddr netip.Addr      `json:"you"`    // source address of the query
+	Clock      int64           `json:"clock"`  // response time, Unix milliseconds
 	Result     json.RawMessage `json:"done,omitempty"`
 	RPC        bool            `json:"rpc,omitempty"` // as in Meta
 
-	// Addr is the address that answered.
+	// Addr is the responder's address.
 	Addr netip.AddrPort `json:"-"`
-	// RTT is how long connecting took, which is a round trip.
+	// RTT is the time that the TCP connect took.
 	RTT time.Duration `json:"-"`
-	// Received is when the answer was there.
+	// Received is the response's arrival time.
 	Received time.Time `json:"-"`
 }
 
-// Member returns enough of the node that answered to send it a request.
+// Member returns enough of the responder to send it a request.
 func (a Response) Member() Member { return Member{Name: a.From, Addr: a.Addr, Meta: Meta{RPC: a.RPC}} }
 
-// queryCipher seals questions and answers with a key that every node of the cluster has.
+// queryCipher encrypts queries and responses with a key derived from the cluster secret.
 type queryCipher struct {
 	label []byte // with its header
 	aead  cipher.AEAD
@@ -67,7 +67,7 @@ func newQueryCipher(secret identity.Secret) queryCipher {
 	return queryCipher{labelOf(secret, "gossip question label"), aead}
 }
 
-// write seals a value and writes it. About is what it belongs to: an answer belongs to its question's nonce.
+// write encrypts and sends a value. The aad of a response binds it to its query's nonce.
 func (e queryCipher) write(w io.Writer, prefix []byte, value any, aad []byte) (nonce []byte, err error) {
 	plain, err := json.Marshal(value)
 	if err != nil {
@@ -85,7 +85,6 @@ func (e queryCipher) write(w io.Writer, prefix []byte, value any, aad []byte) (n
 	return nonce, err
 }
 
-// read reads what write wrote.
 func (e queryCipher) read(r io.Reader, value any, aad []byte) (nonce []byte, err error) {
 	var version [1]byte
 	if _, err := io.ReadFull(r, version[:]); err != nil {
@@ -122,7 +121,7 @@ var (
 	responseAAD = []byte("atoll answer")
 )
 
-// SendQuery asks the node whose gossip is at an address.
+// SendQuery queries the node at a gossip address.
 func SendQuery(ctx context.Context, network Network, secret identity.Secret, addr netip.AddrPort, q Query) (Response, error) {
 	var a Response
 	e := newQueryCipher(secret)
@@ -131,7 +130,7 @@ func SendQuery(ctx context.Context, network Network, secret identity.Secret, add
 	start := time.Now()
 	conn, err := network.DialContext(ctx, "tcp", addr.String())
 	if err != nil {
-		return a, fmt.Errorf("query: %w", err) // it names the address
+		return a, fmt.Errorf("query: %w", err) // err names the address
 	}
 	defer func() { _ = conn.Close() }()
 	rtt := time.Since(start)
@@ -154,7 +153,7 @@ func SendQuery(ctx context.Context, network Network, secret identity.Secret, add
 	return a, nil
 }
 
-// rpcServer answers questions.
+// rpcServer answers queries and passes on TLS connections.
 type rpcServer struct {
 	self       identity.Name
 	domain     string
@@ -163,7 +162,7 @@ type rpcServer struct {
 	active     atomic.Int32
 }
 
-// serve answers one question. The label has been read.
+// serve answers one query, whose label has already been read.
 func (d *rpcServer) serve(ctx context.Context, conn net.Conn, e queryCipher) error {
 	if d.active.Add(1) > maxConcurrentQueries {
 		d.active.Add(-1)

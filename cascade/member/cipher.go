@@ -16,7 +16,7 @@ const (
 	labelHeader   = 2
 	labelSize     = labelHeader + 16
 	cipherVersion = 1  // memberlist's: AES-GCM without padding
-	encryptedType = 10 // memberlist's mark of an encrypted message in a stream
+	encryptedType = 10 // memberlist's type of an encrypted stream message
 	messageHeader = 5
 	sealOverhead  = 1 + nonceSize + 16
 )

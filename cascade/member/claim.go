@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// resolveConflicts finds out who answers at an address that several members have.
+// resolveConflicts determines the owner of each address that several members claim.
 func (l *List) resolveConflicts() {
 	for {
 		conflicts := l.table.conflicts()
@@ -36,10 +36,9 @@ func (l *List) resolveConflicts() {
 	}
 }
 
-// Ping asks by UDP whether the node of that name is at the address, and reports whether it answered.
+// Ping reports whether the named node answers a UDP ping at the address.
 func (l *List) Ping(name identity.Name, addr netip.AddrPort) bool { return l.ping(name, addr) }
 
-// ping reports whether the node of that name is at the address.
 func (l *List) ping(name identity.Name, addr netip.AddrPort) bool {
 	for range 3 {
 		if _, err := l.gossip.Load().Ping(string(name), net.UDPAddrFromAddrPort(addr)); err == nil {

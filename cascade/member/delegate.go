@@ -13,7 +13,7 @@ const (
 	stateVersion      = 1
 	maxDomainLength   = 253
 	stateNameOffset   = 9
-	stateDomainOffset = stateNameOffset + 10 // the domain follows
+	stateDomainOffset = stateNameOffset + 10
 )
 
 // delegate gives memberlist the node's metadata and compares clocks.
@@ -26,15 +26,14 @@ var (
 
 func (d delegate) NodeMeta(int) []byte { return d.list.table.metadata() }
 
-// AckPayload adds nothing to an answer.
 func (delegate) AckPayload() []byte { return nil }
 
-// NotifyPingComplete is told that a member answered by UDP.
+// NotifyPingComplete is called when a member has answered over UDP.
 func (d delegate) NotifyPingComplete(other *memberlist.Node, _ time.Duration, _ []byte) {
 	d.list.problems.doubts.answered(other.Name)
 }
 
-// NotifyMsg is given what a node that leaves tells everybody itself.
+// NotifyMsg receives the metadata that a leaving node sends directly to every member.
 func (d delegate) NotifyMsg(b []byte) { d.list.table.handleLeave(b) }
 
 func (delegate) GetBroadcasts(int, int) [][]byte { return nil }

@@ -27,16 +27,16 @@
 //
 //	version (1), nonce (12), length (2), ciphertext
 //
-// The ciphertext is JSON ([Question], [Answer]) encrypted with AES-256-GCM under a key derived from the secret
+// The ciphertext is JSON ([Query], [Response]) encrypted with AES-256-GCM under a key derived from the secret
 // ("gossip question"). The additional authenticated data is "atoll question" for a query. For a response it is
 // "atoll answer" followed by the query's nonce, which binds the response to that query.
 //
 // Before it joins, a node sends a query to learn the cluster's domain and the address at which others see it
-// ([Stranger.Meet]). It repeats that to learn which node is at an address, and its clock. A replayed query costs the
+// ([SeedClient.Query]). It repeats that to learn which node is at an address, and its clock. A replayed query costs the
 // responder one connection and reveals nothing to the attacker. A node serves at most eight queries at a time.
 //
 // All other requests use streams that begin with a TLS record, which go to [Config].AcceptTLS. Only a release without
-// [Meta].RPC sends them as [Question].Task.
+// [Meta].RPC sends them as [Query].Task.
 //
 // # Metadata
 //

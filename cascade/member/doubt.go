@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// clockTolerance is how far two readings of a clock may be apart that say the same.
+// clockTolerance is the maximum difference between two clock offsets that confirm each other.
 const clockTolerance = 5 * time.Second
 
-// doubts are alarms that a single message can raise wrongly: it waited while this machine was suspended, or a probe by UDP was lost in a cut that
-// healed before the one by TCP. What is really wrong is seen again.
+// doubts holds warnings until they are seen twice, because one message can raise a false alarm: it was queued while this machine was
+// suspended, or a UDP probe was lost in an outage that ended before the TCP probe.
 type doubts struct {
 	mu        sync.Mutex
-	clocks    map[string]time.Duration // of peers whose last message showed another time
-	udpFailed map[string]bool          // to UDP, when they were asked last
+	clocks    map[string]time.Duration // offsets of the peers whose last message showed clock skew
+	udpFailed map[string]bool          // in the last probe
 }
 
-// clock takes how far the clock of a peer is ahead, and reports whether that is wrong for the second time in a row.
+// clock records a peer's clock offset, and reports whether it is excessive for the second time in a row.
 func (d *doubts) clock(peer string, offset time.Duration) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -32,7 +32,7 @@ func (d *doubts) clock(peer string, offset time.Duration) bool {
 	return seen && (offset-before).Abs() < clockTolerance
 }
 
-// noUDP reports whether a peer was reached by TCP alone for the second time in a row.
+// noUDP reports whether a peer was reachable only over TCP for the second time in a row.
 func (d *doubts) noUDP(peer string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -44,7 +44,7 @@ func (d *doubts) noUDP(peer string) bool {
 	return seen
 }
 
-// answered says that a peer answered by UDP.
+// answered records that a peer has answered over UDP.
 func (d *doubts) answered(peer string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -5,17 +5,17 @@ import (
 	"log/slog"
 )
 
-// logWriter takes memberlist's log. It is for those who debug gossip; what operators must know is said in words of our own.
+// logWriter passes memberlist's log on at debug level, and rephrases the lines that operators need to see.
 type logWriter struct {
 	log        *slog.Logger
 	problems   *complaints
-	superseded func() bool // the node has moved: what fails now says nothing of the network
+	superseded func() bool // the node's address has changed, so failures are expected
 }
 
 func (j logWriter) Write(line []byte) (int, error) {
 	text := bytes.TrimSpace(line)
 	if i := bytes.IndexByte(text, '['); i >= 0 {
-		text = text[i:] // what stands before is the time
+		text = text[i:] // drops the timestamp
 	}
 	switch {
 	case j.superseded():

@@ -17,43 +17,42 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Config says who the node is and how it finds the others.
+// Config configures a member.
 type Config struct {
 	Network Network
-	// Bind is the address to listen on, TCP and UDP: "host:port" or ":port". With port 0 it is any that is free for both.
+	// Bind is the TCP and UDP address to listen on: "host:port" or ":port". Port 0 selects one that is free for both.
 	Bind string
-	// Advertise is the address by which others reach this node. Without it, or without its IP or port, what is missing is
-	// taken from the bound address, which must then name an IP.
+	// Advertise is the address at which other nodes reach this one. A missing IP or port is taken from the bound address, which must then have
+	// an IP.
 	Advertise netip.AddrPort
 	Key       identity.Key
 	Keyring   *identity.Keyring
-	// Self is what the node says of itself at first. Started is set when it is 0.
+	// Self is the node's initial metadata. A zero Started is set to now.
 	Self Meta
-	// Join are the seeds: addresses or names, with or without port.
+	// Join lists the seeds: addresses or names, with or without a port.
 	Join     []string
-	Resolver Resolver // nil: the system's
-	Folder   Folder   // nil: nothing is remembered
-	// Domain is the one that the node serves, which must be that of all others. "": nobody is told.
+	Resolver Resolver // nil: the system resolver
+	Folder   Folder   // nil: known members are not stored
+	// Domain is the domain that the node serves, which must be the same on all nodes. If empty, it is not announced.
 	Domain string
-	// HandleTask does what another node asks for ([Question.Task]), within the context. It is called from goroutines of the list's own, of
-	// which there are at most eight. Nil: only questions without a task are answered.
+	// HandleTask executes [Query.Task] for another node, on at most eight goroutines at a time. If it is nil, tasks are not executed.
 	HandleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
 	// AcceptTLS takes over a connection that begins with a TLS record, and returns after the handshake. May be nil.
 	AcceptTLS func(net.Conn) error
 	Log       *slog.Logger
-	// Changed is told of all members, sorted by name and with this one among them, whenever something about them changed. It
-	// is called from one goroutine of the list's own. May be nil.
+	// Changed is called with all members, including this one and sorted by name, after every change. Calls come from one goroutine. May be
+	// nil.
 	Changed func([]Member)
 }
 
-// Memberlist's settings, measured over the round trips of the public Internet.
+// Memberlist's settings, measured with the RTTs of the public Internet.
 const (
 	probeInterval  = time.Second
 	probeTimeout   = 700 * time.Millisecond
 	gossipInterval = 100 * time.Millisecond
 	gossipNodes    = 4
 	syncInterval   = 20 * time.Second
-	deadRetention  = 10 * time.Minute // that dead members are gossiped to, and listed
+	deadRetention  = 10 * time.Minute // how long dead members receive gossip and stay listed
 	streamTimeout  = 5 * time.Second
 	updateTimeout  = time.Second
 )
@@ -68,11 +67,11 @@ type List struct {
 	problems  *complaints
 	table     *table
 	transport *transport
-	gossip    atomic.Pointer[memberlist.Memberlist] // of this era
+	gossip    atomic.Pointer[memberlist.Memberlist] // of the current generation
 	known     *knownMembers
 
-	reannounce    chan struct{} // the own metadata is to be told anew
-	conflictCheck chan struct{} // two members have one address
+	reannounce    chan struct{} // the node's metadata has changed
+	conflictCheck chan struct{} // two members may share an address
 
 	closeMu sync.Mutex // guards left and closed
 	left    bool
@@ -84,7 +83,7 @@ type List struct {
 	done   sync.WaitGroup
 }
 
-// Start listens and begins to look for the others. It does not wait for them.
+// Start listens and starts joining the cluster, without waiting for other members.
 func Start(cfg Config) (*List, error) {
 	if cfg.Keyring == nil || cfg.Keyring.Primary().IsZero() {
 		return nil, errors.New("start gossip: no secret")
@@ -144,7 +143,7 @@ func (l *List) memberlistConfig(e *generation) *memberlist.Config {
 	c.ProbeInterval, c.ProbeTimeout = probeInterval, probeTimeout
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = 4, 3
 	c.GossipInterval, c.GossipNodes = gossipInterval, gossipNodes
-	c.RetransmitMult = 6 // with 4 one change in thirty misses one of 36 nodes, which then waits for a push/pull
+	c.RetransmitMult = 6 // with 4, one change in thirty misses one of 36 nodes, which then waits for a push/pull
 	c.PushPullInterval = syncInterval
 	c.GossipToTheDeadTime = deadRetention
 	c.DeadNodeReclaimTime = time.Second
@@ -155,19 +154,19 @@ func (l *List) memberlistConfig(e *generation) *memberlist.Config {
 	return c
 }
 
-// Addr returns the address of the node's gossip as others know it.
+// Addr returns the advertised gossip address.
 func (l *List) Addr() netip.AddrPort { return l.table.addr() }
 
-// ExpectsPeers reports whether the node was started with nodes to join, or remembered some.
+// ExpectsPeers reports whether the node started with seeds or stored members.
 func (l *List) ExpectsPeers() bool { return l.expectsPeers }
 
-// Members returns all members, sorted by name, this one among them. Those who left or died are in it for ten minutes.
+// Members returns all members, including this one, sorted by name. Those that left or died stay listed for ten minutes.
 func (l *List) Members() []Member { return l.table.view(time.Now()) }
 
-// DuplicateAddr returns where another node runs with a copy of this node's key, as was heard in the last two minutes, or the zero address.
+// DuplicateAddr returns the address of a node seen in the last two minutes with a copy of this node's key, or the zero address.
 func (l *List) DuplicateAddr() netip.AddrPort { return l.table.duplicateAddr(time.Now()) }
 
-// Update changes what the node says of itself. Started stays what it was when it is 0.
+// Update replaces the node's metadata. A zero Started keeps its value.
 func (l *List) Update(m Meta) error {
 	if err := l.table.setMeta(m); err != nil {
 		return fmt.Errorf("update metadata: %w", err)
@@ -176,8 +175,7 @@ func (l *List) Update(m Meta) error {
 	return nil
 }
 
-// Leave tells the others that the node goes, and waits until some have heard, at most for the timeout. The node stays able
-// to answer until Close.
+// Leave announces that the node is leaving, and waits up to timeout for the announcement to be sent. The node responds until Close.
 func (l *List) Leave(timeout time.Duration) error {
 	l.closeMu.Lock()
 	if l.left || l.closed {
@@ -199,16 +197,16 @@ func (l *List) Leave(timeout time.Duration) error {
 	return nil
 }
 
-// announceLeave tells every member that the node leaves. That it is gone travels by gossip and may overtake there that it meant to.
+// announceLeave sends the leaving flag directly to every member. By gossip, news of the node's death could overtake the flag.
 func (l *List) announceLeave() {
 	metadata := l.table.metadata()
 	for _, m := range alivePeers(l.Members()) {
-		// Who does not get it hears it by gossip.
+		// A member that misses it learns it by gossip.
 		_ = l.gossip.Load().SendToAddress(memberlist.Address{Addr: m.Addr.String(), Name: string(m.Name)}, metadata)
 	}
 }
 
-// Close ends the node's part without a word to the others; see Leave.
+// Close stops gossip without notifying the other members; see Leave.
 func (l *List) Close() error {
 	l.closeMu.Lock()
 	if l.closed {
@@ -237,7 +235,7 @@ func (l *List) leaving() bool {
 	return l.left
 }
 
-// notifyLoop passes changes on.
+// notifyLoop reports membership changes.
 func (l *List) notifyLoop() {
 	var reported []Member
 	for {
@@ -258,7 +256,7 @@ func (l *List) notifyLoop() {
 	}
 }
 
-// announceLoop makes memberlist spread the own metadata again.
+// announceLoop has memberlist gossip the node's metadata after each change.
 func (l *List) announceLoop() {
 	for {
 		select {
@@ -272,7 +270,7 @@ func (l *List) announceLoop() {
 	}
 }
 
-// signal fills a channel of one unless it is full.
+// signal wakes the reader of a channel of capacity one, without blocking.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -13,22 +13,22 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// SeedClient is a node that is in no cluster yet.
+// SeedClient queries seeds for a node that has not joined a cluster yet.
 type SeedClient struct {
 	Network  Network
 	Name     identity.Name
 	Keyring  *identity.Keyring
 	Join     []string
-	Resolver Resolver // nil: the system's
-	Folder   Folder   // nil: nothing is remembered
+	Resolver Resolver // nil: the system resolver
+	Folder   Folder   // nil: no stored members
 	Log      *slog.Logger
 }
 
-// ErrNoSeeds says that there is nobody to ask: no seeds, and no members that are remembered.
+// ErrNoSeeds is returned when there are neither seeds nor stored members.
 var ErrNoSeeds = errors.New("no seeds or known members to query")
 
-// Query asks seeds and members that are remembered, all at once, and returns the first answer. It is asked before a node knows its
-// own address and domain. The error joins what each said.
+// Query queries the seeds and stored members in parallel, and returns the first response. A node uses it to learn its own address and
+// domain. The error joins those of all attempts.
 func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	if s.Resolver == nil {
 		s.Resolver = net.DefaultResolver
@@ -56,7 +56,7 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 					select {
 					case responses <- a:
 						cancel()
-					default: // another was faster
+					default: // another response came first
 					}
 					return
 				}
@@ -68,7 +68,7 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	}
 	query(known)
 	for _, seed := range seeds {
-		wg.Go(func() { // one that is slow to resolve does not hold up the others
+		wg.Go(func() { // a seed that resolves slowly does not delay the others
 			found, err := seed.resolve(ctx, s.Resolver)
 			query(found[:min(len(found), seedsPerRound)])
 			mu.Lock()
@@ -85,10 +85,9 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	return Response{}, errors.Join(errs...)
 }
 
-// queryRetryInterval is how long a node waits between rounds of questions.
 const queryRetryInterval = 300 * time.Millisecond
 
-// QueryWithRetry is Meet again and again, until somebody answers, nobody can, or the context ends.
+// QueryWithRetry repeats Query until a node responds, there are no seeds, or the context ends.
 func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
 	for {
 		a, err := s.Query(ctx)
@@ -105,8 +104,7 @@ func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
 	}
 }
 
-// QueryAll asks every address of every seed, and returns the answers, this node's own included. The error joins those that
-// are missing.
+// QueryAll queries every address of every seed, and returns the responses, including this node's own. The error joins the failures.
 func (s SeedClient) QueryAll(ctx context.Context) ([]Response, error) {
 	seeds, err := parseSeeds(s.Join)
 	var responses []Response
@@ -134,5 +132,5 @@ func (s SeedClient) QueryAll(ctx context.Context) ([]Response, error) {
 	return responses, err
 }
 
-// KnowsMembers reports whether the node remembers members from an earlier run.
+// KnowsMembers reports whether members are stored from an earlier run.
 func (s SeedClient) KnowsMembers() bool { return len(loadKnownMembers(s.Folder, s.Log).addrs()) > 0 }

@@ -20,20 +20,19 @@ import (
 const (
 	knownMembersFile = "members"
 	maxKnownMembers  = 64
-	// knownMemberTTL is when a member is not looked for any more; the times are written anew after stale.
+	// A member is no longer contacted after knownMemberTTL. The stored times are refreshed after rewriteInterval.
 	knownMemberTTL  = 30 * 24 * time.Hour
 	rewriteInterval = time.Hour
 	fileHeader      = "# members of the cluster that were seen last, written by the node: name, gossip address, when (unix seconds)\n"
 )
 
-// knownMember is where a member was last.
 type knownMember struct {
 	name     identity.Name
 	addr     netip.AddrPort
 	lastSeen time.Time
 }
 
-// knownMembers is which members were seen last, so that a node finds its cluster again after whatever time and without seeds.
+// knownMembers stores the most recently seen members, so that a node can rejoin its cluster after any downtime and without seeds.
 type knownMembers struct {
 	mu      sync.Mutex
 	seen    map[identity.Name]knownMember
@@ -41,7 +40,7 @@ type knownMembers struct {
 	written time.Time
 }
 
-// loadKnownMembers reads the folder. Nothing in it is needed: what cannot be read is complained of and forgotten.
+// loadKnownMembers reads the stored members. They are optional, so an error is only logged.
 func loadKnownMembers(folder Folder, log *slog.Logger) *knownMembers {
 	m := &knownMembers{seen: make(map[identity.Name]knownMember)}
 	if folder == nil {
@@ -94,7 +93,7 @@ func parseKnownMembers(contents []byte) ([]knownMember, error) {
 	return all, nil
 }
 
-// observe remembers who is there now.
+// observe records the members that are alive.
 func (m *knownMembers) observe(now time.Time, members []Member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -120,7 +119,7 @@ func (m *knownMembers) observe(now time.Time, members []Member) {
 	}
 }
 
-// sorted returns the sightings, the last first.
+// sorted returns the members, most recently seen first.
 func (m *knownMembers) sorted() []knownMember {
 	all := make([]knownMember, 0, len(m.seen))
 	for _, s := range m.seen {
@@ -135,7 +134,7 @@ func (m *knownMembers) sorted() []knownMember {
 	return all
 }
 
-// addrs returns where members were, the last seen first.
+// addrs returns the members' addresses, most recently seen first.
 func (m *knownMembers) addrs() []netip.AddrPort {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -146,7 +145,7 @@ func (m *knownMembers) addrs() []netip.AddrPort {
 	return all
 }
 
-// save writes to the folder what changed.
+// save writes the file if it has changed.
 func (m *knownMembers) save(now time.Time, folder Folder, log *slog.Logger) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -7,44 +7,44 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Meta is what a node says of itself.
+// Meta is the metadata that a node publishes.
 type Meta struct {
-	// Link are the addresses of its links (QUIC), best first, at most 4. One without an IP of its own (0.0.0.0 or ::) stands
-	// for the IP of the gossip address and is replaced by it.
+	// Link lists at most 4 addresses of its links (QUIC), best first. An unspecified IP (0.0.0.0 or ::) is replaced by that of the gossip
+	// address.
 	Link []netip.AddrPort
-	// Media are where clients send media to, best first, at most 4; relays relay to them.
+	// Media lists at most 4 addresses at which it receives media from clients and TURN relays, best first.
 	Media []netip.AddrPort
-	// TURN and TURNS are the ports of TURN at the addresses of Media, on UDP and TCP and over TLS; 0: there is none.
+	// TURN (UDP and TCP) and TURNS (TLS) are the TURN ports at the Media addresses; 0 if disabled.
 	TURN, TURNS uint16
-	// HTTPS and HTTP are the ports at the gossip address's IP by which other nodes reach what clients use; 0: there is none.
+	// HTTPS and HTTP are the client-facing ports as other nodes reach them at the gossip IP; 0 if there is none.
 	HTTPS, HTTP uint16
-	// XMPP is the port for XMPP clients over TCP at the addresses of Media; 0: there is none.
+	// XMPP is the port for XMPP clients over TCP at the Media addresses; 0 if disabled.
 	XMPP uint16
-	// URL is the node's own address for pages, at most 90 bytes; "" for the usual one, its name below the domain.
+	// URL is the node's own web address, at most 90 bytes. Empty means the default, its name below the domain.
 	URL string
 	// Region and Build are at most 48 bytes.
 	Region, Build string
-	// Lat and Lon are hundredths of a degree; Located says that they are known.
+	// Lat and Lon are in hundredths of a degree, and valid if Located is set.
 	Lat, Lon int16
 	Located  bool
-	// Load is the share of the node that is used, 255 for all of it.
+	// Load is the node's utilisation; 255 is full.
 	Load uint8
-	// DNS says that the node answers for the domain: at those addresses of Media and Link that are in DNSAt, at all when it is empty.
+	// DNS is set if the node serves DNS for the domain: at the Media and Link addresses in DNSAt, or at all of them if that is empty.
 	DNS   bool
 	DNSAt []netip.Addr
-	// Authority says where the node orders certificates for the cluster (node/cert/acme/plan), 0 for nowhere.
+	// Authority identifies the CA at which the node orders the cluster's certificates (node/cert/acme/plan); 0 for none.
 	Authority uint32
 	// Bindings is the digest of the node's rules that bind rooms to regions, 0 for none.
 	Bindings uint32
-	// Drain says that the node takes no new participants.
+	// Drain is set while the node accepts no new participants.
 	Drain bool
-	// Login says that the node has people log in.
+	// Login is set if login is enabled at the node.
 	Login bool
-	// RPC says that the gossip port also takes TLS connections.
+	// RPC is set if the gossip port also accepts TLS connections.
 	RPC bool
-	// Oldest and Newest are the versions of frames that it speaks.
+	// Oldest and Newest are the protocol versions that it supports.
 	Oldest, Newest uint16
-	// Started is when the process began, in unix milliseconds.
+	// Started is the process's start time in Unix milliseconds.
 	Started uint64
 }
 
@@ -54,15 +54,15 @@ func (m Meta) equal(o Meta) bool {
 		m.Authority == o.Authority && m.Bindings == o.Bindings && m.Drain == o.Drain && m.Login == o.Login && m.Oldest == o.Oldest && m.Newest == o.Newest && m.Started == o.Started
 }
 
-// State is how a member is.
+// State is a member's state.
 type State uint8
 
 // The states of a member.
 const (
 	Alive         State = iota
-	Left                // it said so
-	Dead                // it does not answer
-	LoginMismatch       // it lives, and people log in either there or here
+	Left                // it announced that it was leaving
+	Dead                // it does not respond
+	LoginMismatch       // it is alive, but login is enabled at only one of the two nodes
 )
 
 func (s State) String() string {
@@ -82,7 +82,7 @@ func (s State) String() string {
 // Member is one node of the cluster.
 type Member struct {
 	Name identity.Name
-	Addr netip.AddrPort // of its gossip
+	Addr netip.AddrPort // gossip address
 	Meta
 	Self  bool
 	State State

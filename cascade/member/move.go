@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// generation is the time for which the node has one address, with a memberlist of its own: memberlist cannot change the address that it was made
-// with, and has every answer sent there. What the one of an earlier era still says does not count.
+// generation is one memberlist instance, for as long as the node keeps an address. Memberlist cannot change the address that it was created
+// with, and directs all replies there. Callbacks from an earlier generation are ignored.
 type generation struct {
 	*table
 	*transport
@@ -27,7 +27,7 @@ var (
 	_ memberlist.NodeAwareTransport = (*generation)(nil)
 )
 
-// rejoinGrace is how long members of an earlier era count as alive that were not met in this one.
+// rejoinGrace is how long the members of the previous generation count as alive without being contacted again.
 const rejoinGrace = 10 * time.Second
 
 var errOldGeneration = errors.New("the node's address has changed")
@@ -43,18 +43,18 @@ func (e *generation) NotifyJoin(node *memberlist.Node) { e.table.notifyJoin(e.nu
 // NotifyLeave implements memberlist.EventDelegate.
 func (e *generation) NotifyLeave(node *memberlist.Node) { e.table.notifyLeave(e.number, node) }
 
-// NotifyUpdate has nothing to tell: NotifyAlive was asked about the same metadata.
+// NotifyUpdate does nothing, because NotifyAlive has seen the same metadata.
 func (e *generation) NotifyUpdate(*memberlist.Node) {}
 
-// FinalAdvertiseAddr returns the address of the era.
+// FinalAdvertiseAddr returns the generation's address.
 func (e *generation) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return e.addr.Addr().AsSlice(), int(e.addr.Port()), nil
 }
 
-// Shutdown leaves the sockets open: the next era goes on with them.
+// Shutdown leaves the sockets open for the next generation.
 func (e *generation) Shutdown() error { return nil }
 
-// startGeneration has gossip go on from the address that the table has.
+// startGeneration starts a memberlist instance at the table's address.
 func (l *List) startGeneration() error {
 	e := &generation{table: l.table, transport: l.transport}
 	e.number, e.addr = l.table.nextGeneration(time.Now())
@@ -70,7 +70,7 @@ func (l *List) startGeneration() error {
 	return nil
 }
 
-// Move says that the node is at another address from now on, and what else it says of itself. Others take it for the same node.
+// Move changes the node's address and metadata. The other members still recognise the node.
 func (l *List) Move(ip netip.Addr, m Meta) error {
 	l.closeMu.Lock()
 	defer l.closeMu.Unlock()

@@ -30,7 +30,7 @@ const (
 	flagRPC     = 32
 )
 
-// record is what is inside of metadata.
+// record is decoded metadata.
 type record struct {
 	name         identity.Name
 	addr         netip.AddrPort
@@ -44,7 +44,7 @@ func (r record) newer(o record) bool {
 	return r.boot > o.boot || r.boot == o.boot && r.issued > o.issued
 }
 
-// sign returns the signed form.
+// sign returns the encoded and signed record.
 func (r record) sign(key identity.Key) ([]byte, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
@@ -110,10 +110,10 @@ func (r record) encode(key identity.Key) []byte {
 	return append(b, key.Sign(signatureInput(b))...)
 }
 
-// dnsAllAddrs are the bits of DNS at all addresses.
+// dnsAllAddrs is the DNS bitmap for all addresses.
 const dnsAllAddrs = 0xff
 
-// hosts are the IPs of Media and of Link at the places of their bits, invalid where there is none.
+// hosts returns the Media and Link IPs in the order of the DNS bitmap. Unused positions are invalid.
 func (m Meta) hosts() (all [maxMedia + maxLinks]netip.Addr) {
 	for i, a := range m.Media[:min(len(m.Media), maxMedia)] {
 		all[i] = a.Addr()
@@ -136,7 +136,7 @@ func (m Meta) dnsBits() (bits byte) {
 	return bits
 }
 
-// dnsAt returns the IPs that bits stand for, each once.
+// dnsAt returns the distinct IPs that a bitmap selects.
 func (m Meta) dnsAt(bits byte) (all []netip.Addr) {
 	if bits == dnsAllAddrs {
 		return nil
@@ -158,7 +158,7 @@ func appendAddr(b []byte, a netip.AddrPort) []byte {
 	return binary.BigEndian.AppendUint16(b, a.Port())
 }
 
-// verifyRecord returns what is in metadata of the node with this name, when that node signed it.
+// verifyRecord decodes metadata and checks that the named node signed it.
 func verifyRecord(name identity.Name, b []byte) (record, error) {
 	r, err := parseRecord(b)
 	if err != nil {
@@ -172,7 +172,7 @@ func verifyRecord(name identity.Name, b []byte) (record, error) {
 	return r, nil
 }
 
-// signer returns the name of the node whose key is in metadata.
+// signer returns the name of the key in metadata.
 func signer(b []byte) (identity.Name, error) {
 	if len(b) < 1+ed25519.PublicKeySize {
 		return "", fmt.Errorf("metadata has an invalid size of %d bytes", len(b))
@@ -180,7 +180,7 @@ func signer(b []byte) (identity.Name, error) {
 	return identity.NameOf(ed25519.PublicKey(b[1 : 1+ed25519.PublicKeySize])), nil
 }
 
-// parseRecord reads metadata without asking who signed it.
+// parseRecord decodes metadata without checking its signature.
 func parseRecord(b []byte) (record, error) {
 	const minSize = 1 + ed25519.PublicKeySize + ed25519.SignatureSize
 	if len(b) < minSize || len(b) > maxRecord {
@@ -234,7 +234,7 @@ func parseRecord(b []byte) (record, error) {
 	return r, r.validate()
 }
 
-// validate finds what no node would say of itself.
+// validate rejects values that no correct node publishes.
 func (r record) validate() error {
 	switch m := r.meta; {
 	case !usable(r.addr):
@@ -278,11 +278,11 @@ func printable(s string) bool {
 	return true
 }
 
-// decoder reads fields and remembers when there were too few bytes.
+// decoder reads fields and records truncation.
 type decoder struct {
 	b           []byte
 	truncated   bool
-	excessCount int // a count that was too large
+	excessCount int // a count above its limit
 }
 
 func (d *decoder) take(n int) []byte {
@@ -306,7 +306,7 @@ func (d *decoder) addr() netip.AddrPort {
 	return netip.AddrPortFrom(ip, d.uint16())
 }
 
-// addrs reads a count and as many addresses.
+// addrs reads a count and that many addresses.
 func (d *decoder) addrs(limit int) (all []netip.AddrPort) {
 	count := int(d.uint8())
 	if count > limit {

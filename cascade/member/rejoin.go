@@ -12,11 +12,11 @@ import (
 const (
 	roundInterval    = 5 * time.Second
 	minRoundInterval = 500 * time.Millisecond
-	// After an exchange with an address that belongs to no member (a seed behind another address than it advertises) it is left
-	// alone for this long.
+	// exchangeCooldown is the pause after an exchange with an address that belongs to no member, such as a seed that advertises a different
+	// address.
 	exchangeCooldown = 15 * time.Second
-	// settleDuration is how long a node that came into a cluster makes sure that it knows all of it: a message lost in the crowd of a common
-	// start is otherwise repaired by the next push/pull, up to a minute later.
+	// settleDuration is how long a node keeps exchanging state after joining. A message that is lost when many nodes start at once would
+	// otherwise be repaired by the next push/pull, up to a minute later.
 	settleDuration = 10 * time.Second
 
 	seedsPerRound  = 8
@@ -24,7 +24,7 @@ const (
 	randomPerRound = 2
 )
 
-// rejoin looks for those who are not there, for ever.
+// rejoin keeps contacting the seeds and stored members that are not alive.
 func (l *List) rejoin(seeds []seed) {
 	exchanged := make(map[netip.AddrPort]time.Time)
 	var joined time.Time
@@ -32,7 +32,7 @@ func (l *List) rejoin(seeds []seed) {
 	for interval := minRoundInterval; ; interval = min(2*interval, roundInterval) {
 		now := time.Now()
 		members := l.Members()
-		signal(l.table.changed) // for those who have been dead for long enough
+		signal(l.table.changed) // lets dead members expire
 		l.known.observe(now, members)
 		l.known.save(now, l.cfg.Folder, l.log)
 		alive := alivePeers(members)
@@ -53,15 +53,15 @@ func (l *List) rejoin(seeds []seed) {
 	}
 }
 
-// target is where a round goes to.
+// target is an address that a round contacts.
 type target struct {
 	addr     netip.AddrPort
-	expected bool // it is a seed, or nobody else is known: whoever runs the node expects an answer
+	expected bool // a seed, or no member is alive: the operator expects a response
 }
 
 func jitter(d time.Duration) time.Duration { return d*4/5 + rand.N(d*2/5) }
 
-// sleep waits for the next round, and returns false at the end.
+// sleep waits for d, and returns false if the list is closed.
 func (l *List) sleep(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -114,7 +114,7 @@ func shuffled(all []netip.AddrPort) []netip.AddrPort {
 	return all
 }
 
-// resolve returns where the seeds are now.
+// resolve returns the seeds' current addresses.
 func (l *List) resolve(seeds []seed) []netip.AddrPort {
 	found := make([][]netip.AddrPort, len(seeds))
 	var wg sync.WaitGroup
@@ -130,7 +130,7 @@ func (l *List) resolve(seeds []seed) []netip.AddrPort {
 	return slices.Concat(found...)
 }
 
-// exchangeState exchanges states with the targets, all at once.
+// exchangeState exchanges state with all targets in parallel.
 func (l *List) exchangeState(targets []target, exchanged map[netip.AddrPort]time.Time) {
 	errs := make([]error, len(targets))
 	var wg sync.WaitGroup
@@ -142,7 +142,7 @@ func (l *List) exchangeState(targets []target, exchanged map[netip.AddrPort]time
 		switch reason := reasonOf(errs[i]); {
 		case errs[i] == nil:
 			exchanged[t.addr] = time.Now()
-		case l.ctx.Err() != nil, reason == errOtherSecret.Error(): // the second has been said
+		case l.ctx.Err() != nil, reason == errOtherSecret.Error(): // the latter has been logged
 		case t.expected:
 			l.problems.say(deafSeed, "addr", t.addr.String(), "error", reason)
 		default:
@@ -151,7 +151,7 @@ func (l *List) exchangeState(targets []target, exchanged map[netip.AddrPort]time
 	}
 }
 
-// reasonOf takes off what memberlist puts around the reason of a failed join.
+// reasonOf strips memberlist's wrapping from the error of a failed join.
 func reasonOf(err error) string {
 	if err == nil {
 		return ""

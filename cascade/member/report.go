@@ -2,7 +2,6 @@ package member
 
 import "slices"
 
-// logChanges says what became of the members.
 func (l *List) logChanges(before, now []Member) {
 	for _, m := range now {
 		if m.Self {

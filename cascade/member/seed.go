@@ -22,9 +22,9 @@ const (
 // seed is an address or a name to join.
 type seed struct {
 	text string
-	ip   netip.Addr // when it is an address
+	ip   netip.Addr // valid if the seed is an address
 	host string
-	port uint16 // 0: a name without one
+	port uint16 // 0 for a name without a port
 }
 
 func parseSeeds(texts []string) ([]seed, error) {
@@ -73,7 +73,7 @@ func parseSeed(text string) (seed, error) {
 	return s, nil
 }
 
-// resolve returns where a seed is now.
+// resolve returns a seed's current addresses.
 func (s seed) resolve(ctx context.Context, r Resolver) ([]netip.AddrPort, error) {
 	if s.ip.IsValid() {
 		return []netip.AddrPort{netip.AddrPortFrom(s.ip, s.port)}, nil

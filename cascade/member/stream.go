@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// labelTimeout is how long a stream may take to show its label.
+// labelTimeout is the time within which an incoming stream must send its label.
 const labelTimeout = 3 * time.Second
 
 // tlsHandshake is the first byte of a TLS connection (RFC 8446 5.1).
@@ -21,17 +21,16 @@ var (
 	errTooLong     = errors.New("stream exceeds 1 MiB")
 )
 
-// stream is a connection that is counted, and bounded in bytes read.
+// stream is a tracked connection with a read limit.
 type stream struct {
 	net.Conn
 	transport *transport
 	remaining int
 	dialled   bool
-	hasRead   bool            // something was read
+	hasRead   bool
 	secret    identity.Secret // zero until the label is known; guarded by the transport's mu
 }
 
-// accept takes the streams of others.
 func (t *transport) accept() {
 	for backoff := minBackoff; ; {
 		conn, err := t.listener.Accept()
@@ -49,8 +48,8 @@ func (t *transport) accept() {
 	}
 }
 
-// track counts a stream. When too many of others wait for an answer the one that has waited longest is closed: ours are
-// answered within a round trip.
+// track registers a stream. When too many incoming streams are unanswered, it closes the oldest, because a member's stream is answered
+// within a round trip.
 func (t *transport) track(s *stream) bool {
 	t.mu.Lock()
 	if t.closed {
@@ -82,7 +81,7 @@ func (t *transport) markAnswered(s *stream) {
 	}
 }
 
-// dispatch reads the label of a stream that another opened.
+// dispatch reads an incoming stream's label and passes the stream to its handler.
 func (t *transport) dispatch(s *stream) {
 	_ = s.SetDeadline(time.Now().Add(labelTimeout))
 	head := make([]byte, labelSize)
@@ -94,9 +93,9 @@ func (t *transport) dispatch(s *stream) {
 	c, isQuery := t.cipherOf(head)
 	ours := c != nil && t.bind(s, c.secret)
 	switch {
-	case err != nil && head[0] != hasLabel: // nothing came
+	case err != nil && head[0] != hasLabel: // nothing was received
 	case head[0] == tlsHandshake && server != nil && server.acceptTLS != nil:
-		// The stream counts as waiting during the handshake, which bounds those of strangers.
+		// The stream stays pending during the handshake, which bounds unauthenticated connections.
 		if err = server.acceptTLS(&replayedConn{Conn: s.Conn, head: head[:1]}); err == nil {
 			t.untrack(s)
 			return
@@ -121,8 +120,8 @@ func (t *transport) dispatch(s *stream) {
 	_ = s.Close()
 }
 
-// replyWithLabel answers a stream of another secret with our label. What it sent is read for a moment: closing on unread bytes
-// would reset the stream and lose the answer.
+// replyWithLabel answers a stream that uses another secret with this node's label. It then drains the stream briefly, because closing with
+// unread bytes would reset it and lose the reply.
 func (t *transport) replyWithLabel(s *stream) {
 	if _, err := s.Conn.Write(t.ciphers()[0].label); err != nil {
 		return
@@ -133,7 +132,7 @@ func (t *transport) replyWithLabel(s *stream) {
 	_, _ = io.CopyN(io.Discard, s.Conn, 1<<16)
 }
 
-// Read reads, and ends with an error when there is more than any member sends, or when the other end says that its secret is another.
+// Read fails when the stream exceeds what any member sends, or when the peer replies that its secret differs.
 func (s *stream) Read(b []byte) (int, error) {
 	if s.remaining <= 0 {
 		return 0, errTooLong
@@ -148,7 +147,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Write writes. Memberlist answers a stream of another only after it was read whole.
+// Write marks an incoming stream as answered. Memberlist replies only after it has read the whole request.
 func (s *stream) Write(b []byte) (int, error) {
 	if !s.dialled {
 		s.transport.markAnswered(s)
@@ -156,7 +155,6 @@ func (s *stream) Write(b []byte) (int, error) {
 	return s.Conn.Write(b)
 }
 
-// Close closes the stream.
 func (s *stream) Close() error {
 	s.transport.untrack(s)
 	return s.Conn.Close()

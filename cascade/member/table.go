@@ -17,15 +17,14 @@ import (
 )
 
 const (
-	maxMembers   = 1024             // members, also those who left or died
-	maxClockSkew = time.Minute      // how far a member's clock may be
-	entryTTL     = 30 * time.Minute // after which a dead member's entry goes; memberlist's is gone by then
+	maxMembers   = 1024 // including those that left or died
+	maxClockSkew = time.Minute
+	entryTTL     = 30 * time.Minute // of a dead member; memberlist has dropped its own entry by then
 )
 
 var errStale = errors.New("newer metadata is known")
 
-// table is what is known of every member. Memberlist calls it under its own lock, so its methods take mu for a moment and
-// call nothing.
+// table holds the state of every member. Memberlist calls it under its own lock, so its methods hold mu briefly and call nothing.
 type table struct {
 	key        identity.Key
 	self       identity.Name
@@ -35,23 +34,23 @@ type table struct {
 
 	mu              sync.Mutex
 	generation      uint64
-	generationStart time.Time // when the era did
+	generationStart time.Time
 	own             record
 	signed          []byte
 	members         map[identity.Name]*entry
-	owners          map[netip.AddrPort]identity.Name // of addresses that several members have
-	duplicate       netip.AddrPort                   // where a copy of the key was heard of last
-	duplicateSeen   time.Time                        // when
+	owners          map[netip.AddrPort]identity.Name // of addresses that several members claim
+	duplicate       netip.AddrPort                   // where a copy of this node's key was last seen
+	duplicateSeen   time.Time
 }
 
 // entry is one other member.
 type entry struct {
 	record
 	raw        []byte
-	alive      bool // for memberlist
+	alive      bool // according to memberlist
 	generation uint64
 	since      time.Time
-	// node is memberlist's own. It is written under memberlist's lock: that is, in callbacks.
+	// node belongs to memberlist. It is written only in callbacks, which hold memberlist's lock.
 	node *memberlist.Node
 }
 
@@ -77,7 +76,7 @@ func newTable(key identity.Key, addr netip.AddrPort, meta Meta, problems *compla
 	return t, t.sign(record{name: t.self, addr: addr, boot: now, meta: meta})
 }
 
-// sign signs what the node says of itself.
+// sign timestamps and signs the node's metadata.
 func (t *table) sign(r record) error {
 	r.issued = max(uint64(time.Now().UnixMilli()), t.own.issued+1, r.boot)
 	r.meta.Link = slices.Clone(r.meta.Link)
@@ -95,7 +94,6 @@ func (t *table) sign(r record) error {
 	return nil
 }
 
-// setMeta changes what the node says of itself.
 func (t *table) setMeta(m Meta) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -107,7 +105,7 @@ func (t *table) setMeta(m Meta) error {
 	return t.sign(r)
 }
 
-// move has the node be at another address, and say so.
+// move changes the node's address and metadata.
 func (t *table) move(addr netip.AddrPort, m Meta) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -123,7 +121,6 @@ func (t *table) addr() netip.AddrPort {
 	return t.own.addr
 }
 
-// nextGeneration begins an era.
 func (t *table) nextGeneration(now time.Time) (number uint64, addr netip.AddrPort) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,7 +140,7 @@ func (t *table) leave() {
 	defer t.mu.Unlock()
 	r := t.own
 	r.leaving = true
-	_ = t.sign(r) // what was valid stays valid
+	_ = t.sign(r) // the record was valid before
 }
 
 func (t *table) metadata() []byte {
@@ -152,7 +149,7 @@ func (t *table) metadata() []byte {
 	return t.signed
 }
 
-// notifyAlive is asked by memberlist about every message that somebody is alive. It refuses what is not signed.
+// notifyAlive validates each alive message for memberlist, and rejects those without a valid signature.
 func (t *table) notifyAlive(gen uint64, node *memberlist.Node) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -177,7 +174,7 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 			node.PMin, node.PMax, node.PCur, node.DMin, node.DMax, node.DCur)
 	}
 	if node.Name == string(t.self) && bytes.Equal(node.Meta, t.signed) {
-		return nil // whatever the address: nothing but the signed one comes from it
+		return nil // whatever the message's address, only the signed one is used
 	}
 	name, err := identity.ParseName(node.Name)
 	if err != nil {
@@ -203,8 +200,8 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 	case e == nil:
 		return nil // NotifyJoin follows
 	case r.newer(e.record):
-		// Memberlist would refuse another address for a name it knows, and would not take metadata that comes with an incarnation
-		// below the one it has seen. The signature says what is true, so its entry is corrected in place.
+		// Memberlist would reject a new address for a known name, and ignore metadata with a lower incarnation than it has seen. The signed
+		// record is authoritative, so memberlist's entry is corrected in place.
 		e.record, e.raw = r, bytes.Clone(node.Meta)
 		if e.generation == t.generation {
 			e.node.Addr, e.node.Port, e.node.Meta = slices.Clone(node.Addr), node.Port, e.raw
@@ -216,13 +213,13 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 	return nil
 }
 
-// admitSelf takes what others have of this node and is not what it says now.
+// admitSelf handles metadata under this node's name that differs from the current one.
 func (t *table) admitSelf(r record) {
 	switch {
 	case r.addr != t.own.addr && r.boot > t.own.boot:
 		t.duplicate, t.duplicateSeen = r.addr, time.Now()
 		t.problems.say(copiedKey, "addr", r.addr)
-	case r.addr != t.own.addr: // of before it moved; the exchange with a member that follows tells this one what to outdo
+	case r.addr != t.own.addr: // from before a move; the next state exchange shows which incarnation to exceed
 	case r.newer(t.own):
 		own := t.own
 		own.boot = max(own.boot, r.boot+1)
@@ -232,7 +229,7 @@ func (t *table) admitSelf(r record) {
 	}
 }
 
-// duplicateAddr returns where a node with a copy of the key was heard of lately: push/pulls tell of it again and again.
+// duplicateAddr returns where a copy of the key was seen recently. Push/pulls keep reporting it.
 func (t *table) duplicateAddr(now time.Time) netip.AddrPort {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -242,8 +239,7 @@ func (t *table) duplicateAddr(now time.Time) netip.AddrPort {
 	return t.duplicate
 }
 
-// handleLeave takes metadata that a node sent itself, to say that it leaves. Memberlist's own entry is not touched: it is not
-// locked here.
+// handleLeave handles the metadata that a leaving node sends directly. It does not touch memberlist's entry, whose lock is not held.
 func (t *table) handleLeave(b []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -265,7 +261,7 @@ func (t *table) handleLeave(b []byte) {
 	}
 }
 
-// notifyJoin is told of a node that is there, again or for the first time.
+// notifyJoin is called when a node joins or rejoins.
 func (t *table) notifyJoin(gen uint64, node *memberlist.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -279,14 +275,14 @@ func (t *table) notifyJoin(gen uint64, node *memberlist.Node) {
 	}
 	r.name = identity.Name(node.Name)
 	since := time.Now()
-	if e := t.members[r.name]; e != nil && e.alive && e.generation != gen { // it was there before the node moved
+	if e := t.members[r.name]; e != nil && e.alive && e.generation != gen { // it was a member before this node moved
 		since = e.since
 	}
 	t.members[r.name] = &entry{record: r, raw: raw, alive: true, generation: gen, since: since, node: node}
 	signal(t.changed)
 }
 
-// notifyLeave is told of a node that is gone.
+// notifyLeave is called when a node has left or died.
 func (t *table) notifyLeave(gen uint64, node *memberlist.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -296,7 +292,7 @@ func (t *table) notifyLeave(gen uint64, node *memberlist.Node) {
 	signal(t.changed)
 }
 
-// view returns all members by name.
+// view returns all members, sorted by name.
 func (t *table) view(now time.Time) []Member {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -332,8 +328,8 @@ func (t *table) view(now time.Time) []Member {
 
 func byName(a, b Member) int { return strings.Compare(string(a.Name), string(b.Name)) }
 
-// occupants returns who is taken to be at each address: of several members the one that answered there, else the one that is
-// longest known to be there.
+// occupants returns the member at each address. Of several, it picks the one that answered a ping there, or else the one that has been
+// known longest.
 func (t *table) occupants() map[netip.AddrPort]*entry {
 	at := make(map[netip.AddrPort]*entry, len(t.members))
 	for _, e := range t.members {
@@ -360,8 +356,7 @@ func (t *table) prefers(e, other *entry) bool {
 	return e.name < other.name
 }
 
-// conflicts returns for every address that several living members have their names, the newest first. At the node's own
-// address is nobody else.
+// conflicts returns the live members, newest first, for each address that several of them claim, except this node's own.
 func (t *table) conflicts() map[netip.AddrPort][]identity.Name {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -392,7 +387,7 @@ func (t *table) conflicts() map[netip.AddrPort][]identity.Name {
 	return conflicts
 }
 
-// setOwners says who answers at the addresses that several members have.
+// setOwners records which member answers at each contested address.
 func (t *table) setOwners(owners map[netip.AddrPort]identity.Name) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -408,7 +403,7 @@ func addrOf(node *memberlist.Node) netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), node.Port)
 }
 
-// compatible reports whether a node's versions are those of every Atoll node.
+// compatible reports whether a node uses the memberlist versions that all Atoll nodes use.
 func compatible(node *memberlist.Node) bool {
 	return node.PMin <= memberlist.ProtocolVersion2Compatible && memberlist.ProtocolVersion2Compatible <= node.PMax &&
 		node.PCur == memberlist.ProtocolVersion2Compatible && node.DMin == 0 && node.DMax == 0 && node.DCur == 0

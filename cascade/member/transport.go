@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	hasLabel          = 244             // memberlist's mark of a label
-	dialTimeout       = 3 * time.Second // the longest round trip, and one lost SYN
-	maxPendingStreams = 128             // that others opened and that are not answered yet
-	maxStreamBytes    = 1 << 20         // of one stream; a state of 1024 members is 700 KB
+	hasLabel          = 244             // first byte of memberlist's label header
+	dialTimeout       = 3 * time.Second // the longest RTT plus one lost SYN
+	maxPendingStreams = 128             // incoming and not yet answered
+	maxStreamBytes    = 1 << 20         // the state of 1024 members is 700 KB
 	maxPortAttempts   = 16
 	readBuffer        = 2 << 20
 	minBackoff        = 5 * time.Millisecond
 	maxBackoff        = time.Second
 )
 
-// transport carries memberlist's packets and streams, and keeps away those of others.
+// transport carries memberlist's packets and streams, and filters out all other traffic.
 type transport struct {
 	network  Network
 	conn     net.PacketConn
@@ -36,7 +36,7 @@ type transport struct {
 	ciphers  func() []*gossipCipher
 	unwatch  func()
 	problems *complaints
-	server   atomic.Pointer[rpcServer] // nil until somebody can answer questions
+	server   atomic.Pointer[rpcServer] // nil until the node can answer queries
 	packets  chan *memberlist.Packet
 	accepted chan net.Conn
 
@@ -47,7 +47,7 @@ type transport struct {
 	mu      sync.Mutex
 	closed  bool
 	streams map[*stream]struct{}
-	pending []*stream // accepted and not answered, the oldest first
+	pending []*stream // accepted and not answered, oldest first
 }
 
 // openTransport listens on the same port for packets and streams.
@@ -69,7 +69,7 @@ func openTransport(network Network, bind string, keyring *identity.Keyring, prob
 			break
 		}
 		_ = t.listener.Close()
-		if port != "0" { // else another has taken the UDP port of the same number
+		if port != "0" { // otherwise the UDP port is taken, and another port is tried
 			break
 		}
 	}
@@ -77,7 +77,7 @@ func openTransport(network Network, bind string, keyring *identity.Keyring, prob
 		return nil, fmt.Errorf("listen for gossip (UDP): %w", err)
 	}
 	if c, ok := t.conn.(interface{ SetReadBuffer(bytes int) error }); ok {
-		_ = c.SetReadBuffer(readBuffer) // as much as the system gives
+		_ = c.SetReadBuffer(readBuffer) // best effort
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.unwatch = keyring.Watch(t.closeRemoved)
@@ -91,10 +91,8 @@ func (t *transport) addr() netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
 }
 
-// PacketCh returns where packets come out.
 func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 
-// StreamCh returns where the streams of others come out.
 func (t *transport) StreamCh() <-chan net.Conn { return t.accepted }
 
 func (t *transport) readPackets() {
@@ -137,7 +135,7 @@ func (t *transport) cipherOf(b []byte) (c *gossipCipher, isQuery bool) {
 	return nil, false
 }
 
-// reject complains of what came without our label.
+// reject logs a packet without a known label.
 func (t *transport) reject(b []byte, from net.Addr) {
 	kind := notGossip
 	if len(b) > 2 && b[0] == hasLabel && len(b) > 2+int(b[1]) && b[1] == labelSize-labelHeader {
@@ -146,7 +144,7 @@ func (t *transport) reject(b []byte, from net.Addr) {
 	t.problems.say(kind, "addr", from.String())
 }
 
-// retry waits before the next try after an error, longer each time; it returns false when there is none.
+// retry backs off exponentially after an error. It returns false if the transport is closed.
 func (t *transport) retry(err error, backoff *time.Duration) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return false
@@ -162,7 +160,6 @@ func (t *transport) retry(err error, backoff *time.Duration) bool {
 	}
 }
 
-// WriteTo sends a packet.
 func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	to, err := netip.ParseAddrPort(addr)
 	if err != nil {
@@ -174,12 +171,10 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	return now, err // unwrapped: memberlist looks for *net.OpError
 }
 
-// WriteToAddress sends a packet.
 func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
 	return t.WriteTo(b, addr.Addr)
 }
 
-// DialTimeout opens a stream.
 func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(t.ctx, min(timeout, dialTimeout))
 	defer cancel()
@@ -200,7 +195,6 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	return &encryptedStream{stream: s, cipher: c}, nil
 }
 
-// DialAddressTimeout opens a stream.
 func (t *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	return t.DialTimeout(addr.Addr, timeout)
 }

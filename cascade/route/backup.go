@@ -12,8 +12,8 @@ import (
 // sharedFateCost is added for a backup in the region of either end: its link may use the cable that is cut.
 const sharedFateCost = 40 * time.Millisecond
 
-// Backup returns the node through which the last hop of a path is to go when its link fails, "" if there is none.
-// Downstream are the nodes that this node serves the source to. The current backup stays unless another is much better.
+// Backup returns the node that carries the last hop of a path if its link fails, or "". Downstream are the nodes that this node serves the
+// source to. The current backup stays unless another is much better.
 func (n Network) Backup(path, downstream []identity.Name, current identity.Name) identity.Name {
 	self, upstream := path[len(path)-1], path[len(path)-2]
 	local := n.sameRegion(self, upstream)
@@ -52,7 +52,7 @@ func (n Network) Backup(path, downstream []identity.Name, current identity.Name)
 	return best.Via
 }
 
-// AssignBackups gives a backup to every accepted subscription that is no detour itself. Choose picks it, see [Network.Backup].
+// AssignBackups gives a backup to every accepted subscription that is not itself a detour. For choose, see [Network.Backup].
 func (p *Subscriptions) AssignBackups(choose func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name) []Send {
 	var sends []Send
 	for _, u := range p.sorted() {

@@ -3,13 +3,13 @@ package route
 import "time"
 
 const (
-	degradeDelay = 3 * time.Second // that a link is bad before it is avoided
+	degradeDelay = 3 * time.Second // how long a link must be bad before it is avoided
 
-	minOutageHold  = 2 * time.Second // that a link is good before it is used again
+	minOutageHold  = 2 * time.Second // how long a link must be good before it is used again
 	maxOutageHold  = 30 * time.Second
 	minQualityHold = 10 * time.Second
 	maxQualityHold = 5 * time.Minute
-	flapWindow     = 30 * time.Second // in which another failure doubles the hold
+	flapWindow     = 30 * time.Second // another failure within it doubles the hold time
 )
 
 // holdTimer measures how long a condition has held without a break.
@@ -34,7 +34,7 @@ type damper struct {
 	restored time.Time
 }
 
-// fail says that the link is down.
+// fail records that the link is down.
 func (d *damper) fail(now time.Time) {
 	d.pending = holdTimer{}
 	if !d.avoided {
@@ -42,7 +42,7 @@ func (d *damper) fail(now time.Time) {
 	}
 }
 
-// update takes the state of a link that is up. Between bad and good lies the dead band.
+// update records the state of a link that is up. A link that is neither bad nor good is in the dead band.
 func (d *damper) update(now time.Time, bad, good bool) {
 	switch {
 	case d.avoided && d.pending.lasted(now, good, d.hold):

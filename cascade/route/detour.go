@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	minGain       = 25 * time.Millisecond // that a change of route must save, one way
-	gainRatio     = 4                     // and a quarter of the cost
-	returnMargin  = 10 * time.Millisecond // that the direct link may cost more when routes return to it
-	extraCopyCost = 15 * time.Millisecond // of a node that would not get the source from the origin otherwise
+	minGain       = 25 * time.Millisecond // one-way delay that a route change must save
+	gainRatio     = 4                     // it must also save a quarter of the cost
+	returnMargin  = 10 * time.Millisecond // extra cost that the direct link may have when routes return to it
+	extraCopyCost = 15 * time.Millisecond // for a node that would not otherwise receive the source from the origin
 	drainingCost  = time.Second
 )
 

@@ -84,7 +84,7 @@
 //
 // # Subscriptions
 //
-// At each node, a room has one [Pulls], the subscribing side, and one [Serving], the upstream side:
+// At each node, a room has one [Subscriptions], the subscribing side, and one [Serving], the upstream side:
 //
 //	subscriber                        upstream (origin or relay)
 //	Subscribe{Sub, Source, Path} ──▶
@@ -107,7 +107,7 @@
 // upstream. The old one keeps sending until 500 ms after the first packet from the new one, or for 2 s if none arrives
 // (a muted source sends no packets). The old subscription stays for as long as the new upstream refuses. It also stays
 // when there is no route at all, because the link may only have missed a few heartbeats; if the link does close, the
-// caller reports that with [Pulls.PeerGone].
+// caller reports that with [Subscriptions.PeerGone].
 //
 // The old and the new upstream are the same node in every switch among direct and transit routes, and when a source has
 // moved to another origin behind a relay. Such a switch has no overlap: a peer with two subscriptions to one source

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	nearRTT     = 40 * time.Millisecond // up to which two nodes of a region share an ingress
-	farRTT      = 55 * time.Millisecond // above which they stop
-	siblingLoss = 100                   // permille above which they stop
+	nearRTT     = 40 * time.Millisecond // two nodes of a region share an ingress up to this RTT
+	farRTT      = 55 * time.Millisecond // they stop sharing above this RTT
+	siblingLoss = 100                   // or above this loss, in permille
 )
 
 // sibling is another holder in this node's region.
 type sibling struct {
 	damper
-	wasUsable bool // its link has been usable
+	wasUsable bool
 }
 
 // ingress returns the node that brings an origin's sources into this node's region, "" if none does.

@@ -12,7 +12,7 @@ import (
 // Node is what a planner knows of a member.
 type Node struct {
 	Region    string
-	Version   uint16 // the newest wire version that it speaks; 0: no member
+	Version   uint16 // its newest wire version; 0 if it is not a member
 	Draining  bool
 	Linked    bool // this node has a control connection to it
 	Forbidden bool // it may not carry the room
@@ -63,13 +63,12 @@ type Planner struct {
 	siblings map[identity.Name]*sibling // the other holders of this node's region
 }
 
-// NewPlanner returns a planner without history.
+// NewPlanner returns an empty planner.
 func NewPlanner(self identity.Name, room string) *Planner {
 	return &Planner{self, room, make(map[identity.Name]*detour), make(map[identity.Name]*sibling)}
 }
 
-// Routes returns the routes from an origin, the preferred one first. While they are in use, the caller asks again at
-// least once a second.
+// Routes returns the routes from an origin in order of preference. While they are in use, the caller calls it at least once a second.
 func (p *Planner) Routes(now time.Time, n Network, origin identity.Name) []Route {
 	var routes []Route
 	if ingress := p.ingress(now, n, origin); ingress != "" && ingress != p.self {
@@ -84,7 +83,7 @@ func (p *Planner) Routes(now time.Time, n Network, origin identity.Name) []Route
 	return routes
 }
 
-// Retain forgets the history of all nodes but the holders.
+// Retain drops the state for all nodes but the holders.
 func (p *Planner) Retain(holders []identity.Name) {
 	maps.DeleteFunc(p.detours, func(n identity.Name, _ *detour) bool { return !slices.Contains(holders, n) })
 	maps.DeleteFunc(p.siblings, func(n identity.Name, _ *sibling) bool { return !slices.Contains(holders, n) })

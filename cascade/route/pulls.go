@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	unsubscribeDelay = 5 * time.Second // from nobody wants it to Unsubscribe
-	downgradeDelay   = 2 * time.Second // from less is wanted to Update
-	subscribeTimeout = 2 * time.Second // for an answer, and for the first packet of a new upstream
+	unsubscribeDelay = 5 * time.Second // from the end of all demand to Unsubscribe
+	downgradeDelay   = 2 * time.Second // from a reduced demand to Update
+	subscribeTimeout = 2 * time.Second // for the reply, and for the first packet from a new upstream
 	minBackoff       = 500 * time.Millisecond
 	maxBackoff       = 5 * time.Second
-	switchOverlap    = 500 * time.Millisecond // of two upstreams: packets are still under way on the old path if it is the slower one
+	switchOverlap    = 500 * time.Millisecond // of two upstreams, for the packets in flight on a slower old path
 	renewInterval    = 2 * time.Second        // of a transit subscription
 )
 
@@ -28,14 +28,14 @@ type Send struct {
 	Frame wire.Frame
 }
 
-// Upstream is where a source is pulled from.
+// Upstream is the route by which this node receives a source.
 type Upstream struct {
 	Source  room.SourceName
 	Path    []identity.Name // origin first, this node last
-	Heights []int           // the greatest first
+	Heights []int           // descending
 }
 
-// Subscriptions is what this node pulls of one room from other nodes.
+// Subscriptions manages this node's subscriptions to the remote sources of one room.
 type Subscriptions struct {
 	self    identity.Name
 	room    string
@@ -45,24 +45,24 @@ type Subscriptions struct {
 
 	sources      map[room.SourceName]*remoteSource
 	subs         map[uint32]*subscription
-	disconnected map[identity.Name]bool // until the next Reroute nothing is asked there
+	disconnected map[identity.Name]bool // not used as upstreams until the next Reroute
 }
 
-// remoteSource is one source that is wanted here, or was a moment ago.
+// remoteSource is a source for which this node has demand, or recently had.
 type remoteSource struct {
 	source     room.SourceName
 	origin     identity.Name
-	heights    []int // in effect, the greatest first
+	heights    []int // subscribed, descending
 	wanted     []int
-	idleSince  time.Time // since when nothing is wanted; zero: something is
-	lowerSince time.Time // since when less is wanted than heights; zero: it is not
+	idleSince  time.Time // zero while there is demand
+	lowerSince time.Time // zero unless wanted lacks some of heights
 
-	current *subscription // the upstream, or the one that is to be
-	old     *subscription // sends until current does
+	current *subscription // the active or pending upstream
+	old     *subscription // keeps sending until current starts
 
 	backoffs      map[Route]backoff
-	retryAt       time.Time // when to try again; zero: not by itself
-	promotedUntil time.Time // until when the direct route is preferred, see Admit
+	retryAt       time.Time // zero: no retry is scheduled
+	promotedUntil time.Time // the direct route is preferred until then, see Admit
 }
 
 // backoff delays the next attempt at a route.
@@ -71,18 +71,17 @@ type backoff struct {
 	delay time.Duration
 }
 
-// subscription is one subscription at another node.
 type subscription struct {
 	id            uint32
 	source        room.SourceName
 	origin        identity.Name
 	route         Route
-	path          []identity.Name // with the detour of an ingress
+	path          []identity.Name // includes the detour of an ingress
 	backup        identity.Name
 	heights       []int
 	sentAt        time.Time
 	renewAt       time.Time // when Subscribe is repeated; zero: never
-	firstPacketAt time.Time // when the first packet came
+	firstPacketAt time.Time
 	accepted      bool
 }
 
@@ -98,8 +97,8 @@ func (s *subscription) dependsOn(node identity.Name) bool {
 	return s != nil && s.upstream() == node && s.route.Transit() == ""
 }
 
-// NewSubscriptions returns the subscribing side that belongs to a room's serving side. Next gives numbers that no subscription of this node,
-// of whatever room, has or had lately. Before the first Reroute nothing is asked.
+// NewSubscriptions returns the subscribing side for a room's serving side. The IDs from next must be unique among this node's current and
+// recent subscriptions in all rooms. Nothing is subscribed before the first Reroute.
 func NewSubscriptions(serving *Serving, next func() uint32) *Subscriptions {
 	return &Subscriptions{
 		self: serving.self, room: serving.room, nextID: next, serving: serving,
@@ -110,8 +109,8 @@ func NewSubscriptions(serving *Serving, next func() uint32) *Subscriptions {
 	}
 }
 
-// SetDemand says in which heights a source of another node is wanted here, the greatest first; none: nobody wants it (audio has no height: any
-// will do). Origin is the node where it begins now.
+// SetDemand sets the heights at which this node needs a remote source, in descending order, and the source's current origin. No heights
+// mean no demand. For audio, any height will do.
 func (p *Subscriptions) SetDemand(now time.Time, source room.SourceName, origin identity.Name, heights []int) []Send {
 	u := p.sources[source]
 	if origin == p.self {
@@ -143,7 +142,7 @@ func (p *Subscriptions) SetDemand(now time.Time, source room.SourceName, origin 
 	return append(sends, p.selectRoute(now, u)...)
 }
 
-// Remove ends the pulling of a source that is no more.
+// Remove unsubscribes from a source that has ended.
 func (p *Subscriptions) Remove(source room.SourceName) []Send {
 	u := p.sources[source]
 	if u == nil {
@@ -153,14 +152,14 @@ func (p *Subscriptions) Remove(source room.SourceName) []Send {
 	return append(p.unsubscribe(u.current), p.unsubscribe(u.old)...)
 }
 
-// Adopt says that a source has moved to this node. Its subscriptions stay as they are until Forget, for the packets under way.
+// Adopt records that a source has moved to this node. Its subscriptions stay until Remove, for the packets in flight.
 func (p *Subscriptions) Adopt(source room.SourceName) {
 	if u := p.sources[source]; u != nil {
 		u.origin = p.self
 	}
 }
 
-// Close ends all pulling.
+// Close ends all subscriptions.
 func (p *Subscriptions) Close() []Send {
 	var sends []Send
 	for _, u := range p.sorted() {
@@ -169,17 +168,15 @@ func (p *Subscriptions) Close() []Send {
 	return sends
 }
 
-// Reroute looks at the way of every source again. It is to be called when links changed, and when one came back whose end
-// PeerGone told. Routes returns the routes from an origin, see [Planner.Routes]; it is kept and called again
-// whenever a new source is wanted or an attempt is repeated.
+// Reroute re-evaluates the route of every source. Call it when links change, and when a peer reconnects after PeerGone. It keeps routes
+// (see [Planner.Routes]) and calls it again for each new source and each retry.
 func (p *Subscriptions) Reroute(now time.Time, routes func(origin identity.Name) []Route) []Send {
 	p.routes = routes
 	clear(p.disconnected)
 	return p.selectRoutes(now)
 }
 
-// PeerGone says that the control connection to a node is gone, and with it the subscriptions there. The [Table] is told
-// first.
+// PeerGone drops the subscriptions at a node whose control connection has closed. The caller updates the [Table] first.
 func (p *Subscriptions) PeerGone(now time.Time, node identity.Name) []Send {
 	p.disconnected[node] = true
 	for _, u := range p.sources {
@@ -195,14 +192,14 @@ func (p *Subscriptions) PeerGone(now time.Time, node identity.Name) []Send {
 	return p.selectRoutes(now)
 }
 
-// HandleSubscribed takes the answer to a subscription. An error means that it is not the answerer's to give.
+// HandleSubscribed handles the reply to a Subscribe. It returns an error if the sender is not the subscription's upstream.
 func (p *Subscriptions) HandleSubscribed(now time.Time, from identity.Name, f wire.Subscribed) ([]Send, error) {
 	s := p.subs[f.Sub]
 	if s == nil && f.Code == wire.CodeOK { // the first Unsubscribe may have overtaken the Subscribe
 		return []Send{{from, wire.Unsubscribe{Room: p.room, Sub: f.Sub}}}, nil
 	}
 	if s == nil {
-		return nil, nil // ended meanwhile
+		return nil, nil // the subscription has ended
 	}
 	if s.upstream() != from {
 		return nil, fmt.Errorf("answer from %s for subscription %d, which has a different upstream node", from, f.Sub)
@@ -218,12 +215,12 @@ func (p *Subscriptions) HandleSubscribed(now time.Time, from identity.Name, f wi
 	default:
 		delete(p.subs, s.id)
 		u.fail(now)
-		return p.selectRoute(now, u), nil // the way may have changed meanwhile
+		return p.selectRoute(now, u), nil // the routes may have changed
 	}
 	return nil, nil
 }
 
-// OnFirstPacket says that the first packet of a subscription has come.
+// OnFirstPacket records the arrival of a subscription's first packet.
 func (p *Subscriptions) OnFirstPacket(now time.Time, id uint32) {
 	if s := p.subs[id]; s != nil && s.firstPacketAt.IsZero() {
 		s.accepted, s.firstPacketAt = true, now
@@ -231,7 +228,7 @@ func (p *Subscriptions) OnFirstPacket(now time.Time, id uint32) {
 	}
 }
 
-// Source returns which source media from a node belongs to. It is false for what was not subscribed to there.
+// Source returns the source of a subscription, or false unless from is its upstream.
 func (p *Subscriptions) Source(from identity.Name, id uint32) (room.SourceName, bool) {
 	if s := p.subs[id]; s != nil && s.upstream() == from {
 		return s.source, true
@@ -239,8 +236,7 @@ func (p *Subscriptions) Source(from identity.Name, id uint32) (room.SourceName, 
 	return "", false
 }
 
-// Upstreams returns where every source is pulled from, sorted by source. A new upstream counts from its first packet.
-// A source that no upstream is asked for is not among them.
+// Upstreams returns the upstream of every source that has one, sorted by source. A new upstream counts from its first packet.
 func (p *Subscriptions) Upstreams() []Upstream {
 	var all []Upstream
 	for _, u := range p.sorted() {
@@ -251,7 +247,7 @@ func (p *Subscriptions) Upstreams() []Upstream {
 	return all
 }
 
-// Tick does what is due.
+// Tick handles the timers that have expired.
 func (p *Subscriptions) Tick(now time.Time) []Send {
 	var sends []Send
 	for _, u := range p.sorted() {
@@ -283,7 +279,7 @@ func (p *Subscriptions) Tick(now time.Time) []Send {
 	return sends
 }
 
-// Next returns when Tick is to be called; zero means not before something happens.
+// Next returns when to call Tick, or the zero time if no timer is set.
 func (p *Subscriptions) Next() time.Time {
 	var next time.Time
 	for _, u := range p.sources {
@@ -305,7 +301,7 @@ func (p *Subscriptions) sorted() []*remoteSource {
 	return slices.SortedFunc(maps.Values(p.sources), func(a, b *remoteSource) int { return cmp.Compare(a.source, b.source) })
 }
 
-// deadlines returns when u ends and when less is asked for.
+// deadlines returns when to unsubscribe and when to reduce the heights.
 func (u *remoteSource) deadlines() (end, lower time.Time) {
 	if !u.idleSince.IsZero() {
 		return u.idleSince.Add(unsubscribeDelay), time.Time{}
@@ -316,7 +312,7 @@ func (u *remoteSource) deadlines() (end, lower time.Time) {
 	return time.Time{}, lower
 }
 
-// timeoutAt returns when current has had its time, to answer or to replace old.
+// timeoutAt returns the time by which current must have replied, or must replace old.
 func (u *remoteSource) timeoutAt() time.Time {
 	if u.current == nil || u.current.accepted && u.old == nil {
 		return time.Time{}
@@ -327,10 +323,10 @@ func (u *remoteSource) timeoutAt() time.Time {
 	return u.current.sentAt.Add(subscribeTimeout)
 }
 
-// upstream returns the subscription that is to stay: the one that is to be, else the one that is.
+// upstream returns the subscription that will remain after a switch.
 func (u *remoteSource) upstream() *subscription { return cmp.Or(u.current, u.old) }
 
-// active returns the subscription that packets come by.
+// active returns the subscription that currently delivers packets.
 func (u *remoteSource) active() *subscription {
 	if u.current != nil && !u.current.firstPacketAt.IsZero() {
 		return u.current
@@ -338,17 +334,17 @@ func (u *remoteSource) active() *subscription {
 	return cmp.Or(u.old, u.current)
 }
 
-// fail gives the current upstream up until it is time to try again.
+// fail drops the current upstream and backs off from its route.
 func (u *remoteSource) fail(now time.Time) {
 	wait := min(max(2*u.backoffs[u.current.route].delay, minBackoff), maxBackoff)
 	u.backoffs[u.current.route] = backoff{now.Add(wait), wait}
 	u.current = nil
 }
 
-// maxHeights bounds the heights in effect: of those that nobody wants any more as many as leave room.
+// maxHeights bounds the subscribed heights. Beyond it, heights without demand are dropped at once.
 const maxHeights = 16
 
-// addHeights puts further wishes into effect.
+// addHeights subscribes to newly wanted heights.
 func (p *Subscriptions) addHeights(u *remoteSource) []Send {
 	if len(u.wanted) > 0 {
 		if u.heights = union(u.heights, u.wanted); len(u.heights) > maxHeights {
@@ -358,14 +354,14 @@ func (p *Subscriptions) addHeights(u *remoteSource) []Send {
 	return p.sendUpdate(u)
 }
 
-// union returns the heights of both, the greatest first.
+// union returns the heights of a and b in descending order.
 func union(a, b []int) []int {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(a, b int) int { return b - a })
 	return slices.Compact(all)
 }
 
-// sendUpdate sends the heights in effect to the upstream.
+// sendUpdate sends changed heights to the upstream.
 func (p *Subscriptions) sendUpdate(u *remoteSource) []Send {
 	s := u.upstream()
 	if s == nil || slices.Equal(s.heights, u.heights) {
@@ -375,7 +371,7 @@ func (p *Subscriptions) sendUpdate(u *remoteSource) []Send {
 	return []Send{{s.upstream(), wire.Update{Room: p.room, Sub: s.id, Height: s.heights[0], Heights: s.heights}}}
 }
 
-// unsubscribe ends a subscription, if there is one.
+// unsubscribe ends s, which may be nil.
 func (p *Subscriptions) unsubscribe(s *subscription) []Send {
 	if s == nil {
 		return nil
@@ -392,11 +388,11 @@ func (p *Subscriptions) selectRoutes(now time.Time) []Send {
 	return sends
 }
 
-// selectRoute moves u to the first permitted route that has not refused lately.
+// selectRoute moves u to the first permitted route that is not backed off.
 func (p *Subscriptions) selectRoute(now time.Time, u *remoteSource) []Send {
 	u.retryAt = time.Time{}
 	if !u.idleSince.IsZero() || u.origin == p.self {
-		return nil // a Want or a Forget follows
+		return nil // SetDemand or Remove follows
 	}
 	routes := p.permitted(now, u)
 	maps.DeleteFunc(u.backoffs, func(r Route, _ backoff) bool { return !slices.Contains(routes, r) })
@@ -418,7 +414,7 @@ func (p *Subscriptions) selectRoute(now time.Time, u *remoteSource) []Send {
 	return nil
 }
 
-// replace subscribes by a route. Of the earlier subscriptions the active one stays for now.
+// replace subscribes on a new route. Of the earlier subscriptions, only the active one stays.
 func (p *Subscriptions) replace(now time.Time, u *remoteSource, r Route) []Send {
 	s := &subscription{id: p.nextID(), source: u.source, origin: u.origin, route: r, path: r.path(u.origin, p.self), heights: u.heights, sentAt: now}
 	p.subs[s.id] = s

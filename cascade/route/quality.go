@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	repairedLoss = 60                   // permille that cost nothing: the carrier repairs them
+	repairedLoss = 60                   // permille; costs nothing, because the carrier repairs it
 	cleanLoss    = 40                   // permille up to which an avoided link counts as recovered
 	lossPenalty  = 3 * time.Millisecond // for each permille above repairedLoss
 )
@@ -28,7 +28,7 @@ func (q quality) cost() time.Duration {
 // baseRTT falls back to the smoothed RTT for nodes that announce no minimum.
 func (l Link) baseRTT() time.Duration { return cmp.Or(l.MinRTT, l.RTT) }
 
-// link returns what one node measures of its link to another.
+// link returns one node's measurement of its link to another.
 func (t *Table) link(from, to identity.Name) Link {
 	if own := t.own[to]; from == t.self && own != nil {
 		return own.Link
@@ -39,7 +39,7 @@ func (t *Table) link(from, to identity.Name) Link {
 	return Link{}
 }
 
-// quality takes the greater loss of both directions: a node measures only the loss of what it sends.
+// quality uses the higher loss of the two directions, because a node measures only outgoing loss.
 func (t *Table) quality(from, to identity.Name) quality {
 	l := t.link(from, to)
 	return quality{l.baseRTT()/2 + hopCost, int(max(l.Loss, t.link(to, from).Loss))}

@@ -14,7 +14,7 @@ import (
 // promotionDuration is how long a node subscribes directly for a peer that it had to refuse as a relay. It covers the peer's next attempt.
 const promotionDuration = maxBackoff + time.Second
 
-// permitted returns the routes of a source that let this node go on serving it, or all routes if none does.
+// permitted returns the routes of a source on which this node can keep serving it, or all routes if there is none.
 func (p *Subscriptions) permitted(now time.Time, u *remoteSource) []Route {
 	limit := p.serving.maxRank(u.source)
 	if now.Before(u.promotedUntil) {
@@ -50,8 +50,8 @@ func (p *Subscriptions) hasRouteBelow(origin identity.Name, rank routeRank) bool
 	return slices.ContainsFunc(p.routes(origin), func(r Route) bool { return r.rank() < rank })
 }
 
-// Admit reports whether this node can be the relay or ingress that a Subscribe asks for. If only its present route keeps it
-// from relaying, the next Reroute changes that.
+// Admit reports whether this node can be the relay or ingress that a Subscribe asks for. If only its current route prevents that, the next
+// Reroute changes the route.
 func (p *Subscriptions) Admit(now time.Time, f wire.Subscribe) bool {
 	rank := FromSubscribe(f).rank()
 	throughSubscriber := slices.Contains(p.routes(f.Path[0]), Route{Via: f.Path[len(f.Path)-1]})
@@ -70,7 +70,7 @@ func (p *Subscriptions) Admit(now time.Time, f wire.Subscribe) bool {
 	return false
 }
 
-// Recheck ends what this node can serve no longer, and tells leaves of a changed path. The caller runs it after the
+// Recheck revokes the subscriptions that this node can no longer serve, and notifies leaves of changed paths. The caller runs it after the
 // node's own subscriptions have changed.
 func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 	var sends []Send
@@ -79,7 +79,7 @@ func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 		subs := p.serving.peers[node].subs
 		for _, id := range slices.Sorted(maps.Keys(subs)) {
 			d := subs[id]
-			// A direct subscription is left from before the source moved away: it makes this node a relay.
+			// A direct subscription from before the source moved away makes this node a relay.
 			u, rank := p.sources[d.source], max(d.route.rank(), rankDetour)
 			if u == nil || u.origin == p.self {
 				continue
@@ -91,7 +91,7 @@ func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 			}
 			s := u.upstream()
 			if u.old != nil && s.route.Via == "" {
-				s = u.old // a detour counts for as long as packets may come by it
+				s = u.old // a detour counts while packets may still arrive on it
 			}
 			if rank != rankLeaf || s == nil || s.route.Via == d.detour || slices.Contains(s.path, node) {
 				continue
@@ -103,11 +103,11 @@ func (p *Subscriptions) Recheck() ([]Send, []Demand) {
 	return sends, changes
 }
 
-// HandleRouted takes the whole path of a subscription from its ingress. An error means that the sender may not say so.
+// HandleRouted records the full path of a subscription. It returns an error if the sender is not the subscription's ingress.
 func (p *Subscriptions) HandleRouted(from identity.Name, f wire.Routed) error {
 	s := p.subs[f.Sub]
 	if s == nil {
-		return nil // ended meanwhile
+		return nil // the subscription has ended
 	}
 	n := len(f.Path)
 	if s.route != (Route{from, wire.RoleIngress}) || n < 3 || f.Path[n-1] != p.self || f.Path[n-2] != from {

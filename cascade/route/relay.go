@@ -15,8 +15,8 @@ const (
 	hysteresisRatio = 20 // 5 %
 )
 
-// Via returns where to send what is to get to a node: the node itself when the link to it is up, else the relay that the
-// package comment says, one of those for which allowed is true. It is false when there is no way.
+// Via returns the next hop to a target: the target itself if its link is up, and otherwise the best allowed relay (see the package
+// comment). It returns false if there is no route.
 func (t *Table) Via(now time.Time, target identity.Name, allowed func(identity.Name) bool) (next identity.Name, ok bool) {
 	t.expire(now)
 	if target == t.self {
@@ -43,7 +43,7 @@ func (t *Table) Via(now time.Time, target identity.Name, allowed func(identity.N
 	return "", false
 }
 
-// costs returns the relays to a target and what the way over each costs.
+// costs returns the cost of reaching a target through each relay.
 func (t *Table) costs(target identity.Name) map[identity.Name]time.Duration {
 	costs := make(map[identity.Name]time.Duration)
 	for relay, remote := range t.remote {
@@ -58,8 +58,7 @@ func (l Link) cost() time.Duration {
 	return l.RTT/2 + hopCost + 2*l.RTT*time.Duration(l.Loss)/1000
 }
 
-// rankRelays returns the relays in the order of preference, which was order before. Of any two, the first is at most
-// the dead band worse than the second.
+// rankRelays updates a ranking of relays. No relay ranks above one that is cheaper by more than the hysteresis.
 func rankRelays(order []identity.Name, costs map[identity.Name]time.Duration) []identity.Name {
 	kept := slices.DeleteFunc(slices.Clone(order), func(n identity.Name) bool { _, ok := costs[n]; return !ok })
 	added := slices.DeleteFunc(slices.Collect(maps.Keys(costs)), func(n identity.Name) bool { return slices.Contains(kept, n) })

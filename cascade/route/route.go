@@ -5,7 +5,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Route is one way to get the sources of an origin. The zero value is the direct link.
+// Route is a route for the sources of an origin. The zero value is the direct link.
 type Route struct {
 	Via  identity.Name // the node between the origin and the subscriber
 	Role wire.Role     // of Via

@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	maxSubs      = 4096              // of one peer in one room
-	transitLease = 5 * renewInterval // of a transit subscription
+	maxSubs      = 4096 // per peer and room
+	transitLease = 5 * renewInterval
 )
 
-// Demand says what a peer gets of a source from now on, and under which number.
+// Demand describes what a peer receives of a source from now on.
 type Demand struct {
 	Node    identity.Name
 	Source  room.SourceName
-	Heights []int  // the greatest first; none: nothing
+	Heights []int  // descending; empty: nothing
 	Single  bool   // the peer takes one encoding at a time
-	Sub     uint32 // of the packets; meaningless without Heights
+	Sub     uint32 // subscription ID of the packets; valid only with Heights
 }
 
-// Serving is what other nodes pull of one room from this node.
+// Serving manages other nodes' subscriptions to one room at this node.
 type Serving struct {
 	self  identity.Name
 	room  string
@@ -35,20 +35,20 @@ type Serving struct {
 
 type subscriber struct {
 	subs    map[uint32]*served
-	sources map[room.SourceName][]*served // in the order of their coming
+	sources map[room.SourceName][]*served // in order of arrival
 }
 
 type served struct {
 	sub     uint32
 	source  room.SourceName
-	heights []int // none: on standby
+	heights []int // empty on standby
 	single  bool
 	route   Route
-	detour  identity.Name // of this node, as last told to a leaf
+	detour  identity.Name // this node's detour, as last announced to a leaf
 	expires time.Time     // of a transit subscription
 }
 
-// requestedHeights returns the heights that a peer asks for, and whether it takes one encoding at a time.
+// requestedHeights returns the heights in a request, and whether the peer takes one encoding at a time.
 func requestedHeights(height int, heights []int) (all []int, single bool) {
 	if len(heights) > 0 || height == 0 {
 		return heights, false
@@ -56,13 +56,13 @@ func requestedHeights(height int, heights []int) (all []int, single bool) {
 	return []int{height}, true
 }
 
-// NewServing returns the serving side of a room that nobody pulls from.
+// NewServing returns the serving side of a room, without subscribers.
 func NewServing(self identity.Name, name string) *Serving {
 	return &Serving{self: self, room: name, peers: make(map[identity.Name]*subscriber), ended: make(tombstones)}
 }
 
-// Subscribe takes a peer's wish and returns the answer to it. Origin returns at which node a source of the room begins,
-// admit is [Pulls.Admit]. An error means that the frame is nonsense; it is answered all the same.
+// Subscribe handles a peer's request and returns the reply. The origin function returns a source's origin, and admit is
+// [Subscriptions.Admit]. An error means that the frame is invalid; the reply is still sent.
 func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe, origin func(room.SourceName) (identity.Name, bool),
 	admit func(time.Time, wire.Subscribe) bool,
 ) (wire.Subscribed, []Demand, error) {
@@ -81,7 +81,7 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 	}
 	actualOrigin, known := origin(f.Source)
 	switch peer := s.peers[from]; {
-	case !known || actualOrigin != f.Path[0]: // it has moved and one of us does not know yet
+	case !known || actualOrigin != f.Path[0]: // the source has moved, and one of the two nodes does not know yet
 		reply.Code = wire.CodeUnknownSource
 		return reply, nil, nil
 	case s.ended.has(from, f.Sub), route.relayed() && !admit(now, f):
@@ -109,7 +109,7 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 	}), nil
 }
 
-// validate returns what is wrong with a wish whatever the state of the room.
+// validate performs the checks that do not depend on the room's state.
 func (s *Serving) validate(from identity.Name, f wire.Subscribe) error {
 	n, taken := len(f.Path), s.find(from, f.Sub)
 	switch {
@@ -124,7 +124,7 @@ func (s *Serving) validate(from identity.Name, f wire.Subscribe) error {
 	return nil
 }
 
-// Update changes the height of a subscription. One that is not there is passed over: its end may be on the way.
+// Update changes the heights of a subscription. It ignores an unknown one, whose end may still be in flight to the peer.
 func (s *Serving) Update(from identity.Name, f wire.Update) []Demand {
 	d := s.find(from, f.Sub)
 	if d == nil || f.Height < 0 {
@@ -143,7 +143,7 @@ func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Demand {
 	return s.change(from, d.source, func() { s.remove(from, d) })
 }
 
-// PeerGone ends the subscriptions of a peer whose control connection is gone. Those in transit do not depend on it.
+// PeerGone ends the subscriptions of a peer whose control connection has closed, except transit subscriptions.
 func (s *Serving) PeerGone(node identity.Name) []Demand {
 	s.ended.forget(node)
 	peer := s.peers[node]
@@ -177,7 +177,7 @@ func (s *Serving) Expire(now time.Time) (ends []Send, changes []Demand) {
 	return ends, changes
 }
 
-// Close ends all subscriptions, and returns what tells their peers.
+// Close ends all subscriptions, and returns the frames that notify their peers.
 func (s *Serving) Close() (ends []Send) {
 	for _, node := range slices.Sorted(maps.Keys(s.peers)) {
 		for _, source := range slices.Sorted(maps.Keys(s.peers[node].sources)) {
@@ -228,13 +228,13 @@ func (s *Serving) Relaying() bool {
 	return false
 }
 
-// Sub returns the number under which a peer gets the packets of a source.
+// Sub returns the subscription ID under which a peer receives a source.
 func (s *Serving) Sub(node identity.Name, source room.SourceName) (uint32, bool) {
 	p := s.demand(node, source)
 	return p.Sub, len(p.Heights) > 0
 }
 
-// Source returns which source a peer pulls under a number: its feedback is about that.
+// Source returns the source of a peer's subscription, to which its feedback refers.
 func (s *Serving) Source(from identity.Name, sub uint32) (room.SourceName, bool) {
 	if d := s.find(from, sub); d != nil {
 		return d.source, true
@@ -261,7 +261,7 @@ func (s *Serving) remove(node identity.Name, d *served) {
 	}
 }
 
-// demand merges the subscriptions of a peer for a source: all heights, under the newest number.
+// demand merges a peer's subscriptions to a source: all heights, under the newest ID.
 func (s *Serving) demand(node identity.Name, source room.SourceName) Demand {
 	p := Demand{Node: node, Source: source}
 	if peer := s.peers[node]; peer != nil {
@@ -274,7 +274,7 @@ func (s *Serving) demand(node identity.Name, source room.SourceName) Demand {
 	return p
 }
 
-// change returns what by changes of what a peer gets of a source.
+// change calls mutate and returns the peer's demand if it has changed.
 func (s *Serving) change(node identity.Name, source room.SourceName, mutate func()) []Demand {
 	before := s.demand(node, source)
 	mutate()

@@ -13,20 +13,20 @@ import (
 const (
 	announceInterval    = 2 * time.Second
 	minAnnounceInterval = 100 * time.Millisecond
-	rttChangeRatio      = 10 // a tenth of the round trip
+	rttChangeRatio      = 10 // a tenth of the RTT
 	minRTTChange        = time.Millisecond
 	linkStateTimeout    = 10 * time.Second
 	downPeerTimeout     = 5 * time.Second
 	downLinkTimeout     = time.Minute
 
 	maxRows       = 512
-	maxNodes      = 512 // that tell us rows
+	maxNodes      = 512 // whose link state is stored
 	maxRelayRanks = 512
 	maxRTT        = time.Minute
 	maxLoss       = 1000
 )
 
-// Link is what one node measures of its link to another.
+// Link is one node's measurement of its link to another.
 type Link struct {
 	RTT    time.Duration
 	Loss   uint16 // permille
@@ -41,23 +41,23 @@ type Edge struct {
 	Link
 }
 
-// Table holds a node's own links and what other nodes said of theirs.
+// Table holds a node's own links and the link state that other nodes have announced.
 type Table struct {
 	self       identity.Name
 	own        map[identity.Name]*ownLink
 	remote     map[identity.Name]*linkState
-	relayRanks map[identity.Name][]identity.Name // relays by target, see settle
+	relayRanks map[identity.Name][]identity.Name // by target, see rankRelays
 	reachable  []identity.Name                   // the result of Reachable; nil: stale
 
 	seq         uint64
-	announcedAt time.Time // when the last announcement was made
-	changedAt   time.Time // since when there is something that does not wait for the next; zero: nothing
+	announcedAt time.Time
+	changedAt   time.Time // first significant change since announcedAt; zero if there is none
 }
 
 type ownLink struct {
 	Link
 	announced Link
-	since     time.Time // Up is as it is
+	since     time.Time // last change of Up
 	updatedAt time.Time
 }
 
@@ -77,7 +77,7 @@ func NewTable(self identity.Name) *Table {
 	}
 }
 
-// Set says how the own link to a peer is. A link that is down and was not set for a minute is forgotten.
+// Set updates this node's link to a peer. A link that is down is forgotten after a minute without an update.
 func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 	if peer == t.self {
 		return
@@ -90,7 +90,7 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 	if l.Up != o.Up {
 		o.since, t.reachable = now, nil
 		if remote := t.remote[peer]; l.Up && remote != nil {
-			remote.seq = 0 // it may have started anew, by a clock that was set back
+			remote.seq = 0 // the peer may have restarted with its clock set back
 		}
 	}
 	if l.Up {
@@ -102,7 +102,7 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 	}
 }
 
-// isSignificant reports whether the others should hear of l at once when they were told said.
+// isSignificant reports whether l differs enough from the announced link to be announced at once.
 func isSignificant(announced, l Link) bool {
 	if l.Up != announced.Up || l.Up && l.Media != announced.Media {
 		return true
@@ -111,7 +111,7 @@ func isSignificant(announced, l Link) bool {
 	return l.Up && change > announced.baseRTT()/rttChangeRatio && change > minRTTChange
 }
 
-// Learn takes what another node says of its links. An error means that the frame is nonsense; a stale one is passed over.
+// Learn stores another node's link state. It returns an error for an invalid frame, and ignores a stale one.
 func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error {
 	t.expire(now)
 	if from == t.self {
@@ -152,7 +152,7 @@ func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error
 	return nil
 }
 
-// Announce returns what to tell the others, to whom, and whether it is due. What is due counts as told.
+// Announce returns the link state and its recipients if an announcement is due, and then considers it sent.
 func (t *Table) Announce(now time.Time) (wire.LinkState, []identity.Name, bool) {
 	t.expire(now)
 	to := t.up()
@@ -176,7 +176,6 @@ func (t *Table) Announce(now time.Time) (wire.LinkState, []identity.Name, bool) 
 	return state, to, true
 }
 
-// nextAnnouncement returns when the next announcement is, if there is somebody to hear it.
 func (t *Table) nextAnnouncement() time.Time {
 	if t.changedAt.IsZero() {
 		return t.announcedAt.Add(announceInterval)
@@ -187,8 +186,7 @@ func (t *Table) nextAnnouncement() time.Time {
 	return t.changedAt
 }
 
-// Next returns when Announce is to be called, or what can be reached may change by itself. Zero means not before
-// something happens.
+// Next returns when to call Announce or when link state expires, whichever is earlier. It returns the zero time if no timer is set.
 func (t *Table) Next() time.Time {
 	var next time.Time
 	if len(t.up()) > 0 {
@@ -200,7 +198,7 @@ func (t *Table) Next() time.Time {
 	return next
 }
 
-// expiry returns when what a node told is forgotten.
+// expiry returns when a node's link state expires.
 func (t *Table) expiry(name identity.Name, remote *linkState) time.Time {
 	end := remote.at.Add(linkStateTimeout)
 	if o := t.own[name]; o != nil && !o.Up {
@@ -223,7 +221,7 @@ func (t *Table) expire(now time.Time) {
 	}
 }
 
-// up returns the peers of the own links that are up, sorted.
+// up returns the peers whose link is up, sorted.
 func (t *Table) up() []identity.Name {
 	var names []identity.Name
 	for name, o := range t.own {
@@ -235,7 +233,7 @@ func (t *Table) up() []identity.Name {
 	return names
 }
 
-// Up reports whether the own link to a peer is up.
+// Up reports whether this node's link to a peer is up.
 func (t *Table) Up(peer identity.Name) bool {
 	o := t.own[peer]
 	return o != nil && o.Up
@@ -265,7 +263,7 @@ func (t *Table) Reachable(now time.Time) []identity.Name {
 // ReachableStale reports whether a link has gone up or down, or was forgotten, since the last call of Reachable.
 func (t *Table) ReachableStale() bool { return t.reachable == nil }
 
-// Links returns what is known of all links, sorted: the own ones first.
+// Links returns all known links, sorted, this node's first.
 func (t *Table) Links(now time.Time) []Edge {
 	t.expire(now)
 	var edges []Edge
@@ -281,7 +279,7 @@ func (t *Table) Links(now time.Time) []Edge {
 	return edges
 }
 
-// earliest returns the earlier of two times; a zero one is none.
+// earliest returns the earlier of two times, ignoring a zero time.
 func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b

@@ -12,7 +12,7 @@ type peerSub struct {
 	sub  uint32
 }
 
-// tombstones are subscriptions whose Unsubscribe may have overtaken their Subscribe, and when each is forgotten.
+// tombstones holds the subscriptions whose Unsubscribe may have overtaken their Subscribe, with their expiry times.
 type tombstones map[peerSub]time.Time
 
 func (t tombstones) add(node identity.Name, sub uint32) {

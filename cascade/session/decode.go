@@ -9,10 +9,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// MaxSize is how many bytes the encoding of a participant may have.
+// MaxSize is the maximum size of an encoded participant.
 const MaxSize = 4 << 20
 
-// How many items a list may have.
+// Maximum list lengths.
 const (
 	maxUnacked   = 10_000
 	maxRooms     = 64
@@ -32,7 +32,7 @@ var (
 	errTooMany   = errors.New("too many items")
 )
 
-// Decode reads what [Encode] wrote, also that of a newer node. The result shares no memory with b.
+// Decode parses the output of [Encode], including that of a newer node. The result shares no memory with b.
 func Decode(b []byte) (*Participant, error) {
 	if len(b) > MaxSize {
 		return nil, fmt.Errorf("decode participant: %d bytes, the limit is %d", len(b), MaxSize)

@@ -21,7 +21,7 @@ func (p *Participant) version() byte {
 	return version
 }
 
-// The tags of every structure. Numbers are never given twice.
+// The tags of each structure. Tags are never reused.
 const (
 	tagRoom = iota + 1
 	tagEndpoint
@@ -191,7 +191,7 @@ const (
 	tagRewriteLayer
 )
 
-// Encode returns p in the encoding of the package comment. The result holds keys: wipe it when it was sent.
+// Encode returns p in the format of the package comment. The result contains keys: wipe it after sending.
 func Encode(p *Participant) []byte {
 	w := writer{buf: make([]byte, 1, 4096)}
 	w.buf[0] = p.version()
@@ -413,7 +413,6 @@ func (w *writer) slot(s *Slot) {
 	})
 }
 
-// writer appends fields.
 type writer struct{ buf []byte }
 
 // reserve makes room for n more bytes. It wipes a buffer that it replaces, which may hold keys.
@@ -425,7 +424,7 @@ func (w *writer) reserve(n int) {
 	}
 }
 
-// header begins a field, and makes room for its bytes.
+// header starts a field and reserves space for its bytes.
 func (w *writer) header(tag uint64, size int) {
 	w.reserve(2*binary.MaxVarintLen64 + size)
 	w.buf = binary.AppendUvarint(w.buf, tag)

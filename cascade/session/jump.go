@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// How far the counters of a value jump whose holder died after it was taken.
+// The amounts by which [Participant.Jump] advances the counters.
 const (
-	// JumpRTP is more packets than a stream sends between a record and the death of its holder, and less than half of the sequence
-	// space: who had a packet of before takes what comes next for newer, and guesses its roll-over counter right.
+	// JumpRTP exceeds the packets that a stream sends between a record and its holder's crash. It is less than half the sequence space, so a
+	// receiver treats the next packet as newer and estimates the rollover counter correctly.
 	JumpRTP = 1 << 14
-	// JumpRTCP may be more: the index is in the packet.
+	// JumpRTCP can be larger, because SRTCP packets carry their index.
 	JumpRTCP = 1 << 16
 
 	// JumpEpoch outranks a holder that only stalled: when it wakes, it may still hand the participant over, which adds to its epoch.
@@ -22,9 +22,8 @@ const (
 	jumpReports = 1 << 6
 )
 
-// Jump makes a value one that may be gone on with although its holder went on after it was taken and died: no packet index that the
-// holder may have used is used again with the same keys. Streams begin anew behind the gap with a packet that may start one. Feedback
-// to the client begins with what comes next.
+// Jump advances the counters after a crash, so that no SRTP index repeats: the holder kept sending with the same keys after it took the
+// record. Each stream resumes after the gap with a packet that can start one. Feedback to the client restarts at the next packet.
 func (p *Participant) Jump() {
 	m, f := &p.Media, &p.Forwarding
 	sent := make(map[uint32]bool, len(m.Sent))
@@ -36,19 +35,19 @@ func (p *Participant) Jump() {
 	for i := range m.SentRTCP {
 		m.SentRTCP[i].Next += JumpRTCP
 	}
-	// Of a stream that had sent nothing nobody knows whether the client has had a packet since: behind a wrap of the sequence the two
-	// would not agree about the roll-over counter.
+	// If a stream had sent nothing, it is unknown whether the client has received a packet since. After a sequence number wrap, the two sides
+	// could then disagree on the rollover counter.
 	f.Slots = slices.DeleteFunc(f.Slots, func(s Slot) bool { return !sent[s.SSRC] && s.Rewrite.LastSeq >= 1<<16-2-JumpRTP })
 	for i := range f.Slots {
 		s := &f.Slots[i]
 		s.RTXSeq += JumpRTP
 		r := &s.Rewrite
 		r.InSSRC = 0
-		r.LastSeq += JumpRTP + 1 // this number is free for the packet that tells the client of the jump
+		r.LastSeq += JumpRTP + 1 // leaves one number for the packet that shows the client the jump
 		r.LastPicture = (r.LastPicture + jumpPicture) & 0x7fff
 		r.LastTL0 += jumpTL0
 		r.LastFrame += jumpFrame
-		// Its reports may have begun since.
+		// The stream may have sent its first report since the record.
 		if !slices.ContainsFunc(m.SentRTCP, func(c SentRTCP) bool { return c.SSRC == s.SSRC }) {
 			m.SentRTCP = append(m.SentRTCP, SentRTCP{SSRC: s.SSRC, Next: JumpRTCP})
 		}
@@ -59,8 +58,8 @@ func (p *Participant) Jump() {
 	p.Epoch += JumpEpoch
 }
 
-// Minimize takes out of a value what [Participant.Jump] would: of a record that is kept for a jump it need not be sent.
-// It also rounds the bandwidth estimate down, by less than a fifth, so that its fluctuation does not change the record.
+// Minimize clears the fields that [Participant.Jump] resets, which a standby record therefore does not need. It also rounds the bandwidth
+// estimate down, by less than a fifth, so that its fluctuation does not change the record.
 func (p *Participant) Minimize() {
 	for i := range p.Media.Sent {
 		p.Media.Sent[i].Window = [8]uint64{}

@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// How far the counters may advance before a record is outdated. The rest of each jump is left for the second until the
-// holder looks again, and for the record's way to the standby.
+// The counters may advance this far before a record is outdated. The rest of each jump covers the second until the holder checks again, and
+// the record's transit to the standby.
 const (
 	driftRTP     = JumpRTP / 16
 	driftPicture = jumpPicture / 4
@@ -17,7 +17,7 @@ const (
 	driftReports = jumpReports * 3 / 8
 )
 
-// Mark remembers where a [Forwarding] stood when it was recorded for a standby.
+// Mark is the position of a [Forwarding] at the time when it was recorded for a standby.
 type Mark struct {
 	constraints, audioSubscription []byte
 	sentTransportSeq               uint16

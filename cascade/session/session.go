@@ -28,12 +28,12 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Participant is one participant, whole.
+// Participant is the complete state of one participant.
 type Participant struct {
 	Room     string // bare JID of the room
 	Endpoint room.EndpointID
 	Epoch    room.Epoch
-	// Contested says that a third node may serve a copy, and the client has not shown yet which one it uses.
+	// Contested is set while a third node may serve a copy, and the client has not yet shown which one it uses.
 	Contested bool
 
 	Stream     Stream
@@ -56,16 +56,16 @@ type Membership struct {
 type Stream struct {
 	JID         string // full JID
 	ResumeToken string
-	// Received counts the stanzas taken from the client (our h), Acked what the client acknowledged of ours.
+	// Received counts the stanzas received from the client (the server's h), and Acked those that the client has acknowledged.
 	Received, Acked uint32
 	// Unacked are the stanzas sent after Acked, oldest first, each complete XML.
 	Unacked [][]byte
-	// Rooms are the addresses by which the client knows its rooms, where nodes know them by others.
+	// Rooms are the client's addresses for its rooms, where those differ from the addresses that nodes use.
 	Rooms []string
-	// Person is who the client is, as its log-in had it; "" for a guest.
+	// Person is the client's login identity, empty for a guest.
 	Person string
-	// Revived says that the session is from a record and its client has not resumed it since. The client may then have had more than the
-	// first Recorded of Unacked, and none of the rest.
+	// Revived marks a session that was restored from a standby record and that its client has not resumed yet. The client may then have
+	// received more than the first Recorded stanzas of Unacked, but none of the others.
 	Revived  bool
 	Recorded uint32
 	// BOSH is nil unless the client uses BOSH. ResumeToken is then its session id, and Unacked begins with what the kept responses carry.
@@ -81,7 +81,7 @@ type BOSH struct {
 	Kept     []uint32 // how many stanzas the last responses carry, oldest first
 }
 
-// Occupancy is what the room knows of the participant.
+// Occupancy is the participant's state in the room.
 type Occupancy struct {
 	Nick              string
 	Role, Affiliation string
@@ -90,17 +90,17 @@ type Occupancy struct {
 	JoinedCounter     uint16          // the logical part of the room.Time of joining
 	Moderator         room.EndpointID // the room's first connected owner or its stand-in, "" when it has none
 	Meeting           string          // the id of the meeting, "" from an older release
-	Passed            []room.Dot      // the writes of restrictions that it has passed, or was in at
-	Node              string          // that made the value
-	// Others are who the client has seen in the room, and Seen how far the parts of the room had come that it was told of: what
-	// came after is made up for where it goes on. Others may include the participant itself.
+	Passed            []room.Dot      // the writes of restrictions that the participant has passed, or was present for
+	Node              string          // the node that exported the state
+	// Others are the occupants that the client has seen, possibly including itself. Seen are the shard versions that the client was last
+	// updated to. The next node sends it the changes since then.
 	Others []room.EndpointID
 	Seen   []Part
-	// ModeratorSum is a checksum of those whom the client has seen as moderators, 0 from an older release.
+	// ModeratorSum is a checksum of the occupants that the client has seen as moderators, 0 from an older release.
 	ModeratorSum uint32
-	// RemoteOthers is how many of Others, the first ones, were not at Node.
+	// RemoteOthers is the number of leading entries of Others that were not at Node.
 	RemoteOthers uint32
-	// Absent are those of Others whom no node served: theirs had failed, and they had not resumed yet.
+	// Absent are those of Others whose node had failed and who had not resumed yet.
 	Absent []Absentee
 	// Lobby holds a moderator's nick in the room's lobby, followed by the nicks of the guests that it was shown.
 	Lobby []room.EndpointID
@@ -112,7 +112,7 @@ type Absentee struct {
 	Deadline time.Time
 }
 
-// Part is how far a node's part of the room has come (cascade/room).
+// Part is the version of one node's shard of the room (cascade/room).
 type Part struct {
 	Node    string
 	Version room.ShardVersion
@@ -132,7 +132,7 @@ type Jingle struct {
 // Media is the transport state of a leg: credentials, keys and every counter that must never repeat or go back.
 type Media struct {
 	Profile    uint16 // SRTP protection profile (IANA DTLS-SRTP number)
-	LocalKey   []byte // keys and salts as RFC 5764 4.2 exports them, for what we send
+	LocalKey   []byte // for sending; keys and salts as exported by RFC 5764 4.2
 	LocalSalt  []byte
 	RemoteKey  []byte
 	RemoteSalt []byte
@@ -177,23 +177,23 @@ type ReceivedRTCP struct {
 	Window uint64
 }
 
-// Forwarding is what the participant receives and how it is rewritten for it.
+// Forwarding is the SFU's state for the participant: the streams that it receives and their rewriting.
 type Forwarding struct {
-	// Constraints is the last ReceiverVideoConstraints of the client as it came, empty when none did.
+	// Constraints is the client's last ReceiverVideoConstraints message, verbatim; empty if there was none.
 	Constraints []byte
-	// AudioSubscription is its last ReceiverAudioSubscription, empty when none came.
+	// AudioSubscription is its last ReceiverAudioSubscription message; empty if there was none.
 	AudioSubscription []byte
 	Slots             []Slot
-	// NextTransportSeq is the transport-wide sequence number that feedback to the client goes on with.
+	// NextTransportSeq is the transport-wide sequence number at which feedback to the client continues.
 	NextTransportSeq uint16
 	FeedbackCount    uint8
-	// FeedbackMoves counts the moves so far: at each the reference time of the feedback jumps by 10 s, because a smaller
-	// step would look like a queue.
+	// FeedbackMoves counts the moves so far. Each advances the feedback's reference time by 10 s, because a smaller step would look like
+	// queuing delay.
 	FeedbackMoves uint16
 	// SentTransportSeq is the transport-wide sequence number of the next packet to the client. After a step back a browser would report all
 	// numbers up to the highest that it saw as lost, in every feedback.
 	SentTransportSeq uint16
-	// Layers are where the encodings stand that the participant sends.
+	// Layers are the positions of the encodings that the participant sends.
 	Layers []Layer
 	// BandwidthEstimate is the estimated capacity of the downlink, or 0 if there is no estimate.
 	BandwidthEstimate Bitrate
@@ -205,26 +205,25 @@ type Bitrate uint64
 // MaxBitrate is more than any participant receives, and fits an int on every platform.
 const MaxBitrate Bitrate = 1_000_000_000
 
-// Layer is where one encoding stands that the participant sends, as its node tells the others.
+// Layer is the position of one encoding that the participant sends, as its node forwards it to other nodes.
 type Layer struct {
 	SSRC     uint32
-	Extended uint64 // sequence number of 40 bits (cascade/wire), the highest received
-	Height   uint16 // of its last key frame, 0: not known
-	Current  bool   // it is the one that is forwarded; false for a silent microphone
+	Extended uint64 // highest received 40-bit sequence number (cascade/wire)
+	Height   uint16 // of the last keyframe; 0 if unknown
+	Current  bool   // the layer is being forwarded; false for a silent microphone
 }
 
 // Slot is one outgoing SSRC of the receiving leg and the rewriting state behind it (node/sfu/rewrite).
 type Slot struct {
-	Kind   room.Kind
-	SSRC   uint32
-	RTX    uint32
-	RTXSeq uint16
-	Source room.SourceName // empty: not in use
-	// Rewrite is where the outgoing stream stands.
+	Kind    room.Kind
+	SSRC    uint32
+	RTX     uint32
+	RTXSeq  uint16
+	Source  room.SourceName // empty: not in use
 	Rewrite Rewrite
 }
 
-// Rewrite is the state of one outgoing stream. Offsets are added to what comes in, modulo their width.
+// Rewrite is the state of one outgoing stream. Offsets are added to incoming values, modulo their width.
 type Rewrite struct {
 	Started       bool
 	InSSRC        uint32
@@ -241,5 +240,5 @@ type Rewrite struct {
 	Octets        uint32
 	FrameOffset   uint16
 	LastFrame     uint16
-	Layer         uint8 // spatial layer that is forwarded of a scalable stream, from 1 on; 0: not known
+	Layer         uint8 // forwarded spatial layer of a scalable stream, from 1; 0 if unknown
 }

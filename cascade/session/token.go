@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// Token is a resume token in its parts: <node>-<16 characters><32 characters> of [A-Za-z0-9_-].
+// Token is a parsed resume token: <node>-<16 characters><32 characters> of [A-Za-z0-9_-].
 type Token struct {
-	// Node made it, and held the session first.
+	// Node issued the token and was the session's first holder.
 	Node string
-	// Address is all before the secret. It may be shown to other nodes.
+	// Address is everything before the secret. It may be shown to other nodes.
 	Address string
 	Secret  string
 }
 
 // The lengths of the parts of a token.
 const (
-	AddressLength = 16 // behind the node's name
+	AddressLength = 16 // after the node's name
 	SecretLength  = 32
 )
 
@@ -26,7 +26,7 @@ func outsideTokenAlphabet(r rune) bool {
 	return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '_' && r != '-'
 }
 
-// ParseToken splits a token that any node made, and reports whether it is one.
+// ParseToken splits a token issued by any node, and reports whether it is well-formed.
 func ParseToken(s string) (Token, bool) {
 	if len(s) < minTokenLength || len(s) > maxTokenLength || strings.ContainsFunc(s, outsideTokenAlphabet) {
 		return Token{}, false
@@ -43,7 +43,7 @@ func ParseToken(s string) (Token, bool) {
 
 func (t Token) String() string { return t.Address + t.Secret }
 
-// Equal compares in constant time as far as the secret goes.
+// Equal compares two tokens, their secrets in constant time.
 func (t Token) Equal(u Token) bool {
 	return t.Address == u.Address && subtle.ConstantTimeCompare([]byte(t.Secret), []byte(u.Secret)) == 1
 }

@@ -15,7 +15,5 @@ func (c checksum) add(b []byte) checksum {
 	return c
 }
 
+// sum is never 0, which means "no record" in an acknowledgement.
 func (c checksum) sum() uint64 { return max(uint64(c), 1) }
-
-// Sum tells values apart; it is never 0.
-func Sum(value []byte) uint64 { return emptyChecksum.add(value).sum() }

@@ -7,34 +7,34 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// RefreshInterval is how often a standby is told of a record that has not changed.
+// RefreshInterval is how often a holder refreshes an unchanged record.
 const RefreshInterval = 10 * time.Second
 
-// ackTimeout is how long an answer is awaited until the value is sent again, whole.
+// ackTimeout is how long a holder waits for an acknowledgement before it resends the full value.
 const ackTimeout = 3 * time.Second
 
-// refusalBackoff is how long a standby that has no room for a record is left in peace.
+// refusalBackoff is how long a holder waits after a standby has refused a record for lack of space.
 const refusalBackoff = time.Minute
 
-// Replicator is what a holder knows of its standby's record of one session: what it sent last, and whether that is there.
+// Replicator is the holder's side of one session's standby record: the last value sent, and whether it was acknowledged.
 type Replicator struct {
 	token        string
 	prefix       *Prefix
-	value        []byte // what follows the prefix
+	value        []byte // the part after the prefix
 	sum          uint64
 	sentAt       time.Time
-	unackedSince time.Time // when the first was sent that is not answered
-	sentDelta    bool      // it was sent as a change
-	acked        bool      // the standby has it
-	refused      bool      // the standby has no room for it
+	unackedSince time.Time // send time of the oldest unacknowledged value
+	sentDelta    bool
+	acked        bool
+	refused      bool // the standby is full
 }
 
-// NewReplicator returns the copy of a session at a standby that was sent nothing yet.
+// NewReplicator returns a replicator for a standby that has no record of the session yet.
 func NewReplicator(token string) *Replicator { return &Replicator{token: token} }
 
-// Push returns the frames that bring the standby to prefix followed by value: a change of what it surely has, or else all
-// of it. There are none if nothing is to be sent now, or if the value is too long. Push copies value. The caller owns
-// what the frames hold, and overwrites it.
+// Push returns the frames that update the standby to prefix followed by value: a delta against an acknowledged value, or else the full
+// value. It returns none if nothing is due or the value is too large. Push copies value. The caller owns the frames' bytes and must wipe
+// them.
 func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Frame {
 	sum, size := prefix.state.add(value).sum(), len(prefix.bytes)+len(value)
 	idle := c.value != nil && !c.Due(now)
@@ -43,7 +43,7 @@ func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Fr
 	}
 	defer c.remember(prefix, value, sum)
 	if idle && c.refused {
-		return nil // it is remembered for the next attempt
+		return nil // the value is kept for the next attempt
 	}
 	useDelta := c.acked
 	if useDelta || c.value == nil {
@@ -70,7 +70,7 @@ func (c *Replicator) remember(prefix *Prefix, value []byte, sum uint64) {
 	c.prefix, c.value, c.sum = prefix, splice(c.value, 0, value), sum
 }
 
-// Due reports whether the standby is to be told of the value once more, although it has not changed.
+// Due reports whether an unchanged value is due for a refresh or a retransmission.
 func (c *Replicator) Due(now time.Time) bool {
 	wait := RefreshInterval
 	if c.refused {
@@ -81,7 +81,7 @@ func (c *Replicator) Due(now time.Time) bool {
 	return c.value != nil && now.Sub(c.sentAt) >= wait
 }
 
-// Refresh is Push of the value that was pushed last.
+// Refresh pushes the last value again.
 func (c *Replicator) Refresh(now time.Time) []wire.Frame {
 	switch {
 	case c.value == nil:
@@ -95,26 +95,26 @@ func (c *Replicator) Refresh(now time.Time) []wire.Frame {
 	return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
 }
 
-// HandleAck takes the standby's answer, and reports whether it has what was sent last.
+// HandleAck handles the standby's acknowledgement, and reports whether it matches the last value sent.
 func (c *Replicator) HandleAck(sum uint64) bool {
 	c.acked = sum == c.sum
 	switch {
 	case c.acked:
-		c.refused = false // what was refused was a change that came before
+		c.refused = false // the refusal was for an earlier delta
 	case sum == 0 && c.sentDelta:
-		c.sentAt = time.Time{} // all of it, at the next push
+		c.sentAt = time.Time{} // the next push sends the full value
 	case sum == 0:
 		c.refused = true
 	}
 	return c.acked
 }
 
-// Overdue reports whether the standby should have answered.
+// Overdue reports whether an acknowledgement has timed out.
 func (c *Replicator) Overdue(now time.Time) bool {
 	return c.value != nil && !c.acked && now.Sub(c.unackedSince) >= ackTimeout
 }
 
-// Wipe overwrites the value. The Copy is then as new.
+// Wipe overwrites the value and resets the replicator.
 func (c *Replicator) Wipe() {
 	clear(c.value)
 	*c = Replicator{token: c.token}

@@ -58,7 +58,7 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 			}
 			answer, due := give(t, k, now, frames)
 			if due && rapid.IntRange(0, 4).Draw(t, "answered") > 0 {
-				if c.HandleAck(answer.Sum) != (answer.Sum == Sum([]byte("value "+value))) {
+				if c.HandleAck(answer.Sum) != (answer.Sum == emptyChecksum.add([]byte("value "+value)).sum()) {
 					t.Fatal("the copy is sure of another value")
 				}
 			}

@@ -7,27 +7,27 @@ import (
 	"fmt"
 )
 
-// A delta makes one value of another. It is steps of three numbers (unsigned varints, encoding/binary): how many bytes of the old
-// value are copied, how many after them are left out, how many new ones come instead; these follow. Values of a participant differ
-// in the counters of its streams, each a few bytes long, and by a list item that came or went.
+// A delta is a sequence of steps. Each has three unsigned varints (encoding/binary): the bytes to copy from the old value, the bytes to
+// delete after those, and the bytes to insert, which follow. Successive values of a participant differ in stream counters of a few bytes
+// each, and in single list items.
 
 const (
-	minMatch        = 8  // equal bytes after which two values go on together
-	searchWindow    = 80 // how far the two are searched for them, byte by byte: more than a window of a counter
-	maxLengthDrift  = 2  // by how many bytes a run of counters usually grows or shrinks at most
-	minDistantMatch = 16 // as many equal bytes when they are searched further away
+	minMatch        = 8  // equal bytes that resynchronise two values
+	searchWindow    = 80 // range of the bytewise search; exceeds a counter's replay window
+	maxLengthDrift  = 2  // usual bound on the change in length of a run of counters
+	minDistantMatch = 16 // minMatch for the search beyond searchWindow
 )
 
-// maxDeltaCost is how much is compared for one delta, in about nanoseconds: a client must not make its node busy by what it lets its value be.
+// maxDeltaCost bounds the work for one delta, in roughly nanoseconds, so that a client cannot load its node with crafted state.
 const maxDeltaCost = 4 << 20
 
-// appendDelta appends what makes next of prev. It may be longer than next.
+// appendDelta appends the delta from prev to next. The delta may be longer than next.
 func appendDelta(dst, prev, next []byte) []byte {
 	dst, _ = appendDeltaWithin(dst, prev, next, maxDeltaCost)
 	return dst
 }
 
-// appendDeltaWithin is appendDelta with a budget of work, and returns what is left of it.
+// appendDeltaWithin is appendDelta with a work budget, and returns the remaining budget.
 func appendDeltaWithin(dst, prev, next []byte, budget int) (delta []byte, rest int) {
 	var deleted, inserted int
 	for len(prev) > 0 || len(next) > 0 {
@@ -61,8 +61,8 @@ func commonPrefix(a, b []byte) int {
 	return i
 }
 
-// findMatch returns how many bytes of both differ before they go on together, and what is left of the budget. It tries the
-// cheap searches first.
+// findMatch returns the bytes to delete and to insert until both values match again, and the remaining budget. It tries the cheap searches
+// first.
 func findMatch(prev, next []byte, budget int) (deleted, inserted, rest int) {
 	for l := 0; l <= searchWindow && budget > 0; l++ { // counters, whose lengths hardly change
 		for p := max(0, l-maxLengthDrift); p <= l+maxLengthDrift; p++ {
@@ -72,7 +72,7 @@ func findMatch(prev, next []byte, budget int) (deleted, inserted, rest int) {
 			}
 		}
 	}
-	for skip := 0; skip <= searchWindow && budget > 0; skip += minDistantMatch / 4 { // a long item that came or went
+	for skip := 0; skip <= searchWindow && budget > 0; skip += minDistantMatch / 4 { // a long item was added or removed
 		budget -= (len(prev) + len(next)) / 8
 		if skip+minDistantMatch <= len(prev) {
 			if at := bytes.Index(next, prev[skip:skip+minDistantMatch]); at >= 0 {

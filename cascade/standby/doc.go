@@ -8,24 +8,24 @@
 // secret, stays the same for the life of the session, wherever the session moves. The node that serves the session, its
 // holder, pushes a record to one standby. The standby is the first node by rendezvous hashing of the address over the
 // members that are alive and not draining, excluding the holder ([Choose]). Every node can therefore compute where to
-// look. When a session moves, its previous holder remembers the destination ([Trail]).
+// look. When a session moves, its previous holder remembers the destination ([Redirects]).
 //
 // # Records
 //
-// A [Keeper] stores the records that other nodes push, in memory only. A record is stored completely or not at all, and
-// a later record from the same holder replaces it. The keeper acknowledges with a checksum of what it has stored. As
-// long as that checksum matches the value that the holder pushed last ([Copy]), the holder sends the next value as a
+// A [Store] holds the records that other nodes push, in memory only. A record is stored completely or not at all, and
+// a later record from the same holder replaces it. The store acknowledges with a checksum of what it has stored. As
+// long as that checksum matches the value that the holder pushed last ([Replicator]), the holder sends the next value as a
 // delta. If the standby does not confirm the value, because it runs an older release or has lost the record, the holder
 // sends the full value.
 //
-// Values may begin with a shared [Prefix], which the holder hashes and compares once for all of them. The keeper
+// Values may begin with a shared [Prefix], which the holder hashes and compares once for all of them. The store
 // rewrites and hashes a value only from its first changed byte on. Neither shows in the frames.
 //
 // A record is deleted
 //
 //   - when its holder asks for that;
 //   - when it has been handed to another node;
-//   - when its holder is alive but has not refreshed it for twice [Repeat];
+//   - when its holder is alive but has not refreshed it for twice [RefreshInterval];
 //   - 90 s after its last refresh, by which time the client has given up.
 //
 // In every case its bytes are overwritten. Storage is limited per holder and in total. A record that exceeds a limit is

@@ -11,18 +11,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// recordTTL is how long a record stays that is not pushed again: a holder repeats it every [Repeat], and a client comes back within a
+// recordTTL is the lifetime of a record that is not refreshed. A holder refreshes it every [RefreshInterval], and a client resumes within a
 // minute or not at all.
 const recordTTL = 90 * time.Second
 
-// maxRecordAge is how old a record may become while its holder lives: a stream of 800 packets a second uses fewer numbers until then than
-// session.JumpRTP.
+// maxRecordAge is the maximum age of a record whose holder is alive. In that time, a stream of 800 packets a second uses fewer sequence
+// numbers than session.JumpRTP.
 const maxRecordAge = 2 * RefreshInterval
 
-// Limits bounds what a Keeper holds. A field that is zero stands for its default.
+// Limits bounds a Store. A zero field selects its default.
 type Limits struct {
-	RecordsPerHolder, BytesPerHolder int // of one holder: 10,000 records, as many as a node has rooms, and 64 MiB
-	Records, Bytes                   int // 16384 records, 256 MiB
+	RecordsPerHolder, BytesPerHolder int // 10,000 records (a node's maximum number of rooms) and 64 MiB
+	Records, Bytes                   int // 16384 records and 256 MiB
 }
 
 func (l Limits) orDefault() Limits {
@@ -37,17 +37,16 @@ func (l Limits) orDefault() Limits {
 	return l
 }
 
-// ErrFull says that a record is one too many.
+// ErrFull is returned for a record that exceeds the limits.
 var ErrFull = errors.New("store record: standby storage is full")
 
-// record is what a holder pushed.
 type record struct {
 	holder    identity.Name
 	token     session.Token
 	updatedAt time.Time
 	storedValue
 
-	pending [][]byte // the parts so far of the next value
+	pending [][]byte // the parts of the next value received so far
 	parts   uint16
 }
 
@@ -73,7 +72,7 @@ func (r *record) wipePending() {
 
 type usage struct{ records, bytes int }
 
-// Store holds the records that other nodes pushed here.
+// Store holds the records that other nodes have pushed to this one.
 type Store struct {
 	limits    Limits
 	records   map[string]*record // by address
@@ -81,13 +80,12 @@ type Store struct {
 	total     usage
 }
 
-// NewStore returns an empty Keeper.
+// NewStore returns an empty Store.
 func NewStore(l Limits) *Store {
 	return &Store{limits: l.orDefault(), records: make(map[string]*record), perHolder: make(map[identity.Name]usage)}
 }
 
-// Put takes a part of a record. Its value is the Keeper's from then on. With the last part, and when it is refused, it is to be
-// answered.
+// Put stores one part of a record and takes ownership of its bytes. The acknowledgement is due after the last part or a refusal.
 func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ack wire.StandbyAck, due bool, err error) {
 	ack.Token = f.Token
 	t, ok := session.ParseToken(f.Token)
@@ -97,7 +95,7 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 	}
 	r := k.records[t.Address]
 	if r != nil && (r.holder != from || !r.token.Equal(t)) {
-		// The session has moved: its new holder pushes from now on, as soon as the old one's word does not count.
+		// The session has moved, and its new holder replaces the previous holder's record.
 		if !r.token.Equal(t) {
 			clear(f.Value)
 			return ack, true, fmt.Errorf("store record: the token's address belongs to another session")
@@ -120,7 +118,7 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 		r.wipePending()
 		r.parts = f.Parts
 	}
-	if int(f.Part) != len(r.pending) || f.Parts != r.parts { // a part was lost: the next value is whole
+	if int(f.Part) != len(r.pending) || f.Parts != r.parts { // a part was lost; the holder will resend the full value
 		clear(f.Value)
 		return ack, false, nil
 	}
@@ -141,14 +139,14 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 		r.wipePending()
 	}
 	r.pending, r.parts = nil, 0
-	k.account(from, 0, -len(r.value)) // the parts are counted
+	k.account(from, 0, -len(r.value)) // the parts are already accounted for
 	r.replace(0, value)
 	r.updatedAt = now
 	ack.Sum = r.sum
 	return ack, true, nil
 }
 
-// ApplyDelta changes a record. The answer says what is kept then: nothing when it is another than the one to be changed.
+// ApplyDelta updates a record. The acknowledgement has the new checksum, or 0 if the stored value is not the delta's base.
 func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
 	ack := wire.StandbyAck{Token: f.Token}
 	t, ok := session.ParseToken(f.Token)
@@ -175,7 +173,6 @@ func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelt
 	return ack, nil
 }
 
-// exceedsLimit reports whether a holder may not leave so many bytes more.
 func (k *Store) exceedsLimit(holder identity.Name, more int) bool {
 	return k.perHolder[holder].bytes+more > k.limits.BytesPerHolder || k.total.bytes+more > k.limits.Bytes
 }
@@ -195,7 +192,7 @@ func (k *Store) drop(r *record) {
 	delete(k.records, r.token.Address)
 }
 
-// Delete ends the record of a session, when it is from who says so and knows the token.
+// Delete deletes a record if the sender is its holder and the token matches.
 func (k *Store) Delete(from identity.Name, f wire.StandbyDelete) {
 	t, ok := session.ParseToken(f.Token)
 	if r := k.records[t.Address]; ok && r != nil && r.holder == from && r.token.Equal(t) {
@@ -203,7 +200,7 @@ func (k *Store) Delete(from identity.Name, f wire.StandbyDelete) {
 	}
 }
 
-// Find returns who pushed the record of a session. known says that there is one, proven that the token is its own.
+// Find returns the holder of a session's record, whether the record exists, and whether the token matches.
 func (k *Store) Find(t session.Token) (holder identity.Name, known, authentic bool) {
 	r := k.records[t.Address]
 	if r == nil || r.value == nil {
@@ -212,7 +209,7 @@ func (k *Store) Find(t session.Token) (holder identity.Name, known, authentic bo
 	return r.holder, true, r.token.Equal(t)
 }
 
-// Peek returns the record of a session whose token is proven, nil when there is none. The bytes stay the keeper's.
+// Peek returns a record's value if the token matches, and otherwise nil. The store still owns the bytes.
 func (k *Store) Peek(t session.Token) []byte {
 	if r := k.records[t.Address]; r != nil && r.token.Equal(t) {
 		return r.value
@@ -220,7 +217,7 @@ func (k *Store) Peek(t session.Token) []byte {
 	return nil
 }
 
-// Take ends the record of a session whose token is proven and returns its value, which the caller overwrites; nil when there is none.
+// Take deletes a record and returns its value if the token matches, and otherwise nil. The caller must wipe the value.
 func (k *Store) Take(t session.Token) []byte {
 	r := k.records[t.Address]
 	if r == nil || r.value == nil || !r.token.Equal(t) {
@@ -231,8 +228,8 @@ func (k *Store) Take(t session.Token) []byte {
 	return value
 }
 
-// Tick ends the records that nobody pushed again, where alive says which holders are heard: a record that is old while its holder
-// lives says less of the counters than a jump makes up for.
+// Tick deletes the records that were not refreshed. That of a live holder expires sooner, because its counters may have advanced by more
+// than a jump.
 func (k *Store) Tick(now time.Time, alive func(holder identity.Name) bool) {
 	for _, r := range k.records {
 		if age := now.Sub(r.updatedAt); age >= recordTTL || age >= maxRecordAge && alive(r.holder) {
@@ -241,12 +238,12 @@ func (k *Store) Tick(now time.Time, alive func(holder identity.Name) bool) {
 	}
 }
 
-// Close ends all records.
+// Close wipes all records.
 func (k *Store) Close() {
 	for _, r := range k.records {
 		k.drop(r)
 	}
 }
 
-// Len returns how many records there are, and their bytes.
+// Len returns the number of records and their total size.
 func (k *Store) Len() (records, bytes int) { return k.total.records, k.total.bytes }

@@ -208,7 +208,7 @@ func TestKeeperIsBounded(t *testing.T) {
 func TestAmend(t *testing.T) {
 	token := tokenOf(nodeA, 1)
 	change := func(base, next string) wire.StandbyDelta {
-		return wire.StandbyDelta{Token: token.String(), Base: Sum([]byte(base)), Delta: appendDelta(nil, []byte(base), []byte(next))}
+		return wire.StandbyDelta{Token: token.String(), Base: emptyChecksum.add([]byte(base)).sum(), Delta: appendDelta(nil, []byte(base), []byte(next))}
 	}
 	k := NewStore(Limits{BytesPerHolder: 10})
 	_ = kept(k, start, nodeA, whole(token, "value"))
@@ -226,7 +226,7 @@ func TestAmend(t *testing.T) {
 			t.Errorf("a change %s: sum %x, %v", name, answer.Sum, err)
 		}
 	}
-	if answer, err := k.ApplyDelta(start, nodeA, change("value", "values")); err != nil || answer.Sum != Sum([]byte("values")) {
+	if answer, err := k.ApplyDelta(start, nodeA, change("value", "values")); err != nil || answer.Sum != emptyChecksum.add([]byte("values")).sum() {
 		t.Errorf("sum %x, %v", answer.Sum, err)
 	}
 	if n, bytes := k.Len(); n != 1 || bytes != len("values") {

@@ -10,53 +10,53 @@ import (
 )
 
 const (
-	queryTimeout    = 1200 * time.Millisecond // for one answer
-	maxQueries      = 8                       // in all
-	standbysQueried = 2                       // that are asked
+	queryTimeout    = 1200 * time.Millisecond
+	maxQueries      = 8
+	standbysQueried = 2
 )
 
-// View is who is in the cluster.
+// View is the cluster's membership as a search sees it.
 type View struct {
-	// Alive are the members that can be asked, this node included.
+	// Alive are the members that can be queried, including this node.
 	Alive []identity.Name
-	// Standbys are those of them that may keep records: they do not drain.
+	// Standbys are the live members that may store records, because they are not draining.
 	Standbys []identity.Name
 	// Regions are the standbys of each region that the session's room may be bound to, the likeliest region first.
 	Regions [][]identity.Name
 }
 
-// State is how far a search has come.
+// State is the progress of a search.
 type State uint8
 
 // The states of a search.
 const (
 	Searching State = iota
-	Local           // the session is this node's, or is about to be
-	Found           // it came with the answer, from its holder or from the record of a dead one
+	Local           // this node has the session, or is about to
+	Found           // a reply contained the session, from its holder or from a dead holder's record
 	Refused         // the token is forged
-	Unknown         // nobody has it
-	Located         // its holder keeps it: see [Search.Holder]
+	Unknown         // no node has the session
+	Located         // the holder keeps the session: see [Search.Holder]
 )
 
-// Search looks for one session. It ends with an answer, or when nobody is left to ask; how long the client waits is its caller's.
+// Search looks for one session. It ends with a conclusive reply, or when no node is left to query. The caller enforces the overall timeout.
 type Search struct {
 	token         session.Token
 	self          identity.Name
 	state         State
-	location      identity.Name   // where it is said to be, "": nobody says
-	formerHolders []identity.Name // where it was said to be and is not
-	excluded      []identity.Name // sorted: they are dead or do not have it
+	location      identity.Name   // the latest redirect; empty if there is none
+	formerHolders []identity.Name // redirects that did not have the session
+	excluded      []identity.Name // sorted; dead or without the session
 	queried       map[identity.Name]int
-	pending       identity.Name // whose answer is awaited, "": nobody's
+	pending       identity.Name // whose reply is awaited; may be empty
 	deadline      time.Time
-	// graceUntil is until when a node may answer that seemed dead after it was asked. It keeps no copy of a record that it has sent.
+	// graceUntil is the deadline for a node that seemed to die after it was queried. A node keeps no copy of a record that it has sent.
 	graceUntil time.Time
 	queries    int
-	// locates says that the search is only for the holder.
+	// locates is set if the search only looks for the holder.
 	locates bool
 }
 
-// NewSearch returns a search by the node self for the session of a token.
+// NewSearch returns a search by the node self for a token's session.
 func NewSearch(self identity.Name, t session.Token) *Search {
 	return &Search{token: t, self: self, location: identity.Name(t.Node), queried: make(map[identity.Name]int)}
 }
@@ -75,14 +75,14 @@ func NewLocator(self identity.Name, t session.Token) *Search {
 // Holder returns the node that has the session when the state is Located.
 func (s *Search) Holder() identity.Name { return s.location }
 
-// State returns how far the search has come.
+// State returns the progress of the search.
 func (s *Search) State() State { return s.state }
 
-// Excluded returns the nodes that are dead or do not have the session, in order.
+// Excluded returns the nodes that are dead or lack the session, sorted.
 func (s *Search) Excluded() []identity.Name { return slices.Clone(s.excluded) }
 
-// Next returns whom to ask now, or "" and the time until which an answer is awaited. It looks at the view anew each time: whoever
-// dies is not waited for while there is another to ask. When the state is not Searching it returns nobody.
+// Next returns the node to query now, or "" and the deadline of the pending query. It checks the view on every call, and does not wait for
+// a dead node while another can be queried. It returns no node unless the state is Searching.
 func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.Time) {
 	if s.state != Searching {
 		return "", time.Time{}
@@ -113,7 +113,7 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 	return target, s.deadline
 }
 
-// candidate returns who is to be asked next, "" when nobody is.
+// candidate returns the next node to query, or "".
 func (s *Search) candidate(v View) identity.Name {
 	if s.queries == 0 {
 		return s.self
@@ -139,7 +139,7 @@ func (s *Search) candidate(v View) identity.Name {
 	return ""
 }
 
-// unqueried returns a node that has not been asked yet, "" when there is none.
+// unqueried returns a node that has not been queried yet, or "".
 func (s *Search) unqueried(v View) identity.Name {
 	for _, n := range Choose(s.token.Address, v.Alive, nil) {
 		if _, asked := s.queried[n]; !asked {
@@ -149,7 +149,7 @@ func (s *Search) unqueried(v View) identity.Name {
 	return ""
 }
 
-// worthQuerying reports whether a node may have something else to say than before.
+// worthQuerying reports whether a node's reply could differ from its previous one.
 func (s *Search) worthQuerying(n identity.Name) bool {
 	knew, asked := s.queried[n]
 	return !asked || knew < len(s.excluded)
@@ -161,7 +161,7 @@ func (s *Search) exclude(n identity.Name) {
 	}
 }
 
-// HandleReply takes what a node says. An answer that is not awaited any more is nothing, unless it is the session itself.
+// HandleReply handles a node's reply. A late reply is ignored unless it delivers the session.
 func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at identity.Name) {
 	hasSession := code == wire.SessionSent || code == wire.SessionRecord || code == wire.SessionReleased
 	if s.state != Searching || from != s.pending && !hasSession {
@@ -183,7 +183,7 @@ func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at ident
 		if s.location = at; at == from && s.locates {
 			s.state = Located
 		}
-	case wire.SessionFailed: // it lives: nobody may go on with what is kept of it
+	case wire.SessionFailed: // the session is alive, so its record must not be used
 		s.state = Unknown
 	case wire.SessionUnknown:
 		if from == s.location && !s.locates {

@@ -6,7 +6,7 @@ const checkpointInterval = 256
 // storedValue is a value at its standby. A change costs only as much as the part of the value from its first changed
 // byte on, so a [Prefix] that stays the same costs nothing.
 type storedValue struct {
-	value       []byte // nil: no whole value has come
+	value       []byte // nil until a complete value has arrived
 	sum         uint64
 	checkpoints []checksum // element i is the state after i*checkpointInterval bytes
 }

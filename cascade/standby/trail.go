@@ -2,20 +2,20 @@ package standby
 
 import "github.com/atoll-mesh/atoll/cascade/identity"
 
-// maxRedirects is how many sessions a Trail knows: as many as a node may hold. The one that left first is forgotten.
+// maxRedirects equals the maximum number of sessions per node. Beyond it, the oldest redirect is dropped.
 const maxRedirects = 20_000
 
-// Redirects is where the sessions went that left this node.
+// Redirects records the destinations of the sessions that have left this node.
 type Redirects struct {
 	to    map[string]identity.Name // by address
-	order []string                 // a ring, the oldest at next when it is full
+	order []string                 // ring buffer; when it is full, next is the oldest
 	next  int
 }
 
-// NewRedirects returns an empty Trail.
+// NewRedirects returns an empty table.
 func NewRedirects() *Redirects { return &Redirects{to: make(map[string]identity.Name)} }
 
-// Set notes that a session went to a node.
+// Set records that a session has moved to a node.
 func (t *Redirects) Set(address string, to identity.Name) {
 	if _, known := t.to[address]; !known {
 		if len(t.order) < maxRedirects {
@@ -29,12 +29,12 @@ func (t *Redirects) Set(address string, to identity.Name) {
 	t.to[address] = to
 }
 
-// Lookup returns the node that a session went to, "" when it is not known to have left.
+// Lookup returns the node that a session has moved to, or "".
 func (t *Redirects) Lookup(address string) identity.Name { return t.to[address] }
 
-// Clear notes that a session is here again, or over.
+// Clear records that a session has returned or ended.
 func (t *Redirects) Clear(address string) {
 	if _, known := t.to[address]; known {
-		t.to[address] = "" // its place in the ring stays
+		t.to[address] = "" // keeps its slot in the ring
 	}
 }

@@ -9,7 +9,7 @@ import (
 // maxAttended exceeds the length of any meeting.
 const maxAttended = 100 * 365 * 24 * time.Hour
 
-// Attendance follows Remembered, and lists who is or was in the room.
+// Attendance follows HistoryReply and lists the room's current and former participants.
 type Attendance struct {
 	Room      string
 	Attendees []room.Attendee

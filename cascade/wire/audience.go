@@ -1,9 +1,9 @@
 package wire
 
-// MaxViewers is the most viewers that one node reports for a room.
+// MaxViewers is the highest viewer count that one node reports for a room.
 const MaxViewers = 1 << 20
 
-// Audience says how many viewers watch a room's broadcast at the sender. It is repeated while the broadcast is on.
+// Audience reports the number of a broadcast's viewers at the sender. It is repeated while the broadcast runs.
 type Audience struct {
 	Room    string
 	Viewers uint32

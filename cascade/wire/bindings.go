@@ -15,7 +15,7 @@ type Bindings struct {
 	Own   []Binding // those that are not the cluster's
 }
 
-// Binding keeps the rooms that match a pattern in some regions.
+// Binding restricts the rooms that match a pattern to a set of regions.
 type Binding struct {
 	Pattern string
 	Regions []string

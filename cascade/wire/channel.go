@@ -5,32 +5,32 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// ChannelOpen opens the bridge channel of a participant of the receiver for a client that came to the sender. It is answered with
-// ChannelOpened. IDs are the sender's: no two of its channels have the same while they are open.
+// ChannelOpen opens the bridge channel of one of the receiver's participants, whose client has connected to the sender. The sender chooses
+// an ID that is unique among its open channels. The reply is ChannelOpened.
 type ChannelOpen struct {
 	ID         uint64
-	Conference string // as in the URL of the channel
+	Conference string // as in the channel's URL
 	Endpoint   room.EndpointID
 	Password   string
 }
 
-// ChannelOpened answers ChannelOpen: the channel is open, or the receiver has no such participant, who may be At another node.
+// ChannelOpened is the reply to ChannelOpen. OK is false if the receiver does not serve the participant.
 type ChannelOpened struct {
 	ID uint64
 	OK bool
-	At identity.Name // "": nothing is known
+	At identity.Name // the node that may serve the participant; empty if unknown
 }
 
 // ChannelText is a message on an open channel.
 type ChannelText struct {
 	ID     uint64
-	Opener bool // the sender is who opened the channel
-	// Seq counts the messages of the sender on the channel from 1 on: when one was lost with a link the channel is closed.
+	Opener bool // the sender opened the channel
+	// Seq numbers the sender's messages on the channel, from 1. A gap means that a link lost a message, and closes the channel.
 	Seq  uint64
 	Text []byte
 }
 
-// ChannelClosed says that a channel is closed, with a code of RFC 6455 7.4.
+// ChannelClosed closes a channel with a status code of RFC 6455 7.4.
 type ChannelClosed struct {
 	ID     uint64
 	Opener bool

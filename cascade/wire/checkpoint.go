@@ -2,10 +2,10 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// MaxCheckpoints is how many checkpoints one frame takes.
+// MaxCheckpoints is the maximum number of checkpoints in one frame.
 const MaxCheckpoints = 1024
 
-// Phase says whether a meeting goes on.
+// Phase is the lifecycle state of a meeting.
 type Phase uint8
 
 // The phases of a meeting.
@@ -15,7 +15,7 @@ const (
 	Ended         // a moderator or the operator has ended it
 )
 
-// Checkpoint says how a meeting stands, without naming its room or anybody in it.
+// Checkpoint describes the state of a meeting without naming its room or its participants.
 type Checkpoint struct {
 	Meeting uint64 // hash of its id
 	At      room.Time
@@ -23,7 +23,7 @@ type Checkpoint struct {
 	Sum     uint64 // hash of its recordings, broadcast and keys; 0 if it has none
 }
 
-// Checkpoints is flooded when a checkpoint changes, and brings the latest ones over a new link.
+// Checkpoints is flooded when a checkpoint changes. The latest checkpoints are also sent over each new link.
 type Checkpoints struct{ List []Checkpoint }
 
 func (Checkpoints) frame() uint64 { return typeCheckpoints }

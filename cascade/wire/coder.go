@@ -16,11 +16,10 @@ const maxUint64 = 1<<64 - 1
 
 var errTruncated = errors.New("truncated")
 
-// coder writes fields, or reads them: the layout of a structure is said once, as the order in which its fields are passed
-// to the coder, and its limits hold both ways. While writing it changes nothing of what it is passed. After the first error
-// it does nothing.
+// coder both encodes and decodes, so a structure's layout and limits are defined once, by the order in which its fields are passed.
+// Encoding never modifies its input. After the first error, all calls are no-ops.
 type coder struct {
-	buf     []byte // written so far, or not yet read
+	buf     []byte // the output so far, or the unread input
 	reading bool
 	version uint16
 	err     error
@@ -78,7 +77,7 @@ func (c *coder) height(v *int) {
 	}
 }
 
-// heights are several, of which the greatest is known.
+// heights codes a descending list that starts with greatest.
 func (c *coder) heights(greatest int, v *[]int) {
 	if c.version < 4 {
 		return
@@ -113,7 +112,6 @@ func (c *coder) flag(v *bool) {
 	}
 }
 
-// read returns the next n bytes that are to be read.
 func (c *coder) read(n uint64) []byte {
 	if c.err == nil && n > uint64(len(c.buf)) {
 		c.err = errTruncated
@@ -165,7 +163,6 @@ func text[T ~string](c *coder, v *T, limit int) {
 	}
 }
 
-// room is the name of a room.
 func (c *coder) room(v *string) {
 	text(c, v, MaxRoom)
 	if *v == "" {
@@ -191,7 +188,7 @@ func source(c *coder, v *room.SourceName) {
 	}
 }
 
-// optional is a name that may be empty.
+// optional codes a name that may be empty.
 func optional[T ~string](c *coder, v *T, item func(*coder, *T)) {
 	if c.reading && c.err == nil && len(c.buf) > 0 && c.buf[0] == 0 || !c.reading && *v == "" {
 		text(c, v, 0)
@@ -200,7 +197,7 @@ func optional[T ~string](c *coder, v *T, item func(*coder, *T)) {
 	item(c, v)
 }
 
-// record is a length and so many bytes of fields. What a newer node appended to the fields is skipped.
+// record codes length-prefixed fields. The decoder skips fields that a newer node has appended.
 func (c *coder) record(fields func(*coder)) {
 	if c.err != nil {
 		return
@@ -220,13 +217,13 @@ func (c *coder) record(fields func(*coder)) {
 	c.buf = slices.Insert(c.buf, start, binary.AppendUvarint(nil, uint64(len(c.buf)-start))...)
 }
 
-// list is a count and so many records.
+// list codes a count followed by that many records.
 func list[T any](c *coder, v *[]T, limit int, fields func(*coder, *T)) {
 	array(c, v, limit, func(c *coder, v *T) { c.record(func(c *coder) { fields(c, v) }) })
 }
 
-// array is a count and so many items without lengths of their own. The list grows as items are read: a count alone
-// allocates nothing.
+// array codes a count followed by that many items without length prefixes. The slice grows as items are decoded, so a count alone allocates
+// nothing.
 func array[T any](c *coder, v *[]T, limit int, item func(*coder, *T)) {
 	n := uint64(len(*v))
 	if number(c, &n, 0, uint64(limit)); c.err != nil {

@@ -5,14 +5,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Replica is what the sender's replica of the room tells the receiver's.
+// Replica carries a replication message between two replicas of a room.
 type Replica struct {
 	Room    string
 	Message room.Message
 }
 
-// Command is a stanza of a client of the sender that only the room's sequencer may carry out. It is answered with Deliver,
-// Done or Refused.
+// Command forwards a client's stanza that only the room's sequencer may execute. The reply is Deliver, CommandDone or CommandRefused.
 type Command struct {
 	Room   string
 	ID     uint64
@@ -20,20 +19,20 @@ type Command struct {
 	Stanza []byte
 }
 
-// CommandRefused answers a Command to a node that is not the sequencer.
+// CommandRefused is the reply to a Command from a node that is not the sequencer.
 type CommandRefused struct {
 	Room      string
 	ID        uint64
-	Sequencer identity.Name // ask that one; "": nobody known
+	Sequencer identity.Name // where to retry; empty if unknown
 }
 
-// CommandDone answers a Command whose stanza was carried out and has no reply.
+// CommandDone acknowledges a Command whose stanza was executed and has no reply.
 type CommandDone struct {
 	Room string
 	ID   uint64
 }
 
-// Deliver is a complete stanza for one client of the receiver, the answer to its Command.
+// Deliver carries the complete stanza that answers a client's Command.
 type Deliver struct {
 	Room   string
 	To     room.EndpointID
@@ -49,15 +48,15 @@ type DirectedStanza struct {
 	Inner          []byte // XML inside the stanza
 }
 
-// EndpointMessage is a message that an endpoint at the sender sends to others over the bridge channel.
+// EndpointMessage carries a bridge channel message from an endpoint at the sender to other endpoints.
 type EndpointMessage struct {
 	Room string
 	From room.EndpointID
-	To   room.EndpointID // "": all
+	To   room.EndpointID // empty: all endpoints
 	JSON []byte
 }
 
-// MuteRequest is a moderator's word that a participant at the receiver be muted.
+// MuteRequest is a moderator's request to mute a participant at the receiver.
 type MuteRequest struct {
 	Room          string
 	Actor, Target room.EndpointID
@@ -65,22 +64,22 @@ type MuteRequest struct {
 	Desktop       bool // with Video: the screen, not the camera
 }
 
-// DominantSpeaker is the sequencer's word who speaks, and who did before, the latest first.
+// DominantSpeaker is the sequencer's choice of the dominant speaker, with the previous speakers, most recent first.
 type DominantSpeaker struct {
 	Room     string
-	Endpoint room.EndpointID // "": nobody
+	Endpoint room.EndpointID // empty if there is none
 	Previous []room.EndpointID
 }
 
-// ReplayRequest asks for what clients of the receiver said while a participant was on its way to the sender: what the receiver's part of
-// the room holds after Since, up to Until.
+// ReplayRequest asks for the messages that the receiver's clients sent while a participant was moving to the sender: those in the
+// receiver's shard after Since, up to Until.
 type ReplayRequest struct {
 	Room         string
 	To           room.EndpointID
 	Since, Until room.ShardVersion
 }
 
-// ReplayReply is a message that answers Recall, for the participant alone.
+// ReplayReply carries one of the messages requested by ReplayRequest, for that participant only.
 type ReplayReply struct {
 	Room string
 	To   room.EndpointID

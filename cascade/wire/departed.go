@@ -2,13 +2,13 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// Departed says that an occupant has left the room in an epoch. A stalled node may still claim it in a lower one.
+// Departed reports that an occupant has left the room in an epoch. A stalled node may still claim it in a lower one.
 type Departed struct {
 	Room     string
 	Endpoint room.EndpointID
 	Epoch    room.Epoch
 	Joined   room.Time
-	Expires  room.Time // until when that is worth remembering
+	Expires  room.Time // when the receiver may forget the departure
 }
 
 func (Departed) frame() uint64 { return typeDeparted }

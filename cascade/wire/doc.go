@@ -39,23 +39,23 @@
 //
 // The frame types are
 //
-//	 1 Hello    2 LinkState    3 Relayed   5 Proofs
-//	10 Claim   11 ClaimAnswer 12 Lease    13 Release 14 Holders 15 Bindings
-//	20 Replica 21 Command     22 Refused  23 Deliver 24 Directed 25 Note 26 Order 27 Dominant
-//	28 Recall  29 Recalled
-//	30 Subscribe 31 Update    32 Unsubscribe 33 Subscribed 34 Backup 35 Routed
-//	40 Prepare 41 Prepared    42 Answered 43 PathState 44 Take 45 Taken 46 Drop
-//	50 Seek    51 Sought      52 Keep     53 Wipe    54 Amend 55 Kept
-//	60 ChannelOpen 61 ChannelOpened 62 ChannelText 63 ChannelClosed
-//	70 History 71 Remembered 72 Lost 73 Speaking 74 Departed 75 Done 76 Lobby 77 Attendance
-//	78 Record  79 Recorder 80 Audience 81 Checkpoints
+//	 1 Hello           2 LinkState        3 Relayed            5 Proofs
+//	10 Claim          11 ClaimAnswer     12 Lease             13 Release        14 Holders        15 Bindings
+//	20 Replica        21 Command         22 CommandRefused    23 Deliver        24 DirectedStanza 25 EndpointMessage
+//	26 MuteRequest    27 DominantSpeaker 28 ReplayRequest     29 ReplayReply
+//	30 Subscribe      31 Update          32 Unsubscribe       33 Subscribed     34 Backup         35 Routed
+//	40 Prepare        41 Prepared        42 ClientCredentials 43 PathState      44 Transfer       45 TransferReply 46 CancelMove
+//	50 SessionQuery   51 SessionReply    52 StandbyRecord     53 StandbyDelete  54 StandbyDelta   55 StandbyAck
+//	60 ChannelOpen    61 ChannelOpened   62 ChannelText       63 ChannelClosed
+//	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
+//	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
 //
 // These encodings differ from the plain order of their struct:
 //
 //   - A Hello has Build last.
 //   - A LinkRow has Up before Loss.
 //   - A Subscribe has Heights after Standby.
-//   - A Lease has Header only when HasState is true.
+//   - A Lease has State only when HasState is true.
 //   - A Replica has a type number before the fields of its message: 1 Digest, 2 Ops, 3 Snapshot, 4 Commit, 5 State, 6
 //     End.
 //   - An operation in Ops is a record of a type number (1 Put, 2 Remove, 3 Say) and the fields of the variant that is
@@ -64,7 +64,7 @@
 // A Term is encoded as its time and its node, a Dot as its term and its sequence number, and a ShardVersion as its
 // incarnation and its sequence number. None of the three is a record.
 //
-// A Digest ends with its Sum, and Holders with Stored, unless that is 0. A Seek ends with Locate, and a Prepared with
+// A Digest ends with its Sum, and Holders with Stored, unless that is 0. A SessionQuery ends with Locate, and a Prepared with
 // SCTP, unless that is false. Nodes that predate such a field omit it when writing and skip it when reading.
 //
 // The addresses in a Prepared are strings in the format of net/netip.
@@ -90,14 +90,14 @@
 //	version 1  everything that is not listed below
 //	version 2  Hello.Build and LinkRow.Loss
 //	version 3  fragmented media datagrams
-//	version 4  Heights of Subscribe, Update and Pull
+//	version 4  Heights of Subscribe, Update and Subscription
 //	version 5  media connections with loss repair (cascade/link), padding datagrams
 //	           Speaking, shed notices
 //	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
 //	version 6  no new frames. The node enforces the fields of room modules that name this version (signaling/module)
 //	version 7  no new frames. The node accepts omitted spatial layers also in a source with several encodings (node/sfu)
-//	version 8  Done, Lobby, Attendance, and the fields of room modules that name this version
-//	version 9  Record, Recorder. The node tells its clients of recordings
+//	version 8  CommandDone, Lobby, Attendance, and the fields of room modules that name this version
+//	version 9  RecordRequest, RecordReply. The node tells its clients of recordings
 //	version 10 Audience. The node tells its clients of broadcasts
 //	version 11 Checkpoints, State.Vacant. The node keeps two meetings of one room apart, stores all roles, bans users,
 //	           revokes links to recordings and can require a recording. Proofs, which its first release skips
@@ -127,16 +127,16 @@
 // Hello is the first frame in each direction and is sent once. LinkState is sent every two seconds, and when a
 // measurement has changed by a tenth (see cascade/route). Only these frames have a response:
 //
-//	Claim                         one ClaimAnswer with the same ID
-//	Command                       Deliver, or one Done or Refused with the same ID
-//	Subscribe                     one Subscribed with the same Sub
-//	Seek                          the parts of one Sought with the same ID
-//	ChannelOpen                   one ChannelOpened with the same ID
-//	Amend, last part of Keep      one Kept with the same token
-//	Recall                        one Recalled for each message to deliver
-//	History                       one Remembered, and from version 8 on one Attendance
-//	Record                        one Recorder with the same ID
-//	Prepare, Take                 Prepared, Taken (see Hand-over)
+//	Claim                                     one ClaimAnswer with the same ID
+//	Command                                   Deliver, or one CommandDone or CommandRefused with the same ID
+//	Subscribe                                 one Subscribed with the same Sub
+//	SessionQuery                              the parts of one SessionReply with the same ID
+//	ChannelOpen                               one ChannelOpened with the same ID
+//	StandbyDelta, last part of StandbyRecord  one StandbyAck with the same token
+//	ReplayRequest                             one ReplayReply for each message to deliver
+//	HistoryRequest                            one HistoryReply, and from version 8 on one Attendance
+//	RecordRequest                             one RecordReply with the same ID
+//	Prepare, Transfer                         Prepared, TransferReply (see Hand-over)
 //
 // The requester chooses its own timeout, and may always repeat a request.
 //
@@ -153,8 +153,8 @@
 // is not earlier than the latest that it has seen from Origin, and that Counter is higher than the last one for that
 // start, which prevents replays. It then handles the inner frame as if it had come directly from Origin. Frame is
 // encoded in Relayed.Version, which Origin chooses from the versions in Target's gossip metadata. Hello, LinkState,
-// Take and Relayed are rejected as inner frames. node/mesh also rejects the other hand-over frames and the session
-// frames (Seek to Kept) when they arrive relayed.
+// Transfer and Relayed are rejected as inner frames. node/mesh also rejects the other hand-over frames and the session
+// frames (types 50 to 55) when they arrive relayed.
 //
 // # Hand-over
 //
@@ -162,21 +162,21 @@
 // a participant. The frames of a move belong to the participant's room, so they are ordered with all other frames of
 // that room:
 //
-//	sender (serves the participant)          receiver
-//	Prepare    create an ICE path      ──▶
-//	                                   ◀──   Prepared   its ICE credentials and candidates
-//	Answered   client's credentials    ──▶
-//	                                   ◀──   PathState  heard, valid
-//	Take       the participant         ──▶
-//	                                   ◀──   Taken
-//	Drop                               ◀─▶   at any time: ends the move
+//	sender (serves the participant)              receiver
+//	Prepare    create an ICE path          ──▶
+//	                                       ◀──   Prepared   its ICE credentials and candidates
+//	ClientCredentials                      ──▶
+//	                                       ◀──   PathState  checked, valid
+//	Transfer   the participant             ──▶
+//	                                       ◀──   TransferReply
+//	CancelMove                             ◀─▶   at any time: ends the move
 //
-// The receiver accepts a Take only from the node that requested the path, for the endpoint that the path was requested
-// for, and with the epoch that follows the known one. A Take without a Prepare is accepted only for a session that a
+// The receiver accepts a Transfer only from the node that requested the path, for the endpoint that the path was requested
+// for, and with the epoch that follows the known one. A Transfer without a Prepare is accepted only for a session that a
 // client is resuming at the receiver. A node that does not support Prepare yet does not respond, and the sender chooses
 // another node.
 //
-// Before and after Take, the client's encrypted packets are tunnelled in both directions as datagrams on the media
+// Before and after Transfer, the client's encrypted packets are tunnelled in both directions as datagrams on the media
 // connections ([Tunnel]). The tunnel is a flow whose Sub is 2^31 plus the number of the move. Its encoding is 0 toward
 // the client and 1 from the client. Its feedback bit is 1 if the receiver of the datagram assigned the number. That
 // receiver decrypts the packet or sends it to the client; no node in between could do so.

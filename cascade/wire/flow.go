@@ -6,19 +6,19 @@ import (
 	"fmt"
 )
 
-// MaxEncodings is how many encodings of a source have flows.
+// MaxEncodings is the maximum number of encodings per source that have flows.
 const MaxEncodings = 8
 
-// Flow says what the packet in a datagram is.
+// Flow identifies the stream that the packet in a datagram belongs to.
 type Flow struct {
-	Sub      uint32 // of the Subscribe
+	Sub      uint32 // subscription ID
 	Encoding int    // 0 to MaxEncodings-1
 	Feedback bool   // RTCP from the receiver of the media, not media or sender reports
 }
 
 const maxFlow = 1<<36 - 1
 
-// AppendFlow appends what stands before the packet: the flow id (RFC 9000, section 16). The encoding must be in range.
+// AppendFlow appends the flow id (RFC 9000, section 16) that precedes a packet. The encoding must be in range.
 func AppendFlow(dst []byte, f Flow) []byte {
 	id := (uint64(f.Sub)*MaxEncodings + uint64(f.Encoding)%MaxEncodings) * 2
 	if f.Feedback {
@@ -35,7 +35,7 @@ func AppendFlow(dst []byte, f Flow) []byte {
 	return binary.BigEndian.AppendUint64(dst, 3<<62|id)
 }
 
-// ParseFlow reads a datagram: the flow, and the packet, which is a part of b.
+// ParseFlow splits a datagram into its flow and its packet, which aliases b.
 func ParseFlow(b []byte) (f Flow, packet []byte, err error) {
 	if len(b) == 0 {
 		return Flow{}, nil, errors.New("parse datagram: empty")

@@ -5,12 +5,12 @@ import (
 	"fmt"
 )
 
-// Frame is one message between two nodes: one of the structs of this package that have a type number.
+// Frame is a message between two nodes.
 type Frame interface {
-	frame() uint64 // its type number
+	frame() uint64 // returns the type number
 }
 
-// The type numbers. None is ever given to something else.
+// Type numbers are never reused.
 const (
 	typeHello     = 1
 	typeLinkState = 2
@@ -75,7 +75,7 @@ const (
 	typeCheckpoints    = 81
 )
 
-// frameTypes has an empty frame of every type.
+// frameTypes maps each type number to a zero frame of that type.
 var frameTypes = func() map[uint64]Frame {
 	all := map[uint64]Frame{}
 	for _, f := range [...]Frame{
@@ -140,10 +140,10 @@ var frameTypes = func() map[uint64]Frame {
 	return all
 }()
 
-// ErrUnknown is the error of a frame whose type is not known: it is from a newer node. The reader skips it.
+// ErrUnknown is returned for a frame type that only newer nodes know. The reader skips the frame.
 var ErrUnknown = errors.New("unknown frame type")
 
-// Append appends f as nodes of the version write it. A frame that [Valid] refuses is left out: dst comes back as it was.
+// Append appends f in the given protocol version. If [Valid] rejects f, it returns dst unchanged.
 func Append(dst []byte, f Frame, version uint16) []byte {
 	start := len(dst)
 	c := coder{buf: dst, version: min(max(version, OldestVersion), Version)}
@@ -154,7 +154,7 @@ func Append(dst []byte, f Frame, version uint16) []byte {
 	return c.buf
 }
 
-// Valid says what a receiver would refuse f for. Ask it for frames that hold what a client sent.
+// Valid returns the error for which a receiver would reject f. Call it for frames that contain client input.
 func Valid(f Frame) error {
 	c := coder{version: Version}
 	c.frame(f)
@@ -167,7 +167,7 @@ func Valid(f Frame) error {
 	return nil
 }
 
-// Parse reads one frame as nodes of the version write it. The result shares no memory with b.
+// Parse decodes one frame in the given protocol version. The result shares no memory with b.
 func Parse(b []byte, version uint16) (Frame, error) {
 	if version < OldestVersion || version > Version {
 		return nil, fmt.Errorf("parse frame: unsupported version %d, want %d to %d", version, OldestVersion, Version)
@@ -191,7 +191,6 @@ func Parse(b []byte, version uint16) (Frame, error) {
 	return f, nil
 }
 
-// frame writes type and body.
 func (c *coder) frame(f Frame) {
 	if f == nil {
 		c.fail("no frame")
@@ -202,7 +201,7 @@ func (c *coder) frame(f Frame) {
 	c.body(f)
 }
 
-// body writes the fields of f, or returns f with the fields that it read.
+// body encodes the fields of f, or returns f with its fields decoded.
 func (c *coder) body(f Frame) Frame {
 	switch f := f.(type) {
 	case Hello:

@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// AppendRoomState appends the parts of a room's header as directory servers keep them, who do not look inside.
+// AppendRoomState appends the parts of a room's state in the opaque form that directory servers store.
 func AppendRoomState(dst []byte, parts []room.State) []byte {
 	c := coder{buf: dst, version: Version}
 	c.roomState(&parts)
@@ -16,7 +16,7 @@ func AppendRoomState(dst []byte, parts []room.State) []byte {
 	return c.buf
 }
 
-// ParseRoomState reads what [AppendRoomState] wrote, also that of a node of another version.
+// ParseRoomState decodes the output of [AppendRoomState] of any protocol version.
 func ParseRoomState(b []byte) ([]room.State, error) {
 	if len(b) > MaxRoomState {
 		return nil, fmt.Errorf("parse room state: %d bytes, the limit is %d", len(b), MaxRoomState)
@@ -29,7 +29,7 @@ func ParseRoomState(b []byte) ([]room.State, error) {
 	return parts, nil
 }
 
-// roomState begins with the version of the writer. Newer ones only append to records.
+// roomState starts with the writer's version. Newer versions only append fields to records.
 func (c *coder) roomState(parts *[]room.State) {
 	version := c.version
 	number(c, &version, 1, 1<<16-1)

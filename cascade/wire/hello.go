@@ -4,19 +4,19 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Hello is the first frame in each direction of a link, and comes once.
+// Hello is the first frame in each direction of a link, and is sent once.
 type Hello struct {
-	Oldest, Newest uint16 // versions that the sender speaks
+	Oldest, Newest uint16 // protocol versions that the sender supports
 	Name           identity.Name
 	Region         string
-	Build          string // version 2: of the program
-	Started        uint64 // Unix milliseconds: a node that started again is another one
-	Clock          uint64 // Unix milliseconds when it was sent
+	Build          string // version 2
+	Started        uint64 // Unix milliseconds; a restarted node counts as a new peer
+	Clock          uint64 // send time, Unix milliseconds
 }
 
 func (Hello) frame() uint64 { return typeHello }
 
-// fields is the same in every version, because it says which one is spoken: what is missing at the end is empty.
+// fields has one layout in all versions, because Hello negotiates the version. Missing trailing fields are empty.
 func (f *Hello) fields(c *coder) {
 	number(c, &f.Oldest, 1, 1<<16-1)
 	number(c, &f.Newest, uint64(max(f.Oldest, 1)), 1<<16-1)

@@ -2,10 +2,10 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// HistoryRequest asks what was said last in a room that the receiver holds and the sender has just opened.
+// HistoryRequest asks for the recent chat messages of a room that the receiver holds and the sender has just opened.
 type HistoryRequest struct{ Room string }
 
-// HistoryReply answers History, the oldest first.
+// HistoryReply is the reply to HistoryRequest, oldest message first.
 type HistoryReply struct {
 	Room string
 	Past []room.Past

@@ -1,14 +1,14 @@
 package wire
 
-// Lanes is how many streams each direction of a link has.
+// Lanes is the number of streams in each direction of a link.
 const Lanes = 8
 
 const (
-	laneLink  = 0         // about the link itself
-	laneRelay = Lanes - 1 // frames for others
+	laneLink  = 0         // frames about the link itself
+	laneRelay = Lanes - 1 // relayed frames
 )
 
-// Lane returns the stream that a frame takes. Frames of one room stay in order, whatever they are about.
+// Lane returns the stream for a frame. All frames of one room use the same lane, and so stay in order.
 func Lane(f Frame) uint8 {
 	var roomName string
 	switch f := f.(type) {
@@ -26,7 +26,7 @@ func Lane(f Frame) uint8 {
 	return uint8(1 + sum%(laneRelay-1))
 }
 
-// RoomOf returns the room that a frame is about, "" for those about the link.
+// RoomOf returns the room that a frame belongs to, or "" if it belongs to none.
 func RoomOf(f Frame) string {
 	switch f := f.(type) {
 	case Claim:

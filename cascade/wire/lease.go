@@ -7,41 +7,41 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Claim asks a directory server whether anybody holds the room. The server answers with a ClaimAnswer.
+// Claim asks a directory server which nodes hold a room. The reply is ClaimAnswer.
 type Claim struct {
 	Room string
-	ID   uint64 // repeated in the answer
+	ID   uint64 // echoed in the reply
 }
 
-// ClaimAnswer says who holds the room. Known is false when the server knows of nobody; then the rest is empty.
+// ClaimAnswer lists the holders of a room. If the server does not know the room, Known is false and the other fields are empty.
 type ClaimAnswer struct {
 	Room    string
 	ID      uint64
 	Known   bool
 	Holders []identity.Name
-	State   []byte // the newest copy that the server has, as AppendRoomState writes it; may be missing
+	State   []byte // the server's newest copy, encoded by AppendRoomState; may be empty
 }
 
-// Lease says that the sender holds the room, for so long. The server tells all holders of each other with Holders.
+// Lease registers the sender as a holder of the room for TTL. The server announces the holders to each other with Holders.
 type Lease struct {
 	Room        string
-	Incarnation uint64 // of the sender's part of the room
+	Incarnation uint64 // of the sender's shard
 	TTL         time.Duration
-	HasState    bool   // false: the copy that the server has from the sender stays
-	State       []byte // a copy of the room's header
+	HasState    bool   // false: the server keeps its copy
+	State       []byte // encoded by AppendRoomState
 }
 
-// Release ends the sender's lease, unless that has a higher incarnation.
+// Release ends the sender's lease, unless the stored lease has a higher incarnation.
 type Release struct {
 	Room        string
 	Incarnation uint64
 }
 
-// Holders are all who hold the room by the leases that the sender has. It replaces the one before.
+// Holders lists the nodes that have a lease on the room at the sender. It replaces the previous list.
 type Holders struct {
 	Room  string
-	Nodes []identity.Name // in order
-	// Stored is the [RoomStateSum] of the copy that the sender has, in the answer to a Lease that brought one. Otherwise it is 0.
+	Nodes []identity.Name // sorted
+	// Stored is the [RoomStateSum] of the sender's copy in the reply to a Lease that carried one, and otherwise 0.
 	Stored uint32
 }
 
@@ -95,7 +95,7 @@ func (f *Holders) fields(c *coder) {
 	}
 }
 
-// nodes are names in ascending order, none twice.
+// nodes codes names in strictly ascending order.
 func nodes(c *coder, v *[]identity.Name) {
 	array(c, v, MaxHolders, name)
 	for i := 1; i < len(*v); i++ {

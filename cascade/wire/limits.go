@@ -1,50 +1,50 @@
 package wire
 
-// MaxFrame is how many bytes a frame may have. All but Relayed have at most MaxInner, so that each fits into a Relayed.
+// MaxFrame is the maximum size of a frame. All frames but Relayed are limited to MaxInner, so that each fits into a Relayed.
 const (
 	MaxFrame = 1 << 20
 	MaxInner = MaxFrame - 1024
 )
 
-// What others must keep to, in bytes and items.
+// Limits that callers must observe, in bytes or items.
 const (
-	MaxRoom      = 2048      // the name of a room
-	MaxRoomState = 512 << 10 // a copy of a room's header
-	MaxHolders   = 200       // nodes that hold one room
-	MaxValue     = 768 << 10 // a participant that moves
+	MaxRoom      = 2048      // room name
+	MaxRoomState = 512 << 10 // encoded room state
+	MaxHolders   = 200       // holders of one room
+	MaxValue     = 768 << 10 // encoded participant in a Transfer
 )
 
-// MaxPartSize is how many bytes of a longer value one frame takes, MaxValueParts how many of these there may be.
+// A value that exceeds one frame is sent in at most MaxValueParts parts of at most MaxPartSize bytes.
 const (
 	MaxPartSize   = 768 << 10
 	MaxValueParts = 8
 )
 
-// Bytes of a field.
+// Maximum field sizes in bytes.
 const (
 	maxToken    = 160
 	maxReason   = 123 // RFC 6455 5.5
 	maxLabel    = 64
 	maxICE      = 256
-	maxID       = 1024 // of a stanza; also a language
+	maxID       = 1024 // stanza ID; also a language tag
 	maxJID      = 3071
 	maxPresence = 128 << 10
 	maxInnerXML = 256 << 10
 	maxStanza   = 512 << 10
 	maxJSON     = 256 << 10
-	maxKey      = 4096 // of a header field
+	maxKey      = 4096 // key of a room state field
 	maxText     = 64 << 10
 
 	maxChannelText = 256 << 10
 )
 
-// Items of a list.
+// Maximum list lengths.
 const (
 	maxNodes            = 1024
 	maxPreviousSpeakers = 128
-	maxTerms            = 1024 // in one context
-	maxOps              = 4096 // also occupants and writes of one message
-	maxRegisters        = 8192 // of one message
+	maxTerms            = 1024 // per context
+	maxOps              = 4096 // also occupants and writes per message
+	maxRegisters        = 8192 // per message
 	maxParts            = 4096
 	maxSources          = 256
 	maxEncodings        = 32

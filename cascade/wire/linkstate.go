@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// LinkState is what the sender measures to every other member. One with a lower Seq than a seen one is stale.
+// LinkState carries the sender's measurements of its links to all other members. A frame with a lower Seq than an earlier one is stale.
 type LinkState struct {
 	Seq  uint64
 	Rows []LinkRow

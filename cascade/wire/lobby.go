@@ -2,11 +2,11 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// Lobby is the sender's part of a room's lobby. Each one replaces the one before.
+// Lobby is the sender's part of a room's lobby. It replaces the previous one.
 type Lobby struct {
 	Room   string
-	Guests []room.Guest // who wait at the sender
-	Denied []room.Guest // whom moderators at the sender have turned away
+	Guests []room.Guest // waiting at the sender
+	Denied []room.Guest // rejected by moderators at the sender
 }
 
 func (Lobby) frame() uint64 { return typeLobby }

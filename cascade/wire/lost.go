@@ -2,7 +2,7 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// ConnectionLost names the participants of the sender from whom nothing comes any more. Each one takes the place of the one before.
+// ConnectionLost lists the sender's participants from which no packets arrive any more. It replaces the previous list.
 type ConnectionLost struct {
 	Room      string
 	Endpoints []room.EndpointID

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// The type numbers of the messages of replicas.
+// Type numbers of replication messages.
 const (
 	messageDigest = iota + 1
 	messageOps
@@ -18,14 +18,14 @@ const (
 	messageEnd
 )
 
-// The type numbers of steps of a shard.
+// Type numbers of shard operations.
 const (
 	opPut = iota + 1
 	opRemove
 	opSay
 )
 
-// message writes m, or returns what it read.
+// message encodes m, or returns the decoded message.
 func (c *coder) message(m room.Message) room.Message {
 	var kind uint64
 	switch m.(type) {
@@ -52,7 +52,7 @@ func (c *coder) message(m room.Message) room.Message {
 		c.shardVersion(&m.Mine)
 		c.shardVersion(&m.Yours)
 		c.context(&m.Context)
-		if c.reading && len(c.buf) > 0 || !c.reading && m.Sum != 0 { // later than version 2; who does not know it skips it
+		if c.reading && len(c.buf) > 0 || !c.reading && m.Sum != 0 { // added after version 2; older nodes skip it
 			number(c, &m.Sum, 1, maxUint64)
 		}
 		return m
@@ -195,12 +195,10 @@ func (c *coder) dot(v *room.Dot) {
 	number(c, &v.Seq, 1, maxUint64)
 }
 
-// context is a list in ascending order of the terms.
 func (c *coder) context(v *room.Context) {
 	sortedMap(c, v, maxTerms, room.Term.Compare, (*coder).term, func(c *coder, n *uint64) { number(c, n, 1, maxUint64) })
 }
 
-// vector is a list in ascending order of the nodes.
 func (c *coder) vector(v *room.Vector) {
 	sortedMap(c, v, maxNodes, compareNames, name, (*coder).shardVersion)
 }
@@ -215,7 +213,7 @@ func compareNames(a, b identity.Name) int {
 	return 0
 }
 
-// sortedMap is a map, as a list in ascending order of its keys.
+// sortedMap codes a map as an array of pairs in ascending key order.
 func sortedMap[M ~map[K]V, K comparable, V any](
 	c *coder, v *M, limit int, compare func(K, K) int, key func(*coder, *K), value func(*coder, *V),
 ) {

@@ -6,35 +6,35 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Prepare asks the receiver to make a path for a client that the sender serves: an ICE end that passes sealed packets on. It
-// is answered with Prepared.
+// Prepare asks the receiver to create a path for a client that the sender serves: an ICE transport that forwards encrypted packets. The
+// reply is Prepared.
 type Prepare struct {
 	Room     string
 	Endpoint room.EndpointID
-	Move     uint32 // numbered by the sender, for all its moves at the receiver, below FirstTunnel
-	// Ufrag and Pwd are those that the client was told already; empty: the receiver makes new ones.
+	Move     uint32 // chosen by the sender, unique among its moves to the receiver, below FirstTunnel
+	// Ufrag and Pwd are the credentials that the client already has. If they are empty, the receiver generates new ones.
 	Ufrag, Pwd string
-	// Standby says that the path may wait for long: it answers and checks, but neither nominates nor sends before Take.
+	// Standby marks a path that may stay unused for long. It answers and sends checks, but neither nominates nor sends before Transfer.
 	Standby bool
-	// Sources are the sources that the client gets: they are pulled, so that they go on when it comes.
+	// Sources are those that the client receives. The receiver subscribes to them in advance, so that they continue after the move.
 	Sources []SourceDemand
 }
 
-// SourceDemand is a source and how high it is wanted.
+// SourceDemand is a source and the height at which it is wanted.
 type SourceDemand struct {
 	Source room.SourceName
 	Height int
 }
 
-// Prepared answers a Prepare. With a Code that is not CodeOK there is no path, and the rest is empty.
+// Prepared is the reply to Prepare. Unless Code is CodeOK, there is no path and the other fields are empty.
 type Prepared struct {
 	Room        string
 	Move        uint32
 	Code        Code
 	Ufrag, Pwd  string
-	Fingerprint string // of the receiver's DTLS certificate, for a client that begins anew
+	Fingerprint string // of the receiver's DTLS certificate, for a client that starts a new session
 	Candidates  []Candidate
-	Socket      string // where the client finds the receiver: scheme and host of its WebSockets; may be empty
+	Socket      string // scheme and host of the receiver's WebSockets; may be empty
 	SCTP        bool   // the node serves bridge channels over SCTP
 }
 
@@ -45,43 +45,42 @@ type Candidate struct {
 	Foundation string
 }
 
-// ClientCredentials brings the credentials of the client for a path.
+// ClientCredentials carries the client's ICE credentials for a path.
 type ClientCredentials struct {
 	Room       string
 	Move       uint32
 	Ufrag, Pwd string
 }
 
-// PathState says what became of a path.
+// PathState reports a change of a path's state.
 type PathState struct {
 	Room  string
 	Move  uint32
 	State State
 }
 
-// State is how far a path is. One that is not known says nothing.
+// State is the ICE state of a path. Unknown values are ignored.
 type State = uint8
 
 // The states of a path.
 const (
-	PathChecked State = iota + 1 // the client's first authenticated check came
-	PathValid                    // the client answered a check
-	PathLost                     // it does not answer any more: the path is closed
+	PathChecked State = iota + 1 // the client's first authenticated check has arrived
+	PathValid                    // the client has answered a check
+	PathLost                     // the client has stopped answering, and the path is closed
 )
 
-// Transfer makes the receiver the owner of a participant: the path is its from now on. It is answered with Taken. It carries keys
-// and is never relayed.
+// Transfer makes the receiver the owner of a participant and its path. It carries keys and is never relayed. The reply is TransferReply.
 type Transfer struct {
 	Room     string
 	Endpoint room.EndpointID
 	Move     uint32
 	Epoch    room.Epoch
-	Value    []byte // cascade/session
-	// Subscriptions are the sources of the participant that the sender goes on to need: as if it had sent a Subscribe for each.
+	Value    []byte // encoded by cascade/session
+	// Subscriptions are the participant's sources that the sender still needs. Each acts as a Subscribe.
 	Subscriptions []Subscription
 }
 
-// Subscription is a subscription of the sender at the receiver, where the source begins.
+// Subscription is the sender's subscription to a source whose origin is the receiver.
 type Subscription struct {
 	Sub     uint32
 	Source  room.SourceName
@@ -89,18 +88,18 @@ type Subscription struct {
 	Heights []int // as in Subscribe
 }
 
-// TransferReply answers a Take. With another Code than CodeOK nothing was done with the participant, and the sender may go on with it.
+// TransferReply is the reply to Transfer. Unless Code is CodeOK, the receiver has done nothing and the sender may keep the participant.
 type TransferReply struct {
 	Room string
 	Move uint32
 	Code Code
 }
 
-// CancelMove ends a move from either side: the path is closed and nothing passes the tunnel any more. It is not answered.
+// CancelMove ends a move from either side, closing its path and its tunnel. It has no reply.
 type CancelMove struct {
 	Room string
 	Move uint32
-	Ours bool // the number was given by the sender of this frame
+	Ours bool // the sender of this frame chose the move's number
 }
 
 func (Prepare) frame() uint64           { return typePrepare }
@@ -192,7 +191,7 @@ func (f *CancelMove) fields(c *coder) {
 
 func (c *coder) move(v *uint32) { number(c, v, 1, FirstTunnel-1) }
 
-// addr is an address and port as text, in the one form that netip writes.
+// addr codes an address and port in netip's canonical text form.
 func (c *coder) addr(v *netip.AddrPort) {
 	s := v.String()
 	if text(c, &s, maxLabel); c.err != nil {

@@ -1,6 +1,6 @@
 package wire
 
-// paddingByte begins a padding datagram. No flow id does: those of eight bytes stop at 2^36.
+// paddingByte starts a padding datagram. No flow id starts with it, because 8-byte ids end at 2^36.
 const paddingByte = 0xfd
 
 var padding = [MaxDatagram]byte{paddingByte}

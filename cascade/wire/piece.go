@@ -2,22 +2,22 @@ package wire
 
 import "encoding/binary"
 
-// MaxDatagram is how many bytes a media datagram has at most.
+// MaxDatagram is the maximum size of a media datagram.
 const MaxDatagram = 1500
 
-// What the pieces of a datagram begin with. No flow id does: those of eight bytes stop at 2^36.
+// No flow id starts with a fragment prefix, because 8-byte ids end at 2^36.
 const (
 	firstFragment      = 0xfe
 	secondFragment     = 0xff
 	fragmentHeaderSize = 3
 )
 
-// MaxFragmentedSize returns how many bytes a datagram has at most that travels in two, each of at most most bytes.
+// MaxFragmentedSize returns the size of the largest datagram that fits into two fragments of maxSize bytes.
 func MaxFragmentedSize(maxSize int) int { return 2 * (maxSize - fragmentHeaderSize) }
 
-// AppendFragments appends the two datagrams that a datagram travels in when it has more than most bytes, which the path lets pass. The
-// number tells it from others that are under way. The first piece ends at the returned length and is as large as it may be, so that the
-// second finds room in a packet with others.
+// AppendFragments appends the two fragments of a datagram that exceeds maxSize, the path's limit. The id distinguishes it from other
+// datagrams in flight. The first fragment ends at the returned offset. It is as large as possible, so that the second can share a packet
+// with other datagrams.
 func AppendFragments(dst []byte, id uint16, datagram []byte, maxSize int) (fragments []byte, first int) {
 	cut := min(maxSize-fragmentHeaderSize, len(datagram)-1)
 	dst = append(binary.BigEndian.AppendUint16(append(dst, firstFragment), id), datagram[:cut]...)
@@ -27,25 +27,25 @@ func AppendFragments(dst []byte, id uint16, datagram []byte, maxSize int) (fragm
 
 const (
 	maxPendingFragments = 256
-	// maxFragmentAge is after how many fragmented datagrams a piece is forgotten: long after its repair, and before its number comes again.
+	// maxFragmentAge is the number of ids after which a fragment is dropped: long after its repair, and before its id is reused.
 	maxFragmentAge = 1 << 13
 )
 
-// Reassembler puts datagrams together again. The zero value is ready.
+// Reassembler joins fragmented datagrams. The zero value is ready for use.
 type Reassembler struct {
 	pending  []fragment
 	datagram []byte
 }
 
-// fragment is what came of a datagram. Its kind is 0 when there is nothing.
+// fragment is one half of a datagram. A kind of 0 marks a free slot.
 type fragment struct {
 	kind  byte
 	id    uint16
 	bytes []byte
 }
 
-// Push takes a datagram as it came and returns it, or the whole that it completes, or nil while the other piece is missing. What it
-// returns is valid until the next call. Of the pieces that never meet the oldest are forgotten.
+// Push returns an unfragmented datagram as it is. For a fragment it returns the reassembled datagram, or nil while the other fragment is
+// missing. The result is valid until the next call. Unmatched fragments are dropped oldest first.
 func (p *Reassembler) Push(datagram []byte) []byte {
 	if len(datagram) == 0 || datagram[0] < firstFragment {
 		return datagram
@@ -71,7 +71,7 @@ func (p *Reassembler) Push(datagram []byte) []byte {
 	return p.datagram
 }
 
-// slot returns the waiting piece with a number, or else a free slot, or else the oldest.
+// slot returns the pending fragment with an id, or else a free slot, or else the oldest fragment.
 func (p *Reassembler) slot(id uint16) *fragment {
 	var free, oldest *fragment
 	for i := range p.pending {

@@ -1,6 +1,6 @@
 package wire
 
-// RecordRequest asks a node whether it can record a room, or still does. The node joins the room if it can.
+// RecordRequest asks a node whether it can record a room, or is still recording it. The node joins the room if it can.
 type RecordRequest struct {
 	Room   string
 	ID     string // of the recording
@@ -15,7 +15,7 @@ func (f *RecordRequest) fields(c *coder) {
 	c.flag(&f.Stream)
 }
 
-// RecordReply answers a [Record]. It is also sent unasked when a recorder fails.
+// RecordReply is the reply to [RecordRequest]. It is also sent unsolicited when a recorder fails.
 type RecordReply struct {
 	Room   string
 	ID     string
@@ -30,14 +30,14 @@ func (f *RecordReply) fields(c *coder) {
 	number(c, &f.Status, uint64(RecorderReady), uint64(RecorderFailed))
 }
 
-// RecorderStatus says whether a node records.
+// RecorderStatus reports whether a node is recording.
 type RecorderStatus uint8
 
 // The statuses of a recorder. Those from RecorderOff on are refusals, the most informative one last.
 const (
 	RecorderReady   RecorderStatus = iota + 1
-	RecorderLeaving                // it is being drained, and records only until it is replaced
-	RecorderOff                    // its operator has not set it up
+	RecorderLeaving                // the node is draining, and records only until it is replaced
+	RecorderOff                    // recording is not configured on the node
 	RecorderBusy
 	RecorderFailed
 )

@@ -6,15 +6,15 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Relayed carries a frame to a node that its sender cannot reach, over one other node. The signature goes from end to end:
-// the node between can drop, nothing else.
+// Relayed carries a frame through one third node to a node that the origin cannot reach. It is signed end to end, so the relay can only
+// drop it.
 type Relayed struct {
 	Origin, Target identity.Name
 	Key            []byte // of Origin: Ed25519, 32 bytes
 	Started        uint64 // of Origin, as in its Hello
-	Counter        uint64 // grows with every frame from Origin to Target since Started
-	Version        uint16 // that Frame is written in
-	Frame          []byte // anything but Hello, LinkState, Relayed and Take
+	Counter        uint64 // increases with every frame from Origin to Target since Started
+	Version        uint16 // protocol version of Frame
+	Frame          []byte // any frame but Hello, LinkState, Relayed and Transfer
 	Signature      []byte // 64 bytes, of Signed
 }
 

@@ -12,7 +12,7 @@ const RolesVersion = 5
 // MaxPath is the length of the longest path: origin, relay, ingress, leaf.
 const MaxPath = 4
 
-// Role says what the middle node of a Subscribe's path does.
+// Role is the function of the middle node in a Subscribe's path.
 type Role uint8
 
 // The roles. A path of two nodes has the zero value.
@@ -51,7 +51,7 @@ func (f *Routed) fields(c *coder) {
 	c.path(&f.Path, MaxPath)
 }
 
-// path is two nodes or more, all different.
+// path codes two or more distinct nodes.
 func (c *coder) path(v *[]identity.Name, limit int) {
 	array(c, v, limit, name)
 	distinct := len(slices.Compact(slices.Sorted(slices.Values(*v))))

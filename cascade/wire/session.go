@@ -4,63 +4,62 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// SessionQuery asks for the session of a client that wants to resume it at the sender. It is answered with Sought. The token shows that
-// the client may: it goes to the nodes that hold or keep the session only.
+// SessionQuery asks for the session of a client that wants to resume at the sender. The token authorises the client, and is sent only to
+// nodes that hold the session or its record. The reply is SessionReply.
 type SessionQuery struct {
-	ID    uint64 // repeated in the answer
+	ID    uint64 // echoed in the reply
 	Token string
-	// Exclude are nodes that are dead or do not have the session, in order: the receiver does not point to them.
+	// Exclude lists, sorted, the nodes that are dead or lack the session. The receiver does not redirect to them.
 	Exclude []identity.Name
-	// Locate asks the holder of a BOSH session to keep it, and to answer with SessionRedirect and its own name.
+	// Locate asks the holder of a BOSH session to keep it, and to reply with SessionRedirect and its own name.
 	Locate bool
 }
 
-// SessionCode says what became of a Seek.
+// SessionCode is the result of a SessionQuery.
 type SessionCode uint8
 
-// What became of a Seek.
+// The results of a SessionQuery.
 const (
-	SessionUnknown  SessionCode = iota + 1 // the receiver knows nothing of the session
-	SessionRefused                         // there is a session, and the token is not its own
-	SessionSent                            // it was handed to the sender of the Seek
-	SessionRedirect                        // ask At
-	SessionRecord                          // its holder is dead; Value is what the receiver kept of it, in parts
-	SessionFailed                          // it is here and stays here
-	SessionReleased                        // its holder gave it up; Value is all that it is, in parts
+	SessionUnknown  SessionCode = iota + 1 // the receiver does not know the session
+	SessionRefused                         // the session exists, but the token does not match
+	SessionSent                            // the session was handed over to the querying node
+	SessionRedirect                        // query the node in At
+	SessionRecord                          // the holder is dead; Value is the receiver's standby record, in parts
+	SessionFailed                          // the session stays at the receiver
+	SessionReleased                        // the holder has released the session; Value is its complete state, in parts
 )
 
-// SessionReply answers Seek.
+// SessionReply is the reply to SessionQuery.
 type SessionReply struct {
 	ID          uint64
 	Code        SessionCode
 	At          identity.Name // with SessionRedirect
-	Part, Parts uint16        // Parts is 1 but with SessionRecord and SessionReleased
+	Part, Parts uint16        // Parts is 1 except with SessionRecord and SessionReleased
 	Value       []byte        // with SessionRecord and SessionReleased
 }
 
-// StandbyRecord gives what a session is to the node that goes on with it when the sender dies. It replaces the one before. The value holds
-// keys: it is pushed to one node, kept in memory only, and overwritten when it is not needed any more.
+// StandbyRecord sends a session's state to the node that takes over if the sender dies, and replaces the previous record. The value
+// contains keys, so it is sent to one node, kept in memory only, and wiped when it is no longer needed.
 type StandbyRecord struct {
 	Token       string
 	Part, Parts uint16
 	Value       []byte
 }
 
-// StandbyDelta says how a value that was kept has changed: Base is the sum of the one that it changes, Delta the change (both as
-// cascade/standby makes them). Like Keep, it is answered with Kept.
+// StandbyDelta updates the record whose checksum is Base. cascade/standby defines checksum and delta. The reply is StandbyAck.
 type StandbyDelta struct {
 	Token string
 	Base  uint64
 	Delta []byte
 }
 
-// StandbyAck says what its sender keeps of a session after Amend, or after the last part of Keep: the sum of the value, 0 when it keeps none.
+// StandbyAck acknowledges a StandbyDelta or the last part of a StandbyRecord. Sum is the stored value's checksum, or 0 if there is none.
 type StandbyAck struct {
 	Token string
 	Sum   uint64
 }
 
-// StandbyDelete ends Keep.
+// StandbyDelete deletes a standby record.
 type StandbyDelete struct{ Token string }
 
 func (SessionQuery) frame() uint64  { return typeSessionQuery }
@@ -120,7 +119,7 @@ func token(c *coder, v *string) {
 	}
 }
 
-// valuePart is a part of a value that may be longer than a frame.
+// valuePart codes the index and count of the parts of a value that may exceed one frame.
 func (c *coder) valuePart(part, parts *uint16) {
 	number(c, part, 0, MaxValueParts-1)
 	number(c, parts, uint64(*part)+1, MaxValueParts)

@@ -5,10 +5,10 @@ import (
 	"fmt"
 )
 
-// lengthSize is what stands before a frame on a stream: its length, big-endian.
+// lengthSize is the size of the big-endian length that precedes each frame on a stream.
 const lengthSize = 4
 
-// AppendFramed appends f with its length, as it goes on a stream. A frame that [Valid] refuses is left out.
+// AppendFramed appends f with its length prefix. If [Valid] rejects f, it returns dst unchanged.
 func AppendFramed(dst []byte, f Frame, version uint16) []byte {
 	out := Append(append(dst, 0, 0, 0, 0), f, version)
 	n := len(out) - len(dst) - lengthSize
@@ -19,8 +19,8 @@ func AppendFramed(dst []byte, f Frame, version uint16) []byte {
 	return out
 }
 
-// Split cuts the first frame off what came by a stream. While the frame is not complete it is nil and rest is buf; an
-// error ends the stream. The frame is a part of buf.
+// Split returns the first frame in buf, which it aliases. While that frame is incomplete, frame is nil and rest is buf. An error is fatal
+// to the stream.
 func Split(buf []byte) (frame, rest []byte, err error) {
 	if len(buf) < lengthSize {
 		return nil, buf, nil

@@ -5,22 +5,22 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Subscribe asks the receiver to send a source. It is answered with Subscribed.
+// Subscribe asks the receiver to send a source. The reply is Subscribed.
 type Subscribe struct {
 	Room   string
-	Sub    uint32 // numbered by the sender, for all its subscriptions at the receiver
+	Sub    uint32 // chosen by the sender, unique among its subscriptions at the receiver
 	Source room.SourceName
-	Height int // of video: the highest encoding that is not above it
-	// Heights are all that are wanted of video, the greatest, Height, first: every encoding that one of them needs is sent. Without them
-	// one encoding is sent at a time.
+	Height int // video: selects the highest encoding that does not exceed it
+	// Heights lists all wanted video heights in descending order, starting with Height. Every encoding that one of them needs is sent. If it
+	// is empty, one encoding is sent at a time.
 	Heights []int
-	// Path is the way that the source takes: its origin first, the subscriber last, one node between them at most.
+	// Path is the source's route: the origin, at most one intermediate node, and the subscriber.
 	Path    []identity.Name
 	Standby bool // nothing is sent until an Update
 	Role    Role // version 5: of the middle node
 }
 
-// Update changes what is sent for a subscription, and begins sending for one on standby.
+// Update changes the heights of a subscription, and activates one that is on standby.
 type Update struct {
 	Room    string
 	Sub     uint32
@@ -34,22 +34,22 @@ type Unsubscribe struct {
 	Sub  uint32
 }
 
-// Subscribed answers a Subscribe.
+// Subscribed is the reply to Subscribe.
 type Subscribed struct {
 	Room string
 	Sub  uint32
 	Code Code
 }
 
-// Code says whether a source will be sent. A code that is not known is a no.
+// Code is the result of a request. An unknown code is a refusal.
 type Code = uint8
 
-// The answers to a Subscribe.
+// The results of a Subscribe.
 const (
 	CodeOK            Code = iota
-	CodeUnknownSource      // the receiver does not have it
-	CodeBusy               // the receiver has no room for more
-	CodeNoRoute            // the receiver is no part of the path, or has no route that fits its role
+	CodeUnknownSource      // the receiver does not have the source
+	CodeBusy               // the receiver has reached a limit
+	CodeNoRoute            // the receiver is not on the path, or has no route that fits its role
 )
 
 func (Subscribe) frame() uint64   { return typeSubscribe }

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// No flow id and no piece begins with 0xe0 to 0xef.
+// No flow id and no fragment starts with 0xe0 to 0xef.
 const (
 	transitPrefix    = 0xe0
 	transitForwarded = 0x08
@@ -40,7 +40,7 @@ func AppendTransit(dst []byte, t Transit, node identity.Name) []byte {
 // IsTransit reports whether a datagram begins with a transit header.
 func IsTransit(b []byte) bool { return len(b) > 0 && b[0]&0xf0 == transitPrefix }
 
-// ParseTransit returns the header, the node that it names, and the datagram inside. Both slices are parts of b.
+// ParseTransit returns the header, the node that it names, and the inner datagram. Both slices alias b.
 func ParseTransit(b []byte) (t Transit, node, datagram []byte, err error) {
 	if !IsTransit(b) || len(b) <= transitSize {
 		return Transit{}, nil, nil, errors.New("parse transit header: missing header or payload")

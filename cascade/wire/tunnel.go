@@ -1,17 +1,16 @@
 package wire
 
-// FirstTunnel is the lowest number in a flow that is no subscription: a move plus FirstTunnel is the tunnel of its sealed
-// packets.
+// FirstTunnel is the lowest flow number that is not a subscription. FirstTunnel plus a move's number is that move's tunnel.
 const FirstTunnel = 1 << 31
 
-// Tunnel says what the sealed packet in a datagram is: of which move, who gave its number, and which way it goes.
+// Tunnel identifies the move that a tunnelled encrypted packet belongs to, and the packet's direction.
 type Tunnel struct {
 	Move   uint32
-	Theirs bool // the number was given by who the datagram is for
-	Uplink bool // from the client to its owner; else to the client
+	Theirs bool // the datagram's receiver chose the move's number
+	Uplink bool // from the client to its owner; false: to the client
 }
 
-// Flow returns what the tunnel's packets have before them.
+// Flow returns the flow of the tunnel's packets.
 func (t Tunnel) Flow() Flow {
 	f := Flow{Sub: FirstTunnel + t.Move, Feedback: t.Theirs}
 	if t.Uplink {
@@ -20,7 +19,7 @@ func (t Tunnel) Flow() Flow {
 	return f
 }
 
-// Tunnel returns which tunnel a flow is of, false when it is of a subscription or of nothing that is known.
+// Tunnel returns the flow's tunnel, or false for a subscription's flow or an unknown one.
 func (f Flow) Tunnel() (Tunnel, bool) {
 	return Tunnel{Move: f.Sub - FirstTunnel, Theirs: f.Feedback, Uplink: f.Encoding == 1}, f.Sub > FirstTunnel && f.Encoding <= 1
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 )
 
-// Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
+// This build supports the protocol versions from OldestVersion to Version.
 const (
 	Version       = 12
 	OldestVersion = 1
@@ -28,7 +28,7 @@ const MeetingsVersion = 11
 // SettingsVersion is the first version whose nodes share the cluster's settings.
 const SettingsVersion = 12
 
-// Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
+// Negotiate returns the newest version that both nodes support. The result is the same at both.
 func Negotiate(ours, theirs Hello) (uint16, error) {
 	version := min(ours.Newest, theirs.Newest)
 	if version < ours.Oldest || version < theirs.Oldest || version == 0 {

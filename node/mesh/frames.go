@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// handler is the mesh as its links call it.
+// handler implements link.Handler.
 type handler struct{ m *Mesh }
 
 func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
@@ -68,7 +68,7 @@ func (h handler) Liveness(peer identity.Name, s link.State) {
 func (h handler) Frame(peer identity.Name, f wire.Frame) {
 	if err := h.m.handleFrame(peer, f, false); err != nil {
 		if relayed := (*relayedError)(nil); errors.As(err, &relayed) {
-			peer = relayed.origin // the one in between does not read what it passes on
+			peer = relayed.origin // the relay does not read what it forwards
 		}
 		h.m.links.Misbehaved(peer, err)
 	}
@@ -78,7 +78,7 @@ func (h handler) Datagram(peer identity.Name, datagram []byte, arrived time.Time
 	h.m.handleDatagram(peer, datagram, arrived)
 }
 
-// handleFrame takes a frame that a node sent; relayed says that another one passed it on.
+// handleFrame handles a frame from a node, which arrived directly or relayed.
 func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	if !m.permits(from, f) {
 		return nil // the sender may not know the rule yet
@@ -134,7 +134,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 	return fmt.Errorf("unexpected frame %T", f)
 }
 
-// deliver gives a frame to the room that it is about. Who thinks that this node holds a room that it does not is told.
+// deliver passes a frame to its room. A digest for a room that this node does not hold is answered with End.
 func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -149,13 +149,12 @@ func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 	}
 }
 
-// handleDirectoryFrame gives a frame to an engine of the directory.
 func (m *Mesh) handleDirectoryFrame(now time.Time, from identity.Name, f wire.Frame, engine func(time.Time, identity.Name, wire.Frame) ([]directory.Effect, error)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	effects, err := engine(now, from, f)
 	m.applyEffects(effects)
-	if errors.Is(err, directory.ErrFull) { // ours to be sorry for
+	if errors.Is(err, directory.ErrFull) { // not the sender's fault
 		m.log.Warn("the room directory is full", "peer", string(from))
 		return nil
 	}

@@ -9,11 +9,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// loginGrace is how long it may take until all nodes have turned login on or off, and have heard so of each other.
+// loginGrace is the time for all nodes to turn login on or off and to learn that of each other.
 const loginGrace = 4 * time.Second
 
-// hasLoginMismatch reports whether a node shares no rooms with this one because only one of the two has login: whoever was let in there could come here
-// without one. A running member that follows the cluster's settings has loginGrace to agree again.
+// hasLoginMismatch reports whether only one of the two nodes has login. They then share no rooms, because a participant admitted without
+// login could move to the other. A running member that follows the cluster's settings has loginGrace to agree again.
 func (m *Mesh) hasLoginMismatch(now time.Time, node member.Member) bool {
 	if node.Self || node.Login == m.meta.Login {
 		return false
@@ -34,7 +34,7 @@ func (m *Mesh) trackLogin(now time.Time) {
 	m.loginDeadlines = deadlines
 }
 
-// SetLogin says whether people log in at this node.
+// SetLogin announces whether login is enabled at this node.
 func (m *Mesh) SetLogin(login bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

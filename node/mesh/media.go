@@ -9,20 +9,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Sink takes the packets of one subscription. It is called from the link's goroutines and must not block; the packet is valid
-// during the call and may be written to.
+// Sink receives the packets of one subscription. It is called on the link's goroutines and must not block. The packet is valid during the
+// call and may be modified.
 type Sink interface {
 	Packet(encoding int, packet []byte, arrived time.Time)
 }
 
-// flow is one direction of a subscription: the peer that may send for it, and the number.
+// flow identifies one direction of a subscription by its sender and its ID.
 type flow struct {
 	peer identity.Name
 	sub  uint32
 }
 
-// sinks are who takes what. Reads take no lock.
-type sinks struct{ all sync.Map } // flow to Sink
+// sinks maps flows to their sinks. Reads take no lock.
+type sinks struct{ all sync.Map }
 
 func (s *sinks) add(f flow, to Sink) (added bool) {
 	_, existed := s.all.Swap(f, to)
@@ -40,7 +40,7 @@ func (s *sinks) get(f flow) Sink {
 	return to
 }
 
-// count goes through all of them: it is for reports.
+// count takes linear time, and is meant for reports.
 func (s *sinks) count() (n int) {
 	for range s.all.Range {
 		n++
@@ -48,7 +48,7 @@ func (s *sinks) count() (n int) {
 	return n
 }
 
-// NextSub returns a number for a subscription that no other has.
+// NextSub returns an unused subscription ID.
 func (m *Mesh) NextSub() uint32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,35 +56,35 @@ func (m *Mesh) NextSub() uint32 {
 	return m.lastSub
 }
 
-// AddMediaSink has the media of our subscription sub, as far as it comes from the peer, taken by to.
+// AddMediaSink delivers the media that the peer sends for this node's subscription sub.
 func (m *Mesh) AddMediaSink(peer identity.Name, sub uint32, to Sink) {
 	if m.mediaSinks.add(flow{peer, sub}, to) {
 		m.countFlows(peer, 1)
 	}
 }
 
-// RemoveMediaSink ends Receive.
+// RemoveMediaSink undoes AddMediaSink.
 func (m *Mesh) RemoveMediaSink(peer identity.Name, sub uint32) {
 	if m.mediaSinks.remove(flow{peer, sub}) {
 		m.countFlows(peer, -1)
 	}
 }
 
-// AddFeedbackSink has the feedback about the peer's subscription sub taken by to.
+// AddFeedbackSink delivers the feedback for the peer's subscription sub.
 func (m *Mesh) AddFeedbackSink(peer identity.Name, sub uint32, to Sink) {
 	if m.feedbackSinks.add(flow{peer, sub}, to) {
 		m.countFlows(peer, 1)
 	}
 }
 
-// RemoveFeedbackSink ends Serve.
+// RemoveFeedbackSink undoes AddFeedbackSink.
 func (m *Mesh) RemoveFeedbackSink(peer identity.Name, sub uint32) {
 	if m.feedbackSinks.remove(flow{peer, sub}) {
 		m.countFlows(peer, -1)
 	}
 }
 
-// countFlows counts the subscriptions with a peer: a link that carries media is watched more closely.
+// countFlows counts the flows with a peer, because a link that carries media uses fast heartbeats.
 func (m *Mesh) countFlows(peer identity.Name, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -93,15 +93,15 @@ func (m *Mesh) countFlows(peer identity.Name, n int) {
 	}
 }
 
-// buffers are for datagrams on their way: the link copies what it queues.
+// buffers holds scratch space for outgoing datagrams. The link copies what it queues.
 var buffers = sync.Pool{New: func() any { b := make([]byte, 0, 2048); return &b }}
 
-// SendMedia sends a packet of the peer's subscription sub to it.
+// SendMedia sends a packet for the peer's subscription sub.
 func (m *Mesh) SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte) {
 	m.sendDatagram(peer, sub, encoding, false, class, packet)
 }
 
-// SendFeedback sends RTCP about our subscription sub to the peer that it is served by.
+// SendFeedback sends RTCP for this node's subscription sub to its upstream.
 func (m *Mesh) SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte) {
 	m.sendDatagram(peer, sub, encoding, true, link.Audio, compound)
 }
@@ -113,7 +113,6 @@ func (m *Mesh) sendDatagram(peer identity.Name, sub uint32, encoding int, feedba
 	buffers.Put(b)
 }
 
-// handleDatagram takes a datagram from a peer.
 func (m *Mesh) handleDatagram(peer identity.Name, datagram []byte, arrived time.Time) {
 	if wire.IsTransit(datagram) {
 		m.handleTransit(peer, datagram, arrived)
@@ -128,7 +127,7 @@ func (m *Mesh) handleDatagram(peer identity.Name, datagram []byte, arrived time.
 		m.handleTunnelPacket(peer, t, packet)
 		return
 	}
-	if to := m.sink(peer, f); to != nil { // what comes late is for nobody
+	if to := m.sink(peer, f); to != nil { // late packets are dropped
 		to.Packet(f.Encoding, packet, arrived)
 	}
 }

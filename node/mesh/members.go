@@ -39,7 +39,6 @@ func (m *Mesh) memberConfig(cfg Config) member.Config {
 	}
 }
 
-// setAddresses says in the metadata where the node is.
 func (m *Mesh) setAddresses(meta *member.Meta, p Addresses) {
 	meta.Media, meta.Link = address.Limit(p.Media, maxAddresses, netip.AddrPort.Addr), nil
 	for _, a := range p.Advertise {
@@ -49,7 +48,7 @@ func (m *Mesh) setAddresses(meta *member.Meta, p Addresses) {
 	meta.DNSAt = p.DNSAt
 }
 
-// SetAddresses tells the others that the node is elsewhere now.
+// SetAddresses announces the node's new addresses.
 func (m *Mesh) SetAddresses(p Addresses) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,13 +61,12 @@ func (m *Mesh) SetAddresses(p Addresses) error {
 	return m.list.Move(p.Advertise[0], meta)
 }
 
-// maxAddresses is how many addresses of links, and of media, gossip carries.
+// maxAddresses is the number of link addresses, and of media addresses, that gossip carries.
 const maxAddresses = 4
 
 // degrees returns an angle in hundredths of a degree.
 func degrees(angle float64) int16 { return int16(math.Round(angle * 100)) }
 
-// onMembers takes the members as gossip knows them.
 func (m *Mesh) onMembers(all []member.Member) {
 	now := time.Now()
 	m.mu.Lock()
@@ -106,10 +104,10 @@ func (m *Mesh) selectMembers(now time.Time) {
 	m.propagate(now)
 }
 
-// firstHeartbeatTimeout is how long a member counts as alive whose heartbeats have not been heard yet.
+// firstHeartbeatTimeout is how long a new member counts as alive without heartbeats.
 const firstHeartbeatTimeout = 3 * time.Second
 
-// updateLiveness tells the directory who can be asked.
+// updateLiveness passes the live members to the directory.
 func (m *Mesh) updateLiveness(now time.Time) {
 	names := []identity.Name{m.self}
 	var silent []identity.Name
@@ -125,14 +123,14 @@ func (m *Mesh) updateLiveness(now time.Time) {
 	if !slices.Equal(names, m.alive) {
 		m.alive = names
 		m.applyEffects(m.service.SetLive(now, names))
-		for _, e := range m.rooms { // a room that is opening has no lease by which the directory would tell it
+		for _, e := range m.rooms { // an opening room has no lease yet, so the directory would not notify it
 			m.setHolders(e, slices.DeleteFunc(slices.Clone(e.holders), func(n identity.Name) bool { return !slices.Contains(names, n) }))
 		}
 	}
 	m.applyEffects(m.client.SetMembership(directory.Membership{Live: names, Dead: silent, Joining: len(m.members) == 0 && now.Before(m.joinDeadline)}))
 }
 
-// propagate tells links and rooms what has changed since it was last called.
+// propagate passes the changes since its last call to the links and rooms.
 func (m *Mesh) propagate(now time.Time) {
 	if peers := m.peers(); !slices.EqualFunc(peers, m.linkPeers, samePeer) {
 		m.linkPeers = peers
@@ -143,7 +141,7 @@ func (m *Mesh) propagate(now time.Time) {
 		reach, before := m.table.Reachable(now), m.detours
 		m.detours = slices.ContainsFunc(reach, func(n identity.Name) bool { return !m.table.Up(n) })
 		if !m.detours && !before && slices.Equal(reach, m.reach) {
-			return // there is one way to each, and it is the one that it was
+			return // the same nodes are reachable, all of them directly
 		}
 		m.reach = reach
 		for name, e := range m.rooms {
@@ -152,21 +150,21 @@ func (m *Mesh) propagate(now time.Time) {
 	}
 }
 
-// maxFullMesh is how many nodes are all linked to each other. A node's first join of a room asks a directory server and then the holders,
-// which takes two round trips over links that stand, and up to ten otherwise.
+// maxFullMesh is the largest cluster in which all nodes are linked. A node's first join of a room queries a directory server and then the
+// holders, which takes two round trips over existing links, and up to ten otherwise.
 const maxFullMesh = 16
 
 func samePeer(a, b link.Peer) bool {
 	return a.Name == b.Name && a.Link == b.Link && a.Media == b.Media && slices.Equal(a.Addrs, b.Addrs)
 }
 
-// peers are all members, with those linked to that share a room or keep the directory of one.
+// peers returns all members, and requests links to those that share a room or serve the directory for one.
 func (m *Mesh) peers() []link.Peer {
 	maps.DeleteFunc(m.linkRequests, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
 	maps.DeleteFunc(m.suspects, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
 	fullMesh := len(m.members) < maxFullMesh
 	wanted := make(map[identity.Name]bool)
-	if !fullMesh { // else thousands of rooms need not be looked through
+	if !fullMesh { // a full mesh need not scan thousands of rooms
 		for _, e := range m.rooms {
 			for _, n := range e.holders {
 				wanted[n] = true

@@ -14,7 +14,7 @@
 // it. Frames are never queued for an unreachable node; replicas recover from the loss by exchanging digests.
 //
 // In a cluster of up to 16 nodes, all nodes are linked. In a larger one, two nodes are linked only when they share a
-// room or one is a directory server for a room of the other. A link is also opened for a minute on demand ([Mesh.Want])
+// room or one is a directory server for a room of the other. A link is also opened for a minute on demand ([Mesh.RequestLink])
 // or to relay frames, and to fetch a member's changed region bindings.
 //
 // A frame about a room that is bound to regions is sent to, relayed by and accepted from nodes in those regions only
@@ -56,62 +56,62 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
-// tickInterval is how often the engines are asked what is due.
+// tickInterval is how often the engines' timers are checked.
 const tickInterval = 50 * time.Millisecond
 
-// Config says who the node is and where it listens.
+// Config configures a Mesh.
 type Config struct {
 	Network  member.Network
-	Host     string // address to listen on, "" for every one
-	Port     uint16 // of the gossip, TCP and UDP; links are on the next, UDP
+	Host     string // address to listen on; empty for all
+	Port     uint16 // gossip, TCP and UDP; links use the next UDP port
 	Key      identity.Key
 	Keyring  *identity.Keyring
 	Region   string
 	Build    string
 	Location [2]float64 // latitude and longitude
 	Located  bool       // Location is known
-	URL      string     // its own address for pages, "" for its name below the domain
-	Domain   string     // that the node serves, which must be that of all others
-	// Advertise, Media and DNSAt are as in [Place]. DNS says that the node answers for the domain.
+	URL      string     // the node's own web address; empty for its name below the domain
+	Domain   string     // must be the same on all nodes
+	// Advertise, Media and DNSAt are as in [Addresses]. DNS is set if the node serves DNS for the domain.
 	Advertise   []netip.Addr
 	Media       []netip.AddrPort
 	DNS         bool
 	DNSAt       []netip.Addr
-	TURN, TURNS uint16        // ports of TURN at the addresses of Media, 0 for none
+	TURN, TURNS uint16        // TURN ports at the Media addresses, 0 for none
 	XMPP        uint16        // port of XMPP over TCP, 0 for none
-	HTTPS, HTTP uint16        // ports at the first address of Advertise, 0 for none that others reach
+	HTTPS, HTTP uint16        // ports at the first Advertise address, 0 if other nodes cannot reach one
 	Authority   uint32        // where the node orders certificates ([member.Meta])
-	Login       bool          // people log in at this node
-	Draining    bool          // the node takes no participants yet
+	Login       bool          // login is enabled
+	Draining    bool          // the node accepts no participants yet
 	Bindings    binding.Rules // of the cluster
 	OwnBindings binding.Rules
 	Join        []string
 	Resolver    member.Resolver
 	Folder      member.Folder
-	// Checkpoints takes those of other nodes, and is sent to them over a new link. It may be nil.
+	// Checkpoints stores those of other nodes, and is sent over each new link. May be nil.
 	Checkpoints *checkpoint.Store
-	// HandleTask does what another node asks for ([member.Config]).
+	// HandleTask executes another node's request ([member.Config]).
 	HandleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
-	// AcceptRPC takes the TLS connections of the gossip port; see node/mesh/rpc. May be nil.
+	// AcceptRPC takes over the TLS connections on the gossip port; see node/mesh/rpc. May be nil.
 	AcceptRPC func(net.Conn) error
 	Log       *slog.Logger
 }
 
-// Addresses is where a node is. It may change.
+// Addresses are a node's addresses, which may change while it runs.
 type Addresses struct {
-	// Advertise are the addresses that other nodes reach this one by, best first; the ports are those of [Config].
+	// Advertise lists the addresses at which other nodes reach this one, best first. The ports are those of [Config].
 	Advertise []netip.Addr
-	// Media are where clients send media to, best first.
+	// Media lists the addresses at which the node receives media from clients, best first.
 	Media []netip.AddrPort
-	// DNSAt are those of the addresses at which the node answers for the domain, if it does ([member.Meta]).
+	// DNSAt lists the addresses at which the node serves DNS, if it does ([member.Meta]).
 	DNSAt []netip.Addr
 }
 
-// Mesh is a running part of a cluster.
+// Mesh is a node's connection to its cluster.
 type Mesh struct {
 	self    identity.Name
 	key     identity.Key
-	meta    member.Meta // guarded by mu: what the node says of itself
+	meta    member.Meta // guarded by mu
 	log     *slog.Logger
 	started uint64
 	port    uint16
@@ -125,8 +125,8 @@ type Mesh struct {
 	tunnels       tunnels
 	shedding      shedding
 	bindings      bindings
-	mediaSinks    sinks // by subscription of ours
-	feedbackSinks sinks // by peer and subscription of theirs
+	mediaSinks    sinks // for this node's subscriptions
+	feedbackSinks sinks // for the peers' subscriptions
 
 	transitPeers transitPeers
 	checkpoints  *checkpoint.Store
@@ -134,36 +134,36 @@ type Mesh struct {
 	mu           sync.Mutex
 	closed       bool
 	members      map[identity.Name]member.Member
-	memberSince  map[identity.Name]time.Time // since when it is a member
-	dead         map[identity.Name]bool      // heartbeats say so
+	memberSince  map[identity.Name]time.Time
+	dead         map[identity.Name]bool // according to heartbeats
 	linked       map[identity.Name]wire.Hello
 	table        *route.Table
 	service      *directory.Service
 	client       *directory.Client
 	rooms        map[string]*entry
-	mediaFlows   map[identity.Name]int // subscriptions, both ways
+	mediaFlows   map[identity.Name]int // in both directions
 	relayed      map[identity.Name]relayPosition
 	relayCounter uint64
 	lastSub      uint32
-	linkRequests map[identity.Name]time.Time // until when a link is wanted besides
-	suspects     map[identity.Name]time.Time // until when it is to be noticed quickly that a node is dead
+	linkRequests map[identity.Name]time.Time // expiry of on-demand links
+	suspects     map[identity.Name]time.Time // expiry of on-demand fast heartbeats
 	rtt          map[identity.Name]time.Duration
-	alive        []identity.Name // members that the directory can ask
+	alive        []identity.Name // members that the directory can query
 	reach        []identity.Name
-	detours      bool        // some of them are reached over another only
-	linkPeers    []link.Peer // what the links were told last
+	detours      bool        // some nodes are reachable only through a relay
+	linkPeers    []link.Peer // as last passed to links
 	reachStale   bool
-	// joinDeadline is until when a node that has met no member yet expects some. After that it takes itself for the first.
+	// joinDeadline ends the wait for a first member. After it, the node assumes that it is the cluster's first.
 	joinDeadline time.Time
 
-	gossiped       []member.Member             // including those that left or are apart
+	gossiped       []member.Member             // including those that left or have a login mismatch
 	loginDeadlines map[identity.Name]time.Time // see loginGrace
 
 	stop chan struct{}
 	done sync.WaitGroup
 }
 
-// Start opens the ports, joins the cluster and keeps to it until Close.
+// Start opens the ports and joins the cluster.
 func Start(cfg Config) (*Mesh, error) {
 	now := time.Now()
 	m := &Mesh{
@@ -215,7 +215,7 @@ func Start(cfg Config) (*Mesh, error) {
 	return m, nil
 }
 
-// listen opens the port of the links: the one behind the gossip port, any when that is 0.
+// listen opens the link port: the gossip port plus one, or any port if that is 0.
 func listen(cfg Config) (net.PacketConn, uint16, error) {
 	port := 0
 	if cfg.Port != 0 {
@@ -235,7 +235,7 @@ func listen(cfg Config) (net.PacketConn, uint16, error) {
 // Name returns the node's own name.
 func (m *Mesh) Name() identity.Name { return m.self }
 
-// Close leaves the cluster and ends everything. Rooms are to be left before.
+// Close leaves the cluster and stops the mesh. The caller leaves all rooms first.
 func (m *Mesh) Close() error {
 	m.mu.Lock()
 	if m.closed {
@@ -246,13 +246,12 @@ func (m *Mesh) Close() error {
 	m.mu.Unlock()
 	close(m.stop)
 	m.done.Wait()
-	if err := m.list.Leave(leaveTimeout); err != nil { // who did not hear it will see that the heartbeats end
+	if err := m.list.Leave(leaveTimeout); err != nil { // the other members will notice that the heartbeats stop
 		m.log.Info("cannot leave the cluster cleanly", "error", err)
 	}
 	return errors.Join(m.list.Close(), m.links.Close())
 }
 
-// leaveTimeout bounds how long telling the others takes.
 const leaveTimeout = time.Second
 
 func (m *Mesh) run() {
@@ -283,7 +282,7 @@ func (m *Mesh) tick(now time.Time) {
 	m.shedding.tickLegs(now, m.links)
 }
 
-// announce tells the linked nodes whom this one reaches.
+// announce updates the link state and sends it to the linked nodes.
 func (m *Mesh) announce(now time.Time) {
 	clear(m.rtt)
 	for _, r := range m.links.Peers() {

@@ -9,17 +9,17 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Mover takes the frames of participants that move. Its methods must not block; Unlinked must not call back into the mesh.
+// Mover receives the hand-over frames. Its methods must not block, and Unlinked must not call back into the mesh.
 type Mover interface {
 	Moved(from identity.Name, f wire.Frame)
-	// Unlinked tells that what was agreed with the peer about moves is void.
+	// Unlinked cancels all moves to and from the peer.
 	Unlinked(peer identity.Name)
 }
 
-// SetMover says who takes the frames of participants that move. Without one they are dropped.
+// SetMover sets the receiver of hand-over frames. Without one they are dropped.
 func (m *Mesh) SetMover(to Mover) { m.mover.Store(&to) }
 
-// handleMoveFrame gives a frame to the mover. What is about keys counts only from the node itself.
+// handleMoveFrame passes a frame to the mover. Hand-over frames concern keys, so they must not be relayed.
 func (m *Mesh) handleMoveFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	if relayed {
 		return fmt.Errorf("%T must not be relayed", f)
@@ -30,12 +30,12 @@ func (m *Mesh) handleMoveFrame(from identity.Name, f wire.Frame, relayed bool) e
 	return nil
 }
 
-// SendDirect sends a frame to a node that this one is linked with, never over another.
+// SendDirect sends a frame over the link to a node, never through a relay.
 func (m *Mesh) SendDirect(to identity.Name, f wire.Frame) bool {
 	return m.permits(to, f) && m.links.Send(to, wire.Lane(f), f)
 }
 
-// Linked reports whether there is a link to the node, which is heard.
+// Linked reports whether there is a link to the node and its heartbeats arrive.
 func (m *Mesh) Linked(to identity.Name) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -47,29 +47,29 @@ func (m *Mesh) Linked(to identity.Name) bool {
 type tunnelEnd struct {
 	peer   identity.Name
 	move   uint32
-	theirs bool // the peer gave the number
+	theirs bool // the peer chose the move's number
 }
 
-// tunnels are who takes the sealed packets of which tunnel. Reads take no lock.
-type tunnels struct{ all sync.Map } // end to func(sealed []byte, uplink bool)
+// tunnels maps each tunnel to its packet handler. Reads take no lock.
+type tunnels struct{ all sync.Map } // tunnelEnd to func(packet []byte, uplink bool)
 
-// OpenTunnel has the sealed packets of a tunnel with a peer taken by to, until CloseTunnel. To is called from the link's
-// goroutine and must not block; the packet is valid during the call and may be written to.
+// OpenTunnel delivers a tunnel's encrypted packets to a handler until CloseTunnel. The handler is called on the link's goroutine and must
+// not block. The packet is valid during the call and may be modified.
 func (m *Mesh) OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(packet []byte, uplink bool)) {
 	if _, existed := m.tunnels.all.Swap(tunnelEnd{peer, move, theirs}, to); !existed {
 		m.countFlows(peer, 1)
 	}
 }
 
-// CloseTunnel ends OpenTunnel.
+// CloseTunnel undoes OpenTunnel.
 func (m *Mesh) CloseTunnel(peer identity.Name, move uint32, theirs bool) {
 	if _, existed := m.tunnels.all.LoadAndDelete(tunnelEnd{peer, move, theirs}); existed {
 		m.countFlows(peer, -1)
 	}
 }
 
-// Tunnel sends a sealed packet, which it copies, to the other end of a tunnel. Theirs says that the peer gave the number,
-// uplink that the packet comes from the client.
+// Tunnel sends a copy of an encrypted packet through a tunnel. Theirs is set if the peer chose the move's number, and uplink if the packet
+// comes from the client.
 func (m *Mesh) Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, packet []byte) bool {
 	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
 	*b = append(wire.AppendFlow((*b)[:0], wire.Tunnel{Move: move, Theirs: theirs, Uplink: uplink}.Flow()), packet...)
@@ -78,14 +78,13 @@ func (m *Mesh) Tunnel(peer identity.Name, move uint32, theirs, uplink bool, clas
 	return sent
 }
 
-// handleTunnelPacket takes a sealed packet from a peer.
 func (m *Mesh) handleTunnelPacket(peer identity.Name, t wire.Tunnel, packet []byte) {
-	if to, ok := m.tunnels.all.Load(tunnelEnd{peer, t.Move, !t.Theirs}); ok { // what comes late is for nobody
+	if to, ok := m.tunnels.all.Load(tunnelEnd{peer, t.Move, !t.Theirs}); ok { // late packets are dropped
 		to.(func([]byte, bool))(packet, t.Uplink) //nolint:forcetypeassert // the map holds nothing else
 	}
 }
 
-// SetDraining tells the others that the node takes no new participants, or that it does again.
+// SetDraining announces whether the node refuses new participants.
 func (m *Mesh) SetDraining(draining bool) error {
 	m.mu.Lock()
 	m.meta.Drain = draining

@@ -6,8 +6,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Certificate returns the one by which other nodes know this one.
+// Certificate returns this node's certificate from the cluster's CA.
 func (m *Mesh) Certificate() (*tls.Certificate, error) { return m.links.Certificate() }
 
-// ClientTLS is for a connection to the HTTPS port of another node: nobody else is taken for it.
+// ClientTLS returns the configuration for another node's HTTPS port. It accepts only that node.
 func (m *Mesh) ClientTLS(peer identity.Name) *tls.Config { return m.links.ClientTLS(peer) }

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// relayedError is what is wrong with a frame that came over another node: the fault of its origin.
+// relayedError is an error in a relayed frame. It is the fault of the origin, not of the relay.
 type relayedError struct {
 	origin identity.Name
 	err    error
@@ -20,10 +20,10 @@ func (e *relayedError) Error() string {
 }
 func (e *relayedError) Unwrap() error { return e.err }
 
-// relayPosition is how far the relayed frames of a node have come: none is taken twice.
+// relayPosition identifies a node's newest relayed frame, for replay protection.
 type relayPosition struct{ started, counter uint64 }
 
-// send sends a frame: directly when the peer is linked and heard, else over a member that reaches it.
+// send sends a frame directly if the peer is linked and alive, and otherwise through a relay.
 func (m *Mesh) send(to identity.Name, f wire.Frame) bool {
 	if !m.permits(to, f) {
 		return false
@@ -47,7 +47,7 @@ func (m *Mesh) send(to identity.Name, f wire.Frame) bool {
 	return m.links.Send(next, lane, r)
 }
 
-// handleRelayed takes a relayed frame: for this node, or for one that it reaches.
+// handleRelayed forwards a relayed frame, or handles it if this node is its target.
 func (m *Mesh) handleRelayed(from identity.Name, r wire.Relayed) error {
 	m.mu.Lock()
 	if r.Target != m.self {
@@ -58,7 +58,7 @@ func (m *Mesh) handleRelayed(from identity.Name, r wire.Relayed) error {
 		if _, member := m.members[r.Target]; member { // the sender chose this node by heartbeats, which need no link
 			m.linkRequests[r.Target] = time.Now().Add(linkRequestDuration)
 		}
-		if _, linked := m.linked[r.Target]; linked { // else replicas repair the loss
+		if _, linked := m.linked[r.Target]; linked { // otherwise the replicas repair the loss
 			m.links.Send(r.Target, wire.Lane(r), r)
 		}
 		return nil
@@ -66,13 +66,13 @@ func (m *Mesh) handleRelayed(from identity.Name, r wire.Relayed) error {
 	_, known := m.members[r.Origin]
 	m.mu.Unlock()
 	if !known {
-		return nil // not yet, or not any more
+		return nil // the origin is not a member at present
 	}
 	if err := identity.Verify(r.Origin, r.Key, r.Signed(), r.Signature); err != nil {
 		return fmt.Errorf("relayed frame from %s: %w", r.Origin, err)
 	}
 	if !m.checkReplay(r) {
-		return nil // it came before, or was overtaken when the way changed, which is nobody's fault
+		return nil // a duplicate, or reordered by a route change; not a fault
 	}
 	f, err := wire.Parse(r.Frame, r.Version)
 	if errors.Is(err, wire.ErrUnknown) {
@@ -87,7 +87,7 @@ func (m *Mesh) handleRelayed(from identity.Name, r wire.Relayed) error {
 	return nil
 }
 
-// checkReplay reports whether a relayed frame is newer than all that came from its origin, which then is the newest.
+// checkReplay reports whether a relayed frame is the newest from its origin, and records it if so.
 func (m *Mesh) checkReplay(r wire.Relayed) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

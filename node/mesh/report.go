@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 )
 
-// Members returns everybody in the cluster, this node included, by name.
+// Members returns all members, including this node, sorted by name.
 func (m *Mesh) Members() []member.Member {
 	all := m.list.Members()
 	m.mu.Lock()
@@ -23,25 +23,25 @@ func (m *Mesh) Members() []member.Member {
 	return all
 }
 
-// DuplicateAddr returns where another node runs with this node's key, the zero address when none does.
+// DuplicateAddr returns the address of another node that uses this node's key, or the zero address.
 func (m *Mesh) DuplicateAddr() netip.AddrPort { return m.list.DuplicateAddr() }
 
-// Links returns what is known of the way to every other member, by name.
+// Links returns a report for the link to every other member, sorted by name.
 func (m *Mesh) Links() []link.Report {
 	all := m.links.Peers()
 	slices.SortFunc(all, func(a, b link.Report) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all
 }
 
-// PortStats counts what came to the link port from nobody that is a member.
+// PortStats counts traffic on the link port that does not come from a member.
 func (m *Mesh) PortStats() link.PortStats { return m.links.PortStats() }
 
-// Subscriptions returns how many sources of other nodes this one asked for and how many it serves to others.
+// Subscriptions returns the number of this node's subscriptions, and of those that it serves.
 func (m *Mesh) Subscriptions() (subscribed, served int) {
 	return m.mediaSinks.count(), m.feedbackSinks.count()
 }
 
-// Addr returns the address that others gossip with.
+// Addr returns the advertised gossip address.
 func (m *Mesh) Addr() netip.AddrPort { return m.list.Addr() }
 
 // LinkPort returns the UDP port of the links.

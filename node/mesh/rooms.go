@@ -9,31 +9,31 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// LookupTimeout is how long a room waits for the directory and for its other holders, links that must be opened included.
+// LookupTimeout is how long a room waits for the directory and for its other holders, including the time to open links.
 const LookupTimeout = 4 * time.Second
 
 // Room is a room at this node. Its methods must not block and must not call back into the mesh.
 type Room interface {
-	// Claimed answers Enter, with the room's header as far as the directory has it. It is called until the answer is no longer
-	// unknown, which may be never.
+	// Claimed is the result of Enter, with the directory's copy of the room state. It is called until the answer is no longer unknown, which
+	// may be never.
 	Claimed(answer directory.Answer, roomState []byte)
-	// Holders tells which other nodes hold the room.
+	// Holders reports the room's other holders.
 	Holders(nodes []identity.Name)
-	// Reachable tells which nodes can be reached, directly or over one other. It is called whenever ways to them may have changed.
+	// Reachable reports the nodes that are reachable directly or through one relay. It is called whenever routes may have changed.
 	Reachable(nodes []identity.Name)
-	// Linked tells that frames to the peer arrive from now on, Unlinked that what was agreed with it is void.
+	// Linked reports that frames can reach the peer, and Unlinked that all state shared with it is void.
 	Linked(peer identity.Name)
 	Unlinked(peer identity.Name)
-	// Frame brings a frame that is about the room.
+	// Frame delivers one of the room's frames.
 	Frame(from identity.Name, f wire.Frame)
 }
 
-// Recorder takes the requests to record a room, which this node need not hold yet. It must not block.
+// Recorder receives the requests to record a room, which this node need not hold yet. It must not block.
 type Recorder interface {
 	Record(from identity.Name, f wire.RecordRequest)
 }
 
-// SetRecorder says who takes these requests. Without one they are dropped.
+// SetRecorder sets the receiver of recording requests. Without one they are dropped.
 func (m *Mesh) SetRecorder(r Recorder) { m.recorder.Store(&r) }
 
 // entry is a room that this node holds.
@@ -43,16 +43,16 @@ type entry struct {
 	held    bool
 }
 
-// Enter says that somebody at this node wants into the room. The room is looked up in the directory.
+// Enter registers a room at this node and looks it up in the directory.
 func (m *Mesh) Enter(name string, r Room) {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.rooms[name] != nil { // its Leave is on the way: nothing of it is to be found by the claim
+	if m.rooms[name] != nil { // the previous room's Leave is pending, and the claim must not find its lease
 		m.applyEffects(m.client.Drop(now, name))
 	}
 	m.rooms[name] = &entry{room: r}
-	// Before the answer, which may come at once: who does not know that the others can be reached takes their place.
+	// This precedes the answer, which may be immediate. A room that sees the other holders as unreachable takes over from them.
 	r.Reachable(m.reachable(now, name))
 	for peer := range m.linked {
 		r.Linked(peer)
@@ -60,7 +60,7 @@ func (m *Mesh) Enter(name string, r Room) {
 	m.applyEffects(m.client.Claim(now, name))
 }
 
-// Hold says that this node holds the room from now on, and what its header is. An urgent header is sent at once.
+// Hold registers this node as a holder of the room, or updates the room's state. An urgent update is sent at once.
 func (m *Mesh) Hold(name string, incarnation uint64, roomState []byte, urgent bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -75,32 +75,32 @@ func (m *Mesh) Hold(name string, incarnation uint64, roomState []byte, urgent bo
 	}
 }
 
-// Leave says that nobody at this node is in the room any more.
+// Leave unregisters a room that has no participants left at this node.
 func (m *Mesh) Leave(name string, r Room) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if e := m.rooms[name]; e == nil || e.room != r { // it was entered anew meanwhile
+	if e := m.rooms[name]; e == nil || e.room != r { // the room has been entered again
 		return
 	}
 	m.applyEffects(m.client.Drop(time.Now(), name))
 	delete(m.rooms, name)
 }
 
-// Send sends a frame that is about the room to a node, over another when it must. It reports whether it is on its way.
+// Send sends a room's frame to a node, through a relay if necessary. It reports whether the frame was queued.
 func (m *Mesh) Send(to identity.Name, f wire.Frame) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.send(to, f)
 }
 
-// RTT returns the round trip to a node, 0 when it is not known.
+// RTT returns the RTT to a node, or 0 if it is unknown.
 func (m *Mesh) RTT(peer identity.Name) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.rtt[peer]
 }
 
-// applyEffects carries out what the directory's engines want.
+// applyEffects applies the effects of the directory's engines.
 func (m *Mesh) applyEffects(effects []directory.Effect) {
 	now := time.Now()
 	for len(effects) > 0 {
@@ -132,7 +132,7 @@ func (m *Mesh) applyEffects(effects []directory.Effect) {
 	}
 }
 
-// handleLocalFrame gives a frame that the node sends to itself to the other half of the directory.
+// handleLocalFrame passes a frame between this node's own directory client and server.
 func (m *Mesh) handleLocalFrame(now time.Time, f wire.Frame) ([]directory.Effect, error) {
 	switch f.(type) {
 	case wire.ClaimAnswer, wire.Holders:
@@ -150,7 +150,7 @@ func (m *Mesh) setHolders(e *entry, nodes []identity.Name) {
 	}
 }
 
-// Misbehaved notes that a node sent what it may not.
+// Misbehaved counts a protocol violation by a node.
 func (m *Mesh) Misbehaved(node identity.Name, reason error) { m.links.Misbehaved(node, reason) }
 
 // Direct reports whether the link to a node is up.

@@ -6,13 +6,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 )
 
-// loadStep is the least change of the load that others are told: 3 %.
+// loadStep is the smallest change of the load that is announced: 3 %.
 const loadStep = 8
 
-// SetLoad tells the others how much of the node is used, 255 for all of it. What hardly changed is not told.
+// SetLoad announces the node's utilisation, where 255 is full. It ignores small changes.
 func (m *Mesh) SetLoad(load uint8) error {
 	m.mu.Lock()
-	defer m.mu.Unlock() // also while it is told: what somebody else changes of the metadata at once must not be undone
+	defer m.mu.Unlock() // held during Update, which would otherwise undo a concurrent change of the metadata
 	if step := int(load) - int(m.meta.Load); step > -loadStep && step < loadStep || m.closed {
 		return nil
 	}
@@ -31,8 +31,7 @@ func (m *Mesh) SetAuthority(hash uint32) error {
 	return m.list.Update(m.meta)
 }
 
-// MembersByHeartbeat returns everybody in the cluster, by name, this node included, as heartbeats have it: a member is dead when they have ended,
-// long before gossip says so.
+// MembersByHeartbeat is Members, except that a member is dead as soon as its heartbeats stop, long before gossip detects that.
 func (m *Mesh) MembersByHeartbeat() []member.Member {
 	all := m.Members()
 	m.mu.Lock()

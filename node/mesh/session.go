@@ -9,15 +9,15 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Sessions takes the frames about sessions and bridge channels at other nodes. Its methods must not block.
+// Sessions receives the frames for sessions and bridge channels. Its methods must not block.
 type Sessions interface {
 	Session(from identity.Name, f wire.Frame)
 }
 
-// SetSessions says who takes the frames about sessions and bridge channels. Without one they are dropped.
+// SetSessions sets the receiver of the frames for sessions and bridge channels. Without one they are dropped.
 func (m *Mesh) SetSessions(to Sessions) { m.sessions.Store(&to) }
 
-// handleSessionFrame gives a frame to who takes those. What holds a token or keys counts only from the node itself.
+// handleSessionFrame passes a frame to Sessions. Frames with a token or keys must not be relayed.
 func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f.(type) {
 	case wire.SessionQuery, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete:
@@ -31,10 +31,9 @@ func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool
 	return nil
 }
 
-// linkRequestDuration is how long a link is wanted that was asked for by Want.
 const linkRequestDuration = 60 * time.Second
 
-// RequestLink asks for a link to a node for a minute, and reports whether there is one already.
+// RequestLink requests a link to a node for a minute, and reports whether one is already up.
 func (m *Mesh) RequestLink(peer identity.Name) bool {
 	now := time.Now()
 	m.mu.Lock()
@@ -44,17 +43,16 @@ func (m *Mesh) RequestLink(peer identity.Name) bool {
 	}
 	_, wanted := m.linkRequests[peer]
 	m.linkRequests[peer] = now.Add(linkRequestDuration)
-	if !wanted { // it is called for every standby record, and settle looks through all rooms
+	if !wanted { // this runs for every standby record, and propagate scans all rooms
 		m.propagate(now)
 	}
 	_, linked := m.linked[peer]
 	return linked && !m.dead[peer]
 }
 
-// suspectDuration is how long a node is watched closely that may be dead.
 const suspectDuration = 5 * time.Second
 
-// Suspect has it noticed within a moment whether a node is dead: somebody came from there.
+// Suspect turns on fast failure detection for a node, because a resuming client may have come from it.
 func (m *Mesh) Suspect(peer identity.Name) {
 	now := time.Now()
 	m.mu.Lock()
@@ -65,7 +63,7 @@ func (m *Mesh) Suspect(peer identity.Name) {
 	}
 }
 
-// Alive returns the nodes that can be asked, this one included, and those of them that take new participants.
+// Alive returns the live nodes, including this one, and those of them that accept new participants.
 func (m *Mesh) Alive() (alive, open []identity.Name) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -34,7 +34,7 @@ func (s *shedding) link(peer identity.Name) *sharedLink {
 	return s.peers[peer]
 }
 
-// Budget returns how many bits a second of media the link to a peer carries, and whether it has shown a limit.
+// Budget returns the media bitrate that the link to a peer can carry, and whether the link has shown a limit.
 func (m *Mesh) Budget(peer identity.Name) (bitrate int, limited bool) {
 	return m.links.Budget(peer)
 }

@@ -81,7 +81,7 @@ func (s *shedding) setBudget(now time.Time, path transitPath, budget int) {
 	}
 }
 
-// share takes a sender's demand for the link to a peer, and returns its part of the budget.
+// share records a sender's demand for the link to a peer, and returns its part of the budget.
 func (s *shedding) share(now time.Time, sender, peer identity.Name, demand, budget int) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,7 +90,7 @@ func (s *shedding) share(now time.Time, sender, peer identity.Name, demand, budg
 	return split.Share(sender, budget)
 }
 
-// handleTransitBitrate takes a sender's demand, or a third node's answer to ours.
+// handleTransitBitrate handles a sender's demand, or a third node's reply to this node's demand.
 func (m *Mesh) handleTransitBitrate(now time.Time, from, peer identity.Name, answer bool, inner []byte) {
 	bitrate, err := wire.ParseBitrate(inner)
 	if err != nil {

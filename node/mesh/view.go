@@ -8,14 +8,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/route"
 )
 
-// View is what a node knows of the cluster around it.
+// View is a node's view of the cluster's topology.
 type View struct {
 	Regions   map[identity.Name]string
 	Reachable []identity.Name
-	Links     []route.Edge // the own ones first, then what others said
+	Links     []route.Edge // this node's first
 }
 
-// View returns what is known now.
+// View returns a snapshot of the topology.
 func (m *Mesh) View() View {
 	m.mu.Lock()
 	defer m.mu.Unlock()

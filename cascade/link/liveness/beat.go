@@ -16,18 +16,18 @@ const (
 	fieldSize       = 62
 	fingerprintSize = len(identity.Fingerprint{})
 	macSize         = 16
-	// Size is the size of a heartbeat, MaxSize that of the largest which is read.
+	// Size is the minimum size of a heartbeat, and MaxSize the largest that is accepted.
 	Size    = fieldSize + macSize
 	MaxSize = 256
 )
 
-// Flags are what a heartbeat says of its sender.
+// Flags describe the state of a heartbeat's sender.
 type Flags uint8
 
 // The flags.
 const (
-	Receiving Flags = 1 << iota // heartbeats of the receiver
-	WantsFast                   // the receiver to send fast
+	Receiving Flags = 1 << iota // the sender receives the peer's heartbeats
+	WantsFast                   // the sender requests the fast rate
 	SendsFast
 	WantsLink
 )
@@ -49,20 +49,20 @@ type Heartbeat struct {
 // OtherSecrets are the secrets that a sender holds besides the one that signs, followed by zeros.
 type OtherSecrets [identity.MaxSecrets - 1]identity.Fingerprint
 
-// Why a datagram is no heartbeat.
+// The errors of [Codec.Parse].
 var (
 	ErrMalformed     = errors.New("not a heartbeat")
 	ErrWrongReceiver = errors.New("heartbeat for another node")
 	ErrMAC           = errors.New("heartbeat from another cluster")
 )
 
-// Codec writes and reads heartbeats of one cluster. One goroutine uses it at a time.
+// Codec encodes and authenticates a cluster's heartbeats. It is not safe for concurrent use.
 type Codec struct {
 	mac hash.Hash
 	sum [sha256.Size]byte
 }
 
-// NewCodec returns a Sealer with the cluster's key for heartbeats.
+// NewCodec returns a Codec for the cluster's heartbeat key.
 func NewCodec(key []byte) *Codec { return &Codec{mac: hmac.New(sha256.New, key)} }
 
 // Append appends a heartbeat.
@@ -86,7 +86,7 @@ func (s *Codec) Append(dst []byte, b *Heartbeat) []byte {
 	return append(dst, s.tag(dst[start:])...)
 }
 
-// Parse reads a heartbeat to the node self into b. It allocates nothing, and b is not changed when there is an error.
+// Parse decodes a heartbeat addressed to self into b. It does not allocate, and leaves b unchanged on error.
 func (s *Codec) Parse(datagram []byte, self [nameSize]byte, b *Heartbeat) error {
 	if len(datagram) < Size || len(datagram) > MaxSize || datagram[0] != version {
 		return ErrMalformed
@@ -118,14 +118,14 @@ func (s *Codec) Parse(datagram []byte, self [nameSize]byte, b *Heartbeat) error 
 	return nil
 }
 
-// tag returns the first bytes of the code; they are valid until the next call.
+// tag returns the truncated MAC, which is valid until the next call.
 func (s *Codec) tag(b []byte) []byte {
 	s.mac.Reset()
 	s.mac.Write(b)
 	return s.mac.Sum(s.sum[:0])[:macSize]
 }
 
-// Label returns a name as heartbeats hold it.
+// Label returns a name in its heartbeat encoding.
 func Label(name identity.Name) (label [nameSize]byte) {
 	copy(label[:], name)
 	return label

@@ -24,7 +24,7 @@
 //	last 16 HMAC-SHA-256 of all preceding bytes, truncated, with a key derived from the cluster secret
 //
 // A heartbeat has at most [MaxSize] bytes. One that is malformed, is addressed to another node or does not come from a
-// member is dropped ([Sealer.Open]) and leaves no state. Heartbeats are authenticated by the cluster secret, not by the
+// member is dropped ([Codec.Parse]) and leaves no state. Heartbeats are authenticated by the cluster secret, not by the
 // node's key, so one member could forge those of another. That would only make a link appear alive; establishing a link
 // requires the key.
 //

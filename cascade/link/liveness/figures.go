@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// intervalStats is how far apart the heartbeats of a peer that sends fast arrive. The zero value is that of a perfect peer.
+// intervalStats tracks the arrival intervals of fast heartbeats. The zero value assumes no jitter.
 type intervalStats struct {
 	mean, deviation time.Duration
 }
@@ -28,11 +28,10 @@ func (g *intervalStats) timeout() time.Duration {
 	return min(max(g.mean+6*g.deviation, minFastTimeout), maxFastTimeout)
 }
 
-// rttStats is the round trip to a peer.
 type rttStats struct {
 	smoothed time.Duration
-	minima   [6]time.Duration // the least of two seconds each
-	slot     int64            // of the newest
+	minima   [6]time.Duration // one per slotLength
+	slot     int64            // the newest
 }
 
 const slotLength = 2 * time.Second
@@ -41,7 +40,7 @@ func (r *rttStats) add(now time.Time, d time.Duration) {
 	if d < 0 || d > maxRTT {
 		return
 	}
-	d = max(d, time.Microsecond) // 0 is unknown
+	d = max(d, time.Microsecond) // 0 means unknown
 	if r.smoothed == 0 {
 		r.smoothed = d
 	}
@@ -52,7 +51,7 @@ func (r *rttStats) add(now time.Time, d time.Duration) {
 	}
 }
 
-// rotate forgets the slots that are over.
+// rotate clears the expired slots.
 func (r *rttStats) rotate(now time.Time) {
 	slot := now.UnixNano() / int64(slotLength)
 	if slot-r.slot >= int64(len(r.minima)) || slot < r.slot {
@@ -76,14 +75,14 @@ func (r *rttStats) min(now time.Time) time.Duration {
 	return lowest
 }
 
-// lossStats is the share of our heartbeats that a peer does not hear.
+// lossStats tracks the loss rate of outgoing heartbeats.
 type lossStats struct {
 	rate              float64
 	highest, received uint32
 	hasBase           bool
 }
 
-// report takes what the peer says: the highest sequence that it heard, and how many.
+// report adds the peer's highest received sequence number and its count of received heartbeats.
 func (l *lossStats) report(highest, received uint32, alive, fastRate bool) {
 	sent, heard := highest-l.highest, received-l.received
 	if !l.hasBase || !alive || sent > 1<<16 {

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// State says whether heartbeats go both ways.
+// State reports whether heartbeats flow in both directions.
 type State uint8
 
 // The states. A peer that was never alive is Dead.
@@ -27,29 +27,29 @@ func (s State) String() string {
 const (
 	slowInterval       = time.Second
 	fastInterval       = 20 * time.Millisecond
-	slowTimeout        = 3 * time.Second // slow
-	lingerHeartbeats   = 10              // heartbeats at the fast pace that say it ends
+	slowTimeout        = 3 * time.Second
+	lingerHeartbeats   = 10 // sent at the fast rate to announce its end
 	fastRateTimeout    = 30 * time.Second
 	lateTickGrace      = 40 * time.Millisecond
-	recoveryHeartbeats = 3 // heartbeats, when the peer sends fast
+	recoveryHeartbeats = 3 // needed to come alive at the fast rate
 	maxRTT             = time.Minute
 )
 
-// MaxAddrs is how many addresses of a peer are tried.
+// MaxAddrs is the maximum number of a peer's addresses that are tried.
 const MaxAddrs = 8
 
-// Clock is the clock that a node's heartbeats tell.
+// Clock provides the timestamps of a node's heartbeats.
 type Clock struct{ start time.Time }
 
 // NewClock returns a clock that starts now.
 func NewClock(now time.Time) Clock { return Clock{now} }
 
-// at returns microseconds. A time with a monotonic reading steps never.
+// at returns microseconds. It never steps if now has a monotonic reading.
 func (c Clock) at(now time.Time) uint64 {
 	return uint64(c.start.UnixMicro() + now.Sub(c.start).Microseconds())
 }
 
-// Detector is what one node knows of one peer.
+// Detector is one node's failure detector for one peer.
 type Detector struct {
 	from, to  [nameSize]byte
 	started   uint64 // of this node
@@ -57,7 +57,7 @@ type Detector struct {
 	createdAt time.Time
 
 	wantFast, wantLink bool
-	fastRequestedAt    time.Time // when the fast pace was first wanted
+	fastRequestedAt    time.Time
 	addrs              []netip.AddrPort
 
 	// Sending.
@@ -65,21 +65,21 @@ type Detector struct {
 	sentFlags  Flags
 	sentAt     time.Time
 	next       time.Time
-	lingerLeft int // heartbeats left that say that the fast pace ends
+	lingerLeft int // see lingerHeartbeats
 	interval   time.Duration
 
 	// Receiving.
 	state         State
 	receiving     bool
 	lastActivity  time.Time // heartbeat or media
-	lastHeartbeat time.Time // heartbeat
-	graceUntil    time.Time // silence is not concluded before
+	lastHeartbeat time.Time
+	graceUntil    time.Time // no timeout is declared before
 	recoveryCount int
 	peerFlags     Flags
 	peerReceiving bool
 	peerStart     uint64
-	lastSent      uint64 // of the peer's clock
-	lastEcho      uint64 // of ours
+	lastSent      uint64 // by the peer's clock
+	lastEcho      uint64 // by this node's clock
 	received      uint32
 	highest       uint32
 	intervals     intervalStats
@@ -90,14 +90,14 @@ type Detector struct {
 	loss lossStats
 }
 
-// NewDetector returns the watch of the node self, which started at a time in Unix milliseconds, over a peer.
+// NewDetector returns a detector for a peer. Started is this node's start time in Unix milliseconds.
 func NewDetector(now time.Time, clock Clock, self, peer identity.Name, started uint64) *Detector {
 	return &Detector{
 		from: Label(self), to: Label(peer), started: started, clock: clock, createdAt: now, next: now, interval: slowInterval,
 	}
 }
 
-// Configure sets what this node wants of the peer: heartbeats at the fast pace, a link; and where it may be found.
+// Configure sets the peer's addresses, and whether this node wants the fast rate and a link.
 func (w *Detector) Configure(now time.Time, fastRate, link bool, addrs []netip.AddrPort) {
 	if fastRate && !w.wantFast {
 		w.fastRequestedAt = now
@@ -112,7 +112,7 @@ func (w *Detector) Configure(now time.Time, fastRate, link bool, addrs []netip.A
 	w.expedite(now)
 }
 
-// Receive takes a heartbeat that came from an address. It reports whether it counted.
+// Receive handles a heartbeat, and reports whether it was accepted.
 func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) bool {
 	validEcho := b.Echo >= w.clock.at(w.clock.start) && b.Echo <= w.clock.at(now)
 	newEcho := validEcho && b.Echo > w.lastEcho
@@ -157,10 +157,10 @@ func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) boo
 	return true
 }
 
-// maxRecoveryGap is the gap after which heartbeats that revive a peer are counted anew.
+// maxRecoveryGap is the gap that restarts the count toward recoveryHeartbeats.
 const maxRecoveryGap = 250 * time.Millisecond
 
-// updatePath follows the peer to another address when the one that is known is silent.
+// updatePath switches to a new source address once the current one is silent.
 func (w *Detector) updatePath(now time.Time, from netip.AddrPort) {
 	if from != w.path {
 		if w.receiving && w.path.IsValid() && now.Sub(w.pathActiveAt) <= w.timeout()/2 {
@@ -171,14 +171,14 @@ func (w *Detector) updatePath(now time.Time, from netip.AddrPort) {
 	w.pathActiveAt = now
 }
 
-// OnMedia says that media came from the peer.
+// OnMedia records that media has arrived from the peer.
 func (w *Detector) OnMedia(at time.Time) {
 	if at.After(w.lastActivity) {
 		w.lastActivity = at
 	}
 }
 
-// Tick concludes what follows from silence. late is how much later than at Next it is called.
+// Tick checks for a timeout. Late is the caller's delay after the time that Next returned.
 func (w *Detector) Tick(now time.Time, late time.Duration) {
 	if late > fastInterval {
 		w.graceUntil = now.Add(lateTickGrace)
@@ -189,7 +189,7 @@ func (w *Detector) Tick(now time.Time, late time.Duration) {
 	w.expedite(now)
 }
 
-// State returns whether the peer is alive, and whether that is different from what it was at the last call.
+// State returns the peer's state, and whether it has changed since the last call.
 func (w *Detector) State() (s State, changed bool) {
 	before := w.state
 	w.state = Dead
@@ -199,13 +199,12 @@ func (w *Detector) State() (s State, changed bool) {
 	return w.state, w.state != before
 }
 
-// Changed reports whether State would tell something new.
+// Changed reports whether State would return a change.
 func (w *Detector) Changed() bool { return (w.receiving && w.peerReceiving) != (w.state == Alive) }
 
-// LastState returns what State returned last.
+// LastState returns the last result of State.
 func (w *Detector) LastState() State { return w.state }
 
-// timeout is how long silence may last.
 func (w *Detector) timeout() time.Duration {
 	if w.fastDetection() {
 		return w.intervals.timeout()
@@ -213,7 +212,7 @@ func (w *Detector) timeout() time.Duration {
 	return slowTimeout
 }
 
-// fastDetection reports whether the peer's silence is to be noticed quickly, and can be.
+// fastDetection reports whether the fast rate is both requested and in use.
 func (w *Detector) fastDetection() bool { return w.wantFast && w.peerFlags&SendsFast != 0 }
 
 func (w *Detector) deadline() time.Time {
@@ -227,7 +226,7 @@ func (w *Detector) deadline() time.Time {
 	return end
 }
 
-// replyDeadline returns when a peer has to have answered that was asked to send fast, and has been silent since.
+// replyDeadline returns the timeout of a peer that has been silent since the fast rate was requested.
 func (w *Detector) replyDeadline() (due time.Time, asked bool) {
 	if !w.wantFast || w.lastActivity.After(w.fastRequestedAt) || w.rtt.smoothed == 0 {
 		return time.Time{}, false
@@ -235,7 +234,7 @@ func (w *Detector) replyDeadline() (due time.Time, asked bool) {
 	return w.fastRequestedAt.Add(2*w.rtt.smoothed + maxFastTimeout), true
 }
 
-// Next returns when Tick, and Send if it is due, are to be called.
+// Next returns when to call Tick, and Send if it is due.
 func (w *Detector) Next() time.Time {
 	if w.receiving && w.deadline().Before(w.next) {
 		return w.deadline()
@@ -243,10 +242,10 @@ func (w *Detector) Next() time.Time {
 	return w.next
 }
 
-// Due reports whether a heartbeat is to be sent.
+// Due reports whether it is time to send a heartbeat.
 func (w *Detector) Due(now time.Time) bool { return !now.Before(w.next) }
 
-// Send returns the heartbeat to be sent now.
+// Send returns the next heartbeat.
 func (w *Detector) Send(now time.Time) Heartbeat {
 	interval := w.currentInterval(now)
 	switch {
@@ -276,7 +275,7 @@ func (w *Detector) Send(now time.Time) Heartbeat {
 	return b
 }
 
-// nextTick returns the next of the times at which all heartbeats of a node go: it wakes for them once.
+// nextTick aligns the heartbeats to all peers, so that the node wakes only once for them.
 func (w *Detector) nextTick(now time.Time, interval time.Duration) time.Time {
 	return now.Add(interval - now.Sub(w.clock.start)%interval)
 }
@@ -312,7 +311,7 @@ func (w *Detector) flags(now time.Time) Flags {
 	return f
 }
 
-// expedite brings the next heartbeat forward when it says something new.
+// expedite schedules the next heartbeat early if its flags have changed.
 func (w *Detector) expedite(now time.Time) {
 	if w.flags(now) == w.sentFlags {
 		return
@@ -326,7 +325,7 @@ func (w *Detector) expedite(now time.Time) {
 	}
 }
 
-// Targets appends the addresses that a heartbeat is to be sent to.
+// Targets appends the destination addresses of the next heartbeat.
 func (w *Detector) Targets(dst []netip.AddrPort) []netip.AddrPort {
 	if w.receiving && w.path.IsValid() {
 		return append(dst, w.path)
@@ -339,22 +338,22 @@ func (w *Detector) Targets(dst []netip.AddrPort) []netip.AddrPort {
 	return dst
 }
 
-// Path returns the address that the peer was last heard from.
+// Path returns the peer's last source address.
 func (w *Detector) Path() netip.AddrPort { return w.path }
 
-// Receiving reports whether heartbeats of the peer arrive.
+// Receiving reports whether the peer's heartbeats arrive.
 func (w *Detector) Receiving() bool { return w.receiving }
 
-// LinkWanted reports whether the peer says that it wants a link.
+// LinkWanted reports whether the peer requests a link.
 func (w *Detector) LinkWanted() bool { return w.receiving && w.peerFlags&WantsLink != 0 }
 
-// Started returns when the peer started, by its heartbeats; 0 when none counted.
+// Started returns the peer's start time, or 0 before the first accepted heartbeat.
 func (w *Detector) Started() uint64 { return w.peerStart }
 
-// RTT returns the smoothed round trip and the least one of the last 10 s, 0 when unknown.
+// RTT returns the smoothed RTT and the minimum of the last 10 s; 0 if unknown.
 func (w *Detector) RTT(now time.Time) (smoothed, minimum time.Duration) {
 	return w.rtt.smoothed, w.rtt.min(now)
 }
 
-// Loss returns the share of heartbeats to the peer that are lost, 0 to 1.
+// Loss returns the loss rate of heartbeats to the peer, 0 to 1.
 func (w *Detector) Loss() float64 { return w.loss.rate }
