@@ -80,7 +80,7 @@ func TestChangesAreAmended(t *testing.T) {
 	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
 	c := NewReplicator(token.String())
 	long := func(n int) []byte { return fmt.Appendf(nil, "%0100d %d", 0, n) }
-	for n, want := range []string{"Keep", "Amend", "Amend", "", "Keep", "Amend"} {
+	for n, want := range []string{"StandbyRecord", "StandbyDelta", "StandbyDelta", "", "StandbyRecord", "StandbyDelta"} {
 		now := start.Add(time.Duration(n) * time.Second)
 		value := long(n)
 		switch n {
@@ -88,7 +88,7 @@ func TestChangesAreAmended(t *testing.T) {
 			k.Close()
 			value = long(2)
 		case 4:
-			if got := c.Push(now, NewPrefix(nil), value); fmt.Sprintf("%T", got[0]) != "wire.Amend" {
+			if got := c.Push(now, NewPrefix(nil), value); fmt.Sprintf("%T", got[0]) != "wire.StandbyDelta" {
 				t.Fatalf("%T", got[0])
 			}
 			c.HandleAck(0)
