@@ -16,12 +16,12 @@ import (
 	"time"
 )
 
-// authority makes certificates that the lab's nodes trust, as public authorities do: its root signs for a second one, which signs for servers.
+// authority issues certificates that the lab's nodes trust. Like a public CA, it has a root and an intermediate.
 type authority struct {
-	folder       string
-	file         string // of the root
-	root, middle *x509.Certificate
-	key          *ecdsa.PrivateKey // of the middle one
+	folder             string
+	file               string // of the root
+	root, intermediate *x509.Certificate
+	key                *ecdsa.PrivateKey // of the intermediate
 }
 
 func newAuthority(t *testing.T, folder string) authority {
@@ -35,22 +35,22 @@ func newAuthority(t *testing.T, folder string) authority {
 	}
 	var rootKey *ecdsa.PrivateKey
 	a.root, rootKey = sign(t, template("Lab Root"), nil, nil)
-	a.middle, a.key = sign(t, template("Lab Middle"), a.root, rootKey)
+	a.intermediate, a.key = sign(t, template("Lab Middle"), a.root, rootKey)
 	a.write(t, "root.pem", "CERTIFICATE", a.root.Raw)
 	return a
 }
 
-// sign makes a certificate with a key of its own, signed by itself without an issuer.
-func sign(t *testing.T, template, by *x509.Certificate, with *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
+// sign creates a certificate with a new key. It is self-signed if there is no issuer.
+func sign(t *testing.T, template, issuer *x509.Certificate, issuerKey *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if by == nil {
-		by, with = template, key
+	if issuer == nil {
+		issuer, issuerKey = template, key
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, by, key.Public(), with)
+	der, err := x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), issuerKey)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,18 +61,18 @@ func sign(t *testing.T, template, by *x509.Certificate, with *ecdsa.PrivateKey) 
 	return made, key
 }
 
-// issue makes a certificate for names, and returns the files of its whole chain, of itself alone, and of its key.
-func (a authority) issue(t *testing.T, label string, ends time.Time, names ...string) (chain, leaf, key string) {
+// issue returns the paths of a new certificate's chain, leaf and key.
+func (a authority) issue(t *testing.T, label string, notAfter time.Time, names ...string) (chain, leaf, key string) {
 	t.Helper()
 	made, private := sign(t, &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: names[0]}, NotBefore: time.Now().Add(-90 * 24 * time.Hour), NotAfter: ends,
+		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: names[0]}, NotBefore: time.Now().Add(-90 * 24 * time.Hour), NotAfter: notAfter,
 		DNSNames: names, IssuingCertificateURL: []string{"http://authority.invalid/middle.crt"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}, a.middle, a.key)
+	}, a.intermediate, a.key)
 	der, err := x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return a.write(t, label+"-chain.pem", "CERTIFICATE", made.Raw, a.middle.Raw), a.write(t, label+"-leaf.pem", "CERTIFICATE", made.Raw),
+	return a.write(t, label+"-chain.pem", "CERTIFICATE", made.Raw, a.intermediate.Raw), a.write(t, label+"-leaf.pem", "CERTIFICATE", made.Raw),
 		a.write(t, label+"-key.pem", "PRIVATE KEY", der)
 }
 

@@ -73,7 +73,7 @@ func TestLinkBesideTCP(t *testing.T) {
 
 const syntheticRoom = "synthetic"
 
-// joinSynthetic brings a client without a browser to the node of its region, until the test ends. By default it is at the region's home.
+// joinSynthetic joins a client without a browser at its region's node until the test ends. By default it runs at the region's home.
 func (m *mesh) joinSynthetic(region string, cfg participant.Config) *participant.Participant {
 	m.Helper()
 	cfg.Domain, cfg.Room, cfg.Name = "localhost", syntheticRoom, cmp.Or(cfg.Name, region)

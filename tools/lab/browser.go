@@ -14,16 +14,16 @@ import (
 	"time"
 )
 
-// BrowserOptions says which browser starts and what its user does.
+// BrowserOptions configures a browser.
 type BrowserOptions struct {
-	Engine string   // "chromium", also when empty, or "firefox"
-	Media  Media    // what its camera and microphone give
-	Secure []string // origins that count as secure though they are http, such as http://10.1.1.10:8080
+	Engine string   // "chromium" (default) or "firefox"
+	Media  Media    // fake camera and microphone
+	Secure []string // http origins that count as secure, such as http://10.1.1.10:8080
 	Window Window   // the zero value is 1280x720
-	Args   []string // more command line arguments
+	Args   []string // additional command line arguments
 }
 
-// Window is the size of a browser's pages in pixels. A page asks for pictures as large as it shows them.
+// Window is the viewport size in pixels. A page requests video as large as it displays it.
 type Window struct {
 	Width  int `json:"width"`
 	Height int `json:"height"`
@@ -31,7 +31,7 @@ type Window struct {
 	Phone bool `json:"phone,omitempty"`
 }
 
-// engines are the programs by their engine.
+// engines maps an engine to its executable.
 var engines = map[string]string{"chromium": "chromium", "firefox": "firefox-esr"}
 
 // Browser is a browser inside a namespace, with the Node process that drives it.
@@ -42,12 +42,12 @@ type Browser struct {
 	requests  *os.File
 
 	mu      sync.Mutex
-	last    int
-	waiting map[int]chan answer
+	lastID  int
+	pending map[int]chan driverMessage
 	pages   []*Page
 }
 
-type answer struct {
+type driverMessage struct {
 	ID     int             `json:"id"`
 	Result json.RawMessage `json:"result"`
 	Error  string          `json:"error"`
@@ -58,10 +58,10 @@ type answer struct {
 	Text  string `json:"text"`
 }
 
-// patience is how long a browser may take for one step. Two shared cores can be slow.
-const patience = 30 * time.Second
+// stepLimit bounds one browser operation. Two shared cores can be slow.
+const stepLimit = 30 * time.Second
 
-// Browser starts a browser inside a namespace, with a new profile. It ends with the lab, or with its Close.
+// Browser starts a browser with a new profile inside a namespace. It runs until it or the lab is closed.
 func (l *Lab) Browser(n *Namespace, o BrowserOptions) (*Browser, error) {
 	b, err := l.browser(n, o)
 	if err != nil {
@@ -96,7 +96,7 @@ func (l *Lab) browser(n *Namespace, o BrowserOptions) (*Browser, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Browser{namespace: n, waiting: map[int]chan answer{}}
+	b := &Browser{namespace: n, pending: map[int]chan driverMessage{}}
 	if err := b.connect(l, driver, home); err != nil {
 		return nil, err
 	}
@@ -117,15 +117,15 @@ func (l *Lab) browser(n *Namespace, o BrowserOptions) (*Browser, error) {
 	return b, nil
 }
 
-// connect starts the driver, whose standard input and output are for its messages alone. It runs in the namespace, because it
-// reaches Firefox through a socket. When the cores are full nodes and wires, which would be machines of their own, do not wait for it,
-// nor one browser for another: where they may, Chromium puts its threads above all others and Firefox does not.
+// connect starts the driver, whose standard input and output carry only its messages. It runs in the namespace, because
+// it reaches Firefox through a socket. It is niced and cannot raise its priority: nodes and links, which would be
+// separate machines, must not wait for a browser on busy cores, and Chromium would otherwise starve Firefox.
 func (b *Browser) connect(l *Lab, driver, home string) error {
 	in, requests, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("make pipe: %w", err)
 	}
-	answers, out, err := os.Pipe()
+	responses, out, err := os.Pipe()
 	if err != nil {
 		return errors.Join(fmt.Errorf("make pipe: %w", err), in.Close(), requests.Close())
 	}
@@ -137,52 +137,51 @@ func (b *Browser) connect(l *Lab, driver, home string) error {
 		"nice", "-n", "5", "node", filepath.Join(driver, "driver.mjs"))
 	err = errors.Join(err, in.Close(), out.Close())
 	if err != nil {
-		return errors.Join(err, requests.Close(), answers.Close())
+		return errors.Join(err, requests.Close(), responses.Close())
 	}
-	go b.listen(answers)
+	go b.readLoop(responses)
 	return nil
 }
 
-// listen hands out what the driver says until it ends.
-func (b *Browser) listen(answers *os.File) {
-	defer answers.Close()
-	reader := bufio.NewReaderSize(answers, 1<<20)
+// readLoop dispatches the driver's responses and events until it exits.
+func (b *Browser) readLoop(responses *os.File) {
+	defer responses.Close()
+	reader := bufio.NewReaderSize(responses, 1<<20)
 	for {
 		line, err := reader.ReadBytes('\n')
 		if err != nil {
 			break
 		}
-		var a answer
+		var a driverMessage
 		if json.Unmarshal(line, &a) != nil {
-			continue // a library's chatter
+			continue // a library's own output
 		}
 		b.mu.Lock()
 		if a.Event != "" {
-			b.page(a.Page).say(a.Type, a.Text)
-		} else if reply := b.waiting[a.ID]; reply != nil {
-			delete(b.waiting, a.ID)
+			b.page(a.Page).appendConsole(a.Type, a.Text)
+		} else if reply := b.pending[a.ID]; reply != nil {
+			delete(b.pending, a.ID)
 			reply <- a
 		}
 		b.mu.Unlock()
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, reply := range b.waiting {
-		reply <- answer{Error: "the browser's driver has ended"}
+	for _, reply := range b.pending {
+		reply <- driverMessage{Error: "the browser's driver has ended"}
 	}
-	b.waiting = nil
+	b.pending = nil
 }
 
-// call makes one request and waits for its answer.
 func (b *Browser) call(method string, params, result any) error {
 	b.mu.Lock()
-	if b.waiting == nil {
+	if b.pending == nil {
 		b.mu.Unlock()
 		return fmt.Errorf("%s: the browser's driver has ended", method)
 	}
-	b.last++
-	id, reply := b.last, make(chan answer, 1)
-	b.waiting[id] = reply
+	b.lastID++
+	id, reply := b.lastID, make(chan driverMessage, 1)
+	b.pending[id] = reply
 	line, err := json.Marshal(map[string]any{"id": id, "method": method, "params": params})
 	if err == nil {
 		_, err = b.requests.Write(append(line, '\n'))
@@ -203,15 +202,15 @@ func (b *Browser) call(method string, params, result any) error {
 			return fmt.Errorf("%s: read answer: %w", method, err)
 		}
 		return nil
-	case <-time.After(4 * patience):
-		return fmt.Errorf("%s: no answer from the browser's driver within %v", method, 4*patience)
+	case <-time.After(4 * stepLimit):
+		return fmt.Errorf("%s: no answer from the browser's driver within %v", method, 4*stepLimit)
 	}
 }
 
 // Open opens a page in a tab of its own and waits until it is loaded.
 func (b *Browser) Open(url string) (*Page, error) {
 	var opened struct{ Page string }
-	err := b.call("open", map[string]any{"url": url, "timeout": patience.Milliseconds()}, &opened)
+	err := b.call("open", map[string]any{"url": url, "timeout": stepLimit.Milliseconds()}, &opened)
 	if err != nil {
 		return nil, fmt.Errorf("browser in %s: %w", b.namespace.Name, err)
 	}
@@ -220,7 +219,7 @@ func (b *Browser) Open(url string) (*Page, error) {
 	return b.page(opened.Page), nil
 }
 
-// page finds or makes the page of an id; its console may speak before it is open. The caller holds mu.
+// page finds or creates the page with an id; console events may arrive before Open returns. The caller holds mu.
 func (b *Browser) page(id string) *Page {
 	for _, p := range b.pages {
 		if p.id == id {
@@ -249,7 +248,7 @@ func (b *Browser) Close() {
 	b.process.Kill()
 }
 
-// Kill ends the browser as a crash would, without a word to anyone, and everything else in its namespace with it.
+// Kill simulates a crash of the browser, and kills everything else in its namespace too.
 func (b *Browser) Kill() error {
 	err := killInside(b.namespace.Name)
 	b.process.Kill()

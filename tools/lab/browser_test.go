@@ -13,10 +13,10 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-const self = 5
+const loopParticipant = 5
 
-// loop opens the page that calls itself in region eu, served from us, with the media of participant 5.
-func loop(t *testing.T, l *lab.Lab, engine string, clock bool) *lab.Page {
+// openLoopPage opens, in region eu, a page from region us that calls itself with the media of participant 5.
+func openLoopPage(t *testing.T, l *lab.Lab, engine string, clock bool) *lab.Page {
 	t.Helper()
 	listener, err := l.Node("us").Listen(net.JoinHostPort(l.Node("us").Addr().String(), "8080"))
 	if err != nil {
@@ -27,7 +27,7 @@ func loop(t *testing.T, l *lab.Lab, engine string, clock bool) *lab.Page {
 	t.Cleanup(func() { _ = server.Close() })
 	origin := "http://" + listener.Addr().String()
 	b, err := l.Browser(l.Client("eu"), lab.BrowserOptions{
-		Engine: engine, Media: lab.Media{Participant: self, Clock: clock}, Secure: []string{origin},
+		Engine: engine, Media: lab.Media{Participant: loopParticipant, Clock: clock}, Secure: []string{origin},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -37,31 +37,31 @@ func loop(t *testing.T, l *lab.Lab, engine string, clock bool) *lab.Page {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Arrived(1, 20*time.Second); err != nil {
+	if err := p.WaitVideos(1, 20*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-// judge returns what the page shows and plays of its far end.
-func judge(t *testing.T, p *lab.Page) (lab.Video, lab.Sound) {
+// judge returns the page's remote video and audio.
+func judge(t *testing.T, p *lab.Page) (lab.Video, lab.Audio) {
 	t.Helper()
 	r, err := p.Judge(4 * time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(r.Videos) != 2 || len(r.Remote()) != 1 || len(r.Sounds) != 2 {
-		t.Fatalf("judged %d videos, %d of them remote, %d sounds; want 2, 1, 2", len(r.Videos), len(r.Remote()), len(r.Sounds))
+	if len(r.Videos) != 2 || len(r.Remote()) != 1 || len(r.Audios) != 2 {
+		t.Fatalf("judged %d videos, %d of them remote, and %d audio tracks; want 2, 1, 2", len(r.Videos), len(r.Remote()), len(r.Audios))
 	}
 	v := r.Remote()[0]
 	if v.Label != "Far end" {
 		t.Errorf("label %q, want the text of the tile", v.Label)
 	}
-	at := slices.IndexFunc(r.Sounds, func(s lab.Sound) bool { return s.Remote })
-	if at < 0 || v.Endpoint != "0000000a" || r.Sounds[at].Endpoint != v.Endpoint {
-		t.Fatalf("video of %q, sounds %+v: want endpoint 0000000a", v.Endpoint, r.Sounds)
+	at := slices.IndexFunc(r.Audios, func(s lab.Audio) bool { return s.Remote })
+	if at < 0 || v.Endpoint != "0000000a" || r.Audios[at].Endpoint != v.Endpoint {
+		t.Fatalf("video of %q, audio %+v: want endpoint 0000000a", v.Endpoint, r.Audios)
 	}
-	return v, r.Sounds[at]
+	return v, r.Audios[at]
 }
 
 func TestJudgeOfAnIdentity(t *testing.T) {
@@ -70,40 +70,40 @@ func TestJudgeOfAnIdentity(t *testing.T) {
 }
 
 func judgeIdentity(t *testing.T, engine string) {
-	p := loop(t, lab.New(t, pair(wan.Impairment{Delay: 20 * ms})), engine, false)
+	p := openLoopPage(t, lab.New(t, pair(wan.Impairment{Delay: 20 * ms})), engine, false)
 	v, s := judge(t, p)
 	id, share := v.Identity()
 	t.Logf("%dx%d identity %d (%.2f of %d), %v fps, mean %v", v.Width, v.Height, id, share, len(v.Samples), v.Decoded, v.Mean)
-	if id != self || share < 0.9 || len(v.Samples) < 30 {
-		t.Errorf("identity %d in %.2f of %d samples, want %d", id, share, len(v.Samples), self)
+	if id != loopParticipant || share < 0.9 || len(v.Samples) < 30 {
+		t.Errorf("identity %d in %.2f of %d samples, want %d", id, share, len(v.Samples), loopParticipant)
 	}
-	if who, ok := v.Colour(1, 2, 3, 4, 5, 6, 7, 8); !ok || who != self {
-		t.Errorf("colour %v is that of %d, %v; want %d", v.Mean, who, ok, self)
+	if who, ok := v.Colour(1, 2, 3, 4, 5, 6, 7, 8); !ok || who != loopParticipant {
+		t.Errorf("colour %v is that of %d, %v; want %d", v.Mean, who, ok, loopParticipant)
 	}
 	if v.FPS() < 20 || v.FPS() > 33 {
 		t.Errorf("%v frames a second, want about 30", v.FPS())
 	}
-	if !s.Hears(self) || s.Hears(self+1) || s.Hears(self-1) || !s.Playing {
-		t.Errorf("hears 4, 5, 6: %v %v %v, playing %v; reads %v", s.Hears(self-1), s.Hears(self), s.Hears(self+1), s.Playing, s.Reads)
+	if !s.Hears(loopParticipant) || s.Hears(loopParticipant+1) || s.Hears(loopParticipant-1) || !s.Playing {
+		t.Errorf("hears 4, 5, 6: %v %v %v, playing %v; reads %v", s.Hears(loopParticipant-1), s.Hears(loopParticipant), s.Hears(loopParticipant+1), s.Playing, s.Spectra)
 	}
 
-	// What the judge says when nothing is sent any more.
+	// The judge must notice when the tracks stop.
 	if err := p.Eval("local.getTracks().forEach((t) => t.stop())", nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.Wait("new Promise((r) => setTimeout(r, 1000, true))", 20*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	if v, s = judge(t, p); v.FPS() > 1 || s.Hears(self) {
-		t.Errorf("after the end: %v frames a second, hears %v", v.FPS(), s.Hears(self))
+	if v, s = judge(t, p); v.FPS() > 1 || s.Hears(loopParticipant) {
+		t.Errorf("after the end: %v frames a second, hears %v", v.FPS(), s.Hears(loopParticipant))
 	}
 }
 
-// TestPageWithAClock judges a page whose picture tells the time, and then does on it what a person does.
-func TestPageWithAClock(t *testing.T) {
+// TestPageWithClock measures latency, and then exercises the Page methods.
+func TestPageWithClock(t *testing.T) {
 	for _, engine := range []string{"chromium", "firefox"} {
 		t.Run(engine, func(t *testing.T) {
-			p := loop(t, lab.New(t, pair(wan.Impairment{Delay: 20 * ms})), engine, true)
+			p := openLoopPage(t, lab.New(t, pair(wan.Impairment{Delay: 20 * ms})), engine, true)
 			t.Run("judge", func(t *testing.T) { judgeClock(t, p) })
 			t.Run("steps", func(t *testing.T) { pageSteps(t, p) })
 		})
@@ -113,18 +113,18 @@ func TestPageWithAClock(t *testing.T) {
 func judgeClock(t *testing.T, p *lab.Page) {
 	v, s := judge(t, p)
 	direct, ok := v.Latency()
-	t.Logf("%dx%d median %v, %v fps, mean %v, hears %v", v.Width, v.Height, direct, v.Decoded, v.Mean, s.Hears(self))
+	t.Logf("%dx%d median %v, %v fps, mean %v, hears %v", v.Width, v.Height, direct, v.Decoded, v.Mean, s.Hears(loopParticipant))
 	if !ok || direct <= 0 || direct > 200*ms {
-		t.Errorf("latency %v, %v; want more than nothing, at most 200 ms", direct, ok)
+		t.Errorf("latency %v, %v; want above 0 and at most 200 ms", direct, ok)
 	}
-	if who, ok := v.Colour(1, 2, 3, 4, 5, 6, 7, 8); !ok || who != self {
-		t.Errorf("colour %v is that of %d, %v; want %d", v.Mean, who, ok, self)
+	if who, ok := v.Colour(1, 2, 3, 4, 5, 6, 7, 8); !ok || who != loopParticipant {
+		t.Errorf("colour %v is that of %d, %v; want %d", v.Mean, who, ok, loopParticipant)
 	}
-	if v.FPS() < 20 || !s.Hears(self) {
-		t.Errorf("%v frames a second, hears %v", v.FPS(), s.Hears(self))
+	if v.FPS() < 20 || !s.Hears(loopParticipant) {
+		t.Errorf("%v frames a second, hears %v", v.FPS(), s.Hears(loopParticipant))
 	}
 
-	// A receiver told to hold every picture for 400 ms: the judge has to see it.
+	// The judge must measure a jitter buffer target of 400 ms.
 	if err := p.Eval("b.getReceivers().forEach((r) => (r.jitterBufferTarget = 400))", nil); err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func pageSteps(t *testing.T, p *lab.Page) {
 	if err := p.Screenshot(t.TempDir() + "/page.png"); err != nil {
 		t.Error(err)
 	}
-	if !slices.Contains(p.Console(), lab.Line{Type: "warning", Text: "clicked"}) {
+	if !slices.Contains(p.Console(), lab.ConsoleLine{Type: "warning", Text: "clicked"}) {
 		t.Errorf("console %v lacks the warning", p.Console())
 	}
 	if err := p.Close(); err != nil {

@@ -14,7 +14,6 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/emulator"
 )
 
-// ip runs one ip command.
 func ip(args ...string) error {
 	out, err := exec.Command("ip", args...).CombinedOutput()
 	if err != nil {
@@ -23,7 +22,7 @@ func ip(args ...string) error {
 	return nil
 }
 
-// batch runs ip commands, one a line, in a namespace or, with an empty name, outside of all.
+// batch runs ip commands in a namespace, or in the host's if the name is empty.
 func batch(namespace string, lines []string) error {
 	args := []string{"-batch", "-"}
 	if namespace != "" {
@@ -37,8 +36,8 @@ func batch(namespace string, lines []string) error {
 	return nil
 }
 
-// settings are the kernel switches of a namespace, to be set before its devices exist.
-func settings(router bool) map[string]string {
+// sysctls returns a namespace's kernel settings, which must be applied before its devices exist.
+func sysctls(router bool) map[string]string {
 	s := map[string]string{
 		// Addresses can be used at once, and survive a device going down.
 		"ipv6/conf/default/accept_dad":        "0",
@@ -53,7 +52,6 @@ func settings(router bool) map[string]string {
 	return s
 }
 
-// makeNamespace makes an empty namespace.
 func (l *Lab) makeNamespace(name string, router bool) (*Namespace, error) {
 	n := &Namespace{Name: l.claim.prefix + "-" + name, lab: l}
 	if err := ip("netns", "add", n.Name); err != nil {
@@ -61,7 +59,7 @@ func (l *Lab) makeNamespace(name string, router bool) (*Namespace, error) {
 	}
 	err := n.Do(func() error {
 		var errs []error
-		for key, value := range settings(router) {
+		for key, value := range sysctls(router) {
 			errs = append(errs, os.WriteFile("/proc/sys/net/"+key, []byte(value), 0))
 		}
 		return errors.Join(errs...)
@@ -72,9 +70,9 @@ func (l *Lab) makeNamespace(name string, router bool) (*Namespace, error) {
 	return n, batch(n.Name, []string{"link set lo up"})
 }
 
-// buildRegion makes the namespaces of region number and the wires between them; the router's way out comes with the emulator.
+// buildRegion creates a region's namespaces and veth pairs. buildWAN adds the router's uplink.
 func (l *Lab) buildRegion(r Region, number int) (err error) {
-	b := &built{}
+	b := &regionHosts{}
 	l.regions[r.Name] = b
 	if b.router, err = l.makeNamespace(r.Name+"-r", true); err != nil {
 		return err
@@ -100,7 +98,7 @@ func (l *Lab) buildRegion(r Region, number int) (err error) {
 	return nil
 }
 
-// buildHost makes one host and its wire to the router.
+// buildHost creates a host and its veth pair to the router.
 func (l *Lab) buildHost(router *Namespace, region string, s subnet, forwards bool) (*Namespace, error) {
 	n, err := l.makeNamespace(region+"-"+s.host, forwards)
 	if err != nil {
@@ -115,7 +113,7 @@ func (l *Lab) buildHost(router *Namespace, region string, s subnet, forwards boo
 		"link set eth0 up", fmt.Sprintf("addr add %s/64 dev eth0 nodad", n.v6), fmt.Sprintf("route add ::/0 via %s", s.v6(1)),
 	}
 	if !s.v6Only {
-		gateway, own := s.ends()
+		gateway, own := s.addrs()
 		n.v4 = own
 		outer = append(outer, fmt.Sprintf("addr add %s/24 dev %s", gateway, s.host))
 		inner = append(inner, fmt.Sprintf("addr add %s/24 dev eth0", own), fmt.Sprintf("route add default via %s", gateway))
@@ -128,13 +126,13 @@ func (l *Lab) buildHost(router *Namespace, region string, s subnet, forwards boo
 
 // buildWAN starts the emulator between the routers.
 func (l *Lab) buildWAN(t Topology) (err error) {
-	var places []emulator.Place
+	var places []emulator.Site
 	for k, r := range t.Regions {
 		all := prefixes(k + 1)
 		if r.Addr.IsValid() {
 			all = append(all, netip.PrefixFrom(r.Addr, 24))
 		}
-		places = append(places, emulator.Place{Name: r.Name, Prefixes: all, Enter: l.regions[r.Name].router.Do})
+		places = append(places, emulator.Site{Name: r.Name, Prefixes: all, Enter: l.regions[r.Name].router.Do})
 	}
 	if l.emulator, err = emulator.Open(places, t.Seed); err != nil {
 		return err

@@ -18,7 +18,7 @@ const viewerRegion = "eu"
 type call struct {
 	*mesh
 	viewer  *visitor
-	senders string // the region of everybody else, who is next to its node
+	senders string // region of all other participants, who are next to its node
 }
 
 // atBothNodes runs a test with the senders at the viewer's node, and at another one.
@@ -40,7 +40,7 @@ func newCall(t *testing.T, senders string, window lab.Window) *call {
 	c := &call{mesh: newMesh(t, topology, regions...), senders: senders}
 	home := lab.Home(viewerRegion)
 	for _, region := range regions {
-		if err := c.lab.ChangeBoth(home, region, func(i *wan.Impairment) { i.Delay += oneWay - near }); err != nil {
+		if err := c.lab.ChangeBoth(home, region, func(i *wan.Impairment) { i.Delay += oneWay - homeDelay }); err != nil {
 			t.Fatal(err)
 		}
 	}

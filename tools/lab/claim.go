@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// claims holds one folder per lab, named by its prefix: lock, held by the living owner; work, a symbolic link to the folder
-// with everything the lab writes; control, the socket of a lab made by hand.
-const claims = "/run/atoll-lab"
+// claimsDir has one folder per lab, named by its prefix. It holds lock, which the live owner holds; work, a symbolic link
+// to the lab's work folder; and control, the socket of a manually started lab.
+const claimsDir = "/run/atoll-lab"
 
 var (
 	claimName     = regexp.MustCompile(`^atl[0-9]+-[0-9]+$`)
@@ -24,14 +24,14 @@ var (
 	claimed       atomic.Int64
 )
 
-// claim is a prefix that is ours while lock is open.
+// claim is a name prefix that this process owns while lock is open.
 type claim struct {
 	prefix string
 	lock   *os.File
 	work   string
 }
 
-func (c *claim) folder() string { return filepath.Join(claims, c.prefix) }
+func (c *claim) folder() string { return filepath.Join(claimsDir, c.prefix) }
 
 func newClaim() (*claim, error) {
 	var c *claim
@@ -51,7 +51,7 @@ func newClaim() (*claim, error) {
 		return os.Mkdir(c.work, 0o700)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("claim a prefix in %s: %w", claims, err)
+		return nil, fmt.Errorf("claim a prefix in %s: %w", claimsDir, err)
 	}
 	return c, nil
 }
@@ -63,10 +63,10 @@ func (c *claim) release() error {
 
 // exclusively runs f while no other process makes or removes claims.
 func exclusively(f func() error) error {
-	if err := os.MkdirAll(claims, 0o700); err != nil {
+	if err := os.MkdirAll(claimsDir, 0o700); err != nil {
 		return err
 	}
-	lock, err := os.OpenFile(filepath.Join(claims, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := os.OpenFile(filepath.Join(claimsDir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return err
 	}

@@ -13,33 +13,32 @@ import (
 	"time"
 )
 
-// Cluster is nodes that share a secret, each with a region of its own.
+// Cluster is a set of nodes that share a secret, each in its own region.
 type Cluster struct {
-	Members []*Member // in the order of their first start
-	IPv6    bool      // nodes reach each other by IPv6 alone
-	Untold  bool      // nodes find their addresses themselves
-	Program string    // path, of the nodes that are started from now on
-	lab     *Lab
-	secret  string // path of the file
+	Members       []*Member // in the order of their first start
+	IPv6          bool      // nodes reach each other by IPv6 alone
+	DiscoverAddrs bool      // omit --advertise
+	Program       string    // binary of the nodes that start from now on
+	lab           *Lab
+	secret        string // path of the file
 }
 
 // Member is one node of a cluster.
 type Member struct {
 	Region  string
-	Name    string // that it gave itself
+	Name    string // chosen by the node
 	Process *Process
 	host    *Namespace
 	argv    []string
 }
 
 const (
-	webPort  = 8080
-	meshPort = 7946
-	// startTime is how long a node may take until it serves.
-	startTime = 20 * time.Second
+	webPort      = 8080
+	meshPort     = 7946
+	startTimeout = 20 * time.Second
 )
 
-// Cluster makes a secret for nodes of a program. None runs yet.
+// Cluster generates a secret and returns a cluster without nodes.
 func (l *Lab) Cluster(program string) (*Cluster, error) {
 	secret, err := exec.Command(program, "secret").Output()
 	if err != nil {
@@ -52,8 +51,8 @@ func (l *Lab) Cluster(program string) (*Cluster, error) {
 	return c, nil
 }
 
-// Start runs a node in a region and returns once it serves. The first one founds the cluster, the others are told its address and
-// the secret, and nothing else.
+// Start runs a node in a region and returns once it serves. The first node founds the cluster; the others get only its
+// address and the secret.
 func (c *Cluster) Start(region string, flags ...string) (*Member, error) {
 	return c.StartOn(c.lab.Node(region), region, flags...)
 }
@@ -63,18 +62,18 @@ func (c *Cluster) StartOn(host *Namespace, region string, flags ...string) (*Mem
 	m := &Member{Region: region, host: host}
 	mesh, advertise := fmt.Sprintf(":%d", meshPort), m.host.Addr().String()
 	if c.IPv6 {
-		mesh, advertise = c.gossip(m.host), m.host.Addr6().String()+","+advertise
+		mesh, advertise = c.gossipAddr(m.host), m.host.Addr6().String()+","+advertise
 	}
 	m.argv = []string{
 		c.Program, "run", "--region", region, "--http", fmt.Sprintf(":%d", webPort), "--media", ":10000", "--mesh", mesh,
 		"--admin", "127.0.0.1:9090", "--turn", "off",
 		"--secret-file", c.secret, "--data", filepath.Join(c.lab.Folder("cluster"), region),
 	}
-	if !c.Untold {
+	if !c.DiscoverAddrs {
 		m.argv = append(m.argv, "--advertise", advertise)
 	}
 	if len(c.Members) > 0 {
-		m.argv = append(m.argv, "--join", c.gossip(c.Members[0].host))
+		m.argv = append(m.argv, "--join", c.gossipAddr(c.Members[0].host))
 	}
 	m.argv = append(m.argv, flags...)
 	if err := m.run(); err != nil {
@@ -84,8 +83,7 @@ func (c *Cluster) StartOn(host *Namespace, region string, flags ...string) (*Mem
 	return m, nil
 }
 
-// gossip returns where the other nodes reach one.
-func (c *Cluster) gossip(host *Namespace) string {
+func (c *Cluster) gossipAddr(host *Namespace) string {
 	if c.IPv6 {
 		return netip.AddrPortFrom(host.Addr6(), meshPort).String()
 	}
@@ -96,13 +94,13 @@ func (m *Member) run() (err error) {
 	if m.Process, err = m.host.Start("atoll", m.argv...); err != nil {
 		return err
 	}
-	return m.Process.Ready(startTime, func(ctx context.Context) error {
+	return m.Process.Ready(startTimeout, func(ctx context.Context) error {
 		status, err := m.Cluster(ctx)
 		if err != nil {
 			return err
 		}
 		if m.Name != "" && m.Name != status.Self {
-			return fmt.Errorf("calls itself %s, was %s before", status.Self, m.Name)
+			return fmt.Errorf("the node's name is %s, was %s", status.Self, m.Name)
 		}
 		m.Name = status.Self
 		return nil
@@ -117,7 +115,7 @@ func (m *Member) Restart() error {
 	select {
 	case <-m.Process.Exited():
 	default:
-		return errors.New("the node runs")
+		return errors.New("the node is still running")
 	}
 	if err := m.run(); err != nil {
 		return fmt.Errorf("start the node in %s again: %w", m.Region, err)
@@ -131,10 +129,10 @@ func (m *Member) RestartAs(program string) error {
 	return m.Restart()
 }
 
-// Origin is where a node's page is.
+// Origin returns the origin of the node's web client.
 func (m *Member) Origin() string { return Origin(m.host) }
 
-// Origin is where the page of a cluster's node on a host is, also before that node runs.
+// Origin returns the web origin of a cluster node on a host, even before that node runs.
 func Origin(host *Namespace) string { return fmt.Sprintf("http://%s:%d", host.Addr(), webPort) }
 
 // Member returns the node of a region. It panics when none was started there.
@@ -147,7 +145,7 @@ func (c *Cluster) Member(region string) *Member {
 	panic(fmt.Sprintf("no node was started in %q", region))
 }
 
-// Region returns where the node of a name is, "" for a name of nobody.
+// Region returns the region of a named node, or "" if the name is unknown.
 func (c *Cluster) Region(name string) string {
 	for _, m := range c.Members {
 		if m.Name == name {
@@ -157,13 +155,13 @@ func (c *Cluster) Region(name string) string {
 	return ""
 }
 
-// Await waits until the cluster is [Cluster.Whole].
-func (c *Cluster) Await(ctx context.Context, patience time.Duration) error {
-	return Eventually(ctx, patience, c.Whole)
+// Await waits until [Cluster.CheckMembership] succeeds.
+func (c *Cluster) Await(ctx context.Context, timeout time.Duration) error {
+	return Eventually(ctx, timeout, c.CheckMembership)
 }
 
-// Whole says what is missing until every node says that all are alive and nobody else is.
-func (c *Cluster) Whole(ctx context.Context) error {
+// CheckMembership returns an error unless every node sees exactly the cluster's members as alive.
+func (c *Cluster) CheckMembership(ctx context.Context) error {
 	var errs []error
 	for _, m := range c.Members {
 		status, err := m.Cluster(ctx)
@@ -179,24 +177,24 @@ func (c *Cluster) Whole(ctx context.Context) error {
 		}
 		for _, other := range c.Members {
 			if !alive[other.Name] {
-				errs = append(errs, fmt.Errorf("%s does not believe that %s is alive", m.Region, other.Region))
+				errs = append(errs, fmt.Errorf("%s does not see %s as alive", m.Region, other.Region))
 			}
 			delete(alive, other.Name)
 		}
 		for name := range alive {
-			errs = append(errs, fmt.Errorf("%s believes that %s, of nobody, is alive", m.Region, name))
+			errs = append(errs, fmt.Errorf("%s sees the unknown node %s as alive", m.Region, name))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// Divide cuts every link between a region of one side and one of the other.
-func (l *Lab) Divide(one, other []string) error { return each(one, other, l.Partition) }
+// PartitionSides cuts every link between a region of one side and one of the other.
+func (l *Lab) PartitionSides(one, other []string) error { return eachPair(one, other, l.Partition) }
 
-// Unite joins the two sides again.
-func (l *Lab) Unite(one, other []string) error { return each(one, other, l.Heal) }
+// HealSides reverts PartitionSides.
+func (l *Lab) HealSides(one, other []string) error { return eachPair(one, other, l.Heal) }
 
-func each(one, other []string, do func(a, b string) error) error {
+func eachPair(one, other []string, do func(a, b string) error) error {
 	var errs []error
 	for _, a := range one {
 		for _, b := range other {

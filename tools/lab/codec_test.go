@@ -13,21 +13,21 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// TestCodecs sends 1280x720 between two Chromium in every codec, chosen by the page's link; VP8 and AV1 encrypted from end to end.
-// -lab.engine=firefox looks at the first from Firefox, which need not send as much.
+// TestCodecs sends 720p between two Chromium in every codec, selected by the page's URL. VP8 and AV1 are end-to-end
+// encrypted. With -lab.engine=firefox the receiver is Firefox, which may send less.
 func TestCodecs(t *testing.T) {
-	// Two tiles above each other, so large that the page asks for 720 lines. At 30 frames a second two encoders of that take all of two cores.
+	// Two stacked tiles are large enough for the page to request 720p. At 30 fps, two such encoders would saturate two cores.
 	camera := guest{
 		media:  lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 20}, Screen: screenShown},
 		window: lab.Window{Width: 880, Height: 1000},
 	}
 	for _, codec := range []string{"VP8", "VP9", "AV1", "H264"} {
 		t.Run(codec, func(t *testing.T) {
-			camera.media.Sealed = codec == "VP8" || codec == "AV1"
+			camera.media.E2EE = codec == "VP8" || codec == "AV1"
 			viewer := camera
 			viewer.engine = *engineFlag
 			m := meet(t, []guest{camera, viewer}, fmt.Sprintf("config.videoQuality.codecPreferenceOrder=[%%22%s%%22]", codec))
-			// A sender that begins with a low estimate of the network begins small, and grows a step every ten seconds.
+			// A sender with a low initial bandwidth estimate starts small, and steps up every ten seconds.
 			for k, p := range m.pages {
 				if k == 0 && viewer.engine != "" {
 					continue
@@ -37,8 +37,8 @@ func TestCodecs(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			m.judged(6*time.Second, func(reports []lab.Report) complaints {
-				wrong := m.meets(func(guest, guest) float64 { return 15 })(reports)
+			m.measureAll(6*time.Second, func(reports []lab.Report) problemList {
+				problems := m.checkMedia(func(guest, guest) float64 { return 15 })(reports)
 				for k, report := range reports {
 					self := name(uint8(k + 1))
 					if k == 0 && viewer.engine != "" {
@@ -46,25 +46,25 @@ func TestCodecs(t *testing.T) {
 					}
 					for _, v := range report.Remote() {
 						if s := v.Last; s.Codec != codec || s.Height != 720 {
-							wrong.add("%s decodes %s with %d lines, want %s with 720", self, s.Codec, s.Height, codec)
+							problems.add("%s decodes %s at %dp, want %s at 720p", self, s.Codec, s.Height, codec)
 						}
 					}
 					for _, s := range report.Stats[len(report.Stats)-1].Outbound {
 						if s.Kind == "video" {
 							t.Logf("%s sends %s %dx%d %s, active %v, limited by %s, encoder at %.0f kbit/s, network %.0f kbit/s, %d PLI, %d keyframes",
-								self, s.Codec, s.Width, s.Height, s.Scalability, s.Active, s.Limitation, s.Target/1000, s.Room/1000, s.PLIs, s.KeyFrames)
+								self, s.Codec, s.Width, s.Height, s.Scalability, s.Active, s.Limitation, s.Target/1000, s.Estimate/1000, s.PLIs, s.KeyFrames)
 						}
 					}
 				}
-				return wrong
+				return problems
 			})
 			if codec != "H264" { // Chromium sends one encoding of it
-				m.sizes(3)
+				m.switchSizes(3)
 			}
 			if viewer.engine == "" {
-				m.switches(8)
+				m.switchSources(8)
 			}
-			if camera.media.Sealed {
+			if camera.media.E2EE {
 				for _, p := range m.pages {
 					if err := p.Wait("atollLab.sealed > 1000", time.Second); err != nil {
 						t.Errorf("not encrypted: %v", err)
@@ -75,9 +75,9 @@ func TestCodecs(t *testing.T) {
 	}
 }
 
-// switches makes the second guest look at the camera and the screen of the first in turn, through one slot: the SSRC stays, what
-// it carries changes. No decoder may stumble.
-func (m *meeting) switches(times int) {
+// switchSources makes the second guest alternate between the first one's camera and screen in a single slot, so the SSRC
+// stays while its source changes. The decoder must not need a PLI.
+func (m *meeting) switchSources(times int) {
 	m.Helper()
 	sender, receiver := m.pages[0], m.pages[1]
 	const look = `(source) => {
@@ -95,20 +95,20 @@ func (m *meeting) switches(times int) {
 	shown := []uint8{1, screenShown}
 	see := func(which int) time.Duration {
 		m.Helper()
-		begun := time.Now()
+		started := time.Now()
 		if err := receiver.Eval(fmt.Sprintf("(%s)(%q)", look, sources[which]), nil); err != nil {
 			m.Fatal(err)
 		}
 		if err := lab.Eventually(m.Context(), 10*time.Second, func(context.Context) error {
 			yes, err := receiver.Shows(shown[which])
 			if err == nil && !yes {
-				err = fmt.Errorf("%s is not seen", sources[which])
+				err = fmt.Errorf("%s is not shown", sources[which])
 			}
 			return err
 		}); err != nil {
 			m.Fatal(err)
 		}
-		return time.Since(begun)
+		return time.Since(started)
 	}
 	see(0)
 	if err := sender.Click("[data-testid=share]"); err != nil {
@@ -118,31 +118,31 @@ func (m *meeting) switches(times int) {
 		m.Fatal(err)
 	}
 	see(1)
-	before := m.received(receiver)
-	var took []time.Duration
+	before := m.inboundVideo(receiver)
+	var elapsed []time.Duration
 	for k := range times {
-		took = append(took, see(k%2))
-		time.Sleep(200 * ms) // some pictures of it
+		elapsed = append(elapsed, see(k%2))
+		time.Sleep(200 * ms) // play some frames
 	}
-	after := m.received(receiver)
-	slices.Sort(took)
-	m.Logf("%d switches, until seen: median %v, longest %v", times, took[times/2], took[times-1])
-	m.Logf("meanwhile %d pictures of %d decoded, %d dropped, %d keyframes, %d PLI, %d packets lost, %.1f s frozen",
+	after := m.inboundVideo(receiver)
+	slices.Sort(elapsed)
+	m.Logf("%d switches, time to first frame: median %v, longest %v", times, elapsed[times/2], elapsed[times-1])
+	m.Logf("meanwhile %d of %d frames decoded, %d dropped, %d keyframes, %d PLI, %d packets lost, %.1f s frozen",
 		after.FramesDecoded-before.FramesDecoded, after.FramesReceived-before.FramesReceived, after.Dropped-before.Dropped,
 		after.KeyFrames-before.KeyFrames, after.PLIs-before.PLIs, after.PacketsLost-before.PacketsLost, after.FreezeSeconds-before.FreezeSeconds)
 	if before.SSRC != after.SSRC {
 		m.Errorf("SSRC %d became %d: nothing was switched", before.SSRC, after.SSRC)
 	}
 	if n := after.PLIs - before.PLIs; n != 0 {
-		m.Errorf("the decoder stumbled: %d PLI in %d switches", n, times)
+		m.Errorf("the decoder sent %d PLIs in %d switches", n, times)
 	}
 	if keys := after.KeyFrames - before.KeyFrames; keys < times {
 		m.Errorf("%d keyframes for %d switches", keys, times)
 	}
 }
 
-// received returns the one video stream that a page receives just now.
-func (m *meeting) received(p *lab.Page) lab.Inbound {
+// inboundVideo returns the only video stream that a page currently receives.
+func (m *meeting) inboundVideo(p *lab.Page) lab.Inbound {
 	m.Helper()
 	r, err := p.Judge(2 * time.Second)
 	if err != nil {

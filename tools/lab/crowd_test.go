@@ -76,11 +76,11 @@ func (m *mesh) checkCrowd(page *lab.Page, window lab.Window, view, button string
 			m.Fatal(err)
 		}
 	}
-	begun := time.Now()
+	started := time.Now()
 	if err := page.Wait(everyTileShowsAFace, 30*time.Second); err != nil {
 		m.Errorf("%s: a tile has no video or no readable name: %.60v", view, err)
 	}
-	complete := time.Since(begun)
+	complete := time.Since(started)
 	if err := page.Wait("!document.querySelector('[data-notice=arrival]')", 30*time.Second); err != nil {
 		m.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// tool runs a program of Debian's in a folder and returns what it printed.
-func tool(t *testing.T, folder, input string, argv ...string) string {
+// runTool runs a Debian program in a folder and returns its output.
+func runTool(t *testing.T, folder, input string, argv ...string) string {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
 	c.Dir, c.Stdin = folder, strings.NewReader(input)
@@ -25,17 +25,16 @@ func tool(t *testing.T, folder, input string, argv ...string) string {
 	return string(out)
 }
 
-// TestPrometheusTakesTheRules: the alerts are well formed and fire when they shall, and the example configuration is one.
-func TestPrometheusTakesTheRules(t *testing.T) {
+// The alerts are valid and fire when they should, and the example configuration is valid.
+func TestPrometheusAcceptsRules(t *testing.T) {
 	const folder = "../../deploy/prometheus"
-	tool(t, folder, "", "promtool", "check", "rules", "--lint-fatal", "alerts.yaml")
-	tool(t, folder, "", "promtool", "check", "config", "prometheus.yaml")
-	tool(t, folder, "", "promtool", "test", "rules", "alerts_test.yaml")
+	runTool(t, folder, "", "promtool", "check", "rules", "--lint-fatal", "alerts.yaml")
+	runTool(t, folder, "", "promtool", "check", "config", "prometheus.yaml")
+	runTool(t, folder, "", "promtool", "test", "rules", "alerts_test.yaml")
 }
 
-// TestSystemdTakesTheUnit: systemd finds nothing wrong with the unit, with the program where it says, and little that a break-in
-// could use.
-func TestSystemdTakesTheUnit(t *testing.T) {
+// The unit passes systemd-analyze verify with the binary at its path, and has a low exposure level.
+func TestSystemdAcceptsUnit(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/systemd/atoll.service")
 	if err != nil {
 		t.Fatal(err)
@@ -49,10 +48,10 @@ func TestSystemdTakesTheUnit(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(folder, "atoll.service"), []byte(unit), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out := tool(t, folder, "", "systemd-analyze", "verify", "./atoll.service"); strings.Contains(out, "atoll.service") {
+	if out := runTool(t, folder, "", "systemd-analyze", "verify", "./atoll.service"); strings.Contains(out, "atoll.service") {
 		t.Errorf("systemd-analyze verify: %s", out)
 	}
-	out := tool(t, folder, "", "systemd-analyze", "security", "--offline=true", "./atoll.service")
+	out := runTool(t, folder, "", "systemd-analyze", "security", "--offline=true", "./atoll.service")
 	level := regexp.MustCompile(`Overall exposure level for atoll.service: ([0-9.]+)`).FindStringSubmatch(out)
 	if level == nil {
 		t.Fatalf("no exposure level: %s", out)
@@ -62,8 +61,8 @@ func TestSystemdTakesTheUnit(t *testing.T) {
 	}
 }
 
-// examples returns the blocks in a language of a page in deploy.
-func examples(t *testing.T, page, language string) (all []string) {
+// codeBlocks returns the code blocks of one language in a page of the manual.
+func codeBlocks(t *testing.T, page, language string) (all []string) {
 	t.Helper()
 	text, err := os.ReadFile("../../deploy/docs/" + page)
 	if err != nil {
@@ -79,18 +78,18 @@ func examples(t *testing.T, page, language string) (all []string) {
 	return all
 }
 
-// TestFirewallOfTheManual: the rules that an operator copies are rules.
+// The manual's nftables rules are valid.
 func TestFirewallOfTheManual(t *testing.T) {
-	tool(t, ".", examples(t, "configure/network.md", "nft")[0], "nft", "--check", "--file", "-")
+	runTool(t, ".", codeBlocks(t, "configure/network.md", "nft")[0], "nft", "--check", "--file", "-")
 }
 
-// TestProxyOfTheManual: nginx takes what an operator copies.
+// The manual's nginx configuration is valid.
 func TestProxyOfTheManual(t *testing.T) {
-	all := examples(t, "install/proxy.md", "nginx")
+	all := codeBlocks(t, "install/proxy.md", "nginx")
 	folder := t.TempDir()
 	text := fmt.Sprintf(strings.Replace(proxyFrame, "server {", all[0]+"server { listen 127.0.0.1:8443;", 1), folder, strings.Join(all[1:], "\n"))
 	if err := os.WriteFile(filepath.Join(folder, "conf"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tool(t, ".", "", "nginx", "-t", "-q", "-e", "stderr", "-p", folder, "-c", filepath.Join(folder, "conf"))
+	runTool(t, ".", "", "nginx", "-t", "-q", "-e", "stderr", "-p", folder, "-c", filepath.Join(folder, "conf"))
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// ordered is one line of the committed table: an address, and the nodes in the order in which it is sent to them.
-type ordered struct {
+// rankingRow is a row of the committed table: an address and its nodes, nearest first.
+type rankingRow struct {
 	addr  netip.Addr
 	nodes []string
 }
 
-// orderTable returns where the nodes are and the table.
-func orderTable(t *testing.T) (locations map[string]string, table []ordered) {
+// rankingTable returns the nodes' locations and the table.
+func rankingTable(t *testing.T) (locations map[string]string, table []rankingRow) {
 	t.Helper()
 	text, err := os.ReadFile("../../geo/place/testdata/order.txt")
 	if err != nil {
@@ -35,7 +35,7 @@ func orderTable(t *testing.T) (locations map[string]string, table []ordered) {
 		case fields[0] == "node":
 			locations[fields[1]] = fields[2]
 		default:
-			table = append(table, ordered{netip.MustParseAddr(fields[0]), fields[2:]})
+			table = append(table, rankingRow{netip.MustParseAddr(fields[0]), fields[2:]})
 		}
 	}
 	if len(locations) != 3 || len(table) != 20 {
@@ -46,15 +46,15 @@ func orderTable(t *testing.T) (locations map[string]string, table []ordered) {
 
 const zoneName = "meet.example.org"
 
-// kdig asks a node from its own host and returns the addresses of the answer.
+// kdig queries a node from its own host and returns the addresses in the answer.
 func kdig(ctx context.Context, host *lab.Namespace, args ...string) ([]string, error) {
 	out, err := host.Run(ctx, append([]string{"kdig", "+short", "+time=3", "+retry=1"}, args...)...)
 	return strings.Fields(out), err
 }
 
-// TestDNS is the geo-DNS of three real nodes, asked with a client of another implementation.
+// TestDNS queries the geo-DNS of three real nodes with an independent client.
 func TestDNS(t *testing.T) {
-	locations, table := orderTable(t)
+	locations, table := rankingTable(t)
 	topology := lab.Mesh()
 	topology.Seed = 1
 	l := lab.New(t, topology)
@@ -94,7 +94,7 @@ func TestDNS(t *testing.T) {
 
 	for _, name := range regions {
 		host := l.Node(name)
-		for _, one := range table { // the asker's own address, which only its host knows
+		for _, one := range table { // the query's source address, which exists only on that host
 			if _, err := host.Run(t.Context(), "ip", "addr", "add", one.addr.String(), "dev", "lo"); err != nil {
 				t.Fatal(err)
 			}
@@ -111,7 +111,7 @@ func TestDNS(t *testing.T) {
 			} {
 				got, err := kdig(t.Context(), host, append(args, zoneName, "A")...)
 				if near := names(got); err != nil || len(near) == 0 || len(near) == 3 || !slices.Equal(near, one.nodes[:len(near)]) {
-					t.Errorf("%s says of %v %s: %v %v (%v), want the first of %v", name, one.addr, how, near, got, err, one.nodes)
+					t.Errorf("%s answers for %v %s: %v %v (%v), want the first of %v", name, one.addr, how, near, got, err, one.nodes)
 				}
 			}
 		}
@@ -135,12 +135,12 @@ func TestDNS(t *testing.T) {
 		}
 		return nil
 	}
-	begun := time.Now()
+	started := time.Now()
 	c.Member("ap").Kill()
 	if err := lab.Eventually(t.Context(), 5*time.Second, func(ctx context.Context) error { return gone(ctx, "eu", "us") }); err != nil {
 		t.Fatalf("a node was killed: %v", err)
 	}
-	t.Logf("killed: in no answer after %.1f s", time.Since(begun).Seconds())
+	t.Logf("killed: in no answer after %.1f s", time.Since(started).Seconds())
 	if out, err := l.Node("eu").Run(t.Context(), "kdig", "@"+l.Node("eu").Addr().String(), c.Member("ap").Name+"."+zoneName, "A"); err != nil || !strings.Contains(out, "NXDOMAIN") {
 		t.Errorf("its own name: %v\n%s", err, out)
 	}
@@ -150,7 +150,7 @@ func TestDNS(t *testing.T) {
 		t.Errorf("the doctor: %v\n%s", err, out) // it fails for the domain, which nobody delegates
 	}
 
-	begun = time.Now()
+	started = time.Now()
 	drained := make(chan error, 1)
 	go func() {
 		_, err := l.Node("us").Run(t.Context(), program(t), "drain")
@@ -159,7 +159,7 @@ func TestDNS(t *testing.T) {
 	if err := lab.Eventually(t.Context(), 2*time.Second, func(ctx context.Context) error { return gone(ctx, "eu") }); err != nil {
 		t.Fatalf("a node is drained: %v", err)
 	}
-	t.Logf("drained: in no answer after %.1f s", time.Since(begun).Seconds())
+	t.Logf("drained: in no answer after %.1f s", time.Since(started).Seconds())
 	if err := <-drained; err != nil {
 		t.Error(err)
 	}

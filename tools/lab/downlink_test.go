@@ -25,19 +25,19 @@ func TestJitter(t *testing.T) {
 		c.pin(speaker)
 		c.awaitHeight(speaker, 720)
 		c.follow("settling", 2*time.Second)
-		measure(t, c.lab, func() (wrong complaints) {
+		measure(t, c.lab, func() (problems problemList) {
 			control := c.follow("control", clipLoop)
 			c.impairDownlink(func(i *wan.Impairment) { i.Jitter = 60 * ms })
 			got := c.follow("jitter", 4*clipLoop)
 			t.Logf("RESULT %s: %.0f kbit/s of video, %.0f %% of the control's %.0f; %dp at the end, %d fps, longest freeze %v",
 				t.Name(), got.video, 100*got.video/control.video, control.video, got.heights, got.fps, got.freeze)
 			if control.video < 1350 {
-				wrong.add("the control has %.0f kbit/s of a camera's 1500", control.video)
+				problems.add("the control has %.0f kbit/s of a camera's 1500", control.video)
 			}
 			if got.video < 0.9*control.video {
-				wrong.add("%.0f kbit/s of video, want 90 %% of %.0f", got.video, control.video)
+				problems.add("%.0f kbit/s of video, want 90 %% of %.0f", got.video, control.video)
 			}
-			return wrong
+			return problems
 		})
 		c.checkPlacement(1)
 	})
@@ -61,7 +61,7 @@ func besideDownload(t *testing.T, senders string, capacity int) {
 	c.awaitHeight(large, 360)
 	c.awaitHeight(small, 180)
 	c.follow("settling", 2*time.Second)
-	measure(t, c.lab, func() (wrong complaints) {
+	measure(t, c.lab, func() (problems problemList) {
 		control := c.follow("control", clipLoop)
 		var downloaded atomic.Int64
 		defer c.download(c.lab.Node(viewerRegion), c.lab.Client(lab.Home(viewerRegion)), "cubic", &downloaded)()
@@ -70,18 +70,18 @@ func besideDownload(t *testing.T, senders string, capacity int) {
 		t.Logf("RESULT %s: %.0f kbit/s of video, longest freeze %v (control: %.0f, %v); the download has %.0f kbit/s, %.0f %% of the link, which is %.0f %% full and drops %d packets",
 			t.Name(), got.video, got.freeze, control.video, control.freeze, download, 100*download/link, 100*got.wire/link, got.drops)
 		if control.video < minVideo || control.freeze > time.Second || len(control.fps) != 2 {
-			wrong.add("the control has %.0f kbit/s, videos of %d fps and a freeze of %v", control.video, control.fps, control.freeze)
+			problems.add("the control has %.0f kbit/s, videos of %d fps and a freeze of %v", control.video, control.fps, control.freeze)
 		}
 		if got.wire < 0.9*link || download < 0.5*link || got.drops == 0 {
-			wrong.add("the download does not fill the link and its queue")
+			problems.add("the download does not fill the link and its queue")
 		}
 		if got.video < minVideo {
-			wrong.add("%.0f kbit/s of video, want %d", got.video, minVideo)
+			problems.add("%.0f kbit/s of video, want %d", got.video, minVideo)
 		}
 		if got.freeze > time.Second {
-			wrong.add("a camera freezes for %v, want 1 s at most", got.freeze)
+			problems.add("a camera freezes for %v, want 1 s at most", got.freeze)
 		}
-		return wrong
+		return problems
 	})
 	c.checkPlacement(2)
 }
@@ -97,7 +97,7 @@ func TestDropTo300(t *testing.T) {
 		c.pin(speaker)
 		c.awaitHeight(speaker, 720)
 		c.follow("settling", 2*time.Second)
-		measure(t, c.lab, func() (wrong complaints) {
+		measure(t, c.lab, func() (problems problemList) {
 			c.impairDownlink(func(i *wan.Impairment) { i.Rate, i.Queue = 300_000, 30_000 })
 			c.follow("drop", 2*time.Second)
 			var fps []int
@@ -112,12 +112,12 @@ func TestDropTo300(t *testing.T) {
 			recovery := time.Since(widened)
 			t.Logf("RESULT %s: %d fps, %d audio packets lost; 720p after %.1f s", t.Name(), fps, audioLost, recovery.Seconds())
 			if slices.Min(fps) > 20 {
-				wrong.add("the downlink was not limited")
+				problems.add("the downlink was not limited")
 			}
 			if slices.Min(fps) < 10 || audioLost > 0 || recovery > 10*time.Second {
-				wrong.add("want 10 fps, no audio lost and 720p within 10 s")
+				problems.add("want 10 fps, no audio lost and 720p within 10 s")
 			}
-			return wrong
+			return problems
 		})
 	})
 }
@@ -132,7 +132,7 @@ func TestMutedClass(t *testing.T) {
 		c.pin(speaker)
 		c.awaitHeight(speaker, 180)
 		c.follow("settling", 10*time.Second)
-		measure(t, c.lab, func() (wrong complaints) {
+		measure(t, c.lab, func() (problems problemList) {
 			control := c.follow("the speaker alone", 2*clipLoop)
 			for range muted {
 				c.replay(mutedMicrophone)
@@ -144,16 +144,16 @@ func TestMutedClass(t *testing.T) {
 				t.Name(), got.video, 100*got.video/control.video, control.video, float64(got.audioPackets)/got.seconds, got.audioLost,
 				sent, got.speakerPackets, 100*got.speakerConcealed)
 			if control.video < 400 {
-				wrong.add("the control has %.0f kbit/s, though 360p with 500 fits", control.video)
+				problems.add("the control has %.0f kbit/s, though 360p with 500 fits", control.video)
 			}
 			if got.video < 0.9*control.video {
-				wrong.add("%.0f kbit/s of video, want 90 %% of %.0f", got.video, control.video)
+				problems.add("%.0f kbit/s of video, want 90 %% of %.0f", got.video, control.video)
 			}
 			// What a node drops and renumbers is not lost to the browser. The margin is the queue's delay at the window's ends.
 			if got.audioLost > 0 || float64(got.speakerPackets) < 0.99*sent {
-				wrong.add("%d audio packets are lost, and %d of the speaker's %.0f arrive", got.audioLost, got.speakerPackets, sent)
+				problems.add("%d audio packets are lost, and %d of the speaker's %.0f arrive", got.audioLost, got.speakerPackets, sent)
 			}
-			return wrong
+			return problems
 		})
 		c.checkPlacement(1 + muted)
 	})
@@ -204,18 +204,18 @@ func TestSparseVideo(t *testing.T) {
 func (c *call) staysUnconstrained(videos int) {
 	c.Helper()
 	c.await(fmt.Sprintf("atollLab.arrived() >= %d", videos))
-	measure(c.T, c.lab, func() (wrong complaints) {
+	measure(c.T, c.lab, func() (problems problemList) {
 		got := c.follow("sparse", time.Minute)
 		constrained := slices.DeleteFunc(slices.Clone(got.statuses), func(s downlinkStatus) bool { return len(s.Reduced)+len(s.Suspended) == 0 })
 		c.Logf("RESULT %s: %d of %d reports name reduced or suspended video; %.0f kbit/s of video, %.0f on the wire, %d fps, longest freeze %v",
 			c.Name(), len(constrained), len(got.statuses), got.video, got.wire, got.fps, got.freeze)
 		if len(got.statuses) == 0 || len(got.fps) != videos {
-			wrong.must("%d reports and %d moving videos arrive, want some and %d", len(got.statuses), len(got.fps), videos)
+			problems.must("%d reports and %d moving videos arrive, want some and %d", len(got.statuses), len(got.fps), videos)
 		}
 		if len(constrained) > 0 {
-			wrong.add("the node reports %+v", constrained)
+			problems.add("the node reports %+v", constrained)
 		}
-		return wrong
+		return problems
 	})
 	c.checkPlacement(videos)
 }

@@ -14,24 +14,24 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// pulse is what a page knows of its media connection and of the pictures that it gets, by the browser's own count.
-type pulse struct {
+// mediaStats holds a page's own statistics of its media connection and received video.
+type mediaStats struct {
 	Connections int                `json:"connections"`
-	Lost        int                `json:"lost"`     // RTP packets, of all that is received
-	Received    int                `json:"received"` // the same
-	DTLS        []string           `json:"dtls"`     // states since the page was told to watch
-	Rooms       []estimate         `json:"rooms"`    // of Chromium
-	Gaps        map[string]float64 `json:"gaps"`     // longest time in ms between two pictures of somebody
+	Lost        int                `json:"lost"`     // RTP packets of all streams
+	Received    int                `json:"received"` // RTP packets of all streams
+	DTLS        []string           `json:"dtls"`     // states since watchStatsScript ran
+	Estimates   []estimate         `json:"rooms"`    // Chromium only
+	Gaps        map[string]float64 `json:"gaps"`     // longest inter-frame delay in ms, by sender
 	Ended       bool               `json:"ended"`
 }
 
-// estimate is how many bit/s a browser believes that it can send.
+// estimate is a browser's send-side bandwidth estimate in bit/s.
 type estimate struct{ At, Room float64 } // ms since 1970
 
-// lowest returns the lowest estimate until a moment.
-func (p pulse) lowest(until time.Time) float64 {
+// minEstimate returns the lowest estimate up to a time.
+func (p mediaStats) minEstimate(until time.Time) float64 {
 	low := 0.
-	for _, e := range p.Rooms {
+	for _, e := range p.Estimates {
 		if e.At <= float64(until.UnixMilli()) && (low == 0 || e.Room < low) {
 			low = e.Room
 		}
@@ -39,13 +39,12 @@ func (p pulse) lowest(until time.Time) float64 {
 	return low
 }
 
-const frame = time.Second / 30 // of the cameras
+const frameInterval = time.Second / 30 // of the cameras
 
-// watch makes a page note four times a second how regularly its browser shows the pictures of the others, and what it believes
-// that it can send, and write down the states of its DTLS transport. The browser counts the pictures, the time between them and its
-// square, also while the page's own thread is busy. The longest of n times with the mean a and the variance v is at most
-// a + sqrt((n - 1) v).
-const watch = `(() => {
+// watchStatsScript samples inter-frame delays and the bandwidth estimate four times a second, and records DTLS state changes. The
+// browser sums the frames, their delays and the squared delays even while the page's main thread is busy. The longest
+// of n delays with mean a and variance v is at most a + sqrt((n - 1) v).
+const watchStatsScript = `(() => {
 	atollLab.gaps = {}; atollLab.dtls = []; atollLab.rooms = [];
 	const of = {}, last = {};
 	for (const v of document.querySelectorAll('video')) {
@@ -75,7 +74,7 @@ const watch = `(() => {
 	}
 })()`
 
-const feel = `(async () => {
+const readStatsScript = `(async () => {
 	const p = { connections: atollLab.connections.filter((c) => c.connectionState !== 'closed').length, lost: 0, received: 0,
 		dtls: [...new Set(atollLab.dtls)], gaps: atollLab.gaps, rooms: atollLab.rooms, ended: !!document.querySelector('[data-testid=ending]') };
 	for (const c of atollLab.connections) for (const s of (await c.getStats()).values()) {
@@ -85,12 +84,14 @@ const feel = `(async () => {
 	return p;
 })()`
 
-// TestDrain drains a node with six participants who talk: two in Chromium, one in Firefox, three without a browser. They go on at the
-// other node of the cluster: no packet is lost, no picture comes two frames later than in the window before, no estimate falls to less
-// than nine tenths, no new handshake, nobody leaves, and the node ends by itself. The short lab has no bars on loss, gaps, estimates and time.
+// TestDrain drains a node with six talking participants: two in Chromium, one in Firefox and three without a browser.
+// They continue at the other node. No packet is lost, no freeze is two frames longer than in the window before, no
+// estimate falls below 90 %, there is no new handshake, nobody leaves, and the node exits by itself. The short tier has
+// no limits on loss, freezes, estimates and time.
 //
-// The cameras are small, for two cores that three browsers share with all nodes and wires, and Firefox has its own: the lab's is painted
-// by the page, whose thread is busy when a new transport is negotiated, as no real camera is.
+// The cameras are small, because three browsers share two cores with the nodes and the emulator. Firefox uses its own
+// fake camera: the lab's is painted by the page's main thread, which stalls during renegotiation as no real camera
+// does.
 func TestDrain(t *testing.T) {
 	const link = 5 * ms
 	m := newMesh(t, lab.Topology{
@@ -120,7 +121,7 @@ func TestDrain(t *testing.T) {
 	for _, v := range m.people {
 		m.enter(v, from, room)
 	}
-	m.met(m.people...)
+	m.awaitVideo(m.people...)
 	var listeners []*listener
 	for range 3 {
 		l, err := m.listen("eu", room, "")
@@ -131,28 +132,28 @@ func TestDrain(t *testing.T) {
 		listeners = append(listeners, l)
 	}
 	for _, v := range m.people {
-		if err := v.page.Eval(watch, nil); err != nil {
+		if err := v.page.Eval(watchStatsScript, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	to := start("fr") // only now: a page on a full machine may find the far node the nearer one; and it follows to a node that it never heard of
+	to := start("fr") // started late, because a page on a busy machine may measure it as nearer, and so that pages must follow to an unknown node
 	if err := m.cluster.Await(t.Context(), 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(5 * time.Second) // estimates and buffers settle
-	wrong, load := m.drains(from, to, listeners)
-	report(t, load, wrong)
-	m.judged(5*time.Second, m.people, m.meet(m.people, 10))
+	problems, load := m.measureDrain(from, to, listeners)
+	report(t, load, problems)
+	m.measureSome(5*time.Second, m.people, m.checkMeeting(m.people, 10))
 }
 
-// drains drains a node while the machine is watched, and returns what is not as it was in the window before. What no machine can be
-// the reason of is an error.
-func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong complaints, load lab.Load) {
+// measureDrain drains a node while measuring the load, and returns what got worse than in the window before. A fault that CPU
+// starvation cannot explain fails the test directly.
+func (m *mesh) measureDrain(from, to *lab.Member, listeners []*listener) (problems problemList, load lab.Load) {
 	m.Helper()
 	const window = 8 * time.Second
-	m.feel()
+	m.readStats()
 	time.Sleep(window)
-	control := m.feel()
+	control := m.readStats()
 
 	at := time.Now()
 	followed := make(chan error, len(listeners))
@@ -174,24 +175,24 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 		m.Fatal(err)
 	}
 	m.Logf("atoll drain: %s", out)
-	var took float64
-	var moved, anew, without, left int
-	if _, err := fmt.Sscanf(string(out), "drained in %f s: %d moved, %d re-invited, %d without media, %d left", &took, &moved, &anew, &without, &left); err != nil {
+	var elapsed float64
+	var moved, reinvited, without, left int
+	if _, err := fmt.Sscanf(string(out), "drained in %f s: %d moved, %d re-invited, %d without media, %d left", &elapsed, &moved, &reinvited, &without, &left); err != nil {
 		m.Fatalf("atoll drain says %q: %v", out, err)
 	}
 	if moved != 6 || left != 0 {
-		wrong.add("%d moved, %d were invited anew, %d moved without media, %d were left; want 6 moved", moved, anew, without, left)
+		problems.add("%d moved, %d were re-invited, %d moved without media, %d were left; want 6 moved", moved, reinvited, without, left)
 	}
-	if moving := took - 3; moving > 5 {
-		wrong.quality("moving everybody took %.1f s, want 5 s at most", moving)
+	if moving := elapsed - 3; moving > 5 {
+		problems.quality("moving everybody took %.1f s, want 5 s at most", moving)
 	}
 	select {
 	case <-from.Process.Exited():
 		if err := from.Process.Err(); err != nil {
-			m.Errorf("the drained node ended with %v", err)
+			m.Errorf("the drained node exited with %v", err)
 		}
 	case <-time.After(15 * time.Second):
-		m.Fatal("the drained node has not ended")
+		m.Fatal("the drained node has not exited")
 	}
 	for range listeners {
 		if err := <-followed; err != nil {
@@ -199,58 +200,58 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 		}
 	}
 
-	over := at.Add(time.Duration(took * float64(time.Second)))
-	for k, p := range m.feel() {
+	over := at.Add(time.Duration(elapsed * float64(time.Second)))
+	for k, p := range m.readStats() {
 		v, before := m.people[k], control[k]
-		m.Logf("%v lost %d of %d packets, and %d before; believes that it can send %.0f kbit/s at least, before %.0f", v,
-			p.Lost-before.Lost, p.Received-before.Received, before.Lost, p.lowest(over)/1000, before.lowest(at)/1000)
+		m.Logf("%v lost %d of %d packets, and %d before; its lowest estimate is %.0f kbit/s, before %.0f", v,
+			p.Lost-before.Lost, p.Received-before.Received, before.Lost, p.minEstimate(over)/1000, before.minEstimate(at)/1000)
 		if p.Connections != 1 || p.Ended || len(p.DTLS) != 1 || p.DTLS[0] != "connected" {
-			wrong.add("%v: %d connections, DTLS was %v, ended %v; want the one that it had, connected all the time", v, p.Connections, p.DTLS, p.Ended)
+			problems.add("%v: %d connections, DTLS was %v, ended %v; want the one that it had, connected all the time", v, p.Connections, p.DTLS, p.Ended)
 		}
 		if p.Received <= before.Received {
-			wrong.must("%v received nothing during the drain", v)
+			problems.must("%v received nothing during the drain", v)
 		}
 		if lost := p.Lost - before.Lost; lost != 0 {
-			wrong.quality("%v lost %d packets of %d", v, lost, p.Received-before.Received)
+			problems.quality("%v lost %d packets of %d", v, lost, p.Received-before.Received)
 		}
 		for _, other := range m.people {
 			gap, was := p.Gaps[other.endpoint], before.Gaps[other.endpoint]
 			if other == v {
 				continue
 			}
-			m.Logf("%v was without a new picture of %v for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
-			if gap == 0 || was == 0 || gap > was+2*frame.Seconds()*1000 {
-				wrong.quality("%v was without a new picture of %v for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
+			m.Logf("%v: the video of %v froze for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
+			if gap == 0 || was == 0 || gap > was+2*frameInterval.Seconds()*1000 {
+				problems.quality("%v: the video of %v froze for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
 			}
 		}
-		if was := before.lowest(at); p.lowest(over) < 0.9*was || !v.device && was == 0 {
-			wrong.quality("%v believes that it can send %.0f kbit/s, before %.0f", v, p.lowest(over)/1000, was/1000)
+		if was := before.minEstimate(at); p.minEstimate(over) < 0.9*was || !v.device && was == 0 {
+			problems.quality("%v estimates %.0f kbit/s, before %.0f", v, p.minEstimate(over)/1000, was/1000)
 		}
 	}
 	line := fmt.Sprintf("still here at %d", at.Unix())
 	m.chat(line, m.people...)
-	listeners[0].says(m.T, line, listeners...)
+	listeners[0].checkChat(m.T, line, listeners...)
 	var open int
 	for _, v := range m.people {
 		if err := v.page.Eval("atollLab.sockets.filter((s) => s.url.includes('/colibri-ws') && s.readyState === 1).length", &open); err != nil || open != 1 {
 			m.Errorf("%v has %d bridge channels open, %v", v, open, err)
 		}
 	}
-	m.nobodyCameOrWent(at, m.people...)
+	m.checkRosterStable(at, m.people...)
 	for _, l := range listeners {
 		if gone := l.departures(at); len(gone) != 0 {
 			m.Errorf("a listener saw %+v leave", gone)
 		}
 	}
-	return wrong, load
+	return problems, load
 }
 
-// feel asks every page for its pulse since it was asked last.
-func (m *mesh) feel() (all []pulse) {
+// readStats returns every page's statistics since the last call.
+func (m *mesh) readStats() (all []mediaStats) {
 	m.Helper()
 	for _, v := range m.people {
-		var p pulse
-		if err := v.page.Eval(feel, &p); err != nil {
+		var p mediaStats
+		if err := v.page.Eval(readStatsScript, &p); err != nil {
 			m.Fatalf("%v: %v", v, err)
 		}
 		all = append(all, p)

@@ -27,7 +27,7 @@ func TestEffectsInFirefox(t *testing.T) {
 	if err := sender.Wait(sent+".every((track) => track && !plain.includes(track))", 30*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	if err := receiver.Arrived(1, 30*time.Second); err != nil {
+	if err := receiver.WaitVideos(1, 30*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	report, err := receiver.Judge(5 * time.Second)

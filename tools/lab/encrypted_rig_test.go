@@ -26,7 +26,7 @@ import (
 const (
 	// duoDelay is the delay between the two nodes, and duoRTT the round trip between their pages.
 	duoDelay = 20 * ms
-	duoRTT   = 2 * (duoDelay + 2*near)
+	duoRTT   = 2 * (duoDelay + 2*homeDelay)
 
 	audioMarker, videoMarker = "lab-marker-in-audio-frame", "lab-marker-in-video-frame" // as in testdata/framemeter.js
 	chatMarker               = "lab-marker-in-room-chat"
@@ -71,7 +71,7 @@ func newPublicKey() string {
 
 func roomJID(room string) string { return room + "@conference.localhost" }
 
-// arrival returns the presence of somebody who has the link, and who never acknowledges a key.
+// arrival returns the presence of a participant who has the link but never acknowledges a key.
 func (s linkSecret) arrival(room, endpoint string) string {
 	key, mac := newPublicKey(), hmac.New(sha256.New, s.derive("proof key", 32))
 	mac.Write(keyLabel("proof", roomJID(room), endpoint, key))
@@ -142,8 +142,8 @@ const markInClear = `(() => {
 	};
 })()`
 
-// knock opens the page of a region's node in place of the visitor's last one, and clicks Join. A nil secret makes a link without a key.
-func (p *duo) knock(v *visitor, region string, secret linkSecret) {
+// openAndJoin opens the page of a region's node in place of the visitor's last one, and clicks Join. A nil secret makes a link without a key.
+func (p *duo) openAndJoin(v *visitor, region string, secret linkSecret) {
 	p.Helper()
 	if v.page != nil {
 		p.must(v.page.Close())
@@ -163,37 +163,37 @@ func (p *duo) knock(v *visitor, region string, secret linkSecret) {
 	p.must(v.page.Click("[data-testid=join]"))
 }
 
-// gather brings both into a new room, each at its own node.
-func (p *duo) gather(room string, secrets ...linkSecret) {
+// joinBoth brings both into a new room, each at its own node.
+func (p *duo) joinBoth(room string, secrets ...linkSecret) {
 	p.Helper()
 	p.room = room
 	for k, v := range p.people {
-		p.knock(v, v.home, secrets[k])
-		p.inside(v)
+		p.openAndJoin(v, v.home, secrets[k])
+		p.awaitJoined(v)
 	}
 }
 
-// converse checks that the two see and hear each other.
-func (p *duo) converse() {
+// checkMedia checks that the two see and hear each other.
+func (p *duo) checkMedia() {
 	p.Helper()
-	p.met(p.people...)
+	p.awaitVideo(p.people...)
 	time.Sleep(2 * time.Second) // buffers settle
-	for _, wrong := range p.meet(p.people, 10)(p.judge(3*time.Second, p.people)) {
-		p.Error(wrong)
+	for _, problems := range p.checkMeeting(p.people, 10)(p.judge(3*time.Second, p.people)) {
+		p.Error(problems)
 	}
 }
 
-// verify is measure for a test with further steps. A step that other processes have starved is inconclusive alone.
-func (p *duo) verify(step string, run func() complaints) {
+// verify is measure for a test with further steps. Only the step that other processes have starved is inconclusive.
+func (p *duo) verify(step string, run func() problemList) {
 	p.Helper()
-	var wrong complaints
-	load, err := p.lab.Load(func() { wrong = run() })
+	var problems problemList
+	load, err := p.lab.Load(func() { problems = run() })
 	p.must(err)
-	p.Run(step, func(t *testing.T) { report(t, load, wrong) })
+	p.Run(step, func(t *testing.T) { report(t, load, problems) })
 }
 
-// say sends a chat message to all, or to one.
-func (p *duo) say(v, to *visitor, text string) {
+// sendChat sends a chat message to all, or to one.
+func (p *duo) sendChat(v, to *visitor, text string) {
 	p.Helper()
 	input, recipient := p.openChat(v), ""
 	if to != nil {
@@ -208,7 +208,7 @@ func reads(text string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll('[data-testid=chat-body]')].some((b) => b.innerText.includes(%q))`, text)
 }
 
-// frameRecord is what the frame meter says of one frame.
+// frameRecord is the frame meter's record of one frame.
 type frameRecord struct {
 	At      int64   // ms since 1970
 	Sent    bool    // otherwise it was received
@@ -247,24 +247,24 @@ func countFrames(frames []frameRecord, ok func(frameRecord) bool) (n int) {
 
 func hasPassed(f frameRecord) bool { return f.Passed }
 
-// wantNothingPlayed watches a page for three seconds. It must show no received picture, and play no sound at all.
+// wantNothingPlayed checks for three seconds that a page plays no received video and no audio at all.
 func (p *duo) wantNothingPlayed(v *visitor) {
 	p.Helper()
 	r := p.judge(3*time.Second, []*visitor{v})[0]
 	for _, video := range r.Remote() {
 		if len(video.Samples) > 0 || video.FPS() > 0 {
-			p.Errorf("%v shows %d pictures, %.0f a second", v, len(video.Samples), video.FPS())
+			p.Errorf("%v shows %d frames, %.0f per second", v, len(video.Samples), video.FPS())
 		}
 	}
-	for _, s := range r.Sounds {
-		if s.Remote && s.Playing && slices.ContainsFunc(s.Reads, func(peaks [][2]float64) bool { return len(peaks) > 0 }) {
-			p.Errorf("%v plays sound: %s", v, describeAudio(r, s))
+	for _, s := range r.Audios {
+		if s.Remote && s.Playing && slices.ContainsFunc(s.Spectra, func(peaks [][2]float64) bool { return len(peaks) > 0 }) {
+			p.Errorf("%v plays audio: %s", v, describeAudio(r, s))
 		}
 	}
 }
 
-// spellings returns a value as it is, in hexadecimal, and in both kinds of base64 at each of the three offsets.
-func spellings(value []byte) [][]byte {
+// encodingsOf returns a value verbatim, in hexadecimal, and in both kinds of base64 at each of the three offsets.
+func encodingsOf(value []byte) [][]byte {
 	all := [][]byte{value, []byte(hex.EncodeToString(value))}
 	for offset := range 3 {
 		whole := value[offset:]
@@ -275,7 +275,7 @@ func spellings(value []byte) [][]byte {
 }
 
 func occurs(value, in []byte) bool {
-	return slices.ContainsFunc(spellings(value), func(s []byte) bool { return bytes.Contains(in, s) })
+	return slices.ContainsFunc(encodingsOf(value), func(s []byte) bool { return bytes.Contains(in, s) })
 }
 
 // found returns which markers, and whether the secret, are in what a node has received since the last call or in its log.

@@ -25,10 +25,10 @@ import (
 func TestEncryptedMarkers(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
 	talk := func() {
-		p.converse()
+		p.checkMedia()
 		for _, v := range p.people {
-			p.say(v, nil, chatMarker+name(v.number))
-			p.say(v, p.other(v), privateMarker+name(v.number))
+			p.sendChat(v, nil, chatMarker+name(v.number))
+			p.sendChat(v, p.other(v), privateMarker+name(v.number))
 		}
 		for _, v := range p.people {
 			from := name(p.other(v).number)
@@ -40,8 +40,8 @@ func TestEncryptedMarkers(t *testing.T) {
 		far := p.other(v).home
 		// A browser that has just started measures too coarsely for 40 ms.
 		p.must(p.lab.ChangeBoth(lab.Home(v.home), far, func(i *wan.Impairment) { i.Delay = 75 * ms }))
-		p.knock(v, far, p.secret)
-		p.inside(v)
+		p.openAndJoin(v, far, p.secret)
+		p.awaitJoined(v)
 		var origin string
 		p.must(v.page.Eval("location.origin", &origin))
 		if home := p.homeOf(v, p.room).Region; home != v.home || origin != p.cluster.Member(far).Origin() {
@@ -51,7 +51,7 @@ func TestEncryptedMarkers(t *testing.T) {
 	talk()
 	p.wantNothingFound("eu", "fr")
 
-	p.gather("control", nil, nil)
+	p.joinBoth("control", nil, nil)
 	talk()
 	for region := range p.taps {
 		if got, want := p.found(region), []string{audioMarker, videoMarker, chatMarker, privateMarker}; !slices.Equal(got, want) {
@@ -114,11 +114,11 @@ func TestEncryptedLogIn(t *testing.T) {
 func TestEncryptedRemoval(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
 	for _, removed := range p.people {
-		p.gather(fmt.Sprint("removal", removed.number), p.secret, p.secret)
-		p.converse()
+		p.joinBoth(fmt.Sprint("removal", removed.number), p.secret, p.secret)
+		p.checkMedia()
 		stays := p.other(removed)
 		tap := p.taps[stays.home]
-		tap.tell(p.secret.arrival(p.room, "f0000001"))
+		tap.inject(p.secret.arrival(p.room, "f0000001"))
 		tap.setEditor(func(_ *tappedSocket, toPage bool, message string) string {
 			if toPage && strings.HasPrefix(message, "<presence") && strings.Contains(message, "/"+removed.endpoint+`"`) {
 				return ""
@@ -127,8 +127,8 @@ func TestEncryptedRemoval(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		at := time.Now()
-		tap.tell(removal(p.room, removed.endpoint))
-		p.say(stays, nil, chatMarker)
+		tap.inject(removal(p.room, removed.endpoint))
+		p.sendChat(stays, nil, chatMarker)
 		p.must(stays.page.Wait(reads(chatMarker), 10*time.Second))
 		time.Sleep(time.Until(at.Add(2500 * ms))) // with what was in the jitter buffer
 		p.wantNothingPlayed(removed)
@@ -153,7 +153,7 @@ func TestEncryptedRemoval(t *testing.T) {
 		var read bool
 		p.must(removed.page.Eval(reads(chatMarker), &read))
 		if read {
-			t.Errorf("%v reads what was said after its removal", removed)
+			t.Errorf("%v reads a message sent after its removal", removed)
 		}
 		tap.setEditor(nil)
 	}
@@ -179,7 +179,7 @@ func TestEncryptedReplay(t *testing.T) {
 		p.setMedia("play")
 		time.Sleep(1500 * ms) // jitter buffers and concealment run out
 		for k, r := range p.judge(3*time.Second, p.people) {
-			if v := p.people[k]; slices.ContainsFunc(r.Sounds, func(s lab.Sound) bool { return s.Remote && s.Hears(p.other(v).number) }) {
+			if v := p.people[k]; slices.ContainsFunc(r.Audios, func(s lab.Audio) bool { return s.Remote && s.Hears(p.other(v).number) }) {
 				t.Errorf("%v hears %s", v, what)
 			}
 		}
@@ -194,14 +194,14 @@ func TestEncryptedReplay(t *testing.T) {
 				t.Errorf("%v plays %d of %d %s, of which %d are video", v, played, len(forged), what, videos)
 			}
 		}
-		p.converse()
+		p.checkMedia()
 	}
-	p.gather("clear", nil, nil)
-	p.met(p.people...)
+	p.joinBoth("clear", nil, nil)
+	p.awaitVideo(p.people...)
 	record()
 
-	p.gather("replay", p.secret, p.secret)
-	p.converse()
+	p.joinBoth("replay", p.secret, p.secret)
+	p.checkMedia()
 	play("frames in clear", func(v *visitor, f frameRecord) bool { return !strings.HasPrefix(f.KID, p.other(v).endpoint) })
 
 	from := time.Now()
@@ -223,8 +223,8 @@ var mappedSSRC = regexp.MustCompile(`"(ssrc|rtx)":\d+`)
 func TestEncryptedUnannouncedStreams(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
 	p.setMedia("record") // from the first keyframe on
-	p.gather("clear", nil, nil)
-	p.met(p.people...)
+	p.joinBoth("clear", nil, nil)
+	p.awaitVideo(p.people...)
 	time.Sleep(time.Second) // a short loop repeats its keyframe often
 	p.setMedia("play")
 	for _, tap := range p.taps {
@@ -239,7 +239,7 @@ func TestEncryptedUnannouncedStreams(t *testing.T) {
 			})
 		})
 	}
-	p.gather("unannounced", p.secret, p.secret)
+	p.joinBoth("unannounced", p.secret, p.secret)
 	const totals = `(async () => {
 		const total = { energy: 0, frames: 0, bytes: 0 };
 		for (const s of (await atollLab.connections[0].getStats()).values()) {
@@ -254,7 +254,7 @@ func TestEncryptedUnannouncedStreams(t *testing.T) {
 		p.wantNothingPlayed(v) // a browser takes its time before it adopts a stream
 		var total struct{ Energy, Frames, Bytes float64 }
 		p.must(v.page.Eval(totals, &total))
-		t.Logf("RESULT %v receives %.0f bytes, and decodes %.0f pictures and audio with an energy of %g", v, total.Bytes, total.Frames, total.Energy)
+		t.Logf("RESULT %v receives %.0f bytes, and decodes %.0f frames and audio with an energy of %g", v, total.Bytes, total.Frames, total.Energy)
 		if total.Bytes < 30_000 || total.Frames > 0 || total.Energy > 0 {
 			t.Errorf("%v has %+v, want packets that it does not decode", v, total)
 		}
@@ -267,7 +267,7 @@ var (
 	proofCheck   = regexp.MustCompile(` check="[\w-]+"`)
 )
 
-// TestEncryptedStrangers has nodes refuse strangers, and then lie so that they get in.
+// TestEncryptedStrangers has nodes refuse clients without the key, and then lie so that these get in.
 func TestEncryptedStrangers(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
 	chromium, firefox := p.people[0], p.people[1]
@@ -279,9 +279,9 @@ func TestEncryptedStrangers(t *testing.T) {
 	} {
 		first, second := p.people[k%2], p.people[1-k%2]
 		p.room = fmt.Sprint("refusal", k)
-		p.knock(first, first.home, c.first)
-		p.inside(first)
-		p.knock(second, second.home, c.second)
+		p.openAndJoin(first, first.home, c.first)
+		p.awaitJoined(first)
+		p.openAndJoin(second, second.home, c.second)
 		p.must(second.page.Wait(fmt.Sprintf("document.querySelector('[data-testid=ending]')?.innerText.includes(%q) && atollLab.connections.length === 0", c.told), 10*time.Second))
 	}
 
@@ -302,12 +302,12 @@ func TestEncryptedStrangers(t *testing.T) {
 				return message
 			})
 		}
-		p.gather(room, secrets...)
+		p.joinBoth(room, secrets...)
 		for k, v := range p.people {
 			p.must(v.page.Wait("atollLab.connections.some((c) => c.connectionState === 'connected')", 20*time.Second))
 			if secrets[k] != nil {
 				p.must(v.page.Wait("document.body.innerText.includes('do not have the key of your link')", 10*time.Second))
-				p.say(v, nil, chatMarker)
+				p.sendChat(v, nil, chatMarker)
 				p.closeChat(v)
 			}
 		}

@@ -19,16 +19,16 @@ func TestEncryptedStockClient(t *testing.T) {
 	p.room = "jitsi"
 	sender, viewer := p.people[0], p.people[1]
 	enter := func() {
-		p.knock(viewer, viewer.home, nil)
-		p.inside(viewer)
+		p.openAndJoin(viewer, viewer.home, nil)
+		p.awaitJoined(viewer)
 	}
 	wantPlayed := func() {
 		p.must(viewer.page.Wait("!"+isTold, 10*time.Second))
-		p.must(viewer.page.Arrived(1, 20*time.Second))
+		p.must(viewer.page.WaitVideos(1, 20*time.Second))
 		time.Sleep(3 * time.Second) // a keyframe arrives
 		r := p.judge(3*time.Second, []*visitor{viewer})[0]
 		sees := slices.ContainsFunc(r.Remote(), func(v lab.Video) bool { id, _ := v.Identity(); return id == sender.number && v.FPS() > 0 })
-		hears := slices.ContainsFunc(r.Sounds, func(s lab.Sound) bool { return s.Remote && s.Playing && s.Hears(sender.number) })
+		hears := slices.ContainsFunc(r.Audios, func(s lab.Audio) bool { return s.Remote && s.Playing && s.Hears(sender.number) })
 		if !sees || !hears {
 			t.Errorf("without encryption, the page sees the stock client: %v, and hears it: %v", sees, hears)
 		}

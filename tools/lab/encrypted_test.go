@@ -17,14 +17,14 @@ import (
 func TestEncryptedFrames(t *testing.T) {
 	p := newDuo(t, true, lab.Media{Screen: 9})
 	p.verify("first key", p.exchangeFirstKeys)
-	p.converse()
+	p.checkMedia()
 	for _, height := range []int{360, 180, 360} {
 		for _, v := range p.people {
-			(&meeting{T: t}).look(v.page, height, 20*time.Second)
+			(&meeting{T: t}).requestHeight(v.page, height, 20*time.Second)
 		}
 	}
 	for _, v := range p.people {
-		p.verify("costs", func() complaints { return p.costs(v) })
+		p.verify("costs", func() problemList { return p.costs(v) })
 	}
 
 	for _, v := range p.people {
@@ -42,24 +42,24 @@ func TestEncryptedFrames(t *testing.T) {
 	p.wantNothingFound("eu", "fr")
 }
 
-func (p *duo) exchangeFirstKeys() (wrong complaints) {
-	p.gather("frames", p.secret, p.secret)
-	p.met(p.people...)
+func (p *duo) exchangeFirstKeys() (problems problemList) {
+	p.joinBoth("frames", p.secret, p.secret)
+	p.awaitVideo(p.people...)
 	for _, v := range p.people {
 		p.must(v.page.Wait("atollLab.keysAt.length", time.Second))
 		var keyAt int64
 		p.must(v.page.Eval("atollLab.keysAt[0]", &keyAt))
 		after := time.UnixMilli(keyAt).Sub(p.taps[v.home].bridgeOpened())
 		p.Logf("RESULT %v has the other's key %v after its bridge channel opened", v, after.Round(ms))
-		if bar := 500*ms + 2*duoRTT; after > bar {
-			wrong.quality("%v has the key after %v, want %v at most", v, after, bar)
+		if limit := 500*ms + 2*duoRTT; after > limit {
+			problems.quality("%v has the key after %v, want %v at most", v, after, limit)
 		}
 	}
-	return wrong
+	return problems
 }
 
 // costs measures one direction, with the viewer's camera off: both directions at 360p fill two cores.
-func (p *duo) costs(sender *visitor) (wrong complaints) {
+func (p *duo) costs(sender *visitor) (problems problemList) {
 	viewer := p.other(sender)
 	p.must(viewer.page.Click("[data-testid=camera]"))
 	time.Sleep(2 * time.Second)
@@ -68,29 +68,29 @@ func (p *duo) costs(sender *visitor) (wrong complaints) {
 	p.must(viewer.page.Click("[data-testid=camera]"))
 	for way, frames := range map[string][]frameRecord{sender.String() + " encrypts": sent, viewer.String() + " decrypts": received} {
 		for _, kind := range []string{"audio", "video"} {
-			var took []float64
+			var elapsed []float64
 			maxAdded := 0
 			for _, f := range frames {
 				if f.Kind == kind && f.Passed {
-					took, maxAdded = append(took, f.Took), max(maxAdded, f.Added, -f.Added)
+					elapsed, maxAdded = append(elapsed, f.Took), max(maxAdded, f.Added, -f.Added)
 				}
 			}
-			if len(took) < 50 {
-				wrong.must("%s %d frames of %s", way, len(took), kind)
+			if len(elapsed) < 50 {
+				problems.must("%s %d frames of %s", way, len(elapsed), kind)
 				continue
 			}
-			slices.Sort(took)
-			p95 := took[len(took)*95/100]
-			p.Logf("RESULT %s %d frames of %s: median %.2f ms, p95 %.2f ms, at most %d bytes added", way, len(took), kind, took[len(took)/2], p95, maxAdded)
+			slices.Sort(elapsed)
+			p95 := elapsed[len(elapsed)*95/100]
+			p.Logf("RESULT %s %d frames of %s: median %.2f ms, p95 %.2f ms, at most %d bytes added", way, len(elapsed), kind, elapsed[len(elapsed)/2], p95, maxAdded)
 			if maxAdded < 17 || maxAdded > 27 {
-				wrong.must("%s %s with %d more bytes, want a header and a tag of 27 at most", way, kind, maxAdded)
+				problems.must("%s %s with %d more bytes, want a header and a tag of 27 at most", way, kind, maxAdded)
 			}
 			if p95 > 2 {
-				wrong.quality("%s %s in %.2f ms (p95), want 2 ms at most", way, kind, p95)
+				problems.quality("%s %s in %.2f ms (p95), want 2 ms at most", way, kind, p95)
 			}
 		}
 	}
-	return wrong
+	return problems
 }
 
 // framesAlone returns 8 s of frames, during which v's browser has a core whenever it wants one, as on a machine of its own.
@@ -106,19 +106,19 @@ func (p *duo) framesAlone(v *visitor) (sent, received []frameRecord) {
 // which is the slowest case.
 func TestEncryptedKeyChanges(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
-	p.gather("changes", p.secret, p.secret)
-	p.converse()
+	p.joinBoth("changes", p.secret, p.secret)
+	p.checkMedia()
 	p.verify("40 changes", p.changeKeysOften)
 	for _, v := range p.people {
-		p.verify("late key", func() complaints { return p.deliverKeyLate(v) })
+		p.verify("late key", func() problemList { return p.deliverKeyLate(v) })
 	}
 	p.verify("leave among 50", p.leaveAmongFifty)
 }
 
-func (p *duo) tellBoth(stanza string) {
+func (p *duo) injectBoth(stanza string) {
 	p.Helper()
 	for _, tap := range p.taps {
-		tap.tell(stanza)
+		tap.inject(stanza)
 	}
 }
 
@@ -140,7 +140,7 @@ const watchStalls = `(() => {
 	setInterval(() => { atollLab.stall = Math.max(atollLab.stall, performance.now() - last); last = performance.now(); }, 20);
 })()`
 
-func (p *duo) changeKeysOften() (wrong complaints) {
+func (p *duo) changeKeysOften() (problems problemList) {
 	for _, v := range p.people {
 		p.must(v.page.Eval(watchStalls, nil))
 	}
@@ -150,9 +150,9 @@ func (p *duo) changeKeysOften() (wrong complaints) {
 	for k := range 44 {
 		time.Sleep(time.Until(from.Add(time.Duration(k) * 220 * ms)))
 		endpoint := fmt.Sprintf("f%07x", k)
-		p.tellBoth(p.secret.arrival(p.room, endpoint))
+		p.injectBoth(p.secret.arrival(p.room, endpoint))
 		time.Sleep(100 * ms)
-		p.tellBoth(removal(p.room, endpoint))
+		p.injectBoth(removal(p.room, endpoint))
 	}
 	for k, v := range p.people {
 		sent, received := p.frames(v, from, to)
@@ -167,19 +167,19 @@ func (p *duo) changeKeysOften() (wrong complaints) {
 		p.Logf("RESULT %v changes its key %d times in 10 s; drops %d of %d frames, decodes %d keyframes and asks for %d; its page stalls for at most %.0f ms",
 			v, len(keys)-1, lost, len(sent)+len(received), decoded, asked, stall)
 		if len(keys) <= 40 || len(received) < 400 {
-			wrong.add("%v uses %d keys and receives %d frames", v, len(keys), len(received))
+			problems.add("%v uses %d keys and receives %d frames", v, len(keys), len(received))
 		}
 		if lost+decoded+asked > 0 {
-			wrong.add("%v drops %d frames, decodes %d keyframes and asks for %d; want none", v, lost, decoded, asked)
+			problems.add("%v drops %d frames, decodes %d keyframes and asks for %d; want none", v, lost, decoded, asked)
 		}
 	}
-	return wrong
+	return problems
 }
 
 func isKeyMessage(message string) bool { return strings.Contains(message, "atoll-e2ee") }
 
 // deliverKeyLate withholds the other's new key from v until v has been without a picture for a while.
-func (p *duo) deliverKeyLate(v *visitor) (wrong complaints) {
+func (p *duo) deliverKeyLate(v *visitor) (problems problemList) {
 	const withheld = 3 * time.Second
 	var latest func() error
 	tap, senders := p.taps[v.home], p.taps[p.other(v).home]
@@ -190,8 +190,8 @@ func (p *duo) deliverKeyLate(v *visitor) (wrong complaints) {
 		latest = func() error { return s.inject(p.Context(), message) }
 		return ""
 	})
-	senders.tell(p.secret.arrival(p.room, "e0000001"))
-	senders.tell(removal(p.room, "e0000001"))
+	senders.inject(p.secret.arrival(p.room, "e0000001"))
+	senders.inject(removal(p.room, "e0000001"))
 	var released time.Time
 	done := make(chan error, 1)
 	time.AfterFunc(withheld, func() {
@@ -208,49 +208,49 @@ func (p *duo) deliverKeyLate(v *visitor) (wrong complaints) {
 	if len(videos) != 1 {
 		p.Fatalf("%v shows %d videos", v, len(videos))
 	}
-	stood, back := videos[0].Gap(released.Add(-time.Second), released), videos[0].Gap(released, released.Add(2*time.Second))
+	gap, back := videos[0].Gap(released.Add(-time.Second), released), videos[0].Gap(released, released.Add(2*time.Second))
 	p.Logf("RESULT %v has a picture %v after a late key", v, back)
-	if stood < time.Second {
-		wrong.must("%v has pictures without the key", v)
+	if gap < time.Second {
+		problems.must("%v has pictures without the key", v)
 	}
 	if back > time.Second {
-		wrong.add("%v has a picture %v after the key, want 1 s at most", v, back)
+		problems.add("%v has a picture %v after the key, want 1 s at most", v, back)
 	}
-	return wrong
+	return problems
 }
 
-func (p *duo) leaveAmongFifty() (wrong complaints) {
+func (p *duo) leaveAmongFifty() (problems problemList) {
 	for k := range 49 {
-		p.tellBoth(p.secret.arrival(p.room, fmt.Sprintf("d%07x", k)))
+		p.injectBoth(p.secret.arrival(p.room, fmt.Sprintf("d%07x", k)))
 	}
 	for _, v := range p.people { // a page that is still drawing the arrivals would learn of the leave late
 		p.must(v.page.Wait("document.querySelector('[data-testid=present]').innerText === '51'", 30*time.Second))
 	}
 	time.Sleep(2 * time.Second)
 	left := time.Now()
-	p.tellBoth(removal(p.room, "d0000000"))
+	p.injectBoth(removal(p.room, "d0000000"))
 	for _, v := range p.people {
 		sent, _ := p.frames(v, left.Add(-time.Second), left.Add(3*time.Second))
 		generation := func(f frameRecord) string { return f.KID[8:10] }
 		first := slices.IndexFunc(sent, func(f frameRecord) bool { return generation(f) != generation(sent[0]) })
 		if first < 0 {
-			wrong.must("%v keeps its key in %d frames", v, len(sent))
+			problems.must("%v keeps its key in %d frames", v, len(sent))
 			continue
 		}
 		after := time.UnixMilli(sent[first].At).Sub(left)
 		p.Logf("RESULT %v uses a new key %v after a leave among 50", v, after.Round(ms))
 		if after < 0 || after > 2*time.Second {
-			wrong.add("%v uses a new key after %v, want 2 s at most", v, after)
+			problems.add("%v uses a new key after %v, want 2 s at most", v, after)
 		}
 	}
-	return wrong
+	return problems
 }
 
 // TestEncryptedMoves drains a node, kills one, and restarts the cluster. The bars are those of TestDrain and TestNodeVanished.
 func TestEncryptedMoves(t *testing.T) {
 	p := newDuo(t, false, smallCamera)
-	p.gather("moves", p.secret, p.secret)
-	p.converse()
+	p.joinBoth("moves", p.secret, p.secret)
+	p.checkMedia()
 	eu, fr := p.cluster.Member("eu"), p.cluster.Member("fr")
 	restart := func(nodes ...*lab.Member) {
 		for _, node := range nodes {
@@ -260,11 +260,11 @@ func TestEncryptedMoves(t *testing.T) {
 		p.must(p.cluster.Await(t.Context(), 15*time.Second))
 	}
 	for _, v := range p.people {
-		p.must(v.page.Eval(watch, nil))
+		p.must(v.page.Eval(watchStatsScript, nil))
 	}
-	began := time.Now()
+	started := time.Now()
 	for _, node := range []*lab.Member{eu, fr} { // Chromium moves, then both
-		p.verify("drained", func() complaints { return p.drain(node) })
+		p.verify("drained", func() problemList { return p.drain(node) })
 		restart(node)
 	}
 
@@ -274,44 +274,44 @@ func TestEncryptedMoves(t *testing.T) {
 		step := *p.mesh
 		step.T = t
 		for _, v := range p.people {
-			step.returned(v, killed, load, soon, soon)
+			step.checkRecovered(v, killed, load, maxOutage, maxOutage)
 		}
 	})
-	p.nobodyCameOrWent(began, p.people...)
+	p.checkRosterStable(started, p.people...)
 	p.chat("moved", p.people...)
 
 	fr.Kill()
 	restart(eu, fr)
 	for _, v := range p.people {
 		p.must(v.page.Wait(fmt.Sprintf("(own => own && own.dataset.endpoint !== %q)(document.querySelector('[data-phase=joined] [data-endpoint][data-local]'))", v.endpoint), 40*time.Second))
-		p.inside(v)
+		p.awaitJoined(v)
 	}
-	p.converse()
+	p.checkMedia()
 	if status, err := p.homeOf(p.people[0], p.room).Room(t.Context(), p.room); err != nil || !status.Encrypted {
 		t.Errorf("after the restart the room is %+v, %v", status, err)
 	}
 }
 
-func (p *duo) drain(node *lab.Member) (wrong complaints) {
+func (p *duo) drain(node *lab.Member) (problems problemList) {
 	const window = 5 * time.Second
-	p.feel()
+	p.readStats()
 	time.Sleep(window)
-	control, at := p.feel(), time.Now()
+	control, at := p.readStats(), time.Now()
 	out, err := exec.Command("ip", "netns", "exec", p.lab.Node(node.Region).Name, p.cluster.Program, "drain", "--deadline", "30s").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), " 0 re-invited, 0 without media, 0 left") {
-		wrong.add("atoll drain says %q, %v", out, err)
+		problems.add("atoll drain says %q, %v", out, err)
 	}
 	time.Sleep(time.Until(at.Add(window)))
-	for k, now := range p.feel() {
+	for k, now := range p.readStats() {
 		v, before := p.people[k], control[k]
 		lost, gap, was := now.Lost-before.Lost, now.Gaps[p.other(v).endpoint], before.Gaps[p.other(v).endpoint]
 		p.Logf("RESULT %s is drained: %v loses %d packets, and is without a new picture for %.0f ms, before for %.0f ms", node.Region, v, lost, gap, was)
 		if now.Connections != 1 || now.Ended || !slices.Equal(now.DTLS, []string{"connected"}) {
-			wrong.add("%v: %d connections, DTLS was %v, ended %v", v, now.Connections, now.DTLS, now.Ended)
+			problems.add("%v: %d connections, DTLS was %v, ended %v", v, now.Connections, now.DTLS, now.Ended)
 		}
-		if lost != 0 || gap == 0 || gap > was+2*frame.Seconds()*1000 {
-			wrong.quality("%v loses %d packets, and is without a new picture for %.0f ms, before for %.0f ms", v, lost, gap, was)
+		if lost != 0 || gap == 0 || gap > was+2*frameInterval.Seconds()*1000 {
+			problems.quality("%v loses %d packets, and is without a new picture for %.0f ms, before for %.0f ms", v, lost, gap, was)
 		}
 	}
-	return wrong
+	return problems
 }

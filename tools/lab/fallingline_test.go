@@ -18,35 +18,35 @@ func TestFallingLine(t *testing.T) {
 		media:  lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 15, Noise: true}},
 		window: small,
 	}
-	m := meet(t, []guest{camera, camera, {engine: *engineFlag, window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}}, preferred())
-	measure(t, m.lab, func() (wrong complaints) {
+	m := meet(t, []guest{camera, camera, {engine: *engineFlag, window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}}, codecParameter())
+	measure(t, m.lab, func() (problems problemList) {
 		sum := 0.0
 		for range n {
-			m.shape(4_000_000, 100_000)
+			m.shapeDownlink(4_000_000, 100_000)
 			time.Sleep(9 * time.Second)
-			control := m.unshown(8 * time.Second)
+			control := m.missedFrames(8 * time.Second)
 			if control > 0.1 {
-				wrong.add("%.1f %% of the frames are not shown before the fall", 100*control)
+				problems.add("%.1f %% of the frames are not shown before the fall", 100*control)
 			}
-			time.AfterFunc(5*time.Second, func() { m.shape(1_000_000, 25_000) })
-			missing := m.unshown(15 * time.Second)
+			time.AfterFunc(5*time.Second, func() { m.shapeDownlink(1_000_000, 25_000) })
+			missing := m.missedFrames(15 * time.Second)
 			t.Logf("%.1f %% of the frames not shown, %.1f %% before", 100*missing, 100*control)
 			sum += missing - control
 		}
 		if more := sum / float64(n); more > 0.05 {
-			wrong.add("%.1f %% more of the frames are not shown", 100*more)
+			problems.add("%.1f %% more of the frames are not shown", 100*more)
 		}
-		return wrong
+		return problems
 	})
 }
 
-// unshown returns which part of the pictures that the others took for d the third guest did not get to see.
-func (m *meeting) unshown(d time.Duration) float64 {
+// missedFrames returns which part of the pictures that the others took for d the third guest did not get to see.
+func (m *meeting) missedFrames(d time.Duration) float64 {
 	m.Helper()
 	reports := m.judge(d)
 	taken, shown := 0.0, 0.0
 	for _, r := range reports[:2] {
-		taken += r.Sent()
+		taken += r.SentFPS()
 	}
 	for _, v := range reports[2].Remote() {
 		m.Logf("%s: %.0f decoded, %d lines, frozen for %.1f s in all, %d key frames, %d requests for them", v.Label, v.Decoded, v.Last.Height, v.Last.FreezeSeconds, v.Last.KeyFrames, v.Last.PLIs)

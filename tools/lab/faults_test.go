@@ -15,21 +15,21 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// fault is something that is wrong with a node, and what its doctor has to say of it.
+// fault is a misconfiguration and what the node's doctor must report about it.
 type fault struct {
-	name  string
-	at    *patient
-	plant func()
-	lift  func()
-	// cause and remedy are what one line of the report has to say; alternatives are divided by |.
+	name   string
+	at     *doctorNode
+	inject func()
+	revert func()
+	// cause and remedy must appear in one finding; | separates alternatives.
 	cause, remedy []string
-	// beside are the areas in which more may be wrong: what one fault entails.
-	beside string
+	// sideEffects lists the areas in which the fault may cause further findings.
+	sideEffects string
 }
 
-// TestDoctorNamesFaults plants faults in clusters of two and three nodes. Those of one cluster come one after the other.
+// TestDoctorNamesFaults injects faults into clusters of two and three nodes, one at a time per cluster.
 func TestDoctorNamesFaults(t *testing.T) {
-	c := newClinic(t, lab.Topology{Regions: []lab.Region{
+	c := newDoctorLab(t, lab.Topology{Regions: []lab.Region{
 		{Name: "walls", Nodes: 2},
 		{Name: "told", Nodes: 3},
 		{Name: "moved", Nodes: 3, NAT: true},
@@ -39,11 +39,11 @@ func TestDoctorNamesFaults(t *testing.T) {
 		{Name: "twins", Nodes: 3},
 		{Name: "deaf", Nodes: 2, Clients: 3},
 	}, Seed: 1})
-	wards := [][]fault{firewalls(c), wrongAddress(c), translation(c), proxies(c), certificates(c), zones(c), machinesOwn(c), unheard(c)}
+	clusters := [][]fault{firewallFaults(c), addressFaults(c), natFaults(c), proxyFaults(c), certificateFaults(c), dnsFaults(c), hostFaults(c), noMediaFaults(c)}
 	var examining sync.WaitGroup
-	for _, ward := range wards {
+	for _, group := range clusters {
 		examining.Go(func() {
-			for _, f := range ward {
+			for _, f := range group {
 				f.examine(t)
 			}
 		})
@@ -52,35 +52,34 @@ func TestDoctorNamesFaults(t *testing.T) {
 }
 
 func (f fault) examine(t *testing.T) {
-	if f.plant != nil {
-		f.plant()
+	if f.inject != nil {
+		f.inject()
 	}
-	if f.lift != nil {
-		defer f.lift()
+	if f.revert != nil {
+		defer f.revert()
 	}
-	began := time.Now()
+	started := time.Now()
 	d, err := f.at.doctor()
 	if err != nil {
 		t.Errorf("%s: %v", f.name, err)
 	}
 	named := 0
 	var report strings.Builder
-	for _, line := range d.wrong() {
+	for _, line := range d.problems() {
 		_, _ = fmt.Fprintf(&report, "\n%v", line)
-		if says(line.Text, f.cause) && says(line.Do, f.remedy) {
+		if containsAll(line.Text, f.cause) && containsAll(line.Do, f.remedy) {
 			named++
-		} else if !strings.Contains(f.beside, line.Area) {
-			t.Errorf("%s: another line beside the cause: %v", f.name, line)
+		} else if !strings.Contains(f.sideEffects, line.Area) {
+			t.Errorf("%s: unexpected finding: %v", f.name, line)
 		}
 	}
-	t.Logf("%s, after %.1f s:%s", f.name, time.Since(began).Seconds(), report.String())
+	t.Logf("%s, after %.1f s:%s", f.name, time.Since(started).Seconds(), report.String())
 	if named != 1 {
-		t.Errorf("%s: %d lines name it, want one with %q and %q", f.name, named, f.cause, f.remedy)
+		t.Errorf("%s: %d findings match, want one with %q and %q", f.name, named, f.cause, f.remedy)
 	}
 }
 
-// says reports whether a text has all of some parts.
-func says(text string, parts []string) bool {
+func containsAll(text string, parts []string) bool {
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
 			return false
@@ -89,8 +88,8 @@ func says(text string, parts []string) bool {
 	return true
 }
 
-// wall has a host drop what comes to a port, until it is lifted.
-func (c *clinic) wall(host *lab.Namespace, ports string) (plant, lift func()) {
+// blockPorts returns functions that make a host drop packets to some ports, and revert that.
+func (c *doctorLab) blockPorts(host *lab.Namespace, ports string) (inject, revert func()) {
 	return func() {
 			c.run(host, "nft 'add table inet wall; add chain inet wall in { type filter hook input priority 0; }; add rule inet wall in iifname eth0 %s drop'", ports)
 		}, func() {
@@ -98,11 +97,11 @@ func (c *clinic) wall(host *lab.Namespace, ports string) (plant, lift func()) {
 		}
 }
 
-func firewalls(c *clinic) (all []fault) {
+func firewallFaults(c *doctorLab) (all []fault) {
 	a, b := c.Nodes("walls")[0], c.Nodes("walls")[1]
-	node := c.start("walls", a, "--advertise", at(a))
-	other := c.start("walls", b, "--advertise", at(b), "--join", at(a))
-	other.sees(2)
+	node := c.start("walls", a, "--advertise", addrOf(a))
+	other := c.start("walls", b, "--advertise", addrOf(b), "--join", addrOf(a))
+	other.awaitMembers(2)
 	for _, w := range []struct {
 		name, ports   string
 		cause, remedy []string
@@ -113,38 +112,38 @@ func firewalls(c *clinic) (all []fault) {
 		{"gossip by TCP is closed", "tcp dport 7946", []string{"7946", "TCP"}, []string{"TCP port 7946", "firewall"}},
 		{"the port of links is closed", "udp dport 7947", []string{"7947"}, []string{"UDP port 7947", "firewall"}},
 	} {
-		plant, lift := c.wall(a, w.ports)
-		f := fault{name: w.name, at: node, plant: plant, lift: lift, cause: w.cause, remedy: w.remedy}
+		inject, revert := c.blockPorts(a, w.ports)
+		f := fault{name: w.name, at: node, inject: inject, revert: revert, cause: w.cause, remedy: w.remedy}
 		if w.ports == "udp dport 7947" {
-			f.plant = func() {
-				plant()
+			f.inject = func() {
+				inject()
 				node.await(2, 0)
 			}
 		}
 		all = append(all, f)
 	}
-	plant, lift := c.wall(a, "tcp dport 7946")
+	inject, revert := c.blockPorts(a, "tcp dport 7946")
 	return append(all, fault{
-		name: "gossip by TCP is closed at the other node", at: other, plant: plant, lift: lift, cause: []string{at(a) + ":7946"}, remedy: []string{"TCP", "--mesh"},
+		name: "gossip by TCP is closed at the other node", at: other, inject: inject, revert: revert, cause: []string{addrOf(a) + ":7946"}, remedy: []string{"TCP", "--mesh"},
 	})
 }
 
-func wrongAddress(c *clinic) []fault {
+func addressFaults(c *doctorLab) []fault {
 	a, b, third := c.Nodes("told")[0], c.Nodes("told")[1], c.Nodes("told")[2]
-	c.start("told", a, "--advertise", at(a))
+	c.start("told", a, "--advertise", addrOf(a))
 	return []fault{
 		{
-			name: "--advertise names the address of nobody", at: c.start("told", b, "--advertise", "203.0.113.99", "--join", at(a)),
-			cause: []string{"203.0.113.99", at(b)}, remedy: []string{"--advertise " + at(b)}, beside: "clock",
+			name: "--advertise names the address of nobody", at: c.start("told", b, "--advertise", "203.0.113.99", "--join", addrOf(a)),
+			cause: []string{"203.0.113.99", addrOf(b)}, remedy: []string{"--advertise " + addrOf(b)}, sideEffects: "clock",
 		},
 		{
-			name: "--advertise names the address of another node", at: c.start("told", third, "--advertise", at(a), "--join", at(a)),
-			cause: []string{at(a), at(third)}, remedy: []string{"--advertise " + at(third)}, beside: "clock",
+			name: "--advertise names the address of another node", at: c.start("told", third, "--advertise", addrOf(a), "--join", addrOf(a)),
+			cause: []string{addrOf(a), addrOf(third)}, remedy: []string{"--advertise " + addrOf(third)}, sideEffects: "clock",
 		},
 	}
 }
 
-// router shows a host of a region as 203.0.113.5 and forwards its ports; what is planted comes first.
+// router is a NAT that maps a host to 203.0.113.5 and forwards its ports. Injected rules come first.
 const router = `nft -f - <<'END'
 table ip lab {
 	chain planted {
@@ -161,21 +160,21 @@ table ip lab {
 }
 END`
 
-func translation(c *clinic) (all []fault) {
+func natFaults(c *doctorLab) (all []fault) {
 	a, b, stranger := c.Nodes("moved")[0], c.Nodes("moved")[1], c.Nodes("moved")[2]
-	c.run(c.Router("moved"), router, at(b))
+	c.run(c.Router("moved"), router, addrOf(b))
 	c.nginx(stranger, "server { listen 8080; location / { return 200 'a printer'; } }")
-	c.start("moved", a, "--advertise", at(a))
-	node := c.start("moved", b, "--advertise", "203.0.113.5", "--join", at(a))
-	hidden := c.start("moved", c.NATClient("moved"), "--join", at(a))
+	c.start("moved", a, "--advertise", addrOf(a))
+	node := c.start("moved", b, "--advertise", "203.0.113.5", "--join", addrOf(a))
+	hidden := c.start("moved", c.NATClient("moved"), "--join", addrOf(a))
 	for _, one := range []struct{ name, protocol, port string }{{"media", "UDP", "10000"}, {"http", "TCP", "8080"}} {
 		all = append(all, fault{
-			name: "the port of " + one.name + " is forwarded to another machine", at: node, beside: "clock", // of the one that is hidden
-			cause: []string{one.name + " " + one.protocol + " 203.0.113.5:" + one.port, "another machine"}, remedy: []string{"forward " + one.protocol + " port " + one.port + " to " + at(b)},
-			plant: func() {
-				c.run(c.Router("moved"), "nft add rule ip lab planted ip daddr 203.0.113.5 %s dport %s dnat to %s", strings.ToLower(one.protocol), one.port, at(stranger))
+			name: "the port of " + one.name + " is forwarded to another machine", at: node, sideEffects: "clock", // of the hidden node
+			cause: []string{one.name + " " + one.protocol + " 203.0.113.5:" + one.port, "another machine"}, remedy: []string{"forward " + one.protocol + " port " + one.port + " to " + addrOf(b)},
+			inject: func() {
+				c.run(c.Router("moved"), "nft add rule ip lab planted ip daddr 203.0.113.5 %s dport %s dnat to %s", strings.ToLower(one.protocol), one.port, addrOf(stranger))
 			},
-			lift: func() { c.run(c.Router("moved"), "nft flush chain ip lab planted") },
+			revert: func() { c.run(c.Router("moved"), "nft flush chain ip lab planted") },
 		})
 	}
 	return append(all, fault{
@@ -183,21 +182,21 @@ func translation(c *clinic) (all []fault) {
 	})
 }
 
-func proxies(c *clinic) (all []fault) {
+func proxyFaults(c *doctorLab) (all []fault) {
 	a, b, front := c.Nodes("proxy")[0], c.Nodes("proxy")[1], c.Nodes("proxy")[2]
 	const name = "proxy.example.org"
 	chain, _, key := c.authority.issue(c.T, "wild", time.Now().Add(80*24*time.Hour), name, "*."+name)
-	node := c.start("proxy", a, "--advertise", at(a), "--domain", name, "--https", "off", "--proxies", strings.TrimSuffix(at(front), "10")+"0/24")
-	loops := c.start("proxy", b, "--advertise", at(b), "--domain", name, "--tls-cert", chain, "--tls-key", key, "--join", at(a), "--proxies", strings.TrimSuffix(at(front), "10")+"0/24")
-	loops.sees(2)
-	address := func(k int) string { return strings.TrimSuffix(at(front), "10") + fmt.Sprint(20+k) }
-	toNode := fmt.Sprintf(passed, at(a)+":8080")
+	node := c.start("proxy", a, "--advertise", addrOf(a), "--domain", name, "--https", "off", "--proxies", strings.TrimSuffix(addrOf(front), "10")+"0/24")
+	loops := c.start("proxy", b, "--advertise", addrOf(b), "--domain", name, "--tls-cert", chain, "--tls-key", key, "--join", addrOf(a), "--proxies", strings.TrimSuffix(addrOf(front), "10")+"0/24")
+	loops.awaitMembers(2)
+	address := func(k int) string { return strings.TrimSuffix(addrOf(front), "10") + fmt.Sprint(20+k) }
+	toNode := fmt.Sprintf(passed, addrOf(a)+":8080")
 	var servers []string
 	for k, location := range []string{
 		toNode + secure,
 		toNode + secure + socket + "proxy_read_timeout 5s;",
 		toNode + socket + "proxy_set_header X-Forwarded-Proto http;",
-		fmt.Sprintf("proxy_http_version 1.1; proxy_pass http://%s:8080; proxy_set_header Host $host; ", at(b)) + socket,
+		fmt.Sprintf("proxy_http_version 1.1; proxy_pass http://%s:8080; proxy_set_header Host $host; ", addrOf(b)) + socket,
 	} {
 		c.run(front, "ip addr add %s/24 dev eth0", address(k+1))
 		servers = append(servers, c.site(address(k+1), name, location))
@@ -209,21 +208,21 @@ func proxies(c *clinic) (all []fault) {
 		{name: "a proxy that says http", at: node, cause: []string{"proxy", "http"}, remedy: []string{"X-Forwarded-Proto"}},
 		{name: "a redirect loop", at: loops, cause: []string{"redirect loop"}, remedy: []string{"X-Forwarded-Proto"}},
 	} {
-		f.plant = func() { c.names.set(name, "A", address(k+1)) }
-		f.lift = func() { c.names.set(name, "A") }
+		f.inject = func() { c.dns.set(name, "A", address(k+1)) }
+		f.revert = func() { c.dns.set(name, "A") }
 		all = append(all, f)
 	}
 	return all
 }
 
-func certificates(c *clinic) (all []fault) {
+func certificateFaults(c *doctorLab) (all []fault) {
 	const name = "cert.example.org"
 	later := time.Now().Add(80 * 24 * time.Hour)
 	_, half, halfKey := c.authority.issue(c.T, "half", later, name, "*."+name)
 	other, _, otherKey := c.authority.issue(c.T, "other", later, "shop.example.org")
 	ended, _, endedKey := c.authority.issue(c.T, "ended", time.Now().Add(-24*time.Hour), name, "*."+name)
 	hosts := c.Nodes("cert")
-	c.names.set(name, "A", at(hosts[0]), at(hosts[1]), at(hosts[2]))
+	c.dns.set(name, "A", addrOf(hosts[0]), addrOf(hosts[1]), addrOf(hosts[2]))
 	for k, f := range []struct {
 		name, cert, key string
 		cause, remedy   []string
@@ -232,53 +231,53 @@ func certificates(c *clinic) (all []fault) {
 		{"a certificate for another name", other, otherKey, []string{"shop.example.org", name}, []string{"*." + name}},
 		{"a certificate that ended", ended, endedKey, []string{"expired on"}, []string{"renew"}},
 	} {
-		flags := []string{"--advertise", at(hosts[k]), "--domain", name, "--tls-cert", f.cert, "--tls-key", f.key}
+		flags := []string{"--advertise", addrOf(hosts[k]), "--domain", name, "--tls-cert", f.cert, "--tls-key", f.key}
 		if k > 0 {
-			flags = append(flags, "--join", at(hosts[0]))
+			flags = append(flags, "--join", addrOf(hosts[0]))
 		}
 		all = append(all, fault{name: f.name, at: c.start("cert", hosts[k], flags...), cause: f.cause, remedy: f.remedy})
 	}
-	all[2].at.sees(3)
+	all[2].at.awaitMembers(3)
 	return all
 }
 
-func zones(c *clinic) []fault {
+func dnsFaults(c *doctorLab) []fault {
 	const name = "zone.example.org"
 	a, b := c.Nodes("zone")[0], c.Nodes("zone")[1]
 	chain, _, key := c.authority.issue(c.T, "zone", time.Now().Add(80*24*time.Hour), name, "*."+name)
 	common := []string{"--domain", name, "--tls-cert", chain, "--tls-key", key}
-	node := c.start("zone", a, append(common, "--advertise", at(a))...)
-	serves := c.start("zone", b, append(common, "--advertise", at(b), "--join", at(a), "--dns", ":53")...)
-	serves.sees(2)
-	c.names.set(name, "A", at(a), at(b))
+	node := c.start("zone", a, append(common, "--advertise", addrOf(a))...)
+	serves := c.start("zone", b, append(common, "--advertise", addrOf(b), "--join", addrOf(a), "--dns", ":53")...)
+	serves.awaitMembers(2)
+	c.dns.set(name, "A", addrOf(a), addrOf(b))
 	return []fault{
 		{name: "the zone is not delegated", at: serves, cause: []string{name, "delegate"}, remedy: []string{name + ". NS "}},
 		{
-			name: "DNS names a dead node", at: node, cause: []string{at(b), "dead"}, remedy: []string{at(b)}, beside: "ports", // nobody is left to try them
-			plant: func() {
+			name: "DNS names a dead node", at: node, cause: []string{addrOf(b), "dead"}, remedy: []string{addrOf(b)}, sideEffects: "ports", // no peer is left to probe them
+			inject: func() {
 				serves.process.Kill()
-				node.sees(1)
+				node.awaitMembers(1)
 			},
 		},
 	}
 }
 
-func machinesOwn(c *clinic) []fault {
+func hostFaults(c *doctorLab) []fault {
 	a, b, twin := c.Nodes("twins")[0], c.Nodes("twins")[1], c.Nodes("twins")[2]
-	node := c.startOn("mount -t tmpfs -o size=1m disk $DATA", "twins", a, "--advertise", at(a))
-	copied := c.start("twins", b, "--advertise", at(b), "--join", at(a))
+	node := c.startOn("mount -t tmpfs -o size=1m disk $DATA", "twins", a, "--advertise", addrOf(a))
+	copied := c.start("twins", b, "--advertise", addrOf(b), "--join", addrOf(a))
 	disk := filepath.Join("/proc", fmt.Sprint(node.process.PID()), "root", node.data)
 	return []fault{
 		{
 			name: "a full disk", at: node, cause: []string{"no space left"}, remedy: []string{"free space"},
-			plant: func() { c.run(a, "dd if=/dev/zero of=%s/filler bs=64k 2>/dev/null || true", disk) },
-			lift:  func() { c.run(a, "rm %s/filler", disk) },
+			inject: func() { c.run(a, "dd if=/dev/zero of=%s/filler bs=64k 2>/dev/null || true", disk) },
+			revert: func() { c.run(a, "rm %s/filler", disk) },
 		},
 		{
-			name: "two machines with one identity", at: copied, cause: []string{at(twin), "copy"}, remedy: []string{"node.key"},
-			plant: func() {
+			name: "two machines with one identity", at: copied, cause: []string{addrOf(twin), "copy"}, remedy: []string{"node.key"},
+			inject: func() {
 				c.run(twin, "cp %s/node.key %s/", copied.data, c.Folder("data-"+twin.Name))
-				_, err := c.launch(":", "twins", twin, "--advertise", at(twin), "--join", at(a))
+				_, err := c.launch(":", "twins", twin, "--advertise", addrOf(twin), "--join", addrOf(a))
 				if err == nil {
 					err = lab.Eventually(c.Context(), 20*time.Second, func(context.Context) error {
 						if !strings.Contains(copied.process.Log(), "copy of this node's key") {

@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// TestInterop lets XMPP clients that know nothing of conferences meet over WebSocket; the folder interop says what is checked.
+// TestInterop connects generic XMPP clients over WebSocket. The checks are in the folder interop.
 func TestInterop(t *testing.T) {
 	l := lab.New(t, lab.Topology{Regions: []lab.Region{{Name: "eu"}}})
 	eu := l.Node("eu")

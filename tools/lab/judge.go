@@ -9,14 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// Report is what a judge saw and heard on a page.
+// Report is the media that a page played during a measurement.
 type Report struct {
 	Videos []Video   `json:"videos"` // one per <video>
-	Sounds []Sound   `json:"sounds"` // one per <audio> or <video> with an audio track
+	Audios []Audio   `json:"sounds"` // one per <audio> or <video> with an audio track
 	Stats  []Streams `json:"stats"`  // of all peer connections, at the start and every second
 }
 
-// Streams are the statistics of a moment.
+// Streams is a snapshot of WebRTC statistics.
 type Streams struct {
 	Inbound  []Inbound  `json:"inbound"`
 	Outbound []Outbound `json:"outbound"`
@@ -50,27 +50,27 @@ type Video struct {
 	Width    int        `json:"width"`
 	Height   int        `json:"height"`
 	Paused   bool       `json:"paused"`
-	Samples  [][2]int64 `json:"samples"` // per frame looked at, a dozen a second of a remote one: strip, -1 if unreadable; wall clock in ms
-	Mean     [3]uint8   `json:"colour"`  // of the flat part, the last time it was looked at
+	Samples  [][2]int64 `json:"samples"` // per sampled frame, about 12 per second for remote video: the strip (-1 if unreadable) and the wall clock in ms
+	Mean     [3]uint8   `json:"colour"`  // of the flat area in the last sample
 
-	// Decoded are the frames decoded in each second, from the statistics of the connection; Received is how many a second came in,
-	// whatever the browser did with them; Last are the last statistics.
+	// Decoded holds the frames decoded in each second. Received is the frame rate that arrived, whether decoded or not.
+	// Last holds the final statistics.
 	Decoded  []float64 `json:"-"`
 	Received float64   `json:"-"`
 	Last     Inbound   `json:"-"`
 }
 
-// Sound is what one element had to play.
-type Sound struct {
+// Audio is the audio of one media element.
+type Audio struct {
 	Endpoint string         `json:"endpoint"`
 	Label    string         `json:"label"`
 	Remote   bool           `json:"remote"`
 	Track    string         `json:"track"`
 	Playing  bool           `json:"playing"` // neither paused nor muted
-	Reads    [][][2]float64 `json:"reads"`   // four times a second: peaks of the spectrum, Hz and dB, the highest first
+	Spectra  [][][2]float64 `json:"reads"`   // four per second: spectral peaks in Hz and dB, strongest first
 }
 
-// Inbound is an RTP stream that a connection receives, as WebRTC's statistics have it. What a browser does not count is 0.
+// Inbound holds the inbound-rtp statistics of a stream. Counters that a browser lacks are 0.
 type Inbound struct {
 	Kind            string  `json:"kind"`
 	Codec           string  `json:"codec"` // VP8, opus, ...
@@ -110,17 +110,17 @@ type Outbound struct {
 	KeyFrames     int     `json:"keyFramesEncoded"`
 	PLIs          int     `json:"pliCount"`
 	NACKs         int     `json:"nackCount"`
-	Resent        int     `json:"retransmittedPacketsSent"`
+	Retransmitted int     `json:"retransmittedPacketsSent"`
 	Width         int     `json:"frameWidth"`
 	Height        int     `json:"frameHeight"`
-	Target        float64 `json:"targetBitrate"`            // bit/s, what the encoder is asked for
-	Room          float64 `json:"availableOutgoingBitrate"` // bit/s, what the connection believes the network takes
+	Target        float64 `json:"targetBitrate"`            // encoder target in bit/s
+	Estimate      float64 `json:"availableOutgoingBitrate"` // send-side bandwidth estimate in bit/s
 	Limitation    string  `json:"qualityLimitationReason"`  // none, cpu, bandwidth, other
 	Scalability   string  `json:"scalabilityMode"`
 }
 
-// link gives each video its decoded rates.
-func (r *Report) link() {
+// attachStats computes each video's frame rates from the statistics.
+func (r *Report) attachStats() {
 	for k := range r.Videos {
 		v := &r.Videos[k]
 		var last, before Inbound
@@ -133,12 +133,12 @@ func (r *Report) link() {
 			}
 			now := second.Inbound[at]
 			v.Last = now
-			if before.Timestamp > 0 && now.SSRC == before.SSRC && now.FramesReceived >= before.FramesReceived { // else it counts from the start
+			if before.Timestamp > 0 && now.SSRC == before.SSRC && now.FramesReceived >= before.FramesReceived { // otherwise the counters have restarted
 				received += now.FramesReceived - before.FramesReceived
 				ms += now.Timestamp - before.Timestamp
 			}
 			before = now
-			// A window shorter than half a second, as the last may be, says little.
+			// Skip intervals below half a second, as the last may be: they are too noisy.
 			if span := now.Timestamp - last.Timestamp; n > 0 && last.Timestamp > 0 && span > 500 {
 				v.Decoded = append(v.Decoded, float64(now.FramesDecoded-last.FramesDecoded)*1000/span)
 			} else if last.Timestamp > 0 {
@@ -152,8 +152,8 @@ func (r *Report) link() {
 	}
 }
 
-// Sent returns how many pictures a second were encoded, of the stream that had the most. Streams of less than a second are left out.
-func (r Report) Sent() (most float64) {
+// SentFPS returns the highest encoded frame rate of any stream. Streams younger than a second are ignored.
+func (r Report) SentFPS() (fps float64) {
 	first := map[uint32]Outbound{}
 	for k, second := range r.Stats {
 		for _, o := range second.Outbound {
@@ -162,15 +162,15 @@ func (r Report) Sent() (most float64) {
 			}
 			ms, frames := o.Timestamp-first[o.SSRC].Timestamp, o.FramesEncoded-first[o.SSRC].FramesEncoded
 			if k == len(r.Stats)-1 && o.Kind == "video" && ms > 900 {
-				most = max(most, float64(frames)*1000/ms/o.spatialLayers())
+				fps = max(fps, float64(frames)*1000/ms/o.spatialLayers())
 			}
 		}
 	}
-	return most
+	return fps
 }
 
-// spatialLayers returns how many frames Chromium counts for each picture in a stream: one per spatial layer of a mode like L3T3_KEY
-// (WebRTC SVC 5).
+// spatialLayers returns how many frames Chromium counts per captured frame: one per spatial layer of a mode like
+// L3T3_KEY (WebRTC SVC 5).
 func (o Outbound) spatialLayers() float64 {
 	if len(o.Scalability) > 1 && o.Scalability[0] == 'L' && '1' <= o.Scalability[1] && o.Scalability[1] <= '9' {
 		return float64(o.Scalability[1] - '0')
@@ -178,7 +178,7 @@ func (o Outbound) spatialLayers() float64 {
 	return 1
 }
 
-// Remote returns the videos that show what is received.
+// Remote returns the received videos.
 func (r Report) Remote() (videos []Video) {
 	for _, v := range r.Videos {
 		if v.Remote {
@@ -188,7 +188,7 @@ func (r Report) Remote() (videos []Video) {
 	return videos
 }
 
-// Identity returns whose file the pictures are from, and the share of all frames looked at that say so. Without frames the share is 0.
+// Identity returns the participant that most sampled frames encode, and their share of all samples. Without frames the share is 0.
 func (v Video) Identity() (participant uint8, share float64) {
 	votes := map[uint8]int{}
 	for _, s := range v.Samples {
@@ -205,14 +205,13 @@ func (v Video) Identity() (participant uint8, share float64) {
 	return participant, share
 }
 
-// Colour returns which of the candidates has the colour of the picture.
+// Colour returns the candidate whose colour the video has.
 func (v Video) Colour(candidates ...uint8) (participant uint8, ok bool) {
 	return picture.Nearest(picture.RGB{R: v.Mean[0], G: v.Mean[1], B: v.Mean[2]}, candidates...)
 }
 
-// Latency returns the median age of the pictures from glass to glass. It reports false when fewer than 30 strips were read.
-// Only pictures with a clock have an age.
-func (v Video) Latency() (median time.Duration, ok bool) {
+// Latency returns the median glass-to-glass latency, or false if fewer than 30 strips were read. It needs video with [Media].Clock.
+func (v Video) Latency() (latency time.Duration, ok bool) {
 	var ages []time.Duration
 	for _, s := range v.Samples {
 		if s[0] >= 0 {
@@ -222,11 +221,10 @@ func (v Video) Latency() (median time.Duration, ok bool) {
 	if len(ages) < 30 {
 		return 0, false
 	}
-	return middle(ages), true
+	return median(ages), true
 }
 
-// Gap returns the longest time between two moments without a new picture, from the first moment on and up to the last. It tells
-// what is longer than the tenth of a second or so between two looks.
+// Gap returns the longest freeze between from and to. Its resolution is the sampling interval of about 100 ms.
 func (v Video) Gap(from, to time.Time) time.Duration {
 	last, gap := from.UnixMilli(), int64(0)
 	for _, s := range v.Samples {
@@ -237,24 +235,23 @@ func (v Video) Gap(from, to time.Time) time.Duration {
 	return time.Duration(max(gap, to.UnixMilli()-last)) * time.Millisecond
 }
 
-// FPS returns the median over the seconds of the frames decoded, 0 when nothing was.
-func (v Video) FPS() float64 { return middle(v.Decoded) }
+// FPS returns the median of the decoded frames per second, or 0.
+func (v Video) FPS() float64 { return median(v.Decoded) }
 
-// Hears reports whether the tone of a participant is in the sound: in most of the reads, within 15 Hz and not 20 dB weaker than the
-// strongest.
-func (s Sound) Hears(participant uint8) bool {
+// Hears reports whether the audio has a participant's tone: in most spectra, within 15 Hz and within 20 dB of the strongest peak.
+func (s Audio) Hears(participant uint8) bool {
 	heard := 0
-	for _, peaks := range s.Reads {
+	for _, peaks := range s.Spectra {
 		if slices.ContainsFunc(peaks, func(p [2]float64) bool {
 			return math.Abs(p[0]-picture.Tone(participant)) < 15 && p[1] > peaks[0][1]-20
 		}) {
 			heard++
 		}
 	}
-	return 2*heard > len(s.Reads)
+	return 2*heard > len(s.Spectra)
 }
 
-func middle[V cmp.Ordered](values []V) V {
+func median[V cmp.Ordered](values []V) V {
 	if len(values) == 0 {
 		var none V
 		return none

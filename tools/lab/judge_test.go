@@ -20,7 +20,7 @@ func TestIdentityIsTheMajorityOfAllFrames(t *testing.T) {
 	}
 }
 
-func TestLatencyIsAMedianOfEnough(t *testing.T) {
+func TestLatencyNeedsEnoughSamples(t *testing.T) {
 	var v Video
 	for k := range int64(31) {
 		painted := 65530 + 33*k // the clock's strip wraps
@@ -36,7 +36,7 @@ func TestLatencyIsAMedianOfEnough(t *testing.T) {
 	}
 }
 
-func TestGapIsTheLongestWithoutAPicture(t *testing.T) {
+func TestGapIsTheLongestFreeze(t *testing.T) {
 	at := func(ms int64) time.Time { return time.UnixMilli(1_000_000 + ms) }
 	var v Video
 	for _, ms := range []int64{0, 100, 200, 900, 1000} {
@@ -44,8 +44,8 @@ func TestGapIsTheLongestWithoutAPicture(t *testing.T) {
 	}
 	for _, c := range []struct{ from, to, want int64 }{
 		{0, 1000, 700},   // in the middle
-		{250, 1000, 650}, // begins inside of it
-		{0, 800, 600},    // ends inside of it
+		{250, 1000, 650}, // starts inside the gap
+		{0, 800, 600},    // ends inside the gap
 		{900, 2500, 1500},
 		{950, 1100, 100},
 		{-500, 150, 500},
@@ -55,7 +55,7 @@ func TestGapIsTheLongestWithoutAPicture(t *testing.T) {
 		}
 	}
 	if got := (Video{}).Gap(at(0), at(300)); got != 300*time.Millisecond {
-		t.Errorf("without a picture: %v", got)
+		t.Errorf("without frames: %v", got)
 	}
 }
 
@@ -69,10 +69,10 @@ func TestDecodedRateFollowsTheTrack(t *testing.T) {
 	}
 	r := Report{
 		Videos: []Video{{Track: "v"}, {Track: "gone"}},
-		// The read 100 ms after another is left out, and its frames belong to the next.
+		// A sample 100 ms after another is skipped, and its frames count for the next.
 		Stats: []Streams{{}, second(1000, 10), second(2000, 40), second(3000, 65), second(3100, 67), second(4000, 80)},
 	}
-	r.link()
+	r.attachStats()
 	if diff := cmp.Diff([]float64{30, 25, 15}, r.Videos[0].Decoded); diff != "" {
 		t.Error(diff)
 	}
@@ -90,12 +90,12 @@ func TestDecodedRateFollowsTheTrack(t *testing.T) {
 	}
 }
 
-func TestReceivedGoesOnWithANewStream(t *testing.T) {
+func TestReceivedSurvivesSSRCChange(t *testing.T) {
 	second := func(at float64, ssrc uint32, frames int) Streams {
 		return Streams{Inbound: []Inbound{{Kind: "video", Track: "v", SSRC: ssrc, Timestamp: at, FramesReceived: frames}}}
 	}
 	r := Report{Videos: []Video{{Track: "v"}}, Stats: []Streams{second(1000, 1, 500), second(2000, 1, 530), second(3000, 2, 612), second(4000, 2, 642), second(5000, 2, 4), second(6000, 2, 34)}}
-	r.link()
+	r.attachStats()
 	if got := r.Videos[0].Received; got != 30 {
 		t.Errorf("%v received a second, want 30", got)
 	}
@@ -111,17 +111,17 @@ func TestSentIsTheRateOfTheFastestLayer(t *testing.T) {
 	}
 	r := Report{Stats: []Streams{second(5000, 700, 500), second(6000, 710, 530), second(7000, 740, 536)}}
 	r.Stats[2].Outbound = append(r.Stats[2].Outbound, Outbound{Kind: "video", SSRC: 9, Timestamp: 7000, FramesEncoded: 5})
-	if got := r.Sent(); got != 20 {
+	if got := r.SentFPS(); got != 20 {
 		t.Errorf("%v frames a second, want 20", got)
 	}
 	layered := func(at float64, frames int) Streams {
 		return Streams{Outbound: []Outbound{{Kind: "video", SSRC: 4, Timestamp: at, FramesEncoded: frames, Scalability: "L3T3_KEY"}}}
 	}
-	if got := (Report{Stats: []Streams{layered(0, 0), layered(2000, 180)}}).Sent(); got != 30 {
-		t.Errorf("%v pictures of three layers a second, want 30", got)
+	if got := (Report{Stats: []Streams{layered(0, 0), layered(2000, 180)}}).SentFPS(); got != 30 {
+		t.Errorf("%v fps with three layers, want 30", got)
 	}
-	if got := (Report{}).Sent(); got != 0 {
-		t.Errorf("nothing has %v frames a second", got)
+	if got := (Report{}).SentFPS(); got != 0 {
+		t.Errorf("an empty report has %v fps", got)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestHearsTheToneAndNoOther(t *testing.T) {
 		"once":         {[][][2]float64{{{tone, -20}}, nil, nil}, false},
 		"silence":      {nil, false},
 	} {
-		if got := (Sound{Reads: c.reads}).Hears(4); got != c.want {
+		if got := (Audio{Spectra: c.reads}).Hears(4); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// TestLastingMeeting has two people meet at two of three nodes, which reach each other by IPv6, with pictures that fill their encoders, one
-// in VP8 and one in AV1; somebody listens at the third node. In the end everybody is seen and heard as well as in the beginning, and so they
-// are when the paths between the nodes have an MTU of 1280.
+// TestLastingMeeting has two participants meet at two of three nodes that are linked by IPv6, with video that saturates
+// their encoders, one VP8 and one AV1. A listener is at the third node. Video and audio must be as good at the end as
+// at the start, also once the paths between the nodes have an MTU of 1280.
 func TestLastingMeeting(t *testing.T) {
-	const room, bar = "lasting", 7
+	const room, limit = "lasting", 7
 	m := newMesh(t, lab.Mesh())
 	m.cluster.IPv6 = true
 	for _, region := range []string{"eu", "us", "ap"} {
@@ -33,26 +33,26 @@ func TestLastingMeeting(t *testing.T) {
 		v := m.visitor(uint8(k+1), region, camera)
 		m.enter(v, m.cluster.Member(region), room, fmt.Sprintf("config.videoQuality.codecPreferenceOrder=[%%22%s%%22]", []string{"VP8", "AV1"}[k]))
 	}
-	m.met(m.people...)
+	m.awaitVideo(m.people...)
 	l, err := m.listen("ap", room, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.leave()
 	for _, v := range m.people {
-		if err := v.page.Eval(largePictures, nil); err != nil {
+		if err := v.page.Eval(request720p, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	time.Sleep(20 * time.Second) // senders begin small
+	time.Sleep(20 * time.Second) // senders ramp up
 
 	var first, last qualities
-	begun := time.Now()
-	m.judged(15*time.Second, m.people, m.as(&first, nil, bar))
-	since, before := time.Now(), l.heard.Load()
-	time.Sleep(time.Until(begun.Add(*lastsFlag)))
-	m.judged(15*time.Second, m.people, m.as(&last, first, bar))
-	heard, sent := l.heard.Load()-before, time.Since(since).Seconds()*50*float64(len(m.people))
+	started := time.Now()
+	m.measureSome(15*time.Second, m.people, m.noWorseThan(&first, nil, limit))
+	since, before := time.Now(), l.received.Load()
+	time.Sleep(time.Until(started.Add(*lastsFlag)))
+	m.measureSome(15*time.Second, m.people, m.noWorseThan(&last, first, limit))
+	heard, sent := l.received.Load()-before, time.Since(since).Seconds()*50*float64(len(m.people))
 	t.Logf("the listener heard %d packets in %.0f s", heard, time.Since(since).Seconds())
 	if float64(heard) < 0.95*sent {
 		t.Errorf("the listener heard %d packets of about %.0f", heard, sent)
@@ -64,33 +64,33 @@ func TestLastingMeeting(t *testing.T) {
 		}
 	}
 	time.Sleep(5 * time.Second)
-	m.judged(6*time.Second, m.people, m.as(&last, first, bar))
+	m.measureSome(6*time.Second, m.people, m.noWorseThan(&last, first, limit))
 }
 
-// largePictures makes a page ask for 720 lines of everybody, however small its tiles are.
-const largePictures = `(() => {
+// request720p makes a page request 720p of everybody, however small its tiles are.
+const request720p = `(() => {
 	atollLab.outgoing = (text) => text.includes('ReceiverVideoConstraints')
 		? JSON.stringify({ ...JSON.parse(text), constraints: {}, defaultConstraints: { maxHeight: 720 } }) : text;
 	const channel = atollLab.sockets.find((s) => s.url.includes('/colibri-ws/') && s.readyState === 1);
 	channel.send(JSON.stringify({ colibriClass: 'ReceiverVideoConstraints', lastN: -1 }));
 })()`
 
-// quality is how one person gets another.
+// quality is what one participant receives of another.
 type quality struct {
 	fps       float64
-	lines     int
-	bits      float64 // a second, of the picture
-	concealed float64 // share of the sound that the browser made up
+	height    int
+	bitrate   float64 // of the video, in bit/s
+	concealed float64 // share of the audio samples
 }
 
-// qualities are by who sees and who is seen.
+// qualities are keyed by receiver and sender.
 type qualities map[[2]uint8]quality
 
-// as checks that people meet, and no worse than before.
-func (m *mesh) as(now *qualities, before qualities, fps float64) verdict {
-	meet := m.meet(m.people, fps)
-	return func(reports []lab.Report) complaints {
-		wrong := meet(reports)
+// noWorseThan checks the meeting's media, and that it is no worse than before.
+func (m *mesh) noWorseThan(now *qualities, before qualities, fps float64) verdict {
+	meet := m.checkMeeting(m.people, fps)
+	return func(reports []lab.Report) problemList {
+		problems := meet(reports)
 		*now = qualities{}
 		for k, self := range m.people {
 			first, last := reports[k].Stats[0].Inbound, reports[k].Stats[len(reports[k].Stats)-1].Inbound
@@ -99,29 +99,29 @@ func (m *mesh) as(now *qualities, before qualities, fps float64) verdict {
 				if of == 0 {
 					continue
 				}
-				q := quality{fps: v.FPS(), lines: v.Last.Height, concealed: 1}
-				voice := slices.IndexFunc(reports[k].Sounds, func(s lab.Sound) bool { return s.Remote && labelled(s.Label, m.people) == of })
+				q := quality{fps: v.FPS(), height: v.Last.Height, concealed: 1}
+				voice := slices.IndexFunc(reports[k].Audios, func(s lab.Audio) bool { return s.Remote && labelled(s.Label, m.people) == of })
 				for i := range min(len(first), len(last)) {
 					a, b := first[i], last[i]
 					switch seconds := (b.Timestamp - a.Timestamp) / 1000; {
 					case a.SSRC != b.SSRC || seconds <= 0:
 					case b.Kind == "video" && b.Track == v.Track:
-						q.bits = 8 * float64(b.BytesReceived-a.BytesReceived) / seconds
-					case b.Kind == "audio" && voice >= 0 && b.Track == reports[k].Sounds[voice].Track && b.Samples > a.Samples:
+						q.bitrate = 8 * float64(b.BytesReceived-a.BytesReceived) / seconds
+					case b.Kind == "audio" && voice >= 0 && b.Track == reports[k].Audios[voice].Track && b.Samples > a.Samples:
 						q.concealed = float64(b.Concealed-a.Concealed) / float64(b.Samples-a.Samples)
 					}
 				}
 				pair := [2]uint8{self.number, of}
 				(*now)[pair] = q
-				m.Logf("%v gets %s: %.0f fps, %d lines, %.0f kbit/s, %.1f %% of the sound concealed", self, name(of), q.fps, q.lines, q.bits/1000, 100*q.concealed)
+				m.Logf("%v gets %s: %.0f fps, %dp, %.0f kbit/s, %.1f %% of the audio concealed", self, name(of), q.fps, q.height, q.bitrate/1000, 100*q.concealed)
 				if q.concealed > maxControlConcealed {
-					wrong.add("%v gets %s with %.1f %% of the audio concealed", self, name(of), 100*q.concealed)
+					problems.add("%v gets %s with %.1f %% of the audio concealed", self, name(of), 100*q.concealed)
 				}
 				if then, ok := before[pair]; ok && (q.fps < 0.8*then.fps || q.concealed > then.concealed+0.02) {
-					wrong.add("%v gets %s with %+v, in the beginning it was %+v", self, name(of), q, then)
+					problems.add("%v gets %s with %+v, in the beginning it was %+v", self, name(of), q, then)
 				}
 			}
 		}
-		return wrong
+		return problems
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// TestLinkCut cuts two of three nodes from each other for a while, and joins them again.
+// TestLinkCut cuts the link between two of three nodes for a while, and restores it.
 func TestLinkCut(t *testing.T) {
 	const room = "cut"
 	m := newMesh(t, lab.Mesh(), "eu", "us", "ap")
@@ -29,40 +29,40 @@ func TestLinkCut(t *testing.T) {
 		defer l.leave()
 		listeners = append(listeners, l)
 	}
-	m.met(m.people...)
-	time.Sleep(3 * time.Second) // receivers begin with longer buffers than they need
-	m.way(room, "eu", "us")
-	m.way(room, "us", "eu")
-	begun := time.Now()
-	_, control := m.around(m.people, func() {})
+	m.awaitVideo(m.people...)
+	time.Sleep(3 * time.Second) // jitter buffers start too long
+	m.awaitPath(room, "eu", "us")
+	m.awaitPath(room, "us", "eu")
+	started := time.Now()
+	_, control := m.gapsAround(m.people, func() {})
 
-	load := m.shaken("the cut", control, func() error { return m.lab.Partition("eu", "us") })
-	m.way(room, "eu", "ap", "us")
-	m.way(room, "us", "ap", "eu")
+	load := m.checkFreezeDuring("the cut", control, func() error { return m.lab.Partition("eu", "us") })
+	m.awaitPath(room, "eu", "ap", "us")
+	m.awaitPath(room, "us", "ap", "eu")
 	m.linkUp("eu", "us", false)
 	m.chat("through ap", m.people...)
 	for _, l := range listeners {
-		l.says(t, "through ap from "+l.region, listeners...)
+		l.checkChat(t, "through ap from "+l.region, listeners...)
 	}
-	m.judged(6*time.Second, m.people, m.meet(m.people, 15))
-	if rest := time.Until(load.Add(watched)); rest > 0 {
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 15))
+	if rest := time.Until(load.Add(watchTime)); rest > 0 {
 		time.Sleep(rest)
 	}
-	m.nobodyCameOrWent(begun, m.people...)
+	m.checkRosterStable(started, m.people...)
 
-	m.shaken("the healing", control, func() error { return m.lab.Heal("eu", "us") })
-	m.way(room, "eu", "us")
-	m.way(room, "us", "eu")
+	m.checkFreezeDuring("the healing", control, func() error { return m.lab.Heal("eu", "us") })
+	m.awaitPath(room, "eu", "us")
+	m.awaitPath(room, "us", "eu")
 	m.linkUp("eu", "us", true)
 	m.chat("direct again", m.people...)
 	for _, l := range listeners {
-		l.says(t, "direct again from "+l.region, listeners...)
+		l.checkChat(t, "direct again from "+l.region, listeners...)
 	}
-	m.judged(6*time.Second, apart, m.meet(apart, 20))
-	m.judged(6*time.Second, m.people, m.meet(m.people, 15))
-	m.nobodyCameOrWent(begun, m.people...)
+	m.measureSome(6*time.Second, apart, m.checkMeeting(apart, 20))
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 15))
+	m.checkRosterStable(started, m.people...)
 	for _, l := range listeners {
-		if left := l.departures(begun); len(left) != 0 {
+		if left := l.departures(started); len(left) != 0 {
 			t.Errorf("the listener of %s saw %+v leave", l.region, left)
 		}
 		heard := map[string]int{}
@@ -81,29 +81,29 @@ func TestLinkCut(t *testing.T) {
 	}
 }
 
-// shaken does something to the network and checks that no picture stands still for more than a second longer than without it. It
-// returns when that was.
-func (m *mesh) shaken(what string, control map[[2]uint8]time.Duration, do func() error) (at time.Time) {
+// checkFreezeDuring changes the network, and checks that no video freezes more than a second longer than in the control. It
+// returns the time of the change.
+func (m *mesh) checkFreezeDuring(what string, control map[[2]uint8]time.Duration, do func() error) (at time.Time) {
 	m.Helper()
 	m.Log(what)
-	measure(m.T, m.lab, func() complaints {
+	measure(m.T, m.lab, func() problemList {
 		var during map[[2]uint8]time.Duration
-		at, during = m.around(m.people, func() {
+		at, during = m.gapsAround(m.people, func() {
 			if err := do(); err != nil {
 				m.Error(err)
 			}
 		})
-		return m.frozen(m.people, control, during, time.Second)
+		return m.checkFreezes(m.people, control, during, time.Second)
 	})
 	return at
 }
 
-// way waits until the last node of a way gets what the first one's visitor sends by that way.
-func (m *mesh) way(room string, way ...string) {
+// awaitPath waits until the media of the first node's visitor reaches the last node by the given path.
+func (m *mesh) awaitPath(room string, path ...string) {
 	m.Helper()
-	of := m.people[slices.IndexFunc(m.people, func(v *visitor) bool { return v.home == way[0] })]
+	of := m.people[slices.IndexFunc(m.people, func(v *visitor) bool { return v.home == path[0] })]
 	if err := lab.Eventually(m.Context(), 15*time.Second, func(ctx context.Context) error {
-		status, err := m.cluster.Member(way[len(way)-1]).Room(ctx, room)
+		status, err := m.cluster.Member(path[len(path)-1]).Room(ctx, room)
 		if err != nil {
 			return err
 		}
@@ -112,17 +112,17 @@ func (m *mesh) way(room string, way ...string) {
 			if err != nil {
 				return err
 			}
-			if !slices.Equal(m.regions(s.Path), way) || m.cluster.Region(s.Upstream) != way[len(way)-2] {
-				return fmt.Errorf("%s of %s comes to %s by %v from %q", kind, way[0], way[len(way)-1], m.regions(s.Path), m.cluster.Region(s.Upstream))
+			if !slices.Equal(m.regions(s.Path), path) || m.cluster.Region(s.Upstream) != path[len(path)-2] {
+				return fmt.Errorf("%s of %s comes to %s by %v from %q", kind, path[0], path[len(path)-1], m.regions(s.Path), m.cluster.Region(s.Upstream))
 			}
 		}
 		return nil
 	}); err != nil {
-		m.Errorf("want it by %v: %v", way, err)
+		m.Errorf("want it by %v: %v", path, err)
 	}
 }
 
-// linkUp waits until both ends of a link say that it is up, or that it is not.
+// linkUp waits until both ends of a link report the wanted state.
 func (m *mesh) linkUp(a, b string, up bool) {
 	m.Helper()
 	for _, ends := range [][2]string{{a, b}, {b, a}} {

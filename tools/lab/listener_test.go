@@ -20,28 +20,28 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// listener is a client without a browser, in a home of the lab: it sends a few sounds that say whose they are, and writes down
-// whose it gets and who leaves.
+// listener is a client without a browser. It sends a few audio packets that identify it, and records whose it receives
+// and who leaves.
 type listener struct {
 	*participant.Participant
-	region string
-	roll   *load.Roll
-	heard  atomic.Int64 // packets, of everybody
-	quiet  context.CancelFunc
-	done   sync.WaitGroup
+	region      string
+	roll        *load.Roll
+	received    atomic.Int64 // packets from all senders
+	stopSending context.CancelFunc
+	done        sync.WaitGroup
 
 	mu   sync.Mutex
 	left []departure
 }
 
-// departure is an occupant's going, or our own.
+// departure is an occupant's leave, including the listener's own.
 type departure struct {
 	endpoint string
-	statuses []string // codes of XEP-0045
+	statuses []string // XEP-0045 status codes
 	at       time.Time
 }
 
-// listen brings a listener into a room at the node of its region. Its departures begin with its joining.
+// listen joins a listener at its region's node. Departures are recorded from then on.
 func (m *mesh) listen(region, room, password string) (*listener, error) {
 	l := &listener{region: region, roll: load.NewRoll()}
 	home := m.lab.Client(lab.Home(region))
@@ -58,19 +58,19 @@ func (m *mesh) listen(region, room, password string) (*listener, error) {
 		return nil, fmt.Errorf("listener of %s: %w", region, err)
 	}
 	speaking, quiet := context.WithCancel(context.Background())
-	l.quiet = quiet
-	l.done.Go(func() { l.speak(speaking) })
+	l.stopSending = quiet
+	l.done.Go(func() { l.sendAudio(speaking) })
 	return l, nil
 }
 
-// speak sends over every media session that there is, one after the other.
-func (l *listener) speak(ctx context.Context) {
+// sendAudio sends over each successive media session.
+func (l *listener) sendAudio(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := l.AwaitMedia(ctx); err != nil {
 			return
 		}
 		_ = l.Bridge(map[string]any{
-			"colibriClass": "ReceiverVideoConstraints", "lastN": -1, "defaultConstraints": map[string]any{"maxHeight": 0}, // no pictures
+			"colibriClass": "ReceiverVideoConstraints", "lastN": -1, "defaultConstraints": map[string]any{"maxHeight": 0}, // no video
 		})
 		if t := l.Transport(); t != nil {
 			_ = load.NewBeacon(l.Endpoint(), 1, 0).Send(ctx, t) // until the session ends
@@ -83,13 +83,12 @@ func (l *listener) speak(ctx context.Context) {
 }
 
 func (l *listener) rtp(h *rtp.Header, payload []byte, arrived time.Time) {
-	l.heard.Add(1)
+	l.received.Add(1)
 	l.roll.RTP(h, payload, arrived)
 }
 
-// leave ends a listener.
 func (l *listener) leave() {
-	l.quiet()
+	l.stopSending()
 	l.done.Wait()
 	l.Leave()
 }
@@ -119,7 +118,7 @@ func (l *listener) departures(since time.Time) []departure {
 	return slices.DeleteFunc(slices.Clone(l.left), func(d departure) bool { return d.at.Before(since) })
 }
 
-// roster returns the endpoints that a listener knows to be in the room, itself and the focus included, sorted.
+// roster returns the sorted endpoints in the listener's roster, including itself and the focus.
 func (l *listener) roster() (endpoints []string) {
 	for nick := range l.State().Occupants {
 		endpoints = append(endpoints, nick)
@@ -128,8 +127,8 @@ func (l *listener) roster() (endpoints []string) {
 	return endpoints
 }
 
-// says sends a line and checks that all listeners of a list, the sender too, read it exactly once.
-func (l *listener) says(t *testing.T, line string, readers ...*listener) {
+// checkChat sends a chat message and checks that each reader, including the sender, receives it exactly once.
+func (l *listener) checkChat(t *testing.T, line string, readers ...*listener) {
 	t.Helper()
 	l.Chat(line)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -16,15 +16,15 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// teachers may open rooms and moderate, whoever names them.
+// teachers may open and moderate rooms, with any login method.
 var teachers = map[string]any{
 	"open": []string{"teachers", "Math Teachers", "Math-Teachers"}, "moderate": []string{"teachers", "Math Teachers", "Math-Teachers"}, "enter": "everybody",
 }
 
-// inEffect is how long changed settings take at most.
-const inEffect = 10 * time.Second
+// settingsTimeout bounds the time until changed settings apply.
+const settingsTimeout = 10 * time.Second
 
-// TestLogInAtProvider has somebody who waits log in at a provider of OpenID Connect, by the page, and moderate.
+// TestLogInAtProvider has a waiting user log in at an OpenID provider from the page, and moderate.
 func TestLogInAtProvider(t *testing.T) {
 	l := lab.New(t, lab.Topology{Regions: []lab.Region{{Name: "eu"}}})
 	listener, err := l.Node("eu").Listen("127.0.0.1:9000")
@@ -71,11 +71,11 @@ func TestLogInAtProvider(t *testing.T) {
 // TestLogInByEveryWay has a teacher log in on the page by each method while a guest waits: first each alone, at one node; then all at once, with the two
 // at two nodes.
 func TestLogInByEveryWay(t *testing.T) {
-	s := newSchool(t)
-	ways := []*way{s.accounts(), s.secret(), s.keys(), s.slapd(), s.samba(), s.openID()}
+	s := newLoginLab(t)
+	methods := []*loginMethod{s.accounts(), s.secret(), s.keys(), s.slapd(), s.samba(), s.openID()}
 	host, guest := s.visitor(1, "eu", lab.Media{}), s.visitor(2, "us", lab.Media{})
-	for k, w := range ways {
-		s.allow(teachers, w)
+	for k, w := range methods {
+		s.writeSettings(teachers, w)
 		if k == 0 {
 			s.open("eu")
 		} else if node := s.cluster.Member("eu"); true {
@@ -84,48 +84,49 @@ func TestLogInByEveryWay(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s.lesson("alone", fmt.Sprintf("alone-%d", k), w, host, guest)
-		if w.section["tokens"] != nil && len(s.vault.answers()) > 0 {
-			s.vault.rotate(t)
-			time.Sleep(10 * time.Second) // for a key that it does not know a node asks every 10 s at most
-			s.lesson("the key is a new one", "rotated", w, host, guest)
-			s.vault.fail(true)
-			s.lesson("the server fails", "failing", w, host, guest)
-			s.vault.fail(false)
+		s.loginScenario("alone", fmt.Sprintf("alone-%d", k), w, host, guest)
+		if w.section["tokens"] != nil && len(s.keyServer.history()) > 0 {
+			s.keyServer.rotate(t)
+			time.Sleep(10 * time.Second) // a node fetches an unknown key at most every 10 s
+			s.loginScenario("the key is a new one", "rotated", w, host, guest)
+			s.keyServer.fail(true)
+			s.loginScenario("the server fails", "failing", w, host, guest)
+			s.keyServer.fail(false)
 		}
 	}
 	node := s.cluster.Member("eu")
 	node.Kill()
-	together := append(ways[:4:4], ways[5]) // there is one directory
-	s.allow(teachers, together...)
+	together := append(methods[:4:4], methods[5]) // there is one directory
+	s.writeSettings(teachers, together...)
 	if err := node.Restart(); err != nil {
 		t.Fatal(err)
 	}
 	s.open("us")
 	for k, w := range together {
-		s.lesson("all at once", fmt.Sprintf("together-%d", k), w, host, guest)
+		s.loginScenario("all at once", fmt.Sprintf("together-%d", k), w, host, guest)
 	}
 }
 
-// TestRulesChangeWhileTheyMeet changes the settings file of two nodes while people are in: what it says is so within ten seconds, without a restart.
+// TestRulesChangeWhileTheyMeet edits the settings file of two nodes during a meeting. Each change must apply within ten
+// seconds, without a restart.
 func TestRulesChangeWhileTheyMeet(t *testing.T) {
-	s := newSchool(t)
+	s := newLoginLab(t)
 	accounts, openID := s.accounts(), s.openID()
-	s.allow(teachers, accounts, openID)
+	s.writeSettings(teachers, accounts, openID)
 	s.open("eu")
 	s.open("us")
 	host, bob := s.visitor(1, "eu", lab.Media{}), s.visitor(2, "us", lab.Media{})
 	guest := &visitor{number: 3, home: "us", browser: bob.browser, device: true}
-	s.come(host, "rules", "")
+	s.requestJoin(host, "rules", "")
 	s.logIn(host, openID)
-	s.inside(host)
-	s.come(guest, "rules", "")
-	s.inside(guest)
-	s.come(bob, "rules", "")
-	s.inside(bob)
+	s.awaitJoined(host)
+	s.requestJoin(guest, "rules", "")
+	s.awaitJoined(guest)
+	s.requestJoin(bob, "rules", "")
+	s.awaitJoined(bob)
 	s.click(bob, "[data-testid=more]", "[data-testid=do-log-in]")
-	s.say(bob, "bob", "geheim")
-	s.met(host, bob, guest)
+	s.submitPassword(bob, "bob", "geheim")
+	s.awaitVideo(host, bob, guest)
 	if s.homeOf(host, "rules") == s.homeOf(guest, "rules") {
 		t.Error("the two are at one node")
 	}
@@ -138,60 +139,60 @@ func TestRulesChangeWhileTheyMeet(t *testing.T) {
 		what  string
 		rules any
 		by    *visitor
-		shown string // by the page of somebody, as an expression
+		shown string // an expression that must become true in that page
 	}{
 		{"staff moderate", rule("moderate", "teachers", "staff"), host, fmt.Sprintf("document.querySelector('[data-endpoint=%q] [aria-label=Moderator]')", bob.endpoint)},
 		{"staff moderate no more", teachers, host, fmt.Sprintf("!document.querySelector('[data-endpoint=%q] [aria-label=Moderator]')", bob.endpoint)},
 		{"guests are out", rule("enter", "users"), guest, "!document.querySelector('[data-phase=joined]')"},
 	} {
-		s.allow(change.rules, accounts, openID)
-		began := time.Now()
-		if err := change.by.page.Wait(change.shown, inEffect); err != nil {
+		s.writeSettings(change.rules, accounts, openID)
+		started := time.Now()
+		if err := change.by.page.Wait(change.shown, settingsTimeout); err != nil {
 			texts, _ := change.by.page.Texts("body")
 			t.Errorf("%s: %v; the page says %q", change.what, err, texts)
 		}
-		t.Logf("%s after %.1f s", change.what, time.Since(began).Seconds())
+		t.Logf("%s after %.1f s", change.what, time.Since(started).Seconds())
 	}
-	s.met(host, bob)
+	s.awaitVideo(host, bob)
 }
 
-// lesson is a guest who waits, a host who logs in and moderates, and logs out.
-func (s *school) lesson(when, room string, w *way, host, guest *visitor) {
+// loginScenario has a guest wait while a host logs in, moderates and logs out.
+func (s *loginLab) loginScenario(when, room string, w *loginMethod, host, guest *visitor) {
 	s.Helper()
-	began := time.Now()
+	started := time.Now()
 	steps := ""
-	step := func(what string) { steps += fmt.Sprintf("%s %.1f s, ", what, time.Since(began).Seconds()) }
-	s.come(guest, room, "")
-	s.sees(guest, "[data-testid=waiting]")
+	step := func(what string) { steps += fmt.Sprintf("%s %.1f s, ", what, time.Since(started).Seconds()) }
+	s.requestJoin(guest, room, "")
+	s.awaitVisible(guest, "[data-testid=waiting]")
 	step("guest waits")
 	if w.token != nil {
-		s.come(host, room, "?jwt="+w.token())
+		s.requestJoin(host, room, "?jwt="+w.token())
 	} else {
-		s.come(host, room, "")
+		s.requestJoin(host, room, "")
 		s.logIn(host, w)
 	}
-	s.inside(host)
+	s.awaitJoined(host)
 	step("host in")
-	s.inside(guest)
-	s.met(host, guest)
+	s.awaitJoined(guest)
+	s.awaitVideo(host, guest)
 	step("both see each other")
 	if len(s.cluster.Members) > 1 && s.homeOf(host, room) == s.homeOf(guest, room) {
 		s.Error("the two are at one node")
 	}
-	s.mutes(host, guest)
+	s.mute(host, guest)
 	step("host mutes")
 	mark := fmt.Sprintf("[data-endpoint=%q] [aria-label=Moderator]", host.endpoint)
-	s.sees(guest, mark)
+	s.awaitVisible(guest, mark)
 	s.click(host, "[data-testid=more]", "[data-testid=do-logged-in]", "[data-testid=log-out]")
-	s.shows(guest, fmt.Sprintf("!document.querySelector(%q)", mark))
+	s.awaitTrue(guest, fmt.Sprintf("!document.querySelector(%q)", mark))
 	step("logged out")
 	s.leave(host)
 	s.leave(guest)
 	s.Logf("| %s, %s | %s", w.name, when, strings.TrimSuffix(steps, ", "))
 }
 
-// come opens a room's link and asks to come in.
-func (s *school) come(v *visitor, room, query string) {
+// requestJoin opens a room's link and clicks Join.
+func (s *loginLab) requestJoin(v *visitor, room, query string) {
 	s.Helper()
 	var err error
 	if v.page, err = v.browser.Open(fmt.Sprintf(`https://%s/%s%s#userInfo.displayName=%%22%s%%22`, zoneName, room, query, name(v.number))); err != nil {
@@ -200,24 +201,24 @@ func (s *school) come(v *visitor, room, query string) {
 	s.click(v, "[data-testid=join]")
 }
 
-// logIn does what somebody does who is asked to wait.
-func (s *school) logIn(v *visitor, w *way) {
+// logIn logs in from the waiting screen.
+func (s *loginLab) logIn(v *visitor, w *loginMethod) {
 	s.Helper()
 	s.click(v, "[data-testid=log-in]")
 	if !w.provider {
-		s.say(v, w.user, w.password)
+		s.submitPassword(v, w.user, w.password)
 		return
 	}
 	s.atProvider(v, w)
 	s.click(v, "[data-testid=join]")
 }
 
-// atProvider is the way to the provider and back to the room.
-func (s *school) atProvider(v *visitor, w *way) {
+// atProvider follows the redirect to the provider and back to the room.
+func (s *loginLab) atProvider(v *visitor, w *loginMethod) {
 	s.Helper()
 	s.click(v, "[data-testid=log-in-at]")
 	const form, back = "document.querySelector('[name=password]')", "document.querySelector('[data-testid=join]')"
-	s.shows(v, form+" || "+back)
+	s.awaitTrue(v, form+" || "+back)
 	known := false // the provider remembers the browser
 	if err := v.page.Eval("!"+form, &known); err != nil {
 		s.Fatal(err)
@@ -227,35 +228,35 @@ func (s *school) atProvider(v *visitor, w *way) {
 		s.fill(v, "[name=password]", w.password)
 		s.click(v, "button")
 	}
-	s.shows(v, back)
+	s.awaitTrue(v, back)
 }
 
-// say fills in the dialog for a name and a password.
-func (s *school) say(v *visitor, user, password string) {
+// submitPassword fills in the login dialog.
+func (s *loginLab) submitPassword(v *visitor, user, password string) {
 	s.Helper()
 	s.fill(v, "[data-testid=log-in-name]", user)
 	s.fill(v, "[data-testid=log-in-password]", password)
 	s.click(v, "[data-testid=log-in-send]")
 }
 
-func (s *school) fill(v *visitor, selector, text string) {
+func (s *loginLab) fill(v *visitor, selector, text string) {
 	s.Helper()
 	if err := v.page.Fill(selector, text); err != nil {
 		s.Fatalf("%v: %v", v, err)
 	}
 }
 
-// mutes has a host mute somebody by the menu of the tile.
-func (s *school) mutes(host, other *visitor) {
+// mute has a host mute a participant from the tile's menu.
+func (s *loginLab) mute(host, other *visitor) {
 	s.Helper()
 	if err := host.page.Press(fmt.Sprintf("[data-endpoint=%q] [data-testid=menu]", other.endpoint), "Enter"); err != nil {
 		s.Fatal(err)
 	}
 	s.click(host, ".menu:popover-open [data-testid=do-mute]")
-	s.sees(other, "[data-testid=mute][aria-pressed=true]")
+	s.awaitVisible(other, "[data-testid=mute][aria-pressed=true]")
 }
 
-func (s *school) click(v *visitor, selectors ...string) {
+func (s *loginLab) click(v *visitor, selectors ...string) {
 	s.Helper()
 	for _, one := range selectors {
 		if err := v.page.Click(one); err != nil {
@@ -264,7 +265,7 @@ func (s *school) click(v *visitor, selectors ...string) {
 	}
 }
 
-func (s *school) sees(v *visitor, selector string) {
+func (s *loginLab) awaitVisible(v *visitor, selector string) {
 	s.Helper()
-	s.shows(v, fmt.Sprintf("document.querySelector(%q)", selector))
+	s.awaitTrue(v, fmt.Sprintf("document.querySelector(%q)", selector))
 }

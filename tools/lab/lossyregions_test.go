@@ -21,11 +21,11 @@ func TestLossyRegions(t *testing.T) {
 	// Two cores encode and decode no more than this frame rate; the bitrate is that of any 720p camera.
 	camera := lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 8, Noise: true, NoiseRows: 48}}
 	for k, region := range regions {
-		m.enter(m.visitor(uint8(k+1), region, camera), m.cluster.Member(region), "lossy", preferred())
+		m.enter(m.visitor(uint8(k+1), region, camera), m.cluster.Member(region), "lossy", codecParameter())
 	}
-	m.met(m.people...)
+	m.awaitVideo(m.people...)
 	for _, v := range m.people {
-		if err := errors.Join(v.page.Eval(largePictures, nil), v.page.Eval(keepResolution, nil)); err != nil {
+		if err := errors.Join(v.page.Eval(request720p, nil), v.page.Eval(keepResolution, nil)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,8 +38,8 @@ func TestLossyRegions(t *testing.T) {
 		}
 	}
 
-	control, lossy, begun := receptions{}, receptions{}, time.Now()
-	measure(t, m.lab, func() (wrong complaints) {
+	control, lossy, started := receptions{}, receptions{}, time.Now()
+	measure(t, m.lab, func() (problems problemList) {
 		control.measure(m, min(time.Minute, *lastsFlag/2))
 		setLoss(0.01)
 		lossy.measure(m, *lastsFlag)
@@ -47,21 +47,21 @@ func TestLossyRegions(t *testing.T) {
 		control.measure(m, min(time.Minute, *lastsFlag/2))
 
 		if want := 2 * len(regions) * (len(regions) - 1); len(lossy) != want || len(control) != want {
-			wrong.must("%d streams with loss and %d without, want %d", len(lossy), len(control), want)
+			problems.must("%d streams with loss and %d without, want %d", len(lossy), len(control), want)
 		}
 		for stream, got := range lossy {
 			want := control[stream]
 			t.Logf("%s: %v; control %v", stream, got, want)
 			if got.empty() || want.empty() || got.fps() < 0.9*want.fps() || got.concealed > 0.01*got.samples {
-				wrong.add("%s: want 90 %% of the control's frames, and under 1 %% of the audio concealed", stream)
+				problems.add("%s: want 90 %% of the control's frames, and under 1 %% of the audio concealed", stream)
 			}
 			if got.heights < 0.95*720*got.frames {
-				wrong.add("%s: want 720p", stream)
+				problems.add("%s: want 720p", stream)
 			}
 		}
-		return wrong
+		return problems
 	})
-	m.nobodyCameOrWent(begun, m.people...)
+	m.checkRosterStable(started, m.people...)
 }
 
 // keepResolution stops Chromium from lowering resolution or frame rate when three encoders share two cores.

@@ -25,13 +25,13 @@ import (
 type step struct{ where, text string }
 
 const (
-	here       = "here" // where the repository is
+	here       = "here" // the machine with the repository
 	everywhere = "each" // on all machines
 )
 
 var placed = regexp.MustCompile(`^On (eu|us|ap|each)\b`)
 
-// steps returns the shell blocks of a page. Each has a machine, by the first words of the paragraph before it.
+// steps returns the shell blocks of a page. The first words of the preceding paragraph name each block's machine.
 func steps(t *testing.T, page string) (all []step) {
 	t.Helper()
 	paragraphs := strings.Split(page, "\n\n")
@@ -54,19 +54,20 @@ func steps(t *testing.T, page string) (all []step) {
 	return all
 }
 
-// addresses are the machines of the page.
+// addresses are those that the page uses.
 var addresses = map[string]string{"eu": "192.0.2.7", "us": "198.51.100.7", "ap": "203.0.113.7"}
 
-// copyist is a scp: there is no sshd on these machines. It puts files into the folder of the machine with an address.
-const copyist = `#!/bin/sh
+// fakeSCP replaces scp, because the lab's hosts run no sshd. It copies files into the folder of the addressed machine.
+const fakeSCP = `#!/bin/sh
 set -eu
 for last; do :; done
 case $last in %s*) echo "scp: no such machine: $last" >&2; exit 1;; esac
 while [ $# -gt 1 ]; do cp -p "$1" "$folder"; shift; done
 `
 
-// TestThreeRegionsOfTheManual does what the page says, word for word but for the authority, on three machines with the addresses that it uses, and then
-// expects what it promises: two people meet by the domain's name, one near eu and one near ap. The exposition of one of these nodes has to please Prometheus.
+// TestThreeRegionsOfTheManual runs the page's commands verbatim, except for the certificate authority, on three
+// machines with the page's addresses. Two people, near eu and near ap, must then meet by the domain's name. One node's
+// metrics must pass promtool.
 func TestThreeRegionsOfTheManual(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/docs/install/three-regions.md")
 	if err != nil {
@@ -84,17 +85,17 @@ func TestThreeRegionsOfTheManual(t *testing.T) {
 	}
 	folder := func(region string) string { return l.Folder("machine-" + region) }
 	for region, home := range homes {
-		answer(t, home, newDelegated(t, manual, home, addresses[region]))
+		serveDNS(t, home, newDelegatingResolver(t, manual, home, addresses[region]))
 		resolve(t, home, home)
 	}
 	for region, host := range hosts {
 		resolve(t, host, homes[region])
 	}
-	url := vouch(t, hosts, newDelegated(t, manual, homes["eu"], ""))
+	url := startACME(t, hosts, newDelegatingResolver(t, manual, homes["eu"], ""))
 	todo := steps(t, strings.ReplaceAll(manual, "--acme letsencrypt", "--acme "+url))
-	programs := office(t, l, folder)
+	programs := toolsDir(t, l, folder)
 
-	begun := time.Now()
+	started := time.Now()
 	for _, s := range todo {
 		switch s.where {
 		case here:
@@ -110,10 +111,10 @@ func TestThreeRegionsOfTheManual(t *testing.T) {
 				}); err != nil {
 					t.Errorf("on %s: %v", region, err)
 				}
-				t.Logf("on %s after %.1f s:\n%s", region, time.Since(begun).Seconds(), out)
+				t.Logf("on %s after %.1f s:\n%s", region, time.Since(started).Seconds(), out)
 				for other := range addresses {
 					if !regexp.MustCompile(`(?m)^\w{10}( \(this one\))? +` + other + ` +alive`).MatchString(out) {
-						t.Errorf("on %s nobody of %s is alive", region, other)
+						t.Errorf("on %s no node of %s is alive", region, other)
 					}
 				}
 			}
@@ -123,7 +124,7 @@ func TestThreeRegionsOfTheManual(t *testing.T) {
 			}
 			started := map[string]int{"eu": 1, "us": 2, "ap": 3}[s.where]
 			if err := lab.Eventually(t.Context(), 20*time.Second, func(ctx context.Context) error {
-				return joined(ctx, hosts[s.where], s.where, started)
+				return checkJoined(ctx, hosts[s.where], s.where, started)
 			}); err != nil {
 				t.Fatalf("on %s: %v", s.where, err)
 			}
@@ -131,8 +132,8 @@ func TestThreeRegionsOfTheManual(t *testing.T) {
 	}
 	var talking sync.WaitGroup
 	talking.Go(func() {
-		talk(t, l, homes)
-		t.Logf("two people see each other after %.1f s", time.Since(begun).Seconds())
+		checkCall(t, l, homes)
+		t.Logf("two people see each other after %.1f s", time.Since(started).Seconds())
 	})
 	for region, host := range hosts {
 		if err := lab.Eventually(t.Context(), time.Minute, func(context.Context) error {
@@ -145,7 +146,7 @@ func TestThreeRegionsOfTheManual(t *testing.T) {
 			t.Errorf("the doctor on %s: %v", region, err)
 		}
 	}
-	t.Logf("the doctor finds nothing wrong, and browsers take the certificate, after %.1f s", time.Since(begun).Seconds())
+	t.Logf("the doctor finds nothing wrong, and browsers accept the certificate, after %.1f s", time.Since(started).Seconds())
 	talking.Wait()
 	var status struct{ Rooms []lab.RoomStatus }
 	if body, err := hosts["eu"].Get(t.Context(), "http://127.0.0.1:9090/api/v1/rooms"); err != nil || json.Unmarshal(body, &status) != nil {
@@ -162,13 +163,13 @@ func TestThreeRegionsOfTheManual(t *testing.T) {
 	if !bytes.Contains(exposition, []byte("\natoll_link_up{")) {
 		t.Error("no links among the metrics")
 	}
-	if out := tool(t, ".", string(exposition), "promtool", "check", "metrics"); strings.TrimSpace(out) != "" {
+	if out := runTool(t, ".", string(exposition), "promtool", "check", "metrics"); strings.TrimSpace(out) != "" {
 		t.Errorf("promtool check metrics: %s", out)
 	}
 }
 
-// talk has two people open the page's link, each at home, and waits until they see each other.
-func talk(t *testing.T, l *lab.Lab, homes map[string]*lab.Namespace) {
+// checkCall has two people open the page's link from their homes, and waits until they see each other.
+func checkCall(t *testing.T, l *lab.Lab, homes map[string]*lab.Namespace) {
 	t.Helper()
 	var talking sync.WaitGroup
 	for k, region := range []string{"eu", "ap"} {
@@ -183,7 +184,7 @@ func talk(t *testing.T, l *lab.Lab, homes map[string]*lab.Namespace) {
 				err = page.Click("[data-testid=join]")
 			}
 			if err == nil {
-				err = page.Arrived(1, 30*time.Second)
+				err = page.WaitVideos(1, 30*time.Second)
 			}
 			if err != nil {
 				t.Errorf("near %s: %v", region, err)
@@ -193,18 +194,18 @@ func talk(t *testing.T, l *lab.Lab, homes map[string]*lab.Namespace) {
 	talking.Wait()
 }
 
-// office returns a folder with the programs that a reader has and this machine has not.
-func office(t *testing.T, l *lab.Lab, folder func(string) string) (programs string) {
+// toolsDir returns a folder with stand-ins for programs that a reader has and this machine lacks.
+func toolsDir(t *testing.T, l *lab.Lab, folder func(string) string) (programs string) {
 	t.Helper()
 	var cases strings.Builder
 	for region, a := range addresses {
 		fmt.Fprintf(&cases, "root@%s:) folder=%s/;; ", a, folder(region))
 	}
 	programs = l.Folder("programs")
-	if err := os.WriteFile(filepath.Join(programs, "scp"), fmt.Appendf(nil, copyist, cases.String()), 0o700); err != nil {
+	if err := os.WriteFile(filepath.Join(programs, "scp"), fmt.Appendf(nil, fakeSCP, cases.String()), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	// Debian's kdig takes what dig takes.
+	// kdig accepts dig's arguments.
 	if kdig, err := exec.LookPath("kdig"); err != nil {
 		t.Fatal(err)
 	} else if err := os.Symlink(kdig, filepath.Join(programs, "dig")); err != nil {
@@ -213,7 +214,7 @@ func office(t *testing.T, l *lab.Lab, folder func(string) string) (programs stri
 	return programs
 }
 
-// clone returns a folder with the repository. What is made in it stays out of the real one.
+// clone returns a copy of the repository, so that build output stays out of the real one.
 func clone(t *testing.T, l *lab.Lab) string {
 	t.Helper()
 	repository, err := filepath.Abs("../..")
@@ -233,7 +234,7 @@ func clone(t *testing.T, l *lab.Lab) string {
 	return at
 }
 
-// shell runs a block of commands on a machine, or here, and returns what it printed.
+// shell runs a block of commands on a host, or locally, and returns its output.
 func shell(t *testing.T, host *lab.Namespace, folder, programs, text string) (string, error) {
 	t.Helper()
 	argv := []string{"sh", "-euc", text}
@@ -249,9 +250,8 @@ func shell(t *testing.T, host *lab.Namespace, folder, programs, text string) (st
 	return string(out), err
 }
 
-// joined says what is missing until a node says that it is in a region and that so many, itself included, are alive, one in each
-// region, all linked.
-func joined(ctx context.Context, host *lab.Namespace, region string, want int) error {
+// checkJoined returns an error unless a node reports its region and want live members, including itself, one per region and all linked.
+func checkJoined(ctx context.Context, host *lab.Namespace, region string, want int) error {
 	body, err := host.Get(ctx, "http://127.0.0.1:9090/api/v1/cluster")
 	if err != nil {
 		return err
@@ -266,7 +266,7 @@ func joined(ctx context.Context, host *lab.Namespace, region string, want int) e
 			alive[m.Region] = true
 		}
 		if m.Self && m.Region != region {
-			return fmt.Errorf("it says that it is in %q", m.Region)
+			return fmt.Errorf("the node reports region %q", m.Region)
 		}
 	}
 	up := 0

@@ -12,29 +12,28 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// Media is what the camera and the microphone of a browser give. The product knows nothing of it: getUserMedia is replaced
-// before any of the page's own scripts run.
+// Media configures a browser's fake camera and microphone. getUserMedia is replaced before the page's own scripts run,
+// so the product is unaware of it.
 type Media struct {
-	// Participant says whose picture and tone it is, 1 to 31; 0 leaves the browser's own fake devices.
+	// Participant, from 1 to 31, selects the test pattern and tone. 0 keeps the browser's own fake devices.
 	Participant uint8
-	// Device leaves the browser's own fake camera: its pictures do not say whose they are, and do not wait for the page's thread.
+	// Device keeps the browser's own fake camera, whose frames carry no identity and do not depend on the page's main thread.
 	Device bool
-	// Clock paints the wall clock into the picture, for Video.Latency; else the picture is for Video.Identity, from a file
-	// in Chromium and painted by the page in Firefox.
+	// Clock paints the wall clock into each frame, for Video.Latency. Otherwise frames carry an identity, for
+	// Video.Identity; they come from a file in Chromium and from a canvas in Firefox.
 	Clock bool
-	// Format of the picture; the zero value is picture.Standard.
+	// Format of the video; the zero value is picture.Standard.
 	Format picture.Format
-	// Screen says whose picture a shared screen is, painted by the page at 1280x720 and 15 frames a second, without a sound
-	// of its own. 0 leaves the browser's own getDisplayMedia, which waits for somebody to choose.
+	// Screen selects the test pattern of a screen share, which is a canvas of 1280x720 at 15 fps without audio. 0 keeps
+	// the browser's own getDisplayMedia, which waits for the user's choice.
 	Screen uint8
-	// Sealed encrypts from end to end. Chromium only.
-	Sealed bool
+	// E2EE enables end-to-end encryption. Chromium only.
+	E2EE bool
 }
 
-// screen is what a shared screen gives.
 var screen = picture.Format{Width: 1280, Height: 720, FPS: 15}
 
-// fileSize bounds a picture file; at 640x360 and 30 frames a second that is 4.3 s.
+// Limits of a video file. At 640x360 and 30 fps it lasts 4.3 s.
 const (
 	fileFrames = 128
 	fileSize   = 64 << 20
@@ -44,18 +43,18 @@ var (
 	//go:embed browser/scripts/connections.js
 	connectionsScript string
 	//go:embed browser/scripts/sealed.js
-	sealedScript string
+	e2eeScript string
 	//go:embed browser/scripts/media.js
 	mediaScript string
 	//go:embed browser/scripts/judge.js
 	judgeScript string
 )
 
-// prepare returns the camera's picture file, empty when there is none, and the scripts for the media.
+// prepare returns the camera's video file, if any, and the scripts that the page needs.
 func (m Media) prepare(l *Lab, engine string) (camera string, scripts []string, err error) {
 	scripts = []string{script(connectionsScript, nil), script(judgeScript, nil)}
-	if m.Sealed {
-		scripts = append(scripts, script(sealedScript, nil))
+	if m.E2EE {
+		scripts = append(scripts, script(e2eeScript, nil))
 	}
 	if m.Participant == 0 && m.Screen == 0 {
 		return "", scripts, nil
@@ -73,10 +72,10 @@ func (m Media) prepare(l *Lab, engine string) (camera string, scripts []string, 
 		case m.Device:
 		case m.Clock:
 			config["camera"] = canvas(m.Participant, m.Format, true)
-		case engine == "firefox": // takes no files
+		case engine == "firefox": // cannot capture from a file
 			config["camera"] = canvas(m.Participant, m.Format, false)
 		default:
-			camera, err = l.pictureFile(m)
+			camera, err = l.videoFile(m)
 		}
 	}
 	if m.Screen > 0 {
@@ -85,7 +84,7 @@ func (m Media) prepare(l *Lab, engine string) (camera string, scripts []string, 
 	return camera, append(scripts, script(mediaScript, config)), err
 }
 
-// canvas describes a picture that the page paints.
+// canvas returns the configuration of a canvas video source.
 func canvas(participant uint8, f picture.Format, clock bool) map[string]any {
 	c := picture.Colour(participant)
 	return map[string]any{
@@ -94,18 +93,18 @@ func canvas(participant uint8, f picture.Format, clock bool) map[string]any {
 	}
 }
 
-// pictureFile writes a participant's file, once.
-func (l *Lab) pictureFile(m Media) (string, error) {
+// videoFile writes a participant's video file, unless it exists.
+func (l *Lab) videoFile(m Media) (string, error) {
 	f := m.Format
 	path := filepath.Join(l.Folder("media"), fmt.Sprintf("%d-%dx%d-%d-%v-%d.y4m", m.Participant, f.Width, f.Height, f.FPS, f.Noise, f.NoiseRows))
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.videoFileMu.Lock()
+	defer l.videoFileMu.Unlock()
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
 	file, err := os.Create(path)
 	if err != nil {
-		return "", fmt.Errorf("write picture file: %w", err)
+		return "", fmt.Errorf("write video file: %w", err)
 	}
 	defer file.Close()
 	frames := min(fileFrames, fileSize/(f.Width*f.Height*3/2))
@@ -115,7 +114,7 @@ func (l *Lab) pictureFile(m Media) (string, error) {
 	return path, file.Close()
 }
 
-// script is a call of a file's function with its argument.
+// script returns JavaScript that calls a function with a JSON argument.
 func script(function string, argument any) string {
 	config, err := json.Marshal(argument)
 	if err != nil {

@@ -23,7 +23,7 @@ const ms = time.Millisecond
 // oneWay is the delay between every participant and the node.
 const oneWay = 40 * ms
 
-// guest is a participant and where it is. Guest k, from 1, is participant k with its picture and tone.
+// guest describes a participant. Guest k, counted from 1, has the test pattern and tone of participant k.
 type guest struct {
 	engine string // chromium when empty
 	nat    bool   // behind a NAT
@@ -46,7 +46,7 @@ func place(participant int) string { return fmt.Sprintf("p%d", participant) }
 
 func name(participant uint8) string { return fmt.Sprintf("guest-%d", participant) }
 
-// program is the node that is tested.
+// program returns the binary under test.
 func program(t *testing.T) string {
 	t.Helper()
 	path := "../../bin/atoll"
@@ -59,7 +59,7 @@ func program(t *testing.T) string {
 	return path
 }
 
-// forTier limits a camera to 15 frames a second in the short lab, so that the browsers leave some of two cores idle.
+// forTier limits a camera to 15 fps in the short tier, so that the browsers do not saturate two cores.
 func forTier(media lab.Media) lab.Media {
 	if !tier.Long() {
 		media.Format = cmp.Or(media.Format, picture.Standard)
@@ -68,11 +68,11 @@ func forTier(media lab.Media) lab.Media {
 	return media
 }
 
-// meet starts a node and a browser per guest, each in a region of its own, and brings them into one meeting. Parameters are
-// those of the page's link.
+// meet starts a node and one browser per guest, each in its own region, and joins them to one meeting. parameters are
+// added to the page's URL.
 func meet(t *testing.T, guests []guest, parameters ...string) *meeting {
 	t.Helper()
-	begun := time.Now()
+	started := time.Now()
 	topology := lab.Topology{Regions: []lab.Region{{Name: "hub"}}, Seed: 1}
 	for k, g := range guests {
 		topology.Regions = append(topology.Regions, lab.Region{Name: place(k + 1), NAT: g.nat, V6Only: g.v6})
@@ -103,15 +103,15 @@ func meet(t *testing.T, guests []guest, parameters ...string) *meeting {
 		}
 	}
 	for _, p := range m.pages {
-		if err := p.Arrived(len(guests)-1, 30*time.Second); err != nil {
+		if err := p.WaitVideos(len(guests)-1, 30*time.Second); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Logf("all see all after %.1f s", time.Since(begun).Seconds())
+	t.Logf("all see all after %.1f s", time.Since(started).Seconds())
 	return m
 }
 
-// join lets guest k+1 come in through the page before the meeting.
+// join joins guest k+1 through the prejoin screen.
 func (m *meeting) join(k int, parameters []string) error {
 	g := m.guests[k]
 	region := place(k + 1)
@@ -139,7 +139,7 @@ func (m *meeting) join(k int, parameters []string) error {
 	return m.pages[k].Click(`[data-testid="join"]`)
 }
 
-// origin is how a guest reaches the node.
+// origin returns the origin by which a guest reaches the node.
 func (m *meeting) origin(g guest) string {
 	if g.v6 {
 		return fmt.Sprintf("http://[%s]:8080", m.lab.Node("hub").Addr6())
@@ -157,10 +157,10 @@ func (m *meeting) labelled(label string) uint8 {
 	return 0
 }
 
-// judged judges all pages.
-func (m *meeting) judged(window time.Duration, verdict verdict) {
+// measureAll applies a verdict to one window of all pages.
+func (m *meeting) measureAll(window time.Duration, verdict verdict) {
 	m.Helper()
-	measure(m.T, m.lab, func() complaints { return verdict(m.judge(window)) })
+	measure(m.T, m.lab, func() problemList { return verdict(m.judge(window)) })
 }
 
 // judge judges all pages in the same window.
@@ -181,9 +181,9 @@ func (m *meeting) judge(window time.Duration) []lab.Report {
 	return reports
 }
 
-// meets checks that everybody sees and hears each other, in the tiles with their names, with at least as many frames a second.
-func (m *meeting) meets(fps func(from, to guest) float64) verdict {
-	return func(reports []lab.Report) (wrong complaints) {
+// checkMedia checks that everybody sees and hears everybody else, in correctly labelled tiles and at a minimum frame rate.
+func (m *meeting) checkMedia(fps func(from, to guest) float64) verdict {
+	return func(reports []lab.Report) (problems problemList) {
 		for k, report := range reports {
 			self := uint8(k + 1)
 			seen, heard := map[uint8]bool{}, map[uint8]bool{}
@@ -193,35 +193,35 @@ func (m *meeting) meets(fps func(from, to guest) float64) verdict {
 					continue
 				}
 				id, sure := v.Identity()
-				sent := reports[of-1].Sent()
+				sent := reports[of-1].SentFPS()
 				m.Logf("%s sees %s: identity %d (%.2f of %d), %s %dx%d, %.0f fps of %.0f, %.1f received of %.1f, %d lost", name(self), name(of), id, sure,
 					len(v.Samples), v.Last.Codec, v.Width, v.Height, v.FPS(), v.Decoded, v.Received, sent, v.Last.PacketsLost)
-				wrong.identity(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, of)
-				wrong.moving(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, 10)
-				wrong.rate(name(self)+": "+name(of), v, fps(m.guests[of-1], m.guests[k]))
+				problems.identity(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, of)
+				problems.moving(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, 10)
+				problems.rate(name(self)+": "+name(of), v, fps(m.guests[of-1], m.guests[k]))
 				seen[of] = true
 			}
-			for _, s := range report.Sounds {
+			for _, s := range report.Audios {
 				of := m.labelled(s.Label)
 				if !s.Remote || !s.Playing {
 					continue
 				}
 				for other := range uint8(len(m.guests)) {
 					if got, want := s.Hears(other+1), other+1 == of; got != want {
-						wrong.add("%s: in the sound of %q hears the tone of %d: %v, want %v", name(self), s.Label, other+1, got, want)
+						problems.add("%s: in the audio of %q hears the tone of %d: %v, want %v", name(self), s.Label, other+1, got, want)
 					}
 				}
 				heard[of] = true
 			}
 			if n := len(m.guests) - 1; len(seen) != n || seen[self] || len(heard) != n || heard[self] || heard[0] {
-				wrong.must("%s sees %v and hears %v, want each other once", name(self), seen, heard)
+				problems.must("%s sees %v and hears %v, want each other once", name(self), seen, heard)
 			}
 		}
-		return wrong
+		return problems
 	}
 }
 
-// chat lets everybody say something that was not said before and waits until everybody has read everything.
+// chat has everybody send a unique message, and waits until all have received all.
 func (m *meeting) chat(topic string) {
 	m.Helper()
 	const input = "[data-testid=chat-input]"
@@ -251,7 +251,7 @@ func (m *meeting) chat(topic string) {
 			}
 		}
 	}
-	for _, p := range m.pages { // an open chat may take the place of pictures
+	for _, p := range m.pages { // an open chat may hide the video
 		if err := p.Click("[data-testid=chat]"); err != nil {
 			m.Fatal(err)
 		}

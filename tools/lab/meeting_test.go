@@ -11,14 +11,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// screenShown is what a shared screen's picture is known by.
+// screenShown is the participant number of a shared screen's test pattern.
 const screenShown = 9
 
-// TestMeetingOfEveryClient is four participants that have little in common: by file and by canvas, behind a NAT, without IPv4,
-// Chromium and Firefox.
+// TestMeetingOfEveryClient mixes four clients: file and canvas cameras, NAT, IPv6 only, Chromium and Firefox.
 func TestMeetingOfEveryClient(t *testing.T) {
-	// Cameras and pages are small: four browsers with 360 lines fill two cores, and one without a graphics processor spends more on
-	// painting a large page than on decoding.
+	// Cameras and pages are small: four browsers at 360p saturate two cores, and without a GPU painting a large page
+	// costs more than decoding.
 	window, camera := lab.Window{Width: 800, Height: 600}, lab.Media{Format: picture.Format{Width: 320, Height: 180, FPS: 30}}
 	m := meet(t, []guest{
 		{window: window, media: lab.Media{Format: camera.Format, Screen: screenShown}},
@@ -26,19 +25,19 @@ func TestMeetingOfEveryClient(t *testing.T) {
 		{window: window, media: camera, v6: true},
 		{window: window, media: camera, engine: "firefox"},
 	})
-	bar := func(from, to guest) float64 {
+	limit := func(from, to guest) float64 {
 		if from.engine == "firefox" || to.engine == "firefox" {
 			return 15
 		}
 		return 20
 	}
-	m.judged(10*time.Second, m.meets(bar))
+	m.measureAll(10*time.Second, m.checkMedia(limit))
 	m.transports()
 	m.chat("hello")
 	m.share()
 }
 
-// transports checks that the ones behind a NAT and without IPv4 are what they are said to be.
+// transports checks that the NAT and IPv6-only guests really use those paths.
 func (m *meeting) transports() {
 	m.Helper()
 	// A pair that is being checked again is for a moment not "succeeded".
@@ -69,7 +68,7 @@ func (m *meeting) transports() {
 	}
 }
 
-// share lets the first guest share its screen, which everybody has to see beside its camera.
+// share has the first guest share its screen, which everybody must see next to its camera.
 func (m *meeting) share() {
 	m.Helper()
 	if err := m.pages[0].Click("[data-testid=share]"); err != nil {
@@ -80,7 +79,7 @@ func (m *meeting) share() {
 			m.Error(err)
 		}
 	}
-	m.judged(6*time.Second, func(reports []lab.Report) (wrong complaints) {
+	m.measureAll(6*time.Second, func(reports []lab.Report) (problems problemList) {
 		for k, report := range reports[1:] {
 			self := name(uint8(k + 2))
 			screens, cameras := 0, 0
@@ -93,17 +92,17 @@ func (m *meeting) share() {
 					screens++
 					m.Logf("%s sees a screen of %q: identity %d (%.2f of %d), %dx%d, %.0f fps", self, v.Label, id, share, len(v.Samples), v.Width, v.Height, v.FPS())
 					if want != 1 {
-						wrong.add("%s: %q shares a screen, want %s", self, v.Label, name(1))
+						problems.add("%s: %q shares a screen, want %s", self, v.Label, name(1))
 					}
 					want = screenShown
 				}
-				wrong.identity(fmt.Sprintf("%s: the tile %q (screen %v)", self, v.Label, v.Screen), v, want)
-				wrong.moving(fmt.Sprintf("%s: the tile %q (screen %v)", self, v.Label, v.Screen), v, 5)
+				problems.identity(fmt.Sprintf("%s: the tile %q (screen %v)", self, v.Label, v.Screen), v, want)
+				problems.moving(fmt.Sprintf("%s: the tile %q (screen %v)", self, v.Label, v.Screen), v, 5)
 			}
 			if screens != 1 || cameras != len(m.guests)-1 {
-				wrong.must("%s sees %d screens and %d cameras, want 1 and %d", self, screens, cameras, len(m.guests)-1)
+				problems.must("%s sees %d screens and %d cameras, want 1 and %d", self, screens, cameras, len(m.guests)-1)
 			}
 		}
-		return wrong
+		return problems
 	})
 }

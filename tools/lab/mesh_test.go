@@ -14,22 +14,22 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// mesh is a cluster and the people who meet on it. Visitor k, from 1, is participant k with its picture and tone.
+// mesh is a cluster and its participants. Visitor k, counted from 1, has the test pattern and tone of participant k.
 type mesh struct {
 	*testing.T
-	lab     *lab.Lab
-	cluster *lab.Cluster
-	origins []string // of the nodes that there are and that there may be
-	people  []*visitor
-	stocked []string // homes that have the page of the stock client
-	detours []string // the links whose avoidance mayDetour has excused
+	lab        *lab.Lab
+	cluster    *lab.Cluster
+	origins    []string // of all present and possible nodes
+	people     []*visitor
+	stockHomes []string // homes that serve the stock client's page
+	detours    []string // the links whose avoidance mayDetour has excused
 }
 
-// visitor is a person with a browser, at home near a node.
+// visitor is a participant with a browser, in the home region of a node.
 type visitor struct {
 	number   uint8 // from 1
 	home     string
-	device   bool   // its pictures do not say whose they are
+	device   bool   // its video carries no identity
 	endpoint string // in the present room
 	browser  *lab.Browser
 	page     *lab.Page
@@ -37,8 +37,8 @@ type visitor struct {
 
 func (v *visitor) String() string { return fmt.Sprintf("%s of %s", name(v.number), v.home) }
 
-// near is the delay between a home and its node.
-const near = ms
+// homeDelay is the one-way delay between a home and its node.
+const homeDelay = ms
 
 // fourRegions is the usual three, and one more.
 func fourRegions() lab.Topology {
@@ -50,11 +50,11 @@ func fourRegions() lab.Topology {
 	return t
 }
 
-// newMesh opens a lab and starts a node in each of the regions, until all know each other.
+// newMesh opens a lab, starts a node in each region, and waits until all know each other.
 func newMesh(t *testing.T, topology lab.Topology, regions ...string) *mesh {
 	t.Helper()
 	topology.Seed = 1
-	m := &mesh{T: t, lab: lab.New(t, topology.WithHomes(near))}
+	m := &mesh{T: t, lab: lab.New(t, topology.WithHomes(homeDelay))}
 	for _, r := range topology.Regions {
 		m.origins = append(m.origins, lab.Origin(m.lab.Node(r.Name)))
 	}
@@ -62,7 +62,7 @@ func newMesh(t *testing.T, topology lab.Topology, regions ...string) *mesh {
 	if m.cluster, err = m.lab.Cluster(program(t)); err != nil {
 		t.Fatal(err)
 	}
-	begun := time.Now()
+	started := time.Now()
 	for _, region := range regions {
 		if _, err := m.cluster.Start(region); err != nil {
 			t.Fatal(err)
@@ -71,7 +71,7 @@ func newMesh(t *testing.T, topology lab.Topology, regions ...string) *mesh {
 	if err := m.cluster.Await(t.Context(), 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d nodes know each other %.1f s after the start of the first", len(regions), time.Since(begun).Seconds())
+	t.Logf("%d nodes know each other %.1f s after the start of the first", len(regions), time.Since(started).Seconds())
 	return m
 }
 
@@ -83,7 +83,7 @@ func (m *mesh) visitor(number uint8, region string, media lab.Media) *visitor {
 	return v
 }
 
-// latecomer starts the browser of a visitor who is not yet one of the people. Beside a running meeting that takes five times as long.
+// latecomer starts the browser of a visitor who joins later. Starting it during a meeting would take five times as long.
 func (m *mesh) latecomer(number uint8, region string, media lab.Media) *visitor {
 	m.Helper()
 	media.Participant = number
@@ -96,7 +96,7 @@ func (m *mesh) latecomer(number uint8, region string, media lab.Media) *visitor 
 	return &visitor{number: number, home: region, browser: b}
 }
 
-// enter lets a visitor come into a room through the page of a node. Parameters are further ones of the page's link.
+// enter joins a visitor through a node's page. parameters are added to the page's URL.
 func (m *mesh) enter(v *visitor, node *lab.Member, room string, parameters ...string) {
 	m.Helper()
 	m.enterBy(v, node.Origin(), room, parameters...)
@@ -105,11 +105,11 @@ func (m *mesh) enter(v *visitor, node *lab.Member, room string, parameters ...st
 // enterBy is enter by any origin.
 func (m *mesh) enterBy(v *visitor, origin, room string, parameters ...string) {
 	m.Helper()
-	m.askToEnter(v, origin, room, parameters...)
-	m.inside(v)
+	m.requestEntry(v, origin, room, parameters...)
+	m.awaitJoined(v)
 }
 
-func (m *mesh) askToEnter(v *visitor, origin, room string, parameters ...string) {
+func (m *mesh) requestEntry(v *visitor, origin, room string, parameters ...string) {
 	m.Helper()
 	var err error
 	link := fmt.Sprintf(`%s/%s#userInfo.displayName=%%22%s%%22`, origin, room, name(v.number))
@@ -122,8 +122,8 @@ func (m *mesh) askToEnter(v *visitor, origin, room string, parameters ...string)
 	}
 }
 
-// inside waits until a visitor who has asked to is in.
-func (m *mesh) inside(v *visitor) {
+// awaitJoined waits until a visitor's join has completed.
+func (m *mesh) awaitJoined(v *visitor) {
 	m.Helper()
 	const own = "document.querySelector('[data-phase=joined] [data-endpoint][data-local]')"
 	if err := v.page.Wait(own, 20*time.Second); err != nil {
@@ -163,17 +163,17 @@ func (m *mesh) leave(v *visitor) {
 	}
 }
 
-// met waits until everybody sees pictures of everybody else.
-func (m *mesh) met(people ...*visitor) {
+// awaitVideo waits until everybody receives video from everybody else.
+func (m *mesh) awaitVideo(people ...*visitor) {
 	m.Helper()
 	for _, v := range people {
-		if err := v.page.Arrived(len(people)-1, 30*time.Second); err != nil {
+		if err := v.page.WaitVideos(len(people)-1, 30*time.Second); err != nil {
 			m.Fatalf("%v: %v", v, err)
 		}
 	}
 }
 
-// followRoster makes a page write down who comes and goes, by the tiles of others.
+// followRoster makes a page record joins and leaves, as its remote tiles show them.
 const followRoster = `(() => {
 	const tiles = () => new Set([...document.querySelectorAll('[data-endpoint]:not([data-local])')].map((e) => e.dataset.endpoint));
 	let before = tiles();
@@ -186,44 +186,43 @@ const followRoster = `(() => {
 	}).observe(document.body, { childList: true, subtree: true, attributes: true, attributeFilter: ['data-endpoint'] });
 })()`
 
-// turn is somebody's coming or going, as a page shows it.
-type turn struct {
-	Of   string `json:"of"` // endpoint
-	Came bool   `json:"came"`
-	At   int64  `json:"at"` // ms
+// rosterEvent is a join or a leave that a page has shown.
+type rosterEvent struct {
+	Of     string `json:"of"` // endpoint
+	Joined bool   `json:"came"`
+	At     int64  `json:"at"` // ms
 }
 
-// turns returns what a page wrote down since a moment.
-func (m *mesh) turns(v *visitor, since time.Time) (turns []turn) {
+// rosterEvents returns a page's roster events since a time.
+func (m *mesh) rosterEvents(v *visitor, since time.Time) (events []rosterEvent) {
 	m.Helper()
-	if err := v.page.Eval("atollLab.roster", &turns); err != nil {
+	if err := v.page.Eval("atollLab.roster", &events); err != nil {
 		m.Fatal(err)
 	}
-	return slices.DeleteFunc(turns, func(t turn) bool { return t.At < since.UnixMilli() })
+	return slices.DeleteFunc(events, func(t rosterEvent) bool { return t.At < since.UnixMilli() })
 }
 
-// nobodyCameOrWent checks the pages' rosters since a moment.
-func (m *mesh) nobodyCameOrWent(since time.Time, people ...*visitor) {
+func (m *mesh) checkRosterStable(since time.Time, people ...*visitor) {
 	m.Helper()
 	for _, v := range people {
-		if turns := m.turns(v, since); len(turns) != 0 {
-			m.Errorf("%v saw %+v come or go, want nobody", v, turns)
+		if events := m.rosterEvents(v, since); len(events) != 0 {
+			m.Errorf("%v saw the joins and leaves %+v, want none", v, events)
 		}
 	}
 }
 
-// judged judges some pages.
-func (m *mesh) judged(window time.Duration, people []*visitor, verdict verdict) {
+// measureSome applies a verdict to one window of some pages.
+func (m *mesh) measureSome(window time.Duration, people []*visitor, verdict verdict) {
 	m.Helper()
-	measure(m.T, m.lab, func() complaints { return verdict(m.judge(window, people)) })
+	measure(m.T, m.lab, func() problemList { return verdict(m.judge(window, people)) })
 }
 
-// together reports whether some have sound and moving pictures of all others.
-func (m *mesh) together(some, all []*visitor) bool {
+// haveMedia reports whether each of some has audio and moving video from all others.
+func (m *mesh) haveMedia(some, all []*visitor) bool {
 	m.Helper()
 	for k, report := range m.judge(time.Second, some) {
 		heard, seen := 0, 0
-		for _, s := range report.Sounds {
+		for _, s := range report.Audios {
 			if s.Remote && s.Playing && slices.ContainsFunc(all, func(of *visitor) bool { return of != some[k] && s.Hears(of.number) }) {
 				heard++
 			}
@@ -267,9 +266,10 @@ func labelled(label string, people []*visitor) uint8 {
 	return 0
 }
 
-// meet checks that everybody sees and hears everybody else exactly once, in the tile of their name, and in the long tier with as many frames a second.
-func (m *mesh) meet(people []*visitor, fps float64) verdict {
-	return func(reports []lab.Report) (wrong complaints) {
+// checkMeeting checks that everybody sees and hears everybody else exactly once, in a correctly labelled tile, and in the long
+// tier at a minimum frame rate.
+func (m *mesh) checkMeeting(people []*visitor, fps float64) verdict {
+	return func(reports []lab.Report) (problems problemList) {
 		for k, self := range people {
 			seen, heard := map[uint8]int{}, map[uint8]int{}
 			for _, v := range reports[k].Remote() {
@@ -281,16 +281,16 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 				of := people[at]
 				seen[of.number]++
 				id, sure := v.Identity()
-				sent := reports[at].Sent()
-				m.Logf("%v sees %v: identity %d (%.2f of %d), %dx%d, %.0f fps, %.1f received of %.1f, %d lost, %d NACKs, %d PLIs, %d key frames", self, of,
+				sent := reports[at].SentFPS()
+				m.Logf("%v sees %v: identity %d (%.2f of %d), %dx%d, %.0f fps, %.1f received of %.1f, %d lost, %d NACKs, %d PLIs, %d keyframes", self, of,
 					id, sure, len(v.Samples), v.Width, v.Height, v.FPS(), v.Received, sent, v.Last.PacketsLost, v.Last.NACKs, v.Last.PLIs, v.Last.KeyFrames)
 				if !of.device {
-					wrong.identity(fmt.Sprintf("%v: the tile of %v", self, of), v, of.number)
+					problems.identity(fmt.Sprintf("%v: the tile of %v", self, of), v, of.number)
 				}
-				wrong.moving(fmt.Sprintf("%v: the tile of %v", self, of), v, 10)
-				wrong.rate(fmt.Sprintf("%v: %v", self, of), v, fps)
+				problems.moving(fmt.Sprintf("%v: the tile of %v", self, of), v, 10)
+				problems.rate(fmt.Sprintf("%v: %v", self, of), v, fps)
 			}
-			for _, s := range reports[k].Sounds {
+			for _, s := range reports[k].Audios {
 				of := labelled(s.Label, people)
 				if of == 0 || !s.Remote || !s.Playing {
 					continue
@@ -298,7 +298,7 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 				heard[of]++
 				for _, other := range people {
 					if got, want := s.Hears(other.number), other.number == of; got != want {
-						wrong.add("%v: in the sound of %s hears the tone of %d: %v, want %v; %s", self, name(of), other.number, got, want, describeAudio(reports[k], s))
+						problems.add("%v: in the audio of %s hears the tone of %d: %v, want %v; %s", self, name(of), other.number, got, want, describeAudio(reports[k], s))
 					}
 				}
 			}
@@ -308,24 +308,24 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 					want = 0
 				}
 				if n := other.number; seen[n] != want || heard[n] != want {
-					wrong.must("%v sees %s %d times and hears it %d times, want %d", self, name(n), seen[n], heard[n], want)
+					problems.must("%v sees %s %d times and hears it %d times, want %d", self, name(n), seen[n], heard[n], want)
 				}
 			}
 		}
-		return wrong
+		return problems
 	}
 }
 
 // describeAudio tells audio that did not arrive from audio that a browser short of CPU played badly.
-func describeAudio(r lab.Report, s lab.Sound) string {
+func describeAudio(r lab.Report, s lab.Audio) string {
 	var packets []int
 	for _, stats := range r.Stats {
 		if i := slices.IndexFunc(stats.Inbound, func(in lab.Inbound) bool { return in.Track == s.Track }); i >= 0 {
 			packets = append(packets, stats.Inbound[i].PacketsReceived)
 		}
 	}
-	strongest := make([]float64, len(s.Reads))
-	for i, peaks := range s.Reads {
+	strongest := make([]float64, len(s.Spectra))
+	for i, peaks := range s.Spectra {
 		if len(peaks) > 0 {
 			strongest[i] = peaks[0][0]
 		}
@@ -333,7 +333,7 @@ func describeAudio(r lab.Report, s lab.Sound) string {
 	return fmt.Sprintf("packets received %d, strongest tones %.0f Hz", packets, strongest)
 }
 
-// openChat opens the chat of a visitor's page and returns what finds its input.
+// openChat opens a visitor's chat and returns the selector of its input.
 func (m *mesh) openChat(v *visitor) (input string) {
 	m.Helper()
 	input = "[data-testid=chat-input]"
@@ -349,7 +349,7 @@ func (m *mesh) openChat(v *visitor) (input string) {
 	return input
 }
 
-// closeChat closes the chat of a visitor's page: on one this narrow it takes the place of pictures, which are then not asked for.
+// closeChat closes a visitor's chat. In a window this narrow it hides the video, which is then not requested.
 func (m *mesh) closeChat(v *visitor) {
 	m.Helper()
 	if err := v.page.Click("[data-testid=chat]"); err != nil {
@@ -357,7 +357,7 @@ func (m *mesh) closeChat(v *visitor) {
 	}
 }
 
-// chat lets everybody say something that was not said before, and checks that everybody reads it exactly once.
+// chat has everybody send a unique message, and checks that all receive each exactly once.
 func (m *mesh) chat(topic string, people ...*visitor) {
 	m.Helper()
 	line := func(of *visitor) string { return fmt.Sprintf("%s from %s.", topic, name(of.number)) }
@@ -394,7 +394,7 @@ func (m *mesh) chat(topic string, people ...*visitor) {
 	}
 }
 
-// gaps returns the longest time that each page was without a new picture of each other, between two moments.
+// gaps returns the longest freeze between two times, by receiver and sender.
 func gaps(people []*visitor, reports []lab.Report, from, to time.Time) map[[2]uint8]time.Duration {
 	found := map[[2]uint8]time.Duration{}
 	for k, self := range people {
@@ -409,44 +409,44 @@ func gaps(people []*visitor, reports []lab.Report, from, to time.Time) map[[2]ui
 }
 
 const (
-	// lead is how long a window is watched before something happens in it.
-	lead = 1500 * ms
-	// aftermath is how long it is watched afterwards.
-	aftermath = 6 * time.Second
+	// leadTime is the part of a window before the event.
+	leadTime = 1500 * ms
+	// followTime is the part after it.
+	followTime = 6 * time.Second
 )
 
-// around judges some pages while something happens, and returns the gaps in their pictures from then on.
-func (m *mesh) around(people []*visitor, happens func()) (at time.Time, longest map[[2]uint8]time.Duration) {
+// gapsAround measures some pages while an event happens, and returns their longest freezes from then on.
+func (m *mesh) gapsAround(people []*visitor, happens func()) (at time.Time, longest map[[2]uint8]time.Duration) {
 	m.Helper()
 	var reports []lab.Report
 	var watching sync.WaitGroup
-	watching.Go(func() { reports = m.judge(lead+aftermath, people) })
-	time.Sleep(lead)
+	watching.Go(func() { reports = m.judge(leadTime+followTime, people) })
+	time.Sleep(leadTime)
 	at = time.Now()
 	happens()
 	watching.Wait()
-	return at, gaps(people, reports, at, at.Add(aftermath-500*ms))
+	return at, gaps(people, reports, at, at.Add(followTime-500*ms))
 }
 
-// frozen says which pairs' pictures stood still for longer than bar beyond what they did in a window in which nothing happened.
-func (m *mesh) frozen(people []*visitor, control, during map[[2]uint8]time.Duration, bar time.Duration) (wrong complaints) {
+// checkFreezes reports the videos that froze for more than limit beyond their longest freeze in the control.
+func (m *mesh) checkFreezes(people []*visitor, control, during map[[2]uint8]time.Duration, limit time.Duration) (problems problemList) {
 	for _, self := range people {
 		for _, of := range people {
 			pair := [2]uint8{self.number, of.number}
 			if self == of {
 				continue
 			}
-			m.Logf("%v was without a new picture of %v for %v, in the window before %v", self, of, during[pair], control[pair])
-			// What is not there at all has no entry.
-			if stood, ok := during[pair]; !ok || control[pair] > bar || stood > control[pair]+bar {
-				wrong.add("%v was without a new picture of %v for %v (seen: %v), in the window before for %v", self, of, stood, ok, control[pair])
+			m.Logf("%v: the video of %v froze for %v, in the window before for %v", self, of, during[pair], control[pair])
+			// A missing video has no entry.
+			if gap, ok := during[pair]; !ok || control[pair] > limit || gap > control[pair]+limit {
+				problems.add("%v: the video of %v froze for %v (seen: %v), in the window before for %v", self, of, gap, ok, control[pair])
 			}
 		}
 	}
-	return wrong
+	return problems
 }
 
-// homeOf returns the node that serves somebody.
+// homeOf returns the node that serves a visitor.
 func (m *mesh) homeOf(v *visitor, room string) *lab.Member {
 	m.Helper()
 	for _, node := range m.cluster.Members {
@@ -461,6 +461,6 @@ func (m *mesh) homeOf(v *visitor, room string) *lab.Member {
 			}
 		}
 	}
-	m.Fatalf("%v is nowhere", v)
+	m.Fatalf("%v is at no node", v)
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// TestMutedNodeVanished cuts the machine off through which two meet who are muted, so that nothing flows that could be missed.
+// TestMutedNodeVanished cuts off the node of two muted participants, so that no missing media can reveal the failure.
 func TestMutedNodeVanished(t *testing.T) {
 	m := newMesh(t, lab.Mesh(), "eu", "us", "ap")
 	for k, region := range []string{"us", "eu"} {
@@ -22,15 +22,15 @@ func TestMutedNodeVanished(t *testing.T) {
 		}
 	}
 	m.openChat(a)
-	time.Sleep(10 * time.Second) // nothing has happened for a while
+	time.Sleep(10 * time.Second) // the connection is idle
 	if err := a.page.Eval(followReturn, nil); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	if err := ways[1].vanish(m, m.cluster.Member(a.home)); err != nil {
+	started := time.Now()
+	if err := failureModes[1].vanish(m, m.cluster.Member(a.home)); err != nil {
 		t.Fatal(err)
 	}
-	m.say(b, "unread")
+	m.typeChat(b, "unread")
 	if err := a.page.Click("[data-testid=camera]"); err != nil {
 		t.Fatal(err)
 	}
@@ -38,18 +38,18 @@ func TestMutedNodeVanished(t *testing.T) {
 		what string
 		wait func() error
 	}{
-		{"reads", func() error { return a.page.Wait(reading("unread")+" === 1", 4*soon) }},
-		{"is seen", func() error { return b.page.Arrived(1, 4*soon) }},
+		{"reads", func() error { return a.page.Wait(chatCount("unread")+" === 1", 4*maxOutage) }},
+		{"is seen", func() error { return b.page.WaitVideos(1, 4*maxOutage) }},
 	} {
 		if err := back.wait(); err != nil {
 			t.Fatal(err)
 		}
-		after := time.Since(began)
+		after := time.Since(started)
 		t.Logf("%v %s after %.1f s", a, back.what, after.Seconds())
-		if after > soon {
-			t.Errorf("%v %s after %v, want %v at most", a, back.what, after, soon)
+		if after > maxOutage {
+			t.Errorf("%v %s after %v, want %v at most", a, back.what, after, maxOutage)
 		}
 	}
-	m.phases(a, began)
-	m.nobodyCameOrWent(began, m.people...)
+	m.logRecovery(a, started)
+	m.checkRosterStable(started, m.people...)
 }

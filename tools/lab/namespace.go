@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const namespaces = "/run/netns"
+const netnsDir = "/run/netns"
 
 // Namespace is one host of the lab: a network namespace with one address of each family, or of IPv6 alone.
 type Namespace struct {
@@ -38,25 +38,25 @@ func (n *Namespace) Do(f func() error) error {
 	result := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread()
-		home, err := os.Open("/proc/thread-self/ns/net")
+		original, err := os.Open("/proc/thread-self/ns/net")
 		if err != nil {
 			result <- fmt.Errorf("open own network namespace: %w", err)
 			return
 		}
-		defer home.Close()
-		away, err := os.Open(filepath.Join(namespaces, n.Name))
+		defer original.Close()
+		target, err := os.Open(filepath.Join(netnsDir, n.Name))
 		if err != nil {
 			result <- fmt.Errorf("open network namespace: %w", err)
 			return
 		}
-		defer away.Close()
-		if err := unix.Setns(int(away.Fd()), unix.CLONE_NEWNET); err != nil {
+		defer target.Close()
+		if err := unix.Setns(int(target.Fd()), unix.CLONE_NEWNET); err != nil {
 			result <- fmt.Errorf("enter network namespace %s: %w", n.Name, err)
 			return
 		}
 		err = f()
 		// A thread that cannot return stays locked and ends with this goroutine.
-		if unix.Setns(int(home.Fd()), unix.CLONE_NEWNET) == nil {
+		if unix.Setns(int(original.Fd()), unix.CLONE_NEWNET) == nil {
 			runtime.UnlockOSThread()
 		}
 		result <- err

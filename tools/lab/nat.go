@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// natRules masquerade what comes from lan and let nothing new in from eth0. The chain block is for BlockUDP.
+// natRules masquerade traffic from lan and drop new connections from eth0. BlockUDP and BlockTCP fill the chain block.
 const natRules = `
 table inet lab {
 	chain post { type nat hook postrouting priority 100; oifname "eth0" masquerade; }
@@ -20,7 +20,7 @@ table inet lab {
 `
 
 // buildNAT makes a NAT with one client behind it.
-func (l *Lab) buildNAT(b *built, region string, number int) (err error) {
+func (l *Lab) buildNAT(b *regionHosts, region string, number int) (err error) {
 	if b.nat, err = l.buildHost(b.router, region, subnet{region: number, number: natSubnet, host: "nat"}, true); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (l *Lab) BlockUDP(region string, blocked bool) error {
 	return nft(b.nat, rules)
 }
 
-// BlockTCP makes the NAT of a region refuse its client's connections to a port, until BlockUDP says what is blocked anew.
+// BlockTCP makes a region's NAT reject its client's connections to a port, until the next BlockUDP.
 func (l *Lab) BlockTCP(region string, port uint16) error {
 	b := l.regions[region]
 	if b == nil || b.nat == nil {

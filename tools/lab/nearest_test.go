@@ -12,11 +12,12 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// TestNearest opens the page at the farthest of three nodes: it goes to the nearest by itself, keeps what the link said, tells it, and stays.
+// TestNearest opens the page at the farthest of three nodes. The page must move to the nearest, keep its URL
+// parameters, tell the user, and stay there.
 func TestNearest(t *testing.T) {
 	m := newMesh(t, fourRegions())
 	for _, region := range []string{"eu", "us", "ap"} {
-		// The map is wrong on purpose: only measuring can tell.
+		// The locations are deliberately wrong, so only a measurement finds the nearest node.
 		if _, err := m.cluster.Start(region, "--node-url", lab.Origin(m.lab.Node(region)), "--location", "0,0"); err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +43,7 @@ func TestNearest(t *testing.T) {
 	if err := v.page.Eval("document.querySelector('[data-testid=name]').value", &name); err != nil || name != "Ann A." {
 		t.Errorf("the name is %q, %v", name, err)
 	}
-	said := m.says(v, "arrived")
+	said := m.textOf(v, "arrived")
 	var is, was float64
 	if _, err := fmt.Sscanf(said, "You were redirected to eu, %f ms away; ap is %f ms away.", &is, &was); err != nil || is < 2 || was < 222 || is > was/2 {
 		t.Errorf("the page says %q, want 2 ms and 222 ms or somewhat more", said)
@@ -60,11 +61,11 @@ func TestNearest(t *testing.T) {
 	if err := openNetwork(v.page); err != nil {
 		t.Fatal(err)
 	}
-	if panel := m.says(v, "network-home"); panel != said {
+	if panel := m.textOf(v, "network-home"); panel != said {
 		t.Errorf("the panel says %q, want %q", panel, said)
 	}
 
-	// Loaded anew it neither goes away nor measures.
+	// After a reload the page neither moves nor measures.
 	if err := v.page.Goto(eu.Origin() + link + "&again=1"); err != nil {
 		t.Fatal(err)
 	}
@@ -72,13 +73,13 @@ func TestNearest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := v.page.Wait(arrived, 20*time.Second); err != nil {
-		t.Errorf("loaded anew: %v", err)
+		t.Errorf("after a reload: %v", err)
 	}
 	if err := v.page.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	// Who is right from the start is told so in the panel.
+	// A page that starts at the nearest node says so in its panel.
 	if v.page, err = v.browser.Open(eu.Origin() + "/other#config.prejoinConfig.enabled=false"); err != nil {
 		t.Fatal(err)
 	}
@@ -88,11 +89,11 @@ func TestNearest(t *testing.T) {
 	if err := openNetwork(v.page); err != nil {
 		t.Fatal(err)
 	}
-	if panel := m.says(v, "network-home"); !strings.HasPrefix(panel, "Nodes near you: eu (yours) ") {
-		t.Errorf("the panel of who was right from the start says %q", panel)
+	if panel := m.textOf(v, "network-home"); !strings.HasPrefix(panel, "Nodes near you: eu (yours) ") {
+		t.Errorf("the panel of a page that did not move says %q", panel)
 	}
 
-	// What was measured is known: the node that was wrong would name the right one first now.
+	// The far node has learned the measured RTTs, and now ranks the nearest first.
 	var first struct {
 		Node       string `json:"node"`
 		Candidates []struct {
@@ -113,8 +114,8 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// says returns the text of what has a test id.
-func (m *mesh) says(v *visitor, id string) string {
+// textOf returns the text of the element with a test id.
+func (m *mesh) textOf(v *visitor, id string) string {
 	m.Helper()
 	texts, err := v.page.Texts("[data-testid=" + id + "]")
 	if err != nil || len(texts) != 1 {

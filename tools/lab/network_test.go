@@ -30,7 +30,7 @@ func pair(i wan.Impairment) lab.Topology {
 
 var roundTrip = regexp.MustCompile(`time=([0-9.]+) ms`)
 
-// ping returns the median round trip of 20 pings in ms, and whether any came back.
+// ping returns the median RTT of 20 pings in ms, and whether any was answered.
 func ping(t *testing.T, from *lab.Namespace, to netip.Addr) (median float64, any bool) {
 	t.Helper()
 	out, _ := from.Run(t.Context(), "ping", "-n", "-i", "0.05", "-c", "20", "-W", "1", to.String())
@@ -59,7 +59,7 @@ func TestPingTakesTheDelayBothWays(t *testing.T) {
 		}
 	}
 	if got, ok := ping(t, l.Client("eu"), l.Node("eu").Addr()); !ok || got > 20 {
-		t.Errorf("within a region: median round trip %v ms, want next to none", got)
+		t.Errorf("within a region: median round trip %v ms, want almost 0", got)
 	}
 	if err := l.ChangeBoth("eu", "us", func(i *wan.Impairment) { i.Delay = 10 * ms }); err != nil {
 		t.Fatal(err)
@@ -89,8 +89,8 @@ func TestPartitionAndHeal(t *testing.T) {
 	}
 }
 
-// flood sends n numbered datagrams of size bytes, gap apart, and returns how many arrived and how long they took to.
-func flood(t *testing.T, from, to *lab.Namespace, n, size int, gap time.Duration) (arrived int, took time.Duration) {
+// flood sends n numbered datagrams of size bytes, gap apart, and returns how many arrived and over what time.
+func flood(t *testing.T, from, to *lab.Namespace, n, size int, gap time.Duration) (arrived int, elapsed time.Duration) {
 	t.Helper()
 	in, err := to.ListenPacket(net.JoinHostPort(to.Addr().String(), "7000"))
 	if err != nil {
@@ -103,7 +103,7 @@ func flood(t *testing.T, from, to *lab.Namespace, n, size int, gap time.Duration
 		t.Fatal(err)
 	}
 	defer out.Close()
-	begun := time.Now()
+	started := time.Now()
 	go func() {
 		tick := time.NewTicker(gap)
 		defer tick.Stop()
@@ -118,9 +118,9 @@ func flood(t *testing.T, from, to *lab.Namespace, n, size int, gap time.Duration
 	}()
 	buffer := make([]byte, 2000)
 	expected := time.Duration(n) * gap
-	last := begun
+	last := started
 	for arrived < n {
-		// The last ones are missed after two quiet seconds.
+		// Two seconds of silence mean that the rest is lost.
 		if err := in.SetReadDeadline(time.Now().Add(expected/4 + 2*time.Second)); err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +130,7 @@ func flood(t *testing.T, from, to *lab.Namespace, n, size int, gap time.Duration
 		arrived++
 		last = time.Now()
 	}
-	return arrived, last.Sub(begun)
+	return arrived, last.Sub(started)
 }
 
 func TestLossIsCounted(t *testing.T) {
@@ -158,9 +158,9 @@ func TestRateLimits(t *testing.T) {
 	l := lab.New(t, pair(wan.Impairment{Delay: 5 * ms, Rate: 1e6, Queue: 20000}))
 	// 2 Mbit/s for 2 s into 1 Mbit/s: half of it and the queue come through, at the rate of the link.
 	const n, size = 400, 972 // 1000 bytes with IP and UDP headers
-	arrived, took := flood(t, l.Client("eu"), l.Node("us"), n, size, 4*ms)
-	rate := float64(arrived) * 1000 * 8 / took.Seconds()
-	t.Logf("%d of %d arrived in %v: %.0f bit/s", arrived, n, took, rate)
+	arrived, elapsed := flood(t, l.Client("eu"), l.Node("us"), n, size, 4*ms)
+	rate := float64(arrived) * 1000 * 8 / elapsed.Seconds()
+	t.Logf("%d of %d arrived in %v: %.0f bit/s", arrived, n, elapsed, rate)
 	if rate > 1.1e6 || rate < 0.7e6 {
 		t.Errorf("%.0f bit/s came through a link of 1 Mbit/s", rate)
 	}
@@ -228,7 +228,7 @@ func TestNATLetsOutAndNotIn(t *testing.T) {
 	if got := ask(); got == "" {
 		t.Error("UDP does not pass after the block is lifted")
 	}
-	// Nothing new comes in: not even to a socket that is open on the port the NAT would forward.
+	// No unsolicited packet gets in, not even to the port that the NAT has mapped.
 	stranger, err := l.Client("us").Dial(context.Background(), "udp", outside.String())
 	if err != nil {
 		t.Fatal(err)
@@ -238,6 +238,6 @@ func TestNATLetsOutAndNotIn(t *testing.T) {
 	_ = out.SetReadDeadline(time.Now().Add(300 * ms))
 	buffer := make([]byte, 100)
 	if n, err := out.Read(buffer); err == nil && string(buffer[:n]) == "!" {
-		t.Error("a stranger's datagram came in")
+		t.Error("an unsolicited datagram came in")
 	}
 }

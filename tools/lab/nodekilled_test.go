@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// grace is how long the occupants of a node that is dead to everybody stay.
+	// grace is how long the occupants of a dead node stay in the room.
 	grace = time.Minute
-	// detection is what may pass beyond, from the kill to the decision that the node is dead and back.
-	detection = 8 * time.Second
-	// watched is how long it is seen that nobody leaves who is to stay; virtual time shows that it is so beyond the grace.
-	watched = 18 * time.Second
+	// detectionTime is the allowance for declaring the node dead and propagating that.
+	detectionTime = 8 * time.Second
+	// watchTime is how long the test checks that nobody else leaves. Tests in virtual time cover the time beyond the grace period.
+	watchTime = 18 * time.Second
 )
 
 // TestNodeKilled kills one node after the other under a meeting of three.
@@ -27,18 +27,17 @@ func TestNodeKilled(t *testing.T) {
 	for k, region := range regions {
 		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "killed")
 	}
-	m.met(m.people...)
-	time.Sleep(3 * time.Second) // receivers begin with longer buffers than they need
+	m.awaitVideo(m.people...)
+	time.Sleep(3 * time.Second) // jitter buffers start too long
 	for round := range *killsFlag {
-		m.killed(round, regions[round%3])
+		m.killAndRestart(round, regions[round%3])
 		if t.Failed() {
 			t.FailNow()
 		}
 	}
 }
 
-// killed kills the node of a region and brings it back.
-func (m *mesh) killed(round int, region string) {
+func (m *mesh) killAndRestart(round int, region string) {
 	m.Helper()
 	node, k := m.cluster.Member(region), slices.IndexFunc(m.people, func(v *visitor) bool { return v.home == region })
 	victim := m.people[k]
@@ -54,27 +53,27 @@ func (m *mesh) killed(round int, region string) {
 	}
 	time.Sleep(time.Second)
 
-	_, control := m.around(survivors, func() {})
+	_, control := m.gapsAround(survivors, func() {})
 	var at time.Time
 	m.Logf("round %d: %s is killed", round+1, region)
-	measure(m.T, m.lab, func() complaints {
+	measure(m.T, m.lab, func() problemList {
 		var during map[[2]uint8]time.Duration
-		at, during = m.around(survivors, func() {
+		at, during = m.gapsAround(survivors, func() {
 			node.Kill()
-			if err := victim.page.Close(); err != nil { // else it goes on at another node
+			if err := victim.page.Close(); err != nil { // otherwise it resumes at another node
 				m.Error(err)
 			}
 		})
-		return m.frozen(survivors, control, during, time.Second)
+		return m.checkFreezes(survivors, control, during, time.Second)
 	})
 	m.chat(fmt.Sprintf("round %d", round+1), survivors...)
-	listeners[0].says(m.T, fmt.Sprintf("round %d", round+1), listeners...)
-	m.goneOnce(victim, at, survivors, listeners)
+	listeners[0].checkChat(m.T, fmt.Sprintf("round %d", round+1), listeners...)
+	m.awaitSingleLeave(victim, at, survivors, listeners)
 
-	// Who comes now is seen and heard, at a node that is left and, when it is back, at the one that was killed.
+	// A new join works at a surviving node and, after its restart, at the killed one.
 	m.enter(victim, m.cluster.Member(survivors[0].home), "killed")
-	m.met(m.people...)
-	m.judged(5*time.Second, m.people, m.meet(m.people, 10))
+	m.awaitVideo(m.people...)
+	m.measureSome(5*time.Second, m.people, m.checkMeeting(m.people, 10))
 	if err := node.Restart(); err != nil {
 		m.Fatal(err)
 	}
@@ -83,23 +82,23 @@ func (m *mesh) killed(round int, region string) {
 	}
 	m.leave(victim)
 	m.enter(victim, node, "killed")
-	m.met(m.people...)
-	m.judged(5*time.Second, m.people, m.meet(m.people, 10))
+	m.awaitVideo(m.people...)
+	m.measureSome(5*time.Second, m.people, m.checkMeeting(m.people, 10))
 }
 
-// goneOnce waits until the one whose node was killed leaves, once for everybody and nobody else with it.
-func (m *mesh) goneOnce(victim *visitor, at time.Time, survivors []*visitor, listeners []*listener) {
+// awaitSingleLeave waits until everybody has seen the killed node's participant leave exactly once, and nobody else.
+func (m *mesh) awaitSingleLeave(victim *visitor, at time.Time, survivors []*visitor, listeners []*listener) {
 	m.Helper()
-	time.Sleep(time.Until(at.Add(grace + detection)))
+	time.Sleep(time.Until(at.Add(grace + detectionTime)))
 	in := func(of string, then time.Time) bool {
 		after := then.Sub(at)
 		m.Logf("%s sees %v leave after %.1f s", of, victim, after.Seconds())
-		return after >= grace-100*ms && after <= grace+detection
+		return after >= grace-100*ms && after <= grace+detectionTime
 	}
 	for _, v := range survivors {
-		turns := m.turns(v, at)
-		if len(turns) != 1 || turns[0].Came || turns[0].Of != victim.endpoint || !in(v.String(), time.UnixMilli(turns[0].At)) {
-			m.Errorf("%v saw %+v come and go since the kill at %d, want %s to go once, after the grace", v, turns, at.UnixMilli(), victim.endpoint)
+		events := m.rosterEvents(v, at)
+		if len(events) != 1 || events[0].Joined || events[0].Of != victim.endpoint || !in(v.String(), time.UnixMilli(events[0].At)) {
+			m.Errorf("%v saw %+v come and go since the kill at %d, want %s to go once, after the grace", v, events, at.UnixMilli(), victim.endpoint)
 		}
 	}
 	for _, l := range listeners {

@@ -14,13 +14,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// Lab is a running network with what runs on it. Its methods may be called from several goroutines.
+// Lab is a running network and its processes. It is safe for concurrent use.
 type Lab struct {
 	claim    *claim
-	regions  map[string]*built
+	regions  map[string]*regionHosts
 	emulator *emulator.Emulator
 
-	writing sync.Mutex // of picture files
+	videoFileMu sync.Mutex
 
 	mu        sync.Mutex
 	processes []*Process
@@ -29,8 +29,7 @@ type Lab struct {
 	closed    bool
 }
 
-// built is one region's namespaces.
-type built struct {
+type regionHosts struct {
 	router, nat, natClient *Namespace
 	nodes, clients         []*Namespace
 }
@@ -45,9 +44,9 @@ type T interface {
 	Name() string
 }
 
-// New opens a lab that is closed at the end of the test. It fails the test when it cannot. When the test has failed by
-// then, the ends of all logs and of the browsers' consoles are logged, and if ATOLL_LAB_ARTIFACTS names a folder,
-// screenshots and whole logs are kept there.
+// New opens a lab that is closed at the end of the test, or fails the test. If the test has failed by then, it logs the
+// tails of all process logs and browser consoles, and saves screenshots and full logs in ATOLL_LAB_ARTIFACTS if that is
+// set.
 func New(t T, topology Topology) *Lab {
 	t.Helper()
 	l, err := Open(topology)
@@ -57,7 +56,7 @@ func New(t T, topology Topology) *Lab {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			l.tell(t)
+			l.dumpLogs(t)
 		}
 		if err := l.Close(); err != nil {
 			t.Fatalf("close lab: %v", err)
@@ -66,7 +65,7 @@ func New(t T, topology Topology) *Lab {
 	return l
 }
 
-// Open removes stale labs and makes a new one. Close must follow.
+// Open removes stale labs and creates a new one. The caller must close it.
 func Open(topology Topology) (*Lab, error) {
 	if err := topology.validate(); err != nil {
 		return nil, fmt.Errorf("open lab: %w", err)
@@ -78,8 +77,8 @@ func Open(topology Topology) (*Lab, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open lab: %w", err)
 	}
-	l := &Lab{claim: c, regions: map[string]*built{}}
-	takeShare(c.prefix)
+	l := &Lab{claim: c, regions: map[string]*regionHosts{}}
+	joinCgroup(c.prefix)
 	for k, r := range topology.Regions {
 		if err := l.buildRegion(r, k+1); err != nil {
 			return nil, fmt.Errorf("open lab: %w", errors.Join(err, l.Close()))
@@ -122,14 +121,14 @@ func (l *Lab) Close() error {
 	if l.emulator != nil {
 		errs = append(errs, l.emulator.Close())
 	}
-	errs = append(errs, leaveShare(l.claim.prefix), l.claim.release())
+	errs = append(errs, removeCgroup(l.claim.prefix), l.claim.release())
 	return errors.Join(errs...)
 }
 
-// Prefix returns what the names of everything in this lab begin with.
+// Prefix returns the name prefix of this lab's resources.
 func (l *Lab) Prefix() string { return l.claim.prefix }
 
-// Folder makes a folder for what the test writes, and returns its path. It is gone with the lab.
+// Folder creates a temporary folder that is removed with the lab, and returns its path.
 func (l *Lab) Folder(name string) string {
 	path := filepath.Join(l.claim.work, name)
 	if err := os.MkdirAll(path, 0o700); err != nil {
@@ -156,7 +155,7 @@ func (l *Lab) NATClient(region string) *Namespace { return l.region(region).natC
 // Router returns the router of a region.
 func (l *Lab) Router(region string) *Namespace { return l.region(region).router }
 
-func (l *Lab) region(name string) *built {
+func (l *Lab) region(name string) *regionHosts {
 	b := l.regions[name]
 	if b == nil {
 		panic(fmt.Sprintf("no region %q in the topology", name))
@@ -164,7 +163,7 @@ func (l *Lab) region(name string) *built {
 	return b
 }
 
-// Change edits what the network does to packets from one region to another, from now on.
+// Change edits the impairment from one region to another.
 func (l *Lab) Change(from, to string, edit func(*wan.Impairment)) error {
 	return l.emulator.Change(emulator.Direction{From: from, To: to}, edit)
 }
@@ -184,5 +183,5 @@ func (l *Lab) Heal(a, b string) error {
 	return l.ChangeBoth(a, b, func(i *wan.Impairment) { i.Down = false })
 }
 
-// Network returns what every direction does and has done.
+// Network returns the impairment and the counters of every direction.
 func (l *Lab) Network() map[emulator.Direction]emulator.State { return l.emulator.States() }

@@ -14,35 +14,34 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// Page is a tab of a browser. Selectors are Playwright's: CSS, text=..., role=button[name="Join"]; the first match is meant.
+// Page is a browser tab. Selectors are Playwright's (CSS, text=..., role=button[name="Join"]) and use the first match.
 type Page struct {
 	id      string
 	browser *Browser
 
 	mu      sync.Mutex
-	console []Line
+	console []ConsoleLine
 }
 
-// Line is one line of a page's console.
-type Line struct {
-	Type string // log, warning, error, ...; exception for what nobody caught, crash
+// ConsoleLine is one line of a page's console.
+type ConsoleLine struct {
+	Type string // log, warning, error, ...; also exception and crash
 	Text string
 }
 
 // consoleLimit bounds the lines kept of one page; the oldest go first.
 const consoleLimit = 5000
 
-// call makes one request about this page.
 func (p *Page) call(method string, params map[string]any, result any) error {
 	params["page"] = p.id
-	params["timeout"] = patience.Milliseconds()
+	params["timeout"] = stepLimit.Milliseconds()
 	if err := p.browser.call(method, params, result); err != nil {
 		return fmt.Errorf("page %s in %s: %w", p.id, p.browser.namespace.Name, err)
 	}
 	return nil
 }
 
-// Eval runs a JavaScript expression in the page and stores its value, or what its promise gives, in result, which may be nil.
+// Eval evaluates a JavaScript expression, awaits it if it is a promise, and stores its value in result, which may be nil.
 func (p *Page) Eval(expression string, result any) error {
 	var raw json.RawMessage
 	if err := p.call("eval", map[string]any{"expression": expression}, &raw); err != nil {
@@ -58,8 +57,8 @@ func (p *Page) Eval(expression string, result any) error {
 }
 
 // Wait waits until a JavaScript expression is true.
-func (p *Page) Wait(expression string, patience time.Duration) error {
-	return Eventually(context.Background(), patience, func(context.Context) error {
+func (p *Page) Wait(expression string, timeout time.Duration) error {
+	return Eventually(context.Background(), timeout, func(context.Context) error {
 		var yes bool
 		if err := p.Eval("!!("+expression+")", &yes); err != nil {
 			return err
@@ -74,7 +73,7 @@ func (p *Page) Wait(expression string, patience time.Duration) error {
 // Goto loads another URL.
 func (p *Page) Goto(url string) error { return p.call("goto", map[string]any{"url": url}, nil) }
 
-// Click clicks.
+// Click clicks an element.
 func (p *Page) Click(selector string) error {
 	return p.call("click", map[string]any{"selector": selector}, nil)
 }
@@ -95,7 +94,7 @@ func (p *Page) Texts(selector string) (texts []string, err error) {
 	return texts, err
 }
 
-// Screenshot writes what the page looks like to a PNG file.
+// Screenshot saves a PNG of the page.
 func (p *Page) Screenshot(path string) error {
 	return p.call("screenshot", map[string]any{"path": path}, nil)
 }
@@ -104,19 +103,19 @@ func (p *Page) Screenshot(path string) error {
 func (p *Page) Close() error { return p.call("closePage", map[string]any{}, nil) }
 
 // Console returns what the page logged so far.
-func (p *Page) Console() []Line {
+func (p *Page) Console() []ConsoleLine {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return append([]Line(nil), p.console...)
+	return append([]ConsoleLine(nil), p.console...)
 }
 
-func (p *Page) say(kind, text string) {
+func (p *Page) appendConsole(kind, text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.console) == consoleLimit {
 		p.console = append(p.console[:0], p.console[consoleLimit/10:]...)
 	}
-	p.console = append(p.console, Line{kind, text})
+	p.console = append(p.console, ConsoleLine{kind, text})
 }
 
 func (p *Page) consoleText() string {
@@ -127,15 +126,15 @@ func (p *Page) consoleText() string {
 	return text.String()
 }
 
-// Arrived waits until n videos show pictures that were received.
-func (p *Page) Arrived(n int, patience time.Duration) error {
-	return p.Wait(fmt.Sprintf("atollLab.arrived() >= %d", n), patience)
+// WaitVideos waits until n video elements show received frames.
+func (p *Page) WaitVideos(n int, timeout time.Duration) error {
+	return p.Wait(fmt.Sprintf("atollLab.arrived() >= %d", n), timeout)
 }
 
-// layout tells the judge how a picture is laid out.
+// layout describes the test pattern to the judge script.
 var layout = fmt.Sprintf("{blocks: %d, stripHeight: %d}", picture.Blocks, picture.StripHeight)
 
-// Shows reports whether a received picture of a participant is shown at this moment.
+// Shows reports whether the page currently shows a participant's received video.
 func (p *Page) Shows(participant uint8) (bool, error) {
 	var strips []int
 	if err := p.Eval("atollLab.look("+layout+")", &strips); err != nil {
@@ -147,10 +146,10 @@ func (p *Page) Shows(participant uint8) (bool, error) {
 	}), nil
 }
 
-// Judge watches and listens to a page for a window of time, of two seconds or more.
+// Judge measures a page's video and audio for a window of at least two seconds.
 func (p *Page) Judge(window time.Duration) (Report, error) {
 	var r Report
 	err := p.Eval(fmt.Sprintf("atollLab.judge(%d, %s)", window.Milliseconds(), layout), &r)
-	r.link()
+	r.attachStats()
 	return r, err
 }

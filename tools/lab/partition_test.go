@@ -19,16 +19,15 @@ import (
 )
 
 const (
-	// apart is how long the sides of a partition are.
-	apart = 75 * time.Second
-	// oneState bounds the time from the healing until all nodes agree.
-	oneState = 20 * time.Second
-	// readmission bounds how much longer it takes until who could not have entered is out.
-	readmission = 5 * time.Second
+	partitionTime = 75 * time.Second
+	// convergenceTimeout bounds the time from healing until all nodes agree.
+	convergenceTimeout = 20 * time.Second
+	// evictionTimeout bounds the additional time until a participant without the password is removed.
+	evictionTimeout = 5 * time.Second
 )
 
-// TestPartition divides five nodes with people on both sides, three against two. One side locks the room, somebody enters on the
-// other; when they are one again, that one alone has to go.
+// TestPartition splits five nodes three against two, with participants on both sides. One side locks the room while
+// somebody joins on the other. After the merge, only that participant is removed.
 func TestPartition(t *testing.T) {
 	const room, password = "divided", "open sesame"
 	one, other := []string{"eu", "us", "ap"}, []string{"sa", "af"}
@@ -57,25 +56,25 @@ func TestPartition(t *testing.T) {
 		}
 		return some
 	}
-	m.see(15*time.Second, all, all)
+	m.awaitRosters(15*time.Second, all, all)
 	for _, l := range all {
-		l.says(t, "before, from "+l.region, all...)
+		l.checkChat(t, "before, from "+l.region, all...)
 	}
 
-	begun := time.Now()
-	if err := m.lab.Divide(one, other); err != nil {
+	started := time.Now()
+	if err := m.lab.PartitionSides(one, other); err != nil {
 		t.Fatal(err)
 	}
 	for _, side := range [][]*listener{of(one), of(other)} {
-		m.see(grace+detection, side, side)
+		m.awaitRosters(grace+detectionTime, side, side)
 		for _, l := range side {
-			l.says(t, "apart, from "+l.region, side...)
+			l.checkChat(t, "apart, from "+l.region, side...)
 		}
 	}
-	t.Logf("each side knows that it is alone, and talks, %.1f s after the cut", time.Since(begun).Seconds())
+	t.Logf("each side has formed its own meeting %.1f s after the cut", time.Since(started).Seconds())
 	lock(t, listeners["eu"].Participant, password)
-	m.refused("us", room, "")
-	m.refused("ap", room, "wrong")
+	m.checkRefused("us", room, "")
+	m.checkRefused("ap", room, "wrong")
 	admitted, err := m.listen("us", room, password)
 	if err != nil {
 		t.Fatalf("with the password: %v", err)
@@ -86,52 +85,52 @@ func TestPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer intruder.leave()
-	m.see(5*time.Second, append(of(other), intruder), append(of(other), intruder))
-	intruder.says(t, "is anybody here?", append(of(other), intruder)...)
-	time.Sleep(time.Until(begun.Add(apart)))
+	m.awaitRosters(5*time.Second, append(of(other), intruder), append(of(other), intruder))
+	intruder.checkChat(t, "is anybody here?", append(of(other), intruder)...)
+	time.Sleep(time.Until(started.Add(partitionTime)))
 
 	healed := time.Now()
-	if err := m.lab.Unite(one, other); err != nil {
+	if err := m.lab.HealSides(one, other); err != nil {
 		t.Fatal(err)
 	}
 	stay := append(slices.Clone(all), admitted)
-	if err := lab.Eventually(t.Context(), oneState, func(ctx context.Context) error { return m.agree(ctx, room) }); err != nil {
-		t.Errorf("one state after the healing: %v", err)
+	if err := lab.Eventually(t.Context(), convergenceTimeout, func(ctx context.Context) error { return m.checkConverged(ctx, room) }); err != nil {
+		t.Errorf("no agreement after healing: %v", err)
 	}
-	t.Logf("one state %.1f s after the healing", time.Since(healed).Seconds())
+	t.Logf("agreement %.1f s after healing", time.Since(healed).Seconds())
 	out := fmt.Sprintf("%s is out", intruder.Endpoint())
 	for _, l := range append(slices.Clone(stay), intruder) {
-		ctx, cancel := context.WithDeadline(t.Context(), healed.Add(oneState+readmission))
+		ctx, cancel := context.WithDeadline(t.Context(), healed.Add(convergenceTimeout+evictionTimeout))
 		if err := l.Await(ctx, out, func(s participant.State) bool { return s.Occupants[intruder.Endpoint()] == "" }); err != nil {
 			t.Errorf("%s: %v", l.region, err)
 		}
 		cancel()
 	}
 	t.Logf("the intruder is out %.1f s after the healing", time.Since(healed).Seconds())
-	m.see(time.Until(healed.Add(oneState+readmission)), stay, stay)
+	m.awaitRosters(time.Until(healed.Add(convergenceTimeout+evictionTimeout)), stay, stay)
 	for _, l := range stay {
-		l.says(t, "after, from "+l.region+" "+l.Endpoint(), stay...)
-		for _, d := range l.departures(begun) {
+		l.checkChat(t, "after, from "+l.region+" "+l.Endpoint(), stay...)
+		for _, d := range l.departures(started) {
 			if d.endpoint == l.Endpoint() {
 				t.Errorf("the listener of %s was told at %v that it left, with status %v", l.region, d.at.Sub(healed), d.statuses)
 			}
 		}
 	}
 	for _, region := range []string{"eu", "sa", "af"} {
-		m.refused(region, room, "")
+		m.checkRefused(region, room, "")
 	}
 	m.hearEachOther(stay)
 }
 
-// refused checks that nobody gets in at the node of a region with a password. A node that has not heard yet that the room is locked lets
-// people in, who are put out again when it has: what was said over a link of 30 ms may be late.
-func (m *mesh) refused(region, room, password string) {
+// checkRefused checks that a region's node rejects a password. It retries, because over a 30 ms link the node may not know
+// of the lock yet; it then admits the client and removes it later.
+func (m *mesh) checkRefused(region, room, password string) {
 	m.Helper()
 	l, err := m.listen(region, room, password)
-	for begun := time.Now(); err == nil; l, err = m.listen(region, room, password) {
+	for started := time.Now(); err == nil; l, err = m.listen(region, room, password) {
 		l.leave()
-		if time.Since(begun) > 2*time.Second {
-			m.Errorf("in %s somebody gets in with the password %q", region, password)
+		if time.Since(started) > 2*time.Second {
+			m.Errorf("%s admits a client with the password %q", region, password)
 			return
 		}
 		time.Sleep(100 * ms)
@@ -141,15 +140,15 @@ func (m *mesh) refused(region, room, password string) {
 	}
 }
 
-// see waits until the rosters of some are the others, themselves and the focus.
-func (m *mesh) see(patience time.Duration, some, others []*listener) {
+// awaitRosters waits until the roster of each of some is exactly the others, itself and the focus.
+func (m *mesh) awaitRosters(timeout time.Duration, some, others []*listener) {
 	m.Helper()
 	var want []string
 	for _, o := range others {
 		want = append(want, o.Endpoint())
 	}
 	slices.Sort(want)
-	ctx, cancel := context.WithTimeout(m.Context(), patience)
+	ctx, cancel := context.WithTimeout(m.Context(), timeout)
 	defer cancel()
 	for _, l := range some {
 		roster := func() []string {
@@ -161,9 +160,9 @@ func (m *mesh) see(patience time.Duration, some, others []*listener) {
 	}
 }
 
-// agree returns what the nodes do not agree about: who is alive, who is in the room and where, and who orders it.
-func (m *mesh) agree(ctx context.Context, room string) error {
-	if err := m.cluster.Whole(ctx); err != nil {
+// checkConverged returns an error unless the nodes agree on membership, on the room's participants and their nodes, and on its sequencer.
+func (m *mesh) checkConverged(ctx context.Context, room string) error {
+	if err := m.cluster.CheckMembership(ctx); err != nil {
 		return err
 	}
 	rooms, err := m.rooms(ctx, room)
@@ -196,7 +195,7 @@ func (m *mesh) agree(ctx context.Context, room string) error {
 	return nil
 }
 
-// hearEachOther waits until each gets the sounds of all others and of nobody else, and nothing twice.
+// hearEachOther waits until each listener receives the audio of exactly the others, without duplicates.
 func (m *mesh) hearEachOther(people []*listener) {
 	m.Helper()
 	if err := lab.Eventually(m.Context(), 15*time.Second, func(context.Context) error {

@@ -14,8 +14,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// forwarded is a router that shows one host as 203.0.113.5, and lets in what gossip, links and the page need; media it forgets.
-const forwarded = `table ip lab {
+// portForwardRules is a NAT that maps a host to 203.0.113.5 and forwards the gossip, link and web ports, but not the media port.
+const portForwardRules = `table ip lab {
 	chain in {
 		type nat hook prerouting priority -100
 		ip daddr 203.0.113.5 tcp dport { 7946, 8080 } dnat to %[1]s
@@ -29,12 +29,12 @@ const forwarded = `table ip lab {
 }
 `
 
-// TestBehindAPortForward is a node that knows only its private address and joins by the domain: the cluster tells it the public one, and
-// which of its ports nobody can reach.
+// TestBehindAPortForward has a node that knows only its private address join by the domain. The cluster tells it its
+// public address, and which of its ports are unreachable.
 func TestBehindAPortForward(t *testing.T) {
 	l := lab.New(t, lab.Topology{Regions: []lab.Region{{Name: "eu", Nodes: 2}}, Seed: 1})
 	first, second := l.Nodes("eu")[0], l.Nodes("eu")[1]
-	if _, err := l.Router("eu").Run(t.Context(), "nft", fmt.Sprintf(forwarded, second.Addr())); err != nil {
+	if _, err := l.Router("eu").Run(t.Context(), "nft", fmt.Sprintf(portForwardRules, second.Addr())); err != nil {
 		t.Fatal(err)
 	}
 	c, err := l.Cluster(program(t))
@@ -45,7 +45,7 @@ func TestBehindAPortForward(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Its resolver is the first node: it is told the domain and the secret, and nothing else.
+	// It gets only the domain and the secret, and uses the first node as its resolver.
 	resolve(t, second, first)
 	p, err := second.Start("atoll", program(t), "run", "--region", "home", "--https", "off", "--dns", ":53", "--admin", "127.0.0.1:9090",
 		"--secret-file", l.Folder("cluster")+"/secret", "--data", l.Folder("home"), "--join", zoneName)
@@ -95,7 +95,7 @@ func TestBehindAPortForward(t *testing.T) {
 	}
 }
 
-// resolve has what is started on a host from now on ask another one for names.
+// resolve sets the DNS server for processes that start on a host from now on.
 func resolve(t *testing.T, host, server *lab.Namespace) {
 	t.Helper()
 	folder := filepath.Join("/etc/netns", host.Name)

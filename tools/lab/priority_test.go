@@ -14,13 +14,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// TestBrowsersComeLast checks that no thread of a browser in a call comes before a node's: all have a nice value of 5 or more, none is
-// in real time.
-func TestBrowsersComeLast(t *testing.T) {
+// TestBrowsersHaveLowPriority checks that no thread of a browser in a call outranks a node: all have a nice value of at least
+// 5, and none has a real-time policy.
+func TestBrowsersHaveLowPriority(t *testing.T) {
 	for _, engine := range []string{"chromium", "firefox"} {
 		t.Run(engine, func(t *testing.T) {
 			l := lab.New(t, pair(wan.Impairment{Delay: 20 * ms}))
-			loop(t, l, engine, false)
+			openLoopPage(t, l, engine, false)
 			pids, err := l.PIDs()
 			if err != nil {
 				t.Fatal(err)

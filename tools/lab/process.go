@@ -23,7 +23,7 @@ type Process struct {
 	err     error // valid once exited is closed
 }
 
-// Start runs a program inside the namespace, in the current folder and environment. What it writes goes to its log.
+// Start runs a program inside the namespace, in the current folder and environment. Its output goes to its log.
 func (n *Namespace) Start(name string, argv ...string) (*Process, error) {
 	return n.lab.start(n.Name+"."+name, nil, append([]string{"ip", "netns", "exec", n.Name}, argv...)...)
 }
@@ -31,16 +31,16 @@ func (n *Namespace) Start(name string, argv ...string) (*Process, error) {
 // Run runs a program inside the namespace to its end and returns what it wrote to standard output.
 func (n *Namespace) Run(ctx context.Context, argv ...string) (string, error) {
 	command := exec.CommandContext(ctx, "ip", append([]string{"netns", "exec", n.Name}, argv...)...)
-	var complaints bytes.Buffer
-	command.Stderr = &complaints
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
 	out, err := command.Output()
 	if err != nil {
-		err = fmt.Errorf("run %s in %s: %w: %s", argv[0], n.Name, err, bytes.TrimSpace(complaints.Bytes()))
+		err = fmt.Errorf("run %s in %s: %w: %s", argv[0], n.Name, err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return string(out), err
 }
 
-// start runs a program outside of all namespaces; prepare may set it up before.
+// start runs a program in the host's namespace. prepare may adjust the command first.
 func (l *Lab) start(name string, prepare func(*exec.Cmd), argv ...string) (*Process, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,19 +100,19 @@ func (p *Process) Kill() {
 	<-p.exited
 }
 
-// Stop asks the process group to end, waits for patience and then kills it. It returns how the process ended.
-func (p *Process) Stop(patience time.Duration) error {
+// Stop sends SIGTERM to the process group, and SIGKILL after the timeout. It returns the exit error.
+func (p *Process) Stop(timeout time.Duration) error {
 	_ = p.Signal(syscall.SIGTERM)
 	select {
 	case <-p.exited:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 	}
 	p.Kill()
 	return p.err
 }
 
-// Ready tries check until it succeeds. It gives up when the process ends or the time is over, and then shows the end of the log.
-func (p *Process) Ready(patience time.Duration, check func(context.Context) error) error {
+// Ready polls check until it succeeds. If the process exits or the timeout expires, the error includes the tail of the log.
+func (p *Process) Ready(timeout time.Duration, check func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() {
@@ -122,7 +122,7 @@ func (p *Process) Ready(patience time.Duration, check func(context.Context) erro
 		case <-ctx.Done():
 		}
 	}()
-	err := Eventually(ctx, patience, check)
+	err := Eventually(ctx, timeout, check)
 	if err == nil {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// outerProxy does TLS and has the node below a path of its site; innerProxy, of another machine, passes on what it is told.
+// outerProxy terminates TLS and serves the node under a path. innerProxy, on another machine, passes its headers on.
 const (
 	outerProxy = `listen 8443 ssl; ssl_certificate %[2]s/pem; ssl_certificate_key %[2]s/pem;
 		location / { return 404; }
@@ -29,7 +29,7 @@ const (
 		map $http_upgrade $onward { default upgrade; "" close; } server { %[2]s } }`
 )
 
-// TestBehindTwoProxies is a meeting of somebody who comes through two nginx, each on a machine of its own, and somebody who comes directly.
+// TestBehindTwoProxies has one participant connect through two nginx on separate machines, and one directly.
 func TestBehindTwoProxies(t *testing.T) {
 	l := lab.New(t, lab.Topology{Regions: []lab.Region{{Name: "eu", Nodes: 3, Clients: 2}}, Seed: 1})
 	node, inner, outer := l.Nodes("eu")[0], l.Nodes("eu")[1], l.Nodes("eu")[2]
@@ -78,17 +78,17 @@ func TestBehindTwoProxies(t *testing.T) {
 		pages = append(pages, page)
 	}
 	for k, page := range pages {
-		if err := page.Arrived(1, 30*time.Second); err != nil {
+		if err := page.WaitVideos(1, 30*time.Second); err != nil {
 			t.Errorf("participant %d: %v", k+1, err)
 		}
 	}
 	var told string
 	if err := pages[0].Eval("config.websocket", &told); err != nil || told != strings.Replace(site, "https", "wss", 1)+"/xmpp-websocket" {
-		t.Errorf("clients behind the proxies are told %s, %v", told, err)
+		t.Errorf("clients behind the proxies get the URL %s, %v", told, err)
 	}
 }
 
-// certificate returns one that nobody vouches for, with its key.
+// certificate returns a self-signed certificate and its key.
 func certificate(t *testing.T) []byte {
 	t.Helper()
 	s := httptest.NewTLSServer(nil)

@@ -11,8 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// rembAlone makes a browser one that knows REMB and no transport-wide feedback.
-const rembAlone = `(() => {
+// rembOnly makes a browser one that knows REMB and no transport-wide feedback.
+const rembOnly = `(() => {
 	const set = RTCPeerConnection.prototype.setRemoteDescription;
 	RTCPeerConnection.prototype.setRemoteDescription = function ({ type, sdp }) {
 		return set.call(this, { type, sdp: sdp.replace(/^a=extmap.*transport-wide.*\r\n/gm, '').replaceAll('transport-cc', 'goog-remb') });
@@ -25,27 +25,27 @@ func TestRecovery(t *testing.T) {
 	n := *fallsFlag
 	viewer := guest{engine: *engineFlag, window: lab.Window{Width: 1280, Height: 900}, media: noisy(180)}
 	if *rembFlag {
-		viewer.script = rembAlone
+		viewer.script = rembOnly
 	}
-	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, preferred())
-	m.shape(5_000_000, 60_000)
+	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, codecParameter())
+	m.shapeDownlink(5_000_000, 60_000)
 	m.stage(m.pages[2], m.pages[0])
 	for range n {
 		time.Sleep(4 * time.Second)
-		measure(t, m.lab, func() complaints {
+		measure(t, m.lab, func() problemList {
 			_, control := m.follow3("before", 4*time.Second)
-			m.shape(300_000, 30_000)
+			m.shapeDownlink(300_000, 30_000)
 			congested, others := m.follow3("congested", 20*time.Second)
-			m.shape(5_000_000, 60_000)
+			m.shapeDownlink(5_000_000, 60_000)
 			back, _ := m.follow3("back", 10*time.Second)
-			wrong := congested.at300kbps()
+			problems := congested.at300kbps()
 			if before := mean(control.fps); before == 0 || mean(others.fps) < 0.9*before {
-				wrong.add("another guest has %.0f fps, %.0f before", mean(others.fps), before)
+				problems.add("another guest has %.0f fps, %.0f before", mean(others.fps), before)
 			}
 			if !slices.ContainsFunc(back.heights, func(h int) bool { return h > 360 }) { // a sender short of CPU scales 720p to 540p
-				wrong.add("the highest layer is not back within 10 s: %d", back.heights)
+				problems.add("the highest layer is not back within 10 s: %d", back.heights)
 			}
-			return wrong
+			return problems
 		})
 	}
 }
@@ -54,8 +54,8 @@ func TestRecovery(t *testing.T) {
 var small = lab.Window{Width: 480, Height: 400}
 
 // noisy is a camera with so many lines that fills its encoder.
-func noisy(lines int) lab.Media {
-	return lab.Media{Format: picture.Format{Width: lines * 16 / 9, Height: lines, FPS: 24, Noise: true}}
+func noisy(height int) lab.Media {
+	return lab.Media{Format: picture.Format{Width: height * 16 / 9, Height: height, FPS: 24, Noise: true}}
 }
 
 // stage has a page pin the camera of another, and waits until that has 720 lines.
@@ -73,39 +73,39 @@ func (m *meeting) stage(viewer, speaker *lab.Page) {
 	}
 }
 
-// course is what a page received in each second.
-type course struct {
+// perSecond is what a page received in each second.
+type perSecond struct {
 	fps       []int // of the camera with the most
 	heights   []int // of the largest video that moves
 	concealed []int // ms, of the worst audio stream
 }
 
 // at300kbps checks the seconds after a downlink fell to 300 kbit/s: 10 fps after 2 s, and whole audio after the first second.
-func (c course) at300kbps() (wrong complaints) {
+func (c perSecond) at300kbps() (problems problemList) {
 	if len(c.fps) < 3 {
-		wrong.add("statistics cover only %d s", len(c.fps))
-		return wrong
+		problems.add("statistics cover only %d s", len(c.fps))
+		return problems
 	}
 	if lowest := slices.Min(c.fps[2:]); lowest < 10 {
-		wrong.add("%d fps in one second, want 10 or more", lowest)
+		problems.add("%d fps in one second, want 10 or more", lowest)
 	}
 	if worst, usual := slices.Max(c.concealed[1:]), mean(c.concealed[1:]); worst > 200 || usual > 50 {
-		wrong.add("%.0f ms of audio are concealed each second, %d ms in one", usual, worst)
+		problems.add("%.0f ms of audio are concealed each second, %d ms in one", usual, worst)
 	}
-	return wrong
+	return problems
 }
 
 // follow3 returns what the third guest receives for d, and the second.
-func (m *meeting) follow3(when string, d time.Duration) (third, second course) {
+func (m *meeting) follow3(when string, d time.Duration) (third, second perSecond) {
 	m.Helper()
 	reports := m.judge(d)
-	third, second = courseOf(reports[2]), courseOf(reports[1])
-	m.Logf("%s: %+v; the first camera takes %.0f a second", when, third, reports[0].Sent())
+	third, second = perSecondOf(reports[2]), perSecondOf(reports[1])
+	m.Logf("%s: %+v; the first camera takes %.0f a second", when, third, reports[0].SentFPS())
 	return third, second
 }
 
-// courseOf reads the report of one of three participants.
-func courseOf(r lab.Report) (c course) {
+// perSecondOf reads the report of one of three participants.
+func perSecondOf(r lab.Report) (c perSecond) {
 	for k, now := range r.Stats[1:] {
 		fps, height, whole := 0, 0, false
 		for _, s := range now.Inbound {
@@ -121,7 +121,7 @@ func courseOf(r lab.Report) (c course) {
 			}
 		}
 		if whole {
-			c = course{append(c.fps, fps), append(c.heights, height), append(c.concealed, int(1000*now.Concealed(r.Stats[k], 2)))}
+			c = perSecond{append(c.fps, fps), append(c.heights, height), append(c.concealed, int(1000*now.Concealed(r.Stats[k], 2)))}
 		}
 	}
 	return c

@@ -46,19 +46,19 @@ func upgradeFrom(t *testing.T, release string) {
 	for k, region := range []string{"eu", "us"} {
 		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), room)
 	}
-	m.met(m.people...)
-	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
+	m.awaitVideo(m.people...)
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 20))
 	m.chat("old and new", m.people...)
 	time.Sleep(*sharesFlag)
-	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 20))
 
-	begun := time.Now()
+	started := time.Now()
 	out, err := exec.Command("ip", "netns", "exec", m.lab.Node("eu").Name, released, "drain", "--deadline", "30s").CombinedOutput()
 	if err != nil {
 		t.Errorf("atoll drain: %v", err)
 	}
 	t.Logf("%s", out)
-	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 20))
 	m.chat("new alone", m.people...)
-	m.nobodyCameOrWent(begun, m.people...)
+	m.checkRosterStable(started, m.people...)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// detour lets a page's sockets be cut, and opened at another node than the page wants, as DNS would have it.
-const detour = `(() => {
+// redirectSockets lets a test close a page's sockets and redirect new ones to another node, as DNS might.
+const redirectSockets = `(() => {
 	const Original = window.WebSocket;
 	atollLab.streams = () => atollLab.sockets.filter((s) => s.url.includes('/xmpp-websocket'));
 	atollLab.detour = '';
@@ -26,12 +26,12 @@ const detour = `(() => {
 	};
 })()`
 
-// reading returns how many of the chat's messages contain a text.
-func reading(text string) string {
+// chatCount returns how many of the chat's messages contain a text.
+func chatCount(text string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll('[data-testid=chat-body]')].filter((b) => b.innerText.includes(%q)).length`, text)
 }
 
-// join lets a visitor come in by the form, so that its page can be prepared before.
+// joinBy joins a visitor through the prejoin form, after running a script in its page.
 func (m *mesh) joinBy(v *visitor, node *lab.Member, room, prepare string) {
 	m.Helper()
 	var err error
@@ -54,8 +54,7 @@ func (m *mesh) joinBy(v *visitor, node *lab.Member, room, prepare string) {
 	}
 }
 
-// say lets a visitor say something in the chat.
-func (m *mesh) say(v *visitor, text string) {
+func (m *mesh) typeChat(v *visitor, text string) {
 	m.Helper()
 	input := m.openChat(v)
 	if err := v.page.Fill(input, text); err != nil {
@@ -67,13 +66,13 @@ func (m *mesh) say(v *visitor, text string) {
 	m.closeChat(v)
 }
 
-// TestResumeAnywhere cuts a page's socket and has it resumed at another node, first with the node alive that it was at, then, at the third,
-// after that was killed. Its place in the room, what was said meanwhile and its media are kept, and nobody sees it leave.
+// TestResumeAnywhere cuts a page's socket and resumes it at a second node while the first is alive, then at a third
+// after the second was killed. The page keeps its occupancy, missed chat and media, and nobody sees it leave.
 func TestResumeAnywhere(t *testing.T) {
 	m := newMesh(t, lab.Mesh())
 	regions := []string{"eu", "us", "ap"}
 	for _, region := range regions {
-		// Nobody is sent to another node: the map says that all are at one place, and each visitor comes to the nearest.
+		// No page is redirected: all nodes have the same location, and each visitor starts at its nearest.
 		flags := []string{"--node-url", lab.Origin(m.lab.Node(region)), "--origins", strings.Join(m.origins, ",")}
 		if _, err := m.cluster.Start(region, flags...); err != nil {
 			t.Fatal(err)
@@ -83,12 +82,12 @@ func TestResumeAnywhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	a, b := m.visitor(1, "eu", lab.Media{}), m.visitor(2, "ap", lab.Media{})
-	m.joinBy(a, m.cluster.Member("eu"), "resumed", detour)
+	m.joinBy(a, m.cluster.Member("eu"), "resumed", redirectSockets)
 	m.enter(b, m.cluster.Member("ap"), "resumed")
-	m.met(a, b)
+	m.awaitVideo(a, b)
 	m.chat("before", a, b)
 	time.Sleep(3 * time.Second)
-	began := time.Now()
+	started := time.Now()
 	host := func(region string) string {
 		u, err := url.Parse(m.cluster.Member(region).Origin())
 		if err != nil {
@@ -99,7 +98,7 @@ func TestResumeAnywhere(t *testing.T) {
 	resumed := func(what string, n int) time.Time {
 		m.Helper()
 		m.openChat(a)
-		if err := a.page.Wait(fmt.Sprintf("atollLab.streams().length >= %d && atollLab.streams().at(-1).readyState === 1 && %s === 1", n, reading(what)), 15*time.Second); err != nil {
+		if err := a.page.Wait(fmt.Sprintf("atollLab.streams().length >= %d && atollLab.streams().at(-1).readyState === 1 && %s === 1", n, chatCount(what)), 15*time.Second); err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
 		at := time.Now()
@@ -107,57 +106,57 @@ func TestResumeAnywhere(t *testing.T) {
 		return at
 	}
 
-	// The holder lives.
-	_, control := m.around(m.people, func() {})
-	_, during := m.around(m.people, func() {
+	// Resume while the session's node is alive.
+	_, control := m.gapsAround(m.people, func() {})
+	_, during := m.gapsAround(m.people, func() {
 		if err := a.page.Eval(fmt.Sprintf("(atollLab.detour = %q, atollLab.streams().at(-1).close())", host("us")), nil); err != nil {
 			t.Error(err)
 		}
-		m.say(b, "unread one")
+		m.typeChat(b, "unread one")
 		resumed("unread one", 2)
 	})
-	for _, wrong := range m.frozen(m.people, control, during, time.Second) {
-		t.Error("resumed at a second node: ", wrong)
+	for _, problems := range m.checkFreezes(m.people, control, during, time.Second) {
+		t.Error("resumed at a second node: ", problems)
 	}
 	status, err := m.cluster.Member("us").Room(t.Context(), "resumed")
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.at(status, a, "us")
+	m.checkHome(status, a, "us")
 	m.chat("at the second", a, b)
-	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
-	m.nobodyCameOrWent(began, a, b)
+	m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
+	m.checkRosterStable(started, a, b)
 
-	// The holder dies: what it was is on record.
+	// Resume after that node has died, from the replicated session.
 	time.Sleep(2 * time.Second)
 	killed := time.Now()
 	if err := a.page.Eval(fmt.Sprintf("(atollLab.detour = %q, 0)", host("eu")), nil); err != nil {
 		t.Fatal(err)
 	}
 	m.cluster.Member("us").Kill()
-	m.say(b, "unread two")
+	m.typeChat(b, "unread two")
 	back := resumed("unread two", 3)
 	t.Logf("resumed and read %.1f s after the kill", back.Sub(killed).Seconds())
 	time.Sleep(time.Until(back.Add(5 * time.Second)))
-	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
+	m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
 	if status, err = m.cluster.Member("eu").Room(t.Context(), "resumed"); err != nil {
 		t.Fatal(err)
 	}
-	m.at(status, a, "eu")
+	m.checkHome(status, a, "eu")
 	m.chat("at the third", a, b)
-	time.Sleep(time.Until(killed.Add(watched)))
-	m.nobodyCameOrWent(began, a, b)
+	time.Sleep(time.Until(killed.Add(watchTime)))
+	m.checkRosterStable(started, a, b)
 	m.openChat(a)
 	for _, text := range []string{"unread one", "unread two"} {
 		var n int
-		if err := a.page.Eval(reading(text), &n); err != nil || n != 1 {
+		if err := a.page.Eval(chatCount(text), &n); err != nil || n != 1 {
 			t.Errorf("%q is read %d times, %v", text, n, err)
 		}
 	}
 }
 
-// at checks at which node a room says that a visitor is, and as whom.
-func (m *mesh) at(status lab.RoomStatus, v *visitor, region string) {
+// checkHome checks a visitor's node and endpoint in a room's status.
+func (m *mesh) checkHome(status lab.RoomStatus, v *visitor, region string) {
 	m.Helper()
 	for _, p := range status.Participants {
 		if p.ID == v.endpoint {

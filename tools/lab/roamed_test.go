@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// roam gives a machine other addresses in its networks, as if it came into another one. What came to the old ones is lost without a word.
+// roam returns a script that changes a host's addresses, as on a change of network. Packets to the old ones are silently dropped.
 func roam(n *lab.Namespace) string {
 	v4, v6 := n.Addr().As4(), n.Addr6().As16()
 	v4[3] += 100
@@ -25,42 +25,42 @@ func roam(n *lab.Namespace) string {
 		ip -6 route replace $six`, v4[0], v4[1], v4[2], v4[3], netip.AddrFrom16(v6))
 }
 
-// TestParticipantRoams gives the machine of one of two participants other addresses. It goes on at its node, and nobody is seen to leave.
+// TestParticipantRoams changes the addresses of one of two participants. It stays at its node, and nobody sees it leave.
 func TestParticipantRoams(t *testing.T) {
 	m := newMesh(t, lab.Topology{Regions: lab.Mesh().Regions[:2], Links: lab.Mesh().Links[:1]}, "eu", "us")
 	for k, region := range []string{"us", "eu"} {
 		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "roaming")
 	}
-	m.met(m.people...)
+	m.awaitVideo(m.people...)
 	time.Sleep(3 * time.Second) // media flows steadily
 	roaming := m.lab.Client(lab.Home(m.people[0].home))
-	began, load := m.follow(func() error {
+	started, load := m.follow(func() error {
 		_, err := roaming.Run(t.Context(), "sh", "-c", roam(roaming))
 		return err
 	})
 	for _, v := range m.people {
-		m.returned(v, began, load, 3*time.Second, 4*time.Second) // pictures wait for a key frame
+		m.checkRecovered(v, started, load, 3*time.Second, 4*time.Second) // video waits for a keyframe
 	}
-	m.nobodyCameOrWent(began, m.people...)
-	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
+	m.checkRosterStable(started, m.people...)
+	m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
 	m.chat("roamed", m.people...)
 }
 
-// TestShortOutage cuts the line of one of two participants for three seconds. It ends where it began: no other node is gone to.
+// TestShortOutage cuts one of two participants off for three seconds. It must not move to another node.
 func TestShortOutage(t *testing.T) {
 	m := newMesh(t, lab.Topology{Regions: lab.Mesh().Regions[:2], Links: lab.Mesh().Links[:1]}, "eu", "us")
 	for k, region := range []string{"us", "eu"} {
 		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "outage")
 	}
-	m.met(m.people...)
+	m.awaitVideo(m.people...)
 	time.Sleep(3 * time.Second) // media flows steadily
 	victim := m.people[0]
-	began, load := m.follow(func() error {
+	started, load := m.follow(func() error {
 		_, err := m.lab.Client(lab.Home(victim.home)).Run(t.Context(), "sh", "-c", cutOff+"\nsleep 3\nnft delete table inet vanished")
 		return err
 	})
 	for _, v := range m.people {
-		m.returned(v, began, load, 3*time.Second+soon, 3*time.Second+soon)
+		m.checkRecovered(v, started, load, 3*time.Second+maxOutage, 3*time.Second+maxOutage)
 	}
 	var left []string
 	elsewhere := m.cluster.Member("eu").Origin()[len("http://"):]
@@ -70,6 +70,6 @@ func TestShortOutage(t *testing.T) {
 	if len(left) != 0 {
 		t.Errorf("%v went to another node: %v", victim, left)
 	}
-	m.nobodyCameOrWent(began, m.people...)
+	m.checkRosterStable(started, m.people...)
 	m.chat("after the outage", m.people...)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// rooms asks every node of a room.
+// rooms fetches every node's view of a room.
 func (m *mesh) rooms(ctx context.Context, room string) (map[string]lab.RoomStatus, error) {
 	rooms := map[string]lab.RoomStatus{}
 	var errs []error

@@ -12,14 +12,14 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// site is a server of nginx that does TLS for one name.
-func (c *clinic) site(address, name, location string) string {
+// site returns an nginx server block that terminates TLS for one name.
+func (c *doctorLab) site(address, name, location string) string {
 	chain, _, key := c.authority.issue(c.T, name, time.Now().Add(80*24*time.Hour), name)
 	return fmt.Sprintf("server { listen %s:443 ssl; ssl_certificate %s; ssl_certificate_key %s; location / { %s } }\n", address, chain, key, location)
 }
 
-// nginx runs one with some servers on a host.
-func (c *clinic) nginx(host *lab.Namespace, servers ...string) {
+// nginx runs nginx with the given server blocks on a host.
+func (c *doctorLab) nginx(host *lab.Namespace, servers ...string) {
 	c.Helper()
 	folder := c.Folder("nginx-" + host.Name)
 	file := filepath.Join(folder, "conf")

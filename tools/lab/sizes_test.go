@@ -10,61 +10,61 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// sizes has the second guest look at the first in a small and in a large window in turn: it gets what it looks at, and no decoder stumbles.
-// -lab.sizes=25 does it so many times, -lab.loss=0.02 while so much of what the second is sent gets lost.
-func (m *meeting) sizes(times int) {
+// switchSizes has the second guest request the first one's video small and large in turn. It must get each size without
+// sending a PLI. -lab.sizes sets the number of rounds, and -lab.loss the loss on its downlink.
+func (m *meeting) switchSizes(times int) {
 	m.Helper()
 	if *sizesFlag > 0 {
 		times = *sizesFlag
 	}
 	loss := *lossFlag
-	m.lose(loss)
-	defer m.lose(0)
+	m.setDownlinkLoss(loss)
+	defer m.setDownlinkLoss(0)
 	p := m.pages[1]
-	before := m.received(p)
+	before := m.inboundVideo(p)
 	if loss > 0 {
 		defer m.longestFreeze(p)()
 	}
 	for range times {
-		m.look(p, 180, 5*time.Second)
-		m.look(p, 720, 5*time.Second)
+		m.requestHeight(p, 180, 5*time.Second)
+		m.requestHeight(p, 720, 5*time.Second)
 	}
-	after := m.received(p)
-	m.Logf("%d times small and large: %d pictures of %d decoded, %d dropped, %d PLI, %.1f s frozen", times,
+	after := m.inboundVideo(p)
+	m.Logf("%d times small and large: %d of %d frames decoded, %d dropped, %d PLI, %.1f s frozen", times,
 		after.FramesDecoded-before.FramesDecoded, after.FramesReceived-before.FramesReceived, after.Dropped-before.Dropped,
 		after.PLIs-before.PLIs, after.FreezeSeconds-before.FreezeSeconds)
 	if n := after.PLIs - before.PLIs; n != 0 && loss == 0 {
-		m.Errorf("the decoder stumbled: %d PLI", n)
+		m.Errorf("the decoder sent %d PLIs", n)
 	}
 }
 
-// longestFreeze watches a page, and returns what logs the longest time that it was without a new picture since.
-func (m *meeting) longestFreeze(p *lab.Page) (tell func()) {
+// longestFreeze starts watching a page, and returns a function that logs its longest freeze since.
+func (m *meeting) longestFreeze(p *lab.Page) (report func()) {
 	m.Helper()
-	if err := p.Eval(watch, nil); err != nil {
+	if err := p.Eval(watchStatsScript, nil); err != nil {
 		m.Fatal(err)
 	}
 	return func() {
-		var seen pulse
-		if err := p.Eval(feel, &seen); err != nil {
+		var seen mediaStats
+		if err := p.Eval(readStatsScript, &seen); err != nil {
 			m.Fatal(err)
 		}
 		for _, gap := range seen.Gaps {
-			m.Logf("without a new picture for %.0f ms at most", gap)
+			m.Logf("longest freeze: %.0f ms", gap)
 		}
 	}
 }
 
-// lose loses so much of what the second guest is sent.
-func (m *meeting) lose(share float64) {
+// setDownlinkLoss sets the loss on the second guest's downlink.
+func (m *meeting) setDownlinkLoss(share float64) {
 	m.Helper()
 	if err := m.lab.Change("hub", place(2), func(i *wan.Impairment) { i.Loss = share }); err != nil {
 		m.Fatal(err)
 	}
 }
 
-// look has a page ask for cameras in a height, and waits until it shows so many lines.
-func (m *meeting) look(p *lab.Page, height int, within time.Duration) {
+// requestHeight has a page request cameras at a height, and waits until it shows that height.
+func (m *meeting) requestHeight(p *lab.Page, height int, within time.Duration) {
 	m.Helper()
 	const ask = `(height) => {
 		atollLab.outgoing = (text) => text.includes('ReceiverVideoConstraints')
@@ -76,9 +76,9 @@ func (m *meeting) look(p *lab.Page, height int, within time.Duration) {
 	if err := p.Eval(fmt.Sprintf("(%s)(%d)", ask, height), nil); err != nil {
 		m.Fatal(err)
 	}
-	begun := time.Now()
+	started := time.Now()
 	if err := p.Wait(fmt.Sprintf("[...document.querySelectorAll('[data-endpoint]:not([data-local]) video')].some((v) => v.videoHeight === %d)", height), within); err != nil {
-		m.Fatalf("%d lines: %v", height, err)
+		m.Fatalf("%dp: %v", height, err)
 	}
-	m.Logf("%d lines after %v", height, time.Since(begun).Round(ms))
+	m.Logf("%dp after %v", height, time.Since(started).Round(ms))
 }

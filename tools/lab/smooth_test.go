@@ -9,13 +9,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// smooth is the bar for pictures between two Chromium, in frames a second.
+// smooth is the minimum frame rate between two Chromium.
 func smooth(guest, guest) float64 { return 20 }
 
-// TestMeetingOfFiles is three participants, of whom two stay.
+// TestMeetingOfFiles has three participants, of whom one leaves.
 func TestMeetingOfFiles(t *testing.T) {
 	m := meet(t, make([]guest, 3))
-	m.judged(10*time.Second, m.meets(smooth))
+	m.measureAll(10*time.Second, m.checkMedia(smooth))
 	m.chat("three")
 	if err := hangUp(m.pages[2]); err != nil {
 		t.Fatal(err)
@@ -26,19 +26,19 @@ func TestMeetingOfFiles(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	m.judged(10*time.Second, m.meets(smooth))
+	m.measureAll(10*time.Second, m.checkMedia(smooth))
 	m.chat("two")
 }
 
-// TestMeetingOfClocks is two participants whose pictures tell their age, first in fair weather.
+// TestMeetingOfClocks measures the latency between two participants, first on an unchanged network.
 func TestMeetingOfClocks(t *testing.T) {
 	clock := guest{media: lab.Media{Clock: true}}
 	m := meet(t, []guest{clock, clock})
 	t.Run("fair", func(t *testing.T) { m.in(t).clocks() })
-	t.Run("changing", func(t *testing.T) { m.in(t).weather() })
+	t.Run("changing", func(t *testing.T) { m.in(t).changeNetwork() })
 }
 
-// in is the same meeting in a part of the test.
+// in returns the meeting bound to a subtest.
 func (m *meeting) in(t *testing.T) *meeting {
 	part := *m
 	part.T = t
@@ -47,23 +47,23 @@ func (m *meeting) in(t *testing.T) *meeting {
 
 func (m *meeting) clocks() {
 	m.Helper()
-	m.judged(10*time.Second, func(reports []lab.Report) (wrong complaints) {
+	m.measureAll(10*time.Second, func(reports []lab.Report) (problems problemList) {
 		for k, report := range reports {
 			self := name(uint8(k + 1))
 			if got := len(report.Remote()); got != 1 {
-				wrong.add("%s sees %d others", self, got)
+				problems.add("%s sees %d others", self, got)
 			}
 			for _, v := range report.Remote() {
 				age, ok := v.Latency()
 				m.Logf("%s sees %s: median %v of %d, %.0f fps", self, v.Label, age, len(v.Samples), v.FPS())
 				if limit := 2*oneWay + maxPipelineDelay; !ok || age < 2*oneWay || age > limit {
-					wrong.add("%s: pictures of %q are %v old (%v), want %v to %v", self, v.Label, age, ok, 2*oneWay, limit)
+					problems.add("%s: the video of %q has a latency of %v (%v), want %v to %v", self, v.Label, age, ok, 2*oneWay, limit)
 				}
 				if who, ok := v.Colour(1, 2); !ok || who != m.labelled(v.Label) {
-					wrong.add("the tile %q has the colour %v of %d (%v)", v.Label, v.Mean, who, ok)
+					problems.add("the tile %q has the colour %v of %d (%v)", v.Label, v.Mean, who, ok)
 				}
 			}
 		}
-		return wrong
+		return problems
 	})
 }

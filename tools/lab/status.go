@@ -10,20 +10,20 @@ import (
 	"strings"
 )
 
-// ClusterStatus is what a node says of its cluster, as an operator's script reads it.
+// ClusterStatus is the response of /api/v1/cluster.
 type ClusterStatus struct {
 	Self    string `json:"self"`
 	Members []struct {
 		Name    string `json:"name"`
 		Region  string `json:"region"`
 		State   string `json:"state"`
-		Address string `json:"address"` // of its gossip
+		Address string `json:"address"` // gossip address
 		Self    bool   `json:"self"`
 	} `json:"members"`
 	Links []LinkStatus `json:"links"`
 }
 
-// LinkStatus is what a node says of its link to another.
+// LinkStatus is a node's view of its link to another.
 type LinkStatus struct {
 	To      string  `json:"to"`
 	Up      bool    `json:"up"`
@@ -38,7 +38,7 @@ type LinkStatus struct {
 	} `json:"dropped"`
 }
 
-// RoomStatus is what a node says of a room.
+// RoomStatus is a node's view of a room.
 type RoomStatus struct {
 	Name         string   `json:"name"`
 	Nodes        []string `json:"nodes"`
@@ -51,7 +51,7 @@ type RoomStatus struct {
 	Sources []SourceStatus `json:"sources"`
 }
 
-// SourceStatus is what a node says of a source.
+// SourceStatus is a node's view of a source.
 type SourceStatus struct {
 	Name      string   `json:"name"`
 	Kind      string   `json:"kind"`
@@ -62,13 +62,13 @@ type SourceStatus struct {
 	RelayedTo []string `json:"relayed_to"`
 }
 
-// Cluster asks a node of its cluster.
+// Cluster fetches the node's view of the cluster.
 func (m *Member) Cluster(ctx context.Context) (status ClusterStatus, err error) {
-	err = m.ask(ctx, "/api/v1/cluster", &status)
+	err = m.getJSON(ctx, "/api/v1/cluster", &status)
 	return status, err
 }
 
-// Link asks a node of its link to another.
+// Link fetches the node's view of its link to another.
 func (m *Member) Link(ctx context.Context, to *Member) (LinkStatus, error) {
 	status, err := m.Cluster(ctx)
 	if err != nil {
@@ -82,15 +82,15 @@ func (m *Member) Link(ctx context.Context, to *Member) (LinkStatus, error) {
 	return LinkStatus{}, fmt.Errorf("%s has no link to %s", m.Region, to.Region)
 }
 
-// Room asks a node of a room, given by the part of its address before the @.
+// Room fetches the node's view of a room, named by the local part of its JID.
 func (m *Member) Room(ctx context.Context, name string) (RoomStatus, error) {
-	var answer struct {
+	var result struct {
 		Rooms []RoomStatus `json:"rooms"`
 	}
-	if err := m.ask(ctx, "/api/v1/rooms", &answer); err != nil {
+	if err := m.getJSON(ctx, "/api/v1/rooms", &result); err != nil {
 		return RoomStatus{}, err
 	}
-	for _, r := range answer.Rooms {
+	for _, r := range result.Rooms {
 		if strings.HasPrefix(r.Name, name+"@") {
 			return r, nil
 		}
@@ -107,12 +107,12 @@ func (r RoomStatus) Source(name string) (SourceStatus, error) {
 	return r.Sources[at], nil
 }
 
-func (m *Member) ask(ctx context.Context, path string, answer any) error {
+func (m *Member) getJSON(ctx context.Context, path string, result any) error {
 	body, err := m.host.Get(ctx, "http://127.0.0.1:9090"+path)
 	if err != nil {
 		return fmt.Errorf("node in %s: %w", m.Region, err)
 	}
-	if err := json.Unmarshal(body, answer); err != nil {
+	if err := json.Unmarshal(body, result); err != nil {
 		return fmt.Errorf("node in %s: %s: %w", m.Region, path, err)
 	}
 	return nil

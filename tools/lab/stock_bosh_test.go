@@ -30,17 +30,17 @@ func TestStockClientOverBOSH(t *testing.T) {
 			b := m.visitor(2, elsewhere, lab.Media{})
 			m.enterBy(b, "https://"+zoneName, room)
 			m.talkOverBOSH(a, b, "before")
-			time.Sleep(3 * time.Second) // it is on record at another node
+			time.Sleep(3 * time.Second) // the session is replicated
 			home := m.homeOf(a, room)
 			if home == m.homeOf(b, room) {
 				t.Fatal("both are at one node")
 			}
-			began := time.Now()
+			started := time.Now()
 			remove(m, home)
 			m.talkOverBOSH(a, b, "after")
 			m.homeOf(a, room)
-			m.tell(a, began)
-			m.nobodyCameOrWent(began, b)
+			m.logStockEvents(a, started)
+			m.checkRosterStable(started, b)
 			var intact bool
 			const check = `!stock.conference.xmpp.connection.isUsingWebSocket && !stock.events.some((e) => /FAILED|DISCONNECTED|USER_LEFT/.test(e.what))`
 			if err := a.page.Eval(check, &intact); err != nil || !intact {
@@ -61,7 +61,7 @@ func (m *mesh) drainToExit(node *lab.Member) {
 	select {
 	case <-node.Process.Exited():
 	case <-time.After(15 * time.Second):
-		m.Fatal("the drained node has not ended")
+		m.Fatal("the drained node has not exited")
 	}
 }
 
@@ -83,9 +83,9 @@ const mediaFlows = `(async () => {
 // talkOverBOSH checks chat, audio and video in both directions between lib-jitsi-meet and the web client.
 func (m *mesh) talkOverBOSH(stock, web *visitor, word string) {
 	m.Helper()
-	m.say(web, word)
+	m.typeChat(web, word)
 	if err := stock.page.Wait(`stock.events.some((e) => e.what === 'reads `+word+`')`, 30*time.Second); err != nil {
-		m.tell(stock, time.Time{})
+		m.logStockEvents(stock, time.Time{})
 		m.Fatal(err)
 	}
 	if err := stock.page.Eval(`stock.say('answer `+word+`')`, nil); err != nil {
@@ -100,7 +100,7 @@ func (m *mesh) talkOverBOSH(stock, web *visitor, word string) {
 		var got struct{ Frames, Energy float64 }
 		for deadline := time.Now().Add(20 * time.Second); got.Frames < 10 || got.Energy <= 0; {
 			if time.Now().After(deadline) {
-				m.tell(stock, time.Time{})
+				m.logStockEvents(stock, time.Time{})
 				m.Fatalf("%s: %v has %+v in 2 s, want video and audio", word, v, got)
 			}
 			if err := v.page.Eval(mediaFlows, &got); err != nil {

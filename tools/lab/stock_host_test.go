@@ -59,10 +59,10 @@ func TestStockClientHosts(t *testing.T) {
 			if hosting == "page" {
 				host, guest, hostVisitor, guestVisitor = guest, host, guestVisitor, hostVisitor
 			}
-			began := time.Now()
+			started := time.Now()
 			defer func() {
 				if withLibrary.page != nil {
-					m.tell(withLibrary, began)
+					m.logStockEvents(withLibrary, started)
 				}
 			}()
 
@@ -114,8 +114,8 @@ func TestStockClientHosts(t *testing.T) {
 func (m *mesh) awaitTone(listener, speaker *visitor, want bool) {
 	m.Helper()
 	for deadline := time.Now().Add(stepTimeout); ; {
-		sounds := m.judge(time.Second, []*visitor{listener})[0].Sounds
-		if want == slices.ContainsFunc(sounds, func(s lab.Sound) bool { return s.Remote && s.Playing && s.Hears(speaker.number) }) {
+		sounds := m.judge(time.Second, []*visitor{listener})[0].Audios
+		if want == slices.ContainsFunc(sounds, func(s lab.Audio) bool { return s.Remote && s.Playing && s.Hears(speaker.number) }) {
 			return
 		}
 		if time.Now().After(deadline) {
@@ -280,9 +280,9 @@ func (p pageParty) enable(ids ...string) {
 	p.click("panel-close")
 }
 
-func (p pageParty) open() { p.m.askToEnter(p.v, p.node.Origin(), hostedRoom) }
+func (p pageParty) open() { p.m.requestEntry(p.v, p.node.Origin(), hostedRoom) }
 
-func (p pageParty) awaitJoined()   { p.m.inside(p.v) }
+func (p pageParty) awaitJoined()   { p.m.awaitJoined(p.v) }
 func (p pageParty) setStartMuted() { p.enable("start-muted-audio", "start-muted-video") }
 func (p pageParty) enableLobby()   { p.enable("lobby") }
 func (p pageParty) admit()         { p.click("people", "lobby-admit", "panel-close") }

@@ -57,19 +57,19 @@ func stockEvents(what string) string {
 // awaitChannels waits until a stock client has opened n bridge channels, and everybody sees and hears everybody else.
 func (m *mesh) awaitChannels(v *visitor, n int, since time.Time) {
 	m.Helper()
-	defer m.tell(v, since)
+	defer m.logStockEvents(v, since)
 	if err := v.page.Wait(fmt.Sprintf("%s >= %d", stockEvents("channel open"), n), 20*time.Second); err != nil {
 		m.Fatal(err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); !m.together(m.people, m.people); {
+	for deadline := time.Now().Add(20 * time.Second); !m.haveMedia(m.people, m.people); {
 		if time.Now().After(deadline) {
 			m.Fatalf("not everybody sees and hears everybody else: %+v", m.judge(time.Second, m.people[:1]))
 		}
 	}
 }
 
-// greets checks that an endpoint message of one stock client reaches another.
-func (m *mesh) greets(from, to *visitor) {
+// checkEndpointMessage checks that an endpoint message of one stock client reaches another.
+func (m *mesh) checkEndpointMessage(from, to *visitor) {
 	m.Helper()
 	if err := from.page.Eval(fmt.Sprintf("stock.conference.sendEndpointMessage(%q, { greeting: %q })", to.endpoint, from.endpoint), nil); err != nil {
 		m.Fatal(err)
@@ -119,39 +119,39 @@ func TestStockClientOverSCTP(t *testing.T) {
 			proxy := m.blockChannels("eu", eu)
 			a, b, late := m.visitor(1, "eu", lab.Media{}), m.visitor(2, "us", lab.Media{}), m.latecomer(3, "us", lab.Media{})
 			m.enterStock(b, library, us.Origin(), "stock")
-			began := time.Now()
+			started := time.Now()
 			m.enterStock(a, library, blockerOrigin, "stock")
-			m.awaitChannels(a, 1, began)
+			m.awaitChannels(a, 1, started)
 			blocked := proxy.blocked.Load()
 			if (blocked == 0) != c.prefer {
 				t.Errorf("the proxy refused %d WebSockets", blocked)
 			}
 
 			t.Log("ICE restarts in place")
-			began = time.Now()
+			started = time.Now()
 			if err := a.page.Eval("stock.conference.restartJvbIce()", nil); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(4 * time.Second) // the old ICE session is closed
-			m.greets(a, b)
-			m.awaitChannels(a, 1, began)
+			m.checkEndpointMessage(a, b)
+			m.awaitChannels(a, 1, started)
 
 			t.Log("the node goes away")
 			proxy.node.Store(fr)
-			began = time.Now()
+			started = time.Now()
 			c.takeAway(m, eu)
-			m.awaitChannels(a, 2, began)
+			m.awaitChannels(a, 2, started)
 			if home := m.homeOf(a, "stock"); home != fr {
 				t.Errorf("%v is at %s", a, home.Region)
 			}
 
 			t.Log("somebody joins")
-			began = time.Now()
+			started = time.Now()
 			m.people = append(m.people, late)
 			m.enterStock(late, library, us.Origin(), "stock")
-			m.awaitChannels(a, 2, began)
-			m.greets(a, late)
-			m.greets(late, a)
+			m.awaitChannels(a, 2, started)
+			m.checkEndpointMessage(a, late)
+			m.checkEndpointMessage(late, a)
 			for v, want := range map[*visitor]int{a: 2, b: 1, late: 1} {
 				var opened int
 				if err := v.page.Eval(stockEvents("channel open"), &opened); err != nil || opened != want {

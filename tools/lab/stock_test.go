@@ -21,28 +21,29 @@ import (
 //go:embed testdata/stock.html
 var stockPage []byte
 
-// stockOrigin is where the page of the stock client is, at the home of whoever uses it.
+// stockOrigin serves the stock client's page on each user's own host.
 const stockOrigin = "http://127.0.0.1:9000"
 
-// unnoticed is how long lib-jitsi-meet may be without anything when its socket is silent and nobody closes it: it asks every 5 s, waits for the
-// answer for 3 s, and then for 3 s more.
-const unnoticed = 13 * time.Second
+// stockPingTimeout is how long lib-jitsi-meet takes to notice a silent socket: it pings every 5 s, waits 3 s for the answer,
+// and then 3 s more.
+const stockPingTimeout = 13 * time.Second
 
-// anew is how much later its media begins anew, a break of less than a second: it does not notice either that its bridge channel is gone.
-const anew = 9 * time.Second
+// stockMediaRestartDelay is how much later it restarts its media, with a break of less than a second, because it does not notice the loss
+// of its bridge channel either.
+const stockMediaRestartDelay = 9 * time.Second
 
-// enterStock lets a visitor come into a room with lib-jitsi-meet, by the configuration of a node.
+// enterStock joins a visitor with lib-jitsi-meet, using a node's configuration.
 func (m *mesh) enterStock(v *visitor, library, origin, room string) {
 	m.Helper()
 	m.openStock(v, library, origin, room, "")
 	m.awaitStock(v)
 }
 
-// awaitStock waits until a visitor with lib-jitsi-meet is in.
+// awaitStock waits until a visitor's lib-jitsi-meet has joined.
 func (m *mesh) awaitStock(v *visitor) {
 	m.Helper()
 	if err := v.page.Wait("stock.endpoint !== ''", 20*time.Second); err != nil {
-		m.tell(v, time.Time{})
+		m.logStockEvents(v, time.Time{})
 		m.Fatal(err)
 	}
 	if err := v.page.Eval("stock.endpoint", &v.endpoint); err != nil {
@@ -50,13 +51,13 @@ func (m *mesh) awaitStock(v *visitor) {
 	}
 }
 
-// serveStock has the page of the stock client at somebody's home.
+// serveStock serves the stock client's page in a home region.
 func (m *mesh) serveStock(home, library string) {
 	m.Helper()
-	if slices.Contains(m.stocked, home) {
+	if slices.Contains(m.stockHomes, home) {
 		return
 	}
-	m.stocked = append(m.stocked, home)
+	m.stockHomes = append(m.stockHomes, home)
 	listener, err := m.lab.Client(lab.Home(home)).Listen(stockOrigin[len("http://"):])
 	if err != nil {
 		m.Fatal(err)
@@ -69,7 +70,7 @@ func (m *mesh) serveStock(home, library string) {
 	m.Cleanup(func() { _ = listener.Close() })
 }
 
-// openStock opens lib-jitsi-meet, which asks to come into a room, with a token or without.
+// openStock opens lib-jitsi-meet and starts a join, with an optional token.
 func (m *mesh) openStock(v *visitor, library, origin, room, token string) {
 	m.Helper()
 	query := url.Values{"node": {origin}, "room": {room}}
@@ -90,11 +91,12 @@ func (m *mesh) openStockWith(v *visitor, library string, query url.Values) {
 	}
 }
 
-// askAny gives a host a resolver that asks all nodes and takes the first answer, as one does that knows which name servers are dead.
-func (m *mesh) askAny(host *lab.Namespace) {
+// useRacingResolver gives a host a resolver that queries all nodes and takes the first answer, like a resolver that knows which
+// name servers are dead.
+func (m *mesh) useRacingResolver(host *lab.Namespace) {
 	m.Helper()
 	resolve(m.T, host, host)
-	const at = "127.0.0.1" // whatever network the host is in
+	const at = "127.0.0.1" // valid in any network
 	if err := os.WriteFile(filepath.Join("/etc/netns", host.Name, "resolv.conf"), []byte("nameserver "+at+"\n"), 0o644); err != nil {
 		m.Fatal(err)
 	}
@@ -133,7 +135,7 @@ func (m *mesh) askAny(host *lab.Namespace) {
 	}()
 }
 
-// stock returns the path of a build of lib-jitsi-meet, or skips the test: it is not ours to keep.
+// stock returns the path of a lib-jitsi-meet build, which is not in this repository, or skips the test.
 func stock(t *testing.T) string {
 	t.Helper()
 	library := os.Getenv("ATOLL_LAB_STOCK")
@@ -143,7 +145,7 @@ func stock(t *testing.T) string {
 	return library
 }
 
-// newStockMesh starts three nodes with names, which the homes of us and ap ask for.
+// newStockMesh starts three nodes with names, which the homes of us and ap can resolve.
 func newStockMesh(t *testing.T) *mesh {
 	t.Helper()
 	m := newMesh(t, lab.Mesh())
@@ -157,28 +159,28 @@ func newStockMesh(t *testing.T) *mesh {
 		t.Fatal(err)
 	}
 	for _, home := range []string{"us", "ap"} {
-		m.askAny(m.lab.Client(lab.Home(home)))
+		m.useRacingResolver(m.lab.Client(lab.Home(home)))
 	}
 	return m
 }
 
-// meetStock has somebody with lib-jitsi-meet meet somebody with our page.
+// meetStock joins one visitor with lib-jitsi-meet and one with the web client.
 func (m *mesh) meetStock(library string) (with, without *visitor) {
 	m.Helper()
 	with, without = m.visitor(1, "us", lab.Media{}), m.visitor(2, "ap", lab.Media{})
 	m.enterBy(without, "https://"+zoneName, "stock")
 	m.enterStock(with, library, "https://"+zoneName, "stock")
 	for _, v := range m.people {
-		if err := v.page.Arrived(1, 20*time.Second); err != nil {
+		if err := v.page.WaitVideos(1, 20*time.Second); err != nil {
 			m.Fatal(err)
 		}
 	}
-	time.Sleep(3 * time.Second) // it is on record at another node
+	time.Sleep(3 * time.Second) // the session is replicated
 	return with, without
 }
 
-// tell logs what a stock client noticed.
-func (m *mesh) tell(v *visitor, began time.Time) {
+// logStockEvents logs a stock client's events.
+func (m *mesh) logStockEvents(v *visitor, started time.Time) {
 	m.Helper()
 	var events []struct {
 		At   int64
@@ -188,10 +190,10 @@ func (m *mesh) tell(v *visitor, began time.Time) {
 		m.Fatal(err)
 	}
 	for _, e := range events {
-		if e.At < began.UnixMilli() {
+		if e.At < started.UnixMilli() {
 			continue
 		}
-		m.Logf("%6.2f s: %s", time.UnixMilli(e.At).Sub(began).Seconds(), e.What)
+		m.Logf("%6.2f s: %s", time.UnixMilli(e.At).Sub(started).Seconds(), e.What)
 	}
 }
 
@@ -205,7 +207,7 @@ func TestStockClientRestartsICE(t *testing.T) {
 	if err := a.page.Eval(ufrag, &before); err != nil {
 		t.Fatal(err)
 	}
-	began, _ := m.follow(func() error { return a.page.Eval("stock.conference.restartJvbIce()", nil) })
+	started, _ := m.follow(func() error { return a.page.Eval("stock.conference.restartJvbIce()", nil) })
 	var after string
 	if err := a.page.Eval(ufrag, &after); err != nil {
 		t.Fatal(err)
@@ -213,51 +215,51 @@ func TestStockClientRestartsICE(t *testing.T) {
 	if before == after {
 		t.Error("ICE was not restarted")
 	}
-	m.tell(a, began)
+	m.logStockEvents(a, started)
 	machine := m.lab.Client(lab.Home(a.home))
-	began, load := m.follow(func() error {
+	started, load := m.follow(func() error {
 		_, err := machine.Run(t.Context(), "sh", "-c", roam(machine))
 		return err
 	})
-	time.Sleep(unnoticed - absence/2)
+	time.Sleep(stockPingTimeout - outageWindow/2)
 	for _, v := range m.people {
-		m.returned(v, began, load, unnoticed, unnoticed)
+		m.checkRecovered(v, started, load, stockPingTimeout, stockPingTimeout)
 	}
-	m.tell(a, began)
-	m.nobodyCameOrWent(began, b)
+	m.logStockEvents(a, started)
+	m.checkRosterStable(started, b)
 }
 
-// TestStockClientVanished takes the node of somebody away who uses lib-jitsi-meet, as often as -lab.kills says.
+// TestStockClientVanished removes the node of a lib-jitsi-meet client, -lab.kills times.
 func TestStockClientVanished(t *testing.T) {
 	library, n := stock(t), *killsFlag
-	for _, way := range ways {
+	for _, way := range failureModes {
 		t.Run(way.name, func(t *testing.T) {
-			bar := soon
+			limit := maxOutage
 			if way.name == "cut off" {
-				bar = unnoticed + anew
+				limit = stockPingTimeout + stockMediaRestartDelay
 			}
 			m := newStockMesh(t)
 			a, b := m.meetStock(library)
 			for range n {
 				home := m.homeOf(a, "stock")
-				began, load := m.follow(func() error {
+				started, load := m.follow(func() error {
 					err := way.vanish(m, home)
-					m.say(b, "meanwhile")
+					m.typeChat(b, "meanwhile")
 					return err
 				})
-				time.Sleep(bar - soon)
+				time.Sleep(limit - maxOutage)
 				for _, v := range m.people {
-					m.returned(v, began, load, bar, bar)
+					m.checkRecovered(v, started, load, limit, limit)
 				}
-				m.nobodyCameOrWent(began, b)
-				m.tell(a, began)
+				m.checkRosterStable(started, b)
+				m.logStockEvents(a, started)
 				if err := way.back(m, home); err != nil {
 					t.Fatal(err)
 				}
 				if err := m.cluster.Await(t.Context(), 15*time.Second); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(3 * time.Second) // it is on record again
+				time.Sleep(3 * time.Second) // the session is replicated again
 			}
 		})
 	}

@@ -52,7 +52,7 @@ func newStockRoom(t *testing.T, where stockPlacement, codec string) *stockRoom {
 	if err := r.cluster.Await(t.Context(), 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	r.sender = r.visitor(1, where.region, lab.Media{Device: true}) // the lab's own picture compresses too well to compare bitrates
+	r.sender = r.visitor(1, where.region, lab.Media{Device: true}) // the lab's test pattern compresses too well to compare bitrates
 	r.watchers = r.visitor(2, "eu", lab.Media{}).browser
 	r.join(r.sender, "camera", 720)
 	return r

@@ -11,11 +11,12 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// promised is how long a participant may be without sound or pictures whose node hangs, or is not where it was.
-const promised = 25 * time.Second
+// maxRecoveryTime bounds the loss of audio or video when a participant's node hangs or changes its address.
+const maxRecoveryTime = 25 * time.Second
 
-// TestNodeSuspended lets the node of one of three hang, for as long as -lab.suspension says or until its participant has been back for
-// a few seconds. It has sound and pictures at another node as soon as promised, and everybody sees and hears everybody, also when the node goes on.
+// TestNodeSuspended suspends the node of one of three participants, for -lab.suspension or until that participant has
+// been back for a few seconds. It must recover at another node within maxRecoveryTime, and everybody must see and hear
+// everybody, also after the node resumes.
 func TestNodeSuspended(t *testing.T) {
 	m := newMesh(t, lab.Mesh())
 	regions := []string{"eu", "us", "ap"}
@@ -30,37 +31,37 @@ func TestNodeSuspended(t *testing.T) {
 	for k, region := range regions {
 		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "suspended")
 	}
-	m.met(m.people...)
-	time.Sleep(3 * time.Second) // it is on record at another node
+	m.awaitVideo(m.people...)
+	time.Sleep(3 * time.Second) // the session is replicated
 	node, victim := m.cluster.Member("us"), m.people[1]
 
-	began := time.Now()
+	started := time.Now()
 	if err := node.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = node.Process.Signal(syscall.SIGCONT) }()
 	time.Sleep(5 * time.Second)
-	for !m.together([]*visitor{victim}, m.people) {
-		if time.Since(began) > 40*time.Second {
-			t.Fatalf("%v has neither sound nor pictures", victim)
+	for !m.haveMedia([]*visitor{victim}, m.people) {
+		if time.Since(started) > 40*time.Second {
+			t.Fatalf("%v has neither audio nor video", victim)
 		}
 	}
-	back := time.Since(began)
-	t.Logf("%v has sound and pictures %.1f s after its node hung", victim, back.Seconds())
-	if back > promised {
-		t.Errorf("%v was without sound or pictures for %v, want %v at most", victim, back, promised)
+	back := time.Since(started)
+	t.Logf("%v has audio and video %.1f s after its node hung", victim, back.Seconds())
+	if back > maxRecoveryTime {
+		t.Errorf("%v was without audio or video for %v, want at most %v", victim, back, maxRecoveryTime)
 	}
-	m.met(m.people...)
-	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
+	m.awaitVideo(m.people...)
+	m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
 	m.chat("while it hangs", m.people...)
 
-	time.Sleep(time.Until(began.Add(*suspensionFlag)))
+	time.Sleep(time.Until(started.Add(*suspensionFlag)))
 	if err := node.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
 	woken := time.Now()
 	time.Sleep(8 * time.Second) // four digests
-	m.nobodyCameOrWent(woken, m.people...)
-	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
+	m.checkRosterStable(woken, m.people...)
+	m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
 	m.chat("when it is awake", m.people...)
 }

@@ -15,16 +15,16 @@ import (
 	"time"
 )
 
-// Sweep removes what labs of dead processes left behind: their namespaces, the processes inside, their folders.
-// It returns the prefixes it removed. Labs of living processes are not touched.
+// Sweep removes the namespaces, processes and folders of labs whose owner is dead, and returns their prefixes. It does
+// not touch live labs.
 func Sweep() (removed []string, err error) {
 	if err := needRoot(); err != nil {
 		return nil, err
 	}
 	err = exclusively(func() error {
 		var errs []error
-		living := map[string]bool{}
-		folders, err := os.ReadDir(claims)
+		alive := map[string]bool{}
+		folders, err := os.ReadDir(claimsDir)
 		if err != nil {
 			return err
 		}
@@ -35,20 +35,20 @@ func Sweep() (removed []string, err error) {
 			c := &claim{prefix: f.Name()}
 			c.lock, err = tryLock(filepath.Join(c.folder(), "lock"))
 			if errors.Is(err, syscall.EWOULDBLOCK) {
-				living[c.prefix] = true
+				alive[c.prefix] = true
 				continue
 			} else if err != nil {
 				errs = append(errs, err)
 				continue
 			}
-			errs = append(errs, removeNamespaces(c.prefix), leaveShare(c.prefix))
+			errs = append(errs, removeNamespaces(c.prefix), removeCgroup(c.prefix))
 			if c.work, err = os.Readlink(filepath.Join(c.folder(), "work")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				errs = append(errs, err)
 			}
 			errs = append(errs, c.release())
 			removed = append(removed, c.prefix)
 		}
-		orphans, err := orphaned(living)
+		orphans, err := orphaned(alive)
 		errs = append(errs, err)
 		for _, prefix := range orphans {
 			errs = append(errs, removeNamespaces(prefix))
@@ -62,8 +62,8 @@ func Sweep() (removed []string, err error) {
 	return removed, nil
 }
 
-// orphaned lists prefixes of namespaces that no claim stands for and whose process is dead.
-func orphaned(living map[string]bool) (prefixes []string, err error) {
+// orphaned lists the prefixes of namespaces that have no claim and whose process is dead.
+func orphaned(alive map[string]bool) (prefixes []string, err error) {
 	names, err := listNamespaces("atl")
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func orphaned(living map[string]bool) (prefixes []string, err error) {
 	seen := map[string]bool{}
 	for _, name := range names {
 		m := namespaceName.FindStringSubmatch(name)
-		if m == nil || living[m[1]] || seen[m[1]] {
+		if m == nil || alive[m[1]] || seen[m[1]] {
 			continue
 		}
 		if _, err := os.Stat("/proc/" + m[2]); err == nil {
@@ -84,7 +84,7 @@ func orphaned(living map[string]bool) (prefixes []string, err error) {
 }
 
 func listNamespaces(prefix string) (names []string, err error) {
-	entries, err := os.ReadDir(namespaces)
+	entries, err := os.ReadDir(netnsDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -122,10 +122,10 @@ func killInside(name string) error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("processes %v in %s do not end", pids, name)
+			return fmt.Errorf("processes %v in %s do not exit", pids, name)
 		}
 		for _, p := range pids {
-			// Our own threads that visit a namespace appear as our pid.
+			// A thread of this process that has entered the namespace appears with our pid.
 			if pid, err := strconv.Atoi(p); err == nil && pid != os.Getpid() {
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 			}

@@ -20,7 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// traces lists what a lab leaves on a machine: namespaces, claims, work folders, control groups, processes by their own mark.
+// traces lists a lab's leftovers: namespaces, claims, work folders, cgroups, and processes with the mark.
 func traces(t *testing.T, mark string) (found []string) {
 	t.Helper()
 	for _, pattern := range []string{"/run/netns/*", "/run/atoll-lab/atl*", filepath.Join(os.TempDir(), "atoll-lab-*"), "/sys/fs/cgroup/cpu/atl*", "/sys/fs/cgroup/atl*"} {
@@ -42,7 +42,7 @@ func traces(t *testing.T, mark string) (found []string) {
 	return found
 }
 
-// sleepTime is a number that no other process on the machine sleeps for.
+// sleepTime returns a duration that identifies this test's sleep processes.
 func sleepTime(pid int) string { return fmt.Sprintf("86%09d", pid) }
 
 func TestCloseLeavesNothing(t *testing.T) {
@@ -98,7 +98,7 @@ func TestSweepAfterKill(t *testing.T) {
 	}
 	mark := sleepTime(os.Getpid())
 	before := traces(t, mark)
-	living := lab.New(t, lab.Topology{Regions: []lab.Region{{Name: "eu"}}})
+	alive := lab.New(t, lab.Topology{Regions: []lab.Region{{Name: "eu"}}})
 	with := traces(t, mark)
 
 	victim := exec.Command(os.Args[0], "-test.run=^TestVictim$", "-test.timeout=60s")
@@ -137,7 +137,7 @@ func TestSweepAfterKill(t *testing.T) {
 	if diff := cmp.Diff(with, traces(t, mark)); diff != "" {
 		t.Error(diff)
 	}
-	if err := living.Close(); err != nil {
+	if err := alive.Close(); err != nil {
 		t.Error(err)
 	}
 	if diff := cmp.Diff(before, traces(t, mark)); diff != "" {

@@ -14,7 +14,7 @@ import (
 var syllableScript string
 
 // TestFirstSyllable has a speaker unmute after 4 s and say a syllable at once. The viewer plays it as long and about as early as one in the
-// middle of speech. The first of these syllables is the first sound that the speaker ever sends.
+// middle of speech. The first of these syllables is the first audio that the speaker ever sends.
 func TestFirstSyllable(t *testing.T) {
 	const (
 		syllables      = 5
@@ -33,22 +33,22 @@ func TestFirstSyllable(t *testing.T) {
 		}
 		c.eval(c.viewer, syllableScript+".listen()", nil)
 		c.eval(speaker, syllableScript+".open()", nil)
-		measure(t, c.lab, func() (wrong complaints) {
+		measure(t, c.lab, func() (problems problemList) {
 			lengths, onsets, delays := c.saySyllables(speaker, syllables, true, 4*time.Second)
 			controlLengths, controlOnsets, controlDelays := c.saySyllables(speaker, syllables, false, time.Second)
 			length, delay := medianDuration(controlLengths), medianDuration(controlDelays)
 			t.Logf("RESULT %s: after silence %v are played, with onsets of %v, after %v; in the control %v with %v after %v",
 				t.Name(), lengths, onsets, delays, length, medianDuration(controlOnsets), delay)
 			if (length - syllableLength).Abs() > maxClipped {
-				wrong.add("the control plays %v of %v", length, syllableLength)
+				problems.add("the control plays %v of %v", length, syllableLength)
 			}
 			if usual, onset := medianDuration(lengths), slices.Min(onsets); usual < length-maxClipped || onset < minOnset {
-				wrong.add("of a first syllable of %v, %v are played, and once %v of its onset", length, usual, onset)
+				problems.add("of a first syllable of %v, %v are played, and once %v of its onset", length, usual, onset)
 			}
 			if extra := medianDuration(delays) - delay; extra > maxExtraDelay {
-				wrong.add("a first syllable is %v later than others, want %v at most", extra, maxExtraDelay)
+				problems.add("a first syllable is %v later than others, want %v at most", extra, maxExtraDelay)
 			}
-			return wrong
+			return problems
 		})
 		c.checkPlacement(1)
 	})
@@ -59,8 +59,8 @@ func (c *call) saySyllables(speaker *visitor, count int, muted bool, pause time.
 	c.Helper()
 	for range count {
 		before := c.sample()
-		var began float64
-		c.eval(speaker, fmt.Sprintf("%s.say(%t, %d)", syllableScript, muted, pause.Milliseconds()), &began)
+		var started float64
+		c.eval(speaker, fmt.Sprintf("%s.say(%t, %d)", syllableScript, muted, pause.Milliseconds()), &started)
 		var heard []struct {
 			At, MS float64
 			Onset  bool
@@ -75,7 +75,7 @@ func (c *call) saySyllables(speaker *visitor, count int, muted bool, pause time.
 			}
 		}
 		if len(heard) > 0 {
-			delay = time.Duration(heard[0].At-began) * ms
+			delay = time.Duration(heard[0].At-started) * ms
 		}
 		got := c.sample().since(before)
 		c.Logf("muted before: %t; %v played after %v; %d audio packets in %.1f s, %d lost", muted, length, delay, got.audioPackets, got.seconds, got.audioLost)

@@ -212,8 +212,8 @@ func (s *tappedSocket) inject(ctx context.Context, message string) error {
 	return s.page.Write(ctx, websocket.MessageText, []byte(message))
 }
 
-// tell sends a stanza to the page that connected last.
-func (p *tap) tell(stanza string) {
+// inject sends a stanza to the page that connected last.
+func (p *tap) inject(stanza string) {
 	p.t.Helper()
 	p.mu.Lock()
 	s := p.xmpp

@@ -39,8 +39,8 @@ func TestThreeNodes(t *testing.T) {
 	for _, v := range m.people {
 		m.enter(v, m.cluster.Member(v.home), room)
 	}
-	m.met(m.people...)
-	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
+	m.awaitVideo(m.people...)
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 20))
 	m.chat("good morning", m.people...)
 	m.roundTrips()
 	m.panel(m.people[1], room)
@@ -152,9 +152,9 @@ func (m *mesh) panel(v *visitor, room string) {
 
 // traffic returns the bits that the network carried each second between regions while f ran.
 func (m *mesh) traffic(f func()) map[emulator.Direction]float64 {
-	before, begun := m.lab.Network(), time.Now()
+	before, started := m.lab.Network(), time.Now()
 	f()
-	after, span := m.lab.Network(), time.Since(begun).Seconds()
+	after, span := m.lab.Network(), time.Since(started).Seconds()
 	rates := map[emulator.Direction]float64{}
 	for d, s := range after {
 		rates[d] = 8 * float64(s.Stats.Bytes-before[d].Stats.Bytes) / span
@@ -217,7 +217,7 @@ func received(r lab.Report, of *visitor, kind string) (rate float64) {
 			track = v.Track
 		}
 	}
-	for _, s := range r.Sounds {
+	for _, s := range r.Audios {
 		if kind == "a0" && s.Endpoint == of.endpoint {
 			track = s.Track
 		}
@@ -287,7 +287,7 @@ func (m *mesh) unwanted(of *visitor, room string) {
 	want(360)
 	wait(len(m.people) - 1)
 	time.Sleep(2 * time.Second) // a key frame
-	m.judged(5*time.Second, m.people, m.meet(m.people, 20))
+	m.measureSome(5*time.Second, m.people, m.checkMeeting(m.people, 20))
 }
 
 // third returns the node at which neither of two visitors is.
@@ -298,7 +298,7 @@ func (m *mesh) third(a, b *visitor) *lab.Member {
 // fourth adds a node and a participant there. Nothing else is told of them.
 func (m *mesh) fourth(v *visitor, room string) {
 	m.Helper()
-	begun := time.Now()
+	started := time.Now()
 	before := slices.Clone(m.people)
 	node, err := m.cluster.Start("sa")
 	if err != nil {
@@ -307,21 +307,21 @@ func (m *mesh) fourth(v *visitor, room string) {
 	if err := m.cluster.Await(m.Context(), 10*time.Second); err != nil {
 		m.Error(err)
 	}
-	m.Logf("the fourth node is one of the cluster after %.1f s", time.Since(begun).Seconds())
+	m.Logf("the fourth node is one of the cluster after %.1f s", time.Since(started).Seconds())
 	m.people = append(m.people, v)
-	begun = time.Now()
+	started = time.Now()
 	m.enter(v, node, room)
-	m.met(m.people...)
-	m.Logf("the fourth participant sees and is seen after %.1f s", time.Since(begun).Seconds())
+	m.awaitVideo(m.people...)
+	m.Logf("the fourth participant sees and is seen after %.1f s", time.Since(started).Seconds())
 	// Four browsers and four nodes are more than two cores carry at full rate.
 	if !tier.Long() { // the long tier has a threshold on the frame rate
 		defer m.preferAudio()()
 	}
-	m.judged(8*time.Second, m.people, m.meet(m.people, 10))
+	m.measureSome(8*time.Second, m.people, m.checkMeeting(m.people, 10))
 	m.chat("welcome", m.people...)
 	for _, other := range before {
-		if turns := m.turns(other, begun); len(turns) != 1 || !turns[0].Came || turns[0].Of != v.endpoint {
-			m.Errorf("%v saw %+v come and go, want the fourth alone", other, turns)
+		if events := m.rosterEvents(other, started); len(events) != 1 || !events[0].Joined || events[0].Of != v.endpoint {
+			m.Errorf("%v saw %+v come and go, want the fourth alone", other, events)
 		}
 	}
 	for _, n := range m.cluster.Members {
@@ -339,12 +339,12 @@ func (m *mesh) clocks() {
 	for k, region := range []string{"eu", "us", "ap"} {
 		m.enter(m.visitor(uint8(k+1), region, lab.Media{Clock: true}), m.cluster.Member(region), "clocks")
 	}
-	m.met(m.people...)
+	m.awaitVideo(m.people...)
 	time.Sleep(3 * time.Second) // receivers begin with longer buffers than they need
-	m.judged(10*time.Second, m.people, func(reports []lab.Report) (wrong complaints) {
+	m.measureSome(10*time.Second, m.people, func(reports []lab.Report) (problems problemList) {
 		for k, self := range m.people {
 			if n := len(reports[k].Remote()); n != len(m.people)-1 {
-				wrong.add("%v sees %d others", self, n)
+				problems.add("%v sees %d others", self, n)
 			}
 			for _, v := range reports[k].Remote() {
 				of := m.people[max(int(labelled(v.Label, m.people)), 1)-1]
@@ -352,13 +352,13 @@ func (m *mesh) clocks() {
 				way := between(of.home, self.home)
 				m.Logf("%v sees %v: median %v of %d, %.0f fps; the link takes %v", self, of, age, len(v.Samples), v.FPS(), way)
 				if !ok || age < way || age > way+maxPipelineDelay {
-					wrong.add("%v: pictures of %v are %v old (%v), want %v to %v", self, of, age, ok, way, way+maxPipelineDelay)
+					problems.add("%v: pictures of %v are %v old (%v), want %v to %v", self, of, age, ok, way, way+maxPipelineDelay)
 				}
 				if who, ok := v.Colour(1, 2, 3); !ok || who != of.number || of == self {
-					wrong.add("%v: the tile %q has the colour %v of %d (%v)", self, v.Label, v.Mean, who, ok)
+					problems.add("%v: the tile %q has the colour %v of %d (%v)", self, v.Label, v.Mean, who, ok)
 				}
 			}
 		}
-		return wrong
+		return problems
 	})
 }

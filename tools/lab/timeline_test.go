@@ -48,7 +48,7 @@ type sample struct {
 	Inbound  []lab.Inbound
 	Gap      float64          // ms: the longest that a video was without a new frame since the last sample
 	Statuses []downlinkStatus // all so far
-	line     wan.Stats
+	link     wan.Stats
 }
 
 // downlinkStatus is the bridge channel's ConnectionStats.
@@ -58,8 +58,8 @@ type downlinkStatus struct {
 	Suspended []string `json:"suspendedSources"`
 }
 
-// intake is what the viewer received between two samples. Bitrates are in kbit/s.
-type intake struct {
+// windowStats is what the viewer received between two samples. Bitrates are in kbit/s.
+type windowStats struct {
 	seconds float64
 	video   float64 // payload without RTX, which may be a probe
 	rtx     float64
@@ -79,13 +79,13 @@ type intake struct {
 	statuses []downlinkStatus // since the viewer joined
 }
 
-func (s sample) since(before sample) intake {
-	r := intake{
+func (s sample) since(before sample) windowStats {
+	r := windowStats{
 		seconds: (s.Now - before.Now) / 1000, freeze: time.Duration(s.Gap) * ms, statuses: s.Statuses,
-		drops: int(s.line.Overflow - before.line.Overflow),
+		drops: int(s.link.Overflow - before.link.Overflow),
 	}
 	kbps := func(bytes int) float64 { return float64(8*bytes) / 1000 / r.seconds }
-	r.wire = kbps(int(s.line.Bytes - before.line.Bytes))
+	r.wire = kbps(int(s.link.Bytes - before.link.Bytes))
 	speakerBytes := 0
 	for _, now := range s.Inbound {
 		var was lab.Inbound
@@ -115,7 +115,7 @@ func (s sample) since(before sample) intake {
 
 const timelineHeader = "  s  video   rtx   wire drops  height      fps         freeze  keys lost | audio/s lost concealed | the node's last report"
 
-func (r intake) timelineRow(second int) string {
+func (r windowStats) timelineRow(second int) string {
 	report := "none"
 	if len(r.statuses) > 0 {
 		last := r.statuses[len(r.statuses)-1]
@@ -129,17 +129,17 @@ func (r intake) timelineRow(second int) string {
 func (c *call) sample() (s sample) {
 	c.Helper()
 	c.eval(c.viewer, "atollLab.sample()", &s)
-	s.line = c.lab.Network()[emulator.Direction{From: viewerRegion, To: lab.Home(viewerRegion)}].Stats
+	s.link = c.lab.Network()[emulator.Direction{From: viewerRegion, To: lab.Home(viewerRegion)}].Stats
 	return s
 }
 
 // follow returns what the viewer receives in a window, and logs it second by second.
-func (c *call) follow(phase string, window time.Duration) intake {
+func (c *call) follow(phase string, window time.Duration) windowStats {
 	c.Helper()
 	first := c.sample()
-	began, last, longestGap, rows := time.Now(), first, 0.0, []string{timelineHeader}
+	started, last, longestGap, rows := time.Now(), first, 0.0, []string{timelineHeader}
 	for second := 1; second <= int(window/time.Second); second++ {
-		time.Sleep(time.Until(began.Add(time.Duration(second) * time.Second)))
+		time.Sleep(time.Until(started.Add(time.Duration(second) * time.Second)))
 		now := c.sample()
 		rows = append(rows, now.since(last).timelineRow(second))
 		last, longestGap = now, max(longestGap, now.Gap)

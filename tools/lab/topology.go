@@ -10,20 +10,20 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// Topology is what a lab consists of.
+// Topology describes a lab's regions and links.
 type Topology struct {
 	Regions []Region
 	Links   []Link // pairs without a link cannot reach each other
-	Seed    uint64 // of everything random on the links
+	Seed    uint64 // for loss and jitter
 }
 
-// Region is a place with a router of its own.
+// Region is a site with its own router.
 type Region struct {
 	Name    string     // 1 to 8 lower-case letters and digits
 	Nodes   int        // namespaces for nodes, 0 for 1
 	Clients int        // namespaces for clients, 0 for 1
-	NAT     bool       // one more client, behind a NAT that lets nothing new in
-	V6Only  bool       // the clients have no IPv4 address; the one behind the NAT has
+	NAT     bool       // adds a client behind a NAT that drops inbound connections
+	V6Only  bool       // clients have no IPv4 address, except the one behind the NAT
 	Addr    netip.Addr // IPv4 address of the first node, which has its /24 for itself; zero: 10.R.1.10
 }
 
@@ -45,11 +45,11 @@ func Mesh() Topology {
 	}
 }
 
-// Home is the name of the region where the people of a region are.
+// Home returns the name of the region that holds a region's clients.
 func Home(region string) string { return region + "home" }
 
-// WithHomes adds a home to every region: a region for its clients, near its nodes, and as much farther from all others as near says.
-// A NAT stands at home.
+// WithHomes adds a home to every region: a region for its clients, with a delay of near to its nodes and an extra near
+// to all others. A region's NAT moves to its home.
 func (t Topology) WithHomes(near time.Duration) Topology {
 	homes := Topology{Regions: slices.Clone(t.Regions), Links: slices.Clone(t.Links), Seed: t.Seed}
 	for k, r := range t.Regions {
@@ -67,25 +67,25 @@ func (t Topology) WithHomes(near time.Duration) Topology {
 
 // Subnets of a region: third byte of 10.R.S.0/24 and third group of fd00:R:S::/64.
 const (
-	nodeSubnet   = 1
-	clientSubnet = 2
-	natSubnet    = 3
-	moreNodes    = 9  // node k (from 2) has 9+k
-	moreClients  = 19 // client k (from 2) has 19+k
-	mostHosts    = 10
+	nodeSubnet      = 1
+	clientSubnet    = 2
+	natSubnet       = 3
+	extraNodeBase   = 9  // node k (from 2) has 9+k
+	extraClientBase = 19 // client k (from 2) has 19+k
+	maxHosts        = 10
 )
 
-// subnet is one host and its wire to the router of its region.
+// subnet is one host and its link to the region's router.
 type subnet struct {
 	region int // from 1
 	number int
 	host   string // node, node2, cli, cli2, nat
 	v6Only bool
-	addr   netip.Addr // of the host, when it is not of the region's own network
+	addr   netip.Addr // overrides the host's address in the region's network
 }
 
-// ends returns the IPv4 addresses of the router and of the host.
-func (s subnet) ends() (router, host netip.Addr) {
+// addrs returns the IPv4 addresses of the router and of the host.
+func (s subnet) addrs() (router, host netip.Addr) {
 	if !s.addr.IsValid() {
 		return s.v4(1), s.v4(10)
 	}
@@ -114,13 +114,13 @@ func (r Region) subnets(n int) (nodes, clients []subnet) {
 		if k == 0 {
 			nodes = append(nodes, subnet{region: n, number: nodeSubnet, host: "node", addr: r.Addr})
 		} else {
-			nodes = append(nodes, subnet{region: n, number: moreNodes + k + 1, host: fmt.Sprintf("node%d", k+1)})
+			nodes = append(nodes, subnet{region: n, number: extraNodeBase + k + 1, host: fmt.Sprintf("node%d", k+1)})
 		}
 	}
 	for k := range max(r.Clients, 1) {
 		c := subnet{region: n, number: clientSubnet, host: "cli", v6Only: r.V6Only}
 		if k > 0 {
-			c.number, c.host = moreClients+k+1, fmt.Sprintf("cli%d", k+1)
+			c.number, c.host = extraClientBase+k+1, fmt.Sprintf("cli%d", k+1)
 		}
 		clients = append(clients, c)
 	}
@@ -138,8 +138,8 @@ func (t Topology) validate() error {
 		if !regionName.MatchString(r.Name) || known[r.Name] {
 			return fmt.Errorf("region %q: want a name of its own, of 1 to 8 lower-case letters and digits", r.Name)
 		}
-		if r.Nodes < 0 || r.Nodes > mostHosts || r.Clients < 0 || r.Clients > mostHosts {
-			return fmt.Errorf("region %s: %d nodes, %d clients: want 0 to %d", r.Name, r.Nodes, r.Clients, mostHosts)
+		if r.Nodes < 0 || r.Nodes > maxHosts || r.Clients < 0 || r.Clients > maxHosts {
+			return fmt.Errorf("region %s: %d nodes, %d clients: want 0 to %d", r.Name, r.Nodes, r.Clients, maxHosts)
 		}
 		known[r.Name] = true
 	}

@@ -28,9 +28,9 @@ func TestHostsOfARegion(t *testing.T) {
 	}
 }
 
-// No two hosts share a wire, however many there are.
+// No two hosts share a subnet, however many there are.
 func TestSubnetsDoNotCollide(t *testing.T) {
-	nodes, clients := Region{Nodes: mostHosts, Clients: mostHosts}.subnets(1)
+	nodes, clients := Region{Nodes: maxHosts, Clients: maxHosts}.subnets(1)
 	taken := map[int]string{natSubnet: "nat"}
 	for _, s := range append(nodes, clients...) {
 		if other, found := taken[s.number]; found {
@@ -40,7 +40,7 @@ func TestSubnetsDoNotCollide(t *testing.T) {
 	}
 }
 
-func TestMeshIsSound(t *testing.T) {
+func TestMeshIsValid(t *testing.T) {
 	if err := Mesh().validate(); err != nil {
 		t.Error(err)
 	}
@@ -68,12 +68,12 @@ func TestHomesAreNearTheirOwnNodeAndFarFromOthers(t *testing.T) {
 	}
 }
 
-func TestUnsoundTopologies(t *testing.T) {
+func TestInvalidTopologies(t *testing.T) {
 	for name, topology := range map[string]Topology{
 		"empty":         {},
 		"two of a name": {Regions: []Region{{Name: "eu"}, {Name: "eu"}}},
 		"long name":     {Regions: []Region{{Name: "europewest"}}},
-		"many nodes":    {Regions: []Region{{Name: "eu", Nodes: mostHosts + 1}}},
+		"many nodes":    {Regions: []Region{{Name: "eu", Nodes: maxHosts + 1}}},
 		"unknown link":  {Regions: []Region{{Name: "eu"}}, Links: []Link{{A: "eu", B: "us"}}},
 		"link to self":  {Regions: []Region{{Name: "eu"}}, Links: []Link{{A: "eu", B: "eu"}}},
 		"negative delay": {

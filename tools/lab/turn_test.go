@@ -37,8 +37,9 @@ const selectedLocal = `(async () => {
 	return { candidateType: 'none' };
 })()`
 
-// TestNetworkWithoutUDP is a meeting of three at three nodes, one of whom is in a network that lets no UDP through: over TURN on TCP,
-// then, with that port closed too, over TURN on the TLS port. A node without TURN lets its page say why nothing comes through.
+// TestNetworkWithoutUDP has three participants meet at three nodes, one from a network that blocks UDP. It uses TURN
+// over TCP and then, with that port blocked too, over the TLS port. At a node without TURN, its page must explain why
+// there is no media.
 func TestNetworkWithoutUDP(t *testing.T) {
 	topology := fourRegions()
 	for k := range topology.Regions {
@@ -62,12 +63,12 @@ func TestNetworkWithoutUDP(t *testing.T) {
 		m.enter(m.visitor(uint8(k+2), region, lab.Media{}), m.cluster.Member(region), "firewall")
 	}
 
-	m.over(blocked, "tcp", "turn:")
+	m.checkRelayed(blocked, "tcp", "turn:")
 	m.leave(blocked)
 	if err := m.lab.BlockTCP(lab.Home("eu"), 3478); err != nil {
 		t.Fatal(err)
 	}
-	m.over(blocked, "tls", "turns:")
+	m.checkRelayed(blocked, "tls", "turns:")
 
 	const reason = "your network seems to block UDP, and this server offers no relay (TURN)"
 	if err := without.Wait(fmt.Sprintf("document.querySelector('[role=status]')?.innerText.includes(%q)", reason), 60*time.Second); err != nil {
@@ -80,7 +81,7 @@ func TestNetworkWithoutUDP(t *testing.T) {
 	}
 }
 
-// behindNAT starts a browser that takes every certificate behind the NAT of a home.
+// behindNAT starts a browser that accepts any certificate, behind a home's NAT.
 func (m *mesh) behindNAT(number uint8, region string) *visitor {
 	m.Helper()
 	b, err := m.lab.Browser(m.lab.NATClient(lab.Home(region)), lab.BrowserOptions{
@@ -94,12 +95,12 @@ func (m *mesh) behindNAT(number uint8, region string) *visitor {
 	return v
 }
 
-// over lets a visitor come into the meeting, and checks that everybody sees everybody and that its media goes over a relay.
-func (m *mesh) over(v *visitor, protocol, scheme string) {
+// checkRelayed joins a visitor, and checks that everybody sees everybody and that its media is relayed.
+func (m *mesh) checkRelayed(v *visitor, protocol, scheme string) {
 	m.Helper()
 	m.enter(v, m.cluster.Member(v.home), "firewall")
-	m.met(m.people...)
-	m.judged(6*time.Second, m.people, m.meet(m.people, 15))
+	m.awaitVideo(m.people...)
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 15))
 	var way relayed
 	if err := v.page.Eval(selectedLocal, &way); err != nil {
 		m.Fatal(err)
@@ -108,13 +109,13 @@ func (m *mesh) over(v *visitor, protocol, scheme string) {
 	if way.Type != "relay" || way.Protocol != protocol || !strings.HasPrefix(way.URL, scheme) {
 		m.Errorf("%v sends its media by %+v, want a relay over %s", v, way, protocol)
 	}
-	// It is told of the nearest other node and of its own one, whose relay is there sooner.
+	// It is offered the nearest other node and its own, whose relay is ready sooner.
 	if way.Address != m.lab.Node("us").Addr().String() && way.Address != m.lab.Node("eu").Addr().String() {
 		m.Errorf("%v has its relay at %s", v, way.Address)
 	}
 }
 
-// withoutTURN brings a visitor into a room of a node that is alone and has no TURN, in another tab.
+// withoutTURN joins a visitor, in another tab, at a single node without TURN.
 func (m *mesh) withoutTURN(v *visitor) *lab.Page {
 	m.Helper()
 	host := m.lab.Node("sa")

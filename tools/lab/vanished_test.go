@@ -11,13 +11,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// cutOff has a machine vanish: it neither answers nor refuses.
+// cutOff makes a machine drop all packets silently.
 const cutOff = `nft 'add table inet vanished
 	add chain inet vanished in { type filter hook input priority 0; policy drop; }
 	add chain inet vanished out { type filter hook output priority 0; policy drop; }'`
 
-// ways are how a node can vanish, by its process or with its machine, and come back.
-var ways = []struct {
+// failureModes are the failures of a node's process and of its machine, each with its repair.
+var failureModes = []struct {
 	name         string
 	vanish, back func(*mesh, *lab.Member) error
 }{
@@ -36,10 +36,11 @@ func cut(script string) func(*mesh, *lab.Member) error {
 	}
 }
 
-// TestNodeVanished takes the node of one of two away, by its process or with its machine, as often as -lab.kills says. The nodes have no names, unless
-// -lab.names is set. The participant goes on at another node within seconds, and nobody is seen to leave.
+// TestNodeVanished removes the node of one of two participants, by its process or its machine, -lab.kills times. The
+// nodes have no names unless -lab.names is set. The participant must continue at another node within seconds, and
+// nobody may see it leave.
 func TestNodeVanished(t *testing.T) {
-	for _, way := range ways {
+	for _, way := range failureModes {
 		t.Run(way.name, func(t *testing.T) {
 			m := newMesh(t, lab.Mesh())
 			for _, region := range []string{"eu", "us", "ap"} {
@@ -57,15 +58,15 @@ func TestNodeVanished(t *testing.T) {
 			for k, region := range []string{"us", "eu"} {
 				m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "vanished")
 			}
-			m.met(m.people...)
+			m.awaitVideo(m.people...)
 			for left := *killsFlag; left > 0; left-- {
-				time.Sleep(3 * time.Second) // it is on record at another node
+				time.Sleep(3 * time.Second) // the session is replicated
 				home := m.homeOf(m.people[0], "vanished")
-				began, load := m.follow(func() error { return way.vanish(m, home) })
+				started, load := m.follow(func() error { return way.vanish(m, home) })
 				for _, v := range m.people {
-					m.returned(v, began, load, soon, soon)
+					m.checkRecovered(v, started, load, maxOutage, maxOutage)
 				}
-				m.nobodyCameOrWent(began, m.people...)
+				m.checkRosterStable(started, m.people...)
 				if left == 1 {
 					break
 				}
@@ -76,21 +77,21 @@ func TestNodeVanished(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			m.judged(4*time.Second, m.people, m.meet(m.people, 10))
+			m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
 			m.chat("vanished", m.people...)
 		})
 	}
 }
 
 const (
-	// soon is how long somebody may be without sound or pictures whose node is gone, and the others without theirs.
-	soon = 5 * time.Second
-	// absence is how long it is watched.
-	absence = 12 * time.Second
+	// maxOutage bounds the loss of audio or video, in both directions, for a participant whose node is gone.
+	maxOutage = 5 * time.Second
+	// outageWindow is the length of the measurement.
+	outageWindow = 12 * time.Second
 )
 
 // follow has the pages record when audio and video return after something happens. It returns when that was, and the load meanwhile.
-func (m *mesh) follow(happens func() error) (began time.Time, load lab.Load) {
+func (m *mesh) follow(happens func() error) (started time.Time, load lab.Load) {
 	m.Helper()
 	for _, v := range m.people {
 		if err := v.page.Eval(followReturn, nil); err != nil {
@@ -99,41 +100,41 @@ func (m *mesh) follow(happens func() error) (began time.Time, load lab.Load) {
 	}
 	time.Sleep(time.Second)
 	load, err := m.lab.Load(func() {
-		began = time.Now()
+		started = time.Now()
 		if err := happens(); err != nil {
 			m.Fatal(err)
 		}
-		time.Sleep(absence)
+		time.Sleep(outageWindow)
 	})
 	if err != nil {
 		m.Fatal(err)
 	}
-	return began, load
+	return started, load
 }
 
-// returned checks that somebody has audio and video again, and in the long tier how soon.
-func (m *mesh) returned(v *visitor, began time.Time, load lab.Load, audio, video time.Duration) {
+// checkRecovered checks that a visitor has audio and video again, and in the long tier how soon.
+func (m *mesh) checkRecovered(v *visitor, started time.Time, load lab.Load, audio, video time.Duration) {
 	m.Helper()
-	back := m.phases(v, began)
-	var wrong complaints
-	for kind, bar := range map[string]time.Duration{"sound": audio, "pictures": video} {
+	back := m.logRecovery(v, started)
+	var problems problemList
+	for kind, limit := range map[string]time.Duration{"sound": audio, "pictures": video} {
 		switch after, ok := back[kind]; {
 		case !ok:
-			wrong.add("%v: %s did not stop and return", v, kind)
-		case after > bar:
-			wrong.quality("%v has %s again after %v, want %v at most", v, kind, after, bar)
+			problems.add("%v: %s did not stop and return", v, kind)
+		case after > limit:
+			problems.quality("%v has %s again after %v, want %v at most", v, kind, after, limit)
 		}
 	}
-	report(m.T, load, wrong)
+	report(m.T, load, problems)
 }
 
-// phases logs what a page wrote down, and returns when sound and pictures came again.
-func (m *mesh) phases(v *visitor, began time.Time) map[string]time.Duration {
+// logRecovery logs a page's events, and returns when audio and video came back.
+func (m *mesh) logRecovery(v *visitor, started time.Time) map[string]time.Duration {
 	m.Helper()
 	var events []struct {
 		At   int64  `json:"at"` // ms
 		What string `json:"what"`
-		Back string `json:"back"` // sound or pictures
+		Back string `json:"back"` // the kind of media that came back
 	}
 	if err := v.page.Eval("atollLab.returned", &events); err != nil {
 		m.Fatal(err)
@@ -141,7 +142,7 @@ func (m *mesh) phases(v *visitor, began time.Time) map[string]time.Duration {
 	var phases strings.Builder
 	back := map[string]time.Duration{}
 	for _, e := range events {
-		after := time.UnixMilli(e.At).Sub(began)
+		after := time.UnixMilli(e.At).Sub(started)
 		fmt.Fprintf(&phases, "\n%6.2f s: %s", after.Seconds(), e.What)
 		if e.Back != "" && after > 0 {
 			back[e.Back] = after
@@ -151,8 +152,8 @@ func (m *mesh) phases(v *visitor, began time.Time) map[string]time.Duration {
 	return back
 }
 
-// followReturn makes a page write down when sound and pictures that had stopped for half a second begin again, and what its sockets and
-// connections do meanwhile.
+// followReturn makes a page record when audio or video resumes after a stop of half a second, and its socket and
+// connection events meanwhile.
 const followReturn = `(() => {
 	const log = atollLab.returned = [];
 	const say = (what, back = '') => log.push({ at: Date.now(), what, back });

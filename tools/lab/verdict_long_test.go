@@ -29,13 +29,13 @@ func (e *errorCounter) Errorf(format string, args ...any) {
 }
 
 func TestStarvedMeasurementNeverPasses(t *testing.T) {
-	var slow, wrongTile complaints
+	var slow, wrongTile problemList
 	slow.add("slow")
 	wrongTile.add("slow")
 	wrongTile.must("somebody else")
 	for name, c := range map[string]struct {
 		load                 lab.Load
-		wrong                complaints
+		problems             problemList
 		faults, inconclusive int
 	}{
 		"met":                 {lab.Load{Lab: 1}, nil, 0, 0},
@@ -46,14 +46,14 @@ func TestStarvedMeasurementNeverPasses(t *testing.T) {
 		"wrong tile, starved": {lab.Load{Others: maxForeignLoad}, wrongTile, 1, 1},
 	} {
 		got := errorCounter{TB: t}
-		if report(&got, c.load, c.wrong); got.faults != c.faults || got.inconclusive != c.inconclusive {
+		if report(&got, c.load, c.problems); got.faults != c.faults || got.inconclusive != c.inconclusive {
 			t.Errorf("%s: %d faults and %d inconclusive, want %d and %d", name, got.faults, got.inconclusive, c.faults, c.inconclusive)
 		}
 	}
 }
 
-// TestIdentityIsNoMachinesDoing checks that somebody else's picture is wrong at once, and one that cannot be read is not.
-func TestIdentityIsNoMachinesDoing(t *testing.T) {
+// Another participant's video is a certain fault, and unreadable video is not.
+func TestWrongIdentityIsCertain(t *testing.T) {
 	of := func(strips ...int64) (v lab.Video) {
 		for k, s := range strips {
 			v.Samples = append(v.Samples, [2]int64{s, int64(k)})
@@ -62,8 +62,8 @@ func TestIdentityIsNoMachinesDoing(t *testing.T) {
 	}
 	own, other := int64(picture.Strip(3, 0)), int64(picture.Strip(4, 0))
 	for name, c := range map[string]struct {
-		video       lab.Video
-		wrong, sure bool
+		video          lab.Video
+		problems, sure bool
 	}{
 		"own":        {of(own, own), false, false},
 		"other":      {of(other, other), true, true},
@@ -71,10 +71,10 @@ func TestIdentityIsNoMachinesDoing(t *testing.T) {
 		"both":       {of(own, other), true, false},
 		"none":       {of(), true, false},
 	} {
-		var wrong complaints
-		wrong.identity("it", c.video, 3)
-		if got := len(wrong) > 0; got != c.wrong || got && wrong[0].sure != c.sure {
-			t.Errorf("%s: %+v, want wrong %v and sure %v", name, wrong, c.wrong, c.sure)
+		var problems problemList
+		problems.identity("it", c.video, 3)
+		if got := len(problems) > 0; got != c.problems || got && problems[0].certain != c.sure {
+			t.Errorf("%s: %+v, want wrong %v and sure %v", name, problems, c.problems, c.sure)
 		}
 	}
 }

@@ -17,52 +17,53 @@ const maxForeignLoad = 0.4
 // maxPipelineDelay is how much older than its network path a displayed frame may be.
 const maxPipelineDelay = 120 * ms
 
-// complaint is a missed bar.
-type complaint struct {
-	what string
-	sure bool // CPU starvation cannot cause it
+// problem is a missed limit.
+type problem struct {
+	what    string
+	certain bool // CPU starvation cannot cause it
 }
 
-func (c complaint) String() string { return c.what }
+func (c problem) String() string { return c.what }
 
-type complaints []complaint
+type problemList []problem
 
 // add records a miss that CPU starvation can cause.
-func (c *complaints) add(format string, args ...any) {
-	*c = append(*c, complaint{what: fmt.Sprintf(format, args...)})
+func (c *problemList) add(format string, args ...any) {
+	*c = append(*c, problem{what: fmt.Sprintf(format, args...)})
 }
 
 // must records a miss that CPU starvation cannot cause.
-func (c *complaints) must(format string, args ...any) {
-	*c = append(*c, complaint{what: fmt.Sprintf(format, args...), sure: true})
+func (c *problemList) must(format string, args ...any) {
+	*c = append(*c, problem{what: fmt.Sprintf(format, args...), certain: true})
 }
 
-// quality records a missed bar on frame rate, delay, loss or bitrate. Only the long tier has such bars: they need a quiet machine.
-func (c *complaints) quality(format string, args ...any) {
+// quality records a missed limit on frame rate, delay, loss or bitrate. Only the long tier has such limits, because
+// they need a quiet machine.
+func (c *problemList) quality(format string, args ...any) {
 	if tier.Long() {
 		c.add(format, args...)
 	}
 }
 
 // moving checks that a video is not frozen.
-func (c *complaints) moving(seen string, v lab.Video, minFrames int) {
+func (c *problemList) moving(seen string, v lab.Video, minFrames int) {
 	switch n := len(v.Samples); {
 	case n < 2:
-		c.add("%s stands still: it shows %d frames", seen, n)
+		c.add("%s is frozen: it shows %d frames", seen, n)
 	case n < minFrames:
 		c.quality("%s shows %d frames, want %d or more", seen, n, minFrames)
 	}
 }
 
 // rate checks the frame rate of a video.
-func (c *complaints) rate(seen string, v lab.Video, minFPS float64) {
+func (c *problemList) rate(seen string, v lab.Video, minFPS float64) {
 	if v.FPS() < minFPS {
 		c.quality("%s has %.1f fps, want %.1f or more", seen, v.FPS(), minFPS)
 	}
 }
 
 // identity checks whose video a tile shows.
-func (c *complaints) identity(seen string, v lab.Video, want uint8) {
+func (c *problemList) identity(seen string, v lab.Video, want uint8) {
 	id, sure := v.Identity()
 	switch {
 	case sure >= 0.9 && id != want:
@@ -73,28 +74,28 @@ func (c *complaints) identity(seen string, v lab.Video, want uint8) {
 }
 
 // verdict checks the reports of one window.
-type verdict func(reports []lab.Report) complaints
+type verdict func(reports []lab.Report) problemList
 
-// measure runs one measurement, once, and reports its complaints.
-func measure(t *testing.T, l *lab.Lab, run func() complaints) {
+// measure runs one measurement, once, and reports its problems.
+func measure(t *testing.T, l *lab.Lab, run func() problemList) {
 	t.Helper()
-	var wrong complaints
-	load, err := l.Load(func() { wrong = run() })
+	var problems problemList
+	load, err := l.Load(func() { problems = run() })
 	if err != nil {
 		t.Fatal(err)
 	}
-	report(t, load, wrong)
+	report(t, load, problems)
 }
 
-// report fails a test for each complaint. In the long tier, a starved measurement is inconclusive even without complaints, because a
-// starved control hides faults.
-func report(t testing.TB, load lab.Load, wrong complaints) {
+// report fails a test for each problem. In the long tier, a starved measurement is inconclusive even without problems,
+// because a starved control hides faults.
+func report(t testing.TB, load lab.Load, problems problemList) {
 	t.Helper()
 	t.Logf("the lab takes %.2f cores, other processes %.2f; the emulator is late by %v", load.Lab, load.Others, load.Late)
 	starved := tier.Long() && load.Others >= maxForeignLoad
-	var doubtful complaints
-	for _, w := range wrong {
-		if starved && !w.sure {
+	var doubtful problemList
+	for _, w := range problems {
+		if starved && !w.certain {
 			doubtful = append(doubtful, w)
 		} else {
 			t.Error(w)

@@ -11,7 +11,7 @@
 //   profile              a folder of its own, empty
 //   scripts              run before any of a page's own
 //   secure               origins that count as secure though they are http
-//   camera               picture file for the camera, '' for the browser's own fake; Chromium only
+//   camera               video file for the camera, '' for the browser's own fake; Chromium only
 //   viewport             { width, height }
 //   args                 more command line arguments
 import { chromium } from './chromium.mjs';

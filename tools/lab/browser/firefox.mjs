@@ -4,7 +4,7 @@ import puppeteer from 'puppeteer-core';
 import { startSpeaker } from './speaker.mjs';
 
 const prefs = {
-  // No questions, no sound that waits for a click.
+  // No prompts, no autoplay restrictions.
   'media.navigator.permission.disabled': true,
   'media.navigator.streams.fake': true,
   'media.autoplay.default': 0,

@@ -1,13 +1,13 @@
 //go:build linux
 
-// Package emulator moves real packets through the network that package wan decides.
+// Package emulator moves real packets through the network that package wan models.
 //
-// It opens one TUN device, named wan0, inside the network namespace of each place and carries what the kernel routes into it
-// to the device of the place that the destination address belongs to, by way of one [wan.Line] per directed pair of places.
-// Packets for no place are counted and dropped. Pairs that no link was given for are down.
+// It opens a TUN device named wan0 in each site's network namespace. A packet that the kernel routes into it goes to
+// the device of the site that owns the destination address, through one [wan.Pipe] per directed pair of sites. Packets
+// for no site are counted and dropped. Pairs without a link are down.
 //
-// It stands in for tc netem, which not every kernel has, and can be changed while running. One goroutine reads each device
-// and one serves each line; all end with Close, and the devices end with them.
+// It replaces tc netem, which not every kernel has, and can be reconfigured while running. One goroutine reads each
+// device and one serves each pipe. Close ends them all and removes the devices.
 package emulator
 
 import (
@@ -28,33 +28,33 @@ const Device = "wan0"
 // MTU is the largest packet that a device carries.
 const MTU = 1500
 
-// Place is where the network ends: a router namespace and the addresses behind it.
-type Place struct {
+// Site is a router namespace and the addresses behind it.
+type Site struct {
 	Name     string
 	Prefixes []netip.Prefix
-	Enter    func(func() error) error // runs a function inside the place's network namespace
+	Enter    func(func() error) error // runs a function inside the site's network namespace
 }
 
-// Direction names one line: packets from one place to another.
+// Direction identifies the pipe from one site to another.
 type Direction struct{ From, To string }
 
-// Emulator is a running network between places.
+// Emulator is a running network between sites.
 type Emulator struct {
 	table    *wan.Table
 	devices  map[string]*os.File
-	lines    map[Direction]*line
+	pipes    map[Direction]*pipe
 	unrouted atomic.Uint64
 
-	stop    chan struct{}
-	running sync.WaitGroup
+	stop chan struct{}
+	wg   sync.WaitGroup
 }
 
-// Open makes the devices and starts the network. Every directed pair of places is down until Set says otherwise.
-// The random choices of each line follow from seed.
-func Open(places []Place, seed uint64) (*Emulator, error) {
-	e := &Emulator{devices: map[string]*os.File{}, lines: map[Direction]*line{}, stop: make(chan struct{})}
+// Open creates the devices and starts the network. Every direction is down until Set is called. Each pipe's randomness
+// derives from seed.
+func Open(sites []Site, seed uint64) (*Emulator, error) {
+	e := &Emulator{devices: map[string]*os.File{}, pipes: map[Direction]*pipe{}, stop: make(chan struct{})}
 	prefixes := map[string][]netip.Prefix{}
-	for _, p := range places {
+	for _, p := range sites {
 		prefixes[p.Name] = p.Prefixes
 		var device *os.File
 		err := p.Enter(func() (err error) {
@@ -68,61 +68,61 @@ func Open(places []Place, seed uint64) (*Emulator, error) {
 		e.devices[p.Name] = device
 	}
 	e.table = wan.NewTable(prefixes)
-	for _, from := range places {
-		for _, to := range places {
+	for _, from := range sites {
+		for _, to := range sites {
 			if from.Name == to.Name {
 				continue
 			}
 			seed++
-			e.lines[Direction{from.Name, to.Name}] = &line{
-				line: wan.NewLine(wan.Impairment{Down: true}, seed), wake: make(chan struct{}, 1), out: e.devices[to.Name],
+			e.pipes[Direction{from.Name, to.Name}] = &pipe{
+				model: wan.NewPipe(wan.Impairment{Down: true}, seed), wake: make(chan struct{}, 1), out: e.devices[to.Name],
 			}
 		}
 	}
 	for name, device := range e.devices {
-		e.running.Go(func() { e.read(name, device) })
+		e.wg.Go(func() { e.read(name, device) })
 	}
-	for _, l := range e.lines {
-		e.running.Go(func() { l.serve(e.stop) })
+	for _, l := range e.pipes {
+		e.wg.Go(func() { l.serve(e.stop) })
 	}
 	return e, nil
 }
 
-// Close removes the devices and waits until nothing runs any more.
+// Close removes the devices and waits for all goroutines.
 func (e *Emulator) Close() error {
 	close(e.stop)
 	var errs []error
 	for _, d := range e.devices {
 		errs = append(errs, d.Close())
 	}
-	e.running.Wait()
+	e.wg.Wait()
 	return errors.Join(errs...)
 }
 
-// Set changes one direction from now on.
+// Set replaces the impairment of one direction.
 func (e *Emulator) Set(d Direction, i wan.Impairment) error {
 	return e.Change(d, func(old *wan.Impairment) { *old = i })
 }
 
-// Change edits what one direction does from now on.
+// Change edits the impairment of one direction.
 func (e *Emulator) Change(d Direction, edit func(*wan.Impairment)) error {
-	l := e.lines[d]
+	l := e.pipes[d]
 	if l == nil {
-		return fmt.Errorf("no line from %q to %q", d.From, d.To)
+		return fmt.Errorf("no link from %q to %q", d.From, d.To)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	i := l.line.Impairment()
+	i := l.model.Impairment()
 	edit(&i)
 	if err := i.Validate(); err != nil {
-		return fmt.Errorf("line from %s to %s: %w", d.From, d.To, err)
+		return fmt.Errorf("link from %s to %s: %w", d.From, d.To, err)
 	}
-	l.line.Set(time.Now(), i)
+	l.model.Set(time.Now(), i)
 	l.wakeUp()
 	return nil
 }
 
-// State is what a direction does and has done.
+// State is a direction's impairment and counters.
 type State struct {
 	Impairment wan.Impairment `json:"impairment"`
 	Stats      wan.Stats      `json:"stats"`
@@ -130,19 +130,18 @@ type State struct {
 
 // States returns the state of every direction.
 func (e *Emulator) States() map[Direction]State {
-	states := make(map[Direction]State, len(e.lines))
-	for d, l := range e.lines {
+	states := make(map[Direction]State, len(e.pipes))
+	for d, l := range e.pipes {
 		l.mu.Lock()
-		states[d] = State{l.line.Impairment(), l.line.Stats()}
+		states[d] = State{l.model.Impairment(), l.model.Stats()}
 		l.mu.Unlock()
 	}
 	return states
 }
 
-// Late returns the longest that a packet came later than its line wanted, because the machine had no time for it, since the last
-// call.
+// Late returns the longest that a packet was delivered after its due time, for lack of CPU, since the last call.
 func (e *Emulator) Late() (late time.Duration) {
-	for _, l := range e.lines {
+	for _, l := range e.pipes {
 		l.mu.Lock()
 		late, l.late = max(late, l.late), 0
 		l.mu.Unlock()
@@ -150,11 +149,11 @@ func (e *Emulator) Late() (late time.Duration) {
 	return late
 }
 
-// Unrouted returns how many packets were for no place.
+// Unrouted returns the number of packets for no site.
 func (e *Emulator) Unrouted() uint64 { return e.unrouted.Load() }
 
-// read takes packets that leave a place and offers each to the line that leads to its destination.
-func (e *Emulator) read(place string, device *os.File) {
+// read passes each packet that leaves a site to the pipe towards its destination.
+func (e *Emulator) read(site string, device *os.File) {
 	buffer := make([]byte, MTU)
 	for {
 		n, err := device.Read(buffer)
@@ -165,11 +164,11 @@ func (e *Emulator) read(place string, device *os.File) {
 		var to string
 		address, known := wan.Destination(buffer[:n])
 		if known {
-			to, known = e.table.Place(address)
+			to, known = e.table.Site(address)
 		}
-		l := e.lines[Direction{place, to}]
+		l := e.pipes[Direction{site, to}]
 		if !known || l == nil {
-			// IPv6 speaks multicast to its neighbours, which is nothing to worry about.
+			// IPv6 neighbour discovery uses multicast, which is expected.
 			if !address.IsMulticast() {
 				e.unrouted.Add(1)
 			}

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openTUN makes a TUN device in the network namespace of the calling thread. It is gone when the file is closed.
+// openTUN creates a TUN device in the calling thread's network namespace. Closing the file removes it.
 func openTUN(name string) (*os.File, error) {
 	const path = "/dev/net/tun"
 	fd, err := unix.Open(path, unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
@@ -26,6 +26,6 @@ func openTUN(name string) (*os.File, error) {
 		unix.Close(fd)
 		return nil, fmt.Errorf("make device %q: %w", name, err)
 	}
-	// Only now: the runtime's poller refuses a TUN descriptor that has no device yet.
+	// Not earlier: the runtime's poller rejects a TUN descriptor that has no device yet.
 	return os.NewFile(uintptr(fd), path), nil
 }

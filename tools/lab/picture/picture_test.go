@@ -28,7 +28,7 @@ func TestAgeWrapsWithTheClock(t *testing.T) {
 	})
 }
 
-func TestColoursAreToldApart(t *testing.T) {
+func TestColoursAreDistinct(t *testing.T) {
 	var all []uint8
 	for p := range uint8(12) {
 		all = append(all, p+1)
@@ -38,7 +38,7 @@ func TestColoursAreToldApart(t *testing.T) {
 		if got, ok := picture.Nearest(c, all...); !ok || got != p {
 			t.Errorf("%v of participant %d taken for %d, %v", c, p, got, ok)
 		}
-		// What a codec does to a colour.
+		// A typical codec error.
 		c.R, c.G, c.B = c.R-4, c.G+4, c.B-3
 		if got, ok := picture.Nearest(c, all...); !ok || got != p {
 			t.Errorf("changed %v of participant %d taken for %d, %v", c, p, got, ok)
@@ -52,7 +52,7 @@ func TestColoursAreToldApart(t *testing.T) {
 	}
 }
 
-func TestTonesAreToldApart(t *testing.T) {
+func TestTonesAreDistinct(t *testing.T) {
 	for a := range uint8(picture.Tones) {
 		for b := range a {
 			low, high := picture.Tone(b), picture.Tone(a)
@@ -120,7 +120,7 @@ func rgb(y, u, v byte) picture.RGB {
 	return picture.RGB{R: clamp(c + 1.596*e), G: clamp(c - 0.392*d - 0.813*e), B: clamp(c + 2.017*d)}
 }
 
-// Noise changes every picture and leaves its colour.
+// Noise changes every frame but preserves its mean colour.
 func TestNoise(t *testing.T) {
 	const frames = 2
 	f := picture.Format{Width: 640, Height: 360, FPS: 30, Noise: true}
@@ -142,6 +142,6 @@ func TestNoise(t *testing.T) {
 	c := picture.Colour(5)
 	flat := 16 + (65.481*float64(c.R)+128.553*float64(c.G)+24.966*float64(c.B))/255
 	if mean := float64(sum) / float64(len(a)); mean < flat-2 || mean > flat+2 || same > len(a)/20 {
-		t.Errorf("%.1f is the mean, want %.1f; %d of %d points are the same in the next picture", mean, flat, same, len(a))
+		t.Errorf("mean %.1f, want %.1f; %d of %d pixels are unchanged in the next frame", mean, flat, same, len(a))
 	}
 }

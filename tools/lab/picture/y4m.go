@@ -8,23 +8,23 @@ import (
 	"math/rand/v2"
 )
 
-// Format of a file.
+// Format describes a video file.
 type Format struct {
 	Width, Height int // even
 	FPS           int
-	Noise         bool // fills an encoder as a camera's picture does, where flat colours take a tenth of the rate
+	Noise         bool // saturates an encoder as a real camera does; flat colours need a tenth of the bitrate
 	// NoiseRows confines the noise to so many rows, 0 for all. An encoder cannot fit a whole frame of noise into its bitrate, and lowers
 	// its resolution or frame rate.
 	NoiseRows int
 }
 
-// Standard is what a camera gives when nobody asks for more.
+// Standard is the default camera format.
 var Standard = Format{Width: 640, Height: 360, FPS: 30}
 
 // WriteY4M writes frames of a participant's file as YUV4MPEG2 with 4:2:0 planes. A reader may repeat the file from its start.
 func WriteY4M(w io.Writer, f Format, participant uint8, frames int) error {
 	if f.Width < 2*Blocks || f.Height < 2*StripHeight || f.Width%2 != 0 || f.Height%2 != 0 || f.FPS < 1 {
-		return fmt.Errorf("write picture file: %dx%d at %d: want even sizes that hold a strip", f.Width, f.Height, f.FPS)
+		return fmt.Errorf("write video file: %dx%d at %d: want even sizes that hold a strip", f.Width, f.Height, f.FPS)
 	}
 	out := bufio.NewWriterSize(w, 1<<20)
 	fmt.Fprintf(out, "YUV4MPEG2 W%d H%d F%d:1 Ip A1:1 C420jpeg\n", f.Width, f.Height, f.FPS)
@@ -36,14 +36,14 @@ func WriteY4M(w io.Writer, f Format, participant uint8, frames int) error {
 		paint(luma, f, y, Strip(participant, n), n)
 		if f.Noise {
 			first := max(stripRows(f), f.Height-cmp.Or(f.NoiseRows, f.Height))
-			grain(luma[first*f.Width:], random)
+			addNoise(luma[first*f.Width:], random)
 		}
 		fmt.Fprint(out, "FRAME\n")
 		_, _ = out.Write(luma) // the writer keeps the first error for Flush
 		_, _ = out.Write(chroma)
 	}
 	if err := out.Flush(); err != nil {
-		return fmt.Errorf("write picture file: %w", err)
+		return fmt.Errorf("write video file: %w", err)
 	}
 	return nil
 }
@@ -72,12 +72,12 @@ func paint(luma []byte, f Format, background byte, strip uint16, frame int) {
 	}
 }
 
-// grain makes luma brighter and darker by chance; the mean stays.
-func grain(luma []byte, random *rand.Rand) {
-	const most = 24
+// addNoise adds zero-mean noise to luma.
+func addNoise(luma []byte, random *rand.Rand) {
+	const amplitude = 24
 	for i := 0; i < len(luma); i += 8 {
 		for bits, k := random.Uint64(), i; k < min(i+8, len(luma)); bits, k = bits>>8, k+1 {
-			luma[k] = byte(max(16, min(235, int(luma[k])+int(bits&0xff)*(2*most+1)>>8-most)))
+			luma[k] = byte(max(16, min(235, int(luma[k])+int(bits&0xff)*(2*amplitude+1)>>8-amplitude)))
 		}
 	}
 }
@@ -102,7 +102,7 @@ func flatChroma(f Format, u, v byte) []byte {
 	return planes
 }
 
-// yuv converts to limited-range BT.601, which is what a camera's frames are taken for.
+// yuv converts to limited-range BT.601, which browsers assume for camera frames.
 func yuv(c RGB) (y, u, v byte) {
 	r, g, b := float64(c.R)/255, float64(c.G)/255, float64(c.B)/255
 	return byte(16 + 65.481*r + 128.553*g + 24.966*b + 0.5),

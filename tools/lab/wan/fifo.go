@@ -2,7 +2,7 @@ package wan
 
 import "time"
 
-// fifo is a queue of packets with the time each is due; it forgets what it handed out.
+// fifo is a queue of packets and their due times. It keeps no reference to a popped packet.
 type fifo struct {
 	items []item
 	first int

@@ -5,33 +5,33 @@ import (
 	"slices"
 )
 
-// Table says which place an address belongs to. It does not change once made.
+// Table maps addresses to sites. It is immutable.
 type Table struct {
 	entries []entry
 }
 
 type entry struct {
 	prefix netip.Prefix
-	place  string
+	site   string
 }
 
-// NewTable makes a table from the prefixes of each place. The longest prefix that holds an address decides.
-func NewTable(places map[string][]netip.Prefix) *Table {
+// NewTable builds a table from each site's prefixes. The longest match wins.
+func NewTable(sites map[string][]netip.Prefix) *Table {
 	t := &Table{}
-	for place, prefixes := range places {
+	for site, prefixes := range sites {
 		for _, p := range prefixes {
-			t.entries = append(t.entries, entry{p.Masked(), place})
+			t.entries = append(t.entries, entry{p.Masked(), site})
 		}
 	}
 	slices.SortFunc(t.entries, func(a, b entry) int { return b.prefix.Bits() - a.prefix.Bits() })
 	return t
 }
 
-// Place returns the place of an address.
-func (t *Table) Place(a netip.Addr) (string, bool) {
+// Site returns the site of an address.
+func (t *Table) Site(a netip.Addr) (string, bool) {
 	for _, e := range t.entries {
 		if e.prefix.Contains(a) {
-			return e.place, true
+			return e.site, true
 		}
 	}
 	return "", false

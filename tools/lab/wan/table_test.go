@@ -19,7 +19,7 @@ func TestLongestPrefixDecides(t *testing.T) {
 	for address, want := range map[string]string{
 		"10.1.1.10": "eu", "10.1.7.10": "dc", "10.2.200.1": "us", "fd00:2:1::10": "us", "10.3.1.1": "", "::1": "",
 	} {
-		if got, _ := table().Place(netip.MustParseAddr(address)); got != want {
+		if got, _ := table().Site(netip.MustParseAddr(address)); got != want {
 			t.Errorf("%s belongs to %q, want %q", address, got, want)
 		}
 	}
@@ -51,7 +51,7 @@ func FuzzDestination(f *testing.F) {
 	f.Add(make([]byte, 40))
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		if a, ok := wan.Destination(packet); ok {
-			table().Place(a)
+			table().Site(a)
 		}
 	})
 }

@@ -1,10 +1,10 @@
 // Gives the page
-//   atollLab.arrived()           how many <video> elements show a picture that was received
-//   atollLab.look(picture)       the strip of every received picture that is shown now
+//   atollLab.arrived()           how many <video> elements show received video
+//   atollLab.look(picture)       the strip of every received video that is shown now
 //   atollLab.streams()           the statistics of everything that is received and sent
 //   atollLab.judge(ms, picture)  watches every <video> and listens to every <audio> and <video> for ms, and returns what was
 //                                seen and heard; what it means is decided in Go
-// Reading a picture converts the whole of it, so the judge looks only at received ones, every GAP ms: looking at all would cost
+// Reading a frame converts all of it, so the judge looks only at received ones, every GAP ms: looking at all would cost
 // as much as decoding them, on the cores that are under test.
 () => {
   const GAP = 80;
@@ -21,7 +21,7 @@
   const isRemote = (t) =>
     atollLab.connections.some((c) => c.getReceivers().some((receiver) => receiver.track === t));
 
-  // strip returns the bits in the top of a picture, or -1 when a block is neither black nor white.
+  // strip returns the bits in the top of a frame, or -1 when a block is neither black nor white.
   function strip(pen, video, picture) {
     const cell = 10;
     const width = picture.blocks * cell;
@@ -43,7 +43,7 @@
     return bits;
   }
 
-  // colour returns the mean of the flat part of a picture.
+  // colour returns the mean of the flat part of a frame.
   function colour(pen, video) {
     pen.drawImage(video, 0, video.videoHeight * 0.3, video.videoWidth, video.videoHeight * 0.3, 0, 0, 8, 8);
     const { data } = pen.getImageData(0, 0, 8, 8);
@@ -113,7 +113,7 @@
       'retransmittedPacketsSent', 'frameWidth', 'frameHeight', 'targetBitrate', 'qualityLimitationReason', 'scalabilityMode', 'active'],
   };
 
-  // streams returns the statistics of everything that is received and sent, with the codec and what the network has room for.
+  // streams returns the statistics of everything that is received and sent, with the codec and the bandwidth estimate.
   async function streams() {
     const found = { inbound: [], outbound: [] };
     for (const connection of atollLab.connections) {

@@ -1,5 +1,5 @@
 // Replaces what getUserMedia and getDisplayMedia give: a tone of the participant's own as microphone, and canvases that this
-// script paints as camera and screen. What config does not name stays the browser's. The pictures are described in the Go
+// script paints as camera and screen. What config does not name stays the browser's. The test patterns are described in the Go
 // package picture. A test can change the tone through atollLab.microphone.
 //
 // config: { hertz, camera, screen, blocks, stripHeight }, camera and screen each
@@ -24,7 +24,7 @@
     return out.stream.getAudioTracks()[0];
   }
 
-  // painter returns a function that makes a new track of one picture that is painted from its first call on.
+  // painter returns a function that makes a new track of one canvas that is painted from its first call on.
   function painter({ participant, clock, colour, width, height, fps }) {
     const { blocks, stripHeight } = config;
     let canvas;
@@ -54,7 +54,7 @@
     }
     return () => {
       if (!canvas) start();
-      // Whenever it was painted: with a rate, the browser's clock and ours beat, and Firefox sends 20 of 30 pictures.
+      // Whenever it was painted: with a rate, the browser's clock and ours beat, and Firefox sends 20 of 30 frames.
       return canvas.captureStream().getVideoTracks()[0];
     };
   }

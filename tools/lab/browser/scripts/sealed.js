@@ -1,5 +1,5 @@
-// Encrypts sound and pictures from end to end, as clients do it, with a cipher that hides nothing: a node sees what it sees of real ones.
-// In clear stay the first byte of sound, 10 bytes of key frames and 3 of others, and of AV1 the headers and sizes of its units (OBUs).
+// Encrypts audio and video end to end, as clients do, with a cipher that hides nothing: a node sees what it sees of real ones.
+// Unencrypted are the first byte of audio, 10 bytes of keyframes and 3 of others, and of AV1 the headers and sizes of its units (OBUs).
 () => {
   const cipher = (kind, sealed) => {
     const KEY = 0x5a;

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Command lab keeps three regions (eu, us, ap) as network namespaces on this machine, for trying things by hand.
+// Command lab runs three regions (eu, us, ap) as network namespaces on this machine, for manual experiments.
 //
 //	lab up                                 make them, with eu-us 40, us-ap 75, eu-ap 110 ms one way; stays until interrupted
 //	lab status                             show the links and what passed them

@@ -20,14 +20,14 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// control is where the lab that is up listens; only root may speak to it.
-const control = "/run/atoll-lab.sock"
+// controlSocket is the running lab's socket. Only root may connect.
+const controlSocket = "/run/atoll-lab.sock"
 
-// up makes the lab and keeps it until it is told to end.
+// up creates the lab and keeps it until it is stopped.
 func up() (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if _, err := ask(http.MethodGet, "/links", nil); err == nil {
+	if _, err := request(http.MethodGet, "/links", nil); err == nil {
 		return errors.New("a lab is up already; lab down ends it")
 	}
 	topology := lab.Mesh()
@@ -36,7 +36,7 @@ func up() (err error) {
 		return err
 	}
 	// The socket goes last: lab down waits for that.
-	defer os.Remove(control)
+	defer os.Remove(controlSocket)
 	l, err := lab.Open(topology)
 	if err != nil {
 		return errors.Join(err, listener.Close())
@@ -57,23 +57,22 @@ func up() (err error) {
 	return server.Shutdown(closing)
 }
 
-// listen opens the control socket. Nobody answers there, so what lies there is left over.
+// listen opens the control socket. The caller found no lab there, so an existing file is stale.
 func listen() (net.Listener, error) {
-	if err := os.Remove(control); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(controlSocket); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("remove old control socket: %w", err)
 	}
-	listener, err := net.Listen("unix", control)
+	listener, err := net.Listen("unix", controlSocket)
 	if err != nil {
 		return nil, fmt.Errorf("listen for lab status, set and down: %w", err)
 	}
 	listener.(*net.UnixListener).SetUnlinkOnClose(false)
-	if err := os.Chmod(control, 0o600); err != nil {
+	if err := os.Chmod(controlSocket, 0o600); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	return listener, nil
 }
 
-// handler answers the other commands.
 func handler(l *lab.Lab, stop func()) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /links", func(w http.ResponseWriter, _ *http.Request) {

@@ -20,24 +20,23 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// clinic is a lab whose nodes are examined by atoll doctor. Each region is a network of its own with a resolver, at its client, that knows
-// the names of the table.
-type clinic struct {
+// doctorLab is a lab whose nodes run atoll doctor. Each region is a separate network whose client host runs a resolver for
+// the DNS table.
+type doctorLab struct {
 	*testing.T
 	*lab.Lab
-	names     *names
+	dns       *dnsTable
 	authority authority
 }
 
-// promptly is how long the doctor may take.
-const promptly = 10 * time.Second
+const doctorTimeout = 10 * time.Second
 
-func newClinic(t *testing.T, topology lab.Topology) *clinic {
+func newDoctorLab(t *testing.T, topology lab.Topology) *doctorLab {
 	t.Helper()
-	c := &clinic{T: t, Lab: lab.New(t, topology), names: &names{records: map[string][]dns.RR{}}}
+	c := &doctorLab{T: t, Lab: lab.New(t, topology), dns: &dnsTable{records: map[string][]dns.RR{}}}
 	c.authority = newAuthority(t, c.Folder("authority"))
 	for _, r := range topology.Regions {
-		answer(t, c.Client(r.Name), c.names)
+		serveDNS(t, c.Client(r.Name), c.dns)
 		for _, host := range c.Nodes(r.Name) {
 			resolve(t, host, c.Client(r.Name))
 		}
@@ -48,17 +47,16 @@ func newClinic(t *testing.T, topology lab.Topology) *clinic {
 	return c
 }
 
-// run has a shell set something up on a host.
-func (c *clinic) run(host *lab.Namespace, script string, args ...any) {
+// run runs a shell script on a host.
+func (c *doctorLab) run(host *lab.Namespace, script string, args ...any) {
 	c.Helper()
 	if _, err := host.Run(c.Context(), "sh", "-ec", fmt.Sprintf(script, args...)); err != nil {
-		c.Error(err) // also while others are examined
+		c.Error(err) // not Fatal: other clusters run in parallel
 	}
 }
 
-// patient is a node of a cluster.
-type patient struct {
-	clinic  *clinic
+type doctorNode struct {
+	lab     *doctorLab
 	host    *lab.Namespace
 	process *lab.Process
 	data    string
@@ -66,13 +64,13 @@ type patient struct {
 }
 
 // start runs a node of a cluster with the flags given, and returns once it serves.
-func (c *clinic) start(cluster string, host *lab.Namespace, flags ...string) *patient {
+func (c *doctorLab) start(cluster string, host *lab.Namespace, flags ...string) *doctorNode {
 	c.Helper()
 	return c.startOn(":", cluster, host, flags...)
 }
 
-// startOn has a shell set up what only the node is to see, such as a disk at $DATA.
-func (c *clinic) startOn(setup, cluster string, host *lab.Namespace, flags ...string) *patient {
+// startOn first runs a shell script that sets up what only the node sees, such as a disk at $DATA.
+func (c *doctorLab) startOn(setup, cluster string, host *lab.Namespace, flags ...string) *doctorNode {
 	c.Helper()
 	p, err := c.launch(setup, cluster, host, flags...)
 	if err != nil {
@@ -81,8 +79,8 @@ func (c *clinic) startOn(setup, cluster string, host *lab.Namespace, flags ...st
 	return p
 }
 
-func (c *clinic) launch(setup, cluster string, host *lab.Namespace, flags ...string) (*patient, error) {
-	p := &patient{clinic: c, host: host, data: c.Folder("data-" + host.Name), program: program(c.T)}
+func (c *doctorLab) launch(setup, cluster string, host *lab.Namespace, flags ...string) (*doctorNode, error) {
+	p := &doctorNode{lab: c, host: host, data: c.Folder("data-" + host.Name), program: program(c.T)}
 	secret := filepath.Join(c.Folder(cluster), "secret")
 	if _, err := os.Stat(secret); err != nil {
 		text, err := host.Run(c.Context(), p.program, "secret")
@@ -106,11 +104,10 @@ func (c *clinic) launch(setup, cluster string, host *lab.Namespace, flags ...str
 	})
 }
 
-// at is the address at which the others find a node, as flags want it.
-func at(host *lab.Namespace) string { return host.Addr().String() }
+// addrOf returns a host's address for use in flags.
+func addrOf(host *lab.Namespace) string { return host.Addr().String() }
 
-// status is what a node says of its cluster.
-func (p *patient) status(ctx context.Context) (status lab.ClusterStatus, err error) {
+func (p *doctorNode) status(ctx context.Context) (status lab.ClusterStatus, err error) {
 	text, err := p.host.Get(ctx, "http://127.0.0.1:9090/api/v1/cluster")
 	if err == nil {
 		err = json.Unmarshal(text, &status)
@@ -118,16 +115,16 @@ func (p *patient) status(ctx context.Context) (status lab.ClusterStatus, err err
 	return status, err
 }
 
-// sees waits until a node knows of so many that live, itself among them, and has a link with each of the others.
-func (p *patient) sees(living int) {
-	p.clinic.Helper()
-	p.await(living, living-1)
+// awaitMembers waits until a node counts that many live members, including itself, and has a link to each other one.
+func (p *doctorNode) awaitMembers(alive int) {
+	p.lab.Helper()
+	p.await(alive, alive-1)
 }
 
-// await waits until a node knows of so many that live, and has so many links.
-func (p *patient) await(living, links int) {
-	p.clinic.Helper()
-	if err := lab.Eventually(p.clinic.Context(), 30*time.Second, func(ctx context.Context) error {
+// await waits until a node has the given numbers of live members and links.
+func (p *doctorNode) await(living, links int) {
+	p.lab.Helper()
+	if err := lab.Eventually(p.lab.Context(), 30*time.Second, func(ctx context.Context) error {
 		status, err := p.status(ctx)
 		if err != nil {
 			return err
@@ -144,11 +141,11 @@ func (p *patient) await(living, links int) {
 			}
 		}
 		if alive != living || up != links {
-			return fmt.Errorf("%s knows %d that live and has %d links, want %d and %d: %+v", p.host.Name, alive, up, living, links, status)
+			return fmt.Errorf("%s has %d live members and %d links, want %d and %d: %+v", p.host.Name, alive, up, living, links, status)
 		}
 		return nil
 	}); err != nil {
-		p.clinic.Error(err)
+		p.lab.Error(err)
 	}
 }
 
@@ -158,7 +155,6 @@ type diagnosis struct {
 	Checks []finding `json:"checks"`
 }
 
-// finding is one line of it.
 type finding struct {
 	Area   string `json:"area"`
 	Status string `json:"status"`
@@ -170,8 +166,8 @@ func (f finding) String() string {
 	return fmt.Sprintf("%-4s %s: %s\n\t-> %s", f.Status, f.Area, f.Text, f.Do)
 }
 
-// wrong are the lines that are not ok.
-func (d diagnosis) wrong() (all []finding) {
+// problems returns the findings that are not ok.
+func (d diagnosis) problems() (all []finding) {
 	for _, f := range d.Checks {
 		if f.Status != "ok" {
 			all = append(all, f)
@@ -180,28 +176,28 @@ func (d diagnosis) wrong() (all []finding) {
 	return all
 }
 
-// doctor examines a node as its operator would.
-func (p *patient) doctor() (d diagnosis, err error) {
-	began := time.Now()
-	text, err := p.host.Run(p.clinic.Context(), p.program, "doctor", "--json")
-	took := time.Since(began)
-	if wrong := json.Unmarshal([]byte(text), &d); wrong != nil {
-		return d, errors.Join(wrong, err)
+// doctor runs atoll doctor on the node.
+func (p *doctorNode) doctor() (d diagnosis, err error) {
+	started := time.Now()
+	text, err := p.host.Run(p.lab.Context(), p.program, "doctor", "--json")
+	elapsed := time.Since(started)
+	if problems := json.Unmarshal([]byte(text), &d); problems != nil {
+		return d, errors.Join(problems, err)
 	}
-	if took > promptly {
-		return d, fmt.Errorf("the doctor took %v", took)
+	if elapsed > doctorTimeout {
+		return d, fmt.Errorf("the doctor took %v", elapsed)
 	}
 	return d, nil
 }
 
-// names is a table of DNS records that resolvers answer from.
-type names struct {
+// dnsTable holds the records that the resolvers serve.
+type dnsTable struct {
 	mu      sync.Mutex
 	records map[string][]dns.RR // by name and type
 }
 
 // set replaces the records of a name and type: set("meet.example.org", "A", "192.0.2.1", "192.0.2.2").
-func (n *names) set(name, kind string, values ...string) {
+func (n *dnsTable) set(name, kind string, values ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	key := name + ". " + kind
@@ -215,8 +211,7 @@ func (n *names) set(name, kind string, values ...string) {
 	}
 }
 
-// ServeDNS answers from the table.
-func (n *names) ServeDNS(w dns.ResponseWriter, question *dns.Msg) {
+func (n *dnsTable) ServeDNS(w dns.ResponseWriter, question *dns.Msg) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	reply := new(dns.Msg).SetReply(question)
@@ -231,11 +226,11 @@ func (n *names) ServeDNS(w dns.ResponseWriter, question *dns.Msg) {
 			}
 		}
 	}
-	_ = w.WriteMsg(reply) // who asked asks again
+	_ = w.WriteMsg(reply) // the client retries
 }
 
-// answer makes a host a resolver.
-func answer(t *testing.T, host *lab.Namespace, by dns.Handler) {
+// serveDNS runs a DNS server on a host.
+func serveDNS(t *testing.T, host *lab.Namespace, by dns.Handler) {
 	t.Helper()
 	packets, err := host.ListenPacket(":53")
 	if err != nil {

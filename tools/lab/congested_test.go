@@ -11,55 +11,55 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// TestThinLine lets the downlink of one of three fall from 5 Mbit/s to 300 kbit/s in the tile view. One video keeps 10 fps, audio stays
-// whole, and only that page warns. Both videos move again when the bandwidth returns.
+// TestThinLine lowers the downlink of one of three participants from 5 Mbit/s to 300 kbit/s in the tile view. One video
+// keeps 10 fps, audio stays intact, and only that page warns. Both videos move again when the bandwidth returns.
 func TestThinLine(t *testing.T) {
 	viewer := guest{engine: *engineFlag, window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}
-	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, preferred())
-	m.shape(5_000_000, 60_000)
+	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, codecParameter())
+	m.shapeDownlink(5_000_000, 60_000)
 	time.Sleep(*beforeFlag)
-	measure(t, m.lab, func() complaints {
-		m.shape(300_000, 30_000)
+	measure(t, m.lab, func() problemList {
+		m.shapeDownlink(300_000, 30_000)
 		congested, _ := m.follow3("congested", *thinFlag)
 		return congested.at300kbps()
 	})
-	m.says(0, "", time.Second)
-	m.says(2, "Your connection is weak", time.Second)
-	m.shape(5_000_000, 60_000)
-	time.Sleep(10 * time.Second) // the bar for a recovery
-	measure(t, m.lab, func() (wrong complaints) {
+	m.awaitDownlinkWarning(0, "", time.Second)
+	m.awaitDownlinkWarning(2, "Your connection is weak", time.Second)
+	m.shapeDownlink(5_000_000, 60_000)
+	time.Sleep(10 * time.Second) // the limit for a recovery
+	measure(t, m.lab, func() (problems problemList) {
 		if moving, _ := m.received3("back", 4*time.Second); moving < 2 {
-			wrong.add("%d videos move after the bandwidth has returned, want 2", moving)
+			problems.add("%d videos move after the bandwidth has returned, want 2", moving)
 		}
-		return wrong
+		return problems
 	})
-	m.says(2, "", 30*time.Second)
+	m.awaitDownlinkWarning(2, "", 30*time.Second)
 }
 
-// shape sets the rate of the line to the third guest, and how many bytes wait before it.
-func (m *meeting) shape(rate int64, queue int) {
+// shapeDownlink sets the rate and the queue size in bytes of the third guest's downlink.
+func (m *meeting) shapeDownlink(rate int64, queue int) {
 	m.Helper()
 	if err := m.lab.Change("hub", place(3), func(i *wan.Impairment) { i.Rate, i.Queue = rate, queue }); err != nil {
 		m.Error(err)
 	}
 }
 
-// preferred is the parameter by which pages send the codec that -lab.codec names, VP8 by default.
-func preferred() string {
+// codecParameter returns the URL parameter that selects the codec of -lab.codec, VP8 by default.
+func codecParameter() string {
 	return fmt.Sprintf("config.videoQuality.codecPreferenceOrder=[%%22%s%%22]", *codecFlag)
 }
 
-// says waits until the page of guest k+1 says so of its own line, with "" nothing.
-func (m *meeting) says(k int, words string, patience time.Duration) {
+// awaitDownlinkWarning waits until the page of guest k+1 shows the given warning about its own connection, or none for "".
+func (m *meeting) awaitDownlinkWarning(k int, words string, timeout time.Duration) {
 	m.Helper()
 	const own = `(document.querySelector('[data-testid="weak"] p:not(.hidden)')?.textContent ?? "")`
 	told := fmt.Sprintf(`%s.startsWith(%q)`, own, words)
 	if words == "" {
 		told = own + ` === ""`
 	}
-	if err := m.pages[k].Wait(told, patience); err != nil {
+	if err := m.pages[k].Wait(told, timeout); err != nil {
 		said, _ := m.pages[k].Texts(`[data-testid="weak"] p`)
-		m.Errorf("%s is not told %q of its line but %q: %v", name(uint8(k+1)), words, said, err)
+		m.Errorf("%s: want the connection warning %q, got %q: %v", name(uint8(k+1)), words, said, err)
 	}
 }
 
@@ -68,7 +68,7 @@ func (m *meeting) received3(when string, d time.Duration) (moving int, concealed
 	m.Helper()
 	for k, r := range m.judge(d) {
 		if k == 2 {
-			m.Logf("%s: %+v", when, courseOf(r))
+			m.Logf("%s: %+v", when, perSecondOf(r))
 			concealed = r.Stats[len(r.Stats)-1].Concealed(r.Stats[0], len(m.guests)-1)
 		}
 		first, last := r.Stats[0].Inbound, r.Stats[len(r.Stats)-1].Inbound
@@ -88,7 +88,7 @@ func (m *meeting) received3(when string, d time.Duration) (moving int, concealed
 					float64(8*(s.BytesReceived-was.BytesReceived))/seconds/1000, s.FreezeSeconds-was.FreezeSeconds)
 			case s.Kind == "audio" && s.Samples > was.Samples:
 				share := float64(s.Concealed-was.Concealed) / float64(s.Samples-was.Samples)
-				what = fmt.Sprintf("%.1f %% of a sound concealed, %.0f ms late, %d NACKs", 100*share,
+				what = fmt.Sprintf("%.1f %% of an audio stream concealed, %.0f ms late, %d NACKs", 100*share,
 					1000*(s.BufferSeconds-was.BufferSeconds)/float64(s.BufferCount-was.BufferCount), s.NACKs-was.NACKs)
 			default:
 				continue

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// tell shows what ran in the lab, for a test that failed.
-func (l *Lab) tell(t T) {
+// dumpLogs logs the lab's output for a failed test.
+func (l *Lab) dumpLogs(t T) {
 	t.Helper()
 	l.mu.Lock()
 	processes, browsers := l.processes, l.browsers

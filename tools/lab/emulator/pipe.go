@@ -10,40 +10,40 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// line drives one wan.Line: readers offer packets, one goroutine writes those that are due.
-type line struct {
-	mu   sync.Mutex
-	line *wan.Line
-	wake chan struct{}
-	out  *os.File
-	late time.Duration // longest that a packet was written after it was due, since it was asked
+// pipe drives one wan.Pipe: readers push packets, and one goroutine writes those that are due.
+type pipe struct {
+	mu    sync.Mutex
+	model *wan.Pipe
+	wake  chan struct{}
+	out   *os.File
+	late  time.Duration // maximum lateness since Emulator.Late was called
 }
 
 var packets = sync.Pool{New: func() any { return new([MTU]byte) }}
 
-func (l *line) offer(now time.Time, packet []byte) {
-	held := packets.Get().(*[MTU]byte)
-	p := held[:copy(held[:], packet)]
+func (l *pipe) offer(now time.Time, packet []byte) {
+	buffer := packets.Get().(*[MTU]byte)
+	p := buffer[:copy(buffer[:], packet)]
 	l.mu.Lock()
-	idle := l.line.Next().IsZero()
-	taken := l.line.Push(now, p)
+	idle := l.model.Next().IsZero()
+	accepted := l.model.Push(now, p)
 	l.mu.Unlock()
 	switch {
-	case !taken:
-		packets.Put(held)
+	case !accepted:
+		packets.Put(buffer)
 	case idle:
 		l.wakeUp()
 	}
 }
 
-func (l *line) wakeUp() {
+func (l *pipe) wakeUp() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (l *line) serve(stop <-chan struct{}) {
+func (l *pipe) serve(stop <-chan struct{}) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
@@ -63,20 +63,20 @@ func (l *line) serve(stop <-chan struct{}) {
 }
 
 // deliver writes every packet that is due and returns when the next one is.
-func (l *line) deliver() time.Time {
+func (l *pipe) deliver() time.Time {
 	for {
 		l.mu.Lock()
-		now, due := time.Now(), l.line.Next()
-		packet, ok := l.line.Pop(now)
+		now, due := time.Now(), l.model.Next()
+		packet, ok := l.model.Pop(now)
 		if ok {
 			l.late = max(l.late, now.Sub(due))
 		}
-		next := l.line.Next()
+		next := l.model.Next()
 		l.mu.Unlock()
 		if !ok {
 			return next
 		}
-		// The far place may have its device down: then the packet is lost, as on any network.
+		// If the destination's device is down, the packet is lost, as on any network.
 		_, _ = l.out.Write(packet)
 		packets.Put((*[MTU]byte)(packet[:MTU]))
 	}

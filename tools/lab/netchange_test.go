@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// ages returns how old the pictures are that the second guest sees of the first, and the other way round.
-func (m *meeting) ages() (forth, back time.Duration) {
+// latencies returns the video latency from the first guest to the second, and back.
+func (m *meeting) latencies() (forth, back time.Duration) {
 	m.Helper()
 	reports := m.judge(5 * time.Second)
 	age := func(r lab.Report) time.Duration {
@@ -19,26 +19,26 @@ func (m *meeting) ages() (forth, back time.Duration) {
 		}
 		v := r.Remote()[0]
 		median, ok := v.Latency()
-		m.Logf("sees %s %v old, %.0f fps of %.0f", v.Label, median, v.FPS(), v.Decoded)
+		m.Logf("sees %s with a latency of %v, %.0f fps of %.0f", v.Label, median, v.FPS(), v.Decoded)
 		if !ok {
-			m.Errorf("too few pictures of %s to tell their age", v.Label)
+			m.Errorf("too few frames of %s to measure latency", v.Label)
 		}
 		return median
 	}
 	return age(reports[1]), age(reports[0])
 }
 
-// weather changes the network under two participants who talk: one direction of one link, then none at all.
-func (m *meeting) weather() {
+// changeNetwork changes the network during a call: it first delays one direction of a link, and then cuts the link.
+func (m *meeting) changeNetwork() {
 	m.Helper()
-	forth, back := m.ages()
+	forth, back := m.latencies()
 
 	const more = 150 * ms
 	if err := m.lab.Change(place(1), "hub", func(i *wan.Impairment) { i.Delay += more }); err != nil {
 		m.Fatal(err)
 	}
-	time.Sleep(5 * time.Second) // receivers take the step for jitter and hold pictures back, for a while
-	later, same := m.ages()
+	time.Sleep(5 * time.Second) // receivers treat the step as jitter, and grow their buffers for a while
+	later, same := m.latencies()
 	if d := later - forth; d < more-60*ms || d < same-back+more/2 {
 		m.Errorf("with %v more on the way from the first guest, the second sees it %v later, and is itself seen %v later", more, d, same-back)
 	}
@@ -46,7 +46,7 @@ func (m *meeting) weather() {
 	if err := m.lab.Partition("hub", place(1)); err != nil {
 		m.Fatal(err)
 	}
-	time.Sleep(time.Second) // what is on the way and in buffers
+	time.Sleep(time.Second) // packets in flight and in buffers play out
 	for k, r := range m.judge(3 * time.Second) {
 		for _, v := range r.Remote() {
 			if v.FPS() > 1 {
@@ -69,11 +69,11 @@ func (m *meeting) weather() {
 			}
 		}
 		if flowing == 2 {
-			m.Logf("pictures flow %.1f s after the partition is healed, at the latest", time.Since(healed).Seconds())
+			m.Logf("video flows at most %.1f s after the partition is healed", time.Since(healed).Seconds())
 			return
 		}
 		if time.Since(healed) > 20*time.Second {
-			m.Fatalf("%d of 2 pictures flow 20 s after the partition is healed", flowing)
+			m.Fatalf("%d of 2 videos flow 20 s after the partition is healed", flowing)
 		}
 	}
 }

@@ -15,35 +15,35 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// unheard is a node where somebody with a browser and somebody without meet, and no media gets in.
-func unheard(c *clinic) []fault {
+// noMediaFaults returns the fault of a node that no media reaches, with one browser and one Go client in a meeting.
+func noMediaFaults(c *doctorLab) []fault {
 	a, b := c.Nodes("deaf")[0], c.Nodes("deaf")[1]
-	node := c.start("deaf", a, "--advertise", at(a))
-	c.start("deaf", b, "--advertise", at(b), "--join", at(a)).sees(2)
-	plant, lift := c.wall(a, "meta l4proto { tcp, udp } th dport { 3478, 10000 }")
+	node := c.start("deaf", a, "--advertise", addrOf(a))
+	c.start("deaf", b, "--advertise", addrOf(b), "--join", addrOf(a)).awaitMembers(2)
+	inject, revert := c.blockPorts(a, "meta l4proto { tcp, udp } th dport { 3478, 10000 }")
 	leave := func() {}
 	return []fault{{
-		name: "people hear nobody", at: node, cause: []string{"2 of 2 participants here have no audio and video", "media UDP " + at(a)}, remedy: []string{"UDP ports 3478, 10000", "firewall"},
-		plant: func() {
-			plant()
+		name: "people hear nobody", at: node, cause: []string{"2 of 2 participants here have no audio and video", "media UDP " + addrOf(a)}, remedy: []string{"UDP ports 3478, 10000", "firewall"},
+		inject: func() {
+			inject()
 			var err error
 			if leave, err = node.meet(c.Clients("deaf")[1:]); err == nil {
-				err = node.tells(2)
+				err = node.checkNoMediaReported(2)
 			}
 			if err != nil {
-				c.Errorf("people hear nobody: %v", err)
+				c.Errorf("participants without media: %v", err)
 			}
 		},
-		lift: func() {
+		revert: func() {
 			leave()
-			lift()
+			revert()
 		},
 	}}
 }
 
-// meet brings somebody with a browser and somebody without into a room.
-func (p *patient) meet(from []*lab.Namespace) (leave func(), err error) {
-	c, origin := p.clinic, lab.Origin(p.host)
+// meet joins one browser and one Go client to a room.
+func (p *doctorNode) meet(from []*lab.Namespace) (leave func(), err error) {
+	c, origin := p.lab, lab.Origin(p.host)
 	browser, err := c.Browser(from[0], lab.BrowserOptions{Media: lab.Media{Participant: 1}, Secure: []string{origin}, Window: lab.Window{Width: 640, Height: 480}})
 	if err != nil {
 		return func() {}, err
@@ -67,12 +67,12 @@ func (p *patient) meet(from []*lab.Namespace) (leave func(), err error) {
 	}, nil
 }
 
-// tells says what is missing until metrics, status and alert tell within a minute how many hear nobody.
-func (p *patient) tells(people int) error {
-	c := p.clinic
+// checkNoMediaReported returns an error unless the metric, the status and the alert report the participants without media within a minute.
+func (p *doctorNode) checkNoMediaReported(people int) error {
+	c := p.lab
 	ctx, cancel := context.WithTimeout(c.Context(), time.Minute)
 	defer cancel()
-	began := time.Now()
+	started := time.Now()
 	const metric = "atoll_participants_without_media"
 	if err := lab.Eventually(ctx, time.Minute, func(ctx context.Context) error {
 		text, err := p.host.Get(ctx, "http://127.0.0.1:9090/metrics")
@@ -83,8 +83,8 @@ func (p *patient) tells(people int) error {
 	}); err != nil {
 		return err
 	}
-	late := time.Since(began)
-	c.Logf("the metric tells after %.1f s", late.Seconds())
+	late := time.Since(started)
+	c.Logf("the metric reports it after %.1f s", late.Seconds())
 	text, err := p.host.Run(ctx, p.program, "status")
 	if err == nil && !strings.HasPrefix(text, fmt.Sprintf("! %d of %[1]d participants here without audio and video", people)) {
 		err = fmt.Errorf("status does not say so:\n%s", text)
@@ -95,18 +95,18 @@ func (p *patient) tells(people int) error {
 	return c.alerts("AtollWithoutMedia", metric, people, late)
 }
 
-// scrape is how often the example of deploy has metrics read.
-const scrape = 15 * time.Second
+// scrapeInterval is that of the example configuration in deploy.
+const scrapeInterval = 15 * time.Second
 
-// alerts has Prometheus say whether an alert fires within a minute when a metric of a node has a value after a while, is read as late as can be, and
-// just after the rules were looked at.
-func (c *clinic) alerts(alert, metric string, value int, after time.Duration) error {
+// alerts checks with promtool that an alert fires within a minute if a metric takes a value after a delay. It assumes
+// the worst case: the latest possible scrape, just after a rule evaluation.
+func (c *doctorLab) alerts(alert, metric string, value int, after time.Duration) error {
 	rules, err := filepath.Abs("../../deploy/prometheus/alerts.yaml")
 	if err != nil {
 		return err
 	}
-	read, every := int((after + scrape).Seconds()), int(scrape.Seconds())
-	missed := every - read%every + 1 // seconds by which people come after the rules were looked at first
+	read, every := int((after + scrapeInterval).Seconds()), int(scrapeInterval.Seconds())
+	missed := every - read%every + 1 // seconds from the first rule evaluation to the joins
 	text := fmt.Sprintf(`
 rule_files: [%s]
 evaluation_interval: %v
@@ -118,11 +118,11 @@ tests:
       - expr: count(ALERTS{alertname="%s",alertstate="firing"})
         eval_time: %ds
         exp_samples: [{value: 1}]
-`, rules, scrape, metric, read+missed, value, alert, 60+missed)
+`, rules, scrapeInterval, metric, read+missed, value, alert, 60+missed)
 	file := filepath.Join(c.Folder("alerts"), strconv.Itoa(value)+alert)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return err
 	}
-	tool(c.T, ".", "", "promtool", "test", "rules", file)
+	runTool(c.T, ".", "", "promtool", "test", "rules", file)
 	return nil
 }

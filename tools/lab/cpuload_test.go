@@ -15,15 +15,15 @@ func TestProcessWithAnyName(t *testing.T) {
 	}
 }
 
-func TestDescendantsAreOfTheLab(t *testing.T) {
-	got := families(map[int]process{
+func TestDescendantsCountAsLabLoad(t *testing.T) {
+	got := withDescendants(map[int]process{
 		1:  {ticks: 1000},
 		10: {parent: 1, ticks: 500},
 		20: {parent: 10, inside: true, ticks: 7},
 		21: {parent: 20, ticks: 8},
 		22: {parent: 21, ticks: 9},
 		30: {parent: 1, inside: true, ticks: 10}, // its parent has ended
-		40: {parent: 41, ticks: 11},              // whom nobody can have read
+		40: {parent: 41, ticks: 11},              // a parent loop
 		41: {parent: 40, ticks: 12},
 		50: {parent: 99, ticks: 13},
 	})

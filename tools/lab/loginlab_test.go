@@ -28,53 +28,53 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// school is nodes where people log in, with one settings file, and what names the people: servers at the place of the third region's node.
-type school struct {
+// loginLab is a cluster with logins and one settings file. Its identity servers run on the third region's node host.
+type loginLab struct {
 	*mesh
-	folder string
-	office *lab.Namespace
-	vault  vault
+	folder    string
+	idpHost   *lab.Namespace
+	keyServer keyServer
 }
 
-// way is a method of logging in, with one of the teachers.
-type way struct {
+// loginMethod is a login method and a teacher's credentials for it.
+type loginMethod struct {
 	name           string
 	section        map[string]any // of the settings
-	user, password string         // that are typed, "" where the link has a token
-	provider       bool           // they are typed at its form
+	user, password string         // "" if the link carries a token
+	provider       bool           // they are typed into the provider's form
 	token          func() string
 }
 
-// newSchool starts no node yet. Visitors are to be at the homes of eu and us.
-func newSchool(t *testing.T) *school {
+// newLoginLab starts no node. Visitors belong in the homes of eu and us.
+func newLoginLab(t *testing.T) *loginLab {
 	t.Helper()
-	s := &school{mesh: newMesh(t, lab.Mesh()), folder: t.TempDir()}
-	s.office = s.lab.Node("ap")
+	s := &loginLab{mesh: newMesh(t, lab.Mesh()), folder: t.TempDir()}
+	s.idpHost = s.lab.Node("ap")
 	for _, home := range []string{"eu", "us"} {
-		s.askAny(s.lab.Client(lab.Home(home)))
+		s.useRacingResolver(s.lab.Client(lab.Home(home)))
 	}
-	certificate, key := ldap.Certificate(t, s.office.Addr().String())
+	certificate, key := ldap.Certificate(t, s.idpHost.Addr().String())
 	s.write("cert.pem", string(certificate))
 	s.write("key.pem", string(key))
 	t.Setenv("SSL_CERT_FILE", s.file("cert.pem"))
 	return s
 }
 
-func (s *school) file(name string) string { return filepath.Join(s.folder, name) }
+func (s *loginLab) file(name string) string { return filepath.Join(s.folder, name) }
 
-func (s *school) write(name, text string) {
+func (s *loginLab) write(name, text string) {
 	s.Helper()
 	if err := os.WriteFile(s.file(name), []byte(text), 0o600); err != nil {
 		s.Fatal(err)
 	}
 }
 
-// allow writes the settings file: people log in by some ways, and the rules are these.
-func (s *school) allow(rules any, ways ...*way) {
+// writeSettings writes the settings file with the given rules and login methods.
+func (s *loginLab) writeSettings(rules any, methods ...*loginMethod) {
 	s.Helper()
 	login := map[string]any{"rooms": rules}
 	var tokens []any
-	for _, w := range ways {
+	for _, w := range methods {
 		maps.Copy(login, w.section)
 		if one := w.section["tokens"]; one != nil {
 			tokens = append(tokens, one)
@@ -88,8 +88,8 @@ func (s *school) allow(rules any, ways ...*way) {
 	s.write("atoll.yaml", string(text))
 }
 
-// open starts a node by the settings file.
-func (s *school) open(region string) {
+// open starts a node with the settings file.
+func (s *loginLab) open(region string) {
 	s.Helper()
 	if _, err := s.cluster.Start(region, "--domain", zoneName, "--https", ":443", "--dns", ":53", "--config", s.file("atoll.yaml"),
 		"--origins", strings.Join([]string{"https://" + zoneName, "https://*." + zoneName, stockOrigin}, ",")); err != nil {
@@ -100,8 +100,8 @@ func (s *school) open(region string) {
 	}
 }
 
-// accounts is a file of them.
-func (s *school) accounts() *way {
+// accounts returns the method with an accounts file.
+func (s *loginLab) accounts() *loginMethod {
 	s.Helper()
 	var all strings.Builder
 	for name, group := range map[string]string{"ann": "teachers", "bob": "staff"} {
@@ -112,14 +112,14 @@ func (s *school) accounts() *way {
 		all.WriteString(one.String() + "\n")
 	}
 	s.write("accounts", all.String())
-	return &way{name: "accounts", section: map[string]any{"accounts": s.file("accounts")}, user: "ann", password: "geheim"}
+	return &loginMethod{name: "accounts", section: map[string]any{"accounts": s.file("accounts")}, user: "ann", password: "geheim"}
 }
 
-// secret is tokens by a secret.
-func (s *school) secret() *way {
+// secret returns the method with tokens signed by a shared secret.
+func (s *loginLab) secret() *loginMethod {
 	const secret = "a secret between the app and the nodes"
 	s.write("secret", secret)
-	return &way{
+	return &loginMethod{
 		name: "tokens by a secret", section: map[string]any{"tokens": map[string]any{"issuer": "app", "secret-file": s.file("secret")}},
 		token: func() string {
 			return s.sign(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, "app")
@@ -127,18 +127,18 @@ func (s *school) secret() *way {
 	}
 }
 
-// keys is tokens by a key server.
-func (s *school) keys() *way {
+// keys returns the method with tokens verified by a key server.
+func (s *loginLab) keys() *loginMethod {
 	s.Helper()
-	at := s.serve("9444", &s.vault)
-	s.vault.rotate(s.T)
-	return &way{
+	at := s.serve("9444", &s.keyServer)
+	s.keyServer.rotate(s.T)
+	return &loginMethod{
 		name: "tokens by a key server", section: map[string]any{"tokens": map[string]any{"issuer": "vault", "keys": at + "/keys"}},
-		token: func() string { return s.sign(jose.SigningKey{Algorithm: jose.ES256, Key: s.vault.key}, "vault") },
+		token: func() string { return s.sign(jose.SigningKey{Algorithm: jose.ES256, Key: s.keyServer.key}, "vault") },
 	}
 }
 
-func (s *school) sign(key jose.SigningKey, issuer string) string {
+func (s *loginLab) sign(key jose.SigningKey, issuer string) string {
 	s.Helper()
 	signer, err := jose.NewSigner(key, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
@@ -154,11 +154,11 @@ func (s *school) sign(key jose.SigningKey, issuer string) string {
 	return token
 }
 
-// serve serves by HTTPS in the office, and returns where.
-func (s *school) serve(port string, handler http.Handler) string {
+// serve runs an HTTPS server on the identity host, and returns its URL.
+func (s *loginLab) serve(port string, handler http.Handler) string {
 	s.Helper()
-	address := s.office.Addr().String() + ":" + port
-	l, err := s.office.Listen(address)
+	address := s.idpHost.Addr().String() + ":" + port
+	l, err := s.idpHost.Listen(address)
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -173,40 +173,40 @@ func (s *school) serve(port string, handler http.Handler) string {
 	return "https://" + address
 }
 
-// directory is one of Debian's servers.
-func (s *school) directory(name string, at *lab.Namespace, start func(ldap.Host, testing.TB) *ldap.Server, password string, section map[string]any) *way {
+// directory returns the method with one of Debian's LDAP servers.
+func (s *loginLab) directory(name string, at *lab.Namespace, start func(ldap.Host, testing.TB) *ldap.Server, password string, section map[string]any) *loginMethod {
 	s.Helper()
 	server := start(ldap.Host{IP: at.Addr().String(), CommandPrefix: []string{"ip", "netns", "exec", at.Name}}, s.T)
 	s.write(name+".pem", string(server.Certificate))
 	maps.Copy(section, map[string]any{"servers": server.URL, "ca-file": s.file(name + ".pem"), "base": ldap.Base})
-	return &way{name: name, section: map[string]any{"directory": section}, user: "anna", password: password}
+	return &loginMethod{name: name, section: map[string]any{"directory": section}, user: "anna", password: password}
 }
 
-func (s *school) slapd() *way {
+func (s *loginLab) slapd() *loginMethod {
 	s.write("reader", "look")
-	return s.directory("slapd", s.office, ldap.Host.OpenLDAP, "sésame", map[string]any{"bind": ldap.Reader, "password-file": s.file("reader")})
+	return s.directory("slapd", s.idpHost, ldap.Host.OpenLDAP, "sésame", map[string]any{"bind": ldap.Reader, "password-file": s.file("reader")})
 }
 
-func (s *school) samba() *way {
+func (s *loginLab) samba() *loginMethod {
 	return s.directory("samba", s.lab.Client(lab.Home("ap")), ldap.Host.ActiveDirectory, ldap.Password, map[string]any{"bind": "{name}@example.org"})
 }
 
-// openID is a provider with a form, by npm's oidc-provider in a folder.
-func (s *school) openID() *way {
+// openID returns the method with npm's oidc-provider, which has a login form.
+func (s *loginLab) openID() *loginMethod {
 	s.Helper()
 	const secret = "s3cret/with=letters"
 	s.write("openid", secret)
-	address := s.office.Addr().String() + ":9443"
+	address := s.idpHost.Addr().String() + ":9443"
 	script, err := filepath.Abs("interop/provider.mjs")
 	if err != nil {
 		s.Fatal(err)
 	}
-	p, err := s.office.Start("provider", "node", script, address, s.file("cert.pem"), s.file("key.pem"), secret, "https://"+zoneName+"/api/v1/login/example/callback")
+	p, err := s.idpHost.Start("provider", "node", script, address, s.file("cert.pem"), s.file("key.pem"), secret, "https://"+zoneName+"/api/v1/login/example/callback")
 	if err != nil {
 		s.Fatal(err)
 	}
 	if err := p.Ready(20*time.Second, func(ctx context.Context) error {
-		c, err := s.office.Dial(ctx, "tcp", address)
+		c, err := s.idpHost.Dial(ctx, "tcp", address)
 		if err == nil {
 			err = c.Close()
 		}
@@ -214,21 +214,20 @@ func (s *school) openID() *way {
 	}); err != nil {
 		s.Fatal(err)
 	}
-	return &way{name: "OpenID Connect", user: "ann", password: "geheim", provider: true, section: map[string]any{"openid": map[string]any{
+	return &loginMethod{name: "OpenID Connect", user: "ann", password: "geheim", provider: true, section: map[string]any{"openid": map[string]any{
 		"name": "Example", "issuer": "https://" + address, "client-id": "atoll", "client-secret-file": s.file("openid"), "scopes": "profile email groups",
 	}}}
 }
 
-// vault is a key server.
-type vault struct {
-	mu    sync.Mutex // guards
-	key   jose.JSONWebKey
-	down  bool
-	asked []string // what it answered
+type keyServer struct {
+	mu        sync.Mutex
+	key       jose.JSONWebKey
+	down      bool
+	responses []string
 }
 
-// rotate has a new key take the place of the old one.
-func (v *vault) rotate(t *testing.T) {
+// rotate replaces the key.
+func (v *keyServer) rotate(t *testing.T) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -239,27 +238,27 @@ func (v *vault) rotate(t *testing.T) {
 	v.key = jose.JSONWebKey{Key: key, KeyID: fmt.Sprintf("of %v", time.Now()), Algorithm: string(jose.ES256), Use: "sig"}
 }
 
-// fail has it answer nothing but errors from now on, or no longer.
-func (v *vault) fail(down bool) {
+// fail switches the server to answering only with errors, or back.
+func (v *keyServer) fail(down bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.down = down
 }
 
-func (v *vault) answers() []string {
+func (v *keyServer) history() []string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return slices.Clone(v.asked)
+	return slices.Clone(v.responses)
 }
 
-func (v *vault) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+func (v *keyServer) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.down {
-		v.asked = append(v.asked, "nothing")
+		v.responses = append(v.responses, "nothing")
 		http.Error(w, "down", http.StatusServiceUnavailable)
 		return
 	}
-	v.asked = append(v.asked, v.key.KeyID)
+	v.responses = append(v.responses, v.key.KeyID)
 	_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{v.key.Public()}})
 }

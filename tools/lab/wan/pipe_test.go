@@ -15,15 +15,15 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 const ms = time.Millisecond
 
-// drain pops everything that is due until the line is empty and returns when each packet came, by its number.
-func drain(t interface{ Fatalf(string, ...any) }, l *wan.Line) (numbers []uint32, at []time.Duration) {
+// drain pops packets until the pipe is empty, and returns their numbers and arrival times.
+func drain(t interface{ Fatalf(string, ...any) }, l *wan.Pipe) (numbers []uint32, at []time.Duration) {
 	for guard := 0; ; guard++ {
 		next := l.Next()
 		if next.IsZero() {
 			return numbers, at
 		}
 		if guard > 100000 {
-			t.Fatalf("the line never becomes empty: next %v", next.Sub(start))
+			t.Fatalf("the pipe never empties: next %v", next.Sub(start))
 		}
 		for {
 			p, ok := l.Pop(next)
@@ -43,7 +43,7 @@ func numbered(n uint32, size int) []byte {
 }
 
 func TestDelayIsExact(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Delay: 40 * ms}, 1)
+	l := wan.NewPipe(wan.Impairment{Delay: 40 * ms}, 1)
 	l.Push(start, numbered(0, 100))
 	l.Push(start.Add(7*ms), numbered(1, 100))
 	if _, ok := l.Pop(start.Add(40*ms - 1)); ok {
@@ -64,7 +64,7 @@ func TestJitterKeepsOrderAndBounds(t *testing.T) {
 			Delay:  time.Duration(rapid.IntRange(0, 200).Draw(t, "delay")) * ms,
 			Jitter: time.Duration(rapid.IntRange(1, 100).Draw(t, "jitter")) * ms,
 		}
-		l := wan.NewLine(i, rapid.Uint64().Draw(t, "seed"))
+		l := wan.NewPipe(i, rapid.Uint64().Draw(t, "seed"))
 		gaps := rapid.SliceOfN(rapid.IntRange(0, 50), 1, 50).Draw(t, "gaps")
 		now := start
 		var sent []time.Duration
@@ -90,7 +90,7 @@ func TestJitterKeepsOrderAndBounds(t *testing.T) {
 
 // The emulator takes the time since Next for its own lateness, so a packet that waits for its predecessor must not be overdue.
 func TestHeldBackPacketIsNotOverdue(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Jitter: 60 * ms}, 1)
+	l := wan.NewPipe(wan.Impairment{Jitter: 60 * ms}, 1)
 	for n := range uint32(100) {
 		l.Push(start, numbered(n, 100))
 	}
@@ -103,7 +103,7 @@ func TestHeldBackPacketIsNotOverdue(t *testing.T) {
 }
 
 func TestJitterSpreads(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Delay: 100 * ms, Jitter: 10 * ms}, 3)
+	l := wan.NewPipe(wan.Impairment{Delay: 100 * ms, Jitter: 10 * ms}, 3)
 	var low, high int
 	for n := range 1000 {
 		// 20 ms apart, so that order does not limit the jitter.
@@ -124,7 +124,7 @@ func TestJitterSpreads(t *testing.T) {
 
 func TestLossShareAndSeed(t *testing.T) {
 	lost := func(seed uint64) (pattern []bool, n int) {
-		l := wan.NewLine(wan.Impairment{Loss: 0.1}, seed)
+		l := wan.NewPipe(wan.Impairment{Loss: 0.1}, seed)
 		for range 10000 {
 			ok := l.Push(start, numbered(0, 100))
 			pattern = append(pattern, ok)
@@ -152,7 +152,7 @@ func TestLossShareAndSeed(t *testing.T) {
 
 func TestRateSpacesPackets(t *testing.T) {
 	// 1000 bytes at 1 Mbit/s take 8 ms.
-	l := wan.NewLine(wan.Impairment{Delay: 20 * ms, Rate: 1e6}, 1)
+	l := wan.NewPipe(wan.Impairment{Delay: 20 * ms, Rate: 1e6}, 1)
 	for n := range 3 {
 		l.Push(start, numbered(uint32(n), 1000))
 	}
@@ -163,7 +163,7 @@ func TestRateSpacesPackets(t *testing.T) {
 }
 
 func TestQueueDropsTheTail(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Rate: 1e6, Queue: 2500}, 1)
+	l := wan.NewPipe(wan.Impairment{Rate: 1e6, Queue: 2500}, 1)
 	var accepted []bool
 	for n := range 4 {
 		accepted = append(accepted, l.Push(start, numbered(uint32(n), 1000)))
@@ -184,7 +184,7 @@ func TestQueueDropsTheTail(t *testing.T) {
 }
 
 func TestPacketLargerThanTheQueuePassesAlone(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Rate: 1e6, Queue: 500}, 1)
+	l := wan.NewPipe(wan.Impairment{Rate: 1e6, Queue: 500}, 1)
 	if !l.Push(start, numbered(0, 1000)) {
 		t.Error("an idle bottleneck refused a packet")
 	}
@@ -205,7 +205,7 @@ func TestChangedRateAppliesToWaitingPackets(t *testing.T) {
 		{"lifted", 0, []time.Duration{4 * ms, 4 * ms}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := wan.NewLine(wan.Impairment{Rate: 1e6}, 1)
+			l := wan.NewPipe(wan.Impairment{Rate: 1e6}, 1)
 			l.Push(start, numbered(0, 1000))
 			l.Push(start, numbered(1, 1000))
 			l.Set(start.Add(4*ms), wan.Impairment{Rate: c.rate})
@@ -218,7 +218,7 @@ func TestChangedRateAppliesToWaitingPackets(t *testing.T) {
 }
 
 func TestLoweredDelayKeepsOrder(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Delay: 100 * ms}, 1)
+	l := wan.NewPipe(wan.Impairment{Delay: 100 * ms}, 1)
 	l.Push(start, numbered(0, 100))
 	l.Set(start.Add(ms), wan.Impairment{Delay: 10 * ms})
 	l.Push(start.Add(2*ms), numbered(1, 100))
@@ -232,15 +232,15 @@ func TestLoweredDelayKeepsOrder(t *testing.T) {
 	}
 }
 
-func TestDownLosesWhatIsOnTheWay(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Delay: 40 * ms}, 1)
+func TestDownDropsPacketsInFlight(t *testing.T) {
+	l := wan.NewPipe(wan.Impairment{Delay: 40 * ms}, 1)
 	l.Push(start, numbered(0, 100))
 	l.Set(start.Add(10*ms), wan.Impairment{Delay: 40 * ms, Down: true})
 	if l.Push(start.Add(20*ms), numbered(1, 100)) {
-		t.Error("a line that is down took a packet")
+		t.Error("a pipe that is down accepted a packet")
 	}
 	l.Set(start.Add(30*ms), wan.Impairment{Delay: 5 * ms})
-	l.Push(start.Add(31*ms), numbered(2, 100)) // and nobody waits for the packet that was lost
+	l.Push(start.Add(31*ms), numbered(2, 100)) // it does not wait for the lost packet
 	numbers, at := drain(t, l)
 	if diff := cmp.Diff([]uint32{2}, numbers); diff != "" {
 		t.Error(diff)
@@ -254,7 +254,7 @@ func TestDownLosesWhatIsOnTheWay(t *testing.T) {
 }
 
 func TestFlightIsBounded(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{Delay: time.Hour}, 1)
+	l := wan.NewPipe(wan.Impairment{Delay: time.Hour}, 1)
 	packet := numbered(0, 1500)
 	for range 100000 { // 150 MB
 		l.Push(start, packet)
@@ -265,10 +265,10 @@ func TestFlightIsBounded(t *testing.T) {
 	}
 }
 
-// Every packet is accounted for, whatever happens to the line.
-func TestNothingIsUncounted(t *testing.T) {
+// Every packet is accounted for, whatever happens to the pipe.
+func TestStatsAddUp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l := wan.NewLine(wan.Impairment{}, rapid.Uint64().Draw(t, "seed"))
+		l := wan.NewPipe(wan.Impairment{}, rapid.Uint64().Draw(t, "seed"))
 		now := start
 		for range rapid.IntRange(1, 100).Draw(t, "steps") {
 			now = now.Add(time.Duration(rapid.IntRange(0, 30).Draw(t, "gap")) * ms)
@@ -297,7 +297,7 @@ func TestNothingIsUncounted(t *testing.T) {
 }
 
 func TestMTU(t *testing.T) {
-	l := wan.NewLine(wan.Impairment{MTU: 1280}, 1)
+	l := wan.NewPipe(wan.Impairment{MTU: 1280}, 1)
 	l.Push(start, numbered(0, 1280))
 	l.Push(start, numbered(1, 1281))
 	numbers, _ := drain(t, l)
@@ -308,7 +308,7 @@ func TestMTU(t *testing.T) {
 
 func TestValidateNamesEveryProblem(t *testing.T) {
 	if err := (wan.Impairment{Delay: ms, Loss: 1, Rate: 1, Queue: 1}).Validate(); err != nil {
-		t.Errorf("a sound link is refused: %v", err)
+		t.Errorf("a valid link is rejected: %v", err)
 	}
 	err := wan.Impairment{Delay: -1, Loss: math.NaN(), Rate: -1, Queue: -1}.Validate()
 	if joined, ok := err.(interface{ Unwrap() []error }); !ok || len(joined.Unwrap()) != 4 {

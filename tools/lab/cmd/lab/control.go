@@ -26,38 +26,38 @@ import (
 
 var errNotUp = errors.New("no lab is up")
 
-// ask makes one request to the lab that is up.
-func ask(method, path string, body []byte) ([]byte, error) {
+// request sends one request to the running lab.
+func request(method, path string, body []byte) ([]byte, error) {
 	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", control)
+			return new(net.Dialer).DialContext(ctx, "unix", controlSocket)
 		},
 	}}
-	request, err := http.NewRequest(method, "http://lab"+path, bytes.NewReader(body))
+	req, err := http.NewRequest(method, "http://lab"+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	response, err := client.Do(request)
+	response, err := client.Do(req)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET) {
 		return nil, errNotUp
 	} else if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
+	data, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	if err == nil && response.StatusCode != http.StatusOK {
-		err = errors.New(strings.TrimSpace(string(answer)))
+		err = errors.New(strings.TrimSpace(string(data)))
 	}
-	return answer, err
+	return data, err
 }
 
 func status() error {
-	answer, err := ask(http.MethodGet, "/links", nil)
+	data, err := request(http.MethodGet, "/links", nil)
 	if err != nil {
 		return err
 	}
 	var links map[string]emulator.State
-	if err := json.Unmarshal(answer, &links); err != nil {
+	if err := json.Unmarshal(data, &links); err != nil {
 		return fmt.Errorf("read status: %w", err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(links)) {
@@ -89,7 +89,7 @@ func set(from, to string, pairs []string) error {
 	if err != nil {
 		return err
 	}
-	_, err = ask(http.MethodPost, "/links/"+from+"/"+to, body)
+	_, err = request(http.MethodPost, "/links/"+from+"/"+to, body)
 	return err
 }
 
@@ -108,15 +108,15 @@ func parse(key, value string) (any, error) {
 	return nil, errors.New("want delay, jitter, loss, rate, queue, mtu or down")
 }
 
-// down ends the lab that is up, if one is, and removes the leftovers of others.
+// down stops the running lab, if any, and sweeps stale ones.
 func down() error {
-	_, err := ask(http.MethodPost, "/stop", nil)
+	_, err := request(http.MethodPost, "/stop", nil)
 	for deadline := time.Now().Add(15 * time.Second); err == nil; {
 		if time.Now().After(deadline) {
-			return errors.New("the lab that is up does not end")
+			return errors.New("the running lab does not stop")
 		}
 		time.Sleep(100 * time.Millisecond)
-		_, err = os.Stat(control)
+		_, err = os.Stat(controlSocket)
 	}
 	if !errors.Is(err, errNotUp) && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -125,8 +125,8 @@ func down() error {
 	for _, prefix := range removed {
 		fmt.Println("removed", prefix)
 	}
-	if gone := os.Remove(control); gone != nil && !errors.Is(gone, fs.ErrNotExist) {
-		err = errors.Join(err, gone)
+	if removeErr := os.Remove(controlSocket); removeErr != nil && !errors.Is(removeErr, fs.ErrNotExist) {
+		err = errors.Join(err, removeErr)
 	}
 	return err
 }

@@ -19,19 +19,19 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// delegated is a resolver for somebody near a node: it asks those to which the page delegates the domain.
-type delegated struct {
+// delegatingResolver is the resolver of a client near a node. It queries the servers to which the manual's page delegates the domain.
+type delegatingResolver struct {
 	from    *lab.Namespace
 	servers []string
 	near    string
 }
 
-// newDelegated reads the records of the page.
-func newDelegated(t *testing.T, page string, from *lab.Namespace, near string) delegated {
+// newDelegatingResolver reads the page's delegation records.
+func newDelegatingResolver(t *testing.T, page string, from *lab.Namespace, near string) delegatingResolver {
 	t.Helper()
 	_, records, _ := strings.Cut(page, "```zone\n")
 	records, _, _ = strings.Cut(records, "```")
-	d := delegated{from: from, near: near}
+	d := delegatingResolver{from: from, near: near}
 	at := map[string]string{}
 	zone := dns.NewZoneParser(strings.NewReader(records), "", "")
 	for record, ok := zone.Next(); ok; record, ok = zone.Next() {
@@ -51,8 +51,8 @@ func newDelegated(t *testing.T, page string, from *lab.Namespace, near string) d
 	return d
 }
 
-// ServeDNS passes on what the first server says that answers.
-func (d delegated) ServeDNS(w dns.ResponseWriter, question *dns.Msg) {
+// ServeDNS forwards the first response from those servers.
+func (d delegatingResolver) ServeDNS(w dns.ResponseWriter, question *dns.Msg) {
 	reply := new(dns.Msg).SetRcode(question, dns.RcodeServerFailure)
 	if name := question.Question[0].Name; !dns.IsSubDomain(zoneName+".", strings.ToLower(name)) {
 		_ = w.WriteMsg(reply)
@@ -79,8 +79,8 @@ func (d delegated) ServeDNS(w dns.ResponseWriter, question *dns.Msg) {
 	_ = w.WriteMsg(reply)
 }
 
-// passOn lets a host reach a server of this process at the server's own address, which is one of loopback.
-func passOn(t *testing.T, host *lab.Namespace, address string) {
+// forwardPort lets a host reach a loopback server of this process at the same address.
+func forwardPort(t *testing.T, host *lab.Namespace, address string) {
 	t.Helper()
 	listener, err := host.Listen(address)
 	if err != nil {
@@ -108,8 +108,8 @@ func passOn(t *testing.T, host *lab.Namespace, address string) {
 	}()
 }
 
-// vouch runs an authority in the place of Let's Encrypt: hosts reach it, it looks names up as the world does, and their programs trust it.
-func vouch(t *testing.T, hosts map[string]*lab.Namespace, resolver delegated) (url string) {
+// startACME runs a stand-in for Let's Encrypt that the hosts reach and trust, and that resolves names through the delegation.
+func startACME(t *testing.T, hosts map[string]*lab.Namespace, resolver delegatingResolver) (url string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -119,7 +119,7 @@ func vouch(t *testing.T, hosts map[string]*lab.Namespace, resolver delegated) (u
 	go func() { _ = (&dns.Server{Listener: listener, Handler: resolver}).ActivateAndServe() }()
 	a := acme.Start(t, acme.Config{Resolver: listener.Addr().String(), Lifetime: 90 * 24 * time.Hour})
 	for _, host := range hosts {
-		passOn(t, host, strings.Split(a.URL, "/")[2])
+		forwardPort(t, host, strings.Split(a.URL, "/")[2])
 	}
 	roots, err := os.ReadFile(a.Root)
 	if err != nil {

@@ -14,22 +14,23 @@ import (
 // maxControlConcealed bounds the concealed audio of a control: compared with a broken one, everything would pass.
 const maxControlConcealed = 0.03
 
-// TestBadLines loses 10 % of the packets toward one of three, then 20 % on a longer path, and conceals hardly any audio. Then another
-// participant can send only 250 kbit/s: after 4 s its audio is whole and its video moves.
+// TestBadLines drops 10 % of one participant's downlink packets, then 20 % on a longer path; almost no audio may be
+// concealed. Then another participant's uplink falls to 250 kbit/s: after 4 s its audio must be intact and its video
+// must move.
 func TestBadLines(t *testing.T) {
 	camera := guest{
 		media:  lab.Media{Format: picture.Format{Width: 640, Height: 360, FPS: 15, Noise: true}},
 		window: lab.Window{Width: 880, Height: 1000},
 	}
 	window := *lossyFlag
-	m := meet(t, []guest{camera, {}, {engine: *engineFlag}}, preferred())
+	m := meet(t, []guest{camera, {}, {engine: *engineFlag}}, codecParameter())
 	time.Sleep(3 * time.Second)
 	var control float64
-	measure(t, m.lab, func() (wrong complaints) {
+	measure(t, m.lab, func() (problems problemList) {
 		if _, control = m.received3("without loss", window); control > maxControlConcealed {
-			wrong.add("%.1f %% of the audio is concealed without loss", 100*control)
+			problems.add("%.1f %% of the audio is concealed without loss", 100*control)
 		}
-		return wrong
+		return problems
 	})
 	set := func(from, to string, f func(*wan.Impairment)) {
 		if err := m.lab.Change(from, to, f); err != nil {
@@ -38,11 +39,11 @@ func TestBadLines(t *testing.T) {
 	}
 	check := func(when string, minMoving int, maxMoreConcealed float64) {
 		time.Sleep(4 * time.Second) // estimators adapt
-		measure(t, m.lab, func() (wrong complaints) {
+		measure(t, m.lab, func() (problems problemList) {
 			if moving, concealed := m.received3(when, window); moving < minMoving || concealed > control+maxMoreConcealed {
-				wrong.add("%s: %d videos move, %.1f %% of the audio is concealed, %.1f %% without loss", when, moving, 100*concealed, 100*control)
+				problems.add("%s: %d videos move, %.1f %% of the audio is concealed, %.1f %% without loss", when, moving, 100*concealed, 100*control)
 			}
-			return wrong
+			return problems
 		})
 	}
 	set("hub", place(3), func(i *wan.Impairment) { i.Loss = 0.1 })

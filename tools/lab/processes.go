@@ -16,12 +16,12 @@ import (
 
 // PIDs returns the ids of this process and of all that run in the lab.
 func (l *Lab) PIDs() ([]int, error) {
-	members, err := l.members()
+	members, err := l.processTicks()
 	return slices.Sorted(maps.Keys(members)), err
 }
 
-// members returns what the lab's processes have spent, in ticks.
-func (l *Lab) members() (map[int]float64, error) {
+// processTicks returns the CPU time of each of the lab's processes, in ticks.
+func (l *Lab) processTicks() (map[int]float64, error) {
 	names, err := listNamespaces(l.claim.prefix + "-")
 	if err != nil {
 		return nil, err
@@ -29,8 +29,8 @@ func (l *Lab) members() (map[int]float64, error) {
 	ours := map[string]bool{}
 	for _, name := range names {
 		var stat unix.Stat_t
-		if err := unix.Stat(filepath.Join(namespaces, name), &stat); err != nil {
-			return nil, fmt.Errorf("look at namespace %s: %w", name, err)
+		if err := unix.Stat(filepath.Join(netnsDir, name), &stat); err != nil {
+			return nil, fmt.Errorf("stat namespace %s: %w", name, err)
 		}
 		ours[fmt.Sprintf("net:[%d]", stat.Ino)] = true
 	}
@@ -49,13 +49,12 @@ func (l *Lab) members() (map[int]float64, error) {
 		p.inside = ours[network] || pid == os.Getpid()
 		all[pid] = p
 	}
-	return families(all), nil
+	return withDescendants(all), nil
 }
 
-// process is what the lab has to know of one.
 type process struct {
 	parent int
-	inside bool // one of the lab's namespaces, or is this one
+	inside bool // runs in one of the lab's namespaces, or is this process
 	ticks  float64
 }
 
@@ -65,12 +64,13 @@ func parseProcess(stat string) (pid int, p process) {
 	fields := strings.Fields(stat[end+1:])                                      // from the third field on
 	pid, _ = strconv.Atoi(strings.TrimSpace(stat[:name]))
 	p.parent, _ = strconv.Atoi(fields[1])
-	p.ticks = number(fields[11]) + number(fields[12])
+	p.ticks = parseTicks(fields[11]) + parseTicks(fields[12])
 	return pid, p
 }
 
-// families returns what those inside and all of their descendants have spent: Firefox has processes in namespaces of its own.
-func families(all map[int]process) map[int]float64 {
+// withDescendants returns the ticks of the processes inside and of their descendants, because Firefox puts some processes into
+// namespaces of its own.
+func withDescendants(all map[int]process) map[int]float64 {
 	lab := map[int]float64{}
 	for pid, p := range all {
 		for at, generations := p, 0; generations < len(all); generations++ {
