@@ -56,8 +56,7 @@ func TestApplyBindingsWhileANodeIsDead(t *testing.T) {
 		withOwn := c.load(bind("board", "eu,ch"))
 		withOwn.Regions.Own = c.load(bind("clinic", "eu")).Regions.Rules
 		c.apply(withOwn, c.nodes[3])
-		c.hosts[3].Close()
-		_ = c.nodes[3].Stop(t.Context())
+		c.Machines[3].PowerOff()
 		c.nodes = c.nodes[:3]
 		time.Sleep(10 * time.Second)
 

@@ -86,10 +86,10 @@ func TestApplyWebhooks(t *testing.T) {
 	inLiveCluster(t, "eu eu", func(t *testing.T, c *liveCluster) {
 		key := func(path string) []byte { return []byte(strings.Repeat(path, 8)) }
 		to := func(path string) string {
-			return "--webhook-url http://127.0.2.1" + path + " --webhook-secret whsec_" + base64.StdEncoding.EncodeToString(key(path))
+			return "--webhook-url http://127.0.9.1" + path + " --webhook-secret whsec_" + base64.StdEncoding.EncodeToString(key(path))
 		}
 		events := make(chan string, 100)
-		listener, err := simnet.Sockets{Host: c.outside}.Listen("tcp", "127.0.2.1:80")
+		listener, err := simnet.Sockets{Host: c.Outside}.Listen("tcp", "127.0.9.1:80")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func TestApplyOffersRecordingToARunningMeeting(t *testing.T) {
 	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
 		var permitted atomic.Bool
 		defer join(t.Context(), t, c.nodes[0].url(), "host", 1000, func(cfg *participant.Config) {
-			cfg.Network = c
+			cfg.Network = c.sockets()
 			cfg.OnStanza = func(raw []byte, st *stanza.Element) {
 				if st.Child("*", "permissions") != nil {
 					permitted.Store(strings.Contains(string(raw), `"recording"`))

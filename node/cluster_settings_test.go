@@ -4,122 +4,86 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // fleet is machines with settings files in virtual time, 200 ms of round trip apart.
 type fleet struct {
-	t        *testing.T
-	network  *simnet.Network
-	secret   string
+	*testcluster.Cluster[*Node]
 	machines []*fleetMachine
 }
 
 type fleetMachine struct {
 	*Node
-	fleet *fleet
-	host  *simnet.Host
-	dir   string
+	t       *testing.T
+	machine *testcluster.Machine[*Node]
+	file    string
 }
 
 func inFleet(t *testing.T, size int, test func(*testing.T, *fleet)) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := &fleet{t: t, network: simnet.New(1), secret: identity.NewSecret().Reveal()}
-		f.network.SetDefault(simnet.Link{Delay: 100 * time.Millisecond})
-		for i := range size {
-			m := &fleetMachine{fleet: f, host: f.network.Host(fmt.Sprint("127.0.1.", i+1)), dir: t.TempDir()}
+	testcluster.Run(t, 100*time.Millisecond, StartOn, func(t *testing.T, c *testcluster.Cluster[*Node]) {
+		f := &fleet{Cluster: c}
+		for range size {
+			m := &fleetMachine{t: t, machine: c.Add(), file: filepath.Join(t.TempDir(), "atoll.yaml")}
 			f.machines = append(f.machines, m.save(""))
 		}
-		defer func() {
-			together(f.machines, (*fleetMachine).crash)
-			f.network.Close()
-			time.Sleep(3 * time.Minute) // libraries end their goroutines by timers
-		}()
+		defer testcluster.Together(f.machines, (*fleetMachine).crash)
 		test(t, f)
 	})
-}
-
-func together(machines []*fleetMachine, do func(*fleetMachine)) {
-	var all sync.WaitGroup
-	for _, m := range machines {
-		all.Go(func() { do(m) })
-	}
-	all.Wait()
 }
 
 // found starts the first machine with a file, and the others with its address alone.
 func (f *fleet) found(text string) {
 	f.machines[0].save(text).boot()
-	together(f.machines[1:], func(m *fleetMachine) { m.boot(f.machines[0]) })
+	testcluster.Together(f.machines[1:], func(m *fleetMachine) { m.boot(f.machines[0]) })
 	time.Sleep(5 * time.Second)
 }
 
 func (m *fleetMachine) save(text string) *fleetMachine {
-	if err := os.WriteFile(filepath.Join(m.dir, "atoll.yaml"), []byte(text), 0o600); err != nil {
-		m.fleet.t.Fatal(err)
+	if err := os.WriteFile(m.file, []byte(text), 0o600); err != nil {
+		m.t.Fatal(err)
 	}
 	return m
 }
 
 func (m *fleetMachine) boot(seeds ...*fleetMachine) {
-	flags := strings.Fields(strings.NewReplacer("IP", m.host.Addr().String(), "DIR", m.dir).Replace(
-		"--http IP:8080 --https off --media IP:10000 --mesh IP:7946 --admin IP:9090 --turn off --advertise IP --config DIR/atoll.yaml --data DIR/data"))
+	flags := []string{"--advertise", m.machine.Addr(), "--config", m.file}
 	for _, seed := range seeds {
-		flags = append(flags, "--join", seed.host.Addr().String())
+		flags = append(flags, "--join", seed.machine.Addr())
 	}
-	m.host.Open()
-	cfg, err := config.Load(flags, []string{"ATOLL_SECRET=" + m.fleet.secret})
-	if err == nil {
-		m.Node, err = StartOn(simnet.Sockets{Host: m.host}, cfg, slog.New(slog.DiscardHandler))
-	}
-	if err != nil {
-		m.fleet.t.Error(err)
-	}
+	m.Node = m.machine.Start(flags...).Node
 }
 
-func (m *fleetMachine) crash() {
-	if m.host.Close(); m.Node != nil {
-		_ = m.Stop(context.Background())
-	}
-}
+func (m *fleetMachine) crash() { m.machine.PowerOff() }
 
 // answers sends a request such as "GET 8080/config.js", and expects each of the texts in the status and the body.
 func (m *fleetMachine) answers(request, body string, texts ...string) {
-	t := m.fleet.t
+	t := m.t
 	t.Helper()
 	method, target, _ := strings.Cut(request, " ")
-	r, _ := http.NewRequestWithContext(t.Context(), method, fmt.Sprintf("http://%s:%s", m.host.Addr(), target), strings.NewReader(body))
-	response, err := (&http.Transport{DialContext: m.host.DialContext, DisableKeepAlives: true}).RoundTrip(r)
+	response, contents, err := testcluster.Fetch(m.machine.Host, method, "http://"+m.machine.Addr()+":"+target, body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = response.Body.Close() }()
-	contents, _ := io.ReadAll(response.Body)
 	for _, text := range texts {
-		if got := response.Status + " " + strings.Join(strings.Fields(string(contents)), " "); !strings.Contains(got, text) {
-			t.Errorf("%s at %s: want %q in %.1500s", request, m.host.Addr(), text, got)
+		if got := response.Status + " " + strings.Join(strings.Fields(contents), " "); !strings.Contains(got, text) {
+			t.Errorf("%s at %s: want %q in %.1500s", request, m.machine.Addr(), text, got)
 		}
 	}
 }
 
 // converge returns how long all nodes take to have one version with a title.
 func (f *fleet) converge(title string, limit time.Duration) time.Duration {
-	f.t.Helper()
+	f.T.Helper()
 	lags := func(m *fleetMachine) bool {
 		return m.current().Client.Title != title || m.settings.Status().Version != f.machines[0].settings.Status().Version
 	}
@@ -127,7 +91,7 @@ func (f *fleet) converge(title string, limit time.Duration) time.Duration {
 	for ; slices.ContainsFunc(f.machines, lags); time.Sleep(10 * time.Millisecond) {
 		if time.Since(start) >= limit {
 			m := f.machines[slices.IndexFunc(f.machines, lags)]
-			f.t.Fatalf("after %v, %v has the title %q and %+v; want %q", limit, m.host.Addr(), m.current().Client.Title, m.settings.Status(), title)
+			f.T.Fatalf("after %v, %v has the title %q and %+v; want %q", limit, m.machine.Addr(), m.current().Client.Title, m.settings.Status(), title)
 		}
 	}
 	return time.Since(start)
@@ -153,13 +117,13 @@ func TestEditsOnBothSidesOfAPartition(t *testing.T) {
 	inFleet(t, 4, func(t *testing.T, f *fleet) {
 		m := f.machines
 		f.found("client: {title: First}\n")
-		f.network.Partition([]simnet.Site{m[0].host, m[1].host}, []simnet.Site{m[2].host, m[3].host})
+		f.Network.Partition([]simnet.Site{m[0].machine.Host, m[1].machine.Host}, []simnet.Site{m[2].machine.Host, m[3].machine.Host})
 		m[1].save("client: {title: West}\nlobby: board\n")
 		time.Sleep(time.Minute)
 		m[2].answers("POST 9090/api/v1/settings/apply?if_version=1", "client: {title: East}", "200 OK")
 		m[0].answers("GET 8080/config.js", "", "West")
 		west := m[0].settings.Status().Version
-		f.network.Heal()
+		f.Network.Heal()
 		t.Logf("one version %v after the partition", f.converge("East", 15*time.Second))
 		for _, one := range m {
 			one.answers("GET 9090/api/v1/settings", "", `"lobby": "board"`)
@@ -210,7 +174,7 @@ func TestWaitingNodeRestartsForItsDomain(t *testing.T) {
 			t.Fatalf("the node ends with %v", err)
 		}
 		b.answers("GET 8080/", "", "503")
-		together(f.machines, (*fleetMachine).crash)
+		testcluster.Together(f.machines, (*fleetMachine).crash)
 		b.boot(a)
 		b.answers("GET 8080/config.js", "", "200 OK", "conference.meet.test")
 	})
@@ -219,7 +183,7 @@ func TestWaitingNodeRestartsForItsDomain(t *testing.T) {
 func TestNodesThatJoinEachOtherFoundOnce(t *testing.T) {
 	inFleet(t, 5, func(t *testing.T, f *fleet) {
 		f.machines[3].save("client: {title: First}\n")
-		together(f.machines, func(m *fleetMachine) { m.boot(f.machines[(slices.Index(f.machines, m)+1)%5]) })
+		testcluster.Together(f.machines, func(m *fleetMachine) { m.boot(f.machines[(slices.Index(f.machines, m)+1)%5]) })
 		f.converge("First", 30*time.Second)
 		if history := f.machines[0].settings.History(); len(history) != 1 {
 			t.Errorf("history: %v", history)
@@ -234,7 +198,7 @@ func TestFirstNodeWithoutItsFolderRevertsNothing(t *testing.T) {
 		b.save("lobby: new\nclient: {title: Edited}\n")
 		f.converge("Edited", 2*time.Second)
 		a.crash()
-		if err := os.RemoveAll(filepath.Join(a.dir, "data")); err != nil {
+		if err := os.RemoveAll(a.machine.Data); err != nil {
 			t.Fatal(err)
 		}
 		a.boot()

@@ -33,7 +33,7 @@ func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 		inside[0].idle = true
 		var tokens []string
 		for i := range 30 {
-			_, token := inside[0].session(i+1, "board@conference.meet.test")
+			_, token := inside[0].session(i+1, "board@conference.localhost")
 			tokens = append(tokens, token)
 		}
 		wait(2 * time.Second)
@@ -48,7 +48,7 @@ func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 		if outside[0].fetch(tokens[0]) == nil {
 			t.Error("the holder transferred a bound session outside")
 		}
-		_, control := inside[1].session(99, "open@conference.meet.test")
+		_, control := inside[1].session(99, "open@conference.localhost")
 		if err := outside[0].fetch(control); err != nil {
 			t.Errorf("control: %v", err)
 		}
@@ -67,8 +67,8 @@ func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 func TestLastAllowedNodeHasNoStandby(t *testing.T) {
 	inCluster(t, 12, func(t *testing.T, c *cluster) {
 		c.bind()
-		c.nodes[0].session(1, "board@conference.meet.test")
-		c.nodes[0].session(2, "open@conference.meet.test")
+		c.nodes[0].session(1, "board@conference.localhost")
+		c.nodes[0].session(2, "open@conference.localhost")
 		wait(2 * time.Second)
 		for _, n := range c.nodes[1:6] {
 			n.kill()

@@ -75,7 +75,7 @@ func TestChannelOverALink(t *testing.T) {
 // The channel is found at the node that the room names, that the URL names, or that the participant has moved to since.
 func TestChannelIsFound(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
-		_, token := c.nodes[0].session(1, "room@conference.meet.test")
+		_, token := c.nodes[0].session(1, "room@conference.localhost")
 		c.nodes[2].recorder.endpoint = "00000001"
 		if err := c.nodes[2].fetch(token); err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-const meeting = "room@conference.meet.test"
+const meeting = "room@conference.localhost"
 
 // A client's stanzas are acknowledged once the standby has a record that includes them. The client resends the others
 // to the node that takes over.
@@ -20,16 +20,16 @@ func TestAcksFollowStandbyRecord(t *testing.T) {
 		holder := c.nodes[0]
 		client := holder.client()
 		c.mu.Lock()
-		holder.rooms[client.jid] = meeting
+		holder.rooms[client.Session().JID] = meeting
 		holder.idle = true // not every counted stanza changes the room
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+		client.Send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
 			t.Errorf("answered with %s before the record has the stanza", got)
 		}
 		began := time.Now()
-		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` || time.Since(began) > pushInterval {
+		if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` || time.Since(began) > pushInterval {
 			t.Errorf("acknowledged %s after %v", got, time.Since(began))
 		}
 	})
@@ -155,15 +155,15 @@ func TestRecordEndsWithTheRoom(t *testing.T) {
 		holder := c.nodes[0]
 		client := holder.client()
 		c.mu.Lock()
-		holder.rooms[client.jid] = meeting
+		holder.rooms[client.Session().JID] = meeting
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
 		c.mu.Lock()
-		delete(holder.rooms, client.jid)
+		delete(holder.rooms, client.Session().JID)
 		c.mu.Unlock()
-		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		client.read()
-		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` {
+		client.Send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		client.Next()
+		if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` {
 			t.Errorf("acknowledged %s", got)
 		}
 		wait(time.Second)
@@ -203,7 +203,7 @@ func TestSingleNodeTakesNoSnapshots(t *testing.T) {
 			first := c.nodes[0]
 			client := first.client()
 			c.mu.Lock()
-			first.rooms[client.jid] = meeting
+			first.rooms[client.Session().JID] = meeting
 			c.mu.Unlock()
 			wait(5 * time.Second)
 			first.service.mu.Lock()
@@ -222,12 +222,12 @@ func TestFirstRecordLimitsAcksAtOnce(t *testing.T) {
 		holder := c.nodes[0]
 		client := holder.client()
 		c.mu.Lock()
-		holder.rooms[client.jid] = meeting
+		holder.rooms[client.Session().JID] = meeting
 		c.lose = func(f wire.Frame) bool { _, answer := f.(wire.StandbyAck); return answer }
 		c.mu.Unlock()
 		wait(1100 * time.Millisecond)
-		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+		client.Send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
 			t.Errorf("answered with %s, which the record lacks", got)
 		}
 	})

@@ -85,7 +85,7 @@ func inCluster(t *testing.T, n int, test func(t *testing.T, c *cluster)) {
 
 func (c *cluster) start(name identity.Name) *node {
 	n := &node{c: c, name: name, inbox: make(chan func(), 10_000), rooms: make(map[string]string), serving: make(map[string]identity.Name), recorder: &channelRecorder{}}
-	n.streams = stream.NewServer(stream.Config{Domain: "meet.test", Node: string(name), Handler: nopHandler{}})
+	n.streams = stream.NewServer(stream.Config{Domain: "localhost", Node: string(name), Handler: nopHandler{}})
 	n.channels = bridge.NewServer(bridge.Config{Version: string(name), Lookup: func(_, endpoint, password string) (bridge.Handler, bool) {
 		return n.recorder, endpoint == n.recorder.endpoint && password == "secret"
 	}})
@@ -289,7 +289,7 @@ func (n *node) Restore(_ context.Context, p *session.Participant, dead bool) err
 
 // session creates a client session at the node and returns its JID and token.
 func (n *node) session(i int, in string) (jid, token string) {
-	jid = fmt.Sprintf("%08x-0000@meet.test/r", i)
+	jid = fmt.Sprintf("%08x-0000@localhost/r", i)
 	token = fmt.Sprintf("%s-%016d%032d", n.name, i, i)
 	if _, err := n.streams.Import(session.Stream{JID: jid, ResumeToken: token}); err != nil {
 		n.c.t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 
 // A session follows its client from node to node and back, whichever node is asked.
 func TestSessionFollowsItsClient(t *testing.T) {
-	for _, in := range []string{"room@conference.meet.test", ""} {
+	for _, in := range []string{"room@conference.localhost", ""} {
 		inCluster(t, 4, func(t *testing.T, c *cluster) {
 			jid, token := c.nodes[0].session(1, in)
 			for _, at := range []int{1, 2, 3, 2, 0, 1} {
@@ -35,7 +35,7 @@ func TestDeadHolder(t *testing.T) {
 	for at := range 4 {
 		inCluster(t, 5, func(t *testing.T, c *cluster) {
 			holder := c.nodes[4]
-			jid, token := holder.session(1, "room@conference.meet.test")
+			jid, token := holder.session(1, "room@conference.localhost")
 			wait(2500 * time.Millisecond)
 			holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 			wait(1500 * time.Millisecond)
@@ -76,7 +76,7 @@ func TestDeadHoldersInTurn(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		var tokens []string
 		for i := range 8 {
-			_, token := c.nodes[0].session(i+1, "room@conference.meet.test")
+			_, token := c.nodes[0].session(i+1, "room@conference.localhost")
 			tokens = append(tokens, token)
 		}
 		holder, other := c.nodes[0], c.nodes[1]
@@ -97,7 +97,7 @@ func TestDeadHoldersInTurn(t *testing.T) {
 // A vanished holder is awaited only until it is known to be dead.
 func TestHolderVanishes(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
-		_, token := c.nodes[0].session(1, "room@conference.meet.test")
+		_, token := c.nodes[0].session(1, "room@conference.localhost")
 		wait(2 * time.Second)
 		c.mu.Lock()
 		c.nodes[0].vanished = true
@@ -115,7 +115,7 @@ func TestHolderVanishes(t *testing.T) {
 // The node that created the session is alive and points to the dead holder, whose standby is then found.
 func TestHolderDiesAfterMove(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
-		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
+		jid, token := c.nodes[0].session(1, "room@conference.localhost")
 		if err := c.nodes[1].fetch(token); err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +137,7 @@ func TestHolderDiesAfterMove(t *testing.T) {
 // The session arrives even though the answer is lost.
 func TestAnswerIsLost(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
-		_, token := c.nodes[0].session(1, "room@conference.meet.test")
+		_, token := c.nodes[0].session(1, "room@conference.localhost")
 		wait(2 * time.Second)
 		c.lose = func(f wire.Frame) bool {
 			s, ok := f.(wire.SessionReply)
@@ -151,7 +151,7 @@ func TestAnswerIsLost(t *testing.T) {
 
 // A node that pins its sessions refuses at once, whoever asks, and the session stays.
 func TestPinnedSessionIsNotTransferred(t *testing.T) {
-	for _, in := range []string{"room@conference.meet.test", ""} {
+	for _, in := range []string{"room@conference.localhost", ""} {
 		inCluster(t, 3, func(t *testing.T, c *cluster) {
 			holder := c.nodes[0]
 			holder.service.cfg.PinSessions = true
@@ -175,8 +175,8 @@ func TestPinnedSessionIsNotTransferred(t *testing.T) {
 // Forged tokens are refused at once at every node and counted, and the real session stays where it is.
 func TestForgedTokens(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
-		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
-		_, others := c.nodes[0].session(2, "room@conference.meet.test")
+		jid, token := c.nodes[0].session(1, "room@conference.localhost")
+		_, others := c.nodes[0].session(2, "room@conference.localhost")
 		wait(2 * time.Second)
 		tt, _ := session.ParseToken(token)
 		ot, _ := session.ParseToken(others)
@@ -226,7 +226,7 @@ func TestForgedTokens(t *testing.T) {
 func TestTwoNodesAtOnce(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		inCluster(t, 5, func(t *testing.T, c *cluster) {
-			jid, token := c.nodes[0].session(1, "room@conference.meet.test")
+			jid, token := c.nodes[0].session(1, "room@conference.localhost")
 			wait(2 * time.Second)
 			if dead {
 				c.nodes[0].kill()
@@ -248,7 +248,7 @@ func TestTwoNodesAtOnce(t *testing.T) {
 // A node that asks for a session in mid-transfer is told where it went, and no node restores a record.
 func TestFetchDuringTransfer(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
-		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
+		jid, token := c.nodes[0].session(1, "room@conference.localhost")
 		wait(2500 * time.Millisecond)
 		var first sync.WaitGroup
 		first.Go(func() {
@@ -271,7 +271,7 @@ func TestFetchDuringTransfer(t *testing.T) {
 // WebSockets that present the same token at once share a search.
 func TestManySocketsOneSearch(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
-		_, token := c.nodes[0].session(1, "room@conference.meet.test")
+		_, token := c.nodes[0].session(1, "room@conference.localhost")
 		var all sync.WaitGroup
 		for range 20 {
 			all.Go(func() {
@@ -290,7 +290,7 @@ func TestManySocketsOneSearch(t *testing.T) {
 // A record ends with its session and leaves a draining standby. With standby off there are no records.
 func TestRecordsEndWithTheirSession(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
-		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
+		jid, token := c.nodes[0].session(1, "room@conference.localhost")
 		wait(1500 * time.Millisecond)
 		tt, _ := session.ParseToken(token)
 		at := c.node(standby.Choose(tt.Address, names(c), []identity.Name{c.nodes[0].name})[0])
@@ -317,7 +317,7 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 	})
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		c.nodes[0].service.cfg.Standby = false
-		c.nodes[0].session(1, "room@conference.meet.test")
+		c.nodes[0].session(1, "room@conference.localhost")
 		wait(5 * time.Second)
 		if c.sent["StandbyRecord"] != 0 {
 			t.Errorf("%d records pushed", c.sent["StandbyRecord"])
@@ -328,7 +328,7 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 // Without a confirmation the full record is resent; once it is confirmed, only changes are sent.
 func TestRecordIsResentUntilConfirmed(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		jid, _ := c.nodes[0].session(1, "room@conference.meet.test")
+		jid, _ := c.nodes[0].session(1, "room@conference.localhost")
 		silent := true
 		c.mu.Lock()
 		c.lose = func(f wire.Frame) bool {
@@ -399,7 +399,7 @@ func TestRestartedNodeUsesNewRequestIDs(t *testing.T) {
 func TestSeekOvertakesADrainedSession(t *testing.T) {
 	for at := 1; at <= 2; at++ {
 		inCluster(t, 3, func(t *testing.T, c *cluster) {
-			const in = "room@conference.meet.test"
+			const in = "room@conference.localhost"
 			from, to := c.nodes[0], c.nodes[at]
 			jid, token := from.session(1, in)
 			wait(2 * time.Second)
@@ -422,7 +422,7 @@ func TestSeekOvertakesADrainedSession(t *testing.T) {
 // adopted it. The stream must not travel on without its place in the room.
 func TestSeekMeetsAnArrivingSession(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
-		const in = "room@conference.meet.test"
+		const in = "room@conference.localhost"
 		from, target, asking := c.nodes[0], c.nodes[1], c.nodes[2]
 		jid, token := from.session(1, in)
 		wait(2 * time.Second)

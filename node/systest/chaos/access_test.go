@@ -37,7 +37,7 @@ var accessActions = []action{
 }
 
 func (w *world) resumeAnywhere(c *client) {
-	at := pick(w.random, w.machines).socket()
+	at := socket(pick(w.random, w.Machines))
 	c.change(func(i *intent) { i.resumeAt = at })
 }
 
@@ -48,14 +48,14 @@ func between(random *rand.Rand, from, to time.Duration) time.Duration {
 }
 
 func playAccess(w *world, seed uint64, l lock) {
-	homes := []*machine{pick(w.random, w.machines)}
+	homes := []*machine{pick(w.random, w.Machines)}
 	for len(homes) < minClients { // often a node has several members, or all
-		homes = append(homes, pick(w.random, []*machine{homes[len(homes)-1], pick(w.random, w.machines)}))
+		homes = append(homes, pick(w.random, []*machine{homes[len(homes)-1], pick(w.random, w.Machines)}))
 	}
 	w.lockedMeeting(l, homes...)[0].recordBriefly()
 	w.actions = accessActions
 	for k := range uint64(strangerCount) {
-		c := w.newStranger(w.machines[0])
+		c := w.newStranger(w.Machines[0])
 		w.running.Go(func() { c.roam(rand.New(rand.NewPCG(seed, 2+k))) })
 	}
 	w.running.Go(func() { w.disrupt(rand.New(rand.NewPCG(seed, 1))) })
@@ -69,7 +69,7 @@ func playAccess(w *world, seed uint64, l lock) {
 	}
 	w.awaitMerge()
 	w.checkMeeting()
-	w.wantLock(pick(w.random, w.machines))
+	w.wantLock(pick(w.random, w.Machines))
 	w.checkOracle()
 }
 
@@ -88,7 +88,7 @@ func (s *session) recordBriefly() {
 // roam visits one node after the other, with the last ticket that any of them gave it.
 func (c *client) roam(random *rand.Rand) {
 	for !c.wants().gone {
-		c.home = pick(random, c.w.machines).socket()
+		c.home = socket(pick(random, c.w.Machines))
 		c.change(func(i *intent) { i.resumeAt = "" })
 		c.visit()
 		time.Sleep(between(random, time.Second, 8*time.Second))
@@ -147,7 +147,7 @@ func (w *world) disrupt(random *rand.Rand) {
 		}
 		planned += pause + lasts
 		time.Sleep(pause)
-		m := pick(random, w.machines)
+		m := pick(random, w.Machines)
 		if c := pick(random, w.clients); random.IntN(4) > 0 {
 			m = c.machine.Load()
 		}
@@ -159,11 +159,11 @@ func (w *world) disrupt(random *rand.Rand) {
 				lasts = long // only the directory has the meeting now
 			}
 			w.blackout(m, lasts, pick(random, []time.Duration{0, resumeTimeout}))
-			w.startAgain(m)
+			w.boot(m)
 		default:
 			side := []*machine{m}
-			for range random.IntN(len(w.machines) / 2) {
-				side = append(side, pick(random, w.machines))
+			for range random.IntN(len(w.Machines) / 2) {
+				side = append(side, pick(random, w.Machines))
 			}
 			w.partition(side...)
 			time.Sleep(lasts)

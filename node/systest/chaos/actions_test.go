@@ -62,7 +62,7 @@ func (w *world) join() {
 	if len(w.clients) == maxClients {
 		return
 	}
-	c := w.newClient(w.machines[w.random.IntN(nodeCount)])
+	c := w.newClient(w.Machines[w.random.IntN(nodeCount)])
 	c.plain = w.random.IntN(5) == 0
 	c.intent.microphone, c.intent.camera = w.random.IntN(4) > 0, w.random.IntN(4) > 0
 	if w.random.IntN(5) == 0 && w.joined > 1 {
@@ -74,8 +74,8 @@ func (w *world) join() {
 func (w *world) newClient(home *machine) *client {
 	w.joined++
 	c := &client{
-		w: w, name: fmt.Sprint("c", w.joined), room: "large", host: w.network.Host(fmt.Sprintf("127.0.2.%d", w.joined)),
-		home: home.socket(), intent: intent{view: view{lastN: -1, height: 180}},
+		w: w, name: fmt.Sprint("c", w.joined), room: "large", host: w.Network.Host(fmt.Sprintf("127.0.2.%d", w.joined)),
+		home: socket(home), intent: intent{view: view{lastN: -1, height: 180}},
 	}
 	w.clients = append(w.clients, c)
 	return c

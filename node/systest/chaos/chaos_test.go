@@ -98,7 +98,7 @@ func play(w *world, seed uint64) {
 
 	time.Sleep(calmTime)
 	w.check()
-	if until := w.ghostsUntil(); time.Now().Before(until) && !w.t.Failed() {
+	if until := w.ghostsUntil(); time.Now().Before(until) && !w.T.Failed() {
 		time.Sleep(time.Until(until))
 		w.check()
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 const (
@@ -54,16 +55,16 @@ func (w *world) check() {
 		}
 	}
 	w.checkRights()
-	for _, m := range w.machines {
-		if m.process != nil && w.t.Failed() {
-			rooms, err := m.rooms()
-			w.logf("%s has %s (%v)", m.name, rooms, err)
+	for _, m := range w.Machines {
+		if m.Running() && w.T.Failed() {
+			rooms, err := roomsAt(m)
+			w.logf("%s has %s (%v)", m.Name, rooms, err)
 		}
 	}
 }
 
 func (s *session) errorf(format string, args ...any) {
-	s.c.w.t.Helper()
+	s.c.w.T.Helper()
 	s.c.w.errorf("%s %s "+format, append([]any{s.c.name, s.Endpoint()}, args...)...)
 }
 
@@ -170,7 +171,7 @@ func (s *session) checkVideos(playing map[string]track, wanted map[string]int, v
 
 // checkEmpty lets everybody leave. Then no node holds a room.
 func (w *world) checkEmpty() {
-	if w.t.Failed() {
+	if w.T.Failed() {
 		return
 	}
 	for _, c := range w.clients {
@@ -182,37 +183,35 @@ func (w *world) checkEmpty() {
 	if w.hosted != nil { // guests who dropped their sockets wait until the room has been empty for a while
 		deadline = deadline.Add(max(time.Until(w.ghostsUntil()), 0) + calmTime)
 	}
-	for _, m := range w.machines {
-		if m.process == nil {
+	for _, m := range w.Machines {
+		if !m.Running() {
 			continue
 		}
-		rooms, err := m.rooms()
-		for ; len(rooms) > 0 && time.Now().Before(deadline); rooms, err = m.rooms() {
+		rooms, err := roomsAt(m)
+		for ; len(rooms) > 0 && time.Now().Before(deadline); rooms, err = roomsAt(m) {
 			time.Sleep(2 * time.Second)
 		}
 		if err != nil || len(rooms) > 0 {
-			w.errorf("%s holds %s after everybody has left (%v)", m.name, rooms, err)
+			w.errorf("%s holds %s after everybody has left (%v)", m.Name, rooms, err)
 		}
 	}
 }
 
 // ask reads a resource of the admin API.
-func (m *machine) ask(resource string, answer any) error {
-	client := http.Client{Transport: &http.Transport{DialContext: m.host.DialContext, DisableKeepAlives: true}}
-	response, err := client.Get(fmt.Sprintf("http://%s:9090/api/v1/%s", m.host.Addr(), resource))
+func ask(m *machine, resource string, answer any) error {
+	_, body, err := testcluster.Fetch(m.Host, http.MethodGet, m.AdminURL("/api/v1/"+resource), "")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = response.Body.Close() }()
-	if err := json.NewDecoder(response.Body).Decode(answer); err != nil {
+	if err := json.Unmarshal([]byte(body), answer); err != nil {
 		return fmt.Errorf("read %s: %w", resource, err)
 	}
 	return nil
 }
 
-func (m *machine) rooms() ([]json.RawMessage, error) {
+func roomsAt(m *machine) ([]json.RawMessage, error) {
 	var answer struct{ Rooms []json.RawMessage }
-	if err := m.ask("rooms", &answer); err != nil {
+	if err := ask(m, "rooms", &answer); err != nil {
 		return nil, err
 	}
 	for i, room := range answer.Rooms {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // intent is what a person has chosen. The client brings the node in line with it whenever it can.
@@ -89,9 +89,9 @@ func (c *client) setSession(s *session) {
 // nodes returns all nodes, the client's home first.
 func (c *client) nodes() []string {
 	all := []string{c.home}
-	for _, m := range c.w.machines {
-		if !slices.Contains(all, m.socket()) {
-			all = append(all, m.socket())
+	for _, m := range c.w.Machines {
+		if !slices.Contains(all, socket(m)) {
+			all = append(all, socket(m))
 		}
 	}
 	return all
@@ -99,7 +99,7 @@ func (c *client) nodes() []string {
 
 func (c *client) run() {
 	for attempt := 0; !c.wants().gone; attempt++ {
-		at := c.nodes()[attempt%len(c.w.machines)]
+		at := c.nodes()[attempt%len(c.w.Machines)]
 		s, err := c.enter(at)
 		if err != nil {
 			c.logf("cannot join at %s: %s", at, cause(err))
@@ -125,22 +125,18 @@ func cause(err error) string {
 }
 
 // clientNetwork gives up on a node that does not answer as soon as the page prefers another one.
-type clientNetwork struct{ host *simnet.Host }
+type clientNetwork struct{ testcluster.ClientNetwork }
 
-var _ participant.Network = clientNetwork{}
-
-func (n clientNetwork) Addr() netip.Addr { return n.host.Addr() }
+func networkOf(host *simnet.Host) participant.Network {
+	return clientNetwork{testcluster.ClientNetwork{Host: host}}
+}
 
 func (n clientNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, 750*time.Millisecond)
 	defer cancel()
-	conn, err := n.host.DialContext(ctx, network, address)
+	conn, err := n.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	return conn, nil
-}
-
-func (n clientNetwork) ListenPacket(address string) (net.PacketConn, error) {
-	return simnet.Sockets{Host: n.host}.ListenPacket("udp", address)
 }

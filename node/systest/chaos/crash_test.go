@@ -29,14 +29,9 @@ func (w *world) meeting(at ...*machine) (all []*session) {
 	return all
 }
 
-func (w *world) kill(m *machine) { w.crash(m, m.host.Kill, 0) }
+func (w *world) kill(m *machine) { w.crash(m, m.Host.Kill, 0) }
 
-func (w *world) startAgain(m *machine) {
-	m.host.Open()
-	w.boot(m)
-}
-
-func (s *session) resumeAt(m *machine) { s.c.change(func(i *intent) { i.resumeAt = m.socket() }) }
+func (s *session) resumeAt(m *machine) { s.c.change(func(i *intent) { i.resumeAt = socket(m) }) }
 
 // disappear ends a client without a goodbye.
 func (s *session) disappear() {
@@ -45,7 +40,7 @@ func (s *session) disappear() {
 }
 
 func (s *session) wantListed(other *session, want bool) {
-	s.c.w.t.Helper()
+	s.c.w.T.Helper()
 	if s.c.current() != s {
 		s.errorf("has lost its session")
 	}
@@ -55,7 +50,7 @@ func (s *session) wantListed(other *session, want bool) {
 }
 
 func (s *session) wantRole(other *session, want string) {
-	s.c.w.t.Helper()
+	s.c.w.T.Helper()
 	if got := s.roles()[other.Endpoint()]; got != want {
 		s.errorf("shows %s as %q, want %q", other.c.name, got, want)
 	}
@@ -63,7 +58,7 @@ func (s *session) wantRole(other *session, want string) {
 
 func TestOpenerWhoResumedAndLeftStaysGone(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b, c := w.machines[0], w.machines[1], w.machines[2]
+		a, b, c := w.Machines[0], w.Machines[1], w.Machines[2]
 		all := w.meeting(a, b)
 		opener, witness := all[0], all[1]
 		opener.resumeAt(c)
@@ -80,7 +75,7 @@ func TestLeaveWhileAnotherIsOnTheWay(t *testing.T) {
 	for _, stayers := range []int{0, 1} {
 		t.Run(fmt.Sprintf("%d stay at the leaver's node", stayers), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a, b, c := w.machines[0], w.machines[1], w.machines[2]
+				a, b, c := w.Machines[0], w.Machines[1], w.Machines[2]
 				all := w.meeting([]*machine{a, a, b, b}[:3+stayers]...)
 				traveller, straggler, leaver := all[0], all[1], all[2]
 				traveller.c.host.Stall()
@@ -107,14 +102,14 @@ func TestLeaveWhileAnotherIsOnTheWay(t *testing.T) {
 
 func TestModeratorDoesNotReturnToRestartedNode(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		all := w.meeting(a, b)
 		moderator, heir := all[0], all[1]
 		heir.wantRole(moderator, "moderator")
 		moderator.disappear()
 		w.kill(a)
 		time.Sleep(2 * time.Second)
-		w.startAgain(a)
+		w.boot(a)
 		time.Sleep(2 * time.Second)
 		heir.wantRole(heir, "participant")
 		time.Sleep(1500 * time.Millisecond) // 5 s after the crash was noticed
@@ -126,16 +121,16 @@ func TestModeratorResumesLast(t *testing.T) {
 	for name, target := range map[string]int{"at the restarted node": 0, "at another node": 2} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a := w.machines[0]
+				a := w.Machines[0]
 				all := w.meeting(a, a)
 				moderator, guest := all[0], all[1]
 				moderator.c.host.Stall()
 				guest.c.host.Stall()
 				w.kill(a)
-				w.startAgain(a)
+				w.boot(a)
 				for _, s := range []*session{guest, moderator} {
 					time.Sleep(1500 * time.Millisecond)
-					s.resumeAt(w.machines[target])
+					s.resumeAt(w.Machines[target])
 					s.c.host.Wake()
 				}
 				time.Sleep(maxRosterDelay)
@@ -154,7 +149,7 @@ func TestModeratorResumesLast(t *testing.T) {
 
 func TestModeratorNeverResumes(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a := w.machines[0]
+		a := w.Machines[0]
 		all := w.meeting(a, a)
 		all[0].disappear()
 		w.kill(a)
@@ -167,7 +162,7 @@ func TestCrashJustAfterAJoin(t *testing.T) {
 	for name, returns := range map[string]bool{"the newcomer resumes": true, "the newcomer is gone": false} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a := w.machines[0]
+				a := w.Machines[0]
 				witness := w.meeting(a, a, a, a)[0] // their standbys are at both other nodes
 				newcomer := w.enter(a)
 				witness.wantListed(newcomer, true)
@@ -187,7 +182,7 @@ func TestCrashJustAfterAJoin(t *testing.T) {
 
 func TestCrashJustAfterAMove(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b, c := w.machines[0], w.machines[1], w.machines[2]
+		a, b, c := w.Machines[0], w.Machines[1], w.Machines[2]
 		all := w.meeting(a, b, c)
 		mover := all[0]
 		mover.resumeAt(b)
@@ -201,19 +196,19 @@ func TestCrashJustAfterAMove(t *testing.T) {
 
 func TestStalledNodeWakesWithSomebodyWhoHasLeft(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		all := w.meeting(a, a)
 		leaver, sleeper := all[0], all[1]
 		sleeper.c.host.Stall()
 		w.noteOutage(a)
-		a.host.Stall()
+		a.Host.Stall()
 		leaver.resumeAt(b)
 		time.Sleep(3 * time.Second)
 		witness := w.enter(b)
 		witness.wantListed(leaver, true)
 		leaver.c.hangUp()
 		time.Sleep(time.Second)
-		a.host.Wake()
+		a.Host.Wake()
 		sleeper.c.host.Wake()
 		time.Sleep(maxRosterDelay)
 		witness.wantListed(leaver, false)
@@ -224,7 +219,7 @@ func TestStalledNodeWakesWithSomebodyWhoHasLeft(t *testing.T) {
 
 func TestTwoMoveAtOnce(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		all := w.meeting(a, a, a)
 		all[0].resumeAt(b)
 		all[1].resumeAt(b)
@@ -238,7 +233,7 @@ func TestFirstToResumeLeavesBeforeTheNext(t *testing.T) {
 	for name, stayers := range map[string]int{"the room closes at its node": 0, "the next resumes at a third node": 1} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a, b := w.machines[0], w.machines[1]
+				a, b := w.Machines[0], w.Machines[1]
 				all := w.meeting([]*machine{a, a, b}[:2+stayers]...)
 				leaver, second := all[0], all[1]
 				second.c.host.Stall()
@@ -248,7 +243,7 @@ func TestFirstToResumeLeavesBeforeTheNext(t *testing.T) {
 				leaver.c.hangUp()
 				time.Sleep(500 * time.Millisecond)
 				second.c.host.Wake()
-				second.resumeAt(w.machines[1+stayers])
+				second.resumeAt(w.Machines[1+stayers])
 				time.Sleep(maxRosterDelay - 2500*time.Millisecond)
 				second.wantListed(leaver, false)
 			})
@@ -259,7 +254,7 @@ func TestFirstToResumeLeavesBeforeTheNext(t *testing.T) {
 // TestSenderVisitsForHalfASecond: the room closes and opens again at the sender's node, and the viewer's subscription there ends with it.
 func TestSenderVisitsForHalfASecond(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		sender := w.meeting(a, b)[0]
 		w.noteFounders(false)
 		sender.c.change(func(i *intent) { i.microphone, i.camera = true, true })
@@ -280,7 +275,7 @@ func TestLockedRoomKeepsThoseWhoResume(t *testing.T) {
 	}{{1, false}, {2, false}, {1, true}, {2, true}} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a, b := w.machines[0], w.machines[1]
+				a, b := w.Machines[0], w.Machines[1]
 				all := w.meeting([]*machine{a, a}[:test.people]...)
 				w.noteFounders(true)
 				time.Sleep(200 * time.Millisecond)
@@ -303,7 +298,7 @@ func TestLockedRoomKeepsThoseWhoResume(t *testing.T) {
 // TestLostModeratorAtANodeThatOpensTheRoomAgain: that node has to be told again whose connection is lost.
 func TestLostModeratorAtANodeThatOpensTheRoomAgain(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		all := w.meeting(a, b)
 		all[0].disappear()
 		time.Sleep(20 * time.Second)
@@ -311,7 +306,7 @@ func TestLostModeratorAtANodeThatOpensTheRoomAgain(t *testing.T) {
 		heir.resumeAt(a)
 		w.kill(b)
 		time.Sleep(2 * time.Second)
-		w.startAgain(b) // the directory lists it as a holder all the time
+		w.boot(b) // the directory lists it as a holder all the time
 		time.Sleep(2 * time.Second)
 		heir.resumeAt(b)
 		time.Sleep(maxRosterDelay)
@@ -322,8 +317,8 @@ func TestLostModeratorAtANodeThatOpensTheRoomAgain(t *testing.T) {
 // TestJoinDuringADrain of a client whose socket was open already, while the node waits for old paths to close.
 func TestJoinDuringADrain(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a := w.machines[0]
-		w.meeting(a, w.machines[1])
+		a := w.Machines[0]
+		w.meeting(a, w.Machines[1])
 		w.noteFounders(false)
 		c := w.newClient(a)
 		w.running.Go(c.run)
@@ -347,24 +342,24 @@ func TestTargetFailsDuringAHandOver(t *testing.T) {
 	}{{false, 0}, {false, 2}, {true, 0}, {true, 2}} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a, b := w.machines[0], w.machines[1]
-				w.network.Connect(a.host, b.host, simnet.Link{Delay: 60 * time.Millisecond})
+				a, b := w.Machines[0], w.Machines[1]
+				w.Network.Connect(a.Host, b.Host, simnet.Link{Delay: 60 * time.Millisecond})
 				mover := w.meeting(a)[0]
 				w.noteFounders(true)
 				time.Sleep(2 * standbyDelay)
 				mover.resumeAt(b)
 				time.Sleep(350 * time.Millisecond) // the question has reached the old node, and its answer is on the way
-				mover.resumeAt(w.machines[test.next])
+				mover.resumeAt(w.Machines[test.next])
 				if test.stalls {
-					b.host.Stall()
+					b.Host.Stall()
 					time.Sleep(6 * time.Second)
-					b.host.Wake()
+					b.Host.Wake()
 				} else {
 					w.kill(b)
 				}
 				time.Sleep(maxRosterDelay)
 				mover.wantListed(mover, true)
-				w.checkLocked(w.machines[2])
+				w.checkLocked(w.Machines[2])
 			})
 		})
 	}

@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // fault is what happens to one node, after a pause since the previous fault ended.
@@ -31,13 +31,13 @@ var faultKinds = []struct {
 	{"drains", (*world).drain},
 	{"stalls", func(w *world, m *machine, lasts time.Duration) bool {
 		w.noteOutage(m)
-		m.host.Stall()
+		m.Host.Stall()
 		time.Sleep(lasts)
-		m.host.Wake()
+		m.Host.Wake()
 		return false
 	}},
-	{"is killed", func(w *world, m *machine, lasts time.Duration) bool { return w.crash(m, m.host.Kill, lasts) }},
-	{"loses power", func(w *world, m *machine, lasts time.Duration) bool { return w.crash(m, m.host.Close, lasts) }},
+	{"is killed", func(w *world, m *machine, lasts time.Duration) bool { return w.crash(m, m.Host.Kill, lasts) }},
+	{"loses power", func(w *world, m *machine, lasts time.Duration) bool { return w.crash(m, m.Host.Close, lasts) }},
 }
 
 // planFaults draws the faults of one storm. The pauses let a node join the cluster before the next one fails.
@@ -67,7 +67,7 @@ func (w *world) inflict(plan []fault) {
 			w.logf("== over")
 			continue
 		}
-		m := w.machines[f.machine]
+		m := w.Machines[f.machine]
 		if f.atSequencer {
 			m = cmp.Or(w.sequencer(), m)
 		}
@@ -77,9 +77,8 @@ func (w *world) inflict(plan []fault) {
 
 func (w *world) fail(m *machine, f fault) {
 	kind := faultKinds[f.kind]
-	w.logf("== %s %s for %v", m.name, kind.name, f.lasts.Round(time.Millisecond))
+	w.logf("== %s %s for %v", m.Name, kind.name, f.lasts.Round(time.Millisecond))
 	if down := kind.inflict(w, m, f.lasts); down && !f.final {
-		m.host.Open()
 		w.boot(m)
 	}
 	w.logf("== over")
@@ -88,7 +87,7 @@ func (w *world) fail(m *machine, f fault) {
 // blackout takes a node's power, and the network of the members who use it. The node stays down for another lag.
 // Without one it is back first, and the standbys then drop its outdated records.
 func (w *world) blackout(m *machine, lasts, lag time.Duration) {
-	w.logf("== %s and its clients are offline for %v", m.name, lasts.Round(time.Millisecond))
+	w.logf("== %s and its clients are offline for %v", m.Name, lasts.Round(time.Millisecond))
 	for _, c := range w.clients {
 		if c.machine.Load() == m {
 			c.host.Stall()
@@ -98,19 +97,19 @@ func (w *world) blackout(m *machine, lasts, lag time.Duration) {
 			}
 		}
 	}
-	w.crash(m, m.host.Close, lasts+lag)
+	w.crash(m, m.Host.Close, lasts+lag)
 	w.logf("== over")
 }
 
 // sequencer returns the machine whose node finds itself the sequencer of the large room, or nil.
 func (w *world) sequencer() *machine {
-	for _, m := range w.machines {
-		if m.process == nil {
+	for _, m := range w.Machines {
+		if !m.Running() {
 			continue
 		}
 		var cluster struct{ Self string }
-		rooms, err := m.rooms()
-		if err != nil || m.ask("cluster", &cluster) != nil {
+		rooms, err := roomsAt(m)
+		if err != nil || ask(m, "cluster", &cluster) != nil {
 			continue
 		}
 		for _, raw := range rooms {
@@ -129,11 +128,11 @@ const maxDrainTime = 20 * time.Second
 func (w *world) drain(m *machine, lasts time.Duration) (down bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if result := m.process.node.Drain(ctx); result.Seconds > maxDrainTime.Seconds() {
-		w.errorf("%s is drained: %+v", m.name, result)
+	if result := m.Node.Drain(ctx); result.Seconds > maxDrainTime.Seconds() {
+		w.errorf("%s is drained: %+v", m.Name, result)
 	}
 	w.noteOutage(m) // for a client that joins in the last moment
-	w.stop(m)
+	m.Stop()
 	time.Sleep(lasts)
 	return true
 }
@@ -141,9 +140,8 @@ func (w *world) drain(m *machine, lasts time.Duration) (down bool) {
 func (w *world) crash(m *machine, cut func(), lasts time.Duration) (down bool) {
 	back := time.Now().Add(lasts)
 	w.noteOutage(m)
-	m.process.dead.Store(true)
-	cut()
-	w.stop(m)
+	m.Cut(cut)
+	m.Stop()
 	time.Sleep(time.Until(back))
 	return true
 }
@@ -151,20 +149,15 @@ func (w *world) crash(m *machine, cut func(), lasts time.Duration) (down bool) {
 // restart takes all nodes down at once, by SIGTERM or by SIGKILL, and starts them again. No session outlives that.
 func (w *world) restart(orderly bool, lasts time.Duration) {
 	w.noteOutage(nil)
-	var all sync.WaitGroup
-	for _, m := range w.machines {
-		all.Go(func() {
-			if orderly {
-				w.drain(m, lasts)
-			} else {
-				w.crash(m, m.host.Kill, lasts)
-			}
-		})
-	}
-	all.Wait()
+	testcluster.Together(w.Machines, func(m *machine) {
+		if orderly {
+			w.drain(m, lasts)
+		} else {
+			w.crash(m, m.Host.Kill, lasts)
+		}
+	})
 	w.noteOutage(nil) // for a client that got in while the first nodes stopped
-	for _, m := range w.machines {
-		m.host.Open()
+	for _, m := range w.Machines {
 		w.boot(m)
 	}
 }
@@ -173,15 +166,15 @@ func (w *world) restart(orderly bool, lasts time.Duration) {
 func (w *world) partition(side ...*machine) {
 	var one, other []simnet.Site
 	names := ""
-	for _, m := range w.machines {
+	for _, m := range w.Machines {
 		if slices.Contains(side, m) {
-			one, names = append(one, m.host), names+m.name
+			one, names = append(one, m.Host), names+m.Name
 		} else {
-			other = append(other, m.host)
+			other = append(other, m.Host)
 		}
 	}
 	w.logf("== %s cut off", names)
-	w.network.Partition(one, other)
+	w.Network.Partition(one, other)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.split = true
@@ -189,7 +182,7 @@ func (w *world) partition(side ...*machine) {
 
 func (w *world) heal() {
 	w.logf("== healed")
-	w.network.Heal()
+	w.Network.Heal()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.split, w.healed = false, time.Now()
@@ -222,13 +215,13 @@ func (w *world) anyOutage(matches func(outage) bool) bool {
 // failedAround reports whether a node with one of the socket URLs went out of service within standbyDelay of a moment.
 func (w *world) failedAround(at time.Time, sockets ...string) bool {
 	return w.anyOutage(func(o outage) bool {
-		return o.machine != nil && slices.Contains(sockets, o.machine.socket()) && o.at.Sub(at).Abs() <= standbyDelay
+		return o.machine != nil && slices.Contains(sockets, socket(o.machine)) && o.at.Sub(at).Abs() <= standbyDelay
 	})
 }
 
 // failedSince reports whether the node with a socket URL went out of service after a moment.
-func (w *world) failedSince(socket string, since time.Time) bool {
-	return w.anyOutage(func(o outage) bool { return o.machine != nil && o.machine.socket() == socket && !o.at.Before(since) })
+func (w *world) failedSince(url string, since time.Time) bool {
+	return w.anyOutage(func(o outage) bool { return o.machine != nil && socket(o.machine) == url && !o.at.Before(since) })
 }
 
 func (w *world) outagesSince(since time.Time) (n int) {

@@ -17,7 +17,7 @@ import (
 // The tests in this file each play one scene of a meeting that uses the room modules.
 
 func (s *session) wantRoom(room string) {
-	s.c.w.t.Helper()
+	s.c.w.T.Helper()
 	if s.c.current() != s || !s.InRoom() || s.RoomJID() != room {
 		s.errorf("is in %s (inside: %v, same session: %v), want %s", s.RoomJID(), s.InRoom(), s.c.current() == s, room)
 	}
@@ -51,7 +51,7 @@ func (w *world) intrudeFor(d time.Duration) {
 // The clients of this package ignore the requests to mute.
 func TestModerationStopsEverySource(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b, c := w.machines[0], w.machines[1], w.machines[2]
+		a, b, c := w.Machines[0], w.Machines[1], w.Machines[2]
 		all := w.hostedMeeting(a, b, b, c)
 		host, guest := all[0], all[1]
 		guest.c.change(func(i *intent) { i.camera, i.screen = true, true })
@@ -101,7 +101,7 @@ func TestModerationStopsEverySource(t *testing.T) {
 
 func TestModerationFollowsTheRoleInABreakoutRoom(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		all := w.hostedMeeting(w.machines[0], w.machines[1], w.machines[1])
+		all := w.hostedMeeting(w.Machines[0], w.Machines[1], w.Machines[1])
 		host, deputy := all[0], all[1]
 		room := toBreakoutRoom(all...)
 		host.must("avmoderation.localhost", moderationRequest(`enable="true"`))
@@ -116,10 +116,10 @@ func TestModerationFollowsTheRoleInABreakoutRoom(t *testing.T) {
 
 func TestHostAdmitsAGuestAtAnotherNode(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		all := w.hostedMeeting(w.machines[0])
-		guest := w.joinModules(w.machines[1])
+		all := w.hostedMeeting(w.Machines[0])
+		guest := w.joinModules(w.Machines[1])
 		time.Sleep(3 * time.Second)
-		if s := guest.current(); s == nil || s.at != w.machines[1].socket() {
+		if s := guest.current(); s == nil || s.at != socket(w.Machines[1]) {
 			t.Fatal("the guest is not in at its own node")
 		}
 		all = append(all, guest.current())
@@ -129,13 +129,13 @@ func TestHostAdmitsAGuestAtAnotherNode(t *testing.T) {
 
 // stranger joins with a client that does only what the test tells it.
 func (w *world) stranger(at *machine, cfg participant.Config) *participant.Participant {
-	w.t.Helper()
-	cfg.URL, cfg.Domain, cfg.Room, cfg.Network = at.socket()+"/xmpp-websocket", "localhost", "large", clientNetwork{w.intruder}
+	w.T.Helper()
+	cfg.URL, cfg.Domain, cfg.Room, cfg.Network = at.WebSocket(), "localhost", "large", networkOf(w.intruder)
 	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 	defer cancel()
 	p, err := participant.Join(ctx, cfg)
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	return p
 }
@@ -144,8 +144,8 @@ func TestLobbyStaysShutInAPartition(t *testing.T) {
 	for alone, name := range []string{"the sequencer is cut off", "another node is cut off"} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				w.hostedMeeting(w.machines...)
-				w.partition(w.machines[alone])
+				w.hostedMeeting(w.Machines...)
+				w.partition(w.Machines[alone])
 				w.intrudeFor(80 * time.Second)
 				w.heal()
 				w.intrudeFor(20 * time.Second)
@@ -157,10 +157,10 @@ func TestLobbyStaysShutInAPartition(t *testing.T) {
 // A node that is cut off and has none of the participants opens a provisional meeting, once its copy of the room has expired.
 func TestLobbyRemovesWhoOpenedTheRoomInAPartition(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		all := w.hostedMeeting(w.machines[0], w.machines[1])
-		w.partition(w.machines[2])
+		all := w.hostedMeeting(w.Machines[0], w.Machines[1])
+		w.partition(w.Machines[2])
 		time.Sleep(2 * time.Minute)
-		p := w.stranger(w.machines[2], participant.Config{
+		p := w.stranger(w.Machines[2], participant.Config{
 			Name:  "intruder",
 			OnRTP: func(*rtp.Header, []byte, time.Time) { w.errorf("the intruder gets media") },
 			OnStanza: func(raw []byte, st *stanza.Element) {
@@ -187,7 +187,7 @@ func TestLobbyStaysShutAfterARestart(t *testing.T) {
 	for _, orderly := range []bool{true, false} {
 		t.Run(fmt.Sprintf("orderly=%v", orderly), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				w.hostedMeeting(w.machines[0], w.machines[1])
+				w.hostedMeeting(w.Machines[0], w.Machines[1])
 				w.restart(orderly, time.Second)
 				time.Sleep(restoreTime + time.Second)
 				w.intrudeFor(12 * time.Second)
@@ -199,7 +199,7 @@ func TestLobbyStaysShutAfterARestart(t *testing.T) {
 
 func TestBreakoutRoomOutlivesItsNodes(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b, c := w.machines[0], w.machines[1], w.machines[2]
+		a, b, c := w.Machines[0], w.Machines[1], w.Machines[2]
 		all := w.hostedMeeting(c, a, b, a)
 		host, group := all[0], all[1:]
 		room := toBreakoutRoom(group...)
@@ -223,7 +223,7 @@ func TestBreakoutRoomOutlivesItsNodes(t *testing.T) {
 
 func TestReloadGivesNoSecondVoteInABreakoutRoom(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		all := w.hostedMeeting(w.machines[0], w.machines[1])
+		all := w.hostedMeeting(w.Machines[0], w.Machines[1])
 		host, voter := all[0], all[1].c
 		toBreakoutRoom(all...)
 		host.tellPolls(map[string]any{"command": "new-poll", "pollId": "group", "question": "?", "answers": []map[string]string{{"name": "a"}, {"name": "b"}}})
@@ -247,8 +247,8 @@ func TestReloadGivesNoSecondVoteInABreakoutRoom(t *testing.T) {
 
 func TestVoteIsAcknowledgedOnceASecondNodeHasIt(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
-		w.network.Connect(a.host, b.host, simnet.Link{Delay: 100 * time.Millisecond})
+		a, b := w.Machines[0], w.Machines[1]
+		w.Network.Connect(a.Host, b.Host, simnet.Link{Delay: 100 * time.Millisecond})
 		all := w.hostedMeeting(a, b)
 		voter := all[0]
 		voter.vote(0)
@@ -268,11 +268,11 @@ func TestVoteIsAcknowledgedOnceASecondNodeHasIt(t *testing.T) {
 
 func TestPollStaysInItsRoom(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		all := w.hostedMeeting(w.machines[0], w.machines[0], w.machines[1])
-		w.machines[1].host.Stall() // the poll waits for this node's confirmation
+		all := w.hostedMeeting(w.Machines[0], w.Machines[0], w.Machines[1])
+		w.Machines[1].Host.Stall() // the poll waits for this node's confirmation
 		all[0].createPoll(0)
 		toBreakoutRoom(all[1])
-		w.machines[1].host.Wake()
+		w.Machines[1].Host.Wake()
 		time.Sleep(2 * time.Second)
 		all[1].mu.Lock()
 		defer all[1].mu.Unlock()
@@ -284,8 +284,8 @@ func TestPollStaysInItsRoom(t *testing.T) {
 
 func TestRefusedJoinsDoNotProlongATransit(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		host := w.hostedMeeting(w.machines[0])[0]
-		lurker := w.stranger(w.machines[0], participant.Config{Name: "lurker", Knock: true, SignallingOnly: true})
+		host := w.hostedMeeting(w.Machines[0])[0]
+		lurker := w.stranger(w.Machines[0], participant.Config{Name: "lurker", Knock: true, SignallingOnly: true})
 		defer lurker.Leave()
 		room := toBreakoutRoom(host)
 		lurker.Switch(room)
@@ -305,10 +305,10 @@ func TestRefusedJoinsDoNotProlongATransit(t *testing.T) {
 
 func TestEndForAllReachesBreakoutRooms(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		host := w.hostedMeeting(w.machines[0])[0]
+		host := w.hostedMeeting(w.Machines[0])[0]
 		room := toBreakoutRoom(host)
 		var guests []*participant.Participant
-		for k, m := range []*machine{w.machines[1], w.machines[1], w.machines[2]} {
+		for k, m := range []*machine{w.Machines[1], w.Machines[1], w.Machines[2]} {
 			p := w.stranger(m, participant.Config{Name: "guest", Knock: true, SignallingOnly: true})
 			defer p.Leave()
 			if guests = append(guests, p); k > 0 {
@@ -332,14 +332,14 @@ func TestEndForAllReachesBreakoutRooms(t *testing.T) {
 
 func TestRestartedNodeKeepsTheLobbyShut(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a := w.machines[0]
-		w.hostedMeeting(w.machines[1], w.machines[2])
+		a := w.Machines[0]
+		w.hostedMeeting(w.Machines[1], w.Machines[2])
 		w.kill(a)
-		for _, m := range w.machines[1:] { // links take longer to come up than a claim waits
-			w.network.Connect(a.host, m.host, simnet.Link{Delay: 60 * time.Millisecond})
+		for _, m := range w.Machines[1:] { // links take longer to come up than a claim waits
+			w.Network.Connect(a.Host, m.Host, simnet.Link{Delay: 60 * time.Millisecond})
 		}
 		time.Sleep(5 * time.Second)
-		w.startAgain(a)
+		w.boot(a)
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
 		w.intrude(ctx, false)
@@ -348,14 +348,14 @@ func TestRestartedNodeKeepsTheLobbyShut(t *testing.T) {
 
 func TestStalledNodeForgetsAVisitorWhoHasMovedOn(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		all := w.hostedMeeting(b, a, a)
 		toBreakoutRoom(all[1:]...)
-		a.host.Stall()
+		a.Host.Stall()
 		time.Sleep(5 * time.Second)
 		all[0].must("breakout.localhost", breakoutRequest("recall", ""))
 		time.Sleep(2 * time.Second)
-		a.host.Wake()
+		a.Host.Wake()
 		time.Sleep(4 * time.Second)
 		w.kill(b)
 		time.Sleep(10 * time.Second)
@@ -368,18 +368,18 @@ func TestStalledNodeForgetsAVisitorWhoHasMovedOn(t *testing.T) {
 
 func TestStalledNodeWakesWithAnEarlierVisit(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		all := w.hostedMeeting(b, a, a)
 		group := all[1:]
 		room := toBreakoutRoom(group...)
-		a.host.Stall()
+		a.Host.Stall()
 		time.Sleep(5 * time.Second)
 		for _, s := range group {
 			s.Switch(mainRoom)
 		}
 		time.Sleep(2 * time.Second)
 		toBreakoutRoom(group...)
-		a.host.Wake()
+		a.Host.Wake()
 		time.Sleep(5 * time.Second)
 		for _, s := range group {
 			s.wantRoom(room)

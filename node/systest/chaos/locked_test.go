@@ -50,7 +50,7 @@ func (w *world) lockedMeeting(l lock, at ...*machine) (all []*session) {
 	for _, m := range at {
 		c := w.joinModules(m)
 		if !eventually(joinTimeout, func() bool { return c.current() != nil }) {
-			w.t.Fatalf("%s cannot join at %s", c.name, m.name)
+			w.T.Fatalf("%s cannot join at %s", c.name, m.Name)
 		}
 		all = append(all, c.current())
 		time.Sleep(500 * time.Millisecond)
@@ -104,7 +104,7 @@ func (w *world) latecomer(at *machine) *client {
 	c := w.newStranger(at)
 	w.running.Go(c.visit)
 	if !eventually(joinTimeout, func() bool { return c.current() != nil || c.wasRefused() }) {
-		w.errorf("%s neither admits nor refuses %s", at.name, c.name)
+		w.errorf("%s neither admits nor refuses %s", at.Name, c.name)
 	}
 	return c
 }
@@ -112,7 +112,7 @@ func (w *world) latecomer(at *machine) *client {
 // wantLock checks that a node refuses a stranger if, and only if, the host's meeting is locked.
 func (w *world) wantLock(at *machine) {
 	if c := w.latecomer(at); c.wasRefused() != (w.access.lock != unlocked) {
-		w.errorf("%s refuses %s: %v, in a meeting with %s", at.name, c.name, c.wasRefused(), w.access.lock)
+		w.errorf("%s refuses %s: %v, in a meeting with %s", at.Name, c.name, c.wasRefused(), w.access.lock)
 	}
 }
 

@@ -65,7 +65,7 @@ func moderationRequest(attributes string) string {
 
 // must sends a request and waits for its result.
 func (s *session) must(to, payload string) {
-	s.c.w.t.Helper()
+	s.c.w.T.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*resumeTimeout)
 	defer cancel()
 	if answer, err := s.Stream().Request(ctx, to, "set", payload); err != nil || answer.Attr("type") != "result" {

@@ -35,7 +35,7 @@ var moduleActions = []action{
 			c.withSession(draw, (*session).moderate)
 		}
 	}},
-	{"invites somebody", 1, func(w *world, _ *client) { w.joinModules(w.machines[w.random.IntN(nodeCount)]) }},
+	{"invites somebody", 1, func(w *world, _ *client) { w.joinModules(w.Machines[w.random.IntN(nodeCount)]) }},
 	{"reloads", 1, func(_ *world, c *client) { c.change(func(i *intent) { i.reload = c.ticket != "" }) }},
 	{"resumes", 1, (*world).resumeAnywhere},
 }
@@ -54,7 +54,7 @@ func (w *world) joinModules(home *machine) *client {
 
 // hostedMeeting starts a meeting with its lobby on, two breakout rooms and a poll. The first session is the moderator's.
 func (w *world) hostedMeeting(at ...*machine) (all []*session) {
-	w.hosted, w.actions, w.intruder = newBallots(), moduleActions, w.network.Host("127.0.3.1")
+	w.hosted, w.actions, w.intruder = newBallots(), moduleActions, w.Network.Host("127.0.3.1")
 	for _, m := range at {
 		c := w.joinModules(m)
 		for c.current() == nil {
@@ -77,9 +77,9 @@ func (w *world) hostedMeeting(at ...*machine) (all []*session) {
 func playModules(w *world, seed uint64) {
 	homes := make([]*machine, 4)
 	for i := range homes {
-		homes[i] = w.machines[w.random.IntN(nodeCount)]
+		homes[i] = w.Machines[w.random.IntN(nodeCount)]
 		if seed%4 == 0 { // no other node holds the room
-			homes[i] = w.machines[0]
+			homes[i] = w.Machines[0]
 		}
 	}
 	w.hostedMeeting(homes...)
@@ -110,7 +110,7 @@ func playModules(w *world, seed uint64) {
 // intrude knocks at one node after the other, unless it must stay at the first. No moderator admits it.
 func (w *world) intrude(ctx context.Context, roams bool) {
 	for attempt := 0; ctx.Err() == nil; time.Sleep(300 * time.Millisecond) {
-		m := w.machines[attempt%nodeCount]
+		m := w.Machines[attempt%nodeCount]
 		if roams {
 			attempt++
 		}
@@ -118,10 +118,10 @@ func (w *world) intrude(ctx context.Context, roams bool) {
 		excused := func() bool { return w.restartedSince(began.Add(-restoreTime)) }
 		knocking, cancel := context.WithTimeout(ctx, 3*time.Second)
 		p, err := participant.Join(knocking, participant.Config{
-			URL: m.socket() + "/xmpp-websocket", Domain: "localhost", Room: "large", Name: "intruder", Knock: true, Network: clientNetwork{w.intruder},
+			URL: m.WebSocket(), Domain: "localhost", Room: "large", Name: "intruder", Knock: true, Network: networkOf(w.intruder),
 			SignallingOnly: true, OnRaw: func(sent bool, message []byte) {
 				if text := string(message); !sent && revealsMeeting(text) && !excused() {
-					w.errorf("the intruder at %s gets %.300s", m.name, text)
+					w.errorf("the intruder at %s gets %.300s", m.Name, text)
 				}
 			},
 		})
@@ -132,7 +132,7 @@ func (w *world) intrude(ctx context.Context, roams bool) {
 		if excused() {
 			w.excuse(beforeRestore)
 		} else {
-			w.errorf("the intruder has passed the lobby at %s", m.name)
+			w.errorf("the intruder has passed the lobby at %s", m.Name)
 		}
 		w.expelled(ctx, p)
 	}
@@ -182,7 +182,7 @@ func (w *world) checkModules() {
 			s.checkVotes()
 		}
 	}
-	if w.t.Failed() {
+	if w.T.Failed() {
 		return
 	}
 	host.must("avmoderation.localhost", moderationRequest(`enable="true"`))

@@ -4,21 +4,18 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
-	"log/slog"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // faultyLog panics when a room logs that a client has ended its media session.
@@ -33,28 +30,17 @@ func (faultyLog) Write(line []byte) (int, error) {
 
 // TestPanicInOneRoom of a whole node: its clients are told to join again, and the other room loses no packet.
 func TestPanicInOneRoom(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		network := simnet.New(1)
-		server, people := network.Host("127.0.1.1"), network.Host("127.0.2.1")
-		cfg, err := config.Load([]string{
-			"--http", "127.0.1.1:8080", "--media", "127.0.1.1:10000", "--mesh", "127.0.1.1:7946", "--admin", "127.0.1.1:9090",
-			"--turn", "off", "--domain", "localhost", "--https", "off", "--data", t.TempDir(),
-		}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		n, err := node.StartOn(simnet.Sockets{Host: server}, cfg, slog.New(slog.NewTextHandler(faultyLog{}, nil)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		const url = "ws://127.0.1.1:8080/xmpp-websocket"
+	testcluster.Run(t, 0, node.StartOn, func(t *testing.T, c *testcluster.Cluster[*node.Node]) {
+		m := c.Add("--domain", "localhost")
+		m.Log = faultyLog{}
+		url := m.Start().WebSocket()
 		var all []*participant.Participant
 		// call has two join a room, and returns the first and how many of 50 packets the second hears while something happens.
 		call := func(room string) (*participant.Participant, func(meanwhile func()) int32) {
 			var heard atomic.Int32
 			for range 2 {
 				p, err := participant.Join(t.Context(), participant.Config{
-					URL: url, Domain: "localhost", Room: room, Network: clientNetwork{people}, SSRCs: ownSSRCs,
+					URL: url, Domain: "localhost", Room: room, Network: networkOf(c.Outside), SSRCs: ownSSRCs,
 					OnRTP: func(*rtp.Header, []byte, time.Time) { heard.Add(1) },
 				})
 				if err != nil {
@@ -101,22 +87,14 @@ func TestPanicInOneRoom(t *testing.T) {
 			t.Errorf("the new room heard %d of 50 packets", heard)
 		}
 
-		client := http.Client{Transport: &http.Transport{DialContext: server.DialContext, DisableKeepAlives: true}}
-		response, err := client.Get("http://127.0.1.1:9090/metrics")
-		if err != nil {
-			t.Fatal(err)
-		}
-		metrics, err := io.ReadAll(response.Body)
-		if err := errors.Join(err, response.Body.Close()); err != nil || !bytes.Contains(metrics, []byte("\natoll_panics_total 1\n")) {
-			t.Errorf("the panic is not counted: %v", err)
+		if _, metrics := c.Fetch(http.MethodGet, m.AdminURL("/metrics"), ""); !strings.Contains(metrics, "\natoll_panics_total 1\n") {
+			t.Error("the panic is not counted")
 		}
 		for _, p := range all {
 			p.Abort()
 		}
-		if err := n.Stop(context.Background()); !errors.Is(err, conference.ErrPanicked) {
+		if err := m.Node.Stop(context.Background()); !errors.Is(err, conference.ErrPanicked) {
 			t.Errorf("stop: %v", err)
 		}
-		network.Close()
-		time.Sleep(time.Minute) // libraries end their goroutines by timers
 	})
 }

@@ -39,8 +39,8 @@ func TestLockHoldsInALargeCluster(t *testing.T) {
 		for _, l := range inTier(1, locks) {
 			t.Run(fmt.Sprint(cluster.nodes, " nodes, ", l), func(t *testing.T) {
 				inCluster(t, 1, cluster, func(w *world) {
-					members := w.lockedMeeting(l, w.machines[0], w.machines[0])
-					for _, m := range w.machines[cluster.nodes-5:] {
+					members := w.lockedMeeting(l, w.Machines[0], w.Machines[0])
+					for _, m := range w.Machines[cluster.nodes-5:] {
 						w.wantLock(m)
 					}
 					time.Sleep(maxRosterDelay)
@@ -61,11 +61,11 @@ func TestHostOutranksStandIn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a, b := w.machines[0], w.machines[1]
+				a, b := w.Machines[0], w.Machines[1]
 				members := w.lockedMeeting(unlocked, a, b, b)
 				w.partition(b)
 				if !eventually(ghostTime, members[1].isModerator) {
-					w.t.Fatal("the first guest does not stand in for the host")
+					w.T.Fatal("the first guest does not stand in for the host")
 				}
 				act(members[1], members[2], members[0])
 				time.Sleep(2 * time.Second)
@@ -80,7 +80,7 @@ func TestHostOutranksStandIn(t *testing.T) {
 // The standby beyond a partition has a record from before the client was told of a stand-in.
 func TestRolesAreCorrectedBeyondAPartition(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		a, b := w.machines[0], w.machines[1]
+		a, b := w.Machines[0], w.Machines[1]
 		members := w.lockedMeeting(byPassword, a, b, b)
 		w.partition(b)
 		time.Sleep(10 * time.Second)
@@ -100,14 +100,14 @@ func TestLockLastsAsLongAsSessions(t *testing.T) {
 	}{{byPassword, 35 * time.Second}, {byLobby, 40 * time.Second}, {byPassword, 55 * time.Second}} {
 		t.Run(fmt.Sprint(c.lock, " after ", c.gap), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
-				a := w.machines[0]
+				a := w.Machines[0]
 				members := w.lockedMeeting(c.lock, a, a)
 				for _, s := range members {
 					s.c.host.Stall()
 					time.AfterFunc(c.gap, s.c.host.Wake)
 				}
-				w.crash(a, a.host.Kill, c.gap+10*time.Second)
-				w.wantLock(w.machines[2])
+				w.crash(a, a.Host.Kill, c.gap+10*time.Second)
+				w.wantLock(w.Machines[2])
 				time.Sleep(maxRosterDelay)
 				w.wantUndisturbed(members)
 			})
@@ -130,13 +130,13 @@ func TestYoungerMeetingHasNoAuthority(t *testing.T) {
 	}) {
 		t.Run(fmt.Sprint(c.lock, ", latecomer ", c.latecomer.name), func(t *testing.T) {
 			inCluster(t, 1, fiveNodes, func(w *world) {
-				members := w.lockedMeeting(c.lock, w.machines[0], w.machines[1])
+				members := w.lockedMeeting(c.lock, w.Machines[0], w.Machines[1])
 				var opener *machine // a directory server may still know the meeting, so the latecomer tries several nodes
-				for _, m := range w.machines[2:] {
+				for _, m := range w.Machines[2:] {
 					w.partition(m)
 				}
 				time.Sleep(40 * time.Second)
-				for _, m := range w.machines[2:] {
+				for _, m := range w.Machines[2:] {
 					if s := w.latecomer(m).current(); s != nil && s.isModerator() {
 						opener = m
 						next := w.newStranger(m) // keeps the room's state alive after an end
@@ -147,7 +147,7 @@ func TestYoungerMeetingHasNoAuthority(t *testing.T) {
 					}
 				}
 				if opener == nil {
-					w.t.Fatal("no node that is cut off opens a room")
+					w.T.Fatal("no node that is cut off opens a room")
 				}
 				time.Sleep(3 * time.Second)
 				w.heal()
@@ -161,8 +161,8 @@ func TestYoungerMeetingHasNoAuthority(t *testing.T) {
 
 func TestLobbyHoldsThroughShortPartition(t *testing.T) {
 	inCluster(t, 1, fiveNodes, func(w *world) {
-		members := w.lockedMeeting(byLobbyRule, w.machines[0], w.machines[0])
-		for _, m := range w.machines[1:] { // at least one is no directory server of the room
+		members := w.lockedMeeting(byLobbyRule, w.Machines[0], w.Machines[0])
+		for _, m := range w.Machines[1:] { // at least one is no directory server of the room
 			w.partition(m)
 			w.running.Go(w.newStranger(m).visit)
 			time.Sleep(3 * time.Second)
@@ -194,22 +194,22 @@ func TestJoinTime(t *testing.T) {
 
 func (w *world) timeJoins(took map[string][]time.Duration) {
 	time.Sleep(10 * time.Second)
-	for k, m := range w.machines {
+	for k, m := range w.Machines {
 		ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 		began := time.Now()
 		p, err := participant.Join(ctx, participant.Config{
-			URL: m.socket() + "/xmpp-websocket", Domain: "localhost", Room: fmt.Sprint("room", k/2), SignallingOnly: true,
-			Network: clientNetwork{w.newClient(m).host},
+			URL: m.WebSocket(), Domain: "localhost", Room: fmt.Sprint("room", k/2), SignallingOnly: true,
+			Network: networkOf(w.newClient(m).host),
 		})
 		cancel()
 		if err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
 		defer p.Leave()
 		kind := []string{"new room", "running meeting"}[k%2]
 		took[kind] = append(took[kind], time.Since(began))
 		if got := p.State().Occupants; len(got) != 2+k%2 { // with the focus
-			w.errorf("a join of a %s at %s finds %v", kind, m.name, got)
+			w.errorf("a join of a %s at %s finds %v", kind, m.Name, got)
 		}
 		time.Sleep(time.Second)
 	}

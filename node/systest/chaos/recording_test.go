@@ -31,9 +31,9 @@ func TestRecordingChaos(t *testing.T) {
 func playRecording(w *world, seed uint64) {
 	began := time.Now()
 	for range minClients + 1 {
-		home := w.machines[w.random.IntN(nodeCount)]
+		home := w.Machines[w.random.IntN(nodeCount)]
 		if seed%2 == 0 { // the second recording node has no participant
-			home = w.machines[0]
+			home = w.Machines[0]
 		}
 		c := w.newClient(home)
 		c.intent.microphone, c.intent.camera = true, true
@@ -61,9 +61,8 @@ func playRecording(w *world, seed uint64) {
 	}
 	lasted := time.Since(began)
 	w.checkEmpty()
-	for _, m := range w.machines {
-		if m.process == nil { // it may hold a part
-			m.host.Open()
+	for _, m := range w.Machines {
+		if !m.Running() { // it may hold a part
 			w.boot(m)
 		}
 	}
@@ -120,8 +119,8 @@ type storedRecording struct {
 
 func (w *world) recordings() []storedRecording {
 	var answer struct{ Recordings []storedRecording }
-	i := slices.IndexFunc(w.machines, func(m *machine) bool { return m.process != nil })
-	if err := w.machines[i].ask("recordings", &answer); err != nil {
+	i := slices.IndexFunc(w.Machines, func(m *machine) bool { return m.Running() })
+	if err := ask(w.Machines[i], "recordings", &answer); err != nil {
 		w.errorf("list the recordings: %v", err)
 	}
 	return answer.Recordings
@@ -129,15 +128,15 @@ func (w *world) recordings() []storedRecording {
 
 // videoFiles returns the WebM files in all stores and spools.
 func (w *world) videoFiles() (paths []string) {
-	for _, m := range w.machines {
-		err := filepath.WalkDir(m.data, func(path string, _ os.DirEntry, err error) error {
+	for _, m := range w.Machines {
+		err := filepath.WalkDir(m.Data, func(path string, _ os.DirEntry, err error) error {
 			if strings.HasSuffix(path, ".webm") {
 				paths = append(paths, path)
 			}
 			return err
 		})
 		if err != nil {
-			w.errorf("read the data of %s: %v", m.name, err)
+			w.errorf("read the data of %s: %v", m.Name, err)
 		}
 	}
 	return paths

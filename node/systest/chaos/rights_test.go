@@ -56,7 +56,7 @@ func (w *world) noteFounders(lock bool) {
 	}
 	f := &w.founding
 	if f.moderator == nil {
-		w.t.Fatalf("none of %d founders moderates", len(f.members))
+		w.T.Fatalf("none of %d founders moderates", len(f.members))
 	}
 	f.witness, f.locked = f.moderator, lock
 	if lock {
@@ -93,8 +93,8 @@ func (w *world) checkRights() {
 	if s := f.moderator.current(); !f.moderator.wants().gone {
 		s.wantRole(s, "moderator")
 	}
-	for _, m := range w.machines {
-		if f.locked && m.process != nil {
+	for _, m := range w.Machines {
+		if f.locked && m.Running() {
 			w.checkLocked(m)
 		}
 	}
@@ -104,12 +104,12 @@ func (w *world) checkLocked(m *machine) {
 	ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
 	defer cancel()
 	p, err := participant.Join(ctx, participant.Config{
-		URL: m.socket() + "/xmpp-websocket", Domain: "localhost", Room: "large", Network: clientNetwork{w.founding.members[0].host}, SSRCs: ownSSRCs,
+		URL: m.WebSocket(), Domain: "localhost", Room: "large", Network: networkOf(w.founding.members[0].host), SSRCs: ownSSRCs,
 	})
 	if err == nil {
 		p.Leave()
 	}
 	if err == nil || !lacksPassword(err) {
-		w.errorf("a join at %s without the password gives %v", m.name, err)
+		w.errorf("a join at %s without the password gives %v", m.Name, err)
 	}
 }

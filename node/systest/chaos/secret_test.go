@@ -2,8 +2,6 @@ package chaos
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -17,32 +15,24 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/watch"
 )
 
-func (m *machine) secretFile() string { return filepath.Join(m.data, "secret") }
-
-func (w *world) writeSecrets(m *machine, lines ...string) {
-	if err := os.WriteFile(m.secretFile(), []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		w.t.Error(err)
-	}
-}
-
 // step changes the secret file at one machine after the other.
 func (w *world) step(at []*machine, lines ...string) {
 	for _, m := range at {
-		w.writeSecrets(m, lines...)
+		m.WriteSecrets(lines...)
 		time.Sleep(watch.MaxDelay + time.Second)
 	}
 }
 
 // wantCluster checks that the machines, and no others, are alive and linked to each other.
 func (w *world) wantCluster(all ...*machine) {
-	w.t.Helper()
+	w.T.Helper()
 	for _, m := range all {
 		var c admin.Cluster
-		err := m.ask("cluster", &c)
+		err := ask(m, "cluster", &c)
 		alive := slices.DeleteFunc(c.Members, func(m admin.Member) bool { return m.State != "alive" })
 		links := slices.DeleteFunc(c.Links, func(l admin.Link) bool { return !l.Up && !l.Control })
 		if err != nil || len(alive) != len(all) || len(links) != len(all)-1 {
-			w.errorf("%s has the members %+v and the links %+v, want %d nodes (%v)", m.name, alive, links, len(all), err)
+			w.errorf("%s has the members %+v and the links %+v, want %d nodes (%v)", m.Name, alive, links, len(all), err)
 		}
 	}
 }
@@ -78,8 +68,8 @@ func TestRotationEvictsANodeAndLosesNoPacket(t *testing.T) {
 }
 
 func rotateAndEvict(w *world) {
-	staying, evicted := w.machines[:3], w.machines[3]
-	old, next := w.secret, identity.NewSecret().Reveal()
+	staying, evicted := w.Machines[:3], w.Machines[3]
+	old, next := w.Secret, identity.NewSecret().Reveal()
 	var packets packetLog
 	w.tap = packets.add
 	all := w.meeting(staying...)
@@ -87,13 +77,13 @@ func rotateAndEvict(w *world) {
 		s.c.change(func(i *intent) { i.microphone, i.camera, i.screen = true, true, false })
 	}
 	time.Sleep(10 * time.Second)
-	w.wantCluster(w.machines...)
+	w.wantCluster(w.Machines...)
 
 	time.Sleep(time.Microsecond) // so that no packet arrives at the very edge of the window
 	packets.take()
 	began := time.Now()
 	w.step(staying, old, next)
-	w.wantCluster(w.machines...)
+	w.wantCluster(w.Machines...)
 	w.step(staying, next, old)
 	w.step(staying, next)
 	time.Sleep(15 * time.Second)
@@ -113,12 +103,12 @@ func rotateAndEvict(w *world) {
 			w.errorf("%s: %d of %d packets", name, len(got), sent)
 		}
 	}
-	if w.t.Logf("%d packets in %d streams", total, len(streams)); len(streams) != 12 {
+	if w.T.Logf("%d packets in %d streams", total, len(streams)); len(streams) != 12 {
 		w.errorf("%d streams, want audio and video between three participants", len(streams))
 	}
 	w.wantCluster(staying...)
 
-	w.stop(evicted)
+	evicted.Stop()
 	w.boot(evicted)
 	time.Sleep(10 * time.Second)
 	w.wantCluster(staying...)
@@ -147,14 +137,14 @@ func rotateAndEvict(w *world) {
 
 func TestNodesRestartBetweenTheStepsOfARotation(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		old, next := w.secret, identity.NewSecret().Reveal()
+		old, next := w.Secret, identity.NewSecret().Reveal()
 		for _, lines := range [][]string{{old, next}, {next, old}, {next}} {
-			for _, m := range w.machines {
-				w.stop(m)
-				w.writeSecrets(m, lines...)
+			for _, m := range w.Machines {
+				m.Stop()
+				m.WriteSecrets(lines...)
 				w.boot(m)
 				time.Sleep(5 * time.Second)
-				w.wantCluster(w.machines...)
+				w.wantCluster(w.Machines...)
 			}
 		}
 	})

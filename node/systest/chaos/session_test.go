@@ -77,7 +77,7 @@ func (c *client) enter(at string) (*session, error) {
 	s.began, s.ticketless = time.Now(), ticket == ""
 	cfg := participant.Config{
 		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
-		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: clientNetwork{c.host}, SSRCs: ownSSRCs,
+		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: networkOf(c.host), SSRCs: ownSSRCs,
 		OnStanza: s.onStanza, OnRaw: s.onRaw,
 		OnRTP: func(h *rtp.Header, packet []byte, at time.Time) {
 			s.audit("media", packet)
@@ -314,7 +314,7 @@ func (s *session) resume() bool {
 			return false
 		}
 		time.Sleep(100 * time.Millisecond)
-		at := s.c.nodes()[attempt%len(s.c.w.machines)]
+		at := s.c.nodes()[attempt%len(s.c.w.Machines)]
 		ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
 		err := s.Stream().Resume(ctx, at+"/xmpp-websocket")
 		cancel()

@@ -2,27 +2,19 @@ package chaos
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
-	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/pion/rtp"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
-	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 const nodeCount = 3
@@ -41,13 +33,9 @@ func (t topology) delay(random *rand.Rand) time.Duration {
 
 // world is one cluster and its clients.
 type world struct {
-	t          *testing.T
+	*testcluster.Cluster[*node.Node]
 	random     *rand.Rand // of the test's own goroutine
-	network    *simnet.Network
-	secret     string
-	flags      []string
-	machines   []*machine
-	clients    []*client // who has not left
+	clients    []*client  // who has not left
 	strangers  []*client
 	next       *client // who acts next, nil for anybody
 	joined     int
@@ -72,98 +60,36 @@ type world struct {
 	healed   time.Time
 }
 
-// machine is a host that runs one node after the other.
-type machine struct {
-	name    string
-	host    *simnet.Host
-	data    string
-	process *process // nil while the machine is down
-}
-
-// process is the network as one run of a node sees it. A killed node still shuts down, to end its goroutines, but opens no socket.
-type process struct {
-	simnet.Sockets
-	node *node.Node
-	dead atomic.Bool
-}
-
-func (p *process) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	if p.dead.Load() {
-		return nil, net.ErrClosed
-	}
-	return p.Sockets.DialContext(ctx, network, address)
-}
+type machine = testcluster.Machine[*node.Node]
 
 func newWorld(t *testing.T, seed uint64, cluster topology, flags []string) *world {
 	w := &world{
-		t: t, random: rand.New(rand.NewPCG(seed, 0)), network: simnet.New(seed), secret: identity.NewSecret().Reveal(),
-		flags: flags, actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
+		Cluster: testcluster.New(t, seed, 15*time.Millisecond, node.StartOn), random: rand.New(rand.NewPCG(seed, 0)),
+		actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
 	}
-	w.network.SetDefault(simnet.Link{Delay: 15 * time.Millisecond})
 	for k := range cluster.nodes {
-		// Loopback addresses, so that a socket that bypassed the simulation could reach no other machine.
-		m := &machine{name: string(rune('A' + k)), host: w.network.Host(fmt.Sprintf("127.0.1.%d", k+1)), data: t.TempDir()}
-		for _, other := range w.machines {
-			w.network.Connect(m.host, other.host, simnet.Link{Delay: cluster.delay(w.random)})
+		m := w.Add("--domain", "localhost", "--region", fmt.Sprint("r", (k+1)%10))
+		m.Flags, m.Log = slices.Concat(m.Flags, []string{"--recordings", filepath.Join(m.Data, "recordings")}, flags), logWriter{w, m.Name}
+		m.WriteSecrets(w.Secret)
+		for _, other := range w.Machines[:k] {
+			w.Network.Connect(m.Host, other.Host, simnet.Link{Delay: cluster.delay(w.random)})
 		}
-		w.machines = append(w.machines, m)
 	}
-	for _, m := range w.machines {
+	for _, m := range w.Machines {
 		w.boot(m)
 	}
 	time.Sleep(3 * time.Second)
 	return w
 }
 
-func (m *machine) socket() string { return fmt.Sprintf("ws://%s:8080", m.host.Addr()) }
+// socket returns what names a node in a move.
+func socket(m *machine) string { return "ws://" + m.Addr() + ":8080" }
 
-func (w *world) machineAt(socket string) *machine {
-	return w.machines[slices.IndexFunc(w.machines, func(m *machine) bool { return m.socket() == socket })]
+func (w *world) machineAt(url string) *machine {
+	return w.Machines[slices.IndexFunc(w.Machines, func(m *machine) bool { return socket(m) == url })]
 }
 
-func (w *world) boot(m *machine) {
-	ip := m.host.Addr().String()
-	flags := []string{
-		"--http", ip + ":8080", "--node-url", "http://" + ip + ":8080", "--media", ip + ":10000", "--mesh", ip + ":7946", "--admin", ip + ":9090",
-		"--turn", "off", "--domain", "localhost", "--https", "off", "--region", "r" + ip[len(ip)-1:], "--data", m.data,
-		"--recordings", filepath.Join(m.data, "recordings"),
-	}
-	flags = append(flags, w.flags...)
-	for _, other := range w.machines {
-		if other != m {
-			flags = append(flags, "--join", other.host.Addr().String()+":7946")
-		}
-	}
-	if _, err := os.Stat(m.secretFile()); err != nil {
-		w.writeSecrets(m, w.secret)
-	}
-	cfg, err := config.Load(flags, []string{"ATOLL_SECRET_FILE=" + m.secretFile()})
-	if err != nil {
-		w.t.Error(err)
-		return
-	}
-	p := &process{Sockets: simnet.Sockets{Host: m.host}}
-	log := slog.New(slog.NewTextHandler(logWriter{w, m.name, p}, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
-	if p.node, err = node.StartOn(p, cfg, log); err != nil {
-		w.t.Errorf("start %s: %v", m.name, err)
-		return
-	}
-	m.process = p
-}
-
-// stop ends the node of a machine.
-func (w *world) stop(m *machine) {
-	p := m.process
-	if p == nil {
-		return
-	}
-	m.process = nil
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	if err := p.node.Stop(ctx); err != nil && (!p.dead.Load() || errors.Is(err, conference.ErrPanicked)) {
-		w.t.Errorf("stop %s: %v", m.name, err)
-	}
-}
+func (w *world) boot(m *machine) { m.Start(w.JoinFlags(m)...) }
 
 func (w *world) close() {
 	w.logf("== end")
@@ -171,17 +97,12 @@ func (w *world) close() {
 	defer w.printLog()
 	w.hangUp()
 	w.running.Wait()
-	for _, m := range w.machines {
-		if len(w.machines) > nodeCount && m.process != nil { // the others would regroup after each stop, at a cost in CPU time
-			m.process.dead.Store(true)
-			m.host.Close()
+	for _, m := range w.Machines {
+		if len(w.Machines) > nodeCount { // the others would regroup after each stop, at a cost in CPU time
+			m.Cut(m.Host.Close)
 		}
 	}
-	for _, m := range w.machines {
-		w.stop(m)
-	}
-	w.network.Close()
-	time.Sleep(time.Minute) // libraries end their goroutines by timers
+	w.Close()
 }
 
 // hangUp lets the strangers leave first: one who outstays the members of an unlocked meeting rightly moderates it.
@@ -197,10 +118,10 @@ func (w *world) hangUp() {
 
 // printLog prints what was logged since its last call, if the test has failed or runs one chosen seed.
 func (w *world) printLog() {
-	if w.t.Failed() || *seedFlag != 0 && *seedsFlag == 0 {
+	if w.T.Failed() || *seedFlag != 0 && *seedsFlag == 0 {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.t.Logf("\n%s", &w.log)
+		w.T.Logf("\n%s", &w.log)
 		w.log.Reset()
 	}
 }
@@ -212,29 +133,19 @@ func (w *world) logf(format string, args ...any) {
 }
 
 func (w *world) errorf(format string, args ...any) {
-	w.t.Helper()
+	w.T.Helper()
 	w.logf("FAULT "+format, args...)
-	w.t.Errorf(format, args...)
+	w.T.Errorf(format, args...)
 }
 
 type logWriter struct {
-	w       *world
-	name    string
-	process *process
+	w    *world
+	name string
 }
 
 func (l logWriter) Write(line []byte) (int, error) {
-	if !l.process.dead.Load() {
-		l.w.logf("%s: %s", l.name, bytes.TrimSpace(line))
-	}
+	l.w.logf("%s: %s", l.name, bytes.TrimSpace(line))
 	return len(line), nil
-}
-
-func withoutTime(_ []string, a slog.Attr) slog.Attr {
-	if a.Key == slog.TimeKey {
-		return slog.Attr{}
-	}
-	return a
 }
 
 // vanished notes an endpoint that is gone although the cluster may not know.

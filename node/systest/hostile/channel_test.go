@@ -20,17 +20,17 @@ type bridged struct {
 }
 
 func (c *client) channel(url string) *bridged {
-	c.t.Helper()
-	ws, _, err := websocket.Dial(c.t.Context(), url, nil)
+	c.T.Helper()
+	ws, _, err := websocket.Dial(c.T.Context(), url, nil)
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	ws.SetReadLimit(1 << 20)
-	b := &bridged{t: c.t, ws: ws, heard: make(chan string, 10_000)}
+	b := &bridged{t: c.T, ws: ws, heard: make(chan string, 10_000)}
 	go func() {
 		defer close(b.heard)
 		for {
-			_, raw, err := ws.Read(c.t.Context())
+			_, raw, err := ws.Read(c.T.Context())
 			if err != nil {
 				b.ended = err
 				return
@@ -38,7 +38,7 @@ func (c *client) channel(url string) *bridged {
 			b.heard <- string(raw)
 		}
 	}()
-	c.t.Cleanup(func() { _ = ws.CloseNow() })
+	c.T.Cleanup(func() { _ = ws.CloseNow() })
 	b.await("ServerHello")
 	return b
 }

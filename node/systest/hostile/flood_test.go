@@ -50,7 +50,7 @@ func TestFlood(t *testing.T) {
 	defer stop()
 	var talking sync.WaitGroup
 	for i, e := range evil {
-		context.AfterFunc(stopped, func() { _ = e.ws.CloseNow() }) // a writer may be held back
+		context.AfterFunc(stopped, func() { e.Abort() }) // a writer may be held back
 		talking.Go(func() {
 			for k := 0; stopped.Err() == nil; k++ {
 				e.say("flooded", fmt.Sprintf("%d %d %s", i, k, strings.Repeat("x", 500)))
@@ -100,10 +100,10 @@ func TestDeaf(t *testing.T) {
 	}
 	defer func() { _ = deaf.Close() }()
 	_ = deaf.(*net.TCPConn).SetReadBuffer(4096)
-	evil := n.by(deaf)
+	evil := n.dial("", deaf)
 	evil.login()
 	evil.join("deaf")
-	evil.pause()
+	evil.Paused.Store(true)
 
 	// Twelve bursts are more than waits for anybody.
 	var talking sync.WaitGroup
@@ -116,7 +116,7 @@ func TestDeaf(t *testing.T) {
 		})
 	}
 	talking.Wait()
-	a.await("leaving", presence(evil.id, "unavailable"))
+	a.Await("leaving", presence(evil.id, "unavailable"))
 	if got := n.metric("atoll_stream_overflowed_total"); got != 1 {
 		t.Errorf("%v streams were closed", got)
 	}

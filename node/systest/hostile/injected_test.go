@@ -31,8 +31,8 @@ func TestInjected(t *testing.T) {
 		`<wrap xmlns="urn:example" xmlns:q="http://jabber.org/protocol/muc#user"><deep><q:x>FORGED</q:x></deep></wrap>`,
 	}
 	for i, f := range append(forged, strings.Join(forged, "")) {
-		evil.send(`<presence to="` + at("injected", evil.id) + `" xmlns="jabber:client"><nick xmlns="http://jabber.org/protocol/nick">n` + strings.Repeat("i", i+1) + `</nick>` + f + `</presence>`)
-		b.await("presence", func(e *stanza.Element) bool {
+		evil.Send(`<presence to="` + at("injected", evil.id) + `" xmlns="jabber:client"><nick xmlns="http://jabber.org/protocol/nick">n` + strings.Repeat("i", i+1) + `</nick>` + f + `</presence>`)
+		b.Await("presence", func(e *stanza.Element) bool {
 			nick := e.Child("*", "nick")
 			return nick != nil && len(nick.Text) == i+2
 		})
@@ -43,21 +43,21 @@ func TestInjected(t *testing.T) {
 		`<stanza-id by="FORGED" id="1" xmlns="urn:xmpp:sid:0"/>`,
 	)
 	for _, f := range forged {
-		evil.send(`<message to="` + at("injected", "") + `" type="groupchat" xmlns="jabber:client"><body>public</body>` + f + `</message>`)
+		evil.Send(`<message to="` + at("injected", "") + `" type="groupchat" xmlns="jabber:client"><body>public</body>` + f + `</message>`)
 		b.hears("public")
-		evil.send(`<message to="` + at("injected", b.id) + `" type="chat" xmlns="jabber:client"><body>private</body>` + f + `</message>`)
+		evil.Send(`<message to="` + at("injected", b.id) + `" type="chat" xmlns="jabber:client"><body>private</body>` + f + `</message>`)
 		b.hears("private")
 	}
-	evil.send(`<message to="` + at("injected", "") + `" type="groupchat" xmlns="jabber:client"><subject>FORGED</subject><body>with a subject</body></message>`)
+	evil.Send(`<message to="` + at("injected", "") + `" type="groupchat" xmlns="jabber:client"><subject>FORGED</subject><body>with a subject</body></message>`)
 	b.hears("with a subject")
-	evil.send(`<message to="` + at("injected", b.id) + `" type="chat" xmlns="jabber:client"><subject>FORGED</subject><body>alone with a subject</body></message>`)
+	evil.Send(`<message to="` + at("injected", b.id) + `" type="chat" xmlns="jabber:client"><subject>FORGED</subject><body>alone with a subject</body></message>`)
 	b.hears("alone with a subject")
-	evil.send(`<message id="s" to="` + at("injected", "") + `" type="groupchat" xmlns="jabber:client"><subject>FORGED</subject></message>`)
-	if got := condition(evil.await("refusal", answer("s", "error"))); got != "forbidden" {
+	evil.Send(`<message id="s" to="` + at("injected", "") + `" type="groupchat" xmlns="jabber:client"><subject>FORGED</subject></message>`)
+	if got := condition(evil.Await("refusal", answer("s", "error"))); got != "forbidden" {
 		t.Errorf("subject by a guest: %q", got)
 	}
 	c := n.in("injected") // who comes later sees the presence that was kept
-	for name, heard := range map[string]string{"first": a.heard(), "second": b.heard(), "later": c.heard()} {
+	for name, heard := range map[string]string{"first": a.Transcript(), "second": b.Transcript(), "later": c.Transcript()} {
 		if i := strings.Index(heard, "FORGED"); i >= 0 {
 			t.Errorf("the %s heard %s", name, heard[max(0, i-300):i+20])
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
 const appSecret = "a secret between the app and the nodes"
@@ -55,28 +56,23 @@ func tokenOf(t *testing.T, room string, left time.Duration) string {
 
 // plain begins a stream by a name and a password, and returns how that is answered.
 func (c *client) plain(name, password string) *stanza.Element {
-	c.t.Helper()
-	c.send(`<auth mechanism="PLAIN" xmlns="urn:ietf:params:xml:ns:xmpp-sasl">` + base64.StdEncoding.EncodeToString([]byte("\x00"+name+"\x00"+password)) + `</auth>`)
-	return c.await("verdict", func(e *stanza.Element) bool { return e.Local == "success" || e.Local == "failure" })
+	c.T.Helper()
+	c.Send(`<auth mechanism="PLAIN" xmlns="urn:ietf:params:xml:ns:xmpp-sasl">` + base64.StdEncoding.EncodeToString([]byte("\x00"+name+"\x00"+password)) + `</auth>`)
+	return c.Await("verdict", func(e *stanza.Element) bool { return e.Local == "success" || e.Local == "failure" })
 }
 
 // bind goes on with a stream that has logged in.
 func (c *client) bind() {
-	c.t.Helper()
-	c.send(open)
-	c.await("features", named("features"))
-	c.send(`<iq id="bind" type="set" xmlns="jabber:client"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"/></iq>`)
-	c.jid = c.await("bind", answer("bind", "result")).Child("*", "bind").Child("*", "jid").Text
-	c.id = c.jid[:8]
-	c.send(`<enable resume="true" xmlns="urn:xmpp:sm:3"/>`)
-	c.token = c.await("enabled", named("enabled")).Attr("id")
+	c.T.Helper()
+	c.Open()
+	c.id = c.Bind().Session().JID[:8]
 }
 
 // knock asks to join a room by an address, and returns the condition of the refusal, "" when the client is in.
 func (c *client) knock(address string) string {
-	c.t.Helper()
-	c.send(`<presence to="` + address + `/` + c.id + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
-	return condition(c.await("an answer to the join", func(e *stanza.Element) bool {
+	c.T.Helper()
+	c.Send(`<presence to="` + address + `/` + c.id + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+	return condition(c.Await("an answer to the join", func(e *stanza.Element) bool {
 		return e.Local == "presence" && strings.HasSuffix(e.Attr("from"), "/"+c.id)
 	}))
 }
@@ -96,8 +92,8 @@ func TestNobodyComesInAroundTheLogin(t *testing.T) {
 	}
 
 	host := n.connect()
-	host.send(open)
-	if f := host.await("features", named("features")); !strings.Contains(string(f.Bytes()), "SCRAM-SHA-256") {
+	host.Send(open)
+	if f := host.Await("features", named("features")); !strings.Contains(string(f.Bytes()), "SCRAM-SHA-256") {
 		t.Errorf("features %s", f.Bytes())
 	}
 	if got := host.plain("ann", "Secret"); condition(got) != "not-authorized" {
@@ -123,18 +119,18 @@ func TestNobodyComesInAroundTheLogin(t *testing.T) {
 		t.Errorf("a guest cannot enter the hall: %q", got)
 	}
 	guest.say("x", "psst")
-	guest.send(`<iq id="d" to="` + at("x", "") + `" type="get" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`)
-	if got := guest.await("disco", answer("d", "result")); strings.Contains(string(got.Bytes()), "roominfo") {
+	guest.Send(`<iq id="d" to="` + at("x", "") + `" type="get" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`)
+	if got := guest.Await("disco", answer("d", "result")); strings.Contains(string(got.Bytes()), "roominfo") {
 		t.Errorf("a guest learns %s", got.Bytes())
 	}
 	host.settled("x")
-	if strings.Contains(host.heard(), "psst") {
+	if strings.Contains(host.Transcript(), "psst") {
 		t.Error("a guest is heard in a room that it is not in")
 	}
 
 	for name, session := range map[string]string{"nothing": "", "a forged pass": "eyJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJhdG9sbCJ9.AAAA", "a token of the app": tokenOf(t, "*", time.Hour)} {
-		guest.send(`<iq id="c" to="focus.localhost" type="set" xmlns="jabber:client"><conference room="` + at("x", "") + `" session-id="` + session + `" xmlns="http://jitsi.org/protocol/focus"/></iq>`)
-		if got := guest.await(name, answer("c", "error")); got.Attr("type") != "error" {
+		guest.Send(`<iq id="c" to="focus.localhost" type="set" xmlns="jabber:client"><conference room="` + at("x", "") + `" session-id="` + session + `" xmlns="http://jitsi.org/protocol/focus"/></iq>`)
+		if got := guest.Await(name, answer("c", "error")); got.Attr("type") != "error" {
 			t.Errorf("%s proves a log-in: %s", name, got.Bytes())
 		}
 	}
@@ -190,30 +186,29 @@ func TestTokenEndsInAMeeting(t *testing.T) {
 	if got := bob.knock("y@conference.localhost"); got != "not-allowed" {
 		t.Errorf("a token for x opens y: %q", got)
 	}
-	_ = bob.ws.CloseNow()
+	bob.Abort()
 
 	old := tokenOf(t, "x", -time.Hour)
 	late := n.dial("?token="+old, nil)
-	late.send(open)
-	late.await("features", named("features"))
-	late.send(`<auth mechanism="ANONYMOUS" xmlns="urn:ietf:params:xml:ns:xmpp-sasl"/>`)
-	late.await("refusal", named("failure"))
-	if !strings.Contains(late.heard(), `<not-allowed/><text>the token has expired</text></failure>`) { // what Jitsi's client looks for
-		t.Errorf("refused by %s", late.heard())
+	late.Open()
+	late.Send(xmpptest.Anonymous)
+	late.Await("refusal", named("failure"))
+	if !strings.Contains(late.Transcript(), `<not-allowed/><text>the token has expired</text></failure>`) { // what Jitsi's client looks for
+		t.Errorf("refused by %s", late.Transcript())
 	}
 
 	for _, resumes := range []bool{false, true} {
-		again := n.dial("?token="+old+"&previd="+bob.token, nil)
-		again.authenticate()
+		again := n.dial("?token="+old+"&previd="+bob.Session().Token, nil)
+		again.Authenticate()
 		if !resumes {
-			again.send(`<iq id="bind" type="set" xmlns="jabber:client"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"/></iq>`)
-			if got := again.await("refusal", named("error")); condition(got) != "not-authorized" {
+			again.Send(xmpptest.Bind)
+			if got := again.Await("refusal", named("error")); condition(got) != "not-authorized" {
 				t.Errorf("an old token begins a session: %s", got.Bytes())
 			}
 			continue
 		}
-		again.send(fmt.Sprintf(`<resume h="%d" previd="%s" xmlns="urn:xmpp:sm:3"/>`, bob.taken, bob.token))
-		again.await("resumed", named("resumed"))
+		again.Resume(bob.Session())
+		again.Await("resumed", named("resumed"))
 		again.say("x", "back")
 		again.hears("back")
 	}
@@ -225,8 +220,7 @@ func TestGuessingIsSlowedDown(t *testing.T) {
 	var last string
 	for i := 0; i < 12; i += 2 { // the third failure ends a stream
 		c := n.connect()
-		c.send(open)
-		c.await("features", named("features"))
+		c.Open()
 		for range 2 {
 			last = string(c.plain("ann", "guess").Bytes())
 		}

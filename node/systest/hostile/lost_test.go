@@ -20,7 +20,7 @@ func TestLostConnection(t *testing.T) {
 		}
 	}
 	first := a.channel(o.channel)
-	_ = b.ws.CloseNow()
+	b.Abort()
 	told(first)
 	_ = first.ws.CloseNow()
 	told(a.channel(o.channel))

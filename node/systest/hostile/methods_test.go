@@ -67,8 +67,8 @@ func TestMethodsSideBySide(t *testing.T) {
 	logged := func(name, password string) *client {
 		t.Helper()
 		c := n.connect()
-		c.send(open)
-		if f := string(c.await("features", named("features")).Bytes()); strings.Contains(f, "SCRAM") || !strings.Contains(f, "PLAIN") {
+		c.Send(open)
+		if f := string(c.Await("features", named("features")).Bytes()); strings.Contains(f, "SCRAM") || !strings.Contains(f, "PLAIN") {
 			t.Errorf("features %s", f)
 		}
 		if got := c.plain(name, password); got.Local != "success" {
@@ -87,8 +87,8 @@ func TestMethodsSideBySide(t *testing.T) {
 		if got := host.knock(at("class", "")); got != "" {
 			t.Errorf("a teacher %s: %q", name, got)
 		}
-		if !strings.Contains(host.heard(), `affiliation="owner"`) {
-			t.Errorf("a teacher %s moderates not: %s", name, host.heard())
+		if !strings.Contains(host.Transcript(), `affiliation="owner"`) {
+			t.Errorf("a teacher %s moderates not: %s", name, host.Transcript())
 		}
 	}
 	if got := sue.knock(at("class", "")); got != "" {

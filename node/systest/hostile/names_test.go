@@ -15,16 +15,16 @@ func TestForeignNick(t *testing.T) {
 	a := n.in("nicks")
 	evil := n.client()
 	for _, nick := range []string{"focus", "FOCUS", a.id, "ffffffff", strings.ToUpper(evil.id) + "x", evil.id + "0", "", "a b", "\u202e" + evil.id} {
-		evil.send(`<presence id="p` + nick + `" to="` + at("nicks", nick) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
-		e := evil.await("refusal of "+nick, func(e *stanza.Element) bool { return e.Local == "presence" && e.Attr("type") == "error" })
+		evil.Send(`<presence id="p` + nick + `" to="` + at("nicks", nick) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+		e := evil.Await("refusal of "+nick, func(e *stanza.Element) bool { return e.Local == "presence" && e.Attr("type") == "error" })
 		if got := condition(e); got != "not-acceptable" && got != "jid-malformed" {
 			t.Errorf("nick %q: %q", nick, got)
 		}
 	}
 	evil.join("nicks")
 	for _, nick := range []string{"focus", a.id, "ffffffff"} {
-		evil.send(`<presence to="` + at("nicks", nick) + `" xmlns="jabber:client"/>`)
-		e := evil.await("refusal of "+nick, func(e *stanza.Element) bool { return e.Local == "presence" && e.Attr("type") == "error" })
+		evil.Send(`<presence to="` + at("nicks", nick) + `" xmlns="jabber:client"/>`)
+		e := evil.Await("refusal of "+nick, func(e *stanza.Element) bool { return e.Local == "presence" && e.Attr("type") == "error" })
 		if got := condition(e); got != "not-acceptable" {
 			t.Errorf("change to %q: %q", nick, got)
 		}
@@ -44,8 +44,8 @@ const (
 type offered struct{ sid, channel string }
 
 func (c *client) offered() offered {
-	c.t.Helper()
-	j := c.await("session-initiate", func(e *stanza.Element) bool {
+	c.T.Helper()
+	j := c.Await("session-initiate", func(e *stanza.Element) bool {
 		j := e.Child(nsJingle, "jingle")
 		return j != nil && j.Attr("action") == "session-initiate"
 	}).Child(nsJingle, "jingle")
@@ -60,10 +60,10 @@ func (c *client) offered() offered {
 
 // jingle sends a request of the session and returns the condition of the error that answers it, "" for a result.
 func (c *client) jingle(room, sid, action, inner string) string {
-	c.t.Helper()
-	id := action + fmt.Sprint(len(c.heard()))
-	c.send(`<iq id="` + id + `" to="` + at(room, "focus") + `" type="set" xmlns="jabber:client"><jingle action="` + action + `" sid="` + sid + `" xmlns="` + nsJingle + `">` + inner + `</jingle></iq>`)
-	return condition(c.await("answer to "+action, func(e *stanza.Element) bool { return e.Attr("id") == id }))
+	c.T.Helper()
+	id := action + fmt.Sprint(len(c.Transcript()))
+	c.Send(`<iq id="` + id + `" to="` + at(room, "focus") + `" type="set" xmlns="jabber:client"><jingle action="` + action + `" sid="` + sid + `" xmlns="` + nsJingle + `">` + inner + `</jingle></iq>`)
+	return condition(c.Await("answer to "+action, func(e *stanza.Element) bool { return e.Attr("id") == id }))
 }
 
 // accepting returns the contents of a session-accept.

@@ -20,8 +20,8 @@ func TestStopDoesNotWaitForTheDeaf(t *testing.T) {
 		t.Fatal(got)
 	}
 	n.upgraded(t, strings.TrimPrefix(o.channel, "ws://"+n.http), "")
-	a.pause()
-	b.pause()
+	a.Paused.Store(true)
+	b.Paused.Store(true)
 	for _, c := range []*client{a, b} {
 		c.say("deaf", "wake up, to fall asleep") // the reader goes after the next message
 	}

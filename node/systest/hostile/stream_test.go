@@ -8,6 +8,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
 // TestBrokenStream: who breaks the rules of XML, of framing or of addressing is told why and loses the stream. Those in the
@@ -45,7 +46,7 @@ func TestBrokenStream(t *testing.T) {
 		"binary":            {kind: websocket.MessageBinary, text: message(""), condition: "bad-format"},
 		"no stanza":         {text: `<query xmlns="jabber:client"/>`, condition: "unsupported-stanza-type"},
 		"foreign namespace": {text: `<message xmlns="jabber:server"/>`, condition: "unsupported-stanza-type"},
-		"forged from":       {text: `<message from="` + a.jid + `" to="` + at("broken", "") + `" type="groupchat" xmlns="jabber:client"><body>I am a</body></message>`, condition: "invalid-from"},
+		"forged from":       {text: `<message from="` + a.Session().JID + `" to="` + at("broken", "") + `" type="groupchat" xmlns="jabber:client"><body>I am a</body></message>`, condition: "invalid-from"},
 		"from an occupant":  {text: `<message from="` + at("broken", a.id) + `" to="` + at("broken", "") + `" type="groupchat" xmlns="jabber:client"><body>I am a</body></message>`, condition: "invalid-from"},
 		"from the focus":    {text: `<iq from="` + at("broken", "focus") + `" to="` + at("broken", b.id) + `" id="x" type="set" xmlns="jabber:client"><a/></iq>`, condition: "invalid-from"},
 		"opened again":      {text: open, condition: "policy-violation"},
@@ -57,19 +58,19 @@ func TestBrokenStream(t *testing.T) {
 				c.kind = websocket.MessageText
 			}
 			evil := n.in("broken")
-			a.await("newcomer", presence(evil.id, ""))
-			evil.frame(c.kind, c.text)
-			if got := condition(evil.await("stream error", named("error"))); got != c.condition {
+			a.Await("newcomer", presence(evil.id, ""))
+			evil.SendFrame(c.kind, c.text)
+			if got := condition(evil.Await("stream error", named("error"))); got != c.condition {
 				t.Errorf("condition %q, want %q", got, c.condition)
 			}
-			evil.await("close", named("close"))
-			evil.over()
-			a.await("leaving", presence(evil.id, "unavailable"))
+			evil.Await("close", named("close"))
+			evil.AwaitEnd()
+			a.Await("leaving", presence(evil.id, "unavailable"))
 			a.say("broken", "after "+name)
 			b.hears("after " + name)
 		})
 	}
-	if strings.Contains(a.heard()+b.heard(), "I am a") {
+	if strings.Contains(a.Transcript()+b.Transcript(), "I am a") {
 		t.Error("a forged message was delivered")
 	}
 }
@@ -98,7 +99,7 @@ func TestBeforeTheLogin(t *testing.T) {
 		condition string
 	}{
 		"large":          {true, `<auth xmlns="urn:ietf:params:xml:ns:xmpp-sasl">` + strings.Repeat("A", 20<<10) + `</auth>`, "policy-violation"},
-		"no open":        {false, `<auth mechanism="ANONYMOUS" xmlns="urn:ietf:params:xml:ns:xmpp-sasl"/>`, "invalid-namespace"},
+		"no open":        {false, xmpptest.Anonymous, "invalid-namespace"},
 		"stream of TCP":  {false, `<stream:stream xmlns:stream="http://etherx.jabber.org/streams" xmlns="jabber:client" to="localhost" version="1.0"/>`, "bad-namespace-prefix"},
 		"another domain": {false, strings.Replace(open, "localhost", "example.org", 1), "host-unknown"},
 		"stanza":         {true, `<message to="` + at("x", "") + `" type="groupchat" xmlns="jabber:client"><body>x</body></message>`, "not-authorized"},
@@ -108,27 +109,25 @@ func TestBeforeTheLogin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			evil := n.connect()
 			if c.opened {
-				evil.send(open)
-				evil.await("features", named("features"))
+				evil.Open()
 			}
-			evil.send(c.text)
-			if got := condition(evil.await("stream error", named("error"))); got != c.condition {
+			evil.Send(c.text)
+			if got := condition(evil.Await("stream error", named("error"))); got != c.condition {
 				t.Errorf("condition %q, want %q", got, c.condition)
 			}
-			evil.over()
+			evil.AwaitEnd()
 		})
 	}
 	evil := n.connect()
-	evil.send(open)
-	evil.await("features", named("features"))
+	evil.Open()
 	for range 2 {
-		evil.send(`<auth mechanism="PLAIN" xmlns="urn:ietf:params:xml:ns:xmpp-sasl">AGEAYg==</auth>`)
-		evil.await("failure", named("failure"))
+		evil.Send(`<auth mechanism="PLAIN" xmlns="urn:ietf:params:xml:ns:xmpp-sasl">AGEAYg==</auth>`)
+		evil.Await("failure", named("failure"))
 	}
-	evil.send(`<auth mechanism="PLAIN" xmlns="urn:ietf:params:xml:ns:xmpp-sasl">AGEAYg==</auth>`)
-	if got := condition(evil.await("stream error", named("error"))); got != "policy-violation" {
+	evil.Send(`<auth mechanism="PLAIN" xmlns="urn:ietf:params:xml:ns:xmpp-sasl">AGEAYg==</auth>`)
+	if got := condition(evil.Await("stream error", named("error"))); got != "policy-violation" {
 		t.Errorf("after three attempts: %q", got)
 	}
-	evil.over()
+	evil.AwaitEnd()
 	n.works()
 }

@@ -2,7 +2,6 @@ package hostile
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
 const refusedTotal = "atoll_resume_refused_total"
@@ -53,21 +53,14 @@ func (n *served) cluster() (alive []string) {
 func (n *served) resume(previd, token string, taken uint32) (c *client, condition string) {
 	n.t.Helper()
 	c = n.dial("?previd="+url.QueryEscape(previd), nil)
-	c.authenticate()
-	c.ask(token, taken)
+	c.Authenticate()
+	c.Resume(xmpptest.Session{Token: token, Handled: taken})
 	return c, c.answered()
 }
 
-func (c *client) ask(token string, taken uint32) {
-	c.mu.Lock()
-	c.token, c.taken = token, taken
-	c.mu.Unlock()
-	c.send(fmt.Sprintf(`<resume h="%d" previd="%s" xmlns="urn:xmpp:sm:3"/>`, taken, token))
-}
-
 func (c *client) answered() (condition string) {
-	c.t.Helper()
-	e := c.await("answer to resume", func(e *stanza.Element) bool { return e.Local == "resumed" || e.Local == "failed" || e.Local == "error" })
+	c.T.Helper()
+	e := c.Await("answer to resume", func(e *stanza.Element) bool { return e.Local == "resumed" || e.Local == "failed" || e.Local == "error" })
 	switch {
 	case e.Local == "resumed":
 		return ""
@@ -80,12 +73,11 @@ func (c *client) answered() (condition string) {
 // decided waits until the stream has its session, or is told that it has none, or is cut because another has taken it, and returns
 // whether it had it.
 func (c *client) decided() (resumed bool) {
-	c.t.Helper()
-	eventually(c.t, "answer to resume", func() bool {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		resumed = slices.ContainsFunc(c.got, named("resumed"))
-		return resumed || c.ended != nil || slices.ContainsFunc(c.got, named("failed"))
+	c.T.Helper()
+	eventually(c.T, "answer to resume", func() bool {
+		ended := c.Ended()
+		resumed = c.Count(named("resumed")) > 0
+		return resumed || ended || c.Count(named("failed")) > 0
 	})
 	return resumed
 }
@@ -98,19 +90,19 @@ func TestTokens(t *testing.T) {
 	const room = "tokens"
 	a, b := first.in(room), first.in(room)
 	over := first.client()
-	over.send(`<close xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>`)
-	over.over()
+	over.Send(xmpptest.Close)
+	over.AwaitEnd()
 
-	node, rest, _ := strings.Cut(a.token, "-")
+	node, rest, _ := strings.Cut(a.Session().Token, "-")
 	address, secret := rest[:16], rest[16:]
 	stranger := strings.Repeat("y", len(rest))
 	forged := map[string]string{
-		"of a session that is over":     over.token,
-		"with the secret of another":    node + "-" + address + b.token[len(b.token)-len(secret):],
+		"of a session that is over":     over.Session().Token,
+		"with the secret of another":    node + "-" + address + b.Session().Token[len(b.Session().Token)-len(secret):],
 		"with a secret made up":         node + "-" + address + strings.Repeat("x", len(secret)),
-		"with one character changed":    a.token[:len(a.token)-1] + other(a.token[len(a.token)-1]),
-		"cut":                           a.token[:len(a.token)-1],
-		"with more behind it":           a.token + "0",
+		"with one character changed":    a.Session().Token[:len(a.Session().Token)-1] + other(a.Session().Token[len(a.Session().Token)-1]),
+		"cut":                           a.Session().Token[:len(a.Session().Token)-1],
+		"with more behind it":           a.Session().Token + "0",
 		"of a session made up":          node + "-" + stranger,
 		"of a node made up":             "zzzzzzzzzz-" + rest,
 		"of no node":                    rest,
@@ -118,8 +110,8 @@ func TestTokens(t *testing.T) {
 		"that is long":                  node + "-" + strings.Repeat(rest, 200),
 		"of other characters":           node + "-" + strings.Repeat("é", 24),
 		"that is the address alone":     node + "-" + address,
-		"that is a path":                "../../" + a.token,
-		"that is the other's full name": a.jid,
+		"that is a path":                "../../" + a.Session().Token,
+		"that is the other's full name": a.Session().JID,
 	}
 	for name, token := range forged {
 		for at, n := range map[string]*served{"holder": first, "another node": second} {
@@ -127,9 +119,9 @@ func TestTokens(t *testing.T) {
 			if condition != "item-not-found" && condition != "unexpected-request" {
 				t.Errorf("a token %s at the %s: %q, want item-not-found", name, at, condition)
 			}
-			c.send(`<iq id="bind" type="set" xmlns="jabber:client"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"/></iq>`)
-			c.await("a session of its own", answer("bind", "result"))
-			c.send(`<close xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>`)
+			c.Send(xmpptest.Bind)
+			c.Await("a session of its own", answer("bind", "result"))
+			c.Send(xmpptest.Close)
 		}
 	}
 	if refused := first.metric(refusedTotal) + second.metric(refusedTotal); refused < 3 { // by the holder, or by who has its record
@@ -137,7 +129,7 @@ func TestTokens(t *testing.T) {
 	}
 	for at, n := range map[string]*served{"holder": first, "another node": second} {
 		thief := n.client()
-		if _, condition := n.resume(thief.token, a.token, 0); condition != "item-not-found" {
+		if _, condition := n.resume(thief.Session().Token, a.Session().Token, 0); condition != "item-not-found" {
 			t.Errorf("somebody else's token at the %s: %q, want item-not-found", at, condition)
 		}
 	}
@@ -145,16 +137,17 @@ func TestTokens(t *testing.T) {
 	b.hears("unharmed")
 
 	// The true token, by two sockets at once at two nodes and then by one after the other: one has the session at a time.
-	taken := a.settledAt(room)
+	a.settled(room)
+	taken := a.Session().Handled
 	var sockets []*client
 	for _, n := range []*served{first, second} {
-		c := n.dial("?previd="+a.token, nil)
-		c.authenticate()
-		c.withhold()
+		c := n.dial("?previd="+a.Session().Token, nil)
+		c.Authenticate()
+		c.NoAcks.Store(true)
 		sockets = append(sockets, c)
 	}
 	for _, c := range sockets {
-		c.ask(a.token, taken)
+		c.Resume(xmpptest.Session{Token: a.Session().Token, Handled: taken})
 	}
 	resumed := 0
 	for _, c := range sockets {
@@ -165,14 +158,14 @@ func TestTokens(t *testing.T) {
 	if resumed == 0 {
 		t.Error("none of two sockets with the true token had the session")
 	}
-	c, condition := second.resume(a.token, a.token, taken)
+	c, condition := second.resume(a.Session().Token, a.Session().Token, taken)
 	if condition != "" {
 		t.Fatalf("the true token: %s", condition)
 	}
 	c.id = a.id
 	c.say(room, "at the second node")
 	b.hears("at the second node")
-	a.over()
+	a.AwaitEnd()
 	for _, n := range []*served{first, second} {
 		if endpoints, _ := n.occupants(room); len(endpoints) > 2 {
 			t.Errorf("occupants %v, want the two", endpoints)
@@ -180,28 +173,19 @@ func TestTokens(t *testing.T) {
 	}
 
 	// And once more when its owner has left for good.
-	c.send(`<close xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>`)
-	c.over()
-	b.await("leaving", presence(a.id, "unavailable"))
+	c.Send(xmpptest.Close)
+	c.AwaitEnd()
+	b.Await("leaving", presence(a.id, "unavailable"))
 	for _, n := range []*served{first, second} {
-		if _, condition := n.resume(a.token, a.token, taken); condition != "item-not-found" {
+		if _, condition := n.resume(a.Session().Token, a.Session().Token, taken); condition != "item-not-found" {
 			t.Errorf("the token of who has left: %q, want item-not-found", condition)
 		}
 	}
-	if n := strings.Count(b.heard(), `type="unavailable"`); n != 1 {
+	if n := strings.Count(b.Transcript(), `type="unavailable"`); n != 1 {
 		t.Errorf("%d were seen to leave, want the one", n)
 	}
 	first.works()
 	second.works()
-}
-
-// settledAt waits until what was said so far is answered and returns how many stanzas came since management was enabled.
-func (c *client) settledAt(room string) uint32 {
-	c.t.Helper()
-	c.settled(room)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.taken
 }
 
 func other(b byte) string {

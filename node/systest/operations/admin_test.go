@@ -22,7 +22,7 @@ func (w *cluster) name(s *server) string {
 	var c admin.Cluster
 	_, body := w.admin(s, "GET /api/v1/cluster")
 	if err := json.Unmarshal([]byte(body), &c); err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	return c.Self
 }
@@ -30,16 +30,16 @@ func (w *cluster) name(s *server) string {
 func (w *cluster) list(at *server) (rooms admin.ClusterRooms) {
 	_, body := w.admin(at, list)
 	if err := json.Unmarshal([]byte(body), &rooms); err != nil || strings.Contains(body, "Ann Example") {
-		w.t.Fatalf("%s: %v", body, err)
+		w.T.Fatalf("%s: %v", body, err)
 	}
 	return rooms
 }
 
 func (w *cluster) wantRemoved(c *client, parts ...string) {
-	w.t.Helper()
+	w.T.Helper()
 	_, got := c.last()
 	if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(got, part) }) {
-		w.t.Errorf("unavailable presence %q, want %q", got, parts)
+		w.T.Errorf("unavailable presence %q, want %q", got, parts)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestListFromAnyNode(t *testing.T) {
 			t.Errorf("outside the region: %+v", got)
 		}
 
-		w.b.crash()
+		w.b.PowerOff()
 		time.Sleep(10 * time.Second)
 		if got := w.list(w.a); got.Complete || len(got.Rooms) != 2 || !slices.Contains(got.Nodes, admin.NodeAnswer{Name: b, Status: "dead"}) {
 			t.Errorf("with a dead node: %+v", got)
@@ -79,7 +79,7 @@ func TestManyRooms(t *testing.T) {
 			rooms = append(rooms, fmt.Sprintf("%s%03d", strings.Repeat("long", 20), i))
 		}
 		for k, some := range slices.Collect(slices.Chunk(rooms, 8)) { // a stream may be in eight rooms
-			w.outside = w.network.Host(fmt.Sprintf("127.0.4.%d", k+1))
+			w.Outside = w.Network.Host(fmt.Sprintf("127.0.4.%d", k+1))
 			c := w.join(w.a, some[0])
 			for _, room := range some[1:] {
 				c.Stream().Send(`<presence xmlns="jabber:client" to="` + room + `@conference.localhost/` + c.Endpoint() + `"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
@@ -89,7 +89,7 @@ func TestManyRooms(t *testing.T) {
 		if got := w.list(w.c); !got.Complete || len(got.Rooms) != len(rooms) {
 			t.Errorf("%d rooms from %v", len(got.Rooms), got.Nodes)
 		}
-		w.a.crash()
+		w.a.PowerOff()
 		time.Sleep(lossTime + 10*time.Second)
 		w.receiver.wantAllEnded()
 	})
@@ -126,10 +126,10 @@ func TestEndJustAfterTheSequencerDied(t *testing.T) {
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		w.join(w.a, "[team]standup")
 		bob := w.join(w.b, "[team]standup")
-		w.a.host.Close()
+		w.a.Host.Close()
 		w.wantAdmin(w.c, end+"Team/Standup", http.StatusOK, `"removed": 2`)
 		w.wantRemoved(bob, "<destroy")
-		w.a.crash()
+		w.a.PowerOff()
 	})
 }
 
@@ -137,12 +137,12 @@ func TestOnlyTheSequencerRemoves(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		w.join(w.a, "demo")
 		bob := w.join(w.b, "demo")
-		w.network.Cut(w.c.host, w.a.host)
+		w.Network.Cut(w.c.Host, w.a.Host)
 		w.wantAdmin(w.c, remove+"demo&participant="+bob.Endpoint(), http.StatusServiceUnavailable, "the sequencer of demo@")
 		if _, unavailable := bob.last(); unavailable != "" {
 			t.Error(unavailable)
 		}
-		w.network.Heal()
+		w.Network.Heal()
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/record/archive/spool"
 	"github.com/atoll-mesh/atoll/node/record/webm"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 const (
@@ -29,10 +29,10 @@ const (
 
 // startArchivist adds a node in eu, the only one with a store. Its last process has left 3 s of each recording in the spool.
 func (w *cluster) startArchivist(rooms map[string]string, flags ...string) (s *server, store string) {
-	data, store := filepath.Join(w.t.TempDir(), "data"), filepath.Join(w.t.TempDir(), "store")
+	data, store := filepath.Join(w.T.TempDir(), "data"), filepath.Join(w.T.TempDir(), "store")
 	parts, err := spool.Open(filepath.Join(data, "recordings-spool"), "", slog.New(slog.DiscardHandler))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	for id, room := range rooms {
 		file := webm.NewWriter(time.Now().Add(-3 * time.Second))
@@ -43,40 +43,36 @@ func (w *cluster) startArchivist(rooms map[string]string, flags ...string) (s *s
 		file.Flush()
 		part, err := parts.Create(id, room)
 		if err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
 		if err := errors.Join(part.Write(file.Take(), nil), part.Close(true)); err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
 	}
-	w.flags = append(flags, "--data", data, "--recordings", store)
-	return w.start("127.0.1.4", "eu"), store
+	return w.start("eu", append(flags, "--data", data, "--recordings", store)...), store
 }
 
 func (w *cluster) decode(at *server, request string, result any) {
-	w.t.Helper()
+	w.T.Helper()
 	if status, body := w.admin(at, request); status != http.StatusOK || json.Unmarshal([]byte(body), result) != nil {
-		w.t.Errorf("%s: %d %s", request, status, body)
+		w.T.Errorf("%s: %d %s", request, status, body)
 	}
 }
 
 // download returns the status and the length of a recording's video at a node's public port.
 func (w *cluster) download(at *server, token string) string {
-	client := http.Client{Transport: &http.Transport{DialContext: w.outside.DialContext, DisableKeepAlives: true}}
-	response, err := client.Get(fmt.Sprintf("http://%s:8080/api/v1/recordings/%s/video.webm", at.host.Addr(), token))
+	response, video, err := testcluster.Fetch(w.Outside, http.MethodGet, at.URL("/api/v1/recordings/"+token+"/video.webm"), "")
 	if err != nil {
 		return err.Error()
 	}
-	defer func() { _ = response.Body.Close() }()
-	size, _ := io.Copy(io.Discard, response.Body)
-	return fmt.Sprint(response.StatusCode, size)
+	return fmt.Sprint(response.StatusCode, len(video))
 }
 
 func TestRecordingsAreManagedAtAnyNode(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		w.wantAdmin(w.a, "GET /api/v1/recordings", http.StatusOK, `{ "recordings": [], "complete": true, "withheld": 0, "unreachable": [] }`)
 		d, store := w.startArchivist(map[string]string{lessonID: lessonJID, boardID: "board@conference.localhost"}, "--recordings-link-lifetime", "1h")
-		defer d.crash()
+		defer d.PowerOff()
 		time.Sleep(30 * time.Second)
 		w.receiver.want("recording.stored", "recording.stored")
 		w.wantAdmin(d, "GET /metrics", http.StatusOK, "atoll_recordings_stored_total 2")
@@ -122,7 +118,7 @@ func TestRecordingsAreManagedAtAnyNode(t *testing.T) {
 		w.wantAdmin(w.a, "DELETE"+lesson, http.StatusNotFound, "no such recording")
 
 		name := w.name(d)
-		d.crash()
+		d.PowerOff()
 		time.Sleep(30 * time.Second)
 		w.wantAdmin(w.a, "GET /api/v1/recordings", http.StatusOK, `"complete": false, "withheld": 0, "unreachable": [ "`+name)
 		w.wantAdmin(w.a, "POST /api/v1/recordings/"+boardID+"/link", http.StatusServiceUnavailable, name)
@@ -133,9 +129,7 @@ func TestRecordingsAreManagedAtAnyNode(t *testing.T) {
 func TestStoppingNodeStoresAndReportsRecordings(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		d, store := w.startArchivist(map[string]string{lessonID: lessonJID})
-		if err := d.stop(); err != nil {
-			t.Error(err)
-		}
+		d.Stop()
 		w.receiver.want("recording.stored")
 		if files, _ := filepath.Glob(filepath.Join(store, lessonID, "*.webm")); len(files) != 1 {
 			t.Errorf("the store has %q", files)
@@ -146,7 +140,7 @@ func TestStoppingNodeStoresAndReportsRecordings(t *testing.T) {
 func TestBrokenStoreShowsInMetricsAndAgeLimitDeletes(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		d, store := w.startArchivist(map[string]string{lessonID: lessonJID}, "--recordings-max-age", "3min")
-		defer d.crash()
+		defer d.PowerOff()
 		if err := errors.Join(os.Remove(store), os.WriteFile(store, nil, 0o600)); err != nil {
 			t.Error(err)
 		}

@@ -2,7 +2,6 @@ package operations
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -24,41 +23,23 @@ type boshClient struct {
 	w           *cluster
 	at          *server
 	room, token string
-	header      http.Header
+	header      []string // name and value
 	rid         int
 	sid, nick   string
 }
 
 // post sends the next request, and returns the whole response.
 func (c *boshClient) post(attrs, payload string) string {
-	t := c.w.t
-	t.Helper()
+	c.w.T.Helper()
 	c.rid++
 	body := fmt.Sprintf(`<body xmlns='http://jabber.org/protocol/httpbind' rid='%d' sid='%s' %s>%s</body>`, c.rid, c.sid, attrs, payload)
-	url := fmt.Sprintf("http://%s:8080/http-bind?room=%s&token=%s", c.at.host.Addr(), c.room, c.token)
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.Host = "localhost"
-	if c.header != nil {
-		r.Header = c.header
-	}
-	response, err := (&http.Transport{DialContext: c.w.outside.DialContext, DisableKeepAlives: true}).RoundTrip(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	response, text := c.w.Fetch(http.MethodPost, c.at.URL("/http-bind?room="+c.room+"&token="+c.token), body, append(c.header, "Host", "localhost")...)
 	return fmt.Sprintf("%d %v %s", response.StatusCode, response.Header.Values("Access-Control-Allow-Origin"), text)
 }
 
 // expect sends a request, polls until a response has want, and returns what follows that.
 func (c *boshClient) expect(attrs, payload, want string) string {
-	c.w.t.Helper()
+	c.w.T.Helper()
 	var all string
 	for range 10 {
 		got := c.post(attrs, payload)
@@ -70,19 +51,19 @@ func (c *boshClient) expect(attrs, payload, want string) string {
 		}
 		attrs, payload = "", ""
 	}
-	c.w.t.Fatalf("no response has %s:%s", want, all)
+	c.w.T.Fatalf("no response has %s:%s", want, all)
 	return ""
 }
 
 func (c *boshClient) create() *boshClient {
-	c.w.t.Helper()
+	c.w.T.Helper()
 	c.sid, _, _ = strings.Cut(c.expect(createAttrs, "", `sid="`), `"`)
 	return c
 }
 
 // join logs in and expects an answer to its presence.
 func (c *boshClient) join(want string) *boshClient {
-	c.w.t.Helper()
+	c.w.T.Helper()
 	c.expect("", authXML, "<success")
 	c.expect(`xmlns:xmpp='urn:xmpp:xbosh' xmpp:restart='true'`, "", "<bind")
 	c.nick = c.expect("", `<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>`, `<jid xmlns="urn:ietf:params:xml:ns:xmpp-bind">`)[:8]
@@ -91,17 +72,17 @@ func (c *boshClient) join(want string) *boshClient {
 }
 
 func (c *boshClient) chat(text, want string) {
-	c.w.t.Helper()
+	c.w.T.Helper()
 	c.expect("", `<message to='`+c.room+`@conference.localhost' type='groupchat'><body>`+text+`</body></message>`, want)
 }
 
 // wantAt checks which node has a client's participant.
 func (c *boshClient) wantAt(holder *server) {
-	c.w.t.Helper()
+	c.w.T.Helper()
 	for _, s := range []*server{c.w.a, c.w.b, c.w.c} {
 		_, metrics := c.w.admin(s, "GET /metrics")
 		if has := strings.Contains(metrics, " atoll_participants 1 "); has != (s == holder) {
-			c.w.t.Errorf("%s has the participant: %t", s.host.Addr(), has)
+			c.w.T.Errorf("%s has the participant: %t", s.Addr(), has)
 		}
 	}
 }
@@ -128,7 +109,7 @@ func TestBOSHLogin(t *testing.T) {
 		host := (&boshClient{w: w, at: w.a, room: "r", token: valid}).create()
 		host.at, host.token = w.b, "" // the token of the first request counts, at whichever node the others arrive
 		host.join(`affiliation="owner"`)
-		(&boshClient{w: w, at: w.b, room: "r", header: http.Header{"Authorization": {"Bearer " + valid}}}).create().join(`"110"`)
+		(&boshClient{w: w, at: w.b, room: "r", header: []string{"Authorization", "Bearer " + valid}}).create().join(`"110"`)
 
 		(&boshClient{w: w, at: w.a, room: "r"}).create().join(`type="error"`)
 		(&boshClient{w: w, at: w.a, room: "r", token: issue("other", time.Hour)}).create().join(`type="error"`)
@@ -136,14 +117,14 @@ func TestBOSHLogin(t *testing.T) {
 		expired.expect("", authXML, "<not-allowed")
 		expired.expect("", `<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>`, "<not-authorized")
 
-		w.c.Drain(t.Context())
+		w.c.Node.Drain(t.Context())
 		(&boshClient{w: w, at: w.c, room: "r", token: valid}).create().join(`"110"`)
 	}, "--login", fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q}}`, file))
 }
 
 func TestBOSHOrigins(t *testing.T) {
 	inCluster(t, func(_ *testing.T, w *cluster) {
-		from := func(origin string) http.Header { return http.Header{"Origin": {origin}} }
+		from := func(origin string) []string { return []string{"Origin", origin} }
 		(&boshClient{w: w, at: w.a, room: "r", header: from("https://other.test")}).expect(createAttrs, "", "403 [] ")
 		c := (&boshClient{w: w, at: w.a, room: "r", header: from("https://app.test")}).create()
 		c.at = w.b
@@ -151,22 +132,20 @@ func TestBOSHOrigins(t *testing.T) {
 		c.header = from("https://other.test")
 		c.expect("", "", "403 [] ")
 
-		w.c.Drain(w.t.Context())
+		w.c.Node.Drain(w.T.Context())
 		(&boshClient{w: w, at: w.c, room: "r", header: from("https://app.test")}).expect(createAttrs, "", "200 [https://app.test] ")
 	}, "--origins", "https://app.test")
 }
 
 func TestBOSHAtADrainingNode(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
-		w.a.Drain(t.Context())
+		w.a.Node.Drain(t.Context())
 		c := (&boshClient{w: w, at: w.a, room: "board"}).create().join(`"110"`)
 		c.wantAt(w.b)
-		w.b.isolated.Store(true)
-		w.a.isolated.Store(true)
+		w.b.Isolated.Store(true)
+		w.a.Isolated.Store(true)
 		(&boshClient{w: w, at: w.a, room: "board"}).expect(createAttrs, "", "503 ")
-		if err := w.a.stop(); err != nil {
-			t.Fatal(err)
-		}
+		w.a.Stop()
 		c.at = w.b
 		c.chat("still here", "still here")
 	})
@@ -175,8 +154,8 @@ func TestBOSHAtADrainingNode(t *testing.T) {
 // A node that cannot reach the holder's HTTP port takes the session over.
 func TestBOSHUnreachableHolder(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
-		w.a.isolated.Store(true)
-		w.b.isolated.Store(true)
+		w.a.Isolated.Store(true)
+		w.b.Isolated.Store(true)
 		c := (&boshClient{w: w, at: w.a, room: "r"}).create().join(`"110"`)
 		for i, at := range []*server{w.b, w.a, w.b} {
 			c.at = at
@@ -213,7 +192,7 @@ func TestBOSHRegionBinding(t *testing.T) {
 		outside.expect("", "", "item-not-found")
 		inside.chat("still here", "still here")
 
-		w.c.Drain(t.Context())
+		w.c.Node.Drain(t.Context())
 		(&boshClient{w: w, at: w.c, room: "board"}).expect(createAttrs, "", "503 ")
 	})
 }

@@ -2,7 +2,6 @@ package operations
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -25,17 +24,11 @@ func boshAcrossNodes(t *testing.T, w *cluster, how string) {
 	post := func(at *server, attrs, payload string) string {
 		t.Helper()
 		body := fmt.Sprintf(`<body xmlns='http://jabber.org/protocol/httpbind' rid='%d' sid='%s' %s>%s</body>`, rid, sid, attrs, payload)
-		client := http.Client{Transport: &http.Transport{DialContext: w.outside.DialContext, DisableKeepAlives: true}}
-		response, err := client.Post(fmt.Sprintf("http://%s:8080/acme/http-bind?room=r", at.host.Addr()), "text/plain", strings.NewReader(body))
-		if err != nil {
-			t.Fatal(err)
+		response, text := w.Fetch(http.MethodPost, at.URL("/acme/http-bind?room=r"), body, "Content-Type", "text/plain")
+		if response.StatusCode != http.StatusOK {
+			t.Fatalf("%s: status %d, %s", body, response.StatusCode, text)
 		}
-		defer func() { _ = response.Body.Close() }()
-		text, err := io.ReadAll(response.Body)
-		if err != nil || response.StatusCode != http.StatusOK {
-			t.Fatalf("%s: status %d, %s, %v", body, response.StatusCode, text, err)
-		}
-		return string(text)
+		return text
 	}
 	// exchange sends a request, polls until a response has want, and returns what follows that.
 	exchange := func(attrs, payload, want string) string {
@@ -65,18 +58,19 @@ func boshAcrossNodes(t *testing.T, w *cluster, how string) {
 	time.Sleep(3 * time.Second)
 	occupants := len(other.State().Occupants)
 	if how == "crash" {
-		w.a.crash()
+		w.a.PowerOff()
 	} else {
 		// A request that waits at the node looks for the session the moment it leaves, before it has arrived anywhere.
 		drained := make(chan drain.Result, 1)
-		time.AfterFunc(10*time.Second, func() { drained <- w.a.Drain(t.Context()) })
+		time.AfterFunc(10*time.Second, func() { drained <- w.a.Node.Drain(t.Context()) })
 		for len(drained) == 0 {
 			rid++
 			post(w.a, "", "")
 		}
-		if result := <-drained; result.Without != 1 || result.Left != 0 || w.a.stop() != nil {
+		if result := <-drained; result.Without != 1 || result.Left != 0 {
 			t.Fatalf("drained %+v, want the one participant moved once", result)
 		}
+		w.a.Stop()
 	}
 	nodes = []*server{w.b, w.c}
 	other.Chat("meanwhile")

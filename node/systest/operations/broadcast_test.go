@@ -25,14 +25,14 @@ const (
 func TestBroadcastReachesViewersAtEveryNode(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		early := w.newViewer()
-		early.wantRefusal(w.c.whep("demo"), "", http.StatusConflict, notYet)
+		early.wantRefusal(whepURL(w.c, "demo"), "", http.StatusConflict, notYet)
 		host := w.present(w.a, "demo", "")
-		early.wantRefusal(w.c.whep("demo"), "", http.StatusConflict, notYet)
+		early.wantRefusal(whepURL(w.c, "demo"), "", http.StatusConflict, notYet)
 		host.ask("start")
 		var speaks atomic.Bool
 		defer host.send(&speaks)()
 
-		viewers := []*viewer{early.watch(w.c.whep("Demo"), ""), w.watch(w.a.whep("demo"), ""), w.watch(w.c.whep("demo"), "")}
+		viewers := []*viewer{early.watch(whepURL(w.c, "Demo"), ""), w.watch(whepURL(w.a, "demo"), ""), w.watch(whepURL(w.c, "demo"), "")}
 		time.Sleep(9 * time.Second)
 		early.nackLatest()
 		speaks.Store(true)
@@ -57,7 +57,7 @@ func TestBroadcastReachesViewersAtEveryNode(t *testing.T) {
 
 		// A node without viewers leaves the room.
 		for _, v := range []*viewer{viewers[0], viewers[2]} {
-			if response, _ := w.whep(http.MethodDelete, v.location, "", ""); response.StatusCode != http.StatusOK {
+			if response, _ := w.sdp(http.MethodDelete, v.location, "", ""); response.StatusCode != http.StatusOK {
 				t.Errorf("DELETE got %d", response.StatusCode)
 			}
 		}
@@ -71,14 +71,14 @@ func TestBroadcastReachesViewersAtEveryNode(t *testing.T) {
 
 func TestLockedBroadcast(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
-		host, url, stranger := w.present(w.a, "demo", ""), w.b.whep("demo"), w.newViewer()
+		host, url, stranger := w.present(w.a, "demo", ""), whepURL(w.b, "demo"), w.newViewer()
 		host.ask("start")
 		guest, invited := w.watch(url, ""), w.watch(url, host.viewerKey())
 
 		host.configure("roomsecret", "open sesame")
 		w.wantConnected("with a password", false, guest)
 		stranger.wantRefusal(url, "", http.StatusUnauthorized, wantsKey)
-		stranger.wantRefusal(w.c.whep("demo"), "open", http.StatusUnauthorized, wrongKey)
+		stranger.wantRefusal(whepURL(w.c, "demo"), "open", http.StatusUnauthorized, wrongKey)
 		informed := w.watch(url, "open%20sesame")
 		w.wantConnected("with the key or the password", true, invited, informed)
 
@@ -114,7 +114,7 @@ func TestViewersFollowTheLoginRules(t *testing.T) {
 			w.must(err)
 			return signed
 		}
-		host, url, v := w.present(w.a, "demo", token("demo")), w.c.whep("demo"), w.newViewer()
+		host, url, v := w.present(w.a, "demo", token("demo")), whepURL(w.c, "demo"), w.newViewer()
 		host.ask("start")
 		v.wantRefusal(url, "", http.StatusUnauthorized, wantsLogin)
 		v.wantRefusal(url, host.viewerKey(), http.StatusUnauthorized, invalidLogin)
@@ -132,21 +132,21 @@ func TestViewersAndTheirNode(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		host, next := w.present(w.a, "board", ""), w.newViewer()
 		host.ask("start")
-		response, _ := w.whep(http.MethodPost, w.c.whep("board"), "", next.offer)
-		if to := response.Header.Get("Location"); response.StatusCode != http.StatusTemporaryRedirect || to != w.a.whep("board") && to != w.b.whep("board") {
+		response, _ := w.sdp(http.MethodPost, whepURL(w.c, "board"), "", next.offer)
+		if to := response.Header.Get("Location"); response.StatusCode != http.StatusTemporaryRedirect || to != whepURL(w.a, "board") && to != whepURL(w.b, "board") {
 			t.Errorf("outside the room's region the offer got %d %s", response.StatusCode, to)
 		}
-		if response, _ := w.whep(http.MethodPost, w.b.whep("board"), "", "v=0"); response.StatusCode != http.StatusBadRequest {
+		if response, _ := w.sdp(http.MethodPost, whepURL(w.b, "board"), "", "v=0"); response.StatusCode != http.StatusBadRequest {
 			t.Errorf("bad SDP got %d", response.StatusCode)
 		}
 
-		v := w.watch(w.b.whep("board"), "")
-		next.wantRefusal(w.b.whep("board"), "", http.StatusServiceUnavailable, notYet)
-		w.b.Drain(t.Context())
+		v := w.watch(whepURL(w.b, "board"), "")
+		next.wantRefusal(whepURL(w.b, "board"), "", http.StatusServiceUnavailable, notYet)
+		w.b.Node.Drain(t.Context())
 		time.Sleep(time.Second)
 		w.wantConnected("after the drain", false, v)
-		next.wantRefusal(w.b.whep("board"), "", http.StatusTemporaryRedirect, "Location: "+w.a.whep("board"))
-		w.wantConnected("at another node", true, next.watch(w.a.whep("board"), ""))
+		next.wantRefusal(whepURL(w.b, "board"), "", http.StatusTemporaryRedirect, "Location: "+whepURL(w.a, "board"))
+		w.wantConnected("at another node", true, next.watch(whepURL(w.a, "board"), ""))
 	}, "--max-viewers", "1")
 }
 
@@ -155,7 +155,7 @@ func TestBanReachesTheUserAtEveryNode(t *testing.T) {
 		v := (&visit{w: w, at: w.c, room: "demo"}).meet()
 		v.inside = func(c *caller) string { v.guest = c; return in }
 		v.expect(v.enterBreakoutRoom(), in)
-		hers, others := w.watch(w.c.whep("demo"), v.token), w.watch(w.c.whep("demo"), v.logIn("ned"))
+		hers, others := w.watch(whepURL(w.c, "demo"), v.token), w.watch(whepURL(w.c, "demo"), v.logIn("ned"))
 		w.wantConnected("before the ban", true, hers, others)
 
 		v.administer(v.host, v.eve, `affiliation="outcast"`)

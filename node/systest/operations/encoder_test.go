@@ -7,7 +7,6 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -58,28 +57,21 @@ var tonePacket = sync.OnceValue(func() []byte {
 	return slices.Clone(packet)
 })
 
-// whip sends a request without following a redirect.
-func (w *cluster) whip(method, url, token, offer string) (*http.Response, string) {
-	w.t.Helper()
-	r, err := http.NewRequestWithContext(w.t.Context(), method, url, strings.NewReader(offer))
-	w.must(err)
-	r.Header.Set("Content-Type", "application/sdp")
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
+// sdp sends a request of WHIP or WHEP.
+func (w *cluster) sdp(method, url, bearer, offer string) (*http.Response, string) {
+	w.T.Helper()
+	headers := []string{"Content-Type", "application/sdp"}
+	if bearer != "" {
+		headers = append(headers, "Authorization", "Bearer "+bearer)
 	}
-	response, err := (&http.Transport{DialContext: w.outside.DialContext, DisableKeepAlives: true}).RoundTrip(r)
-	w.must(err)
-	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(response.Body)
-	w.must(err)
-	return response, string(body)
+	return w.Fetch(method, url, offer, headers...)
 }
 
 // publish offers media at a path. If the node accepts, the encoder sends until stop is called.
 func (w *cluster) publish(at *server, path, key string, what encoding) *encoder {
-	w.t.Helper()
+	w.T.Helper()
 	w.encoders++
-	e := &encoder{w: w, host: w.network.Host(fmt.Sprintf("127.0.4.%d", w.encoders)), feedback: make(map[string]int)}
+	e := &encoder{w: w, host: w.Network.Host(fmt.Sprintf("127.0.4.%d", w.encoders)), feedback: make(map[string]int)}
 	e.open(what)
 	ctx, cancel := context.WithCancel(context.Background())
 	var work sync.WaitGroup
@@ -89,12 +81,12 @@ func (w *cluster) publish(at *server, path, key string, what encoding) *encoder 
 		e.host.Close()
 		work.Wait()
 	}
-	w.t.Cleanup(e.stop)
+	w.T.Cleanup(e.stop)
 	audio, video := e.addTracks(what)
 	offer, err := e.pc.CreateOffer(nil)
 	w.must(err)
 	w.must(e.pc.SetLocalDescription(offer))
-	e.response, e.answer = w.whip(http.MethodPost, fmt.Sprintf("http://%s:8080%s", at.host.Addr(), path), key, offer.SDP)
+	e.response, e.answer = w.sdp(http.MethodPost, at.URL(path), key, offer.SDP)
 	if e.response.StatusCode != http.StatusCreated {
 		e.stop()
 		return e
@@ -213,9 +205,9 @@ func (e *encoder) got(kind string) int {
 }
 
 func (e *encoder) want(status int) *encoder {
-	e.w.t.Helper()
+	e.w.T.Helper()
 	if e.response.StatusCode != status {
-		e.w.t.Fatalf("got %d %s, want %d", e.response.StatusCode, e.answer, status)
+		e.w.T.Fatalf("got %d %s, want %d", e.response.StatusCode, e.answer, status)
 	}
 	return e
 }

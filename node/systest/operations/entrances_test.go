@@ -8,10 +8,9 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/coder/websocket"
+	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
 // An attempt at an entrance ends with one of these, with the condition of a stanza error, or with an HTTP status.
@@ -126,36 +125,16 @@ func (c *caller) broadcast(action string) string {
 
 const moment = 50 * time.Millisecond
 
-func (v *visit) httpClient() *http.Client {
-	return &http.Client{Transport: &http.Transport{DialContext: v.w.outside.DialContext, DisableKeepAlives: true}}
-}
-
 func (v *visit) dial(at *server, token string) *caller {
-	ctx := v.w.t.Context()
-	conn, _, err := websocket.Dial(ctx, at.socket()+"?token="+token, &websocket.DialOptions{HTTPClient: v.httpClient(), Subprotocols: []string{"xmpp"}})
-	v.w.must(err)
-	var mu sync.Mutex
-	var unread string
-	go func() {
-		for _, text, err := conn.Read(ctx); err == nil; _, text, err = conn.Read(ctx) {
-			mu.Lock()
-			unread += string(text)
-			mu.Unlock()
-		}
-	}()
-	c := &caller{room: v.jid(), write: func(xml string) { _ = conn.Write(ctx, websocket.MessageText, []byte(xml)) }}
-	c.hangUp = func() { c.write(`<close xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>`) }
-	c.read = func() (text string) {
+	ws := xmpptest.Dial(v.w.T, at.WebSocket()+"?token="+token, xmpptest.Options{Dial: v.w.Outside.DialContext}).Authenticate()
+	seen := len(ws.Transcript())
+	c := &caller{room: v.jid(), write: func(xml string) { ws.Send(xml) }, hangUp: func() { ws.Send(xmpptest.Close) }}
+	c.read = func() string {
 		time.Sleep(moment)
-		mu.Lock()
-		defer mu.Unlock()
-		text, unread = unread, ""
-		return text
+		unread := ws.Transcript()[seen:]
+		seen += len(unread)
+		return unread
 	}
-	const open = `<open xmlns="urn:ietf:params:xml:ns:xmpp-framing" to="localhost" version="1.0"/>`
-	c.ask(open, "ANONYMOUS")
-	c.ask(authXML, "<success")
-	c.ask(open, "<bind")
 	return c.bind()
 }
 
@@ -196,12 +175,10 @@ func (v *visit) enter(c *caller, ticket string) string {
 	return v.inside(c)
 }
 
-func (v *visit) url(path string) string {
-	return fmt.Sprintf("http://%s:8080/%s", v.at.host.Addr(), path)
-}
+func (v *visit) url(path string) string { return v.at.URL("/" + path) }
 
 func (v *visit) get(path string) (int, string) {
-	response, body := v.w.whep(http.MethodGet, v.url(path), "", "")
+	response, body := v.w.sdp(http.MethodGet, v.url(path), "", "")
 	return response.StatusCode, body
 }
 
@@ -239,11 +216,11 @@ func (v *visit) offer(protocol, direction, bearer string) string {
 		"a=ice-ufrag:test", "a=ice-pwd:0123456789abcdef01234567", "a=fingerprint:sha-256 " + strings.Repeat("AB:", 31) + "AB", "a=setup:actpass",
 		"a=" + direction, "a=rtcp-mux", "a=rtpmap:111 opus/48000/2", "a=ssrc:1 cname:test", "",
 	}, "\r\n")
-	response, _ := v.w.whep(http.MethodPost, v.url(v.folder()+protocol+"/"+v.room), bearer, offer)
+	response, _ := v.w.sdp(http.MethodPost, v.url(v.folder()+protocol+"/"+v.room), bearer, offer)
 	if response.StatusCode != http.StatusCreated {
 		return strconv.Itoa(response.StatusCode)
 	}
-	v.w.whep(http.MethodDelete, response.Header.Get("Location"), bearer, "")
+	v.w.sdp(http.MethodDelete, response.Header.Get("Location"), bearer, "")
 	return in
 }
 

@@ -24,9 +24,9 @@ func TestBreakoutRoomsBelongToTheirMeeting(t *testing.T) {
 		if got := w.list(w.c).Rooms; len(got) != 1 || len(got[0].Participants) != 3 {
 			t.Errorf("rooms: %+v", got)
 		}
-		w.b.Drain(t.Context())
+		w.b.Node.Drain(t.Context())
 		for _, c := range []*client{bob, eve} {
-			if err := c.Stream().Resume(t.Context(), w.c.socket()); err != nil {
+			if err := c.Stream().Resume(t.Context(), w.c.WebSocket()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -54,7 +54,7 @@ func TestWaitingGuestIsNoParticipantButKeepsTheMeetingOpen(t *testing.T) {
 		knocking, giveUp := context.WithCancel(t.Context())
 		go func() {
 			_, err := participant.Join(knocking, participant.Config{
-				URL: w.b.socket(), Domain: "localhost", Room: "demo", Name: "Guest", Knock: true, SignallingOnly: true, Network: sockets{w.outside},
+				URL: w.b.WebSocket(), Domain: "localhost", Room: "demo", Name: "Guest", Knock: true, SignallingOnly: true, Network: w.sockets(),
 			})
 			knocked <- err
 		}()

@@ -322,9 +322,9 @@ func (v *visit) jid() string {
 
 // expect checks a step on the way.
 func (v *visit) expect(got, want string) {
-	v.w.t.Helper()
+	v.w.T.Helper()
 	if got != want {
-		v.w.t.Errorf("while arranging %s: got %s, want %s", v.room, got, want)
+		v.w.T.Errorf("while arranging %s: got %s, want %s", v.room, got, want)
 	}
 }
 
@@ -345,7 +345,7 @@ func (v *visit) logIn(user string, claim ...string) string {
 }
 
 func (v *visit) arrive(at *server, token, ticket string) *caller {
-	v.w.t.Helper()
+	v.w.T.Helper()
 	c := v.dial(at, token)
 	v.expect(c.join("", ticket, v.payload), in)
 	time.Sleep(time.Second)
@@ -378,7 +378,7 @@ func (v *visit) configure(field, value string) {
 }
 
 func (v *visit) administer(by, target *caller, change string) {
-	v.w.t.Helper()
+	v.w.T.Helper()
 	v.expect(by.set(v.jid(), `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="`+target.nick+`" `+change+`/></query>`), in)
 	time.Sleep(time.Second)
 }

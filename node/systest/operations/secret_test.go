@@ -1,8 +1,6 @@
 package operations
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,29 +9,21 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 )
 
-// setSecrets writes the secret file that all nodes read.
-func (w *cluster) setSecrets(lines ...string) {
-	if w.secretFile == "" {
-		w.secretFile = filepath.Join(w.t.TempDir(), "secret")
-	}
-	if err := os.WriteFile(w.secretFile, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		w.t.Fatal(err)
-	}
-}
-
 func TestRecordingLinksLastUntilTheirSecretIsRemoved(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		d, _ := w.startArchivist(map[string]string{lessonID: lessonJID})
-		defer d.crash()
+		defer d.PowerOff()
 		time.Sleep(30 * time.Second)
 		var before admin.RecordingLink
 		w.decode(w.c, "POST"+lesson+"/link", &before)
 		ann, next := w.join(w.a, "standup"), identity.NewSecret().Reveal()
-		for i, lines := range [][]string{{w.secret, next}, {next, w.secret}, {next}} {
+		for i, lines := range [][]string{{w.Secret, next}, {next, w.Secret}, {next}} {
 			var recent admin.RecordingLink
 			w.decode(w.a, "POST"+lesson+"/link", &recent)
 			ticket, _ := ann.last()
-			w.setSecrets(lines...)
+			for _, s := range w.Machines {
+				s.WriteSecrets(lines...)
+			}
 			time.Sleep(6 * time.Second)
 			old, current := w.download(w.c, before.Token), w.download(w.c, recent.Token)
 			if !strings.HasPrefix(old, []string{"200", "200", "403"}[i]) || !strings.HasPrefix(current, "200") {

@@ -37,11 +37,11 @@ type presenter struct {
 }
 
 func (w *cluster) present(at *server, room, token string) *presenter {
-	w.t.Helper()
+	w.T.Helper()
 	p := &presenter{w: w}
 	var err error
-	p.Participant, err = participant.Join(w.t.Context(), participant.Config{
-		URL: at.socket() + "?token=" + token, Domain: "localhost", Room: room, Name: "Ann", Network: sockets{w.outside},
+	p.Participant, err = participant.Join(w.T.Context(), participant.Config{
+		URL: at.WebSocket() + "?token=" + token, Domain: "localhost", Room: room, Name: "Ann", Network: w.sockets(),
 		SSRCs: participant.SSRCs{Audio: micSSRC, Video: []uint32{cameraSSRC}, RTX: []uint32{cameraSSRC + 1}}, OnRTCP: p.feedback, OnStanza: p.record,
 	})
 	w.must(err)
@@ -83,7 +83,7 @@ func (p *presenter) viewerKey() string {
 }
 
 func (p *presenter) configure(field, value string) {
-	_, err := p.Stream().Request(p.w.t.Context(), p.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit">`+
+	_, err := p.Stream().Request(p.w.T.Context(), p.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit">`+
 		`<field var="muc#roomconfig_`+field+`"><value>`+value+`</value></field></x></query>`)
 	p.w.must(err)
 	time.Sleep(time.Second)
@@ -91,7 +91,7 @@ func (p *presenter) configure(field, value string) {
 
 // send sends until stop is called. Audio takes real time to mix, so there is some only while speaks is set.
 func (p *presenter) send(speaks *atomic.Bool) (stop func()) {
-	ctx, cancel := context.WithTimeout(p.w.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(p.w.T.Context(), 10*time.Second)
 	defer cancel()
 	p.w.must(p.AwaitMedia(ctx))
 	write := func(h rtp.Header, payload []byte) {
@@ -136,15 +136,15 @@ type viewer struct {
 }
 
 func (w *cluster) must(err error) {
-	w.t.Helper()
+	w.T.Helper()
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 }
 
 func (w *cluster) newViewer() *viewer {
-	w.t.Helper()
-	conn, err := w.outside.ListenPacket("udp", w.outside.Addr().String()+":0")
+	w.T.Helper()
+	conn, err := w.Outside.ListenPacket("udp", w.Outside.Addr().String()+":0")
 	w.must(err)
 	var settings webrtc.SettingEngine
 	settings.LoggerFactory = &logging.DefaultLoggerFactory{Writer: io.Discard}
@@ -155,7 +155,7 @@ func (w *cluster) newViewer() *viewer {
 	v := &viewer{w: w}
 	v.pc, err = webrtc.NewAPI(webrtc.WithSettingEngine(settings)).NewPeerConnection(webrtc.Configuration{})
 	w.must(err)
-	w.t.Cleanup(func() { _ = v.pc.GracefulClose() })
+	w.T.Cleanup(func() { _ = v.pc.GracefulClose() })
 	for _, kind := range []webrtc.RTPCodecType{webrtc.RTPCodecTypeVideo, webrtc.RTPCodecTypeAudio} {
 		_, err = v.pc.AddTransceiverFromKind(kind, webrtc.RTPTransceiverInit{Direction: webrtc.RTPTransceiverDirectionRecvonly})
 		w.must(err)
@@ -200,41 +200,25 @@ func (v *viewer) nackLatest() {
 	v.w.must(v.pc.WriteRTCP([]rtcp.Packet{&rtcp.TransportLayerNack{MediaSSRC: p.SSRC, Nacks: []rtcp.NackPair{{PacketID: p.SequenceNumber}}}}))
 }
 
-func (w *cluster) whep(method, url, bearer, body string) (*http.Response, string) {
-	w.t.Helper()
-	r, err := http.NewRequestWithContext(w.t.Context(), method, url, strings.NewReader(body))
-	w.must(err)
-	r.Header.Set("Content-Type", "application/sdp")
-	if bearer != "" {
-		r.Header.Set("Authorization", "Bearer "+bearer)
-	}
-	response, err := (&http.Transport{DialContext: w.outside.DialContext, DisableKeepAlives: true}).RoundTrip(r)
-	w.must(err)
-	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(response.Body)
-	w.must(err)
-	return response, string(text)
-}
-
-func (s *server) whep(room string) string {
-	return "http://" + s.host.Addr().String() + ":8080/whep/" + room
+func whepURL(s *server, room string) string {
+	return s.URL("/whep/" + room)
 }
 
 // wantRefusal also checks one header, given as "Name: value".
 func (v *viewer) wantRefusal(url, bearer string, status int, header string) {
-	v.w.t.Helper()
-	response, body := v.w.whep(http.MethodPost, url, bearer, v.offer)
+	v.w.T.Helper()
+	response, body := v.w.sdp(http.MethodPost, url, bearer, v.offer)
 	name, value, _ := strings.Cut(header, ": ")
 	if response.StatusCode != status || response.Header.Get(name) != value {
-		v.w.t.Errorf("got %d %v %.80q, want %d with %s", response.StatusCode, response.Header, body, status, header)
+		v.w.T.Errorf("got %d %v %.80q, want %d with %s", response.StatusCode, response.Header, body, status, header)
 	}
 }
 
 func (v *viewer) watch(url, bearer string) *viewer {
-	v.w.t.Helper()
-	response, body := v.w.whep(http.MethodPost, url, bearer, v.offer)
+	v.w.T.Helper()
+	response, body := v.w.sdp(http.MethodPost, url, bearer, v.offer)
 	if response.StatusCode != http.StatusCreated {
-		v.w.t.Fatalf("the offer got %d %s", response.StatusCode, body)
+		v.w.T.Fatalf("the offer got %d %s", response.StatusCode, body)
 	}
 	v.location = response.Header.Get("Location")
 	v.w.must(v.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: body}))
@@ -243,16 +227,16 @@ func (v *viewer) watch(url, bearer string) *viewer {
 }
 
 func (w *cluster) watch(url, bearer string) *viewer {
-	w.t.Helper()
+	w.T.Helper()
 	return w.newViewer().watch(url, bearer)
 }
 
 // wantConnected checks what the players know. They learn of an end at once, by DTLS.
 func (w *cluster) wantConnected(when string, want bool, viewers ...*viewer) {
-	w.t.Helper()
+	w.T.Helper()
 	for i, v := range viewers {
 		if state := v.pc.ConnectionState(); (state == webrtc.PeerConnectionStateConnected) != want {
-			w.t.Errorf("%s, viewer %d is %s", when, i, state)
+			w.T.Errorf("%s, viewer %d is %s", when, i, state)
 		}
 	}
 }

@@ -76,20 +76,18 @@ func TestDrainAndFailoverAreNoEvents(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann := w.join(w.a, "demo")
 		time.Sleep(2 * time.Second)
-		if result := w.a.Drain(t.Context()); result.Left != 0 {
+		if result := w.a.Node.Drain(t.Context()); result.Left != 0 {
 			t.Fatalf("%+v", result)
 		}
-		if err := w.a.stop(); err != nil {
-			t.Fatal(err)
-		}
+		w.a.Stop()
 		resume := func(at *server) {
-			if err := ann.Stream().Resume(t.Context(), at.socket()); err != nil {
+			if err := ann.Stream().Resume(t.Context(), at.WebSocket()); err != nil {
 				t.Fatal(err)
 			}
 		}
 		resume(w.b)
 		time.Sleep(5 * time.Second)
-		w.b.crash()
+		w.b.PowerOff()
 		time.Sleep(5 * time.Second)
 		ann.Stream().Cut()
 		resume(w.c)
@@ -109,10 +107,10 @@ func TestLateResumeContinuesTheMeeting(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann := w.join(w.a, "demo")
 		time.Sleep(2 * time.Second)
-		w.a.crash()
+		w.a.PowerOff()
 		time.Sleep(45 * time.Second)
 		ann.Stream().Cut()
-		if err := ann.Stream().Resume(t.Context(), w.b.socket()); err != nil {
+		if err := ann.Stream().Resume(t.Context(), w.b.WebSocket()); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(lossTime)
@@ -126,7 +124,7 @@ func TestParticipantsOfADeadNodeLeave(t *testing.T) {
 		lost, stays := w.join(w.a, "stays"), w.join(w.b, "stays")
 		last, leaves := w.join(w.a, "leaves"), w.join(w.c, "leaves")
 		w.receiver.want(opened, opened, opened, joined(alone), joined(lost), joined(stays), joined(last), joined(leaves))
-		w.a.crash()
+		w.a.PowerOff()
 		leaves.Leave()
 		time.Sleep(55 * time.Second) // they may still resume
 		w.receiver.want(left(leaves, "left"))
@@ -147,9 +145,9 @@ func TestParticipantsOfADeadNodeLeave(t *testing.T) {
 func TestWitnessOfABoundRoomIsInItsRegion(t *testing.T) {
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		ann, bob := w.join(w.a, "board"), w.join(w.b, "board")
-		w.a.host.Close()
-		w.b.crash()
-		w.a.crash()
+		w.a.Host.Close()
+		w.b.PowerOff()
+		w.a.PowerOff()
 		time.Sleep(lossTime)
 		w.receiver.want(opened, joined(ann), joined(bob)) // the node in us has never heard of them
 	})
@@ -158,9 +156,7 @@ func TestWitnessOfABoundRoomIsInItsRegion(t *testing.T) {
 func TestStoppingNodeReportsItsMeetings(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann := w.join(w.a, "demo")
-		if err := w.a.stop(); err != nil {
-			t.Fatal(err)
-		}
+		w.a.Stop()
 		w.receiver.want(opened, joined(ann), left(ann, "lost"), closed)
 	})
 }
@@ -181,7 +177,7 @@ func TestDeadReceiverSlowsNobody(t *testing.T) {
 		w.join(w.b, "three").Leave()
 		time.Sleep(16 * time.Second)
 		w.wantAdmin(w.a, "GET /metrics", http.StatusOK, "atoll_webhooks_failures_total 1 ")
-		stop := func(s *server) time.Duration { return measure(func() { _ = s.Stop(context.Background()) }) }
+		stop := func(s *server) time.Duration { return measure(func() { _ = s.Node.Stop(context.Background()) }) }
 		if took, control := stop(w.b), stop(w.c); took > control+100*time.Millisecond {
 			t.Errorf("stopping took %v, and %v without events", took, control)
 		}

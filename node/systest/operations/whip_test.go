@@ -41,16 +41,16 @@ type reception struct {
 var streamKeyPattern = regexp.MustCompile(`"streamKey":"([^"]+)"`)
 
 func (w *cluster) joinAsProducer(at *server, room string) *producer {
-	w.t.Helper()
-	return w.joinAsProducerAt(at.socket(), room)
+	w.T.Helper()
+	return w.joinAsProducerAt(at.WebSocket(), room)
 }
 
 func (w *cluster) joinAsProducerAt(url, room string) *producer {
-	w.t.Helper()
+	w.T.Helper()
 	p := &producer{w: w, encoders: make(map[string]string), received: reception{frames: make(map[uint16]bool)}}
 	var err error
-	p.Participant, err = participant.Join(w.t.Context(), participant.Config{
-		URL: url, Domain: "localhost", Room: room, Name: "Ann", Network: sockets{w.outside}, OnStanza: p.onStanza, OnRTP: p.onRTP, OnBridge: p.onBridge,
+	p.Participant, err = participant.Join(w.T.Context(), participant.Config{
+		URL: url, Domain: "localhost", Room: room, Name: "Ann", Network: w.sockets(), OnStanza: p.onStanza, OnRTP: p.onRTP, OnBridge: p.onBridge,
 	})
 	w.must(err)
 	w.clients = append(w.clients, &client{Participant: p.Participant})
@@ -98,7 +98,7 @@ func (p *producer) onBridge(raw []byte) {
 }
 
 func (p *producer) request(to, payload string) error {
-	answer, err := p.Stream().Request(p.w.t.Context(), to, "set", payload)
+	answer, err := p.Stream().Request(p.w.T.Context(), to, "set", payload)
 	if err == nil && answer.Attr("type") == "error" {
 		err = fmt.Errorf("refused: %s", answer.Bytes())
 	}
@@ -127,16 +127,16 @@ func (p *producer) configure(field, value string) {
 
 // wantEncoders checks how many encoders p sees, and returns the nick of one.
 func (p *producer) wantEncoders(n int, inPresence ...string) (nick string) {
-	p.w.t.Helper()
+	p.w.T.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.encoders) != n {
-		p.w.t.Fatalf("got the encoders %q, want %d", p.encoders, n)
+		p.w.T.Fatalf("got the encoders %q, want %d", p.encoders, n)
 	}
 	for nick = range p.encoders {
 		for _, text := range inPresence {
 			if !strings.Contains(p.encoders[nick], text) {
-				p.w.t.Errorf("want %s in %s", text, p.encoders[nick])
+				p.w.T.Errorf("want %s in %s", text, p.encoders[nick])
 			}
 		}
 	}
@@ -159,16 +159,16 @@ func (p *producer) measure(d time.Duration) reception {
 }
 
 func (p *producer) wantMedia(audio bool, height int) {
-	p.w.t.Helper()
+	p.w.T.Helper()
 	got := p.measure(time.Second)
 	if audio && got.audio < 45 || !audio && got.audio > 0 || got.height != height || height > 0 && len(got.frames) < 20 {
-		p.w.t.Errorf("got %d audio packets and %d frames of height %d, want audio: %v, height %d", got.audio, len(got.frames), got.height, audio, height)
+		p.w.T.Errorf("got %d audio packets and %d frames of height %d, want audio: %v, height %d", got.audio, len(got.frames), got.height, audio, height)
 	}
 }
 
 func (p *producer) look(height int) {
-	p.w.t.Helper()
-	p.w.must(p.AwaitMedia(p.w.t.Context()))
+	p.w.T.Helper()
+	p.w.must(p.AwaitMedia(p.w.T.Context()))
 	p.w.must(p.RequestVideo(height, nil))
 }
 
@@ -188,7 +188,7 @@ func TestEncoderIsSeenAndHeardAtAnotherNode(t *testing.T) {
 			t.Errorf("an IQ to the encoder: %v", err)
 		}
 
-		w.network.Connect(e.host, w.b.host, simnet.Link{Delay: 20 * time.Millisecond, Loss: 0.1})
+		w.Network.Connect(e.host, w.b.Host, simnet.Link{Delay: 20 * time.Millisecond, Loss: 0.1})
 		if frames := len(host.measure(8 * time.Second).frames); frames < 195 || e.got("TransportLayerNack") == 0 {
 			t.Errorf("with loss, %d of 200 frames arrived after %d NACKs", frames, e.got("TransportLayerNack"))
 		}
@@ -196,8 +196,8 @@ func TestEncoderIsSeenAndHeardAtAnotherNode(t *testing.T) {
 			t.Errorf("got %d receiver reports and %d TWCC packets", e.got("ReceiverReport"), e.got("TransportLayerCC"))
 		}
 
-		elsewhere := strings.Replace(e.response.Header.Get("Location"), w.b.host.Addr().String(), w.c.host.Addr().String(), 1)
-		if response, body := w.whip(http.MethodDelete, elsewhere, "", ""); response.StatusCode != http.StatusOK {
+		elsewhere := strings.Replace(e.response.Header.Get("Location"), w.b.Addr(), w.c.Addr(), 1)
+		if response, body := w.sdp(http.MethodDelete, elsewhere, "", ""); response.StatusCode != http.StatusOK {
 			t.Errorf("DELETE at another node: %d %s", response.StatusCode, body)
 		}
 		time.Sleep(time.Second)
@@ -340,7 +340,7 @@ func TestEncoderIsRedirectedByBindingAndDrain(t *testing.T) {
 			t.Errorf("from another region to %s", to)
 		}
 		e := w.publish(w.b, "/whip/board", key, encoding{}).want(http.StatusCreated)
-		if result := w.b.Drain(t.Context()); result.Seconds > 5 {
+		if result := w.b.Node.Drain(t.Context()); result.Seconds > 5 {
 			t.Errorf("the drain waited for the encoder: %+v", result)
 		}
 		if to := redirect(w.b); to != "http://127.0.1.1:8080/whip/Board?name=x" || e.isConnected() {
@@ -352,7 +352,7 @@ func TestEncoderIsRedirectedByBindingAndDrain(t *testing.T) {
 func TestEncoderWaitsForADistantMeeting(t *testing.T) {
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		for _, near := range []*server{w.a, w.b} {
-			w.network.Connect(near.host, w.c.host, simnet.Link{Delay: 300 * time.Millisecond})
+			w.Network.Connect(near.Host, w.c.Host, simnet.Link{Delay: 300 * time.Millisecond})
 		}
 		time.Sleep(5 * time.Second)
 		host := w.joinAsProducer(w.a, "demo")
@@ -378,7 +378,7 @@ func TestEncoderNeedsNoLogin(t *testing.T) {
 		w.must(err)
 		token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": "demo", "exp": time.Now().Add(time.Hour).Unix()}).Serialize()
 		w.must(err)
-		host := w.joinAsProducerAt(w.a.socket()+"?token="+token, "demo")
+		host := w.joinAsProducerAt(w.a.WebSocket()+"?token="+token, "demo")
 		key := host.streamKey("create-keys")
 		w.publish(w.b, "/whip/demo", token, encoding{}).want(http.StatusUnauthorized)
 		w.publish(w.b, "/whip/demo", key, encoding{}).want(http.StatusCreated)

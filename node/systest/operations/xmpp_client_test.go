@@ -28,17 +28,17 @@ func inXMPPCluster(t *testing.T, test func(*testing.T, *cluster), flags ...strin
 }
 
 func (w *cluster) dialXMPP(at *server) *tcpClient {
-	w.t.Helper()
-	conn, err := w.outside.DialContext(w.t.Context(), "tcp", fmt.Sprintf("%s:5222", at.host.Addr()))
+	w.T.Helper()
+	conn, err := w.Outside.DialContext(w.T.Context(), "tcp", fmt.Sprintf("%s:5222", at.Addr()))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	return &tcpClient{t: w.t, conn: conn}
+	return &tcpClient{t: w.T, conn: conn}
 }
 
 // secure returns a client that may authenticate.
 func (w *cluster) secure(at *server) *tcpClient {
-	w.t.Helper()
+	w.T.Helper()
 	c := w.dialXMPP(at)
 	c.send(streamHeader).expect("<required>", "</stream:features>")
 	c.send(`<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>` + "\n").expect("<proceed")
@@ -58,7 +58,7 @@ func (c *tcpClient) logIn(auth string) *tcpClient {
 }
 
 func (w *cluster) guest(at *server) *tcpClient {
-	w.t.Helper()
+	w.T.Helper()
 	return w.secure(at).logIn(authXML)
 }
 

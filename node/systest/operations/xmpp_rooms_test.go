@@ -22,11 +22,11 @@ type page struct {
 }
 
 func (w *cluster) openPage(at *server, room, name string) *page {
-	w.t.Helper()
-	p := &page{t: w.t}
+	w.T.Helper()
+	p := &page{t: w.T}
 	var err error
-	p.Participant, err = participant.Join(w.t.Context(), participant.Config{
-		URL: at.socket(), Domain: "localhost", Room: room, Name: name, SignallingOnly: true, Network: sockets{w.outside},
+	p.Participant, err = participant.Join(w.T.Context(), participant.Config{
+		URL: at.WebSocket(), Domain: "localhost", Room: room, Name: name, SignallingOnly: true, Network: w.sockets(),
 		OnStanza: func(raw []byte, _ *stanza.Element) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
@@ -34,7 +34,7 @@ func (w *cluster) openPage(at *server, room, name string) *page {
 		},
 	})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	w.clients = append(w.clients, &client{Participant: p.Participant})
 	time.Sleep(time.Second)
@@ -245,7 +245,7 @@ func TestXMPPRoomSizeAndDrain(t *testing.T) {
 
 		w.wantAdmin(w.b, "POST /api/v1/drain", 200, `"left": 0`)
 		bot.expectStreamError("system-shutdown")
-		if _, err := w.outside.DialContext(t.Context(), "tcp", fmt.Sprintf("%s:5222", w.b.host.Addr())); err == nil {
+		if _, err := w.Outside.DialContext(t.Context(), "tcp", fmt.Sprintf("%s:5222", w.b.Addr())); err == nil {
 			t.Error("a drained node accepts connections")
 		}
 		w.guest(w.c).enter("r", "bot").send(`<message type='groupchat' to='r@conference.localhost'><body>back</body></message>`)

@@ -5,25 +5,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
-	"net"
-	"net/http"
-	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/coder/websocket"
-
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/conference/ticket"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
-	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
 const (
@@ -31,55 +23,24 @@ const (
 	nsMUC   = "http://jabber.org/protocol/muc"
 )
 
-// cluster is whole nodes in virtual time.
+type machine = testcluster.Machine[*node.Node]
+
 type cluster struct {
-	t        *testing.T
-	network  *simnet.Network
-	outside  *simnet.Host // of all clients
-	secret   string
-	flags    []string // of every node, beside the addresses
-	room     string   // as clients call it
-	machines []*machine
-	clients  []*client
-}
-
-type machine struct {
-	host    *simnet.Host
-	data    string
-	process *process // nil while it is down
-}
-
-// process is one run of a node. A killed one still shuts down, to end its goroutines, but reaches nobody.
-type process struct {
-	simnet.Sockets
-	node   *node.Node
-	killed atomic.Bool
-}
-
-func (p *process) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	if p.killed.Load() {
-		return nil, net.ErrClosed
-	}
-	return p.Sockets.DialContext(ctx, network, address)
+	*testcluster.Cluster[*node.Node]
+	room    string // as clients call it
+	clients []*client
 }
 
 func inCluster(t *testing.T, nodes int, test func(t *testing.T, c *cluster), flags ...string) {
-	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t, network: simnet.New(1), secret: identity.NewSecret().Reveal(), flags: flags, room: roomJID}
-		c.network.SetDefault(simnet.Link{Delay: 15 * time.Millisecond})
-		c.outside = c.network.Host("127.0.2.1")
-		for i := range nodes {
-			c.machines = append(c.machines, &machine{host: c.network.Host(fmt.Sprintf("127.0.1.%d", i+1)), data: t.TempDir()})
+	testcluster.Run(t, 15*time.Millisecond, node.StartOn, func(t *testing.T, machines *testcluster.Cluster[*node.Node]) {
+		c := &cluster{Cluster: machines, room: roomJID}
+		for range nodes {
+			c.Add(append([]string{"--admin", "off", "--domain", "localhost", "--region", "r"}, flags...)...)
 		}
 		defer func() {
 			for _, cl := range c.clients {
 				cl.hangUp()
 			}
-			for _, m := range c.machines {
-				c.stop(m)
-			}
-			c.network.Close()
-			time.Sleep(time.Minute) // libraries end their goroutines by timers
 		}()
 		c.start()
 		test(t, c)
@@ -88,69 +49,31 @@ func inCluster(t *testing.T, nodes int, test func(t *testing.T, c *cluster), fla
 
 // start starts the nodes that are down.
 func (c *cluster) start() {
-	for _, m := range c.machines {
-		if m.process != nil {
-			continue
+	for _, m := range c.Machines {
+		if !m.Running() {
+			m.Start(c.JoinFlags(m)...)
 		}
-		ip := m.host.Addr().String()
-		flags := []string{
-			"--http", ip + ":8080", "--node-url", "http://" + ip + ":8080", "--media", ip + ":10000", "--mesh", ip + ":7946",
-			"--admin", "off", "--turn", "off", "--domain", "localhost", "--https", "off", "--region", "r", "--data", m.data,
-		}
-		for _, other := range c.machines {
-			if other != m {
-				flags = append(flags, "--join", other.host.Addr().String()+":7946")
-			}
-		}
-		cfg, err := config.Load(append(flags, c.flags...), []string{"ATOLL_SECRET=" + c.secret})
-		if err != nil {
-			c.t.Fatal(err)
-		}
-		m.host.Open()
-		p := &process{Sockets: simnet.Sockets{Host: m.host}}
-		if p.node, err = node.StartOn(p, cfg, slog.New(slog.DiscardHandler)); err != nil {
-			c.t.Fatal(err)
-		}
-		m.process = p
 	}
 	time.Sleep(2 * time.Second)
 }
 
-func (c *cluster) stop(m *machine) {
-	if p := m.process; p != nil {
-		m.process = nil
-		if err := p.node.Stop(context.Background()); err != nil && !p.killed.Load() {
-			c.t.Error(err)
-		}
-	}
-}
-
 // terminate does to all the machines at once what SIGTERM does.
 func (c *cluster) terminate(machines ...*machine) {
-	var stopping sync.WaitGroup
-	for _, m := range machines {
-		stopping.Go(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-			defer cancel()
-			m.process.node.Drain(ctx)
-			c.stop(m)
-		})
-	}
-	stopping.Wait()
+	testcluster.Together(machines, func(m *machine) {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		m.Node.Drain(ctx)
+		m.Stop()
+	})
 	time.Sleep(time.Second)
 }
 
 // kill does to all the machines at once what SIGKILL does.
 func (c *cluster) kill(machines ...*machine) {
 	for _, m := range machines {
-		m.process.killed.Store(true)
-		m.host.Kill()
+		m.Cut(m.Host.Kill)
 	}
-	var stopping sync.WaitGroup
-	for _, m := range machines {
-		stopping.Go(func() { c.stop(m) })
-	}
-	stopping.Wait()
+	testcluster.Together(machines, (*machine).Stop)
 	time.Sleep(time.Second)
 }
 
@@ -159,13 +82,13 @@ func (c *cluster) wait(d time.Duration, clients ...*client) {
 	for range d / (20 * time.Second) {
 		time.Sleep(20 * time.Second)
 		for _, cl := range clients {
-			cl.send(`<r xmlns="urn:xmpp:sm:3"/>`)
+			cl.Send(`<r xmlns="urn:xmpp:sm:3"/>`)
 		}
 	}
 }
 
 func (c *cluster) restart() {
-	c.kill(c.machines...)
+	c.kill(c.Machines...)
 	c.start()
 }
 
@@ -174,15 +97,11 @@ type client struct {
 	c     *cluster
 	stock bool // it knows no tickets
 	jwt   string
-	ws    *websocket.Conn
-	read  chan struct{} // closed when the socket has ended
+	*xmpptest.Client
 
 	mu        sync.Mutex
 	ticket    string
 	password  string
-	jid       string
-	token     string // resumes the stream
-	handled   int
 	state     string // its role, or why it is not in the room
 	roles     map[string]string
 	subject   string
@@ -206,53 +125,26 @@ func (cl *client) copy() *client {
 	return other
 }
 
-func (cl *client) dial(at int, query string, first ...string) {
-	cl.hangUp()
-	transport := &http.Transport{DialContext: cl.c.outside.DialContext}
-	defer transport.CloseIdleConnections()
-	url := fmt.Sprintf("ws://%s:8080/xmpp-websocket?room=reef%s", cl.c.machines[at%len(cl.c.machines)].host.Addr(), query)
-	ws, _, err := websocket.Dial(context.Background(), url, &websocket.DialOptions{HTTPClient: &http.Client{Transport: transport}, Subprotocols: []string{"xmpp"}})
-	if err != nil {
-		cl.c.t.Fatal(err)
-	}
-	ws.SetReadLimit(1 << 20)
-	cl.ws, cl.read = ws, make(chan struct{})
-	go func() {
-		defer close(cl.read)
-		for {
-			_, raw, err := ws.Read(context.Background())
-			if err != nil {
-				return
-			}
-			if st, err := stanza.Parse(raw, stanza.Limits{}); err == nil {
-				cl.take(st)
-			}
-		}
-	}()
-	open := `<open xmlns="urn:ietf:params:xml:ns:xmpp-framing" to="localhost" version="1.0"/>`
-	for _, text := range append([]string{open, `<auth xmlns="urn:ietf:params:xml:ns:xmpp-sasl" mechanism="ANONYMOUS"/>`, open}, first...) {
-		cl.send(text)
-	}
-	time.Sleep(100 * time.Millisecond)
+// dial opens a new stream at one of the nodes, and logs in without waiting for the answers.
+func (cl *client) dial(at int, query string) {
+	url := cl.c.Machines[at%len(cl.c.Machines)].WebSocket() + "?room=reef" + query
+	cl.Client = xmpptest.Dial(cl.c.T, url, xmpptest.Options{Dial: cl.c.Outside.DialContext, OnElement: cl.take})
+	cl.Send(xmpptest.Open, xmpptest.Anonymous, xmpptest.Open)
 }
 
 func (cl *client) hangUp() {
-	if cl.ws != nil {
-		_ = cl.ws.CloseNow()
-		<-cl.read
-		cl.ws = nil
+	if cl.Client != nil {
+		cl.Abort()
 	}
-}
-
-func (cl *client) send(text string) {
-	_ = cl.ws.Write(context.Background(), websocket.MessageText, []byte(text))
 }
 
 // knock asks to join by a new stream, at one of the nodes.
 func (cl *client) knock(at int) {
 	cl.hangUp()
-	cl.state, cl.handled, cl.roles, cl.wasOwner = "", -1, map[string]string{}, false
-	cl.dial(at, "&token="+cl.jwt, `<iq id="bind" type="set" xmlns="jabber:client"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"/></iq>`, `<enable resume="true" xmlns="urn:xmpp:sm:3"/>`)
+	cl.state, cl.roles, cl.wasOwner = "", map[string]string{}, false
+	cl.dial(at, "&token="+cl.jwt)
+	cl.Send(xmpptest.Bind, xmpptest.Enable)
+	time.Sleep(100 * time.Millisecond)
 	nick := cl.nick()
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -260,7 +152,7 @@ func (cl *client) knock(at int) {
 	if !cl.stock {
 		inner += `<ticket xmlns="` + ticket.Namespace + `">` + cl.ticket + `</ticket>`
 	}
-	cl.send(fmt.Sprintf(`<presence to="%s/%s" xmlns="jabber:client"><x xmlns="%s">%s</x></presence>`, cl.c.room, nick, nsMUC, inner))
+	cl.Send(fmt.Sprintf(`<presence to="%s/%s" xmlns="jabber:client"><x xmlns="%s">%s</x></presence>`, cl.c.room, nick, nsMUC, inner))
 }
 
 func (cl *client) join(at int) *client {
@@ -271,38 +163,27 @@ func (cl *client) join(at int) *client {
 
 func (cl *client) resume(at int) {
 	cl.hangUp()
-	cl.dial(at, "&previd="+cl.token, fmt.Sprintf(`<resume h="%d" previd="%s" xmlns="urn:xmpp:sm:3"/>`, cl.handled, cl.token))
-	time.Sleep(time.Second)
+	session := cl.Session()
+	cl.dial(at, "&previd="+session.Token)
+	cl.Resume(session)
+	time.Sleep(1100 * time.Millisecond)
 }
 
 func (cl *client) leave() {
-	cl.send(fmt.Sprintf(`<presence to="%s/%s" type="unavailable" xmlns="jabber:client"/>`, cl.c.room, cl.nick()))
+	cl.Send(fmt.Sprintf(`<presence to="%s/%s" type="unavailable" xmlns="jabber:client"/>`, cl.c.room, cl.nick()))
 	time.Sleep(500 * time.Millisecond)
 	cl.hangUp()
 }
 
-func (cl *client) nick() string {
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
-	return cl.jid[:8]
-}
+func (cl *client) nick() string { return cl.Session().JID[:8] }
 
-func (cl *client) take(st *stanza.Element) {
+func (cl *client) take(stream *xmpptest.Client, st *stanza.Element) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if slices.Contains([]string{"iq", "message", "presence"}, st.Local) {
-		cl.handled++
-	}
 	refusal := st.Child("*", "error")
 	switch st.Local {
-	case "enabled":
-		cl.token = st.Attr("id")
-	case "r":
-		cl.send(fmt.Sprintf(`<a h="%d" xmlns="urn:xmpp:sm:3"/>`, cl.handled))
 	case "iq":
-		if bind := st.Child("*", "bind"); bind != nil {
-			cl.jid = bind.Child("*", "jid").Text
-		} else if refusal != nil {
+		if refusal != nil {
 			cl.failures = append(cl.failures, refusal.Children[0].Local)
 		}
 	case "message":
@@ -323,7 +204,7 @@ func (cl *client) take(st *stanza.Element) {
 		_, nick, _ := strings.Cut(st.Attr("from"), "/")
 		x := st.Child(nsMUC+"#user", "x")
 		cl.roles[nick] = x.Child("*", "item").Attr("role")
-		if nick != cl.jid[:8] {
+		if nick != stream.Session().JID[:8] {
 			return
 		}
 		cl.state = cl.roles[nick]
@@ -335,47 +216,47 @@ func (cl *client) take(st *stanza.Element) {
 }
 
 func (cl *client) request(space, inner string) {
-	cl.c.t.Helper()
-	cl.send(fmt.Sprintf(`<iq id="r" type="set" to="%s" xmlns="jabber:client"><query xmlns="%s#%s">%s</query></iq>`, cl.c.room, nsMUC, space, inner))
+	cl.c.T.Helper()
+	cl.Send(fmt.Sprintf(`<iq id="r" type="set" to="%s" xmlns="jabber:client"><query xmlns="%s#%s">%s</query></iq>`, cl.c.room, nsMUC, space, inner))
 	time.Sleep(500 * time.Millisecond)
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	if len(cl.failures) > 0 {
-		cl.c.t.Fatalf("%s was answered %v", inner, cl.failures)
+		cl.c.T.Fatalf("%s was answered %v", inner, cl.failures)
 	}
 }
 
 func (cl *client) configure(field, value string) {
-	cl.c.t.Helper()
+	cl.c.T.Helper()
 	cl.request("owner", `<x xmlns="jabber:x:data" type="submit"><field var="muc#roomconfig_`+field+`"><value>`+value+`</value></field></x>`)
 }
 
 func (cl *client) lock(password string) {
-	cl.c.t.Helper()
+	cl.c.T.Helper()
 	cl.configure("roomsecret", password)
 }
 
 // set gives another client a role or an affiliation.
 func (cl *client) set(other *client, attribute, value string) {
-	cl.c.t.Helper()
+	cl.c.T.Helper()
 	cl.request("admin", fmt.Sprintf(`<item nick="%s" %s="%s"/>`, other.nick(), attribute, value))
 }
 
 // want checks the states of clients, and that those in the room see each other so.
 func (c *cluster) want(states string, clients ...*client) {
-	c.t.Helper()
+	c.T.Helper()
 	synctest.Wait()
 	var got []string
 	for i, cl := range clients {
 		got = append(got, cl.state)
 		for j, other := range clients {
 			if seen := cl.roles[other.nick()]; cl.inside() && other.inside() && seen != other.state {
-				c.t.Errorf("client %d sees client %d as %q, which is %s", i, j, seen, other.state)
+				c.T.Errorf("client %d sees client %d as %q, which is %s", i, j, seen, other.state)
 			}
 		}
 	}
 	if got := strings.Join(got, ", "); got != states {
-		c.t.Fatalf("got  %s\nwant %s", got, states)
+		c.T.Fatalf("got  %s\nwant %s", got, states)
 	}
 }
 

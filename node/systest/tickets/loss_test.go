@@ -21,12 +21,12 @@ func inOldCluster(t *testing.T, test func(t *testing.T, c *cluster, host, guest 
 
 func TestOnlyNodeOfAMeetingStops(t *testing.T) {
 	for name, stop := range map[string]func(c *cluster){
-		"at once": func(c *cluster) { c.stop(c.machines[0]) },
+		"at once": func(c *cluster) { c.Machines[0].Stop() },
 		"at the deadline of its drain": func(c *cluster) {
 			ctx, cancel := context.WithCancel(context.Background())
 			cancel()
-			c.machines[0].process.node.Drain(ctx)
-			c.stop(c.machines[0])
+			c.Machines[0].Node.Drain(ctx)
+			c.Machines[0].Stop()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,14 +50,14 @@ func TestOnlyNodeOfAMeetingStops(t *testing.T) {
 func TestOnlyNodeOfAMeetingDies(t *testing.T) {
 	t.Run("the directory has the header", func(t *testing.T) {
 		inOldCluster(t, func(_ *testing.T, c *cluster, host, guest *client) {
-			c.kill(c.machines[0], c.machines[1])
+			c.kill(c.Machines[0], c.Machines[1])
 			time.Sleep(5 * time.Second) // the last node knows that it is alone
 			c.want("not-authorized, participant, moderator", c.client("").join(2), guest.join(2), host.join(2))
 		})
 	})
 	t.Run("the directory has forgotten it", func(t *testing.T) {
 		inOldCluster(t, func(_ *testing.T, c *cluster, host, guest *client) {
-			c.kill(c.machines[0])
+			c.kill(c.Machines[0])
 			time.Sleep(40 * time.Second)
 			c.want("participant, not-authorized, moderator", guest.join(1), c.client("").join(2), host.join(2))
 		})
@@ -67,7 +67,7 @@ func TestOnlyNodeOfAMeetingDies(t *testing.T) {
 func TestLostNodeGivesOldTicketsNoLaterMeeting(t *testing.T) {
 	inOldCluster(t, func(_ *testing.T, c *cluster, host, guest *client) {
 		host.leave()
-		c.stop(c.machines[0])
+		c.Machines[0].Stop()
 		kept := guest.copy()
 		guest.join(1).leave()
 		c.want("moderator, participant, participant, participant", c.client("").join(1), host.join(2), kept.join(1), c.client("").join(2))
@@ -80,7 +80,7 @@ func TestTicketFromAfterAReloadRestores(t *testing.T) {
 		host.lock("coral")
 		host.leave()
 		host.join(0)
-		c.stop(c.machines[0])
+		c.Machines[0].Stop()
 		intruder := c.client("").join(1)
 		c.want("moderator, status 307", host.join(1), intruder)
 	}, "--handover", "off")

@@ -11,11 +11,11 @@ import (
 
 // newStreamKey makes or replaces the meeting's stream key.
 func (cl *client) newStreamKey() string {
-	cl.c.t.Helper()
+	cl.c.T.Helper()
 	before := cl.lastStreamKey()
-	cl.send(`<message to="broadcast.localhost" xmlns="jabber:client"><broadcast xmlns="urn:atoll:broadcast" action="replace-stream-key"/></message>`)
+	cl.Send(`<message to="broadcast.localhost" xmlns="jabber:client"><broadcast xmlns="urn:atoll:broadcast" action="replace-stream-key"/></message>`)
 	if time.Sleep(time.Second); cl.lastStreamKey() == before {
-		cl.c.t.Fatal("no new stream key")
+		cl.c.T.Fatal("no new stream key")
 	}
 	return cl.lastStreamKey()
 }
@@ -29,10 +29,10 @@ func (cl *client) lastStreamKey() string {
 // cutOff separates the last node from the others. They notice within 5 s.
 func (c *cluster) cutOff(wait time.Duration) {
 	var all []simnet.Site
-	for _, m := range c.machines {
-		all = append(all, m.host)
+	for _, m := range c.Machines {
+		all = append(all, m.Host)
 	}
-	c.network.Partition(all[:len(all)-1], all[len(all)-1:])
+	c.Network.Partition(all[:len(all)-1], all[len(all)-1:])
 	time.Sleep(wait)
 }
 
@@ -92,7 +92,7 @@ func TestInterruptedMeetingTakesItsRoomBack(t *testing.T) {
 				time.Sleep(room.RestoreWindow)
 				host, guest := c.client("").join(0), c.client("").join(0)
 				host.newStreamKey()
-				c.kill(c.machines[0])
+				c.kill(c.Machines[0])
 				time.Sleep(40 * time.Second)
 				stranger := c.client("").join(1)
 				stranger.lock("mine")
@@ -112,7 +112,7 @@ func TestLockOutlastsAVisitToAnInterruptedMeeting(t *testing.T) {
 	inCluster(t, 3, func(_ *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(0)
 		host.lock("coral")
-		c.kill(c.machines[0])
+		c.kill(c.Machines[0])
 		time.Sleep(10 * time.Second)
 		guest.join(1).leave()
 		c.want("not-authorized", c.client("").join(2))
@@ -131,7 +131,7 @@ func TestHostReloadsIntoAProvisionalMeeting(t *testing.T) {
 		time.Sleep(mesh.LookupTimeout)
 		host.leave()
 		c.want("moderator, participant", stranger, host.join(2))
-		c.network.Heal()
+		c.Network.Heal()
 		time.Sleep(20 * time.Second)
 		c.want("moderator, participant, status 307", host, guest, stranger)
 	})
@@ -149,7 +149,7 @@ func TestStandInAtACutOffNodeRemovesNobody(t *testing.T) {
 				guest.leave()
 				c.cutOff(5 * time.Second)
 				act(guest.join(2))
-				c.network.Heal()
+				c.Network.Heal()
 				guest.join(2)
 				time.Sleep(20 * time.Second)
 				c.want("moderator, participant, participant", host, other, guest)
@@ -167,9 +167,9 @@ func TestStandInCannotEndAMeetingThatItHasNotSeen(t *testing.T) {
 		guest.join(2)
 		time.Sleep(7 * time.Second)
 		c.want("moderator", guest)
-		guest.send(`<message to="endconference.localhost" xmlns="jabber:client"><end_conference/></message>`)
+		guest.Send(`<message to="endconference.localhost" xmlns="jabber:client"><end_conference/></message>`)
 		time.Sleep(time.Second)
-		c.network.Heal()
+		c.Network.Heal()
 		time.Sleep(20 * time.Second)
 		c.want("moderator, participant", host, guest)
 	})
@@ -177,7 +177,7 @@ func TestStandInCannotEndAMeetingThatItHasNotSeen(t *testing.T) {
 
 func TestCheckpointsTakeADetour(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
-		c.network.Partition([]simnet.Site{c.machines[0].host}, []simnet.Site{c.machines[2].host})
+		c.Network.Partition([]simnet.Site{c.Machines[0].Host}, []simnet.Site{c.Machines[2].Host})
 		time.Sleep(room.RestoreWindow)
 		host := c.client("").join(0)
 		host.lock("coral")
@@ -200,7 +200,7 @@ func TestOutdatedDirectoryCopyUndoesNothing(t *testing.T) {
 		key := host.newStreamKey()
 		host.lock("coral")
 		host.leave()
-		c.network.Heal()
+		c.Network.Heal()
 		time.Sleep(15 * time.Second)
 		if host = host.copy().join(0); host.lastStreamKey() != key {
 			t.Errorf("the key is %q, want %q, which has replaced %q", host.lastStreamKey(), key, replaced)
@@ -213,7 +213,7 @@ func TestLockOutlastsAProvisionalMeeting(t *testing.T) {
 	inCluster(t, 3, func(_ *testing.T, c *cluster) {
 		host := c.client("").join(0)
 		host.lock("coral")
-		c.kill(c.machines[0])
+		c.kill(c.Machines[0])
 		time.Sleep(10 * time.Second)
 		c.client("coral").join(1).leave()
 		c.want("not-authorized", c.client("").join(2))
@@ -226,7 +226,7 @@ func TestSessionDoesNotResumeAfterTheEnd(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(2)
 		time.Sleep(2 * time.Second)
-		c.kill(c.machines[2])
+		c.kill(c.Machines[2])
 		host.request("owner", "<destroy/>")
 		time.Sleep(5 * time.Second)
 		guest.resume(1)
@@ -242,15 +242,15 @@ func TestSessionDoesNotResumeAfterTheEnd(t *testing.T) {
 func TestSessionOfAProvisionalMeetingPassesNoLock(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		time.Sleep(room.RestoreWindow)
-		m := c.machines
-		c.network.Partition([]simnet.Site{m[0].host, m[1].host}, []simnet.Site{m[2].host, m[3].host})
+		m := c.Machines
+		c.Network.Partition([]simnet.Site{m[0].Host, m[1].Host}, []simnet.Site{m[2].Host, m[3].Host})
 		time.Sleep(5 * time.Second)
 		host := c.client("").join(0)
 		host.lock("coral")
 		stranger := c.client("").join(3)
 		c.want("moderator", stranger)
 		c.kill(m[3])
-		c.network.Heal()
+		c.Network.Heal()
 		time.Sleep(10 * time.Second)
 		stranger.resume(2)
 		time.Sleep(5 * time.Second)

@@ -49,7 +49,7 @@ func TestLoneHostReloadsDuringAPartition(t *testing.T) {
 		host.leave()
 		host.join(2)
 		time.Sleep(5 * time.Second)
-		c.network.Heal()
+		c.Network.Heal()
 		time.Sleep(20 * time.Second)
 		c.want("moderator, status 307", host, stranger)
 	})
@@ -68,7 +68,7 @@ func TestHostReloadsWhileItsGuestsAreCutOff(t *testing.T) {
 				host.lock("coral")
 				host.leave()
 				host = host.copy().join(0)
-				c.network.Heal()
+				c.Network.Heal()
 				c.wait(40*time.Second, host, guest)
 				if host.lastStreamKey() != key {
 					t.Errorf("the key is %q, want %q, which has replaced %q", host.lastStreamKey(), key, old)

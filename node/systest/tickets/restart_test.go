@@ -22,14 +22,14 @@ func TestLockedMeetingSurvivesSIGTERM(t *testing.T) {
 	eachSize(t, func(t *testing.T, c *cluster) {
 		host, early := c.client("").join(0), c.client("").join(1)
 		host.lock("coral")
-		host.send(`<message to="` + roomJID + `" type="groupchat" xmlns="jabber:client"><subject>Tides</subject></message>`)
+		host.Send(`<message to="` + roomJID + `" type="groupchat" xmlns="jabber:client"><subject>Tides</subject></message>`)
 		late := c.client("coral").join(2)
 		began := time.Now()
-		c.terminate(c.machines...)
+		c.terminate(c.Machines...)
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("the stop took %v", took)
 		}
-		if len(c.machines) == 1 { // of several nodes one may have cut a socket, to hand its session over
+		if len(c.Machines) == 1 { // of several nodes one may have cut a socket, to hand its session over
 			c.want("status 332, status 332, status 332", host, early, late)
 		}
 		c.start()
@@ -58,14 +58,14 @@ func TestRollingStop(t *testing.T) {
 		guest.password = ""
 		guest.join(0)
 		other := c.client("coral").join(1)
-		c.terminate(c.machines[0])
-		c.terminate(c.machines[1])
+		c.terminate(c.Machines[0])
+		c.terminate(c.Machines[1])
 		for _, cl := range []*client{host, guest, other} {
 			cl.resume(2)
 		}
 		c.want("moderator, moderator, participant", host, guest, other)
 		host.lock("sand")
-		c.terminate(c.machines[2])
+		c.terminate(c.Machines[2])
 		c.want("status 332, status 332, status 332", host, guest, other)
 		c.start()
 		c.want("participant, moderator, moderator, not-authorized", other.join(0), guest.join(1), host.join(0), c.client("coral").join(2))
@@ -178,16 +178,16 @@ func TestNodesThatFindEachOtherLate(t *testing.T) {
 		host.set(guest, "affiliation", "owner")
 		old := guest.copy()
 		host.set(guest, "affiliation", "none")
-		c.kill(c.machines...)
-		for i, m := range c.machines {
-			c.network.Partition([]simnet.Site{m.host}, []simnet.Site{c.machines[(i+1)%3].host})
+		c.kill(c.Machines...)
+		for i, m := range c.Machines {
+			c.Network.Partition([]simnet.Site{m.Host}, []simnet.Site{c.Machines[(i+1)%3].Host})
 		}
 		c.start()
 		host.join(0)
 		old.join(1)
 		intruder := c.client("").join(2)
 		intruder.lock("mine")
-		c.network.Heal()
+		c.Network.Heal()
 		time.Sleep(20 * time.Second)
 		c.want("moderator, participant, status 307, not-authorized, participant", host, old, intruder, c.client("mine").join(2), c.client("coral").join(2))
 	})
@@ -228,7 +228,7 @@ func TestTicketsDoNotTouchALaterMeeting(t *testing.T) {
 			time.Sleep(room.RestoreWindow)
 		}},
 		"expired": {1, func(c *cluster, _, _ *client) {
-			c.kill(c.machines...)
+			c.kill(c.Machines...)
 			time.Sleep(ticket.Lifetime)
 			c.start()
 		}},
@@ -268,7 +268,7 @@ func TestTicketsAreRenewed(t *testing.T) {
 		host.lock("coral")
 		for range 1 + ticket.Lifetime/(20*time.Second) {
 			time.Sleep(20 * time.Second)
-			host.send(`<r xmlns="urn:xmpp:sm:3"/>`)
+			host.Send(`<r xmlns="urn:xmpp:sm:3"/>`)
 		}
 		c.restart()
 		c.want("moderator, not-authorized", host.join(0), c.client("").join(0))
@@ -320,11 +320,11 @@ func TestTwoRestarts(t *testing.T) {
 					time.Sleep(room.RestoreWindow)
 					host, guest := c.client("").join(0), c.client("").join(0)
 					host.lock("coral")
-					c.terminate(c.machines...)
+					c.terminate(c.Machines...)
 					c.start()
 					intruder := c.client("").join(0)
 					between(c, host, guest)
-					c.terminate(c.machines...)
+					c.terminate(c.Machines...)
 					c.start()
 					intruder.join(0)
 					if hostFirst {
@@ -362,7 +362,7 @@ func TestRoomOfATenant(t *testing.T) {
 		host, guest := c.client("").join(0), c.client("").join(0)
 		host.lock("coral")
 		elsewhere := host.copy()
-		c.terminate(c.machines...)
+		c.terminate(c.Machines...)
 		c.start()
 		c.want("participant, moderator, not-authorized", guest.join(0), host.join(0), c.client("").join(0))
 		c.room = roomJID
@@ -387,7 +387,7 @@ func TestModeratorReloadsAfterAHandOver(t *testing.T) {
 	inCluster(t, 3, func(_ *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(1)
 		host.lock("coral")
-		c.terminate(c.machines[0])
+		c.terminate(c.Machines[0])
 		host.resume(2)
 		host.leave()
 		host.knock(1)
