@@ -70,7 +70,7 @@ func TestLinkCut(t *testing.T) {
 			heard[h.Source] += n
 		}
 		t.Logf("the listener of %s heard %v", l.region, heard)
-		if n := l.roll.Twice(); n != 0 {
+		if n := l.roll.Duplicates(); n != 0 {
 			t.Errorf("the listener of %s got %d packets twice", l.region, n)
 		}
 		for _, other := range listeners {

@@ -25,7 +25,7 @@ import (
 type listener struct {
 	*participant.Participant
 	region      string
-	roll        *load.Roll
+	roll        *load.BeaconLog
 	received    atomic.Int64 // packets from all senders
 	stopSending context.CancelFunc
 	done        sync.WaitGroup
@@ -43,7 +43,7 @@ type departure struct {
 
 // listen joins a listener at its region's node. Departures are recorded from then on.
 func (m *mesh) listen(region, room, password string) (*listener, error) {
-	l := &listener{region: region, roll: load.NewRoll()}
+	l := &listener{region: region, roll: load.NewBeaconLog()}
 	home := m.lab.Client(lab.Home(region))
 	var err error
 	ctx, cancel := context.WithTimeout(m.Context(), 20*time.Second)

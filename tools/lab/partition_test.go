@@ -224,7 +224,7 @@ func (m *mesh) hearEachOther(people []*listener) {
 		m.Error(err)
 	}
 	for _, l := range people {
-		if n := l.roll.Twice(); n != 0 {
+		if n := l.roll.Duplicates(); n != 0 {
 			m.Errorf("the listener of %s got %d packets twice", l.region, n)
 		}
 	}

@@ -10,24 +10,23 @@ import (
 	"github.com/pion/rtp"
 )
 
-// A beacon's packets are few and small, and say whose they are.
 const (
-	// BeaconsPerSecond is how many packets of each source a beacon sends in a second.
+	// BeaconsPerSecond is the packet rate of each source of a beacon.
 	BeaconsPerSecond = 5
 	beaconPayload    = 160
-	markOffset       = minStamped // of the mark in a payload: beaconMark, the length of the source's name, the name
+	markOffset       = minStamped // payload offset of beaconMark, which is followed by the length of the source's name and the name
 	beaconMark       = "beacon"
-	longestName      = 32
+	maxNameLen       = 32
 )
 
-// Beacon is a publisher so light that hundreds of them fit onto one machine. Each packet carries the name of the source that it
-// is of; each picture is one packet and a key frame, though nothing that a browser could show. It is not safe for concurrent use.
+// Beacon is a publisher so light that one machine can run hundreds. Each packet carries the name of its source. Each
+// video frame is a single packet and marked as a keyframe, but is not decodable. It is not safe for concurrent use.
 type Beacon struct {
 	publisher    *Publisher
 	audio, video string
 }
 
-// NewBeacon returns a beacon of an endpoint with the given SSRCs. Without one for video it sends audio alone.
+// NewBeacon returns an endpoint's beacon with the given SSRCs. If video is 0, it sends only audio.
 func NewBeacon(endpoint string, audio, video uint32) *Beacon {
 	return &Beacon{publisher: NewPublisher(audio, video, 1), audio: endpoint + "-a0", video: endpoint + "-v0"}
 }
@@ -38,13 +37,13 @@ func (b *Beacon) Send(ctx context.Context, w Writer) error {
 	defer ticker.Stop()
 	for {
 		now := time.Now()
-		packets := [][]byte{b.sound(now)}
+		packets := [][]byte{b.audioPacket(now)}
 		if b.publisher.Video != 0 {
-			packets = append(packets, b.picture(now))
+			packets = append(packets, b.videoPacket(now))
 		}
 		for _, packet := range packets {
 			if err := w.WriteRTP(packet); err != nil {
-				return fmt.Errorf("send of %s: %w", b.audio, err)
+				return fmt.Errorf("send %s: %w", b.audio, err)
 			}
 		}
 		select {
@@ -55,10 +54,10 @@ func (b *Beacon) Send(ctx context.Context, w Writer) error {
 	}
 }
 
-func (b *Beacon) picture(now time.Time) []byte {
+func (b *Beacon) videoPacket(now time.Time) []byte {
 	p := b.publisher
 	p.RequestKeyframe()
-	// The first packet of a whole frame, shortened, is one of a frame of its own.
+	// Truncate the frame's first packet and make it a complete frame.
 	var h rtp.Header
 	raw := p.Frame(now)[0]
 	n, err := h.Unmarshal(raw)
@@ -66,12 +65,12 @@ func (b *Beacon) picture(now time.Time) []byte {
 		panic(err) // the packet is ours
 	}
 	p.seqVideo -= PacketsPerFrame - 1
-	p.transport -= PacketsPerFrame
+	p.twccSeq -= PacketsPerFrame
 	h.Marker = true
 	return p.packet(h, mark(raw[n:n+beaconPayload], b.video))
 }
 
-func (b *Beacon) sound(now time.Time) []byte {
+func (b *Beacon) audioPacket(now time.Time) []byte {
 	p := b.publisher
 	var h rtp.Header
 	raw := p.Opus(now)
@@ -80,7 +79,7 @@ func (b *Beacon) sound(now time.Time) []byte {
 		panic(err) // the packet is ours
 	}
 	p.tsAudio += clockAudio/BeaconsPerSecond - clockAudio/OpusPerSecond
-	p.transport--
+	p.twccSeq--
 	return p.packet(h, mark(append(raw[n:], make([]byte, beaconPayload-OpusPayload)...), b.audio), extensionLevel, 0x80|audioLevelSpeak)
 }
 
@@ -89,80 +88,82 @@ func mark(payload []byte, name string) []byte {
 	return payload
 }
 
-// Heard is what one receiver was sent of a source, under one SSRC.
-type Heard struct {
+// BeaconSource is a source name and the SSRC on which a receiver got it.
+type BeaconSource struct {
 	SSRC   uint32
 	Source string
 }
 
-// Roll writes down whose packets a receiver gets. Its lock is its own.
-type Roll struct {
-	mu      sync.Mutex
-	heard   map[Heard]int
-	seen    map[uint64]bool // SSRC and sequence number, of the last and the next to last few thousand
-	older   map[uint64]bool
-	twice   int
-	foreign int
+// BeaconLog counts the beacon packets that a receiver gets. It is safe for concurrent use.
+type BeaconLog struct {
+	mu         sync.Mutex
+	counts     map[BeaconSource]int
+	seen       map[uint64]bool // SSRC and sequence number; older is the previous generation
+	older      map[uint64]bool
+	duplicates int
+	foreign    int
 }
 
-// rollMemory is how many packets a roll tells duplicates among.
-const rollMemory = 1 << 13
+// dedupWindow is the minimum number of recent packets among which duplicates are detected.
+const dedupWindow = 1 << 13
 
-// NewRoll returns a roll without an entry.
-func NewRoll() *Roll { return &Roll{heard: map[Heard]int{}, seen: map[uint64]bool{}} }
+// NewBeaconLog returns an empty log.
+func NewBeaconLog() *BeaconLog {
+	return &BeaconLog{counts: map[BeaconSource]int{}, seen: map[uint64]bool{}}
+}
 
-// RTP takes one packet: its header and all of its bytes.
-func (r *Roll) RTP(h *rtp.Header, packet []byte, _ time.Time) {
+// RTP records a packet, given its header and all its bytes.
+func (r *BeaconLog) RTP(h *rtp.Header, packet []byte, _ time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if h.PayloadType != payloadVP8 && h.PayloadType != payloadOpus {
-		return // retransmissions and probing come under numbers of their own
+		return // RTX and probes have their own sequence numbers
 	}
 	id := uint64(h.SSRC)<<16 | uint64(h.SequenceNumber)
 	if r.seen[id] || r.older[id] {
-		r.twice++
+		r.duplicates++
 	}
 	r.seen[id] = true
-	if len(r.seen) == rollMemory {
+	if len(r.seen) == dedupWindow {
 		r.seen, r.older = map[uint64]bool{}, r.seen
 	}
-	name, ok := marked(payloadOf(packet))
+	name, ok := parseMark(payloadOf(packet))
 	if !ok {
 		r.foreign++
 		return
 	}
-	r.heard[Heard{h.SSRC, name}]++
+	r.counts[BeaconSource{h.SSRC, name}]++
 }
 
-func marked(payload []byte) (name string, ok bool) {
+func parseMark(payload []byte) (name string, ok bool) {
 	if len(payload) < markOffset {
 		return "", false
 	}
 	mark, found := bytes.CutPrefix(payload[markOffset:], []byte(beaconMark))
-	if !found || len(mark) == 0 || mark[0] == 0 || mark[0] > longestName || len(mark) <= int(mark[0]) {
+	if !found || len(mark) == 0 || mark[0] == 0 || mark[0] > maxNameLen || len(mark) <= int(mark[0]) {
 		return "", false
 	}
 	return string(mark[1 : 1+mark[0]]), true
 }
 
-// Take returns what was heard since the last call, in packets, and begins anew.
-func (r *Roll) Take() map[Heard]int {
+// Take returns the packet counts since the last call, and resets them.
+func (r *BeaconLog) Take() map[BeaconSource]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	heard := r.heard
-	r.heard = map[Heard]int{}
-	return heard
+	counts := r.counts
+	r.counts = map[BeaconSource]int{}
+	return counts
 }
 
-// Twice returns how many packets came a second time.
-func (r *Roll) Twice() int {
+// Duplicates returns the number of duplicate packets.
+func (r *BeaconLog) Duplicates() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.twice
+	return r.duplicates
 }
 
-// Foreign returns how many packets came that are of no beacon.
-func (r *Roll) Foreign() int {
+// Foreign returns the number of packets that are not from a beacon.
+func (r *BeaconLog) Foreign() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.foreign

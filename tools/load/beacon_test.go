@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 )
 
-// written keeps packets.
 type written [][]byte
 
 func (w *written) WriteRTP(packet []byte) error {
@@ -55,14 +54,14 @@ func TestBeaconIsSmallAndContinuous(t *testing.T) {
 		var d codecs.VP8Packet
 		body, err := d.Unmarshal(p.Payload)
 		if err != nil || d.S != 1 || !p.Marker || body[0]&1 != 0 {
-			t.Errorf("packet %d is not a whole key frame: %v, %+v, marker %v", k, err, d, p.Marker)
+			t.Errorf("packet %d is not a complete keyframe: %v, %+v, marker %v", k, err, d, p.Marker)
 		}
 	}
 }
 
 // A node that takes an extension out leaves padding in its place.
-func TestRollReadsBehindPaddedExtensions(t *testing.T) {
-	r := load.NewRoll()
+func TestBeaconLogSkipsExtensionPadding(t *testing.T) {
+	r := load.NewBeaconLog()
 	for _, raw := range beacon(t, "478dfae7")[:2] {
 		p := parse(t, raw)
 		size := 16 + 4*int(raw[15]) // with the extension, less than 256 words
@@ -72,17 +71,17 @@ func TestRollReadsBehindPaddedExtensions(t *testing.T) {
 		r.RTP(&p.Header, padded, time.Time{})
 		r.RTP(&p.Header, padded[:20], time.Time{})
 	}
-	want := map[load.Heard]int{{SSRC: 1, Source: "478dfae7-a0"}: 1, {SSRC: 2, Source: "478dfae7-v0"}: 1}
+	want := map[load.BeaconSource]int{{SSRC: 1, Source: "478dfae7-a0"}: 1, {SSRC: 2, Source: "478dfae7-v0"}: 1}
 	if diff := cmp.Diff(want, r.Take()); diff != "" {
 		t.Error(diff)
 	}
 	if r.Foreign() != 2 {
-		t.Errorf("%d are foreign, want the two that were cut short", r.Foreign())
+		t.Errorf("%d foreign packets, want the two truncated ones", r.Foreign())
 	}
 }
 
-func TestRollTellsWhoseUnderWhichNumber(t *testing.T) {
-	r := load.NewRoll()
+func TestBeaconLogCountsBySSRCAndSource(t *testing.T) {
+	r := load.NewBeaconLog()
 	take := func(raw []byte, ssrc uint32) {
 		p := parse(t, raw)
 		p.SSRC = ssrc
@@ -97,23 +96,23 @@ func TestRollTellsWhoseUnderWhichNumber(t *testing.T) {
 	}
 	for _, raw := range beacon(t, "05cf9031") {
 		if p := parse(t, raw); p.SSRC == 2 {
-			take(raw, 9) // in the slot of the first one's picture
+			take(raw, 9) // on the SSRC of the first beacon's video
 		}
 	}
 	const n = load.BeaconsPerSecond
-	want := map[load.Heard]int{{SSRC: 8, Source: "478dfae7-a0"}: n, {SSRC: 9, Source: "478dfae7-v0"}: n, {SSRC: 9, Source: "05cf9031-v0"}: n}
+	want := map[load.BeaconSource]int{{SSRC: 8, Source: "478dfae7-a0"}: n, {SSRC: 9, Source: "478dfae7-v0"}: n, {SSRC: 9, Source: "05cf9031-v0"}: n}
 	if diff := cmp.Diff(want, r.Take()); diff != "" {
 		t.Error(diff)
 	}
 	if got := r.Take(); len(got) != 0 {
-		t.Errorf("%v is left after it was taken", got)
+		t.Errorf("%v is left after Take", got)
 	}
-	// The second one's pictures had the numbers of the first one's.
-	if r.Twice() != n || r.Foreign() != 0 {
-		t.Errorf("%d came twice, %d are foreign, want %d and none", r.Twice(), r.Foreign(), n)
+	// The second beacon's video repeated the first one's sequence numbers.
+	if r.Duplicates() != n || r.Foreign() != 0 {
+		t.Errorf("%d duplicates and %d foreign packets, want %d and 0", r.Duplicates(), r.Foreign(), n)
 	}
 	take(load.NewPublisher(1, 2, 1).Opus(time.Unix(1, 0)), 10)
 	if r.Foreign() != 1 {
-		t.Errorf("%d are foreign, want the one of a publisher", r.Foreign())
+		t.Errorf("%d foreign packets, want the publisher's one", r.Foreign())
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 )
 
-// binary returns the node to test, which make build made; ATOLL_BINARY names another.
+// binary returns the output of make build, or ATOLL_BINARY.
 func binary(t *testing.T) string {
 	t.Helper()
 	path := os.Getenv("ATOLL_BINARY")
@@ -22,8 +22,8 @@ func binary(t *testing.T) string {
 	return path
 }
 
-// started runs the node until the test ends.
-func started(t *testing.T) *load.Node {
+// startTestNode runs a node until the test ends.
+func startTestNode(t *testing.T) *load.Node {
 	t.Helper()
 	node, err := load.StartNode(t.Context(), binary(t))
 	if err != nil {
@@ -34,7 +34,7 @@ func started(t *testing.T) *load.Node {
 			t.Error(err)
 		}
 		if t.Failed() {
-			t.Logf("the node said:\n%s", node.Log())
+			t.Logf("node log:\n%s", node.Log())
 		}
 	})
 	return node

@@ -58,9 +58,9 @@ func TestBreakoutRooms(t *testing.T) {
 	move := func(action string, arrived func(room string) bool, wantRooms int) {
 		t.Helper()
 		pause(t, 3*time.Second)
-		began, spent := time.Now(), cpuTime(t, c)
+		started, spent := time.Now(), cpuTime(t, c)
 		request(action, "")
-		delays := awaitAudio(t, class, began, arrived)
+		delays := awaitAudio(t, class, started, arrived)
 		t.Logf("%s: audio after %v for the first, %v in the median, %v for the last; the nodes took %v of CPU",
 			action, delays[0], delays[guests/2], delays[guests-1], (cpuTime(t, c) - spent).Round(10*time.Millisecond))
 		if delays[guests-1] > maxSilence {
@@ -97,7 +97,7 @@ func cpuTime(t *testing.T, c *load.Cluster) (sum time.Duration) {
 // student is a participant that follows the moderator's moves.
 type student struct {
 	*participant.Participant
-	roll     *load.Roll
+	beacons  *load.BeaconLog
 	lectures bool // it talks in the main room too
 }
 
@@ -111,11 +111,11 @@ func (s *student) WriteRTP(packet []byte) error {
 
 func enrol(ctx context.Context, t *testing.T, node *load.Node, network participant.Network, i int) *student {
 	t.Helper()
-	s, ssrc := &student{roll: load.NewRoll(), lectures: i >= 1 && i <= 3}, uint32(1000*(i+1))
+	s, ssrc := &student{beacons: load.NewBeaconLog(), lectures: i >= 1 && i <= 3}, uint32(1000*(i+1))
 	var err error
 	s.Participant, err = participant.Join(ctx, participant.Config{
 		URL: node.URL, Domain: node.Domain, Room: "class", Name: fmt.Sprint("student ", i), FollowMoves: true,
-		SSRCs: participant.SSRCs{Audio: ssrc}, Network: network, OnRTP: s.roll.RTP,
+		SSRCs: participant.SSRCs{Audio: ssrc}, Network: network, OnRTP: s.beacons.RTP,
 	})
 	if err != nil {
 		t.Fatalf("participant %d: %v", i, err)
@@ -132,11 +132,11 @@ func enrol(ctx context.Context, t *testing.T, node *load.Node, network participa
 }
 
 // awaitAudio returns, sorted, how long each participant took to hear another one in the room where both have arrived.
-func awaitAudio(t *testing.T, class map[string]*student, began time.Time, arrived func(room string) bool) (delays []time.Duration) {
+func awaitAudio(t *testing.T, class map[string]*student, started time.Time, arrived func(room string) bool) (delays []time.Duration) {
 	t.Helper()
 	entered, served := make(map[*student]bool), make(map[*student]bool)
 	for len(delays) < len(class) {
-		if time.Since(began) > 30*time.Second {
+		if time.Since(started) > 30*time.Second {
 			expired, cancel := context.WithCancel(t.Context())
 			cancel()
 			for _, s := range class {
@@ -148,13 +148,13 @@ func awaitAudio(t *testing.T, class map[string]*student, began time.Time, arrive
 		}
 		pause(t, 50*time.Millisecond)
 		for _, s := range class {
-			for heard := range s.roll.Take() {
+			for heard := range s.beacons.Take() {
 				from := class[strings.TrimSuffix(heard.Source, "-a0")]
 				if entered[s] && !served[s] && from != nil && from.RoomJID() == s.RoomJID() {
-					served[s], delays = true, append(delays, time.Since(began).Round(10*time.Millisecond))
+					served[s], delays = true, append(delays, time.Since(started).Round(10*time.Millisecond))
 				}
 			}
-			if s.InRoom() && arrived(s.RoomJID()) { // what it hears from now on is not of the last room
+			if s.InRoom() && arrived(s.RoomJID()) { // from now on, its audio is not from the previous room
 				entered[s] = true
 			}
 		}

@@ -27,7 +27,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-const certified = "meet.example.org"
+const certDomain = "meet.example.org"
 
 // site is one of three nodes that order certificates.
 type site struct {
@@ -36,23 +36,23 @@ type site struct {
 	dead             bool
 }
 
-// TestRenewal has three nodes get a wildcard and renew it while two people talk, and kills the node that orders: between two orders, and amid one. It takes
-// six minutes.
+// TestRenewal has three nodes obtain and renew a wildcard certificate during a call, and kills the ordering node, both
+// between two orders and during one. It takes six minutes.
 func TestRenewal(t *testing.T) {
 	for name, c := range map[string]struct {
-		life time.Duration // of a certificate: it is renewed after half of it
-		amid bool
+		lifetime time.Duration // of a certificate, which is renewed after half of it
+		amid     bool
 	}{"between orders": {40 * time.Second, false}, "amid an order": {225 * time.Second, true}} {
-		t.Run(name, func(t *testing.T) { renewal(t, c.life, c.amid) })
+		t.Run(name, func(t *testing.T) { renewal(t, c.lifetime, c.amid) })
 	}
 }
 
-func renewal(t *testing.T, life time.Duration, amid bool) {
+func renewal(t *testing.T, lifetime time.Duration, amid bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
 	var sites []*site
 	var mu sync.Mutex
-	a := acme.Start(t, acme.Config{Lifetime: life, Resolver: resolver(t, func() []string {
+	a := acme.Start(t, acme.Config{Lifetime: lifetime, Resolver: resolver(t, func() []string {
 		mu.Lock()
 		defer mu.Unlock()
 		var all []string
@@ -63,7 +63,7 @@ func renewal(t *testing.T, life time.Duration, amid bool) {
 		}
 		return all
 	})})
-	t.Setenv("SSL_CERT_FILE", a.Root) // of the nodes
+	t.Setenv("SSL_CERT_FILE", a.Root) // for the nodes
 	began := time.Now()
 	started := startSites(ctx, t, a.URL)
 	mu.Lock()
@@ -71,11 +71,11 @@ func renewal(t *testing.T, life time.Duration, amid bool) {
 	mu.Unlock()
 	first := awaitNew(ctx, t, sites, nil)
 	t.Logf("all three have a wildcard %v after the first start", time.Since(began).Round(100*time.Millisecond))
-	if took := time.Since(began); took > time.Minute {
-		t.Errorf("it took %v", took)
+	if elapsed := time.Since(began); elapsed > time.Minute {
+		t.Errorf("it took %v", elapsed)
 	}
 	mu.Lock()
-	slices.SortStableFunc(sites, func(a, b *site) int { return b.orders() - a.orders() }) // who ordered the first one orders the next
+	slices.SortStableFunc(sites, func(a, b *site) int { return b.orders() - a.orders() }) // the node that ordered the first certificate orders the next
 	mu.Unlock()
 
 	talk, hang := context.WithCancel(ctx)
@@ -85,7 +85,7 @@ func renewal(t *testing.T, life time.Duration, amid bool) {
 	for k, s := range sites[1:] {
 		ssrc := uint32(1000 * (k + 1))
 		p, err := participant.Join(ctx, participant.Config{
-			URL: "ws://" + s.http + "/xmpp-websocket", Domain: certified, Room: "renewal", Name: fmt.Sprint(k),
+			URL: "ws://" + s.http + "/xmpp-websocket", Domain: certDomain, Room: "renewal", Name: fmt.Sprint(k),
 			SSRCs: participant.SSRCs{Audio: ssrc, Video: []uint32{ssrc + 1}, RTX: []uint32{ssrc + 2}}, OnRTP: heard[k].RTP,
 		})
 		if err != nil {
@@ -107,7 +107,7 @@ func renewal(t *testing.T, life time.Duration, amid bool) {
 	orders := a.Orders.Load()
 	if !amid {
 		second := awaitNew(ctx, t, sites, first)
-		t.Logf("renewed %v before the end of the one before", time.Until(first.NotAfter).Round(time.Second))
+		t.Logf("renewed %v before the previous certificate expired", time.Until(first.NotAfter).Round(time.Second))
 		first, orders = second, a.Orders.Load()
 	}
 	for amid && a.Orders.Load() == orders {
@@ -124,15 +124,15 @@ func renewal(t *testing.T, life time.Duration, amid bool) {
 	if again := a.Orders.Load() - orders; amid != (again > 1) {
 		t.Errorf("%d orders", again)
 	}
-	t.Logf("renewed by another node %v before the end of the one before, after %d orders", time.Until(first.NotAfter).Round(time.Second), a.Orders.Load()-orders)
+	t.Logf("renewed by another node %v before the previous certificate expired, after %d orders", time.Until(first.NotAfter).Round(time.Second), a.Orders.Load()-orders)
 	if time.Now().After(first.NotAfter) {
-		t.Error("the certificate had ended")
+		t.Error("the certificate had expired")
 	}
 	before := []int64{heard[0].Tally().Packets, heard[1].Tally().Packets}
 	pause(t, time.Second)
 	for k, h := range heard {
 		if now := h.Tally(); now.Packets < before[k]+50 {
-			t.Errorf("participant %d hears %+v, a second before it were %d packets", k, now, before[k])
+			t.Errorf("participant %d has received %+v, and %d packets a second earlier", k, now, before[k])
 		}
 	}
 	hang()
@@ -158,7 +158,7 @@ func startSites(ctx context.Context, t *testing.T, url string) (all []*site) {
 		mesh := freeport.Get(t)
 		s.Process, err = load.Spawn(fmt.Sprint("node ", k), nil, append([]string{
 			binary(t), "run", "--http", s.http, "--https", s.https, "--dns", s.dns, "--media", "127.0.0.1:0", "--mesh", mesh, "--turn", "off", "--admin", "off",
-			"--data", t.TempDir(), "--domain", certified, "--secret-file", file, "--acme", url, "--log", "info",
+			"--data", t.TempDir(), "--domain", certDomain, "--secret-file", file, "--acme", url, "--log", "info",
 		}, join...)...)
 		if err != nil {
 			t.Fatal(err)
@@ -168,7 +168,7 @@ func startSites(ctx context.Context, t *testing.T, url string) (all []*site) {
 				t.Error(err)
 			}
 			if t.Failed() {
-				t.Logf("node %d said:\n%s", k, s.Log())
+				t.Logf("log of node %d:\n%s", k, s.Log())
 			}
 		})
 		if all = append(all, s); k == 0 {
@@ -178,20 +178,20 @@ func startSites(ctx context.Context, t *testing.T, url string) (all []*site) {
 	return all
 }
 
-// awaitNew waits until all nodes show a wildcard that is another one than before, and the same.
+// awaitNew waits until all nodes present the same wildcard certificate, other than before.
 func awaitNew(ctx context.Context, t *testing.T, sites []*site, before *x509.Certificate) *x509.Certificate {
 	t.Helper()
 	for {
 		var shown []*x509.Certificate
 		for _, s := range sites {
-			dialer := tls.Dialer{Config: &tls.Config{ServerName: certified, InsecureSkipVerify: true}}
+			dialer := tls.Dialer{Config: &tls.Config{ServerName: certDomain, InsecureSkipVerify: true}}
 			conn, err := dialer.DialContext(ctx, "tcp", s.https)
 			if err != nil {
 				continue
 			}
 			one := conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
 			_ = conn.Close()
-			if one.VerifyHostname("node."+certified) == nil && one.Issuer.String() != one.Subject.String() && (before == nil || !one.Equal(before)) {
+			if one.VerifyHostname("node."+certDomain) == nil && one.Issuer.String() != one.Subject.String() && (before == nil || !one.Equal(before)) {
 				shown = append(shown, one)
 			}
 		}
@@ -206,7 +206,7 @@ func awaitNew(ctx context.Context, t *testing.T, sites []*site, before *x509.Cer
 	}
 }
 
-// resolver asks the name servers of the domain in turn, as those of the world do, and returns where it is asked itself.
+// resolver runs a resolver that queries the domain's name servers in turn, and returns its address.
 func resolver(t *testing.T, servers func() []string) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -216,7 +216,7 @@ func resolver(t *testing.T, servers func() []string) string {
 	var turn atomic.Int32
 	server := &dns.Server{Listener: listener, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, query *dns.Msg) {
 		all := servers()
-		if len(all) == 0 || !strings.HasSuffix(query.Question[0].Name, certified+".") {
+		if len(all) == 0 || !strings.HasSuffix(query.Question[0].Name, certDomain+".") {
 			_ = w.WriteMsg(new(dns.Msg).SetRcode(query, dns.RcodeServerFailure))
 			return
 		}

@@ -11,20 +11,20 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// A hundred are in a room for three minutes, every second one leaves and another comes, and the node holds as much at the end as at
-// the beginning: about 120 come and go between the thirds that are compared. make soak does it for an hour.
+// A room holds 100 participants for three minutes, and one is replaced every second. The node must use no more at the
+// end than at the start; about 120 are replaced between the compared thirds. make soak runs this for an hour.
 //
-// It runs beside other tests, with low priority: what is judged are counts, and of joins no more than that most succeeded.
+// It runs next to other tests at low priority, so it checks only counts, and that most joins succeeded.
 func TestChurnLeavesNothing(t *testing.T) {
 	const (
 		stay            = 3 * time.Minute
 		goroutinesLimit = 1.05
-		memoryLimit     = 1.08 // what one collection of garbage more or less makes of so small a process
+		memoryLimit     = 1.08 // one garbage collection more or less changes so small a process by this much
 		people          = 100
-		leastChanged    = 90 // of 180 who leave
-		mostFailed      = 3  // who had no core for a minute
+		minReplaced     = 90 // of 180
+		maxFailed       = 3  // joins that got no CPU for a minute
 	)
-	node := started(t)
+	node := startTestNode(t)
 	soaked, err := load.Soak{
 		Node: node, People: people, Senders: 2, Every: time.Second, Warm: 20 * time.Second, Stay: stay, Sample: time.Second,
 	}.Run(t.Context())
@@ -34,7 +34,7 @@ func TestChurnLeavesNothing(t *testing.T) {
 	for _, f := range soaked.Failed {
 		t.Log(f)
 	}
-	if n := len(soaked.Failed); n > mostFailed {
+	if n := len(soaked.Failed); n > maxFailed {
 		t.Errorf("%d of %d failed", n, soaked.Joined)
 	}
 	rss, goroutines := soaked.Growth()
@@ -48,10 +48,10 @@ func TestChurnLeavesNothing(t *testing.T) {
 		t.Error(err)
 	}
 	t.Logf("the node spent %.1f s of CPU, its participants %.1f", spent.Seconds(), time.Duration(own.Utime.Nano()+own.Stime.Nano()).Seconds())
-	if soaked.Joined < people+leastChanged {
+	if soaked.Joined < people+minReplaced {
 		tier.Inconclusive(t, "only %d joined", soaked.Joined)
 	}
 	if goroutines > goroutinesLimit || rss > memoryLimit {
-		t.Errorf("resident memory grew to %.3f, goroutines to %.3f of what they were", rss, goroutines)
+		t.Errorf("resident memory grew by a factor of %.3f, goroutines by %.3f", rss, goroutines)
 	}
 }

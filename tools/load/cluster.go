@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// Cluster is nodes under test that share a secret: real processes on loopback.
+// Cluster is a set of node processes on loopback that share a secret.
 type Cluster struct {
-	Nodes  []*Node
-	folder string
-	seed   string // mesh address of the first node
+	Nodes []*Node
+	dir   string
+	seed  string // mesh address of the first node
 }
 
 // StartCluster runs a binary n times, all joining the first, and returns once every node knows every other.
@@ -25,7 +25,7 @@ func StartCluster(ctx context.Context, binary string, n int) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make folder: %w", err)
 	}
-	c := &Cluster{folder: folder}
+	c := &Cluster{dir: folder}
 	if err := c.start(ctx, binary, n); err != nil {
 		return nil, errors.Join(fmt.Errorf("start cluster: %w", err), c.Stop())
 	}
@@ -45,17 +45,17 @@ func (c *Cluster) start(ctx context.Context, binary string, n int) error {
 			return err
 		}
 	}
-	return c.whole(ctx)
+	return c.awaitMembership(ctx)
 }
 
-func (c *Cluster) secretFile() string { return filepath.Join(c.folder, "secret") }
+func (c *Cluster) secretFile() string { return filepath.Join(c.dir, "secret") }
 
 // Add starts one more node, of any binary and with further flags, and returns it once every node knows every other.
 func (c *Cluster) Add(ctx context.Context, binary string, flags ...string) (*Node, error) {
 	if err := c.add(ctx, binary, flags...); err != nil {
 		return nil, err
 	}
-	return c.Nodes[len(c.Nodes)-1], c.whole(ctx)
+	return c.Nodes[len(c.Nodes)-1], c.awaitMembership(ctx)
 }
 
 func (c *Cluster) add(ctx context.Context, binary string, flags ...string) error {
@@ -78,9 +78,9 @@ func (c *Cluster) add(ctx context.Context, binary string, flags ...string) error
 	return nil
 }
 
-// whole waits until every node says that all are alive.
-func (c *Cluster) whole(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+// awaitMembership waits until every node reports all members as alive.
+func (c *Cluster) awaitMembership(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, n := range c.Nodes {
 		for {
@@ -100,7 +100,7 @@ func (c *Cluster) whole(ctx context.Context) error {
 	return nil
 }
 
-// alive returns how many members a node believes to be alive.
+// alive returns how many members a node reports as alive.
 func (n *Node) alive(ctx context.Context) (alive int, err error) {
 	raw, err := n.Get(ctx, "/api/v1/cluster")
 	if err != nil {
@@ -122,16 +122,16 @@ func (n *Node) alive(ctx context.Context) (alive int, err error) {
 	return alive, nil
 }
 
-// Stop ends all nodes and removes what they kept. An error says that one did not end by itself.
+// Stop stops all nodes and removes their data. It returns an error if one had to be killed.
 func (c *Cluster) Stop() error {
 	var errs []error
 	for _, n := range c.Nodes {
 		errs = append(errs, n.Stop())
 	}
-	return errors.Join(append(errs, os.RemoveAll(c.folder))...)
+	return errors.Join(append(errs, os.RemoveAll(c.dir))...)
 }
 
-// freePair returns an address of loopback whose port is free for TCP and UDP, and whose next port is for UDP.
+// freePair returns a loopback address whose port is free for TCP and UDP, and whose next port is free for UDP.
 func freePair() (string, error) {
 	for range 100 {
 		ports, err := freePorts(1)

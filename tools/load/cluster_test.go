@@ -18,25 +18,24 @@ import (
 )
 
 const (
-	crowd    = 100 // participants
-	beacons  = 30  // of them send audio and video
-	pictures = 3   // that each asks for
-	joinBar  = 15 * time.Second
-	// settling bounds how long wants may take to travel, and the pictures to come.
-	settling = 20 * time.Second
-	// listening is the window in which everything that was asked for comes, and nothing else.
-	listening = 3 * time.Second
+	crowdSize       = 100 // participants
+	beaconCount     = 30  // participants that send audio and video
+	videosPerClient = 3
+	maxJoinTime     = 15 * time.Second
+	// settleTimeout bounds the time for subscriptions to propagate and video to arrive.
+	settleTimeout = 20 * time.Second
+	// In measureWindow everything requested must arrive, and nothing else.
+	measureWindow = 3 * time.Second
 )
 
-// attendee is one of the crowd.
 type attendee struct {
 	*participant.Participant
-	at    int // its node
-	roll  *load.Roll
-	asked map[string]bool // sources
+	node      int // index
+	beacons   *load.BeaconLog
+	requested map[string]bool // sources
 }
 
-// A hundred join one room over three nodes. All beacons send with the same SSRCs: numbers belong to their participant alone.
+// A hundred participants join one room over three nodes. All beacons use the same SSRCs, which are scoped to their participant.
 func TestHundredGetWhatTheyAskForOverThreeNodes(t *testing.T) {
 	cluster, err := load.StartCluster(t.Context(), binary(t), 3)
 	if err != nil {
@@ -48,11 +47,11 @@ func TestHundredGetWhatTheyAskForOverThreeNodes(t *testing.T) {
 		}
 		if t.Failed() {
 			for _, n := range cluster.Nodes {
-				t.Logf("%s said:\n%s", n.Admin, n.Log())
+				t.Logf("log of %s:\n%s", n.Admin, n.Log())
 			}
 		}
 	})
-	all := gather(t, cluster)
+	all := joinAll(t, cluster)
 	t.Cleanup(func() {
 		each(all, func(a *attendee) error {
 			a.Leave()
@@ -63,64 +62,64 @@ func TestHundredGetWhatTheyAskForOverThreeNodes(t *testing.T) {
 	var beaming sync.WaitGroup
 	defer beaming.Wait()
 	defer stop()
-	for _, a := range all[:beacons] {
+	for _, a := range all[:beaconCount] {
 		beaming.Go(func() {
 			if err := load.NewBeacon(a.Endpoint(), 1, 2).Send(sending, a.Transport()); err != nil && sending.Err() == nil {
-				t.Errorf("participant at node %d: %v", a.at+1, err)
+				t.Errorf("participant at node %d: %v", a.node+1, err)
 			}
 		})
 	}
-	if err := ask(all); err != nil {
+	if err := requestVideos(all); err != nil {
 		t.Fatal(err)
 	}
 
 	asked := time.Now()
-	for deadline := asked.Add(settling); ; pause(t, time.Second) {
-		each(all, func(a *attendee) error { a.roll.Take(); return nil })
+	for deadline := asked.Add(settleTimeout); ; pause(t, time.Second) {
+		each(all, func(a *attendee) error { a.beacons.Take(); return nil })
 		pause(t, time.Second)
-		wrong := complaints(all)
-		if len(wrong) == 0 {
+		problems := mismatches(all)
+		if len(problems) == 0 {
 			t.Logf("all get what they asked for %.1f s later", time.Since(asked).Seconds())
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("after %v %d of %d do not get what they asked for:\n%s", settling, len(wrong), crowd, strings.Join(wrong[:min(len(wrong), 5)], "\n"))
+			t.Fatalf("after %v %d of %d do not get what they asked for:\n%s", settleTimeout, len(problems), crowdSize, strings.Join(problems[:min(len(problems), 5)], "\n"))
 		}
 	}
-	each(all, func(a *attendee) error { a.roll.Take(); return nil })
-	pause(t, listening)
-	for _, c := range complaints(all) {
+	each(all, func(a *attendee) error { a.beacons.Take(); return nil })
+	pause(t, measureWindow)
+	for _, c := range mismatches(all) {
 		t.Error(c)
 	}
-	twice, foreign := 0, 0
+	duplicates, foreign := 0, 0
 	for _, a := range all {
-		twice += a.roll.Twice()
-		foreign += a.roll.Foreign()
+		duplicates += a.beacons.Duplicates()
+		foreign += a.beacons.Foreign()
 		if err := a.Err(); err != nil {
 			t.Error(err)
 		}
 	}
-	if twice != 0 || foreign != 0 {
-		t.Errorf("%d packets came twice, %d are nobody's", twice, foreign)
+	if duplicates != 0 || foreign != 0 {
+		t.Errorf("%d duplicate and %d foreign packets", duplicates, foreign)
 	}
-	oncePerLink(t, cluster)
+	checkSentOncePerLink(t, cluster)
 }
 
-// gather lets everybody join, a third at each node, and checks how long it takes until all have media.
-func gather(t *testing.T, cluster *load.Cluster) []*attendee {
+// joinAll joins everybody, a third at each node, and checks the time until all have media.
+func joinAll(t *testing.T, cluster *load.Cluster) []*attendee {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*joinBar)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*maxJoinTime)
 	defer cancel()
-	all := make([]*attendee, crowd)
+	all := make([]*attendee, crowdSize)
 	for i := range all {
-		all[i] = &attendee{at: i % len(cluster.Nodes), roll: load.NewRoll(), asked: map[string]bool{}}
+		all[i] = &attendee{node: i % len(cluster.Nodes), beacons: load.NewBeaconLog(), requested: map[string]bool{}}
 	}
-	begun := time.Now()
+	started := time.Now()
 	errs := each(all, func(a *attendee) error {
 		cfg := participant.Config{
-			URL: cluster.Nodes[a.at].URL, Domain: cluster.Nodes[a.at].Domain, Room: "crowd", Name: fmt.Sprintf("at %d", a.at+1), OnRTP: a.roll.RTP,
+			URL: cluster.Nodes[a.node].URL, Domain: cluster.Nodes[a.node].Domain, Room: "crowd", Name: fmt.Sprintf("at %d", a.node+1), OnRTP: a.beacons.RTP,
 		}
-		if slices.Index(all, a) < beacons {
+		if slices.Index(all, a) < beaconCount {
 			cfg.SSRCs = participant.SSRCs{Audio: 1, Video: []uint32{2}, RTX: []uint32{3}}
 		}
 		var err error
@@ -129,39 +128,39 @@ func gather(t *testing.T, cluster *load.Cluster) []*attendee {
 		}
 		return a.AwaitMedia(ctx)
 	})
-	took := time.Since(begun)
+	elapsed := time.Since(started)
 	if errs != nil {
 		for _, a := range all {
 			if a.Participant != nil {
 				a.Leave()
 			}
 		}
-		t.Fatalf("after %v: %v", took, errs[0])
+		t.Fatalf("after %v: %v", elapsed, errs[0])
 	}
-	t.Logf("%d participants have media after %.1f s", crowd, took.Seconds())
-	if took > joinBar {
-		t.Errorf("joining took %v, want %v or less", took, joinBar)
+	t.Logf("%d participants have media after %.1f s", crowdSize, elapsed.Seconds())
+	if elapsed > maxJoinTime {
+		t.Errorf("joining took %v, want %v or less", elapsed, maxJoinTime)
 	}
 	return all
 }
 
-// ask chooses pictures for everybody, of all nodes in turn: every picture is wanted by ten.
-func ask(all []*attendee) error {
+// requestVideos requests videos from all nodes in turn, so that each video has ten subscribers.
+func requestVideos(all []*attendee) error {
 	for i, a := range all {
 		heights := map[string]any{}
-		for _, b := range all[:beacons] {
+		for _, b := range all[:beaconCount] {
 			if b != a {
-				a.asked[b.Endpoint()+"-a0"] = true
+				a.requested[b.Endpoint()+"-a0"] = true
 			}
 		}
-		for k := 1; len(heights) < pictures; k++ {
-			b := all[(i+7*k)%beacons]
+		for k := 1; len(heights) < videosPerClient; k++ {
+			b := all[(i+7*k)%beaconCount]
 			if b == a {
 				continue
 			}
 			name := b.Endpoint() + "-v0"
 			heights[name] = map[string]any{"maxHeight": 180}
-			a.asked[name] = true
+			a.requested[name] = true
 		}
 		err := a.Bridge(map[string]any{
 			"colibriClass": "ReceiverVideoConstraints", "lastN": -1, "defaultConstraints": map[string]any{"maxHeight": 0}, "constraints": heights,
@@ -173,22 +172,22 @@ func ask(all []*attendee) error {
 	return nil
 }
 
-// complaints says whose pictures and sounds, by what the payloads say, are not those that were asked for, or came under a number
-// that the bridge channel says is another's.
-func complaints(all []*attendee) (wrong []string) {
+// mismatches reports the received sources, identified by payload, that differ from the requested ones or that arrived
+// on an SSRC which the bridge channel maps to another source.
+func mismatches(all []*attendee) (problems []string) {
 	for i, a := range all {
 		mapped, heard := a.State().Maps, map[string]bool{}
-		for h := range a.roll.Take() {
+		for h := range a.beacons.Take() {
 			heard[h.Source] = true
 			if m, ok := mapped[h.SSRC]; !ok || m.Source != h.Source {
-				wrong = append(wrong, fmt.Sprintf("participant %d at node %d: %s on %d, which the map says is %q", i, a.at+1, h.Source, h.SSRC, m.Source))
+				problems = append(problems, fmt.Sprintf("participant %d at node %d: %s on %d, which the map says is %q", i, a.node+1, h.Source, h.SSRC, m.Source))
 			}
 		}
-		if !maps.Equal(heard, a.asked) {
-			wrong = append(wrong, fmt.Sprintf("participant %d at node %d: lacks %v, was not to get %v", i, a.at+1, minus(a.asked, heard), minus(heard, a.asked)))
+		if !maps.Equal(heard, a.requested) {
+			problems = append(problems, fmt.Sprintf("participant %d at node %d: lacks %v, was not to get %v", i, a.node+1, minus(a.requested, heard), minus(heard, a.requested)))
 		}
 	}
-	return wrong
+	return problems
 }
 
 func minus(all, without map[string]bool) []string {
@@ -199,8 +198,8 @@ func minus(all, without map[string]bool) []string {
 	return slices.Sorted(maps.Keys(rest))
 }
 
-// oncePerLink checks that no node hands a source to another twice, nor back to where it is from.
-func oncePerLink(t *testing.T, cluster *load.Cluster) {
+// checkSentOncePerLink checks that no node relays a source to another node twice, or back to its origin.
+func checkSentOncePerLink(t *testing.T, cluster *load.Cluster) {
 	t.Helper()
 	for _, n := range cluster.Nodes {
 		var list struct {
@@ -216,20 +215,20 @@ func oncePerLink(t *testing.T, cluster *load.Cluster) {
 		if err := json.Unmarshal(get(t, n, "/api/v1/rooms"), &list); err != nil {
 			t.Fatal(err)
 		}
-		if len(list.Rooms) != 1 || len(list.Rooms[0].Participants) != crowd || len(list.Rooms[0].Sources) != 2*beacons {
-			t.Errorf("%s: %d rooms; want one with %d participants and %d sources", n.Admin, len(list.Rooms), crowd, 2*beacons)
+		if len(list.Rooms) != 1 || len(list.Rooms[0].Participants) != crowdSize || len(list.Rooms[0].Sources) != 2*beaconCount {
+			t.Errorf("%s: %d rooms; want one with %d participants and %d sources", n.Admin, len(list.Rooms), crowdSize, 2*beaconCount)
 			continue
 		}
 		for _, s := range list.Rooms[0].Sources {
 			to := slices.Sorted(slices.Values(s.RelayedTo))
 			if len(slices.Compact(slices.Clone(to))) != len(to) || slices.Contains(to, s.Node) {
-				t.Errorf("%s hands %s of %s to %v", n.Admin, s.Name, s.Node, to)
+				t.Errorf("%s relays %s of %s to %v", n.Admin, s.Name, s.Node, to)
 			}
 		}
 	}
 }
 
-// each calls f for everybody, sixteen at a time, and returns what failed.
+// each calls f for every attendee, 16 at a time, and returns the errors.
 func each(all []*attendee, f func(*attendee) error) (errs []error) {
 	var mu sync.Mutex
 	var working sync.WaitGroup

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CPU returns the user and system time that all threads of the process used so far, in nanoseconds rather than in the
-// ticks of /proc: it reads the process's CPU clock, as clock_getcpuclockid(3) names it.
+// CPU returns the user and system time of all threads of a process. It reads the process's CPU clock
+// (clock_getcpuclockid(3)), which has nanoseconds rather than the ticks of /proc.
 func CPU(pid int) (time.Duration, error) {
 	const sched = 2 // CPUCLOCK_SCHED: run time as the scheduler counts it
 	var ts unix.Timespec

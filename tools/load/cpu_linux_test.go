@@ -20,7 +20,7 @@ func usage(t *testing.T) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func TestCPUAgreesWithTheKernelsAccount(t *testing.T) {
+func TestCPUMatchesRusage(t *testing.T) {
 	const work = 200 * time.Millisecond
 	start := usage(t)
 	before, err := load.CPU(os.Getpid())
@@ -42,7 +42,7 @@ func TestCPUAgreesWithTheKernelsAccount(t *testing.T) {
 	}
 }
 
-func TestCPUAndRSSOfNobody(t *testing.T) {
+func TestCPUAndRSSOfMissingProcess(t *testing.T) {
 	const nobody = 1 << 22 // above the largest process id
 	if _, err := load.CPU(nobody); err == nil {
 		t.Error("cpu time of a process that does not exist")
@@ -55,7 +55,7 @@ func TestCPUAndRSSOfNobody(t *testing.T) {
 	}
 }
 
-func TestMemoryGrowsWithWhatIsTouched(t *testing.T) {
+func TestRSSGrowsWithTouchedPages(t *testing.T) {
 	both := func() (rss, own int64) {
 		rss, err := load.RSS(os.Getpid())
 		if err == nil {
@@ -79,8 +79,8 @@ func TestMemoryGrowsWithWhatIsTouched(t *testing.T) {
 		rss, own = both()
 		return rss - before, own - ownBefore
 	}
-	const least, most = 48 << 20, 128 << 20
-	if rss, own := touch(-1, unix.MAP_ANON|unix.MAP_PRIVATE); rss < least || rss > most || own < least || own > most {
+	const lower, upper = 48 << 20, 128 << 20
+	if rss, own := touch(-1, unix.MAP_ANON|unix.MAP_PRIVATE); rss < lower || rss > upper || own < lower || own > upper {
 		t.Errorf("memory grew by %d bytes, its own by %d, when 64 MiB were touched", rss, own)
 	}
 	f, err := os.Create(filepath.Join(t.TempDir(), "file"))
@@ -91,7 +91,7 @@ func TestMemoryGrowsWithWhatIsTouched(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if rss, own := touch(int(f.Fd()), unix.MAP_SHARED); rss < least || rss > most || own > least/2 {
+	if rss, own := touch(int(f.Fd()), unix.MAP_SHARED); rss < lower || rss > upper || own > lower/2 {
 		t.Errorf("memory grew by %d bytes, its own by %d, when 64 MiB of a file were touched", rss, own)
 	}
 }

@@ -18,23 +18,21 @@ import (
 type Crowd struct {
 	URL, Domain, Room string
 	Participants      int
-	Senders           int // the first of them send audio and video
+	Senders           int // this many participants send audio and video
 	Stay              time.Duration
-	Out               io.Writer // gets what happens, and once a second what is received
+	Out               io.Writer // gets events, and receive statistics once a second
 }
 
-// joinTime bounds each join.
-const joinTime = time.Minute
+const joinTimeout = time.Minute
 
-// member is one of a crowd.
 type member struct {
 	*participant.Participant
-	source    *Publisher // nil for one that watches
+	source    *Publisher // nil for a receive-only member
 	receiver  *Receiver
 	keyframes chan struct{}
 }
 
-// Fill joins everybody, lets the senders send for as long as the crowd stays, and leaves.
+// Fill joins everybody, sends media for c.Stay, and leaves.
 func Fill(ctx context.Context, c Crowd) error {
 	if c.Participants < 1 || c.Senders < 0 || c.Senders > c.Participants || c.Stay <= 0 {
 		return errors.New("at least one participant, no more senders than participants and a time to stay are needed")
@@ -65,7 +63,7 @@ func Fill(ctx context.Context, c Crowd) error {
 			}
 		})
 	}
-	c.tell(ctx, members, &sent)
+	c.printStats(ctx, members, &sent)
 	return nil
 }
 
@@ -76,16 +74,16 @@ func (c Crowd) join(ctx context.Context, i int) (*member, error) {
 		ssrc := uint32(1000 * (i + 1))
 		m.source = NewPublisher(ssrc, ssrc+1, 1)
 		cfg.SSRCs = participant.SSRCs{Audio: ssrc, Video: []uint32{ssrc + 1}, RTX: []uint32{ssrc + 2}}
-		cfg.OnRTCP = func(compound []byte) { wantKeyframe(compound, m.keyframes) }
+		cfg.OnRTCP = func(compound []byte) { signalKeyframeRequest(compound, m.keyframes) }
 	}
-	ctx, cancel := context.WithTimeout(ctx, joinTime)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	var err error
 	m.Participant, err = participant.Join(ctx, cfg)
 	return m, err
 }
 
-// send publishes, and reports what is received, once media is connected.
+// send publishes media and sends receiver reports once the transport is connected.
 func (m *member) send(ctx context.Context, sent *atomic.Int64) error {
 	if err := m.AwaitMedia(ctx); err != nil {
 		if ctx.Err() != nil {
@@ -119,7 +117,7 @@ func (m *member) send(ctx context.Context, sent *atomic.Int64) error {
 	}
 }
 
-func wantKeyframe(compound []byte, keyframes chan<- struct{}) {
+func signalKeyframeRequest(compound []byte, keyframes chan<- struct{}) {
 	packets, err := rtcp.Unmarshal(compound)
 	if err != nil {
 		return
@@ -135,7 +133,7 @@ func wantKeyframe(compound []byte, keyframes chan<- struct{}) {
 	}
 }
 
-func (c Crowd) tell(ctx context.Context, members []*member, sent *atomic.Int64) {
+func (c Crowd) printStats(ctx context.Context, members []*member, sent *atomic.Int64) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {

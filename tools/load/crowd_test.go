@@ -15,8 +15,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// TestLargePresencesShutNobodyOut: everybody comes into one room with a presence of 15 KB, all at once, and then sees everybody.
-// ATOLL_CROWD=500 is a large one: its presences are 3.8 GB, which this process has to read, too.
+// All participants join one room at once, each with a presence of 15 KB, and must then see everybody. With
+// ATOLL_CROWD=500 the presences add up to 3.8 GB, which this process has to read too.
 func TestLargePresencesShutNobodyOut(t *testing.T) {
 	count := 60
 	if s := os.Getenv("ATOLL_CROWD"); s != "" {
@@ -25,21 +25,21 @@ func TestLargePresencesShutNobodyOut(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	node := started(t)
+	node := startTestNode(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	large := "vp8," + strings.Repeat("x", 15<<10)
-	began := time.Now()
+	started := time.Now()
 	all, failed := make([]*participant.Participant, count), make([]error, count)
-	var coming sync.WaitGroup
+	var joining sync.WaitGroup
 	for i := range count {
-		coming.Go(func() {
+		joining.Go(func() {
 			all[i], failed[i] = participant.Join(ctx, participant.Config{
 				URL: node.URL, Domain: node.Domain, Room: "crowd", Name: fmt.Sprint(i), Codecs: large, SignallingOnly: true,
 			})
 		})
 	}
-	coming.Wait()
+	joining.Wait()
 	joined := 0
 	for i, err := range failed {
 		if err != nil {
@@ -48,7 +48,7 @@ func TestLargePresencesShutNobodyOut(t *testing.T) {
 		}
 		joined++
 	}
-	t.Logf("%d of %d are in the room after %v", joined, count, time.Since(began).Round(time.Millisecond))
+	t.Logf("%d of %d are in the room after %v", joined, count, time.Since(started).Round(time.Millisecond))
 	for i, p := range all {
 		if p == nil {
 			continue
@@ -57,7 +57,7 @@ func TestLargePresencesShutNobodyOut(t *testing.T) {
 			t.Errorf("%d: %v", i, err)
 		}
 	}
-	t.Logf("they see everybody after %v", time.Since(began).Round(time.Millisecond))
+	t.Logf("they see everybody after %v", time.Since(started).Round(time.Millisecond))
 	for _, p := range all {
 		if p != nil {
 			p.Abort()

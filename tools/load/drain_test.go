@@ -14,9 +14,9 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// TestDrainBetweenProcesses moves two participants who talk from one node process to another, by draining the first: nothing is lost or
-// comes twice in either direction, and the sequence of every stream wraps meanwhile. The machine may lose packets as well, in
-// sockets that nobody had time to read, so it is tried three times.
+// TestDrainBetweenProcesses drains a node process, which moves two talking participants to another. No packet is lost
+// or duplicated in either direction, while every stream's sequence number wraps. A busy machine can overflow socket
+// buffers too, so the test has three attempts.
 func TestDrainBetweenProcesses(t *testing.T) {
 	for try := range 3 {
 		if drained(t, try) {
@@ -26,13 +26,12 @@ func TestDrainBetweenProcesses(t *testing.T) {
 	t.Error("packets were lost each time")
 }
 
-// mover is one who talks and listens.
 type mover struct {
 	*participant.Participant
-	heard *load.Receiver
+	receiver *load.Receiver
 }
 
-func drained(t *testing.T, try int) (whole bool) {
+func drained(t *testing.T, try int) (lossless bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
@@ -53,10 +52,10 @@ func drained(t *testing.T, try int) (whole bool) {
 	defer stop()
 	for k, name := range []string{"a", "b"} {
 		ssrc := uint32(1000 * (k + 1))
-		m := &mover{heard: load.NewReceiver()}
+		m := &mover{receiver: load.NewReceiver()}
 		m.Participant, err = participant.Join(ctx, participant.Config{
 			URL: first.URL, Domain: first.Domain, Room: "moving", Name: name,
-			SSRCs: participant.SSRCs{Audio: ssrc, Video: []uint32{ssrc + 1}, RTX: []uint32{ssrc + 2}}, OnRTP: m.heard.RTP,
+			SSRCs: participant.SSRCs{Audio: ssrc, Video: []uint32{ssrc + 1}, RTX: []uint32{ssrc + 2}}, OnRTP: m.receiver.RTP,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -76,7 +75,7 @@ func drained(t *testing.T, try int) (whole bool) {
 	for _, m := range movers {
 		go func() { followed <- m.Follow(ctx, second.URL) }()
 	}
-	began := time.Now()
+	started := time.Now()
 	out, err := exec.CommandContext(ctx, binary(t), "drain", "--admin", strings.TrimPrefix(first.Admin, "http://"), "--deadline", "20s").CombinedOutput()
 	if err != nil {
 		t.Fatalf("drain: %v: %s", err, out)
@@ -86,25 +85,25 @@ func drained(t *testing.T, try int) (whole bool) {
 			t.Fatal(err)
 		}
 	}
-	t.Logf("try %d: everybody followed after %v; %s", try, time.Since(began).Round(time.Millisecond), strings.TrimSpace(string(out)))
+	t.Logf("try %d: everybody followed after %v; %s", try, time.Since(started).Round(time.Millisecond), strings.TrimSpace(string(out)))
 	pause(t, 2*time.Second)
 	stop()
 	talking.Wait()
-	pause(t, 300*time.Millisecond) // what is on its way
-	whole = true
+	pause(t, 300*time.Millisecond) // packets in flight arrive
+	lossless = true
 	for _, m := range movers {
-		got := m.heard.Tally()
-		// What is sent on both paths for a moment is refused the second time.
+		got := m.receiver.Tally()
+		// Packets that are briefly sent on both paths are rejected as replays.
 		t.Logf("try %d: %s: %+v, %d packets refused", try, m.Endpoint(), got, m.Transport().DecryptFailures())
 		if got.Streams != 2 || got.Packets < 3*before {
-			t.Errorf("%s heard %+v, want two streams of more than %d packets", m.Endpoint(), got, before)
+			t.Errorf("%s received %+v, want two streams of more than %d packets", m.Endpoint(), got, before)
 		}
 		if got.Lost != 0 || got.Late != 0 {
-			whole = false
+			lossless = false
 		}
 		if s := m.State(); s.Ended != "" || len(s.Occupants) != 3 {
 			t.Errorf("%s sees %v, its session ended %q; want both and the focus", m.Endpoint(), s.Occupants, s.Ended)
 		}
 	}
-	return whole
+	return lossless
 }

@@ -2,32 +2,32 @@ package load
 
 import "time"
 
-// Histogram counts latencies in steps of 50 us up to a fifth of a second; what is longer falls into the last step.
+// Histogram counts latencies in buckets of 50 µs up to 200 ms. Longer ones fall into the last bucket.
 type Histogram struct {
-	steps [4000]uint32
-	total int64
+	buckets [4000]uint32
+	total   int64
 }
 
-const histogramStep = 50 * time.Microsecond
+const bucketWidth = 50 * time.Microsecond
 
 func (h *Histogram) add(d time.Duration) {
-	h.steps[min(max(0, int(d/histogramStep)), len(h.steps)-1)]++
+	h.buckets[min(max(0, int(d/bucketWidth)), len(h.buckets)-1)]++
 	h.total++
 }
 
 func (h *Histogram) merge(o *Histogram) {
-	for i, n := range o.steps {
-		h.steps[i] += n
+	for i, n := range o.buckets {
+		h.buckets[i] += n
 	}
 	h.total += o.total
 }
 
-// Quantile returns the upper end of the step that holds the given part of the latencies, 0 when there are none.
-func (h *Histogram) Quantile(part float64) time.Duration {
-	rank, seen := int64(part*float64(h.total)), int64(0)
-	for i, n := range h.steps {
+// Quantile returns the upper bound of the bucket that holds the q-quantile, or 0 if the histogram is empty.
+func (h *Histogram) Quantile(q float64) time.Duration {
+	rank, seen := int64(q*float64(h.total)), int64(0)
+	for i, n := range h.buckets {
 		if seen += int64(n); seen > rank {
-			return time.Duration(i+1) * histogramStep
+			return time.Duration(i+1) * bucketWidth
 		}
 	}
 	return 0

@@ -16,12 +16,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// Rooms in each of which somebody waits alone cost a node next to nothing, also when it has a neighbour that keeps records of them. The few of
-// this test pay for collections and noise that thousands share; ATOLL_ROOMS=10000 shows what a full node spends, one test at a time.
+// A room with one waiting participant costs a node almost no CPU, even with a standby that replicates it. The few rooms
+// of this test bear garbage collections and noise that thousands would share; ATOLL_ROOMS=10000 measures a full node,
+// one test at a time.
 func TestIdleRoomsCostNextToNothing(t *testing.T) {
 	t.Run("alone", func(t *testing.T) {
 		t.Parallel()
-		idle(t, started(t))
+		idle(t, startTestNode(t))
 	})
 	t.Run("cluster", func(t *testing.T) {
 		t.Parallel()
@@ -38,10 +39,10 @@ func TestIdleRoomsCostNextToNothing(t *testing.T) {
 	})
 }
 
-// idle fills the first of the nodes with rooms and weighs what they cost each.
+// idle fills the first node with rooms and measures the CPU time per room.
 func idle(t *testing.T, nodes ...*load.Node) {
 	t.Helper()
-	const mostPerRoom = 50 * time.Microsecond // of each second; looking at every room each second takes 100
+	const maxPerRoom = 50 * time.Microsecond // per second; polling every room once a second takes 100 µs
 	count := 1000
 	if s := os.Getenv("ATOLL_ROOMS"); s != "" {
 		var err error
@@ -49,15 +50,15 @@ func idle(t *testing.T, nodes ...*load.Node) {
 			t.Fatal(err)
 		}
 	}
-	nothing := spend(t, nodes, 5*time.Second)
+	nothing := cpuPerSecond(t, nodes, 5*time.Second)
 	fill(t, nodes[0], count)
 	pause(t, 5*time.Second)
-	spent := spend(t, nodes, 35*time.Second) // in which every client is pinged once at least
+	spent := cpuPerSecond(t, nodes, 35*time.Second) // every client is pinged at least once
 	for i := range nodes {
 		each := (spent[i] - nothing[i]) / time.Duration(count)
 		t.Logf("node %d: %v a second, %v without rooms: %v for each of %d rooms", i+1, spent[i], nothing[i], each, count)
-		if each > mostPerRoom {
-			t.Errorf("node %d: each room takes %v a second, want at most %v", i+1, each, mostPerRoom)
+		if each > maxPerRoom {
+			t.Errorf("node %d: each room takes %v a second, want at most %v", i+1, each, maxPerRoom)
 		}
 	}
 	if got := rooms(t, nodes[0]); got != count {
@@ -65,8 +66,8 @@ func idle(t *testing.T, nodes ...*load.Node) {
 	}
 }
 
-// spend returns what each of the nodes spends in a second.
-func spend(t *testing.T, nodes []*load.Node, during time.Duration) []time.Duration {
+// cpuPerSecond returns each node's CPU time per second.
+func cpuPerSecond(t *testing.T, nodes []*load.Node, during time.Duration) []time.Duration {
 	t.Helper()
 	used := func() (all []time.Duration) {
 		for _, n := range nodes {
@@ -116,7 +117,7 @@ func fill(t *testing.T, node *load.Node, count int) {
 		})
 	}
 	workers.Wait()
-	t.Cleanup(func() { // else the node tries to hand them over when it ends
+	t.Cleanup(func() { // otherwise the node tries to hand them over when it stops
 		var leaving sync.WaitGroup
 		for _, p := range all {
 			leaving.Go(p.Leave)

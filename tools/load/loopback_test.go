@@ -17,27 +17,27 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/plain"
 )
 
-// patience bounds every wait for something that loopback does in milliseconds.
-const patience = 30 * time.Second
+// waitTimeout bounds waits for things that take milliseconds on loopback.
+const waitTimeout = 30 * time.Second
 
-// until polls ok, because what it waits for has no event.
-func until(t *testing.T, what string, ok func() bool) {
+// waitUntil polls ok, for conditions that have no event.
+func waitUntil(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("waited %v for %s", patience, what)
+			t.Fatalf("waited %v for %s", waitTimeout, what)
 		}
 		<-time.After(5 * time.Millisecond)
 	}
 }
 
-// settled waits until no more goroutines run than before. It is registered before anything that starts one.
-func settled(t *testing.T) {
+// checkGoroutineLeaks checks at cleanup that no goroutine has leaked. Call it before anything that starts one.
+func checkGoroutineLeaks(t *testing.T) {
 	t.Helper()
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {
-		deadline := time.Now().Add(patience)
+		deadline := time.Now().Add(waitTimeout)
 		for runtime.NumGoroutine() > before {
 			if time.Now().After(deadline) {
 				var stacks bytes.Buffer
@@ -67,7 +67,7 @@ func control(t *testing.T) (url string) {
 
 func join(t *testing.T, cfg plain.Config) *participant.Transport {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	transport, err := plain.Join(ctx, cfg)
 	if err != nil {
@@ -78,7 +78,7 @@ func join(t *testing.T, cfg plain.Config) *participant.Transport {
 }
 
 func TestEveryPacketArrivesInOrderAcrossWrap(t *testing.T) {
-	settled(t)
+	checkGoroutineLeaks(t)
 	url := control(t)
 	source := load.NewPublisher(1001, 1002, 65400) // both streams wrap
 	keyframes := make(chan struct{}, 8)
@@ -98,7 +98,7 @@ func TestEveryPacketArrivesInOrderAcrossWrap(t *testing.T) {
 	// Tracks begin with the first packet that the server saw; wait until it forwards both to all.
 	primer := load.NewPublisher(1001, 1002, 65300)
 	sent := 0
-	until(t, "the tracks", func() bool {
+	waitUntil(t, "the tracks", func() bool {
 		if sent < 100 {
 			write(t, publisher, primer.Frame(time.Now())[0])
 			write(t, publisher, primer.Opus(time.Now()))
@@ -112,9 +112,9 @@ func TestEveryPacketArrivesInOrderAcrossWrap(t *testing.T) {
 		return true
 	})
 	if len(keyframes) == 0 {
-		t.Error("the server asked for no key frame")
+		t.Error("the server requested no keyframe")
 	}
-	quiet(t, receivers)
+	awaitIdle(t, receivers)
 	before := make([]load.Tally, subscribers)
 	for i, r := range receivers {
 		before[i] = r.Tally()
@@ -133,7 +133,7 @@ func TestEveryPacketArrivesInOrderAcrossWrap(t *testing.T) {
 			write(t, publisher, source.Opus(time.Now()))
 			want += 3
 		}
-		until(t, "a frame", func() bool {
+		waitUntil(t, "a frame", func() bool {
 			for i, r := range receivers {
 				if r.Tally().Packets-before[i].Packets < want {
 					return false
@@ -148,13 +148,13 @@ func TestEveryPacketArrivesInOrderAcrossWrap(t *testing.T) {
 			t.Errorf("subscriber %d: %+v after %+v, want %d packets more in order", i, got, before[i], want)
 		}
 		if n := transports[i].DecryptFailures(); n != 0 {
-			t.Errorf("subscriber %d could not open %d packets", i, n)
+			t.Errorf("subscriber %d could not decrypt %d packets", i, n)
 		}
 	}
 }
 
-// quiet waits until nothing has arrived for a while.
-func quiet(t *testing.T, receivers []*load.Receiver) {
+// awaitIdle waits until nothing has arrived for a while.
+func awaitIdle(t *testing.T, receivers []*load.Receiver) {
 	t.Helper()
 	sum := func() (n int64) {
 		for _, r := range receivers {
@@ -176,7 +176,7 @@ func write(t *testing.T, w load.Writer, packet []byte) {
 }
 
 func TestCloseInterruptsConnect(t *testing.T) {
-	settled(t)
+	checkGoroutineLeaks(t)
 	transport, err := participant.NewTransport(nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -190,24 +190,24 @@ func TestCloseInterruptsConnect(t *testing.T) {
 	}()
 	transport.Close(false)
 	if err := <-failed; err == nil {
-		t.Error("connected to nobody")
+		t.Error("Connect succeeded without a peer")
 	}
 	if err := transport.WriteRTP(make([]byte, 20)); err == nil {
-		t.Error("wrote to nobody")
+		t.Error("WriteRTP succeeded without a peer")
 	}
 }
 
 func TestWrongFingerprintIsRefused(t *testing.T) {
-	settled(t)
+	checkGoroutineLeaks(t)
 	url := control(t)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	// The proxy in front of the server lies about its certificate.
-	liar := httptest.NewServer(lie{url})
-	t.Cleanup(liar.Close)
-	transport, err := plain.Join(ctx, plain.Config{URL: liar.URL, OnRTP: func(*rtp.Header, []byte, time.Time) {}})
+	proxy := httptest.NewServer(fingerprintProxy{url})
+	t.Cleanup(proxy.Close)
+	transport, err := plain.Join(ctx, plain.Config{URL: proxy.URL, OnRTP: func(*rtp.Header, []byte, time.Time) {}})
 	if err == nil {
 		transport.Close(true)
-		t.Fatal("joined a server with another certificate than signalled")
+		t.Fatal("joined a server whose certificate is not the signalled one")
 	}
 }

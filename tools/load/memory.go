@@ -10,7 +10,7 @@ import (
 // RSS returns the resident memory of the process in bytes (VmRSS in proc(5)).
 func RSS(pid int) (int64, error) { return resident(pid, "VmRSS") }
 
-// Own is the part of RSS that is the process's own, and not of a file as its program is (RssAnon).
+// Own returns the anonymous part of RSS, which excludes mapped files such as the binary (RssAnon).
 func Own(pid int) (int64, error) { return resident(pid, "RssAnon") }
 
 func resident(pid int, name string) (int64, error) {

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Process is a server that runs as a process of its own, so that what it spends can be told from what we spend.
+// Process is a server in a separate process, so that its resource use can be told apart from the load generator's.
 type Process struct {
 	name  string
 	cmd   *exec.Cmd
@@ -23,7 +23,7 @@ type Process struct {
 	err   error
 }
 
-// Spawn starts a process that ends with us. first receives the first line of its standard output.
+// Spawn starts a process that dies with this one. first receives the first line of its standard output.
 func Spawn(name string, first chan<- string, argv ...string) (*Process, error) {
 	c := &Process{name: name, cmd: exec.Command(argv[0], argv[1:]...), ended: make(chan struct{})}
 	c.cmd.Stderr = &c.tail
@@ -34,7 +34,7 @@ func Spawn(name string, first chan<- string, argv ...string) (*Process, error) {
 	}
 	started := make(chan error, 1)
 	go func() {
-		// The kernel takes the end of the thread that started a child for the end of the parent: it has to stay.
+		// Pdeathsig fires when the starting thread exits, so that thread must stay alive.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := c.cmd.Start()
@@ -62,15 +62,15 @@ func (c *Process) PID() int { return c.cmd.Process.Pid }
 // Ended is closed when the process is gone.
 func (c *Process) Ended() <-chan struct{} { return c.ended }
 
-// Log returns the last that the process said.
+// Log returns the tail of the process's output.
 func (c *Process) Log() string { return c.tail.String() }
 
-// Failure tells how the process ended, with the last it said.
+// Failure returns an error for an unexpected exit, with the tail of the output.
 func (c *Process) Failure() error {
-	return fmt.Errorf("%s ended: %w\n%s", c.name, errors.Join(c.err, errors.New("it was to stay")), c.tail.String())
+	return fmt.Errorf("%s ended: %w\n%s", c.name, errors.Join(c.err, errors.New("unexpected exit")), c.tail.String())
 }
 
-// Stop asks the process to end and kills it when it has not within fifteen seconds, which is an error.
+// Stop sends SIGTERM. If the process has not exited after 15 s, Stop kills it and returns an error.
 func (c *Process) Stop() error {
 	_ = c.cmd.Process.Signal(syscall.SIGTERM)
 	timer := time.NewTimer(15 * time.Second)

@@ -10,9 +10,9 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 )
 
-// TestProcessOutlivesTheThreadThatStartedIt: the signal for a dead parent is for a dead thread of it.
+// Pdeathsig fires when the parent's starting thread exits, not the parent process.
 func TestProcessOutlivesTheThreadThatStartedIt(t *testing.T) {
-	// Two at once: the process's first thread, on which one of them may be, never ends.
+	// Two at once, because one of them may run on the main thread, which never exits.
 	var children [2]*load.Process
 	var locked, ended sync.WaitGroup
 	locked.Add(len(children))

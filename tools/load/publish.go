@@ -6,20 +6,20 @@ import (
 	"time"
 )
 
-// Writer takes RTP packets in clear: a participant's transport.
+// Writer accepts unencrypted RTP packets, as a participant's transport does.
 type Writer interface {
 	WriteRTP(packet []byte) error
 }
 
 const (
 	publishStep = 10 * time.Millisecond
-	// publishLate is how much of the plan is made up for in one burst. What is later was never sent: a burst of it would
-	// be cheaper for the server than the traffic it stands for.
-	publishLate = 50 * time.Millisecond
+	// maxCatchUp bounds the backlog that is sent in one burst after a stall. The rest is skipped, because a burst
+	// would cost the server less than the paced traffic that it replaces.
+	maxCatchUp = 50 * time.Millisecond
 )
 
-// Publish sends what p makes in real time until ctx ends or w fails. A receive from keyframes asks for a key frame; sent
-// is called with the stamp of each packet before it is written.
+// Publish sends p's packets in real time until ctx ends or w fails. A receive from keyframes requests a keyframe. sent
+// is called with each packet's send time before it is written.
 func Publish(ctx context.Context, p *Publisher, w Writer, keyframes <-chan struct{}, sent func(at time.Time)) error {
 	ticker := time.NewTicker(publishStep)
 	defer ticker.Stop()
@@ -36,8 +36,8 @@ func Publish(ctx context.Context, p *Publisher, w Writer, keyframes <-chan struc
 		case <-ticker.C:
 		}
 		now := time.Now()
-		if late := now.Sub(last); late > publishLate {
-			start = start.Add(late - publishLate)
+		if late := now.Sub(last); late > maxCatchUp {
+			start = start.Add(late - maxCatchUp)
 		}
 		last = now
 		elapsed := now.Sub(start)

@@ -34,7 +34,7 @@ func publish(t *testing.T, w load.Writer, d time.Duration) int {
 	return n
 }
 
-func TestPublishKeepsThePlan(t *testing.T) {
+func TestPublishKeepsItsRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := new(slowWriter)
 		n := publish(t, w, 10*time.Second+time.Millisecond)
@@ -44,11 +44,11 @@ func TestPublishKeepsThePlan(t *testing.T) {
 	})
 }
 
-func TestPublishDoesNotMakeUpForAStall(t *testing.T) {
+func TestPublishDoesNotCatchUpAfterAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := publish(t, &slowWriter{stall: time.Second}, 10*time.Second+time.Millisecond)
-		if most, least := 9*load.PacketsPerSecond+20, 9*load.PacketsPerSecond-20; n > most || n < least {
-			t.Errorf("sent %d in 10 s with a stall of 1 s, want between %d and %d", n, least, most)
+		if upper, lower := 9*load.PacketsPerSecond+20, 9*load.PacketsPerSecond-20; n > upper || n < lower {
+			t.Errorf("sent %d in 10 s with a stall of 1 s, want between %d and %d", n, lower, upper)
 		}
 	})
 }
@@ -57,7 +57,7 @@ type brokenWriter struct{ err error }
 
 func (w brokenWriter) WriteRTP([]byte) error { return w.err }
 
-func TestPublishTellsWhyItEnded(t *testing.T) {
+func TestPublishReturnsWriteError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("no socket")
 		err := load.Publish(t.Context(), load.NewPublisher(1, 2, 0), brokenWriter{broken}, nil, func(time.Time) {})

@@ -10,43 +10,42 @@ import (
 	"github.com/pion/rtp"
 )
 
-// Receiver counts what one receiver gets. Its lock is its own: only its reading goroutine takes it, and once a second
-// whoever makes its report.
+// Receiver counts the packets of one subscriber. Its lock is taken only by the reading goroutine and, once a second, for the report.
 type Receiver struct {
 	mu      sync.Mutex
 	span    span
 	streams []*stream
-	marked  int64
+	inSpan  int64
 	latency Histogram
 	foreign int64
 }
 
-// span is the part of time whose packets count, by the time they were sent.
+// span is the measurement window. Packets are assigned to it by their send time.
 type span struct{ from, to time.Time }
 
-func (s span) holds(at time.Time) bool { return !at.Before(s.from) && at.Before(s.to) }
+func (s span) contains(at time.Time) bool { return !at.Before(s.from) && at.Before(s.to) }
 
-// stream is what a receiver knows of one SSRC (RFC 3550 A.3).
+// stream is the receive state of one SSRC (RFC 3550 A.3).
 type stream struct {
-	ssrc             uint32
-	base, highest    uint32 // extended sequence numbers
-	packets, late    int64
-	expected, gotten int64 // at the last report
+	ssrc               uint32
+	base, highest      uint32 // extended sequence numbers
+	packets, late      int64
+	expected, received int64 // at the last report
 }
 
-// Tally is what a receiver got since it joined.
+// Tally holds a receiver's cumulative counters.
 type Tally struct {
 	Packets int64 // of the publisher's own payload types
-	Lost    int64 // sequence numbers that never came
-	Late    int64 // packets that came behind one with a higher sequence number
-	Foreign int64 // packets that are not the publisher's: retransmissions, padding
+	Lost    int64 // sequence numbers that never arrived
+	Late    int64 // reordered packets
+	Foreign int64 // other packets, such as RTX and padding
 	Streams int
 }
 
-// NewReceiver returns a receiver that has heard nothing.
+// NewReceiver returns an empty receiver.
 func NewReceiver() *Receiver { return new(Receiver) }
 
-// RTP takes one packet: its header and all of its bytes.
+// RTP records a packet, given its header and all its bytes.
 func (r *Receiver) RTP(h *rtp.Header, packet []byte, arrived time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -55,16 +54,16 @@ func (r *Receiver) RTP(h *rtp.Header, packet []byte, arrived time.Time) {
 		r.foreign++
 		return
 	}
-	r.stream(h.SSRC, h.SequenceNumber).hear(h.SequenceNumber)
+	r.stream(h.SSRC, h.SequenceNumber).update(h.SequenceNumber)
 	at := time.Unix(0, int64(binary.BigEndian.Uint64(payload[stampOffset:])))
-	if r.span.holds(at) {
-		r.marked++
+	if r.span.contains(at) {
+		r.inSpan++
 		r.latency.add(arrived.Sub(at))
 	}
 }
 
-// payloadOf returns what is behind the header of a packet (RFC 3550 5.1). What a header would take that is made of its fields
-// says nothing: nodes leave padding where they took an extension out.
+// payloadOf returns a packet's payload (RFC 3550 5.1). The parsed header's size cannot be used, because nodes leave
+// padding where they removed an extension.
 func payloadOf(packet []byte) []byte {
 	if len(packet) < 12 {
 		return nil
@@ -91,7 +90,7 @@ func (r *Receiver) stream(ssrc uint32, seq uint16) *stream {
 	return s
 }
 
-func (s *stream) hear(seq uint16) {
+func (s *stream) update(seq uint16) {
 	s.packets++
 	if ahead := int16(seq - uint16(s.highest)); ahead > 0 {
 		s.highest += uint32(ahead)
@@ -115,13 +114,13 @@ func (r *Receiver) Tally() Tally {
 	return t
 }
 
-// Report makes the receiver report that every client sends once a second (RFC 3550 6.4.2), nil before the first packet.
+// Report returns the receiver report that every client sends once a second (RFC 3550 6.4.2), or nil before the first packet.
 func (r *Receiver) Report() []byte {
-	const most = 31 // blocks in one
+	const maxBlocks = 31 // per report
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var compound []byte
-	for streams := range slices.Chunk(r.streams, most) {
+	for streams := range slices.Chunk(r.streams, maxBlocks) {
 		rr := rtcp.ReceiverReport{SSRC: 1}
 		for _, s := range streams {
 			rr.Reports = append(rr.Reports, s.report())
@@ -136,37 +135,37 @@ func (r *Receiver) Report() []byte {
 }
 
 func (s *stream) report() rtcp.ReceptionReport {
-	expected, gotten := s.span()-s.expected, s.packets-s.gotten
-	s.expected, s.gotten = s.span(), s.packets
+	expected, received := s.span()-s.expected, s.packets-s.received
+	s.expected, s.received = s.span(), s.packets
 	report := rtcp.ReceptionReport{
 		SSRC: s.ssrc, LastSequenceNumber: s.highest - 1<<16, TotalLost: uint32(max(0, s.span()-s.packets)) & 0xffffff,
 	}
-	if lost := expected - gotten; lost > 0 && expected > 0 {
+	if lost := expected - received; lost > 0 && expected > 0 {
 		report.FractionLost = uint8(min(255, lost*256/expected))
 	}
 	return report
 }
 
-// Open begins a span at from, without an end.
+// Open starts a measurement window at from.
 func (r *Receiver) Open(from time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.span = span{from, from.Add(time.Hour)}
-	r.marked = 0
+	r.inSpan = 0
 	r.latency = Histogram{}
 }
 
-// Close ends the span at to; packets that were sent before may still come.
+// Close ends the window at to. Packets that were sent earlier still count when they arrive.
 func (r *Receiver) Close(to time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.span.to = to
 }
 
-// Count adds what the span holds to delivered and to h.
+// Count merges the window's latencies into h, and returns its number of packets.
 func (r *Receiver) Count(h *Histogram) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h.merge(&r.latency)
-	return r.marked
+	return r.inSpan
 }

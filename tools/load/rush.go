@@ -11,29 +11,29 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// Rush is many who come to one room at once. They declare sources and send nothing.
+// Rush joins many participants to one room at once. They announce sources but send no media.
 type Rush struct {
 	URL, Domain, Room string
 	People            int
-	Within            time.Duration // the last begins this long after the first
+	Within            time.Duration // time from the first join to the last
 }
 
-// Run lets everybody join until all have media, or one cannot. It returns how long each took from its own beginning to its media, how
-// long all took together, and what lets everybody leave.
+// Run joins everybody and waits until all have media or one fails. It returns each participant's time to media, the
+// total time, and a function that makes all leave.
 func (r Rush) Run(ctx context.Context) (each []time.Duration, all time.Duration, leave func(), err error) {
 	pool, err := socket.NewPool()
 	if err != nil {
 		return nil, 0, func() {}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*joinTime)
+	ctx, cancel := context.WithTimeout(ctx, 2*joinTimeout)
 	defer cancel()
 	each = make([]time.Duration, r.People)
 	errs := make([]error, r.People)
 	people := make([]*participant.Participant, r.People)
-	var coming sync.WaitGroup
-	begun := time.Now()
+	var joining sync.WaitGroup
+	started := time.Now()
 	for k := range r.People {
-		coming.Go(func() {
+		joining.Go(func() {
 			timer := time.NewTimer(r.Within * time.Duration(k) / time.Duration(r.People))
 			defer timer.Stop()
 			select {
@@ -51,8 +51,8 @@ func (r Rush) Run(ctx context.Context) (each []time.Duration, all time.Duration,
 			each[k] = time.Since(start)
 		})
 	}
-	coming.Wait()
-	all = time.Since(begun)
+	joining.Wait()
+	all = time.Since(started)
 	return each, all, func() {
 		var leaving sync.WaitGroup
 		for _, p := range people {

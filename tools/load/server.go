@@ -10,10 +10,9 @@ import (
 	"time"
 )
 
-// startTime is how long a server may take until it serves.
-const startTime = 20 * time.Second
+const startTimeout = 20 * time.Second
 
-// Node is a node under test: the real binary as a child process, with a data folder of its own.
+// Node is a node under test: the real binary as a child process, with its own data folder.
 type Node struct {
 	URL    string // of the XMPP WebSocket
 	Domain string
@@ -32,7 +31,7 @@ func StartNode(ctx context.Context, binary string, flags ...string) (*Node, erro
 	return startNode(ctx, binary, append([]string{"--mesh", "off"}, flags...)...)
 }
 
-func startNode(ctx context.Context, binary string, more ...string) (*Node, error) {
+func startNode(ctx context.Context, binary string, flags ...string) (*Node, error) {
 	ports, err := freePorts(3)
 	if err != nil {
 		return nil, err
@@ -45,7 +44,7 @@ func startNode(ctx context.Context, binary string, more ...string) (*Node, error
 	n.Site = "http://" + ports[0]
 	n.argv = append([]string{
 		binary, "run", "--http", ports[0], "--media", ports[1], "--admin", ports[2], "--mesh", "127.0.0.1:0", "--data", data, "--turn", "off", "--log", "warn",
-	}, more...)
+	}, flags...)
 	if err := n.Restart(ctx); err != nil {
 		_ = os.RemoveAll(data)
 		return nil, err
@@ -59,10 +58,10 @@ func (n *Node) Kill() {
 	<-n.child.ended
 }
 
-// Terminate ends the node with SIGTERM and keeps its data. An error says that it did not end by itself.
+// Terminate stops the node with SIGTERM and keeps its data. It returns an error if the node had to be killed.
 func (n *Node) Terminate() error { return n.child.Stop() }
 
-// Restart runs a node that has ended again, with the same ports and data.
+// Restart starts a stopped node again, with the same ports and data.
 func (n *Node) Restart(ctx context.Context) error {
 	child, err := Spawn("node", nil, n.argv...)
 	if err != nil {
@@ -77,7 +76,7 @@ func (n *Node) Restart(ctx context.Context) error {
 }
 
 func (n *Node) healthy(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
 		_, err := n.Get(ctx, "/about/health")
@@ -94,7 +93,7 @@ func (n *Node) healthy(ctx context.Context) error {
 	}
 }
 
-// Get fetches a path of the admin listener over a connection of its own, which leaves nothing behind in the node.
+// Get fetches a path from the admin listener. It closes the connection, so that the node keeps no state for it.
 func (n *Node) Get(ctx context.Context, path string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Admin+path, nil)
 	if err != nil {
@@ -113,10 +112,10 @@ func (n *Node) Get(ctx context.Context, path string) ([]byte, error) {
 	return body, err
 }
 
-// Log returns the last that the node said.
+// Log returns the tail of the node's output.
 func (n *Node) Log() string { return n.child.tail.String() }
 
-// Stop ends the node and removes its data. An error says that it did not end by itself.
+// Stop stops the node and removes its data. It returns an error if the node had to be killed.
 func (n *Node) Stop() error {
 	err := n.Terminate()
 	if remove := os.RemoveAll(n.data); err == nil {
@@ -132,7 +131,7 @@ func StartControl(ctx context.Context, argv []string) (*Process, string, error) 
 	if err != nil {
 		return nil, "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	select {
 	case url := <-first:
@@ -145,7 +144,7 @@ func StartControl(ctx context.Context, argv []string) (*Process, string, error) 
 	}
 }
 
-// freePorts returns n addresses of loopback whose ports are free for TCP and UDP now.
+// freePorts returns n loopback addresses whose ports are currently free for TCP and UDP.
 func freePorts(n int) ([]string, error) {
 	var out []string
 	for len(out) < n {

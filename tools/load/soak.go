@@ -16,43 +16,42 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// Soak keeps a room full whose participants come and go, and looks at what the node holds on to.
+// Soak keeps a room full while replacing its participants, and samples the node's resource use.
 type Soak struct {
 	Node    *Node
 	People  int
-	Senders int           // of them that send as beacons do
-	Every   time.Duration // one leaves and another comes
-	Warm    time.Duration // before figures count
-	Stay    time.Duration // after that
-	Sample  time.Duration // how often is looked
+	Senders int           // participants that send beacons
+	Every   time.Duration // interval at which one participant is replaced
+	Warm    time.Duration // warm-up, whose samples are discarded
+	Stay    time.Duration // duration after the warm-up
+	Sample  time.Duration // sampling interval
 	Out     io.Writer     // gets one line for each sample
 }
 
-// Soaked is what came out.
+// Soaked is the result of a soak.
 type Soaked struct {
 	Samples []Sample `json:"samples"` // after the warm-up
 	Joined  int      `json:"joined"`
-	Failed  []string `json:"failed,omitempty"` // joins, and media sessions that ended
+	Failed  []string `json:"failed,omitempty"` // errors of joins and media sessions
 }
 
-// Sample is what a node holds at one time.
+// Sample is a snapshot of a node's resource use.
 type Sample struct {
 	At         time.Duration `json:"at_ns"`
 	RSS        int64         `json:"rss"`
 	Heap       int64         `json:"heap"`        // bytes of objects, garbage included
-	HeapInUse  int64         `json:"heap_in_use"` // bytes of memory that the heap uses
+	HeapInUse  int64         `json:"heap_in_use"` // bytes in the heap's spans
 	Stacks     int64         `json:"stacks"`
 	Goroutines int64         `json:"goroutines"`
 }
 
-// tenant is one participant of a soak.
-type tenant struct {
+type soakClient struct {
 	*participant.Participant
 	end     context.CancelFunc
 	sending sync.WaitGroup
 }
 
-// Run soaks.
+// Run runs the soak.
 func (s Soak) Run(ctx context.Context) (out Soaked, err error) {
 	if s.People < 2 || s.Senders > s.People || s.Every <= 0 || s.Sample <= 0 {
 		return out, errors.New("at least two people, no more senders than people, and times are needed")
@@ -62,53 +61,53 @@ func (s Soak) Run(ctx context.Context) (out Soaked, err error) {
 		return out, err
 	}
 	defer pool.Close()
-	var tenants []*tenant
+	var clients []*soakClient
 	defer func() {
-		for _, t := range tenants {
+		for _, t := range clients {
 			t.leave()
 		}
 	}()
-	come := func() {
-		t, err := s.come(ctx, pool, out.Joined)
+	join := func() {
+		t, err := s.join(ctx, pool, out.Joined)
 		out.Joined++
 		if err != nil {
 			out.Failed = append(out.Failed, err.Error())
 			return
 		}
-		tenants = append(tenants, t)
+		clients = append(clients, t)
 	}
 	for range s.People {
-		come()
+		join()
 	}
 	pool.Gather(true)
-	begun := time.Now()
+	started := time.Now()
 	churn, sample := time.NewTicker(s.Every), time.NewTicker(s.Sample)
 	defer churn.Stop()
 	defer sample.Stop()
-	for time.Since(begun) < s.Warm+s.Stay {
+	for time.Since(started) < s.Warm+s.Stay {
 		select {
 		case <-ctx.Done():
 			return out, ctx.Err()
 		case <-churn.C:
-			if len(tenants) > 0 {
-				if err := tenants[0].Err(); err != nil {
+			if len(clients) > 0 {
+				if err := clients[0].Err(); err != nil {
 					out.Failed = append(out.Failed, err.Error())
 				}
-				tenants[0].leave()
-				tenants = tenants[1:]
+				clients[0].leave()
+				clients = clients[1:]
 			}
-			for missing := s.People - len(tenants); missing > 0; missing-- {
-				come()
+			for missing := s.People - len(clients); missing > 0; missing-- {
+				join()
 			}
 		case <-sample.C:
 			now, err := s.Node.Sample(ctx)
 			if err != nil {
 				return out, err
 			}
-			now.At = time.Since(begun)
+			now.At = time.Since(started)
 			if s.Out != nil {
 				_, _ = fmt.Fprintf(s.Out, "%6.0f s  %3d people, %4d joined, %d failed: resident %5.1f MB, heap %5.1f MB, %d goroutines\n",
-					now.At.Seconds(), len(tenants), out.Joined, len(out.Failed), float64(now.RSS)/(1<<20), float64(now.Heap)/(1<<20), now.Goroutines)
+					now.At.Seconds(), len(clients), out.Joined, len(out.Failed), float64(now.RSS)/(1<<20), float64(now.Heap)/(1<<20), now.Goroutines)
 			}
 			if now.At >= s.Warm {
 				out.Samples = append(out.Samples, now)
@@ -118,9 +117,9 @@ func (s Soak) Run(ctx context.Context) (out Soaked, err error) {
 	return out, nil
 }
 
-// come lets one in. Every People/Senders-th sends, so that the share of senders stays.
-func (s Soak) come(ctx context.Context, pool *socket.Pool, k int) (*tenant, error) {
-	ctx, cancel := context.WithTimeout(ctx, joinTime)
+// join joins participant k. Every People/Senders-th one sends, so the share of senders is constant.
+func (s Soak) join(ctx context.Context, pool *socket.Pool, k int) (*soakClient, error) {
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	cfg := participant.Config{URL: s.Node.URL, Domain: s.Node.Domain, Room: "soak", Name: fmt.Sprintf("s%d", k), Network: pool}
 	sends := s.Senders > 0 && k%max(1, s.People/s.Senders) == 0
@@ -131,7 +130,7 @@ func (s Soak) come(ctx context.Context, pool *socket.Pool, k int) (*tenant, erro
 	if err != nil {
 		return nil, fmt.Errorf("join %d: %w", k, err)
 	}
-	t := &tenant{Participant: p, end: func() {}}
+	t := &soakClient{Participant: p, end: func() {}}
 	if k == 0 && !sends {
 		return t, nil
 	}
@@ -142,24 +141,24 @@ func (s Soak) come(ctx context.Context, pool *socket.Pool, k int) (*tenant, erro
 		}
 	}
 	if sends {
-		var life context.Context
-		life, t.end = context.WithCancel(context.Background())
+		var sendCtx context.Context
+		sendCtx, t.end = context.WithCancel(context.Background())
 		t.sending.Go(func() {
-			if p.AwaitMedia(life) == nil {
-				_ = NewBeacon(p.Endpoint(), 1, 2).Send(life, p.Transport()) // an end of the session is an error of the participant's
+			if p.AwaitMedia(sendCtx) == nil {
+				_ = NewBeacon(p.Endpoint(), 1, 2).Send(sendCtx, p.Transport()) // Participant.Err reports a session that ends
 			}
 		})
 	}
 	return t, nil
 }
 
-func (t *tenant) leave() {
+func (t *soakClient) leave() {
 	t.end()
 	t.sending.Wait()
 	t.Leave()
 }
 
-// Sample asks a node what it holds.
+// Sample reads a node's resource use from its metrics.
 func (n *Node) Sample(ctx context.Context) (s Sample, err error) {
 	raw, err := n.Get(ctx, "/metrics")
 	if err != nil {
@@ -184,7 +183,7 @@ func (n *Node) Sample(ctx context.Context) (s Sample, err error) {
 	return s, nil
 }
 
-// Metric returns the value of a metric without labels, from what Prometheus reads.
+// Metric returns the value of an unlabelled metric in a Prometheus exposition.
 func Metric(exposition []byte, name string) (float64, error) {
 	for l := range bytes.Lines(exposition) {
 		if value, ok := bytes.CutPrefix(l, []byte(name+" ")); ok {
@@ -194,18 +193,18 @@ func Metric(exposition []byte, name string) (float64, error) {
 	return 0, fmt.Errorf("read metrics: there is no %s", name)
 }
 
-// Growth returns what the last third of the samples holds in what the first third held, by their medians: 1 when nothing grew.
+// Growth returns the ratio of the medians of the last and the first third of the samples. 1 means no growth.
 func (s Soaked) Growth() (rss, goroutines float64) {
 	third := len(s.Samples) / 3
 	if third == 0 {
 		return 0, 0
 	}
-	middle := func(samples []Sample, value func(Sample) int64) float64 {
+	median := func(samples []Sample, value func(Sample) int64) float64 {
 		sorted := slices.SortedFunc(slices.Values(samples), func(a, b Sample) int { return cmp.Compare(value(a), value(b)) })
 		return float64(value(sorted[len(sorted)/2]))
 	}
 	grown := func(value func(Sample) int64) float64 {
-		return middle(s.Samples[len(s.Samples)-third:], value) / middle(s.Samples[:third], value)
+		return median(s.Samples[len(s.Samples)-third:], value) / median(s.Samples[:third], value)
 	}
 	return grown(func(s Sample) int64 { return s.RSS }), grown(func(s Sample) int64 { return s.Goroutines })
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 )
 
-func TestGrowthIsOfTheThirds(t *testing.T) {
+func TestGrowthComparesFirstAndLastThird(t *testing.T) {
 	var s load.Soaked
 	for k := range 9 {
 		sample := load.Sample{RSS: 100, Goroutines: 50}
@@ -14,7 +14,7 @@ func TestGrowthIsOfTheThirds(t *testing.T) {
 			sample = load.Sample{RSS: 110, Goroutines: 51}
 		}
 		if k == 1 || k == 7 {
-			sample.RSS *= 3 // one that says nothing
+			sample.RSS *= 3 // an outlier
 		}
 		s.Samples = append(s.Samples, sample)
 	}
@@ -22,7 +22,7 @@ func TestGrowthIsOfTheThirds(t *testing.T) {
 		t.Errorf("grew to %v and %v, want 1.1 and 1.02", rss, goroutines)
 	}
 	if rss, goroutines := (load.Soaked{}).Growth(); rss != 0 || goroutines != 0 {
-		t.Errorf("nothing grew to %v and %v", rss, goroutines)
+		t.Errorf("no samples grew to %v and %v", rss, goroutines)
 	}
 }
 
@@ -35,6 +35,6 @@ func TestMetric(t *testing.T) {
 		t.Errorf("%v, %v", v, err)
 	}
 	if _, err := load.Metric(exposition, "go_threads"); err == nil {
-		t.Error("found what is not there")
+		t.Error("found a missing metric")
 	}
 }

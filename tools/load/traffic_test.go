@@ -19,7 +19,7 @@ func parse(t *testing.T, raw []byte) *rtp.Packet {
 	return &p
 }
 
-func TestVideoIsValidVP8AndGoesOnAcrossWrap(t *testing.T) {
+func TestVideoIsValidVP8AcrossWrap(t *testing.T) {
 	const frames = 200
 	p := load.NewPublisher(1, 2, 65530)
 	seq, first := uint16(65530), uint32(0)
@@ -70,7 +70,7 @@ func TestVideoIsValidVP8AndGoesOnAcrossWrap(t *testing.T) {
 			if i == 0 {
 				key := f%90 == 0 || f == 130
 				if got := body[0]&1 == 0; got != key {
-					t.Fatalf("frame %d: key frame is %v, want %v", f, got, key)
+					t.Fatalf("frame %d: keyframe is %v, want %v", f, got, key)
 				}
 				if start := [3]byte(body[3:6]); key && start != [3]byte{0x9d, 0x01, 0x2a} {
 					t.Fatalf("frame %d: start code %x", f, start)

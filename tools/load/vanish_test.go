@@ -16,18 +16,18 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// goneTime bounds how long a node may keep what is left of participants who vanished: 60 s until a stream cannot be
-// resumed, 30 s until a leg is silent, and as much again.
-const goneTime = 150 * time.Second
+// cleanupTimeout bounds how long a node may keep the state of vanished participants: 60 s for stream resumption, 30 s for the
+// media timeout, and a margin.
+const cleanupTimeout = 150 * time.Second
 
 // After 20 joins to warm up, 200 more leave nothing behind, whether they leave or vanish.
 //
-// The heap can be compared only when no more participants linger at a time than in the warm-up: Go keeps the descriptor
-// of every goroutine that ever ran beside the others, and a map the room of its fullest hour. So the 200 come in rounds
-// of 40, half of whom leave before the other half vanishes, and each round is awaited.
+// Heap sizes are comparable only if no more participants linger at once than in the warm-up: Go keeps the descriptors
+// of its peak number of goroutines, and a map keeps its peak capacity. So the 200 come in rounds of 40, of which half
+// leave before the other half vanish, and each round is awaited.
 func TestVanishedParticipantsLeaveNothing(t *testing.T) {
 	const linger, rounds = 20, 5
-	node := started(t)
+	node := startTestNode(t)
 	churn(t, node, "warm", linger, (*participant.Participant).Abort)
 	before := settle(t, node)
 	heapBefore := heap(t, node)
@@ -35,9 +35,9 @@ func TestVanishedParticipantsLeaveNothing(t *testing.T) {
 	for i := range rounds {
 		churn(t, node, fmt.Sprintf("leave-%d", i), 200/rounds-linger, (*participant.Participant).Leave)
 		churn(t, node, fmt.Sprintf("vanish-%d", i), linger, (*participant.Participant).Abort)
-		most, _ := goroutines(t, node)
-		after := gone(t, node, before)
-		t.Logf("round %d: %d goroutines, %d after %v, heap %+v", i, most, before, after.Round(time.Second), heap(t, node))
+		peak, _ := goroutines(t, node)
+		after := awaitCleanup(t, node, before)
+		t.Logf("round %d: %d goroutines, %d after %v, heap %+v", i, peak, before, after.Round(time.Second), heap(t, node))
 	}
 	heapAfter := heap(t, node)
 	if grown := float64(heapAfter.Alloc)/float64(heapBefore.Alloc) - 1; grown > 0.05 {
@@ -45,8 +45,8 @@ func TestVanishedParticipantsLeaveNothing(t *testing.T) {
 	}
 }
 
-// gone waits until the node has as many goroutines as before and no room, and returns how long that took.
-func gone(t *testing.T, node *load.Node, before int) time.Duration {
+// awaitCleanup waits until the node has no room and no more goroutines than before, and returns how long that took.
+func awaitCleanup(t *testing.T, node *load.Node, before int) time.Duration {
 	t.Helper()
 	start := time.Now()
 	for {
@@ -55,8 +55,8 @@ func gone(t *testing.T, node *load.Node, before int) time.Duration {
 		if n == before && left == 0 {
 			return time.Since(start)
 		}
-		if time.Since(start) > goneTime {
-			t.Fatalf("%d goroutines and %d rooms are left %v after the last had gone, %d goroutines were there before:\n%s", n, left, goneTime, before, profile)
+		if time.Since(start) > cleanupTimeout {
+			t.Fatalf("%d goroutines and %d rooms are left %v after the last had gone, %d goroutines were there before:\n%s", n, left, cleanupTimeout, before, profile)
 		}
 		pause(t, time.Second)
 	}
@@ -86,7 +86,7 @@ func churn(t *testing.T, node *load.Node, room string, n int, end func(*particip
 	}
 }
 
-// pair joins two, lets each hear the other, and ends both.
+// pair joins two participants, waits until each receives the other's audio, and ends both.
 func pair(ctx context.Context, node *load.Node, room string, end func(*participant.Participant)) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -151,14 +151,14 @@ func settle(t *testing.T, node *load.Node) int {
 		if time.Since(since) >= still && rooms(t, node) == 0 && unresumable(start) {
 			return n
 		}
-		if time.Since(start) > goneTime {
-			t.Fatalf("%v after the warm-up the node still has %d rooms and %d goroutines:\n%s", goneTime, rooms(t, node), n, profile)
+		if time.Since(start) > cleanupTimeout {
+			t.Fatalf("%v after the warm-up the node still has %d rooms and %d goroutines:\n%s", cleanupTimeout, rooms(t, node), n, profile)
 		}
 		pause(t, time.Second)
 	}
 }
 
-// unresumable says that no stream of those who vanished before start can still be resumed.
+// unresumable reports whether the streams that vanished before start have all expired.
 func unresumable(start time.Time) bool { return time.Since(start) > 65*time.Second }
 
 func pause(t *testing.T, d time.Duration) {
@@ -178,7 +178,7 @@ func goroutines(t *testing.T, node *load.Node) (n int, profile string) {
 	return number(t, raw, total), string(raw)
 }
 
-// memory is what a heap profile says after a collection.
+// memory is read from a heap profile after a collection.
 type memory struct{ Alloc, Inuse int }
 
 var (
@@ -186,19 +186,18 @@ var (
 	heapInuse = regexp.MustCompile(`# HeapInuse = (\d+)`)
 )
 
-// heap is the least of ten collections: pools give up what they hold at the second, and what serves the question itself
-// comes and goes.
+// heap returns the minimum over ten collections: pools are emptied only by the second, and serving the request itself allocates.
 func heap(t *testing.T, node *load.Node) memory {
 	t.Helper()
-	var least memory
+	var lower memory
 	for i := range 10 {
 		raw := get(t, node, "/debug/pprof/heap?gc=1&debug=1")
 		now := memory{number(t, raw, heapAlloc), number(t, raw, heapInuse)}
-		if i == 0 || now.Alloc < least.Alloc {
-			least = now
+		if i == 0 || now.Alloc < lower.Alloc {
+			lower = now
 		}
 	}
-	return least
+	return lower
 }
 
 func number(t *testing.T, raw []byte, of *regexp.Regexp) int {

@@ -1,9 +1,10 @@
 // Package actor is a participant without a browser whose media decodes: VP8 and Opus that ffmpeg encodes once, sent in real time with
 // audio levels, sender reports and retransmissions.
 //
-// Each of the [Roles] has its own colour and tone. Once a second its picture flashes, and it beeps at the same instant if the [Script]
-// lets it speak. An actor answers a PLI by restarting picture and sound with the next frame, so the two stay together. Its wall clock is
-// wrong and the clock of its sound drifts, so only a receiver that follows the sender reports keeps lip sync.
+// Each of the [Roles] has its own colour and tone. Once a second its video flashes, and it beeps at the same instant if
+// the [Script] lets it speak. An actor answers a PLI by restarting video and audio with the next frame, so the two stay
+// in sync. Its wall clock is offset and its audio clock drifts, so only a receiver that follows the sender reports
+// keeps lip sync.
 package actor
 
 import (
@@ -18,7 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// Config says who plays what.
+// Config configures an [Actor].
 type Config struct {
 	Room     string
 	Role     int
@@ -34,16 +35,16 @@ type Config struct {
 // Actor is one participant who plays a role.
 type Actor struct {
 	*participant.Participant
-	sender *sender
-	ear    *ear
-	stop   context.CancelFunc
-	done   sync.WaitGroup
+	sender   *sender
+	receiver *receiver
+	stop     context.CancelFunc
+	done     sync.WaitGroup
 }
 
-// Join enters the room at a node. The actor sends whenever it has a media session, until [Actor.Vanish].
+// Join enters the room at a node. The actor sends whenever it has a media session, until [Actor.Abort].
 func Join(ctx context.Context, at *load.Node, cfg Config) (*Actor, error) {
 	s := newSender(cfg, time.Now())
-	a := &Actor{sender: s, ear: newEar()}
+	a := &Actor{sender: s, receiver: newReceiver()}
 	ssrcs := participant.SSRCs{Audio: s.audio.ssrc}
 	if !cfg.NoCamera {
 		ssrcs.Video, ssrcs.RTX = []uint32{s.camera.ssrc}, []uint32{s.camera.rtx.ssrc}
@@ -52,29 +53,29 @@ func Join(ctx context.Context, at *load.Node, cfg Config) (*Actor, error) {
 	var err error
 	a.Participant, err = participant.Join(ctx, participant.Config{
 		URL: at.URL, Domain: at.Domain, Room: cfg.Room, Name: Roles[cfg.Role].Name, SSRCs: ssrcs, Network: cfg.Network,
-		OnRTP: a.ear.rtp, OnBridge: a.ear.bridge,
-		OnRTCP:    func(compound []byte) { offer(s.feedback, slices.Clone(compound)) },
-		OnChannel: func() { offer(opened, struct{}{}) },
+		OnRTP: a.receiver.rtp, OnBridge: a.receiver.bridge,
+		OnRTCP:    func(compound []byte) { trySend(s.feedback, slices.Clone(compound)) },
+		OnChannel: func() { trySend(opened, struct{}{}) },
 		OnStanza:  func(_ []byte, st *stanza.Element) { cfg.OnStanza(st) },
 	})
 	if err != nil {
 		return nil, fmt.Errorf("join as %s: %w", Roles[cfg.Role].Name, err)
 	}
-	s.wire = func() wire {
+	s.writer = func() packetWriter {
 		if t := a.Transport(); t != nil {
 			return t
 		}
 		return nil
 	}
-	life, stop := context.WithCancel(context.Background())
+	runCtx, stop := context.WithCancel(context.Background())
 	a.stop = stop
-	a.done.Go(func() { s.run(life) })
+	a.done.Go(func() { s.run(runCtx) })
 	a.done.Go(func() {
 		for {
 			select {
 			case <-opened:
 				_ = a.RequestVideo(720, nil) // a channel that fails is opened again
-			case <-life.Done():
+			case <-runCtx.Done():
 				return
 			}
 		}
@@ -82,7 +83,7 @@ func Join(ctx context.Context, at *load.Node, cfg Config) (*Actor, error) {
 	return a, nil
 }
 
-func offer[T any](queue chan<- T, v T) {
+func trySend[T any](queue chan<- T, v T) {
 	select {
 	case queue <- v:
 	default:
@@ -118,8 +119,8 @@ func (a *Actor) Move(ctx context.Context, to *load.Node) error {
 	return a.MoveChannel(to.URL)
 }
 
-// Vanish ends the actor without a word to the node.
-func (a *Actor) Vanish() {
+// Abort disconnects the actor without notifying the node.
+func (a *Actor) Abort() {
 	a.stop()
 	a.done.Wait()
 	a.Participant.Abort()

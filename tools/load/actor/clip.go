@@ -15,14 +15,14 @@ import (
 	"github.com/pion/webrtc/v4/pkg/media/oggreader"
 )
 
-// Role is how an actor looks and sounds.
+// Role is an actor's colour, tone and video format.
 type Role struct {
 	Name          string
-	Colour        [3]uint8 // of the top three eighths of the picture. The next two are black or flash, the rest moves.
+	Colour        [3]uint8 // of the top 3/8 of the frame; the next 2/8 are black or flash, and the rest moves
 	Tone, Beep    int      // Hz; multiples of 50, so that every packet begins in the same phase
 	Width, Height int
-	Bitrate       int     // of the picture, in bit/s
-	Drift         float64 // how much too slow the sound's clock is
+	Bitrate       int     // of the video, in bit/s
+	Drift         float64 // relative slowness of the audio clock
 }
 
 // Roles are three people and, at the index [Screen], a shared screen.
@@ -38,9 +38,9 @@ const (
 	People = 3
 	// Screen is the role of a shared screen.
 	Screen = 3
-	// Amplitude is that of tones and beeps, of a full scale of 1.
+	// Amplitude of tones and beeps, relative to full scale.
 	Amplitude = 0.2
-	// FrameTime is the time between two pictures.
+	// FrameTime is the video frame interval.
 	FrameTime = 2 * packetTime
 
 	packetTime = 20 * time.Millisecond
@@ -51,7 +51,7 @@ const (
 type Clip struct {
 	Frames [][]byte // VP8; only the first is a keyframe
 	Voice  [][]byte // Opus: tone, and a beep at each flash
-	Noise  [][]byte // Opus: the room, while the actor listens
+	Noise  [][]byte // Opus: background noise while the actor listens
 }
 
 // Clips are those of all roles.
@@ -62,8 +62,8 @@ func Encode(ctx context.Context) (*Clips, error) {
 	var clips Clips
 	for i, r := range Roles {
 		var err error
-		if clips[i].Frames, err = encodePicture(ctx, r, i); err != nil {
-			return nil, fmt.Errorf("encode the picture of %s: %w", r.Name, err)
+		if clips[i].Frames, err = encodeVideo(ctx, r, i); err != nil {
+			return nil, fmt.Errorf("encode the video of %s: %w", r.Name, err)
 		}
 		if i == Screen {
 			continue
@@ -72,17 +72,17 @@ func Encode(ctx context.Context) (*Clips, error) {
 		// The beep is early by the encoder's delay of 6.5 ms, which RTP does not signal.
 		voice := fmt.Sprintf("aevalsrc='%g*(sin(2*PI*%d*t)+sin(2*PI*%d*t)*between(mod(t+0.0065,1),0.48,0.6))':s=48000[v];%s[n];[v][n]amix=normalize=0",
 			Amplitude, r.Tone, r.Beep, noise)
-		if clips[i].Voice, err = encodeSound(ctx, voice); err == nil {
-			clips[i].Noise, err = encodeSound(ctx, noise)
+		if clips[i].Voice, err = encodeAudio(ctx, voice); err == nil {
+			clips[i].Noise, err = encodeAudio(ctx, noise)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("encode the sound of %s: %w", r.Name, err)
+			return nil, fmt.Errorf("encode the audio of %s: %w", r.Name, err)
 		}
 	}
 	return &clips, nil
 }
 
-// Successors returns the pairs of frames that follow each other in a clip, by their CRC-32. A delta frame decodes to the right picture
+// Successors returns the pairs of consecutive frames in the clips, by their CRC-32. A delta frame decodes correctly
 // only in such a pair.
 func (c *Clips) Successors() map[[2]uint32]bool {
 	pairs := map[[2]uint32]bool{}
@@ -94,7 +94,7 @@ func (c *Clips) Successors() map[[2]uint32]bool {
 	return pairs
 }
 
-func encodePicture(ctx context.Context, r Role, seed int) ([][]byte, error) {
+func encodeVideo(ctx context.Context, r Role, seed int) ([][]byte, error) {
 	band := "drawbox=y=ih*3/8:h=ih/4:t=fill:c="
 	graph := fmt.Sprintf("testsrc2=s=%dx%d:r=25,noise=alls=12:allf=t:all_seed=%d,pad=%d:%d:0:oh-ih:0x%x,%sblack",
 		r.Width, r.Height*3/16*2, seed+1, r.Width, r.Height, r.Colour[:], band)
@@ -116,7 +116,7 @@ func encodePicture(ctx context.Context, r Role, seed int) ([][]byte, error) {
 	})
 }
 
-func encodeSound(ctx context.Context, graph string) ([][]byte, error) {
+func encodeAudio(ctx context.Context, graph string) ([][]byte, error) {
 	raw, err := encode(ctx, graph, "-c:a libopus -application voip -b:a 32k -page_duration 20000 -f ogg") // a page per packet
 	if err != nil {
 		return nil, err
@@ -150,11 +150,11 @@ func collect(count time.Duration, next func() ([]byte, error)) (all [][]byte, er
 func encode(ctx context.Context, graph, options string) ([]byte, error) {
 	args := []string{"-v", "error", "-nostdin", "-filter_complex", graph, "-t", fmt.Sprint(clipTime.Seconds())}
 	cmd := exec.CommandContext(ctx, "ffmpeg", append(append(args, strings.Fields(options)...), "-")...)
-	var said bytes.Buffer
-	cmd.Stderr = &said
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	raw, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("run ffmpeg: %w: %s", err, &said)
+		return nil, fmt.Errorf("run ffmpeg: %w: %s", err, &stderr)
 	}
 	return raw, nil
 }

@@ -2,7 +2,7 @@ package actor
 
 import "time"
 
-// Nobody is the role of silence, and of a picture that shows none of the [Roles].
+// Nobody is the role of silence, and of video that shows none of the [Roles].
 const Nobody = -1
 
 // Script says who speaks when. The first People roles take turns from Origin on.

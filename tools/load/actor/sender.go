@@ -18,8 +18,8 @@ const (
 	ticksPerDTX    = 20
 )
 
-// wire takes packets in clear.
-type wire interface {
+// packetWriter accepts unencrypted packets.
+type packetWriter interface {
 	WriteRTP(packet []byte) error
 	WriteRTCP(compound []byte) error
 }
@@ -27,12 +27,12 @@ type wire interface {
 // sender makes the media of one actor. Only run's goroutine uses it, except for feedback and the videos' switches.
 type sender struct {
 	Config
-	wire           func() wire // nil while there is no session
+	writer         func() packetWriter // nil while there is no session
 	random         *rand.Rand
 	tick           time.Duration
 	audio          track
 	camera, screen video
-	position       int // in the clip of the sound, which follows the camera's
+	position       int // in the audio clip, which follows the camera's
 	feedback       chan []byte
 }
 
@@ -61,7 +61,7 @@ func (s *sender) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case compound := <-s.feedback:
-			s.answer(compound)
+			s.handleRTCP(compound)
 		case <-timer.C:
 			due := s.audio.origin.Add(time.Duration(n) * s.tick)
 			s.send(n, due)
@@ -77,14 +77,14 @@ func (s *sender) send(n int, due time.Time) {
 		s.sendFrame(&s.screen, due)
 	}
 	clip := s.Clips[s.Role]
-	sound, level := clip.Noise[s.position], byte(levelNoise)
+	payload, level := clip.Noise[s.position], byte(levelNoise)
 	speaks := s.Script.Speaker(due) == s.Role
 	if speaks {
-		sound, level = clip.Voice[s.position], 0x80|levelVoice
+		payload, level = clip.Voice[s.position], 0x80|levelVoice
 	}
 	s.position++
 	if speaks || !s.DTX || n%ticksPerDTX == 0 {
-		p := s.audio.packet(payloadOpus, s.audio.base+uint32(n)*960, sound)
+		p := s.audio.packet(payloadOpus, s.audio.base+uint32(n)*960, payload)
 		_ = p.SetExtension(extensionLevel, []byte{level}) // the ID and the size are valid
 		s.write(p)
 	}
@@ -113,13 +113,13 @@ func (s *sender) report(now time.Time) {
 	}
 	for _, r := range reports {
 		if raw, err := r.Marshal(); err == nil {
-			s.transmit(wire.WriteRTCP, raw)
+			s.transmit(packetWriter.WriteRTCP, raw)
 		}
 	}
 }
 
-func (s *sender) answer(compound []byte) {
-	packets, _ := rtcp.Unmarshal(compound) // what does not parse asks for nothing
+func (s *sender) handleRTCP(compound []byte) {
+	packets, _ := rtcp.Unmarshal(compound) // malformed feedback is ignored
 	for _, packet := range packets {
 		for _, v := range []*video{&s.camera, &s.screen} {
 			switch p := packet.(type) {
@@ -146,13 +146,13 @@ func (s *sender) retransmit(v *video, nacks []rtcp.NackPair) {
 
 func (s *sender) write(p *rtp.Packet) {
 	if raw, err := p.Marshal(); err == nil {
-		s.transmit(wire.WriteRTP, raw)
+		s.transmit(packetWriter.WriteRTP, raw)
 	}
 }
 
 // transmit ignores errors: a packet that a dead session refuses is lost, as a browser's would be.
-func (s *sender) transmit(write func(wire, []byte) error, raw []byte) {
-	if w := s.wire(); w != nil && s.random.Float64() >= s.Loss {
+func (s *sender) transmit(write func(packetWriter, []byte) error, raw []byte) {
+	if w := s.writer(); w != nil && s.random.Float64() >= s.Loss {
 		_ = write(w, raw)
 	}
 }

@@ -43,20 +43,20 @@ func (t *track) packet(payloadType uint8, timestamp uint32, payload []byte) *rtp
 	}
 }
 
-// report returns a sender report by a wall clock that is wrong by skew.
+// report returns a sender report from a wall clock that is off by skew.
 func (t *track) report(now time.Time, skew time.Duration) rtcp.Packet {
 	wall := t.origin.Add(now.Sub(t.origin) + skew)
 	ntp := uint64(wall.Unix()+ntpEpoch)<<32 | uint64(wall.Nanosecond())<<32/1e9
 	return &rtcp.SenderReport{SSRC: t.ssrc, NTPTime: ntp, RTPTime: t.timestamp(now), PacketCount: t.packets, OctetCount: t.octets}
 }
 
-// video plays a clip over and over, and from its start when a keyframe is wanted.
+// video loops a clip, and restarts it when a keyframe is requested.
 type video struct {
 	track
 	rtx         track
 	frames      [][]byte
 	position    int // of the next frame
-	picture     uint16
+	pictureID   uint16
 	history     [historySize]*rtp.Packet
 	on          atomic.Bool
 	keyframeDue bool
@@ -73,10 +73,10 @@ func (v *video) advance() int {
 
 // packetize follows RFC 7741, with a picture ID of 15 bits.
 func (v *video) packetize(frame []byte, captured time.Time) (packets []*rtp.Packet) {
-	v.picture++
+	v.pictureID++
 	for first := byte(0x90); len(frame) > 0; first = 0x80 {
 		n := min(len(frame), maxFragment)
-		payload := binary.BigEndian.AppendUint16(append(make([]byte, 0, 4+n), first, 0x80), v.picture|0x8000)
+		payload := binary.BigEndian.AppendUint16(append(make([]byte, 0, 4+n), first, 0x80), v.pictureID|0x8000)
 		p := v.packet(payloadVP8, v.timestamp(captured), append(payload, frame[:n]...))
 		frame = frame[n:]
 		p.Marker = len(frame) == 0
@@ -86,7 +86,7 @@ func (v *video) packetize(frame []byte, captured time.Time) (packets []*rtp.Pack
 	return packets
 }
 
-// retransmission follows RFC 4588. It returns nil for a packet that is forgotten.
+// retransmission follows RFC 4588. It returns nil for a packet that is no longer in the history.
 func (v *video) retransmission(sequence uint16) *rtp.Packet {
 	lost := v.history[sequence%historySize]
 	if lost == nil || lost.SequenceNumber != sequence {

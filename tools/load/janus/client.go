@@ -16,13 +16,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// Config says who joins.
+// Config configures a [Client].
 type Config struct {
 	URL     string
-	ID      int                 // of who sends, not 0; other clients subscribe to it
-	SSRCs   *participant.SSRCs  // nil for one who only receives
+	ID      int                 // non-zero publisher ID, which other clients subscribe to
+	SSRCs   *participant.SSRCs  // nil for a receive-only client
 	Codec   uint8               // payload type of video
-	Network participant.Network // nil for this machine's own
+	Network participant.Network // nil for the host's network
 	OnRTP   func(*rtp.Header, []byte, time.Time)
 	OnRTCP  func([]byte)
 }
@@ -31,23 +31,23 @@ type Config struct {
 type Client struct {
 	cfg     Config
 	ws      *websocket.Conn
-	life    context.Context
-	end     context.CancelFunc
+	ctx     context.Context
+	cancel  context.CancelFunc
 	done    sync.WaitGroup
 	session uint64
 	next    atomic.Int64
 
 	mu      sync.Mutex
 	pending map[string]chan message
-	up      chan struct{} // has room for what Janus says of each handle: that media flows
+	up      chan struct{} // buffers the webrtcup event of each handle
 
-	sending   uint64 // handles
-	receiving uint64
-	Out       *participant.Transport // nil until Publish
-	In        *participant.Transport // nil until Subscribe
+	publisherHandle  uint64
+	subscriberHandle uint64
+	Out              *participant.Transport // nil until Publish
+	In               *participant.Transport // nil until Subscribe
 }
 
-// message is what Janus says.
+// message is a response or an event from Janus.
 type message struct {
 	Janus       string `json:"janus"`
 	Transaction string `json:"transaction"`
@@ -79,7 +79,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	}
 	ws.SetReadLimit(4 << 20)
 	c := &Client{cfg: cfg, ws: ws, pending: make(map[string]chan message), up: make(chan struct{}, 2)}
-	c.life, c.end = context.WithCancel(context.Background())
+	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.done.Go(c.read)
 	m, err := c.request(ctx, map[string]any{"janus": "create"}, false)
 	if err != nil {
@@ -92,7 +92,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 
 func (c *Client) read() {
 	for {
-		_, raw, err := c.ws.Read(c.life)
+		_, raw, err := c.ws.Read(c.ctx)
 		if err != nil {
 			return
 		}
@@ -157,7 +157,7 @@ func (c *Client) attach(ctx context.Context) (uint64, error) {
 	return m.Data.ID, nil
 }
 
-func (c *Client) ask(ctx context.Context, handle uint64, body map[string]any, with *jsep) (message, error) {
+func (c *Client) sendMessage(ctx context.Context, handle uint64, body map[string]any, with *jsep) (message, error) {
 	full := map[string]any{"janus": "message", "handle_id": handle, "body": body}
 	if with != nil {
 		full["jsep"] = with
@@ -169,12 +169,12 @@ func (c *Client) ask(ctx context.Context, handle uint64, body map[string]any, wi
 	return m, nil
 }
 
-// Publish begins to send. It returns once media is connected.
+// Publish starts sending. It returns once media is connected.
 func (c *Client) Publish(ctx context.Context) (err error) {
-	if c.sending, err = c.attach(ctx); err != nil {
+	if c.publisherHandle, err = c.attach(ctx); err != nil {
 		return err
 	}
-	if _, err := c.ask(ctx, c.sending, map[string]any{"request": "join", "ptype": "publisher", "room": roomNumber, "id": c.cfg.ID}, nil); err != nil {
+	if _, err := c.sendMessage(ctx, c.publisherHandle, map[string]any{"request": "join", "ptype": "publisher", "room": roomNumber, "id": c.cfg.ID}, nil); err != nil {
 		return err
 	}
 	if c.Out, err = participant.NewTransportOn(c.cfg.Network, nil, c.cfg.OnRTCP); err != nil {
@@ -184,7 +184,7 @@ func (c *Client) Publish(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	m, err := c.ask(ctx, c.sending, map[string]any{"request": "publish"}, &jsep{"offer", sdp})
+	m, err := c.sendMessage(ctx, c.publisherHandle, map[string]any{"request": "publish"}, &jsep{"offer", sdp})
 	if err != nil {
 		return err
 	}
@@ -197,15 +197,14 @@ func (c *Client) Publish(ctx context.Context) (err error) {
 		return err
 	}
 	select {
-	case <-c.up: // nobody can subscribe before
+	case <-c.up: // nobody can subscribe before that
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("wait until media flows: %w", ctx.Err())
 	}
 }
 
-// Subscribe begins to get what the senders of those ids send, beside what the client gets already. It returns once media is
-// connected.
+// Subscribe adds the given publishers to the client's subscription. It returns once media is connected.
 func (c *Client) Subscribe(ctx context.Context, ids ...int) error {
 	var streams []map[string]any
 	for _, id := range ids {
@@ -215,7 +214,7 @@ func (c *Client) Subscribe(ctx context.Context, ids ...int) error {
 	first := c.In == nil
 	if first {
 		var err error
-		if c.receiving, err = c.attach(ctx); err != nil {
+		if c.subscriberHandle, err = c.attach(ctx); err != nil {
 			return err
 		}
 		if c.In, err = participant.NewTransportOn(c.cfg.Network, c.cfg.OnRTP, nil); err != nil {
@@ -223,7 +222,7 @@ func (c *Client) Subscribe(ctx context.Context, ids ...int) error {
 		}
 		body = map[string]any{"request": "join", "ptype": "subscriber", "room": roomNumber, "streams": streams}
 	}
-	m, err := c.ask(ctx, c.receiving, body, nil)
+	m, err := c.sendMessage(ctx, c.subscriberHandle, body, nil)
 	if err != nil {
 		return err
 	}
@@ -234,12 +233,12 @@ func (c *Client) Subscribe(ctx context.Context, ids ...int) error {
 	if err != nil {
 		return err
 	}
-	// Janus checks at once when it has the answer, and again only after a second: we are ready before.
+	// Janus sends a connectivity check as soon as it has the answer and retries only after a second, so start ICE first.
 	connected := make(chan error, 1)
 	if first {
 		c.done.Go(func() { connected <- c.In.Connect(ctx, readRemote(m.JSEP.SDP)) })
 	}
-	if _, err := c.ask(ctx, c.receiving, map[string]any{"request": "start", "room": roomNumber}, &jsep{"answer", sdp}); err != nil {
+	if _, err := c.sendMessage(ctx, c.subscriberHandle, map[string]any{"request": "start", "room": roomNumber}, &jsep{"answer", sdp}); err != nil {
 		return err
 	}
 	if !first {
@@ -256,6 +255,6 @@ func (c *Client) Close() {
 		}
 	}
 	_ = c.ws.CloseNow()
-	c.end()
+	c.cancel()
 	c.done.Wait()
 }

@@ -15,7 +15,7 @@ const (
 
 // offer describes what a client sends. Several encodings are simulcast by SSRC.
 func offer(t *participant.Transport, ssrcs participant.SSRCs, codec uint8) (string, error) {
-	transport, err := lines(t)
+	transport, err := transportLines(t)
 	if err != nil {
 		return "", err
 	}
@@ -26,7 +26,7 @@ func offer(t *participant.Transport, ssrcs participant.SSRCs, codec uint8) (stri
 	}
 	b.WriteString("v=0\r\no=- 1 1 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\n" + bundle + "\r\na=msid-semantic: WMS s\r\n")
 	fmt.Fprintf(&b, "m=audio 9 UDP/TLS/RTP/SAVPF %d\r\nc=IN IP4 0.0.0.0\r\na=mid:0\r\na=sendonly\r\n%sa=rtpmap:%[1]d opus/48000/2\r\n", payloadOpus, transport)
-	b.WriteString("a=extmap:1 urn:ietf:params:rtp-hdrext:ssrc-audio-level\r\n" + congestion)
+	b.WriteString("a=extmap:1 urn:ietf:params:rtp-hdrext:ssrc-audio-level\r\n" + twccExtmap)
 	fmt.Fprintf(&b, "a=msid:s a\r\na=ssrc:%d cname:load\r\n", ssrcs.Audio)
 	if len(ssrcs.Video) == 0 {
 		return b.String(), nil
@@ -36,7 +36,7 @@ func offer(t *participant.Transport, ssrcs participant.SSRCs, codec uint8) (stri
 		name = "AV1"
 	}
 	fmt.Fprintf(&b, "m=video 9 UDP/TLS/RTP/SAVPF %d\r\nc=IN IP4 0.0.0.0\r\na=mid:1\r\na=sendonly\r\n%sa=rtpmap:%[1]d %[3]s/90000\r\n", codec, transport, name)
-	fmt.Fprintf(&b, "a=rtcp-fb:%d ccm fir\r\na=rtcp-fb:%[1]d nack\r\na=rtcp-fb:%[1]d nack pli\r\na=rtcp-fb:%[1]d transport-cc\r\n%s", codec, congestion)
+	fmt.Fprintf(&b, "a=rtcp-fb:%d ccm fir\r\na=rtcp-fb:%[1]d nack\r\na=rtcp-fb:%[1]d nack pli\r\na=rtcp-fb:%[1]d transport-cc\r\n%s", codec, twccExtmap)
 	b.WriteString("a=msid:s v\r\n")
 	if len(ssrcs.Video) > 1 {
 		b.WriteString("a=ssrc-group:SIM")
@@ -51,11 +51,11 @@ func offer(t *participant.Transport, ssrcs participant.SSRCs, codec uint8) (stri
 	return b.String(), nil
 }
 
-const congestion = "a=extmap:5 http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01\r\n"
+const twccExtmap = "a=extmap:5 http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01\r\n"
 
-// answer takes everything that Janus offers.
+// answer accepts everything that Janus offers.
 func answer(offered string, t *participant.Transport) (string, error) {
-	transport, err := lines(t)
+	transport, err := transportLines(t)
 	if err != nil {
 		return "", err
 	}
@@ -76,8 +76,8 @@ func answer(offered string, t *participant.Transport) (string, error) {
 	return b.String(), nil
 }
 
-// lines are those of a transport in each media section: ours is always the DTLS client.
-func lines(t *participant.Transport) (string, error) {
+// transportLines returns the transport attributes of a media section. This side is always the DTLS client.
+func transportLines(t *participant.Transport) (string, error) {
 	ufrag, pwd, fingerprint, err := t.Local()
 	if err != nil {
 		return "", err

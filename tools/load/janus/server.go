@@ -1,8 +1,8 @@
-// Package janus is Janus as Debian ships it, as a peer that nodes are measured beside: the video room plugin over WebSockets.
+// Package janus runs Debian's Janus, with the video room plugin over WebSockets, as a reference in benchmarks.
 //
-// A client has one session with a handle for what it sends and one for all that it gets (a subscription of many streams on one
-// PeerConnection). What others begin to send later is added to the subscription by an offer of Janus. Janus gathers no
-// candidates on loopback: its media goes to another address of this machine, which the kernel takes the same way.
+// A client has one session with one handle for publishing and one for a multistream subscription on a single
+// PeerConnection. Janus adds later publishers to the subscription with a new offer. It gathers no loopback candidates,
+// so its media uses another local address, which the kernel routes the same way.
 package janus
 
 import (
@@ -18,19 +18,19 @@ import (
 )
 
 const (
-	program    = "janus"
-	roomNumber = 1234
-	startTime  = 20 * time.Second
+	program      = "janus"
+	roomNumber   = 1234
+	startTimeout = 20 * time.Second
 )
 
 // Server is Janus as a child process, with one room.
 type Server struct {
 	*load.Process
-	URL    string // of the WebSocket
-	folder string
+	URL string // of the WebSocket
+	dir string
 }
 
-// Where Debian's package has its modules.
+// libraries are the module folders of Debian's package.
 var libraries = []string{"/usr/lib/*/janus", "/usr/lib/janus"}
 
 // Start runs Janus on a free port of loopback for signalling.
@@ -48,7 +48,7 @@ func Start(ctx context.Context) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a folder for janus: %w", err)
 	}
-	s := &Server{folder: folder}
+	s := &Server{dir: folder}
 	port, err := freePort()
 	if err == nil {
 		err = s.configure(modules, port)
@@ -79,11 +79,11 @@ func freePort() (int, error) {
 
 // configure writes what differs from the defaults: no other plugins and transports, and no limit of bitrate or people.
 func (s *Server) configure(modules string, port int) error {
-	disable := func(kind, but string) string {
+	disable := func(kind, except string) string {
 		files, _ := filepath.Glob(filepath.Join(modules, kind, "*.so")) // the pattern is ours
 		var names []string
 		for _, f := range files {
-			if !strings.Contains(f, but) {
+			if !strings.Contains(f, except) {
 				names = append(names, filepath.Base(f))
 			}
 		}
@@ -103,7 +103,7 @@ nat: { nice_debug = false }
 plugins: { disable = %[3]q }
 transports: { disable = %[4]q }
 events: { broadcast = false }
-`, s.folder, modules, disable("plugins", "videoroom"), disable("transports", "websockets")),
+`, s.dir, modules, disable("plugins", "videoroom"), disable("transports", "websockets")),
 		"janus.transport.websockets.jcfg": fmt.Sprintf(`general: {
 	json = "compact"
 	ws = true
@@ -125,7 +125,7 @@ room-%d: {
 }
 `, roomNumber),
 	} {
-		if err := os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600); err != nil {
 			return fmt.Errorf("configure janus: %w", err)
 		}
 	}
@@ -133,7 +133,7 @@ room-%d: {
 }
 
 func (s *Server) listening(ctx context.Context, port int) error {
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -153,6 +153,6 @@ func (s *Server) listening(ctx context.Context, port int) error {
 // Stop ends Janus and removes its configuration.
 func (s *Server) Stop() error {
 	err := s.Process.Stop()
-	_ = os.RemoveAll(s.folder)
+	_ = os.RemoveAll(s.dir)
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Features are the disco features of the stock client (August 2026) as it answers them to the focus.
+// Features are the disco features of the stock client (August 2026).
 var Features = []string{
 	"http://jabber.org/protocol/caps",
 	"http://jitsi.org/json-encoded-sources",

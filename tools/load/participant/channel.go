@@ -19,36 +19,36 @@ type Mapping struct {
 	VideoType string `json:"videoType"`
 }
 
-// How often and how soon a bridge channel is opened again.
+// Retries of the bridge channel's WebSocket.
 const (
-	channelTries = 20
-	channelAgain = 200 * time.Millisecond
+	maxChannelAttempts = 20
+	channelRedialDelay = 200 * time.Millisecond
 )
 
-// ReopenChannel opens the bridge channel once more, as soon as an offer says that it is at the node with these WebSockets.
+// ReopenChannel reopens the bridge channel as soon as an offer places it under the given WebSocket scheme and host.
 func (p *Participant) ReopenChannel(ctx context.Context, sockets string) error {
 	for {
 		p.mu.Lock()
-		o, session := p.moved, p.transport
+		o, session := p.lastOffer, p.transport
 		p.mu.Unlock()
 		if strings.HasPrefix(o.webSocket, sockets+"/") {
 			return p.openChannel(ctx, o.webSocket, session)
 		}
 		select {
-		case <-time.After(channelAgain / 10):
+		case <-time.After(channelRedialDelay / 10):
 		case <-ctx.Done():
 			return fmt.Errorf("no channel at %s is offered: %w", sockets, ctx.Err())
 		}
 	}
 }
 
-// openChannel opens the bridge channel of the session whose transport is session. It is read until the session ends.
+// openChannel opens the bridge channel of a session, and reads it until the session ends.
 func (p *Participant) openChannel(ctx context.Context, url string, session *Transport) error {
-	client, over := dialer(p.cfg.Network)
-	defer over()
+	client, cleanup := dialer(p.cfg.Network)
+	defer cleanup()
 	ws, _, err := websocket.Dial(ctx, url, &websocket.DialOptions{HTTPClient: client})
-	for tries := 0; err != nil && tries < channelTries && ctx.Err() == nil; tries++ { // as clients do: its node may be about to change
-		time.Sleep(channelAgain)
+	for tries := 0; err != nil && tries < maxChannelAttempts && ctx.Err() == nil; tries++ { // as clients do: its node may be about to change
+		time.Sleep(channelRedialDelay)
 		ws, _, err = websocket.Dial(ctx, url, &websocket.DialOptions{HTTPClient: client})
 	}
 	if err != nil {
@@ -60,7 +60,7 @@ func (p *Participant) openChannel(ctx context.Context, url string, session *Tran
 	if !ended {
 		p.channel = ws
 	}
-	asked := p.asked
+	constraints := p.constraints
 	p.mu.Unlock()
 	if ended {
 		_ = ws.CloseNow()
@@ -68,20 +68,19 @@ func (p *Participant) openChannel(ctx context.Context, url string, session *Tran
 	}
 	p.done.Go(func() {
 		for {
-			_, raw, err := ws.Read(p.life)
+			_, raw, err := ws.Read(p.ctx)
 			if err != nil {
 				return
 			}
 			p.bridgeMessage(raw)
 		}
 	})
-	return p.greet(asked)
+	return p.sendInitialMessages(constraints)
 }
 
-// greet sends what a client sends on a new channel.
-func (p *Participant) greet(asked map[string]any) error {
-	if asked == nil {
-		asked = map[string]any{
+func (p *Participant) sendInitialMessages(constraints map[string]any) error {
+	if constraints == nil {
+		constraints = map[string]any{
 			"colibriClass": receiverConstraints, "lastN": -1, "defaultConstraints": map[string]any{"maxHeight": 720},
 		}
 	}
@@ -92,15 +91,15 @@ func (p *Participant) greet(asked map[string]any) error {
 			return err
 		}
 	}
-	return p.Bridge(asked)
+	return p.Bridge(constraints)
 }
 
 const receiverConstraints = "ReceiverVideoConstraints"
 
-// RequestVideo asks for the cameras of some endpoints in heights of their own, and for all others in the height given.
-func (p *Participant) RequestVideo(height int, own map[string]int) error {
+// RequestVideo sets the receiver constraints: a height per endpoint for some cameras, and a default for all others.
+func (p *Participant) RequestVideo(height int, overrides map[string]int) error {
 	constraints := map[string]any{}
-	for endpoint, h := range own {
+	for endpoint, h := range overrides {
 		constraints[endpoint+"-v0"] = map[string]any{"maxHeight": h}
 	}
 	return p.Bridge(map[string]any{
@@ -108,8 +107,7 @@ func (p *Participant) RequestVideo(height int, own map[string]int) error {
 	})
 }
 
-// Bridge sends one JSON message over the bridge channel. What it asks for as a receiver is asked for again when the channel is opened
-// anew, as clients do.
+// Bridge sends a JSON message on the bridge channel. Receiver constraints are sent again when the channel reopens, as clients do.
 func (p *Participant) Bridge(message any) error {
 	raw, err := json.Marshal(message)
 	if err != nil {
@@ -118,7 +116,7 @@ func (p *Participant) Bridge(message any) error {
 	p.mu.Lock()
 	ws, dataChannel := p.channel, p.dataChannel
 	if m, ok := message.(map[string]any); ok && m["colibriClass"] == receiverConstraints {
-		p.asked = m
+		p.constraints = m
 	}
 	p.mu.Unlock()
 	if dataChannel != nil {
@@ -128,7 +126,7 @@ func (p *Participant) Bridge(message any) error {
 	if ws == nil {
 		return fmt.Errorf("send on the bridge channel: it is not open")
 	}
-	return ws.Write(p.life, websocket.MessageText, raw)
+	return ws.Write(p.ctx, websocket.MessageText, raw)
 }
 
 func (p *Participant) bridgeMessage(raw []byte) {
@@ -150,5 +148,5 @@ func (p *Participant) bridgeMessage(raw []byte) {
 	if p.cfg.OnBridge != nil {
 		p.cfg.OnBridge(raw)
 	}
-	p.tell()
+	p.notify()
 }

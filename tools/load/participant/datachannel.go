@@ -33,7 +33,7 @@ func (p *Participant) openDataChannel(session *Transport) error {
 	if !ended {
 		p.dataChannel = channel
 	}
-	asked := p.asked
+	constraints := p.constraints
 	p.mu.Unlock()
 	if ended {
 		return nil
@@ -48,5 +48,5 @@ func (p *Participant) openDataChannel(session *Transport) error {
 			p.bridgeMessage(slices.Clone(b[:n]))
 		}
 	})
-	return p.greet(asked)
+	return p.sendInitialMessages(constraints)
 }

@@ -30,7 +30,7 @@ const (
 	payloadRTX  = 96
 )
 
-// offer is what a session-initiate says.
+// offer is a parsed session-initiate or transport-info.
 type offer struct {
 	sid           string
 	initiator     string
@@ -39,7 +39,7 @@ type offer struct {
 	webSocket     string
 	sctp          bool
 	socket        string                    // of the node that a restart goes to
-	restart       string                    // ice-generation, "": it is no restart
+	restart       string                    // ice-generation; "" unless it is a restart
 	payloads      map[string]map[int]string // content name -> payload type -> codec name
 }
 
@@ -75,7 +75,7 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 		}
 		f := t.Child(nsDTLS, "fingerprint")
 		if f == nil && o.restart != "" {
-			f = &stanza.Element{} // the association goes on
+			f = &stanza.Element{} // the DTLS association is kept
 		}
 		if f == nil {
 			return o, fmt.Errorf("content %s has no fingerprint", name)
@@ -98,7 +98,7 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 	return o, nil
 }
 
-// SSRCs are the numbers a participant sends with. Video has one encoding per entry.
+// SSRCs are those that a participant sends on. Video has one entry per encoding.
 type SSRCs struct {
 	Audio uint32
 	Video []uint32
@@ -159,7 +159,7 @@ func (p *Participant) videoSources(name string) string {
 // screenJingle returns the source-add or source-remove of the participant's screen.
 func (p *Participant) screenJingle(action string, ssrc, rtx uint32) string {
 	p.mu.Lock()
-	o := p.moved
+	o := p.lastOffer
 	p.mu.Unlock()
 	name, msid := p.Endpoint()+"-v1", p.Endpoint()+"-video-1-1 "+p.Endpoint()+"-screen"
 	return fmt.Sprintf(
@@ -176,7 +176,7 @@ func (p *Participant) SignalScreen(shared bool, ssrc, rtx uint32) {
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.RoomJID(), p.screenJingle(action, ssrc, rtx)))
 }
 
-// Share adds the participant's screen to the conference, to be sent with these numbers, once the node has said yes.
+// Share announces a screen source with the given SSRCs, and waits until the node has accepted it.
 func (p *Participant) Share(ctx context.Context, ssrc, rtx uint32) error {
 	name := p.Endpoint() + "-v1"
 	answer, err := p.stream.Request(ctx, p.RoomJID()+"/focus", "set", p.screenJingle("source-add", ssrc, rtx))

@@ -24,7 +24,7 @@ func (p *Participant) keepChannel(session *Transport) {
 		if url == "" {
 			return
 		}
-		ctx, cancel := context.WithCancel(p.life)
+		ctx, cancel := context.WithCancel(p.ctx)
 		p.done.Go(func() {
 			_ = p.Await(ctx, "another URL", func(State) bool { return p.channelURL(session) != url })
 			cancel()
@@ -47,12 +47,12 @@ func (p *Participant) MoveChannel(to string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	node, nodeErr := neturl.Parse(to)
-	channel, err := neturl.Parse(p.moved.webSocket)
+	channel, err := neturl.Parse(p.lastOffer.webSocket)
 	if err = errors.Join(nodeErr, err); err != nil {
 		return fmt.Errorf("move the bridge channel: %w", err)
 	}
 	channel.Host = node.Host
-	p.moved.webSocket = channel.String()
+	p.lastOffer.webSocket = channel.String()
 	return nil
 }
 
@@ -60,16 +60,16 @@ func (p *Participant) MoveChannel(to string) error {
 func (p *Participant) channelURL(session *Transport) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.transport != session || p.life.Err() != nil {
+	if p.transport != session || p.ctx.Err() != nil {
 		return ""
 	}
-	return p.moved.webSocket
+	return p.lastOffer.webSocket
 }
 
 // serveChannel reads one bridge channel until it or ctx ends.
 func (p *Participant) serveChannel(ctx context.Context, url string, session *Transport) (opened bool) {
-	client, over := dialer(p.cfg.Network)
-	defer over()
+	client, cleanup := dialer(p.cfg.Network)
+	defer cleanup()
 	dialing, cancel := context.WithTimeout(ctx, channelDialTimeout)
 	defer cancel()
 	ws, _, err := websocket.Dial(dialing, url, &websocket.DialOptions{HTTPClient: client})

@@ -8,19 +8,18 @@ import (
 	"net/netip"
 )
 
-// Network is where the sockets of a participant are opened, for those who shall not stand on this machine's own network: a
-// host of the lab is one.
+// Network opens a participant's sockets somewhere other than on the host's network, such as in a lab namespace.
 type Network interface {
 	Addr() netip.Addr // of the host, for its only ICE candidate
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	ListenPacket(address string) (net.PacketConn, error)
 }
 
-// dialer is how a participant of that network opens WebSockets. What is returned second is to be called when the dial is over.
+// dialer returns the HTTP client for WebSockets on a network, and a function to call after the dial.
 func dialer(n Network) (*http.Client, func()) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	if n != nil {
 		transport.DialContext = n.Dial
 	}
-	return &http.Client{Transport: transport}, transport.CloseIdleConnections // of a dial that was refused
+	return &http.Client{Transport: transport}, transport.CloseIdleConnections // left by a rejected dial
 }

@@ -1,9 +1,8 @@
-// Package participant is a client of a node without a browser: it speaks what the stock client speaks (XMPP over
-// WebSocket with stream management, the conference request, presence, Jingle, the bridge channel) and carries real ICE,
-// DTLS and SRTP. Tests play the contract with it, the benchmark loads a node with many of them.
+// Package participant is a client without a browser. It uses the stock client's protocols (XMPP over WebSocket with
+// stream management, the conference request, presence, Jingle and the bridge channel) with real ICE, DTLS and SRTP.
+// Contract tests use it, and the benchmark loads a node with many of them.
 //
-// It keeps what it was told (occupants, source maps, chat) behind one lock; callbacks run on its reading goroutines and
-// must not block.
+// One lock guards its state (occupants, source maps and chat). Callbacks run on its reading goroutines and must not block.
 package participant
 
 import (
@@ -23,7 +22,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Config says who joins what.
+// Config configures a [Participant].
 type Config struct {
 	URL      string // of the XMPP WebSocket
 	Domain   string
@@ -36,28 +35,27 @@ type Config struct {
 	Knock bool
 	// FollowMoves makes the participant change rooms when a moderator asks for that.
 	FollowMoves bool
-	// Ticket asks for room tickets as the page does, and is the last one, "" at first. Nil: it does not ask.
+	// Ticket, if not nil, requests room tickets as the web client does. It is the last ticket, or "" at first.
 	Ticket *string
 	SSRCs  SSRCs
-	// Features are what the client says that it can, nil for Features. Without the one of SSRC rewriting it is told of
-	// sources by source-add.
+	// Features are the advertised disco features; nil means [Features]. Without SSRC rewriting, sources arrive by source-add.
 	Features []string
-	// Codecs are those of video that the client says it takes, as "av1,vp8"; empty for vp8.
+	// Codecs are the advertised video codecs, such as "av1,vp8". Default: vp8.
 	Codecs string
 	// SignallingOnly never connects media: the offer is accepted, the transport stays idle.
 	SignallingOnly bool
-	// Muted declares its sources as muted: in its presence, and on the bridge channel that its camera shows nothing, as Jitsi's client does
-	// when the channel opens.
+	// Muted declares the sources as muted in the presence, and sends the video type "none" when the bridge channel
+	// opens, as Jitsi's client does.
 	Muted bool
-	// NoICERestart does not know of ICE restarts that the server asks for, as all clients before August 2026.
+	// NoICERestart ignores the server's ICE restarts, as all clients before August 2026 do.
 	NoICERestart bool
-	// IgnoreStaleAcks goes on, as the page does, when the XEP-0198 counter of the node decreases: after a resumption beyond a
-	// partition, or after a join at release e9af3c33.
+	// IgnoreStaleAcks tolerates a decreasing XEP-0198 counter, as the web client does. That happens after a resumption
+	// across a partition, and after a join at release e9af3c33.
 	IgnoreStaleAcks bool
 	// NoWebSocket never opens the bridge channel's WebSocket, as behind a proxy that blocks it, and accepts an offer of SCTP. Without
 	// it, the participant declines SCTP.
 	NoWebSocket bool
-	Network     Network // nil for this machine's own
+	Network     Network // nil for the host's network
 	// OnChannel is called whenever the bridge channel has opened. With it, the participant sends nothing there by itself, and reopens
 	// the channel as the page does: when it ends, and when an offer names another URL.
 	OnChannel func()
@@ -69,7 +67,7 @@ type Config struct {
 	OnRaw    func(sent bool, message []byte)
 }
 
-// Chat is one groupchat message as it arrived.
+// Chat is a received groupchat message.
 type Chat struct{ From, Body string }
 
 // Participant is one client in one room.
@@ -77,8 +75,8 @@ type Participant struct {
 	cfg    Config
 	room   atomic.Pointer[string]
 	stream *Stream
-	life   context.Context
-	end    context.CancelFunc
+	ctx    context.Context
+	cancel context.CancelFunc
 	done   sync.WaitGroup
 
 	transport *Transport
@@ -86,26 +84,26 @@ type Participant struct {
 	mu          sync.Mutex
 	channel     *websocket.Conn
 	dataChannel *datachannel.DataChannel // instead of channel
-	asked       map[string]any           // what was asked for last over a channel
+	constraints map[string]any           // the last receiver constraints sent
 	maps        map[uint32]Mapping
 	occupants   map[string]string // nick -> JID
 	chats       []Chat
 	subject     string
-	inside      bool // it has had its own presence from the room
+	inRoom      bool // self-presence has been received
 	switching   bool // it is between two rooms
 	leaving     bool
 	declared    bool   // its join has named the sources of the next media session
-	nextRoom    string // where it goes when the room has confirmed that it left
+	nextRoom    string // joined once the current room confirms the leave
 	joined      chan struct{}
-	connected   chan struct{} // of the present session; a new session has a new one
-	moved       offer         // the last restart
+	connected   chan struct{} // of the current session
+	lastOffer   offer         // including restarts
 	ended       string        // reason of the last session-terminate
 	failure     error
 	changed     chan struct{} // closed and replaced whenever something above changes
 }
 
-// Join connects, asks for the conference and enters the room. It returns once the own presence was seen; media follows
-// when somebody else is there (see Connected).
+// Join connects, sends the conference request and enters the room. It returns after the self-presence. Media follows
+// once somebody else is there (see Connected).
 func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	if cfg.Features == nil {
 		cfg.Features = Features
@@ -123,7 +121,7 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	}
 	room := cfg.Room + "@conference." + cfg.Domain
 	p.room.Store(&room)
-	p.life, p.end = context.WithCancel(context.Background())
+	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.stream = NewStream(cfg.URL, cfg.Domain, p.handle, cfg.OnRaw)
 	p.stream.network, p.stream.ignoreStaleAcks = cfg.Network, cfg.IgnoreStaleAcks
 	p.stream.user, p.stream.password = cfg.User, cfg.UserPassword
@@ -174,7 +172,7 @@ func (p *Participant) SendPresence(sourceInfo string) {
 	}
 }
 
-// sendPresence with join enters the room.
+// sendPresence enters the room if join is set.
 func (p *Participant) sendPresence(sourceInfo string, join bool, password string) {
 	muc, credentials := `<x xmlns="`+nsMUC+`"/>`, ""
 	if password = cmp.Or(password, p.cfg.Password); password != "" {
@@ -186,7 +184,7 @@ func (p *Participant) sendPresence(sourceInfo string, join bool, password string
 	if credentials != "" {
 		muc = `<x xmlns="` + nsMUC + `">` + credentials + `</x>`
 	}
-	if !join { // with it the presence would join once more (XEP-0045 7.2.1)
+	if !join { // the MUC element would join again (XEP-0045 7.2.1)
 		muc = ""
 	}
 	p.stream.Send(`<presence to="` + p.RoomJID() + `/` + p.Endpoint() + `" xmlns="jabber:client">` + muc +
@@ -195,7 +193,7 @@ func (p *Participant) sendPresence(sourceInfo string, join bool, password string
 		`<nick xmlns="http://jabber.org/protocol/nick">` + escape(p.cfg.Name) + `</nick></presence>`)
 }
 
-// Endpoint returns the endpoint id that the node gave: the first eight digits of the JID.
+// Endpoint returns the endpoint ID: the first eight characters of the JID.
 func (p *Participant) Endpoint() string { return p.stream.JID[:8] }
 
 // JID returns the full JID.
@@ -207,14 +205,14 @@ func (p *Participant) RoomJID() string { return *p.room.Load() }
 // Stream returns the XMPP stream, to cut it, resume it or send stanzas on it.
 func (p *Participant) Stream() *Stream { return p.stream }
 
-// Connected is closed when the media of the present session flows.
+// Connected is closed when the current session's media is connected.
 func (p *Participant) Connected() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.connected
 }
 
-// AwaitMedia returns when media flows, or an error when that failed or ctx ends.
+// AwaitMedia waits until media is connected, has failed, or ctx ends.
 func (p *Participant) AwaitMedia(ctx context.Context) error {
 	for {
 		p.mu.Lock()
@@ -233,7 +231,7 @@ func (p *Participant) AwaitMedia(ctx context.Context) error {
 	}
 }
 
-// Transport returns the media transport of the present session, nil when there is none.
+// Transport returns the current session's media transport, or nil.
 func (p *Participant) Transport() *Transport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -245,7 +243,7 @@ func (p *Participant) Chat(body string) {
 	p.stream.Send(`<message id="` + p.stream.NewID() + `" to="` + p.RoomJID() + `" type="groupchat" xmlns="jabber:client"><body>` + escape(body) + `</body></message>`)
 }
 
-// State is what a participant knows.
+// State is a participant's view of its room.
 type State struct {
 	Occupants map[string]string
 	Chats     []Chat
@@ -254,7 +252,7 @@ type State struct {
 	Ended     string
 }
 
-// State returns a copy of what the participant knows now.
+// State returns a copy of the current state.
 func (p *Participant) State() State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -268,7 +266,7 @@ func (p *Participant) State() State {
 	return s
 }
 
-// Await returns when ok is true of the state, or an error with what was wanted when ctx ends.
+// Await waits until ok holds for the state. If ctx ends first, the error includes what.
 func (p *Participant) Await(ctx context.Context, what string, ok func(State) bool) error {
 	for {
 		p.mu.Lock()
@@ -285,37 +283,37 @@ func (p *Participant) Await(ctx context.Context, what string, ok func(State) boo
 	}
 }
 
-// Leave leaves the room and closes the stream as a client does whose user hung up.
+// Leave leaves the room and closes the stream, as on a hang-up.
 func (p *Participant) Leave() {
 	p.stream.Send(`<presence to="` + p.RoomJID() + `/` + p.Endpoint() + `" type="unavailable" xmlns="jabber:client"/>`)
 	p.stream.Close()
-	p.shut(true)
+	p.shutdown(true)
 }
 
-// Abort drops everything without a word.
+// Abort drops all connections without notifying the node.
 func (p *Participant) Abort() {
 	if t := p.Transport(); t != nil {
 		t.SuppressDTLS()
 	}
 	p.stream.Cut()
-	p.shut(false)
+	p.shutdown(false)
 }
 
-// shut ends what the stream does not own. The stream is closed: nothing starts a session any more.
-func (p *Participant) shut(polite bool) {
+// shutdown closes everything but the stream. That is already closed, so no new session can start.
+func (p *Participant) shutdown(graceful bool) {
 	p.mu.Lock()
 	channel, transport := p.channel, p.transport
 	p.channel, p.failure = nil, errClosed
 	p.mu.Unlock()
-	if transport != nil && !polite {
+	if transport != nil && !graceful {
 		transport.SuppressDTLS()
 	}
-	p.end()
+	p.cancel()
 	if channel != nil {
 		_ = channel.CloseNow()
 	}
 	if transport != nil {
-		transport.Close(polite)
+		transport.Close(graceful)
 	}
 	p.done.Wait()
 }
@@ -335,11 +333,11 @@ func (p *Participant) handle(raw []byte, st *stanza.Element) {
 	case st.Local == "message":
 		p.message(st)
 	}
-	p.tell()
+	p.notify()
 }
 
-// tell wakes whoever awaits a state.
-func (p *Participant) tell() {
+// notify wakes the callers of Await.
+func (p *Participant) notify() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.changed)
@@ -353,7 +351,7 @@ func (p *Participant) presence(st *stanza.Element) {
 	switch st.Attr("type") {
 	case "error":
 		p.failure = fmt.Errorf("join refused: %s", st.Raw)
-		p.enterOnce()
+		p.markJoined()
 		return
 	case "unavailable":
 		delete(p.occupants, nick)
@@ -368,13 +366,13 @@ func (p *Participant) presence(st *stanza.Element) {
 	}
 	for _, s := range x.Children {
 		if s.Local == "status" && s.Attr("code") == "110" {
-			p.inside, p.switching = true, false
-			p.enterOnce()
+			p.inRoom, p.switching = true, false
+			p.markJoined()
 		}
 	}
 }
 
-func (p *Participant) enterOnce() {
+func (p *Participant) markJoined() {
 	select {
 	case <-p.joined:
 	default:
@@ -395,23 +393,23 @@ func (p *Participant) message(st *stanza.Element) {
 }
 
 func (p *Participant) fail(err error) {
-	if err == nil || p.life.Err() != nil {
+	if err == nil || p.ctx.Err() != nil {
 		return
 	}
 	p.mu.Lock()
 	p.failure = errors.Join(p.failure, err)
 	p.mu.Unlock()
-	p.tell()
+	p.notify()
 }
 
-// Err returns what went wrong since the join, nil when nothing did.
+// Err returns the errors since the join, or nil.
 func (p *Participant) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.failure
 }
 
-// sourceInfo says in the presence what is muted, empty for a participant that only listens.
+// sourceInfo returns the presence's SourceInfo, or "" for a receive-only participant.
 func (p *Participant) sourceInfo() string {
 	var parts []string
 	if p.cfg.SSRCs.Audio != 0 {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// recordPipe is the net.PacketConn that DTLS sees: records that the reader told apart come in, writes go to ICE. Once
-// muted it swallows writes, so that a participant can vanish without an alert.
+// recordPipe is the net.PacketConn that DTLS uses. It reads the records that the transport has demultiplexed, and
+// writes to ICE. Once muted it discards writes, so that a participant can vanish without an alert.
 type recordPipe struct {
 	net.Conn
 	in    chan []byte
@@ -18,7 +18,7 @@ type recordPipe struct {
 	muted *atomic.Bool
 
 	mu      sync.Mutex
-	expired chan struct{} // closed when the read deadline is over; DTLS ends its reads by it
+	expired chan struct{} // closed when the read deadline passes; DTLS interrupts its reads with it
 	timer   *time.Timer
 }
 
@@ -26,7 +26,7 @@ func newRecordPipe(conn net.Conn, muted *atomic.Bool) *recordPipe {
 	return &recordPipe{Conn: conn, in: make(chan []byte, 32), ended: make(chan struct{}), muted: muted, expired: make(chan struct{})}
 }
 
-// push hands one record to DTLS; when 32 wait already it is lost, as on the network.
+// push queues a record for DTLS, or drops it if 32 are queued.
 func (p *recordPipe) push(b []byte) {
 	select {
 	case p.in <- append([]byte(nil), b...):
@@ -62,18 +62,18 @@ func (p *recordPipe) WriteTo(b []byte, _ net.Addr) (int, error) {
 	return p.Write(b)
 }
 
-// Close ends DTLS only: ICE goes on below.
+// Close closes only the DTLS side, and leaves ICE running.
 func (p *recordPipe) Close() error {
 	p.close()
 	return nil
 }
 
-// SetReadDeadline works as net.Conn says, for reads in progress too.
+// SetReadDeadline also applies to pending reads.
 func (p *recordPipe) SetReadDeadline(at time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.timer != nil && !p.timer.Stop() {
-		<-p.expired // the timer has fired: let it end before the channel is judged
+		<-p.expired // the timer has fired: wait for it before inspecting the channel
 	}
 	p.timer = nil
 	select {

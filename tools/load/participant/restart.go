@@ -32,21 +32,21 @@ func accept(ctx context.Context, agent *ice.Agent, remote Remote) (*ice.Conn, er
 	return conn, nil
 }
 
-// route is the present way to the peer as DTLS sees it.
-type route struct{ t *Transport }
+// currentPath is the current ICE connection, as DTLS sees it.
+type currentPath struct{ t *Transport }
 
-func (r route) Read(b []byte) (int, error)       { return r.t.current.Load().Read(b) }
-func (r route) Write(b []byte) (int, error)      { return r.t.current.Load().Write(b) }
-func (r route) Close() error                     { return nil }
-func (r route) LocalAddr() net.Addr              { return r.t.current.Load().LocalAddr() }
-func (r route) RemoteAddr() net.Addr             { return r.t.current.Load().RemoteAddr() }
-func (r route) SetDeadline(time.Time) error      { return nil }
-func (r route) SetReadDeadline(time.Time) error  { return nil }
-func (r route) SetWriteDeadline(time.Time) error { return nil }
+func (r currentPath) Read(b []byte) (int, error)       { return r.t.current.Load().Read(b) }
+func (r currentPath) Write(b []byte) (int, error)      { return r.t.current.Load().Write(b) }
+func (r currentPath) Close() error                     { return nil }
+func (r currentPath) LocalAddr() net.Addr              { return r.t.current.Load().LocalAddr() }
+func (r currentPath) RemoteAddr() net.Addr             { return r.t.current.Load().RemoteAddr() }
+func (r currentPath) SetDeadline(time.Time) error      { return nil }
+func (r currentPath) SetReadDeadline(time.Time) error  { return nil }
+func (r currentPath) SetWriteDeadline(time.Time) error { return nil }
 
-// Restart restarts ICE of a transport that is connected and returns its new credentials. The DTLS association and the keys
-// go on. As soon as the new generation is connected everything goes over it, and what still comes over the old one is
-// dropped, as Firefox does it.
+// Restart restarts ICE on a connected transport and returns its new credentials. The DTLS association and the keys are
+// kept. Once the new generation is connected it carries everything, and packets on the old one are dropped, as in
+// Firefox.
 func (t *Transport) Restart(remote Remote, failed func(error)) (ufrag, pwd string, err error) {
 	if t.current.Load() == nil {
 		return "", "", errors.New("restart: not connected")
@@ -61,16 +61,16 @@ func (t *Transport) Restart(remote Remote, failed func(error)) (ufrag, pwd strin
 	}
 	t.restarted.Go(func() {
 		defer func() { _ = agent.GracefulClose() }()
-		conn, err := accept(t.life, agent, remote)
+		conn, err := accept(t.ctx, agent, remote)
 		if err != nil {
-			if t.life.Err() == nil {
+			if t.ctx.Err() == nil {
 				failed(fmt.Errorf("restart: %w", err))
 			}
 			return
 		}
 		t.current.Store(conn)
 		t.done.Go(func() { t.read(conn) })
-		<-t.life.Done()
+		<-t.ctx.Done()
 	})
 	return ufrag, pwd, nil
 }

@@ -15,7 +15,7 @@ const nsJitmeet = "http://jitsi.org/jitmeet"
 func (p *Participant) InRoom() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.inside
+	return p.inRoom
 }
 
 // isLeaving reports whether the participant waits for its room to confirm that it has left.
@@ -30,15 +30,15 @@ func (p *Participant) isLeaving() bool {
 func (p *Participant) Switch(room string) {
 	p.mu.Lock()
 	p.nextRoom = room
-	leaves := p.inside && room != p.RoomJID()
+	leaves := p.inRoom && room != p.RoomJID()
 	if leaves {
-		p.inside, p.switching, p.leaving = false, true, true
-	} else if p.inside {
+		p.inRoom, p.switching, p.leaving = false, true, true
+	} else if p.inRoom {
 		p.nextRoom = ""
 	}
 	p.mu.Unlock()
 	if leaves {
-		p.drop()
+		p.endSession()
 		p.stream.Send(`<presence to="` + p.RoomJID() + `/` + p.Endpoint() + `" type="unavailable" xmlns="jabber:client"><status>switch_room</status></presence>`)
 	}
 }
@@ -88,8 +88,8 @@ func (p *Participant) followMove(st *stanza.Element) {
 }
 
 // knock joins the lobby that a refusal names.
-func (p *Participant) knock(refusal *stanza.Element) bool {
-	e := refusal.Child(stanza.Client, "error")
+func (p *Participant) knock(errorPresence *stanza.Element) bool {
+	e := errorPresence.Child(stanza.Client, "error")
 	if e == nil || !p.cfg.Knock || e.Child(nsJitmeet, "lobbyroom") == nil {
 		return false
 	}
@@ -127,7 +127,7 @@ func (p *Participant) enterNext() bool {
 	}
 	p.mu.Unlock()
 	if enters {
-		p.drop()
+		p.endSession()
 		p.stream.Send(fmt.Sprintf(`<iq id="%s" to="focus.%s" type="set" xmlns="jabber:client"><conference room="%s" xmlns="%s"/></iq>`, p.stream.NewID(), p.cfg.Domain, next, nsFocus))
 		p.sendPresence(cmp.Or(p.sourceInfo(), "{}"), true, "") // as the page does
 	}

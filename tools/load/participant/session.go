@@ -51,12 +51,11 @@ func (p *Participant) iq(st *stanza.Element) {
 			p.ended = r.Children[0].Local
 		}
 		p.mu.Unlock()
-		p.drop()
+		p.endSession()
 	}
 }
 
-// drop ends the present session, if there is one.
-func (p *Participant) drop() {
+func (p *Participant) endSession() {
 	p.mu.Lock()
 	t, ws := p.transport, p.channel
 	p.transport, p.channel, p.dataChannel = nil, nil, nil
@@ -74,13 +73,13 @@ func (p *Participant) drop() {
 }
 
 func (p *Participant) accept(o offer) error {
-	p.drop()
+	p.endSession()
 	transport, err := NewTransportOn(p.cfg.Network, p.cfg.OnRTP, p.cfg.OnRTCP)
 	if err != nil {
 		return err
 	}
 	p.mu.Lock()
-	p.transport, p.moved = transport, o
+	p.transport, p.lastOffer = transport, o
 	connected, declared := p.connected, p.declared
 	p.declared = false
 	p.mu.Unlock()
@@ -93,7 +92,7 @@ func (p *Participant) accept(o offer) error {
 		p.SendPresence(info)
 	}
 	p.done.Go(func() {
-		ctx, cancel := context.WithTimeout(p.life, 20*time.Second)
+		ctx, cancel := context.WithTimeout(p.ctx, 20*time.Second)
 		defer cancel()
 		var channel sync.WaitGroup
 		defer channel.Wait()
@@ -116,7 +115,7 @@ func (p *Participant) accept(o offer) error {
 				p.fail(err)
 			}
 		}
-		channel.Wait() // who has media can use it
+		channel.Wait() // so that the channel is usable once Connected is closed
 		close(connected)
 	})
 	return nil
@@ -133,8 +132,8 @@ func (p *Participant) restart(o offer) error {
 		return err
 	}
 	p.mu.Lock()
-	o.bridgeSession, o.webSocket = p.moved.bridgeSession, cmp.Or(o.webSocket, p.moved.webSocket)
-	p.moved = o
+	o.bridgeSession, o.webSocket = p.lastOffer.bridgeSession, cmp.Or(o.webSocket, p.lastOffer.webSocket)
+	p.lastOffer = o
 	p.mu.Unlock()
 	var contents string
 	for _, name := range []string{"audio", "video"} {
@@ -148,19 +147,19 @@ func (p *Participant) restart(o offer) error {
 // RequestICERestart asks for an ICE restart in place, as Jitsi's clients do.
 func (p *Participant) RequestICERestart() {
 	p.mu.Lock()
-	o := p.moved
+	o := p.lastOffer
 	p.mu.Unlock()
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="session-info" initiator="%s" sid="%s" xmlns="%s"><bridge-session ice-restart="true" xmlns="http://jitsi.org/protocol/focus"/></jingle></iq>`,
 		p.stream.NewID(), p.RoomJID(), o.initiator, o.sid, nsJingle))
 }
 
-// RestartSession ends the media session, forgets its errors, and asks for a new one.
+// RestartSession ends the media session, clears its errors, and requests a new one.
 func (p *Participant) RestartSession() {
 	p.mu.Lock()
-	o := p.moved
+	o := p.lastOffer
 	p.failure = nil
 	p.mu.Unlock()
-	p.drop()
+	p.endSession()
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="session-terminate" initiator="%s" sid="%s" xmlns="%s"><reason><connectivity-error/></reason><bridge-session id="%s" restart="true" xmlns="%s"/></jingle></iq>`,
 		p.stream.NewID(), p.RoomJID(), o.initiator, o.sid, nsJingle, o.bridgeSession, nsFocus))
 }
@@ -169,11 +168,11 @@ func (p *Participant) RestartSession() {
 func (p *Participant) Destination() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.moved.socket
+	return p.lastOffer.socket
 }
 
-// Follow resumes the stream, whose socket the old node has cut, at another node, at url or else where the last restart said,
-// and opens the bridge channel there.
+// Follow waits until the old node has closed the stream's socket, and resumes at url, or at the node that the last
+// restart named. It then opens the bridge channel there.
 func (p *Participant) Follow(ctx context.Context, url string) error {
 	select {
 	case <-p.stream.Failed():
@@ -182,7 +181,7 @@ func (p *Participant) Follow(ctx context.Context, url string) error {
 	}
 	p.stream.Cut()
 	p.mu.Lock()
-	o, old, t := p.moved, p.channel, p.transport
+	o, old, t := p.lastOffer, p.channel, p.transport
 	p.channel = nil
 	p.mu.Unlock()
 	if url == "" {

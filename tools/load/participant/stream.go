@@ -23,7 +23,7 @@ const (
 	nsMUCUser = "http://jabber.org/protocol/muc#user"
 )
 
-// ErrDenied says that a node answered <failed/>, as it does when it cannot find the session to resume.
+// ErrDenied is returned when a node answers <failed/>, as it does if it cannot find the session to resume.
 var ErrDenied = errors.New("denied")
 
 var limits = stanza.Limits{Bytes: 1 << 20, Depth: 64, Attributes: 128, Elements: 8192, Namespaces: 2048}
@@ -33,7 +33,7 @@ type Stream struct {
 	url, domain string
 	onStanza    func(raw []byte, st *stanza.Element)
 	onRaw       func(sent bool, message []byte)
-	network     Network // nil for this machine's own
+	network     Network // nil for the host's network
 
 	ignoreStaleAcks bool
 	user, password  string
@@ -41,8 +41,8 @@ type Stream struct {
 	JID   string
 	token string
 
-	order    sync.Mutex // held from the count of a stanza to its last byte: the server counts in the order of the wire
-	resuming bool       // guarded by order: the socket takes no stanzas yet
+	sendMu   sync.Mutex // held from counting a stanza until it is written, because the server counts in wire order
+	resuming bool       // guarded by sendMu: the socket takes no stanzas yet
 
 	mu       sync.Mutex
 	ws       *websocket.Conn
@@ -57,8 +57,8 @@ type Stream struct {
 	done     sync.WaitGroup
 }
 
-// NewStream returns a stream that is not connected. url is the WebSocket's, onStanza gets every stanza that is not the
-// answer to a Request; onRaw, when not nil, every message in both directions.
+// NewStream returns an unconnected stream for a WebSocket URL. onStanza gets every stanza except the responses to
+// Request. onRaw, if not nil, gets every message in both directions.
 func NewStream(url, domain string, onStanza func([]byte, *stanza.Element), onRaw func(bool, []byte)) *Stream {
 	return &Stream{url: url, domain: domain, onStanza: onStanza, onRaw: onRaw, pending: make(map[string]chan *stanza.Element)}
 }
@@ -91,7 +91,7 @@ func (s *Stream) Connect(ctx context.Context) error {
 	return nil
 }
 
-// Cut drops the socket without a word, as a lost network does. It returns when no callback runs any more.
+// Cut drops the socket without closing the stream, as a network failure does. It returns once no callback is running.
 func (s *Stream) Cut() {
 	s.mu.Lock()
 	ws, cancel := s.ws, s.cancel
@@ -105,7 +105,7 @@ func (s *Stream) Cut() {
 	s.done.Wait()
 }
 
-// Failed is closed when the present socket ended for whatever reason. It is nil before Connect returned.
+// Failed is closed when the current socket ends for any reason. It is nil until Connect has returned.
 func (s *Stream) Failed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,9 +121,9 @@ func (s *Stream) Resume(ctx context.Context, url string) error {
 	if strings.Contains(url, "?") {
 		sep = "&"
 	}
-	s.order.Lock()
+	s.sendMu.Lock()
 	s.resuming = true
-	s.order.Unlock()
+	s.sendMu.Unlock()
 	if err := s.open(ctx, url+sep+"previd="+s.token); err != nil {
 		return err
 	}
@@ -138,22 +138,22 @@ func (s *Stream) Resume(ctx context.Context, url string) error {
 	if err := s.ack(resumed.Attr("h")); err != nil {
 		return fmt.Errorf("resume: %w", err)
 	}
-	s.order.Lock()
+	s.sendMu.Lock()
 	s.resuming = false
 	s.mu.Lock()
-	again := append([][]byte(nil), s.unacked...)
+	unacked := append([][]byte(nil), s.unacked...)
 	s.mu.Unlock()
-	for _, m := range again {
+	for _, m := range unacked {
 		s.write(ctx, string(m))
 	}
-	s.order.Unlock()
+	s.sendMu.Unlock()
 	s.start()
 	return nil
 }
 
 func (s *Stream) open(ctx context.Context, url string) error {
-	client, over := dialer(s.network)
-	defer over()
+	client, cleanup := dialer(s.network)
+	defer cleanup()
 	ws, _, err := websocket.Dial(ctx, url, &websocket.DialOptions{Subprotocols: []string{"xmpp"}, HTTPClient: client})
 	if err != nil {
 		return fmt.Errorf("dial %s: %w", url, err)
@@ -293,18 +293,18 @@ func (s *Stream) ack(value string) error {
 
 // Send sends a complete stanza and counts it. On a cut stream it is kept for Resume.
 func (s *Stream) Send(xml string) {
-	s.order.Lock()
-	defer s.order.Unlock()
+	s.sendMu.Lock()
+	defer s.sendMu.Unlock()
 	s.mu.Lock()
 	s.sent++
 	s.unacked = append(s.unacked, []byte(xml))
-	ask := s.sent%5 == 0
+	requestAck := s.sent%5 == 0
 	s.mu.Unlock()
 	if s.resuming {
 		return
 	}
 	s.write(context.Background(), xml)
-	if ask {
+	if requestAck {
 		s.write(context.Background(), `<r xmlns="`+nsSM+`"/>`)
 	}
 }
@@ -350,7 +350,7 @@ func (s *Stream) Request(ctx context.Context, to, kind, payload string) (*stanza
 	}
 }
 
-// Close says <close/> and waits for the server's, at most a second.
+// Close sends <close/> and waits up to a second for the server's.
 func (s *Stream) Close() {
 	s.mu.Lock()
 	ws, cancel, failed := s.ws, s.cancel, s.failed

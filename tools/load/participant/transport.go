@@ -23,27 +23,27 @@ import (
 	"github.com/pion/srtp/v3"
 )
 
-// Remote is what the other side of a transport was signalled as. It is the DTLS server, and controls ICE unless it says otherwise.
+// Remote holds the peer's signalled transport parameters. The peer is the DTLS server and, by default, the controlling ICE agent.
 type Remote struct {
 	Ufrag, Pwd  string
 	Fingerprint string   // "AB:CD:…", sha-256
 	Candidates  []string // as in RFC 8839 5.1, without "candidate:"
-	Controlled  bool     // it answers an offer of ours: we control ICE
+	Controlled  bool     // the peer answers our offer, so this side controls ICE
 }
 
-// Transport is the client's end of ICE, DTLS and SRTP: a controlled agent, a DTLS client, and one SRTP context for each
-// way. Its only goroutine of its own reads; it ends with Close.
+// Transport is the client's end of ICE, DTLS and SRTP: a controlled agent, a DTLS client, and an SRTP context per
+// direction. Its only goroutine reads, and ends with Close.
 type Transport struct {
 	agent       *ice.Agent
-	network     Network              // nil for this machine's own
+	network     Network              // nil for the host's network
 	sockets     []*ice.UDPMuxDefault // on that network, one per ICE generation
 	certificate tls.Certificate
 	fingerprint string
 
-	life       context.Context
-	end        context.CancelFunc
-	connecting sync.Mutex               // held by Connect; what it guards is Connect's until it returned
-	current    atomic.Pointer[ice.Conn] // what is sent goes here
+	ctx        context.Context
+	cancel     context.CancelFunc
+	connecting sync.Mutex               // held by Connect, which owns the fields below until it returns
+	current    atomic.Pointer[ice.Conn] // the connection to send on
 	dtls       *dtls.Conn
 	records    *recordPipe
 	muted      atomic.Bool
@@ -51,19 +51,19 @@ type Transport struct {
 	sendMu   sync.Mutex
 	send     *srtp.Context
 	sendRTCP *srtp.Context
-	sealed   []byte
+	sendBuf  []byte
 	recv     atomic.Pointer[srtp.Context]
 
 	onRTP  func(header *rtp.Header, packet []byte, arrived time.Time)
 	onRTCP func(compound []byte)
 
-	opening   sync.Mutex // one packet at a time, by whichever generation it came
-	restarted sync.WaitGroup
-	unopened  atomic.Int64
-	done      sync.WaitGroup
+	decryptMu       sync.Mutex // serializes packets across ICE generations
+	restarted       sync.WaitGroup
+	decryptFailures atomic.Int64
+	done            sync.WaitGroup
 }
 
-// sharedCertificate is the certificate of every participant of a process: making one costs more than a join.
+// sharedCertificate is shared by all participants of a process, because generating one costs more than a join.
 var sharedCertificate = sync.OnceValues(func() (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -77,21 +77,22 @@ var sharedCertificate = sync.OnceValues(func() (tls.Certificate, error) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 })
 
-// NewTransport gathers local candidates. onRTP gets the parsed header and the whole opened packet, onRTCP an opened
-// compound packet; both buffers are valid during the call only, and one goroutine makes all calls. Either may be nil.
+// NewTransport gathers local candidates. onRTP gets the parsed header and the whole decrypted packet, and onRTCP a
+// decrypted compound packet. The buffers are valid only during the call, and one goroutine makes all calls. Either may
+// be nil.
 func NewTransport(onRTP func(*rtp.Header, []byte, time.Time), onRTCP func([]byte)) (*Transport, error) {
 	return NewTransportOn(nil, onRTP, onRTCP)
 }
 
-// NewTransportOn is NewTransport with the sockets of a network, nil for this machine's own.
+// NewTransportOn is NewTransport on a [Network]; nil means the host's.
 func NewTransportOn(network Network, onRTP func(*rtp.Header, []byte, time.Time), onRTCP func([]byte)) (*Transport, error) {
 	certificate, err := sharedCertificate()
 	if err != nil {
 		return nil, fmt.Errorf("make certificate: %w", err)
 	}
 	sum := sha256.Sum256(certificate.Certificate[0])
-	t := &Transport{certificate: certificate, fingerprint: colons(sum[:]), network: network, onRTP: onRTP, onRTCP: onRTCP}
-	t.life, t.end = context.WithCancel(context.Background())
+	t := &Transport{certificate: certificate, fingerprint: formatFingerprint(sum[:]), network: network, onRTP: onRTP, onRTCP: onRTCP}
+	t.ctx, t.cancel = context.WithCancel(context.Background())
 	if t.agent, err = t.gather(); err != nil {
 		t.Close(false)
 		return nil, err
@@ -118,7 +119,7 @@ func (t *Transport) gather() (*ice.Agent, error) {
 			return nil, fmt.Errorf("open media socket: %w", err)
 		}
 		if d, ok := socket.(diverter); ok {
-			d.Divert(t.media)
+			d.Divert(t.onDiverted)
 		}
 		mux := ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: socket})
 		t.sockets, options = append(t.sockets, mux), append(options, ice.WithUDPMux(mux))
@@ -169,13 +170,13 @@ func (t *Transport) Connect(ctx context.Context, remote Remote) error {
 	defer t.connecting.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(t.life, cancel)()
+	defer context.AfterFunc(t.ctx, cancel)()
 	conn, err := accept(ctx, t.agent, remote)
 	if err != nil {
 		return err
 	}
 	t.current.Store(conn)
-	t.records = newRecordPipe(route{t}, &t.muted)
+	t.records = newRecordPipe(currentPath{t}, &t.muted)
 	t.done.Go(func() { t.read(conn) })
 	t.dtls, err = dtls.ClientWithOptions(t.records, conn.RemoteAddr(),
 		dtls.WithCertificates(t.certificate),
@@ -187,7 +188,7 @@ func (t *Transport) Connect(ctx context.Context, remote Remote) error {
 				return errors.New("the peer has no certificate")
 			}
 			sum := sha256.Sum256(raw[0])
-			if got := colons(sum[:]); !strings.EqualFold(got, remote.Fingerprint) {
+			if got := formatFingerprint(sum[:]); !strings.EqualFold(got, remote.Fingerprint) {
 				return fmt.Errorf("certificate is %s, signalled was %s", got, remote.Fingerprint)
 			}
 			return nil
@@ -198,10 +199,10 @@ func (t *Transport) Connect(ctx context.Context, remote Remote) error {
 	if err := t.dtls.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("dtls handshake: %w", err)
 	}
-	return t.keys()
+	return t.deriveKeys()
 }
 
-func (t *Transport) keys() error {
+func (t *Transport) deriveKeys() error {
 	state, ok := t.dtls.ConnectionState()
 	if !ok {
 		return errors.New("dtls has no state after the handshake")
@@ -230,7 +231,7 @@ func (t *Transport) keys() error {
 	return nil
 }
 
-// read tells DTLS from SRTP (RFC 7983) until ICE ends. What arrives before the keys is lost.
+// read demultiplexes DTLS and SRTP (RFC 7983) until ICE ends. SRTP that arrives before the keys is dropped.
 func (t *Transport) read(conn *ice.Conn) {
 	defer func() {
 		if t.current.Load() == conn {
@@ -238,7 +239,7 @@ func (t *Transport) read(conn *ice.Conn) {
 		}
 	}()
 	buf := make([]byte, 2048)
-	opened := make([]byte, 0, 2048)
+	decrypted := make([]byte, 0, 2048)
 	for {
 		n, err := conn.Read(buf)
 		if err != nil {
@@ -251,33 +252,33 @@ func (t *Transport) read(conn *ice.Conn) {
 			t.records.push(b)
 		case b[0] >= 128 && b[0] <= 191:
 			if recv := t.recv.Load(); recv != nil && t.current.Load() == conn {
-				t.opening.Lock()
-				t.open(recv, opened, b, arrived)
-				t.opening.Unlock()
+				t.decryptMu.Lock()
+				t.decrypt(recv, decrypted, b, arrived)
+				t.decryptMu.Unlock()
 			}
 		}
 	}
 }
 
-// diverter is a socket that hands media over by itself, so that it need not go through ICE.
+// diverter is a socket that delivers media directly, bypassing the ICE agent.
 type diverter interface {
 	Divert(func(packet []byte, arrived time.Time))
 }
 
-// media takes what a diverter hands over, on its goroutine.
-func (t *Transport) media(packet []byte, arrived time.Time) {
+// onDiverted runs on the diverter's goroutine.
+func (t *Transport) onDiverted(packet []byte, arrived time.Time) {
 	if recv := t.recv.Load(); recv != nil && len(packet) >= 12 {
-		t.opening.Lock()
-		t.open(recv, packet[:0], packet, arrived)
-		t.opening.Unlock()
+		t.decryptMu.Lock()
+		t.decrypt(recv, packet[:0], packet, arrived)
+		t.decryptMu.Unlock()
 	}
 }
 
-func (t *Transport) open(recv *srtp.Context, dst, b []byte, arrived time.Time) {
+func (t *Transport) decrypt(recv *srtp.Context, dst, b []byte, arrived time.Time) {
 	if b[1] >= 192 && b[1] <= 223 {
 		out, err := recv.DecryptRTCP(dst, b, nil)
 		if err != nil {
-			t.unopened.Add(1)
+			t.decryptFailures.Add(1)
 		} else if t.onRTCP != nil {
 			t.onRTCP(out)
 		}
@@ -286,55 +287,55 @@ func (t *Transport) open(recv *srtp.Context, dst, b []byte, arrived time.Time) {
 	var h rtp.Header
 	out, err := recv.DecryptRTP(dst, b, &h)
 	if err != nil {
-		t.unopened.Add(1)
+		t.decryptFailures.Add(1)
 	} else if t.onRTP != nil {
 		t.onRTP(&h, out, arrived)
 	}
 }
 
-// DecryptFailures returns how many packets came that did not open: forged, replayed or sealed with other keys.
-func (t *Transport) DecryptFailures() int64 { return t.unopened.Load() }
+// DecryptFailures returns the number of packets that were forged, replayed or encrypted with other keys.
+func (t *Transport) DecryptFailures() int64 { return t.decryptFailures.Load() }
 
-// WriteRTP seals and sends one RTP packet.
+// WriteRTP encrypts and sends an RTP packet.
 func (t *Transport) WriteRTP(packet []byte) error {
 	t.sendMu.Lock()
 	defer t.sendMu.Unlock()
 	if t.send == nil {
 		return errors.New("write rtp: not connected")
 	}
-	sealed, err := t.send.EncryptRTP(t.sealed[:0], packet, nil)
-	return t.write(sealed, err)
+	encrypted, err := t.send.EncryptRTP(t.sendBuf[:0], packet, nil)
+	return t.write(encrypted, err)
 }
 
-// WriteRTCP seals and sends one compound RTCP packet.
+// WriteRTCP encrypts and sends a compound RTCP packet.
 func (t *Transport) WriteRTCP(compound []byte) error {
 	t.sendMu.Lock()
 	defer t.sendMu.Unlock()
 	if t.sendRTCP == nil {
 		return errors.New("write rtcp: not connected")
 	}
-	sealed, err := t.sendRTCP.EncryptRTCP(t.sealed[:0], compound, nil)
-	return t.write(sealed, err)
+	encrypted, err := t.sendRTCP.EncryptRTCP(t.sendBuf[:0], compound, nil)
+	return t.write(encrypted, err)
 }
 
-func (t *Transport) write(sealed []byte, err error) error {
+func (t *Transport) write(encrypted []byte, err error) error {
 	if err != nil {
-		return fmt.Errorf("seal: %w", err)
+		return fmt.Errorf("encrypt: %w", err)
 	}
-	t.sealed = sealed
-	_, err = t.current.Load().Write(sealed)
+	t.sendBuf = encrypted
+	_, err = t.current.Load().Write(encrypted)
 	return err
 }
 
-// SuppressDTLS makes the transport send no DTLS record from here on, so that what follows is a vanishing.
+// SuppressDTLS discards all further DTLS records, so that the peer gets no close_notify.
 func (t *Transport) SuppressDTLS() { t.muted.Store(true) }
 
-// Close ends DTLS, when polite with a close_notify, and ICE, and waits for every goroutine. It interrupts a Connect.
-func (t *Transport) Close(polite bool) {
-	if !polite {
+// Close closes DTLS, with a close_notify if graceful, and ICE, and waits for every goroutine. It interrupts Connect.
+func (t *Transport) Close(graceful bool) {
+	if !graceful {
 		t.SuppressDTLS()
 	}
-	t.end()
+	t.cancel()
 	t.connecting.Lock()
 	defer t.connecting.Unlock()
 	if t.dtls != nil {
@@ -350,7 +351,7 @@ func (t *Transport) Close(polite bool) {
 	t.done.Wait()
 }
 
-func colons(sum []byte) string {
+func formatFingerprint(sum []byte) string {
 	parts := make([]string, len(sum))
 	for i, b := range sum {
 		parts[i] = fmt.Sprintf("%02X", b)

@@ -16,22 +16,22 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// Config says who joins which server.
+// Config configures a client.
 type Config struct {
 	URL     string
-	SSRCs   *participant.SSRCs  // nil for a subscriber; the last of Video is what others get
-	Both    bool                // a publisher gets what the others send
+	SSRCs   *participant.SSRCs  // nil for a subscriber; the last of Video is forwarded
+	Both    bool                // the publisher also subscribes
 	Seat    int                 // of a publisher
 	Of      int                 // seats in the room, 0 for 1
-	Mute    bool                // there is no video
-	Network participant.Network // nil for this machine's own
+	Mute    bool                // no video
+	Network participant.Network // nil for the host's network
 	OnRTP   func(*rtp.Header, []byte, time.Time)
 	OnRTCP  func([]byte)
 }
 
 // Join connects with the transport that participants of a node use. It returns once media is connected.
 func Join(ctx context.Context, cfg Config) (*participant.Transport, error) {
-	offer, id, err := post(ctx, cfg.URL+"/offer?"+cfg.ask().Encode(), "")
+	offer, id, err := post(ctx, cfg.URL+"/offer?"+cfg.query().Encode(), "")
 	if err != nil {
 		return nil, fmt.Errorf("ask for an offer: %w", err)
 	}
@@ -53,7 +53,7 @@ func Join(ctx context.Context, cfg Config) (*participant.Transport, error) {
 	return transport, nil
 }
 
-func (cfg *Config) ask() url.Values {
+func (cfg *Config) query() url.Values {
 	q := url.Values{"role": {"subscribe"}, "seat": {strconv.Itoa(cfg.Seat)}, "of": {strconv.Itoa(max(1, cfg.Of))}, "video": {"1"}}
 	switch {
 	case cfg.SSRCs == nil:
@@ -99,9 +99,9 @@ func answerTo(offer string, t *participant.Transport, ssrcs *participant.SSRCs) 
 	if err != nil {
 		return "", remote, err
 	}
-	var numbers []uint32 // of what we send, in the order of the m-lines
+	var sendSSRCs []uint32 // in m-line order
 	if ssrcs != nil {
-		numbers = append([]uint32{ssrcs.Audio}, ssrcs.Video...)
+		sendSSRCs = append([]uint32{ssrcs.Audio}, ssrcs.Video...)
 	}
 	session, sections, _ := strings.Cut(offer, "\r\nm=")
 	readRemote(&remote, session)
@@ -116,17 +116,17 @@ func answerTo(offer string, t *participant.Transport, ssrcs *participant.SSRCs) 
 		section = "m=" + section
 		readRemote(&remote, section)
 		head, _, _ := strings.Cut(section, "\r\n")
-		direction, number := "recvonly", uint32(0)
-		if strings.Contains(section, "\r\na=recvonly") && len(numbers) > 0 {
-			direction, number, numbers = "sendonly", numbers[0], numbers[1:]
+		direction, ssrc := "recvonly", uint32(0)
+		if strings.Contains(section, "\r\na=recvonly") && len(sendSSRCs) > 0 {
+			direction, ssrc, sendSSRCs = "sendonly", sendSSRCs[0], sendSSRCs[1:]
 		}
 		fmt.Fprintf(&b, "%s\r\nc=IN IP4 0.0.0.0\r\na=%s\r\na=rtcp-mux\r\na=setup:active\r\na=ice-ufrag:%s\r\na=ice-pwd:%s\r\na=fingerprint:sha-256 %s\r\n",
 			head, direction, ufrag, pwd, fingerprint)
 		for _, c := range candidates {
 			fmt.Fprintf(&b, "a=candidate:%s\r\n", c)
 		}
-		if number != 0 {
-			fmt.Fprintf(&b, "a=ssrc:%d cname:load\r\na=msid:s %d\r\n", number, number)
+		if ssrc != 0 {
+			fmt.Fprintf(&b, "a=ssrc:%d cname:load\r\na=msid:s %d\r\n", ssrc, ssrc)
 		}
 		for line := range strings.SplitSeq(section, "\r\n") {
 			switch key, _, _ := strings.Cut(line, ":"); key {

@@ -8,9 +8,10 @@
 //	POST /offer?role=publish|subscribe|both&seat=K&of=N&video=L   -> X-Id header, SDP offer
 //	POST /answer?id=I  with an SDP answer
 //
-// Who publishes has seat K (0 unless given) of N (1), and everybody else gets all seats but the own: nothing is negotiated
-// again when others come. A seat publishes audio and L encodings of video (1; 0 for none); the last of them is forwarded, the
-// others are read and dropped. GET /allocated says how many objects were allocated since the start.
+// A publisher has seat K (default 0) of N (default 1), and everybody subscribes to all seats but their own, so a join
+// causes no renegotiation. A seat publishes audio and L video encodings (default 1; 0 for none). The last encoding is
+// forwarded, and the others are read and dropped. GET /allocated returns the number of heap allocations since the
+// start.
 package plain
 
 import (
@@ -29,20 +30,20 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// Server is one room in which everybody gets what the publishers send.
+// Server is a single room that forwards every publisher to everybody.
 type Server struct {
 	api *webrtc.API
 	mux ice.UDPMux
 
-	mu    sync.Mutex
-	shut  bool
-	next  int
-	seats map[int]*seat
-	peers map[int]*webrtc.PeerConnection
-	work  sync.WaitGroup
+	mu     sync.Mutex
+	closed bool
+	next   int
+	seats  map[int]*seat
+	peers  map[int]*webrtc.PeerConnection
+	wg     sync.WaitGroup
 }
 
-// seat is what one publisher is to the others.
+// seat holds the outgoing tracks of one publisher.
 type seat struct{ audio, video *webrtc.TrackLocalStaticRTP }
 
 var (
@@ -91,8 +92,8 @@ func newEngine() (*webrtc.MediaEngine, error) {
 	return engine, nil
 }
 
-// taken returns a seat, which it makes.
-func (s *Server) taken(k int) (*seat, error) {
+// seat returns seat k, and creates it if necessary.
+func (s *Server) seat(k int) (*seat, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if at := s.seats[k]; at != nil {
@@ -111,12 +112,12 @@ func (s *Server) taken(k int) (*seat, error) {
 	return s.seats[k], nil
 }
 
-// ServeHTTP signals.
+// ServeHTTP handles signalling.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var err error
 	switch r.URL.Path {
 	case "/offer":
-		var a ask
+		var a offerRequest
 		if a, err = parse(r.URL.Query()); err == nil {
 			err = s.offer(w, a)
 		}
@@ -132,14 +133,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// ask is what an offer is asked for.
-type ask struct {
+type offerRequest struct {
 	role            string
 	seat, of, video int
 }
 
-func parse(q url.Values) (ask, error) {
-	a := ask{role: q.Get("role"), of: 1, video: 1}
+func parse(q url.Values) (offerRequest, error) {
+	a := offerRequest{role: q.Get("role"), of: 1, video: 1}
 	for _, n := range []struct {
 		name string
 		to   *int
@@ -162,7 +162,7 @@ func allocated() uint64 {
 	return s[0].Value.Uint64()
 }
 
-func (s *Server) offer(w http.ResponseWriter, a ask) error {
+func (s *Server) offer(w http.ResponseWriter, a offerRequest) error {
 	pc, err := s.api.NewPeerConnection(webrtc.Configuration{})
 	if err != nil {
 		return fmt.Errorf("make peer: %w", err)
@@ -187,7 +187,7 @@ func (s *Server) offer(w http.ResponseWriter, a ask) error {
 	return err
 }
 
-func (s *Server) describe(pc *webrtc.PeerConnection, a ask) (string, error) {
+func (s *Server) describe(pc *webrtc.PeerConnection, a offerRequest) (string, error) {
 	if a.role != "subscribe" {
 		if err := s.receive(pc, a); err != nil {
 			return "", err
@@ -215,8 +215,8 @@ func (s *Server) describe(pc *webrtc.PeerConnection, a ask) (string, error) {
 	return pc.LocalDescription().SDP, nil
 }
 
-func (s *Server) receive(pc *webrtc.PeerConnection, a ask) error {
-	at, err := s.taken(a.seat)
+func (s *Server) receive(pc *webrtc.PeerConnection, a offerRequest) error {
+	at, err := s.seat(a.seat)
 	if err != nil {
 		return err
 	}
@@ -240,7 +240,7 @@ func (s *Server) receive(pc *webrtc.PeerConnection, a ask) error {
 }
 
 func (s *Server) send(pc *webrtc.PeerConnection, k int, video bool) error {
-	at, err := s.taken(k)
+	at, err := s.seat(k)
 	if err != nil {
 		return err
 	}
@@ -253,7 +253,7 @@ func (s *Server) send(pc *webrtc.PeerConnection, k int, video bool) error {
 		if err != nil {
 			return fmt.Errorf("add track: %w", err)
 		}
-		s.work.Go(func() { drain(t.Sender()) })
+		s.wg.Go(func() { drain(t.Sender()) })
 	}
 	return nil
 }
@@ -281,13 +281,13 @@ func (s *Server) remove(id int) {
 	defer s.mu.Unlock()
 	pc := s.peers[id]
 	delete(s.peers, id)
-	if pc != nil && !s.shut {
-		// Called back by the connection itself: it cannot be waited for here.
-		s.work.Go(func() { _ = pc.Close() })
+	if pc != nil && !s.closed {
+		// This runs in the connection's own callback, which cannot wait for Close.
+		s.wg.Go(func() { _ = pc.Close() })
 	}
 }
 
-// forward is what is measured. Without out, what comes is dropped.
+// forward is the code under measurement. If out is nil, packets are dropped.
 func forward(pc *webrtc.PeerConnection, t *webrtc.TrackRemote, out *webrtc.TrackLocalStaticRTP) {
 	if t.Kind() == webrtc.RTPCodecTypeVideo {
 		_ = pc.WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: uint32(t.SSRC())}})
@@ -299,7 +299,7 @@ func forward(pc *webrtc.PeerConnection, t *webrtc.TrackRemote, out *webrtc.Track
 			return
 		}
 		if out != nil {
-			_, _ = out.Write(buf[:n]) // an error is that of one subscriber who has gone; the others got theirs
+			_, _ = out.Write(buf[:n]) // an error concerns one subscriber that has left
 		}
 	}
 }
@@ -316,12 +316,12 @@ func drain(sender *webrtc.RTPSender) {
 // Close closes every peer and the socket, and waits.
 func (s *Server) Close() {
 	s.mu.Lock()
-	s.shut = true
+	s.closed = true
 	for id, pc := range s.peers {
 		delete(s.peers, id)
-		s.work.Go(func() { _ = pc.GracefulClose() })
+		s.wg.Go(func() { _ = pc.GracefulClose() })
 	}
 	s.mu.Unlock()
-	s.work.Wait()
+	s.wg.Wait()
 	_ = s.mux.Close()
 }

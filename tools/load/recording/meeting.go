@@ -74,7 +74,7 @@ func Meet(ctx context.Context, room string, turn time.Duration, seats ...Seat) (
 // End drops all actors.
 func (m *Meeting) End() {
 	for _, a := range m.Actors {
-		a.Vanish()
+		a.Abort()
 	}
 }
 

@@ -33,13 +33,13 @@ func (c *Conn) prepare(at netip.AddrPort) error {
 	if err := unix.SetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1); err != nil {
 		return err
 	}
-	if c.pool.whole.Load() {
+	if c.pool.gro.Load() {
 		if err := unix.SetsockoptInt(c.fd, unix.SOL_UDP, unix.UDP_GRO, 1); err != nil {
 			return err
 		}
 	}
 	for _, o := range []int{unix.SO_RCVBUF, unix.SO_RCVBUFFORCE} {
-		_ = unix.SetsockoptInt(c.fd, unix.SOL_SOCKET, o, buffer) // what the system allows is enough; the second needs privilege
+		_ = unix.SetsockoptInt(c.fd, unix.SOL_SOCKET, o, socketBufferSize) // best effort; SO_RCVBUFFORCE needs privilege
 	}
 	if err := unix.Bind(c.fd, &unix.SockaddrInet4{Port: int(at.Port()), Addr: at.Addr().As4()}); err != nil {
 		return err
@@ -52,19 +52,19 @@ func (c *Conn) prepare(at netip.AddrPort) error {
 	return nil
 }
 
-// Divert gives SRTP and SRTCP to f from now on. The packet is f's during the call only; f must not close the socket.
+// Divert passes SRTP and SRTCP to f from now on. The packet is valid only during the call, and f must not close the socket.
 func (c *Conn) Divert(f func(packet []byte, at time.Time)) { c.media.Store(&f) }
 
-func (c *Conn) take(b, name, control []byte) {
+func (c *Conn) deliver(b, name, control []byte) {
 	if len(b) < 2 {
 		return
 	}
 	if b[0] >= 128 && b[0] <= 191 {
 		if f := c.media.Load(); f != nil {
-			at, part := circumstances(control)
-			for part > 0 && len(b) > part {
-				(*f)(b[:part:part], at)
-				b = b[part:]
+			at, segmentSize := parseControl(control)
+			for segmentSize > 0 && len(b) > segmentSize {
+				(*f)(b[:segmentSize:segmentSize], at)
+				b = b[segmentSize:]
 			}
 			(*f)(b, at)
 		}
@@ -80,7 +80,7 @@ func (c *Conn) take(b, name, control []byte) {
 	}
 }
 
-// ReadFrom returns the next datagram that is no media.
+// ReadFrom returns the next datagram that is not media.
 func (c *Conn) ReadFrom(b []byte) (int, net.Addr, error) {
 	select {
 	case a := <-c.in:
@@ -90,7 +90,7 @@ func (c *Conn) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// WriteTo sends a datagram. One that the socket's buffer has no room for is lost, as on the network.
+// WriteTo sends a datagram, or drops it if the socket buffer is full.
 func (c *Conn) WriteTo(b []byte, to net.Addr) (int, error) {
 	at, ok := to.(*net.UDPAddr)
 	if !ok || at.IP.To4() == nil {
@@ -110,7 +110,7 @@ func (c *Conn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// Close ends the socket and whoever reads from it.
+// Close closes the socket and unblocks its readers.
 func (c *Conn) Close() error {
 	c.once.Do(func() {
 		c.pool.mu.Lock()
@@ -122,10 +122,10 @@ func (c *Conn) Close() error {
 	return nil
 }
 
-// LocalAddr returns where the socket is.
+// LocalAddr returns the socket's address.
 func (c *Conn) LocalAddr() net.Addr { return c.local }
 
-// SetDeadline does nothing, as the other two: who reads ends with the socket.
+// SetDeadline does nothing: reads end when the socket closes.
 func (c *Conn) SetDeadline(time.Time) error { return nil }
 
 // SetReadDeadline does nothing.

@@ -1,12 +1,12 @@
-// Package socket is the generator's end of the network: many UDP sockets of loopback that one goroutine reads in batches, so that
-// what the load costs does not stand in the way of what is measured.
+// Package socket provides the load generator's sockets: many loopback UDP sockets that one goroutine reads in batches,
+// so that generating the load does not distort the measurement.
 //
-// A pool is prompt or it gathers. Prompt, it reads when something comes, as joins want it. Gathering, it looks every few
-// milliseconds and takes what came meanwhile: the time of arrival is the kernel's (SO_TIMESTAMPNS) and does not suffer, and no
-// packet wakes anybody, which on loopback the sending server would pay for, unlike on a network.
+// A pool is event-driven or polling ([Pool.Gather]). Event-driven, it reads as soon as a packet arrives, which joins
+// need. Polling, it reads every few milliseconds. Arrival times come from the kernel (SO_TIMESTAMPNS) and stay exact,
+// and no packet causes a wake-up, which on loopback, unlike on a network, the sending server would pay for.
 //
-// SRTP and SRTCP (RFC 7983) go straight to the function that a socket's owner gave with Divert, on the goroutine of the pool;
-// everything else comes by ReadFrom.
+// SRTP and SRTCP (RFC 7983) go straight to the function set with Divert, on the pool's goroutine. Everything else is
+// returned by ReadFrom.
 package socket
 
 import (
@@ -24,33 +24,33 @@ import (
 )
 
 const (
-	batch    = 64
-	datagram = 65536 // with several packets in it, of a pool that takes them so
-	control  = 64
-	waiting  = 256 // datagrams that ReadFrom has not taken yet; more are lost, as on the network
-	buffer   = 4 << 20
-	// gathering is how long a pool that gathers does not look: a fraction of what a default socket buffer holds.
-	gathering = 4 * time.Millisecond
-	// looking bounds how long a pool that is prompt waits, so that it notices its end.
-	looking = 50 // ms
+	batchSize        = 64
+	maxDatagramSize  = 65536 // with GRO, one datagram holds several packets
+	controlSize      = 64
+	readQueueLen     = 256 // datagrams queued for ReadFrom; more are dropped
+	socketBufferSize = 4 << 20
+	// pollInterval is a fraction of the time that a default socket buffer holds.
+	pollInterval = 4 * time.Millisecond
+	// epollTimeoutMS bounds an event-driven wait, so that the pool notices Close.
+	epollTimeoutMS = 50
 )
 
-// Pool reads sockets. It is safe for concurrent use and a network for participants.
+// Pool reads sockets, and implements participant.Network. It is safe for concurrent use.
 type Pool struct {
 	epoll   int
-	gathers atomic.Bool
-	whole   atomic.Bool
-	dead    atomic.Bool
+	polling atomic.Bool
+	gro     atomic.Bool
+	closed  atomic.Bool
 	done    sync.WaitGroup
 
-	mu    sync.RWMutex // write-held while a descriptor ends, so that none is read that is another's already
+	mu    sync.RWMutex // write-locked while a descriptor closes, so that a reused one is never read
 	conns map[int32]*Conn
 
-	messages [batch]message
-	vectors  [batch]unix.Iovec
-	controls [batch][control]byte
-	names    [batch][unix.SizeofSockaddrInet4]byte
-	buffers  [batch][datagram]byte
+	messages [batchSize]message
+	vectors  [batchSize]unix.Iovec
+	controls [batchSize][controlSize]byte
+	names    [batchSize][unix.SizeofSockaddrInet4]byte
+	buffers  [batchSize][maxDatagramSize]byte
 }
 
 // message is struct mmsghdr of recvmmsg(2).
@@ -59,7 +59,7 @@ type message struct {
 	len    uint32
 }
 
-// NewPool returns a prompt pool without sockets.
+// NewPool returns an event-driven pool without sockets.
 func NewPool() (*Pool, error) {
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
@@ -69,7 +69,7 @@ func NewPool() (*Pool, error) {
 	for i := range p.messages {
 		v := &p.vectors[i]
 		v.Base = &p.buffers[i][0]
-		v.SetLen(datagram)
+		v.SetLen(maxDatagramSize)
 		h := &p.messages[i].header
 		h.Iov = v
 		h.SetIovlen(1)
@@ -80,17 +80,17 @@ func NewPool() (*Pool, error) {
 	return p, nil
 }
 
-// Gather chooses between gathering and prompt.
-func (p *Pool) Gather(yes bool) { p.gathers.Store(yes) }
+// Gather switches between polling (true) and event-driven reading.
+func (p *Pool) Gather(yes bool) { p.polling.Store(yes) }
 
-// Whole lets sockets that are opened from now on take segmented datagrams whole (UDP GRO) and cut them up here, at no cost of
-// the sender's: as if a network card had done it.
-func (p *Pool) Whole(yes bool) { p.whole.Store(yes) }
+// Whole enables UDP GRO on sockets opened from now on. They receive segmented datagrams whole and split them here, at
+// no cost to the sender, as if a network card had done it.
+func (p *Pool) Whole(yes bool) { p.gro.Store(yes) }
 
-// Addr returns the address of loopback.
+// Addr returns the loopback address.
 func (p *Pool) Addr() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
 
-// Dial opens a connection of this machine's own.
+// Dial connects on the host's network.
 func (p *Pool) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, network, address)
 }
@@ -105,7 +105,7 @@ func (p *Pool) ListenPacket(address string) (net.PacketConn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open socket: %w", err)
 	}
-	c := &Conn{pool: p, fd: fd, in: make(chan arrival, waiting), ended: make(chan struct{})}
+	c := &Conn{pool: p, fd: fd, in: make(chan arrival, readQueueLen), ended: make(chan struct{})}
 	if err := c.prepare(at); err != nil {
 		_ = unix.Close(fd)
 		return nil, fmt.Errorf("listen on %s: %w", address, err)
@@ -121,22 +121,22 @@ func (p *Pool) ListenPacket(address string) (net.PacketConn, error) {
 	return c, nil
 }
 
-// Close ends the pool. Its sockets are to be closed before.
+// Close closes the pool. The caller must close its sockets first.
 func (p *Pool) Close() {
-	p.dead.Store(true)
+	p.closed.Store(true)
 	p.done.Wait()
 	_ = unix.Close(p.epoll)
 }
 
 func (p *Pool) run() {
 	var events [256]unix.EpollEvent
-	for !p.dead.Load() {
-		patience := looking
-		if p.gathers.Load() {
-			time.Sleep(gathering)
-			patience = 0
+	for !p.closed.Load() {
+		timeout := epollTimeoutMS
+		if p.polling.Load() {
+			time.Sleep(pollInterval)
+			timeout = 0
 		}
-		n, err := unix.EpollWait(p.epoll, events[:], patience)
+		n, err := unix.EpollWait(p.epoll, events[:], timeout)
 		if err != nil && !errors.Is(err, unix.EINTR) {
 			panic(fmt.Sprintf("wait for sockets: %v", err)) // the descriptor is ours
 		}
@@ -155,25 +155,25 @@ func (p *Pool) drain(fd int32) {
 	}
 	for {
 		for i := range p.messages {
-			p.messages[i].header.SetControllen(control)
+			p.messages[i].header.SetControllen(controlSize)
 			p.messages[i].header.Namelen = unix.SizeofSockaddrInet4
 		}
-		n, _, err := unix.Syscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&p.messages[0])), batch, unix.MSG_DONTWAIT, 0, 0)
+		n, _, err := unix.Syscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&p.messages[0])), batchSize, unix.MSG_DONTWAIT, 0, 0)
 		if err != 0 {
-			return // nothing is there, or an error that was queued and is taken off now
+			return // nothing to read, or a queued error that is now cleared
 		}
 		for i := range int(n) {
 			m := &p.messages[i]
-			c.take(p.buffers[i][:m.len], p.names[i][:m.header.Namelen], p.controls[i][:m.header.Controllen])
+			c.deliver(p.buffers[i][:m.len], p.names[i][:m.header.Namelen], p.controls[i][:m.header.Controllen])
 		}
-		if n < batch {
+		if n < batchSize {
 			return
 		}
 	}
 }
 
-// circumstances returns when the kernel took a datagram in, and how long the parts are that it consists of, 0 for one.
-func circumstances(b []byte) (at time.Time, part int) {
+// parseControl returns a datagram's kernel receive time and its GRO segment size, which is 0 for a single packet.
+func parseControl(b []byte) (at time.Time, segmentSize int) {
 	for len(b) >= unix.SizeofCmsghdr {
 		h := (*unix.Cmsghdr)(unsafe.Pointer(&b[0]))
 		size := int(h.Len)
@@ -185,12 +185,12 @@ func circumstances(b []byte) (at time.Time, part int) {
 		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_TIMESTAMPNS && len(data) >= int(unsafe.Sizeof(unix.Timespec{})):
 			at = time.Unix((*unix.Timespec)(unsafe.Pointer(&data[0])).Unix())
 		case h.Level == unix.SOL_UDP && h.Type == unix.UDP_GRO && len(data) >= 4:
-			part = int(*(*int32)(unsafe.Pointer(&data[0])))
+			segmentSize = int(*(*int32)(unsafe.Pointer(&data[0])))
 		}
 		b = b[min(len(b), unix.CmsgSpace(size-unix.CmsgLen(0))):]
 	}
 	if at.IsZero() {
 		at = time.Now()
 	}
-	return at, part
+	return at, segmentSize
 }

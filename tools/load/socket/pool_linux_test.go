@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-const patience = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 func pool(t *testing.T) *socket.Pool {
 	t.Helper()
@@ -27,7 +27,7 @@ func pool(t *testing.T) *socket.Pool {
 	}
 	t.Cleanup(func() {
 		p.Close()
-		for deadline := time.Now().Add(patience); runtime.NumGoroutine() > before; <-time.After(time.Millisecond) {
+		for deadline := time.Now().Add(waitTimeout); runtime.NumGoroutine() > before; <-time.After(time.Millisecond) {
 			if time.Now().After(deadline) {
 				t.Fatalf("%d goroutines are left, %d were there before", runtime.NumGoroutine(), before)
 			}
@@ -53,7 +53,7 @@ func send(t *testing.T, from, to *socket.Conn, b []byte) {
 	}
 }
 
-// Media goes one way, everything else the other; nothing is lost and the kernel says when it came.
+// Media is diverted and everything else is read, without loss and with kernel timestamps.
 func TestMediaIsDiverted(t *testing.T) {
 	for _, gathers := range []bool{false, true} {
 		t.Run(fmt.Sprint("gathers ", gathers), func(t *testing.T) {
@@ -63,12 +63,12 @@ func TestMediaIsDiverted(t *testing.T) {
 			from := listen(t, p)
 			var got atomic.Int64
 			var wrong atomic.Value
-			begun := time.Now()
+			started := time.Now()
 			var all []*socket.Conn
 			for k := range sockets {
 				c := listen(t, p)
 				c.Divert(func(b []byte, at time.Time) {
-					if len(b) != 100 || b[0] != 0x80 || b[1] != byte(k) || at.Before(begun) || at.After(time.Now()) {
+					if len(b) != 100 || b[0] != 0x80 || b[1] != byte(k) || at.Before(started) || at.After(time.Now()) {
 						wrong.Store(fmt.Sprintf("socket %d got %d bytes that begin with %x, of %v", k, len(b), b[:2], at))
 					}
 					got.Add(1)
@@ -90,7 +90,7 @@ func TestMediaIsDiverted(t *testing.T) {
 					t.Fatalf("socket %d: %d bytes %x from %v, %v", k, n, b[:n], at, err)
 				}
 			}
-			for deadline := time.Now().Add(patience); got.Load() < sockets*packets; {
+			for deadline := time.Now().Add(waitTimeout); got.Load() < sockets*packets; {
 				if time.Now().After(deadline) {
 					t.Fatalf("%d of %d packets came", got.Load(), sockets*packets)
 				}
@@ -103,8 +103,8 @@ func TestMediaIsDiverted(t *testing.T) {
 	}
 }
 
-// The time of arrival is not that of the look: what came before a pause came then.
-func TestArrivalIsTheKernels(t *testing.T) {
+// A packet that arrived before a pause has that arrival time, not the time of the read.
+func TestArrivalTimeIsFromTheKernel(t *testing.T) {
 	p := pool(t)
 	from, to := listen(t, p), listen(t, p)
 	first, release, second := make(chan struct{}), make(chan struct{}), make(chan time.Time)
@@ -118,8 +118,8 @@ func TestArrivalIsTheKernels(t *testing.T) {
 		second <- at
 	})
 	const pause = 50 * time.Millisecond
-	// The kernel begins to stamp some time after it was asked; until then reading is stamped.
-	for deadline := time.Now().Add(patience); ; {
+	// The kernel starts timestamping some time after the option is set. Until then, the read time is used.
+	for deadline := time.Now().Add(waitTimeout); ; {
 		send(t, from, to, []byte{0x80, 0})
 		<-first
 		send(t, from, to, []byte{0x80, 1})
@@ -136,8 +136,8 @@ func TestArrivalIsTheKernels(t *testing.T) {
 	}
 }
 
-// A train of packets that the kernel was given as one comes as packets, whoever cuts it up.
-func TestTrainsAreCutUp(t *testing.T) {
+// A GSO batch arrives as separate packets, whether the kernel or the pool splits it.
+func TestGSOBatchesAreSplit(t *testing.T) {
 	for _, whole := range []bool{false, true} {
 		t.Run(fmt.Sprint("whole ", whole), func(t *testing.T) {
 			p := pool(t)

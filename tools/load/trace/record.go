@@ -9,20 +9,20 @@ import (
 	"github.com/pion/rtp"
 )
 
-// tag is how much longer SRTP makes a packet that is sealed with AES-GCM (RFC 7714).
-const tag = 16
+// gcmTagSize is the SRTP overhead of AES-GCM (RFC 7714).
+const gcmTagSize = 16
 
-// Recorder makes a trace of sealed packets: of them only headers, lengths and times are looked at.
+// Recorder builds a trace from encrypted packets, using only their headers, lengths and times.
 type Recorder struct {
 	PayloadType uint8
-	// Structure is the id of the header extension that is long in key frames alone (dependency descriptor), 0 for none. Without it
-	// a frame counts as a key frame that is much larger than most of its encoding.
+	// Structure is the ID of the dependency descriptor extension, which is long only in keyframes. If it is 0, a frame
+	// counts as a keyframe if it is much larger than most of its encoding.
 	Structure uint8
 
-	packets []seen
+	packets []observed
 }
 
-type seen struct {
+type observed struct {
 	ssrc   uint32
 	seq    uint16
 	ts     uint32
@@ -32,23 +32,23 @@ type seen struct {
 	size   int
 }
 
-// Take takes one packet as it was seen on the wire.
-func (r *Recorder) Take(sealed []byte, at time.Time) {
+// Take records a captured packet.
+func (r *Recorder) Take(encrypted []byte, at time.Time) {
 	var h rtp.Header
-	n, err := h.Unmarshal(sealed)
-	if err != nil || h.PayloadType != r.PayloadType || len(sealed) < n+tag {
+	n, err := h.Unmarshal(encrypted)
+	if err != nil || h.PayloadType != r.PayloadType || len(encrypted) < n+gcmTagSize {
 		return
 	}
 	const mandatory = 3 // bytes of a dependency descriptor without a structure
-	r.packets = append(r.packets, seen{
-		h.SSRC, h.SequenceNumber, h.Timestamp, h.Marker, r.Structure != 0 && len(h.GetExtension(r.Structure)) > 8*mandatory, at, len(sealed) - n - tag,
+	r.packets = append(r.packets, observed{
+		h.SSRC, h.SequenceNumber, h.Timestamp, h.Marker, r.Structure != 0 && len(h.GetExtension(r.Structure)) > 8*mandatory, at, len(encrypted) - n - gcmTagSize,
 	})
 }
 
-// huge is how many times the size of the middle frame a key frame has at least.
-const huge = 4
+// keyframeRatio is the minimum size of a keyframe relative to the median frame.
+const keyframeRatio = 4
 
-// Trace returns what was seen, from the first key frame of the highest encoding on. Encodings are in the order of their bytes.
+// Trace returns the packets from the first keyframe of the highest encoding on. Encodings are ordered by their total bytes.
 func (r *Recorder) Trace() []Packet {
 	bytes := map[uint32]int{}
 	for _, p := range r.packets {
@@ -59,31 +59,31 @@ func (r *Recorder) Trace() []Packet {
 		order = append(order, ssrc)
 	}
 	slices.SortFunc(order, func(a, b uint32) int { return cmp.Compare(bytes[a], bytes[b]) })
-	keys := r.keys()
+	keys := r.keyframes()
 	var out []Packet
-	var begun time.Time
+	var started time.Time
 	last := map[uint32]uint32{} // SSRC -> timestamp
 	for _, p := range r.packets {
 		encoding := slices.Index(order, p.ssrc)
 		key := keys[[2]uint32{p.ssrc, p.ts}]
-		if begun.IsZero() {
+		if started.IsZero() {
 			if !key || encoding != len(order)-1 {
 				continue
 			}
-			begun = p.at
+			started = p.at
 		}
 		ts, known := last[p.ssrc]
 		start := !known || ts != p.ts
 		last[p.ssrc] = p.ts
 		if len(out) == 0 || known || start {
-			out = append(out, Packet{At: p.at.Sub(begun), Encoding: encoding, Size: p.size, Start: start, End: p.marker, Key: key})
+			out = append(out, Packet{At: p.at.Sub(started), Encoding: encoding, Size: p.size, Start: start, End: p.marker, Key: key})
 		}
 	}
 	return out
 }
 
-// keys returns which frames, by SSRC and timestamp, are key frames.
-func (r *Recorder) keys() map[[2]uint32]bool {
+// keyframes returns the keyframes by SSRC and timestamp.
+func (r *Recorder) keyframes() map[[2]uint32]bool {
 	frames := map[[2]uint32]int{}
 	keys := map[[2]uint32]bool{}
 	sizes := map[uint32][]int{}
@@ -102,12 +102,12 @@ func (r *Recorder) keys() map[[2]uint32]bool {
 	for f, size := range frames {
 		all := sizes[f[0]]
 		slices.Sort(all)
-		keys[f] = size > huge*all[len(all)/2]
+		keys[f] = size > keyframeRatio*all[len(all)/2]
 	}
 	return keys
 }
 
-// Seen says what was seen, for people.
+// Seen returns a human-readable summary.
 func (r *Recorder) Seen() string {
 	type sum struct{ packets, bytes, frames, keys int }
 	sums := map[uint32]sum{}
@@ -116,7 +116,7 @@ func (r *Recorder) Seen() string {
 		s.packets, s.bytes = s.packets+1, s.bytes+p.size
 		sums[p.ssrc] = s
 	}
-	for f, key := range r.keys() {
+	for f, key := range r.keyframes() {
 		s := sums[f[0]]
 		s.frames++
 		if key {

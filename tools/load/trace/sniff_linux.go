@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Sniff calls take with what comes to a UDP port of this machine over loopback, until ctx ends. It needs root.
+// Sniff calls take with each datagram that arrives at a local UDP port over loopback, until ctx ends. It needs root.
 func Sniff(ctx context.Context, port int, take func(datagram []byte, at time.Time)) error {
 	const protocol = unix.ETH_P_IP<<8&0xff00 | unix.ETH_P_IP>>8
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, protocol)
@@ -32,7 +32,7 @@ func Sniff(ctx context.Context, port int, take func(datagram []byte, at time.Tim
 		if err != nil {
 			return fmt.Errorf("read packet socket: %w", err)
 		}
-		// Every packet of loopback is seen as it goes and as it comes.
+		// A loopback packet is captured both outbound and inbound.
 		if at, ok := from.(*unix.SockaddrLinklayer); !ok || at.Pkttype != unix.PACKET_HOST {
 			continue
 		}

@@ -1,13 +1,13 @@
-// Package trace holds what a browser's camera looks like on the wire: when its packets come and how large they are, nothing
-// else. Encoders cut frames into packets of sizes that differ by a byte, and pace them; a benchmark with packets that are all
-// alike and all at once flatters whoever sends runs of equal packets.
+// Package trace holds the packet times and sizes of a browser's camera. Encoders split frames into packets whose sizes
+// differ by a byte, and pace them. A benchmark that sends equal packets all at once would flatter a server that batches
+// equal packets.
 //
 // A trace is text, one line for each packet:
 //
 //	<microseconds since the packet before> <encoding, 0 is the lowest> <bytes of payload> <flags>
 //
-// Flags are any of s (first packet of a frame), e (last), k (the frame is a key frame), or - for none. Lines that begin with #
-// say where the trace is from. command load record makes one with Chromium; testdata holds:
+// Flags are any of s (first packet of a frame), e (last) and k (keyframe), or - for none. Lines that begin with # give
+// the trace's origin. The command load record captures one with Chromium; testdata holds:
 //
 //	vp8   simulcast of three encodings, 1280x720 and less
 //	av1   scalable, all layers under one SSRC
@@ -59,7 +59,7 @@ func Read(r io.Reader) (packets []Packet, err error) {
 		var p Packet
 		var flags string
 		if _, err := fmt.Sscan(lines.Text(), &since, &p.Encoding, &p.Size, &flags); err != nil || since < 0 || p.Encoding < 0 || p.Size < 0 {
-			return nil, fmt.Errorf("line %q is no packet", lines.Text())
+			return nil, fmt.Errorf("invalid trace line %q", lines.Text())
 		}
 		at += time.Duration(since) * time.Microsecond
 		p.At = at
@@ -72,10 +72,10 @@ func Read(r io.Reader) (packets []Packet, err error) {
 	return packets, nil
 }
 
-// Write writes a trace; about says where it is from.
+// Write writes a trace. about describes its origin.
 func Write(w io.Writer, about string, packets []Packet) error {
 	b := bufio.NewWriter(w)
-	_, _ = fmt.Fprintf(b, "# %s\n", about) // Flush tells of errors
+	_, _ = fmt.Fprintf(b, "# %s\n", about) // Flush reports errors
 	var before time.Duration
 	for _, p := range packets {
 		flags := ""

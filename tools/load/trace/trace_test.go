@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/trace"
 )
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestRoundTrip(t *testing.T) {
 	want := []trace.Packet{
 		{Size: 1100, Start: true, Key: true},
 		{At: 12 * time.Microsecond, Size: 1099, End: true, Key: true},
@@ -37,10 +37,10 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	}
 }
 
-// Frames are known by timestamps, encodings by what they weigh, key frames by their size.
-func TestRecorderLooksAtHeadersAlone(t *testing.T) {
+// Frames are identified by timestamp, encodings by their total bytes, and keyframes by their size.
+func TestRecorderUsesOnlyHeaders(t *testing.T) {
 	r := trace.Recorder{PayloadType: 100}
-	begun := time.Unix(1, 0)
+	started := time.Unix(1, 0)
 	seq := uint16(0)
 	send := func(ssrc, ts uint32, marker bool, size int, pt uint8) {
 		raw, err := (&rtp.Packet{
@@ -50,12 +50,12 @@ func TestRecorderLooksAtHeadersAlone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Take(raw, begun.Add(time.Duration(seq)*time.Millisecond))
+		r.Take(raw, started.Add(time.Duration(seq)*time.Millisecond))
 		seq++
 	}
-	send(7, 1, true, 100, 100) // before the key frame
+	send(7, 1, true, 100, 100) // before the keyframe
 	for i := range 10 {
-		send(7, 2, i == 9, 1000, 100) // one that is huge
+		send(7, 2, i == 9, 1000, 100) // a keyframe
 	}
 	send(5, 2, true, 50, 100)
 	send(9, 3, true, 900, 111) // another payload type
@@ -63,7 +63,7 @@ func TestRecorderLooksAtHeadersAlone(t *testing.T) {
 		send(7, 10+ts, true, 200, 100)
 		send(5, 10+ts, true, 50, 100)
 	}
-	r.Take([]byte{1, 2, 3}, begun)
+	r.Take([]byte{1, 2, 3}, started)
 	got := r.Trace()
 	if len(got) != 21 {
 		t.Fatalf("%d packets: %+v", len(got), got)

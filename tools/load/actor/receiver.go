@@ -14,32 +14,32 @@ import (
 // minOutage is the shortest time without a packet that counts as an outage.
 const minOutage = 150 * time.Millisecond
 
-// Outage is a time in which a source sent an actor nothing.
+// Outage is an interval in which an actor received nothing from a source.
 type Outage struct {
 	Interval
 	Video bool
 }
 
-// Reception is what an actor got of the others.
+// Reception is what an actor received from the others.
 type Reception struct {
 	Packets, Lost int
 	Outages       []Outage
 }
 
-// ear keeps the reception. It follows sources by name, because a new session gives them other SSRCs.
-type ear struct {
+// receiver tracks sources by name, because a new session gives them other SSRCs.
+type receiver struct {
 	mu       sync.Mutex
-	got      Reception
+	stats    Reception
 	names    map[uint32]string
 	sequence map[uint32]uint16
 	arrived  map[string]time.Time
 }
 
-func newEar() *ear {
-	return &ear{names: map[uint32]string{}, sequence: map[uint32]uint16{}, arrived: map[string]time.Time{}}
+func newReceiver() *receiver {
+	return &receiver{names: map[uint32]string{}, sequence: map[uint32]uint16{}, arrived: map[string]time.Time{}}
 }
 
-func (e *ear) bridge(raw []byte) {
+func (e *receiver) bridge(raw []byte) {
 	var m struct {
 		Mapped []participant.Mapping `json:"mappedSources"`
 	}
@@ -53,32 +53,32 @@ func (e *ear) bridge(raw []byte) {
 	}
 }
 
-func (e *ear) rtp(h *rtp.Header, _ []byte, at time.Time) {
+func (e *receiver) rtp(h *rtp.Header, _ []byte, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	name := e.names[h.SSRC]
 	if name == "" {
 		return
 	}
-	e.got.Packets++
+	e.stats.Packets++
 	last, known := e.sequence[h.SSRC]
 	if ahead := int16(h.SequenceNumber - last); !known || ahead > 0 {
 		e.sequence[h.SSRC] = h.SequenceNumber
 		if known {
-			e.got.Lost += int(ahead) - 1
+			e.stats.Lost += int(ahead) - 1
 		}
 	}
 	if before, ok := e.arrived[name]; ok && at.Sub(before) >= minOutage {
-		e.got.Outages = append(e.got.Outages, Outage{Interval{before, at}, h.PayloadType == payloadVP8})
+		e.stats.Outages = append(e.stats.Outages, Outage{Interval{before, at}, h.PayloadType == payloadVP8})
 	}
 	e.arrived[name] = at
 }
 
 // Reception returns what the actor has received so far. A packet that came late counts as lost.
 func (a *Actor) Reception() Reception {
-	a.ear.mu.Lock()
-	defer a.ear.mu.Unlock()
-	got := a.ear.got
+	a.receiver.mu.Lock()
+	defer a.receiver.mu.Unlock()
+	got := a.receiver.stats
 	got.Outages = slices.Clone(got.Outages)
 	return got
 }

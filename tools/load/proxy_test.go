@@ -8,10 +8,10 @@ import (
 
 var fingerprint = regexp.MustCompile(`(a=fingerprint:sha-256 )[0-9A-F]{2}:[0-9A-F]{2}`)
 
-// lie passes signalling on to url with another fingerprint in the offer.
-type lie struct{ url string }
+// fingerprintProxy forwards signalling to url, and replaces the fingerprint in the offer.
+type fingerprintProxy struct{ url string }
 
-func (l lie) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (l fingerprintProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	req, err := http.NewRequestWithContext(r.Context(), r.Method, l.url+r.URL.RequestURI(), r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
