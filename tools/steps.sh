@@ -23,6 +23,7 @@ run() {
 		printf '%-4s %5d s  make %s\n' "$result" $(($(date +%s) - start)) "$1"
 		sed -n -e 's/^--- FAIL: \([^ ]*\).*/      failed: \1/p' -e 's/^MISSED /      missed: /p' "$log"
 		sed -n 's/.*INCONCLUSIVE \([^ :]*\):.*/      inconclusive: \1/p' "$log" | sort -u
+		sed -n -e 's/   */ /g' -e 's/^ *\(.*, goal [^ ]*\) not reached$/      goal not reached: \1/p' "$log"
 		[ -z "$skipped" ] || echo "$skipped"
 	} | tee -a "$work/summary"
 }
