@@ -6,8 +6,6 @@ BIN     := bin/atoll
 # The commits of the releases that current nodes must share a cluster with: the latest and older ones. Tests in tools/lab and tools/load name them too.
 RELEASE := e9af3c33
 OLDER   := 7d28bdc 522d914
-# The release that the thresholds of the benchmark refer to.
-BASELINE := 7d28bdc
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # ARGS holds extra flags for `make run` and for every node of `make mesh`: make run ARGS="--http :9000".
 ARGS    ?=
@@ -58,11 +56,13 @@ check: ## run the linters and make test; needs no root
 	+@sh tools/steps.sh lint test
 
 # `go doc ./tools/load/bench` describes the measurements. ARGS holds extra flags: make bench ARGS="-v --only 1-to-50".
-bench: $(BIN) bin/atoll-$(BASELINE) ## run the benchmark and check its targets: CPU per packet against other servers and an earlier release, memory per participant; needs Debian's janus
-	$(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(BASELINE) --json bench.json --svg bench.svg $(ARGS)
+BENCH = $(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE)
 
-bench-quick: $(BIN) ## compare CPU per packet with plain pion only; takes two minutes
-	$(GO) run ./tools/load/cmd/load bench --quick --window 2s $(ARGS)
+bench: $(BIN) bin/atoll-$(RELEASE) ## run the benchmark against the last release, pion and Debian's janus; fails on a regression
+	$(BENCH) --json bench.json --svg bench.svg $(ARGS)
+
+bench-quick: $(BIN) bin/atoll-$(RELEASE) ## compare CPU per packet with the last release and pion; takes two minutes
+	$(BENCH) --quick --pairs 16 $(ARGS)
 
 soak: $(BIN) ## let 100 participants join and leave a node for an hour, and check it for leaks
 	$(GO) run ./tools/load/cmd/load soak $(ARGS)

@@ -8,125 +8,155 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/atoll-mesh/atoll/tools/load/recording"
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
-// Bench is what is to be measured, and how long.
+// Bench says what to measure, and for how long.
 type Bench struct {
 	Programs
 	Scenarios     []Scenario
-	ClientTypes   []ClientType // kinds of participants whose memory is measured
+	ClientTypes   []ClientType // whose memory is measured
+	Profiles      string       // folder for their heap profiles; may be empty
 	Servers       []Kind
-	Release       Kind          // path of an earlier node, a second control in every scenario; may be empty
-	Windows       int           // that are to count, at each server
+	Windows       int           // valid windows per server and scenario
 	Window        time.Duration // length of one
-	Out           io.Writer     // gets one line for each server in each scenario
-	Verbose       bool          // and one for each window
-	Offload       bool          // segmented datagrams are cut up at no cost of the server's, as a network card does
-	WakeReceivers bool          // receivers are woken by what comes, which a server on loopback pays for
+	Release       Kind          // path of the last release; without it, there is no regression check
+	Pairs         int           // valid pairs of windows per scenario for that check
+	Out           io.Writer     // gets the figures and checks of each scenario
+	Verbose       bool          // print every window
+	Offload       bool          // segmentation costs the server nothing, as with a capable network card
+	WakeReceivers bool          // every arrival wakes its receiver, which a server on loopback pays for
 }
 
-// Report is the outcome.
+// Report is the result of a run.
 type Report struct {
-	Version       string        `json:"node"`
-	Begun         time.Time     `json:"begun"`
-	Machine       string        `json:"machine"`
-	Cores         int           `json:"cores"`
-	WakeReceivers bool          `json:"prompt,omitempty"`
-	Offload       bool          `json:"offload,omitempty"`
-	Outcomes      []Outcome     `json:"scenarios"`
-	Memory        []MemoryUsage `json:"memory,omitempty"`
+	Version       string    `json:"node"`
+	Begun         time.Time `json:"begun"`
+	Machine       string    `json:"machine"`
+	Cores         int       `json:"cores"`
+	WakeReceivers bool      `json:"wake_receivers,omitempty"`
+	Offload       bool      `json:"offload,omitempty"`
+	Verdicts      []Verdict `json:"verdicts"`
 
-	Standby   *StandbyCost   `json:"standby,omitempty"`
-	Recording *RecordingCost `json:"recording,omitempty"`
-	Broadcast *BroadcastCost `json:"broadcast,omitempty"`
+	Outcomes  []Outcome       `json:"scenarios"`
+	Memory    []MemoryUsage   `json:"memory,omitempty"`
+	Standby   *StandbyCost    `json:"standby,omitempty"`
+	Recording *recording.Cost `json:"recording,omitempty"`
+	Broadcast *BroadcastCost  `json:"broadcast,omitempty"`
 }
 
-// Outcome is what came out of one scenario.
+// Outcome is the result of one forwarding scenario.
 type Outcome struct {
 	Scenario
-	Results []Result `json:"servers"`
-	Missed  []string `json:"missed,omitempty"` // bars
-	// Inconclusive says why a bar could not be judged.
-	Inconclusive []string `json:"inconclusive,omitempty"`
+	Results   []Result `json:"servers"`
+	Pairs     []Pair   `json:"pairs,omitempty"`
+	Discarded string   `json:"discarded,omitempty"` // why the last invalid pair was discarded
 }
 
-// Result is what one server did in one scenario.
+// Result is the figures of one server in one scenario.
 type Result struct {
 	Server     Kind                 `json:"server"`
 	Windows    []Window             `json:"windows"`
 	Counted    int                  `json:"windows_counted"`
 	CPU        Range[time.Duration] `json:"cpu_ns_per_packet"`
-	Core       float64              `json:"cores"`                               // that the load needs, in the middle
-	Relayed    time.Duration        `json:"cpu_ns_per_relayed_packet,omitempty"` // of the first node of a cluster, above what it spends on nothing, by what was sent to it
-	Idle       time.Duration        `json:"cpu_ns_per_idle_second,omitempty"`    // of the first node of a cluster before anybody came
+	Core       float64              `json:"cores"`                               // median
+	Relayed    time.Duration        `json:"cpu_ns_per_relayed_packet,omitempty"` // at a cluster's first node, per packet sent to it, less its idle load
+	Idle       time.Duration        `json:"cpu_ns_per_idle_second,omitempty"`    // at that node before any join
 	P50        time.Duration        `json:"latency_p50_ns"`
 	P99        time.Duration        `json:"latency_p99_ns"`
 	Loss       float64              `json:"loss"`
-	Allocs     float64              `json:"allocations_per_packet"` // 0 where nobody counts
+	Allocs     float64              `json:"allocations_per_packet"` // 0 if the server does not count
 	JoinP50    time.Duration        `json:"join_p50_ns"`
 	JoinP95    time.Duration        `json:"join_p95_ns"`
-	JoinVideo  time.Duration        `json:"join_to_picture_p50_ns,omitempty"`
+	JoinVideo  time.Duration        `json:"join_to_video_p50_ns,omitempty"`
 	Trips      int                  `json:"join_round_trips"`
 	Empty      int64                `json:"bytes_at_start"`
 	PerPerson  int64                `json:"bytes_per_client"` // growth of resident memory until the end
-	Ratio      float64              `json:"ratio,omitempty"`  // of CPU to plain pion without interceptors
+	Ratio      float64              `json:"ratio,omitempty"`  // CPU relative to plain pion
 	RatioP99   float64              `json:"ratio_p99,omitempty"`
 	Unfinished string               `json:"unfinished,omitempty"` // why there are too few windows
 }
 
-// maxJoinTrips is how many round trips a join may take.
-const maxJoinTrips = 12
+const (
+	maxJoinTrips = 12
+	minWindows   = 3 // valid ones, for a verdict
+)
 
-// minWindows is how many must count for a verdict.
-const minWindows = 3
-
-// Run measures. The error says that something failed; whether bars were missed is in the report.
+// Run measures. Its error says that a measurement failed; [Report.Err] says whether the limits hold.
 func (b Bench) Run(ctx context.Context) (Report, error) {
 	report := Report{Begun: time.Now(), Cores: runtime.NumCPU(), WakeReceivers: b.WakeReceivers, Offload: b.Offload, Machine: machine(), Version: version(ctx, b.Node)}
+	add := func(v Verdict) {
+		v.Print(b.Out)
+		report.Verdicts = append(report.Verdicts, v)
+	}
 	for _, s := range b.Scenarios {
-		if s.StandbyBar > 0 {
-			cost, err := b.measureStandby(ctx, s)
-			if err != nil {
-				return report, fmt.Errorf("%s: %w", s.Name, err)
-			}
-			report.Standby = &cost
-			continue
-		}
-		if s.Recordings > 0 {
-			cost, err := b.measureRecording(ctx, s)
-			if err != nil {
-				return report, fmt.Errorf("%s: %w", s.Name, err)
-			}
-			report.Recording = &cost
-			continue
-		}
-		if s.Viewers > 0 {
-			cost, err := b.measureBroadcast(ctx, s)
-			if err != nil {
-				return report, fmt.Errorf("%s: %w", s.Name, err)
-			}
-			report.Broadcast = &cost
-			continue
-		}
-		o, err := b.play(ctx, s)
-		if o.Results != nil {
-			report.Outcomes = append(report.Outcomes, o)
-		}
+		start := time.Now()
+		v, err := b.runScenario(ctx, s, &report)
 		if err != nil {
-			return report, err
+			return report, fmt.Errorf("%s: %w", s.Name, err)
 		}
+		add(v)
+		_, _ = fmt.Fprintf(b.Out, "%-22s took %v\n", s.Name, time.Since(start).Round(time.Second))
 	}
-	for _, l := range b.ClientTypes {
-		w, err := MemoryBench{Programs: b.Programs, People: 50, Settle: 22 * time.Second, Out: b.Out}.Run(ctx, l)
-		if err != nil {
-			return report, fmt.Errorf("%s: %w", l.scenario(), err)
-		}
-		report.Memory = append(report.Memory, w)
+	add(judgePooled(report.Outcomes))
+	var err error
+	report.Memory, err = b.measureMemory(ctx)
+	for _, usage := range report.Memory {
+		add(usage.Verdict())
 	}
-	return report, nil
+	return report, err
+}
+
+// runScenario adds a scenario's figures to the report, and returns its verdict.
+func (b Bench) runScenario(ctx context.Context, s Scenario, report *Report) (Verdict, error) {
+	switch {
+	case s.Standby:
+		cost, err := b.measureStandby(ctx, s)
+		report.Standby = &cost
+		return cost.verdict(), err
+	case s.Recordings > 0:
+		cost, err := b.measureRecording(ctx, s)
+		report.Recording = &cost
+		return Verdict{Name: s.Name, Checks: cost.Checks()}, err
+	case s.Viewers > 0:
+		cost, err := b.measureBroadcast(ctx, s)
+		report.Broadcast = &cost
+		return cost.verdict(), err
+	}
+	o, err := b.play(ctx, s)
+	if err != nil {
+		return Verdict{}, err
+	}
+	v := o.judge()
+	if b.Release != "" {
+		o.judgeRelease(&v)
+	}
+	o.print(b.Out)
+	report.Outcomes = append(report.Outcomes, o)
+	return v, nil
+}
+
+// measureMemory measures all client types at once, each at its own node, because the measurement mostly waits.
+func (b Bench) measureMemory(ctx context.Context) ([]MemoryUsage, error) {
+	usage, errs := make([]MemoryUsage, len(b.ClientTypes)), make([]error, len(b.ClientTypes))
+	var running sync.WaitGroup
+	for i, clients := range b.ClientTypes {
+		running.Go(func() {
+			usage[i], errs[i] = MemoryBench{Programs: b.Programs, People: 50, Settle: 22 * time.Second, Profiles: b.Profiles}.Run(ctx, clients)
+		})
+	}
+	running.Wait()
+	if err := errors.Join(errs...); err != nil {
+		return nil, fmt.Errorf("measure memory: %w", err)
+	}
+	for _, u := range usage {
+		_, _ = fmt.Fprintf(b.Out, "%-22s %v\n", u.ClientType.scenario(), u)
+	}
+	return usage, nil
 }
 
 func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
@@ -146,9 +176,6 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 		}
 	}()
 	kinds := s.of(b.Servers)
-	if b.Release != "" && !slices.Contains(kinds, b.Release) {
-		kinds = append(kinds, b.Release)
-	}
 	o.Results = make([]Result, len(kinds))
 	rooms = make([]*room, len(kinds))
 	for i, kind := range kinds {
@@ -162,6 +189,11 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 			continue
 		}
 		rooms[i].wakeReceivers = b.WakeReceivers
+		if kind == Node && b.Release != "" {
+			if o.Pairs, o.Discarded, err = b.compareWithRelease(ctx, rooms[i]); err != nil {
+				return o, err
+			}
+		}
 	}
 	if err := b.rounds(ctx, rooms, o.Results); err != nil {
 		return o, err
@@ -174,9 +206,6 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 			return o, err
 		}
 	}
-	o.judge()
-	o.judgeRelease(b.Release)
-	o.print(b.Out)
 	return o, nil
 }
 
@@ -185,16 +214,18 @@ func firstLine(err error) string {
 	return line
 }
 
-// rounds measures the servers in turn until each has enough windows or had twice as many as asked for.
+// rounds measures the servers in turn until each has enough valid windows, or has had twice as many.
 func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) error {
 	for round := range 2 * b.Windows {
 		for i := range rooms {
 			i = (i + round) % len(rooms)
 			r := &results[i]
-			if r.Counted >= b.Windows || r.Unfinished != "" {
+			overloaded := r.Counted == 0 && len(r.Windows) >= b.Windows
+			if r.Counted >= b.Windows || r.Unfinished != "" || overloaded {
 				continue
 			}
-			w, err := rooms[i].measure(ctx, b.Window/4, func(ctx context.Context) error { return sleep(ctx, b.Window) })
+			rooms[i].countAllocs = true
+			w, err := rooms[i].measureFor(ctx, b.Window)
 			if err != nil && (rooms[i].kind == Node || ctx.Err() != nil) {
 				return err
 			}
@@ -202,10 +233,7 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 				r.Unfinished = firstLine(err)
 				continue
 			}
-			// The release may be unable to carry a load whose total is compared; Window.Cores allows for that.
-			if rooms[i].kind != b.Release || rooms[i].scenario.TotalBar == 0 {
-				w.Discarded = w.starved()
-			}
+			w.Discarded = w.starved()
 			if w.Discarded == "" {
 				r.Counted++
 			}
@@ -234,7 +262,7 @@ func (r *Result) sum(of *room) error {
 		}
 		loss = append(loss, w.Loss())
 		allocs = append(allocs, float64(w.Allocated)/float64(max(1, w.Delivered)))
-		core = append(core, w.Cores())
+		core = append(core, w.CPU.Seconds()/w.Elapsed.Seconds())
 	}
 	r.CPU, r.Relayed = rangeOf(costs), rangeOf(relayed).Median
 	r.P50, r.P99 = rangeOf(p50).Median, rangeOf(p99).Median
@@ -258,68 +286,51 @@ func (r *Result) sum(of *room) error {
 	return nil
 }
 
-// judge compares the node with plain pion.
-func (o *Outcome) judge() {
-	var control *Result
-	for i := range o.Results {
-		if r := &o.Results[i]; r.Server == Plain && r.Counted >= minWindows {
-			control = r
+// judge sets every server's ratio to plain pion, and checks the node's.
+func (o *Outcome) judge() Verdict {
+	v := Verdict{Name: o.Name}
+	node, pion := o.result(Node), o.result(Plain)
+	if pion != nil && pion.Unfinished == "" {
+		for i := range o.Results {
+			r := &o.Results[i]
+			r.Ratio, r.RatioP99 = float64(r.CPU.Median)/float64(pion.CPU.Median), float64(r.P99)/float64(max(1, pion.P99))
 		}
 	}
-	for i := range o.Results {
-		r := &o.Results[i]
-		if control != nil && r.CPU.Median > 0 {
-			r.Ratio = float64(r.CPU.Median) / float64(control.CPU.Median)
-			r.RatioP99 = float64(r.P99) / float64(max(1, control.P99))
-		}
-		if r.Server != Node {
-			continue
-		}
-		if r.Unfinished != "" {
-			o.Inconclusive = append(o.Inconclusive, fmt.Sprintf("%s: %s", Node, r.Unfinished))
-			continue
-		}
-		if r.Trips > maxJoinTrips {
-			o.Missed = append(o.Missed, fmt.Sprintf("a join takes %d round trips, the limit is %d", r.Trips, maxJoinTrips))
-		}
-		for _, bar := range []struct {
-			what       string
-			got, limit float64
-		}{{"cpu per packet", r.Ratio, o.Bar}, {"p99 latency", r.RatioP99, o.LatencyBar}} {
-			switch {
-			case bar.limit == 0:
-			case control == nil:
-				o.Inconclusive = append(o.Inconclusive, bar.what+": plain pion has too few windows")
-			case bar.got > bar.limit:
-				o.Missed = append(o.Missed, fmt.Sprintf("%s is %.2f times plain pion's, the limit is %.2f", bar.what, bar.got, bar.limit))
-			}
-		}
+	if node == nil {
+		return v
 	}
+	if node.Unfinished != "" {
+		v.inconclusive("%s: %s", Node, node.Unfinished)
+		return v
+	}
+	v.atMost("round trips of a join", float64(node.Trips), maxJoinTrips, maxJoinTrips)
+	switch {
+	case pion == nil || o.CPULimit == 0 && o.LatencyLimit == 0:
+	case pion.Unfinished == "":
+		if o.CPULimit > 0 {
+			v.atMost("CPU per packet / pion", node.Ratio, o.CPULimit, o.CPUGoal)
+		}
+		if o.LatencyLimit > 0 {
+			v.atMost("p99 latency / pion", node.RatioP99, o.LatencyLimit, o.LatencyLimit)
+		}
+	case !o.Heavy: // pion cannot carry a heavy scenario on two cores
+		v.inconclusive("%s: %s", Plain, pion.Unfinished)
+	}
+	return v
 }
 
-// Err returns a line for each bar that was missed or could not be judged, and nil when all hold.
+func (o *Outcome) result(server Kind) *Result {
+	if i := slices.IndexFunc(o.Results, func(r Result) bool { return r.Server == server }); i >= 0 {
+		return &o.Results[i]
+	}
+	return nil
+}
+
+// Err has a line for each limit that was missed or could not be checked.
 func (r Report) Err() error {
 	var all []error
-	add := func(verdict, scenario string, lines []string) {
-		for _, line := range lines {
-			all = append(all, fmt.Errorf("%s %s: %s", verdict, scenario, line))
-		}
-	}
-	for _, o := range r.Outcomes {
-		add("MISSED", o.Name, o.Missed)
-		add("INCONCLUSIVE", o.Name, o.Inconclusive)
-	}
-	for _, w := range r.Memory {
-		add("MISSED", w.ClientType.scenario(), w.Missed())
-	}
-	if r.Standby != nil {
-		all = append(all, r.Standby.Err())
-	}
-	if r.Broadcast != nil {
-		all = append(all, r.Broadcast.Err())
-	}
-	if r.Recording != nil {
-		add("MISSED", r.Recording.Name, r.Recording.Missed())
+	for _, v := range r.Verdicts {
+		all = append(all, v.Err())
 	}
 	return errors.Join(all...)
 }

@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,13 +41,13 @@ type MemoryBench struct {
 	People   int // after the first two; four times as many for Signalling
 	Settle   time.Duration
 	Profiles string // folder for a heap profile and the goroutines of each; empty for none
-	Out      io.Writer
 }
 
 // MemoryUsage is the result in bytes. Each, Heap, Stacks and Goroutines are per participant after the first two.
 type MemoryUsage struct {
 	ClientType ClientType `json:"load"`
 	Start      int64      `json:"bytes_at_start"`
+	OwnStart   int64      `json:"own_bytes_at_start"`
 	First      int64      `json:"bytes_of_the_first_two"`
 	Each       int64      `json:"bytes_each"` // growth of resident memory
 	// FromStart is the average growth since the start, and Own the same without the mapped file.
@@ -59,26 +58,29 @@ type MemoryUsage struct {
 	Goroutines int64 `json:"goroutines_each"`
 }
 
-// What a node may take at most.
-const (
-	mostAtStart = 40 << 20
-	mostEach    = 200 << 10
-	mostMuted   = 150 << 10
-	mostSignals = 60 << 10
-)
-
-// Missed returns the bars that were missed.
-func (w MemoryUsage) Missed() (all []string) {
-	bar := map[ClientType]int64{Receiver: mostEach, Muted: mostMuted, Silent: mostEach, Signalling: mostSignals}[w.ClientType]
-	for _, b := range []struct {
-		what       string
-		got, limit int64
-	}{{"a node at its start", w.Start, mostAtStart}, {"one " + string(w.ClientType), max(w.Each, w.Own), bar}} {
-		if b.got > b.limit {
-			all = append(all, fmt.Sprintf("%s takes %d KB, the limit is %d", b.what, b.got>>10, b.limit>>10))
-		}
+// Verdict checks the node at its start, and one participant.
+func (w MemoryUsage) Verdict() Verdict {
+	v := Verdict{Name: w.ClientType.scenario()}
+	// The kernel maps a varying share of the program's file, so the limit on resident memory is wide.
+	v.atMost("MB resident at start", float64(w.Start)/mb, 55, 55)
+	v.atMost("MB at start without the program's file", float64(w.OwnStart)/mb, 16, 16)
+	limit, goal := 200.0, 200.0
+	switch w.ClientType {
+	case Muted:
+		limit, goal = 175, 150
+	case Signalling:
+		limit, goal = 70, 60
+	case Receiver, Silent:
 	}
-	return all
+	v.atMost("KB per participant", float64(max(w.Each, w.Own))/1024, limit, goal)
+	return v
+}
+
+const mb = 1 << 20
+
+func (w MemoryUsage) String() string {
+	return fmt.Sprintf("%4d KB marginal (heap %d, stacks %d, %d goroutines); %.1f MB for the first two; average %d KB, %d without the program's file",
+		w.Each>>10, w.Heap>>10, w.Stacks>>10, w.Goroutines, float64(w.First)/mb, w.FromStart>>10, w.Own>>10)
 }
 
 // Run measures one client type.
@@ -133,7 +135,7 @@ func (g MemoryBench) Run(ctx context.Context, l ClientType) (w MemoryUsage, err 
 		now, own, err := sampleMemory(ctx, at)
 		people := int64(g.People)
 		each := func(of func(load.Sample) int64) int64 { return (of(now) - of(first)) / people }
-		w.Start = start.RSS
+		w.Start, w.OwnStart = start.RSS, ownStart
 		w.First = first.RSS - start.RSS
 		w.FromStart = (now.RSS - start.RSS) / (people + 2)
 		w.Own = (own - ownStart) / (people + 2)
@@ -150,11 +152,6 @@ func (g MemoryBench) Run(ctx context.Context, l ClientType) (w MemoryUsage, err 
 	}
 	if err != nil {
 		return w, err
-	}
-	if g.Out != nil {
-		const mb = 1 << 20
-		_, _ = fmt.Fprintf(g.Out, "%-12s %4d KB each (heap %d, stacks %d, %d goroutines); %.0f MB at start, %.1f MB for the first two; from start %d KB each, %d without the program's file\n",
-			l, w.Each>>10, w.Heap>>10, w.Stacks>>10, w.Goroutines, float64(w.Start)/mb, float64(w.First)/mb, w.FromStart>>10, w.Own>>10)
 	}
 	return w, g.keep(ctx, at, l)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/bench"
 )
 
-// TestAParticipantHasTwoGoroutines counts them after the handshake. The bars on memory are in make bench.
+// TestAParticipantHasTwoGoroutines counts them after the handshake. The limits on memory are in make bench.
 func TestAParticipantHasTwoGoroutines(t *testing.T) {
-	w, err := bench.MemoryBench{Programs: bench.Programs{Node: program()}, People: 20, Settle: 5 * time.Second, Out: t.Output()}.Run(t.Context(), bench.Receiver)
+	w, err := bench.MemoryBench{Programs: bench.Programs{Node: program()}, People: 20, Settle: 5 * time.Second}.Run(t.Context(), bench.Receiver)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,11 +17,8 @@ func millis(d time.Duration) float64 { return float64(d) / float64(time.Millisec
 func (w Window) line(kind Kind, round int) string {
 	s := fmt.Sprintf("round %2d %-17s %6.2f us  %5.1f %% of a core, %5.0f packets/s, p50/p99 %5.2f/%5.2f ms, waited %4.1f %%", round+1, kind, micros(w.PerPacket()),
 		100*w.CPU.Seconds()/w.Elapsed.Seconds(), float64(w.Delivered)/w.Elapsed.Seconds(), millis(w.P50), millis(w.P99), 100*w.Waited.Seconds()/w.Elapsed.Seconds())
-	if 0 < w.Read && w.Read < w.Sent {
-		s += fmt.Sprintf(", read %.0f %% of the packets", 100*float64(w.Read)/float64(w.Sent))
-	}
 	if w.Discarded != "" {
-		s += "  THROWN AWAY: " + w.Discarded
+		s += "  DISCARDED: " + w.Discarded
 	}
 	return s
 }
@@ -43,28 +40,22 @@ func (o Outcome) print(out io.Writer) {
 			line += fmt.Sprintf("  %.3f allocs", r.Allocs)
 		}
 		if r.Relayed > 0 {
-			line += fmt.Sprintf("  %.1f us at the first node per packet sent to it, above its %.1f ms a second for nothing", micros(r.Relayed), millis(r.Idle))
+			line += fmt.Sprintf("  %.1f us at the first node per packet sent to it, above its idle %.1f ms a second", micros(r.Relayed), millis(r.Idle))
 		}
 		if discarded := len(r.Windows) - r.Counted; discarded > 0 {
-			line += fmt.Sprintf("  %d windows thrown away", discarded)
+			line += fmt.Sprintf("  %d windows discarded", discarded)
 		}
 		if r.Unfinished != "" {
 			line += "  " + r.Unfinished
 		}
 		_, _ = fmt.Fprintln(out, line)
 	}
-	for _, m := range o.Missed {
-		_, _ = fmt.Fprintf(out, "%-22s missed: %s\n", o.Name, m)
-	}
-	for _, m := range o.Inconclusive {
-		_, _ = fmt.Fprintf(out, "%-22s inconclusive: %s\n", o.Name, m)
-	}
 }
 
 // machine names the processor and the kernel.
 func machine() string {
 	var name string
-	raw, _ := os.ReadFile("/proc/cpuinfo") // it may be missing: then the name is
+	raw, _ := os.ReadFile("/proc/cpuinfo") // without it, the name stays empty
 	for line := range strings.Lines(string(raw)) {
 		if key, value, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == "model name" {
 			name = strings.TrimSpace(value)

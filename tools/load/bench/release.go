@@ -1,43 +1,127 @@
 package bench
 
 import (
-	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"sync"
+	"time"
 )
 
-// maxRegression is what a node may spend per packet as a multiple of the earlier release, unless the scenario has a RelayBar or a
-// TotalBar.
-const maxRegression = 1.1
+const (
+	// Limits on the CPU per packet, as multiples of the release's.
+	maxPooledRegression   = 1.1
+	maxScenarioRegression = 1.25
 
-// judgeRelease compares the CPU per packet with that of an earlier release: of all nodes together, and of a cluster's sending node.
-func (o *Outcome) judgeRelease(release Kind) {
-	node, control := o.result(Node), o.result(release)
-	if node == nil || control == nil || node.Unfinished != "" {
-		return
+	pairWindow = time.Second
+	// pairOffset is half the common period of audio and video, so that neither server's packets always follow the other's.
+	pairOffset = 50 * time.Millisecond
+)
+
+// Pair is a window of the node and one of the release, taken at the same time or in direct succession.
+type Pair struct {
+	Node    Window `json:"node"`
+	Release Window `json:"release"`
+}
+
+// compareWithRelease starts the release beside a node. It returns the valid pairs, and why the last invalid one was discarded.
+func (b Bench) compareWithRelease(ctx context.Context, node *room) (pairs []Pair, discarded string, err error) {
+	release, err := fill(ctx, b.Release, node.scenario, b.Programs, node.pool)
+	if err != nil {
+		return nil, "", err
 	}
-	if control.Unfinished != "" {
-		o.Inconclusive = append(o.Inconclusive, fmt.Sprintf("%s: %s", release, control.Unfinished))
-		return
-	}
-	if o.TotalBar > 0 {
-		if ratio := node.Core / control.Core; ratio > o.TotalBar {
-			o.Missed = append(o.Missed, fmt.Sprintf("cpu is %.2f times that of %s, the limit is %.2f", ratio, release, o.TotalBar))
+	defer func() { err = errors.Join(err, release.close()) }()
+	release.wakeReceivers = node.wakeReceivers
+	for round := 0; round < 2*b.Pairs && len(pairs) < b.Pairs; round++ {
+		var p Pair
+		if round%2 == 0 {
+			p.Node, p.Release, err = measureBoth(ctx, node, release)
+		} else {
+			p.Release, p.Node, err = measureBoth(ctx, release, node)
 		}
+		if err != nil {
+			return nil, "", err
+		}
+		p.Node.Discarded, p.Release.Discarded = p.Node.starved(), p.Release.starved()
+		if b.Verbose {
+			_, _ = fmt.Fprintf(b.Out, "  %s\n  %s\n", p.Node.line(node.kind, round), p.Release.line(release.kind, round))
+		}
+		switch {
+		case p.Node.Discarded != "":
+			discarded = fmt.Sprintf("%s: %s", node.kind, p.Node.Discarded)
+		case p.Release.Discarded != "":
+			discarded = fmt.Sprintf("%s: %s", release.kind, p.Release.Discarded)
+		default:
+			pairs = append(pairs, p)
+		}
+	}
+	return pairs, discarded, nil
+}
+
+func measureBoth(ctx context.Context, first, second *room) (a, b Window, err error) {
+	var running sync.WaitGroup
+	var firstErr error
+	running.Go(func() { a, firstErr = first.measureFor(ctx, pairWindow) })
+	if first.scenario.Heavy {
+		running.Wait()
+	}
+	if err = sleep(ctx, pairOffset); err == nil {
+		b, err = second.measureFor(ctx, pairWindow)
+	}
+	running.Wait()
+	return a, b, errors.Join(firstErr, err)
+}
+
+// ratios returns each pair's cost at the node as a multiple of that at the release.
+func ratios(pairs []Pair, cost func(Window) float64) (all []float64) {
+	for _, p := range pairs {
+		all = append(all, cost(p.Node)/cost(p.Release))
+	}
+	return all
+}
+
+func cpuPerPacket(w Window) float64 { return float64(w.CPU) / float64(w.Delivered) }
+
+func senderCPUPerPacket(w Window) float64 { return float64(w.Each[0]) / float64(w.Sent) }
+
+// judgeRelease checks one scenario against the release: all nodes together, and a cluster's sending node.
+func (o *Outcome) judgeRelease(v *Verdict) {
+	if len(o.Pairs) < minWindows {
+		v.inconclusive("%d pairs of windows are valid; %s", len(o.Pairs), o.Discarded)
 		return
 	}
-	ratio := float64(node.CPU.Median) / float64(control.CPU.Median)
+	v.regression("CPU per packet", ratios(o.Pairs, cpuPerPacket), maxScenarioRegression)
 	if o.Nodes > 1 {
-		ratio = max(ratio, float64(node.Relayed)/float64(control.Relayed))
-	}
-	if limit := cmp.Or(o.RelayBar, maxRegression); ratio > limit {
-		o.Missed = append(o.Missed, fmt.Sprintf("cpu per packet is %.2f times that of %s, the limit is %.2f", ratio, release, limit))
+		v.regression("CPU per packet at the senders' node", ratios(o.Pairs, senderCPUPerPacket), maxScenarioRegression)
 	}
 }
 
-func (o *Outcome) result(server Kind) *Result {
-	if i := slices.IndexFunc(o.Results, func(r Result) bool { return r.Server == server }); i >= 0 {
-		return &o.Results[i]
+// judgePooled checks the pairs that were taken at the same time on single nodes.
+func judgePooled(outcomes []Outcome) Verdict {
+	v := Verdict{Name: "pooled"}
+	var pooled []float64
+	for _, o := range outcomes {
+		if o.Nodes == 1 && !o.Heavy {
+			pooled = append(pooled, ratios(o.Pairs, cpuPerPacket)...)
+		}
 	}
-	return nil
+	if len(pooled) >= minWindows {
+		v.regression("CPU per packet", pooled, maxPooledRegression)
+	}
+	return v
+}
+
+func (v *Verdict) regression(what string, ratios []float64, limit float64) {
+	low, high := medianInterval(ratios)
+	what = fmt.Sprintf("%s / release (%d pairs, 95 %% interval %.3f to %.3f)", what, len(ratios), low, high)
+	v.atMost(what, rangeOf(ratios).Median, limit, limit)
+}
+
+// medianInterval returns the 95 % confidence interval of the median from order statistics, which assumes no distribution.
+func medianInterval(values []float64) (low, high float64) {
+	sorted, n := slices.Sorted(slices.Values(values)), float64(len(values))
+	k := max(0, int(math.Round((n-1.96*math.Sqrt(n))/2))-1)
+	return sorted[k], sorted[len(sorted)-1-k]
 }

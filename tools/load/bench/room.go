@@ -36,6 +36,7 @@ type room struct {
 	empty         int64         // resident memory at the start
 	idle          time.Duration // CPU time per second of a cluster's first node before any join
 	wakeReceivers bool
+	countAllocs   bool                        // off in the regression check, because reading the metrics makes garbage
 	two           func(context.Context) error // called once two clients have joined; may be nil
 }
 
@@ -300,15 +301,16 @@ func (r *room) measure(ctx context.Context, warm time.Duration, during func(cont
 	return w, nil
 }
 
+// measureFor measures one window of a given length, after a quarter of that to warm up.
+func (r *room) measureFor(ctx context.Context, d time.Duration) (Window, error) {
+	return r.measure(ctx, d/4, func(ctx context.Context) error { return sleep(ctx, d) })
+}
+
 func (r *room) window(ctx context.Context, warm time.Duration, during func(context.Context) error) (w Window, err error) {
 	if err := sleep(ctx, warm); err != nil {
 		return w, err
 	}
-	objects, counts, err := r.server.allocated(ctx)
-	if err != nil {
-		return w, err
-	}
-	readBefore, err := r.datagramsRead(ctx)
+	objects, counts, err := r.allocated(ctx)
 	if err != nil {
 		return w, err
 	}
@@ -337,12 +339,7 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 		w.CPU += spent[i]
 	}
 	w = Window{CPU: w.CPU, Each: spent, Elapsed: to.Sub(from), Sent: sent, Expected: expected, Slipped: slipped, Waited: r.waited() - waited}
-	read, err := r.datagramsRead(ctx)
-	if err != nil {
-		return w, err
-	}
-	w.Read = int64(read - readBefore)
-	later, _, err := r.server.allocated(ctx)
+	later, _, err := r.allocated(ctx)
 	if err != nil {
 		return w, err
 	}
@@ -360,12 +357,12 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 	return w, nil
 }
 
-// datagramsRead returns how many datagrams a node has read from its clients, or 0 if the scenario does not need to know.
-func (r *room) datagramsRead(ctx context.Context) (uint64, error) {
-	if n, ok := r.server.(*node); ok && r.scenario.TotalBar > 0 {
-		return n.counter(ctx, "atoll_media_received_packets_total")
+// allocated returns the server's allocations, if they are to be counted.
+func (r *room) allocated(ctx context.Context) (n uint64, ok bool, err error) {
+	if !r.countAllocs {
+		return 0, false, nil
 	}
-	return 0, nil
+	return r.server.allocated(ctx)
 }
 
 // sendFeedback has the subscribers take turns, each with one receiver report and ten TWCC feedbacks per second.

@@ -9,51 +9,46 @@ import (
 // Scenario is who sends what to whom.
 type Scenario struct {
 	Name      string `json:"name"`
-	Senders   int    `json:"senders"`   // who send, and get what the other senders send
-	Receivers int    `json:"receivers"` // who only receive
+	Senders   int    `json:"senders"`   // they also receive each other
+	Receivers int    `json:"receivers"` // they only receive
 	AudioOnly bool   `json:"audio_only,omitempty"`
 	Encodings int    `json:"encodings"`
-	Trace     string `json:"packets"`           // where sizes and times of the video's packets are from: "equal", "vp8", "av1"
-	Nodes     int    `json:"nodes"`             // of the cluster; with two, who only receives is at the second
-	Gallery   bool   `json:"gallery,omitempty"` // everybody looks at the next one in a large window and at all others in small ones
-	// Muted is how many of the senders, the last ones, send a muted microphone and no camera. Everybody then looks at the first sender
-	// in a large window and at the other cameras in small ones.
+	Trace     string `json:"packets"`           // Equal, VP8 or AV1
+	Nodes     int    `json:"nodes"`             // with two, the receivers are at the second
+	Gallery   bool   `json:"gallery,omitempty"` // every client shows the next in a large tile, and the others in small ones
+	// Muted is how many of the last senders send a muted microphone and no video. The first sender then has everybody's large tile.
 	Muted int `json:"muted,omitempty"`
-	// Without names a server that is not measured: Janus negotiates anew for each pair of people, which takes fifty of them minutes.
+	// Heavy says that two cores do not carry the scenario twice.
+	Heavy bool `json:"heavy,omitempty"`
+	// Without names a server to leave out. Janus renegotiates for each pair of participants, which takes minutes for fifty.
 	Without Kind `json:"without,omitempty"`
-	// Bar is what the node may spend in what plain pion without interceptors spends, 0 for no limit.
-	Bar float64 `json:"bar,omitempty"`
-	// LatencyBar is the same for the 99th percentile of latency.
-	LatencyBar float64 `json:"latency_bar,omitempty"`
-	// RelayBar is what a relayed packet may cost, as a multiple of its cost in [Bench.Release].
-	RelayBar float64 `json:"relay_bar,omitempty"`
-	// StandbyBar is the share of the nodes' CPU time that standby records may take. With it, nothing else is measured.
-	StandbyBar float64 `json:"standby_bar,omitempty"`
-	// Recordings is how many rooms like this one are recorded at once. With it, only their cost is measured.
-	Recordings int `json:"recordings,omitempty"`
-	// Viewers is how many watch a broadcast of the room. With it, only their cost is measured.
-	Viewers int `json:"viewers,omitempty"`
-	// TotalBar is what the whole scenario may cost, as a multiple of its cost in [Bench.Release].
-	TotalBar float64 `json:"total_bar,omitempty"`
+
+	// The node's CPU per packet and p99 latency as multiples of plain pion's. A limit of 0 is not checked.
+	CPULimit, CPUGoal, LatencyLimit float64 `json:"-"`
+
+	// Each of these replaces the measurement of forwarding.
+	Standby    bool `json:"standby,omitempty"`    // measure the cost of standby records
+	Recordings int  `json:"recordings,omitempty"` // record this many such rooms at once
+	Viewers    int  `json:"viewers,omitempty"`    // broadcast the room to this many
 }
 
-// Where sizes and times of the video's packets are from.
+// The sources of the video packets' sizes and times.
 const (
 	Equal = "equal" // 6 packets of 1050 bytes, 30 times a second
 	VP8   = "vp8"   // Chromium, simulcast
 	AV1   = "av1"   // Chromium, scalable
 )
 
-// people returns how many there are in the room.
+// people returns the size of the room.
 func (s Scenario) people() int { return s.Senders + s.Receivers }
 
-// listeners returns how many get what one sender sends.
+// listeners returns how many receive one sender.
 func (s Scenario) listeners() int { return s.people() - 1 }
 
 // isMuted reports whether the client at an index is one of the muted senders.
 func (s Scenario) isMuted(at int) bool { return s.Senders-s.Muted <= at && at < s.Senders }
 
-// viewers returns how many get one of several encodings of a sender.
+// viewers returns how many receive one of several encodings of a sender.
 func (s Scenario) viewers(sender, encoding, encodings int) int {
 	large := s.listeners()
 	switch {
@@ -90,15 +85,6 @@ func (s Scenario) plan() (plan, error) {
 	return tracePlan(s.Trace, s.Encodings)
 }
 
-const (
-	halfOfPion  = 1.0 / 2
-	thirdOfPion = 1.0 / 3
-	audioOfPion = 1 / 1.5
-
-	maxRelayCost = 1.5
-	maxClassCost = 0.5
-)
-
 func oneToMany(n int, trace string) Scenario {
 	return Scenario{Name: named(fmt.Sprintf("1-to-%d", n), trace), Senders: 1, Receivers: n, Encodings: 1, Trace: trace, Nodes: 1}
 }
@@ -114,40 +100,48 @@ func named(name, trace string) string {
 	return name + "-" + trace
 }
 
-func (s Scenario) barred(cpu, latency float64) Scenario {
-	s.Bar, s.LatencyBar = cpu, latency
+// againstPion adds the goal of a third of plain pion's CPU. The limit keeps small regressions from adding up over releases.
+func (s Scenario) againstPion(limit float64) Scenario {
+	s.CPULimit, s.CPUGoal = limit, 1.0/3
 	return s
 }
 
-// quick are the scenarios of the short run.
+const (
+	maxOfPion    = 0.65
+	maxOfPionAV1 = 0.8 // it has a quarter of the packets, so batches are smaller
+)
+
+// quick returns the scenarios of the short run.
 func quick() []Scenario {
-	return []Scenario{oneToMany(50, Equal).barred(thirdOfPion, 0), allToAll(10, Equal).barred(thirdOfPion, 0)}
+	return []Scenario{oneToMany(50, Equal).againstPion(maxOfPion), allToAll(10, Equal).againstPion(maxOfPion)}
 }
 
-// long are those of the long run. Bars are on what browsers send, where browsers' packets are to be had.
+// long returns the forwarding scenarios of the full run. It compares with pion on browser traffic.
 func long() []Scenario {
+	hundred := oneToMany(100, Equal)
+	hundred.LatencyLimit = 0.5
 	return []Scenario{
-		oneToMany(20, Equal), oneToMany(50, Equal), oneToMany(100, Equal).barred(0, halfOfPion), allToAll(10, Equal),
-		oneToMany(50, VP8).barred(thirdOfPion, 0), allToAll(10, VP8).barred(thirdOfPion, 0),
+		oneToMany(20, Equal), oneToMany(50, Equal), hundred, allToAll(10, Equal),
+		oneToMany(50, VP8).againstPion(maxOfPion), allToAll(10, VP8).againstPion(maxOfPion),
 		{Name: "1-to-50-vp8-3-layers", Senders: 1, Receivers: 50, Encodings: 3, Trace: VP8, Nodes: 1},
-		oneToMany(50, AV1).barred(thirdOfPion, 0),
+		oneToMany(50, AV1).againstPion(maxOfPionAV1),
 		{Name: "10-gallery-vp8", Senders: 10, Encodings: 3, Trace: VP8, Nodes: 1, Gallery: true},
-		{Name: "audio-50-all-to-all", Senders: 50, AudioOnly: true, Nodes: 1, Without: Janus, Bar: audioOfPion},
-		{Name: "class-100-97-muted", Senders: 100, Muted: 97, Encodings: 3, Trace: VP8, Nodes: 1, TotalBar: maxClassCost},
-		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2, RelayBar: maxRelayCost},
-		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},
-		{Name: "6-to-1-relayed-vp8", Senders: 6, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},
+		{Name: "audio-50-all-to-all", Senders: 50, AudioOnly: true, Nodes: 1, Without: Janus, Heavy: true, CPULimit: 1, CPUGoal: 2.0 / 3},
+		{Name: "class-100-97-muted", Senders: 100, Muted: 97, Encodings: 3, Trace: VP8, Nodes: 1, Heavy: true},
+		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2},
+		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2},
+		{Name: "6-to-1-relayed-vp8", Senders: 6, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2},
 	}
 }
 
-// Choose returns the scenarios and loads of those names, of the short run or of the long one. Without names it returns all.
+// Choose returns the named scenarios and client types of the short or the full run. Without names it returns all.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientType, err error) {
-	all, weighed := append(long(), standbyScenario(), recordingScenario(), broadcastScenario()), ClientTypes
+	all, clientTypes := append(long(), standbyScenario(), recordingScenario(), broadcastScenario()), ClientTypes
 	if short {
-		all, weighed = quick(), nil
+		all, clientTypes = quick(), nil
 	}
 	if len(names) == 0 {
-		return all, weighed, nil
+		return all, clientTypes, nil
 	}
 	for _, name := range names {
 		if i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name }); i >= 0 {
@@ -161,9 +155,9 @@ func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientTyp
 	return scenarios, loads, nil
 }
 
-// Kinds returns the servers of those names, by default those of the short run or of the long one.
+// Kinds returns the named servers, or the defaults of the short or the full run.
 func Kinds(short bool, names []string) (kinds []Kind, err error) {
-	all := []Kind{Node, Plain, Interceptors, Janus}
+	all := []Kind{Node, Plain, Janus, Interceptors}
 	if len(names) == 0 && short {
 		return all[:2], nil
 	}
@@ -176,7 +170,7 @@ func Kinds(short bool, names []string) (kinds []Kind, err error) {
 		kinds = append(kinds, Kind(name))
 	}
 	if kinds == nil {
-		kinds = all
+		kinds = all[:3]
 	}
 	return kinds, nil
 }

@@ -134,7 +134,7 @@ func TestAScreenShareStarts(t *testing.T) {
 		receivers = 100
 		window    = 3 * time.Second
 		most      = 1.5   // times the CPU time of the share as it goes on
-		mostLost  = 0.005 // of any listener's audio
+		maxLoss   = 0.005 // of any listener's audio
 	)
 	n, err := load.StartNode(t.Context(), program)
 	if err != nil {
@@ -232,8 +232,8 @@ func TestAScreenShareStarts(t *testing.T) {
 	if ratio := start.Seconds() / sampleMemory.Seconds(); ratio > most {
 		t.Errorf("the node spends %.2f times as much when a share starts, want at most %.1f", ratio, most)
 	}
-	if lost > mostLost {
-		t.Errorf("somebody lost %.2f %% of the sound, want at most %.1f", 100*lost, 100*mostLost)
+	if lost > maxLoss {
+		t.Errorf("somebody lost %.2f %% of the audio, want at most %.1f", 100*lost, 100*maxLoss)
 	}
 }
 

@@ -1,9 +1,11 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -16,11 +18,11 @@ import (
 
 // standbyScenario is one large room on three nodes, in which everybody receives the senders' audio and one small video.
 func standbyScenario() Scenario {
-	return Scenario{Name: "standby-450", Senders: 10, Receivers: 440, Encodings: 1, Trace: Equal, Nodes: 3, StandbyBar: 0.05}
+	return Scenario{Name: "standby-450", Senders: 10, Receivers: 440, Encodings: 1, Trace: Equal, Nodes: 3, Standby: true}
 }
 
 // The media of the standby scenario is sparse, at most 42 packets a second for each receiver. That fits on a small machine, and it
-// makes the bar harder, because forwarding adds little to the total.
+// makes the limit harder to meet, because forwarding adds little to the total.
 const (
 	sparseFramePeriod = 125 * time.Millisecond
 	sparseAudioPeriod = 300 * time.Millisecond
@@ -47,21 +49,30 @@ type StandbyCost struct {
 // Share returns the part of the nodes' CPU time that goes to standby records.
 func (c StandbyCost) Share() float64 { return float64(c.StandbySamples) / float64(max(1, c.Samples)) }
 
-// Err says that the bar was missed or could not be judged.
-func (c StandbyCost) Err() error {
+func (c StandbyCost) verdict() Verdict {
+	v := Verdict{Name: c.Name}
 	switch {
 	case c.Records != c.people():
-		return fmt.Errorf("INCONCLUSIVE %s: the nodes keep %d records of %d participants", c.Name, c.Records, c.people())
+		v.inconclusive("the nodes keep %d records of %d participants", c.Records, c.people())
 	case c.StandbySamples == 0:
-		return fmt.Errorf("INCONCLUSIVE %s: none of %d samples is in the standby code", c.Name, c.Samples)
-	case c.Share() >= c.StandbyBar:
-		return fmt.Errorf("MISSED %s: standby records take %.1f %% of the CPU time, the limit is %.0f", c.Name, 100*c.Share(), 100*c.StandbyBar)
+		v.inconclusive("none of %d samples is in the standby code", c.Samples)
+	default:
+		v.atMost("% of the CPU time for standby records", 100*c.Share(), 5, 5)
 	}
-	return nil
+	return v
 }
 
-// measureStandby plays a scenario with a [Scenario.StandbyBar].
+// measureStandby plays a scenario with [Scenario.Standby].
 func (b Bench) measureStandby(ctx context.Context, s Scenario) (cost StandbyCost, err error) {
+	program, err := os.ReadFile(b.Node)
+	if err != nil {
+		return cost, err
+	}
+	for _, name := range standbyCode {
+		if !bytes.Contains(program, []byte(name)) { // a rename would hide its samples
+			return cost, fmt.Errorf("%s has no function %s*; update standbyCode", b.Node, name)
+		}
+	}
 	pool, err := socket.NewPool()
 	if err != nil {
 		return cost, err

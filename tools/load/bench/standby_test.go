@@ -22,15 +22,15 @@ func TestCountSamples(t *testing.T) {
 	}
 }
 
-func TestStandbyBar(t *testing.T) {
+func TestStandbyVerdict(t *testing.T) {
 	for _, c := range []struct {
 		standby uint64
 		records int
 		want    string
-	}{{49, 450, ""}, {50, 450, "MISSED"}, {0, 450, "INCONCLUSIVE"}, {10, 300, "INCONCLUSIVE"}} {
+	}{{49, 450, ""}, {51, 450, "MISSED"}, {0, 450, "INCONCLUSIVE"}, {10, 300, "INCONCLUSIVE"}} {
 		cost := &StandbyCost{Scenario: standbyScenario(), Samples: 1000, StandbySamples: c.standby, Records: c.records}
 		got := ""
-		if err := (Report{Standby: cost}).Err(); err != nil {
+		if err := cost.verdict().Err(); err != nil {
 			got, _, _ = strings.Cut(err.Error(), " ")
 		}
 		if got != c.want {

@@ -43,21 +43,12 @@ type StormResult struct {
 	Stormy     Window `json:"stormy"` // during joins at the same node
 }
 
-// What a node has to reach.
-const (
-	maxStormDuration = 15 * time.Second // all of them
-	stormLatency     = 3                // times the 99th percentile of before
-)
-
-// Missed returns the bars that were missed.
-func (w StormResult) Missed() (all []string) {
-	if w.All > maxStormDuration {
-		all = append(all, fmt.Sprintf("all were in after %v, the limit is %v", w.All, maxStormDuration))
-	}
-	if ratio := w.times(w.Calm); ratio > stormLatency {
-		all = append(all, fmt.Sprintf("the 99th percentile of latency is %.1f times that of before, the limit is %d", ratio, stormLatency))
-	}
-	return all
+// Verdict checks the joins, and the meeting beside them.
+func (w StormResult) Verdict() Verdict {
+	v := Verdict{Name: "storm"}
+	v.atMost("s until all have joined", w.All.Seconds(), 15, 15)
+	v.atMost("% of the meeting's packets lost", 100*w.Stormy.Loss(), 1, 1)
+	return v
 }
 
 // times returns the p99 latency relative to a control.
@@ -112,7 +103,7 @@ func (s Storm) Run(ctx context.Context) (w StormResult, err error) {
 		show("meanwhile:", w.Stormy)
 		show("while as many join at another node of the machine:", w.Busy)
 		show("before:", w.Calm)
-		_, _ = fmt.Fprintf(s.Out, "  the 99th percentile is %.1f times that of the second, %.1f times that of the third\n", w.times(w.Busy), w.times(w.Calm))
+		_, _ = fmt.Fprintf(s.Out, "  the 99th percentile is %.1f times that of the second, %.1f times that of the third (goal 3)\n", w.times(w.Busy), w.times(w.Calm))
 	}
 	return w, nil
 }

@@ -12,10 +12,6 @@ import (
 
 // Two hundred join within two seconds while a meeting goes on at the same node.
 func TestStormOfJoins(t *testing.T) {
-	const (
-		inAll = 15 * time.Second
-		lost  = 0.01 // of the meeting's packets
-	)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -26,13 +22,10 @@ func TestStormOfJoins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(w.Each) != 200 || w.All > inAll {
-		t.Errorf("%d were in after %v, want all within %v", len(w.Each), w.All, inAll)
+	if err := w.Verdict().Err(); err != nil || len(w.Each) != 200 {
+		t.Errorf("%d of 200 have joined: %v", len(w.Each), err)
 	}
 	if w.Busy.CPU >= w.Stormy.CPU {
 		t.Errorf("the node spent %v while they joined, %v while they joined elsewhere", w.Stormy.CPU, w.Busy.CPU)
-	}
-	if w.Stormy.Loss() > lost {
-		t.Errorf("the meeting lost %.2f %% of its packets meanwhile", 100*w.Stormy.Loss())
 	}
 }

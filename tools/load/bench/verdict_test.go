@@ -46,63 +46,65 @@ func TestRange(t *testing.T) {
 	}
 }
 
-func result(kind Kind, counted int, us int64) Result {
+func result(kind Kind, us int64) Result {
 	d := time.Duration(us) * time.Microsecond
-	return Result{Server: kind, Counted: counted, CPU: Range[time.Duration]{d, d, d}, P99: d}
+	return Result{Server: kind, CPU: Range[time.Duration]{d, d, d}, P99: d}
 }
 
-func TestVerdict(t *testing.T) {
-	starved := result(Node, 2, 3)
-	starved.Unfinished = "2 of 6"
-	for _, c := range []struct {
-		name                 string
+// wantVerdict checks how many limits were missed, and how many could not be checked.
+func wantVerdict(t *testing.T, name string, v Verdict, missed, inconclusive int) {
+	t.Helper()
+	said := fmt.Sprint(Report{Verdicts: []Verdict{v}}.Err())
+	if strings.Count(said, "MISSED ") != missed || strings.Count(said, "INCONCLUSIVE ") != inconclusive {
+		t.Errorf("%s: the report says %q, want %d missed and %d inconclusive", name, said, missed, inconclusive)
+	}
+}
+
+func TestVerdictAgainstPion(t *testing.T) {
+	node, pion := result(Node, 3), result(Plain, 10)
+	starvedNode, starvedPion, slowJoin := node, pion, node
+	starvedNode.Unfinished, starvedPion.Unfinished, slowJoin.Trips = "2 of 6", "2 of 6", maxJoinTrips+1
+	for name, c := range map[string]struct {
 		results              []Result
+		heavy                bool
 		missed, inconclusive int
 	}{
-		{"cheap", []Result{result(Node, 5, 3), result(Plain, 5, 10), result(Janus, 5, 30)}, 0, 0},
-		{"dear", []Result{result(Node, 5, 6), result(Plain, 5, 10)}, 2, 0},
-		{"no control", []Result{result(Node, 5, 3), result(Janus, 5, 10)}, 0, 2},
-		{"control starved", []Result{result(Node, 5, 3), result(Plain, 2, 10)}, 0, 2},
-		{"node starved", []Result{starved, result(Plain, 5, 10)}, 0, 1},
+		"goal reached":      {[]Result{node, pion, result(Janus, 30)}, false, 0, 0},
+		"goal not reached":  {[]Result{result(Node, 5), pion}, false, 0, 0},
+		"beyond the limits": {[]Result{result(Node, 6), pion}, false, 2, 0},
+		"slow join":         {[]Result{slowJoin, pion}, false, 1, 0},
+		"pion not selected": {[]Result{node}, false, 0, 0},
+		"pion starved":      {[]Result{node, starvedPion}, false, 0, 1},
+		"pion overloaded":   {[]Result{node, starvedPion}, true, 0, 0},
+		"node starved":      {[]Result{starvedNode, pion}, true, 0, 1},
 	} {
-		o := Outcome{Scenario: Scenario{Name: c.name, Bar: 0.5, LatencyBar: 0.5}, Results: c.results}
-		o.judge()
-		said := fmt.Sprint(Report{Outcomes: []Outcome{o}}.Err())
-		if strings.Count(said, "MISSED "+c.name) != c.missed || strings.Count(said, "INCONCLUSIVE "+c.name) != c.inconclusive {
-			t.Errorf("%s: the report says %q", c.name, said)
+		o := Outcome{Scenario: Scenario{CPULimit: 0.5, CPUGoal: 0.33, LatencyLimit: 0.5, Heavy: c.heavy}, Results: c.results}
+		wantVerdict(t, name, o.judge(), c.missed, c.inconclusive)
+	}
+}
+
+func TestMemoryVerdict(t *testing.T) {
+	for clients, each := range map[ClientType]int64{Receiver: 135 << 10, Muted: 152 << 10, Silent: 160 << 10, Signalling: 53 << 10} {
+		usual := MemoryUsage{ClientType: clients, Start: 43 * mb, OwnStart: 12 * mb, Each: each, Own: each}
+		wantVerdict(t, string(clients), usual.Verdict(), 0, 0)
+		for _, field := range []*int64{&usual.Start, &usual.OwnStart, &usual.Each, &usual.Own} {
+			before := *field
+			*field += before / 2
+			wantVerdict(t, fmt.Sprintf("%#v", usual), usual.Verdict(), 1, 0)
+			*field = before
 		}
 	}
 }
 
-// TestDoubledMemoryFailsTheReport starts from the figures in deploy/docs/operate/tuning.md.
-func TestDoubledMemoryFailsTheReport(t *testing.T) {
-	for load, each := range map[ClientType]int64{Receiver: 123 << 10, Muted: 122 << 10, Silent: 132 << 10, Signalling: 46 << 10} {
-		if err := (Report{Memory: []MemoryUsage{{ClientType: load, Each: each}}}).Err(); err != nil {
-			t.Error(err)
-		}
-		for _, w := range []MemoryUsage{{ClientType: load, Each: 2 * each}, {ClientType: load, Own: 2 * each}, {ClientType: load, Start: 64 << 20}} {
-			if (Report{Memory: []MemoryUsage{w}}).Err() == nil {
-				t.Errorf("%+v passes", w)
-			}
-		}
-	}
-}
-
-func TestVerdictOfAStorm(t *testing.T) {
-	calm, stormy := window(5), window(5)
-	calm.P99, stormy.P99 = time.Millisecond, 3*time.Millisecond
-	fine := StormResult{RushResult: RushResult{All: maxStormDuration}, Calm: calm, Stormy: stormy}
-	if got := fine.Missed(); len(got) != 0 {
-		t.Errorf("a storm that is fine: %q", got)
-	}
-	stormy.P99++
-	if got := (StormResult{RushResult: RushResult{All: maxStormDuration + 1}, Calm: calm, Stormy: stormy}).Missed(); len(got) != 2 {
-		t.Errorf("a storm that is not: %q", got)
-	}
+func TestStormVerdict(t *testing.T) {
+	w := StormResult{RushResult: RushResult{All: 15 * time.Second}, Stormy: window(5)}
+	wantVerdict(t, "at the limit", w.Verdict(), 0, 0)
+	w.All, w.Stormy.Delivered = 16*time.Second, w.Stormy.Expected*98/100
+	wantVerdict(t, "slow and lossy", w.Verdict(), 2, 0)
 }
 
 func TestChartIsXML(t *testing.T) {
-	o := Outcome{Scenario: Scenario{Name: "1 < 2"}, Results: []Result{result(Node, 5, 3), result(Plain, 5, 10), {Server: Janus}}}
+	o := Outcome{Scenario: Scenario{Name: "1 < 2"}, Results: []Result{result(Node, 3), result(Plain, 10), {Server: Janus}}}
 	o.judge()
 	var svg bytes.Buffer
 	if err := (Report{Version: "a & b", Outcomes: []Outcome{o}}).Chart(&svg); err != nil {

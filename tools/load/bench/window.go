@@ -11,16 +11,15 @@ type Window struct {
 	CPU       time.Duration   `json:"cpu_ns"`      // of the server
 	Each      []time.Duration `json:"cpu_each_ns"` // per process; the senders are at the first node of a cluster
 	Elapsed   time.Duration   `json:"elapsed_ns"`
-	Sent      int64           `json:"sent"`           // packets sent in the window
-	Read      int64           `json:"read,omitempty"` // datagrams that a node read meanwhile, including RTCP
-	Expected  int64           `json:"expected"`       // copies of them that receivers should get
-	Delivered int64           `json:"delivered"`      // copies that arrived, however late
+	Sent      int64           `json:"sent"`      // packets sent in the window
+	Expected  int64           `json:"expected"`  // copies of them that receivers should get
+	Delivered int64           `json:"delivered"` // copies that arrived, however late
 	Slipped   time.Duration   `json:"slipped_ns"`
 	Waited    time.Duration   `json:"waited_ns"` // by the server's threads, for a core
 	Allocated int64           `json:"allocated"` // objects, by the server
 	P50       time.Duration   `json:"p50_ns"`    // latency up to the receiver's socket
 	P99       time.Duration   `json:"p99_ns"`
-	Discarded string          `json:"thrown_away,omitempty"` // why the window does not count
+	Discarded string          `json:"discarded,omitempty"` // why the window does not count
 }
 
 // A window beyond these limits says more about the machine than about the server.
@@ -37,16 +36,6 @@ func (w Window) PerPacket() time.Duration {
 		return 0
 	}
 	return w.CPU / time.Duration(w.Delivered)
-}
-
-// Cores returns how many cores the load needs. If the server was too busy to read all packets, its CPU time is scaled up by the share
-// that it read. That is a lower bound, because the datagrams that it read include feedback.
-func (w Window) Cores() float64 {
-	cores := w.CPU.Seconds() / w.Elapsed.Seconds()
-	if 0 < w.Read && w.Read < w.Sent {
-		cores *= float64(w.Sent) / float64(w.Read)
-	}
-	return cores
 }
 
 // Loss returns the part of the packets that did not arrive.

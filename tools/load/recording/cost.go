@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/actor"
 	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // What one recording may cost a node.
@@ -44,18 +45,14 @@ func (c Cost) String() string {
 		c.Recordings, c.Cores(), c.CoresWith, c.CoresWithout, float64(c.Memory())/1e6, 100*c.Stored)
 }
 
-// Missed lists the bars that do not hold.
-func (c Cost) Missed() (missed []string) {
-	if c.Stored < 0.95 {
-		missed = append(missed, fmt.Sprintf("a file holds only %.0f %% of its camera's bytes", 100*c.Stored))
+// Checks compares the cost with its limits.
+func (c Cost) Checks() []tier.Check {
+	maxCores := MaxCores * float64(c.Recordings)
+	return []tier.Check{
+		tier.AtLeast("% of a camera's bytes in its file", 100*c.Stored, 95, 95),
+		tier.AtMost("cores for recording", c.Cores(), maxCores, maxCores),
+		tier.AtMost("MB per recording", float64(c.Memory())/1e6, MaxMemory/1e6, MaxMemory/1e6),
 	}
-	if limit := MaxCores * float64(c.Recordings); c.Cores() > limit {
-		missed = append(missed, fmt.Sprintf("recording takes %.3f of a core, the limit is %.2f", c.Cores(), limit))
-	}
-	if c.Memory() > MaxMemory {
-		missed = append(missed, fmt.Sprintf("a recording takes %d bytes, the limit is %d", c.Memory(), MaxMemory))
-	}
-	return missed
 }
 
 // Measure holds meetings at one node, and measures it before, while and after they are recorded.

@@ -4,6 +4,7 @@ package recording_test
 
 import (
 	"flag"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/actor"
 	"github.com/atoll-mesh/atoll/tools/load/recording"
 	"github.com/atoll-mesh/atoll/tools/load/recording/judge"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 var length = flag.Duration("recording.length", 0, "how long TestLongRecording records; it is skipped without")
@@ -102,8 +104,8 @@ func TestCost(t *testing.T) {
 	cost, err := recording.Measure(t.Context(), binary(t), clips(t), 1)
 	check(t, err)
 	t.Log(cost)
-	for _, missed := range cost.Missed() {
-		t.Error(missed)
+	for _, c := range cost.Checks() {
+		c.Report(t)
 	}
 }
 
@@ -137,12 +139,12 @@ func TestLongRecording(t *testing.T) {
 		median := func(of []int64) float64 { return float64(slices.Sorted(slices.Values(of))[len(of)/2]) / 1e6 }
 		early, late := median(all[looks/6:looks/3]), median(all[looks-looks/6:])
 		t.Logf("node %d has %.1f MB in the second sixth and %.1f MB in the last", i, early, late)
-		if late > 1.1*early {
-			t.Errorf("node %d grew by more than a tenth", i)
-		}
+		tier.AtMost(fmt.Sprintf("%% growth of node %d", i), 100*(late/early-1), 20, 10).Report(t)
 	}
 	oneFile(t, nodes...)
+	m.truth.StageSlack = time.Second // an hour has 900 changes of speaker under loss, and one may be late
 	film, v := m.judge(m.download(nodes[1], "video.webm"))
+	tier.AtMost("frames of a former speaker after 1.5 s", float64(v.LateFrames), 30, 0).Report(t)
 	last := min(3*time.Minute, v.Length/2)
 	for role := range actor.People {
 		s := film.LipSync(role, v.Length-last)

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -22,41 +20,42 @@ import (
 )
 
 type commands struct {
-	Bench  benchCommand  `cmd:"" help:"Compare a node with other servers."`
+	Bench  benchCommand  `cmd:"" help:"Compare a node with its last release and with other servers."`
 	Join   joinCommand   `cmd:"" help:"Fill a room of a running node."`
-	Storm  stormCommand  `cmd:"" help:"Let many join a node at which a meeting goes on."`
-	Memory memoryCommand `cmd:"" help:"Measure what a participant takes of a node's memory."`
+	Storm  stormCommand  `cmd:"" help:"Let many clients join a node during a meeting."`
 	Rush   rushCommand   `cmd:"" hidden:""`
-	Soak   soakCommand   `cmd:"" help:"Let people come to a node and go for an hour, and see whether it grows."`
-	Record recordCommand `cmd:"" help:"Write down when the packets of Chromium's camera come and how large they are; needs root."`
-	Plain  plainCommand  `cmd:"" help:"Run the control server; its first line of output is its URL."`
+	Soak   soakCommand   `cmd:"" help:"Let participants join and leave a node for an hour, and check it for leaks."`
+	Record recordCommand `cmd:"" help:"Record the times and sizes of Chromium's video packets; needs root."`
+	Plain  plainCommand  `cmd:"" help:"Run the plain pion server; its first line of output is its URL."`
 }
 
 type benchCommand struct {
 	Node          string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
-	Quick         bool          `help:"Two scenarios beside plain pion, in less than two minutes."`
-	Only          []string      `help:"Scenarios to play, by name, such as 1-to-50 or memory-muted; all of them unless given." placeholder:"NAME"`
-	Servers       []string      `help:"Servers to measure beside each other: atoll, pion, pion-interceptors, janus, or the path of another binary of the node." placeholder:"NAME"`
-	Release       string        `help:"Path of an earlier binary of the node, against which the CPU per packet is judged." placeholder:"PATH"`
-	Windows       int           `help:"Windows that are to count, at each server; thrown away ones are measured again, at most as many." default:"5"`
-	Window        time.Duration `help:"Length of a window." default:"4s"`
+	Release       string        `help:"Binary of the last release, for the regression check." placeholder:"PATH"`
+	Pairs         int           `help:"Valid pairs of windows per scenario for the regression check." default:"10"`
+	Quick         bool          `help:"Run two scenarios, without Janus."`
+	Only          []string      `help:"Scenarios to run, such as 1-to-50 or memory-muted; all by default." placeholder:"NAME"`
+	Servers       []string      `help:"Servers to compare: atoll, pion, janus (the default), pion-interceptors, or the path of another Atoll binary." placeholder:"NAME"`
+	Windows       int           `help:"Valid windows per server and scenario." default:"5"`
+	Window        time.Duration `help:"Length of such a window." default:"2s"`
 	Verbose       bool          `help:"Print every window." short:"v"`
-	Nice          int           `help:"Priority of generator and servers, where that is allowed." default:"-10"`
-	WakeReceivers bool          `help:"Wake receivers by what comes, instead of looking every 4 ms. On loopback the server pays for that."`
-	Offload       bool          `help:"Cut segmented datagrams up at no cost of the server, as a network card does."`
+	Nice          int           `help:"Priority of the generator and the servers, if permitted." default:"-10"`
+	WakeReceivers bool          `help:"Wake receivers on every arrival instead of polling every 4 ms. On loopback the server pays for that."`
+	Offload       bool          `help:"Segment datagrams at no cost to the server, as a network card does."`
+	Profiles      string        `help:"Folder for the heap and goroutine profiles of the memory scenarios." type:"existingdir" placeholder:"FOLDER"`
 	JSON          string        `help:"Write the report to a file." placeholder:"FILE" name:"json"`
 	SVG           string        `help:"Draw the report into a file." placeholder:"FILE" name:"svg"`
 }
 
 // Run measures and judges.
 func (c *benchCommand) Run(ctx context.Context) error {
-	if c.Windows < 3 || c.Window < 100*time.Millisecond {
-		return errors.New("at least three windows of 100 ms are needed")
+	if min(c.Windows, c.Pairs) < 3 || c.Window < 100*time.Millisecond {
+		return errors.New("at least three windows of 100 ms and three pairs are needed")
 	}
 	back, err := bench.SetSessionPriority(c.Nice)
 	defer back()
 	if err = errors.Join(err, bench.SetPriority(c.Nice)); err != nil {
-		fmt.Fprintf(os.Stderr, "load: %v: more windows will be thrown away on a busy machine\n", err)
+		fmt.Fprintf(os.Stderr, "load: %v: more windows will be discarded on a busy machine\n", err)
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -65,7 +64,7 @@ func (c *benchCommand) Run(ctx context.Context) error {
 	b := bench.Bench{
 		Programs: bench.Programs{Node: c.Node, Control: []string{self, "plain"}},
 		Windows:  c.Windows, Window: c.Window, Out: os.Stdout, Verbose: c.Verbose, WakeReceivers: c.WakeReceivers, Offload: c.Offload,
-		Release: bench.Kind(c.Release),
+		Release: bench.Kind(c.Release), Pairs: c.Pairs, Profiles: c.Profiles,
 	}
 	if b.Scenarios, b.ClientTypes, err = bench.Choose(c.Quick, c.Only); err != nil {
 		return err
@@ -74,11 +73,9 @@ func (c *benchCommand) Run(ctx context.Context) error {
 		return err
 	}
 	report, err := b.Run(ctx)
-	if len(report.Outcomes)+len(report.Memory) > 0 || report.Standby != nil || report.Recording != nil || report.Broadcast != nil {
-		err = errors.Join(err, c.keep(report))
-	}
-	if bars := report.Err(); bars != nil {
-		err = errors.Join(err, fmt.Errorf("not all bars hold:\n%w", bars))
+	err = errors.Join(err, c.keep(report))
+	if missed := report.Err(); missed != nil {
+		err = errors.Join(err, fmt.Errorf("not all limits hold:\n%w", missed))
 	}
 	return err
 }
@@ -124,10 +121,10 @@ type soakCommand struct {
 	Node    string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
 	People  int           `help:"How many are in the room." default:"100"`
 	Senders int           `help:"How many of them send." default:"10"`
-	Every   time.Duration `help:"How often one leaves and another comes." default:"6s"`
-	Warm    time.Duration `help:"How long figures do not count." default:"10m"`
-	Stay    time.Duration `help:"How long they do." default:"50m"`
-	Sample  time.Duration `help:"How often is looked." default:"10s"`
+	Every   time.Duration `help:"How often one participant is replaced." default:"6s"`
+	Warm    time.Duration `help:"Warm-up time." default:"10m"`
+	Stay    time.Duration `help:"Measured time." default:"50m"`
+	Sample  time.Duration `help:"Sampling interval." default:"10s"`
 	Limit   float64       `help:"Fail when resident memory or goroutines change by more than this part; 0 for no limit." default:"0.05"`
 }
 
@@ -159,8 +156,8 @@ const preferred = -10 // priority of what is measured, where that is allowed
 type stormCommand struct {
 	Node   string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
 	People int           `help:"How many join." default:"200"`
-	Within time.Duration `help:"How soon." default:"2s"`
-	Rounds int           `help:"How often; the storm in the middle counts." default:"5"`
+	Within time.Duration `help:"Time over which the joins start." default:"2s"`
+	Rounds int           `help:"Number of storms; the median counts." default:"5"`
 }
 
 // Run measures.
@@ -177,45 +174,17 @@ func (c *stormCommand) Run(ctx context.Context) error {
 	w, err := bench.Storm{
 		Programs: bench.Programs{Node: c.Node}, Rush: []string{self, "rush"}, People: c.People, Within: c.Within, Calm: 5 * time.Second, Rounds: c.Rounds, Out: os.Stdout,
 	}.Run(ctx)
-	if missed := w.Missed(); err == nil && len(missed) > 0 {
-		err = fmt.Errorf("missed:\n  %s", strings.Join(missed, "\n  "))
+	if err != nil {
+		return err
 	}
-	return err
-}
-
-type memoryCommand struct {
-	Node     string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
-	People   int           `help:"How many join, beside the first two; four times as many who only signal." default:"50"`
-	Only     []string      `help:"What they are: receiver, muted, silent, signalling; all in turn unless given." placeholder:"WHAT"`
-	Settle   time.Duration `help:"How long after the second and the last join is looked." default:"22s"`
-	Profiles string        `help:"Folder for a heap profile and the goroutines of each." type:"existingdir" placeholder:"FOLDER"`
-}
-
-// Run weighs and judges.
-func (c *memoryCommand) Run(ctx context.Context) error {
-	w := bench.MemoryBench{Programs: bench.Programs{Node: c.Node}, People: c.People, Settle: c.Settle, Profiles: c.Profiles, Out: os.Stdout}
-	var missed []string
-	for _, l := range bench.ClientTypes {
-		if len(c.Only) > 0 && !slices.Contains(c.Only, string(l)) {
-			continue
-		}
-		got, err := w.Run(ctx, l)
-		if err != nil {
-			return err
-		}
-		missed = append(missed, got.Missed()...)
-	}
-	if len(missed) > 0 {
-		return fmt.Errorf("missed:\n  %s", strings.Join(missed, "\n  "))
-	}
-	return nil
+	return w.Verdict().Err()
 }
 
 type rushCommand struct {
 	Args []string `arg:"" help:"URL, domain, people, within."`
 }
 
-// Run joins and tells.
+// Run joins and prints the times.
 func (c *rushCommand) Run(ctx context.Context) error { return bench.RunRush(ctx, c.Args, os.Stdout) }
 
 type plainCommand struct {

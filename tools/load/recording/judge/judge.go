@@ -32,6 +32,8 @@ type Truth struct {
 	Recorded actor.Interval // from the status "on" to the stop or the crash
 	Shared   actor.Interval
 	MayLose  time.Duration // at the end, instead of a second
+	// StageSlack is how much longer than stageDelay a change of speaker may take. Such frames are counted in [Verdict.LateFrames].
+	StageSlack time.Duration
 	// Outages are those that participants had. The file may have the same, and the stage may be wrong during them.
 	Outages []actor.Outage
 	// Successors is that of the actors' clips, or nil for a file that was transcoded.
@@ -40,13 +42,14 @@ type Truth struct {
 
 // Verdict holds the figures of one file.
 type Verdict struct {
-	Length  time.Duration
-	Origin  time.Time     // the wall-clock time of the file's start
-	Lost    time.Duration // at the end
-	Stands  []time.Duration
-	Freeze  time.Duration // the longest time without a new picture of an actor
-	Silence time.Duration // the longest without a tone
-	LipSync [actor.People]Sync
+	Length     time.Duration
+	Origin     time.Time     // the wall-clock time of the file's start
+	Lost       time.Duration // at the end
+	Stands     []time.Duration
+	Freeze     time.Duration // the longest time without a new picture of an actor
+	Silence    time.Duration // the longest without a tone
+	LipSync    [actor.People]Sync
+	LateFrames int
 
 	faults []error
 }
@@ -176,7 +179,11 @@ func (f *Film) judgeStage(v *Verdict, truth Truth) {
 	for _, frame := range f.Frames {
 		wall := v.Origin.Add(frame.At)
 		starting := frame.At < maxEdge && frame.Role == actor.Nobody
-		if !starting && !truth.disturbed(wall) && !truth.mayShow(frame.Role, wall) {
+		switch {
+		case starting || truth.disturbed(wall) || truth.mayShow(frame.Role, wall, stageDelay):
+		case truth.mayShow(frame.Role, wall, stageDelay+truth.StageSlack):
+			v.LateFrames++
+		default:
 			wrong = append(wrong, frame)
 		}
 	}
@@ -222,11 +229,11 @@ func (f *Film) judgeMotion(v *Verdict, truth Truth) {
 	}
 }
 
-// mayShow reports whether a role had the stage at any time of the last stageDelay, which an election and a keyframe may take.
+// mayShow reports whether a role had the stage at any time of the last delay, which an election and a keyframe may take.
 // Speakers are also elected during a screen share, so its end may show one whose turn has just passed.
-func (t Truth) mayShow(role int, at time.Time) bool {
+func (t Truth) mayShow(role int, at time.Time, delay time.Duration) bool {
 	var screen, camera, spoke bool
-	for ago := -toneSlack; ago <= stageDelay; ago += 50 * time.Millisecond {
+	for ago := -toneSlack; ago <= delay; ago += 50 * time.Millisecond {
 		then := at.Add(-ago)
 		shared := t.Shared.Contains(then)
 		screen, camera = screen || shared, camera || !shared
