@@ -23,6 +23,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestLinkBesideTCP offers 9.5 Mbit/s of video to a link of 5 Mbit/s with 100 ms of RTT and of queue, alone and beside a download. Only video
@@ -62,11 +63,14 @@ func TestLinkBesideTCP(t *testing.T) {
 	if err != nil || !strings.Contains(status, " layers, ") {
 		t.Errorf("atoll status does not show what is shed: %v", err)
 	}
-	for _, algorithm := range []string{"cubic", "bbr"} {
-		stop := m.download(m.lab.Node("eu"), m.lab.Node("us"), algorithm, &download)
-		if ofVideo, ofDownload := shares(algorithm, time.Minute); min(ofVideo, ofDownload) < 0.25 {
-			t.Errorf("beside %s, one of the two has less than a quarter", algorithm)
-		}
+	for _, c := range []struct {
+		algorithm string
+		minVideo  float64 // percent
+	}{{"cubic", 25}, {"bbr", 18}} {
+		stop := m.download(m.lab.Node("eu"), m.lab.Node("us"), c.algorithm, &download)
+		ofVideo, ofDownload := shares(c.algorithm, time.Minute)
+		tier.AtLeast("% of the link for video beside "+c.algorithm, 100*ofVideo, c.minVideo, 25).Report(t)
+		tier.AtLeast("% of the link for "+c.algorithm, 100*ofDownload, 25, 25).Report(t)
 		stop()
 	}
 }

@@ -21,7 +21,7 @@ func TestThinLine(t *testing.T) {
 	measure(t, m.lab, func() problemList {
 		m.shapeDownlink(300_000, 30_000)
 		congested, _ := m.follow3("congested", *thinFlag)
-		return congested.at300kbps()
+		return congested.at300kbps(t)
 	})
 	m.awaitDownlinkWarning(0, "", time.Second)
 	m.awaitDownlinkWarning(2, "Your connection is weak", time.Second)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestEncryptedFrames has Chromium and Firefox meet at two nodes, and measures what encryption costs at 360p.
@@ -66,7 +67,14 @@ func (p *duo) costs(sender *visitor) (problems problemList) {
 	sent, _ := p.framesAlone(sender)
 	_, received := p.framesAlone(viewer)
 	p.must(viewer.page.Click("[data-testid=camera]"))
-	for way, frames := range map[string][]frameRecord{sender.String() + " encrypts": sent, viewer.String() + " decrypts": received} {
+	for v, frames := range map[*visitor][]frameRecord{sender: sent, viewer: received} {
+		way, limit := v.String()+" decrypts", 2.0
+		if v == sender {
+			way = v.String() + " encrypts"
+		}
+		if v.home == "fr" { // Firefox runs each WebCrypto call on another thread
+			limit = 6
+		}
 		for _, kind := range []string{"audio", "video"} {
 			var elapsed []float64
 			maxAdded := 0
@@ -85,9 +93,7 @@ func (p *duo) costs(sender *visitor) (problems problemList) {
 			if maxAdded < 17 || maxAdded > 27 {
 				problems.must("%s %s with %d more bytes, want a header and a tag of 27 at most", way, kind, maxAdded)
 			}
-			if p95 > 2 {
-				problems.quality("%s %s in %.2f ms (p95), want 2 ms at most", way, kind, p95)
-			}
+			problems.check(p, tier.AtMost(fmt.Sprintf("%s %s, ms (p95)", way, kind), p95, limit, 2))
 		}
 	}
 	return problems

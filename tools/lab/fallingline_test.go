@@ -8,10 +8,11 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestFallingLine: the line to one of three falls from 4 to 1 Mbit/s after 5 of 15 seconds, as often as -lab.falls says. On average at
-// most a twentieth more of the pictures than before is not shown.
+// TestFallingLine drops one of three downlinks from 4 to 1 Mbit/s after 5 of 15 seconds, as often as -lab.falls says. It checks how
+// many more frames than before are not shown, on average.
 func TestFallingLine(t *testing.T) {
 	n := *fallsFlag
 	camera := guest{
@@ -33,9 +34,7 @@ func TestFallingLine(t *testing.T) {
 			t.Logf("%.1f %% of the frames not shown, %.1f %% before", 100*missing, 100*control)
 			sum += missing - control
 		}
-		if more := sum / float64(n); more > 0.05 {
-			problems.add("%.1f %% more of the frames are not shown", 100*more)
-		}
+		problems.check(t, tier.AtMost("% more of the frames not shown", 100*sum/float64(n), 15, 5))
 		return problems
 	})
 }

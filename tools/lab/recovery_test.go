@@ -9,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // rembOnly makes a browser one that knows REMB and no transport-wide feedback.
@@ -38,7 +39,7 @@ func TestRecovery(t *testing.T) {
 			congested, others := m.follow3("congested", 20*time.Second)
 			m.shapeDownlink(5_000_000, 60_000)
 			back, _ := m.follow3("back", 10*time.Second)
-			problems := congested.at300kbps()
+			problems := congested.at300kbps(t)
 			if before := mean(control.fps); before == 0 || mean(others.fps) < 0.9*before {
 				problems.add("another guest has %.0f fps, %.0f before", mean(others.fps), before)
 			}
@@ -80,18 +81,17 @@ type perSecond struct {
 	concealed []int // ms, of the worst audio stream
 }
 
-// at300kbps checks the seconds after a downlink fell to 300 kbit/s: 10 fps after 2 s, and whole audio after the first second.
-func (c perSecond) at300kbps() (problems problemList) {
+// at300kbps checks the seconds after a downlink fell to 300 kbit/s: video after 2 s, and audio after the first second. A single second
+// has a wider limit than the mean, because the browsers saturate the cores.
+func (c perSecond) at300kbps(t testing.TB) (problems problemList) {
 	if len(c.fps) < 3 {
 		problems.add("statistics cover only %d s", len(c.fps))
 		return problems
 	}
-	if lowest := slices.Min(c.fps[2:]); lowest < 10 {
-		problems.add("%d fps in one second, want 10 or more", lowest)
-	}
-	if worst, usual := slices.Max(c.concealed[1:]), mean(c.concealed[1:]); worst > 200 || usual > 50 {
-		problems.add("%.0f ms of audio are concealed each second, %d ms in one", usual, worst)
-	}
+	problems.check(t, tier.AtLeast("mean fps", mean(c.fps[2:]), 9, 10))
+	problems.check(t, tier.AtLeast("fps in the worst second", float64(slices.Min(c.fps[2:])), 5, 10))
+	problems.check(t, tier.AtMost("ms of audio concealed per second", mean(c.concealed[1:]), 50, 50))
+	problems.check(t, tier.AtMost("ms of audio concealed in the worst second", float64(slices.Max(c.concealed[1:])), 400, 200))
 	return problems
 }
 

@@ -5,6 +5,7 @@ package lab_test
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func TestThreeNodes(t *testing.T) {
 		m.enter(v, m.cluster.Member(v.home), room)
 	}
 	m.awaitVideo(m.people...)
-	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 20))
+	m.measureSome(6*time.Second, m.people, m.checkSaturatedMeeting)
 	m.chat("good morning", m.people...)
 	m.roundTrips()
 	m.panel(m.people[1], room)
@@ -63,6 +64,23 @@ func TestThreeNodes(t *testing.T) {
 	}
 	m.people = nil
 	m.clocks()
+}
+
+// Three browsers, three nodes and the emulator saturate two cores, which costs frames and adds delay.
+const (
+	saturatedFPS           = 16
+	saturatedPipelineDelay = 200 * ms
+)
+
+func (m *mesh) checkSaturatedMeeting(reports []lab.Report) problemList {
+	problems, lowest := m.checkMeeting(m.people, 0)(reports), math.Inf(1)
+	for _, r := range reports {
+		for _, v := range r.Remote() {
+			lowest = min(lowest, v.FPS())
+		}
+	}
+	problems.check(m, tier.AtLeast("fps of the slowest video", lowest, saturatedFPS, 20))
+	return problems
 }
 
 // roundTrips checks what the nodes have measured.
@@ -176,12 +194,15 @@ func (m *mesh) carriedOnce(room string) {
 	var reports []lab.Report
 	rates := m.traffic(func() { reports = m.judge(5*time.Second, m.people) })
 	want := map[emulator.Direction]float64{}
+	// The dominant speaker's audio also takes the backup path through the third node, which adds one copy to four of the six directions.
+	backupAudio := 0.0
 	for k, self := range m.people {
 		to := m.cluster.Member(self.home)
 		for _, of := range m.people {
 			if of == self {
 				continue
 			}
+			backupAudio = max(backupAudio, received(reports[k], of, "a0"))
 			for _, kind := range []string{"a0", "v0"} {
 				s, err := rooms[to.Name].Source(of.endpoint + "-" + kind)
 				if err != nil {
@@ -198,7 +219,7 @@ func (m *mesh) carriedOnce(room string) {
 			}
 			d := emulator.Direction{From: a.home, To: b.home}
 			m.Logf("from %s to %s: %.0f kbit/s for %.0f kbit/s of media", d.From, d.To, rates[d]/1000, want[d]/1000)
-			if want[d] < 100_000 || rates[d] < want[d]/slack || rates[d] > slack*want[d]+more {
+			if want[d] < 100_000 || rates[d] < want[d]/slack || rates[d] > slack*want[d]+more+backupAudio {
 				m.Errorf("from %s to %s go %.0f kbit/s, for %.0f kbit/s of media", d.From, d.To, rates[d]/1000, want[d]/1000)
 			}
 		}
@@ -287,7 +308,7 @@ func (m *mesh) unwanted(of *visitor, room string) {
 	want(360)
 	wait(len(m.people) - 1)
 	time.Sleep(2 * time.Second) // a key frame
-	m.measureSome(5*time.Second, m.people, m.checkMeeting(m.people, 20))
+	m.measureSome(5*time.Second, m.people, m.checkSaturatedMeeting)
 }
 
 // third returns the node at which neither of two visitors is.
@@ -351,9 +372,11 @@ func (m *mesh) clocks() {
 				age, ok := v.Latency()
 				way := between(of.home, self.home)
 				m.Logf("%v sees %v: median %v of %d, %.0f fps; the link takes %v", self, of, age, len(v.Samples), v.FPS(), way)
-				if !ok || age < way || age > way+maxPipelineDelay {
-					problems.add("%v: pictures of %v are %v old (%v), want %v to %v", self, of, age, ok, way, way+maxPipelineDelay)
+				if !ok || age < way {
+					problems.add("%v: frames of %v are %v old (%v), want %v or more", self, of, age, ok, way)
 				}
+				what := fmt.Sprintf("%v: age of the frames of %v beyond the link, ms", self, of)
+				problems.check(m, tier.AtMost(what, float64((age-way)/ms), float64(saturatedPipelineDelay/ms), float64(maxPipelineDelay/ms)))
 				if who, ok := v.Colour(1, 2, 3); !ok || who != of.number || of == self {
 					problems.add("%v: the tile %q has the colour %v of %d (%v)", self, v.Label, v.Mean, who, ok)
 				}

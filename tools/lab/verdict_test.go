@@ -45,6 +45,15 @@ func (c *problemList) quality(format string, args ...any) {
 	}
 }
 
+// check logs a measurement with its limit and goal, and records a missed limit as quality does.
+func (c *problemList) check(t testing.TB, check tier.Check) {
+	t.Helper()
+	t.Log(check)
+	if !check.OK() {
+		c.quality("%v", check)
+	}
+}
+
 // moving checks that a video is not frozen.
 func (c *problemList) moving(seen string, v lab.Video, minFrames int) {
 	switch n := len(v.Samples); {
