@@ -6,6 +6,12 @@ BIN     := bin/atoll
 # The commits of the releases that current nodes must share a cluster with: the latest and older ones. Tests in tools/lab and tools/load name them too.
 RELEASE := e9af3c33
 OLDER   := 7d28bdc 522d914
+# Pinned tools, which are built from source when a target needs them.
+TOOLS       := .bin
+LINTER      := $(TOOLS)/golangci-lint-v2.15.0
+ACTIONLINT  := $(TOOLS)/actionlint-v1.7.12
+GOVULNCHECK := $(TOOLS)/govulncheck-v1.11.0
+SBOM_GO     := $(TOOLS)/cyclonedx-gomod-v1.10.0
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # ARGS holds extra flags for `make run` and for every node of `make mesh`: make run ARGS="--http :9000".
 ARGS    ?=
@@ -18,7 +24,7 @@ export MAKE
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help build page dist dist-test run test ci long fresh-test check bench bench-quick soak mesh clean
+.PHONY: help build page dist dist-test run test ci long fresh-test check govulncheck bench bench-quick soak mesh clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -28,8 +34,8 @@ build: $(BIN) ## build bin/atoll with the embedded web client
 page: ## build the web client if its source has changed; commit the result
 	@sh tools/page.sh
 
-dist: $(BIN) ## build the release artifacts in bin/dist: binaries, Debian packages, images and a Helm chart
-	@sh tools/dist.sh "$(VERSION)" $(BIN)
+dist: $(BIN) $(SBOM_GO) ## build the release artifacts in bin/dist: binaries, Debian packages, images, a Helm chart and SBOMs
+	@sh tools/dist.sh "$(VERSION)" $(BIN) $(SBOM_GO)
 
 dist-test: dist page-modules ## install, upgrade and run the release artifacts, with browsers; needs root
 	sh tools/dist-test.sh
@@ -54,6 +60,10 @@ fresh-test: ## run make test and .ci/run of HEAD in a minimal Debian, or one of 
 
 check: ## run the linters and make test; needs no root
 	+@sh tools/steps.sh lint test
+
+# No tier runs this, because it downloads its database.
+govulncheck: $(GOVULNCHECK) ## check the program for known vulnerabilities; contacts vuln.go.dev
+	$(GOVULNCHECK) ./node/cmd/atoll
 
 # `go doc ./tools/load/bench` describes the measurements. ARGS holds extra flags: make bench ARGS="-v --only 1-to-50".
 BENCH = $(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE)
@@ -89,5 +99,13 @@ $(addprefix bin/atoll-,$(RELEASE) $(OLDER)): bin/atoll-%: $(PAGE)/dist.sha256
 $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
 	cd $(PAGE) && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
+
+$(LINTER): SOURCE := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(ACTIONLINT): SOURCE := github.com/rhysd/actionlint/cmd/actionlint
+$(GOVULNCHECK): SOURCE := golang.org/x/vuln/cmd/govulncheck
+$(SBOM_GO): SOURCE := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
+$(LINTER) $(ACTIONLINT) $(GOVULNCHECK) $(SBOM_GO):
+	GOBIN=$(abspath $(@D)) nice -n 19 $(GO) install $(SOURCE)@$(lastword $(subst -, ,$@))
+	mv $(@D)/$(notdir $(SOURCE)) $@
 
 include tools/tests.mk

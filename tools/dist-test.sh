@@ -1,12 +1,13 @@
 #!/bin/sh
 # dist-test.sh: tries what dist.sh has made, as root on Debian:
 #
+#	sbom        the SBOMs name every Go module in the binaries and every npm package in the page
 #	packages    the package in a fresh Debian: install, start, upgrade from the commit before (or BEFORE, a package), purge
 #	containers  the three containers of compose.yaml carry a meeting of two browsers, by podman without a Docker engine
 #	arm64       the program for arm64 carries a join and media under qemu-user
 #	install     what "go install" makes of a clone of HEAD carries one, alone in an empty folder, without an environment
 #
-# Without arguments all of them. Nothing leaves this machine but what apt-get and mmdebstrap fetch.
+# Without arguments all of them. Nothing leaves this machine but what the package managers fetch.
 set -eu
 cd "$(dirname "$0")/.."
 dist=$PWD/bin/dist
@@ -24,6 +25,24 @@ work=$(mktemp -d)
 ended=:
 trap 'eval "$ended"; rm -rf --one-file-system "$work"' EXIT
 trap 'exit 1' INT TERM
+
+sbom() {
+	for arch in amd64 arm64; do
+		go version -m "$dist/atoll-linux-$arch" | awk '$1 == "dep" { print "pkg:golang/" $2 "@" $3 }' | listed "atoll-linux-$arch.cdx.json"
+	done
+	# The bundler lists the packages that it has used.
+	sed -n 's|^## \([^ ]*\) - \([^ ]*\) .*|pkg:npm/\1@\2|p' node/web/client/dist/licences.txt | listed atoll-web.cdx.json
+}
+
+# listed SBOM: the file has a checksum, and a component for each package URL on the standard input.
+listed() {
+	grep -q " $1\$" "$dist/SHA256SUMS" || fail "$1 has no checksum"
+	node -e 'for (const c of require(process.argv[1]).components) console.log(decodeURIComponent(c.purl.split(/[?#]/)[0]))' "$dist/$1" >"$work/listed"
+	cat >"$work/shipped"
+	[ -s "$work/shipped" ] || fail "found nothing that $1 should list"
+	! grep -vixFf "$work/listed" "$work/shipped" || fail "$1 lacks these packages"
+	echo "$1 lists all $(wc -l <"$work/shipped") packages"
+}
 
 packages() {
 	needs mmdebstrap:mmdebstrap ip:iproute2
@@ -115,7 +134,7 @@ meeting() {
 	(cd node/web/client && ATOLL_BIN=../../../bin/atoll ATOLL_SITES="$*" npm run e2e -- e2e/sites.test.ts)
 }
 
-[ $# -gt 0 ] || set -- packages containers arm64 install
+[ $# -gt 0 ] || set -- sbom packages containers arm64 install
 for part; do
 	echo "== $part"
 	"$part"

@@ -1,9 +1,9 @@
 #!/bin/sh
-# dist.sh VERSION PROGRAM: makes the files of a release in bin/dist. PROGRAM runs here, and says what the manual lists. The same commit gives
-# the same bytes with the same Go and the same dpkg-deb.
+# dist.sh VERSION PROGRAM SBOM_TOOL: builds the files of a release in bin/dist. PROGRAM runs on this machine and supplies the man page's
+# content. SBOM_TOOL is cyclonedx-gomod. The same commit gives the same bytes with the same Go, npm packages and dpkg-deb.
 set -eu
 cd "$(dirname "$0")/.."
-version=$1 program=$2 out=bin/dist
+version=$1 program=$2 sbom=$3 out=bin/dist
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH CGO_ENABLED=0
 umask 022
@@ -51,7 +51,11 @@ for arch in amd64 arm64; do
 	GOARCH=$arch go build -trimpath -ldflags "-s -w -X github.com/atoll-mesh/atoll/node.Version=$version" -o "$out/atoll-linux-$arch" ./node/cmd/atoll
 	go run ./tools/image --program "$out/atoll-linux-$arch" --arch $arch --tag atoll --out "$out/atoll-image-$arch.tar"
 	deb $arch
+	GOARCH=$arch "$sbom" bin -json -std -noserial -notimestamp -version "v$number" -output "$out/atoll-linux-$arch.cdx.json" "$out/atoll-linux-$arch"
 done
+# npm's own sbom command leaves out preact, because a development dependency has it as a peer.
+npx --yes --ignore-scripts --omit optional @cyclonedx/cyclonedx-npm@6.0.1 --package-lock-only --omit dev --flatten-components \
+	--output-reproducible --no-validate --output-file "$out/atoll-web.cdx.json" node/web/client/package.json
 chart=$(mktemp -d)
 cp -r deploy/helm "$chart/atoll"
 sed -i -e "s/^version: .*/version: $number/" -e "s/^appVersion: .*/appVersion: \"$version\"/" "$chart/atoll/Chart.yaml"

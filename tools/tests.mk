@@ -1,6 +1,5 @@
 # The steps of the test tiers, which tools/README.md describes. The Makefile includes this file, so paths start at the repository's root.
 
-LINTER := .bin/golangci-lint-v2.15.0
 # The seed of the property tests; 0 selects a random seed.
 export RAPID_SEED ?= 1
 
@@ -8,7 +7,8 @@ export RAPID_SEED ?= 1
 .PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour lab lab-short lab-test lab-clean
 
 # The linter is built and run at the lowest priority, so that in `make ci` it uses only the CPU time that the tests leave idle.
-lint: $(LINTER) ## run the linters and check the formatting
+lint: $(LINTER) $(ACTIONLINT) ## run the linters, and check the formatting and the workflows
+	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml
 	nice -n 19 $(LINTER) run ./...
 
 # These tags cover every file, because no build constraint uses !lab, !load or !long.
@@ -117,8 +117,3 @@ fuzz: ## fuzz every parser for FUZZTIME (default 10s)
 		echo "$$(dirname $$file) $$name"; \
 		$(GO) test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) ./$$(dirname $$file) </dev/null || exit 1; \
 	done
-
-$(LINTER):
-	mkdir -p .bin
-	GOBIN=$(CURDIR)/.bin nice -n 19 $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(patsubst .bin/golangci-lint-%,%,$(LINTER))
-	mv .bin/golangci-lint $@
