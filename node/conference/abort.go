@@ -54,14 +54,14 @@ func (r *Rooms) Panics() uint64 { return r.panics.count.Load() }
 // TestPanicListsCoverTheImports keeps the lists complete.
 var (
 	modulePath     = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
-	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/media/audience.", "node/sfu.", "node/sfu/"}
+	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/media/audience.", "node/media/broadcast.", "node/mesh/exchange.", "node/record/capture.", "node/sfu.", "node/sfu/"}
 	enginePackages = []string{
 		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
 		"node/address.", "node/policy/binding.", "node/media/jitter.", "node/media/mix.", "node/media/opus.",
 		"node/record/compose.", "node/record/assign.", "node/record/timeline.",
 		"node/record/compose/video.", "node/record/compose/vp8.", "node/record/webm.",
-		"node/conference/internal/replay.", "node/sfu/shed.", "node/media/stage.", "node/conference/ticket.",
+		"node/mesh/exchange/replay.", "node/part.", "node/sfu/shed.", "node/media/stage.", "node/conference/ticket.",
 		"node/webhook/event.", "node/webhook/lifecycle.", "node/login/throttle.",
 		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/lobby.",
 		"signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
@@ -133,20 +133,18 @@ func (r *Router) contain(s Session) {
 // tearDown closes what an aborted room holds. The engines' state cannot be trusted, so it calls none of them, except
 // for the replica's leave message.
 func (c *Conference) tearDown() {
-	c.exchange.abandon()
-	c.observer.abandon()
-	c.recordings.abandon()
-	c.viewers.abandon()
-	c.participants.health.report(0)
+	for _, p := range c.all {
+		p.Abandon()
+	}
 	func() {
 		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one
-		c.applyReplica(time.Now(), c.replica.Leave(time.Now()))
+		c.ApplyReplica(time.Now(), c.Replica.Leave(time.Now()))
 	}()
 	func() {
 		defer c.supervisor.contain() // encrypting a ticket may have been what panicked
-		c.replication.tickets.issueFinal(time.Now())
+		c.tickets.issueFinal(time.Now())
 	}()
-	c.cfg.Mesh.Leave(c.jid, meshRoom{c})
+	c.cfg.Mesh.Leave(c.JID, meshRoom{c})
 
 	// The room is gone before its clients reconnect. They join a new one, which gets the room state from the other
 	// nodes or from a ticket.
@@ -171,7 +169,7 @@ func (r *Rooms) discard(c *Conference) map[string]Session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c.mailbox.Close()
-	if r.rooms[c.jid] == c {
+	if r.rooms[c.JID] == c {
 		r.remove(c)
 	}
 	for jid, rooms := range r.streams {

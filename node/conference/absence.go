@@ -5,10 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/signaling/muc"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // maxHandOverGap is how long an occupant may be at no node during a hand-over.
@@ -23,14 +22,8 @@ type absentee struct {
 
 // absentees tells clients that an absentee has left only once that is certain, or at its deadline.
 type absentees struct {
-	muc          *muc.Room
-	replica      interface{ Departed(room.EndpointID) bool }
-	roster       *roster
-	effects      effectSink
-	connectivity interface {
-		hasUnserved() bool
-		unservedSince(room.EndpointID, identity.Name) time.Time
-	}
+	*core
+	part.Base
 
 	awaited map[room.EndpointID]*absentee
 }
@@ -39,12 +32,12 @@ func (as *absentees) count() int { return len(as.awaited) }
 
 // await records that p's client lists an occupant who may resume until a deadline.
 func (as *absentees) await(now time.Time, p *participant, id room.EndpointID, deadline time.Time) {
-	o, known := as.muc.Occupant(string(id))
+	o, known := as.MUC.Occupant(string(id))
 	if known && o.Place == "" {
 		return
 	}
-	if known || as.replica.Departed(id) {
-		as.effects.applyMUC(now, as.muc.AnnounceDepartures(now, string(p.endpoint), []string{string(id)}))
+	if known || as.Replica.Departed(id) {
+		as.Effects.ApplyMUC(now, as.MUC.AnnounceDepartures(now, string(p.endpoint), []string{string(id)}))
 		return
 	}
 	a := as.awaited[id]
@@ -64,7 +57,7 @@ func (as *absentees) await(now time.Time, p *participant, id room.EndpointID, de
 
 func (as *absentees) Next(time.Time) (next time.Time) {
 	for _, a := range as.awaited {
-		next = earliest(next, a.deadline)
+		next = part.Earliest(next, a.deadline)
 	}
 	return next
 }
@@ -72,12 +65,12 @@ func (as *absentees) Next(time.Time) (next time.Time) {
 // Tick stops waiting for the absentees that have resumed, and reports those as gone that have left or timed out.
 func (as *absentees) Tick(now time.Time) {
 	for id, a := range as.awaited {
-		if !as.roster.has(id) && !as.replica.Departed(id) && now.Before(a.deadline) {
+		if !as.roster.has(id) && !as.Replica.Departed(id) && now.Before(a.deadline) {
 			continue
 		}
 		delete(as.awaited, id)
 		for client := range a.listedBy {
-			as.effects.applyMUC(now, as.muc.AnnounceDepartures(now, string(client), []string{string(id)}))
+			as.Effects.ApplyMUC(now, as.MUC.AnnounceDepartures(now, string(client), []string{string(id)}))
 		}
 	}
 }
@@ -90,9 +83,9 @@ func (as *absentees) listedBy(p *participant) []session.Absentee {
 			all = append(all, session.Absentee{Endpoint: id, Deadline: a.deadline})
 		}
 	}
-	if as.connectivity.hasUnserved() {
+	if as.roster.hasUnserved() {
 		for id, r := range as.roster.remote {
-			if since := as.connectivity.unservedSince(id, r.node); !since.IsZero() {
+			if since := as.roster.unservedSince(id, r.node); !since.IsZero() {
 				all = append(all, session.Absentee{Endpoint: id, Deadline: since.Add(resumeTimeout)})
 			}
 		}

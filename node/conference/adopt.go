@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -39,14 +39,14 @@ func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error
 	done := make(chan error, 1)
 	adopt := whenOpen(func(c *Conference, now time.Time) {
 		if ctx.Err() == nil { // otherwise the caller has closed their streams
-			c.participants.channelAccess.adopted.Store(true)
-			done <- c.participants.arrivals.adopt(now, arrivals)
+			c.channelAccess.adopted.Store(true)
+			done <- c.arrivals.adopt(now, arrivals)
 		}
 	})
 	aborted, err := r.request(jid, true, func(c *Conference, now time.Time) {
 		for _, a := range arrivals {
 			if a.AfterCrash {
-				c.replication.opening.skip(identity.Name(a.Participant.Occupancy.Node))
+				c.opening.skip(identity.Name(a.Participant.Occupancy.Node))
 			}
 		}
 		adopt(c, now)
@@ -66,56 +66,18 @@ func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error
 
 // arrivals is the receiving side of a hand-over: it imports participants into the engines and the other parts.
 type arrivals struct {
-	*env
-	muc      *muc.Room
-	sfu      *sfu.Room
-	replica  *room.Replica
-	roster   *roster
-	effects  effectSink
-	sessions interface {
-		newParticipant(time.Time, Session, muc.Occupant) *participant
-		add(*participant)
-	}
-	jingle interface {
-		discoverFeatures(now time.Time, p *participant, presence *stanza.Element)
-		newReceiver(*participant) *receiver
-		expectChannel(*participant)
-	}
-	forwarding interface {
-		subscribeVideo(time.Time, *participant)
-		subscribeAudio(time.Time, *participant)
-	}
-	headcount    interface{ update(time.Time) }
-	connectivity interface {
-		unservedSince(room.EndpointID, identity.Name) time.Time
-	}
-	expected interface {
-		remove(time.Time, room.EndpointID)
-	}
-	meeting interface {
-		prepareArrival(time.Time, session.Occupancy) error
-	}
-	catchUp interface{ start(time.Time, Arrival) }
-	standby interface{ pushRecords(time.Time, *participant) }
-	state   interface {
-		publish(time.Time, *participant)
-		register()
-	}
-	remotes interface {
-		unlist(room.EndpointID)
-		addIfMoved(time.Time, room.EndpointID)
-	}
-	lobby interface {
-		Import(jid string, nicks []room.EndpointID)
-	}
-	visitors interface {
-		expect(Arrival)
-		adopted(Session)
-	}
-	exchange interface {
-		linger(time.Time, room.EndpointID)
-		importSubscriptions(time.Time, identity.Name, []wire.Subscription)
-	}
+	*core
+	locals     *locals
+	jingle     *jingle
+	forwarding *forwarding
+	expected   *expectations
+	meeting    *meeting
+	catchUp    *catchUp
+	standby    *standby
+	remotes    *remotes
+	lobby      *waitingRoom
+	visitors   *visitors
+	exchange   *exchange.Exchange
 }
 
 func (as *arrivals) adopt(now time.Time, all []Arrival) error {
@@ -134,13 +96,15 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 			continue
 		}
 		if p.transport != nil {
-			p.forwarded = as.muc.AllowedSources(string(p.endpoint), a.Participant.Jingle.Sources)
-			as.effects.applySFU(now, as.sfu.SetSources(now, p.endpoint, p.forwarded))
+			p.forwarded = as.MUC.AllowedSources(string(p.endpoint), a.Participant.Jingle.Sources)
+			as.Effects.ApplySFU(now, as.SFU.SetSources(now, p.endpoint, p.forwarded))
 			p.sources = a.Participant.Jingle.Sources
 		}
-		as.state.publish(now, p)
+		as.publish(now, p)
 	}
-	as.state.register()
+	if len(as.roster.local) > 0 {
+		as.Register()
+	}
 	for _, a := range all {
 		if p := as.roster.local[a.Participant.Endpoint]; p != nil && p.transport != nil {
 			as.forwarding.subscribeVideo(now, p)
@@ -150,17 +114,17 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 	for _, a := range all {
 		id := a.Participant.Endpoint
 		if as.roster.local[id] != nil {
-			as.exchange.importSubscriptions(now, a.From, a.Subscriptions)
+			as.exchange.ImportSubscriptions(now, a.From, a.Subscriptions)
 			as.expected.remove(now, id)
 		}
 		as.catchUp.start(now, a)
 		if p := as.roster.local[id]; p != nil {
 			as.lobby.Import(p.jid, a.Participant.Occupancy.Lobby)
-			as.effects.applyMUC(now, as.muc.Greet(now, string(id)))
+			as.Effects.ApplyMUC(now, as.MUC.Greet(now, string(id)))
 			as.standby.pushRecords(now, p)
 		}
 	}
-	as.headcount.update(now)
+	as.jingle.recount(now)
 	return errors.Join(errs...)
 }
 
@@ -169,7 +133,7 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	if err := as.checkEpoch(a); err != nil {
 		return err
 	}
-	if as.isBreakout() != (state.Main != nil) {
+	if as.IsBreakout != (state.Main != nil) {
 		return errors.New("a breakout room needs the participant's place in the main room")
 	}
 	if err := as.meeting.prepareArrival(now, state.Occupancy); err != nil {
@@ -179,45 +143,45 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	defer as.visitors.adopted(a.Session)
 	epoch, claim := as.initialEpoch(a)
 	var presence *stanza.Element
-	for _, e := range as.muc.Admit(now, a.Session.JID(), state.Occupancy) {
+	for _, e := range as.MUC.Admit(now, a.Session.JID(), state.Occupancy) {
 		switch e := e.(type) {
 		case muc.Write:
-			as.effects.applyMUC(now, []muc.Effect{e})
+			as.Effects.ApplyMUC(now, []muc.Effect{e})
 		case muc.Joined:
 			presence = e.Presence
 		case muc.Updated:
 			presence = e.Presence
 		}
 	}
-	o, ok := as.muc.Occupant(state.Occupancy.Nick)
+	o, ok := as.MUC.Occupant(state.Occupancy.Nick)
 	if !ok || !o.Local {
 		return errors.New("the room refused the occupant")
 	}
 	if as.roster.remote[state.Endpoint] != nil {
 		as.remotes.unlist(state.Endpoint)
-		as.exchange.linger(now, state.Endpoint)
+		as.exchange.Linger(now, state.Endpoint)
 	}
-	p := as.sessions.newParticipant(now, a.Session, o)
+	p := as.locals.newParticipant(now, a.Session, o)
 	p.admitted = room.AdmittedUnder(now, state.Occupancy.Passed)
 	p.focus.Import(state.Jingle)
 	p.epoch, p.claim = epoch, claim
 	p.featuresKnown, p.suspendedAt = len(state.Jingle.Features) > 0, now
 	p.preferences.restore(&state.Forwarding)
 	if a.Open == nil {
-		as.effects.applySFU(now, as.sfu.Leave(now, p.endpoint)) // the SFU may have it as a remote participant
-		as.sessions.add(p)
+		as.Effects.ApplySFU(now, as.SFU.Leave(now, p.endpoint)) // the SFU may have it as a remote participant
+		as.locals.add(p)
 		if presence != nil && !p.featuresKnown {
 			as.jingle.discoverFeatures(now, p, presence)
 		}
 		return nil
 	}
 	if err := as.importMedia(now, p, a); err != nil {
-		as.effects.applySFU(now, as.sfu.Leave(now, p.endpoint))
-		as.effects.applyMUC(now, as.muc.Remove(now, p.jid, muc.Moved))
+		as.Effects.ApplySFU(now, as.SFU.Leave(now, p.endpoint))
+		as.Effects.ApplyMUC(now, as.MUC.Remove(now, p.jid, muc.Moved))
 		as.remotes.addIfMoved(now, p.endpoint)
 		return err
 	}
-	as.sessions.add(p)
+	as.locals.add(p)
 	as.jingle.expectChannel(p)
 	as.importSignalledSources(now, p, a)
 	return nil
@@ -230,7 +194,7 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	// A transport delivers packets as soon as it exists, so the SFU participant has to exist first.
 	var egress deferredEgress
 	r := as.jingle.newReceiver(p)
-	r.Participant = as.sfu.Import(now, p.endpoint, &egress, !p.focus.Rewriting(), &state.Forwarding)
+	r.Participant = as.SFU.Import(now, p.endpoint, &egress, !p.focus.Rewriting(), &state.Forwarding)
 	r.everConnected.Store(true)
 	if a.AfterCrash {
 		r.MarkJumped()
@@ -252,7 +216,7 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 		// Chromium sends on the candidate pair on which it last received. This report switches it to the new one.
 		_, ssrc := r.ReportSSRCs()
 		if err := transport.SendRTCP(packet.AppendRR(nil, ssrc, nil)); err != nil {
-			as.log.Warn("send the first receiver report after a hand-over", "participant", p.endpoint, "error", err)
+			as.Log.Warn("send the first receiver report after a hand-over", "participant", p.endpoint, "error", err)
 		}
 	}
 	return nil
@@ -272,6 +236,6 @@ func (as *arrivals) importSignalledSources(now time.Time, p *participant, a Arri
 	}
 	p.focus.ImportSignalled(sources)
 	if a.AfterCrash {
-		as.effects.applySFU(now, as.sfu.Reannounce(now, p.endpoint))
+		as.Effects.ApplySFU(now, as.SFU.Reannounce(now, p.endpoint))
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -36,32 +37,14 @@ type standing struct {
 // breakouts is the main room's side of its breakout rooms. It serves the local participants who are away: they have no
 // media here, but keep their role, and the room's restrictions keep applying to them.
 type breakouts struct {
-	*env
-	rooms      *Rooms
-	muc        *muc.Room
-	replica    *room.Replica
-	roster     *roster
-	effects    effectSink
+	*core
+	part.Base
 	lobby      *waitingRoom
-	headcount  interface{ update(time.Time) }
-	departures interface{ holdRoom(time.Time) }
-	sessions   interface {
-		isStopping() bool
-		confirmByStanza(now time.Time, jid string)
-	}
-	arrivals interface {
-		adopt(time.Time, []Arrival) error
-	}
-	jingle interface {
-		discoverFeatures(now time.Time, p *participant, presence *stanza.Element)
-		terminate(now time.Time, p *participant, reason string)
-	}
-	state interface {
-		publish(time.Time, *participant)
-		version() uint64
-	}
+	departures *departures
+	sessions   *sessions
+	arrivals   *arrivals
+	jingle     *jingle
 
-	away map[*participant]bool
 	told versions // of what the standings were last made from
 	// roleChanges counts the changes of roles, which need not change the room state.
 	roleChanges uint64
@@ -72,9 +55,9 @@ type versions struct{ state, lobby, roles uint64 }
 // enter handles a join of a breakout room. Whoever is in the meeting may enter, and nobody else.
 func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place string) {
 	b.sessions.confirmByStanza(now, s.JID())
-	p, refusal := b.roster.byJID[s.JID()], b.muc.Admission().RefuseStranger(st)
+	p, refusal := b.roster.byJID[s.JID()], b.MUC.Admission().RefuseStranger(st)
 	switch {
-	case p == nil || !module.HasBreakoutRoom(b.replica, place):
+	case p == nil || !module.HasBreakoutRoom(b.Replica, place):
 		s.Send(stanza.ErrorReply(st, "cancel", "not-allowed", "a breakout room is entered from its meeting").Bytes())
 		return
 	case refusal != nil:
@@ -90,10 +73,10 @@ func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place st
 	if p.place == module.InTransit {
 		p.visit.timeout = p.placeDeadline
 	}
-	b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, place, nil))
+	b.Effects.ApplyMUC(now, b.MUC.Relocate(now, p.jid, place, nil))
 	told := b.standingOf(p)
-	err := b.rooms.postJoin(s, b.names().Breakout(b.jid, place), func(c *Conference, now time.Time) {
-		c.participants.visitors.enter(now, told, st)
+	err := b.rooms.postJoin(s, b.names().Breakout(b.JID, place), func(c *Conference, now time.Time) {
+		c.visitors.enter(now, told, st)
 	})
 	if err != nil {
 		refuse(s, st, "wait", "resource-constraint")
@@ -108,7 +91,8 @@ func (b *breakouts) relocated(now time.Time, e muc.Relocated) {
 		return
 	}
 	wasAway := p.isAway()
-	b.setPlace(now, p, e.Occupant.Place)
+	p.setPlace(now, e.Occupant.Place)
+	b.roster.noteAway(p)
 	switch {
 	case !p.isAway():
 		b.endVisit(p, nil)
@@ -119,35 +103,16 @@ func (b *breakouts) relocated(now time.Time, e muc.Relocated) {
 		b.jingle.terminate(now, p, "gone")
 		p.failed, p.backlog = false, nil
 	}
-	b.state.publish(now, p)
+	b.publish(now, p)
 	if wasAway != p.isAway() {
-		b.headcount.update(now)
+		b.jingle.recount(now)
 	}
-}
-
-// setPlace also starts the timeout of a participant in transit.
-func (b *breakouts) setPlace(now time.Time, p *participant, place string) {
-	if place != p.place {
-		p.place, p.placeDeadline, p.recorded = place, time.Time{}, nil
-	}
-	if place == module.InTransit && p.placeDeadline.IsZero() {
-		p.placeDeadline = now.Add(transitTimeout)
-	}
-	if place == "" {
-		delete(b.away, p)
-		return
-	}
-	if b.away == nil {
-		b.away = make(map[*participant]bool)
-	}
-	b.away[p] = true
 }
 
 // leaving ends the visit of a participant that leaves the meeting, or that another node has taken over.
 func (b *breakouts) leaving(p *participant, e muc.Left) {
-	delete(b.away, p)
 	switch {
-	case p.visit == nil, b.sessions.isStopping(): // the breakout room tells its clients of a shutdown itself
+	case p.visit == nil, b.stopping: // the breakout room tells its clients of a shutdown itself
 	case e.Cause == muc.Moved:
 		b.post(p.visit, (*visitors).reclaim)
 	default:
@@ -169,8 +134,8 @@ func (b *breakouts) endVisit(p *participant, why *muc.Left) {
 
 // post runs f at the breakout room of a visit.
 func (b *breakouts) post(v *visit, f func(*visitors, time.Time, *visit)) {
-	b.rooms.postToRoom(b.names().Breakout(b.jid, v.place), streamEvent(v.session, func(c *Conference, now time.Time) {
-		f(&c.participants.visitors, now, v)
+	b.rooms.postToRoom(b.names().Breakout(b.JID, v.place), streamEvent(v.session, func(c *Conference, now time.Time) {
+		f(c.visitors, now, v)
 	}))
 }
 
@@ -189,20 +154,20 @@ func (b *breakouts) left(now time.Time, v *visit, cause muc.Cause) {
 	}
 	p.visit = nil
 	if cause != muc.Moved {
-		b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, module.InTransit, nil))
+		b.Effects.ApplyMUC(now, b.MUC.Relocate(now, p.jid, module.InTransit, nil))
 		if cause == muc.Failed {
-			p.placeDeadline = earliest(p.placeDeadline, v.timeout)
+			p.placeDeadline = part.Earliest(p.placeDeadline, v.timeout)
 		}
 		return
 	}
 	b.departures.holdRoom(now)
-	b.effects.applyMUC(now, b.muc.Remove(now, p.jid, muc.Moved))
+	b.Effects.ApplyMUC(now, b.MUC.Remove(now, p.jid, muc.Moved))
 }
 
 // renamed is called with a visitor's presence in the breakout room.
 func (b *breakouts) renamed(now time.Time, v *visit, presence []byte) {
 	if p := b.visitor(v); p != nil {
-		b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, v.place, presence))
+		b.Effects.ApplyMUC(now, b.MUC.Relocate(now, p.jid, v.place, presence))
 	}
 }
 
@@ -213,14 +178,14 @@ func (*breakouts) entered(_ time.Time, v *visit) { v.isPending = false }
 func (b *breakouts) raiseEpoch(now time.Time, v *visit, epoch room.Epoch) {
 	if p := b.visitor(v); p != nil && p.epoch < epoch {
 		p.epoch = epoch
-		b.state.publish(now, p)
+		b.publish(now, p)
 	}
 }
 
 // closeIfStale ends the session of a visitor who has gone on to another room at another node. The breakout room cannot
 // tell, and the client might resume the stale session here.
 func (b *breakouts) closeIfStale(_ time.Time, v *visit) {
-	if o, ok := b.muc.OccupantByJID(v.session.JID()); ok && !o.Local && o.Place != v.place {
+	if o, ok := b.MUC.OccupantByJID(v.session.JID()); ok && !o.Local && o.Place != v.place {
 		v.session.Close("")
 	}
 }
@@ -230,15 +195,15 @@ func (b *breakouts) closeIfStale(_ time.Time, v *visit) {
 func (b *breakouts) arrived(now time.Time, s standing, epoch room.Epoch, suspended bool) {
 	v, id := s.visit, room.EndpointID(s.membership.Occupancy.Nick)
 	if b.roster.byJID[v.session.JID()] == nil {
-		known, _ := b.replica.Occupant(id)
+		known, _ := b.Replica.Occupant(id)
 		epoch = max(epoch, s.membership.Epoch+1)
 		if suspended && epoch <= known.Epoch {
 			b.post(v, (*visitors).reclaim)
 			return
 		}
-		state := &session.Participant{Room: b.jid, Endpoint: id, Epoch: max(epoch, known.Epoch+1), Occupancy: s.membership.Occupancy}
+		state := &session.Participant{Room: b.JID, Endpoint: id, Epoch: max(epoch, known.Epoch+1), Occupancy: s.membership.Occupancy}
 		if err := b.arrivals.adopt(now, []Arrival{{Participant: state, Session: v.session}}); err != nil {
-			b.log.Info("cannot keep a participant of a breakout room in the meeting", "error", err)
+			b.Log.Info("cannot keep a participant of a breakout room in the meeting", "error", err)
 		}
 	}
 	p := b.roster.byJID[v.session.JID()]
@@ -250,36 +215,32 @@ func (b *breakouts) arrived(now time.Time, s standing, epoch room.Epoch, suspend
 	if !suspended {
 		p.suspendedAt = time.Time{}
 	}
-	b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, v.place, nil))
+	b.Effects.ApplyMUC(now, b.MUC.Relocate(now, p.jid, v.place, nil))
 }
 
 func (b *breakouts) standingOf(p *participant) standing {
-	o, _ := b.muc.Export(p.jid)
-	o.Passed, o.Lobby = b.replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid)
+	o, _ := b.MUC.Export(p.jid)
+	o.Passed, o.Lobby = b.Replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid)
 	p.told = &session.Membership{Epoch: p.epoch, Occupancy: o}
-	return standing{visit: p.visit, membership: p.told, lobby: b.muc.Admission().HasLobby()}
+	return standing{visit: p.visit, membership: p.told, lobby: b.MUC.Admission().HasLobby()}
 }
 
 func (b *breakouts) Next(time.Time) (next time.Time) {
-	for p := range b.away {
-		next = earliest(next, p.placeDeadline)
+	for p := range b.roster.away {
+		next = part.Earliest(next, p.placeDeadline)
 	}
 	return next
 }
 
 // Tick updates the breakout rooms, and ends the transits and the visits to removed rooms that have lasted too long.
 func (b *breakouts) Tick(now time.Time) {
-	current := versions{b.state.version(), b.lobby.Version(), b.roleChanges}
+	current := versions{b.StateVersion, b.lobby.Version(), b.roleChanges}
 	changed := current != b.told
 	b.told = current
-	for p := range b.away {
-		if b.roster.byJID[p.jid] != p { // its adoption failed, or it was handed over
-			delete(b.away, p)
-			continue
-		}
+	for p := range b.roster.away {
 		if p.visit == nil {
-			if isDue(p.placeDeadline, now) {
-				b.effects.applyMUC(now, b.muc.Remove(now, p.jid, muc.ByItself))
+			if part.IsDue(p.placeDeadline, now) {
+				b.Effects.ApplyMUC(now, b.MUC.Remove(now, p.jid, muc.ByItself))
 			}
 			continue
 		}
@@ -288,9 +249,9 @@ func (b *breakouts) Tick(now time.Time) {
 			b.post(p.visit, func(vs *visitors, now time.Time, _ *visit) { vs.update(now, s) })
 			b.watchClosing(now, p)
 		}
-		if isDue(p.placeDeadline, now) {
+		if part.IsDue(p.placeDeadline, now) {
 			p.placeDeadline = time.Time{}
-			why, venue := muc.Left{Cause: muc.Destroyed, Reason: "the breakout room was removed"}, b.names().Public(b.jid)
+			why, venue := muc.Left{Cause: muc.Destroyed, Reason: "the breakout room was removed"}, b.names().Public(b.JID)
 			b.post(p.visit, func(vs *visitors, now time.Time, v *visit) { vs.dismiss(now, v, why, venue) })
 		}
 	}
@@ -298,7 +259,7 @@ func (b *breakouts) Tick(now time.Time) {
 
 func (b *breakouts) watchClosing(now time.Time, p *participant) {
 	switch {
-	case module.HasBreakoutRoom(b.replica, p.place):
+	case module.HasBreakoutRoom(b.Replica, p.place):
 		p.placeDeadline = time.Time{}
 	case p.placeDeadline.IsZero():
 		p.placeDeadline = now.Add(closingTimeout)

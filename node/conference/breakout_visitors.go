@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -17,14 +18,9 @@ const reclaimDelay = 2 * time.Second
 // visitors is a breakout room's side of its meeting. The main room at this node says who may be here, and who
 // moderates. This part tells it who has come from another node, and who has left.
 type visitors struct {
-	*env
-	rooms    *Rooms
-	muc      *muc.Room
-	roster   *roster
-	effects  effectSink
-	sessions interface {
-		handleStanza(time.Time, Session, *stanza.Element)
-	}
+	*core
+	part.Base
+	handleStanza func(time.Time, Session, *stanza.Element)
 
 	byJID map[string]*visitor
 }
@@ -50,7 +46,7 @@ func (vs *visitors) rights(jid string) (muc.Rights, bool) {
 	}
 	rights := muc.Rights{Open: true, Enter: true, Host: v.isModerator(), Follower: true, Seat: v.seat}
 	if login := vs.cfg.Login; login != nil && login.Active() {
-		rights.Identity = login.Rights(v.visit.session.Person(), localPart(vs.jid)).Identity
+		rights.Identity = login.Rights(v.visit.session.Person(), localPart(vs.JID)).Identity
 	}
 	return rights, true
 }
@@ -60,7 +56,7 @@ func (vs *visitors) add(s standing) {
 		vs.byJID = make(map[string]*visitor)
 	}
 	jid := s.visit.session.JID()
-	vs.byJID[jid] = &visitor{standing: s, seat: vs.muc.SeatOf(jid, s.membership.Occupancy)}
+	vs.byJID[jid] = &visitor{standing: s, seat: vs.MUC.SeatOf(jid, s.membership.Occupancy)}
 }
 
 func (vs *visitors) find(v *visit) *visitor {
@@ -74,8 +70,8 @@ func (vs *visitors) find(v *visit) *visitor {
 func (vs *visitors) enter(now time.Time, s standing, join *stanza.Element) {
 	jid := s.visit.session.JID()
 	vs.add(s)
-	vs.effects.applyMUC(now, vs.muc.SetMainLobby(s.lobby))
-	vs.sessions.handleStanza(now, s.visit.session, join)
+	vs.Effects.ApplyMUC(now, vs.MUC.SetMainLobby(s.lobby))
+	vs.handleStanza(now, s.visit.session, join)
 	if vs.roster.byJID[jid] == nil {
 		vs.left(jid, muc.Failed)
 		return
@@ -99,7 +95,7 @@ func (vs *visitors) adopted(s Session) {
 		delete(vs.byJID, s.JID())
 	default:
 		told, epoch, suspended := v.standing, p.epoch, p.isSuspended()
-		err := vs.rooms.postJoin(s, vs.main, func(c *Conference, now time.Time) { c.participants.breakouts.arrived(now, told, epoch, suspended) })
+		err := vs.rooms.postJoin(s, vs.main, func(c *Conference, now time.Time) { c.breakouts.arrived(now, told, epoch, suspended) })
 		if err != nil {
 			s.Close(abortCondition)
 		}
@@ -116,8 +112,8 @@ func (vs *visitors) update(now time.Time, s standing) {
 		p.recorded = nil
 	}
 	v.standing = s
-	vs.effects.applyMUC(now, vs.muc.SetMainLobby(s.lobby))
-	vs.effects.applyMUC(now, vs.muc.RefreshRights(now, p.jid))
+	vs.Effects.ApplyMUC(now, vs.MUC.SetMainLobby(s.lobby))
+	vs.Effects.ApplyMUC(now, vs.MUC.RefreshRights(now, p.jid))
 }
 
 // dismiss ends a visit because the main room says so.
@@ -126,10 +122,10 @@ func (vs *visitors) dismiss(now time.Time, v *visit, why muc.Left, venue string)
 	switch {
 	case p == nil || vs.find(v) == nil:
 	case why.Cause == muc.Destroyed:
-		vs.effects.applyMUC(now, vs.muc.Dismiss(now, p.jid, why.Reason, venue))
+		vs.Effects.ApplyMUC(now, vs.MUC.Dismiss(now, p.jid, why.Reason, venue))
 	default:
 		removal := room.Removal{Endpoint: p.endpoint, Cause: room.Cause(why.Cause), Actor: room.EndpointID(why.Actor), Reason: why.Reason}
-		vs.effects.applyMUC(now, vs.muc.Evict(now, removal))
+		vs.Effects.ApplyMUC(now, vs.MUC.Evict(now, removal))
 	}
 }
 
@@ -174,12 +170,12 @@ func (vs *visitors) membership(p *participant) *session.Membership {
 
 // post runs f at the main room.
 func (vs *visitors) post(v *visit, f func(*breakouts, time.Time, *visit)) {
-	vs.rooms.postToRoom(vs.main, streamEvent(v.session, func(c *Conference, now time.Time) { f(&c.participants.breakouts, now, v) }))
+	vs.rooms.postToRoom(vs.main, streamEvent(v.session, func(c *Conference, now time.Time) { f(c.breakouts, now, v) }))
 }
 
 func (vs *visitors) Next(time.Time) (next time.Time) {
 	for _, v := range vs.byJID {
-		next = earliest(next, v.reclaimAt)
+		next = part.Earliest(next, v.reclaimAt)
 	}
 	return next
 }
@@ -189,7 +185,7 @@ func (vs *visitors) Tick(now time.Time) {
 	for jid, v := range vs.byJID {
 		p := vs.roster.byJID[jid]
 		vs.reportEpoch(v, p)
-		switch due := isDue(v.reclaimAt, now); {
+		switch due := part.IsDue(v.reclaimAt, now); {
 		case p == nil:
 		case !p.isSuspended() && (due || v.awaitsClient):
 			v.reclaimAt, v.awaitsClient = time.Time{}, false

@@ -78,12 +78,12 @@ func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *brow
 		_ = b.rig.rooms.post(name, false, func(conf *Conference, now time.Time) {
 			p := conf.roster.local[b.id]
 			if i == n {
-				conf.participants.channels.handleMessage(now, p, bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
+				conf.channels.handleMessage(now, p, bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
 				return
 			}
 			sources := slices.Clone(p.sources)
 			sources[1].Encodings = []room.Encoding{{SSRC: firstVideoSSRC}, {SSRC: firstVideoSSRC + 1}, {SSRC: firstVideoSSRC + 2}}
-			conf.participants.sources.set(now, p, sources)
+			conf.sources.set(now, p, sources)
 		})
 	}
 	wait(time.Second)

@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -40,19 +41,10 @@ func (b *backlog) mayHaveCrashed(node identity.Name) bool {
 
 // catchUp replays to an arrival the presence and messages that it missed during its hand-over.
 type catchUp struct {
-	*env
-	muc     *muc.Room
-	replica *room.Replica
-	roster  *roster
-	effects effectSink
-	peers   *peers
-	lobby   interface {
-		Export(jid string) []room.EndpointID
-	}
-	absentees interface {
-		await(now time.Time, p *participant, id room.EndpointID, deadline time.Time)
-		listedBy(*participant) []session.Absentee
-	}
+	*core
+	part.Base
+	lobby     *waitingRoom
+	absentees *absentees
 }
 
 // roomView is what a client has seen of the room. The exported values share its lists, so they must not change.
@@ -65,11 +57,11 @@ type roomView struct {
 
 // currentView returns the view of every local client that has missed nothing. It is valid during the current event.
 func (c *catchUp) currentView() roomView {
-	return c.newView(c.muc.VisibleNicks(), c.replica.ShardVersions())
+	return c.newView(c.MUC.VisibleNicks(), c.Replica.ShardVersions())
 }
 
 func (c *catchUp) newView(nicks []string, seen room.Vector) roomView {
-	v := roomView{others: make([]room.EndpointID, 0, len(nicks)), moderatorSum: c.muc.ModeratorSum()}
+	v := roomView{others: make([]room.EndpointID, 0, len(nicks)), moderatorSum: c.MUC.ModeratorSum()}
 	var local []room.EndpointID
 	for _, nick := range nicks {
 		if id := room.EndpointID(nick); c.roster.local[id] != nil {
@@ -94,11 +86,11 @@ func (c *catchUp) hasOwnView(p *participant) bool {
 // exportOccupancy returns what another node needs to continue p's occupancy, including how much of the room p has seen.
 // view is [catchUp.currentView]. It returns false if p is no occupant.
 func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupancy, bool) {
-	o, present := c.muc.Export(p.jid)
-	o.Node, o.Absent, o.Passed = string(c.self), c.absentees.listedBy(p), c.replica.PassedRestrictions(p.endpoint)
+	o, present := c.MUC.Export(p.jid)
+	o.Node, o.Absent, o.Passed = string(c.Self), c.absentees.listedBy(p), c.Replica.PassedRestrictions(p.endpoint)
 	o.Lobby = c.lobby.Export(p.jid)
 	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
-		others, seen := c.muc.VisibleNicks(), c.replica.ShardVersions()
+		others, seen := c.MUC.VisibleNicks(), c.Replica.ShardVersions()
 		for _, a := range o.Absent {
 			others = append(others, string(a.Endpoint))
 		}
@@ -122,7 +114,7 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 	for _, part := range o.Seen {
 		seen[identity.Name(part.Node)] = part.Version
 	}
-	for node := range c.replica.ShardVersions() {
+	for node := range c.Replica.ShardVersions() {
 		if _, ok := seen[node]; !ok {
 			seen[node] = room.ShardVersion{}
 		}
@@ -150,9 +142,9 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 		}
 	}
 	// Roles are in no shard. After a crash the client may also have been told of some that its standby record lacks.
-	refresh := a.AfterCrash || o.ModeratorSum != c.muc.ModeratorSum()
+	refresh := a.AfterCrash || o.ModeratorSum != c.MUC.ModeratorSum()
 	if refresh {
-		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(string) bool { return true }))
+		c.Effects.ApplyMUC(now, c.MUC.CatchUp(now, string(p.endpoint), func(string) bool { return true }))
 	}
 	c.advance(now, p, refresh)
 }
@@ -179,7 +171,7 @@ func (c *catchUp) advance(now time.Time, p *participant, hasPresence bool) {
 	if b == nil {
 		return
 	}
-	have := c.replica.ShardVersions()
+	have := c.Replica.ShardVersions()
 	for node, since := range b.seen {
 		version, known := have[node]
 		switch {
@@ -191,11 +183,11 @@ func (c *catchUp) advance(now time.Time, p *participant, hasPresence bool) {
 					c.replayPresence(now, p, node)
 				}
 			}
-		case known || node == c.self:
-		case !c.peers.isReachable(node):
+		case known || node == c.Self:
+		case !c.Peers.IsReachable(node):
 			b.deadline = b.started.Add(resumeTimeout)
 		// A node that has just fallen silent is no holder either, and still seems reachable through the others.
-		case !b.mayHaveCrashed(node) && !c.peers.isHolder(node) && c.cfg.Mesh.Direct(node): // the node has left the room
+		case !b.mayHaveCrashed(node) && !c.Peers.IsHolder(node) && c.cfg.Mesh.Direct(node): // the node has left the room
 			delete(b.seen, node)
 		}
 	}
@@ -213,25 +205,25 @@ func (c *catchUp) advance(now time.Time, p *participant, hasPresence bool) {
 
 // replayMessages replays what was said at one node.
 func (c *catchUp) replayMessages(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
-	if node == c.self {
-		for _, u := range c.replica.MessagesBetween(since, until) {
-			c.effects.applyMUC(now, c.muc.ReplayGroupchat(now, string(p.endpoint), u))
+	if node == c.Self {
+		for _, u := range c.Replica.MessagesBetween(since, until) {
+			c.Effects.ApplyMUC(now, c.MUC.ReplayGroupchat(now, string(p.endpoint), u))
 		}
 	} else {
 		if p.recallDeadlines == nil {
 			p.recallDeadlines = make(map[identity.Name]time.Time)
 		}
 		p.recallDeadlines[node] = now.Add(recallTimeout)
-		c.peers.send(node, wire.ReplayRequest{Room: c.jid, To: p.endpoint, Since: since, Until: until})
+		c.Peers.Send(node, wire.ReplayRequest{Room: c.JID, To: p.endpoint, Since: since, Until: until})
 	}
 }
 
 func (c *catchUp) replayPresence(now time.Time, p *participant, node identity.Name) {
-	c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool {
+	c.Effects.ApplyMUC(now, c.MUC.CatchUp(now, string(p.endpoint), func(nick string) bool {
 		if r := c.roster.remote[room.EndpointID(nick)]; r != nil {
 			return r.node == node
 		}
-		return node == c.self && nick != string(p.endpoint)
+		return node == c.Self && nick != string(p.endpoint)
 	}))
 }
 
@@ -257,8 +249,8 @@ func (c *catchUp) handleRecall(from identity.Name, f wire.ReplayRequest) {
 	if c.roster.checkServedBy(from, f.To) != nil {
 		return // it has moved on, or has not appeared here yet
 	}
-	for _, u := range c.replica.MessagesBetween(f.Since, f.Until) {
-		c.peers.send(from, wire.ReplayReply{Room: c.jid, To: f.To, Say: u})
+	for _, u := range c.Replica.MessagesBetween(f.Since, f.Until) {
+		c.Peers.Send(from, wire.ReplayReply{Room: c.JID, To: f.To, Say: u})
 	}
 }
 
@@ -272,7 +264,7 @@ func (c *catchUp) handleRecalled(now time.Time, from identity.Name, f wire.Repla
 	case !requested:
 		return fmt.Errorf("%s resent an unrequested message", from)
 	case now.Before(deadline):
-		c.effects.applyMUC(now, c.muc.ReplayGroupchat(now, string(p.endpoint), f.Say))
+		c.Effects.ApplyMUC(now, c.MUC.ReplayGroupchat(now, string(p.endpoint), f.Say))
 	}
 	return nil
 }

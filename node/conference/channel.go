@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
@@ -18,7 +19,7 @@ const channelReconnectTimeout = 8 * time.Second
 // Lookup returns the handler of a bridge channel (bridge.Config.Lookup).
 func (r *Rooms) Lookup(conference, endpoint, password string) (bridge.Handler, bool) {
 	c := r.lookupChannel(conference, endpoint, password)
-	if c == nil || !c.participants.channelAccess.verify(room.EndpointID(endpoint), password) {
+	if c == nil || !c.channelAccess.verify(room.EndpointID(endpoint), password) {
 		return nil, false
 	}
 	return &channelHandler{mailbox: c.mailbox, endpoint: room.EndpointID(endpoint)}, true
@@ -33,7 +34,7 @@ func (r *Rooms) Serving(conference, endpoint string) (identity.Name, bool) {
 	if c == nil {
 		return "", false
 	}
-	return c.participants.channelAccess.node(room.EndpointID(endpoint))
+	return c.channelAccess.node(room.EndpointID(endpoint))
 }
 
 // channelHandler turns the callbacks of a bridge channel into events.
@@ -43,42 +44,32 @@ type channelHandler struct {
 }
 
 func (h *channelHandler) Opened(ch *bridge.Channel) {
-	queued := h.mailbox.Put(func(c *Conference, now time.Time) { c.participants.channels.opened(now, h.endpoint, ch) })
+	queued := h.mailbox.Put(func(c *Conference, now time.Time) { c.channels.opened(now, h.endpoint, ch) })
 	if !queued {
 		ch.Close(bridge.StatusTryAgainLater, "busy")
 	}
 }
 
 func (h *channelHandler) Closed(ch *bridge.Channel, _ error) {
-	h.mailbox.PutUnbounded(func(c *Conference, now time.Time) { c.participants.channels.closed(now, h.endpoint, ch) })
+	h.mailbox.PutUnbounded(func(c *Conference, now time.Time) { c.channels.closed(now, h.endpoint, ch) })
 }
 
 func (h *channelHandler) Message(ch *bridge.Channel, m bridge.Message) {
 	h.mailbox.Put(func(c *Conference, now time.Time) {
 		if p := c.roster.local[h.endpoint]; p != nil && p.channel == ch {
-			c.participants.channels.handleMessage(now, p, m)
+			c.channels.handleMessage(now, p, m)
 		}
 	})
 }
 
 // channels serves the bridge channels of the local participants.
 type channels struct {
-	*env
-	roster     *roster
-	peers      *peers
-	forwarding interface {
-		subscribeVideo(time.Time, *participant)
-		subscribeAudio(time.Time, *participant)
-		resendState(time.Time, *participant)
-	}
-	sources interface {
-		setVideoType(time.Time, *participant, room.SourceName, bridge.VideoType)
-	}
-	jingle       interface{ restartMedia(time.Time, *participant) }
-	connectivity interface{ resendState(*participant) }
-	topology     interface {
-		subscribe(now time.Time, p *participant, active bool)
-	}
+	*core
+	part.Base
+	forwarding *forwarding
+	sources    *localSources
+	jingle     *jingle
+	topology   *topology
 }
 
 func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel) {
@@ -89,7 +80,7 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 	}
 	p.channel, p.channelDeadline, p.webSocketDeadline = ch, time.Time{}, time.Time{}
 	c.forwarding.resendState(now, p)
-	c.connectivity.resendState(p)
+	c.resendLost(p)
 }
 
 func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel) {
@@ -102,7 +93,7 @@ func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel)
 }
 
 func (c *channels) Next(time.Time) time.Time {
-	return c.roster.earliestOf(func(p *participant) time.Time { return earliest(p.channelDeadline, p.webSocketDeadline) })
+	return c.roster.earliestOf(func(p *participant) time.Time { return part.Earliest(p.channelDeadline, p.webSocketDeadline) })
 }
 
 // Tick restarts the media of participants whose channel has not reconnected. A client notices a closed channel, but not
@@ -110,10 +101,10 @@ func (c *channels) Next(time.Time) time.Time {
 // no new sources.
 func (c *channels) Tick(now time.Time) {
 	for _, p := range c.roster.local {
-		if isDue(p.webSocketDeadline, now) {
+		if part.IsDue(p.webSocketDeadline, now) {
 			c.fallBackToSCTP(now, p)
 		}
-		if !isDue(p.channelDeadline, now) {
+		if !part.IsDue(p.channelDeadline, now) {
 			continue
 		}
 		if p.isSuspended() && p.focus.UsesSCTP() { // it is reinvited when it is back
@@ -122,7 +113,7 @@ func (c *channels) Tick(now time.Time) {
 		}
 		p.channelDeadline = time.Time{}
 		if p.transport != nil && !p.isSuspended() {
-			c.log.Info("reinviting a participant whose bridge channel has not reconnected", "participant", p.endpoint)
+			c.Log.Info("reinviting a participant whose bridge channel has not reconnected", "participant", p.endpoint)
 			c.jingle.restartMedia(now, p)
 		}
 	}
@@ -164,11 +155,11 @@ func (c *channels) relay(p *participant, to room.EndpointID, m bridge.Message) {
 	if len(c.roster.remote) == 0 {
 		return
 	}
-	f := wire.EndpointMessage{Room: c.jid, From: p.endpoint, To: to, JSON: bridge.Encode(m)}
+	f := wire.EndpointMessage{Room: c.JID, From: p.endpoint, To: to, JSON: bridge.Encode(m)}
 	if to == "" {
-		c.peers.broadcast(f)
+		c.Peers.Broadcast(0, f)
 	} else if r := c.roster.remote[to]; r != nil {
-		c.peers.send(r.node, f)
+		c.Peers.Send(r.node, f)
 	}
 }
 
@@ -196,4 +187,13 @@ func (c *channels) handleRemoteMessage(from identity.Name, f wire.EndpointMessag
 		return fmt.Errorf("message of %s: %T cannot be relayed", f.From, m)
 	}
 	return nil
+}
+
+// resendLost lists the lost connections on p's new bridge channel.
+func (c *channels) resendLost(p *participant) {
+	for id := range c.roster.lost {
+		if id != p.endpoint {
+			c.roster.send(p.endpoint, bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id})
+		}
+	}
 }

@@ -30,17 +30,17 @@ func (h *dataChannelHandler) Opened(ch *bridge.Channel) {
 			ch.Close(bridge.StatusGoingAway, "the session ended")
 			return
 		}
-		c.participants.channels.opened(now, h.endpoint, ch)
+		c.channels.opened(now, h.endpoint, ch)
 	})
 }
 
-func (e *env) canOfferSCTP(p *participant) bool {
-	return e.cfg.DataChannels != nil && p.focus.SupportsSCTP()
+func (c *core) canOfferSCTP(p *participant) bool {
+	return c.cfg.DataChannels != nil && p.focus.SupportsSCTP()
 }
 
 // wantsSCTP reports whether p's next session has its bridge channel on SCTP.
-func (e *env) wantsSCTP(p *participant) bool {
-	return e.canOfferSCTP(p) && (e.cfg.PreferSCTP != nil && e.cfg.PreferSCTP() || p.webSocketFailed || p.focus.UsesSCTP())
+func (c *core) wantsSCTP(p *participant) bool {
+	return c.canOfferSCTP(p) && (c.cfg.PreferSCTP != nil && c.cfg.PreferSCTP() || p.webSocketFailed || p.focus.UsesSCTP())
 }
 
 // expectChannel lets p open the bridge channel that its session was offered.
@@ -53,8 +53,8 @@ func (j *jingle) expectChannel(p *participant) {
 }
 
 // awaitWebSocket starts the time in which p must open its WebSocket, if it has an alternative.
-func (e *env) awaitWebSocket(p *participant, deadline time.Time) {
-	if p.channel == nil && p.channelDeadline.IsZero() && !p.focus.UsesSCTP() && e.canOfferSCTP(p) {
+func (c *core) awaitWebSocket(p *participant, deadline time.Time) {
+	if p.channel == nil && p.channelDeadline.IsZero() && !p.focus.UsesSCTP() && c.canOfferSCTP(p) {
 		p.webSocketDeadline = deadline
 	}
 }
@@ -66,7 +66,7 @@ func (c *channels) fallBackToSCTP(now time.Time, p *participant) {
 		p.webSocketDeadline = now.Add(channelReconnectTimeout)
 		return
 	}
-	c.log.Info("reinviting a participant with SCTP: its WebSocket to /colibri-ws has not opened", "participant", p.endpoint)
+	c.Log.Info("reinviting a participant with SCTP: its WebSocket to /colibri-ws has not opened", "participant", p.endpoint)
 	p.webSocketDeadline, p.webSocketFailed = time.Time{}, true
 	c.jingle.restartMedia(now, p)
 }

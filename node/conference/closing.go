@@ -7,21 +7,17 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // closing keeps the meeting's checkpoint up to date. It tells all nodes when the meeting is over, which they cannot tell
 // from an interruption otherwise, and when a recording, a broadcast or a key changes.
 type closing struct {
-	*env
-	muc       *muc.Room
-	replica   *room.Replica
-	roster    *roster
-	state     interface{ weightyVersion() uint64 }
-	sessions  interface{ isStopping() bool }
-	lobby     interface{ HasGuests() bool }
-	absentees interface{ count() int }
+	*core
+	part.Base
+	lobby     *waitingRoom
+	absentees *absentees
 
 	left          bool      // the last one to go has left, and was not lost with its node
 	sessionsUntil time.Time // until when sessions may resume of which this node knows nothing
@@ -42,7 +38,7 @@ func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
 func (c *closing) departed(id room.EndpointID, cause room.Cause) {
 	if c.roster.has(id) && !c.roster.isChatOnly(id) {
 		lost := cause == room.Gone || cause == room.Failed
-		c.left = cause != room.Moved && !c.sessions.isStopping() && (!lost || c.roster.local[id] != nil)
+		c.left = cause != room.Moved && !c.stopping && (!lost || c.roster.local[id] != nil)
 	}
 }
 
@@ -50,22 +46,22 @@ func (c *closing) awaitSessions(until time.Time) { c.sessionsUntil = until }
 
 // restart is called when another meeting has replaced this one.
 func (c *closing) restart() {
-	c.left, c.sessionsUntil, c.destroyed = false, time.Time{}, room.FieldDestroyed.Get(c.replica).At
+	c.left, c.sessionsUntil, c.destroyed = false, time.Time{}, room.FieldDestroyed.Get(c.Replica).At
 }
 
 func (c *closing) Tick(now time.Time) {
-	if c.isBreakout() {
+	if c.IsBreakout {
 		return
 	}
-	if version := c.state.weightyVersion(); version != c.version {
-		c.version, c.sum = version, module.OutputSum(c.replica)
+	if version := c.weightyVersion; version != c.version {
+		c.version, c.sum = version, module.OutputSum(c.Replica)
 	}
-	last := c.checkpoint(now, c.replica)
+	last := c.checkpoint(now, c.Replica)
 	next := wire.Checkpoint{Meeting: last.Meeting, Sum: c.sum}
-	switch destroyed := room.FieldDestroyed.Get(c.replica).At; {
-	case c.muc.HasMedia():
+	switch destroyed := room.FieldDestroyed.Get(c.Replica).At; {
+	case c.MUC.HasMedia():
 		isAttended := last.Phase != wire.Running && c.roster.hasLocalMedia()
-		if !isAttended && (last.Phase != wire.Running || last.Sum == c.sum || !c.replica.MayWrite()) {
+		if !isAttended && (last.Phase != wire.Running || last.Sum == c.sum || !c.Replica.MayWrite()) {
 			return
 		}
 	case destroyed != c.destroyed:
@@ -75,7 +71,7 @@ func (c *closing) Tick(now time.Time) {
 	default:
 		return
 	}
-	c.left, next.At = false, max(c.replica.Stamp(now), last.At+1)
+	c.left, next.At = false, max(c.Replica.Stamp(now), last.At+1)
 	c.cfg.Checkpoints.Add(now, next)
 	c.cfg.Mesh.SendCheckpoint(next)
 }

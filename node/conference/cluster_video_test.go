@@ -14,7 +14,7 @@ import (
 // watch requests all video at 720p on the client's behalf.
 func (c *client) watch() {
 	_ = c.rig.rooms.post(testRoom, false, func(room *Conference, now time.Time) {
-		room.participants.channels.handleMessage(now, room.roster.local[c.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
+		room.channels.handleMessage(now, room.roster.local[c.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
 	})
 	wait(time.Second)
 }

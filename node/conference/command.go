@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -49,15 +50,9 @@ func (cmd *command) isAnsweredBy(st *stanza.Element) bool {
 
 // commands forwards the stanzas that change room state to the sequencer. At the sequencer it executes those of other nodes.
 type commands struct {
-	*env
-	muc     *muc.Room
-	replica interface{ Sequencer() identity.Name }
-	roster  *roster
-	peers   *peers
-	effects interface {
-		applyMUC(time.Time, []muc.Effect)
-		applyMUCFor(now time.Time, requester *remote, effects []muc.Effect)
-	}
+	*core
+	part.Base
+	applyFor func(now time.Time, requester *remote, effects []muc.Effect)
 
 	pending map[uint64]*command
 	lastID  uint64
@@ -76,21 +71,21 @@ func (c *commands) submit(now time.Time, e muc.Command) {
 		}
 	}
 	if waiting >= maxCommandsPerClient {
-		c.effects.applyMUC(now, c.muc.FailCommand(now, p.jid, e.Stanza))
+		c.Effects.ApplyMUC(now, c.MUC.FailCommand(now, p.jid, e.Stanza))
 		return
 	}
 	c.lastID++
 	cmd := &command{
-		frame: wire.Command{Room: c.jid, ID: c.lastID, From: p.endpoint, Stanza: e.Stanza.Bytes()},
+		frame: wire.Command{Room: c.JID, ID: c.lastID, From: p.endpoint, Stanza: e.Stanza.Bytes()},
 		jid:   p.jid, stanza: e.Stanza, deadline: now.Add(commandTimeout),
 	}
 	c.pending[c.lastID] = cmd
-	c.send(cmd, c.replica.Sequencer())
+	c.send(cmd, c.Replica.Sequencer())
 }
 
 func (c *commands) send(cmd *command, to identity.Name) {
-	cmd.sequencer = c.replica.Sequencer()
-	cmd.inFlight = c.peers.send(to, cmd.frame)
+	cmd.sequencer = c.Replica.Sequencer()
+	cmd.inFlight = c.Peers.Send(to, cmd.frame)
 	if cmd.inFlight {
 		cmd.attempts++
 		cmd.sentTo = append(cmd.sentTo, to)
@@ -115,12 +110,12 @@ func (c *commands) Next(now time.Time) time.Time {
 	if len(c.pending) == 0 {
 		return time.Time{}
 	}
-	return now.Add(tickInterval)
+	return now.Add(part.TickInterval)
 }
 
 // Tick resends the commands that have not reached the current sequencer, and fails those that no node has accepted.
 func (c *commands) Tick(now time.Time) {
-	to := c.replica.Sequencer()
+	to := c.Replica.Sequencer()
 	for _, id := range slices.Sorted(maps.Keys(c.pending)) {
 		cmd := c.pending[id]
 		if cmd == nil {
@@ -129,11 +124,11 @@ func (c *commands) Tick(now time.Time) {
 		switch {
 		case !now.Before(cmd.deadline) || !cmd.inFlight && cmd.attempts >= maxCommandAttempts:
 			delete(c.pending, id)
-			c.effects.applyMUC(now, c.muc.FailCommand(now, cmd.jid, cmd.stanza))
+			c.Effects.ApplyMUC(now, c.MUC.FailCommand(now, cmd.jid, cmd.stanza))
 		case cmd.inFlight && (cmd.sequencer == to || cmd.pendingAt() == to), now.Before(cmd.retryAt):
-		case to == c.self:
+		case to == c.Self:
 			delete(c.pending, id)
-			c.effects.applyMUC(now, c.muc.Handle(now, cmd.jid, cmd.stanza))
+			c.Effects.ApplyMUC(now, c.MUC.Handle(now, cmd.jid, cmd.stanza))
 		default:
 			c.send(cmd, to)
 		}
@@ -147,7 +142,7 @@ func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.Comma
 		return
 	}
 	cmd.inFlight, cmd.retryAt = false, now.Add(commandRetryDelay)
-	if f.Sequencer != from && c.peers.isHolder(f.Sequencer) && cmd.attempts < maxCommandAttempts {
+	if f.Sequencer != from && c.Peers.IsHolder(f.Sequencer) && cmd.attempts < maxCommandAttempts {
 		c.send(cmd, f.Sequencer)
 	}
 }
@@ -176,7 +171,7 @@ func (c *commands) handleReply(from identity.Name, f wire.Deliver) error {
 			return nil
 		}
 	}
-	if !c.peers.isHolder(from) {
+	if !c.Peers.IsHolder(from) {
 		return fmt.Errorf("%s sent an unrequested reply for %s", from, f.To)
 	}
 	return nil // another node has replied already
@@ -187,8 +182,8 @@ func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Comma
 	if err := c.roster.checkServedBy(from, f.From); err != nil {
 		return err
 	}
-	if to := c.replica.Sequencer(); to != c.self {
-		c.peers.send(from, wire.CommandRefused{Room: c.jid, ID: f.ID, Sequencer: to})
+	if to := c.Replica.Sequencer(); to != c.Self {
+		c.Peers.Send(from, wire.CommandRefused{Room: c.JID, ID: f.ID, Sequencer: to})
 		return nil
 	}
 	st, err := stanza.Parse(f.Stanza, stanza.Limits{})
@@ -196,17 +191,17 @@ func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Comma
 		return fmt.Errorf("command of %s: %w", f.From, err)
 	}
 	requester := c.roster.remote[f.From]
-	if o, ok := c.muc.Occupant(string(f.From)); !ok || o.Local || o.JID != requester.occupant.JID {
+	if o, ok := c.MUC.Occupant(string(f.From)); !ok || o.Local || o.JID != requester.occupant.JID {
 		return nil // the MUC hides this occupant: its JID may belong to somebody else
 	}
-	c.effects.applyMUCFor(now, requester, c.muc.Handle(now, requester.occupant.JID, st))
-	if st.Local == "message" && c.peers.version(from) >= wire.ModulesVersion {
-		c.peers.send(from, wire.CommandDone{Room: c.jid, ID: f.ID})
+	c.applyFor(now, requester, c.MUC.Handle(now, requester.occupant.JID, st))
+	if st.Local == "message" && c.Peers.PeerVersion(from) >= wire.ModulesVersion {
+		c.Peers.Send(from, wire.CommandDone{Room: c.JID, ID: f.ID})
 	}
 	return nil
 }
 
 // reply sends the MUC's reply to a remote occupant's command.
 func (c *commands) reply(to *remote, reply []byte) {
-	c.peers.send(to.node, wire.Deliver{Room: c.jid, To: to.occupant.Endpoint, Stanza: reply})
+	c.Peers.Send(to.node, wire.Deliver{Room: c.JID, To: to.occupant.Endpoint, Stanza: reply})
 }

@@ -20,7 +20,7 @@ func (c *client) answers(id string) int {
 func (n *clusterNode) publishOccupant(id room.EndpointID, jid string) {
 	n.onLoop(func(c *Conference) {
 		now := time.Now()
-		c.applyReplica(now, c.replica.Put(now, room.Occupant{Endpoint: id, JID: jid}))
+		c.ApplyReplica(now, c.Replica.Put(now, room.Occupant{Endpoint: id, JID: jid}))
 	})
 }
 
@@ -82,7 +82,7 @@ func TestUnrequestedCommandReplyIsIgnored(t *testing.T) {
 		b.send(`<iq type="set" id="lock" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="cancel" xmlns="jabber:x:data"/></query></iq>`)
 		wait(time.Millisecond)
 		var id uint64
-		c.nodes[1].onLoop(func(c *Conference) { id = c.replication.commands.lastID })
+		c.nodes[1].onLoop(func(c *Conference) { id = c.commands.lastID })
 		// Node 2 is further from node 1 than node 0 is, but its frame is sent early enough to arrive before the real
 		// reply.
 		c.nodes[2].mesh.Send(c.nodes[1].mesh.Name(), wire.Deliver{
@@ -90,7 +90,7 @@ func TestUnrequestedCommandReplyIsIgnored(t *testing.T) {
 		})
 		wait(76 * time.Millisecond)
 		c.nodes[1].onLoop(func(c *Conference) {
-			if c.replication.commands.pending[id] == nil {
+			if c.commands.pending[id] == nil {
 				t.Error("the reply of a node that never got the command was accepted")
 			}
 		})

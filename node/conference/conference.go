@@ -1,24 +1,20 @@
 package conference
 
 import (
-	"log/slog"
 	"net/netip"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 const (
-	// tickInterval is how often the timers run while media flows.
-	tickInterval = 100 * time.Millisecond
-	// inboundTickInterval replaces it while media arrives from other nodes: NACKs are sent at these ticks.
-	inboundTickInterval = 20 * time.Millisecond
 	// idleInterval is how often the timers run while nothing is due.
 	idleInterval = time.Minute
 
@@ -33,45 +29,71 @@ type event func(c *Conference, now time.Time)
 // task is work that a part has deferred. It runs on the conference's loop.
 type task = func(now time.Time)
 
-// env is what stays constant during the life of a conference.
-type env struct {
-	jid string // bare JID of the room
-	id  string // stands for the room in bridge channel URLs
-	// main is the JID of the meeting's main room, and breakout the id of this room if it is another one.
-	main, breakout string
-	self           identity.Name
-	cfg            *Config
-	log            *slog.Logger
-}
-
-func (e *env) isBreakout() bool     { return e.breakout != "" }
-func (e *env) names() mapper.Mapper { return mapper.Mapper{Domain: e.cfg.Domain} }
-
 // Conference is one room at this node.
 type Conference struct {
-	*env
-	rooms      *Rooms
-	mailbox    *mailbox.Mailbox[event]
-	supervisor *supervisor
+	core
+	parts
+	all []part.Part
 
 	// These two fields are guarded by rooms.mu.
 	joinedStreams map[string]Session // streams that are in the room or have asked to join, by full JID
 	openedFrom    netip.Prefix       // the address of the client that opened the room
+}
 
-	muc     *muc.Room
-	replica *room.Replica
-	sfu     *sfu.Room
-	roster  *roster
+func newConference(r *Rooms, jid, id string) *Conference {
+	cfg, self := &r.cfg, identity.Name(r.cfg.Node)
+	c := &Conference{core: core{id: id, cfg: cfg, rooms: r, roster: newRoster(self)}, joinedStreams: make(map[string]Session)}
+	log := cfg.Log.With("conference", id)
+	c.main, c.breakout = c.names().Main(jid)
+	c.mailbox = mailbox.New[event](maxQueuedEvents, func() { r.changed.add(c) })
+	c.supervisor, c.streams, c.gate = newSupervisor(&r.panics, log), streamIndex{c}, newGate(&c.core)
+	c.Room = part.Room{
+		JID: jid, IsBreakout: c.breakout != "", Self: self, Log: log,
+		SFU: sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true}),
+		Replica: room.NewReplica(room.Config{
+			Self: self, Room: jid, Schema: cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro()),
+			Vacant: func() bool { return c.MUC.IsVacant() },
+		}),
+		Effects: c, Peers: part.Peers{Links: cfg.Mesh}, Roster: c.roster, Gate: c.gate, Contain: c.supervisor.contain,
+		IsForbidden: func() bool { return cfg.refusal(jid) != "" },
+		Post:        func(t task) { c.mailbox.PutUnbounded(func(_ *Conference, now time.Time) { t(now) }) },
+		Receivers:   make(map[room.EndpointID]func(room.Kind, []sfu.Mapping)),
+	}
+	c.buildParts()
+	c.MUC = c.newMUC()
+	c.all = c.listParts()
+	cfg.Mesh.Enter(jid, meshRoom{c})
+	return c
+}
 
-	participants participants
-	replication  replication
-	exchange     *exchange
-	modules      modules
-	timers       []timer
-	observer     observer
-	recordings   recordings
-	viewers      viewers
-	viewerCount  viewerCount
+func (c *Conference) newMUC() *muc.Room {
+	config := muc.Config{
+		JID:        c.JID,
+		Focus:      "focus@auth." + c.cfg.Domain + "/" + muc.FocusNick,
+		Domain:     c.cfg.Domain,
+		Modules:    c.cfg.Modules,
+		Settings:   c.cfg.Settings,
+		Recorder:   c.cfg.Recorder.Offer(),
+		Stamp:      c.Replica.Stamp,
+		Incomplete: c.Replica.IsIncomplete,
+		MayAssign:  c.state.mayAssign,
+		Lost:       func(nick string) bool { return c.roster.lost[room.EndpointID(nick)] },
+	}
+	config.Throttle = func(now time.Time, jid string) muc.Throttle {
+		return c.rooms.guesses.at(now, c.JID, c.roster.session(jid).Network())
+	}
+	if c.cfg.Login != nil {
+		config.Rights = c.access.rights
+	}
+	if c.rooms.tickets != nil {
+		config.Restarted = c.rooms.tickets.recentlyStarted
+	}
+	if c.IsBreakout {
+		config.Modules, config.Rights, config.QuietCreation = c.cfg.Modules.Breakout, c.visitors.rights, true
+	}
+	m := muc.New(config)
+	m.SetCreatedHere(false)
+	return m
 }
 
 // serve is the conference's goroutine.
@@ -113,11 +135,11 @@ func (c *Conference) run() {
 		clear(batch)
 
 		now := time.Now()
-		if c.participants.sessions.isStopping() && len(c.roster.byJID) > 0 { // joins that were queued at the shutdown
+		if c.stopping && len(c.roster.byJID) > 0 { // joins that were queued at the shutdown
 			c.shutdown(now)
 		}
-		for _, t := range c.timers {
-			t.Tick(now)
+		for _, p := range c.all {
+			p.Tick(now)
 		}
 		if c.mayClose(now) && c.rooms.close(c) {
 			c.withdraw(now)
@@ -134,56 +156,46 @@ func (c *Conference) runUrgent() {
 	}
 }
 
-// post runs t on the loop. Any goroutine may call it.
-func (c *Conference) post(t task) {
-	c.mailbox.PutUnbounded(func(_ *Conference, now time.Time) { t(now) })
-}
-
 // sleepTime returns how long the loop may sleep if no event arrives.
 func (c *Conference) sleepTime(now time.Time) time.Duration {
-	if deadline := c.replication.opening.Next(now); !deadline.IsZero() {
-		return max(earliest(deadline, c.replica.Next()).Sub(now), time.Millisecond)
+	if deadline := c.opening.Next(now); !deadline.IsZero() {
+		return max(part.Earliest(deadline, c.Replica.Next()).Sub(now), time.Millisecond)
 	}
-	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.isHolding() && !c.exchange.receiving()
-	if idle && !c.participants.departures.inProgress(now) {
+	if len(c.roster.local) == 0 && !c.isHolding() && !c.exchange.IsReceiving() && !c.departures.inProgress(now) {
 		return time.Hour
 	}
 	next := now.Add(idleInterval)
-	for _, t := range c.timers {
-		next = earliest(next, t.Next(now))
+	for _, p := range c.all {
+		next = part.Earliest(next, p.Next(now))
 	}
 	return max(next.Sub(now), time.Millisecond)
 }
 
-// isHolding reports whether a recording or viewers keep this node in the room.
-func (c *Conference) isHolding() bool { return c.recordings.isHolding() || c.viewers.isHolding() }
+func (c *Conference) isHolding() bool { return slices.ContainsFunc(c.all, part.Part.IsHolding) }
 
 // mayClose reports whether the room is empty and no other node depends on it.
 func (c *Conference) mayClose(now time.Time) bool {
-	p := &c.participants
-	empty := p.sessions.isEmpty() && c.replication.opening.isOpen() && p.pending() == 0
-	needed := c.exchange.handingOff(now, empty && !c.isHolding()) || p.departures.inProgress(now) || c.isHolding()
-	return empty && (!needed || p.sessions.isStopping())
+	empty := c.roster.isEmpty && c.gate.IsOpen() && !c.isHolding()
+	needed := c.exchange.IsHandingOff(now, empty) || c.departures.inProgress(now)
+	return empty && (!needed || c.stopping)
 }
 
 // shutdown empties the room because the node stops.
 func (c *Conference) shutdown(now time.Time) {
-	if c.replication.opening.hold(c.shutdown) {
-		c.replication.opening.deadline = now
+	if c.gate.Hold(c.shutdown) {
+		c.opening.hurry(now)
 		return
 	}
-	c.replication.tickets.catchUp()
-	c.replication.tickets.Tick(now)
-	c.replication.tickets.issueFinal(now)
-	c.recordings.shutdown(now)
-	c.viewers.shutdown(now)
-	c.participants.sessions.stop(now)
+	for _, p := range c.all {
+		p.Stop(now)
+	}
+	c.sessions.stop(now)
 }
 
 // withdraw tells the other nodes that this node no longer holds the room.
 func (c *Conference) withdraw(now time.Time) {
-	c.exchange.close(now)
-	c.participants.lobby.withdraw()
-	c.applyReplica(now, c.replica.Leave(now))
-	c.cfg.Mesh.Leave(c.jid, meshRoom{c})
+	c.exchange.Close(now)
+	c.lobby.withdraw()
+	c.ApplyReplica(now, c.Replica.Leave(now))
+	c.cfg.Mesh.Leave(c.JID, meshRoom{c})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -16,11 +17,8 @@ const confirmationTimeout = 3 * time.Second
 // confirmations holds back what tells clients of a write, such as a vote, until the write would survive this node.
 // Another holder of the room confirms it by a digest. If there is none, a directory server confirms its copy.
 type confirmations struct {
-	*env
-	replica *room.Replica
-	muc     *muc.Room
-	peers   *peers
-	effects effectSink
+	*core
+	part.Base
 
 	held               []heldStanzas // oldest first
 	registered, stored uint32        // checksums of the last copy for the directory, and of the last that a server has
@@ -37,8 +35,8 @@ type heldStanzas struct {
 
 func (c *confirmations) hold(now time.Time, e muc.AfterConfirmation) {
 	c.held = append(c.held, heldStanzas{
-		effects: e.Effects, context: c.replica.Context(), copies: []uint32{c.registered}, isStored: c.stored == c.registered,
-		confirmed: c.replica.Sequencer() != c.self, deadline: now.Add(confirmationTimeout),
+		effects: e.Effects, context: c.Replica.Context(), copies: []uint32{c.registered}, isStored: c.stored == c.registered,
+		confirmed: c.Replica.Sequencer() != c.Self, deadline: now.Add(confirmationTimeout),
 	})
 	c.Tick(now)
 }
@@ -74,7 +72,7 @@ func (c *confirmations) Tick(now time.Time) {
 		effects := slices.DeleteFunc(c.held[0].effects, c.isMisplaced)
 		c.held[0] = heldStanzas{}
 		c.held = c.held[1:]
-		c.effects.applyMUC(now, effects)
+		c.Effects.ApplyMUC(now, effects)
 	}
 }
 
@@ -82,7 +80,7 @@ func (c *confirmations) Tick(now time.Time) {
 // for one of its new room.
 func (c *confirmations) isMisplaced(e muc.Effect) bool {
 	d, _ := e.(muc.Deliver)
-	o, _ := c.muc.OccupantByJID(d.To)
+	o, _ := c.MUC.OccupantByJID(d.To)
 	return o.Place != "" && bytes.HasPrefix(d.Stanza, []byte("<message"))
 }
 
@@ -90,8 +88,8 @@ func (c *confirmations) isSafe(now time.Time, h *heldStanzas) bool {
 	if h.confirmed || !now.Before(h.deadline) {
 		return true
 	}
-	if confirmed, possible := c.replica.Confirmed(h.context); possible {
+	if confirmed, possible := c.Replica.Confirmed(h.context); possible {
 		return confirmed
 	}
-	return h.isStored || !slices.ContainsFunc(c.peers.reachable, func(node identity.Name) bool { return node != c.self })
+	return h.isStored || !slices.ContainsFunc(c.Peers.Reachable, func(node identity.Name) bool { return node != c.Self })
 }

@@ -1,7 +1,6 @@
 package conference
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -9,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 const (
@@ -24,57 +23,13 @@ const (
 
 // connectivity tracks whose connection is lost, and tells the clients and the other nodes.
 type connectivity struct {
-	*env
-	muc     *muc.Room
-	roster  *roster
-	effects effectSink
-	peers   *peers
-	replica interface {
-		Orphans() map[room.EndpointID]time.Time
-	}
-	headcount interface{ update(time.Time) }
+	*core
+	part.Base
+	jingle *jingle
 
-	lost             map[room.EndpointID]bool            // as last sent to the local clients
-	reported         map[identity.Name][]room.EndpointID // each other node's last list of its lost participants
-	announced        []room.EndpointID                   // this node's last list
-	unreachableSince map[identity.Name]time.Time
-	orphans          map[room.EndpointID]time.Time // occupants that their node no longer has, and since when
-	checkedAt        time.Time
-}
-
-func (c *connectivity) isLost(id room.EndpointID) bool { return c.lost[id] }
-func (c *connectivity) hasOrphans() bool               { return len(c.orphans) > 0 }
-
-// lostCount returns how many of those who are in this room have lost their connection.
-func (c *connectivity) lostCount() (n int) {
-	for id := range c.lost {
-		if !c.roster.isAway(id) && !c.roster.isChatOnly(id) {
-			n++
-		}
-	}
-	return n
-}
-
-// hasUnserved reports whether unservedSince can return a time for anybody.
-func (c *connectivity) hasUnserved() bool { return len(c.unreachableSince)+len(c.orphans) > 0 }
-
-// unservedSince returns since when no reachable node has served a remote participant, or the zero time if one does.
-func (c *connectivity) unservedSince(id room.EndpointID, node identity.Name) time.Time {
-	return cmp.Or(c.orphans[id], c.unreachableSince[node])
-}
-
-// occupiedNodes returns the nodes that serve participants of the room.
-func (c *connectivity) occupiedNodes() []identity.Name {
-	var nodes []identity.Name
-	if len(c.roster.local) > 0 {
-		nodes = append(nodes, c.self)
-	}
-	for id, r := range c.roster.remote {
-		if c.orphans[id].IsZero() && !slices.Contains(nodes, r.node) {
-			nodes = append(nodes, r.node)
-		}
-	}
-	return nodes
+	reported  map[identity.Name][]room.EndpointID // each other node's last list of its lost participants
+	announced []room.EndpointID                   // this node's last list
+	checkedAt time.Time
 }
 
 // handleReport stores another node's list of its lost participants.
@@ -89,33 +44,24 @@ func (c *connectivity) handleReport(node identity.Name, lost []room.EndpointID) 
 // announce sends other nodes the list of the local participants whose connection is lost.
 func (c *connectivity) announce(nodes ...identity.Name) {
 	for _, node := range nodes {
-		c.peers.send(node, wire.ConnectionLost{Room: c.jid, Endpoints: c.announced})
+		c.Peers.Send(node, wire.ConnectionLost{Room: c.JID, Endpoints: c.announced})
 	}
 }
 
 func (c *connectivity) holdersChanged() {
 	if len(c.announced) > 0 {
-		c.announce(c.peers.holders...)
+		c.announce(c.Peers.Holders...)
 	}
 }
 
 // reachableChanged records since when the nodes of remote participants have been unreachable.
 func (c *connectivity) reachableChanged(now time.Time) {
-	for _, node := range c.peers.reachable {
-		delete(c.unreachableSince, node)
+	for _, node := range c.Peers.Reachable {
+		delete(c.roster.unreachableSince, node)
 	}
 	for _, r := range c.roster.remote {
-		if c.unreachableSince[r.node].IsZero() && !c.peers.isReachable(r.node) {
-			c.unreachableSince[r.node] = now
-		}
-	}
-}
-
-// resendState lists the lost connections on p's new bridge channel.
-func (c *connectivity) resendState(p *participant) {
-	for id := range c.lost {
-		if id != p.endpoint {
-			c.roster.send(p.endpoint, bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id})
+		if c.roster.unreachableSince[r.node].IsZero() && !c.Peers.IsReachable(r.node) {
+			c.roster.unreachableSince[r.node] = now
 		}
 	}
 }
@@ -127,16 +73,16 @@ func (c *connectivity) Next(time.Time) (next time.Time) {
 			return
 		}
 		if deadline := since.Add(connectionLostTimeout); deadline.After(c.checkedAt) {
-			next = earliest(next, deadline)
+			next = part.Earliest(next, deadline)
 		}
 	}
 	for _, p := range c.roster.local {
 		consider(p.suspendedAt)
 	}
-	for _, since := range c.unreachableSince {
+	for _, since := range c.roster.unreachableSince {
 		consider(since)
 	}
-	for _, since := range c.orphans {
+	for _, since := range c.roster.orphans {
 		consider(since)
 	}
 	if soonest := c.checkedAt.Add(connectivityInterval); !next.IsZero() && next.Before(soonest) {
@@ -148,7 +94,7 @@ func (c *connectivity) Next(time.Time) (next time.Time) {
 // Tick announces the connections that were lost or have come back, including those of participants that have moved to
 // another node in the meantime.
 func (c *connectivity) Tick(now time.Time) {
-	c.orphans = c.replica.Orphans()
+	c.roster.orphans = c.Replica.Orphans()
 	if now.Sub(c.checkedAt) < connectivityInterval {
 		return
 	}
@@ -156,34 +102,34 @@ func (c *connectivity) Tick(now time.Time) {
 	if !c.check(now) {
 		return
 	}
-	local := slices.DeleteFunc(slices.Sorted(maps.Keys(c.lost)), func(id room.EndpointID) bool { return c.roster.local[id] == nil })
+	local := slices.DeleteFunc(slices.Sorted(maps.Keys(c.roster.lost)), func(id room.EndpointID) bool { return c.roster.local[id] == nil })
 	if !slices.Equal(local, c.announced) {
 		c.announced = local
-		c.announce(c.peers.holders...)
+		c.announce(c.Peers.Holders...)
 	}
-	c.effects.applyMUC(now, c.muc.ConnectivityChanged(now))
-	c.headcount.update(now)
+	c.Effects.ApplyMUC(now, c.MUC.ConnectivityChanged(now))
+	c.jingle.recount(now)
 }
 
 // check updates the set of lost connections and reports whether it changed.
 func (c *connectivity) check(now time.Time) (changed bool) {
 	for id, p := range c.roster.local {
-		if lost := c.checkLocal(now, p); lost != c.lost[id] {
+		if lost := c.checkLocal(now, p); lost != c.roster.lost[id] {
 			c.setLost(id, lost)
 			changed = true
 		}
 	}
-	if len(c.lost)+len(c.reported) > 0 || c.hasUnserved() {
+	if len(c.roster.lost)+len(c.reported) > 0 || c.roster.hasUnserved() {
 		for id, r := range c.roster.remote {
-			if lost := c.checkRemote(now, id, r.node); lost != c.lost[id] {
+			if lost := c.checkRemote(now, id, r.node); lost != c.roster.lost[id] {
 				c.setLost(id, lost)
 				changed = true
 			}
 		}
 	}
-	for id := range c.lost {
+	for id := range c.roster.lost {
 		if !c.roster.has(id) {
-			delete(c.lost, id)
+			delete(c.roster.lost, id)
 			changed = true
 		}
 	}
@@ -196,7 +142,7 @@ func (c *connectivity) checkLocal(now time.Time, p *participant) bool {
 	if connected {
 		p.lastReceived = p.transport.LastReceived()
 	}
-	lost, last := c.lost[p.endpoint], p.lastReceived
+	lost, last := c.roster.lost[p.endpoint], p.lastReceived
 	if !lost && p.suspendedAt.After(last) { // the dead socket of a lost participant is detected late
 		last = p.suspendedAt
 	}
@@ -209,15 +155,15 @@ func (c *connectivity) checkLocal(now time.Time, p *participant) bool {
 
 // checkRemote reports whether the connection of a remote participant, or that of its node, is lost.
 func (c *connectivity) checkRemote(now time.Time, id room.EndpointID, node identity.Name) bool {
-	since := c.unservedSince(id, node)
+	since := c.roster.unservedSince(id, node)
 	return !since.IsZero() && now.Sub(since) >= connectionLostTimeout || slices.Contains(c.reported[node], id)
 }
 
 func (c *connectivity) setLost(id room.EndpointID, lost bool) {
 	if lost {
-		c.lost[id] = true
+		c.roster.lost[id] = true
 	} else {
-		delete(c.lost, id)
+		delete(c.roster.lost, id)
 	}
 	c.roster.broadcast(c.roster.local[id], bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id, Active: !lost})
 }

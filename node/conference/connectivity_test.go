@@ -19,7 +19,7 @@ func (r *rig) lost() map[string]bool {
 	for _, c := range all {
 		done := make(chan struct{})
 		c.mailbox.Put(func(c *Conference, _ time.Time) {
-			for id := range c.participants.connectivity.lost {
+			for id := range c.roster.lost {
 				found[string(id)] = true
 			}
 			close(done)
@@ -172,7 +172,7 @@ func TestRejoinClearsLostConnection(t *testing.T) {
 // TestConnectivityWakesTheLoopAfterARecentCheck: in a room without media nothing else wakes the loop.
 func TestConnectivityWakesTheLoopAfterARecentCheck(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	c := &connectivity{roster: &roster{local: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}}
+	c := &connectivity{core: &core{roster: &roster{local: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}}}
 	c.checkedAt = now.Add(-connectivityInterval / 2)
 	if next := c.Next(now); !next.Equal(now.Add(connectivityInterval / 2)) {
 		t.Errorf("next check in %v", next.Sub(now))

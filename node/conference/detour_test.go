@@ -1,7 +1,6 @@
 package conference
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
@@ -120,7 +120,7 @@ func TestRelayClosesAfterAnUnfinishedHandOver(t *testing.T) {
 		w.viewers = w.viewers[:1]
 		_, err := w.nodes[2].rooms.Release(t.Context(), testRoom, []room.EndpointID{gone.id})
 		w.must(err)
-		w.play(handOffTimeout + time.Second)
+		w.play(exchange.HandOffTimeout + time.Second)
 		if p := w.lossless("closed", 2*time.Second); p.freeze > 2*frameTime {
 			t.Errorf("the video stalls: %v", p)
 		}
@@ -131,10 +131,11 @@ func TestRelayClosesAfterAnUnfinishedHandOver(t *testing.T) {
 // sender moves back later.
 func TestRefusedSubscriptionRecoversAfterHandOvers(t *testing.T) {
 	inWAN(t, []string{"eu", "west"}, func(t *testing.T, w *wan) {
+		m := w.nodes[1].watchSubscriptions()
 		w.meet(1)
 		w.must(w.nodes[1].rooms.call(t.Context(), testRoom, func(c *Conference, now time.Time) error {
-			for sub, h := range maps.Clone(c.exchange.inbound) {
-				w.must(c.exchange.handleSubscribed(now, h.peer, wire.Subscribed{Sub: sub, Code: wire.CodeNoRoute}))
+			for sub := range m.subscriptions() {
+				w.must(c.exchange.HandleFrame(now, w.nodes[0].key.Name(), wire.Subscribed{Sub: sub, Code: wire.CodeNoRoute}))
 			}
 			return nil
 		}))

@@ -11,19 +11,11 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// effectSink applies the effects that an engine returned, before it returns itself. The Conference implements it.
-type effectSink interface {
-	applyMUC(now time.Time, effects []muc.Effect)
-	applyReplica(now time.Time, effects []room.Effect)
-	applySFU(now time.Time, effects []sfu.Effect)
-}
-
-func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) { c.applyMUCFor(now, nil, effects) }
+func (c *Conference) ApplyMUC(now time.Time, effects []muc.Effect) { c.applyMUCFor(now, nil, effects) }
 
 // applyMUCFor applies the MUC's effects. If they result from a remote occupant's command, requester is that occupant
 // and is sent the reply.
 func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc.Effect) {
-	sessions, r := &c.participants.sessions, &c.replication
 	var left []*participant
 	emptied, writeFailed := false, false
 	firstJoin := len(c.roster.local) == 0 && slices.ContainsFunc(effects, isJoined)
@@ -32,71 +24,73 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 		case muc.Deliver:
 			if firstJoin { // once the joiner is welcomed, others may look the room up
 				firstJoin = false
-				r.state.hold()
+				c.Register()
 			}
 			if s := c.roster.session(e.To); s != nil {
 				s.Send(e.Stanza)
 			} else if requester != nil && requester.occupant.JID == e.To {
-				r.commands.reply(requester, e.Stanza)
+				c.commands.reply(requester, e.Stanza)
 			}
 		case muc.Joined:
 			c.observer.joined(now, e.Occupant)
-			sessions.joined(now, e)
+			c.sessions.joined(now, e)
 		case muc.Updated:
-			sessions.presenceUpdated(now, e)
+			c.sessions.presenceUpdated(now, e)
 		case muc.Relocated:
-			c.participants.breakouts.relocated(now, e)
+			c.breakouts.relocated(now, e)
 		case muc.RoleChanged:
-			c.participants.breakouts.roleChanges++
+			c.breakouts.roleChanges++
 		case muc.AfterConfirmation:
 			if !writeFailed { // the write is the first effect
-				r.confirmations.hold(now, e)
+				c.confirmations.hold(now, e)
 			}
 		case muc.Left:
 			c.observer.left(e)
-			r.closing.departed(room.EndpointID(e.Occupant.Nick), room.Cause(e.Cause))
+			c.closing.departed(room.EndpointID(e.Occupant.Nick), room.Cause(e.Cause))
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.
 			if p := c.roster.byJID[e.Occupant.JID]; p != nil {
-				sessions.leaving(now, p, e)
+				c.sessions.leaving(now, p, e)
+				c.breakouts.leaving(p, e)
+				c.visitors.left(p.jid, e.Cause)
 				left = append(left, p)
-				c.applyReplica(now, c.replica.Remove(now, removal(e)))
+				c.ApplyReplica(now, c.Replica.Remove(now, removal(e)))
 			}
 		case muc.LinksRevoked:
 			c.cfg.Recorder.RevokeLinks(e.Holder)
 		case muc.FocusIQ:
-			c.participants.jingle.handleIQ(now, e)
+			c.jingle.handleIQ(now, e)
 		case muc.Groupchat:
-			c.applyReplica(now, c.replica.Say(now, e.Utterance))
+			c.ApplyReplica(now, c.Replica.Say(now, e.Utterance))
 		case muc.DirectedToRemote:
-			r.remotes.sendDirected(e)
+			c.remotes.sendDirected(e)
 		case muc.Command:
-			r.commands.submit(now, e)
+			c.commands.submit(now, e)
 		case muc.Write:
-			if !r.state.write(now, e.Fields) {
+			if !c.state.write(now, e.Fields) {
 				writeFailed = true
 			}
 		case muc.Destroy:
-			r.state.destroy(now, e)
+			c.state.destroy(now, e)
 		case muc.SendersChanged:
 			c.modules.sendersChanged = true
 		case muc.Empty:
-			sessions.markEmpty()
+			c.roster.isEmpty = true
 			emptied = true
 		}
 	}
 	for _, p := range left {
-		sessions.remove(p)
-		r.remotes.addIfMoved(now, p.endpoint)
+		c.locals.remove(p)
+		c.remotes.addIfMoved(now, p.endpoint)
 	}
 	if len(left) > 0 {
-		c.participants.headcount.update(now)
+		c.jingle.recount(now)
 	}
 	if writeFailed { // another node has become the sequencer
-		r.state.updateSequencer()
+		c.updateSequencer()
 	}
 	if writeFailed || emptied { // an empty MUC has reset its room state, which applies until another meeting begins
-		r.state.syncMUC(now)
+		c.state.syncMUC(now)
 	}
 }
 
@@ -110,55 +104,53 @@ func removal(e muc.Left) room.Removal {
 	return room.Removal{Endpoint: room.EndpointID(e.Occupant.Nick), Cause: room.Cause(e.Cause), Actor: room.EndpointID(e.Actor), Reason: e.Reason}
 }
 
-func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
-	p, r := &c.participants, &c.replication
+func (c *Conference) ApplyReplica(now time.Time, effects []room.Effect) {
 	stateChanged := false
 	for _, e := range effects {
 		switch e := e.(type) {
 		case room.Send:
-			r.peers.send(e.To, wire.Replica{Room: c.jid, Message: e.Message})
+			c.Peers.Send(e.To, wire.Replica{Room: c.JID, Message: e.Message})
 		case room.Appeared:
-			c.rosterChanged()
-			r.remotes.add(now, room.Member(e))
+			c.RemoteVersion++
+			c.remotes.add(now, room.Member(e))
 		case room.Changed:
-			c.rosterChanged()
-			r.remotes.update(now, room.Member(e))
+			c.RemoteVersion++
+			c.remotes.update(now, room.Member(e))
 		case room.Vanished:
-			c.rosterChanged()
+			c.RemoteVersion++
 			c.observer.vanished(e.Removal)
-			r.closing.departed(e.Endpoint, e.Cause)
-			r.remotes.remove(now, e.Removal)
+			c.closing.departed(e.Endpoint, e.Cause)
+			c.remotes.remove(now, e.Removal)
 		case room.Groupchat:
-			c.applyMUC(now, p.catchUp.withhold(e.Node, c.muc.DeliverGroupchat(now, e.Utterance)))
+			c.ApplyMUC(now, c.catchUp.withhold(e.Node, c.MUC.DeliverGroupchat(now, e.Utterance)))
 		case room.StateChanged:
 			stateChanged = true
-			r.state.changed(now, e.Keys)
+			c.state.changed(now, e.Keys)
+			for _, p := range c.all {
+				p.StateChanged(now, e.Keys)
+			}
+			c.state.applyDestruction(now, e.Keys)
 		case room.MeetingChanged:
 			stateChanged = true
-			r.meeting.changed(now, e)
+			c.meeting.changed(now, e)
 		case room.Readmit:
-			p.sessions.readmit(now, e.Endpoint, e.Key)
+			c.sessions.readmit(now, e.Endpoint, e.Key)
 		case room.Evict:
-			p.sessions.evict(now, e.Removal)
+			c.sessions.evict(now, e.Removal)
 		case room.Stale:
-			r.remotes.sendTombstones(e.Node, e.Tombstone)
+			c.remotes.sendTombstones(e.Node, e.Tombstone)
 		case room.SequencerChanged:
-			r.state.updateSequencer()
-			c.applySFU(now, c.sfu.SetDominant(now, "", nil))
+			c.updateSequencer()
+			c.ApplySFU(now, c.SFU.SetDominant(now, "", nil))
 		}
 	}
-	if stateChanged {
-		r.state.register()
+	if stateChanged && (c.registration.held || len(c.roster.local) > 0 || c.isHolding()) {
+		c.Register()
 	}
 }
 
-func (c *Conference) rosterChanged() {
-	c.recordings.rosterChanged()
-	c.viewers.rosterChanged()
-}
-
-// applySFU signals the SFU's decisions to the participants, and only then lets the signalled media flow.
-func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
+// ApplySFU signals the SFU's decisions to the participants, and only then lets the signalled media flow.
+func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 	if len(effects) == 0 {
 		return
 	}
@@ -167,11 +159,10 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case sfu.VideoMap:
-			c.recordings.mapped(e.To, e.Mapped)
+			c.mapped(e.To, room.Video, e.Mapped)
 			c.roster.send(e.To, videoMap(e))
 		case sfu.AudioMap:
-			c.recordings.mapped(e.To, e.Mapped)
-			c.viewers.audioMapped(e.To, e.Mapped)
+			c.mapped(e.To, room.Audio, e.Mapped)
 			c.roster.send(e.To, audioMap(e))
 		case sfu.Forwarded:
 			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})
@@ -180,15 +171,14 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 		case sfu.SenderConstraints:
 			c.roster.send(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
 		case sfu.UpstreamSubscription:
-			c.exchange.setWanted(now, e.Source, e.Heights)
+			c.exchange.SetWanted(now, e.Source, e.Heights)
 		case sfu.Speaking:
-			c.replication.speakers.announceSpeaking(e.Sources)
+			c.speakers.announceSpeaking(e.Sources)
 		case sfu.Dominant:
-			c.replication.speakers.announceDominant(e)
-			c.exchange.setSpeaker(e.Endpoint)
-			c.recordings.setSpeaker(e.Endpoint)
-			c.viewers.setSpeaker(e.Endpoint)
-			c.muc.SetSpeaker(now, string(e.Endpoint))
+			c.speakers.announceDominant(e)
+			c.exchange.SetSpeaker(e.Endpoint)
+			c.Speaker = e.Endpoint
+			c.MUC.SetSpeaker(now, string(e.Endpoint))
 			c.roster.broadcast(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
 		case sfu.Announce:
 			updates.add(e.To, signalled(e.Source, e.SSRC, e.RTX))
@@ -198,9 +188,16 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 			reorders = append(reorders, e)
 		}
 	}
-	c.participants.jingle.signalSources(now, updates)
-	c.sfu.Open(now)
+	c.jingle.signalSources(now, updates)
+	c.SFU.Open(now)
 	for _, e := range reorders {
-		c.participants.sources.reorder(now, e)
+		c.sources.reorder(now, e)
+	}
+}
+
+// mapped passes on the slots of a receiver that is no participant.
+func (c *Conference) mapped(to room.EndpointID, kind room.Kind, slots []sfu.Mapping) {
+	if mapped := c.Receivers[to]; mapped != nil {
+		mapped(kind, slots)
 	}
 }

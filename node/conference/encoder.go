@@ -56,6 +56,7 @@ type Encoder struct {
 	conference *Conference
 	refusal    error
 	sources    []encoderSource
+	outdated   bool   // it has connected or was muted
 	announced  string // SourceInfo of its last presence
 }
 
@@ -68,7 +69,7 @@ func (r *Rooms) JoinEncoder(ctx context.Context, cfg EncoderConfig) (*Encoder, e
 	e := &Encoder{rooms: r, cfg: cfg, endpoint: room.EndpointID(nick), jid: muc.EncoderJID(r.cfg.Domain, cfg.StreamKey, nick), result: make(chan error, 1)}
 	err := r.postJoin(encoderSession{e}, cfg.Room, func(c *Conference, now time.Time) {
 		e.conference = c
-		e.answer(c.participants.encoders.join(now, e))
+		e.answer(c.encoders.join(now, e))
 	})
 	if err != nil {
 		return nil, fmt.Errorf("join as an encoder: %w", err)
@@ -130,7 +131,7 @@ func (s encoderSession) Send(raw []byte) {
 		s.refusal = encoderRefusal(st.Child("*", "error"))
 	case st.Local == "iq" && isRequest(st):
 		reply := stanza.ErrorReply(st, "cancel", "service-unavailable", "")
-		s.conference.post(func(now time.Time) { s.conference.participants.sessions.handleStanza(now, s, reply) })
+		s.conference.Post(func(now time.Time) { s.conference.sessions.handleStanza(now, s, reply) })
 	}
 }
 

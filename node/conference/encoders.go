@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -27,36 +29,26 @@ type encoderSource struct {
 
 // encoders does for the local encoders what other participants' clients do themselves.
 type encoders struct {
-	*env
-	muc      *muc.Room
-	sfu      *sfu.Room
-	replica  *room.Replica
-	roster   *roster
-	effects  effectSink
-	sessions interface {
-		handleStanza(time.Time, Session, *stanza.Element)
-	}
-	jingle  interface{ newReceiver(*participant) *receiver }
-	sources interface {
-		set(time.Time, *participant, []room.Source)
-	}
-	state      interface{ version() uint64 }
-	opening    interface{ isProvisional() bool }
-	meeting    interface{ isOver(time.Time) bool }
-	recordings interface{ isActive() bool }
+	*core
+	part.Base
+	sessions   *sessions
+	jingle     *jingle
+	sources    *localSources
+	opening    *opening
+	meeting    *meeting
+	recordings *capture.Recordings
 
-	all      []*participant
-	version  uint64 // of the room state at the last update
-	outdated bool
+	all     []*participant
+	version uint64 // of the room state at the last update
 }
 
 func (es *encoders) join(now time.Time, e *Encoder) error {
 	switch {
 	case es.meeting.isOver(now):
 		return ErrStreamKey
-	case es.opening.isProvisional() && !es.muc.HasMedia(): // an encoder takes a refusal of its key as final
+	case es.opening.isProvisional() && !es.MUC.HasMedia(): // an encoder takes a refusal of its key as final
 		return errUnreachable
-	case !module.IsStreamKey(es.replica, e.cfg.StreamKey):
+	case !module.IsStreamKey(es.Replica, e.cfg.StreamKey):
 		return ErrStreamKey
 	}
 	e.addSource("-a0", "", e.cfg.Audio)
@@ -69,7 +61,7 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 	}
 	p := enter() // first, because a room without an occupant would end
 	for _, old := range former {
-		es.effects.applyMUC(now, es.muc.Remove(now, old.jid, muc.Gone))
+		es.Effects.ApplyMUC(now, es.MUC.Remove(now, old.jid, muc.Gone))
 	}
 	if p == nil && len(former) > 0 { // it may have taken the last place
 		p = enter()
@@ -78,12 +70,12 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 		return e.refusal
 	}
 	r := es.jingle.newReceiver(p)
-	r.onConnected = func() { e.conference.post(func(time.Time) { es.outdated = true }) }
-	r.Participant = es.sfu.Join(now, p.endpoint, e.cfg.Transport)
+	r.onConnected = func() { e.conference.Post(func(time.Time) { e.outdated = true }) }
+	r.Participant = es.SFU.Join(now, p.endpoint, e.cfg.Transport)
 	p.transport, p.media = e.cfg.Transport, r
-	es.effects.applySFU(now, es.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: true}))
-	es.effects.applySFU(now, es.sfu.SetConstraints(now, p.endpoint, sfu.Constraints{}))
-	e.Receiver, e.Recorded = r, es.recordings.isActive()
+	es.Effects.ApplySFU(now, es.SFU.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: true}))
+	es.Effects.ApplySFU(now, es.SFU.SetConstraints(now, p.endpoint, sfu.Constraints{}))
+	e.Receiver, e.Recorded = r, es.recordings.IsActive()
 	es.all = append(es.all, p)
 	return nil
 }
@@ -99,26 +91,28 @@ func (es *encoders) formerSessions(now time.Time, e *Encoder) (former []*partici
 }
 
 // mute stops forwarding a source until a moderator approves it or asks the encoder to unmute.
-func (es *encoders) mute(e *Encoder, kind room.Kind) {
+func (e *Encoder) mute(state room.Reader, kind room.Kind) {
 	for i := range e.sources {
 		if s := &e.sources[i]; s.Name.Kind() == kind {
-			s.muted, s.approval = true, module.Approval(es.replica, s.Source)
+			s.muted, s.approval = true, module.Approval(state, s.Source)
 		}
 	}
-	es.outdated = true
+	e.outdated = true
 }
 
 // Tick follows the room state.
 func (es *encoders) Tick(now time.Time) {
 	es.all = slices.DeleteFunc(es.all, func(p *participant) bool { return p.transport == nil })
-	if !es.outdated && es.version == es.state.version() {
-		return
-	}
-	es.outdated, es.version = false, es.state.version()
+	stateChanged := es.version != es.StateVersion
+	es.version = es.StateVersion
 	for _, p := range es.all {
-		switch e := p.encoder(); {
-		case !module.IsStreamKey(es.replica, e.cfg.StreamKey):
-			es.effects.applyMUC(now, es.muc.Remove(now, p.jid, muc.ByItself))
+		e := p.encoder()
+		outdated := stateChanged || e.outdated
+		e.outdated = false
+		switch {
+		case !outdated:
+		case !module.IsStreamKey(es.Replica, e.cfg.StreamKey):
+			es.Effects.ApplyMUC(now, es.MUC.Remove(now, p.jid, muc.ByItself))
 		case p.isConnected():
 			es.update(now, p, e)
 		}
@@ -130,14 +124,14 @@ func (es *encoders) update(now time.Time, p *participant, e *Encoder) {
 	var sent []room.Source
 	for i := range e.sources {
 		s := &e.sources[i]
-		if approval := module.Approval(es.replica, s.Source); approval != s.approval {
+		if approval := module.Approval(es.Replica, s.Source); approval != s.approval {
 			s.muted, s.approval = s.muted && approval == "", approval
 		}
 		if !s.muted {
 			sent = append(sent, s.Source)
 		}
 	}
-	if info := e.sourceInfo(es.muc.AllowedSources(string(p.endpoint), sent)); info != e.announced {
+	if info := e.sourceInfo(es.MUC.AllowedSources(string(p.endpoint), sent)); info != e.announced {
 		e.announced = info
 		es.sessions.handleStanza(now, p.session, es.presence(e))
 	}
@@ -148,7 +142,7 @@ func (es *encoders) update(now time.Time, p *participant, e *Encoder) {
 
 func (es *encoders) presence(e *Encoder) *stanza.Element {
 	const nsClient = "jabber:client"
-	return stanza.New(nsClient, "presence", "from", e.jid, "to", es.jid+"/"+string(e.endpoint)).With(
+	return stanza.New(nsClient, "presence", "from", e.jid, "to", es.JID+"/"+string(e.endpoint)).With(
 		stanza.New("http://jabber.org/protocol/nick", "nick").WithText(e.cfg.Name),
 		stanza.New(nsClient, "SourceInfo").WithText(e.announced),
 	)

@@ -222,7 +222,7 @@ func TestLobbyAndBreakoutRoomsFollowTheMainRoom(t *testing.T) {
 		host.send(`<presence to="` + testRoom + `/` + string(host.id) + `" type="unavailable" xmlns="jabber:client"><status>switch_room</status></presence>`)
 		var ids []string
 		_ = c.nodes[0].rooms.call(t.Context(), testRoom, func(c *Conference, _ time.Time) error {
-			ids = room.Field[string]{Key: "breakout/"}.Subjects(c.replica.Values())
+			ids = room.Field[string]{Key: "breakout/"}.Subjects(c.Replica.Values())
 			return nil
 		})
 		if len(ids) != 1 {

@@ -46,7 +46,7 @@ func (s *sessions) confirmByStanza(now time.Time, jid string) {
 
 func (s *sessions) raiseEpoch(now time.Time, p *participant, by room.Epoch) {
 	p.epoch, p.claim = p.epoch+by, claimSettled
-	s.state.publish(now, p)
+	s.publish(now, p)
 	s.standby.pushRecords(now, p)
 }
 
@@ -73,7 +73,7 @@ func (as *arrivals) checkEpoch(a Arrival) error {
 	state, r := a.Participant, as.roster.remote[a.Participant.Endpoint]
 	switch {
 	case a.TakenBack:
-		if m, present := as.replica.Occupant(state.Endpoint); present && m.Node != as.self || as.replica.Departed(state.Endpoint) {
+		if m, present := as.Replica.Occupant(state.Endpoint); present && m.Node != as.Self || as.Replica.Departed(state.Endpoint) {
 			return errors.New("the session has continued at another node")
 		}
 	case r == nil:
@@ -90,5 +90,5 @@ func (as *arrivals) checkEpoch(a Arrival) error {
 func (as *arrivals) movedSinceRecord(a Arrival, r *remote) bool {
 	state := a.Participant
 	return a.AfterCrash && state.Occupancy.Node != "" && state.Occupancy.Node != string(r.node) &&
-		state.Epoch < r.occupant.Epoch+session.JumpEpoch && as.connectivity.unservedSince(state.Endpoint, r.node).IsZero()
+		state.Epoch < r.occupant.Epoch+session.JumpEpoch && as.roster.unservedSince(state.Endpoint, r.node).IsZero()
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
@@ -12,26 +13,24 @@ import (
 // room is opened and subscribes to those sources. Its loop calls ready once it is open and has sent the subscriptions,
 // so that no packet sent after that is missed.
 func (r *Rooms) Expect(jid string, endpoint room.EndpointID, wants []wire.SourceDemand, deadline time.Time, ready func()) error {
-	return r.post(jid, true, func(c *Conference, now time.Time) { c.participants.expected.add(now, endpoint, wants, deadline, ready) })
+	return r.post(jid, true, func(c *Conference, now time.Time) { c.expected.add(now, endpoint, wants, deadline, ready) })
 }
 
 // Unexpect cancels Expect.
 func (r *Rooms) Unexpect(jid string, endpoint room.EndpointID) {
 	// Without the room there is nothing to cancel.
-	_ = r.post(jid, false, func(c *Conference, now time.Time) { c.participants.expected.remove(now, endpoint) })
+	_ = r.post(jid, false, func(c *Conference, now time.Time) { c.expected.remove(now, endpoint) })
 }
 
 // expectations keeps the room open, and its media subscribed, for participants that are about to be handed over to it.
 type expectations struct {
-	sfu     *sfu.Room
-	effects effectSink
-	opening interface{ hold(task) bool }
-	state   interface{ register() }
+	*core
+	part.Base
 
 	deadlines map[room.EndpointID]time.Time
 }
 
-func (e *expectations) count() int { return len(e.deadlines) }
+func (e *expectations) IsHolding() bool { return len(e.deadlines) > 0 }
 
 func (e *expectations) add(now time.Time, id room.EndpointID, wants []wire.SourceDemand, deadline time.Time, ready func()) {
 	e.deadlines[id] = deadline
@@ -40,28 +39,28 @@ func (e *expectations) add(now time.Time, id room.EndpointID, wants []wire.Sourc
 			e.add(now, id, wants, deadline, ready)
 		}
 	}
-	if e.opening.hold(retry) {
+	if e.gate.Hold(retry) {
 		return
 	}
-	e.state.register()
+	e.Register()
 	list := make([]sfu.Subscription, len(wants))
 	for i, w := range wants {
 		list[i] = sfu.Subscription{Source: w.Source, Height: w.Height}
 	}
-	e.effects.applySFU(now, e.sfu.Prefetch(now, id, list))
+	e.Effects.ApplySFU(now, e.SFU.Prefetch(now, id, list))
 	ready()
 }
 
 func (e *expectations) remove(now time.Time, id room.EndpointID) {
 	if _, ok := e.deadlines[id]; ok {
 		delete(e.deadlines, id)
-		e.effects.applySFU(now, e.sfu.Prefetch(now, id, nil))
+		e.Effects.ApplySFU(now, e.SFU.Prefetch(now, id, nil))
 	}
 }
 
 func (e *expectations) Next(time.Time) (next time.Time) {
 	for _, deadline := range e.deadlines {
-		next = earliest(next, deadline)
+		next = part.Earliest(next, deadline)
 	}
 	return next
 }

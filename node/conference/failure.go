@@ -1,11 +1,11 @@
 package conference
 
 import (
-	"log/slog"
 	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // mediaConnectTimeout is how long media may take to connect before a participant counts as being without media.
@@ -64,10 +64,9 @@ func (r *Rooms) UnreachableStreak() int { return int(r.media.unreachableStreak.L
 
 // mediaHealth counts the participants that have waited too long for media while they have company.
 type mediaHealth struct {
-	log        *slog.Logger
-	roster     *roster
-	counters   *mediaCounters
-	hasCompany func() bool
+	*core
+	part.Base
+	jingle *jingle
 
 	withoutMedia int // this room's share of the node's counter
 }
@@ -82,7 +81,7 @@ func (h *mediaHealth) Next(time.Time) time.Time {
 }
 
 func (h *mediaHealth) Tick(now time.Time) {
-	company := h.hasCompany()
+	company := h.jingle.hasCompany() && !h.roster.isEmpty
 	count := 0
 	for _, p := range h.roster.local {
 		connected := p.isConnected()
@@ -102,16 +101,18 @@ func (h *mediaHealth) Tick(now time.Time) {
 		count++
 		if !p.withoutMedia {
 			p.withoutMedia = true
-			h.log.Warn("a participant has no audio or video; run atoll doctor to see what may block the media port", "participant", p.endpoint)
+			h.Log.Warn("a participant has no audio or video; run atoll doctor to see what may block the media port", "participant", p.endpoint)
 		}
 	}
 	h.report(count)
 }
 
+func (h *mediaHealth) Abandon() { h.report(0) }
+
 // report sets the room's share of the node's counter.
 func (h *mediaHealth) report(count int) {
 	if count != h.withoutMedia {
-		h.counters.withoutMedia.Add(int64(count - h.withoutMedia))
+		h.rooms.media.withoutMedia.Add(int64(count - h.withoutMedia))
 		h.withoutMedia = count
 	}
 }

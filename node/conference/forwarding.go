@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -12,15 +13,14 @@ import (
 
 // forwarding drives the SFU: it passes on what the local receivers want, and runs the SFU's timers.
 type forwarding struct {
-	sfu     *sfu.Room
-	roster  *roster
-	effects effectSink
+	*core
+	part.Base
 }
 
 func (f *forwarding) Next(now time.Time) time.Time {
 	for _, p := range f.roster.local {
 		if p.transport != nil {
-			return now.Add(tickInterval)
+			return now.Add(part.TickInterval)
 		}
 	}
 	return time.Time{}
@@ -30,25 +30,25 @@ func (f *forwarding) Tick(now time.Time) {
 	for _, r := range f.roster.remote {
 		r.media.Tick(now)
 	}
-	f.effects.applySFU(now, f.sfu.Tick(now))
+	f.Effects.ApplySFU(now, f.SFU.Tick(now))
 }
 
 // subscribeVideo gives the SFU p's video constraints.
 func (f *forwarding) subscribeVideo(now time.Time, p *participant) {
-	f.effects.applySFU(now, f.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
+	f.Effects.ApplySFU(now, f.SFU.SetConstraints(now, p.endpoint, p.preferences.constraints()))
 }
 
 // subscribeAudio gives the SFU p's audio subscription, if p has sent one.
 func (f *forwarding) subscribeAudio(now time.Time, p *participant) {
 	if m := p.preferences.audio; m != nil {
-		f.effects.applySFU(now, f.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
+		f.Effects.ApplySFU(now, f.SFU.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
 	}
 }
 
 // resendState sends the current forwarding state on p's new bridge channel. A client that reconnects keeps its state,
 // but may have missed messages.
 func (f *forwarding) resendState(now time.Time, p *participant) {
-	f.effects.applySFU(now, slices.DeleteFunc(f.sfu.Describe(p.endpoint), func(e sfu.Effect) bool {
+	f.Effects.ApplySFU(now, slices.DeleteFunc(f.SFU.Describe(p.endpoint), func(e sfu.Effect) bool {
 		d, isDominant := e.(sfu.Dominant)
 		if isDominant { // only p needs it
 			p.channel.Send(bridge.DominantSpeakerEndpointChangeEvent{Dominant: d.Endpoint, Previous: d.Previous})

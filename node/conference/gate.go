@@ -5,22 +5,52 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/conference/internal/joinqueue"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // minPacedRoomSize is the number of local participants below which a join costs too little to be paced.
 const minPacedRoomSize = 50
 
-// gate delays the events of a stream, in their order, while the room is not open or the stream's join is queued.
+// gate holds back the work of every entrance until [opening] opens the room. It also delays the events of a stream, in
+// their order, while the stream's join is queued.
 type gate struct {
-	roster  *roster
-	joins   *joinqueue.Queue
-	opening interface{ hold(task) bool }
+	part.Base
+	roster *roster
+	joins  *joinqueue.Queue
+
+	open bool
+	held []task
+}
+
+func newGate(c *core) *gate {
+	return &gate{roster: c.roster, joins: joinqueue.New(func() bool {
+		return c.cfg.Busy != nil && !c.stopping && len(c.roster.local) >= minPacedRoomSize && c.cfg.Busy()
+	})}
+}
+
+func (g *gate) IsOpen() bool                 { return g.open }
+func (g *gate) IsHolding() bool              { return g.joins.Len() > 0 }
+func (g *gate) Next(now time.Time) time.Time { return g.joins.Next(now) }
+func (g *gate) Tick(now time.Time)           { g.joins.Tick(now) }
+
+func (g *gate) Hold(t task) bool {
+	if !g.open && len(g.held) < maxQueuedEvents {
+		g.held = append(g.held, t)
+	}
+	return !g.open
+}
+
+// whenOpen runs t as soon as the room is open.
+func (g *gate) whenOpen(now time.Time, t task) {
+	if !g.Hold(t) {
+		t(now)
+	}
 }
 
 // run runs a task of a stream as soon as it may.
 func (g *gate) run(now time.Time, stream string, t task) {
 	retry := func(now time.Time) { g.run(now, stream, t) }
-	if !g.opening.hold(retry) && !g.joins.Append(stream, retry) {
+	if !g.Hold(retry) && !g.joins.Append(stream, retry) {
 		t(now)
 	}
 }
@@ -28,7 +58,7 @@ func (g *gate) run(now time.Time, stream string, t task) {
 // join is run for a stream's join, which may have to wait its turn. An occupant that joins again does not.
 func (g *gate) join(now time.Time, stream string, join task) {
 	switch {
-	case g.opening.hold(func(now time.Time) { g.join(now, stream, join) }):
+	case g.Hold(func(now time.Time) { g.join(now, stream, join) }):
 	case g.joins.Append(stream, join):
 	case (g.roster.byJID[stream] == nil || g.roster.byJID[stream].isAway()) && g.joins.Delay(now, stream, join):
 	default:
@@ -38,23 +68,19 @@ func (g *gate) join(now time.Time, stream string, join task) {
 
 // sessionEvent returns an event that passes the gate and then calls f.
 func sessionEvent(s Session, f func(*sessions, time.Time)) event {
-	return streamEvent(s, func(c *Conference, now time.Time) { f(&c.participants.sessions, now) })
+	return streamEvent(s, func(c *Conference, now time.Time) { f(c.sessions, now) })
 }
 
 // streamEvent returns an event that passes the gate and then runs e.
 func streamEvent(s Session, e event) event {
 	return func(c *Conference, now time.Time) {
-		c.participants.gate.run(now, s.JID(), func(now time.Time) { e(c, now) })
+		c.gate.run(now, s.JID(), func(now time.Time) { e(c, now) })
 	}
 }
 
 // whenOpen returns an event that runs e as soon as the room is open.
 func whenOpen(e event) event {
-	return func(c *Conference, now time.Time) {
-		if !c.replication.opening.hold(func(now time.Time) { e(c, now) }) {
-			e(c, now)
-		}
-	}
+	return func(c *Conference, now time.Time) { c.gate.whenOpen(now, func(now time.Time) { e(c, now) }) }
 }
 
 // awaitJoins returns when no stream waits for a room to open any more, or ctx ends.

@@ -1,9 +1,11 @@
 package conference
 
 import (
+	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // loneSessionTimeout is how long the media session of a participant who is left alone continues.
@@ -11,72 +13,66 @@ const loneSessionTimeout = 20 * time.Second
 
 // headcount starts and ends media sessions according to the number of participants: nobody needs media alone.
 type headcount struct {
-	roster       *roster
-	connectivity interface {
-		isLost(room.EndpointID) bool
-		lostCount() int
-	}
-	jingle interface {
-		invite(time.Time, *participant)
-		terminate(now time.Time, p *participant, reason string)
-	}
-	recordings interface{ isActive() bool }
-	viewers    interface{ isBroadcasting() bool }
-
-	aloneSince time.Time
-	loneEnded  bool // media has ended because nobody was left to talk to
+	hasAudience bool // the room is recorded or broadcast, which counts as one participant
+	aloneSince  time.Time
+	loneEnded   bool // media has ended because nobody was left to talk to
 }
 
 func (h *headcount) hasCompany() bool { return h.aloneSince.IsZero() && !h.loneEnded }
 
 func (h *headcount) participantJoined() { h.loneEnded = false }
 
-// count returns the number of those who are in this room. A recording or a broadcast counts as one of them.
-func (h *headcount) count() int {
-	if h.recordings.isActive() || h.viewers.isBroadcasting() {
-		return h.roster.present() + 1
+func (j *jingle) count() int {
+	if j.hasAudience {
+		return j.roster.present() + 1
 	}
-	return h.roster.present()
+	return j.roster.present()
 }
 
-// update invites the participants that were waiting for company, and starts the timeout of a participant who is alone
+func (j *jingle) StateChanged(now time.Time, _ []string) {
+	isRecorded := func(mode module.RecordingMode) bool { return module.CurrentRecording(j.Replica, mode).IsActive() }
+	has := module.CurrentBroadcast(j.Replica).On || !j.IsBreakout && slices.ContainsFunc(module.RecordingModes[:], isRecorded)
+	if has != j.hasAudience {
+		j.hasAudience = has
+		j.recount(now)
+	}
+}
+
+// recount invites the participants that were waiting for company, and starts the timeout of a participant who is alone
 // or has only lost connections for company. Participants whose connection is lost are still invited: they do have
 // company, and no other way back.
-func (h *headcount) update(now time.Time) {
-	all := h.count()
-	if all < 2 || all-h.connectivity.lostCount() == 1 {
-		if h.aloneSince.IsZero() {
-			h.aloneSince = now
+func (j *jingle) recount(now time.Time) {
+	all := j.count()
+	if all < 2 || all-j.roster.lostCount() == 1 {
+		if j.aloneSince.IsZero() {
+			j.aloneSince = now
 		}
 	} else {
-		h.aloneSince, h.loneEnded = time.Time{}, false
+		j.aloneSince, j.loneEnded = time.Time{}, false
 	}
-	for id, p := range h.roster.local {
-		if all > 1 && (!h.loneEnded || h.connectivity.isLost(id)) {
-			h.jingle.invite(now, p)
+	for id, p := range j.roster.local {
+		if all > 1 && (!j.loneEnded || j.roster.lost[id]) {
+			j.invite(now, p)
 		}
 	}
 }
 
-func (h *headcount) Next(time.Time) time.Time {
-	if h.aloneSince.IsZero() {
+func (j *jingle) loneDeadline() time.Time {
+	if j.aloneSince.IsZero() {
 		return time.Time{}
 	}
-	return h.aloneSince.Add(loneSessionTimeout)
+	return j.aloneSince.Add(loneSessionTimeout)
 }
 
-func (h *headcount) Tick(now time.Time) {
-	if isDue(h.Next(now), now) {
-		h.endLoneSession(now)
+func (j *jingle) endLoneSession(now time.Time) {
+	if !part.IsDue(j.loneDeadline(), now) {
+		return
 	}
-}
-
-func (h *headcount) endLoneSession(now time.Time) {
-	h.aloneSince, h.loneEnded = time.Time{}, true
-	alone := h.count() < 2
-	for id, p := range h.roster.local {
-		if p.encoder() == nil && (alone || !h.connectivity.isLost(id)) { // an encoder cannot be invited again
-			h.jingle.terminate(now, p, "expired")
+	j.aloneSince, j.loneEnded = time.Time{}, true
+	alone := j.count() < 2
+	for id, p := range j.roster.local {
+		if p.encoder() == nil && (alone || !j.roster.lost[id]) { // an encoder cannot be invited again
+			j.terminate(now, p, "expired")
 		}
 	}
 }

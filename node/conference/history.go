@@ -8,7 +8,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 const (
@@ -20,11 +19,7 @@ const (
 
 // history fetches the chat messages and the attendance from before this node entered the meeting.
 type history struct {
-	*env
-	muc     *muc.Room
-	replica *room.Replica
-	effects effectSink
-	peers   *peers
+	*core
 
 	until time.Time
 	asked []identity.Name // since the meeting last changed
@@ -41,11 +36,11 @@ type historyReply struct {
 // request asks other holders for the history. The request precedes the replica's messages, so that the reply is here
 // when the room opens.
 func (h *history) request(now time.Time) {
-	for _, node := range h.peers.holders {
+	for _, node := range h.Peers.Holders {
 		if now.After(h.until) || len(h.asked) == maxHistoryPeers {
 			return
 		}
-		if !slices.Contains(h.asked, node) && !h.replica.IsRival(node) && h.peers.send(node, wire.HistoryRequest{Room: h.jid}) {
+		if !slices.Contains(h.asked, node) && !h.Replica.IsRival(node) && h.Peers.Send(node, wire.HistoryRequest{Room: h.JID}) {
 			h.asked, h.replies[node] = append(h.asked, node), &historyReply{}
 		}
 	}
@@ -58,9 +53,9 @@ func (h *history) restart(now time.Time) {
 }
 
 func (h *history) handleRequest(now time.Time, from identity.Name) {
-	h.peers.send(from, wire.HistoryReply{Room: h.jid, Past: h.muc.History()})
-	if h.peers.version(from) >= wire.ModulesVersion {
-		h.peers.send(from, wire.Attendance{Room: h.jid, Attendees: h.muc.Attendees(now)})
+	h.Peers.Send(from, wire.HistoryReply{Room: h.JID, Past: h.MUC.History()})
+	if h.Peers.PeerVersion(from) >= wire.ModulesVersion {
+		h.Peers.Send(from, wire.Attendance{Room: h.JID, Attendees: h.MUC.Attendees(now)})
 	}
 }
 
@@ -88,10 +83,10 @@ func (h *history) release(now time.Time, from identity.Name) {
 	switch {
 	case reply == nil || len(reply.past)+len(reply.attendees) == 0:
 		return
-	case h.replica.IsRival(from) || !slices.Contains(h.asked, from):
-	case h.replica.InSync(from):
-		h.effects.applyMUC(now, h.muc.MergeHistory(now, reply.past))
-		h.muc.MergeAttendees(now, reply.attendees)
+	case h.Replica.IsRival(from) || !slices.Contains(h.asked, from):
+	case h.Replica.InSync(from):
+		h.Effects.ApplyMUC(now, h.MUC.MergeHistory(now, reply.past))
+		h.MUC.MergeAttendees(now, reply.attendees)
 	default:
 		return
 	}

@@ -118,7 +118,7 @@ func TestHandOverBetweenRegions(t *testing.T) {
 		w.lossless("the last viewer leaves the ingress", 3*time.Second)
 		move := func(to, maxRevisits int) {
 			w.handOver(w.sender, to)
-			w.lossless("hand-over", lingerTime)
+			w.lossless("hand-over", time.Second)
 			w.locked(func() {
 				t.Logf("to node %d: %d packets revisit a node", to, w.revisits)
 				if w.revisits <= maxRevisits {

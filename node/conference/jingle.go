@@ -6,8 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
-	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -20,27 +19,16 @@ const reinviteDelay = 2 * time.Second
 
 // jingle drives the Jingle sessions of the local participants, and opens and closes their transports.
 type jingle struct {
-	*env
-	sfu           *sfu.Room
-	roster        *roster
-	effects       effectSink
-	peers         *peers
-	channelAccess *channelAccess
-	counters      *mediaCounters
-	supervisor    *supervisor
-	mailbox       *mailbox.Mailbox[event]
-	post          func(task)
-	headcount     interface{ update(time.Time) }
-	sources       interface {
-		set(now time.Time, p *participant, signalled []room.Source)
-	}
-	forwarding interface{ subscribeAudio(time.Time, *participant) }
-	encoders   interface{ mute(*Encoder, room.Kind) }
-	state      interface{ publish(time.Time, *participant) }
+	*core
+	part.Base
+	sources    *localSources
+	forwarding *forwarding
+
+	headcount
 }
 
 func (j *jingle) Next(time.Time) time.Time {
-	return j.roster.earliestOf(func(p *participant) time.Time { return earliest(p.focus.Next(), p.inviteAt) })
+	return j.roster.earliestOf(func(p *participant) time.Time { return part.Earliest(p.focus.Next(), p.inviteAt) })
 }
 
 // Tick runs the sessions' timeouts and sends the postponed invitations.
@@ -48,7 +36,7 @@ func (j *jingle) Tick(now time.Time) {
 	invitationDue := false
 	for _, p := range j.roster.local {
 		j.applyFocus(now, p, p.focus.Tick(now))
-		if !isDue(p.inviteAt, now) {
+		if !part.IsDue(p.inviteAt, now) {
 			continue
 		}
 		p.inviteAt, invitationDue = time.Time{}, true
@@ -59,7 +47,7 @@ func (j *jingle) Tick(now time.Time) {
 		p.closedMedia = nil
 	}
 	if invitationDue {
-		j.headcount.update(now)
+		j.recount(now)
 	}
 }
 
@@ -79,14 +67,14 @@ func (j *jingle) handleIQ(now time.Time, e muc.FocusIQ) {
 // handleRemoteMute mutes a local participant for a moderator at another node.
 func (j *jingle) handleRemoteMute(now time.Time, f wire.MuteRequest) {
 	if target := j.roster.local[f.Target]; target != nil {
-		j.muteFor(now, j.jid+"/"+string(f.Actor), target, f.Kind, f.Desktop)
+		j.muteFor(now, j.JID+"/"+string(f.Actor), target, f.Kind, f.Desktop)
 	}
 }
 
 // muteFor mutes p for a moderator.
 func (j *jingle) muteFor(now time.Time, actor string, p *participant, kind room.Kind, desktop bool) {
 	if e := p.encoder(); e != nil {
-		j.encoders.mute(e, kind)
+		e.mute(j.Replica, kind)
 		return
 	}
 	j.applyFocus(now, p, p.focus.Mute(kind, desktop, actor))
@@ -127,18 +115,18 @@ func (j *jingle) invite(now time.Time, p *participant) {
 	r.offeredAt = now
 	transport, offer, err := j.cfg.Media.Open(r)
 	if err != nil {
-		j.log.Error("open transport", "participant", p.endpoint, "error", err)
+		j.Log.Error("open transport", "participant", p.endpoint, "error", err)
 		return
 	}
 	p.transport, p.media = transport, r
 	if p.focus.Rewriting() {
-		r.Participant = j.sfu.Join(now, p.endpoint, transport)
+		r.Participant = j.SFU.Join(now, p.endpoint, transport)
 	} else {
 		// The client states its constraints only once its bridge channel is open.
-		r.Participant = j.sfu.JoinPlain(now, p.endpoint, transport)
+		r.Participant = j.SFU.JoinPlain(now, p.endpoint, transport)
 	}
 	offer.AudioSSRC, offer.VideoSSRC = r.ReportSSRCs()
-	offer.WebSocket, offer.BridgePwd = j.channelURL(p, p.session.SocketURL(), j.self), p.channelPassword
+	offer.WebSocket, offer.BridgePwd = j.channelURL(p, p.session.SocketURL(), j.Self), p.channelPassword
 	offer.BridgeSession = randomHex(8)
 	offer.Region = j.cfg.Region
 	offer.SCTP = j.wantsSCTP(p)
@@ -150,15 +138,15 @@ func (j *jingle) invite(now time.Time, p *participant) {
 
 // newReceiver returns the receiver for a new transport of p. The caller sets its SFU participant.
 func (j *jingle) newReceiver(p *participant) *receiver {
-	r := &receiver{p: p, supervisor: j.supervisor, counters: j.counters, connectTimes: j.cfg.ConnectTimes}
+	r := &receiver{p: p, supervisor: j.supervisor, counters: &j.rooms.media, connectTimes: j.cfg.ConnectTimes}
 	r.onConnected = func() {
-		j.post(func(now time.Time) {
+		j.Post(func(now time.Time) {
 			if p.media == r {
 				j.awaitWebSocket(p, now.Add(webSocketTimeout))
 			}
 		})
 	}
-	r.onClosed = func(reason error) { j.post(func(now time.Time) { j.transportClosed(now, r, reason) }) }
+	r.onClosed = func(reason error) { j.Post(func(now time.Time) { j.transportClosed(now, r, reason) }) }
 	return r
 }
 
@@ -179,7 +167,7 @@ func (j *jingle) terminate(now time.Time, p *participant, reason string) {
 // restartMedia replaces a session that no longer reaches its client.
 func (j *jingle) restartMedia(now time.Time, p *participant) {
 	j.terminate(now, p, "connectivity-error")
-	j.headcount.update(now)
+	j.recount(now)
 }
 
 // closeMedia closes p's transport and bridge channel and removes its sources, without signalling to p.
@@ -196,10 +184,10 @@ func (j *jingle) closeMedia(now time.Time, p *participant) {
 	}
 	defer p.transport.Close()
 	p.transport, p.media, p.earlyTypes = nil, nil, nil
-	j.effects.applySFU(now, j.sfu.Leave(now, p.endpoint))
+	j.Effects.ApplySFU(now, j.SFU.Leave(now, p.endpoint))
 	if len(p.sources) > 0 {
 		p.sources, p.forwarded = nil, nil
-		j.state.publish(now, p)
+		j.publish(now, p)
 	}
 }
 
@@ -209,7 +197,7 @@ func (j *jingle) transportClosed(now time.Time, r *receiver, reason error) {
 	if p.media != r {
 		return
 	}
-	j.log.Info("transport closed", "participant", p.endpoint, "reason", reason)
+	j.Log.Info("transport closed", "participant", p.endpoint, "reason", reason)
 	p.closedMedia = r
 	j.terminate(now, p, "connectivity-error")
 	p.inviteAt = now.Add(reinviteDelay)
@@ -217,7 +205,7 @@ func (j *jingle) transportClosed(now time.Time, r *receiver, reason error) {
 
 // fail counts a failed session. The participant counts as waiting for media until it has some or leaves.
 func (j *jingle) fail(p *participant, f Failure) {
-	j.counters.addFailure(f)
+	j.rooms.media.addFailure(f)
 	p.failed = true
 }
 
@@ -228,7 +216,7 @@ func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effec
 			p.session.Send(e.Stanza)
 		case focus.Features:
 			p.featuresKnown = true
-			j.headcount.update(now)
+			j.recount(now)
 		case focus.Accepted:
 			j.accepted(now, p, e)
 		case focus.SourcesAdded:
@@ -236,44 +224,44 @@ func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effec
 		case focus.SourcesRemoved:
 			j.sources.set(now, p, e.All)
 		case focus.Terminated:
-			j.log.Info("session terminated", "participant", p.endpoint, "restart", e.Restart, "reason", e.Reason)
+			j.Log.Info("session terminated", "participant", p.endpoint, "restart", e.Restart, "reason", e.Reason)
 			p.failed = false
 			if e.Reason == "connectivity-error" && p.media != nil {
 				j.fail(p, p.media.failure())
 			}
 			j.closeMedia(now, p)
 			p.ended = !e.Restart
-			j.headcount.update(now)
+			j.recount(now)
 		case focus.MuteRequest:
 			if target := j.roster.local[room.EndpointID(e.Target)]; target != nil {
 				j.muteFor(now, e.Actor, target, e.Kind, e.Desktop)
 			} else if r := j.roster.remote[room.EndpointID(e.Target)]; r != nil {
-				j.peers.send(r.node, wire.MuteRequest{
-					Room: j.jid, Actor: p.endpoint, Target: r.occupant.Endpoint, Kind: e.Kind, Desktop: e.Desktop,
+				j.Peers.Send(r.node, wire.MuteRequest{
+					Room: j.JID, Actor: p.endpoint, Target: r.occupant.Endpoint, Kind: e.Kind, Desktop: e.Desktop,
 				})
 			}
 		case focus.Rejected:
-			j.log.Warn("request rejected", "participant", p.endpoint, "request", e.Request, "condition", e.Condition)
+			j.Log.Warn("request rejected", "participant", p.endpoint, "request", e.Request, "condition", e.Condition)
 			if e.Request == "session-initiate" {
 				j.fail(p, Refused)
 				j.closeMedia(now, p)
 				p.ended = true
 			}
 		case focus.Timeout:
-			j.log.Warn("request not answered", "participant", p.endpoint, "request", e.Request)
+			j.Log.Warn("request not answered", "participant", p.endpoint, "request", e.Request)
 			if e.Request == "session-accept" {
 				j.fail(p, Unanswered)
 				j.terminate(now, p, "timeout")
-				j.headcount.update(now)
+				j.recount(now)
 			}
 		case focus.ICERestart:
-			j.cfg.Renew(j.jid, p.endpoint)
+			j.cfg.Renew(j.JID, p.endpoint)
 		case focus.ICERestarted:
 			p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd})
 		case focus.ICEFailed:
 			if p.media != nil && !p.media.iceFailureLogged { // some clients report it repeatedly
 				p.media.iceFailureLogged = true
-				j.log.Info("client reports that ICE failed", "participant", p.endpoint)
+				j.Log.Info("client reports that ICE failed", "participant", p.endpoint)
 			}
 		}
 	}
@@ -286,12 +274,12 @@ func (j *jingle) accepted(now time.Time, p *participant, e focus.Accepted) {
 		return
 	}
 	if e.SCTPDeclined {
-		j.log.Info("reinviting a participant that declined SCTP", "participant", p.endpoint)
+		j.Log.Info("reinviting a participant that declined SCTP", "participant", p.endpoint)
 		j.restartMedia(now, p)
 		return
 	}
 	if err := p.transport.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); err != nil {
-		j.log.Warn("session-accept refused", "participant", p.endpoint, "error", err)
+		j.Log.Warn("session-accept refused", "participant", p.endpoint, "error", err)
 		j.fail(p, Refused)
 		j.terminate(now, p, "failed-transport")
 		p.ended = true

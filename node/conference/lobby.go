@@ -6,24 +6,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/module"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 // waitingRoom drives the room's lobby (signaling/lobby). Its guests keep the conference open, but are in no roster.
 type waitingRoom struct {
-	*env
+	*core
+	part.Base
 	*lobby.Lobby
-	muc      *muc.Room
-	replica  *room.Replica
-	roster   *roster
-	peers    *peers
-	streams  streamIndex
-	access   interface{ mayEnter(jid string) bool }
-	sessions interface{ isStopping() bool }
-	state    interface{ register() }
+	access *access
 
 	guests map[string]Session // by full JID
 	users  map[string]string  // their [muc.Rights].User
@@ -32,17 +26,17 @@ type waitingRoom struct {
 // Status implements [lobby.Meeting].
 func (w *waitingRoom) Status() lobby.Status {
 	return lobby.Status{
-		On: w.muc.Admission().HasLobby(), Occupied: w.muc.Admission().IsOpen() || w.muc.HasMedia(),
-		Password: module.FieldPassword.Get(w.replica), Ended: room.FieldDestroyed.Get(w.replica).At,
+		On: w.MUC.Admission().HasLobby(), Occupied: w.MUC.Admission().IsOpen() || w.MUC.HasMedia(),
+		Password: module.FieldPassword.Get(w.Replica), Ended: room.FieldDestroyed.Get(w.Replica).At,
 	}
 }
 
 // Standing implements [lobby.Meeting].
 func (w *waitingRoom) Standing(jid string) (s lobby.Standing) {
-	o, present := w.muc.OccupantByJID(jid)
+	o, present := w.MUC.OccupantByJID(jid)
 	s.Occupant, s.Moderator = present && o.Local, o.Local && o.Moderator()
-	s.Member, s.Banned = w.muc.Admission().Standing(jid)
-	s.Banned = s.Banned || w.muc.Admission().IsBanned(w.users[jid])
+	s.Member, s.Banned = w.MUC.Admission().Standing(jid)
+	s.Banned = s.Banned || w.MUC.Admission().IsBanned(w.users[jid])
 	return s
 }
 
@@ -54,7 +48,7 @@ func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Eleme
 			return
 		}
 		if isJoin(st) && w.roster.byJID[from.JID()] == nil && w.guests[from.JID()] == nil {
-			if refusal := w.muc.Admission().RefuseStranger(st); refusal != nil {
+			if refusal := w.MUC.Admission().RefuseStranger(st); refusal != nil {
 				from.Send(refusal.Bytes())
 				return
 			}
@@ -73,12 +67,12 @@ func (w *waitingRoom) closed(s Session) {
 	}
 }
 
-// Next implements timer.
+func (w *waitingRoom) IsHolding() bool { return w.Waiting() > 0 }
+
 func (w *waitingRoom) Next(time.Time) time.Time { return w.Lobby.Next() }
 
-// Tick implements timer.
 func (w *waitingRoom) Tick(now time.Time) {
-	if w.sessions.isStopping() {
+	if w.stopping {
 		for _, s := range w.guests {
 			w.closed(s)
 		}
@@ -94,11 +88,7 @@ func (w *waitingRoom) withdraw() {
 }
 
 func (w *waitingRoom) publish(p lobby.Publish) {
-	for _, node := range w.peers.holders {
-		if w.peers.version(node) >= wire.ModulesVersion {
-			w.peers.send(node, wire.Lobby{Room: w.jid, Guests: p.Guests, Denied: p.Denied})
-		}
-	}
+	w.Peers.Broadcast(wire.ModulesVersion, wire.Lobby{Room: w.JID, Guests: p.Guests, Denied: p.Denied})
 }
 
 func (w *waitingRoom) apply(effects []lobby.Effect) {
@@ -115,9 +105,9 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 				w.guests, w.users = make(map[string]Session), make(map[string]string)
 			}
 			w.guests[e.JID] = w.roster.callers[e.JID]
-			w.users[e.JID] = w.muc.Admission().UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.jid))
+			w.users[e.JID] = w.MUC.Admission().UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.JID))
 			w.streams.add(e.JID)
-			w.state.register()
+			w.Register()
 		case lobby.Left:
 			delete(w.guests, e.JID)
 			delete(w.users, e.JID)

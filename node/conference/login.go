@@ -36,14 +36,7 @@ func (cfg *Config) rightsOf(person, jid string) muc.Rights {
 
 // access applies the login's rules to one room.
 type access struct {
-	*env
-	muc     *muc.Room
-	roster  *roster
-	effects effectSink
-	gate    interface {
-		run(now time.Time, stream string, t task)
-	}
-	opening interface{ hold(task) bool }
+	*core
 }
 
 // rights returns what a client may do in the room, and whether login is enabled.
@@ -55,7 +48,7 @@ func (a *access) rights(jid string) (muc.Rights, bool) {
 	if s == nil {
 		return muc.Rights{}, true
 	}
-	rights := a.cfg.Login.Rights(s.Person(), localPart(a.jid))
+	rights := a.cfg.Login.Rights(s.Person(), localPart(a.JID))
 	rights.ChatOnly = isChatOnly(s)
 	return rights, true
 }
@@ -65,7 +58,7 @@ func (a *access) mayEnter(jid string) bool {
 		return true
 	}
 	rights, _ := a.rights(jid)
-	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.muc.Admission().IsBanned(a.muc.Admission().UserOf(rights))}) == nil
+	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.MUC.Admission().IsBanned(a.MUC.Admission().UserOf(rights))}) == nil
 }
 
 // reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.
@@ -73,43 +66,43 @@ func (a *access) reportDenied(s Session, st *stanza.Element) {
 	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
 		return
 	}
-	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.muc.Admission().IsOpen()}) != nil {
-		a.cfg.Login.Denied(s.Person(), localPart(a.jid))
+	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.MUC.Admission().IsOpen()}) != nil {
+		a.cfg.Login.Denied(s.Person(), localPart(a.JID))
 	}
 }
 
 // refresh re-evaluates the rights of one client.
 func (a *access) refresh(now time.Time, jid string) {
-	a.gate.run(now, jid, func(now time.Time) { a.effects.applyMUC(now, a.muc.RefreshRights(now, jid)) })
+	a.gate.run(now, jid, func(now time.Time) { a.Effects.ApplyMUC(now, a.MUC.RefreshRights(now, jid)) })
 }
 
 // refreshAll re-evaluates the rights of all occupants.
 func (a *access) refreshAll(now time.Time) {
-	if a.opening.hold(a.refreshAll) {
+	if a.gate.Hold(a.refreshAll) {
 		return
 	}
-	for _, o := range a.muc.Occupants() {
+	for _, o := range a.MUC.Occupants() {
 		if o.Local {
 			a.refresh(now, o.JID)
 		}
 	}
 	for _, r := range a.roster.remote {
-		a.effects.applyMUC(now, a.muc.Change(now, mucRemote(r.occupant)))
+		a.Effects.ApplyMUC(now, a.MUC.Change(now, mucRemote(r.occupant)))
 	}
 }
 
 // RefreshRights re-evaluates everybody's rights after the rules have changed.
 func (r *Rooms) RefreshRights() {
 	r.postToAll(func(c *Conference, now time.Time) {
-		c.participants.access.refreshAll(now)
-		c.viewers.refreshRights()
+		c.access.refreshAll(now)
+		c.viewers.RefreshRights()
 	})
 }
 
 // Occupied finds out whether the meeting of a room has a participant at any node. It calls answer once, from any goroutine.
 func (r *Rooms) Occupied(room string, answer func(bool)) {
 	main, _ := mapper.Mapper{Domain: r.cfg.Domain}.Main(room)
-	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.muc.Admission().IsOpen()) }))
+	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.MUC.Admission().IsOpen()) }))
 	if err != nil {
 		answer(false)
 	}
@@ -178,7 +171,7 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 
 // refreshRights has the rooms of s re-evaluate its rights.
 func (r *Router) refreshRights(s Session) {
-	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.participants.access.refresh(now, s.JID()) })
+	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.access.refresh(now, s.JID()) })
 }
 
 func localPart(jid string) string {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -17,25 +18,17 @@ const minTakeOverInterval = 5 * time.Second
 // modules does for the room modules (signaling/module) what the MUC cannot: it applies their vetoes to media, and it
 // makes their restrictions hold at nodes that are too old to know them.
 type modules struct {
-	*env
-	muc     *muc.Room
-	replica *room.Replica
-	roster  *roster
-	effects effectSink
-	peers   *peers
-	sources interface {
-		set(time.Time, *participant, []room.Source)
-	}
-	jingle interface {
-		mute(time.Time, *participant, room.Source)
-	}
+	*core
+	part.Base
+	sources *localSources
+	jingle  *jingle
 
 	sendersChanged bool
 	nextTakeOver   time.Time
 	warned         bool
 }
 
-// Next implements timer. Events trigger all the work, and the digests of other nodes repeat it.
+// Next relies on events: they trigger all the work, and the digests of other nodes repeat it.
 func (m *modules) Next(now time.Time) time.Time {
 	if m.sendersChanged {
 		return now
@@ -43,17 +36,16 @@ func (m *modules) Next(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// Tick implements timer.
 func (m *modules) Tick(now time.Time) {
 	if m.sendersChanged {
 		m.sendersChanged = false
 		m.applyVetoes(now)
 	}
-	if len(m.peers.holders) == 0 {
+	if len(m.Peers.Holders) == 0 {
 		return
 	}
-	required := m.muc.RequiredVersion()
-	if slices.ContainsFunc(m.peers.holders, func(node identity.Name) bool { return m.isOlder(node, required) }) {
+	required := m.MUC.RequiredVersion()
+	if slices.ContainsFunc(m.Peers.Holders, func(node identity.Name) bool { return m.isOlder(node, required) }) {
 		m.replaceOldSequencer(now, required)
 		m.enforceForOldNodes(now, required)
 	}
@@ -64,8 +56,8 @@ func (m *modules) Tick(now time.Time) {
 func (m *modules) applyVetoes(now time.Time) {
 	sameName := func(a, b room.Source) bool { return a.Name == b.Name }
 	for id, p := range m.roster.local {
-		published, _ := m.replica.Occupant(id)
-		before, allowed := p.forwarded, m.muc.AllowedSources(string(id), p.sources)
+		published, _ := m.Replica.Occupant(id)
+		before, allowed := p.forwarded, m.MUC.AllowedSources(string(id), p.sources)
 		if slices.EqualFunc(before, allowed, sameName) && slices.EqualFunc(published.Sources, allowed, sameName) {
 			continue
 		}
@@ -80,23 +72,23 @@ func (m *modules) applyVetoes(now time.Time) {
 
 // isOlder reports whether a node is known to have a lower protocol version. That of a dead node is not known.
 func (m *modules) isOlder(node identity.Name, required int) bool {
-	version := m.peers.version(node)
+	version := m.Peers.PeerVersion(node)
 	return version > 0 && version < required
 }
 
 func (m *modules) replaceOldSequencer(now time.Time, required int) {
-	sequencer := m.replica.Sequencer()
-	if sequencer == m.self || len(m.roster.local) == 0 || now.Before(m.nextTakeOver) || !m.isOlder(sequencer, required) {
+	sequencer := m.Replica.Sequencer()
+	if sequencer == m.Self || len(m.roster.local) == 0 || now.Before(m.nextTakeOver) || !m.isOlder(sequencer, required) {
 		return
 	}
-	if effects := m.replica.TakeOver(now); len(effects) > 0 {
+	if effects := m.Replica.TakeOver(now); len(effects) > 0 {
 		m.nextTakeOver = now.Add(minTakeOverInterval)
-		m.effects.applyReplica(now, effects)
+		m.Effects.ApplyReplica(now, effects)
 	}
 }
 
 func (m *modules) enforceForOldNodes(now time.Time, required int) {
-	if m.replica.Sequencer() != m.self {
+	if m.Replica.Sequencer() != m.Self {
 		return
 	}
 	unenforced := make(map[identity.Name][]string) // by node
@@ -107,18 +99,18 @@ func (m *modules) enforceForOldNodes(now time.Time, required int) {
 		}
 		unenforced[r.node] = nil
 		if m.isOlder(r.node, required) {
-			unenforced[r.node] = m.cfg.Modules.Unenforced(m.replica, m.peers.version(r.node))
+			unenforced[r.node] = m.cfg.Modules.Unenforced(m.Replica, m.Peers.PeerVersion(r.node))
 			needed = needed || len(unenforced[r.node]) > 0
 		}
 	}
 	if !needed {
 		return
 	}
-	for _, o := range m.replica.Occupants() { // in the order of joining, since a kick makes room for the next
+	for _, o := range m.Replica.Occupants() { // in the order of joining, since a kick makes room for the next
 		for _, key := range unenforced[o.Node] {
 			m.warnOnce(o.Node, key)
-			m.effects.applyMUC(now, m.muc.Enforce(now, muc.Unchecked{
-				Nick: string(o.Endpoint), Key: key, Sources: o.Sources, Predates: m.replica.Predates(o.Endpoint, key),
+			m.Effects.ApplyMUC(now, m.MUC.Enforce(now, muc.Unchecked{
+				Nick: string(o.Endpoint), Key: key, Sources: o.Sources, Predates: m.Replica.Predates(o.Endpoint, key),
 			}))
 		}
 	}
@@ -127,7 +119,7 @@ func (m *modules) enforceForOldNodes(now time.Time, required int) {
 func (m *modules) warnOnce(node identity.Name, key string) {
 	if !m.warned {
 		m.warned = true
-		m.log.Warn("a node is too old for a restriction of the room: its participants are checked after they join",
+		m.Log.Warn("a node is too old for a restriction of the room: its participants are checked after they join",
 			"peer", node, "restriction", key)
 	}
 }
@@ -138,5 +130,5 @@ func (r *Rooms) Reconfigure(settings module.Settings) {
 	r.cfg.Settings = settings
 	r.mu.Unlock()
 	offer := r.cfg.Recorder.Offer()
-	r.postToAll(func(c *Conference, now time.Time) { c.applyMUC(now, c.muc.Reconfigure(now, settings, offer)) })
+	r.postToAll(func(c *Conference, now time.Time) { c.ApplyMUC(now, c.MUC.Reconfigure(now, settings, offer)) })
 }

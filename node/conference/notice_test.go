@@ -15,10 +15,15 @@ import (
 // TestOldUpstreamCannotSuspendVideo: a shed notice arrives by the old route after those of the new one.
 func TestOldUpstreamCannotSuspendVideo(t *testing.T) {
 	inWAN(t, []string{"eu", "au", "us"}, func(t *testing.T, w *wan) {
+		m := w.nodes[1].watchSubscriptions()
 		w.meet(1, 2)
 		camera := room.SourceName(w.sender.id + "-v0")
 		var old uint32
-		w.nodes[1].onLoop(func(c *Conference) { old = c.exchange.upstreams(camera)[0].sub })
+		for sub, source := range m.subscriptions() {
+			if source == camera {
+				old = sub
+			}
+		}
 		w.impair(2, 1, simnet.Link{Delay: -80 * time.Millisecond})
 		for end := time.Now().Add(10 * time.Second); len(w.path(1)) == 2 && time.Now().Before(end); {
 			w.send()
@@ -29,7 +34,7 @@ func TestOldUpstreamCannotSuspendVideo(t *testing.T) {
 		w.play(time.Second)
 		var forwarded []room.SourceName
 		w.nodes[1].onLoop(func(c *Conference) {
-			for _, e := range c.sfu.Describe(w.viewers[0].id) {
+			for _, e := range c.SFU.Describe(w.viewers[0].id) {
 				if f, ok := e.(sfu.Forwarded); ok {
 					forwarded = f.Sources
 				}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	hook "github.com/atoll-mesh/atoll/node/webhook/event"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -24,11 +25,9 @@ type meetingKey struct{ id, restored, destroyed string }
 
 // observer tells [Config].Observe who comes and goes.
 type observer struct {
-	*env
-	muc     *muc.Room
-	replica *room.Replica
-	roster  *roster
-	lobby   interface{ Waiting() int }
+	*core
+	part.Base
+	lobby   *waitingRoom
 	observe func(lifecycle.Change) // nil if nobody listens
 
 	key      meetingKey
@@ -37,19 +36,9 @@ type observer struct {
 	sessions map[room.EndpointID]string // of the local participants that were reported
 }
 
-func newObserver(c *Conference) observer {
-	if c.isBreakout() { // its visitors remain occupants of the main room
-		return observer{}
-	}
-	return observer{
-		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, lobby: &c.participants.lobby, observe: c.cfg.Observe,
-		sessions: make(map[room.EndpointID]string),
-	}
-}
-
 // session identifies an occupancy. Neither value changes when the occupant moves.
 func (ob *observer) session(jid string, joined room.Time) string {
-	return hook.Digest(ob.jid, jid, strconv.FormatUint(uint64(joined), 10))
+	return hook.Digest(ob.JID, jid, strconv.FormatUint(uint64(joined), 10))
 }
 
 func (ob *observer) joined(now time.Time, o muc.Occupant) {
@@ -63,7 +52,7 @@ func (ob *observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
 	ob.updateMeeting()
 	ob.sessions[id] = ob.session(o.JID, o.Joined)
 	c := ob.change(kind, id, ob.sessions[id], "")
-	c.Young = ob.replica.IsRestorable(now)
+	c.Young = ob.Replica.IsRestorable(now)
 	ob.observe(c)
 }
 
@@ -95,7 +84,7 @@ func (ob *observer) Tick(now time.Time) {
 		if ob.sessions[id] != "" {
 			continue
 		}
-		if o, ok := ob.muc.Occupant(string(id)); ok {
+		if o, ok := ob.MUC.Occupant(string(id)); ok {
 			ob.add(now, lifecycle.MovedIn, o)
 		}
 	}
@@ -122,26 +111,26 @@ func (ob *observer) setAwaited(awaited bool) {
 	}
 }
 
-// abandon reports everybody as lost after a panic. It calls none of the engines.
-func (ob *observer) abandon() {
+// Abandon reports everybody as lost after a panic. It calls none of the engines.
+func (ob *observer) Abandon() {
 	ob.setAwaited(false)
 	for id, session := range ob.sessions {
-		data := hook.Data{Room: ob.jid, Participant: string(id), Session: session, Reason: lifecycle.ReasonLost}
+		data := hook.Data{Room: ob.JID, Participant: string(id), Session: session, Reason: lifecycle.ReasonLost}
 		ob.observe(lifecycle.Change{Kind: lifecycle.Left, Data: data})
 	}
 }
 
 func (ob *observer) updateMeeting() (changed bool) {
-	key := meetingKey{ob.replica.Value(room.FieldMeeting.Key), ob.replica.Value(room.FieldRestored.Key), ob.replica.Value(room.FieldDestroyed.Key)}
+	key := meetingKey{ob.Replica.Value(room.FieldMeeting.Key), ob.Replica.Value(room.FieldRestored.Key), ob.Replica.Value(room.FieldDestroyed.Key)}
 	if key == ob.key || key.id == "" {
 		return false
 	}
-	ob.key, ob.meeting = key, hook.Digest(ob.jid, key.id, key.restored, key.destroyed)
+	ob.key, ob.meeting = key, hook.Digest(ob.JID, key.id, key.restored, key.destroyed)
 	return true
 }
 
 func (ob *observer) change(kind lifecycle.Kind, id room.EndpointID, session, reason string) lifecycle.Change {
-	c := lifecycle.Change{Kind: kind, Data: hook.Data{Room: ob.jid, Meeting: ob.meeting, Participant: string(id), Session: session, Reason: reason}}
+	c := lifecycle.Change{Kind: kind, Data: hook.Data{Room: ob.JID, Meeting: ob.meeting, Participant: string(id), Session: session, Reason: reason}}
 	if len(ob.sessions) <= 1 { // it matters only for the first and the last participant
 		c.Company = ob.company()
 	}
@@ -149,13 +138,13 @@ func (ob *observer) change(kind lifecycle.Kind, id room.EndpointID, session, rea
 }
 
 func (ob *observer) company() (nodes []identity.Name) {
-	orphans := ob.replica.Orphans()
+	orphans := ob.Replica.Orphans()
 	for id, r := range ob.roster.remote {
-		if _, present := ob.muc.Occupant(string(id)); !present { // the meeting has ended, and its node has not said so yet
+		if _, present := ob.MUC.Occupant(string(id)); !present { // the meeting has ended, and its node has not said so yet
 			continue
 		}
 		node := r.node
-		if _, unserved := orphans[id]; unserved || node == ob.self {
+		if _, unserved := orphans[id]; unserved || node == ob.Self {
 			node = ""
 		}
 		if !slices.Contains(nodes, node) {

@@ -8,44 +8,25 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
-// opening holds back the work of every entrance until the cluster has said whether the room exists, and its other holders
+// opening opens the [gate] once the cluster has said whether the room exists, and its other holders
 // have sent their state and occupants. After [mesh.LookupTimeout] the room opens with what is known.
 type opening struct {
-	muc     interface{ SetCreatedHere(bool) }
-	replica *room.Replica
-	effects effectSink
-	peers   *peers
-	meeting interface {
-		learn(time.Time, []room.State)
-		opened(time.Time)
-	}
+	*core
+	part.Base
+	meeting *meeting
 
-	open     bool
 	answer   directory.Answer
-	held     []task
 	deadline time.Time
 	skipped  map[identity.Name]bool        // holders that are no longer awaited
 	digests  map[identity.Name]room.Digest // the room state that each holder has
 }
 
-func (o *opening) isOpen() bool { return o.open }
-
 // isProvisional reports whether the room's meeting may run at nodes that this one does not reach.
 func (o *opening) isProvisional() bool {
-	return o.answer == directory.Unknown || o.answer == directory.Exists && !slices.ContainsFunc(o.peers.holders, o.replica.InSync)
-}
-
-// hold defers t if the room is not open yet, and reports whether it did.
-func (o *opening) hold(t task) bool {
-	if o.open {
-		return false
-	}
-	if len(o.held) < maxQueuedEvents {
-		o.held = append(o.held, t)
-	}
-	return true
+	return o.answer == directory.Unknown || o.answer == directory.Exists && !slices.ContainsFunc(o.Peers.Holders, o.Replica.InSync)
 }
 
 // claimed takes what the directory has found, which may come long after the room has opened.
@@ -59,7 +40,7 @@ func (o *opening) claimed(now time.Time, answer directory.Answer, header []byte)
 
 // received records the progress that a replica message of another node makes towards opening.
 func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
-	if o.open {
+	if o.gate.open {
 		return
 	}
 	switch m := m.(type) {
@@ -71,15 +52,18 @@ func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
 	o.Tick(now)
 }
 
+// hurry opens the room at the next tick, with what is known.
+func (o *opening) hurry(now time.Time) { o.deadline = now }
+
 // skip stops waiting for a holder that has left the room or crashed.
 func (o *opening) skip(node identity.Name) {
-	if !o.open {
+	if !o.gate.open {
 		o.skipped[node] = true
 	}
 }
 
 func (o *opening) Next(time.Time) time.Time {
-	if o.open {
+	if o.gate.open {
 		return time.Time{}
 	}
 	return o.deadline
@@ -87,15 +71,15 @@ func (o *opening) Next(time.Time) time.Time {
 
 // Tick opens the room once it is in sync or the deadline has passed, and creates the room state if no node has sent it.
 func (o *opening) Tick(now time.Time) {
-	if o.open || now.Before(o.deadline) && (o.answer == directory.Unknown || slices.ContainsFunc(o.peers.holders, o.awaits)) {
+	if o.gate.open || now.Before(o.deadline) && (o.answer == directory.Unknown || slices.ContainsFunc(o.Peers.Holders, o.awaits)) {
 		return
 	}
-	if len(o.replica.Context()) == 0 {
-		o.muc.SetCreatedHere(true)
-		o.effects.applyReplica(now, o.replica.Create(now, newMeetingID()))
+	if len(o.Replica.Context()) == 0 {
+		o.MUC.SetCreatedHere(true)
+		o.Effects.ApplyReplica(now, o.Replica.Create(now, newMeetingID()))
 	}
-	held := o.held
-	o.open, o.held, o.skipped, o.digests = true, nil, nil, nil
+	held := o.gate.held
+	o.gate.open, o.gate.held, o.skipped, o.digests = true, nil, nil, nil
 	o.meeting.opened(now)
 	for _, t := range held {
 		t(now)
@@ -105,6 +89,6 @@ func (o *opening) Tick(now time.Time) {
 // awaits reports whether a holder has yet to send its occupants or its room state.
 func (o *opening) awaits(node identity.Name) bool {
 	digest, known := o.digests[node]
-	hasState := known && o.replica.Has(digest) || o.replica.InSync(node)
-	return !o.skipped[node] && (!hasState || !o.replica.HasShard(node))
+	hasState := known && o.Replica.Has(digest) || o.Replica.InSync(node)
+	return !o.skipped[node] && (!hasState || !o.Replica.HasShard(node))
 }

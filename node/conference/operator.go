@@ -56,27 +56,27 @@ func (r *Rooms) Intervene(ctx context.Context, i Intervention) (Verdict, error) 
 }
 
 func (c *Conference) intervene(now time.Time, i Intervention) Verdict {
-	before := len(c.muc.Occupants())
+	before := len(c.MUC.Occupants())
 	if before == 0 {
 		return Verdict{Outcome: NoMeeting}
 	}
-	if i.Replace != "" && i.Replace == c.replica.Sequencer() {
-		c.applyReplica(now, c.replica.TakeOver(now))
+	if i.Replace != "" && i.Replace == c.Replica.Sequencer() {
+		c.ApplyReplica(now, c.Replica.TakeOver(now))
 	}
-	if !c.replication.opening.isOpen() || !c.replica.MayWrite() {
-		return Verdict{Outcome: NotSequencer, Sequencer: c.replica.Sequencer()}
+	if !c.gate.IsOpen() || !c.Replica.MayWrite() {
+		return Verdict{Outcome: NotSequencer, Sequencer: c.Replica.Sequencer()}
 	}
 	if i.Participant == "" {
-		c.applyMUC(now, c.muc.End(now, i.Reason))
-		c.log.Info("the operator has ended the meeting")
+		c.ApplyMUC(now, c.MUC.End(now, i.Reason))
+		c.Log.Info("the operator has ended the meeting")
 	} else {
-		if _, present := c.muc.Occupant(string(i.Participant)); !present {
+		if _, present := c.MUC.Occupant(string(i.Participant)); !present {
 			return Verdict{Outcome: NoParticipant}
 		}
-		c.applyMUC(now, c.muc.Kick(now, string(i.Participant), i.Reason))
-		c.log.Info("the operator has removed a participant", "participant", i.Participant)
+		c.ApplyMUC(now, c.MUC.Kick(now, string(i.Participant), i.Reason))
+		c.Log.Info("the operator has removed a participant", "participant", i.Participant)
 	}
-	return Verdict{Outcome: Applied, Removed: before - len(c.muc.Occupants())}
+	return Verdict{Outcome: Applied, Removed: before - len(c.MUC.Occupants())}
 }
 
 // Share lists the occupants of a room that one node serves.
@@ -92,7 +92,7 @@ type Share struct {
 func (r *Rooms) Names() (names []string) {
 	r.mu.Lock()
 	for jid, c := range r.rooms {
-		if !c.isBreakout() {
+		if !c.IsBreakout {
 			names = append(names, jid)
 		}
 	}
@@ -134,8 +134,8 @@ func (r *Rooms) Shares(ctx context.Context, jids []string) (shares []Share, comp
 }
 
 func (c *Conference) share() Share {
-	s := Share{Room: c.jid, Encrypted: c.muc.IsEncrypted()}
-	for _, o := range c.muc.Occupants() {
+	s := Share{Room: c.JID, Encrypted: c.MUC.IsEncrypted()}
+	for _, o := range c.MUC.Occupants() {
 		switch {
 		case !o.Local:
 		case o.Moderator():

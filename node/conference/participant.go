@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // A client that keeps ending its sessions, or whose transports keep failing, gets inviteBurst new sessions at once and
@@ -86,6 +87,16 @@ func isChatOnly(s Session) bool {
 }
 
 func (p *participant) isAway() bool { return p.place != "" }
+
+// setPlace also starts the timeout of a participant in transit.
+func (p *participant) setPlace(now time.Time, place string) {
+	if place != p.place {
+		p.place, p.placeDeadline, p.recorded = place, time.Time{}, nil
+	}
+	if place == module.InTransit && p.placeDeadline.IsZero() {
+		p.placeDeadline = now.Add(transitTimeout)
+	}
+}
 
 func (p *participant) isSuspended() bool { return !p.suspendedAt.IsZero() }
 

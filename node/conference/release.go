@@ -10,7 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -58,7 +59,7 @@ func (r *Rooms) HandOver(ctx context.Context, jid string, endpoint room.Endpoint
 func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.EndpointID, to identity.Name) ([]Released, error) {
 	done := make(chan releaseResult, 1)
 	request := &releaseRequest{endpoints, to, done}
-	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { c.participants.departures.start(now, request) })
+	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { c.departures.start(now, request) })
 	if err != nil {
 		return nil, fmt.Errorf("release participants: %w", err)
 	}
@@ -70,7 +71,7 @@ func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.Endpoi
 	case <-ctx.Done():
 	}
 	// Only the loop knows whether the release has happened, and a released participant must not be dropped.
-	if r.post(jid, false, func(c *Conference, _ time.Time) { c.participants.departures.cancel(request, ctx.Err()) }) != nil {
+	if r.post(jid, false, func(c *Conference, _ time.Time) { c.departures.cancel(request, ctx.Err()) }) != nil {
 		return nil, fmt.Errorf("release participants: %w", ctx.Err())
 	}
 	select {
@@ -97,7 +98,7 @@ func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID)
 		if p.hasMedia() {
 			m.transport = p.transport
 		}
-		for _, w := range c.sfu.Subscriptions(endpoint) {
+		for _, w := range c.SFU.Subscriptions(endpoint) {
 			m.wants = append(m.wants, wire.SourceDemand{Source: w.Source, Height: w.Height})
 		}
 		found <- m
@@ -112,33 +113,14 @@ func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID)
 
 // departures is the sending side of a hand-over: it exports local participants and turns them into remote ones.
 type departures struct {
-	*env
-	muc           *muc.Room
-	sfu           *sfu.Room
-	roster        *roster
-	effects       effectSink
-	channelAccess *channelAccess
-	sessions      interface{ remove(*participant) }
-	jingle        interface{ closeMedia(time.Time, *participant) }
-	headcount     interface{ update(time.Time) }
-	connectivity  interface{ hasOrphans() bool }
-	catchUp       interface {
-		currentView() roomView
-		exportOccupancy(*participant, roomView) (session.Occupancy, bool)
-	}
-	visitors interface {
-		membership(*participant) *session.Membership
-	}
-	remotes interface {
-		list(*remote)
-		syncSources(time.Time, *remote)
-	}
-	exchange interface {
-		feedback() sfu.Upstream
-		stopLingering(room.EndpointID)
-		disarmBackups(room.EndpointID, identity.Name)
-		captureSubscriptions(func()) []wire.Subscription
-	}
+	*core
+	part.Base
+	locals   *locals
+	jingle   *jingle
+	catchUp  *catchUp
+	visitors *visitors
+	remotes  *remotes
+	exchange *exchange.Exchange
 
 	requests  []*releaseRequest // waiting until all their streams are suspended
 	holdUntil time.Time         // see inProgress
@@ -147,20 +129,18 @@ type departures struct {
 // inProgress reports whether a participant has left for another node and has not appeared there yet. An empty room
 // stays open meanwhile: the other node gets the room state only from a holder, and the participant may be taken back.
 func (d *departures) inProgress(now time.Time) bool {
-	return now.Before(d.holdUntil) && d.connectivity.hasOrphans()
+	return now.Before(d.holdUntil) && len(d.roster.orphans) > 0
 }
 
 func (d *departures) holdRoom(now time.Time) { d.holdUntil = now.Add(leaveTimeout) }
 
+// Next wakes the loop, which then closes the empty room.
 func (d *departures) Next(now time.Time) time.Time {
 	if !d.inProgress(now) {
 		return time.Time{}
 	}
 	return d.holdUntil
 }
-
-// Tick has no work: the wake-up lets the loop close the empty room.
-func (d *departures) Tick(time.Time) {}
 
 func (d *departures) start(now time.Time, r *releaseRequest) {
 	for _, id := range r.endpoints {
@@ -243,16 +223,16 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 		}
 		if p.media != nil {
 			p.media = nil
-			d.effects.applySFU(now, d.sfu.Leave(now, p.endpoint))
+			d.Effects.ApplySFU(now, d.SFU.Leave(now, p.endpoint))
 		}
-		d.effects.applyMUC(now, d.muc.Remove(now, p.jid, muc.Moved))
-		d.sessions.remove(p)
+		d.Effects.ApplyMUC(now, d.MUC.Remove(now, p.jid, muc.Moved))
+		d.locals.remove(p)
 	}
 	return released
 }
 
 func (d *departures) export(p *participant) Released {
-	state := &session.Participant{Room: d.jid, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
+	state := &session.Participant{Room: d.JID, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
 	state.Occupancy, _ = d.catchUp.exportOccupancy(p, d.catchUp.currentView())
 	state.Main = d.visitors.membership(p)
 	if p.transport != nil {
@@ -260,7 +240,7 @@ func (d *departures) export(p *participant) Released {
 		var err error
 		state.Media, err = p.transport.Export()
 		if err != nil { // the DTLS handshake was in progress, or the transport carries SCTP
-			d.log.Info("release without media", "participant", p.endpoint, "error", err)
+			d.Log.Info("release without media", "participant", p.endpoint, "error", err)
 			p.transport.Close()
 			p.transport = nil
 		}
@@ -276,27 +256,27 @@ func (d *departures) export(p *participant) Released {
 // makeRemote turns the exported participant p into a participant of the node to.
 func (d *departures) makeRemote(now time.Time, p *participant, to identity.Name, out *Released) {
 	// Subscriptions that linger from its arrival may have ended at the other node, so new ones travel with it.
-	d.exchange.stopLingering(p.endpoint)
-	media, layers, effects := d.sfu.Depart(now, p.endpoint, d.exchange.feedback())
+	d.exchange.StopLingering(p.endpoint)
+	media, layers, effects := d.SFU.Depart(now, p.endpoint, d.exchange.Feedback())
 	if media == nil { // it had no media
-		media = d.sfu.JoinRemote(now, p.endpoint, d.exchange.feedback())
+		media = d.SFU.JoinRemote(now, p.endpoint, d.exchange.Feedback())
 	}
 	out.Participant.Forwarding.Layers = layers
-	o, _ := d.muc.Occupant(string(p.endpoint))
-	d.effects.applyMUC(now, d.muc.Remove(now, p.jid, muc.Moved))
-	d.sessions.remove(p)
+	o, _ := d.MUC.Occupant(string(p.endpoint))
+	d.Effects.ApplyMUC(now, d.MUC.Remove(now, p.jid, muc.Moved))
+	d.locals.remove(p)
 	p.media = nil
 	d.holdRoom(now)
 	r := &remote{node: to, media: media, away: p.isAway(), occupant: room.Occupant{
 		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence,
-		Sources: d.muc.AllowedSources(o.Nick, p.sources),
+		Sources: d.MUC.AllowedSources(o.Nick, p.sources),
 	}}
 	d.remotes.list(r)
 	r.media.SetRTT(d.cfg.Mesh.RTT(to))
-	d.exchange.disarmBackups(p.endpoint, to)
-	out.Subscriptions = d.exchange.captureSubscriptions(func() {
-		d.effects.applySFU(now, effects)
+	d.exchange.DisarmBackups(p.endpoint, to)
+	out.Subscriptions = d.exchange.CaptureSubscriptions(func() {
+		d.Effects.ApplySFU(now, effects)
 		d.remotes.syncSources(now, r)
 	})
-	d.headcount.update(now) // for a moment it was neither local nor remote
+	d.jingle.recount(now) // for a moment it was neither local nor remote
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -15,7 +16,7 @@ type remote struct {
 	node     identity.Name
 	occupant room.Occupant
 	media    *sfu.Remote
-	away     bool // see [roster.isAway]
+	away     bool // see [roster.IsAway]
 	chatOnly bool
 }
 
@@ -25,22 +26,11 @@ func mucRemote(o room.Occupant) muc.Remote {
 
 // remotes mirrors the other nodes' occupants from the replica into the roster, the MUC and the SFU.
 type remotes struct {
-	*env
-	muc           *muc.Room
-	sfu           *sfu.Room
-	replica       *room.Replica
-	roster        *roster
-	effects       effectSink
-	peers         *peers
-	channelAccess *channelAccess
-	headcount     interface{ update(time.Time) }
-	standby       interface{ pushRecords(time.Time, *participant) }
-	speakers      interface{ monitor(*remote) }
-	exchange      interface {
-		feedback() sfu.Upstream
-		participantMoved(time.Time, room.EndpointID, identity.Name)
-		retainSources(room.EndpointID, []room.Source)
-	}
+	*core
+	jingle   *jingle
+	standby  *standby
+	speakers *speakers
+	exchange *exchange.Exchange
 }
 
 func (rs *remotes) add(now time.Time, m room.Member) {
@@ -54,18 +44,18 @@ func (rs *remotes) add(now time.Time, m room.Member) {
 	}
 	r := &remote{node: m.Node, occupant: o}
 	rs.list(r)
-	rs.effects.applyMUC(now, rs.muc.Appear(now, mucRemote(o)))
+	rs.Effects.ApplyMUC(now, rs.MUC.Appear(now, mucRemote(o)))
 	rs.syncPlace(r)
-	r.media = rs.sfu.JoinRemote(now, o.Endpoint, rs.exchange.feedback())
-	r.media.SetRTT(rs.peers.rtt(m.Node))
+	r.media = rs.SFU.JoinRemote(now, o.Endpoint, rs.exchange.Feedback())
+	r.media.SetRTT(rs.Peers.RTT(m.Node))
 	rs.syncSources(now, r)
-	rs.headcount.update(now)
+	rs.jingle.recount(now)
 	rs.standby.pushRecords(now, nil)
 }
 
 // addIfMoved adds an endpoint that is no longer local, if the replica has it at another node.
 func (rs *remotes) addIfMoved(now time.Time, id room.EndpointID) {
-	if m, ok := rs.replica.Occupant(id); ok && m.Node != rs.self {
+	if m, ok := rs.Replica.Occupant(id); ok && m.Node != rs.Self {
 		rs.add(now, m)
 	}
 }
@@ -80,20 +70,20 @@ func (rs *remotes) update(now time.Time, m room.Member) {
 	moved := r.node != m.Node
 	r.node, r.occupant = m.Node, o
 	rs.channelAccess.setNode(o.Endpoint, m.Node)
-	rs.effects.applyMUC(now, rs.muc.Change(now, mucRemote(o)))
+	rs.Effects.ApplyMUC(now, rs.MUC.Change(now, mucRemote(o)))
 	rs.syncSources(now, r)
 	if rs.syncPlace(r) {
-		rs.headcount.update(now)
+		rs.jingle.recount(now)
 	}
 	if moved { // its sequence numbers continue, and the old node's packets are accepted until the new node sends
-		r.media.SetRTT(rs.peers.rtt(m.Node))
-		rs.exchange.participantMoved(now, o.Endpoint, m.Node)
+		r.media.SetRTT(rs.Peers.RTT(m.Node))
+		rs.exchange.ParticipantMoved(now, o.Endpoint, m.Node)
 	}
 }
 
 // syncPlace reports whether r has left for a breakout room, or has come back.
 func (rs *remotes) syncPlace(r *remote) (changed bool) {
-	o, _ := rs.muc.Occupant(string(r.occupant.Endpoint))
+	o, _ := rs.MUC.Occupant(string(r.occupant.Endpoint))
 	changed, r.away = r.away != (o.Place != ""), o.Place != ""
 	r.chatOnly = o.ChatOnly
 	return changed
@@ -102,15 +92,15 @@ func (rs *remotes) syncPlace(r *remote) (changed bool) {
 func (rs *remotes) remove(now time.Time, removal room.Removal) {
 	r := rs.roster.remote[removal.Endpoint]
 	if r == nil { // one message may say both that it moved away from here and that it left
-		rs.effects.applyMUC(now, rs.muc.Vanish(now, removal))
+		rs.Effects.ApplyMUC(now, rs.MUC.Vanish(now, removal))
 		return
 	}
 	rs.unlist(removal.Endpoint)
 	r.occupant.Sources = nil
 	rs.syncSources(now, r)
-	rs.effects.applySFU(now, rs.sfu.Leave(now, removal.Endpoint))
-	rs.effects.applyMUC(now, rs.muc.Vanish(now, removal))
-	rs.headcount.update(now)
+	rs.Effects.ApplySFU(now, rs.SFU.Leave(now, removal.Endpoint))
+	rs.Effects.ApplyMUC(now, rs.MUC.Vanish(now, removal))
+	rs.jingle.recount(now)
 }
 
 // list enters r into the roster without telling the engines.
@@ -127,27 +117,27 @@ func (rs *remotes) unlist(id room.EndpointID) {
 
 // syncSources gives r's current sources to the SFU, and unsubscribes from those that it no longer has.
 func (rs *remotes) syncSources(now time.Time, r *remote) {
-	rs.effects.applySFU(now, rs.sfu.SetSources(now, r.occupant.Endpoint, r.occupant.Sources))
+	rs.Effects.ApplySFU(now, rs.SFU.SetSources(now, r.occupant.Endpoint, r.occupant.Sources))
 	for _, s := range r.occupant.Sources {
 		if s.Name.Kind() == room.Video {
-			rs.effects.applySFU(now, rs.sfu.SetVideoType(now, s.Name, s.VideoType, s.Muted))
+			rs.Effects.ApplySFU(now, rs.SFU.SetVideoType(now, s.Name, s.VideoType, s.Muted))
 		}
 	}
 	rs.speakers.monitor(r)
-	rs.exchange.retainSources(r.occupant.Endpoint, r.occupant.Sources)
+	rs.exchange.RetainSources(r.occupant.Endpoint, r.occupant.Sources)
 }
 
 func (rs *remotes) updateRTTs() {
 	for _, r := range rs.roster.remote {
-		r.media.SetRTT(rs.peers.rtt(r.node))
+		r.media.SetRTT(rs.Peers.RTT(r.node))
 	}
 }
 
 // sendDirected forwards a stanza that is addressed to one remote occupant.
 func (rs *remotes) sendDirected(e muc.DirectedToRemote) {
 	if r := rs.roster.remote[room.EndpointID(e.To.Nick)]; r != nil {
-		rs.peers.send(r.node, wire.DirectedStanza{
-			Room: rs.jid, From: room.EndpointID(e.From.Nick), To: r.occupant.Endpoint,
+		rs.Peers.Send(r.node, wire.DirectedStanza{
+			Room: rs.JID, From: room.EndpointID(e.From.Nick), To: r.occupant.Endpoint,
 			Name: e.Name, Type: e.Type, ID: e.ID, Lang: e.Lang, Inner: e.Inner,
 		})
 	}
@@ -158,7 +148,7 @@ func (rs *remotes) handleDirected(now time.Time, from identity.Name, f wire.Dire
 	if err := rs.roster.checkServedBy(from, f.From); err != nil {
 		return err
 	}
-	rs.effects.applyMUC(now, rs.muc.Directed(now, muc.Directed{
+	rs.Effects.ApplyMUC(now, rs.MUC.Directed(now, muc.Directed{
 		From: f.From, To: f.To, Name: f.Name, Type: f.Type, ID: f.ID, Lang: f.Lang, Inner: f.Inner,
 	}))
 	return nil
@@ -167,11 +157,11 @@ func (rs *remotes) handleDirected(now time.Time, from identity.Name, f wire.Dire
 // sendTombstones tells a node that occupants have left.
 func (rs *remotes) sendTombstones(node identity.Name, all ...room.Tombstone) {
 	for _, t := range all {
-		rs.peers.send(node, wire.Departed{Room: rs.jid, Endpoint: t.Endpoint, Epoch: t.Epoch, Joined: t.Joined, Expires: room.At(t.Expires)})
+		rs.Peers.Send(node, wire.Departed{Room: rs.JID, Endpoint: t.Endpoint, Epoch: t.Epoch, Joined: t.Joined, Expires: room.At(t.Expires)})
 	}
 }
 
 func (rs *remotes) handleTombstone(now time.Time, f wire.Departed) {
 	t := room.Tombstone{Endpoint: f.Endpoint, Epoch: f.Epoch, Joined: f.Joined, Expires: f.Expires.Clock()}
-	rs.effects.applyReplica(now, rs.replica.ApplyTombstone(now, t))
+	rs.Effects.ApplyReplica(now, rs.Replica.ApplyTombstone(now, t))
 }

@@ -9,6 +9,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/route"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
@@ -73,14 +76,14 @@ func (r *Rooms) Reports(ctx context.Context) []Report {
 
 func (c *Conference) report(now time.Time) Report {
 	rep := Report{
-		Room: c.jid, Nodes: []string{string(c.self)}, Sequencer: string(c.replica.Sequencer()), Encrypted: c.muc.IsEncrypted(),
-		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.relaying(), Recording: c.recordings.isCapturing(),
+		Room: c.JID, Nodes: []string{string(c.Self)}, Sequencer: string(c.Replica.Sequencer()), Encrypted: c.MUC.IsEncrypted(),
+		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.IsRelaying(), Recording: c.recordings.IsCapturing(),
 	}
-	for _, n := range c.replication.peers.holders {
+	for _, n := range c.Peers.Holders {
 		rep.Nodes = append(rep.Nodes, string(n))
 	}
-	for _, o := range c.muc.Occupants() {
-		entry := ParticipantReport{Endpoint: o.Nick, Node: string(c.self), Moderator: o.Moderator()}
+	for _, o := range c.MUC.Occupants() {
+		entry := ParticipantReport{Endpoint: o.Nick, Node: string(c.Self), Moderator: o.Moderator()}
 		if p := c.roster.byJID[o.JID]; p != nil {
 			entry.Media, entry.Channel, entry.Suspended = p.transport != nil, p.channel != nil, p.isSuspended()
 		} else if r := c.roster.remote[room.EndpointID(o.Nick)]; r != nil {
@@ -89,13 +92,13 @@ func (c *Conference) report(now time.Time) Report {
 		rep.Participants = append(rep.Participants, entry)
 	}
 	upstreams := make(map[room.SourceName]route.Upstream)
-	for _, u := range c.exchange.upstreamPaths() {
+	for _, u := range c.exchange.UpstreamPaths() {
 		upstreams[u.Source] = u
 	}
-	for _, s := range c.sfu.Report(now) {
-		s.Relays = slices.DeleteFunc(s.Relays, func(node string) bool { return node == feedRelay })
+	for _, s := range c.SFU.Report(now) {
+		s.Relays = slices.DeleteFunc(s.Relays, func(node string) bool { return node == broadcast.RelayName })
 		entry := SourceReport{SourceReport: s}
-		if node, ok := c.exchange.origin(s.Name); ok {
+		if node, ok := c.exchange.Origin(s.Name); ok {
 			entry.Node = string(node)
 		}
 		if u, ok := upstreams[s.Name]; ok {
@@ -146,4 +149,18 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 		}
 	}
 	return all
+}
+
+// AwaitHandOff returns when no other node uses this one as its relay or ingress and others have taken over its
+// recordings, after five seconds at the latest.
+func (r *Rooms) AwaitHandOff(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, exchange.HandOffTimeout)
+	defer cancel()
+	for slices.ContainsFunc(r.Reports(ctx), func(room Report) bool { return room.Relaying || room.Recording }) {
+		select {
+		case <-time.After(part.TickInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
 }

@@ -28,7 +28,7 @@ var ErrMediaEnded = errors.New("the participant's media has ended")
 // continues here. The room's loop calls onAnswer at most once. An error means that no offer was sent.
 func (r *Rooms) Restart(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, onAnswer func(Answer)) error {
 	err := r.call(ctx, jid, func(c *Conference, now time.Time) error {
-		return c.participants.jingle.restartICE(now, endpoint, at, t, onAnswer)
+		return c.jingle.restartICE(now, endpoint, at, t, onAnswer)
 	})
 	if errors.Is(err, errNoRoom) {
 		return ErrMediaEnded
@@ -56,7 +56,7 @@ func (j *jingle) restartICE(now time.Time, endpoint room.EndpointID, at identity
 // t.SCTP says that the other node serves SCTP; whether that is offered is decided here.
 func (r *Rooms) Reinvite(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, onAnswer func(Answer)) error {
 	return r.call(ctx, jid, func(c *Conference, now time.Time) error {
-		return c.participants.jingle.inviteTo(now, endpoint, at, t, onAnswer)
+		return c.jingle.inviteTo(now, endpoint, at, t, onAnswer)
 	})
 }
 
@@ -82,7 +82,7 @@ func (j *jingle) inviteTo(now time.Time, endpoint room.EndpointID, at identity.N
 func (r *Rooms) RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, transport Transport) error {
 	return r.call(ctx, jid, func(c *Conference, now time.Time) error {
 		if p := c.roster.local[endpoint]; p != nil && p.transport == transport {
-			c.participants.jingle.restartMedia(now, p)
+			c.jingle.restartMedia(now, p)
 		}
 		return nil
 	})

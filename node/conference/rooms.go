@@ -197,9 +197,20 @@ func (r *Rooms) request(jid string, open bool, e event) (aborted <-chan struct{}
 // call runs f on the loop of an existing room and returns its result.
 func (r *Rooms) call(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
 	done := make(chan error, 1)
-	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { done <- f(c, now) })
+	return r.wait(ctx, jid, false, done, func(c *Conference, now time.Time) { done <- f(c, now) })
+}
+
+// await is call for an entrance: it creates a missing room, and runs f once the room is open.
+func (r *Rooms) await(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
+	done := make(chan error, 1)
+	return r.wait(ctx, jid, true, done, whenOpen(func(c *Conference, now time.Time) { done <- f(c, now) }))
+}
+
+// wait posts e and returns the result that it sends on done.
+func (r *Rooms) wait(ctx context.Context, jid string, open bool, done <-chan error, e event) error {
+	aborted, err := r.request(jid, open, e)
 	if err != nil {
-		return fmt.Errorf("call room %s: %w", jid, err)
+		return fmt.Errorf("call room: %w", err)
 	}
 	select {
 	case err := <-done:
@@ -245,7 +256,7 @@ func (r *Rooms) lookupOr(id string, matches func(*channelAccess) bool) *Conferen
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.rooms {
-		if matches(&c.participants.channelAccess) {
+		if matches(&c.channelAccess) {
 			return c
 		}
 	}
@@ -260,7 +271,7 @@ func (r *Rooms) lookupChannel(id, endpoint, password string) *Conference {
 // RoomOf returns the bare JID of the room of a bridge channel, or "" if this node does not hold it.
 func (r *Rooms) RoomOf(conference, endpoint, password string) string {
 	if c := r.lookupChannel(conference, endpoint, password); c != nil {
-		return c.jid
+		return c.JID
 	}
 	return ""
 }
@@ -272,10 +283,10 @@ func (r *Rooms) RoomsOf(jid string) []string {
 	defer r.mu.Unlock()
 	var all []string
 	for c := range r.streams[jid] {
-		all = append(all, c.jid)
+		all = append(all, c.JID)
 	}
 	for c := range r.streams[jid] {
-		if c.isBreakout() {
+		if c.IsBreakout {
 			all = slices.DeleteFunc(all, func(room string) bool { return room == c.main })
 		}
 	}
@@ -330,9 +341,9 @@ func (r *Rooms) postJoin(s Session, jid string, e event) error {
 		r.openedFrom[from]++
 	}
 	join := func(c *Conference, now time.Time) {
-		c.participants.gate.join(now, stream, func(now time.Time) {
+		c.gate.join(now, stream, func(now time.Time) {
 			e(c, now)
-			c.participants.sessions.enforceBinding() // a rule may have been added while the join waited
+			c.sessions.enforceBinding() // a rule may have been added while the join waited
 			r.removeStream(stream, c)
 		})
 	}
@@ -373,7 +384,7 @@ func (r *Rooms) close(c *Conference) bool {
 }
 
 func (r *Rooms) remove(c *Conference) {
-	delete(r.rooms, c.jid)
+	delete(r.rooms, c.JID)
 	delete(r.byID, c.id)
 	r.changed.remove(c)
 	if n := r.openedFrom[c.openedFrom]; n > 1 {

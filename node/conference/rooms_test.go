@@ -87,7 +87,7 @@ func TestChannelPassword(t *testing.T) {
 		b.join()
 		var id, pwd string
 		for conf, c := range r.rooms.byID {
-			id, pwd = conf, c.participants.channelAccess.passwords[a.id]
+			id, pwd = conf, c.channelAccess.passwords[a.id]
 		}
 		for _, try := range []struct {
 			conf, endpoint, pwd string

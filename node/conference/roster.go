@@ -1,40 +1,70 @@
 package conference
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// roster indexes everybody in the room. All parts read it. Only [sessions] adds and removes local participants, and
+// roster indexes everybody in the room. All parts read it. Only [locals] adds and removes local participants, and
 // only [remotes] remote ones.
 type roster struct {
+	self   identity.Name
 	local  map[room.EndpointID]*participant
 	byJID  map[string]*participant // the local participants by full JID
 	remote map[room.EndpointID]*remote
 	// callers are the streams for which the MUC is being called, by full JID. They need not be occupants, and the MUC
 	// refers to them by JID alone: in replies, and when it asks for their rights.
 	callers map[string]Session
+	away    map[*participant]bool // the local participants who are in a breakout room or on their way
+	isEmpty bool                  // the MUC has no local occupant
+
+	// [connectivity] maintains the rest.
+	lost             map[room.EndpointID]bool // as last sent to the local clients
+	unreachableSince map[identity.Name]time.Time
+	orphans          map[room.EndpointID]time.Time // occupants that their node no longer has, and since when
 }
 
-func newRoster() *roster {
+func newRoster(self identity.Name) *roster {
 	return &roster{
-		local:   make(map[room.EndpointID]*participant),
-		byJID:   make(map[string]*participant),
-		remote:  make(map[room.EndpointID]*remote),
-		callers: make(map[string]Session),
+		self: self, isEmpty: true,
+		away:             make(map[*participant]bool),
+		lost:             make(map[room.EndpointID]bool),
+		unreachableSince: make(map[identity.Name]time.Time),
+		local:            make(map[room.EndpointID]*participant),
+		byJID:            make(map[string]*participant),
+		remote:           make(map[room.EndpointID]*remote),
+		callers:          make(map[string]Session),
 	}
+}
+
+func (r *roster) IsLocal(id room.EndpointID) bool { return r.local[id] != nil }
+
+func (r *roster) Remote(id room.EndpointID) (identity.Name, *sfu.Remote) {
+	if p := r.remote[id]; p != nil {
+		return p.node, p.media
+	}
+	return "", nil
 }
 
 // size returns the number of participants at all nodes.
 func (r *roster) size() int { return len(r.local) + len(r.remote) }
 
-// isAway reports whether a participant is in a breakout room or on its way.
-func (r *roster) isAway(id room.EndpointID) bool {
+func (r *roster) IsAway(id room.EndpointID) bool {
 	return r.local[id] != nil && r.local[id].isAway() || r.remote[id] != nil && r.remote[id].away
+}
+
+func (r *roster) noteAway(p *participant) {
+	if delete(r.away, p); p.isAway() {
+		r.away[p] = true
+	}
 }
 
 // isChatOnly reports whether a participant has no media.
@@ -57,10 +87,9 @@ func (r *roster) present() (n int) {
 	return n
 }
 
-// isReached reports whether any participant with media is here, or has been served by its node within the timeout.
-func (r *roster) isReached(now time.Time, unservedSince func(room.EndpointID, identity.Name) time.Time, timeout time.Duration) bool {
+func (r *roster) IsReached(now time.Time, timeout time.Duration) bool {
 	for id, remote := range r.remote {
-		if since := unservedSince(id, remote.node); !remote.chatOnly && (since.IsZero() || now.Sub(since) < timeout) {
+		if since := r.unservedSince(id, remote.node); !remote.chatOnly && (since.IsZero() || now.Sub(since) < timeout) {
 			return true
 		}
 	}
@@ -122,7 +151,38 @@ func (r *roster) broadcast(except *participant, m bridge.Message) {
 // earliestOf returns the earliest of a deadline that each local participant has.
 func (r *roster) earliestOf(deadline func(*participant) time.Time) (next time.Time) {
 	for _, p := range r.local {
-		next = earliest(next, deadline(p))
+		next = part.Earliest(next, deadline(p))
 	}
 	return next
+}
+
+// lostCount returns how many of those who are in this room have lost their connection.
+func (r *roster) lostCount() (n int) {
+	for id := range r.lost {
+		if !r.IsAway(id) && !r.isChatOnly(id) {
+			n++
+		}
+	}
+	return n
+}
+
+// hasUnserved reports whether unservedSince can return a time for anybody.
+func (r *roster) hasUnserved() bool { return len(r.unreachableSince)+len(r.orphans) > 0 }
+
+// unservedSince returns since when no reachable node has served a remote participant, or the zero time if one does.
+func (r *roster) unservedSince(id room.EndpointID, node identity.Name) time.Time {
+	return cmp.Or(r.orphans[id], r.unreachableSince[node])
+}
+
+func (r *roster) OccupiedNodes() []identity.Name {
+	var nodes []identity.Name
+	if len(r.local) > 0 {
+		nodes = append(nodes, r.self)
+	}
+	for id, p := range r.remote {
+		if r.orphans[id].IsZero() && !slices.Contains(nodes, p.node) {
+			nodes = append(nodes, p.node)
+		}
+	}
+	return nodes
 }

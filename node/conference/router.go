@@ -45,7 +45,7 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 		st.Set("to", found.JID.String())
 		r.routeToMeeting(s, st, found.JID.Bare().String(), names)
 	case isLobby:
-		r.post(s, st, main, func(c *Conference, now time.Time) { c.participants.lobby.handleStanza(now, s, st) })
+		r.post(s, st, main, func(c *Conference, now time.Time) { c.lobby.handleStanza(now, s, st) })
 	case to == "focus."+domain || strings.HasPrefix(to, "focus."+domain+"/"):
 		if r.refuseRequest(s, st) {
 			return
@@ -110,7 +110,7 @@ func (r *Router) routeToModule(s Session, st *stanza.Element, names mapper.Mappe
 func (r *Router) routeToMeeting(s Session, st *stanza.Element, room string, names mapper.Mapper) {
 	switch main, place := names.Main(room); {
 	case place != "" && isJoin(st):
-		r.post(s, st, main, func(c *Conference, now time.Time) { c.participants.breakouts.enter(now, s, st, place) })
+		r.post(s, st, main, func(c *Conference, now time.Time) { c.breakouts.enter(now, s, st, place) })
 	case place != "" && muc.IsAdministration(st):
 		r.routeToRoom(s, st, main)
 	default:
@@ -119,7 +119,7 @@ func (r *Router) routeToMeeting(s Session, st *stanza.Element, room string, name
 }
 
 func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
-	r.post(s, st, room, func(c *Conference, now time.Time) { c.participants.sessions.handleStanza(now, s, st) })
+	r.post(s, st, room, func(c *Conference, now time.Time) { c.sessions.handleStanza(now, s, st) })
 }
 
 // post queues the event that handles a stanza, or refuses the stanza.

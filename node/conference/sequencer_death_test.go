@@ -83,14 +83,14 @@ func TestCommandIsResentAfterALinkFailure(t *testing.T) {
 		c.nodes[1].onLoop(func(in *Conference) {
 			now := time.Now()
 			in.linkDown(now, c.nodes[0].mesh.Name())
-			in.replication.commands.Tick(now)
-			for _, cmd := range in.replication.commands.pending {
+			in.commands.Tick(now)
+			for _, cmd := range in.commands.pending {
 				if len(cmd.sentTo) != 2 || !cmd.inFlight {
 					t.Errorf("sent to %v, in flight: %v", cmd.sentTo, cmd.inFlight)
 				}
 			}
-			if len(in.replication.commands.pending) != 1 {
-				t.Errorf("%d commands are pending", len(in.replication.commands.pending))
+			if len(in.commands.pending) != 1 {
+				t.Errorf("%d commands are pending", len(in.commands.pending))
 			}
 		})
 		wait(time.Second)

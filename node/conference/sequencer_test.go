@@ -23,7 +23,7 @@ func (n *clusterNode) onLoop(f func(c *Conference)) {
 
 // sequencer returns the room's sequencer as this node sees it.
 func (n *clusterNode) sequencer() (name identity.Name) {
-	n.onLoop(func(c *Conference) { name = c.replica.Sequencer() })
+	n.onLoop(func(c *Conference) { name = c.Replica.Sequencer() })
 	return name
 }
 

@@ -1,11 +1,13 @@
 package conference
 
 import (
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // Snapshot calls each with the records of resumable participants: the state from which another node would continue if
@@ -23,7 +25,7 @@ func (r *Rooms) Snapshot(all bool, also []string, each func(*session.Participant
 		}
 	}
 	forced := func(p *participant) bool { return all || requested[p.jid] }
-	snapshot := func(c *Conference, _ time.Time) { c.participants.standby.snapshot(c.roster.local, forced, each) }
+	snapshot := func(c *Conference, _ time.Time) { c.standby.snapshot(c.roster.local, forced, each) }
 	changed := r.changed.take()
 	if all {
 		for _, c := range r.rooms {
@@ -73,19 +75,18 @@ const (
 
 // standby produces the records that the participants' standby nodes keep.
 type standby struct {
-	*env
-	roster  *roster
-	catchUp interface {
-		currentView() roomView
-		hasOwnView(*participant) bool
-		exportOccupancy(*participant, roomView) (session.Occupancy, bool)
-	}
-	visitors interface {
-		membership(*participant) *session.Membership
-	}
-	postReadOnly func(task) // runs on the loop, after the events that are queued now
+	*core
+	part.Base
+	catchUp  *catchUp
+	visitors *visitors
 
 	debtUntil time.Time // when the records pushed so far are paid off
+}
+
+func (s *standby) StateChanged(now time.Time, keys []string) {
+	if slices.ContainsFunc(s.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(keys, key) }) {
+		s.pushRecords(now, nil) // with an older record, occupants would face the new restriction after a crash
+	}
 }
 
 // pushRecords updates the standbys after a join or a new restriction, ahead of the next periodic snapshot. A crash in
@@ -123,7 +124,7 @@ func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced fun
 			received[p] = stream.Received
 		}
 	}
-	s.postReadOnly(func(now time.Time) {
+	s.mailbox.PutReadOnly(func(_ *Conference, now time.Time) {
 		view := s.catchUp.currentView()
 		for p, count := range received {
 			if forced(p) {
@@ -157,7 +158,7 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 		return nil
 	}
 	record := &session.Participant{
-		Room: s.jid, Endpoint: p.endpoint, Epoch: p.epoch, Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
+		Room: s.JID, Endpoint: p.endpoint, Epoch: p.epoch, Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
 		Main: s.visitors.membership(p),
 	}
 	if p.transport != nil && p.focus.Active() {

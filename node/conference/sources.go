@@ -7,25 +7,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // localSources keeps the SFU and the other nodes informed of what the local participants send.
 type localSources struct {
-	muc     *muc.Room
-	sfu     *sfu.Room
-	roster  *roster
-	effects effectSink
-	state   interface{ publish(time.Time, *participant) }
+	*core
 }
 
 // set replaces p's sources with those that it has signalled. The SFU and the other nodes do not learn of those that
 // a room module vetoes.
 func (l *localSources) set(now time.Time, p *participant, signalled []room.Source) {
 	p.setSources(signalled)
-	p.forwarded = l.muc.AllowedSources(string(p.endpoint), p.sources)
-	l.effects.applySFU(now, l.sfu.SetSources(now, p.endpoint, p.forwarded))
-	l.state.publish(now, p)
+	p.forwarded = l.MUC.AllowedSources(string(p.endpoint), p.sources)
+	l.Effects.ApplySFU(now, l.SFU.SetSources(now, p.endpoint, p.forwarded))
+	l.publish(now, p)
 }
 
 // setVideoType applies the video type that p reports for one of its sources. The bridge channel may be faster than the

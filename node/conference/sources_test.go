@@ -40,7 +40,7 @@ func (c *client) onLoop(f func(conf *Conference, now time.Time, p *participant))
 
 func (c *client) sendBridge(m bridge.Message) {
 	c.onLoop(func(conf *Conference, now time.Time, p *participant) {
-		conf.participants.channels.handleMessage(now, p, m)
+		conf.channels.handleMessage(now, p, m)
 	})
 }
 
@@ -51,7 +51,7 @@ func (c *client) sendVideoType(suffix string, t bridge.VideoType) {
 // forwarded returns the video sources that the client is sent.
 func (c *client) forwarded() (names []room.SourceName) {
 	c.onLoop(func(conf *Conference, _ time.Time, _ *participant) {
-		for _, e := range conf.sfu.Describe(c.id) {
+		for _, e := range conf.SFU.Describe(c.id) {
 			if f, ok := e.(sfu.Forwarded); ok {
 				names = f.Sources
 			}
@@ -63,7 +63,7 @@ func (c *client) forwarded() (names []room.SourceName) {
 // microphones returns the audio sources that the client is sent.
 func (c *client) microphones() (names []room.SourceName) {
 	c.onLoop(func(conf *Conference, _ time.Time, _ *participant) {
-		for _, w := range conf.sfu.Subscriptions(c.id) {
+		for _, w := range conf.SFU.Subscriptions(c.id) {
 			if w.Source.Kind() == room.Audio {
 				names = append(names, w.Source)
 			}

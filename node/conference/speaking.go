@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -17,44 +18,34 @@ const speakingVersion = 5
 
 // speakers exchanges the active speakers and the dominant speaker with the other nodes.
 type speakers struct {
-	*env
-	sfu        *sfu.Room
-	replica    interface{ Sequencer() identity.Name }
-	roster     *roster
-	effects    effectSink
-	peers      *peers
-	recordings interface{ isCapturing() bool }
-	viewers    interface{ isFeeding() bool }
+	*core
+	part.Base
 
 	deciding bool // this node has announced a dominant speaker
 }
 
 func (s *speakers) announceSpeaking(sources []room.SourceName) {
-	for _, node := range s.peers.holders {
-		if s.peers.version(node) >= speakingVersion {
-			s.peers.send(node, wire.Speaking{Room: s.jid, Sources: sources})
-		}
-	}
+	s.Peers.Broadcast(speakingVersion, wire.Speaking{Room: s.JID, Sources: sources})
 }
 
 // handleSpeaking ignores sources that the sender does not serve: their participants may just have moved.
 func (s *speakers) handleSpeaking(now time.Time, from identity.Name, f wire.Speaking) {
 	served := slices.DeleteFunc(f.Sources, func(name room.SourceName) bool { return s.roster.checkServedBy(from, name.Endpoint()) != nil })
-	s.effects.applySFU(now, s.sfu.SetSpeaking(now, served))
+	s.Effects.ApplySFU(now, s.SFU.SetSpeaking(now, served))
 }
 
 // announceDominant makes this node's dominant speaker that of the whole room, if this node is the sequencer.
 func (s *speakers) announceDominant(e sfu.Dominant) {
-	if s.replica.Sequencer() == s.self {
-		s.peers.broadcast(wire.DominantSpeaker{Room: s.jid, Endpoint: e.Endpoint, Previous: e.Previous})
+	if s.Replica.Sequencer() == s.Self {
+		s.Peers.Broadcast(0, wire.DominantSpeaker{Room: s.JID, Endpoint: e.Endpoint, Previous: e.Previous})
 		s.deciding = true
 	}
 }
 
-// resignIfDeaf leaves the decision to the other nodes when the sequencer receives no audio, because all its clients
+// Tick leaves the decision to the other nodes when the sequencer receives no audio, because all its clients
 // are in breakout rooms or in the lobby.
-func (s *speakers) resignIfDeaf(time.Time) {
-	if !s.deciding || s.recordings.isCapturing() || s.viewers.isFeeding() {
+func (s *speakers) Tick(time.Time) {
+	if !s.deciding || len(s.Receivers) > 0 {
 		return
 	}
 	for _, p := range s.roster.local {
@@ -63,22 +54,22 @@ func (s *speakers) resignIfDeaf(time.Time) {
 		}
 	}
 	s.deciding = false
-	s.peers.broadcast(wire.DominantSpeaker{Room: s.jid})
+	s.Peers.Broadcast(0, wire.DominantSpeaker{Room: s.JID})
 }
 
 // handleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.
 func (s *speakers) handleDominant(now time.Time, from identity.Name, f wire.DominantSpeaker) {
-	if from == s.replica.Sequencer() {
-		s.effects.applySFU(now, s.sfu.SetDominant(now, f.Endpoint, f.Previous))
+	if from == s.Replica.Sequencer() {
+		s.Effects.ApplySFU(now, s.SFU.SetDominant(now, f.Endpoint, f.Previous))
 	}
 }
 
 // monitor subscribes to the unmuted microphones of a participant whose node is too old to announce its speakers.
 func (s *speakers) monitor(r *remote) {
-	old := s.peers.version(r.node) < speakingVersion
+	old := s.Peers.PeerVersion(r.node) < speakingVersion
 	for _, source := range r.occupant.Sources {
 		if source.Name.Kind() == room.Audio {
-			s.sfu.Monitor(source.Name, old && !isMutedIn(r.occupant.Presence, source.Name))
+			s.SFU.Monitor(source.Name, old && !isMutedIn(r.occupant.Presence, source.Name))
 		}
 	}
 }

@@ -3,6 +3,9 @@ package conference
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // statsInterval is how often round-trip times and packet counters are read.
@@ -34,16 +37,15 @@ func (p *packetCounters) add(r *receiver) {
 
 // stats feeds the clients' round-trip times and packet counts to the metrics, and the links' round-trip times to the SFU.
 type stats struct {
-	roster     *roster
-	packets    *packetCounters
-	roundTrips Histogram // may be nil
-	remotes    interface{ updateRTTs() }
-	exchange   interface{ updateRTTs() }
+	*core
+	part.Base
+	remotes  *remotes
+	exchange *exchange.Exchange
 
 	collectedAt time.Time
 }
 
-func (s *stats) collect(now time.Time) {
+func (s *stats) Tick(now time.Time) {
 	if now.Sub(s.collectedAt) < statsInterval {
 		return
 	}
@@ -52,11 +54,11 @@ func (s *stats) collect(now time.Time) {
 		if !p.isConnected() {
 			continue
 		}
-		if rtt := p.media.RTT(); rtt > 0 && s.roundTrips != nil {
-			s.roundTrips.Observe(rtt.Seconds())
+		if rtt := p.media.RTT(); rtt > 0 && s.cfg.RoundTrips != nil {
+			s.cfg.RoundTrips.Observe(rtt.Seconds())
 		}
-		s.packets.add(p.media)
+		s.rooms.media.packets.add(p.media)
 	}
 	s.remotes.updateRTTs()
-	s.exchange.updateRTTs()
+	s.exchange.UpdateRTTs()
 }

@@ -24,9 +24,9 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 	if presented.Text == "" || !ts.access.mayEnter(jid) {
 		return muc.Claim{}, true
 	}
-	t, err := ts.authority.open(now, ts.jid, presented.Text)
+	t, err := ts.authority.open(now, ts.JID, presented.Text)
 	if err != nil {
-		ts.log.Debug("invalid room ticket", "error", err)
+		ts.Log.Debug("invalid room ticket", "error", err)
 		return muc.Claim{}, true
 	}
 	saved := t.Header.Read(ts.cfg.Modules.Schema)
@@ -42,7 +42,7 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 	mayRestore := last.Phase == wire.Running || last.Phase == wire.Closed && (t.Final || last.At.Clock().After(ts.authority.started))
 	isCurrent := mayRestore && ts.restore(now, t, last) || ts.isSameMeeting(saved) && !ts.meeting.isOver(now)
 	switch {
-	case isCurrent && t.Joined > room.FieldDestroyed.Get(ts.replica).At, !isCurrent && ts.reopen(now, jid, t, last):
+	case isCurrent && t.Joined > room.FieldDestroyed.Get(ts.Replica).At, !isCurrent && ts.reopen(now, jid, t, last):
 		return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: module.FieldPassword.Get(saved)}, true
 	case !isCurrent: // the seat keeps its rights in a meeting that a partition hides
 		return muc.Claim{Seat: t.Seat}, true
@@ -51,25 +51,25 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 }
 
 func (ts *tickets) isSameMeeting(saved room.Values) bool {
-	return room.FieldMeeting.Get(saved) == room.FieldMeeting.Get(ts.replica)
+	return room.FieldMeeting.Get(saved) == room.FieldMeeting.Get(ts.Replica)
 }
 
 // restore continues a meeting that a restart has interrupted. Whatever let the first ticket bring a meeting back, a newer
 // ticket of the same meeting corrects it. restore reports whether it has replaced the room's meeting.
 func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint) bool {
-	isOther, before := ts.replica.IsForeign(t.Header.Context), module.OutputSum(ts.replica)
+	isOther, before := ts.Replica.IsForeign(t.Header.Context), module.OutputSum(ts.Replica)
 	if isOther && !ts.authority.interrupted(now, t) {
 		return false
 	}
-	effects := ts.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
-	ts.effects.applyReplica(now, effects)
-	if sum := module.OutputSum(ts.replica); sum != before && last.At != 0 && sum != last.Sum {
-		ts.write(now, module.ForgetOutputs(now, ts.replica))
+	effects := ts.Replica.Restore(now, t.Header, t.Seniority, t.Provisional)
+	ts.Effects.ApplyReplica(now, effects)
+	if sum := module.OutputSum(ts.Replica); sum != before && last.At != 0 && sum != last.Sum {
+		ts.write(now, module.ForgetOutputs(now, ts.Replica))
 	}
 	if !isOther || len(effects) == 0 {
 		return false
 	}
-	ts.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.replica) != "")
+	ts.Log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.Replica) != "")
 	return true
 }
 
@@ -77,7 +77,7 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint)
 // hand. Unless that meeting has only just closed, they begin a history of their own, which yields to any meeting that a
 // partition hides. Recordings, the broadcast and the keys return only to a moderator, and only as the checkpoint has them.
 func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.Checkpoint) bool {
-	if _, owns := ts.muc.Admission().MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.count() > 0 || !ts.meeting.isFree(now) {
+	if _, owns := ts.MUC.Admission().MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.IsHolding() || !ts.meeting.isFree(now) {
 		return false
 	}
 	isClosed := last.Phase == wire.Closed
@@ -85,22 +85,22 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 		if t.Joined > t.Seniority || module.OutputSum(state) != last.Sum || !isClosed && ts.opening.isProvisional() {
 			writes = module.ForgetOutputs(now, state)
 		}
-		if ts.roster.size() > 0 && room.FieldMeeting.Get(state) == room.FieldMeeting.Get(ts.replica) { // the room has not closed
+		if ts.roster.size() > 0 && room.FieldMeeting.Get(state) == room.FieldMeeting.Get(ts.Replica) { // the room has not closed
 			return writes
 		}
-		reopened := room.Restoration{Term: ts.replica.Stamp(now), Seniority: t.Seniority, Meeting: room.FieldMeeting.Get(state)}
+		reopened := room.Restoration{Term: ts.Replica.Stamp(now), Seniority: t.Seniority, Meeting: room.FieldMeeting.Get(state)}
 		return append(writes, room.FieldRestored.Set(reopened))
 	}
 	values := t.Header.Read(ts.cfg.Modules.Schema)
 	if !isClosed || now.Sub(last.At.Clock()) >= maxReloadTime {
-		ts.effects.applyReplica(now, ts.replica.Found(now, values.With(corrections(values)...).With(room.FieldBegan.Set(0))))
+		ts.Effects.ApplyReplica(now, ts.Replica.Found(now, values.With(corrections(values)...).With(room.FieldBegan.Set(0))))
 		return true
 	}
-	if !ts.replica.Context().Covers(t.Header.Context) {
-		ts.effects.applyReplica(now, ts.replica.Resume(now, t.Header))
-		ts.muc.SetReopened()
+	if !ts.Replica.Context().Covers(t.Header.Context) {
+		ts.Effects.ApplyReplica(now, ts.Replica.Resume(now, t.Header))
+		ts.MUC.SetReopened()
 	}
-	return ts.isSameMeeting(values) && ts.write(now, corrections(ts.replica))
+	return ts.isSameMeeting(values) && ts.write(now, corrections(ts.Replica))
 }
 
 // write changes the room state before the ticket's holder joins, and reports whether it could.
@@ -108,7 +108,7 @@ func (ts *tickets) write(now time.Time, writes []room.Write) bool {
 	if len(writes) == 0 {
 		return true
 	}
-	ts.effects.applyReplica(now, ts.replica.TakeOver(now))
-	ts.effects.applyMUC(now, ts.muc.Write(now, writes...))
-	return ts.replica.MayWrite()
+	ts.Effects.ApplyReplica(now, ts.Replica.TakeOver(now))
+	ts.Effects.ApplyMUC(now, ts.MUC.Write(now, writes...))
+	return ts.Replica.MayWrite()
 }

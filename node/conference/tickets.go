@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference/ticket"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -25,75 +26,74 @@ type issuedTicket struct {
 
 // tickets issues and redeems the tickets of one room.
 type tickets struct {
-	*env
-	muc       *muc.Room
-	replica   *room.Replica
-	roster    *roster
-	effects   effectSink
+	*core
+	part.Base
+	access    *access
+	expected  *expectations
+	opening   *opening
+	meeting   *meeting
+	closing   *closing
 	authority *ticketAuthority // nil if the node issues no tickets
-	state     interface {
-		version() uint64
-		weightyVersion() uint64
-	}
-	access   interface{ mayEnter(jid string) bool }
-	sessions interface{ isStopping() bool }
-	expected interface{ count() int }
-	opening  interface{ isProvisional() bool }
-	meeting  *meeting
-	closing  *closing
 
-	// stateVersion is the version of the room state that tickets are issued for, and weightyVersion its weighty part.
-	stateVersion, weightyVersion uint64
-	debtUntil                    time.Time // when the tickets that were sent are paid off
+	// issuedState is the version of the room state that tickets are issued for, and issuedWeighty its weighty part.
+	issuedState, issuedWeighty uint64
+	debtUntil                  time.Time // when the tickets that were sent are paid off
 }
 
 func (ts *tickets) Next(time.Time) time.Time {
 	next := ts.roster.earliestOf(func(p *participant) time.Time { return p.ticket.renewAt })
-	if ts.stateVersion != ts.state.version() {
-		return earliest(next, ts.debtUntil.Add(-maxTicketDebt))
+	if ts.issuedState != ts.StateVersion {
+		return part.Earliest(next, ts.debtUntil.Add(-maxTicketDebt))
 	}
 	return next
 }
 
 // catchUp makes the next tickets those of the current room state.
 func (ts *tickets) catchUp() {
-	ts.stateVersion, ts.weightyVersion = ts.state.version(), ts.state.weightyVersion()
+	ts.issuedState, ts.issuedWeighty = ts.StateVersion, ts.weightyVersion
 }
 
 // Tick sends a new ticket to every holder whose ticket is out of date.
 func (ts *tickets) Tick(now time.Time) {
-	if ts.authority == nil || ts.sessions.isStopping() || len(ts.roster.local) == 0 {
+	if ts.authority == nil || ts.stopping || len(ts.roster.local) == 0 {
 		ts.catchUp()
 		return
 	}
-	if ts.weightyVersion != ts.state.weightyVersion() || ts.debtUntil.Sub(now) <= maxTicketDebt {
+	if ts.issuedWeighty != ts.weightyVersion || ts.debtUntil.Sub(now) <= maxTicketDebt {
 		ts.catchUp()
 	}
 	var state room.State
 	for _, p := range ts.roster.local {
 		last := &p.ticket
-		if last.version == ts.stateVersion+1 && !isDue(last.renewAt, now) {
+		if last.version == ts.issuedState+1 && !part.IsDue(last.renewAt, now) {
 			continue
 		}
-		claim, isHolder := ts.muc.NextClaim(string(p.endpoint))
+		claim, isHolder := ts.MUC.NextClaim(string(p.endpoint))
 		if !isHolder {
-			last.version = ts.stateVersion + 1
+			last.version = ts.issuedState + 1
 			continue
 		}
 		if state.Context == nil {
-			state = ts.replica.Save()
+			state = ts.Replica.Save()
 		}
 		t := &ticket.Ticket{
-			Issuer: ts.self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Header: state,
-			Provisional: (ts.authority.recentlyStarted(now) || ts.opening.isProvisional()) && ts.replica.IsRestorable(now) && ts.replica.Value(room.FieldRestored.Key) == "",
+			Issuer: ts.Self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Header: state,
+			Provisional: (ts.authority.recentlyStarted(now) || ts.opening.isProvisional()) && ts.Replica.IsRestorable(now) && ts.Replica.Value(room.FieldRestored.Key) == "",
 		}
-		if o, _ := ts.muc.Occupant(claim.Nick); o.Moderator() {
+		if o, _ := ts.MUC.Occupant(claim.Nick); o.Moderator() {
 			t.Seniority = claim.Joined
 		}
-		*last = issuedTicket{ts.stateVersion + 1, t, now.Add(ticket.Renewal)}
+		*last = issuedTicket{ts.issuedState + 1, t, now.Add(ticket.Renewal)}
 		cost := time.Duration(ts.send(p, *t)) * time.Second / ticketBytesPerSecond
 		ts.debtUntil = now.Add(max(ts.debtUntil.Sub(now), 0) + cost)
 	}
+}
+
+// Stop gives every holder a ticket of the current room state, marked as final.
+func (ts *tickets) Stop(now time.Time) {
+	ts.catchUp()
+	ts.Tick(now)
+	ts.issueFinal(now)
 }
 
 // issueFinal resends everybody's last ticket, marked to say that this node interrupts the meeting: the other nodes
@@ -110,8 +110,8 @@ func (ts *tickets) issueFinal(now time.Time) {
 
 // send returns the size of the stanza.
 func (ts *tickets) send(p *participant, t ticket.Ticket) int {
-	message := stanza.Envelope{Name: "message", From: ts.jid, To: p.jid}
-	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ticket.NewKey(ts.authority.primary()).Seal(ts.jid, t)).Bytes())
+	message := stanza.Envelope{Name: "message", From: ts.JID, To: p.jid}
+	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ticket.NewKey(ts.authority.primary()).Seal(ts.JID, t)).Bytes())
 	p.session.Send(b)
 	return len(b)
 }
@@ -129,11 +129,11 @@ func (ts *tickets) spend(now time.Time, p *participant, cause muc.Cause) {
 // RenewTickets sends every holder a new ticket, which outlasts the removal of the previous secret.
 func (r *Rooms) RenewTickets() {
 	r.postToAll(func(c *Conference, now time.Time) {
-		for _, p := range c.replication.tickets.roster.local {
+		for _, p := range c.roster.local {
 			if p.ticket.sent != nil {
 				p.ticket.version = 0
 			}
 		}
-		c.replication.tickets.Tick(now)
+		c.tickets.Tick(now)
 	})
 }

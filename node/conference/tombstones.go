@@ -22,7 +22,7 @@ func revivedTombstones(now time.Time, replica *room.Replica) []room.Tombstone {
 
 // keepTombstones is called with the lock held, by the loop of a closing room.
 func (r *Rooms) keepTombstones(c *Conference) {
-	list := revivedTombstones(time.Now(), c.replica)
+	list := revivedTombstones(time.Now(), c.Replica)
 	if len(list) == 0 || len(r.tombstones) >= r.cfg.MaxRooms {
 		return
 	}
@@ -46,6 +46,6 @@ func (r *Rooms) restoreTombstones(c *Conference) {
 	kept.expiry.Stop()
 	delete(r.tombstones, c.id)
 	for _, t := range kept.list {
-		c.replica.AddTombstone(t)
+		c.Replica.AddTombstone(t)
 	}
 }

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/route"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
@@ -14,10 +15,9 @@ const topologyInterval = 2 * time.Second
 // topology tells subscribed clients which node serves each participant, and which path its media takes to this node.
 // It reveals nothing about other rooms.
 type topology struct {
-	*env
-	roster   *roster
-	peers    *peers
-	exchange interface{ upstreamPaths() []route.Upstream }
+	*core
+	part.Base
+	exchange *exchange.Exchange
 }
 
 func (t *topology) subscribe(now time.Time, p *participant, active bool) {
@@ -35,7 +35,7 @@ func (t *topology) Next(time.Time) time.Time {
 func (t *topology) Tick(now time.Time) {
 	var encoded []byte
 	for _, p := range t.roster.local {
-		if !isDue(p.topologyAt, now) {
+		if !part.IsDue(p.topologyAt, now) {
 			continue
 		}
 		if p.channel == nil {
@@ -51,9 +51,9 @@ func (t *topology) Tick(now time.Time) {
 }
 
 func (t *topology) message() bridge.Topology {
-	nodes := append([]identity.Name{t.self}, t.peers.holders...)
+	nodes := append([]identity.Name{t.Self}, t.Peers.Holders...)
 	paths := make(map[string][]string)
-	for _, u := range t.exchange.upstreamPaths() {
+	for _, u := range t.exchange.UpstreamPaths() {
 		for _, n := range u.Path {
 			paths[string(u.Source)] = append(paths[string(u.Source)], string(n))
 			if !slices.Contains(nodes, n) { // a transit node does not hold the room
@@ -62,16 +62,16 @@ func (t *topology) message() bridge.Topology {
 		}
 	}
 	m := bridge.Topology{
-		Self: string(t.self), Nodes: []bridge.TopologyNode{}, Links: []bridge.TopologyLink{},
+		Self: string(t.Self), Nodes: []bridge.TopologyNode{}, Links: []bridge.TopologyLink{},
 		Participants: []bridge.TopologyParticipant{}, Sources: []bridge.TopologySource{},
 	}
 	view := t.cfg.Mesh.View()
 	for _, n := range nodes {
 		node := bridge.TopologyNode{Name: string(n), Region: view.Regions[n], State: "dead"}
-		if n == t.self || slices.Contains(view.Reachable, n) {
+		if n == t.Self || slices.Contains(view.Reachable, n) {
 			node.State = "alive"
 		}
-		if n == t.self {
+		if n == t.Self {
 			node.Region = t.cfg.Region
 		}
 		m.Nodes = append(m.Nodes, node)
@@ -88,9 +88,9 @@ func (t *topology) message() bridge.Topology {
 		if p.isAway() {
 			continue
 		}
-		m.Participants = append(m.Participants, bridge.TopologyParticipant{Endpoint: p.endpoint, Node: string(t.self)})
+		m.Participants = append(m.Participants, bridge.TopologyParticipant{Endpoint: p.endpoint, Node: string(t.Self)})
 		for _, s := range p.sources {
-			m.Sources = append(m.Sources, bridge.TopologySource{Name: s.Name, Path: []string{string(t.self)}})
+			m.Sources = append(m.Sources, bridge.TopologySource{Name: s.Name, Path: []string{string(t.Self)}})
 		}
 	}
 	for _, r := range t.roster.remote {

@@ -3,6 +3,8 @@ package conference
 import (
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 )
 
 func TestViewersAreCountedOverAllNodes(t *testing.T) {
@@ -21,7 +23,7 @@ func TestViewersAreCountedOverAllNodes(t *testing.T) {
 				c.nodes[node].spectate("")
 			}
 		}
-		want("at first", 15, 2*viewerCountInterval+time.Second)
+		want("at first", 15, 2*broadcast.CountInterval+time.Second)
 		late := c.nodes[1].client()
 		late.join()
 		wait(100 * time.Millisecond)
@@ -29,7 +31,7 @@ func TestViewersAreCountedOverAllNodes(t *testing.T) {
 			t.Errorf("a latecomer is told %+v", got)
 		}
 		c.kill(c.nodes[3])
-		want("after a node has died", 7, viewerCountLifetime+viewerCountInterval)
+		want("after a node has died", 7, broadcast.CountLifetime+broadcast.CountInterval)
 
 		host.commandBroadcast("stop")
 		told := guest.broadcastView().messages

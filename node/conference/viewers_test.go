@@ -14,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/media/opus"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -22,7 +23,7 @@ import (
 
 // spectator is a viewer without a transport.
 type spectator struct {
-	*Admission
+	*broadcast.Admission
 	shown atomic.Pointer[string] // the end of the last video packet
 	noise atomic.Int64           // audio packets
 }
@@ -47,7 +48,7 @@ func (s *spectator) isRevoked() bool { return s.Revoked().Err() != nil }
 
 func (r *rig) spectate(person string) *spectator {
 	r.t.Helper()
-	a, err := r.rooms.Watch(r.t.Context(), testRoom, Viewer{Person: person})
+	a, err := r.rooms.Watch(r.t.Context(), testRoom, broadcast.Viewer{Person: person})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func (r *rig) spectate(person string) *spectator {
 
 func (r *rig) wantNoViewer(want error) {
 	r.t.Helper()
-	if _, err := r.rooms.Watch(r.t.Context(), testRoom, Viewer{}); !errors.Is(err, want) {
+	if _, err := r.rooms.Watch(r.t.Context(), testRoom, broadcast.Viewer{}); !errors.Is(err, want) {
 		r.t.Errorf("a viewer got %v, want %v", err, want)
 	}
 }
@@ -209,11 +210,11 @@ func TestIsolatedNodeSendsItsViewersAway(t *testing.T) {
 		c.at(0).commandBroadcast("start")
 		isolated, other := c.nodes[1].spectate(""), c.nodes[2].spectate("")
 		c.net.Partition(sites(c.nodes[1:2]), sites([]*clusterNode{c.nodes[0], c.nodes[2]}))
-		wait(viewerIsolationTimeout / 2)
+		wait(broadcast.IsolationTimeout / 2)
 		if isolated.isRevoked() {
 			t.Error("a viewer does not outlast a short outage")
 		}
-		wait(2 * viewerIsolationTimeout)
+		wait(2 * broadcast.IsolationTimeout)
 		if !isolated.isRevoked() || other.isRevoked() {
 			t.Errorf("revoked at the isolated node: %t, at the other: %t", isolated.isRevoked(), other.isRevoked())
 		}
@@ -240,13 +241,13 @@ func TestNewLoginRulesApplyToViewers(t *testing.T) {
 		if !guest.isRevoked() || user.isRevoked() {
 			t.Errorf("revoked of the guest: %t, of the user: %t", guest.isRevoked(), user.isRevoked())
 		}
-		r.wantNoViewer(ErrViewerLogin)
+		r.wantNoViewer(broadcast.ErrLogin)
 	})
 }
 
 func TestEncryptedMeetingHasNoViewers(t *testing.T) {
 	inBubble(t, func(_ *testing.T, r *rig) {
 		r.client().joinWithCheck(ourCheck).commandBroadcast("start")
-		r.wantNoViewer(ErrEncrypted)
+		r.wantNoViewer(broadcast.ErrEncrypted)
 	})
 }

@@ -282,7 +282,7 @@ func (w *wan) meet(nodes ...int) {
 		w.tap(v, v.rig.transport(v.client))
 		v.rig.transport(v.client).to.Connected()
 		w.must(v.rig.rooms.post(testRoom, false, func(c *Conference, now time.Time) {
-			c.participants.channels.handleMessage(now, c.roster.local[v.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 180 << v.layer, MaxFrameRate: -1}})
+			c.channels.handleMessage(now, c.roster.local[v.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 180 << v.layer, MaxFrameRate: -1}})
 		}))
 	}
 	w.keyframes[0] = true
@@ -439,7 +439,7 @@ func (w *wan) path(node int) (path []int) {
 			if string(s.Name) != string(w.sender.id)+"-v0" {
 				continue
 			}
-			topology := c.participants.topology.message()
+			topology := c.topology.message()
 			if !slices.ContainsFunc(topology.Sources, func(o bridge.TopologySource) bool { return o.Name == s.Name && slices.Equal(o.Path, s.Path) }) {
 				w.t.Errorf("node %d: the topology lacks the path %v", node, s.Path)
 			}

@@ -9,9 +9,9 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
 
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -47,7 +47,7 @@ func newPlayer(session *rtc.Session, audio, video rtc.Media) (*player, error) {
 }
 
 // serve sends the broadcast from the end of the handshake to the end of the session or the admission.
-func (p *player) serve(admission *conference.Admission, drained <-chan struct{}) {
+func (p *player) serve(admission *broadcast.Admission, drained <-chan struct{}) {
 	defer admission.Release()
 	defer p.session.Close()
 	await := func(event <-chan struct{}) bool {

@@ -22,14 +22,14 @@ import (
 	"net/url"
 	"regexp"
 
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Rooms are the conferences of this node.
 type Rooms interface {
-	Watch(ctx context.Context, jid string, v conference.Viewer) (*conference.Admission, error)
+	Watch(ctx context.Context, jid string, v broadcast.Viewer) (*broadcast.Admission, error)
 }
 
 // Login verifies tokens.
@@ -56,7 +56,7 @@ func (s Service) Accept(ctx context.Context, session *rtc.Session) error {
 	if err != nil {
 		return askForLogin(ctx, "the login token is not valid")
 	}
-	admission, err := s.Rooms.Watch(ctx, session.Room, conference.Viewer{Person: person, Secret: secret, Network: session.Network()})
+	admission, err := s.Rooms.Watch(ctx, session.Room, broadcast.Viewer{Person: person, Secret: secret, Network: session.Network()})
 	if err != nil {
 		return refusalOf(ctx, err, person)
 	}
@@ -85,14 +85,14 @@ func splitBearer(bearer string) (token, secret string) {
 
 func refusalOf(ctx context.Context, err error, person string) error {
 	switch {
-	case errors.Is(err, conference.ErrViewerLogin) && person == "":
+	case errors.Is(err, broadcast.ErrLogin) && person == "":
 		return askForLogin(ctx, "the broadcast needs a login")
-	case errors.Is(err, conference.ErrViewerLogin):
-		return rtc.Refuse(http.StatusForbidden, conference.ErrViewerLogin.Error())
-	case errors.Is(err, conference.ErrEncrypted):
-		return rtc.Refuse(http.StatusForbidden, conference.ErrEncrypted.Error())
-	case errors.Is(err, conference.ErrThrottled):
-		return rtc.Refuse(http.StatusTooManyRequests, conference.ErrThrottled.Error())
+	case errors.Is(err, broadcast.ErrLogin):
+		return rtc.Refuse(http.StatusForbidden, broadcast.ErrLogin.Error())
+	case errors.Is(err, broadcast.ErrEncrypted):
+		return rtc.Refuse(http.StatusForbidden, broadcast.ErrEncrypted.Error())
+	case errors.Is(err, broadcast.ErrThrottled):
+		return rtc.Refuse(http.StatusTooManyRequests, broadcast.ErrThrottled.Error())
 	case errors.Is(err, module.ErrViewerKey):
 		return rtc.Refuse(http.StatusUnauthorized, module.ErrViewerKey.Error())
 	case errors.Is(err, module.ErrNoBroadcast):

@@ -10,8 +10,8 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
 
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 )
 
 func TestSplitBearer(t *testing.T) {
@@ -40,7 +40,7 @@ func statusOf(err error) int {
 }
 
 func TestEncryptedMeetingIsForbidden(t *testing.T) {
-	if got := statusOf(refusalOf(t.Context(), fmt.Errorf("admit: %w", conference.ErrEncrypted), "")); got != http.StatusForbidden {
+	if got := statusOf(refusalOf(t.Context(), fmt.Errorf("admit: %w", broadcast.ErrEncrypted), "")); got != http.StatusForbidden {
 		t.Errorf("the status is %d", got)
 	}
 }

@@ -1,4 +1,4 @@
-package conference
+package exchange
 
 import (
 	"sync"
@@ -36,27 +36,27 @@ func (r *relay) Send(source room.SourceName, encoding int, class sfu.Class, pack
 // feedbackSink takes the RTCP feedback for one subscription of another node.
 type feedbackSink struct {
 	*hop
-	relay      *relay
-	supervisor *supervisor
+	relay   *relay
+	contain func()
 }
 
 func (s *feedbackSink) Packet(encoding int, packet []byte, arrived time.Time) {
-	defer s.supervisor.contain()
+	defer s.contain()
 	s.relay.media.Feedback(s.source, encoding, packet, arrived)
 }
 
 // handleSubscribe answers another node's subscription.
-func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Subscribe) error {
+func (x *Exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Subscribe) error {
 	transit := route.FromSubscribe(f).Transit()
 	if transit != "" {
 		if !x.mayForward(transit) {
 			x.handleUnsubscribe(now, from, wire.Unsubscribe{Sub: f.Sub})
-			x.mesh.Send(from, wire.Subscribed{Room: x.room, Sub: f.Sub, Code: wire.CodeNoRoute})
+			x.mesh.Send(from, wire.Subscribed{Room: x.room.JID, Sub: f.Sub, Code: wire.CodeNoRoute})
 			return nil
 		}
 		x.mesh.Prime(transit, from)
 	}
-	answer, changes, err := x.serving.Subscribe(now, from, f, x.origin, x.subscriptions.Admit)
+	answer, changes, err := x.serving.Subscribe(now, from, f, x.Origin, x.subscriptions.Admit)
 	if route.FromSubscribe(f).Via == x.self {
 		x.routing.invalidate() // this node's own route and backup depend on its subscribers
 	}
@@ -65,7 +65,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 		if r == nil {
 			r = &relay{node: from, hops: make(map[uint32]*hop)}
 			x.relays[from] = r
-			r.media = x.sfu.JoinRelay(now, string(from), r)
+			r.media = x.room.SFU.JoinRelay(now, string(from), r)
 			r.media.SetCarrierRetransmits(x.mesh.PeerVersion(from) >= repairVersion)
 			r.media.SetForwardsSilence(x.mesh.PeerVersion(from) < talkspurtVersion)
 			r.media.SetWholeSVC(x.mesh.PeerVersion(from) < layoutVersion)
@@ -74,7 +74,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 		if r.hops[f.Sub] == nil { // otherwise this is a renewal
 			h := &hop{mesh: x.mesh, peer: from, sub: f.Sub, source: f.Source, transit: transit, redundant: x.routing.redundant(f.Source)}
 			r.hops[f.Sub] = h
-			x.mesh.AddFeedbackSink(from, f.Sub, &feedbackSink{h, r, x.host.supervisor})
+			x.mesh.AddFeedbackSink(from, f.Sub, &feedbackSink{h, r, x.room.Contain})
 		}
 	}
 	x.mesh.Send(from, answer)
@@ -82,19 +82,22 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 	return err
 }
 
-// origin returns the node that serves a source's participant.
-func (x *exchange) origin(s room.SourceName) (identity.Name, bool) {
-	node, _, ok := x.locate(s.Endpoint())
-	return node, ok
+// Origin returns the node that serves a source's participant.
+func (x *Exchange) Origin(s room.SourceName) (identity.Name, bool) {
+	if x.room.Roster.IsLocal(s.Endpoint()) {
+		return x.self, true
+	}
+	node, _ := x.room.Roster.Remote(s.Endpoint())
+	return node, node != ""
 }
 
-func (x *exchange) handleUnsubscribe(now time.Time, from identity.Name, f wire.Unsubscribe) {
+func (x *Exchange) handleUnsubscribe(now time.Time, from identity.Name, f wire.Unsubscribe) {
 	x.closeOutbound(from, f.Sub)
 	x.applyServing(now, x.serving.Unsubscribe(from, f))
 }
 
 // closeOutbound removes the hop of another node's subscription. It does not stop the SFU's forwarding.
-func (x *exchange) closeOutbound(node identity.Name, sub uint32) {
+func (x *Exchange) closeOutbound(node identity.Name, sub uint32) {
 	r := x.relays[node]
 	if r == nil {
 		return
@@ -105,7 +108,7 @@ func (x *exchange) closeOutbound(node identity.Name, sub uint32) {
 	}
 }
 
-func (x *exchange) applyServing(now time.Time, changes []route.Demand) {
+func (x *Exchange) applyServing(now time.Time, changes []route.Demand) {
 	for _, p := range changes {
 		r := x.relays[p.Node]
 		if r == nil {
@@ -117,14 +120,14 @@ func (x *exchange) applyServing(now time.Time, changes []route.Demand) {
 			r.bySource.Delete(p.Source)
 		}
 		if p.Single {
-			x.host.applySFU(now, x.sfu.SubscribeSingleEncoding(now, string(p.Node), p.Source, p.Heights[0]))
+			x.room.Effects.ApplySFU(now, x.room.SFU.SubscribeSingleEncoding(now, string(p.Node), p.Source, p.Heights[0]))
 		} else {
-			x.host.applySFU(now, x.sfu.Subscribe(now, string(p.Node), p.Source, p.Heights))
+			x.room.Effects.ApplySFU(now, x.room.SFU.Subscribe(now, string(p.Node), p.Source, p.Heights))
 		}
 	}
 }
 
-func (x *exchange) dropRelay(now time.Time, node identity.Name) {
+func (x *Exchange) dropRelay(now time.Time, node identity.Name) {
 	r := x.relays[node]
 	if r == nil {
 		return
@@ -133,10 +136,11 @@ func (x *exchange) dropRelay(now time.Time, node identity.Name) {
 	for sub := range r.hops {
 		x.mesh.RemoveFeedbackSink(node, sub)
 	}
-	x.host.applySFU(now, x.sfu.LeaveRelay(now, string(node)))
+	x.room.Effects.ApplySFU(now, x.room.SFU.LeaveRelay(now, string(node)))
 }
 
-func (x *exchange) updateRTTs() {
+// UpdateRTTs gives the SFU the round-trip times to the subscribers.
+func (x *Exchange) UpdateRTTs() {
 	for _, r := range x.relays {
 		r.media.SetRTT(x.mesh.RTT(r.node))
 	}

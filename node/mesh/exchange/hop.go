@@ -1,4 +1,4 @@
-package conference
+package exchange
 
 import (
 	"cmp"
@@ -10,8 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/conference/internal/replay"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange/replay"
 )
 
 // replayMargin plus one RTT covers the packets sent between a link failure and its detection, even if only one

@@ -1,4 +1,4 @@
-package conference
+package exchange
 
 import (
 	"slices"
@@ -18,8 +18,8 @@ type lingeringSource struct {
 	until  time.Time
 }
 
-// linger stops wanting the sources of a participant that moves here, but accepts the packets that are still in flight.
-func (x *exchange) linger(now time.Time, endpoint room.EndpointID) {
+// Linger stops wanting the sources of a participant that moves here, but accepts the packets that are still in flight.
+func (x *Exchange) Linger(now time.Time, endpoint room.EndpointID) {
 	var flowing []room.SourceName
 	for _, h := range x.inbound {
 		if h.source.Endpoint() == endpoint {
@@ -39,47 +39,36 @@ func (x *exchange) linger(now time.Time, endpoint room.EndpointID) {
 	}
 }
 
-func (x *exchange) nextLingerDeadline() (next time.Time) {
-	for _, l := range x.lingering {
-		next = earliest(next, l.until)
-	}
-	return next
-}
-
-func (x *exchange) expireLingering(now time.Time) {
-	x.endLingering(func(l lingeringSource) bool { return !now.Before(l.until) })
-}
-
-// stopLingering ends the lingering subscriptions of one participant at once.
-func (x *exchange) stopLingering(endpoint room.EndpointID) {
+// StopLingering ends the lingering subscriptions of one participant at once.
+func (x *Exchange) StopLingering(endpoint room.EndpointID) {
 	x.endLingering(func(l lingeringSource) bool { return l.source.Endpoint() == endpoint })
 }
 
-func (x *exchange) endLingering(matches func(lingeringSource) bool) {
+func (x *Exchange) endLingering(matches func(lingeringSource) bool) {
 	x.lingering = slices.DeleteFunc(x.lingering, func(l lingeringSource) bool {
 		if !matches(l) {
 			return false
 		}
-		if x.host.roster.remote[l.source.Endpoint()] == nil {
+		if _, media := x.room.Roster.Remote(l.source.Endpoint()); media == nil {
 			x.unsubscribe(l.source)
 		}
 		return true
 	})
 }
 
-// captureSubscriptions runs f and returns the subscriptions that it makes at the origin of their sources, instead of
+// CaptureSubscriptions runs f and returns the subscriptions that it makes at the origin of their sources, instead of
 // sending them. They travel with a participant that is handed over.
-func (x *exchange) captureSubscriptions(f func()) (captured []wire.Subscription) {
+func (x *Exchange) CaptureSubscriptions(f func()) (captured []wire.Subscription) {
 	x.captured = &captured
 	f()
 	x.captured = nil
 	return captured
 }
 
-// importSubscriptions serves the subscriptions that an arrival's former node has captured.
-func (x *exchange) importSubscriptions(now time.Time, from identity.Name, subscriptions []wire.Subscription) {
+// ImportSubscriptions serves the subscriptions that an arrival's former node has captured.
+func (x *Exchange) ImportSubscriptions(now time.Time, from identity.Name, subscriptions []wire.Subscription) {
 	for _, s := range subscriptions {
-		f := wire.Subscribe{Room: x.room, Sub: s.Sub, Source: s.Source, Height: s.Height, Heights: s.Heights, Path: []identity.Name{x.self, from}}
+		f := wire.Subscribe{Room: x.room.JID, Sub: s.Sub, Source: s.Source, Height: s.Height, Heights: s.Heights, Path: []identity.Name{x.self, from}}
 		if err := x.handleSubscribe(now, from, f); err != nil {
 			x.mesh.Misbehaved(from, err)
 		}

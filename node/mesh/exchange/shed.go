@@ -1,35 +1,36 @@
-package conference
+package exchange
 
 import (
 	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
 const (
-	// shedInterval is shorter than tickInterval, so that no tick skips it.
-	shedInterval = tickInterval - inboundTickInterval/2
+	// shedInterval is shorter than part.TickInterval, so that no tick skips it.
+	shedInterval = part.TickInterval - inboundTickInterval/2
 	// repairVersion is the first wire version whose links retransmit lost packets.
 	repairVersion = 5
 	// talkspurtVersion is the first wire version whose nodes close the gap that omitted audio leaves.
 	talkspurtVersion = 5
 )
 
-// shed fits what the room sends to each node into its share of the link.
-func (x *exchange) shed(now time.Time) {
+// Shed fits what the room sends to each node into its share of the link.
+func (x *Exchange) Shed(now time.Time) {
 	for _, r := range x.relays {
 		if now.Sub(r.allocatedAt) < shedInterval {
 			continue
 		}
 		r.allocatedAt = now
-		x.host.applySFU(now, x.sfu.Grant(now, r.media, x.allocate(now, r)))
+		x.room.Effects.ApplySFU(now, x.room.SFU.Grant(now, r.media, x.allocate(now, r)))
 	}
 }
 
 // allocate returns the room's steps for a node, or none if no link on the way to it is congested.
-func (x *exchange) allocate(now time.Time, r *relay) []shed.Step {
-	next, share := r.nextHop(), x.room
+func (x *Exchange) allocate(now time.Time, r *relay) []shed.Step {
+	next, share := r.nextHop(), x.room.JID
 	budget, firstLimited := x.mesh.Budget(next)
 	secondLimited := false
 	if next != r.node {
@@ -39,10 +40,10 @@ func (x *exchange) allocate(now time.Time, r *relay) []shed.Step {
 	if !firstLimited && !secondLimited {
 		return nil
 	}
-	steps := x.sfu.Demand(now, r.media)
+	steps := x.room.SFU.Demand(now, r.media)
 	var denied []shed.Step
 	if secondLimited { // steps that the second link sheds take no share of the first
-		x.mesh.AllocateVia(now, next, r.node, x.room, steps)
+		x.mesh.AllocateVia(now, next, r.node, x.room.JID, steps)
 		denied = slices.DeleteFunc(slices.Clone(steps), func(s shed.Step) bool { return s.Granted })
 		steps = slices.DeleteFunc(steps, func(s shed.Step) bool { return !s.Granted })
 	}

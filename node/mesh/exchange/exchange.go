@@ -1,4 +1,9 @@
-package conference
+// Package exchange carries one room's media between this node and the room's other holders: it subscribes to remote
+// sources while the SFU wants them, and serves the subscriptions of other nodes. cascade/route decides the paths.
+//
+// Each subscription is a hop, which sends over the direct link, through a transit node, or through its backup once the
+// link has failed. Packets bypass the conference's loop.
+package exchange
 
 import (
 	"fmt"
@@ -11,17 +16,19 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
-// exchange is the room's media between this node and the other holders: its subscriptions to remote sources, and theirs
-// to the sources here (cascade/route). The conference's loop calls it.
-type exchange struct {
+// inboundTickInterval replaces [part.TickInterval] while media arrives from other nodes: NACKs are sent at these ticks.
+const inboundTickInterval = 20 * time.Millisecond
+
+// Exchange is the part of a conference that trades media with other nodes. The conference's loop calls it.
+type Exchange struct {
+	part.Base
+	room *part.Room
 	self identity.Name
-	room string
 	mesh Mesh
-	sfu  *sfu.Room
-	host exchangeHost
 
 	subscriptions *route.Subscriptions
 	serving       *route.Serving
@@ -32,64 +39,51 @@ type exchange struct {
 	upstream  sync.Map
 	relays    map[identity.Name]*relay
 	lingering []lingeringSource
-	captured  *[]wire.Subscription // set during captureSubscriptions
+	captured  *[]wire.Subscription // set during CaptureSubscriptions
 }
 
-// exchangeHost is what an exchange needs of its conference.
-type exchangeHost struct {
-	roster        *roster
-	occupiedNodes func() []identity.Name
-	applySFU      func(time.Time, []sfu.Effect)
-	post          func(task)
-	supervisor    *supervisor // contains panics on the goroutines of links
-}
-
-func newExchange(self identity.Name, name string, mesh Mesh, r *sfu.Room, host exchangeHost) *exchange {
+// New returns an exchange without subscriptions.
+func New(r *part.Room, mesh Mesh) *Exchange {
+	self, name := r.Self, r.JID
 	serving := route.NewServing(self, name)
-	return &exchange{
-		self: self, room: name, mesh: mesh, sfu: r, host: host,
+	return &Exchange{
+		room: r, self: self, mesh: mesh,
 		subscriptions: route.NewSubscriptions(serving, mesh.NextSub), serving: serving,
 		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
 		wanted:  make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
 }
 
-// locate returns the node that serves a participant, and its SFU side if that is another node.
-func (x *exchange) locate(id room.EndpointID) (node identity.Name, media *sfu.Remote, ok bool) {
-	if x.host.roster.local[id] != nil {
-		return x.self, nil, true
+// IsReceiving reports whether this node has subscriptions at other nodes.
+func (x *Exchange) IsReceiving() bool { return len(x.inbound) > 0 }
+
+// IsRelaying reports whether this node is another node's relay or ingress.
+func (x *Exchange) IsRelaying() bool { return x.serving.Relaying() }
+
+// UpstreamPaths returns the path of every subscribed source.
+func (x *Exchange) UpstreamPaths() []route.Upstream { return x.subscriptions.Upstreams() }
+
+func (x *Exchange) Next(now time.Time) time.Time {
+	next := x.subscriptions.Next()
+	for _, l := range x.lingering {
+		next = part.Earliest(next, l.until)
 	}
-	if r := x.host.roster.remote[id]; r != nil {
-		return r.node, r.media, true
+	if x.IsReceiving() {
+		return part.Earliest(next, now.Add(inboundTickInterval))
 	}
-	return "", nil, false
+	return next
 }
 
-// receiving reports whether this node has subscriptions at other nodes.
-func (x *exchange) receiving() bool { return len(x.inbound) > 0 }
-
-// relaying reports whether this node is another node's relay or ingress.
-func (x *exchange) relaying() bool { return x.serving.Relaying() }
-
-// upstreamPaths returns the path of every subscribed source.
-func (x *exchange) upstreamPaths() []route.Upstream { return x.subscriptions.Upstreams() }
-
-func (x *exchange) Next(now time.Time) time.Time {
-	if x.receiving() {
-		return earliest(now.Add(inboundTickInterval), x.subscriptions.Next())
-	}
-	return x.subscriptions.Next()
-}
-
-func (x *exchange) Tick(now time.Time) {
+func (x *Exchange) Tick(now time.Time) {
 	x.applySubscriptions(x.subscriptions.Tick(now))
 	if !now.Before(x.routing.nextReroute) {
-		x.reroute(now)
+		x.Reroute(now)
 	}
+	x.endLingering(func(l lingeringSource) bool { return !now.Before(l.until) })
 }
 
-// handleFrame dispatches another node's frame about a subscription.
-func (x *exchange) handleFrame(now time.Time, from identity.Name, f wire.Frame) error {
+// HandleFrame dispatches another node's frame about a subscription.
+func (x *Exchange) HandleFrame(now time.Time, from identity.Name, f wire.Frame) error {
 	switch f := f.(type) {
 	case wire.Subscribe:
 		return x.handleSubscribe(now, from, f)
@@ -109,9 +103,9 @@ func (x *exchange) handleFrame(now time.Time, from identity.Name, f wire.Frame) 
 	return nil
 }
 
-// close ends all subscriptions and notifies the subscribers: their link stays up, so nothing else would make them look
+// Close ends all subscriptions and notifies the subscribers: their link stays up, so nothing else would make them look
 // for another route.
-func (x *exchange) close(now time.Time) {
+func (x *Exchange) Close(now time.Time) {
 	x.applySubscriptions(x.subscriptions.Close())
 	x.notifySubscribers(now, x.serving.Close(), nil)
 	for node := range x.relays {
@@ -122,22 +116,22 @@ func (x *exchange) close(now time.Time) {
 	}
 }
 
-// abandon is close after a panic. It calls none of the engines.
-func (x *exchange) abandon() {
+// Abandon is Close after a panic. It calls none of the engines.
+func (x *Exchange) Abandon() {
 	for sub, h := range x.inbound {
 		x.mesh.RemoveMediaSink(h.peer, sub)
-		x.mesh.Send(h.peer, wire.Unsubscribe{Room: x.room, Sub: sub})
+		x.mesh.Send(h.peer, wire.Unsubscribe{Room: x.room.JID, Sub: sub})
 	}
 	for node, r := range x.relays {
 		for sub := range r.hops {
 			x.mesh.RemoveFeedbackSink(node, sub)
-			x.mesh.Send(node, wire.Subscribed{Room: x.room, Sub: sub, Code: wire.CodeNoRoute})
+			x.mesh.Send(node, wire.Subscribed{Room: x.room.JID, Sub: sub, Code: wire.CodeNoRoute})
 		}
 	}
 }
 
-// linkDown ends the subscriptions to and from a node whose link is gone, except those through a transit node.
-func (x *exchange) linkDown(now time.Time, node identity.Name) {
+// LinkDown ends the subscriptions to and from a node whose link is gone, except those through a transit node.
+func (x *Exchange) LinkDown(now time.Time, node identity.Name) {
 	for sub, h := range x.inbound {
 		if h.peer == node && h.transit == "" {
 			x.closeInbound(sub)
@@ -159,9 +153,9 @@ func (x *exchange) linkDown(now time.Time, node identity.Name) {
 	}
 }
 
-// setWanted sets the heights in which a remote source is wanted here. No heights means not at all.
-func (x *exchange) setWanted(now time.Time, source room.SourceName, heights []int) {
-	node, media, _ := x.locate(source.Endpoint())
+// SetWanted sets the heights in which a remote source is wanted here. No heights means not at all.
+func (x *Exchange) SetWanted(now time.Time, source room.SourceName, heights []int) {
+	node, media := x.room.Roster.Remote(source.Endpoint())
 	if media == nil {
 		return
 	}
@@ -173,18 +167,18 @@ func (x *exchange) setWanted(now time.Time, source room.SourceName, heights []in
 	x.applySubscriptions(x.subscriptions.SetDemand(now, source, node, heights))
 }
 
-// participantMoved moves the subscriptions to a participant's sources to its new node.
-func (x *exchange) participantMoved(now time.Time, endpoint room.EndpointID, node identity.Name) {
+// ParticipantMoved moves the subscriptions to a participant's sources to its new node.
+func (x *Exchange) ParticipantMoved(now time.Time, endpoint room.EndpointID, node identity.Name) {
 	for source, heights := range x.wanted {
 		if source.Endpoint() == endpoint {
 			x.applySubscriptions(x.subscriptions.SetDemand(now, source, node, heights))
 		}
 	}
-	x.reroute(now)
+	x.Reroute(now)
 }
 
-// retainSources unsubscribes from the sources that a participant no longer has.
-func (x *exchange) retainSources(endpoint room.EndpointID, sources []room.Source) {
+// RetainSources unsubscribes from the sources that a participant no longer has.
+func (x *Exchange) RetainSources(endpoint room.EndpointID, sources []room.Source) {
 	removed := func(source room.SourceName) bool {
 		return source.Endpoint() == endpoint && !slices.ContainsFunc(sources, func(s room.Source) bool { return s.Name == source })
 	}
@@ -201,19 +195,19 @@ func (x *exchange) retainSources(endpoint room.EndpointID, sources []room.Source
 	}
 }
 
-func (x *exchange) unsubscribe(source room.SourceName) {
+func (x *Exchange) unsubscribe(source room.SourceName) {
 	x.applySubscriptions(x.subscriptions.Remove(source))
 }
 
 // applySubscriptions sends the frames of this node's subscriptions, and opens and closes their inbound hops.
-func (x *exchange) applySubscriptions(sends []route.Send) {
+func (x *Exchange) applySubscriptions(sends []route.Send) {
 	for _, s := range sends {
 		switch f := s.Frame.(type) {
 		case wire.Subscribe:
 			if via := route.FromSubscribe(f).Transit(); via != "" && x.mayForward(via) {
 				x.mesh.Prime(via, s.To)
 			}
-			if node, media, _ := x.locate(f.Source.Endpoint()); media != nil && x.inbound[f.Sub] == nil {
+			if node, media := x.room.Roster.Remote(f.Source.Endpoint()); media != nil && x.inbound[f.Sub] == nil {
 				x.openInbound(s.To, f, media)
 				if x.captured != nil && node == s.To { // it travels with its participant
 					*x.captured = append(*x.captured, wire.Subscription{Sub: f.Sub, Source: f.Source, Height: f.Height, Heights: f.Heights})
@@ -231,7 +225,7 @@ func (x *exchange) applySubscriptions(sends []route.Send) {
 	}
 }
 
-func (x *exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.Remote) {
+func (x *Exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.Remote) {
 	r := route.FromSubscribe(f)
 	if r.Via == peer {
 		x.prepareReversal(peer, f.Source)
@@ -245,7 +239,7 @@ func (x *exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.
 	x.mesh.AddMediaSink(peer, f.Sub, &mediaSink{hop: h, x: x, media: media})
 }
 
-func (x *exchange) closeInbound(sub uint32) {
+func (x *Exchange) closeInbound(sub uint32) {
 	h, ok := x.inbound[sub]
 	if !ok {
 		return
@@ -256,13 +250,13 @@ func (x *exchange) closeInbound(sub uint32) {
 }
 
 // upstreams returns the subscriptions of a source: two while its route changes. Only the old one has the older packets.
-func (x *exchange) upstreams(source room.SourceName) []*hop {
+func (x *Exchange) upstreams(source room.SourceName) []*hop {
 	v, _ := x.upstream.Load(source)
 	hops, _ := v.([]*hop)
 	return hops
 }
 
-func (x *exchange) setUpstreams(source room.SourceName, hops []*hop) {
+func (x *Exchange) setUpstreams(source room.SourceName, hops []*hop) {
 	if len(hops) == 0 {
 		x.upstream.Delete(source)
 	} else {
@@ -271,7 +265,7 @@ func (x *exchange) setUpstreams(source room.SourceName, hops []*hop) {
 }
 
 // handleSubscribed takes the reply to one of this node's subscriptions.
-func (x *exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Subscribed) error {
+func (x *Exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Subscribed) error {
 	if h, ok := x.inbound[f.Sub]; ok && h.peer == from && f.Code != wire.CodeOK {
 		x.closeInbound(f.Sub)
 	}
@@ -280,14 +274,14 @@ func (x *exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Su
 	return err
 }
 
-// feedback returns the destination of the SFU's RTCP feedback about remote sources.
-func (x *exchange) feedback() sfu.Upstream { return feedback{x} }
+// Feedback returns the destination of the SFU's RTCP feedback about remote sources.
+func (x *Exchange) Feedback() sfu.Upstream { return feedback{x} }
 
 // feedback sends RTCP feedback to the upstream nodes of a source. Any goroutine may call it.
-type feedback struct{ *exchange }
+type feedback struct{ x *Exchange }
 
 func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte) {
-	for _, h := range f.upstreams(source) {
+	for _, h := range f.x.upstreams(source) {
 		h.sendFeedback(encoding, compound)
 	}
 }
@@ -295,7 +289,7 @@ func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte
 // mediaSink takes the packets of one subscription. A link's goroutine calls it.
 type mediaSink struct {
 	*hop
-	x       *exchange
+	x       *Exchange
 	media   *sfu.Remote
 	arrived atomic.Bool
 }
@@ -311,7 +305,7 @@ func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	if len(packet) < 2 {
 		return
 	}
-	defer s.x.host.supervisor.contain()
+	defer s.x.room.Contain()
 	s.delivering.Store(true)
 	if 192 <= packet[1] && packet[1] <= 223 { // RTCP, by RFC 5761 section 4
 		if !s.superseded() {
@@ -320,7 +314,7 @@ func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
 		return
 	}
 	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
-		s.x.host.post(func(time.Time) { s.x.subscriptions.OnFirstPacket(arrived, s.sub) })
+		s.x.room.Post(func(time.Time) { s.x.subscriptions.OnFirstPacket(arrived, s.sub) })
 	}
 	s.media.RTP(string(s.peer), s.source, encoding, packet, arrived)
 }

@@ -1,7 +1,6 @@
-package conference
+package exchange
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -17,8 +16,8 @@ const (
 	// rerouteInterval is how often routes are adapted to link quality and the holders. A link failure is handled at
 	// once.
 	rerouteInterval = 500 * time.Millisecond
-	// handOffTimeout is how long a room without participants keeps relaying while its subscribers find other routes.
-	handOffTimeout = 5 * time.Second
+	// HandOffTimeout is how long a room without participants keeps relaying while its subscribers find other routes.
+	HandOffTimeout = 5 * time.Second
 )
 
 // routing is the current plan of an exchange.
@@ -33,14 +32,14 @@ type routing struct {
 func (r *routing) invalidate() { r.nextReroute = time.Time{} }
 
 // routes returns the routes from an origin, the preferred one first.
-func (x *exchange) routes(origin identity.Name) []route.Route {
+func (x *Exchange) routes(origin identity.Name) []route.Route {
 	if x.captured != nil { // these subscriptions travel with their participant, over the direct link
 		return []route.Route{{}}
 	}
 	routes, planned := x.routing.plans[origin]
 	if !planned {
-		holders := x.host.occupiedNodes()
-		x.mesh.Plan(x.room, func(n route.Network) {
+		holders := x.room.Roster.OccupiedNodes()
+		x.mesh.Plan(x.room.JID, func(n route.Network) {
 			n.Holders = holders
 			routes = x.routing.planner.Routes(time.Now(), n, origin)
 		})
@@ -49,9 +48,9 @@ func (x *exchange) routes(origin identity.Name) []route.Route {
 	return routes
 }
 
-// reroute adapts the subscriptions and their backups to the links.
-func (x *exchange) reroute(now time.Time) {
-	holders := x.host.occupiedNodes()
+// Reroute adapts the subscriptions and their backups to the links.
+func (x *Exchange) Reroute(now time.Time) {
+	holders := x.room.Roster.OccupiedNodes()
 	clear(x.routing.plans)
 	x.routing.planner.Retain(holders)
 	x.watchLinks(now)
@@ -64,7 +63,7 @@ func (x *exchange) reroute(now time.Time) {
 }
 
 // watchLinks moves the subscriptions of failed links to their backups, and back.
-func (x *exchange) watchLinks(now time.Time) {
+func (x *Exchange) watchLinks(now time.Time) {
 	for node, r := range x.relays {
 		up, rtt := x.mesh.Direct(node), x.mesh.RTT(node)
 		for _, h := range r.hops {
@@ -76,7 +75,7 @@ func (x *exchange) watchLinks(now time.Time) {
 	}
 }
 
-func (x *exchange) armBackups(holders []identity.Name) {
+func (x *Exchange) armBackups(holders []identity.Name) {
 	if len(x.inbound) == 0 {
 		return
 	}
@@ -92,7 +91,7 @@ func (x *exchange) armBackups(holders []identity.Name) {
 				return o.via
 			}
 		}
-		x.mesh.Plan(x.room, func(n route.Network) {
+		x.mesh.Plan(x.room.JID, func(n route.Network) {
 			n.Holders = holders
 			c.via = n.Backup(path, c.downstream, current)
 		})
@@ -102,7 +101,7 @@ func (x *exchange) armBackups(holders []identity.Name) {
 }
 
 // handleBackup takes the backup node that a peer names for its subscription.
-func (x *exchange) handleBackup(from identity.Name, f wire.Backup) error {
+func (x *Exchange) handleBackup(from identity.Name, f wire.Backup) error {
 	if f.Via == from || f.Via == x.self {
 		return fmt.Errorf("arm subscription %d of %s: the backup is one of its ends", f.Sub, from)
 	}
@@ -120,8 +119,8 @@ func (x *exchange) handleBackup(from identity.Name, f wire.Backup) error {
 	return nil
 }
 
-// disarmBackups ends the backups of a participant's sources through the node that has become their origin.
-func (x *exchange) disarmBackups(endpoint room.EndpointID, origin identity.Name) {
+// DisarmBackups ends the backups of a participant's sources through the node that has become their origin.
+func (x *Exchange) DisarmBackups(endpoint room.EndpointID, origin identity.Name) {
 	for _, r := range x.relays {
 		for _, h := range r.hops {
 			if h.source.Endpoint() == endpoint {
@@ -133,19 +132,19 @@ func (x *exchange) disarmBackups(endpoint room.EndpointID, origin identity.Name)
 
 // mayForward reports whether the room may pass through a node that a subscriber names. The subscriber may know other
 // binding rules.
-func (x *exchange) mayForward(via identity.Name) (allowed bool) {
-	x.mesh.Plan(x.room, func(n route.Network) { allowed = !n.Node(via).Forbidden })
+func (x *Exchange) mayForward(via identity.Name) (allowed bool) {
+	x.mesh.Plan(x.room.JID, func(n route.Network) { allowed = !n.Node(via).Forbidden })
 	return allowed
 }
 
 // handleRouted takes the path of a subscription at an ingress. The backup must avoid that path.
-func (x *exchange) handleRouted(from identity.Name, f wire.Routed) error {
+func (x *Exchange) handleRouted(from identity.Name, f wire.Routed) error {
 	x.routing.invalidate()
 	return x.subscriptions.HandleRouted(from, f)
 }
 
-// setSpeaker sends the dominant speaker's audio redundantly, through the backups too.
-func (x *exchange) setSpeaker(speaker room.EndpointID) {
+// SetSpeaker sends the dominant speaker's audio redundantly, through the backups too.
+func (x *Exchange) SetSpeaker(speaker room.EndpointID) {
 	x.routing.speaker = speaker
 	for _, r := range x.relays {
 		for _, h := range r.hops {
@@ -160,7 +159,7 @@ func (r *routing) redundant(source room.SourceName) bool {
 
 // prepareReversal precedes a subscription at a peer that itself gets the source from this node. If this node no longer
 // receives the source, the peer loses nothing by being dropped, and can then accept at once.
-func (x *exchange) prepareReversal(peer identity.Name, source room.SourceName) {
+func (x *Exchange) prepareReversal(peer identity.Name, source room.SourceName) {
 	if _, serves := x.serving.Sub(peer, source); !serves {
 		return
 	}
@@ -173,7 +172,7 @@ func (x *exchange) prepareReversal(peer identity.Name, source room.SourceName) {
 	x.notifySubscribers(time.Now(), ends, changes)
 }
 
-func (x *exchange) notifySubscribers(now time.Time, sends []route.Send, changes []route.Demand) {
+func (x *Exchange) notifySubscribers(now time.Time, sends []route.Send, changes []route.Demand) {
 	for _, s := range sends {
 		if f, ended := s.Frame.(wire.Subscribed); ended {
 			x.closeOutbound(s.To, f.Sub)
@@ -183,22 +182,8 @@ func (x *exchange) notifySubscribers(now time.Time, sends []route.Send, changes 
 	x.applyServing(now, changes)
 }
 
-// AwaitHandOff returns when no other node uses this one as its relay or ingress and others have taken over its
-// recordings, after five seconds at the latest.
-func (r *Rooms) AwaitHandOff(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, handOffTimeout)
-	defer cancel()
-	for slices.ContainsFunc(r.Reports(ctx), func(room Report) bool { return room.Relaying || room.Recording }) {
-		select {
-		case <-time.After(tickInterval):
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// handingOff reports whether an empty room must stay open for the peers that it relays to.
-func (x *exchange) handingOff(now time.Time, empty bool) bool {
+// IsHandingOff reports whether an empty room must stay open for the peers that it relays to.
+func (x *Exchange) IsHandingOff(now time.Time, empty bool) bool {
 	if !empty {
 		x.routing.emptySince = time.Time{}
 		return false
@@ -206,12 +191,12 @@ func (x *exchange) handingOff(now time.Time, empty bool) bool {
 	if x.routing.emptySince.IsZero() {
 		x.routing.emptySince = now
 	}
-	return x.receiving() && x.relaying() && now.Sub(x.routing.emptySince) < handOffTimeout
+	return x.IsReceiving() && x.IsRelaying() && now.Sub(x.routing.emptySince) < HandOffTimeout
 }
 
-// confine silences the subscriptions that leave the room's area. Routing keeps a subscription until it has a better one,
+// Confine silences the subscriptions that leave the room's area. Routing keeps a subscription until it has a better one,
 // and the frame that would end it may have no permitted path.
-func (x *exchange) confine(area binding.Area) {
+func (x *Exchange) Confine(area binding.Area) {
 	confine := func(hops map[uint32]*hop) {
 		for _, h := range hops {
 			h.mu.Lock()

@@ -1,0 +1,67 @@
+// Package part is the seam between a conference (node/conference) and its parts. It is an engine.
+//
+// A [Part] is one job of a room at this node, such as its recordings. The conference lists each part once, and calls it
+// from its event loop only. A part reaches the conference through a [Room], so it can live in the package of its subject.
+package part
+
+import "time"
+
+// TickInterval is how often the parts run while media flows.
+const TickInterval = 100 * time.Millisecond
+
+// Part is what a conference calls.
+type Part interface {
+	// Next returns when Tick has work to do, or the zero time if it needs no wake-up.
+	Next(now time.Time) time.Time
+	// Tick does what is due. The loop calls it after every batch of events, whatever Next returned.
+	Tick(now time.Time)
+	// StateChanged is called with the changed keys of the room state, after the MUC has applied them.
+	StateChanged(now time.Time, keys []string)
+	// IsHolding reports whether the part keeps this node in the room without a participant.
+	IsHolding() bool
+	// Stop is called when the node stops, before the participants are removed.
+	Stop(now time.Time)
+	// Abandon releases what the part holds after a panic. It must call none of the engines.
+	Abandon()
+}
+
+// Base is a Part that does nothing. Parts embed it.
+type Base struct{}
+
+func (Base) Next(time.Time) time.Time         { return time.Time{} }
+func (Base) Tick(time.Time)                   {}
+func (Base) StateChanged(time.Time, []string) {}
+func (Base) IsHolding() bool                  { return false }
+func (Base) Stop(time.Time)                   {}
+func (Base) Abandon()                         {}
+
+// Timer returns a Part for the timers of an engine, or for a second timed job of a part. next may be nil.
+func Timer(next func() time.Time, tick func(now time.Time)) Part {
+	return &timer{next: next, tick: tick}
+}
+
+type timer struct {
+	Base
+	next func() time.Time
+	tick func(now time.Time)
+}
+
+func (t *timer) Next(time.Time) time.Time {
+	if t.next == nil {
+		return time.Time{}
+	}
+	return t.next()
+}
+
+func (t *timer) Tick(now time.Time) { t.tick(now) }
+
+// Earliest returns the earlier of two deadlines. The zero time means no deadline.
+func Earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// IsDue reports whether a deadline is set and has been reached.
+func IsDue(deadline, now time.Time) bool { return !deadline.IsZero() && !now.Before(deadline) }

@@ -1,0 +1,37 @@
+package part
+
+import (
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// Links reach the other nodes.
+type Links interface {
+	// Send sends a frame about the room, and reports whether it was queued.
+	Send(to identity.Name, f wire.Frame) bool
+	// PeerVersion returns the newest wire version of a node.
+	PeerVersion(peer identity.Name) int
+	RTT(peer identity.Name) time.Duration
+}
+
+// Peers are the other nodes as the room sees them.
+type Peers struct {
+	Links
+	Holders   []identity.Name // the other nodes that hold the room
+	Reachable []identity.Name
+}
+
+func (p *Peers) IsHolder(node identity.Name) bool    { return slices.Contains(p.Holders, node) }
+func (p *Peers) IsReachable(node identity.Name) bool { return slices.Contains(p.Reachable, node) }
+
+// Broadcast sends a frame to the holders that have at least a wire version.
+func (p *Peers) Broadcast(minVersion int, f wire.Frame) {
+	for _, node := range p.Holders {
+		if minVersion == 0 || p.PeerVersion(node) >= minVersion {
+			p.Send(node, f)
+		}
+	}
+}

@@ -1,0 +1,167 @@
+// Package capture is the part of a conference that records it.
+//
+// The room state says what is recorded and by which nodes (signaling/module). The sequencer chooses and replaces these
+// nodes (node/record/assign). Each of them joins the room, even without a participant of its own, and adds a receiver to
+// its SFU that gets the stage and the microphones (node/media/stage). A recording does not keep an empty room open. A
+// node that has been cut off from all participants for a second ends its part of a file. Breakout rooms are not recorded.
+package capture
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/record/assign"
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+const (
+	// candidateTimeout is how long a node that has agreed to record holds the room without being chosen.
+	candidateTimeout = 3 * time.Second
+	// isolationTimeout is how long a node records while it reaches no participant.
+	isolationTimeout = time.Second
+	// failureMemory is how long a node refuses a recording that has failed there.
+	failureMemory = 10 * time.Second
+)
+
+// Recordings follows the recordings of one room. It captures those that the room state assigns to this node, and at the
+// sequencer it makes these assignments.
+type Recordings struct {
+	*part.Room
+	service *record.Service
+
+	modes          [len(module.RecordingModes)]recording
+	candidateUntil time.Time
+	stopping       bool
+}
+
+// New returns the recordings of a room.
+func New(r *part.Room, service *record.Service) *Recordings {
+	return &Recordings{Room: r, service: service}
+}
+
+// recording is the recording of one mode.
+type recording struct {
+	module.Recording
+	mode    module.RecordingMode
+	members []identity.Name
+
+	assigner *assign.Crew // nil unless this node is the sequencer
+	capture  *capture     // nil unless this node records
+	failedAt time.Time    // of the last capture
+}
+
+// IsActive reports whether any node records the room, or is about to.
+func (rs *Recordings) IsActive() bool {
+	return slices.ContainsFunc(rs.modes[:], func(r recording) bool { return r.IsActive() })
+}
+
+// IsCapturing reports whether this node records.
+func (rs *Recordings) IsCapturing() bool {
+	return slices.ContainsFunc(rs.modes[:], func(r recording) bool { return r.capture != nil })
+}
+
+// IsHolding reports whether this node stays in the room without participants of its own. A recording alone does not
+// keep a meeting open.
+func (rs *Recordings) IsHolding() bool {
+	assigned := slices.ContainsFunc(rs.modes[:], func(r recording) bool { return slices.Contains(r.members, rs.Self) })
+	return !rs.stopping && (!rs.candidateUntil.IsZero() || assigned && rs.MUC.HasMedia())
+}
+
+func (rs *Recordings) StateChanged(time.Time, []string) {
+	if rs.IsBreakout {
+		return
+	}
+	for i, mode := range module.RecordingModes {
+		r, current := &rs.modes[i], module.CurrentRecording(rs.Replica, mode)
+		if current.ID != r.ID {
+			r.assigner, r.failedAt = nil, time.Time{}
+		}
+		r.Recording, r.mode, r.members = current, mode, nil
+		for node := range strings.FieldsSeq(current.Nodes) {
+			r.members = append(r.members, identity.Name(node))
+		}
+	}
+}
+
+func (rs *Recordings) Next(now time.Time) time.Time {
+	if rs.IsActive() || rs.IsHolding() {
+		return now.Add(part.TickInterval)
+	}
+	return time.Time{}
+}
+
+func (rs *Recordings) Tick(now time.Time) {
+	if part.IsDue(rs.candidateUntil, now) {
+		rs.candidateUntil = time.Time{}
+	}
+	for i := range rs.modes {
+		r := &rs.modes[i]
+		rs.checkCapture(now, r)
+		rs.assignNodes(now, r)
+		rs.followAssignment(now, r)
+	}
+}
+
+// checkCapture ends a capture that has failed, and tells the sequencer.
+func (rs *Recordings) checkCapture(now time.Time, r *recording) {
+	if r.capture == nil {
+		return
+	}
+	if err := r.capture.recorder.Err(); err != nil {
+		id := r.capture.id
+		rs.Log.Warn("the recording has failed at this node", "recording", id, "mode", r.mode, "error", err)
+		r.stopCapture(now, false)
+		r.failedAt = now
+		rs.answer(now, rs.Replica.Sequencer(), id, wire.RecorderFailed)
+	}
+}
+
+func (rs *Recordings) followAssignment(now time.Time, r *recording) {
+	hasMedia := rs.reachesParticipants(now) || r.mode == module.Stream && rs.MUC.HasMedia() // a stream waits for their return
+	wanted := r.Status == module.RecordingOn && slices.Contains(r.members, rs.Self) && !r.hasFailed(now) &&
+		rs.Gate.IsOpen() && !rs.stopping && hasMedia && !rs.IsForbidden()
+	if r.capture != nil && (!wanted || r.capture.id != r.ID) {
+		r.stopCapture(now, r.capture.id != r.ID || !r.IsActive() || !rs.MUC.HasMedia())
+	}
+	if wanted && r.capture == nil {
+		rs.candidateUntil = time.Time{}
+		rs.startCapture(now, r)
+		rs.Register()
+	}
+	if r.capture != nil {
+		r.capture.receiver.Tick(now)
+	}
+}
+
+func (r *recording) hasFailed(now time.Time) bool {
+	return !r.failedAt.IsZero() && now.Sub(r.failedAt) < failureMemory
+}
+
+// reachesParticipants is false at a node that is cut off. Its silent file would pass for the whole recording.
+func (rs *Recordings) reachesParticipants(now time.Time) bool {
+	return rs.Roster.IsReached(now, isolationTimeout)
+}
+
+// Stop ends the captures because the node stops. The recording may go on at other nodes, or after a restart.
+func (rs *Recordings) Stop(now time.Time) {
+	rs.stopping = true
+	for i := range rs.modes {
+		if r := &rs.modes[i]; r.capture != nil {
+			r.stopCapture(now, false)
+		}
+	}
+}
+
+// Abandon is Stop after a panic. It calls none of the engines.
+func (rs *Recordings) Abandon() {
+	for _, r := range rs.modes {
+		if r.capture != nil {
+			r.capture.recorder.Stop(false)
+		}
+	}
+}
