@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -76,10 +77,10 @@ func (m *Machine[N]) WriteSecrets(lines ...string) {
 func (m *Machine[N]) Start(flags ...string) *Machine[N] {
 	addresses := strings.ReplaceAll("--http IP:8080 --node-url http://IP:8080 --media IP:10000 --mesh IP:7946 --admin IP:9090", "IP", m.Addr())
 	cfg, err := config.Load(slices.Concat(strings.Fields(addresses), []string{"--https", "off", "--turn", "off", "--data", m.Data}, m.Flags, flags), m.Env)
-	p := &process{Sockets: simnet.Sockets{Host: m.Host}, isolated: &m.Isolated, log: m.Log}
+	p := &process{Sockets: simnet.Sockets{Host: m.Host}, isolated: &m.Isolated}
 	log := slog.New(slog.DiscardHandler)
 	if m.Log != nil {
-		log = slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
+		log = slog.New(slog.NewTextHandler(m.Log, &slog.HandlerOptions{Level: p, ReplaceAttr: withoutTime}))
 	}
 	if m.Host.Open(); err == nil {
 		m.Node, err = m.cluster.start(p, cfg, log)
@@ -126,12 +127,11 @@ func (m *Machine[N]) PowerOff() {
 	m.Stop()
 }
 
-// process is the network and the log of one run of a node. A dead node still shuts down, to end its goroutines, but
+// process is the network and the log level of one run of a node. A dead node still shuts down, to end its goroutines, but
 // reaches nobody and logs nothing.
 type process struct {
 	simnet.Sockets
 	isolated *atomic.Bool
-	log      io.Writer
 	dead     atomic.Bool
 }
 
@@ -145,11 +145,12 @@ func (p *process) DialContext(ctx context.Context, network, address string) (net
 	return p.Sockets.DialContext(ctx, network, address)
 }
 
-func (p *process) Write(line []byte) (int, error) {
+// Level silences the log of a dead node.
+func (p *process) Level() slog.Level {
 	if p.dead.Load() {
-		return len(line), nil
+		return math.MaxInt
 	}
-	return p.log.Write(line)
+	return slog.LevelInfo
 }
 
 func withoutTime(_ []string, a slog.Attr) slog.Attr {
