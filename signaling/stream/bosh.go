@@ -23,7 +23,7 @@ type Holders interface {
 	Forwarded(*http.Request) bool
 	// Known reports whether the holder of a session is known, so that Forward can be called without Locate.
 	Known(sid string) bool
-	// Locate looks for the holder of a session. If that has failed, the session is brought here by [Server.Revive].
+	// Locate looks for the holder of a session. If that has failed, the session is brought here by [Server.Arrive].
 	Locate(ctx context.Context, sid string) error
 	// Forward passes a request to the holder of its session and writes the response. After an error nothing has been
 	// written and the holder is no longer known. A holder that does not have the session responds with 410 Gone.

@@ -55,7 +55,7 @@
 // does not change when its session moves.
 //
 // A server that takes a session over from a failed server has the counters of an earlier snapshot ([Session.Snapshot],
-// [Server.Revive]). The client may then acknowledge more stanzas than this server knows to have been sent, and the
+// [Server.Arrive]). The client may then acknowledge more stanzas than this server knows to have been sent, and the
 // server accepts that. In the other direction, the client retransmits what it sent after the snapshot. To make that
 // possible, the client's stanzas are acknowledged only up to the latest snapshot for as long as snapshots are kept
 // ([Session.Guard]), because clients break when a counter decreases. A resumption waits for the next snapshot, for at
@@ -67,7 +67,7 @@
 // has the form of a resume token. internal/bosh orders the requests, and a poller drives it. A request is held for at
 // most Limits.Hold. After 5 s without one the session is suspended, and the next request resumes it. A request for a
 // session of another server is forwarded there ([Holders]); if that server cannot be reached, the session is fetched.
-// Export loses nothing. After Revive, what the client sent since the snapshot is lost.
+// Export loses nothing. After a failure, what the client sent since the snapshot is lost.
 //
 // # Order of handler calls
 //

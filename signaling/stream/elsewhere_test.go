@@ -160,10 +160,11 @@ func TestServerGoesOnAfterAnother(t *testing.T) {
 		c.expect(`id="y"`)
 		_ = c.ws.CloseNow() // the server died
 
-		revived, err := b.server.Revive(value)
+		revived, err := b.server.Arrive(value, true)
 		if err != nil {
 			t.Fatal(err)
 		}
+		revived.Settle()
 		revived.Send(toClient("z"))
 		c = b.dial("?previd=" + token).login()
 		c.send(resumeXML(token, 2))
@@ -189,10 +190,11 @@ func TestRevivedSessionMovesBeforeItsClientResumes(t *testing.T) {
 		s.Export()
 		_ = c.ws.CloseNow()
 
-		revived, err := n.server.Revive(record)
+		revived, err := n.server.Arrive(record, true)
 		if err != nil {
 			t.Fatal(err)
 		}
+		revived.Settle()
 		revived.Send(toClient("y"))
 		if _, err := n.server.Import(revived.Export()); err != nil {
 			t.Fatal(err)

@@ -419,12 +419,10 @@ func (s *Server) Prove(text string) (proven *Session, known bool) {
 // Limits.Resume; the handler hears of it first by Resumed or Closed.
 func (s *Server) Import(value session.Stream) (*Session, error) { return s.adopt(value, false, false) }
 
-// Revive is Import of a [Session.Snapshot] whose server went on after it and died. What the client then says that it has may be more
-// than what is known of here.
-func (s *Server) Revive(value session.Stream) (*Session, error) { return s.adopt(value, true, false) }
-
-// Arrive is Import, or with revived Revive, of a session whose place in a room is on its way here too. Who resumes it waits until
-// [Session.Settle], which must follow: what a client says before the room knows it would be lost.
+// Arrive is Import of a session whose place in a room is on its way here too. A client that resumes it waits until
+// [Session.Settle], which must follow: stanzas that arrive before the room knows the session would be lost.
+//
+// A revived value is a [Session.Snapshot] whose server went on and then died. Its client may acknowledge more stanzas than it holds.
 func (s *Server) Arrive(value session.Stream, revived bool) (*Session, error) {
 	return s.adopt(value, revived, true)
 }

@@ -271,14 +271,11 @@ func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to i
 }
 
 func (n *node) Restore(_ context.Context, p *session.Participant, dead bool) error {
-	enter := n.streams.Import
-	if dead {
-		enter = n.streams.Revive
-	}
-	s, err := enter(p.Stream)
+	s, err := n.streams.Arrive(p.Stream, dead)
 	if err != nil {
 		return err
 	}
+	defer s.Settle()
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.rooms[s.JID()] = p.Room

@@ -16,7 +16,6 @@ import (
 	"net/netip"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
@@ -40,10 +39,9 @@ type Direction struct{ From, To string }
 
 // Emulator is a running network between sites.
 type Emulator struct {
-	table    *wan.Table
-	devices  map[string]*os.File
-	pipes    map[Direction]*pipe
-	unrouted atomic.Uint64
+	table   *wan.Table
+	devices map[string]*os.File
+	pipes   map[Direction]*pipe
 
 	stop chan struct{}
 	wg   sync.WaitGroup
@@ -149,9 +147,6 @@ func (e *Emulator) Late() (late time.Duration) {
 	return late
 }
 
-// Unrouted returns the number of packets for no site.
-func (e *Emulator) Unrouted() uint64 { return e.unrouted.Load() }
-
 // read passes each packet that leaves a site to the pipe towards its destination.
 func (e *Emulator) read(site string, device *os.File) {
 	buffer := make([]byte, MTU)
@@ -168,10 +163,6 @@ func (e *Emulator) read(site string, device *os.File) {
 		}
 		l := e.pipes[Direction{site, to}]
 		if !known || l == nil {
-			// IPv6 neighbour discovery uses multicast, which is expected.
-			if !address.IsMulticast() {
-				e.unrouted.Add(1)
-			}
 			continue
 		}
 		l.offer(now, buffer[:n])
