@@ -41,7 +41,7 @@ var (
 	base64url   = base64.RawURLEncoding.EncodeToString
 )
 
-// linkSecret is the secret of an encrypted meeting. Its methods follow deploy/docs/use/encryption.md, not the page's code.
+// linkSecret is the secret of an encrypted meeting. Its methods follow deploy/docs/develop/encryption-protocol.md, not the page's code.
 type linkSecret []byte
 
 func newSecret() linkSecret {

@@ -1,5 +1,5 @@
 /**
- * End-to-end encryption as the meeting uses it; deploy/docs/use/encryption.md has the protocol. Import this file on demand.
+ * End-to-end encryption as the meeting uses it; deploy/docs/develop/encryption-protocol.md has the protocol. Import this file on demand.
  * The work is done in a worker, in the order of the calls, so no call needs to wait for an earlier one.
  */
 import type { Route } from './engine';

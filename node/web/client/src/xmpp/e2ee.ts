@@ -1,4 +1,4 @@
-/** The stanzas of end-to-end encryption. deploy/docs/use/encryption.md describes them. */
+/** The stanzas of end-to-end encryption. deploy/docs/develop/encryption-protocol.md describes them. */
 import type { KeyPayload, Proof } from '../e2ee/encryption';
 import { jsonMessage } from './json';
 import { NS } from './names';

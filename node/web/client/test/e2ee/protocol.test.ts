@@ -1,4 +1,4 @@
-/** A participant that is written from deploy/docs/use/encryption.md with Node's ciphers. Pages of different releases meet, so the protocol must not drift. */
+/** A participant that is written from deploy/docs/develop/encryption-protocol.md with Node's ciphers. Pages of different releases meet, so the protocol must not drift. */
 import { createECDH, createHmac, hkdfSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { concat, utf8, type Bytes } from '../../src/e2ee/bytes';
