@@ -34,7 +34,7 @@ func (d *udpListener) ReadFrom(p []byte) (int, net.Addr, error) {
 			d.s.stats.invalid.Add(1)
 			continue
 		}
-		if frame.IsRequest(p[:n]) && !d.s.gate.Take(d.s.now(), clientOf(from).Addr()) {
+		if frame.IsRequest(p[:n]) && !d.s.udpLimiter.Take(d.s.now(), clientOf(from).Addr()) {
 			d.s.stats.limited.Add(1)
 			continue
 		}

@@ -158,7 +158,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		}
 		message := buffered[:n]
 		c.start += n
-		if frame.IsRequest(message) && !c.s.streamGate.Take(c.s.now(), c.client.Addr()) {
+		if frame.IsRequest(message) && !c.s.streamLimiter.Take(c.s.now(), c.client.Addr()) {
 			c.s.stats.limited.Add(1)
 			continue
 		}

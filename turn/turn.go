@@ -100,17 +100,17 @@ const (
 
 // Server is a running TURN server.
 type Server struct {
-	cfg       Config
-	started   time.Time
-	policy    atomic.Pointer[peer.Policy]
-	addresses atomic.Pointer[relayAddresses]
-	gate      *quota.Gate
-	stats     counters
-	pion      *turn.Server
-	udp       *udpListener
-	active    sync.WaitGroup // relays and streams
+	cfg        Config
+	started    time.Time
+	policy     atomic.Pointer[peer.Policy]
+	addresses  atomic.Pointer[relayAddresses]
+	udpLimiter *quota.RequestLimiter
+	stats      counters
+	pion       *turn.Server
+	udp        *udpListener
+	active     sync.WaitGroup // relays and streams
 
-	streamGate *quota.Gate
+	streamLimiter *quota.RequestLimiter
 
 	mu     sync.Mutex
 	closed bool
@@ -132,9 +132,9 @@ func Start(cfg Config) (*Server, error) {
 		cfg.Listen = net.ListenPacket
 	}
 	s := &Server{
-		cfg: cfg, started: time.Now(), gate: quota.NewGate(rand.Uint64(), requestRate, requestBurst), quotas: quota.NewTable(cfg.Limits),
+		cfg: cfg, started: time.Now(), udpLimiter: quota.NewRequestLimiter(rand.Uint64(), requestRate, requestBurst), quotas: quota.NewTable(cfg.Limits),
 		conns: make(map[net.Addr]*conn), pending: make(map[netip.Addr]int), usage: make(map[client]*allocationUsage),
-		streamGate: quota.NewGate(rand.Uint64(), requestRate, streamBurst), grants: make(map[string]*grant), granted: make(map[allocationID]*grant),
+		streamLimiter: quota.NewRequestLimiter(rand.Uint64(), requestRate, streamBurst), grants: make(map[string]*grant), granted: make(map[allocationID]*grant),
 	}
 	s.SetAddresses(cfg.Relays, cfg.Hairpin)
 	s.SetPeers(nil)

@@ -292,21 +292,21 @@ func TestNSIDIsTheNodesName(t *testing.T) {
 func TestResponseRateLimit(t *testing.T) {
 	s := socketlessServer(threeNodes())
 	raw, _ := question(domain+".", dns.TypeA).Pack()
-	flood := func(now time.Time, from string, n int) (whole, cut, none int) {
+	flood := func(now time.Time, from string, n int) (whole, truncated, dropped int) {
 		for range n {
 			switch b := s.answer(now, raw, netip.MustParseAddr(from), true); {
 			case b == nil:
-				none++
+				dropped++
 			case parse(t, b).Truncated:
-				cut++
+				truncated++
 			default:
 				whole++
 			}
 		}
-		return whole, cut, none
+		return whole, truncated, dropped
 	}
-	if whole, cut, none := flood(noon, "203.0.113.1", 1000); whole != burst || cut != 400 || none != 400 {
-		t.Errorf("%d answered, %d cut, %d dropped", whole, cut, none)
+	if whole, truncated, dropped := flood(noon, "203.0.113.1", 1000); whole != burst || truncated != 400 || dropped != 400 {
+		t.Errorf("%d answered, %d cut, %d dropped", whole, truncated, dropped)
 	}
 	if whole, _, _ := flood(noon, "203.0.113.200", 10); whole != 0 {
 		t.Errorf("%d answered to the same network", whole)

@@ -53,11 +53,11 @@ func codecParameter() string {
 func (m *meeting) awaitDownlinkWarning(k int, words string, timeout time.Duration) {
 	m.Helper()
 	const own = `(document.querySelector('[data-testid="weak"] p:not(.hidden)')?.textContent ?? "")`
-	told := fmt.Sprintf(`%s.startsWith(%q)`, own, words)
+	shown := fmt.Sprintf(`%s.startsWith(%q)`, own, words)
 	if words == "" {
-		told = own + ` === ""`
+		shown = own + ` === ""`
 	}
-	if err := m.pages[k].Wait(told, timeout); err != nil {
+	if err := m.pages[k].Wait(shown, timeout); err != nil {
 		said, _ := m.pages[k].Texts(`[data-testid="weak"] p`)
 		m.Errorf("%s: want the connection warning %q, got %q: %v", name(uint8(k+1)), words, said, err)
 	}

@@ -161,9 +161,9 @@ table ip lab {
 END`
 
 func natFaults(c *doctorLab) (all []fault) {
-	a, b, stranger := c.Nodes("moved")[0], c.Nodes("moved")[1], c.Nodes("moved")[2]
+	a, b, outsider := c.Nodes("moved")[0], c.Nodes("moved")[1], c.Nodes("moved")[2]
 	c.run(c.Router("moved"), router, addrOf(b))
-	c.nginx(stranger, "server { listen 8080; location / { return 200 'a printer'; } }")
+	c.nginx(outsider, "server { listen 8080; location / { return 200 'a printer'; } }")
 	c.start("moved", a, "--advertise", addrOf(a))
 	node := c.start("moved", b, "--advertise", "203.0.113.5", "--join", addrOf(a))
 	hidden := c.start("moved", c.NATClient("moved"), "--join", addrOf(a))
@@ -172,7 +172,7 @@ func natFaults(c *doctorLab) (all []fault) {
 			name: "the port of " + one.name + " is forwarded to another machine", at: node, sideEffects: "clock", // of the hidden node
 			cause: []string{one.name + " " + one.protocol + " 203.0.113.5:" + one.port, "another machine"}, remedy: []string{"forward " + one.protocol + " port " + one.port + " to " + addrOf(b)},
 			inject: func() {
-				c.run(c.Router("moved"), "nft add rule ip lab planted ip daddr 203.0.113.5 %s dport %s dnat to %s", strings.ToLower(one.protocol), one.port, addrOf(stranger))
+				c.run(c.Router("moved"), "nft add rule ip lab planted ip daddr 203.0.113.5 %s dport %s dnat to %s", strings.ToLower(one.protocol), one.port, addrOf(outsider))
 			},
 			revert: func() { c.run(c.Router("moved"), "nft flush chain ip lab planted") },
 		})

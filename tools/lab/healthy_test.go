@@ -39,7 +39,7 @@ func TestDoctorFindsNothing(t *testing.T) {
 		}
 		return all
 	}
-	told := func(more ...string) func(int, *lab.Namespace) []string {
+	advertised := func(more ...string) func(int, *lab.Namespace) []string {
 		return func(_ int, host *lab.Namespace) []string {
 			return append([]string{"--advertise", addrOf(host)}, more...)
 		}
@@ -52,8 +52,8 @@ func TestDoctorFindsNothing(t *testing.T) {
 	setups["one node on localhost"] = together("alone", c.Nodes("site")[:1], untold())
 	c.dns.set("site.example.org", "A", addrOf(c.Nodes("site")[1]))
 	setups["one node with a domain and a certificate"] = together("site", c.Nodes("site")[1:2], untold(domain("site.example.org")...))
-	setups["three regions"] = together("three", []*lab.Namespace{c.Node("eu"), c.Node("us"), c.Node("ap")}, told())
-	setups["two regions"] = together("two", []*lab.Namespace{c.Nodes("eu")[1], c.Nodes("us")[1]}, told())
+	setups["three regions"] = together("three", []*lab.Namespace{c.Node("eu"), c.Node("us"), c.Node("ap")}, advertised())
+	setups["two regions"] = together("two", []*lab.Namespace{c.Nodes("eu")[1], c.Nodes("us")[1]}, advertised())
 	setups["dual stack"] = together("dual", c.Nodes("dual")[:2], untold())
 
 	six := c.Nodes("six")[:2]
@@ -81,10 +81,10 @@ func TestDoctorFindsNothing(t *testing.T) {
 	c.nginx(outer, c.site(addrOf(outer), "two.example.org", fmt.Sprintf(passed, addrOf(inner)+":8081")+secure+socket))
 	c.dns.set("one.example.org", "A", addrOf(inner))
 	c.dns.set("two.example.org", "A", addrOf(outer))
-	setups["behind a proxy"] = together("one", []*lab.Namespace{first}, told("--domain", "one.example.org", "--https", "off", "--proxies", addrOf(inner)))
-	setups["behind two proxies"] = together("two proxies", []*lab.Namespace{second}, told("--domain", "two.example.org", "--https", "off", "--proxies", addrOf(inner)+","+addrOf(outer)))
+	setups["behind a proxy"] = together("one", []*lab.Namespace{first}, advertised("--domain", "one.example.org", "--https", "off", "--proxies", addrOf(inner)))
+	setups["behind two proxies"] = together("two proxies", []*lab.Namespace{second}, advertised("--domain", "two.example.org", "--https", "off", "--proxies", addrOf(inner)+","+addrOf(outer)))
 
-	setups["own DNS"] = together("zone", c.Nodes("zone")[:2], told(append(wild("zone.example.org"), "--dns", ":53")...))
+	setups["own DNS"] = together("zone", c.Nodes("zone")[:2], advertised(append(wild("zone.example.org"), "--dns", ":53")...))
 	var servers, addresses []string
 	for _, p := range setups["own DNS"] {
 		status, err := p.status(t.Context())
@@ -98,7 +98,7 @@ func TestDoctorFindsNothing(t *testing.T) {
 
 	records := c.Nodes("records")[:2]
 	c.dns.set("records.example.org", "A", addrOf(records[0]), addrOf(records[1]))
-	setups["records served by somebody else"] = together("records", records, told(wild("records.example.org")...))
+	setups["records served by somebody else"] = together("records", records, advertised(wild("records.example.org")...))
 	setups["other ports, and no TURN"] = together("ports", c.Nodes("ports")[:2], func(_ int, host *lab.Namespace) []string {
 		return []string{"--turn", "off", "--media", ":20000", "--http", ":8081", "--mesh", ":8946", "--join", addrOf(c.Nodes("ports")[0]) + ":8946"}
 	})

@@ -98,10 +98,10 @@ func forwardPort(t *testing.T, host *lab.Namespace, address string) {
 				_ = conn.Close()
 				continue
 			}
-			for _, way := range [][2]net.Conn{{conn, server}, {server, conn}} {
+			for _, direction := range [][2]net.Conn{{conn, server}, {server, conn}} {
 				go func() {
-					_, _ = io.Copy(way[0], way[1])
-					_ = way[0].Close()
+					_, _ = io.Copy(direction[0], direction[1])
+					_ = direction[0].Close()
 				}()
 			}
 		}

@@ -229,12 +229,12 @@ func TestNATLetsOutAndNotIn(t *testing.T) {
 		t.Error("UDP does not pass after the block is lifted")
 	}
 	// No unsolicited packet gets in, not even to the port that the NAT has mapped.
-	stranger, err := l.Client("us").Dial(context.Background(), "udp", outside.String())
+	outsider, err := l.Client("us").Dial(context.Background(), "udp", outside.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer stranger.Close()
-	_, _ = stranger.Write([]byte("!"))
+	defer outsider.Close()
+	_, _ = outsider.Write([]byte("!"))
 	_ = out.SetReadDeadline(time.Now().Add(300 * ms))
 	buffer := make([]byte, 100)
 	if n, err := out.Read(buffer); err == nil && string(buffer[:n]) == "!" {

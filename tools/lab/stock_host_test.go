@@ -114,8 +114,8 @@ func TestStockClientHosts(t *testing.T) {
 func (m *mesh) awaitTone(listener, speaker *visitor, want bool) {
 	m.Helper()
 	for deadline := time.Now().Add(stepTimeout); ; {
-		sounds := m.judge(time.Second, []*visitor{listener})[0].Audios
-		if want == slices.ContainsFunc(sounds, func(s lab.Audio) bool { return s.Remote && s.Playing && s.Hears(speaker.number) }) {
+		audios := m.judge(time.Second, []*visitor{listener})[0].Audios
+		if want == slices.ContainsFunc(audios, func(s lab.Audio) bool { return s.Remote && s.Playing && s.Hears(speaker.number) }) {
 			return
 		}
 		if time.Now().After(deadline) {

@@ -232,10 +232,10 @@ func TestStockClientRestartsICE(t *testing.T) {
 // TestStockClientVanished removes the node of a lib-jitsi-meet client, -lab.kills times.
 func TestStockClientVanished(t *testing.T) {
 	library, n := stock(t), *killsFlag
-	for _, way := range failureModes {
-		t.Run(way.name, func(t *testing.T) {
+	for _, mode := range failureModes {
+		t.Run(mode.name, func(t *testing.T) {
 			limit := maxOutage
-			if way.name == "cut off" {
+			if mode.name == "cut off" {
 				limit = stockPingTimeout + stockMediaRestartDelay
 			}
 			m := newStockMesh(t)
@@ -243,7 +243,7 @@ func TestStockClientVanished(t *testing.T) {
 			for range n {
 				home := m.homeOf(a, "stock")
 				started, load := m.follow(func() error {
-					err := way.vanish(m, home)
+					err := mode.vanish(m, home)
 					m.typeChat(b, "meanwhile")
 					return err
 				})
@@ -253,7 +253,7 @@ func TestStockClientVanished(t *testing.T) {
 				}
 				m.checkRosterStable(started, b)
 				m.logStockEvents(a, started)
-				if err := way.back(m, home); err != nil {
+				if err := mode.back(m, home); err != nil {
 					t.Fatal(err)
 				}
 				if err := m.cluster.Await(t.Context(), 15*time.Second); err != nil {

@@ -40,8 +40,8 @@ func cut(script string) func(*mesh, *lab.Member) error {
 // nodes have no names unless -lab.names is set. The participant must continue at another node within seconds, and
 // nobody may see it leave.
 func TestNodeVanished(t *testing.T) {
-	for _, way := range failureModes {
-		t.Run(way.name, func(t *testing.T) {
+	for _, mode := range failureModes {
+		t.Run(mode.name, func(t *testing.T) {
 			m := newMesh(t, lab.Mesh())
 			for _, region := range []string{"eu", "us", "ap"} {
 				var flags []string
@@ -62,7 +62,7 @@ func TestNodeVanished(t *testing.T) {
 			for left := *killsFlag; left > 0; left-- {
 				time.Sleep(3 * time.Second) // the session is replicated
 				home := m.homeOf(m.people[0], "vanished")
-				started, load := m.follow(func() error { return way.vanish(m, home) })
+				started, load := m.follow(func() error { return mode.vanish(m, home) })
 				for _, v := range m.people {
 					m.checkRecovered(v, started, load, maxOutage, maxOutage)
 				}
@@ -70,7 +70,7 @@ func TestNodeVanished(t *testing.T) {
 				if left == 1 {
 					break
 				}
-				if err := way.back(m, home); err != nil {
+				if err := mode.back(m, home); err != nil {
 					t.Fatal(err)
 				}
 				if err := m.cluster.Await(t.Context(), 15*time.Second); err != nil {

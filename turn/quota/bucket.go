@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Bucket bounds a rate in bytes. Several goroutines may take from it at once, none waits for another.
+// Bucket is a lock-free token bucket for bytes. It is safe for concurrent use.
 type Bucket struct {
-	perByte time.Duration // 0: no bound
+	perByte time.Duration // 0: unlimited
 	burst   time.Duration
-	due     atomic.Int64 // when what was taken so far is paid for (GCRA), by the clock of the caller
+	due     atomic.Int64 // GCRA's theoretical arrival time, on the caller's clock
 }
 
 func (b *Bucket) set(bytesPerSecond int64, burst time.Duration) {
@@ -21,7 +21,7 @@ func (b *Bucket) set(bytesPerSecond int64, burst time.Duration) {
 	b.burst = burst
 }
 
-// Take takes n bytes at a moment and reports whether they were there; if not, nothing is taken.
+// Take takes n bytes if all are available, and reports whether it did.
 func (b *Bucket) Take(now time.Duration, n int) bool {
 	if b.perByte == 0 {
 		return true
@@ -38,7 +38,7 @@ func (b *Bucket) Take(now time.Duration, n int) bool {
 	}
 }
 
-// Allocation is what an allocation may send and receive: it takes from the buckets of its user and of its address.
+// Allocation is the bandwidth quota of one allocation. It draws from the buckets of its user and of its address.
 type Allocation struct {
 	client       address
 	user         string
@@ -47,39 +47,39 @@ type Allocation struct {
 }
 
 // Up takes n bytes for a packet from the client to a peer.
-func (s *Allocation) Up(now time.Duration, n int) bool {
-	return s.userUsage.up.Take(now, n) && s.addressUsage.up.Take(now, n)
+func (a *Allocation) Up(now time.Duration, n int) bool {
+	return a.userUsage.up.Take(now, n) && a.addressUsage.up.Take(now, n)
 }
 
 // Down takes n bytes for a packet from a peer to the client.
-func (s *Allocation) Down(now time.Duration, n int) bool {
-	return s.userUsage.down.Take(now, n) && s.addressUsage.down.Take(now, n)
+func (a *Allocation) Down(now time.Duration, n int) bool {
+	return a.userUsage.down.Take(now, n) && a.addressUsage.down.Take(now, n)
 }
 
-// Gate bounds how many requests a second are answered per address. Addresses share buckets when they come to the same of a fixed
-// number, so that it takes no more memory whoever asks.
-type Gate struct {
+// RequestLimiter limits the request rate per address. Addresses are hashed into a fixed number of buckets, so its memory does not
+// grow with the number of clients.
+type RequestLimiter struct {
 	seed    uint64
 	buckets [4096]Bucket
 }
 
-// NewGate returns a gate for so many requests a second and address, of which burst may come at once. The seed is a secret, so
-// that nobody chooses addresses that share a bucket.
-func NewGate(seed uint64, perSecond, burst int64) *Gate {
-	g := &Gate{seed: seed}
-	for k := range g.buckets {
-		g.buckets[k].set(perSecond, time.Duration(burst)*time.Second/time.Duration(perSecond))
+// NewRequestLimiter returns a limiter with the given rate and burst per address. The seed must be secret, so that nobody can
+// choose addresses that share a bucket.
+func NewRequestLimiter(seed uint64, perSecond, burst int64) *RequestLimiter {
+	l := &RequestLimiter{seed: seed}
+	for k := range l.buckets {
+		l.buckets[k].set(perSecond, time.Duration(burst)*time.Second/time.Duration(perSecond))
 	}
-	return g
+	return l
 }
 
-// Take reports whether a request from an address is to be answered.
-func (g *Gate) Take(now time.Duration, ip netip.Addr) bool {
+// Take reports whether a request from an address is within the limit.
+func (l *RequestLimiter) Take(now time.Duration, ip netip.Addr) bool {
 	b := AddressKey(ip).As16()
-	h := g.seed
+	h := l.seed
 	for _, half := range [2]uint64{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])} {
 		h = (h ^ half) * 0x9E3779B97F4A7C15
 		h ^= h >> 29
 	}
-	return g.buckets[h%uint64(len(g.buckets))].Take(now, 1)
+	return l.buckets[h%uint64(len(l.buckets))].Take(now, 1)
 }

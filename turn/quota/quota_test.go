@@ -161,8 +161,8 @@ func TestUpAndDownDoNotAllocate(t *testing.T) {
 	}
 }
 
-func TestGate(t *testing.T) {
-	g := NewGate(7, 10, 20)
+func TestRequestLimiter(t *testing.T) {
+	g := NewRequestLimiter(7, 10, 20)
 	taken := func(at time.Duration, ip netip.Addr) (n int) {
 		for g.Take(at, ip) {
 			n++
@@ -175,13 +175,13 @@ func TestGate(t *testing.T) {
 	if n := taken(time.Second, home); n != 10 {
 		t.Errorf("%d requests in a second, want 10", n)
 	}
-	free := 0
+	allowed := 0
 	for k := range 1000 {
 		if g.Take(time.Second, netip.AddrFrom4([4]byte{10, 0, byte(k >> 8), byte(k)})) {
-			free++
+			allowed++
 		}
 	}
-	if free < 990 {
-		t.Errorf("%d of 1000 other addresses are answered", free)
+	if allowed < 990 {
+		t.Errorf("%d of 1000 other addresses are answered", allowed)
 	}
 }
