@@ -13,9 +13,6 @@ const (
 	// JumpRTCP can be larger, because SRTCP packets carry their index.
 	JumpRTCP = 1 << 16
 
-	// JumpEpoch outranks a holder that only stalled: when it wakes, it may still hand the participant over, which adds to its epoch.
-	JumpEpoch = 1 << 8
-
 	jumpPicture = 1 << 10
 	jumpTL0     = 1 << 6
 	jumpFrame   = 1 << 12
