@@ -93,7 +93,7 @@ func repanicIfShared(value any) {
 	}
 }
 
-// supervisor confines a panic to one room.
+// supervisor confines a panic to one meeting.
 type supervisor struct {
 	panics  *panics
 	log     *slog.Logger
@@ -112,7 +112,7 @@ func (s *supervisor) contain() {
 	}
 }
 
-// abort makes the loop give up the room. Any goroutine may call it, from the deferred function that recovered.
+// abort makes the loop give up its rooms. Any goroutine may call it, from the deferred function that recovered.
 func (s *supervisor) abort(value any) {
 	repanicIfShared(value)
 	s.once.Do(func() {
@@ -130,25 +130,34 @@ func (r *Router) contain(s Session) {
 	}
 }
 
-// tearDown closes what an aborted room holds. The engines' state cannot be trusted, so it calls none of them, except
-// for the replica's leave message.
-func (c *Conference) tearDown() {
+// tearDown ends the rooms of an aborted meeting. They are gone before their clients reconnect, who then join new ones,
+// which get the room state from the other nodes or from a ticket.
+func (l *loop) tearDown() {
+	rooms, streams := l.main.rooms.discard(l)
+	for _, c := range rooms {
+		c.abandon(streams)
+	}
+	for _, s := range streams {
+		s.Close(abortCondition)
+	}
+}
+
+// abandon releases what the room holds, and adds its streams to a map. The engines' state cannot be trusted, so it calls
+// none of them, except for the replica's leave message.
+func (c *Conference) abandon(streams map[string]Session) {
 	for _, p := range c.all {
 		p.Abandon()
 	}
 	func() {
-		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one
+		defer c.Contain() // without this message, the mesh answers the other nodes' next digest with one
 		c.ApplyReplica(time.Now(), c.Replica.Leave(time.Now()))
 	}()
 	func() {
-		defer c.supervisor.contain() // encrypting a ticket may have been what panicked
+		defer c.Contain() // encrypting a ticket may have been what panicked
 		c.tickets.issueFinal(time.Now())
 	}()
 	c.cfg.Mesh.Leave(c.JID, meshRoom{c})
 
-	// The room is gone before its clients reconnect. They join a new one, which gets the room state from the other
-	// nodes or from a ticket.
-	streams := c.rooms.discard(c)
 	maps.Copy(streams, c.roster.callers)
 	for jid, p := range c.roster.byJID {
 		streams[jid] = p.session
@@ -159,24 +168,24 @@ func (c *Conference) tearDown() {
 			p.transport.Close()
 		}
 	}
-	for _, s := range streams {
-		s.Close(abortCondition)
-	}
 }
 
-// discard removes c with its queued events, and returns the streams that have asked to join it.
-func (r *Rooms) discard(c *Conference) map[string]Session {
+// discard removes the rooms of l with their queued events. It returns them, and the streams that have asked to join.
+func (r *Rooms) discard(l *loop) ([]*Conference, map[string]Session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c.mailbox.Close()
-	if r.rooms[c.JID] == c {
-		r.remove(c)
+	l.queue.Close()
+	rooms, streams := l.rooms(), make(map[string]Session)
+	for _, c := range rooms {
+		if r.rooms[c.JID] == c {
+			r.remove(c)
+		}
+		maps.Copy(streams, c.joinedStreams)
 	}
-	for jid, rooms := range r.streams {
-		delete(rooms, c)
-		if len(rooms) == 0 {
+	for jid, joined := range r.streams {
+		if maps.DeleteFunc(joined, func(c *Conference, _ int) bool { return c.loop == l }); len(joined) == 0 {
 			delete(r.streams, jid)
 		}
 	}
-	return c.joinedStreams
+	return rooms, streams
 }

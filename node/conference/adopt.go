@@ -31,37 +31,47 @@ type Arrival struct {
 	// Open returns the transport that continues the participant's media. If it is nil, the participant has no media
 	// and is invited once its stream has resumed.
 	Open func(TransportReceiver) (Transport, error)
+
+	owner *session.Ownership
 }
 
 // Adopt takes participants into a room as if they had always been here. Nobody is notified. Once it has returned,
 // their transports may be given the clients' packets.
 func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error {
 	done := make(chan error, 1)
-	adopt := whenOpen(func(c *Conference, now time.Time) {
-		if ctx.Err() == nil { // otherwise the caller has closed their streams
-			c.channelAccess.adopted.Store(true)
-			done <- c.arrivals.adopt(now, arrivals)
-		}
-	})
-	aborted, err := r.request(jid, true, func(c *Conference, now time.Time) {
+	return r.wait(ctx, jid, true, done, func(c *Conference, now time.Time) {
 		for _, a := range arrivals {
-			if a.AfterCrash {
-				c.opening.skip(identity.Name(a.Participant.Occupancy.Node))
+			if dead := identity.Name(a.Participant.Occupancy.Node); a.AfterCrash {
+				c.opening.skip(dead)
+				c.loop.main.opening.skip(dead)
+				c.main.mailbox.Wake()
 			}
 		}
-		adopt(c, now)
+		c.gate.whenOpen(now, func(now time.Time) {
+			if ctx.Err() == nil { // otherwise the caller has closed their streams
+				done <- c.adopt(now, arrivals)
+			}
+		})
 	})
-	if err != nil {
-		return fmt.Errorf("adopt participants: %w", err)
+}
+
+// adopt takes the arrivals into the room, and those of a breakout room into the main room too.
+func (c *Conference) adopt(now time.Time, all []Arrival) error {
+	c.channelAccess.adopted.Store(true)
+	var errs []error
+	var claimed []Arrival
+	for _, a := range all {
+		var err error
+		if a.owner, err = c.claim(a); err != nil {
+			errs = append(errs, fmt.Errorf("adopt %s: %w", a.Participant.Endpoint, err))
+			continue
+		}
+		claimed = append(claimed, a)
 	}
-	select {
-	case err := <-done:
-		return err
-	case <-aborted:
-		return fmt.Errorf("adopt participants: %w", errAborted)
-	case <-ctx.Done():
-		return fmt.Errorf("adopt participants: %w", ctx.Err())
+	if c.IsBreakout {
+		return errors.Join(append(errs, c.loop.main.breakouts.adopt(now, c, claimed))...)
 	}
+	return errors.Join(append(errs, c.arrivals.adopt(now, claimed))...)
 }
 
 // arrivals is the receiving side of a hand-over: it imports participants into the engines and the other parts.
@@ -76,7 +86,6 @@ type arrivals struct {
 	standby    *standby
 	remotes    *remotes
 	lobby      *waitingRoom
-	visitors   *visitors
 	exchange   *exchange.Exchange
 }
 
@@ -130,18 +139,9 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 
 func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	state := a.Participant
-	if err := as.checkEpoch(a); err != nil {
-		return err
-	}
-	if as.IsBreakout != (state.Main != nil) {
-		return errors.New("a breakout room needs the participant's place in the main room")
-	}
 	if err := as.meeting.prepareArrival(now, state.Occupancy); err != nil {
 		return err
 	}
-	as.visitors.expect(a)
-	defer as.visitors.adopted(a.Session)
-	epoch, claim := as.initialEpoch(a)
 	var presence *stanza.Element
 	for _, e := range as.MUC.Admit(now, a.Session.JID(), state.Occupancy) {
 		switch e := e.(type) {
@@ -164,7 +164,7 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	p := as.locals.newParticipant(now, a.Session, o)
 	p.admitted = room.AdmittedUnder(now, state.Occupancy.Passed)
 	p.focus.Import(state.Jingle)
-	p.epoch, p.claim = epoch, claim
+	p.owner = a.owner
 	p.featuresKnown, p.suspendedAt = len(state.Jingle.Features) > 0, now
 	p.preferences.restore(&state.Forwarding)
 	if a.Open == nil {

@@ -39,7 +39,7 @@ func (r *Rooms) Serving(conference, endpoint string) (identity.Name, bool) {
 
 // channelHandler turns the callbacks of a bridge channel into events.
 type channelHandler struct {
-	mailbox  *mailbox.Mailbox[event]
+	mailbox  *mailbox.Mailbox[*Conference, event]
 	endpoint room.EndpointID
 }
 

@@ -2,13 +2,11 @@ package conference
 
 import (
 	"net/netip"
-	"runtime"
 	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -23,30 +21,42 @@ const (
 	maxQueuedEvents = 1 << 16
 )
 
-// event is something that happened to a conference. It runs on the conference's loop.
+// event is something that happened to a conference. It runs on its meeting's loop.
 type event func(c *Conference, now time.Time)
 
-// task is work that a part has deferred. It runs on the conference's loop.
+// task is work that a part has deferred. It runs on the loop.
 type task = func(now time.Time)
 
 // Conference is one room at this node.
 type Conference struct {
 	core
 	parts
-	all []part.Part
+	all  []part.Part
+	loop *loop
+
+	wakeAt    time.Time // of the next tick; zero until the loop knows the room
+	isIdle    bool      // nothing is due then
+	hasEvents bool      // since the last tick
 
 	// These two fields are guarded by rooms.mu.
 	joinedStreams map[string]Session // streams that are in the room or have asked to join, by full JID
 	openedFrom    netip.Prefix       // the address of the client that opened the room
 }
 
-func newConference(r *Rooms, jid, id string) *Conference {
+// newConference returns a breakout room of main, or a main room with a new loop if that is nil.
+func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 	cfg, self := &r.cfg, identity.Name(r.cfg.Node)
 	c := &Conference{core: core{id: id, cfg: cfg, rooms: r, roster: newRoster(self)}, joinedStreams: make(map[string]Session)}
 	log := cfg.Log.With("conference", id)
-	c.main, c.breakout = c.names().Main(jid)
-	c.mailbox = mailbox.New[event](maxQueuedEvents, func() { r.changed.add(c) })
-	c.supervisor, c.streams, c.gate = newSupervisor(&r.panics, log), streamIndex{c}, newGate(&c.core)
+	if main == nil {
+		c.loop = newLoop(c, newSupervisor(&r.panics, log))
+	} else {
+		c.loop = main.loop
+	}
+	_, c.breakout = c.names().Main(jid)
+	c.main, c.supervisor = &c.loop.main.core, c.loop.supervisor
+	c.mailbox = c.loop.queue.Add(c, maxQueuedEvents, func() { r.changed.add(c) })
+	c.streams, c.gate = streamIndex{c}, newGate(&c.core)
 	c.Room = part.Room{
 		JID: jid, IsBreakout: c.breakout != "", Self: self, Log: log,
 		SFU: sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true}),
@@ -96,67 +106,24 @@ func (c *Conference) newMUC() *muc.Room {
 	return m
 }
 
-// serve is the conference's goroutine.
-func (c *Conference) serve() {
-	func() {
-		defer c.supervisor.contain()
-		c.run()
-	}()
-	select {
-	case <-c.supervisor.aborted:
-		c.tearDown()
-	default:
+// tick runs the parts, and reports whether the room has closed.
+func (c *Conference) tick(now time.Time) (closed bool) {
+	if c.stopping && len(c.roster.byJID) > 0 { // joins that were queued at the shutdown
+		c.shutdown(now)
 	}
+	for _, p := range c.all {
+		p.Tick(now)
+	}
+	if c.mayClose(now) && c.rooms.close(c) {
+		c.withdraw(now)
+		return true
+	}
+	sleep := c.sleepTime(now)
+	c.wakeAt, c.isIdle = now.Add(sleep), sleep >= idleInterval
+	return false
 }
 
-// run is the event loop. It returns when the room is empty and no event is queued, or when the room is aborted.
-func (c *Conference) run() {
-	wakeup := time.NewTimer(time.Hour)
-	defer wakeup.Stop()
-	var batch []event
-	var sleep time.Duration
-	for {
-		select {
-		case <-c.supervisor.aborted:
-			return
-		case <-c.mailbox.Ready():
-		case <-wakeup.C:
-			if sleep < idleInterval { // something was due
-				c.mailbox.MarkChanged()
-			}
-		}
-		batch = c.mailbox.Take(batch)
-		c.runUrgent()
-		for _, e := range batch {
-			c.runUrgent()
-			e(c, time.Now())
-			runtime.Gosched() // a burst of events must not starve media of a processor
-		}
-		clear(batch)
-
-		now := time.Now()
-		if c.stopping && len(c.roster.byJID) > 0 { // joins that were queued at the shutdown
-			c.shutdown(now)
-		}
-		for _, p := range c.all {
-			p.Tick(now)
-		}
-		if c.mayClose(now) && c.rooms.close(c) {
-			c.withdraw(now)
-			return
-		}
-		sleep = c.sleepTime(now)
-		wakeup.Reset(sleep)
-	}
-}
-
-func (c *Conference) runUrgent() {
-	if e, ok := c.mailbox.TakeUrgent(); ok {
-		e(c, time.Now())
-	}
-}
-
-// sleepTime returns how long the loop may sleep if no event arrives.
+// sleepTime returns how long the room may sleep if no event arrives.
 func (c *Conference) sleepTime(now time.Time) time.Duration {
 	if deadline := c.opening.Next(now); !deadline.IsZero() {
 		return max(part.Earliest(deadline, c.Replica.Next()).Sub(now), time.Millisecond)

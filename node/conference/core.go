@@ -13,12 +13,13 @@ import (
 type core struct {
 	part.Room
 	id string // stands for the room in bridge channel URLs
-	// main is the JID of the meeting's main room, and breakout the id of this room if it is another one.
-	main, breakout string
+	// main is the meeting's main room, and breakout the id of this room if it is another one.
+	main     *core
+	breakout string
 
 	cfg           *Config
 	rooms         *Rooms
-	mailbox       *mailbox.Mailbox[event]
+	mailbox       *mailbox.Mailbox[*Conference, event]
 	supervisor    *supervisor
 	streams       streamIndex
 	gate          *gate
@@ -45,7 +46,7 @@ func (c *core) publish(now time.Time, p *participant) {
 	admitted := p.admitted
 	p.admitted = nil // the replica keeps it from now on
 	c.Effects.ApplyReplica(now, c.Replica.Put(now, room.Occupant{
-		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch, Admitted: admitted, Presence: o.Presence,
+		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.owner.Epoch(), Admitted: admitted, Presence: o.Presence,
 		Sources: c.MUC.AllowedSources(o.Nick, p.sources),
 	}))
 }

@@ -16,7 +16,11 @@ func (c *Conference) ApplyMUC(now time.Time, effects []muc.Effect) { c.applyMUCF
 // applyMUCFor applies the MUC's effects. If they result from a remote occupant's command, requester is that occupant
 // and is sent the reply.
 func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc.Effect) {
-	var left []*participant
+	type departure struct {
+		*participant
+		muc.Left
+	}
+	var left []departure
 	emptied, writeFailed := false, false
 	firstJoin := len(c.roster.local) == 0 && slices.ContainsFunc(effects, isJoined)
 	for _, e := range effects {
@@ -51,9 +55,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			// from the roster after the batch.
 			if p := c.roster.byJID[e.Occupant.JID]; p != nil {
 				c.sessions.leaving(now, p, e)
-				c.breakouts.leaving(p, e)
-				c.visitors.left(p.jid, e.Cause)
-				left = append(left, p)
+				left = append(left, departure{p, e})
 				c.ApplyReplica(now, c.Replica.Remove(now, removal(e)))
 			}
 		case muc.LinksRevoked:
@@ -79,9 +81,9 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			emptied = true
 		}
 	}
-	for _, p := range left {
-		c.locals.remove(p)
-		c.remotes.addIfMoved(now, p.endpoint)
+	for _, d := range left {
+		c.locals.remove(d.participant)
+		c.remotes.addIfMoved(now, d.endpoint)
 	}
 	if len(left) > 0 {
 		c.jingle.recount(now)
@@ -91,6 +93,16 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 	}
 	if writeFailed || emptied { // an empty MUC has reset its room state, which applies until another meeting begins
 		c.state.syncMUC(now)
+	}
+	// The other rooms of the meeting follow once this one is consistent.
+	for _, d := range left {
+		if v := c.visitors.byJID[d.jid]; v != nil {
+			c.loop.main.breakouts.visitEnded(now, v, d.Cause)
+		}
+		c.breakouts.left(now, d.participant, d.Left)
+	}
+	if c.IsBreakout {
+		c.loop.main.breakouts.followNames(now, c, effects)
 	}
 }
 

@@ -90,7 +90,7 @@ func (r *Rooms) JoinEncoder(ctx context.Context, cfg EncoderConfig) (*Encoder, e
 func (e *Encoder) Leave() {
 	e.left.Store(true)
 	s := encoderSession{e}
-	e.rooms.postToRoomsOf(e.jid, sessionEvent(s, func(all *sessions, now time.Time) { all.closed(now, s, true) }))
+	e.rooms.postToRoomsOf(e.jid, streamEvent(s, func(c *Conference, now time.Time) { c.sessions.closed(now, s, true) }))
 }
 
 func (e *Encoder) answer(err error) {

@@ -13,13 +13,23 @@ import (
 // room is opened and subscribes to those sources. Its loop calls ready once it is open and has sent the subscriptions,
 // so that no packet sent after that is missed.
 func (r *Rooms) Expect(jid string, endpoint room.EndpointID, wants []wire.SourceDemand, deadline time.Time, ready func()) error {
-	return r.post(jid, true, func(c *Conference, now time.Time) { c.expected.add(now, endpoint, wants, deadline, ready) })
+	return r.post(jid, true, func(c *Conference, now time.Time) {
+		if c.IsBreakout { // the main room must be up to date at the arrival too
+			c.loop.main.expected.add(now, endpoint, nil, deadline, func() {})
+			c.main.mailbox.Wake()
+		}
+		c.expected.add(now, endpoint, wants, deadline, ready)
+	})
 }
 
 // Unexpect cancels Expect.
 func (r *Rooms) Unexpect(jid string, endpoint room.EndpointID) {
 	// Without the room there is nothing to cancel.
-	_ = r.post(jid, false, func(c *Conference, now time.Time) { c.expected.remove(now, endpoint) })
+	_ = r.post(jid, false, func(c *Conference, now time.Time) {
+		c.expected.remove(now, endpoint)
+		c.loop.main.expected.remove(now, endpoint)
+		c.main.mailbox.Wake()
+	})
 }
 
 // expectations keeps the room open, and its media subscribed, for participants that are about to be handed over to it.

@@ -66,11 +66,6 @@ func (g *gate) join(now time.Time, stream string, join task) {
 	}
 }
 
-// sessionEvent returns an event that passes the gate and then calls f.
-func sessionEvent(s Session, f func(*sessions, time.Time)) event {
-	return streamEvent(s, func(c *Conference, now time.Time) { f(c.sessions, now) })
-}
-
 // streamEvent returns an event that passes the gate and then runs e.
 func streamEvent(s Session, e event) event {
 	return func(c *Conference, now time.Time) {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -21,7 +22,7 @@ func (l *locals) newParticipant(now time.Time, stream Session, o muc.Occupant) *
 		session:         stream,
 		lastReceived:    now,
 		channelPassword: randomHex(16),
-		epoch:           1,
+		owner:           session.NewOwnership(),
 		focus: focus.NewParticipant(focus.Config{
 			Room:     l.JID,
 			Domain:   l.cfg.Domain,

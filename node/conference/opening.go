@@ -71,6 +71,9 @@ func (o *opening) Next(time.Time) time.Time {
 
 // Tick opens the room once it is in sync or the deadline has passed, and creates the room state if no node has sent it.
 func (o *opening) Tick(now time.Time) {
+	if o.IsBreakout && !o.main.gate.open { // its visitors are admitted by the main room
+		return
+	}
 	if o.gate.open || now.Before(o.deadline) && (o.answer == directory.Unknown || slices.ContainsFunc(o.Peers.Holders, o.awaits)) {
 		return
 	}

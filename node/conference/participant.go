@@ -26,15 +26,13 @@ type participant struct {
 
 	// The XMPP session.
 	session     Session
-	suspendedAt time.Time // zero while the socket is connected
-	epoch       room.Epoch
-	claim       claim
+	suspendedAt time.Time          // zero while the socket is connected
+	owner       *session.Ownership // shared by its participants in the main room and a breakout room
 
 	// Where it is in the meeting, if it is not in this room.
-	place         string              // see [muc.Occupant].Place
-	placeDeadline time.Time           // when its transit, or its visit to a removed room, is ended
-	visit         *visit              // nil unless a breakout room serves it
-	told          *session.Membership // what that room was told last
+	place         string    // see [muc.Occupant].Place
+	placeDeadline time.Time // when its transit, or its visit to a removed room, is ended
+	visit         *visit    // nil unless a breakout room serves it
 
 	// The Jingle session and its transport.
 	focus         *focus.Participant

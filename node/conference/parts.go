@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
-	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 // parts are the jobs of a conference. Each depends only on the [core] and on those before it, which
@@ -89,7 +88,7 @@ func (c *Conference) buildParts() {
 	c.access = &access{core: k}
 	c.lobby = &waitingRoom{core: k, access: c.access}
 	c.lobby.Lobby = lobby.New(lobby.Config{JID: c.names().Lobby(c.JID), Room: c.JID, Venue: c.names().Public(c.JID), Meeting: c.lobby, Stamp: c.Replica.Stamp})
-	c.visitors = &visitors{core: k, handleStanza: func(now time.Time, s Session, st *stanza.Element) { c.sessions.handleStanza(now, s, st) }}
+	c.visitors = &visitors{core: k}
 	c.locals = &locals{core: k, commands: c.commands}
 	c.absentees = &absentees{core: k}
 	c.expected = &expectations{core: k, deadlines: make(map[room.EndpointID]time.Time)}
@@ -125,7 +124,7 @@ func (c *Conference) buildParts() {
 	}
 	c.arrivals = &arrivals{
 		core: k, locals: c.locals, jingle: c.jingle, forwarding: c.forwarding, expected: c.expected, meeting: c.meeting, catchUp: c.catchUp,
-		standby: c.standby, remotes: c.remotes, lobby: c.lobby, visitors: c.visitors, exchange: c.exchange,
+		standby: c.standby, remotes: c.remotes, lobby: c.lobby, exchange: c.exchange,
 	}
 	c.sessions = &sessions{
 		core: k, access: c.access, locals: c.locals, jingle: c.jingle, departures: c.departures, standby: c.standby, tickets: c.tickets,
@@ -134,7 +133,7 @@ func (c *Conference) buildParts() {
 	c.encoders = &encoders{
 		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, recordings: c.recordings,
 	}
-	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, sessions: c.sessions, arrivals: c.arrivals, jingle: c.jingle}
+	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, arrivals: c.arrivals, jingle: c.jingle}
 }
 
 // listParts returns the parts that the loop calls. Clients see their order in the order of stanzas.
@@ -144,7 +143,7 @@ func (c *Conference) listParts() []part.Part {
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
 		c.encoders,
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
-		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.visitors, c.speakers, c.tickets,
+		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
 		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.recordings, c.viewers, c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),

@@ -26,7 +26,7 @@ func TestPartsHaveNoCycle(t *testing.T) {
 
 func TestEveryPartIsListed(t *testing.T) {
 	r := NewRooms(Config{Domain: "example.org", Log: slog.New(slog.DiscardHandler)})
-	c := newConference(r, testRoom, "id")
+	c := newConference(r, testRoom, "id", nil)
 	for f := range reflect.TypeFor[parts]().Fields() {
 		isListed := slices.ContainsFunc(c.all, func(p part.Part) bool { return reflect.TypeOf(p) == f.Type })
 		if f.Type.Implements(reflect.TypeFor[part.Part]()) && !isListed {

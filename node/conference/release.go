@@ -232,7 +232,8 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 }
 
 func (d *departures) export(p *participant) Released {
-	state := &session.Participant{Room: d.JID, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
+	state := &session.Participant{Room: d.JID, Endpoint: p.endpoint, Jingle: p.focus.Export()}
+	state.Epoch, state.Contested = p.owner.Release()
 	state.Occupancy, _ = d.catchUp.exportOccupancy(p, d.catchUp.currentView())
 	state.Main = d.visitors.membership(p)
 	if p.transport != nil {
@@ -268,7 +269,7 @@ func (d *departures) makeRemote(now time.Time, p *participant, to identity.Name,
 	p.media = nil
 	d.holdRoom(now)
 	r := &remote{node: to, media: media, away: p.isAway(), occupant: room.Occupant{
-		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence,
+		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: out.Participant.Epoch, Presence: o.Presence,
 		Sources: d.MUC.AllowedSources(o.Nick, p.sources),
 	}}
 	d.remotes.list(r)

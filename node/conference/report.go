@@ -137,7 +137,7 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 					local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Immovable: true})
 					continue
 				}
-				if p.visit == nil || p.visit.isPending { // otherwise its breakout room lists it
+				if p.guest() == nil { // otherwise its breakout room lists it
 					local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Media: p.hasMedia(), Suspended: p.isSuspended()})
 				}
 			}

@@ -287,13 +287,14 @@ func (r *Rooms) RoomsOf(jid string) []string {
 	}
 	for c := range r.streams[jid] {
 		if c.IsBreakout {
-			all = slices.DeleteFunc(all, func(room string) bool { return room == c.main })
+			all = slices.DeleteFunc(all, func(room string) bool { return room == c.main.JID })
 		}
 	}
 	return all
 }
 
-// find returns a room. With open, a missing room is created, and nobody is admitted once Close has been called.
+// find returns a room. With open, a missing room is created, a breakout room together with its main room, and nobody is
+// admitted once Close has been called.
 func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 	c := r.rooms[jid]
 	switch {
@@ -303,10 +304,18 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 		return nil, errWrongRegion
 	case c != nil:
 		return c, nil
-	case len(r.rooms) >= r.cfg.MaxRooms:
+	}
+	var main *Conference
+	if mainJID, place := (mapper.Mapper{Domain: r.cfg.Domain}).Main(jid); place != "" {
+		var err error
+		if main, err = r.find(mainJID, true); err != nil {
+			return nil, err
+		}
+	}
+	if len(r.rooms) >= r.cfg.MaxRooms {
 		return nil, ErrFull
 	}
-	return r.open(jid), nil
+	return r.open(jid, main), nil
 }
 
 var (
@@ -318,49 +327,81 @@ var (
 // postJoin queues a stream's join, unless that would exceed a room limit. From now on the room is notified of the
 // stream's end, whatever becomes of the join.
 func (r *Rooms) postJoin(s Session, jid string, e event) error {
-	stream, from := s.JID(), s.Network()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	c, err := r.findForJoin(s, jid)
+	if err != nil {
+		return err
+	}
+	if !c.mailbox.Put(func(c *Conference, now time.Time) { c.join(now, s, e) }) {
+		return ErrFull
+	}
+	r.addJoinLocked(s, c)
+	return nil
+}
+
+// reserveJoin is postJoin for the loop of the room's own meeting, which then calls [Conference.join] itself.
+func (r *Rooms) reserveJoin(s Session, jid string) (*Conference, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	c, err := r.findForJoin(s, jid)
+	if err == nil {
+		r.addJoinLocked(s, c)
+		c.mailbox.Wake()
+	}
+	return c, err
+}
+
+func (r *Rooms) addJoinLocked(s Session, c *Conference) {
+	r.addStreamLocked(s.JID(), c)
+	c.joinedStreams[s.JID()] = s
+}
+
+// join runs the event of a stream's join when its turn has come.
+func (c *Conference) join(now time.Time, s Session, e event) {
+	c.gate.join(now, s.JID(), func(now time.Time) {
+		e(c, now)
+		c.sessions.enforceBinding() // a rule may have been added while the join waited
+		c.streams.remove(s.JID())
+	})
+}
+
+func (r *Rooms) findForJoin(s Session, jid string) (*Conference, error) {
+	stream, from := s.JID(), s.Network()
 	if joined := r.streams[stream]; len(joined) >= maxRoomsPerStream && joined[r.rooms[jid]] == 0 {
-		return errTooManyRooms
+		return nil, errTooManyRooms
 	}
 	isNew := r.rooms[jid] == nil
 	if isNew && r.openedFrom[from] >= max(1, r.cfg.MaxRooms/roomShareDivisor) {
 		r.refusals.add(r.cfg.Log, errAddressLimit, from)
-		return errAddressLimit
+		return nil, errAddressLimit
 	}
 	c, err := r.find(jid, true)
 	if err != nil {
 		if errors.Is(err, ErrFull) {
 			r.refusals.add(r.cfg.Log, err, from)
 		}
-		return err
+		return nil, err
 	}
 	if isNew && from.IsValid() {
 		c.openedFrom = from
 		r.openedFrom[from]++
 	}
-	join := func(c *Conference, now time.Time) {
-		c.gate.join(now, stream, func(now time.Time) {
-			e(c, now)
-			c.sessions.enforceBinding() // a rule may have been added while the join waited
-			r.removeStream(stream, c)
-		})
-	}
-	if !c.mailbox.Put(join) {
-		return ErrFull
-	}
-	r.addStreamLocked(stream, c)
-	c.joinedStreams[stream] = s
-	return nil
+	return c, nil
 }
 
-func (r *Rooms) open(jid string) *Conference {
-	c := newConference(r, jid, r.id(jid))
+func (r *Rooms) open(jid string, main *Conference) *Conference {
+	c := newConference(r, jid, r.id(jid), main)
 	r.restoreTombstones(c)
 	r.rooms[jid] = c
 	r.byID[c.id] = c
-	r.loops.Go(c.serve)
+	c.mailbox.Wake()
+	if main == nil {
+		r.loops.Go(c.loop.serve)
+		return c
+	}
+	c.loop.breakouts = append(c.loop.breakouts, c)
+	main.mailbox.PutUnbounded(whenOpen(func(*Conference, time.Time) { c.mailbox.Wake() })) // it opens no earlier
 	return c
 }
 
@@ -371,12 +412,16 @@ func (r *Rooms) id(jid string) string {
 	return hex.EncodeToString(mac.Sum(nil)[:8])
 }
 
-// close removes c if no event is queued for it, and reports whether it did. Its loop then ends.
+// close removes c if no event is queued for it and no breakout room needs it, and reports whether it did.
 func (r *Rooms) close(c *Conference) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !c.mailbox.CloseIfEmpty() {
+	l := c.loop
+	if c == l.main && len(l.breakouts) > 0 || !c.mailbox.CloseIfEmpty() {
 		return false
+	}
+	if l.breakouts = slices.DeleteFunc(l.breakouts, func(other *Conference) bool { return other == c }); len(l.breakouts) == 0 {
+		l.main.mailbox.Wake()
 	}
 	r.remove(c)
 	r.keepTombstones(c)
@@ -463,7 +508,9 @@ func (r *Rooms) Close(ctx context.Context) error {
 	r.mu.Lock()
 	r.closing = true
 	for _, c := range r.rooms {
-		c.mailbox.PutUrgent((*Conference).shutdown) // hundreds of departures may be queued
+		if !c.IsBreakout {
+			c.loop.stop()
+		}
 	}
 	r.mu.Unlock()
 	done := make(chan struct{})

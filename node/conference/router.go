@@ -8,6 +8,7 @@ import (
 
 	"mellium.im/xmpp/jid"
 
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -110,7 +111,10 @@ func (r *Router) routeToModule(s Session, st *stanza.Element, names mapper.Mappe
 func (r *Router) routeToMeeting(s Session, st *stanza.Element, room string, names mapper.Mapper) {
 	switch main, place := names.Main(room); {
 	case place != "" && isJoin(st):
-		r.post(s, st, main, func(c *Conference, now time.Time) { c.breakouts.enter(now, s, st, place) })
+		r.post(s, st, main, func(c *Conference, now time.Time) {
+			c.confirm(now, s.JID(), (*session.Ownership).OnStanza)
+			c.breakouts.enter(now, s, st, place)
+		})
 	case place != "" && muc.IsAdministration(st):
 		r.routeToRoom(s, st, main)
 	default:
@@ -119,7 +123,10 @@ func (r *Router) routeToMeeting(s Session, st *stanza.Element, room string, name
 }
 
 func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
-	r.post(s, st, room, func(c *Conference, now time.Time) { c.sessions.handleStanza(now, s, st) })
+	r.post(s, st, room, func(c *Conference, now time.Time) {
+		c.confirm(now, s.JID(), (*session.Ownership).OnStanza)
+		c.sessions.handleStanza(now, s, st)
+	})
 }
 
 // post queues the event that handles a stanza, or refuses the stanza.
@@ -157,17 +164,17 @@ func (r *Router) answer(s Session, st *stanza.Element, handler func(*stanza.Elem
 
 // Suspended tells the rooms of s that its socket is lost.
 func (r *Router) Suspended(s Session) {
-	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.suspended(now, s) }))
+	r.rooms.postToRoomsOf(s.JID(), streamEvent(s, func(c *Conference, now time.Time) { c.sessions.suspended(now, s) }))
 }
 
 // Resumed tells the rooms of s that it has resumed.
 func (r *Router) Resumed(s Session) {
-	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.resumed(now, s) }))
+	r.rooms.postToRoomsOf(s.JID(), streamEvent(s, func(c *Conference, now time.Time) { c.resumed(now, s) }))
 }
 
 // Closed tells the rooms of s that it has ended for good, and whether the client asked for that.
 func (r *Router) Closed(s Session, byClient bool) {
-	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.closed(now, s, byClient) }))
+	r.rooms.postToRoomsOf(s.JID(), streamEvent(s, func(c *Conference, now time.Time) { c.sessions.closed(now, s, byClient) }))
 }
 
 func isJoin(st *stanza.Element) bool {

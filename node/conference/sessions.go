@@ -28,7 +28,6 @@ type sessions struct {
 // handleStanza applies a stanza that a client sent to the room or to an occupant.
 func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element) {
 	jid := from.JID()
-	s.confirmByStanza(now, jid)
 	s.roster.withCaller(from, func() {
 		if s.roster.byJID[jid] == nil && isJoin(st) {
 			s.join(now, jid, st)
@@ -66,7 +65,6 @@ func (s *sessions) resumed(now time.Time, stream Session) {
 	}
 	p.session = stream
 	p.suspendedAt, p.lastReceived = time.Time{}, now
-	s.confirmByResumption(now, p)
 	s.departures.streamResumed(p)
 	s.Effects.ApplyMUC(now, s.MUC.RefreshRights(now, stream.JID())) // it may have resumed with another login
 	s.jingle.recount(now)
@@ -105,8 +103,8 @@ func (s *sessions) joined(now time.Time, e muc.Joined) {
 	}
 	s.jingle.participantJoined()
 	p := s.locals.newParticipant(now, stream, e.Occupant)
-	if m := s.visitors.membership(p); m != nil { // it outranks what a stalled node has of an earlier visit
-		p.epoch = m.Epoch
+	if v := s.visitors.byJID[p.jid]; v != nil { // its epoch outranks what a stalled node has of an earlier visit
+		p.owner = v.owner
 	}
 	s.locals.add(p)
 	s.publish(now, p)
@@ -114,7 +112,6 @@ func (s *sessions) joined(now time.Time, e muc.Joined) {
 	s.jingle.discoverFeatures(now, p, e.Presence)
 	s.jingle.recount(now)
 	s.standby.pushRecords(now, p)
-	s.visitors.presenceUpdated(e.Occupant)
 }
 
 func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
@@ -124,7 +121,6 @@ func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
 	}
 	s.jingle.discoverFeatures(now, p, e.Presence)
 	s.publish(now, p)
-	s.visitors.presenceUpdated(e.Occupant)
 	if e.Rejoined && p.transport == nil { // some clients repeat the join element in every presence
 		p.ended = false
 		s.jingle.recount(now)
@@ -155,8 +151,7 @@ func (s *sessions) evict(now time.Time, removal room.Removal) {
 		return
 	}
 	s.Effects.ApplyMUC(now, s.MUC.Evict(now, removal))
-	// A breakout room finds out for itself which node serves its visitor.
-	if removal.Cause == room.Moved && p.visit == nil || removal.Cause == room.Gone {
+	if removal.Cause == room.Moved || removal.Cause == room.Gone {
 		p.session.Close("") // otherwise its client could resume the stale session here
 	}
 }

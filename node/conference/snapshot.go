@@ -120,7 +120,7 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced func(*participant) bool, each func(*session.Participant)) {
 	received := make(map[*participant]uint32, len(selected))
 	for _, p := range selected {
-		if stream, ok := p.session.Snapshot(); ok && p.claim != claimContested && p.visit == nil {
+		if stream, ok := p.session.Snapshot(); ok && p.owner.MayRecord() && p.visit == nil {
 			received[p] = stream.Received
 		}
 	}
@@ -158,7 +158,7 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 		return nil
 	}
 	record := &session.Participant{
-		Room: s.JID, Endpoint: p.endpoint, Epoch: p.epoch, Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
+		Room: s.JID, Endpoint: p.endpoint, Epoch: p.owner.Epoch(), Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
 		Main: s.visitors.membership(p),
 	}
 	if p.transport != nil && p.focus.Active() {

@@ -31,7 +31,7 @@ type signallingMark struct {
 
 func markSignalling(p *participant, s *session.Stream) signallingMark {
 	return signallingMark{
-		resumeToken: s.ResumeToken, received: s.Received, sent: s.Acked + uint32(len(s.Unacked)), epoch: p.epoch, media: p.media,
+		resumeToken: s.ResumeToken, received: s.Received, sent: s.Acked + uint32(len(s.Unacked)), epoch: p.owner.Epoch(), media: p.media,
 	}
 }
 

@@ -17,7 +17,7 @@ type tombstones struct {
 
 // revivedTombstones returns the tombstones of the occupants that had been revived from a record.
 func revivedTombstones(now time.Time, replica *room.Replica) []room.Tombstone {
-	return slices.DeleteFunc(replica.Tombstones(now), func(t room.Tombstone) bool { return t.Epoch <= session.JumpEpoch })
+	return slices.DeleteFunc(replica.Tombstones(now), func(t room.Tombstone) bool { return !session.WasRevived(t.Epoch) })
 }
 
 // keepTombstones is called with the lock held, by the loop of a closing room.

@@ -5,34 +5,26 @@ import (
 	"testing"
 )
 
-func TestLimitSparesUnboundedEvents(t *testing.T) {
-	m := New[int](2, func() {})
-	accepted := []bool{m.Put(1), m.Put(2), m.Put(3), m.PutUnbounded(4)}
-	if want := []bool{true, true, false, true}; !slices.Equal(accepted, want) {
+func TestEventsOfAllMailboxesKeepTheirOrder(t *testing.T) {
+	q := NewQueue[string, int]()
+	a, b := q.Add("a", 2, func() {}), q.Add("b", 2, func() {})
+	b.Wake()
+	accepted := []bool{a.Put(1), b.Put(2), a.Put(3), a.Put(4), a.PutUnbounded(5)}
+	b.Wake()
+	if want := []bool{true, true, true, false, true}; !slices.Equal(accepted, want) {
 		t.Errorf("accepted %v, want %v", accepted, want)
 	}
-	if len(m.Ready()) != 1 {
+	if len(q.Ready()) != 1 {
 		t.Error("the consumer is not woken")
 	}
-	if got := m.Take(nil); !slices.Equal(got, []int{1, 2, 4}) {
+	if got := q.Take(nil); !slices.Equal(got, []Letter[string, int]{{b, 0}, {a, 1}, {b, 2}, {a, 3}, {a, 5}}) {
 		t.Errorf("took %v", got)
-	}
-}
-
-func TestUrgentEventIsTakenOnce(t *testing.T) {
-	m := New[int](1, func() {})
-	m.PutUrgent(7)
-	if e, ok := m.TakeUrgent(); !ok || e != 7 || len(m.Ready()) != 1 {
-		t.Errorf("took %d, %t; %d wake-ups", e, ok, len(m.Ready()))
-	}
-	if _, ok := m.TakeUrgent(); ok {
-		t.Error("the event was taken twice")
 	}
 }
 
 func TestChangeIsReportedOncePerSnapshot(t *testing.T) {
 	changes := 0
-	m := New[int](5, func() { changes++ })
+	m := NewQueue[string, int]().Add("", 5, func() { changes++ })
 	for _, step := range []struct {
 		name string
 		do   func()
@@ -53,13 +45,14 @@ func TestChangeIsReportedOncePerSnapshot(t *testing.T) {
 }
 
 func TestCloseIfEmptyLosesNoEvent(t *testing.T) {
-	m := New[int](1, func() {})
+	q := NewQueue[string, int]()
+	m, other := q.Add("", 1, func() {}), q.Add("", 1, func() {})
 	m.Put(1)
 	if m.CloseIfEmpty() {
 		t.Error("closed with a queued event")
 	}
-	m.Take(nil)
-	if !m.CloseIfEmpty() || m.PutUnbounded(2) {
+	q.Take(nil)
+	if !other.Put(3) || !m.CloseIfEmpty() || m.PutUnbounded(2) {
 		t.Error("the empty mailbox did not close")
 	}
 }

@@ -1,0 +1,101 @@
+package conference
+
+import (
+	"reflect"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+// visit is one stay of a participant of the main room in a breakout room, where it is a second participant, the guest.
+type visit struct {
+	session Session
+	owner   *session.Ownership
+	room    *Conference
+
+	occupancy session.Occupancy // in the main room
+	isCurrent bool              // occupancy is from this node's main room
+	seat      string
+	name      string    // as the main room knows it
+	timeout   time.Time // of the transit that led here, which goes on if the join fails
+}
+
+// guest returns p's participant in a breakout room, or nil.
+func (p *participant) guest() *participant {
+	if p.visit == nil {
+		return nil
+	}
+	return p.visit.room.roster.byJID[p.jid]
+}
+
+// visitors is a breakout room's side of its visits. The main room says who may be here, and who moderates.
+type visitors struct {
+	*core
+	byJID map[string]*visit
+}
+
+// rights implements [muc.Config].Rights.
+func (vs *visitors) rights(jid string) (muc.Rights, bool) {
+	v := vs.byJID[jid]
+	if v == nil {
+		return muc.Rights{Why: "not in the meeting"}, true
+	}
+	rights := muc.Rights{Open: true, Enter: true, Host: muc.Occupant{Role: v.occupancy.Role}.Moderator(), Follower: true, Seat: v.seat}
+	if login := vs.cfg.Login; login != nil && login.Active() {
+		rights.Identity = login.Rights(v.session.Person(), localPart(vs.JID)).Identity
+	}
+	return rights, true
+}
+
+func (vs *visitors) add(v *visit) {
+	if vs.byJID == nil {
+		vs.byJID = make(map[string]*visit)
+	}
+	vs.byJID[v.session.JID()], v.seat = v, vs.MUC.SeatOf(v.session.JID(), v.occupancy)
+}
+
+// find returns the guest of a visit that is the client's current one, or nil.
+func (vs *visitors) find(v *visit) *participant {
+	if vs.byJID[v.session.JID()] != v {
+		return nil
+	}
+	return vs.roster.byJID[v.session.JID()]
+}
+
+// update applies a visitor's occupancy of the main room.
+func (vs *visitors) update(now time.Time, v *visit, o session.Occupancy) {
+	isSame := reflect.DeepEqual(v.occupancy, o)
+	v.occupancy, v.isCurrent = o, true
+	if p := vs.find(v); p != nil {
+		if !isSame {
+			p.recorded = nil
+		}
+		vs.Effects.ApplyMUC(now, vs.MUC.SetMainLobby(vs.main.MUC.Admission().HasLobby()))
+		vs.Effects.ApplyMUC(now, vs.MUC.RefreshRights(now, p.jid))
+		vs.mailbox.Wake()
+	}
+}
+
+// dismiss ends a visit because the main room says so, after its join if that is still waiting.
+func (vs *visitors) dismiss(now time.Time, v *visit, why muc.Left, venue string) {
+	vs.mailbox.Wake()
+	vs.gate.run(now, v.session.JID(), func(now time.Time) {
+		switch p := vs.find(v); {
+		case p == nil:
+		case why.Cause == muc.Destroyed:
+			vs.Effects.ApplyMUC(now, vs.MUC.Dismiss(now, p.jid, why.Reason, venue))
+		default:
+			why.Occupant.Nick = string(p.endpoint)
+			vs.Effects.ApplyMUC(now, vs.MUC.Evict(now, removal(why)))
+		}
+	})
+}
+
+// membership returns what another node needs to continue a visitor's place in the main room, or nil.
+func (vs *visitors) membership(p *participant) *session.Membership {
+	if v := vs.byJID[p.jid]; v != nil {
+		return &session.Membership{Epoch: p.owner.Epoch(), Occupancy: v.occupancy}
+	}
+	return nil
+}
