@@ -64,6 +64,7 @@ var engines = map[string]string{
 	"node/mesh/exchange/replay":  "what a backup path replays follows from the send times alone",
 	"node/sfu/shed":              "what a congested link sheds follows from budget and demand alone",
 	"node/conference/ticket":     "a ticket is bytes, a key and a time",
+	"node/mesh/replication":      "its parts run on the loop of their conference",
 	"node/part":                  "parts run on the loop of their conference",
 	"node/sfu/...":               "who gets what is decided by arguments alone, so that every decision can be replayed",
 	"signaling/domain":           "answers depend on the question alone",
@@ -88,6 +89,7 @@ var engines = map[string]string{
 	"node/media/stage":   "what a recording shows follows from the occupants and the speaker",
 
 	"node/webhook/lifecycle": "who reports a departure after a node's death is tested in virtual time",
+	"node/webhook/observer":  "who comes and goes follows from the room",
 	"node/webhook/event":     "every node gives one event the same id",
 	"node/webhook/outbox":    "what is retried when is tested in virtual time",
 

@@ -166,7 +166,7 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	p.focus.Import(state.Jingle)
 	p.owner = a.owner
 	p.featuresKnown, p.suspendedAt = len(state.Jingle.Features) > 0, now
-	p.preferences.restore(&state.Forwarding)
+	p.preferences.Restore(&state.Forwarding)
 	if a.Open == nil {
 		as.Effects.ApplySFU(now, as.SFU.Leave(now, p.endpoint)) // the SFU may have it as a remote participant
 		as.locals.add(p)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/media/colibri"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -121,7 +122,7 @@ func (b *breakouts) relocated(now time.Time, e muc.Relocated) {
 	switch {
 	case !p.isAway():
 		b.endVisit(now, p, muc.Left{Cause: muc.ByItself})
-		p.ended, p.failed, p.preferences = false, false, receiverPreferences{}
+		p.ended, p.failed, p.preferences = false, false, colibri.Preferences{}
 		p.lastReceived = now
 		b.jingle.discoverFeatures(now, p, e.Presence)
 	case !wasAway:

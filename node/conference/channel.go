@@ -122,13 +122,13 @@ func (c *channels) Tick(now time.Time) {
 func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message) {
 	switch m := m.(type) {
 	case bridge.ReceiverVideoConstraints:
-		p.preferences.merge(m)
+		p.preferences.Merge(m)
 		c.forwarding.subscribeVideo(now, p)
 	case bridge.LastNChangedEvent:
-		p.preferences.merge(bridge.ReceiverVideoConstraints{LastN: &m.LastN})
+		p.preferences.Merge(bridge.ReceiverVideoConstraints{LastN: &m.LastN})
 		c.forwarding.subscribeVideo(now, p)
 	case bridge.ReceiverAudioSubscription:
-		p.preferences.audio = &m
+		p.preferences.SetAudio(m)
 		c.forwarding.subscribeAudio(now, p)
 	case bridge.SourceVideoTypeMessage:
 		c.sources.setVideoType(now, p, m.SourceName, m.VideoType)

@@ -1,10 +1,10 @@
-// Package conference runs the share of a room that lives at one node: one event loop with one mailbox, which orders
-// everything.
+// Package conference runs the share of a meeting that lives at one node: one event loop, which orders everything in the
+// main room and its breakout rooms.
 //
-// A [Conference] owns four kinds of engine and calls them from its loop only: the XMPP room (signaling/muc), one Jingle
-// session per participant (signaling/focus), the forwarding decisions (node/sfu) and the room's replica (cascade/room).
-// It owns no socket. A client's XMPP stream, transport and bridge channel put events into the mailbox, and the loop
-// sends to them without blocking.
+// A [Conference] is one of these rooms. It owns four kinds of engine and calls them from the loop only: the XMPP room
+// (signaling/muc), one Jingle session per participant (signaling/focus), the forwarding decisions (node/sfu) and the
+// room's replica (cascade/room). It owns no socket. A client's XMPP stream, transport and bridge channel put events into
+// its mailbox, and the loop sends to them without blocking.
 //
 //	stream ─────stanza──▶ ┌────────────┐ ──▶ muc ───▶ stanzas to local clients
 //	transport ─connected▶ │ mailbox →  │ ──▶ focus ─▶ Jingle to one client
@@ -17,19 +17,12 @@
 //
 // # Structure
 //
-// The Conference itself only runs the loop (conference.go) and dispatches the engines' effects (effects.go) and the
-// frames of other nodes (frame.go). The state belongs to six groups of parts:
+// The Conference itself only dispatches the engines' effects (effects.go) and the frames of other nodes (frame.go).
+// Effects are applied depth first: whatever an effect causes is applied before the next effect of its batch.
 //
-//   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over,
-//     the lobby and breakout rooms;
-//   - replication: the meeting, its state, remote occupants, commands to the sequencer, chat history, tickets, confirmations;
-//   - exchange: media subscriptions between nodes;
-//   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes;
-//   - recordings: the choice of their nodes, and this node's receivers for them;
-//   - viewers: their admission and count, and the feed of their audience.
-//
-// Each part declares what it needs of the others in its fields. parts.go connects them and lists their timers. Effects
-// are applied depth first: whatever an effect causes is applied before the next effect of its batch.
+// Its state belongs to parts (node/part), which parts.go builds and lists. A part depends on the shared core and on
+// earlier parts, and reaches later ones only through effects. Parts that need nothing but [part.Room] live with their
+// subjects: node/mesh/exchange, node/mesh/replication, node/record/capture, node/media/broadcast and node/webhook/observer.
 //
 // # Other nodes
 //
@@ -84,38 +77,15 @@
 //
 // # Breakout rooms
 //
-// A breakout room is a conference of its own. Its visitor stays a participant of the main room at the same node,
-// without media. Joins, roles, kicks and the configuration go to the main room (breakout_main.go), which admits only its
-// own participants and tells the breakout room who moderates (breakout_visitors.go). The breakout room makes the
-// visitor's standby record, which includes its membership in the main room, so both move to another node together.
+// A breakout room is a conference on the loop of its main room, which opens before it and closes after it. Its visitor
+// stays a participant of the main room, without media. Joins, roles, kicks and the configuration go to the main room
+// (breakouts.go), which admits only its own participants and tells the breakout room who moderates (visitors.go).
+//
+// A session has one epoch in both rooms ([session.Ownership]), and a node that loses it in one loses it in both. The
+// breakout room makes the visitor's standby record, which includes its membership in the main room.
 //
 // A participant may be between two rooms for 15 s before it leaves the meeting, and may stay for 10 s in a breakout room
 // that was removed.
-//
-// # Confirmations
-//
-// The sequencer holds back the stanzas about a confirmed field, such as a vote, until the write would survive its death:
-// until another node of the room has it or, if there is none, a directory server has a copy. It waits for 3 s at most,
-// and not at all if it reaches no other node. Any other node is itself the second one.
-//
-// # Recordings
-//
-// The room state says what is recorded and by which nodes (signaling/module). The sequencer chooses and replaces these
-// nodes (node/record/assign). Each of them joins the room, even without a participant of its own, and adds a
-// receiver to its SFU that gets the stage and the microphones. A recording counts as company for a lone participant,
-// but does not keep an empty room open. A node that has been cut off from all participants for a second ends its
-// part of a file.
-//
-// Occupants of a node that is too old to tell them of the recording are left out, and so are those who encrypt their
-// media end to end. Breakout rooms are not recorded.
-//
-// # Broadcasts
-//
-// Viewers are no occupants. [Rooms.Watch] admits one by the login's rules and the room state, and the admission is
-// revoked when either would refuse it, when the room is empty, and when the node has reached no participant for 10 s.
-// A node with viewers joins the room as a recorder does. Its SFU sends the stage and the microphones once to their
-// audience (node/media/audience), which serves them outside the loop. A broadcast counts as company, with or without
-// viewers, and leaves out the same occupants as a recording.
 //
 // # Encoders
 //
@@ -130,8 +100,8 @@
 //
 // # Panics
 //
-// A panic in a room's loop, or in a call from the edge or a link into its SFU, ends that room at this node and nothing
-// else. It is logged once with its stack and counted ([Rooms.Panics]). The other nodes see this node leave the room.
+// A panic in a meeting's loop, or in a call from the edge or a link into one of its SFUs, ends its rooms at this node and
+// nothing else. It is logged once with its stack and counted ([Rooms.Panics]). The other nodes see this node leave.
 // Its clients get a stream error, reconnect and join a new conference, which takes the room state from the nodes that
 // hold the room or, if there are none, from its clients' tickets. A panic while a stanza is routed ends that stream.
 //
@@ -147,6 +117,7 @@
 // These choices are made where the design is silent:
 //
 //   - A participant is invited once its features are known and somebody else is in the room.
+//   - A recording or a broadcast counts as somebody else, with or without viewers.
 //   - A client that only chats (node/gateway/c2s) is never invited, and is no company for others.
 //   - A session that the client terminated without requesting a restart stays ended until the client joins again. An
 //     occupant may do that, and gets a new session.

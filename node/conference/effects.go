@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/media/colibri"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -36,7 +37,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				c.commands.reply(requester, e.Stanza)
 			}
 		case muc.Joined:
-			c.observer.joined(now, e.Occupant)
+			c.observer.Joined(now, e.Occupant)
 			c.sessions.joined(now, e)
 		case muc.Updated:
 			c.sessions.presenceUpdated(now, e)
@@ -46,10 +47,10 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			c.breakouts.roleChanges++
 		case muc.AfterConfirmation:
 			if !writeFailed { // the write is the first effect
-				c.confirmations.hold(now, e)
+				c.confirmations.Hold(now, e)
 			}
 		case muc.Left:
-			c.observer.left(e)
+			c.observer.Left(e)
 			c.closing.departed(room.EndpointID(e.Occupant.Nick), room.Cause(e.Cause))
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.
@@ -130,7 +131,7 @@ func (c *Conference) ApplyReplica(now time.Time, effects []room.Effect) {
 			c.remotes.update(now, room.Member(e))
 		case room.Vanished:
 			c.RemoteVersion++
-			c.observer.vanished(e.Removal)
+			c.observer.Vanished(e.Removal)
 			c.closing.departed(e.Endpoint, e.Cause)
 			c.remotes.remove(now, e.Removal)
 		case room.Groupchat:
@@ -172,22 +173,22 @@ func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 		switch e := e.(type) {
 		case sfu.VideoMap:
 			c.mapped(e.To, room.Video, e.Mapped)
-			c.roster.send(e.To, videoMap(e))
+			c.roster.send(e.To, colibri.VideoMap(e))
 		case sfu.AudioMap:
 			c.mapped(e.To, room.Audio, e.Mapped)
-			c.roster.send(e.To, audioMap(e))
+			c.roster.send(e.To, colibri.AudioMap(e))
 		case sfu.Forwarded:
 			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})
 		case sfu.DownlinkStatus:
-			c.roster.send(e.To, connectionStats(e))
+			c.roster.send(e.To, colibri.ConnectionStats(e))
 		case sfu.SenderConstraints:
 			c.roster.send(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
 		case sfu.UpstreamSubscription:
 			c.exchange.SetWanted(now, e.Source, e.Heights)
 		case sfu.Speaking:
-			c.speakers.announceSpeaking(e.Sources)
+			c.speakers.AnnounceSpeaking(e.Sources)
 		case sfu.Dominant:
-			c.speakers.announceDominant(e)
+			c.speakers.AnnounceDominant(e)
 			c.exchange.SetSpeaker(e.Endpoint)
 			c.Speaker = e.Endpoint
 			c.MUC.SetSpeaker(now, string(e.Endpoint))

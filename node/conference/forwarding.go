@@ -35,13 +35,13 @@ func (f *forwarding) Tick(now time.Time) {
 
 // subscribeVideo gives the SFU p's video constraints.
 func (f *forwarding) subscribeVideo(now time.Time, p *participant) {
-	f.Effects.ApplySFU(now, f.SFU.SetConstraints(now, p.endpoint, p.preferences.constraints()))
+	f.Effects.ApplySFU(now, f.SFU.SetConstraints(now, p.endpoint, p.preferences.Constraints()))
 }
 
 // subscribeAudio gives the SFU p's audio subscription, if p has sent one.
 func (f *forwarding) subscribeAudio(now time.Time, p *participant) {
-	if m := p.preferences.audio; m != nil {
-		f.Effects.ApplySFU(now, f.SFU.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
+	if audio, ok := p.preferences.Audio(); ok {
+		f.Effects.ApplySFU(now, f.SFU.SetAudioSubscription(now, p.endpoint, audio))
 	}
 }
 
@@ -78,32 +78,4 @@ func (all sourceUpdates) remove(to room.EndpointID, s focus.SignalledSource) {
 
 func signalled(s room.Source, ssrc, rtx uint32) focus.SignalledSource {
 	return focus.SignalledSource{Owner: s.Name.Endpoint(), Source: s.Name, VideoType: s.VideoType, MSID: s.MSID, SSRC: ssrc, RTX: rtx}
-}
-
-func videoMap(e sfu.VideoMap) bridge.VideoSourcesMap {
-	var m bridge.VideoSourcesMap
-	for _, x := range e.Mapped {
-		m.Sources = append(m.Sources, bridge.VideoMapping{Source: x.Source, Owner: x.Owner, SSRC: x.SSRC, RTX: x.RTX, VideoType: x.VideoType})
-	}
-	return m
-}
-
-func audioMap(e sfu.AudioMap) bridge.AudioSourcesMap {
-	var m bridge.AudioSourcesMap
-	for _, x := range e.Mapped {
-		m.Sources = append(m.Sources, bridge.AudioMapping{Source: x.Source, Owner: x.Owner, SSRC: x.SSRC})
-	}
-	return m
-}
-
-// unlimitedBitrate, in bits per second, is reported for a downlink that has shown no limit. It is Videobridge's maximum
-// bandwidth estimate; clients take a small value for a poor connection.
-const unlimitedBitrate = 20_000_000
-
-func connectionStats(e sfu.DownlinkStatus) bridge.ConnectionStats {
-	m := bridge.ConnectionStats{EstimatedDownlinkBandwidth: int64(e.Estimate), Reduced: e.Reduced, Suspended: e.Suspended}
-	if e.Estimate == 0 {
-		m.EstimatedDownlinkBandwidth = unlimitedBitrate
-	}
-	return m
 }

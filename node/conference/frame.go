@@ -43,7 +43,7 @@ func (m meshRoom) Frame(from identity.Name, f wire.Frame) {
 
 func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
 	c.Peers.Holders = nodes
-	c.history.request(now)
+	c.history.Request(now)
 	c.connectivity.holdersChanged()
 	c.lobby.Republish()
 	c.ApplyReplica(now, c.Replica.SetPeers(now, nodes))
@@ -60,7 +60,7 @@ func (c *Conference) reachableChanged(now time.Time, nodes []identity.Name) {
 }
 
 func (c *Conference) linkUp(now time.Time, node identity.Name) {
-	c.history.request(now)
+	c.history.Request(now)
 	c.connectivity.announce(node)
 	c.ApplyReplica(now, c.Replica.LinkUp(now, node))
 	c.exchange.Reroute(now)
@@ -93,21 +93,21 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	case wire.Departed:
 		c.remotes.handleTombstone(now, f)
 	case wire.HistoryRequest:
-		c.history.handleRequest(now, from)
+		c.history.HandleRequest(now, from)
 	case wire.Attendance:
-		return c.history.handleAttendance(now, from, f)
+		return c.history.HandleAttendance(now, from, f)
 	case wire.Lobby:
 		if c.Replica.InSync(from) { // the list is repeated
 			c.lobby.handleFrame(now, from, f)
 		}
 	case wire.Holders:
-		c.confirmations.handleStored(f.Stored)
+		c.confirmations.HandleStored(f.Stored)
 	case wire.HistoryReply:
-		return c.history.handleReply(now, from, f)
+		return c.history.HandleReply(now, from, f)
 	case wire.Speaking:
-		c.speakers.handleSpeaking(now, from, f)
+		c.speakers.HandleSpeaking(now, from, f)
 	case wire.DominantSpeaker:
-		c.speakers.handleDominant(now, from, f)
+		c.speakers.HandleDominant(now, from, f)
 	case wire.EndpointMessage:
 		return c.channels.handleRemoteMessage(from, f)
 	case wire.MuteRequest:
@@ -147,7 +147,7 @@ func (c *Conference) handleReplica(now time.Time, from identity.Name, m room.Mes
 	effects, err := c.Replica.Receive(now, from, m)
 	c.ApplyReplica(now, effects)
 	c.catchUp.Tick(now)
-	c.history.release(now, from)
+	c.history.Release(now, from)
 	c.opening.received(now, from, m)
 	if d, ok := m.(room.Digest); ok && d.Yours.Incarnation != c.Replica.Version().Incarnation {
 		// One of the two nodes has reopened the room.

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -20,7 +21,7 @@ type meeting struct {
 	*core
 	part.Base
 	closing      *closing
-	history      *history
+	history      *replication.History
 	standby      *standby
 	registration *registration
 
@@ -156,7 +157,7 @@ func (m *meeting) changed(now time.Time, e room.MeetingChanged) {
 	}
 	m.vacantUntil = time.Time{}
 	m.closing.restart()
-	m.history.restart(now)
+	m.history.Restart(now)
 	m.standby.pushRecords(now, nil)
 }
 

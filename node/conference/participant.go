@@ -6,6 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/media/colibri"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -59,7 +60,7 @@ type participant struct {
 	channelPassword string
 	channelDeadline time.Time // when a closed channel must have reconnected
 	topologyAt      time.Time // when its next topology update is due
-	preferences     receiverPreferences
+	preferences     colibri.Preferences
 
 	// The fallback from the WebSocket to SCTP.
 	webSocketDeadline time.Time // when the session's first WebSocket must have opened

@@ -9,8 +9,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/record/capture"
+	"github.com/atoll-mesh/atoll/node/webhook/observer"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -25,10 +27,10 @@ type parts struct {
 
 	// The room state at other nodes.
 	commands      *commands
-	confirmations *confirmations
+	confirmations *replication.Confirmations
 	registration  *registration
 	state         *roomState
-	history       *history
+	history       *replication.History
 
 	// Who is here.
 	access    *access
@@ -39,7 +41,7 @@ type parts struct {
 	expected  *expectations
 	catchUp   *catchUp
 	standby   *standby
-	observer  *observer
+	observer  *observer.Observer
 
 	// Which meeting the room holds.
 	closing *closing
@@ -56,7 +58,7 @@ type parts struct {
 	connectivity *connectivity
 	health       *mediaHealth
 	modules      *modules
-	speakers     *speakers
+	speakers     *replication.Speakers
 	remotes      *remotes
 	stats        *stats
 
@@ -70,6 +72,10 @@ type parts struct {
 
 func (c *Conference) buildParts() {
 	k, cfg := &c.core, c.cfg
+	observe, authority := cfg.Observe, c.rooms.tickets
+	if c.IsBreakout { // its visitors remain occupants of the main room, and hold that room's tickets
+		observe, authority = nil, nil
+	}
 	c.exchange = exchange.New(&c.Room, cfg.Mesh)
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.viewers = broadcast.New(&c.Room, broadcast.Config{
@@ -79,11 +85,11 @@ func (c *Conference) buildParts() {
 	})
 
 	c.commands = &commands{core: k, applyFor: c.applyMUCFor, pending: make(map[uint64]*command)}
-	c.confirmations = &confirmations{core: k}
+	c.confirmations = &replication.Confirmations{Room: &c.Room}
 	c.registration = &registration{core: k, confirmations: c.confirmations}
 	c.Register = c.registration.register
 	c.state = &roomState{core: k, registration: c.registration}
-	c.history = &history{core: k, until: time.Now().Add(historyWindow), replies: make(map[identity.Name]*historyReply)}
+	c.history = replication.NewHistory(time.Now(), &c.Room)
 
 	c.access = &access{core: k}
 	c.lobby = &waitingRoom{core: k, access: c.access}
@@ -94,7 +100,7 @@ func (c *Conference) buildParts() {
 	c.expected = &expectations{core: k, deadlines: make(map[room.EndpointID]time.Time)}
 	c.catchUp = &catchUp{core: k, lobby: c.lobby, absentees: c.absentees}
 	c.standby = &standby{core: k, catchUp: c.catchUp, visitors: c.visitors}
-	c.observer = &observer{core: k, lobby: c.lobby, sessions: make(map[room.EndpointID]string)}
+	c.observer = observer.New(&c.Room, c.lobby.Waiting, observe)
 
 	c.closing = &closing{core: k, lobby: c.lobby, absentees: c.absentees}
 	c.meeting = &meeting{core: k, closing: c.closing, history: c.history, standby: c.standby, registration: c.registration}
@@ -102,10 +108,7 @@ func (c *Conference) buildParts() {
 		core: k, meeting: c.meeting, deadline: time.Now().Add(mesh.LookupTimeout),
 		skipped: make(map[identity.Name]bool), digests: make(map[identity.Name]room.Digest),
 	}
-	c.tickets = &tickets{core: k, access: c.access, expected: c.expected, opening: c.opening, meeting: c.meeting, closing: c.closing}
-	if !c.IsBreakout { // its visitors remain occupants of the main room, and hold that room's tickets
-		c.observer.observe, c.tickets.authority = cfg.Observe, c.rooms.tickets
-	}
+	c.tickets = &tickets{core: k, access: c.access, expected: c.expected, opening: c.opening, meeting: c.meeting, closing: c.closing, authority: authority}
 
 	c.sources = &localSources{core: k}
 	c.forwarding = &forwarding{core: k}
@@ -115,7 +118,7 @@ func (c *Conference) buildParts() {
 	c.connectivity = &connectivity{core: k, jingle: c.jingle, reported: make(map[identity.Name][]room.EndpointID)}
 	c.health = &mediaHealth{core: k, jingle: c.jingle}
 	c.modules = &modules{core: k, sources: c.sources, jingle: c.jingle}
-	c.speakers = &speakers{core: k}
+	c.speakers = &replication.Speakers{Room: &c.Room}
 	c.remotes = &remotes{core: k, jingle: c.jingle, standby: c.standby, speakers: c.speakers, exchange: c.exchange}
 	c.stats = &stats{core: k, remotes: c.remotes, exchange: c.exchange}
 

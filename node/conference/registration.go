@@ -3,12 +3,13 @@ package conference
 import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh/replication"
 )
 
 // registration is the room's entry in the directory: that this node holds it, and a copy of its state.
 type registration struct {
 	*core
-	confirmations *confirmations
+	confirmations *replication.Confirmations
 
 	held   bool // the directory lists this node
 	urgent bool // its copy lacks a change that must survive this node
@@ -26,7 +27,7 @@ func (r *registration) register() {
 	if len(state) == 0 { // too large together
 		state = wire.AppendRoomState(nil, copies[:1])
 	}
-	r.confirmations.copied(wire.RoomStateSum(state))
+	r.confirmations.Copied(wire.RoomStateSum(state))
 	r.cfg.Mesh.Hold(r.JID, r.Replica.Version().Incarnation, state, r.urgent)
 	r.held, r.urgent = true, false
 }

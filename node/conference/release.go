@@ -246,10 +246,10 @@ func (d *departures) export(p *participant) Released {
 			p.transport = nil
 		}
 	} else {
-		state.Forwarding.Constraints = p.preferences.constraints().Raw
+		state.Forwarding.Constraints = p.preferences.Constraints().Raw
 	}
 	state.Jingle.Sources = p.completeSources(state.Jingle.Sources)
-	state.Forwarding.AudioSubscription = p.preferences.audioSubscription()
+	state.Forwarding.AudioSubscription = p.preferences.EncodeAudio()
 	state.Stream = p.session.Export()
 	return Released{Participant: state, Transport: p.transport}
 }

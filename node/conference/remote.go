@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -20,6 +21,8 @@ type remote struct {
 	chatOnly bool
 }
 
+func (r *remote) member() room.Member { return room.Member{Node: r.node, Occupant: r.occupant} }
+
 func mucRemote(o room.Occupant) muc.Remote {
 	return muc.Remote{Nick: string(o.Endpoint), JID: o.JID, Joined: o.Joined, Presence: o.Presence}
 }
@@ -29,7 +32,7 @@ type remotes struct {
 	*core
 	jingle   *jingle
 	standby  *standby
-	speakers *speakers
+	speakers *replication.Speakers
 	exchange *exchange.Exchange
 }
 
@@ -123,7 +126,7 @@ func (rs *remotes) syncSources(now time.Time, r *remote) {
 			rs.Effects.ApplySFU(now, rs.SFU.SetVideoType(now, s.Name, s.VideoType, s.Muted))
 		}
 	}
-	rs.speakers.monitor(r)
+	rs.speakers.Monitor(r.member())
 	rs.exchange.RetainSources(r.occupant.Endpoint, r.occupant.Sources)
 }
 

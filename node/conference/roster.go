@@ -3,6 +3,8 @@ package conference
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -46,6 +48,25 @@ func newRoster(self identity.Name) *roster {
 }
 
 func (r *roster) IsLocal(id room.EndpointID) bool { return r.local[id] != nil }
+
+func (r *roster) Locals() iter.Seq[room.EndpointID] { return maps.Keys(r.local) }
+
+func (r *roster) Remotes() iter.Seq[room.Member] {
+	return func(yield func(room.Member) bool) {
+		for _, p := range r.remote {
+			if !yield(p.member()) {
+				return
+			}
+		}
+	}
+}
+
+func (r *roster) RemoteMember(id room.EndpointID) (room.Member, bool) {
+	if p := r.remote[id]; p != nil {
+		return p.member(), true
+	}
+	return room.Member{}, false
+}
 
 func (r *roster) Remote(id room.EndpointID) (identity.Name, *sfu.Remote) {
 	if p := r.remote[id]; p != nil {

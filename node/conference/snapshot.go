@@ -169,7 +169,7 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	}
 	if record.Media.Profile == 0 {
 		record.Jingle.Sources = nil // its sources end with this node
-		record.Forwarding.AudioSubscription = p.preferences.audioSubscription()
+		record.Forwarding.AudioSubscription = p.preferences.EncodeAudio()
 		return record
 	}
 	record.Jingle.Sources = p.completeSources(record.Jingle.Sources)
@@ -181,6 +181,6 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 
 func (p *participant) forwardingState() session.Forwarding {
 	f := p.media.Snapshot()
-	f.AudioSubscription = p.preferences.audioSubscription()
+	f.AudioSubscription = p.preferences.EncodeAudio()
 	return f
 }

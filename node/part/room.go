@@ -1,6 +1,7 @@
 package part
 
 import (
+	"iter"
 	"log/slog"
 	"time"
 
@@ -52,6 +53,10 @@ type Effects interface {
 // Roster knows which node serves each participant.
 type Roster interface {
 	IsLocal(room.EndpointID) bool
+	Locals() iter.Seq[room.EndpointID]
+	// Remotes lists the participants of other nodes, and RemoteMember returns one of them.
+	Remotes() iter.Seq[room.Member]
+	RemoteMember(room.EndpointID) (room.Member, bool)
 	// Remote returns the node and the SFU side of another node's participant. The latter is nil if there is none.
 	Remote(room.EndpointID) (identity.Name, *sfu.Remote)
 	// IsAway reports whether a participant is in a breakout room or on its way.

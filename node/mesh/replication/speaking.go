@@ -1,4 +1,4 @@
-package conference
+package replication
 
 import (
 	"encoding/json"
@@ -16,26 +16,30 @@ import (
 // speakingVersion is the first wire version with [wire.Speaking].
 const speakingVersion = 5
 
-// speakers exchanges the active speakers and the dominant speaker with the other nodes.
-type speakers struct {
-	*core
+// Speakers exchanges the active speakers and the dominant speaker with the other nodes.
+type Speakers struct {
+	*part.Room
 	part.Base
 
 	deciding bool // this node has announced a dominant speaker
 }
 
-func (s *speakers) announceSpeaking(sources []room.SourceName) {
+// AnnounceSpeaking tells the other nodes which local sources are loud.
+func (s *Speakers) AnnounceSpeaking(sources []room.SourceName) {
 	s.Peers.Broadcast(speakingVersion, wire.Speaking{Room: s.JID, Sources: sources})
 }
 
-// handleSpeaking ignores sources that the sender does not serve: their participants may just have moved.
-func (s *speakers) handleSpeaking(now time.Time, from identity.Name, f wire.Speaking) {
-	served := slices.DeleteFunc(f.Sources, func(name room.SourceName) bool { return s.roster.checkServedBy(from, name.Endpoint()) != nil })
+// HandleSpeaking ignores sources that the sender does not serve: their participants may just have moved.
+func (s *Speakers) HandleSpeaking(now time.Time, from identity.Name, f wire.Speaking) {
+	served := slices.DeleteFunc(f.Sources, func(name room.SourceName) bool {
+		node, _ := s.Roster.Remote(name.Endpoint())
+		return node != from
+	})
 	s.Effects.ApplySFU(now, s.SFU.SetSpeaking(now, served))
 }
 
-// announceDominant makes this node's dominant speaker that of the whole room, if this node is the sequencer.
-func (s *speakers) announceDominant(e sfu.Dominant) {
+// AnnounceDominant makes this node's dominant speaker that of the whole room, if this node is the sequencer.
+func (s *Speakers) AnnounceDominant(e sfu.Dominant) {
 	if s.Replica.Sequencer() == s.Self {
 		s.Peers.Broadcast(0, wire.DominantSpeaker{Room: s.JID, Endpoint: e.Endpoint, Previous: e.Previous})
 		s.deciding = true
@@ -44,12 +48,12 @@ func (s *speakers) announceDominant(e sfu.Dominant) {
 
 // Tick leaves the decision to the other nodes when the sequencer receives no audio, because all its clients
 // are in breakout rooms or in the lobby.
-func (s *speakers) Tick(time.Time) {
+func (s *Speakers) Tick(time.Time) {
 	if !s.deciding || len(s.Receivers) > 0 {
 		return
 	}
-	for _, p := range s.roster.local {
-		if !p.isAway() {
+	for id := range s.Roster.Locals() {
+		if !s.Roster.IsAway(id) {
 			return
 		}
 	}
@@ -57,19 +61,19 @@ func (s *speakers) Tick(time.Time) {
 	s.Peers.Broadcast(0, wire.DominantSpeaker{Room: s.JID})
 }
 
-// handleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.
-func (s *speakers) handleDominant(now time.Time, from identity.Name, f wire.DominantSpeaker) {
+// HandleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.
+func (s *Speakers) HandleDominant(now time.Time, from identity.Name, f wire.DominantSpeaker) {
 	if from == s.Replica.Sequencer() {
 		s.Effects.ApplySFU(now, s.SFU.SetDominant(now, f.Endpoint, f.Previous))
 	}
 }
 
-// monitor subscribes to the unmuted microphones of a participant whose node is too old to announce its speakers.
-func (s *speakers) monitor(r *remote) {
-	old := s.Peers.PeerVersion(r.node) < speakingVersion
-	for _, source := range r.occupant.Sources {
+// Monitor subscribes to the unmuted microphones of a participant whose node is too old to announce its speakers.
+func (s *Speakers) Monitor(m room.Member) {
+	old := s.Peers.PeerVersion(m.Node) < speakingVersion
+	for _, source := range m.Sources {
 		if source.Name.Kind() == room.Audio {
-			s.SFU.Monitor(source.Name, old && !isMutedIn(r.occupant.Presence, source.Name))
+			s.SFU.Monitor(source.Name, old && !isMutedIn(m.Presence, source.Name))
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package conference
+package colibri
 
 import (
 	"testing"
@@ -20,7 +20,7 @@ func TestConnectionStats(t *testing.T) {
 			`{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":300000,"reducedSources":["00000001-v0"],"suspendedSources":["00000002-v0"]}`,
 		},
 	} {
-		if got := string(bridge.Encode(connectionStats(c.status))); got != c.want {
+		if got := string(bridge.Encode(ConnectionStats(c.status))); got != c.want {
 			t.Errorf("%s, want %s", got, c.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package conference
+package colibri
 
 import (
 	"maps"
@@ -13,8 +13,8 @@ import (
 // defaultHeight is the height of each source for a client that sets no default constraints.
 const defaultHeight = 180
 
-// receiverPreferences accumulates what a receiver has requested: each message carries only what changed.
-type receiverPreferences struct {
+// Preferences accumulates what a receiver has requested: each message carries only what changed.
+type Preferences struct {
 	lastN          *int
 	selected       []room.SourceName
 	onStage        []room.SourceName
@@ -24,28 +24,39 @@ type receiverPreferences struct {
 	audio          *bridge.ReceiverAudioSubscription
 }
 
-// restore imports what a participant requested at another node.
-func (p *receiverPreferences) restore(f *session.Forwarding) {
+// Restore imports what a participant requested at another node.
+func (p *Preferences) Restore(f *session.Forwarding) {
 	for _, raw := range [][]byte{f.Constraints, f.AudioSubscription} {
 		switch m, _ := bridge.Decode(raw); m := m.(type) { // empty when the client has sent none
 		case bridge.ReceiverVideoConstraints:
-			p.merge(m)
+			p.Merge(m)
 		case bridge.ReceiverAudioSubscription:
 			p.audio = &m
 		}
 	}
 }
 
-// audioSubscription returns the audio subscription, encoded for a hand-over.
-func (p *receiverPreferences) audioSubscription() []byte {
+// SetAudio replaces the audio subscription.
+func (p *Preferences) SetAudio(m bridge.ReceiverAudioSubscription) { p.audio = &m }
+
+// Audio returns the audio subscription, and false if the receiver has sent none.
+func (p *Preferences) Audio() (sfu.AudioSubscription, bool) {
+	if p.audio == nil {
+		return sfu.AudioSubscription{}, false
+	}
+	return sfu.AudioSubscription{IncludeOnly: !p.audio.All, Include: p.audio.Include, Exclude: p.audio.Exclude}, true
+}
+
+// EncodeAudio returns the audio subscription, encoded for a hand-over.
+func (p *Preferences) EncodeAudio() []byte {
 	if p.audio == nil {
 		return nil
 	}
 	return bridge.Encode(*p.audio)
 }
 
-// merge applies the fields that m sets.
-func (p *receiverPreferences) merge(m bridge.ReceiverVideoConstraints) {
+// Merge applies the fields that m sets.
+func (p *Preferences) Merge(m bridge.ReceiverVideoConstraints) {
 	if m.LastN != nil {
 		p.lastN = m.LastN
 	}
@@ -66,8 +77,8 @@ func (p *receiverPreferences) merge(m bridge.ReceiverVideoConstraints) {
 	}
 }
 
-// constraints returns the complete video constraints. Raw holds them as one message, for a hand-over.
-func (p *receiverPreferences) constraints() sfu.Constraints {
+// Constraints returns the complete video constraints. Raw holds them as one message, for a hand-over.
+func (p *Preferences) Constraints() sfu.Constraints {
 	all := bridge.ReceiverVideoConstraints{
 		LastN: p.lastN, SelectedSources: p.selected, OnStageSources: p.onStage, DefaultConstraints: p.defaults, Constraints: p.sources,
 		AssumedBandwidthBps: p.assumedBitrate,

@@ -1,4 +1,4 @@
-package conference
+package replication
 
 import (
 	"bytes"
@@ -14,10 +14,10 @@ import (
 // confirmationTimeout is how long stanzas wait for a second node. Nodes of older releases confirm late or never.
 const confirmationTimeout = 3 * time.Second
 
-// confirmations holds back what tells clients of a write, such as a vote, until the write would survive this node.
+// Confirmations holds back what tells clients of a write, such as a vote, until the write would survive this node.
 // Another holder of the room confirms it by a digest. If there is none, a directory server confirms its copy.
-type confirmations struct {
-	*core
+type Confirmations struct {
+	*part.Room
 	part.Base
 
 	held               []heldStanzas // oldest first
@@ -33,7 +33,8 @@ type heldStanzas struct {
 	deadline  time.Time
 }
 
-func (c *confirmations) hold(now time.Time, e muc.AfterConfirmation) {
+// Hold delivers the stanzas about the latest write once it is confirmed.
+func (c *Confirmations) Hold(now time.Time, e muc.AfterConfirmation) {
 	c.held = append(c.held, heldStanzas{
 		effects: e.Effects, context: c.Replica.Context(), copies: []uint32{c.registered}, isStored: c.stored == c.registered,
 		confirmed: c.Replica.Sequencer() != c.Self, deadline: now.Add(confirmationTimeout),
@@ -41,16 +42,16 @@ func (c *confirmations) hold(now time.Time, e muc.AfterConfirmation) {
 	c.Tick(now)
 }
 
-// copied records that a copy of the room state is on its way to the directory.
-func (c *confirmations) copied(sum uint32) {
+// Copied records that a copy of the room state is on its way to the directory.
+func (c *Confirmations) Copied(sum uint32) {
 	if n := len(c.held); n > 0 && sum != c.registered {
 		c.held[n-1].copies = append(c.held[n-1].copies, sum)
 	}
 	c.registered = sum
 }
 
-// handleStored takes a directory server's confirmation of a copy, which covers all earlier ones.
-func (c *confirmations) handleStored(sum uint32) {
+// HandleStored takes a directory server's confirmation of a copy, which covers all earlier ones.
+func (c *Confirmations) HandleStored(sum uint32) {
 	c.stored = sum
 	covered := false
 	for i := range slices.Backward(c.held) {
@@ -59,7 +60,7 @@ func (c *confirmations) handleStored(sum uint32) {
 	}
 }
 
-func (c *confirmations) Next(time.Time) time.Time {
+func (c *Confirmations) Next(time.Time) time.Time {
 	if len(c.held) == 0 {
 		return time.Time{}
 	}
@@ -67,7 +68,7 @@ func (c *confirmations) Next(time.Time) time.Time {
 }
 
 // Tick delivers the stanzas that need not wait any longer, in their order.
-func (c *confirmations) Tick(now time.Time) {
+func (c *Confirmations) Tick(now time.Time) {
 	for len(c.held) > 0 && c.isSafe(now, &c.held[0]) {
 		effects := slices.DeleteFunc(c.held[0].effects, c.isMisplaced)
 		c.held[0] = heldStanzas{}
@@ -78,13 +79,13 @@ func (c *confirmations) Tick(now time.Time) {
 
 // isMisplaced reports whether e is a notice for a participant that has changed rooms since. It would take the notice
 // for one of its new room.
-func (c *confirmations) isMisplaced(e muc.Effect) bool {
+func (c *Confirmations) isMisplaced(e muc.Effect) bool {
 	d, _ := e.(muc.Deliver)
 	o, _ := c.MUC.OccupantByJID(d.To)
 	return o.Place != "" && bytes.HasPrefix(d.Stanza, []byte("<message"))
 }
 
-func (c *confirmations) isSafe(now time.Time, h *heldStanzas) bool {
+func (c *Confirmations) isSafe(now time.Time, h *heldStanzas) bool {
 	if h.confirmed || !now.Before(h.deadline) {
 		return true
 	}

@@ -1,4 +1,4 @@
-package conference
+package colibri
 
 import (
 	"math"
@@ -9,15 +9,15 @@ import (
 
 // TestAssumedBandwidth: the value persists until the client sends another or -1, and survives a hand-over.
 func TestAssumedBandwidth(t *testing.T) {
-	merge := func(w *receiverPreferences, text []byte) int {
+	merge := func(w *Preferences, text []byte) int {
 		m, err := bridge.Decode(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.merge(m.(bridge.ReceiverVideoConstraints))
-		return w.constraints().MaxBitrate
+		w.Merge(m.(bridge.ReceiverVideoConstraints))
+		return w.Constraints().MaxBitrate
 	}
-	var w receiverPreferences
+	var w Preferences
 	for _, step := range []struct {
 		field string
 		want  int
@@ -30,7 +30,7 @@ func TestAssumedBandwidth(t *testing.T) {
 		{`"assumedBandwidthBps":-1`, 0},
 	} {
 		here := merge(&w, []byte(`{"colibriClass":"ReceiverVideoConstraints",`+step.field+`}`))
-		if moved := merge(new(receiverPreferences), w.constraints().Raw); here != step.want || moved != step.want {
+		if moved := merge(new(Preferences), w.Constraints().Raw); here != step.want || moved != step.want {
 			t.Errorf("%s: %d, after a hand-over %d, want %d", step.field, here, moved, step.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package conference
+package replication
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 const (
@@ -17,9 +18,9 @@ const (
 	historyWindow = 10 * time.Second
 )
 
-// history fetches the chat messages and the attendance from before this node entered the meeting.
-type history struct {
-	*core
+// History fetches the chat messages and the attendance from before this node entered the meeting.
+type History struct {
+	*part.Room
 
 	until time.Time
 	asked []identity.Name // since the meeting last changed
@@ -33,9 +34,14 @@ type historyReply struct {
 	attendees []room.Attendee
 }
 
-// request asks other holders for the history. The request precedes the replica's messages, so that the reply is here
+// NewHistory returns the history of a room that this node enters now.
+func NewHistory(now time.Time, r *part.Room) *History {
+	return &History{Room: r, until: now.Add(historyWindow), replies: make(map[identity.Name]*historyReply)}
+}
+
+// Request asks other holders for the history. The request precedes the replica's messages, so that the reply is here
 // when the room opens.
-func (h *history) request(now time.Time) {
+func (h *History) Request(now time.Time) {
 	for _, node := range h.Peers.Holders {
 		if now.After(h.until) || len(h.asked) == maxHistoryPeers {
 			return
@@ -46,39 +52,41 @@ func (h *history) request(now time.Time) {
 	}
 }
 
-// restart asks for the history of the meeting that has replaced this node's.
-func (h *history) restart(now time.Time) {
+// Restart asks for the history of the meeting that has replaced this node's.
+func (h *History) Restart(now time.Time) {
 	h.until, h.asked = now.Add(historyWindow), nil
-	h.request(now)
+	h.Request(now)
 }
 
-func (h *history) handleRequest(now time.Time, from identity.Name) {
+// HandleRequest sends another node what this one knows.
+func (h *History) HandleRequest(now time.Time, from identity.Name) {
 	h.Peers.Send(from, wire.HistoryReply{Room: h.JID, Past: h.MUC.History()})
 	if h.Peers.PeerVersion(from) >= wire.ModulesVersion {
 		h.Peers.Send(from, wire.Attendance{Room: h.JID, Attendees: h.MUC.Attendees(now)})
 	}
 }
 
-func (h *history) handleAttendance(now time.Time, from identity.Name, f wire.Attendance) error {
+// HandleAttendance and HandleReply take the answers to a request.
+func (h *History) HandleAttendance(now time.Time, from identity.Name, f wire.Attendance) error {
 	if h.replies[from] == nil {
 		return fmt.Errorf("%s sent unrequested attendance", from)
 	}
 	h.replies[from].attendees = f.Attendees
-	h.release(now, from)
+	h.Release(now, from)
 	return nil
 }
 
-func (h *history) handleReply(now time.Time, from identity.Name, f wire.HistoryReply) error {
+func (h *History) HandleReply(now time.Time, from identity.Name, f wire.HistoryReply) error {
 	if h.replies[from] == nil {
 		return fmt.Errorf("%s sent unrequested chat history", from)
 	}
 	h.replies[from].past = f.Past
-	h.release(now, from)
+	h.Release(now, from)
 	return nil
 }
 
-// release merges a node's reply once it is known to be of this meeting, and drops that of another.
-func (h *history) release(now time.Time, from identity.Name) {
+// Release merges a node's reply once it is known to be of this meeting, and drops that of another.
+func (h *History) Release(now time.Time, from identity.Name) {
 	reply := h.replies[from]
 	switch {
 	case reply == nil || len(reply.past)+len(reply.attendees) == 0:

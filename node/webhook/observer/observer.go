@@ -1,4 +1,6 @@
-package conference
+// Package observer is the part of a conference that reports who comes and goes at this node, for node/webhook/lifecycle.
+// It is an engine.
+package observer
 
 import (
 	"slices"
@@ -23,12 +25,12 @@ var leaveReasons = map[muc.Cause]string{
 // destroy, and a ticket brings it back after the room has closed.
 type meetingKey struct{ id, restored, destroyed string }
 
-// observer tells [Config].Observe who comes and goes.
-type observer struct {
-	*core
+// Observer observes one room.
+type Observer struct {
+	*part.Room
 	part.Base
-	lobby   *waitingRoom
-	observe func(lifecycle.Change) // nil if nobody listens
+	waiting func() int
+	observe func(lifecycle.Change)
 
 	key      meetingKey
 	meeting  string
@@ -36,18 +38,24 @@ type observer struct {
 	sessions map[room.EndpointID]string // of the local participants that were reported
 }
 
+// New returns an observer that calls observe, or does nothing if that is nil. waiting returns the number of guests in the lobby.
+func New(r *part.Room, waiting func() int, observe func(lifecycle.Change)) *Observer {
+	return &Observer{Room: r, waiting: waiting, observe: observe, sessions: make(map[room.EndpointID]string)}
+}
+
 // session identifies an occupancy. Neither value changes when the occupant moves.
-func (ob *observer) session(jid string, joined room.Time) string {
+func (ob *Observer) session(jid string, joined room.Time) string {
 	return hook.Digest(ob.JID, jid, strconv.FormatUint(uint64(joined), 10))
 }
 
-func (ob *observer) joined(now time.Time, o muc.Occupant) {
+// Joined reports a local occupant's join.
+func (ob *Observer) Joined(now time.Time, o muc.Occupant) {
 	if ob.observe != nil {
 		ob.add(now, lifecycle.Joined, o)
 	}
 }
 
-func (ob *observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
+func (ob *Observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
 	id := room.EndpointID(o.Nick)
 	ob.updateMeeting()
 	ob.sessions[id] = ob.session(o.JID, o.Joined)
@@ -56,7 +64,8 @@ func (ob *observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
 	ob.observe(c)
 }
 
-func (ob *observer) left(e muc.Left) {
+// Left reports a local occupant's departure.
+func (ob *Observer) Left(e muc.Left) {
 	if ob.observe == nil || e.Cause == muc.Moved {
 		return
 	}
@@ -65,22 +74,22 @@ func (ob *observer) left(e muc.Left) {
 	ob.observe(ob.change(lifecycle.Left, id, ob.session(e.Occupant.JID, e.Occupant.Joined), leaveReasons[e.Cause]))
 }
 
-// vanished reports a remote occupant whose own node may not be able to. It must be called while the roster has it.
-func (ob *observer) vanished(removal room.Removal) {
+// Vanished reports a remote occupant whose own node may not be able to. It must be called while the roster has it.
+func (ob *Observer) Vanished(removal room.Removal) {
 	if ob.observe == nil || removal.Cause != room.Gone {
 		return
 	}
-	if r := ob.roster.remote[removal.Endpoint]; r != nil {
-		ob.observe(ob.change(lifecycle.Vanished, removal.Endpoint, ob.session(r.occupant.JID, r.occupant.Joined), lifecycle.ReasonLost))
+	if m, ok := ob.Roster.RemoteMember(removal.Endpoint); ok {
+		ob.observe(ob.change(lifecycle.Vanished, removal.Endpoint, ob.session(m.JID, m.Joined), lifecycle.ReasonLost))
 	}
 }
 
 // Tick reports the hand-overs, which have no effects of the MUC, a new id of the meeting, and waiting guests.
-func (ob *observer) Tick(now time.Time) {
+func (ob *Observer) Tick(now time.Time) {
 	if ob.observe == nil {
 		return
 	}
-	for id := range ob.roster.local {
+	for id := range ob.Roster.Locals() {
 		if ob.sessions[id] != "" {
 			continue
 		}
@@ -89,7 +98,7 @@ func (ob *observer) Tick(now time.Time) {
 		}
 	}
 	for id, session := range ob.sessions {
-		if ob.roster.local[id] == nil {
+		if !ob.Roster.IsLocal(id) {
 			delete(ob.sessions, id)
 			ob.observe(ob.change(lifecycle.MovedOut, id, session, ""))
 		}
@@ -97,10 +106,10 @@ func (ob *observer) Tick(now time.Time) {
 	if ob.updateMeeting() {
 		ob.observe(ob.change(lifecycle.Renamed, "", "", ""))
 	}
-	ob.setAwaited(ob.lobby.Waiting() > 0)
+	ob.setAwaited(ob.waiting() > 0)
 }
 
-func (ob *observer) setAwaited(awaited bool) {
+func (ob *Observer) setAwaited(awaited bool) {
 	if ob.awaited != "" && (!awaited || ob.awaited != ob.meeting) {
 		ob.observe(lifecycle.Change{Kind: lifecycle.LobbyEmptied, Data: hook.Data{Meeting: ob.awaited}})
 		ob.awaited = ""
@@ -112,7 +121,7 @@ func (ob *observer) setAwaited(awaited bool) {
 }
 
 // Abandon reports everybody as lost after a panic. It calls none of the engines.
-func (ob *observer) Abandon() {
+func (ob *Observer) Abandon() {
 	ob.setAwaited(false)
 	for id, session := range ob.sessions {
 		data := hook.Data{Room: ob.JID, Participant: string(id), Session: session, Reason: lifecycle.ReasonLost}
@@ -120,7 +129,7 @@ func (ob *observer) Abandon() {
 	}
 }
 
-func (ob *observer) updateMeeting() (changed bool) {
+func (ob *Observer) updateMeeting() (changed bool) {
 	key := meetingKey{ob.Replica.Value(room.FieldMeeting.Key), ob.Replica.Value(room.FieldRestored.Key), ob.Replica.Value(room.FieldDestroyed.Key)}
 	if key == ob.key || key.id == "" {
 		return false
@@ -129,7 +138,7 @@ func (ob *observer) updateMeeting() (changed bool) {
 	return true
 }
 
-func (ob *observer) change(kind lifecycle.Kind, id room.EndpointID, session, reason string) lifecycle.Change {
+func (ob *Observer) change(kind lifecycle.Kind, id room.EndpointID, session, reason string) lifecycle.Change {
 	c := lifecycle.Change{Kind: kind, Data: hook.Data{Room: ob.JID, Meeting: ob.meeting, Participant: string(id), Session: session, Reason: reason}}
 	if len(ob.sessions) <= 1 { // it matters only for the first and the last participant
 		c.Company = ob.company()
@@ -137,14 +146,14 @@ func (ob *observer) change(kind lifecycle.Kind, id room.EndpointID, session, rea
 	return c
 }
 
-func (ob *observer) company() (nodes []identity.Name) {
+func (ob *Observer) company() (nodes []identity.Name) {
 	orphans := ob.Replica.Orphans()
-	for id, r := range ob.roster.remote {
-		if _, present := ob.MUC.Occupant(string(id)); !present { // the meeting has ended, and its node has not said so yet
+	for m := range ob.Roster.Remotes() {
+		if _, present := ob.MUC.Occupant(string(m.Endpoint)); !present { // the meeting has ended, and its node has not said so yet
 			continue
 		}
-		node := r.node
-		if _, unserved := orphans[id]; unserved || node == ob.Self {
+		node := m.Node
+		if _, unserved := orphans[m.Endpoint]; unserved || node == ob.Self {
 			node = ""
 		}
 		if !slices.Contains(nodes, node) {
