@@ -218,17 +218,7 @@ func TestLobbyAndBreakoutRoomsFollowTheMainRoom(t *testing.T) {
 		host := c.nodes[0].client().joinWithCheck(ourCheck)
 		try(c.nodes[1].client(), names.Lobby(testRoom))
 
-		host.send(`<message to="breakout.example.org" xmlns="jabber:client"><breakout_rooms type="features/breakout-rooms/add"/></message>`)
-		host.send(`<presence to="` + testRoom + `/` + string(host.id) + `" type="unavailable" xmlns="jabber:client"><status>switch_room</status></presence>`)
-		var ids []string
-		_ = c.nodes[0].rooms.call(t.Context(), testRoom, func(c *Conference, _ time.Time) error {
-			ids = room.Field[string]{Key: "breakout/"}.Subjects(c.Replica.Values())
-			return nil
-		})
-		if len(ids) != 1 {
-			t.Fatalf("the breakout rooms are %q", ids)
-		}
-		try(host, names.Breakout(testRoom, ids[0]))
+		try(host, host.leaveForBreakoutRoom())
 	})
 }
 
