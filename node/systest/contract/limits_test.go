@@ -101,7 +101,7 @@ var promises = []struct {
 
 	// The focus.
 	{
-		"signaling/focus", "answerWithin", "15 * time.Second", "=", "15 * time.Second", "Jicofo, reply-timeout",
+		"signaling/focus", "responseTimeout", "15 * time.Second", "=", "15 * time.Second", "Jicofo, reply-timeout",
 		"a client with many tracks takes seconds to accept an offer",
 	},
 	{
@@ -159,14 +159,14 @@ var promises = []struct {
 		"a client asks once, when it logs in",
 	},
 	{
-		"turn", "mostStrangers", "800", ">=", "2 * 400", "signaling/stream, ConnectBurst, over TCP and over TLS",
+		"turn", "maxPendingConns", "800", ">=", "2 * 400", "signaling/stream, ConnectBurst, over TCP and over TLS",
 		"all whom signalling takes from one address get a relay, also when a host admits them at once",
 	},
 	{
 		"turn", "streamBurst", "8000", ">=", "2 * 400 * 6", "signaling/stream, ConnectBurst: two streams of six requests each", "likewise",
 	},
 	{
-		"turn/tlsport", "ofOneAddress", "800", ">=", "2 * 400", "signaling/stream, ConnectBurst: TURN and the bridge channel", "likewise",
+		"turn/tlsport", "maxHandshakesPerAddress", "800", ">=", "2 * 400", "signaling/stream, ConnectBurst: TURN and the bridge channel", "likewise",
 	},
 	{
 		"node/web", "maxHeaderBytes", "32 << 10", ">=", "32 << 10", "nginx, large_client_header_buffers: 4 of 8 KB",
