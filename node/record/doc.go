@@ -6,11 +6,12 @@
 //
 // Nothing on the right ever blocks what is on its left. Packets that do not fit into the first queue are dropped, and
 // compose asks for a keyframe. A write that fails, or that blocks for 3 s, fails this node's part of the recording; the
-// room's sequencer then looks for another node (crew). A file is synced every 5 s, beside the writes.
+// room's sequencer then looks for another node. A file is synced every 5 s, beside the writes.
 //
 // The packages below:
 //
-//	crew      which nodes record
+//	capture   follows a room, and feeds the recorders
+//	assign    which nodes record
 //	compose   orders packets, mixes audio and writes WebM
 //	webm      the file format, its repair after a crash, and the joining of parts
 //	timeline  who came, spoke and was shown

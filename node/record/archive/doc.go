@@ -1,7 +1,7 @@
 // Package archive keeps recordings from their first byte until they are deleted, and serves them at every node.
 //
 // A part is written to the node's spool (package spool). When it is closed, or found after a crash, a job finishes it and follows the plan of package
-// settle until the recording is one file in a store (package storage). A step that fails is repeated for ever, at intervals that grow to 30 s, or
+// reconcile until the recording is one file in a store (package storage). A step that fails is repeated for ever, at intervals that grow to 30 s, or
 // to an hour for a join. Meanwhile the recording is served from the spool.
 //
 // A job waits 10 s before it stores a recording that has not ended, because another node may take over, and as long after the start of the node,

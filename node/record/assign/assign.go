@@ -1,6 +1,6 @@
 // Package assign chooses the nodes of one recording. It is an engine, which the room's sequencer runs.
 //
-// The sequencer asks every member of the crew once a second whether it still records. It replaces a member that
+// The sequencer asks every recording node (a member) once a second whether it still records. It replaces a member that
 // refuses, or that has been silent for 3 s, by the first candidate that agrees. A member that is being drained stays
 // until another one has recorded beside it for long enough that their files can be joined. A node that has refused or
 // been silent is not asked again for 30 s.
@@ -29,15 +29,15 @@ const (
 	stableAfter      = time.Minute
 )
 
-// Config is the kind of crew that a recording needs.
+// Config is how many nodes a recording needs.
 type Config struct {
 	Size int
 	// Overlap is how long a successor records before a draining member stops.
 	Overlap time.Duration
 }
 
-// Crew is what a sequencer knows of the nodes of one recording.
-type Crew struct {
+// Assigner is what a sequencer knows of the nodes of one recording.
+type Assigner struct {
 	cfg        Config
 	contacts   map[identity.Name]*contact // members, and candidates that were asked
 	refusals   map[identity.Name]refusal
@@ -56,7 +56,7 @@ type refusal struct {
 	at     time.Time
 }
 
-// Decision is the result of [Crew.Tick].
+// Decision is the result of [Assigner.Tick].
 type Decision struct {
 	Members []identity.Name
 	Ask     []identity.Name
@@ -64,34 +64,34 @@ type Decision struct {
 	Failure wire.RecorderStatus
 }
 
-// New returns a crew that has asked nobody yet.
-func New(cfg Config) *Crew {
-	return &Crew{cfg: cfg, contacts: make(map[identity.Name]*contact), refusals: make(map[identity.Name]refusal)}
+// New returns an assigner that has asked nobody yet.
+func New(cfg Config) *Assigner {
+	return &Assigner{cfg: cfg, contacts: make(map[identity.Name]*contact), refusals: make(map[identity.Name]refusal)}
 }
 
 // Answer takes a node's answer.
-func (c *Crew) Answer(now time.Time, node identity.Name, status wire.RecorderStatus) {
-	if k := c.contacts[node]; k != nil {
+func (as *Assigner) Answer(now time.Time, node identity.Name, status wire.RecorderStatus) {
+	if k := as.contacts[node]; k != nil {
 		k.status, k.heardAt = status, now
 	}
 }
 
 // Tick decides about the members that the room state lists. The candidates are in order of preference, and may include
-// members. A crew is first reported when it is complete or nobody is left to ask, so that all its files are whole.
-func (c *Crew) Tick(now time.Time, members []identity.Name, candidates func() []identity.Name) Decision {
-	c.sync(now, members)
-	c.expire(now)
-	c.recruit(now, candidates)
+// members. They are first reported when there are enough or nobody is left to ask, so that all their files are whole.
+func (as *Assigner) Tick(now time.Time, members []identity.Name, candidates func() []identity.Name) Decision {
+	as.sync(now, members)
+	as.expire(now)
+	as.recruit(now, candidates)
 
 	var d Decision
-	awaited := c.count(func(k *contact) bool { return k.status == 0 && k.memberSince.IsZero() }) > 0
-	replaced := c.count(func(k *contact) bool {
-		return k.status == wire.RecorderReady && (c.cfg.Overlap == 0 || !k.memberSince.IsZero() && now.Sub(k.memberSince) >= c.cfg.Overlap)
+	awaited := as.count(func(k *contact) bool { return k.status == 0 && k.memberSince.IsZero() }) > 0
+	replaced := as.count(func(k *contact) bool {
+		return k.status == wire.RecorderReady && (as.cfg.Overlap == 0 || !k.memberSince.IsZero() && now.Sub(k.memberSince) >= as.cfg.Overlap)
 	}) > 0
-	for _, node := range slices.Sorted(maps.Keys(c.contacts)) {
-		k := c.contacts[node]
+	for _, node := range slices.Sorted(maps.Keys(as.contacts)) {
+		k := as.contacts[node]
 		if k.status == wire.RecorderLeaving && replaced {
-			c.dismiss(now, node, wire.RecorderLeaving)
+			as.dismiss(now, node, wire.RecorderLeaving)
 			continue
 		}
 		if !k.memberSince.IsZero() || k.status == wire.RecorderReady && (len(members) > 0 || !awaited) {
@@ -102,9 +102,9 @@ func (c *Crew) Tick(now time.Time, members []identity.Name, candidates func() []
 			d.Ask = append(d.Ask, node)
 		}
 	}
-	if len(c.contacts) == 0 {
+	if len(as.contacts) == 0 {
 		d.Failure = wire.RecorderOff
-		for _, r := range c.refusals {
+		for _, r := range as.refusals {
 			d.Failure = max(d.Failure, r.status)
 		}
 	}
@@ -112,63 +112,63 @@ func (c *Crew) Tick(now time.Time, members []identity.Name, candidates func() []
 }
 
 // sync follows the room state, which another sequencer may have written.
-func (c *Crew) sync(now time.Time, members []identity.Name) {
-	for node, k := range c.contacts {
+func (as *Assigner) sync(now time.Time, members []identity.Name) {
+	for node, k := range as.contacts {
 		if !k.memberSince.IsZero() && !slices.Contains(members, node) {
-			delete(c.contacts, node)
+			delete(as.contacts, node)
 		}
 	}
 	for _, node := range members {
-		if c.contacts[node] == nil {
-			c.contacts[node] = &contact{heardAt: now}
+		if as.contacts[node] == nil {
+			as.contacts[node] = &contact{heardAt: now}
 		}
-		if k := c.contacts[node]; k.memberSince.IsZero() {
+		if k := as.contacts[node]; k.memberSince.IsZero() {
 			k.memberSince = now
 		}
 	}
 }
 
-func (c *Crew) expire(now time.Time) {
-	maps.DeleteFunc(c.refusals, func(_ identity.Name, r refusal) bool { return now.Sub(r.at) >= retryDelay })
-	for node, k := range c.contacts {
+func (as *Assigner) expire(now time.Time) {
+	maps.DeleteFunc(as.refusals, func(_ identity.Name, r refusal) bool { return now.Sub(r.at) >= retryDelay })
+	for node, k := range as.contacts {
 		isMember, silence := !k.memberSince.IsZero(), now.Sub(k.heardAt)
 		switch {
 		case k.status >= wire.RecorderOff, k.status == wire.RecorderLeaving && !isMember:
-			c.dismiss(now, node, k.status)
+			as.dismiss(now, node, k.status)
 		case isMember && silence >= memberTimeout, !isMember && silence >= candidateTimeout:
-			c.dismiss(now, node, 0)
+			as.dismiss(now, node, 0)
 		case isMember && now.Sub(k.memberSince) >= stableAfter:
-			c.failures = 0
+			as.failures = 0
 		}
 	}
 }
 
-func (c *Crew) dismiss(now time.Time, node identity.Name, status wire.RecorderStatus) {
-	if status == wire.RecorderFailed && !c.contacts[node].memberSince.IsZero() {
-		c.failures++
+func (as *Assigner) dismiss(now time.Time, node identity.Name, status wire.RecorderStatus) {
+	if status == wire.RecorderFailed && !as.contacts[node].memberSince.IsZero() {
+		as.failures++
 	}
-	c.refusals[node] = refusal{status: status, at: now}
-	delete(c.contacts, node)
+	as.refusals[node] = refusal{status: status, at: now}
+	delete(as.contacts, node)
 }
 
-func (c *Crew) recruit(now time.Time, candidates func() []identity.Name) {
-	missing := c.cfg.Size - c.count(func(k *contact) bool { return k.status != wire.RecorderLeaving })
-	if missing <= 0 || c.failures >= maxFailures || len(c.contacts) > 0 && now.Before(c.nextSearch) {
+func (as *Assigner) recruit(now time.Time, candidates func() []identity.Name) {
+	missing := as.cfg.Size - as.count(func(k *contact) bool { return k.status != wire.RecorderLeaving })
+	if missing <= 0 || as.failures >= maxFailures || len(as.contacts) > 0 && now.Before(as.nextSearch) {
 		return
 	}
 	for _, node := range candidates() {
-		if _, refused := c.refusals[node]; missing > 0 && !refused && c.contacts[node] == nil {
-			c.contacts[node] = &contact{heardAt: now}
+		if _, refused := as.refusals[node]; missing > 0 && !refused && as.contacts[node] == nil {
+			as.contacts[node] = &contact{heardAt: now}
 			missing--
 		}
 	}
 	if missing > 0 { // every candidate was asked
-		c.nextSearch = now.Add(askInterval)
+		as.nextSearch = now.Add(askInterval)
 	}
 }
 
-func (c *Crew) count(matches func(*contact) bool) (n int) {
-	for _, k := range c.contacts {
+func (as *Assigner) count(matches func(*contact) bool) (n int) {
+	for _, k := range as.contacts {
 		if matches(k) {
 			n++
 		}

@@ -19,15 +19,15 @@ var (
 // cluster plays a sequencer whose nodes a to e answer within one step. A node with the status 0 is silent.
 type cluster struct {
 	*testing.T
-	crew    *Crew
-	now     time.Time
-	nodes   map[identity.Name]wire.RecorderStatus
-	members []identity.Name
-	failure wire.RecorderStatus
+	assigner *Assigner
+	now      time.Time
+	nodes    map[identity.Name]wire.RecorderStatus
+	members  []identity.Name
+	failure  wire.RecorderStatus
 }
 
 func newCluster(t *testing.T, cfg Config, statuses ...wire.RecorderStatus) *cluster {
-	c := &cluster{T: t, crew: New(cfg), now: time.Unix(1, 0), nodes: make(map[identity.Name]wire.RecorderStatus)}
+	c := &cluster{T: t, assigner: New(cfg), now: time.Unix(1, 0), nodes: make(map[identity.Name]wire.RecorderStatus)}
 	for i, status := range statuses {
 		c.nodes[identity.Name(rune('a'+i))] = status
 	}
@@ -42,11 +42,11 @@ func (c *cluster) candidates() []identity.Name {
 func (c *cluster) after(d time.Duration, want string) {
 	c.Helper()
 	for end := c.now.Add(d); c.now.Before(end) && c.failure == 0; c.now = c.now.Add(step) {
-		decision := c.crew.Tick(c.now, c.members, c.candidates)
+		decision := c.assigner.Tick(c.now, c.members, c.candidates)
 		c.members, c.failure = decision.Members, decision.Failure
 		for _, node := range decision.Ask {
 			if status := c.nodes[node]; status != 0 {
-				c.crew.Answer(c.now, node, status)
+				c.assigner.Answer(c.now, node, status)
 			}
 		}
 	}

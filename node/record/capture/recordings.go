@@ -50,9 +50,9 @@ type recording struct {
 	mode    module.RecordingMode
 	members []identity.Name
 
-	assigner *assign.Crew // nil unless this node is the sequencer
-	capture  *capture     // nil unless this node records
-	failedAt time.Time    // of the last capture
+	assigner *assign.Assigner // nil unless this node is the sequencer
+	capture  *capture         // nil unless this node records
+	failedAt time.Time        // of the last capture
 }
 
 // IsActive reports whether any node records the room, or is about to.
