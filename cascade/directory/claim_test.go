@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// asked returns the id of the claims that were sent, and who they went to.
-func asked(t *testing.T, effects []Effect) (id uint64, to []identity.Name) {
+// sentClaims returns the ID and the recipients of the claims in effects.
+func sentClaims(t *testing.T, effects []Effect) (id uint64, to []identity.Name) {
 	t.Helper()
 	for _, e := range effects {
 		s, _ := e.(Send)
@@ -22,14 +22,14 @@ func asked(t *testing.T, effects []Effect) (id uint64, to []identity.Name) {
 	return id, to
 }
 
-// claimant has asked nodeA, nodeB and nodeC about a room.
+// claimant returns a client that has sent a claim to nodeA, nodeB and nodeC.
 func claimant(t *testing.T) (c *Client, room string, id uint64) {
 	t.Helper()
 	live := []identity.Name{nodeA, nodeB, nodeC, nodeD, self}
 	room = roomWith(t, live, nodeA, nodeB, nodeC)
 	c = NewClient(self)
 	c.SetMembership(Membership{Live: live})
-	id, to := asked(t, c.Claim(at(0), room))
+	id, to := sentClaims(t, c.Claim(at(0), room))
 	if len(to) != 3 || c.Next() != at(retransmitInterval) {
 		t.Fatalf("asked %v, next %v", to, c.Next())
 	}
@@ -43,20 +43,20 @@ func done(t *testing.T, c *Client) {
 	}
 }
 
-func TestClaimEndsWithTheFirstYes(t *testing.T) {
+func TestClaimEndsAtFirstLiveHolder(t *testing.T) {
 	c, room, id := claimant(t)
 	no := wire.ClaimAnswer{Room: room, ID: id}
 	expect(t, must(t)(c.Handle(at(1), nodeA, no)))
-	// Who is not alive, and the node itself, are not told.
+	// Dead nodes and the node itself are not reported.
 	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true, Holders: []identity.Name{nodeA, nodeD, self, "zzzzzzzzzz"}, State: []byte("h")}
 	expect(t, must(t)(c.Handle(at(2), nodeB, yes)), Claimed{room, Exists, []identity.Name{nodeA, nodeD}, []byte("h")})
 	done(t, c)
-	// What comes later is nobody's fault.
+	// A late answer is not an error.
 	expect(t, must(t)(c.Handle(at(3), nodeC, yes)))
 	expect(t, c.Tick(at(time.Second)))
 }
 
-func TestClaimEndsWhenAllSayNo(t *testing.T) {
+func TestClaimIsAbsentWhenNoServerKnows(t *testing.T) {
 	c, room, id := claimant(t)
 	no := wire.ClaimAnswer{Room: room, ID: id}
 	for _, from := range []identity.Name{nodeA, nodeC, nodeC} {
@@ -66,7 +66,7 @@ func TestClaimEndsWhenAllSayNo(t *testing.T) {
 	done(t, c)
 }
 
-func TestSilenceIsNoAnswer(t *testing.T) {
+func TestClaimWaitsForSilentServer(t *testing.T) {
 	c, room, id := claimant(t)
 	for _, from := range []identity.Name{nodeA, nodeB} {
 		expect(t, must(t)(c.Handle(at(1), from, wire.ClaimAnswer{Room: room, ID: id})))
@@ -107,7 +107,7 @@ func TestCutOffNodeDoesNotKnow(t *testing.T) {
 				t.Errorf("answer %d, want %d", got, test.want)
 			}
 			if refuseAll(c.SetMembership(Membership{Live: others})); got != Absent {
-				t.Errorf("answer %d when everybody is heard", got)
+				t.Errorf("answer %d when all members are alive", got)
 			}
 		})
 	}
@@ -121,10 +121,10 @@ func TestRetainedStateHidesNoLiveHolder(t *testing.T) {
 	expect(t, must(t)(c.Handle(at(2), nodeB, held)), Claimed{Room: room, Answer: Exists, Holders: held.Holders})
 }
 
-// TestLastNodeAsksItself: its own service may have the header of a room whose holders have died.
-func TestLastNodeAsksItself(t *testing.T) {
+// The node's own service may have the state of a room whose holders have died.
+func TestLastNodeQueriesItself(t *testing.T) {
 	c := NewClient(self)
-	id, to := asked(t, c.Claim(at(0), "r"))
+	id, to := sentClaims(t, c.Claim(at(0), "r"))
 	if len(to) != 1 || to[0] != self {
 		t.Fatalf("asked %v", to)
 	}
@@ -139,27 +139,27 @@ func TestLastNodeAsksItself(t *testing.T) {
 func TestClaimIsMadeOnce(t *testing.T) {
 	c, room, id := claimant(t)
 	expect(t, c.Claim(at(1), room))
-	if next, _ := asked(t, c.Claim(at(1), room+"2")); next == id {
-		t.Error("two claims with one number")
+	if next, _ := sentClaims(t, c.Claim(at(1), room+"2")); next == id {
+		t.Error("two claims have the same ID")
 	}
 }
 
-func TestClaimAsksWhoServesNow(t *testing.T) {
+func TestClaimFollowsServerChanges(t *testing.T) {
 	c, room, id := claimant(t)
 	no := wire.ClaimAnswer{Room: room, ID: id}
 	must(t)(c.Handle(at(1), nodeA, no))
 	must(t)(c.Handle(at(1), nodeB, no))
-	// nodeC dies: another is asked, which knows.
-	again, to := asked(t, c.SetMembership(Membership{Live: []identity.Name{nodeA, nodeB, nodeD, self}}))
+	// nodeC dies, and its replacement knows the room.
+	again, to := sentClaims(t, c.SetMembership(Membership{Live: []identity.Name{nodeA, nodeB, nodeD, self}}))
 	if again != id || len(to) != 1 {
 		t.Fatalf("asked %v", to)
 	}
 	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true}
 	expect(t, must(t)(c.Handle(at(3), to[0], yes)), Claimed{Room: room}, Claimed{Room: room, Answer: Exists})
 
-	// All others die: nobody is left to be asked but the node itself, which says no.
+	// All others die. Only the node itself is left, and it does not know the room.
 	c, room, id = claimant(t)
-	if again, to := asked(t, c.SetMembership(Membership{Live: nil})); again != id || len(to) != 1 || to[0] != self {
+	if again, to := sentClaims(t, c.SetMembership(Membership{Live: nil})); again != id || len(to) != 1 || to[0] != self {
 		t.Fatalf("asked %v", to)
 	}
 	expect(t, must(t)(c.Handle(at(1), self, wire.ClaimAnswer{Room: room, ID: id})), Claimed{Room: room, Answer: Absent})
@@ -174,7 +174,7 @@ func TestClaimIsRepeatedOverANewLink(t *testing.T) {
 	expect(t, c.LinkUp(at(2), nodeB), Send{nodeB, wire.Claim{Room: room, ID: id}})
 }
 
-func TestClaimAnswersOfOthersDoNotCount(t *testing.T) {
+func TestClaimIgnoresUnrelatedAnswers(t *testing.T) {
 	c, room, id := claimant(t)
 	yes := wire.ClaimAnswer{Room: room, ID: id, Known: true}
 	if effects, err := c.Handle(at(1), nodeD, yes); err == nil || len(effects) > 0 {
@@ -201,14 +201,14 @@ func TestClaimAnswersOfOthersDoNotCount(t *testing.T) {
 	}
 }
 
-// An answer to a claim of a former life of the node must not end one of this.
-func TestClaimNumbersGoOnAfterARestart(t *testing.T) {
+// An answer to a claim from before a restart must not end a new claim.
+func TestClaimIDsAreUniqueAcrossRestarts(t *testing.T) {
 	ids := map[uint64]bool{}
 	for life := range 3 {
 		c := NewClient(self)
 		c.SetMembership(Membership{Live: []identity.Name{nodeA}})
 		for i := range 100 {
-			id, _ := asked(t, c.Claim(at(time.Duration(life)*time.Second), string(nodeName(i))))
+			id, _ := sentClaims(t, c.Claim(at(time.Duration(life)*time.Second), string(nodeName(i))))
 			if ids[id] {
 				t.Fatalf("%d twice", id)
 			}

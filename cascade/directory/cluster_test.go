@@ -16,7 +16,7 @@ import (
 
 var start = time.Unix(1_785_000_000, 0)
 
-// cluster is some nodes and a network between them, in a time of their own.
+// cluster simulates nodes and their network in virtual time.
 type cluster struct {
 	t        *testing.T
 	rng      *rand.Rand
@@ -25,8 +25,8 @@ type cluster struct {
 	events   []event
 	count    int
 	loss     float64
-	ordered  bool // what a node sends to another arrives in order
-	relinks  bool // a node learns that a link is new
+	ordered  bool // frames between two nodes arrive in order
+	relinks  bool // nodes are notified of new links
 	arrivals map[[2]identity.Name]time.Time
 }
 
@@ -81,7 +81,7 @@ func (c *cluster) boot(n *node) {
 
 func (c *cluster) crash(n *node) { n.client, n.service = nil, nil }
 
-// agree gives all the true view at once.
+// agree gives all nodes the true membership at once.
 func (c *cluster) agree() {
 	up := c.up()
 	for _, name := range up {
@@ -90,11 +90,11 @@ func (c *cluster) agree() {
 }
 
 func (c *cluster) view(n *node, up []identity.Name) {
-	c.carry(n, n.service.SetLive(c.now, up))
-	c.carry(n, n.client.SetMembership(Membership{Live: up}))
+	c.apply(n, n.service.SetLive(c.now, up))
+	c.apply(n, n.client.SetMembership(Membership{Live: up}))
 }
 
-// spread lets every node see the present members at a time of its own.
+// spread gives each node the current membership after a random delay.
 func (c *cluster) spread() {
 	up := c.up()
 	for _, name := range up {
@@ -112,20 +112,19 @@ func (c *cluster) after(d time.Duration, do func()) {
 	c.events = append(c.events, event{c.now.Add(d), c.count, do})
 }
 
-// carry carries out the effects of a call to a node.
-func (c *cluster) carry(n *node, effects []Effect) {
+func (c *cluster) apply(n *node, effects []Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case Send:
 			c.send(n, e)
 		case HoldersChanged:
 			if slices.Equal(n.peers[e.Room], e.Nodes) {
-				c.t.Errorf("%s is told the same holders of %s twice: %v", n.name, e.Room, e.Nodes)
+				c.t.Errorf("%s reports the same holders of %s twice: %v", n.name, e.Room, e.Nodes)
 			}
 			n.peers[e.Room] = e.Nodes
 		case Claimed:
 			if _, ok := n.asked[e.Room]; !ok {
-				c.t.Errorf("%s is told of a claim that it did not make: %+v", n.name, e)
+				c.t.Errorf("%s reports a claim that it did not make: %+v", n.name, e)
 			}
 			if e.Answer != Unknown {
 				delete(n.asked, e.Room)
@@ -140,7 +139,7 @@ func (c *cluster) carry(n *node, effects []Effect) {
 
 func (c *cluster) send(n *node, s Send) {
 	if err := wire.Valid(s.Frame); err != nil {
-		c.t.Errorf("%s sends what nobody would read: %v", n.name, err)
+		c.t.Errorf("%s sends an invalid frame: %v", n.name, err)
 	}
 	to := c.nodes[s.To]
 	if s.To != n.name && (c.rng.Float64() < c.loss || to.client == nil) {
@@ -173,13 +172,12 @@ func (c *cluster) send(n *node, s Send) {
 			effects, err = to.service.Handle(c.now, n.name, s.Frame)
 		}
 		if err != nil {
-			c.t.Errorf("%s refuses what %s sent: %v", to.name, n.name, err)
+			c.t.Errorf("%s rejects a frame from %s: %v", to.name, n.name, err)
 		}
-		c.carry(to, effects)
+		c.apply(to, effects)
 	})
 }
 
-// run lets so much time pass.
 func (c *cluster) run(d time.Duration) {
 	end := c.now.Add(d)
 	for {
@@ -201,8 +199,8 @@ func (c *cluster) run(d time.Duration) {
 		switch {
 		case ticked != nil:
 			c.now = later(c.now, at)
-			c.carry(ticked, ticked.client.Tick(c.now))
-			c.carry(ticked, ticked.service.Tick(c.now))
+			c.apply(ticked, ticked.client.Tick(c.now))
+			c.apply(ticked, ticked.service.Tick(c.now))
 		case next >= 0:
 			e := c.events[next]
 			c.events = slices.Delete(c.events, next, next+1)
@@ -222,7 +220,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// chaos does something at random.
+// chaos performs one random action.
 func (c *cluster) chaos(rooms []string) {
 	n := c.nodes[c.names()[c.rng.IntN(len(c.nodes))]]
 	room := rooms[c.rng.IntN(len(rooms))]
@@ -233,7 +231,7 @@ func (c *cluster) chaos(rooms []string) {
 			c.spread()
 			if c.relinks {
 				for _, name := range c.up() {
-					c.carry(c.nodes[name], c.nodes[name].client.LinkUp(c.now, n.name))
+					c.apply(c.nodes[name], c.nodes[name].client.LinkUp(c.now, n.name))
 				}
 			}
 		}
@@ -247,12 +245,12 @@ func (c *cluster) chaos(rooms []string) {
 	case x < 14:
 		c.claim(n, room)
 	case x < 17:
-		c.carry(n, n.client.Update(c.now, room, fmt.Append(nil, "header", c.rng.IntN(1000)), x == 16))
+		c.apply(n, n.client.Update(c.now, room, fmt.Append(nil, "header", c.rng.IntN(1000)), x == 16))
 	case x < 18:
 		c.crash(n)
 		c.spread()
 	case x < 19:
-		c.crash(n) // and nobody notices
+		c.crash(n) // undetected by the others
 		c.boot(n)
 		c.view(n, c.up())
 	default:
@@ -263,21 +261,21 @@ func (c *cluster) chaos(rooms []string) {
 func (c *cluster) hold(n *node, room string) {
 	c.count++
 	n.held[room] = uint64(c.now.UnixMicro())<<16 + uint64(c.count)
-	c.carry(n, n.client.Hold(c.now, room, n.held[room], []byte("first")))
+	c.apply(n, n.client.Hold(c.now, room, n.held[room], []byte("first")))
 }
 
 func (c *cluster) drop(n *node, room string) {
 	delete(n.held, room)
 	delete(n.peers, room)
 	delete(n.asked, room)
-	c.carry(n, n.client.Drop(c.now, room))
+	c.apply(n, n.client.Drop(c.now, room))
 }
 
 func (c *cluster) claim(n *node, room string) {
 	if _, ok := n.asked[room]; !ok {
 		n.asked[room] = c.now
 	}
-	c.carry(n, n.client.Claim(c.now, room))
+	c.apply(n, n.client.Claim(c.now, room))
 }
 
 // holders are the nodes that truly hold a room.
@@ -299,7 +297,7 @@ func without(names []identity.Name, one identity.Name) (out []identity.Name) {
 	return out
 }
 
-// TestCluster lets clusters live through anything, and then leaves them alone.
+// TestCluster subjects clusters to random faults, and checks that they converge afterwards.
 func TestCluster(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {
@@ -323,13 +321,13 @@ func live(t *testing.T, seed uint64) {
 		c.run(time.Duration(c.rng.IntN(600)) * time.Millisecond)
 	}
 
-	// Quiet: the network is well, all see who is there, and no more of what was seen differently is under way.
+	// The network is healthy, all nodes agree on the members, and no frames from older views are in flight.
 	c.loss = 0
 	c.run(5 * time.Second)
 	c.agree()
 	for _, room := range rooms {
 		for _, name := range c.holders(room) {
-			c.carry(c.nodes[name], c.nodes[name].client.Update(c.now, room, []byte("header of "+room), false))
+			c.apply(c.nodes[name], c.nodes[name].client.Update(c.now, room, []byte("header of "+room), false))
 		}
 	}
 	c.run(12 * time.Second)
@@ -344,7 +342,7 @@ func live(t *testing.T, seed uint64) {
 		}
 	}
 
-	// What nobody refreshed is forgotten.
+	// Leases that were not renewed expire.
 	c.run(2*leaseTTL + time.Second)
 	for _, room := range rooms {
 		holders := c.holders(room)
@@ -375,7 +373,7 @@ func live(t *testing.T, seed uint64) {
 		}
 	}
 
-	// Nothing is left of rooms that nobody holds, also when some who held them died.
+	// No state remains of rooms without holders, even if some holders died.
 	for i, name := range c.up() {
 		if i == 0 && len(c.up()) > 2 {
 			c.crash(c.nodes[name])
@@ -395,7 +393,7 @@ func live(t *testing.T, seed uint64) {
 			t.Errorf("left at the client of %s: %d rooms, %d claims, %d deadlines", name, len(cl.rooms), len(cl.claims), len(cl.timers.timers))
 		}
 		if len(n.asked) != 0 {
-			t.Errorf("claims of %s without an end: %v", name, n.asked)
+			t.Errorf("claims of %s never ended: %v", name, n.asked)
 		}
 	}
 }

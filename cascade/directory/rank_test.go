@@ -48,8 +48,8 @@ func TestRankDependsOnKeyAndSetAlone(t *testing.T) {
 	})
 }
 
-// A node that goes changes nothing in the order of the others.
-func TestRankOfTheOthersStays(t *testing.T) {
+// Removing a node does not reorder the others.
+func TestRankIsStableUnderRemoval(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key, nodes := rapid.String().Draw(t, "key"), drawNodes(t)
 		if len(nodes) == 0 {

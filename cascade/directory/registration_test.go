@@ -14,40 +14,40 @@ import (
 var members = []identity.Name{nodeA, nodeB, nodeC, nodeD, self}
 
 // holder holds a room whose servers are nodeA, nodeB and nodeC, since the start.
-func holder(t *testing.T, header string) (*Client, string) {
+func holder(t *testing.T, state string) (*Client, string) {
 	t.Helper()
 	room := roomWith(t, members, nodeA, nodeB, nodeC)
 	c := NewClient(self)
 	c.SetMembership(Membership{Live: members})
 	var h []byte
-	if header != "" {
-		h = []byte(header)
+	if state != "" {
+		h = []byte(state)
 	}
-	expect(t, c.Hold(at(0), room, 5, h), toAll(leaseOf(room, 5, header))...)
+	expect(t, c.Hold(at(0), room, 5, h), toAll(leaseOf(room, 5, state))...)
 	return c, room
 }
 
 func toAll(f wire.Frame) []Effect { return []Effect{Send{nodeA, f}, Send{nodeB, f}, Send{nodeC, f}} }
 
-func TestHolderRefreshes(t *testing.T) {
+func TestLeaseRenewal(t *testing.T) {
 	c, room := holder(t, "h")
 	for i := 1; i < 20; i++ {
 		if got := c.Next(); got != at(time.Duration(i)*renewInterval) {
-			t.Fatalf("refresh %d at %v", i, got.Sub(start))
+			t.Fatalf("renewal %d at %v", i, got.Sub(start))
 		}
-		header := ""
-		if i%6 == 0 { // for those who lost it without anybody noticing
-			header = "h"
+		state := ""
+		if i%6 == 0 { // for servers that lost the state undetected
+			state = "h"
 		}
-		expect(t, c.Tick(c.Next()), toAll(leaseOf(room, 5, header))...)
+		expect(t, c.Tick(c.Next()), toAll(leaseOf(room, 5, state))...)
 	}
 }
 
-func TestHeaderIsSentWhenItChanged(t *testing.T) {
+func TestStateIsSentOnChange(t *testing.T) {
 	c, room := holder(t, "h")
 	expect(t, c.Update(at(time.Second), room, []byte("h"), false))
 	expect(t, c.Update(at(time.Second), room, []byte("i"), false), toAll(leaseOf(room, 5, "i"))...)
-	// Not more often than once a second, and then the last.
+	// Updates are sent at most once a second, with the latest state.
 	expect(t, c.Update(at(1500*time.Millisecond), room, []byte("j"), false))
 	expect(t, c.Update(at(1600*time.Millisecond), room, []byte("k"), false))
 	if got := c.Next(); got != at(2*time.Second) {
@@ -59,7 +59,7 @@ func TestHeaderIsSentWhenItChanged(t *testing.T) {
 	expect(t, c.Update(at(renewInterval), "another", []byte("x"), false))
 }
 
-func TestHolderWithoutAHeaderSendsNone(t *testing.T) {
+func TestLeaseWithoutState(t *testing.T) {
 	c, room := holder(t, "")
 	for range 12 {
 		expect(t, c.Tick(c.Next()), toAll(leaseOf(room, 5, ""))...)
@@ -89,8 +89,8 @@ func TestDropLeavesNothing(t *testing.T) {
 func TestServersChange(t *testing.T) {
 	c, room := holder(t, "h")
 	must(t)(c.Handle(at(1), nodeB, holders(room, self)))
-	c.Tick(at(renewInterval)) // all have the header
-	// nodeB dies: the new one gets a lease with the header, nodeB nothing.
+	c.Tick(at(renewInterval)) // all servers have the state
+	// nodeB dies. Its replacement gets a lease with the state, and nodeB gets nothing.
 	live := without(members, nodeB)
 	now := Servers(room, live)
 	var fresh identity.Name
@@ -104,15 +104,15 @@ func TestServersChange(t *testing.T) {
 		t.Errorf("servers %v, want %v", c.Servers(), want)
 	}
 	expect(t, c.SetMembership(Membership{Live: live})) // the same again
-	// It comes back, and has forgotten everything; the other gets its lease back.
+	// nodeB returns without its state, and the lease at its replacement is released.
 	expect(t, c.SetMembership(Membership{Live: members}), Send{nodeB, leaseOf(room, 5, "h")}, Send{fresh, wire.Release{Room: room, Incarnation: 5}})
 	expect(t, c.Tick(at(2*renewInterval)), toAll(leaseOf(room, 5, ""))...)
 	if n := len(c.rooms[room].servers); n != 3 {
-		t.Errorf("%d servers, one of which never said anything", n)
+		t.Errorf("%d servers, want the silent former one dropped", n)
 	}
 }
 
-func TestNewLinkIsToldAnew(t *testing.T) {
+func TestLeaseIsResentOnNewLink(t *testing.T) {
 	c, room := holder(t, "h")
 	expect(t, c.LinkUp(at(1), nodeB), Send{nodeB, leaseOf(room, 5, "h")})
 	expect(t, c.LinkUp(at(1), nodeD))
@@ -126,10 +126,10 @@ func TestHoldersAreMerged(t *testing.T) {
 	expect(t, ok(c.Handle(at(1), nodeA, holders(room, nodeB, self))), changed(nodeB))
 	expect(t, ok(c.Handle(at(2), nodeB, holders(room, nodeB, nodeD, self))), changed(nodeB, nodeD))
 	expect(t, ok(c.Handle(at(3), nodeC, holders(room, nodeD))))
-	// As long as one server has it, it is one.
+	// A node is a holder while one server lists it.
 	expect(t, ok(c.Handle(at(4), nodeA, holders(room, self))))
 	expect(t, ok(c.Handle(at(5), nodeB, holders(room, self))), changed(nodeD))
-	// Who is dead is none, and is one again when it is alive again.
+	// A dead node is not a holder until it is alive again.
 	expect(t, ok(c.Handle(at(6), nodeC, holders(room, nodeD, "zzzzzzzzzz"))))
 	effects := c.SetMembership(Membership{Live: append(slices.Clone(members), "zzzzzzzzzz")})
 	if diff := cmp.Diff(changed(nodeD, "zzzzzzzzzz"), effects[len(effects)-1]); diff != "" {
@@ -141,7 +141,7 @@ func TestHoldersAreMerged(t *testing.T) {
 	}
 }
 
-func TestListsGrowOld(t *testing.T) {
+func TestHolderListsExpire(t *testing.T) {
 	c, room := holder(t, "")
 	ok := must(t)
 	ok(c.Handle(at(time.Second), nodeA, holders(room, nodeD)))
@@ -160,7 +160,7 @@ func TestListsGrowOld(t *testing.T) {
 	expect(t, told(leaseTTL+2*time.Second), HoldersChanged{Room: room})
 }
 
-// When the servers change, the lists of those that were count on until they are old: the new ones do not know everybody yet.
+// The lists of former servers stay valid until they expire, because the new servers do not know all holders yet.
 func TestFormerServersCount(t *testing.T) {
 	c, room := holder(t, "")
 	ok := must(t)
@@ -203,11 +203,11 @@ func TestClientRefuses(t *testing.T) {
 			t.Errorf("%s: %v, %v", what, effects, err)
 		}
 	}
-	// A list that was not asked for changes nothing.
+	// An unsolicited list changes nothing.
 	expect(t, must(t)(c.Handle(at(1), nodeD, holders(room, nodeD))))
 }
 
-func TestUrgentChangeIsCopiedAtOnce(t *testing.T) {
+func TestUrgentChangeIsSentAtOnce(t *testing.T) {
 	c, room := holder(t, "h")
 	c.Update(at(1), room, []byte("i"), false)
 	expect(t, c.Update(at(2), room, []byte("j"), true), toAll(leaseOf(room, 5, "j"))...)

@@ -28,7 +28,7 @@ func expect(t *testing.T, got []Effect, want ...Effect) {
 	}
 }
 
-// must fails the test when an engine refuses what is right.
+// must fails the test if an engine returns an error.
 func must(t *testing.T) func(effects []Effect, err error) []Effect {
 	return func(effects []Effect, err error) []Effect {
 		t.Helper()
@@ -61,10 +61,10 @@ func contains(names []identity.Name, one identity.Name) bool {
 	return len(without(names, one)) < len(names)
 }
 
-func leaseOf(room string, incarnation uint64, header string) wire.Lease {
+func leaseOf(room string, incarnation uint64, state string) wire.Lease {
 	f := wire.Lease{Room: room, Incarnation: incarnation, TTL: leaseTTL}
-	if header != "" {
-		f.HasState, f.State = true, []byte(header)
+	if state != "" {
+		f.HasState, f.State = true, []byte(state)
 	}
 	return f
 }

@@ -17,20 +17,20 @@ func newService() *Service {
 	return s
 }
 
-func TestServiceTellsHoldersOfEachOther(t *testing.T) {
+func TestServiceNotifiesHolders(t *testing.T) {
 	s, ok := newService(), must(t)
 	expect(t, ok(s.Handle(at(0), nodeB, leaseOf("r", 1, ""))), Send{nodeB, holders("r", nodeB)})
 	both := holders("r", nodeA, nodeB)
 	expect(t, ok(s.Handle(at(1), nodeA, leaseOf("r", 1, ""))), Send{nodeA, both}, Send{nodeB, both})
-	// Taken again: only who did is told.
+	// A renewal is answered to its sender only.
 	expect(t, ok(s.Handle(at(2), nodeB, leaseOf("r", 1, ""))), Send{nodeB, both})
-	// Somebody who is not seen alive, or not yet, is told when it is there, and not otherwise.
+	// A holder that is not known to be alive is notified only in reply to its own lease.
 	all := holders("r", nodeA, nodeB, nodeD)
 	expect(t, ok(s.Handle(at(3), nodeD, leaseOf("r", 1, ""))), Send{nodeA, all}, Send{nodeB, all}, Send{nodeD, all})
 	expect(t, ok(s.Handle(at(4), nodeA, wire.Release{Room: "r", Incarnation: 1})), Send{nodeB, holders("r", nodeB, nodeD)})
 }
 
-func TestServiceForgetsLeases(t *testing.T) {
+func TestLeasesExpire(t *testing.T) {
 	s, ok := newService(), must(t)
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 1, "h")))
 	ok(s.Handle(at(5*time.Second), nodeB, leaseOf("r", 1, "")))
@@ -52,7 +52,7 @@ func TestServiceForgetsLeases(t *testing.T) {
 	expect(t, ok(s.Handle(at(time.Hour), nodeC, wire.Claim{Room: "r", ID: 1})), Send{nodeC, wire.ClaimAnswer{Room: "r", ID: 1}})
 }
 
-func TestServiceCapsTheTime(t *testing.T) {
+func TestServiceCapsTTL(t *testing.T) {
 	s, ok := newService(), must(t)
 	f := leaseOf("r", 1, "")
 	f.TTL = time.Hour
@@ -62,14 +62,14 @@ func TestServiceCapsTheTime(t *testing.T) {
 	}
 }
 
-func TestServiceIgnoresThePast(t *testing.T) {
+func TestServiceIgnoresOldIncarnations(t *testing.T) {
 	s, ok := newService(), must(t)
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 5, "new")))
 	expect(t, ok(s.Handle(at(1), nodeA, leaseOf("r", 4, "old"))))
 	expect(t, ok(s.Handle(at(2), nodeA, wire.Release{Room: "r", Incarnation: 4})))
 	expect(t, ok(s.Handle(at(3), nodeC, wire.Claim{Room: "r", ID: 7})),
 		Send{nodeC, wire.ClaimAnswer{Room: "r", ID: 7, Known: true, Holders: []identity.Name{nodeA}, State: []byte("new")}})
-	// A release of a later incarnation than the lease: the lease is over too.
+	// A release with a higher incarnation also ends the lease.
 	expect(t, ok(s.Handle(at(4), nodeA, wire.Release{Room: "r", Incarnation: 6})))
 	if s.Rooms() != 0 {
 		t.Error("the lease is still there")
@@ -84,9 +84,9 @@ func TestServiceWritesLeasesForTheSenderOnly(t *testing.T) {
 		Send{nodeC, wire.ClaimAnswer{Room: "r", Known: true, Holders: []identity.Name{nodeA}}})
 }
 
-func TestServiceKeepsTheLastHeader(t *testing.T) {
+func TestServiceStoresLatestState(t *testing.T) {
 	s, ok := newService(), must(t)
-	header := func() string {
+	state := func() string {
 		t.Helper()
 		send, _ := ok(s.Handle(at(0), nodeC, wire.Claim{Room: "r"}))[0].(Send)
 		a, _ := send.Frame.(wire.ClaimAnswer)
@@ -94,27 +94,27 @@ func TestServiceKeepsTheLastHeader(t *testing.T) {
 	}
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 1, "one")))
 	ok(s.Handle(at(0), nodeB, leaseOf("r", 1, "second")))
-	if got := header(); got != "second" {
+	if got := state(); got != "second" {
 		t.Errorf("%q", got)
 	}
 	ok(s.Handle(at(0), nodeA, leaseOf("r", 1, "")))
 	ok(s.Handle(at(0), nodeB, wire.Release{Room: "r", Incarnation: 1}))
-	if got := header(); got != "second" || s.stateBytes != len("second") {
+	if got := state(); got != "second" || s.stateBytes != len("second") {
 		t.Errorf("%q of %d bytes", got, s.stateBytes)
 	}
 }
 
 func TestServiceRefuses(t *testing.T) {
 	for what, f := range map[string]wire.Frame{
-		"no room":       leaseOf("", 1, ""),
-		"long room":     wire.Claim{Room: strings.Repeat("r", wire.MaxRoom+1)},
-		"no time":       wire.Lease{Room: "r"},
-		"negative time": wire.Lease{Room: "r", TTL: -time.Second},
-		"large header":  leaseOf("r", 1, strings.Repeat("h", wire.MaxRoomState+1)),
-		"holders":       holders("r", nodeA),
-		"a command":     wire.Command{Room: "r"},
-		"hello":         wire.Hello{},
-		"nothing":       nil,
+		"no room":      leaseOf("", 1, ""),
+		"long room":    wire.Claim{Room: strings.Repeat("r", wire.MaxRoom+1)},
+		"no TTL":       wire.Lease{Room: "r"},
+		"negative TTL": wire.Lease{Room: "r", TTL: -time.Second},
+		"large state":  leaseOf("r", 1, strings.Repeat("h", wire.MaxRoomState+1)),
+		"holders":      holders("r", nodeA),
+		"a command":    wire.Command{Room: "r"},
+		"hello":        wire.Hello{},
+		"nothing":      nil,
 	} {
 		s := newService()
 		effects, err := s.Handle(at(0), nodeA, f)
@@ -138,7 +138,7 @@ func TestServiceIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Of one peer, and of all.
+	// Limits per peer and in total.
 	peers := []identity.Name{nodeA, nodeB, nodeC, nodeD, "eeeeeeeeee"}
 	for i, from := range peers {
 		for j := range maxLeases {
@@ -148,7 +148,7 @@ func TestServiceIsBounded(t *testing.T) {
 	full("leases of a peer", nodeA, leaseOf("room 0 of 1", 1, ""))
 	full("rooms", "ffffffffff", leaseOf("one more", 1, ""))
 	take("ffffffffff", leaseOf("room 0 of 0", 1, ""))
-	take(nodeA, leaseOf("room 0 of 0", 1, "")) // one that it has
+	take(nodeA, leaseOf("room 0 of 0", 1, "")) // a renewal
 	if s.Rooms() != maxRooms {
 		t.Errorf("%d rooms", s.Rooms())
 	}
@@ -157,23 +157,23 @@ func TestServiceIsBounded(t *testing.T) {
 		t.Errorf("%d rooms and %d peers are left", s.Rooms(), len(s.leases))
 	}
 
-	// Of one room.
+	// The limit per room.
 	for i := range wire.MaxHolders {
 		take(identity.Name(fmt.Sprintf("holder%04d", i)), leaseOf("r", 1, ""))
 	}
 	full("holders", nodeA, leaseOf("r", 1, ""))
 	take("holder0007", leaseOf("r", 2, ""))
 
-	// Of headers: the lease counts all the same.
+	// The limit on room state. The lease is still stored.
 	large := strings.Repeat("h", wire.MaxRoomState)
 	for i := range maxStateBytes / wire.MaxRoomState {
 		take(nodeA, leaseOf(fmt.Sprint("large", i), 1, large))
 	}
-	full("headers", nodeB, leaseOf("last", 1, "h"))
+	full("state", nodeB, leaseOf("last", 1, "h"))
 	take(nodeB, leaseOf("large1", 1, "small"))
 	take(nodeB, leaseOf("last", 1, "h"))
 	if s.stateBytes > maxStateBytes {
-		t.Errorf("%d bytes of headers", s.stateBytes)
+		t.Errorf("%d bytes of room state", s.stateBytes)
 	}
 }
 

@@ -28,11 +28,11 @@ func issue(t *testing.T, a Authority, key Key, now time.Time) tls.Certificate {
 	return leaf
 }
 
-func TestEveryNodeHasTheAuthority(t *testing.T) {
+func TestAuthorityIsDeterministic(t *testing.T) {
 	secret := NewSecret()
 	one, other := secret.Authority(), secret.Authority()
 	if !bytes.Equal(one.certificate.Raw, other.certificate.Raw) {
-		t.Error("two nodes have two authorities")
+		t.Error("one secret gave two different authorities")
 	}
 	key := NewKey()
 	name, err := other.Verify(issue(t, one, key, noon).Leaf, noon)
@@ -44,7 +44,7 @@ func TestEveryNodeHasTheAuthority(t *testing.T) {
 	}
 }
 
-// TestAuthorityIsStable holds the authority fixed: nodes of different versions must have the same.
+// Nodes of different releases must derive the same authority.
 func TestAuthorityIsStable(t *testing.T) {
 	var s Secret
 	for i := range s.bytes {
@@ -60,7 +60,7 @@ func TestAuthorityIsStable(t *testing.T) {
 	}
 }
 
-func TestTimeOfALeaf(t *testing.T) {
+func TestLeafValidity(t *testing.T) {
 	a, key := NewSecret().Authority(), NewKey()
 	leaf := issue(t, a, key, noon).Leaf
 	for after, want := range map[time.Duration]string{
@@ -78,11 +78,11 @@ func TestTimeOfALeaf(t *testing.T) {
 		}
 	}
 	if _, err := NewSecret().Authority().Verify(leaf, noon.Add(1000*time.Hour)); !errors.Is(err, ErrSecretMismatch) {
-		t.Errorf("another secret and long ago: %v", err)
+		t.Errorf("another secret and expired: %v", err)
 	}
 }
 
-func TestStale(t *testing.T) {
+func TestNeedsRenewal(t *testing.T) {
 	leaf := issue(t, NewSecret().Authority(), NewKey(), noon)
 	for after, want := range map[time.Duration]bool{
 		0: false, 12*time.Hour - time.Second: false, 12 * time.Hour: true, 48 * time.Hour: true,
@@ -94,7 +94,7 @@ func TestStale(t *testing.T) {
 	}
 }
 
-// TestVerifyRefuses shows certificates that the authority signed and a node must not have, and others.
+// Most of these certificates are signed by the authority, but are not valid for a node.
 func TestVerifyRefuses(t *testing.T) {
 	secret, key := NewSecret(), NewKey()
 	a := secret.Authority()
@@ -157,7 +157,6 @@ func TestVerifyRefuses(t *testing.T) {
 	}
 }
 
-// FuzzVerify shows certificates as a stranger may send them.
 func FuzzVerify(f *testing.F) {
 	var s Secret
 	for i := range s.bytes {

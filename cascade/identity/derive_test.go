@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestDerive holds the derivation fixed: nodes of different versions must come to the same keys. The value was computed with
-// another implementation of HKDF.
+// Nodes of different releases must derive the same keys. The value was computed with another implementation of HKDF.
 func TestDerive(t *testing.T) {
 	var s Secret
 	for i := range s.bytes {

@@ -7,14 +7,13 @@ import (
 	"testing"
 )
 
-// memory is a folder in memory.
-type memory struct {
+type memFolder struct {
 	files map[string][]byte
 	read  error
 	write error
 }
 
-func (m memory) Read(name string) ([]byte, error) {
+func (m memFolder) Read(name string) ([]byte, error) {
 	if m.read != nil {
 		return nil, m.read
 	}
@@ -25,7 +24,7 @@ func (m memory) Read(name string) ([]byte, error) {
 	return contents, nil
 }
 
-func (m memory) Write(name string, contents []byte) error {
+func (m memFolder) Write(name string, contents []byte) error {
 	if m.write != nil {
 		return m.write
 	}
@@ -33,8 +32,8 @@ func (m memory) Write(name string, contents []byte) error {
 	return nil
 }
 
-func TestFirstStartMakesAndTheNextKeeps(t *testing.T) {
-	folder := memory{files: map[string][]byte{}}
+func TestLoadKeyPersists(t *testing.T) {
+	folder := memFolder{files: map[string][]byte{}}
 	key, err := LoadKey(folder)
 	if err != nil {
 		t.Fatal(err)
@@ -44,8 +43,8 @@ func TestFirstStartMakesAndTheNextKeeps(t *testing.T) {
 	}
 }
 
-func TestWhatIsKeptIsNeverReplaced(t *testing.T) {
-	folder := memory{files: map[string][]byte{keyFile: []byte("broken")}}
+func TestLoadKeyKeepsCorruptFile(t *testing.T) {
+	folder := memFolder{files: map[string][]byte{keyFile: []byte("broken")}}
 	if _, err := LoadKey(folder); err == nil || !strings.Contains(err.Error(), "node.key in the data folder") {
 		t.Errorf("broken key: %v", err)
 	}
@@ -54,9 +53,9 @@ func TestWhatIsKeptIsNeverReplaced(t *testing.T) {
 	}
 }
 
-func TestFolderTroubleIsNamed(t *testing.T) {
+func TestLoadKeyReportsFolderErrors(t *testing.T) {
 	denied := errors.New("denied")
-	for name, folder := range map[string]memory{
+	for name, folder := range map[string]memFolder{
 		"unreadable": {read: denied},
 		"unwritable": {files: map[string][]byte{}, write: denied},
 	} {

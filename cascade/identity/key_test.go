@@ -16,7 +16,7 @@ MC4CAQAwBQYDK2VwBCIEIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f
 -----END PRIVATE KEY-----
 `
 
-func TestKeyKeepsItsName(t *testing.T) {
+func TestKeyRoundTrip(t *testing.T) {
 	k := NewKey()
 	again, err := ParseKey(k.PEM())
 	if err != nil {
@@ -26,10 +26,10 @@ func TestKeyKeepsItsName(t *testing.T) {
 		t.Errorf("name %s became %s", k.Name(), again.Name())
 	}
 	if _, err := ParseName(string(k.Name())); err != nil {
-		t.Errorf("own name is refused: %v", err)
+		t.Errorf("the key's own name is rejected: %v", err)
 	}
 	if NewKey().Name() == k.Name() {
-		t.Error("two nodes have one name")
+		t.Error("two keys have the same name")
 	}
 }
 
@@ -78,14 +78,14 @@ func TestParseNameRefuses(t *testing.T) {
 	}
 }
 
-func TestKeyHidesItself(t *testing.T) {
+func TestKeyIsRedacted(t *testing.T) {
 	k, err := ParseKey([]byte(fixedKey))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, out := range []string{fmt.Sprintf("%v %+v %#v %x", k, k, k, k), fmt.Sprintf("%+v %x", struct{ K Key }{k}, struct{ K Key }{k})} {
 		if strings.Contains(out, "0001020304") || strings.Contains(out, "0 1 2 3 4") {
-			t.Errorf("shown in %q", out)
+			t.Errorf("the key is visible in %q", out)
 		}
 	}
 }

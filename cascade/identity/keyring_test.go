@@ -30,6 +30,6 @@ func TestCertificateMustNameItsTrueIssuer(t *testing.T) {
 	a := old.Authority()
 	a.certificate.SubjectKeyId = next.Authority().certificate.SubjectKeyId
 	if _, err := NewKeyring(old, next).Verify(issue(t, a, NewKey(), noon).Leaf, noon); err == nil {
-		t.Error("it is accepted")
+		t.Error("a certificate that names the wrong issuer was accepted")
 	}
 }

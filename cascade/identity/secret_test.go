@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// text builds the text form of any bytes, also of those that no secret may have.
+// text encodes any bytes in a secret's text form, including weak ones.
 func text(b []byte) string {
 	sum := sha256.Sum256(append([]byte("atoll1"), b...))
 	return "atoll1-" + encoding.EncodeToString(append(append([]byte{}, b...), sum[:4]...))
@@ -25,7 +25,7 @@ func sequence(n int) []byte {
 	return b
 }
 
-func TestSecretKeepsItsText(t *testing.T) {
+func TestSecretRoundTrip(t *testing.T) {
 	s := NewSecret()
 	got, err := ParseSecret(" " + s.Reveal() + "\n")
 	if err != nil || got != s {
@@ -91,7 +91,7 @@ func other(c byte) string {
 	return "a"
 }
 
-func TestEveryMistypedLetterIsFound(t *testing.T) {
+func TestChecksumDetectsTypos(t *testing.T) {
 	good := NewSecret().Reveal()
 	rapid.Check(t, func(t *rapid.T) {
 		i := rapid.IntRange(7, len(good)-1).Draw(t, "position")
@@ -100,12 +100,12 @@ func TestEveryMistypedLetterIsFound(t *testing.T) {
 			t.Skip("the same letter")
 		}
 		if _, err := ParseSecret(good[:i] + string(c) + good[i+1:]); err == nil {
-			t.Fatalf("letter %d changed to %c unnoticed", i, c)
+			t.Fatalf("changing character %d to %c went undetected", i, c)
 		}
 	})
 }
 
-func TestSecretHidesItself(t *testing.T) {
+func TestSecretIsRedacted(t *testing.T) {
 	s := NewSecret()
 	letters := s.Reveal()[7:]
 	raw := fmt.Sprintf("%x", s.bytes)
@@ -122,7 +122,7 @@ func TestSecretHidesItself(t *testing.T) {
 	}
 	for _, out := range outputs {
 		if strings.Contains(out, letters) || strings.Contains(out, raw) || strings.Contains(out, fmt.Sprint(s.bytes)) {
-			t.Errorf("shown in %q", out)
+			t.Errorf("the secret is visible in %q", out)
 		}
 	}
 }

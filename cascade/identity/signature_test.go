@@ -28,12 +28,12 @@ func TestSignature(t *testing.T) {
 	}
 }
 
-func TestKeysOfPurposes(t *testing.T) {
+func TestDerivedKeysDiffer(t *testing.T) {
 	secret := NewSecret()
 	seen := map[string]bool{}
 	for _, key := range [][]byte{GossipKey(secret), HeartbeatKey(secret), secret.Derive("authority")} {
 		if len(key) != 32 || seen[string(key)] {
-			t.Error("a key has another size, or two purposes")
+			t.Error("a key has the wrong size, or serves two purposes")
 		}
 		seen[string(key)] = true
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// fake is a member that does as a test likes. Its name is below that of all nodes, or above.
+// fake is a member that a test controls directly. Its name sorts below all nodes, or above.
 type fake struct {
 	t         *testing.T
 	key       identity.Key
@@ -94,7 +94,7 @@ func (f *fake) dial(n *node, protocol string) *quic.Conn {
 	return conn
 }
 
-// link dials and says hello.
+// link dials and exchanges Hellos.
 func (f *fake) link(n *node, hello wire.Hello) (*quic.Conn, *quic.Stream, error) {
 	f.t.Helper()
 	conn := f.dial(n, protocolControl)
@@ -122,7 +122,7 @@ func (f *fake) lane(conn *quic.Conn, number byte, b []byte) *quic.SendStream {
 	return s
 }
 
-// closed returns the reason that a connection was closed for by the other end.
+// closed returns the reason with which the remote end closed a connection.
 func closed(err error) string {
 	var application *quic.ApplicationError
 	if errors.As(err, &application) && application.Remote {

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// FuzzReader cuts a stream into frames, however it comes in pieces, as wire.Split cuts it at once.
+// However the input is chunked, the reader must return the same frames as wire.Split.
 func FuzzReader(f *testing.F) {
 	two := wire.AppendFramed(wire.AppendFramed(nil, wire.Claim{Room: "r"}, 2), wire.Claim{Room: "s", ID: 9}, 2)
 	f.Add(two, true)
@@ -29,7 +29,7 @@ func FuzzReader(f *testing.F) {
 			want, next, bad := wire.Split(rest)
 			got, err := r.next()
 			if cap(r.buf) > max(2*len(b), minReadSize) {
-				t.Fatalf("room for %d bytes of %d", cap(r.buf), len(b))
+				t.Fatalf("buffer of %d bytes for %d bytes of input", cap(r.buf), len(b))
 			}
 			if want == nil || bad != nil {
 				if bad == nil && !errors.Is(err, io.EOF) || err == nil {
@@ -45,7 +45,6 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// FuzzHello reads what may come in place of a Hello.
 func FuzzHello(f *testing.F) {
 	f.Add(wire.AppendFramed(nil, wire.Hello{Oldest: 1, Newest: 2, Name: "aaaaaaaaaa", Clock: 5}, 2))
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff})
@@ -63,7 +62,7 @@ func FuzzHello(f *testing.F) {
 		e := &Endpoint{self: "bbbbbbbbbb"}
 		e.cfg.Hello = wire.Hello{Oldest: 1, Newest: 2, Name: e.self}
 		if version, err := e.negotiate("aaaaaaaaaa", h, time.Unix(0, 0)); err == nil && (h.Name != "aaaaaaaaaa" || version < 1 || version > 2 || h.Clock > 61_000) {
-			t.Fatalf("%+v is taken, version %d", h, version)
+			t.Fatalf("accepted %+v with version %d", h, version)
 		}
 	})
 }

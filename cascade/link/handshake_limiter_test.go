@@ -10,7 +10,7 @@ import (
 	"github.com/quic-go/quic-go"
 )
 
-func TestGate(t *testing.T) {
+func TestHandshakeLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g handshakeLimiter
 		from := func(ip string) *quic.ClientInfo {
@@ -40,7 +40,7 @@ func TestGate(t *testing.T) {
 		if len(inside) != maxHandshakes {
 			t.Errorf("%d in all", len(inside))
 		}
-		g.release(inside[0]) // its handshake is over, and its connection later
+		g.release(inside[0]) // the handshake completes, and the connection closes later
 		ends[0]()
 		ends[1]() // its handshake failed
 		synctest.Wait()

@@ -14,19 +14,19 @@ import (
 )
 
 func TestLinkCarriesFramesAndMedia(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		took := within(t, 5*time.Second, "link", func() bool { return a.linked(b) && b.linked(a) })
-		// Three round trips: Retry, TLS, Hello; and the spread of dialling.
+		// Three round trips (Retry, TLS, Hello), plus the dial jitter.
 		if took < 240*time.Millisecond || took > 250*time.Millisecond {
 			t.Errorf("link after %v", took)
 		}
 		if !a.e.Send(b.name(), 3, wire.Claim{Room: "r", ID: 7}) || !b.e.Send(a.name(), 0, wire.Release{Room: "x", Incarnation: 1}) {
 			t.Error("not sent")
 		}
-		within(t, time.Second, "frames", func() bool { return a.got() == 1 && b.got() == 1 })
-		if diff := cmp.Diff([]wire.Frame{wire.Claim{Room: "r", ID: 7}}, b.letters()); diff != "" {
+		within(t, time.Second, "frames", func() bool { return a.frameCount() == 1 && b.frameCount() == 1 })
+		if diff := cmp.Diff([]wire.Frame{wire.Claim{Room: "r", ID: 7}}, b.receivedFrames()); diff != "" {
 			t.Error(diff)
 		}
 		within(t, time.Second, "media", func() bool { return a.report(b).Media && b.report(a).Media })
@@ -34,9 +34,9 @@ func TestLinkCarriesFramesAndMedia(t *testing.T) {
 		if !a.e.SendMedia(b.name(), Video, []byte(big)) || !b.e.SendMedia(a.name(), Audio, []byte("b")) {
 			t.Error("media not sent")
 		}
-		within(t, time.Second, "datagrams", func() bool { return a.heardMedia() == 1 && b.heardMedia() == 1 })
+		within(t, time.Second, "datagrams", func() bool { return a.mediaCount() == 1 && b.mediaCount() == 1 })
 		if b.packets()[0] != big || a.packets()[0] != "b" {
-			t.Error("media arrived otherwise")
+			t.Error("media was corrupted")
 		}
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
@@ -45,7 +45,7 @@ func TestLinkCarriesFramesAndMedia(t *testing.T) {
 		if got.RTT.Round(time.Millisecond) != 80*time.Millisecond || got.Loss != 0 || got.Version != wire.Version || !got.Alive || got.Addr != b.addr {
 			t.Errorf("%+v", got)
 		}
-		if diff := cmp.Diff([]string{"alive", "up"}, a.said()); diff != "" {
+		if diff := cmp.Diff([]string{"alive", "up"}, a.takeEvents()); diff != "" {
 			t.Error(diff)
 		}
 	})
@@ -57,20 +57,19 @@ func TestListenNeedsItsOwnName(t *testing.T) {
 	}
 }
 
-// TestSendAfterClose holds that nothing is asked of an endpoint that is closed.
 func TestSendAfterClose(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(5*time.Second, a, b)
 		e := a.e
 		a.stop()
-		within(t, time.Second, "the other hears of it", func() bool { return !b.linked(a) })
-		if said := b.said(); said[len(said)-1] != `down: closed by the peer: "the node is shutting down"` {
-			t.Errorf("%q", said)
+		within(t, time.Second, "the peer notices", func() bool { return !b.linked(a) })
+		if events := b.takeEvents(); events[len(events)-1] != `down: closed by the peer: "the node is shutting down"` {
+			t.Errorf("%q", events)
 		}
 		if e.Send(b.name(), 0, wire.Claim{Room: "r"}) || e.SendMedia(b.name(), Audio, []byte("x")) || e.Close() != nil {
-			t.Error("still at work")
+			t.Error("the closed endpoint still accepts calls")
 		}
 		e.SetPeers(nil)
 		e.Misbehaved(b.name(), io.EOF)
@@ -80,8 +79,8 @@ func TestSendAfterClose(t *testing.T) {
 	})
 }
 
-func TestSendRefusesWhatIsNotAFrame(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+func TestSendRejectsInvalidInput(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(5*time.Second, a, b)

@@ -10,7 +10,7 @@ import (
 
 var datagramsSent = flag.Int("datagrams", 100_000, "how many datagrams TestLongLink sends")
 
-// TestLongLink sends so many datagrams of mixed sizes that what drifts by a byte a packet has stopped the link long before.
+// TestLongLink sends enough datagrams of mixed sizes that an accounting error of one byte per packet would stall the link.
 func TestLongLink(t *testing.T) {
 	datagrams := *datagramsSent
 	if testing.Short() {
@@ -18,7 +18,7 @@ func TestLongLink(t *testing.T) {
 	}
 	for name, rate := range map[string]int{"one video": 1_500_000, "9 Mbit/s": 9_000_000} {
 		t.Run(name, func(t *testing.T) {
-			in(t, 2, func(t *testing.T, r *rig) {
+			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond})
 				r.mesh(true, true)
@@ -51,7 +51,7 @@ func TestLongLink(t *testing.T) {
 				total += late
 				t.Logf("%d of %d arrived, %d of the last %d, in %v", total, datagrams, late, last, time.Since(begun).Round(time.Second))
 				if total < datagrams*99/100 || late < last*99/100 {
-					t.Error("media is lost on a perfect line")
+					t.Error("media was lost on a lossless path")
 				}
 			})
 		})

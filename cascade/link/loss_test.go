@@ -50,7 +50,7 @@ func (c lossCase) run(t *testing.T) {
 	}
 }
 
-// TestRandomLoss also guards what the carrier assumes of quic-go's loss detection and slow start.
+// TestRandomLoss also guards the carrier's assumptions about quic-go's loss detection and slow start.
 func TestRandomLoss(t *testing.T) {
 	lossCase{simnet.Link{Delay: 50 * ms, Loss: 0.02}, 9e6, 0.99, 85 * ms}.run(t)
 }

@@ -16,29 +16,28 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestGarbageLeavesNothing sends what strangers may send to the port of a node with a link, and compares what the node has
-// before and afterwards.
+// Unauthenticated datagrams to a linked node's port must leave its state, memory and goroutines unchanged.
 func TestGarbageLeavesNothing(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(2*time.Second, a, b)
 		time.Sleep(time.Second)
-		stranger := r.net.Host("10.6.6.6")
-		conn, err := stranger.ListenPacket("udp", ":4444")
+		attacker := r.net.Host("10.6.6.6")
+		conn, err := attacker.ListenPacket("udp", ":4444")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := conn.SetReadBuffer(0); err != nil { // answers are not kept
+		if err := conn.SetReadBuffer(0); err != nil { // discards the replies
 			t.Fatal(err)
 		}
 		real := liveness.NewCodec([]byte("guessed")).Append(nil, &liveness.Heartbeat{From: liveness.Label(b.name()), To: liveness.Label(a.name())})
-		chance := rand.New(rand.NewPCG(1, 2))
+		rng := rand.New(rand.NewPCG(1, 2))
 		flood := func(n int) {
 			for i := range n {
-				datagram := make([]byte, chance.IntN(1400))
+				datagram := make([]byte, rng.IntN(1400))
 				for j := range datagram {
-					datagram[j] = byte(chance.Uint32())
+					datagram[j] = byte(rng.Uint32())
 				}
 				switch i % 4 {
 				case 0:
@@ -71,7 +70,7 @@ func TestGarbageLeavesNothing(t *testing.T) {
 			t.Errorf("%d bytes more than before", grown)
 		}
 		s := a.e.PortStats()
-		t.Logf("%+v, %d bytes more, answered with %+v", s, heapNow()-heap, r.net.Stats(a.host, stranger))
+		t.Logf("%+v, %d bytes more, answered with %+v", s, heapNow()-heap, r.net.Stats(a.host, attacker))
 		if s.Datagrams < 5000 || s.Handshakes > 2 || s.Heartbeats != 0 {
 			t.Errorf("%+v", s)
 		}
@@ -94,13 +93,13 @@ func heapNow() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// TestMemberUnknownHere has another member of the cluster send heartbeats that is no peer.
-func TestMemberUnknownHere(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+// A node with the cluster's secret sends heartbeats without being a peer.
+func TestHeartbeatsFromNonMember(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		b.knows(false, false, a)
+		b.setPeers(false, false, a)
 		time.Sleep(10 * time.Second)
-		if s := a.e.PortStats(); s.Heartbeats < 10 || s.Datagrams != 0 || len(a.said()) != 0 {
+		if s := a.e.PortStats(); s.Heartbeats < 10 || s.Datagrams != 0 || len(a.takeEvents()) != 0 {
 			t.Errorf("%+v", s)
 		}
 	})

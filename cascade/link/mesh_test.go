@@ -11,7 +11,7 @@ import (
 
 // TestFullMesh links ten nodes with each other, uses every link, and prints what an idle one costs.
 func TestFullMesh(t *testing.T) {
-	in(t, 10, func(t *testing.T, r *rig) {
+	simulate(t, 10, func(t *testing.T, r *rig) {
 		runtime.GC()
 		var before runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -31,7 +31,7 @@ func TestFullMesh(t *testing.T) {
 		}
 		within(t, time.Second, "frames and media", func() bool {
 			for _, n := range r.nodes {
-				if n.got() != len(r.nodes)-1 || n.heardMedia() != len(r.nodes)-1 {
+				if n.frameCount() != len(r.nodes)-1 || n.mediaCount() != len(r.nodes)-1 {
 					return false
 				}
 			}
@@ -51,10 +51,10 @@ func TestFullMesh(t *testing.T) {
 		each := float64(2 * links * minutes * 60)
 		t.Logf("an idle link: %.2f packets and %.0f bytes a second in each direction", float64(morePackets-packets)/each, float64(moreBytes-bytes)/each)
 		if each := float64(moreBytes-bytes) / each; each > 150 {
-			t.Error("dear")
+			t.Error("an idle link uses too much bandwidth")
 		}
 		for _, n := range r.nodes {
-			if got := n.said(); len(got) != 2*(len(r.nodes)-1) {
+			if got := n.takeEvents(); len(got) != 2*(len(r.nodes)-1) {
 				t.Errorf("%d events", len(got))
 			}
 			if n.logged() != "" {
@@ -82,7 +82,7 @@ func (r *rig) traffic() (packets, bytes uint64) {
 func TestHeartbeatsAlone(t *testing.T) {
 	for name, media := range map[string]bool{"slow": false, "fast": true} {
 		t.Run(name, func(t *testing.T) {
-			in(t, 2, func(t *testing.T, r *rig) {
+			simulate(t, 2, func(t *testing.T, r *rig) {
 				r.mesh(false, media)
 				time.Sleep(10 * time.Second)
 				packets, bytes := r.traffic()
@@ -98,10 +98,9 @@ func TestHeartbeatsAlone(t *testing.T) {
 	}
 }
 
-// TestOldAndNewVersion links a node with one of the version before.
 func TestOldAndNewVersion(t *testing.T) {
 	for which := range 2 {
-		in(t, 2, func(t *testing.T, r *rig) {
+		simulate(t, 2, func(t *testing.T, r *rig) {
 			old, now := r.nodes[which], r.nodes[1-which]
 			old.stop()
 			old.oldest, old.newest = 1, 1
@@ -112,9 +111,9 @@ func TestOldAndNewVersion(t *testing.T) {
 			if !old.e.Send(now.name(), 0, state) || !now.e.Send(old.name(), 0, state) {
 				t.Fatal("not sent")
 			}
-			within(t, time.Second, "frames", func() bool { return old.got() == 1 && now.got() == 1 })
+			within(t, time.Second, "frames", func() bool { return old.frameCount() == 1 && now.frameCount() == 1 })
 			for _, n := range r.nodes {
-				if f := n.letters()[0].(wire.LinkState); f.Rows[0].Loss != 0 || f.Rows[0].RTT != time.Millisecond {
+				if f := n.receivedFrames()[0].(wire.LinkState); f.Rows[0].Loss != 0 || f.Rows[0].RTT != time.Millisecond {
 					t.Errorf("%+v: version 1 has no loss", f)
 				}
 			}
@@ -122,18 +121,18 @@ func TestOldAndNewVersion(t *testing.T) {
 				t.Errorf("%d bytes were sent, version 1 has %d", got, want)
 			}
 			if old.report(now).Version != 1 || now.report(old).Version != 1 {
-				t.Error("another version is spoken")
+				t.Error("the negotiated version is not 1")
 			}
 		})
 	}
 }
 
-// TestDays lets a link and certificates grow old.
-func TestDays(t *testing.T) {
+// TestLongUptime runs a link until its certificates have been renewed.
+func TestLongUptime(t *testing.T) {
 	if testing.Short() {
 		t.Skip("days of heartbeats are minutes under the race detector; the plain run has them")
 	}
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
@@ -146,9 +145,9 @@ func TestDays(t *testing.T) {
 			if !a.linked(b) {
 				t.Error("the link is down")
 			}
-			a.knows(true, false)
+			a.setPeers(true, false)
 			time.Sleep(time.Second)
-			a.knows(true, false, b)
+			a.setPeers(true, false, b)
 			r.linked(2*time.Second, a, b)
 		}
 	})

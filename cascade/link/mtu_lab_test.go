@@ -15,8 +15,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestMTUFalls lets the MTU of a path fall from 1500 to 1280 while two nodes have a link over sockets of the system, of which quic-go
-// knows more than of others. From 5 s after the fall everything arrives.
+// TestMTUFalls lowers a path's MTU from 1500 to 1280 under a link on real sockets, for which quic-go uses more features than for
+// simulated ones. From 5 s after the change, everything must arrive.
 func TestMTUFalls(t *testing.T) {
 	l := lab.New(t, lab.Topology{
 		Regions: []lab.Region{{Name: "eu"}, {Name: "us"}},
@@ -38,52 +38,52 @@ func TestMTUFalls(t *testing.T) {
 	a, b := r.nodes[0], r.nodes[1]
 	r.mesh(true, true)
 	eventually(t, "a link", func() bool { return a.linked(b) && b.linked(a) && a.report(b).Media })
-	a.wholeSecond(b, "before the fall")
+	a.sendUntilLossless(b, "before the MTU change")
 	if err := l.ChangeBoth("eu", "us", func(i *wan.Impairment) { i.MTU = 1280 }); err != nil {
 		t.Fatal(err)
 	}
 	for range 5 {
 		a.busySecond(b)
 	}
-	a.wholeSecond(b, "after the fall")
+	a.sendUntilLossless(b, "after the MTU change")
 }
 
-// wholeSecond sends until everything of a second has arrived. A machine that is busy with other things takes a few.
-func (n *node) wholeSecond(to *node, when string) {
+// sendUntilLossless sends until one second's traffic arrives completely. A busy machine may need several attempts.
+func (n *node) sendUntilLossless(to *node, when string) {
 	n.rig.t.Helper()
-	const most = 5
-	for range most {
-		frames, sounds, pictures := n.busySecond(to)
-		n.rig.t.Logf("%s: frames %d of 100, sound %d of 50, video %d of 100", when, frames, sounds, pictures)
-		if frames == 100 && sounds == 50 && pictures == 100 {
+	const attempts = 5
+	for range attempts {
+		frames, audioPackets, videoPackets := n.busySecond(to)
+		n.rig.t.Logf("%s: frames %d of 100, audio %d of 50, video %d of 100", when, frames, audioPackets, videoPackets)
+		if frames == 100 && audioPackets == 50 && videoPackets == 100 {
 			return
 		}
 	}
-	n.rig.t.Errorf("%s there is no second in %d of which everything arrives", when, most)
+	n.rig.t.Errorf("%s, none of %d seconds was lossless", when, attempts)
 }
 
-// busySecond sends for a second what a full room does and returns how much of it arrived.
-func (n *node) busySecond(to *node) (frames, sounds, pictures int) {
-	before := to.got()
+// busySecond sends one second of a full room's traffic, and returns how much arrived.
+func (n *node) busySecond(to *node) (frames, audioPackets, videoPackets int) {
+	before := to.frameCount()
 	to.takeMedia()
 	for i := range 100 { // more than a packet, as when many join
 		n.e.Send(to.name(), 1, wire.Claim{Room: fmt.Sprintf("a-room-with-a-name-of-some-length-%04d", i)})
 	}
-	sound, picture := make([]byte, 160), make([]byte, 1200)
+	audio, video := make([]byte, 160), make([]byte, 1200)
 	turn := time.NewTicker(20 * time.Millisecond)
 	defer turn.Stop()
 	for range 50 {
-		n.e.SendMedia(to.name(), Video, picture)
-		n.e.SendMedia(to.name(), Video, picture)
-		n.e.SendMedia(to.name(), Audio, sound)
+		n.e.SendMedia(to.name(), Video, video)
+		n.e.SendMedia(to.name(), Video, video)
+		n.e.SendMedia(to.name(), Audio, audio)
 		<-turn.C
 	}
 	for _, m := range to.packets() {
-		if len(m) == len(sound) {
-			sounds++
+		if len(m) == len(audio) {
+			audioPackets++
 		} else {
-			pictures++
+			videoPackets++
 		}
 	}
-	return to.got() - before, sounds, pictures
+	return to.frameCount() - before, audioPackets, videoPackets
 }

@@ -9,22 +9,21 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestNarrowTunnel has a tunnel with an MTU of 1280 in the middle of the path. Nobody is told. Media of every size passes, to a peer that
-// puts pieces together.
+// The path has a tunnel with an MTU of 1280 that sends no ICMP errors. Media of every size reaches a peer that reassembles fragments.
 func TestNarrowTunnel(t *testing.T) {
 	for name, c := range map[string]struct {
-		version uint16 // of the other node, 0 for today's
-		payload int    // of UDP that passes; 1280 bytes of IPv4 leave 1252, of IPv6 1232
+		version uint16 // of the other node; 0 for the current one
+		payload int    // largest UDP payload; an MTU of 1280 leaves 1252 with IPv4 and 1232 with IPv6
 		largest int
 	}{
-		"IPv4":                   {0, 1252, wire.MaxDatagram},
-		"IPv6":                   {0, 1232, wire.MaxDatagram},
-		"no more than QUIC asks": {0, 1200, wire.MaxDatagram},
-		"no pieces":              {2, 0, 1240},
-		"no pieces in a tunnel":  {2, 1252, 1190},
+		"IPv4":                     {0, 1252, wire.MaxDatagram},
+		"IPv6":                     {0, 1232, wire.MaxDatagram},
+		"QUIC's minimum":           {0, 1200, wire.MaxDatagram},
+		"no fragments":             {2, 0, 1240},
+		"no fragments in a tunnel": {2, 1252, 1190},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in(t, 2, func(t *testing.T, r *rig) {
+			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				if c.version != 0 {
 					b.stop()
@@ -57,9 +56,9 @@ func TestNarrowTunnel(t *testing.T) {
 	}
 }
 
-// TestTooNarrow has a path that lets heartbeats pass and no packet of QUIC: the node that dials says so.
-func TestTooNarrow(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+// The path passes heartbeats but no QUIC packet, and the dialling node reports that.
+func TestMTUBelowQUICMinimum(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond, MTU: 1100})
 		r.mesh(true, true)

@@ -9,9 +9,9 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestThinLink sends 2 Mbit/s of video and 40 kbit/s of audio over 1 Mbit/s: video goes by class, audio arrives, in time.
+// TestThinLink sends 2 Mbit/s of video and 40 kbit/s of audio over 1 Mbit/s. Video is dropped by class, and audio arrives in time.
 func TestThinLink(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 40 * time.Millisecond, Rate: 1_000_000, Queue: 30_000})
 		r.mesh(true, true)
@@ -39,18 +39,18 @@ func TestThinLink(t *testing.T) {
 		time.Sleep(time.Second)
 		got := a.report(b)
 		t.Logf("sent %v, dropped %v, received %v", got.Sent, got.Dropped, b.report(a).Received)
-		heard := 0
+		received := 0
 		for _, m := range b.packets() {
 			if len(m) == len(audio) {
-				heard++
+				received++
 			}
 		}
-		t.Logf("audio: %d of %d", heard, seconds*50)
-		if heard < seconds*50*97/100 {
+		t.Logf("audio: %d of %d", received, seconds*50)
+		if received < seconds*50*97/100 {
 			t.Error("audio is lost")
 		}
 		if got.Dropped[Discardable].Packets == 0 || got.Dropped[Audio].Packets > 10 {
-			t.Error("dropped the wrong things")
+			t.Error("dropped the wrong classes")
 		}
 		if !a.linked(b) || !got.Alive {
 			t.Error("the link did not last")
@@ -60,19 +60,19 @@ func TestThinLink(t *testing.T) {
 
 // TestOverflow has a peer that reads nothing.
 func TestOverflow(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
 		wait := make(chan struct{})
 		b.mu.Lock()
-		b.on = func(_ identity.Name, _ wire.Frame) { <-wait } // forbidden, but so it looks
+		b.on = func(_ identity.Name, _ wire.Frame) { <-wait } // a handler must not block; this simulates a peer that does not read
 		b.mu.Unlock()
-		note := wire.EndpointMessage{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}
+		message := wire.EndpointMessage{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}
 		sent := 0
-		for a.e.Send(b.name(), 1, note) {
+		for a.e.Send(b.name(), 1, message) {
 			if sent++; sent > 200 {
-				t.Fatal("there is no end to what waits")
+				t.Fatal("the send queue is unbounded")
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -81,17 +81,17 @@ func TestOverflow(t *testing.T) {
 			t.Error("closed too early")
 		}
 		within(t, time.Second, "end", func() bool { return !a.linked(b) })
-		if said := a.said(); said[len(said)-1] != "down: send queue exceeds 8388608 bytes" {
-			t.Errorf("%q", said)
+		if events := a.takeEvents(); events[len(events)-1] != "down: send queue exceeds 8388608 bytes" {
+			t.Errorf("%q", events)
 		}
 		close(wait)
 		r.linked(5*time.Second, a, b)
 	})
 }
 
-// TestFullLaneHoldsUpNoOther has a reader of one lane stand still.
-func TestFullLaneHoldsUpNoOther(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+// The reader of one lane blocks.
+func TestFullLaneDoesNotBlockOthers(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
@@ -109,12 +109,12 @@ func TestFullLaneHoldsUpNoOther(t *testing.T) {
 			}
 		}
 		time.Sleep(2 * time.Second)
-		before := b.got()
+		before := b.frameCount()
 		if !a.e.Send(b.name(), 2, wire.Claim{Room: "r"}) {
 			t.Fatal("not sent")
 		}
-		within(t, 200*time.Millisecond, "a frame on another lane", func() bool { return b.got() == before+1 })
+		within(t, 200*time.Millisecond, "a frame on another lane", func() bool { return b.frameCount() == before+1 })
 		close(wait)
-		within(t, 10*time.Second, "the rest", func() bool { return b.got() == 21 })
+		within(t, 10*time.Second, "the rest", func() bool { return b.frameCount() == 21 })
 	})
 }

@@ -13,19 +13,19 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestShortCut cuts a link that carries media for two seconds: it is dead at once, the connections stay, and frames and media
-// go on at once when it is healed, although QUIC's own timers have backed off.
-func TestShortCut(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+// A link that carries media is cut for two seconds. It is declared dead at once, but its connections stay. Frames and media resume as soon
+// as it heals, although QUIC's own timers have backed off.
+func TestShortOutage(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(5*time.Second, a, b)
 		time.Sleep(5 * time.Second)
-		a.said()
-		b.said()
+		a.takeEvents()
+		b.takeEvents()
 		r.cutPair(a, b, true)
 		dead := within(t, time.Second, "death", func() bool { return !a.report(b).Alive && !b.report(a).Alive })
-		if dead > 150*time.Millisecond { // 40 ms under way, 80 ms of silence, and what is left of the pace
+		if dead > 150*time.Millisecond { // 40 ms in flight, the 80 ms timeout, and the rest of an interval
 			t.Errorf("dead after %v", dead)
 		}
 		for range 20 {
@@ -33,19 +33,19 @@ func TestShortCut(t *testing.T) {
 			a.e.SendMedia(b.name(), Audio, []byte("lost"))
 			time.Sleep(100 * time.Millisecond)
 		}
-		frames, media := b.got(), b.heardMedia()
+		frames, media := b.frameCount(), b.mediaCount()
 		r.cutPair(a, b, false)
 		alive := within(t, time.Second, "life", func() bool { return a.report(b).Alive && b.report(a).Alive })
-		got := within(t, time.Second, "frames", func() bool { return b.got() >= frames+20 })
+		got := within(t, time.Second, "frames", func() bool { return b.frameCount() >= frames+20 })
 		moved := within(t, time.Second, "media", func() bool {
 			a.e.SendMedia(b.name(), Audio, []byte("new"))
-			return b.heardMedia() > media && slices.Contains(b.packets(), "new")
+			return b.mediaCount() > media && slices.Contains(b.packets(), "new")
 		})
 		t.Logf("dead after %v; healed: alive after %v, frames after %v more, media after %v more", dead, alive, got, moved)
 		if alive > 250*time.Millisecond || got > 250*time.Millisecond || moved > 500*time.Millisecond {
-			t.Error("slow")
+			t.Error("recovery was too slow")
 		}
-		if diff := cmp.Diff([]string{"dead", "alive"}, a.said()); diff != "" {
+		if diff := cmp.Diff([]string{"dead", "alive"}, a.takeEvents()); diff != "" {
 			t.Error(diff)
 		}
 		if atA, atB := a.report(b).Outages, b.report(a).Outages; atA != 1 || atB != 1 {
@@ -54,9 +54,9 @@ func TestShortCut(t *testing.T) {
 	})
 }
 
-// TestLongCut cuts a link until QUIC gives up.
-func TestLongCut(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+// The link is cut until QUIC times out.
+func TestLongOutage(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(5*time.Second, a, b)
@@ -72,14 +72,14 @@ func TestLongCut(t *testing.T) {
 			t.Error("too early or too late")
 		}
 		want := []string{"alive", "up", "dead", "down: nothing received for 15s"} // then both, in either order
-		if diff := cmp.Diff(want, a.said()[:4]); diff != "" {
+		if diff := cmp.Diff(want, a.takeEvents()[:4]); diff != "" {
 			t.Error(diff)
 		}
 	})
 }
 
 func TestLossyLink(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 40 * time.Millisecond, Jitter: 10 * time.Millisecond, Loss: 0.1})
 		r.mesh(true, true)
@@ -90,9 +90,9 @@ func TestLossyLink(t *testing.T) {
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
-		within(t, 20*time.Second, "all frames", func() bool { return b.got() == 200 })
+		within(t, 20*time.Second, "all frames", func() bool { return b.frameCount() == 200 })
 		last := map[uint8]uint64{}
-		for _, f := range b.letters() { // each lane in order
+		for _, f := range b.receivedFrames() { // each lane in order
 			id := f.(wire.Claim).ID
 			lane := uint8(id % wire.Lanes)
 			if l, ok := last[lane]; ok && id != l+wire.Lanes {
@@ -106,7 +106,7 @@ func TestLossyLink(t *testing.T) {
 		if loss < 0.04 || loss > 0.2 {
 			t.Errorf("loss %v", loss)
 		}
-		if slices.ContainsFunc(b.said(), func(s string) bool { return strings.HasPrefix(s, "down") }) {
+		if slices.ContainsFunc(b.takeEvents(), func(s string) bool { return strings.HasPrefix(s, "down") }) {
 			t.Error("the link broke")
 		}
 	})
@@ -115,33 +115,33 @@ func TestLossyLink(t *testing.T) {
 func TestRestart(t *testing.T) {
 	for name, which := range map[string]int{"of the one that dials": 0, "of the other": 1} {
 		t.Run(name, func(t *testing.T) {
-			in(t, 2, func(t *testing.T, r *rig) {
+			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				r.mesh(true, false)
 				r.linked(5*time.Second, a, b)
 				time.Sleep(3 * time.Second)
 				again, stays := r.nodes[which], r.nodes[1-which]
-				stays.said()
+				stays.takeEvents()
 				again.restart()
-				again.knows(true, false, stays)
+				again.setPeers(true, false, stays)
 				took := r.linked(10*time.Second, a, b)
 				within(t, time.Second, "life", func() bool { return a.report(b).Alive && b.report(a).Alive })
-				said := stays.said()
-				t.Logf("right after %v: %q", took, said)
+				events := stays.takeEvents()
+				t.Logf("right after %v: %q", took, events)
 				if took > 2*time.Second {
-					t.Error("slow")
+					t.Error("reconnecting was too slow")
 				}
-				if n := len(slices.DeleteFunc(slices.Clone(said), func(s string) bool { return !strings.HasPrefix(s, "down") })); n != 1 {
+				if n := len(slices.DeleteFunc(slices.Clone(events), func(s string) bool { return !strings.HasPrefix(s, "down") })); n != 1 {
 					t.Errorf("%d links went down", n)
 				}
 				if !a.e.Send(b.name(), 0, wire.Claim{Room: "r"}) || !b.e.Send(a.name(), 0, wire.Claim{Room: "r"}) {
 					t.Error("not sent")
 				}
-				within(t, time.Second, "frames", func() bool { return a.got() == 1 && b.got() == 1 })
+				within(t, time.Second, "frames", func() bool { return a.frameCount() == 1 && b.frameCount() == 1 })
 				time.Sleep(30 * time.Second)
 				synctest.Wait()
 				if !a.linked(b) || !b.linked(a) {
-					t.Error("does not last")
+					t.Error("the link did not stay up")
 				}
 			})
 		})
@@ -150,7 +150,7 @@ func TestRestart(t *testing.T) {
 
 // TestCutWhileBusy cuts a link that is full of media and frames, long enough for QUIC's timers to back off to several seconds.
 func TestCutWhileBusy(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(5*time.Second, a, b)
@@ -167,40 +167,40 @@ func TestCutWhileBusy(t *testing.T) {
 		time.Sleep(5500 * time.Millisecond)
 		r.cutPair(a, b, false)
 		within(t, time.Second, "life", func() bool { return a.report(b).Alive && b.report(a).Alive })
-		got := within(t, 300*time.Millisecond, "frames", func() bool { return b.got() == frames })
-		media := b.heardMedia()
+		got := within(t, 300*time.Millisecond, "frames", func() bool { return b.frameCount() == frames })
+		media := b.mediaCount()
 		const packets = 100
 		moved := within(t, 500*time.Millisecond, "media", func() bool {
 			for range packets {
 				a.e.SendMedia(b.name(), Speaker, make([]byte, 1200))
 				time.Sleep(time.Millisecond)
 			}
-			return b.heardMedia() >= media+packets/2
+			return b.mediaCount() >= media+packets/2
 		})
 		t.Logf("after it came alive: frames after %v, media after %v", got, moved)
 	})
 }
 
-// TestMediaIsHeard has the heartbeats of one side fail while its media arrives.
-func TestMediaIsHeard(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+// One side's heartbeats are lost while its media arrives.
+func TestMediaKeepsPeerAlive(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(5*time.Second, a, b)
 		time.Sleep(time.Second)
-		b.said()
+		b.takeEvents()
 		a.mute.Store(true)
 		for range 200 {
 			a.e.SendMedia(b.name(), Audio, []byte("x"))
 			time.Sleep(20 * time.Millisecond)
 		}
 		synctest.Wait()
-		if said := b.said(); len(said) != 0 {
-			t.Errorf("%q while media comes", said)
+		if events := b.takeEvents(); len(events) != 0 {
+			t.Errorf("%q while media arrives", events)
 		}
 		time.Sleep(150 * time.Millisecond)
 		synctest.Wait()
-		if diff := cmp.Diff([]string{"dead"}, b.said()); diff != "" {
+		if diff := cmp.Diff([]string{"dead"}, b.takeEvents()); diff != "" {
 			t.Error(diff)
 		}
 	})

@@ -25,14 +25,14 @@ func drained(o *outbox, now time.Time) string {
 
 func filled(t *testing.T, now time.Time, what string) (*outbox, *peerStats) {
 	t.Helper()
-	tally := new(peerStats)
-	o := newOutbox(tally)
+	stats := new(peerStats)
+	o := newOutbox(stats)
 	for i := 0; i < len(what); i += 2 {
 		if !o.put(now, Class(bytes.IndexByte([]byte("asvd"), what[i])), []byte(what[i+1:i+2])) {
 			t.Fatalf("%q was dropped", what[i:i+2])
 		}
 	}
-	return o, tally
+	return o, stats
 }
 
 func TestOutboxOrder(t *testing.T) {
@@ -61,15 +61,15 @@ func TestOutboxShedsByAge(t *testing.T) {
 	now := time.Unix(1000, 0)
 	late := now.Add(plainLimits.delay + time.Millisecond)
 	for name, c := range map[string]struct{ old, fresh, want string }{
-		"nothing old":               {"", "v1d2s3a4", "a4v1d2s3"},
-		"discardable goes":          {"d1", "v2s3a4", "a4v2s3"},
-		"fresh of a class goes too": {"d1", "d2v3", "v3"},
-		"classes behind go first":   {"v1", "d2s3a4", "a4s3"},
-		"speaker's video":           {"s1", "v2d3a4", "a4"},
-		"audio waits longer":        {"a1", "a2v3d4s5", "a1a2"},
+		"nothing old":                     {"", "v1d2s3a4", "a4v1d2s3"},
+		"discardable goes":                {"d1", "v2s3a4", "a4v2s3"},
+		"the whole class is dropped":      {"d1", "d2v3", "v3"},
+		"lower classes are dropped first": {"v1", "d2s3a4", "a4s3"},
+		"speaker's video":                 {"s1", "v2d3a4", "a4"},
+		"audio waits longer":              {"a1", "a2v3d4s5", "a1a2"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, tally := filled(t, now, c.old)
+			o, stats := filled(t, now, c.old)
 			for i := 0; i < len(c.fresh); i += 2 { // before the old ones are too old
 				o.put(now.Add(plainLimits.delay), Class(bytes.IndexByte([]byte("asvd"), c.fresh[i])), []byte(c.fresh[i+1:i+2]))
 			}
@@ -78,7 +78,7 @@ func TestOutboxShedsByAge(t *testing.T) {
 			}
 			dropped := uint64(0)
 			for i := range Classes {
-				dropped += tally.mediaDrop[i].count().Packets
+				dropped += stats.mediaDrop[i].count().Packets
 			}
 			if want := uint64(len(c.old)+len(c.fresh)-len(c.want)) / 2; dropped != want || o.bytes != 0 {
 				t.Errorf("%d counted as dropped, want %d; %d bytes", dropped, want, o.bytes)
@@ -89,7 +89,7 @@ func TestOutboxShedsByAge(t *testing.T) {
 
 func TestOutboxRefusesWhatItDropped(t *testing.T) {
 	now := time.Unix(1000, 0)
-	o, tally := filled(t, now, "v1a2")
+	o, stats := filled(t, now, "v1a2")
 	now = now.Add(plainLimits.delay + 1)
 	drained(o, now)
 	if o.put(now, Video, []byte("3")) || !o.put(now, Speaker, []byte("4")) || !o.put(now, Audio, []byte("5")) {
@@ -98,9 +98,9 @@ func TestOutboxRefusesWhatItDropped(t *testing.T) {
 	drained(o, now)
 	now = now.Add(dropHoldTime)
 	if !o.put(now, Video, []byte("6")) {
-		t.Error("refused for ever")
+		t.Error("the class is still refused after dropHoldTime")
 	}
-	if diff := cmp.Diff(Count{2, 2}, tally.mediaDrop[Video].count()); diff != "" {
+	if diff := cmp.Diff(Count{2, 2}, stats.mediaDrop[Video].count()); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -123,7 +123,7 @@ func TestOutboxIsBounded(t *testing.T) {
 		o.put(now, Audio, packet)
 	}
 	if !o.put(now, Audio, packet) || o.bytes > plainLimits.bytes || o.queues[Audio].len() != fits {
-		t.Errorf("%d bytes, %d packets: the oldest audio goes", o.bytes, o.queues[Audio].len())
+		t.Errorf("%d bytes, %d packets; want the oldest audio dropped", o.bytes, o.queues[Audio].len())
 	}
 	for range 10 {
 		o.put(now, Video, packet)
@@ -132,14 +132,14 @@ func TestOutboxIsBounded(t *testing.T) {
 		t.Errorf("%d packets of video, %d bytes", n, o.bytes)
 	}
 	if o.put(now, Audio, make([]byte, wire.MaxDatagram+1)) || o.put(now, Audio, nil) {
-		t.Error("a datagram of no size or too large a one is taken")
+		t.Error("accepted an empty or oversized datagram")
 	}
 	for range 10_000 {
 		o.put(now, Discardable, packet)
 		now = now.Add(time.Millisecond)
 	}
 	if o.bytes > plainLimits.bytes || cap(o.queues[Discardable].items) > 4*fits {
-		t.Errorf("%d bytes, room for %d", o.bytes, cap(o.queues[Discardable].items))
+		t.Errorf("%d bytes, capacity %d", o.bytes, cap(o.queues[Discardable].items))
 	}
 }
 
@@ -156,11 +156,11 @@ func TestOutboxAllocatesNothing(t *testing.T) {
 			release(data)
 		}
 	}
-	least := testing.AllocsPerRun(1000, once)
-	for i := 0; i < 4 && least > 0; i++ { // a pool loses some: to the collector, and to the race detector
-		least = min(least, testing.AllocsPerRun(1000, once))
+	allocs := testing.AllocsPerRun(1000, once)
+	for i := 0; i < 4 && allocs > 0; i++ { // a sync.Pool loses items to the garbage collector and the race detector
+		allocs = min(allocs, testing.AllocsPerRun(1000, once))
 	}
-	if least > 0 {
-		t.Errorf("%v allocations", least)
+	if allocs > 0 {
+		t.Errorf("%v allocations", allocs)
 	}
 }

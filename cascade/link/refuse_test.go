@@ -15,7 +15,7 @@ import (
 )
 
 func TestAnotherSecret(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		b.stop()
 		b.secret = identity.NewSecret()
@@ -24,7 +24,7 @@ func TestAnotherSecret(t *testing.T) {
 		time.Sleep(50 * time.Second)
 		synctest.Wait()
 		if a.linked(b) || b.linked(a) || a.report(b).Alive || b.report(a).Alive {
-			t.Error("half a member")
+			t.Error("a node with another secret is linked or alive")
 		}
 		for _, n := range r.nodes {
 			lines := strings.Split(strings.TrimSpace(n.logged()), "\n")
@@ -35,15 +35,15 @@ func TestAnotherSecret(t *testing.T) {
 			if len(lines) != 1 || !strings.Contains(lines[0], "the peer has a different secret") || !strings.Contains(lines[0], other.addr.String()) {
 				t.Errorf("log %q", lines)
 			}
-			if len(n.said()) != 0 {
-				t.Error("something was told")
+			if len(n.takeEvents()) != 0 {
+				t.Error("the handler was called")
 			}
 		}
 	})
 }
 
-// TestHelloThatDoesNotFit has a member below the node dial it with a wrong Hello.
-func TestHelloThatDoesNotFit(t *testing.T) {
+// A member with a lower name dials the node with an invalid Hello.
+func TestInvalidHello(t *testing.T) {
 	cases := map[string]struct {
 		change func(h *wire.Hello)
 		want   string
@@ -55,7 +55,7 @@ func TestHelloThatDoesNotFit(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			in(t, 1, func(t *testing.T, r *rig) {
+			simulate(t, 1, func(t *testing.T, r *rig) {
 				n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 				defer f.close()
 				n.e.SetPeers([]Peer{f.peer()})
@@ -87,8 +87,8 @@ func TestHelloThatDoesNotFit(t *testing.T) {
 	}
 }
 
-// TestAnswerThatDoesNotFit has the node dial a member whose answer is wrong.
-func TestAnswerThatDoesNotFit(t *testing.T) {
+// The node dials a member that replies with an invalid Hello.
+func TestInvalidHelloReply(t *testing.T) {
 	cases := map[string]struct {
 		change func(h *wire.Hello)
 		want   string
@@ -98,7 +98,7 @@ func TestAnswerThatDoesNotFit(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			in(t, 1, func(t *testing.T, r *rig) {
+			simulate(t, 1, func(t *testing.T, r *rig) {
 				n, f := r.nodes[0], newFake(t, r, false, "10.0.0.100")
 				defer f.close()
 				listener, err := f.transport.Listen(f.tls(protocolControl), serverConfig())
@@ -125,7 +125,7 @@ func TestAnswerThatDoesNotFit(t *testing.T) {
 				if why := ended(t, conn, time.Second); !strings.Contains(why, c.want) {
 					t.Errorf("closed for %q", why)
 				}
-				if !strings.Contains(n.logged(), c.want) || len(n.said()) != 0 {
+				if !strings.Contains(n.logged(), c.want) || len(n.takeEvents()) != 0 {
 					t.Errorf("log %q", n.logged())
 				}
 			})
@@ -134,22 +134,22 @@ func TestAnswerThatDoesNotFit(t *testing.T) {
 }
 
 func TestAnotherNodeAtTheAddress(t *testing.T) {
-	in(t, 3, func(t *testing.T, r *rig) {
+	simulate(t, 3, func(t *testing.T, r *rig) {
 		a, b, c := r.nodes[0], r.nodes[1], r.nodes[2]
 		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{c.addr}, Link: true}})
-		c.knows(false, false, a)
+		c.setPeers(false, false, a)
 		time.Sleep(5 * time.Second)
 		if want := "found node " + string(c.name()) + " at the address of " + string(b.name()); !strings.Contains(a.logged(), want) {
 			t.Errorf("log %q, want %q", a.logged(), want)
 		}
-		if len(a.said()) != 0 {
-			t.Error("something was told")
+		if len(a.takeEvents()) != 0 {
+			t.Error("the handler was called")
 		}
 	})
 }
 
 func TestTheLowerNameDials(t *testing.T) {
-	in(t, 1, func(t *testing.T, r *rig) {
+	simulate(t, 1, func(t *testing.T, r *rig) {
 		n, f := r.nodes[0], newFake(t, r, false, "10.0.0.100")
 		defer f.close()
 		n.e.SetPeers([]Peer{{Name: f.key.Name()}})
@@ -180,7 +180,7 @@ func TestCertificates(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			in(t, 1, func(t *testing.T, r *rig) {
+			simulate(t, 1, func(t *testing.T, r *rig) {
 				n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 				defer f.close()
 				n.e.SetPeers([]Peer{f.peer()})
@@ -196,7 +196,7 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-func TestFramesThatAreNone(t *testing.T) {
+func TestMalformedFrames(t *testing.T) {
 	frame := wire.AppendFramed(nil, wire.Claim{Room: "r"}, 2)
 	cases := map[string]struct {
 		lanes  [][]byte // number, bytes
@@ -214,7 +214,7 @@ func TestFramesThatAreNone(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			in(t, 1, func(t *testing.T, r *rig) {
+			simulate(t, 1, func(t *testing.T, r *rig) {
 				n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 				defer f.close()
 				n.e.SetPeers([]Peer{f.peer()})
@@ -231,7 +231,7 @@ func TestFramesThatAreNone(t *testing.T) {
 					}
 					return
 				}
-				within(t, time.Second, "the good frame", func() bool { return n.got() == 1 })
+				within(t, time.Second, "the good frame", func() bool { return n.frameCount() == 1 })
 				got := n.e.Peers()[0]
 				if got.Unknown != c.want.Unknown || got.Misbehaved != c.want.Misbehaved || conn.Context().Err() != nil {
 					t.Errorf("%+v", got)
@@ -241,8 +241,8 @@ func TestFramesThatAreNone(t *testing.T) {
 	}
 }
 
-func TestStreamOfTheHellos(t *testing.T) {
-	in(t, 1, func(t *testing.T, r *rig) {
+func TestHelloStream(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, r *rig) {
 		n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 		defer f.close()
 		n.e.SetPeers([]Peer{f.peer()})
@@ -267,7 +267,7 @@ func TestStreamOfTheHellos(t *testing.T) {
 }
 
 func TestMisbehaving(t *testing.T) {
-	in(t, 1, func(t *testing.T, r *rig) {
+	simulate(t, 1, func(t *testing.T, r *rig) {
 		n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 		defer f.close()
 		n.e.SetPeers([]Peer{f.peer()})
@@ -303,8 +303,8 @@ func TestMisbehaving(t *testing.T) {
 	})
 }
 
-func TestNothingIsResumed(t *testing.T) {
-	in(t, 1, func(t *testing.T, r *rig) {
+func TestNoSessionResumption(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, r *rig) {
 		n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 		defer f.close()
 		config := f.tls(protocolControl)
@@ -315,7 +315,7 @@ func TestNothingIsResumed(t *testing.T) {
 				t.Fatal(err)
 			}
 			if conn.ConnectionState().TLS.DidResume {
-				t.Error("a session was resumed: nobody looked at the certificate")
+				t.Error("a session was resumed without verifying the certificate")
 			}
 			time.Sleep(time.Second)
 			_ = conn.CloseWithError(0, "")

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRemovalEndsOnlyTheLinksWithoutAnotherSecret(t *testing.T) {
-	in(t, 3, func(t *testing.T, r *rig) {
+	simulate(t, 3, func(t *testing.T, r *rig) {
 		a, b, evicted := r.nodes[0], r.nodes[1], r.nodes[2]
 		r.mesh(true, true)
 		r.linked(5*time.Second, r.nodes...)
@@ -33,8 +33,8 @@ func TestRemovalEndsOnlyTheLinksWithoutAnotherSecret(t *testing.T) {
 
 		set(next)
 		synctest.Wait()
-		if a.report(evicted).Control || b.report(evicted).Control || !strings.Contains(strings.Join(a.said(), " "), errSecretRemoved.Error()) {
-			t.Errorf("a link outlasts its secret: %q", a.said())
+		if a.report(evicted).Control || b.report(evicted).Control || !strings.Contains(strings.Join(a.takeEvents(), " "), errSecretRemoved.Error()) {
+			t.Errorf("a link outlasts its secret: %q", a.takeEvents())
 		}
 		time.Sleep(10 * time.Second)
 		if got := a.report(evicted); got.Control || got.Alive {

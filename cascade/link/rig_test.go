@@ -22,8 +22,8 @@ import (
 
 const port = 7947
 
-// in runs f in a bubble with a network of nodes. Everything has ended when it returns, or the bubble complains.
-func in(t *testing.T, nodes int, f func(t *testing.T, r *rig)) {
+// simulate runs f in a synctest bubble with a network of nodes. The bubble checks that all goroutines have ended.
+func simulate(t *testing.T, nodes int, f func(t *testing.T, r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, net: simnet.New(1), secret: identity.NewSecret()}
@@ -31,7 +31,7 @@ func in(t *testing.T, nodes int, f func(t *testing.T, r *rig)) {
 		r.net.SetDefault(simnet.Link{Delay: 40 * time.Millisecond})
 		keys := make([]identity.Key, nodes)
 		for i := range keys {
-			keys[i] = middling()
+			keys[i] = midRangeKey()
 		}
 		slices.SortFunc(keys, func(a, b identity.Key) int { return strings.Compare(string(a.Name()), string(b.Name())) })
 		for i, key := range keys {
@@ -47,8 +47,8 @@ func in(t *testing.T, nodes int, f func(t *testing.T, r *rig)) {
 	})
 }
 
-// middling returns a key whose name leaves room for others below and above.
-func middling() identity.Key {
+// midRangeKey returns a key whose name leaves room for lower and higher ones.
+func midRangeKey() identity.Key {
 	for {
 		if key := identity.NewKey(); key.Name()[0] > 'e' && key.Name()[0] < 'u' {
 			return key
@@ -56,7 +56,7 @@ func middling() identity.Key {
 	}
 }
 
-// rig is a network of nodes, by name.
+// rig is a network of nodes, sorted by name.
 type rig struct {
 	t      *testing.T
 	net    *simnet.Network
@@ -64,7 +64,7 @@ type rig struct {
 	nodes  []*node
 }
 
-// node is an endpoint and what it heard.
+// node is an endpoint with a handler that records all events.
 type node struct {
 	rig    *rig
 	key    identity.Key
@@ -75,21 +75,21 @@ type node struct {
 	newest uint16
 	e      *Endpoint
 
-	mu      sync.Mutex
-	log     bytes.Buffer
-	events  []string
-	frames  []wire.Frame
-	media   []string
-	up      map[identity.Name]int
-	backoff time.Duration         // in LinkUp
-	mute    atomic.Bool           // sends no heartbeats
-	sink    func(datagram []byte) // takes media instead of the list
-	on      func(peer identity.Name, f wire.Frame)
+	mu          sync.Mutex
+	log         bytes.Buffer
+	events      []string
+	frames      []wire.Frame
+	media       []string
+	up          map[identity.Name]int
+	linkUpDelay time.Duration         // blocks LinkUp
+	mute        atomic.Bool           // sends no heartbeats
+	sink        func(datagram []byte) // receives media instead of the list
+	on          func(peer identity.Name, f wire.Frame)
 }
 
 func (n *node) name() identity.Name { return n.key.Name() }
 
-// Write takes the log.
+// Write receives the log.
 func (n *node) Write(b []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -104,13 +104,12 @@ func (n *node) start() {
 	n.startOn(&filtered{conn, &n.mute})
 }
 
-// filtered is a socket that can leave out heartbeats.
+// filtered is a socket that can drop heartbeats.
 type filtered struct {
 	net.PacketConn
 	mute *atomic.Bool
 }
 
-// WriteTo sends all but what is left out.
 func (f *filtered) WriteTo(b []byte, to net.Addr) (int, error) {
 	if f.mute.Load() && b[0] < byte(repair.KindData) {
 		return len(b), nil
@@ -144,7 +143,7 @@ func (n *node) stop() {
 	n.e = nil
 }
 
-// die takes the node off the network and ends it: nobody hears of it.
+// die stops the node without its peers being notified.
 func (n *node) die() {
 	n.rig.cut(n, true)
 	_ = n.e.Close()
@@ -156,7 +155,7 @@ func (n *node) die() {
 // restart has the node die and start again at the same address.
 func (n *node) restart() {
 	n.die()
-	time.Sleep(time.Millisecond) // another start
+	time.Sleep(time.Millisecond) // for a new start time
 	n.start()
 }
 
@@ -194,8 +193,8 @@ func (r *rig) linked(limit time.Duration, nodes ...*node) time.Duration {
 	})
 }
 
-// knows makes the others its peers.
-func (n *node) knows(link, media bool, others ...*node) {
+// setPeers makes the others its peers.
+func (n *node) setPeers(link, media bool, others ...*node) {
 	var all []Peer
 	for _, o := range others {
 		all = append(all, Peer{Name: o.name(), Addrs: []netip.AddrPort{o.addr}, Link: link, Media: media})
@@ -212,36 +211,33 @@ func (r *rig) mesh(link, media bool) {
 				others = append(others, o)
 			}
 		}
-		n.knows(link, media, others...)
+		n.setPeers(link, media, others...)
 	}
 }
 
-func (n *node) note(format string, args ...any) {
+func (n *node) record(format string, args ...any) {
 	n.events = append(n.events, fmt.Sprintf(format, args...))
 }
 
-// LinkUp takes note.
 func (n *node) LinkUp(peer identity.Name, _ wire.Hello) {
-	time.Sleep(n.backoff)
+	time.Sleep(n.linkUpDelay)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.up[peer]++; n.up[peer] != 1 {
 		n.rig.t.Errorf("%s: two links with %s", n.name(), peer)
 	}
-	n.note("up")
+	n.record("up")
 }
 
-// LinkDown takes note.
 func (n *node) LinkDown(peer identity.Name, reason error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.up[peer]--; n.up[peer] != 0 {
 		n.rig.t.Errorf("%s: link with %s is down twice", n.name(), peer)
 	}
-	n.note("down: %v", reason)
+	n.record("down: %v", reason)
 }
 
-// Frame takes note.
 func (n *node) Frame(peer identity.Name, f wire.Frame) {
 	n.mu.Lock()
 	if n.up[peer] != 1 {
@@ -255,7 +251,6 @@ func (n *node) Frame(peer identity.Name, f wire.Frame) {
 	}
 }
 
-// Datagram takes note.
 func (n *node) Datagram(peer identity.Name, datagram []byte, _ time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -269,15 +264,14 @@ func (n *node) Datagram(peer identity.Name, datagram []byte, _ time.Time) {
 	n.media = append(n.media, string(datagram))
 }
 
-// Liveness takes note.
 func (n *node) Liveness(_ identity.Name, s State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.note("%v", s)
+	n.record("%v", s)
 }
 
-// said returns the events so far and forgets them.
-func (n *node) said() []string {
+// takeEvents returns and clears the recorded events.
+func (n *node) takeEvents() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	all := n.events
@@ -291,14 +285,13 @@ func (n *node) logged() string {
 	return n.log.String()
 }
 
-func (n *node) got() int {
+func (n *node) frameCount() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.frames)
 }
 
-// letters returns the frames that came so far, packets the media.
-func (n *node) letters() []wire.Frame {
+func (n *node) receivedFrames() []wire.Frame {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.frames)
@@ -310,13 +303,13 @@ func (n *node) packets() []string {
 	return slices.Clone(n.media)
 }
 
-func (n *node) heardMedia() int {
+func (n *node) mediaCount() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.media)
 }
 
-// takeMedia returns how many datagrams came since it was asked last, and forgets them.
+// takeMedia returns the number of recorded datagrams and clears them.
 func (n *node) takeMedia() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -18,7 +18,7 @@ const (
 	frameTick = time.Second / 30 / cameras
 )
 
-// flow is what became of the packets of one kind.
+// flow records the delivery of one kind of packet.
 type flow struct {
 	sent   int
 	delays []time.Duration
@@ -39,7 +39,7 @@ func (f *flow) String() string {
 	return fmt.Sprintf("%.2f %% of %d, p95 %v", 100*f.delivered(), f.sent, f.percentile(95).Round(time.Millisecond))
 }
 
-// phase is what became of the packets that were sent during one call of [meeting.run].
+// phase records the packets sent during one call of [meeting.run].
 type phase struct {
 	video, audio flow
 	duration     time.Duration
@@ -64,7 +64,7 @@ type meeting struct {
 // meet runs f with two nodes that have been linked over a path for five seconds. The receiver speaks the given version.
 func meet(t *testing.T, path simnet.Link, version uint16, f func(t *testing.T, m *meeting)) {
 	t.Helper()
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		m := &meeting{rig: r, from: r.nodes[0], to: r.nodes[1]}
 		m.to.stop()
 		m.to.oldest, m.to.newest, m.to.sink = 1, version, m.receive

@@ -27,7 +27,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// TestSockets links two nodes over sockets of the system, by IPv4 and by IPv6, and ends without a trace.
+// TestSockets links two nodes over real IPv4 and IPv6 sockets, and checks that no goroutine leaks.
 func TestSockets(t *testing.T) {
 	for name, c := range map[string]struct{ listen, reach string }{
 		"IPv4":       {"127.0.0.1:0", "127.0.0.1"},
@@ -59,12 +59,12 @@ func TestSockets(t *testing.T) {
 				eventually(t, "a packet there and one back", func() bool {
 					a.e.SendMedia(b.name(), Video, []byte(big))
 					b.e.SendMedia(a.name(), Audio, []byte("y"))
-					return b.got() > i && b.heardMedia() > i && a.heardMedia() > i
+					return b.frameCount() > i && b.mediaCount() > i && a.mediaCount() > i
 				})
 			}
 			b.mu.Lock()
 			if b.media[0] != big {
-				t.Error("media arrived otherwise")
+				t.Error("media was corrupted")
 			}
 			b.mu.Unlock()
 			if s := a.e.PortStats(); s.Datagrams != 0 || s.Heartbeats != 0 {
@@ -72,9 +72,9 @@ func TestSockets(t *testing.T) {
 			}
 			got := a.report(b)
 			if gso := a.e.peer(b.name()).up.Load().conn.ConnectionState().GSO; !gso && runtime.GOOS == "linux" {
-				t.Error("no segmentation offload: quic-go does not see what the socket can do")
+				t.Error("no segmentation offload: quic-go does not detect the socket's capabilities")
 			}
-			t.Logf("round trip %v, least %v; %+v", got.RTT, got.MinRTT, got.Sent)
+			t.Logf("RTT %v, minimum %v; %+v", got.RTT, got.MinRTT, got.Sent)
 			if got.RTT <= 0 || got.Addr != b.addr {
 				t.Errorf("%+v", got)
 			}
@@ -85,7 +85,7 @@ func TestSockets(t *testing.T) {
 	}
 }
 
-// TestMixedBatch has heartbeats and packets of QUIC arrive together, so that they are read in one batch.
+// Heartbeats and QUIC packets arrive together, and are read in one batch.
 func TestMixedBatch(t *testing.T) {
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -102,8 +102,8 @@ func TestMixedBatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer second.Close()
-	var beats []string
-	s := newSocket(conn, func(_ netip.AddrPort, datagram []byte) { beats = append(beats, string(datagram)) }).(*udpSocket)
+	var others []string
+	s := newSocket(conn, func(_ netip.AddrPort, datagram []byte) { others = append(others, string(datagram)) }).(*udpSocket)
 	for _, datagram := range []string{"\x01a", "Q1", "\x02bb", "", "Q22", "\x3fc", "Q333", "\x01d"} {
 		by := from
 		if len(datagram) > 2 {
@@ -135,7 +135,7 @@ func TestMixedBatch(t *testing.T) {
 			}
 		}
 	}
-	if strings.Join(quic, ",") != "Q1,Q22,Q333" || !strings.HasPrefix("\x01a,\x02bb,,\x3fc,\x01d", strings.Join(beats, ",")) || len(beats) < 4 {
-		t.Errorf("QUIC %q, others %q", quic, beats)
+	if strings.Join(quic, ",") != "Q1,Q22,Q333" || !strings.HasPrefix("\x01a,\x02bb,,\x3fc,\x01d", strings.Join(others, ",")) || len(others) < 4 {
+		t.Errorf("QUIC %q, others %q", quic, others)
 	}
 }

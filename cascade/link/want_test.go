@@ -17,11 +17,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// TestOneWantsALink has one of two nodes want a link, the one that dials and the one that does not.
+// Only one node wants a link: first the one that dials, then the other.
 func TestOneWantsALink(t *testing.T) {
 	for which := range 2 {
 		t.Run(fmt.Sprint(which), func(t *testing.T) {
-			in(t, 2, func(t *testing.T, r *rig) {
+			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				r.mesh(false, false)
 				time.Sleep(5 * time.Second)
@@ -29,20 +29,20 @@ func TestOneWantsALink(t *testing.T) {
 					t.Fatal("a link that nobody wants")
 				}
 				one, other := r.nodes[which], r.nodes[1-which]
-				one.knows(true, false, other)
+				one.setPeers(true, false, other)
 				took := r.linked(2*time.Second, a, b)
 				time.Sleep(time.Minute)
 				if !a.linked(b) || !b.linked(a) {
 					t.Fatal("the link did not last")
 				}
-				one.knows(false, false, other)
+				one.setPeers(false, false, other)
 				ended := within(t, 20*time.Second, "end", func() bool { return !a.linked(b) && !b.linked(a) })
 				t.Logf("link after %v, ended %v after nobody wanted it", took, ended)
 				if ended < 10*time.Second || ended > 12*time.Second {
 					t.Error("ended too early or too late")
 				}
 				time.Sleep(time.Minute)
-				if diff := cmp.Diff([]string{"alive", "up", "down: neither node needs the link"}, one.said()[:3]); diff != "" && which == 0 {
+				if diff := cmp.Diff([]string{"alive", "up", "down: neither node needs the link"}, one.takeEvents()[:3]); diff != "" && which == 0 {
 					t.Error(diff)
 				}
 				if a.linked(b) || !a.report(b).Alive {
@@ -54,7 +54,7 @@ func TestOneWantsALink(t *testing.T) {
 }
 
 func TestWantedAgainInTime(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
@@ -66,72 +66,72 @@ func TestWantedAgainInTime(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if n := len(a.said()); n != 2 || !a.linked(b) {
+		if n := len(a.takeEvents()); n != 2 || !a.linked(b) {
 			t.Errorf("%d events: the link was not kept", n)
 		}
 	})
 }
 
 func TestNoLongerAMember(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, true)
 		r.linked(2*time.Second, a, b)
 		time.Sleep(time.Second)
-		a.said()
+		a.takeEvents()
 		a.e.SetPeers(nil)
 		within(t, time.Second, "end", func() bool { return !a.linked(b) && !b.linked(a) })
-		if diff := cmp.Diff([]string{"down: no longer a member"}, a.said()); diff != "" {
+		if diff := cmp.Diff([]string{"down: no longer a member"}, a.takeEvents()); diff != "" {
 			t.Error(diff)
 		}
 		if a.e.Send(b.name(), 0, wire.Claim{Room: "r"}) || a.e.SendMedia(b.name(), Audio, []byte("x")) || len(a.e.Peers()) != 0 {
-			t.Error("still there")
+			t.Error("the removed peer is still usable")
 		}
 		within(t, 5*time.Second, "death", func() bool { return !b.report(a).Alive })
 
-		// Out and in again at once: LinkDown comes before LinkUp, or the rig complains.
+		// The peer is removed and added again at once. The rig checks that LinkDown precedes LinkUp.
 		for range 10 {
-			a.knows(true, true, b)
+			a.setPeers(true, true, b)
 			a.e.SetPeers(nil)
-			a.knows(true, true, b)
+			a.setPeers(true, true, b)
 			r.linked(15*time.Second, a, b)
 		}
 	})
 }
 
 func TestNotAMemberYet(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		a.knows(true, false, b) // b does not know a
+		a.setPeers(true, false, b) // b does not know a
 		time.Sleep(5 * time.Second)
 		if b.linked(a) || a.linked(b) {
-			t.Fatal("a link with nobody")
+			t.Fatal("linked with a node that is not a member")
 		}
-		b.knows(false, false, a)
+		b.setPeers(false, false, a)
 		took := r.linked(time.Second, a, b)
 		t.Logf("link %v after b knew", took)
 		if took > 100*time.Millisecond {
-			t.Error("slow")
+			t.Error("linking was too slow")
 		}
 	})
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		a.knows(true, false, b)
+		a.setPeers(true, false, b)
 		time.Sleep(25 * time.Second)
 		if want := string(a.name()) + " is not a known member"; !strings.Contains(b.logged(), want) || !strings.Contains(a.logged(), want) {
 			t.Errorf("logs %q and %q", a.logged(), b.logged())
 		}
-		b.knows(false, false, a)
+		b.setPeers(false, false, a)
 		r.linked(4*time.Second, a, b)
 	})
 }
 
-// TestWaitingIsBounded has many nodes connect that are no members.
-func TestWaitingIsBounded(t *testing.T) {
-	in(t, 1, func(t *testing.T, r *rig) {
+// Many nodes that are not members connect.
+func TestUnknownConnsAreBounded(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, r *rig) {
 		n := r.nodes[0]
 		const more = 6
-		host := r.net.Host("10.0.1.1") // one address: handshakes that are over do not count
+		host := r.net.Host("10.0.1.1") // one address, because completed handshakes do not count
 		var conns []*quic.Conn
 		for i := range maxUnknownConns + more {
 			f := newFakeAt(t, r, true, host, uint16(1000+i))
@@ -171,11 +171,11 @@ func TestWaitingIsBounded(t *testing.T) {
 }
 
 func TestSeveralAddresses(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		nowhere := netip.MustParseAddrPort("10.9.9.9:7947")
 		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{nowhere, {}, b.addr}, Link: true}})
-		b.e.SetPeers([]Peer{{Name: a.name(), Addrs: nil}}) // learns it
+		b.e.SetPeers([]Peer{{Name: a.name(), Addrs: nil}}) // b learns the address from heartbeats
 		took := r.linked(5*time.Second, a, b)
 		t.Logf("link after %v", took)
 		if took > 2*time.Second || a.report(b).Addr != b.addr || b.report(a).Addr != a.addr {
@@ -185,14 +185,14 @@ func TestSeveralAddresses(t *testing.T) {
 }
 
 func TestAddressChanges(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
 		b.die()
 		b.host = r.net.Host("10.0.0.77")
 		b.start()
-		b.knows(true, false, a) // a is not told where b is now
+		b.setPeers(true, false, a) // a is not told where b is now
 		took := r.linked(10*time.Second, a, b)
 		t.Logf("link after %v", took)
 		if got := a.report(b).Addr; got != netip.MustParseAddrPort("10.0.0.77:7947") || took > 5*time.Second {
@@ -202,7 +202,7 @@ func TestAddressChanges(t *testing.T) {
 }
 
 func TestReplaced(t *testing.T) {
-	in(t, 1, func(t *testing.T, r *rig) {
+	simulate(t, 1, func(t *testing.T, r *rig) {
 		n, f := r.nodes[0], newFake(t, r, true, "10.0.0.100")
 		defer f.close()
 		n.e.SetPeers([]Peer{f.peer()})
@@ -227,7 +227,7 @@ func TestReplaced(t *testing.T) {
 		again.Clock++
 		two, _, err := f.link(n, again)
 		if err != nil {
-			t.Fatalf("dialled anew: %v", err)
+			t.Fatalf("redial: %v", err)
 		}
 		if why := ended(t, one, time.Second); why != "replaced by a newer link" {
 			t.Errorf("closed for %q", why)
@@ -237,28 +237,28 @@ func TestReplaced(t *testing.T) {
 		newer.Clock -= 1000
 		three, _, err := f.link(n, newer)
 		if err != nil {
-			t.Fatalf("started anew: %v", err)
+			t.Fatalf("restart: %v", err)
 		}
 		ended(t, two, time.Second)
 		_ = three.CloseWithError(0, "gone")
 		time.Sleep(time.Second)
 		if _, _, err := f.link(n, older); err != nil {
-			t.Errorf("in an empty place: %v", err)
+			t.Errorf("without an existing link: %v", err)
 		}
 		want := []string{
 			"up", "down: replaced by a newer link", "up", "down: replaced by a newer link", "up",
 			`down: closed by the peer: "gone"`, "up",
 		}
 		time.Sleep(time.Second)
-		if diff := cmp.Diff(want, slices.Clone(n.said())); diff != "" {
+		if diff := cmp.Diff(want, slices.Clone(n.takeEvents())); diff != "" {
 			t.Error(diff)
 		}
 	})
 }
 
-// TestOldLinkEndsBeforeTheNewBegins has a handler hold up the end of a link while its node is a member again.
+// A handler delays the end of a link while its node becomes a member again.
 func TestOldLinkEndsBeforeTheNewBegins(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.mesh(true, false)
 		r.linked(2*time.Second, a, b)
@@ -267,31 +267,31 @@ func TestOldLinkEndsBeforeTheNewBegins(t *testing.T) {
 		b.on = func(identity.Name, wire.Frame) { <-wait }
 		b.mu.Unlock()
 		a.e.Send(b.name(), 1, wire.Claim{Room: "r"})
-		within(t, time.Second, "the frame", func() bool { return b.got() == 1 })
-		b.said()
+		within(t, time.Second, "the frame", func() bool { return b.frameCount() == 1 })
+		b.takeEvents()
 		b.e.SetPeers(nil)
-		b.knows(true, false, a)
+		b.setPeers(true, false, a)
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if said := b.said(); slices.Contains(said, "up") {
-			t.Errorf("%q", said)
+		if events := b.takeEvents(); slices.Contains(events, "up") {
+			t.Errorf("%q", events)
 		}
 		close(wait)
 		r.linked(5*time.Second, a, b)
 	})
 }
 
-// TestMediaWaitsForLinkUp has a handler take its time.
+// The handler's LinkUp is slow.
 func TestMediaWaitsForLinkUp(t *testing.T) {
-	in(t, 2, func(t *testing.T, r *rig) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		b.backoff = 2 * time.Second
+		b.linkUpDelay = 2 * time.Second
 		r.mesh(true, true)
 		for range 300 {
-			a.e.SendMedia(b.name(), Audio, []byte("x")) // the rig complains when it comes too early
+			a.e.SendMedia(b.name(), Audio, []byte("x")) // the rig reports media that arrives before LinkUp
 			a.e.Send(b.name(), 1, wire.Claim{Room: "r"})
 			time.Sleep(10 * time.Millisecond)
 		}
-		within(t, time.Second, "media and frames", func() bool { return b.heardMedia() > 0 && b.got() > 0 })
+		within(t, time.Second, "media and frames", func() bool { return b.mediaCount() > 0 && b.frameCount() > 0 })
 	})
 }

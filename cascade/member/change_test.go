@@ -16,7 +16,7 @@ import (
 )
 
 func TestMetadataReachesAll(t *testing.T) {
-	in(t, 2, func(w *world) {
+	simulate(t, 2, func(w *world) {
 		nodes := w.cluster(many())
 		changed := nodes[7]
 		meta := Meta{
@@ -46,8 +46,8 @@ func TestMetadataReachesAll(t *testing.T) {
 	})
 }
 
-func TestMetadataThatCannotBeSaidIsRefused(t *testing.T) {
-	in(t, 2, func(w *world) {
+func TestInvalidMetadataIsRefused(t *testing.T) {
+	simulate(t, 2, func(w *world) {
 		n := w.add()
 		for what, m := range map[string]Meta{
 			"five links":   {Link: make([]netip.AddrPort, 5)},
@@ -63,13 +63,13 @@ func TestMetadataThatCannotBeSaidIsRefused(t *testing.T) {
 			}
 		}
 		if m, _ := n.member(n.name()); m.Region != "eu" {
-			t.Errorf("says %+v", m.Meta)
+			t.Errorf("metadata changed to %+v", m.Meta)
 		}
 	})
 }
 
-func TestLinkWithoutAddressHasThatOfGossip(t *testing.T) {
-	in(t, 2, func(w *world) {
+func TestLinkDefaultsToGossipIP(t *testing.T) {
+	simulate(t, 2, func(w *world) {
 		nodes := w.cluster(2)
 		m, _ := nodes[1].member(nodes[0].name())
 		if want := netip.MustParseAddrPort("10.0.1.1:7947"); len(m.Link) != 1 || m.Link[0] != want {
@@ -78,9 +78,9 @@ func TestLinkWithoutAddressHasThatOfGossip(t *testing.T) {
 	})
 }
 
-// TestChangedMayBlock blocks one node's callback: its gossip goes on all the same.
+// Gossip continues while a node's callback blocks.
 func TestChangedMayBlock(t *testing.T) {
-	in(t, 3, func(w *world) {
+	simulate(t, 3, func(w *world) {
 		blocked, block := make(chan struct{}), make(chan struct{})
 		var calls atomic.Int32
 		a := w.prepare("10.0.1.1")
@@ -111,15 +111,15 @@ func TestChangedMayBlock(t *testing.T) {
 }
 
 func TestChangedGetsTheSortedListOnlyWhenItChanged(t *testing.T) {
-	in(t, 4, func(w *world) {
+	simulate(t, 4, func(w *world) {
 		var mu sync.Mutex
-		var told [][]Member
+		var reported [][]Member
 		a := w.prepare("10.0.1.1")
 		a.start(func(c *Config) {
 			c.Changed = func(all []Member) {
 				mu.Lock()
 				defer mu.Unlock()
-				told = append(told, all)
+				reported = append(reported, all)
 			}
 		})
 		w.add(a.address())
@@ -127,15 +127,15 @@ func TestChangedGetsTheSortedListOnlyWhenItChanged(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		mu.Lock()
 		defer mu.Unlock()
-		if len(told) < 2 || len(told) > 3 {
-			t.Errorf("told %d times", len(told))
+		if len(reported) < 2 || len(reported) > 3 {
+			t.Errorf("%d calls", len(reported))
 		}
-		for i, all := range told {
+		for i, all := range reported {
 			if !slices.IsSortedFunc(all, byName) {
 				t.Errorf("not sorted: %v", all)
 			}
-			if i > 0 && slices.EqualFunc(told[i-1], all, Member.equal) {
-				t.Errorf("told twice: %v", all)
+			if i > 0 && slices.EqualFunc(reported[i-1], all, Member.equal) {
+				t.Errorf("reported twice: %v", all)
 			}
 			if !slices.ContainsFunc(all, func(m Member) bool { return m.Self && m.Name == a.name() }) {
 				t.Errorf("the node itself is missing in %v", all)
@@ -144,19 +144,19 @@ func TestChangedGetsTheSortedListOnlyWhenItChanged(t *testing.T) {
 	})
 }
 
-func TestStateHasAName(t *testing.T) {
+func TestStateString(t *testing.T) {
 	if got := fmt.Sprint(Alive, Left, Dead, State(9)); got != "alive left dead unknown" {
 		t.Error(got)
 	}
 }
 
-// TestEveryFieldCounts changes one field of a member after the other.
-func TestEveryFieldCounts(t *testing.T) {
+// Member.equal must compare every field.
+func TestEqualComparesEveryField(t *testing.T) {
 	for i := range reflect.TypeFor[Member]().NumField() {
 		a, b := Member{}, Member{}
 		change(reflect.ValueOf(&b).Elem().Field(i), func() {
 			if a.equal(b) {
-				t.Errorf("%+v counts as %+v", b, a)
+				t.Errorf("%+v equals %+v", b, a)
 			}
 		})
 		if !a.equal(b) {
@@ -165,7 +165,7 @@ func TestEveryFieldCounts(t *testing.T) {
 	}
 }
 
-// change sets a value, or one field of it after the other, to something else for a moment.
+// change temporarily modifies a value, or each of its fields in turn.
 func change(v reflect.Value, meanwhile func()) {
 	if v.Type() == reflect.TypeFor[Meta]() {
 		for i := range v.NumField() {

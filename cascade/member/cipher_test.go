@@ -15,7 +15,7 @@ import (
 )
 
 // Earlier releases leave the encryption to memberlist.
-func TestEncryptionIsThatOfMemberlist(t *testing.T) {
+func TestEncryptionMatchesMemberlist(t *testing.T) {
 	secret := identity.NewSecret()
 	l := must(Start(Config{
 		Network: Sockets{}, Bind: "127.0.0.1:0", Key: identity.NewKey(), Keyring: identity.NewKeyring(secret, identity.NewSecret()), Log: slog.New(slog.DiscardHandler),
@@ -38,7 +38,7 @@ func TestEncryptionIsThatOfMemberlist(t *testing.T) {
 }
 
 func TestRemovalEndsAQueryInProgress(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		next := identity.NewSecret()
 		keyring, n := identity.NewKeyring(next, w.secret), w.prepare("10.0.1.1")
 		n.start(func(c *Config) {

@@ -10,7 +10,7 @@ import (
 
 func TestComplaintsComeOnceAMinuteAndKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		out := &lines{}
+		out := &logBuffer{}
 		c := newComplaints(slog.New(slog.NewTextHandler(out, nil)))
 		for range 150 {
 			c.say(otherSecret, "addr", "x")
@@ -35,7 +35,7 @@ func TestEveryComplaintHasWords(t *testing.T) {
 }
 
 func TestOperatorsHearOfWhatMatters(t *testing.T) {
-	out := &lines{}
+	out := &logBuffer{}
 	log := slog.New(slog.NewTextHandler(out, nil))
 	j := logWriter{log, newComplaints(log), func() bool { return false }}
 	healed := "2026/01/01 00:00:00 [WARN] memberlist: Was able to connect to klmnopqrst over TCP but UDP probes failed, network may be misconfigured\n"

@@ -14,23 +14,23 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// desk is a table with nobody around it.
-type desk struct {
+// tableRig is a table without a network.
+type tableRig struct {
 	*table
 	key   identity.Key
-	lines *lines
+	lines *logBuffer
 }
 
-func newDesk(t *testing.T) desk {
+func newTableRig(t *testing.T) tableRig {
 	t.Helper()
-	out := &lines{}
+	out := &logBuffer{}
 	key := identity.NewKey()
 	table, err := newTable(key, addrPort("10.0.0.1:7946"), Meta{}, newComplaints(slog.New(slog.NewTextHandler(out, nil))))
 	if err != nil {
 		t.Fatal(err)
 	}
 	table.reannounce = make(chan struct{}, 1)
-	return desk{table, key, out}
+	return tableRig{table, key, out}
 }
 
 func nodeOf(key identity.Key, r record) *memberlist.Node {
@@ -44,7 +44,7 @@ func honest() record {
 	return record{addr: addrPort("10.0.0.2:7946"), boot: now, issued: now, meta: Meta{Region: "eu"}}
 }
 
-func TestLiesAreRefused(t *testing.T) {
+func TestForgedMetadataIsRefused(t *testing.T) {
 	other := identity.NewKey()
 	minute := uint64(time.Minute.Milliseconds())
 	for name, c := range map[string]struct {
@@ -52,33 +52,33 @@ func TestLiesAreRefused(t *testing.T) {
 		sent  func(*memberlist.Node)
 		wants string
 	}{
-		"no metadata":        {nil, func(n *memberlist.Node) { n.Meta = nil }, "invalid size of 0 bytes"},
-		"another's name":     {nil, func(n *memberlist.Node) { n.Name = string(other.Name()) }, "public key"},
-		"a name of no key":   {nil, func(n *memberlist.Node) { n.Name = "host.example" }, "node name"},
-		"another address":    {nil, func(n *memberlist.Node) { n.Addr = []byte{10, 0, 0, 3} }, "signed for a different address"},
-		"another port":       {nil, func(n *memberlist.Node) { n.Port++ }, "signed for a different address"},
-		"an address of none": {nil, func(n *memberlist.Node) { n.Addr = []byte{1, 2, 3} }, "signed for a different address"},
-		"a changed byte":     {nil, func(n *memberlist.Node) { n.Meta[60] ^= 1 }, "signature"},
-		"a fast clock":       {func(r *record) { r.issued += 2 * minute }, nil, "clock is ahead by 2m0s"},
-		"a start to come":    {func(r *record) { r.boot++ }, nil, "signed before"},
-		"nowhere":            {func(r *record) { r.addr = addrPort("0.0.0.0:1") }, nil, "gossip address"},
-		"a link to nobody":   {func(r *record) { r.meta.Link = []netip.AddrPort{addrPort("224.0.0.1:1")} }, nil, "link addresses"},
-		"media to nobody":    {func(r *record) { r.meta.Media = []netip.AddrPort{addrPort("0.0.0.0:1")} }, nil, "media addresses"},
-		"five of media":      {func(r *record) { r.meta.Media = make([]netip.AddrPort, 5) }, nil, "5 media addresses"},
-		"five links":         {func(r *record) { r.meta.Link = make([]netip.AddrPort, 5) }, nil, "5 link addresses"},
-		"a line in its log":  {func(r *record) { r.meta.Region = "a\nb" }, nil, "not printable"},
-		"a long URL":         {func(r *record) { r.meta.URL = strings.Repeat("x", maxURL+1) }, nil, "URL that is too long"},
-		"a line in its URL":  {func(r *record) { r.meta.URL = "http://a\nb" }, nil, "URL that is too long or not printable"},
-		"a long build":       {func(r *record) { r.meta.Build = strings.Repeat("x", maxText+1) }, nil, "too long"},
-		"no UTF-8":           {func(r *record) { r.meta.Build = "\xff" }, nil, "not printable"},
-		"beyond the pole":    {func(r *record) { r.meta.Lat = -9001 }, nil, "location"},
-		"versions reversed":  {func(r *record) { r.meta.Oldest = 1 }, nil, "protocol version range"},
-		"a late start":       {func(r *record) { r.boot += 2 * minute; r.issued = r.boot }, nil, "clock is ahead"},
-		"versions of later":  {nil, func(n *memberlist.Node) { n.PMin, n.PMax, n.PCur = 6, 9, 7 }, "versions"},
-		"a delegate's":       {nil, func(n *memberlist.Node) { n.DMax = 1 }, "versions"},
+		"no metadata":         {nil, func(n *memberlist.Node) { n.Meta = nil }, "invalid size of 0 bytes"},
+		"another's name":      {nil, func(n *memberlist.Node) { n.Name = string(other.Name()) }, "public key"},
+		"a name of no key":    {nil, func(n *memberlist.Node) { n.Name = "host.example" }, "node name"},
+		"another address":     {nil, func(n *memberlist.Node) { n.Addr = []byte{10, 0, 0, 3} }, "signed for a different address"},
+		"another port":        {nil, func(n *memberlist.Node) { n.Port++ }, "signed for a different address"},
+		"an address of none":  {nil, func(n *memberlist.Node) { n.Addr = []byte{1, 2, 3} }, "signed for a different address"},
+		"a changed byte":      {nil, func(n *memberlist.Node) { n.Meta[60] ^= 1 }, "signature"},
+		"a fast clock":        {func(r *record) { r.issued += 2 * minute }, nil, "clock is ahead by 2m0s"},
+		"start after signing": {func(r *record) { r.boot++ }, nil, "signed before"},
+		"unspecified address": {func(r *record) { r.addr = addrPort("0.0.0.0:1") }, nil, "gossip address"},
+		"multicast link":      {func(r *record) { r.meta.Link = []netip.AddrPort{addrPort("224.0.0.1:1")} }, nil, "link addresses"},
+		"unspecified media":   {func(r *record) { r.meta.Media = []netip.AddrPort{addrPort("0.0.0.0:1")} }, nil, "media addresses"},
+		"five of media":       {func(r *record) { r.meta.Media = make([]netip.AddrPort, 5) }, nil, "5 media addresses"},
+		"five links":          {func(r *record) { r.meta.Link = make([]netip.AddrPort, 5) }, nil, "5 link addresses"},
+		"newline in region":   {func(r *record) { r.meta.Region = "a\nb" }, nil, "not printable"},
+		"a long URL":          {func(r *record) { r.meta.URL = strings.Repeat("x", maxURL+1) }, nil, "URL that is too long"},
+		"newline in URL":      {func(r *record) { r.meta.URL = "http://a\nb" }, nil, "URL that is too long or not printable"},
+		"a long build":        {func(r *record) { r.meta.Build = strings.Repeat("x", maxText+1) }, nil, "too long"},
+		"no UTF-8":            {func(r *record) { r.meta.Build = "\xff" }, nil, "not printable"},
+		"beyond the pole":     {func(r *record) { r.meta.Lat = -9001 }, nil, "location"},
+		"versions reversed":   {func(r *record) { r.meta.Oldest = 1 }, nil, "protocol version range"},
+		"a late start":        {func(r *record) { r.boot += 2 * minute; r.issued = r.boot }, nil, "clock is ahead"},
+		"newer protocol":      {nil, func(n *memberlist.Node) { n.PMin, n.PMax, n.PCur = 6, 9, 7 }, "versions"},
+		"delegate version":    {nil, func(n *memberlist.Node) { n.DMax = 1 }, "versions"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d, key, r := newDesk(t), identity.NewKey(), honest()
+			d, key, r := newTableRig(t), identity.NewKey(), honest()
 			if c.said != nil {
 				c.said(&r)
 			}
@@ -101,8 +101,8 @@ func TestLiesAreRefused(t *testing.T) {
 	}
 }
 
-func TestHonestMemberIsTaken(t *testing.T) {
-	d, key, r := newDesk(t), identity.NewKey(), honest()
+func TestValidMemberIsAccepted(t *testing.T) {
+	d, key, r := newTableRig(t), identity.NewKey(), honest()
 	r.issued += uint64(maxClockSkew.Milliseconds()) - 1000 // nearly a minute ahead
 	node := nodeOf(key, r)
 	if err := d.notifyAlive(0, node); err != nil {
@@ -114,9 +114,8 @@ func TestHonestMemberIsTaken(t *testing.T) {
 	}
 }
 
-// TestOldMetadataDoesNotComeBack replays what a node said before.
-func TestOldMetadataDoesNotComeBack(t *testing.T) {
-	d, key, r := newDesk(t), identity.NewKey(), honest()
+func TestReplayedMetadataIsIgnored(t *testing.T) {
+	d, key, r := newTableRig(t), identity.NewKey(), honest()
 	old, moved := nodeOf(key, r), r
 	moved.issued++
 	moved.addr, moved.meta.Region = addrPort("10.0.0.9:1"), "us"
@@ -134,17 +133,16 @@ func TestOldMetadataDoesNotComeBack(t *testing.T) {
 		t.Errorf("older metadata: %v, region %s", err, region())
 	}
 	if d.lines.String() != "" {
-		t.Errorf("what is merely late is complained of: %s", d.lines)
+		t.Errorf("late metadata was logged: %s", d.lines)
 	}
-	d.notifyLeave(0, known) // it died: what it says now may be signed by a clock that went back
+	d.notifyLeave(0, known) // after a death, metadata may be signed by a clock that was set back
 	if err := d.notifyAlive(0, old); err != nil {
 		t.Errorf("after its death: %v", err)
 	}
 }
 
-// TestFarewellIsTakenFromWhoSignedIt sends what a node sends when it leaves.
-func TestFarewellIsTakenFromWhoSignedIt(t *testing.T) {
-	d, key, r := newDesk(t), identity.NewKey(), honest()
+func TestLeaveMustBeSigned(t *testing.T) {
+	d, key, r := newTableRig(t), identity.NewKey(), honest()
 	node := nodeOf(key, r)
 	must(0, d.notifyAlive(0, node))
 	d.notifyJoin(0, node)
@@ -161,20 +159,20 @@ func TestFarewellIsTakenFromWhoSignedIt(t *testing.T) {
 	} {
 		d.handleLeave(b)
 		if state() != Alive || !bytes.Equal(d.members[key.Name()].raw, node.Meta) {
-			t.Fatalf("%x makes it %v", b, state())
+			t.Fatalf("%x changed the state to %v", b, state())
 		}
 	}
 	leaving.issued++
-	sealed := must(leaving.sign(key))
-	forged := bytes.Clone(sealed)
+	signed := must(leaving.sign(key))
+	forged := bytes.Clone(signed)
 	forged[len(forged)-1] ^= 1
 	d.handleLeave(forged)
 	if state() != Alive {
-		t.Error("a forged one is taken")
+		t.Error("a forged leave was accepted")
 	}
-	d.handleLeave(sealed)
+	d.handleLeave(signed)
 	if state() != Left {
-		t.Error("it is not taken")
+		t.Error("a valid leave was not accepted")
 	}
 	d.notifyLeave(0, node)
 	if state() != Left || len(d.lines.with("refused")) != 1 {
@@ -183,7 +181,7 @@ func TestFarewellIsTakenFromWhoSignedIt(t *testing.T) {
 }
 
 func TestMembersAreBounded(t *testing.T) {
-	d := newDesk(t)
+	d := newTableRig(t)
 	for i := range maxMembers + 10 {
 		r := honest()
 		r.addr = addrPort(fmt.Sprintf("10.%d.%d.1:1", i/200, i%200))
@@ -199,9 +197,9 @@ func TestMembersAreBounded(t *testing.T) {
 	}
 }
 
-// TestOwnWordsOfBefore gives the node its own metadata of another time.
-func TestOwnWordsOfBefore(t *testing.T) {
-	poked := func(c chan struct{}) bool {
+// The node receives its own metadata from another run.
+func TestOwnMetadataFromAnotherRun(t *testing.T) {
+	signalled := func(c chan struct{}) bool {
 		select {
 		case <-c:
 			return true
@@ -209,14 +207,14 @@ func TestOwnWordsOfBefore(t *testing.T) {
 			return false
 		}
 	}
-	d := newDesk(t)
+	d := newTableRig(t)
 	before := d.own.boot
 	r := record{addr: d.own.addr, boot: before + 5000, issued: before + 5001}
-	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || !poked(d.reannounce) || d.own.boot != before+5001 || d.own.issued < d.own.boot {
+	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || !signalled(d.reannounce) || d.own.boot != before+5001 || d.own.issued < d.own.boot {
 		t.Errorf("newer, same address: %v, boot %d", err, d.own.boot-before)
 	}
 	r = record{addr: addrPort("10.0.0.9:1"), boot: before - 5000, issued: before}
-	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || poked(d.reannounce) {
+	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || signalled(d.reannounce) {
 		t.Errorf("older, another address: %v", err)
 	}
 	if d.lines.String() != "" {
@@ -224,7 +222,7 @@ func TestOwnWordsOfBefore(t *testing.T) {
 	}
 	r.boot += 20_000
 	r.issued += 20_000
-	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || poked(d.reannounce) || len(d.lines.with("copy of this node's key")) != 1 {
+	if err := d.notifyAlive(0, nodeOf(d.key, r)); err != nil || signalled(d.reannounce) || len(d.lines.with("copy of this node's key")) != 1 {
 		t.Errorf("newer, another address: %v, lines %s", err, d.lines)
 	}
 	if err := d.notifyAlive(0, nodeOf(identity.NewKey(), r)); err != nil || len(d.members) > 0 {
@@ -233,13 +231,13 @@ func TestOwnWordsOfBefore(t *testing.T) {
 	forged := nodeOf(identity.NewKey(), r)
 	forged.Name = string(d.self)
 	if err := d.notifyAlive(0, forged); err == nil {
-		t.Error("another speaks in its name")
+		t.Error("accepted metadata forged in the node's own name")
 	}
 }
 
-// TestClockOfAnotherIsComparedAtPushPull runs a member whose clock is behind: its metadata does not show that.
-func TestClockOfAnotherIsCompared(t *testing.T) {
-	in(t, 1, func(w *world) {
+// A member's clock is behind, which only a push/pull reveals, not its metadata.
+func TestClockSkewIsLogged(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(2)
 		d := delegate{nodes[0].list}
 		state := delegate{nodes[1].list}.LocalState(false)
@@ -258,24 +256,24 @@ func TestClockOfAnotherIsCompared(t *testing.T) {
 	})
 }
 
-// TestClockThatIsAheadIsRefused starts a node whose metadata is from the future.
+// A node's metadata is dated in the future.
 func TestClockThatIsAheadIsRefused(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(2)
-		liar := w.prepare("10.66.6.6")
-		liar.start(nil)
-		liar.list.table.mu.Lock()
-		future := liar.list.table.own
+		skewed := w.prepare("10.66.6.6")
+		skewed.start(nil)
+		skewed.list.table.mu.Lock()
+		future := skewed.list.table.own
 		future.boot += 2 * uint64(time.Minute.Milliseconds())
-		must(0, liar.list.table.sign(future))
-		liar.list.table.mu.Unlock()
-		must(0, liar.list.gossip.Load().UpdateNode(time.Second))
-		_, _ = liar.list.gossip.Load().Join([]string{nodes[0].list.Addr().String()})
+		must(0, skewed.list.table.sign(future))
+		skewed.list.table.mu.Unlock()
+		must(0, skewed.list.gossip.Load().UpdateNode(time.Second))
+		_, _ = skewed.list.gossip.Load().Join([]string{nodes[0].list.Addr().String()})
 		time.Sleep(10 * time.Second)
-		if !one(nodes...)() || len(nodes[0].list.Members()) != 2 {
+		if !converged(nodes...)() || len(nodes[0].list.Members()) != 2 {
 			t.Errorf("members %v", nodes[0].list.Members())
 		}
-		if got := nodes[0].lines.with("refused", "the member's clock is ahead by 2m0s", string(liar.name())); len(got) != 1 {
+		if got := nodes[0].lines.with("refused", "the member's clock is ahead by 2m0s", string(skewed.name())); len(got) != 1 {
 			t.Errorf("lines %s", nodes[0].lines)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestGolden reads what a node of the first release says of itself, every field set.
+// The file is the metadata of a node of the first release, with every field set.
 func TestGolden(t *testing.T) {
 	digits, err := os.ReadFile("testdata/version1.golden")
 	if err != nil {
@@ -33,6 +33,6 @@ func TestGolden(t *testing.T) {
 	got, err := verifyRecord("tbunkz623y", then)
 	same := cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(record{}), same); err != nil || diff != "" {
-		t.Errorf("read otherwise than it was: %v %s", err, diff)
+		t.Errorf("the metadata decodes differently: %v %s", err, diff)
 	}
 }

@@ -36,16 +36,16 @@ type node struct {
 	host   *simnet.Host
 	key    identity.Key
 	folder *folder
-	lines  *lines
+	lines  *logBuffer
 	list   *List
 
-	mu   sync.Mutex
-	told []Member
+	mu       sync.Mutex
+	reported []Member
 }
 
-// in runs f in a bubble. What memberlist has under way when everything is closed is waited for, and everything must have
-// ended then: the bubble sees to it.
-func in(t *testing.T, seed uint64, f func(w *world)) {
+// simulate runs f in a synctest bubble. It waits for memberlist's pending work after closing, and the bubble checks that all goroutines
+// have ended.
+func simulate(t *testing.T, seed uint64, f func(w *world)) {
 	t.Helper()
 	t.Logf("seed %d", seed)
 	synctest.Test(t, func(t *testing.T) {
@@ -72,7 +72,7 @@ func (w *world) add(join ...string) *node {
 
 func (w *world) prepare(address string) *node {
 	n := &node{
-		world: w, host: w.net.Host(address), key: identity.NewKey(), folder: &folder{files: map[string][]byte{}}, lines: &lines{},
+		world: w, host: w.net.Host(address), key: identity.NewKey(), folder: &folder{files: map[string][]byte{}}, lines: &logBuffer{},
 	}
 	w.nodes = append(w.nodes, n)
 	return n
@@ -81,7 +81,7 @@ func (w *world) prepare(address string) *node {
 func (n *node) start(change func(*Config)) {
 	n.world.t.Helper()
 	n.mu.Lock()
-	n.told = nil
+	n.reported = nil
 	n.mu.Unlock()
 	list, err := Start(n.config(change))
 	if err != nil {
@@ -98,7 +98,7 @@ func (n *node) config(change func(*Config)) Config {
 		Changed: func(all []Member) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			n.told = all
+			n.reported = all
 		},
 	}
 	if change != nil {
@@ -111,7 +111,7 @@ func (n *node) name() identity.Name { return n.key.Name() }
 
 func (n *node) address() string { return n.host.Addr().String() }
 
-// stop ends the node without a word to the others.
+// stop closes the node without notifying the others.
 func (n *node) stop() {
 	if n.list == nil {
 		return
@@ -122,18 +122,18 @@ func (n *node) stop() {
 	n.list = nil
 }
 
-// crash takes the node's power, and gives its address a new host.
+// crash takes the node's host down and stops the node.
 func (n *node) crash() {
 	n.host.Close()
 	n.stop()
 }
 
-// sees returns who is in a state for the node, as it was told by Changed.
+// sees returns the members in a state, as last reported by Changed.
 func (n *node) sees(state State) []identity.Name {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var all []identity.Name
-	for _, m := range n.told {
+	for _, m := range n.reported {
 		if m.State == state {
 			all = append(all, m.Name)
 		}
@@ -161,7 +161,7 @@ func names(nodes ...*node) []identity.Name {
 	return all
 }
 
-// within waits until what is asked for holds, and returns how long that took.
+// within waits until a condition holds, and returns how long that took.
 func (w *world) within(d time.Duration, what string, holds func() bool) time.Duration {
 	w.t.Helper()
 	start := time.Now()
@@ -182,8 +182,8 @@ func (w *world) within(d time.Duration, what string, holds func() bool) time.Dur
 	return 0
 }
 
-// one reports whether every node sees exactly these alive.
-func one(nodes ...*node) func() bool {
+// converged returns the condition that each of the nodes sees exactly these nodes alive.
+func converged(nodes ...*node) func() bool {
 	want := names(nodes...)
 	return func() bool {
 		return !slices.ContainsFunc(nodes, func(n *node) bool { return !slices.Equal(n.sees(Alive), want) })
@@ -197,7 +197,7 @@ func (w *world) cluster(size int) []*node {
 	for range size - 1 {
 		w.add(first.address())
 	}
-	w.within(10*time.Second, fmt.Sprintf("%d nodes are one cluster", size), one(w.nodes...))
+	w.within(10*time.Second, fmt.Sprintf("%d nodes are one cluster", size), converged(w.nodes...))
 	return w.nodes
 }
 
@@ -231,26 +231,25 @@ func (f *folder) Write(name string, contents []byte) error {
 	return nil
 }
 
-// lines is a log.
-type lines struct {
+type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (l *lines) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(b)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
 // with returns the lines that contain all of the texts.
-func (l *lines) with(texts ...string) []string {
+func (l *logBuffer) with(texts ...string) []string {
 	var found []string
 	for line := range strings.Lines(l.String()) {
 		if !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(line, text) }) {
@@ -271,7 +270,7 @@ func (noNames) LookupSRV(_ context.Context, _, _, name string) (string, []*net.S
 	return "", nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
 }
 
-// many is how many nodes a large cluster has; with the race detector (-short) it is a smaller one.
+// many is the size of a large cluster, which is smaller under the race detector (-short).
 func many() int {
 	if testing.Short() {
 		return 10

@@ -11,8 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-func TestRememberedMembersAreFoundWithoutSeeds(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestRejoinWithoutSeeds(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(3)
 		time.Sleep(10 * time.Second)
 		for _, n := range nodes {
@@ -23,11 +23,11 @@ func TestRememberedMembersAreFoundWithoutSeeds(t *testing.T) {
 		for _, n := range nodes {
 			n.start(nil)
 		}
-		w.within(20*time.Second, "one cluster again", one(nodes...))
+		w.within(20*time.Second, "one cluster again", converged(nodes...))
 	})
 }
 
-func TestMemoryIsBoundedAndKeepsTheLast(t *testing.T) {
+func TestKnownMembersAreBounded(t *testing.T) {
 	f := &folder{files: map[string][]byte{}}
 	log := slog.New(slog.DiscardHandler)
 	m := loadKnownMembers(f, log)
@@ -47,7 +47,7 @@ func TestMemoryIsBoundedAndKeepsTheLast(t *testing.T) {
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%v\nwant %v", got, want)
 	}
-	// An address that is another's now, one that is the node's own, and one that was not seen for long are forgotten.
+	// An address is forgotten when another member or the node itself has it, or when it has not been seen for long.
 	m.observe(start.Add(2*time.Hour), []Member{{Name: many[0].Name, Addr: many[99].Addr}, {Name: many[1].Name, Addr: many[98].Addr, Self: true}})
 	if got := m.addrs(); len(got) != maxKnownMembers-1 || got[0] != many[99].Addr || slices.Contains(got, many[98].Addr) {
 		t.Errorf("%v", got)
@@ -56,14 +56,14 @@ func TestMemoryIsBoundedAndKeepsTheLast(t *testing.T) {
 	if got := m.addrs(); len(got) != 1 {
 		t.Errorf("%v", got)
 	}
-	// Who left or died is not seen.
+	// Members that left or died are not recorded.
 	m.observe(start.Add(knownMemberTTL), []Member{{Name: many[5].Name, Addr: many[5].Addr, State: Dead}, {Name: many[6].Name, Addr: many[6].Addr, State: Left}})
 	if got := m.addrs(); len(got) != 1 {
 		t.Errorf("%v", got)
 	}
 }
 
-func TestMemoryIsWrittenOnlyWhenItChanged(t *testing.T) {
+func TestKnownMembersAreSavedOnChange(t *testing.T) {
 	f, log := &folder{files: map[string][]byte{}}, slog.New(slog.DiscardHandler)
 	m := loadKnownMembers(f, log)
 	now := time.Unix(1_800_000_000, 0)
@@ -82,8 +82,8 @@ func TestMemoryIsWrittenOnlyWhenItChanged(t *testing.T) {
 	}
 }
 
-// TestLongMembershipIsNotLongAgo restarts a node that was in one cluster for a year.
-func TestLongMembershipIsNotLongAgo(t *testing.T) {
+// A node restarts after a year in one cluster.
+func TestKnownMembersStayFresh(t *testing.T) {
 	f, log := &folder{files: map[string][]byte{}}, slog.New(slog.DiscardHandler)
 	m, now := loadKnownMembers(f, log), time.Unix(1_800_000_000, 0)
 	for range 365 * 24 {
@@ -98,14 +98,14 @@ func TestLongMembershipIsNotLongAgo(t *testing.T) {
 	}
 }
 
-func TestBrokenMemoryIsNoHarm(t *testing.T) {
+func TestCorruptKnownMembersFile(t *testing.T) {
 	good := "abcdefghij 10.0.0.1:7946 1800000000\n"
 	for _, bad := range []string{
 		"\x00\xff", "abcdefghij", "abcdefghi1 10.0.0.1:1 1", "abcdefghij 10.0.0.1 1", "abcdefghij 0.0.0.0:1 1", "abcdefghij 10.0.0.1:1 x",
 		"abcdefghij 10.0.0.1:1 -1", "abcdefghij 10.0.0.1:1 99999999999999",
 		strings.Repeat(good, maxKnownMembers),
 	} {
-		out := &lines{}
+		out := &logBuffer{}
 		m := loadKnownMembers(&folder{files: map[string][]byte{knownMembersFile: []byte("# heading\n\n" + good + bad)}}, slog.New(slog.NewTextHandler(out, nil)))
 		if got := m.addrs(); len(got) != 1 || got[0] != addrPort("10.0.0.1:7946") {
 			t.Errorf("%q: %v", bad, got)
@@ -116,7 +116,7 @@ func TestBrokenMemoryIsNoHarm(t *testing.T) {
 	}
 }
 
-func FuzzMemory(f *testing.F) {
+func FuzzKnownMembers(f *testing.F) {
 	f.Add([]byte(fileHeader + "abcdefghij 10.0.0.1:7946 1800000000\nabcdefghik [2001:db8::1]:1 0\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		all, _ := parseKnownMembers(b)

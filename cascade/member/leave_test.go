@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-func TestCrashIsNoticed(t *testing.T) {
+func TestCrashIsDetected(t *testing.T) {
 	for _, size := range []int{3, 10, many()} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			in(t, 1, func(w *world) {
+			simulate(t, 1, func(w *world) {
 				nodes := w.cluster(size)
 				victim, rest := nodes[size/2], slices.Delete(slices.Clone(nodes), size/2, size/2+1)
 				time.Sleep(30 * time.Second)
 				victim.crash()
-				took := w.within(20*time.Second, "a crash is noticed by all", one(rest...))
+				took := w.within(20*time.Second, "a crash is noticed by all", converged(rest...))
 				if took < 2*time.Second {
-					t.Errorf("noticed after %v: was it said?", took)
+					t.Errorf("detected after %v, too soon for a crash", took)
 				}
 				for _, n := range rest {
 					if !slices.Equal(n.sees(Dead), names(victim)) {
@@ -49,7 +49,7 @@ func TestCrashIsNoticed(t *testing.T) {
 func TestLeaveIsSeenAtOnce(t *testing.T) {
 	for _, size := range []int{2, 10, many()} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			in(t, 1, func(w *world) {
+			simulate(t, 1, func(w *world) {
 				nodes := w.cluster(size)
 				leaver, rest := nodes[1], slices.Delete(slices.Clone(nodes), 1, 2)
 				time.Sleep(30 * time.Second)
@@ -69,14 +69,14 @@ func TestLeaveIsSeenAtOnce(t *testing.T) {
 					}
 				}
 				leaver.start(func(c *Config) { c.Join = []string{nodes[0].address()} })
-				w.within(10*time.Second, "it comes back", one(nodes...))
+				w.within(10*time.Second, "it comes back", converged(nodes...))
 			})
 		})
 	}
 }
 
 func TestLeaveAlone(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		n := w.add()
 		start := time.Now()
 		if err := n.list.Leave(3 * time.Second); err != nil || time.Since(start) > 0 {
@@ -89,7 +89,7 @@ func TestLeaveAlone(t *testing.T) {
 			t.Errorf("close: %v", err)
 		}
 		if err := n.list.Leave(time.Second); err != nil {
-			t.Errorf("leaving after the end: %v", err)
+			t.Errorf("leaving after Close: %v", err)
 		}
 	})
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// rubbish returns packets that are not of the cluster, and some that begin as if they were.
-func rubbish(chance *rand.Rand, label []byte) []byte {
-	b := make([]byte, chance.IntN(1500))
+// garbage returns a packet that is not valid gossip, but may begin like it.
+func garbage(rng *rand.Rand, label []byte) []byte {
+	b := make([]byte, rng.IntN(1500))
 	for i := range b {
-		b[i] = byte(chance.Uint32())
+		b[i] = byte(rng.Uint32())
 	}
-	switch chance.IntN(4) {
+	switch rng.IntN(4) {
 	case 0: // the right label before random bytes
 		return append(append([]byte{}, label...), b...)
 	case 1: // the right label, cut
-		return label[:chance.IntN(len(label))]
+		return label[:rng.IntN(len(label))]
 	case 2: // another label
 		return append(append([]byte{hasLabel, label[1]}, "0123456789abcdef"...), b...)
 	}
@@ -32,32 +32,32 @@ func rubbish(chance *rand.Rand, label []byte) []byte {
 func TestGarbageChangesNothing(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			in(t, seed, func(w *world) {
+			simulate(t, seed, func(w *world) {
 				nodes := w.cluster(3)
 				time.Sleep(time.Minute)
 				before := runtime.NumGoroutine()
-				chance := rand.New(rand.NewPCG(seed, 1))
+				rng := rand.New(rand.NewPCG(seed, 1))
 				evil := w.net.Host("10.66.6.6")
 				target := nodes[0].list.Addr()
 				packets := must(evil.ListenPacket("udp", ":0"))
 				for range 2000 {
-					must(packets.WriteTo(rubbish(chance, nodes[0].list.transport.ciphers()[0].label), net.UDPAddrFromAddrPort(target)))
+					must(packets.WriteTo(garbage(rng, nodes[0].list.transport.ciphers()[0].label), net.UDPAddrFromAddrPort(target)))
 					time.Sleep(time.Millisecond)
 				}
 				for i := range 300 {
 					c := must(evil.Dial("tcp", target.String()))
-					_, _ = c.Write(rubbish(chance, nodes[0].list.transport.ciphers()[0].label))
+					_, _ = c.Write(garbage(rng, nodes[0].list.transport.ciphers()[0].label))
 					if i%2 == 0 {
 						_ = c.Close()
-					} // the others stay and say nothing more
+					} // the others stay open and silent
 				}
 				if got := streams(nodes[0]); got > 2*maxPendingStreams {
 					t.Errorf("%d streams at once", got)
 				}
-				w.within(10*time.Second, "the cluster is whole", one(nodes...))
+				w.within(10*time.Second, "the cluster is whole", converged(nodes...))
 				time.Sleep(time.Minute)
 				w.within(5*time.Second, "no stream is left", func() bool { return streams(nodes[0]) == 0 })
-				if after := runtime.NumGoroutine(); after > before+3 { // a push/pull or a probe may be under way
+				if after := runtime.NumGoroutine(); after > before+3 { // a push/pull or a probe may be in progress
 					t.Errorf("%d goroutines, before %d", after, before)
 				}
 				if got := nodes[0].list.Members(); len(got) != 3 {
@@ -76,9 +76,9 @@ func TestGarbageChangesNothing(t *testing.T) {
 	}
 }
 
-// TestSilentStreamsDoNotShutOthersOut opens streams and says nothing, without end, while another node joins.
+// An attacker keeps opening silent streams while another node joins.
 func TestSilentStreamsDoNotShutOthersOut(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		first := w.add()
 		evil := w.net.Host("10.66.6.6")
 		stop := make(chan struct{})
@@ -97,16 +97,16 @@ func TestSilentStreamsDoNotShutOthersOut(t *testing.T) {
 			t.Errorf("%d streams at once", got)
 		}
 		second := w.add(first.address())
-		w.within(20*time.Second, "the other is in", one(first, second))
+		w.within(20*time.Second, "the other is in", converged(first, second))
 		close(stop)
 		time.Sleep(10 * time.Second)
 		w.within(5*time.Second, "no stream is left", func() bool { return streams(first) == 0 })
 	})
 }
 
-// TestLongStreamIsCutOff sends what begins as a state of 20 MB.
+// The stream announces a state of 20 MB.
 func TestLongStreamIsCutOff(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		n := w.add()
 		w.net.SetDefault(simnet.Link{Delay: time.Millisecond})
 		c := must(w.net.Host("10.66.6.6").Dial("tcp", n.list.Addr().String()))

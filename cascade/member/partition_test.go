@@ -22,29 +22,28 @@ func TestPartitionsHeal(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprintf("%d of %d for %v, seeds %v", c.cut, c.size, c.lasts, c.seeded), func(t *testing.T) {
-			in(t, 7, func(w *world) {
+			simulate(t, 7, func(w *world) {
 				nodes := w.cluster(c.size)
-				if !c.seeded { // what they remember has to do
+				if !c.seeded { // the stored members must suffice
 					for _, n := range nodes {
 						time.Sleep(6 * time.Second)
 						n.stop()
 						n.start(nil)
-						w.within(10*time.Second, "back without seeds", one(nodes...))
+						w.within(10*time.Second, "back without seeds", converged(nodes...))
 					}
 				}
 				side, other := nodes[:c.cut], nodes[c.cut:]
 				w.net.Partition(sites(side), sites(other))
-				// How long memberlist takes to notice is no promise of ours: it asks one member a second, in turn, and
-				// lets each explain itself.
-				w.within(30*time.Second+6*time.Second*time.Duration(c.size), "two clusters", func() bool { return one(side...)() && one(other...)() })
+				// Memberlist's detection time is not guaranteed: it probes one member a second, and lets each refute the suspicion.
+				w.within(30*time.Second+6*time.Second*time.Duration(c.size), "two clusters", func() bool { return converged(side...)() && converged(other...)() })
 				time.Sleep(c.lasts)
-				if !one(side...)() || !one(other...)() {
-					t.Fatal("the sides do not keep together")
+				if !converged(side...)() || !converged(other...)() {
+					t.Fatal("a side of the partition split further")
 				}
 				w.net.Heal()
-				w.within(20*time.Second, "one cluster again", one(nodes...))
+				w.within(20*time.Second, "one cluster again", converged(nodes...))
 				time.Sleep(time.Minute)
-				if !one(nodes...)() {
+				if !converged(nodes...)() {
 					t.Error("not one cluster a minute later")
 				}
 			})

@@ -15,19 +15,19 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// stranger is a node at 10.7.7.7 that is in no cluster.
-func (w *world) stranger(join ...string) SeedClient {
+// seedClient returns a client at 10.7.7.7, outside the cluster.
+func (w *world) seedClient(join ...string) SeedClient {
 	return SeedClient{
 		Network: simnet.Sockets{Host: w.net.Host("10.7.7.7")}, Name: identity.NewKey().Name(), Keyring: identity.NewKeyring(w.secret), Join: join,
 		Resolver: noNames{}, Folder: &folder{files: map[string][]byte{}}, Log: slog.New(slog.DiscardHandler),
 	}
 }
 
-func TestAStrangerLearnsTheDomainAndItsAddress(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestSeedClientLearnsDomainAndAddress(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		n := w.prepare("10.0.1.1")
 		n.start(func(c *Config) { c.Domain = "meet.example.org" })
-		s := w.stranger("10.0.9.9", n.address()) // nobody is at the first
+		s := w.seedClient("10.0.9.9", n.address()) // the first address is unused
 		began := time.Now()
 		a, err := s.QueryWithRetry(w.t.Context())
 		if err != nil {
@@ -37,7 +37,7 @@ func TestAStrangerLearnsTheDomainAndItsAddress(t *testing.T) {
 			t.Errorf("%+v", a)
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("one that does not answer holds up the others: %v", took)
+			t.Errorf("a silent seed delayed the others: %v", took)
 		}
 		if a.RTT < 70*time.Millisecond || a.RTT > 100*time.Millisecond {
 			t.Errorf("round trip %v", a.RTT)
@@ -46,15 +46,15 @@ func TestAStrangerLearnsTheDomainAndItsAddress(t *testing.T) {
 			t.Errorf("in virtual time the clocks differ by %v", off)
 		}
 		if len(n.list.Members()) != 1 {
-			t.Error("who asks is a member")
+			t.Error("the querying node became a member")
 		}
 	})
 }
 
-func TestAStrangerAsksWhomItRemembers(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestSeedClientQueriesKnownMembers(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(2)
-		s := w.stranger()
+		s := w.seedClient()
 		s.Folder = nodes[1].folder
 		w.within(10*time.Second, "a member is remembered", func() bool { b, err := s.Folder.Read(knownMembersFile); return err == nil && len(b) > 0 })
 		if a, err := s.Query(w.t.Context()); err != nil || a.From != nodes[0].name() {
@@ -63,9 +63,9 @@ func TestAStrangerAsksWhomItRemembers(t *testing.T) {
 	})
 }
 
-func TestNobodyAnswers(t *testing.T) {
-	in(t, 1, func(w *world) {
-		s := w.stranger()
+func TestSeedClientErrors(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		s := w.seedClient()
 		if _, err := s.QueryWithRetry(w.t.Context()); !errors.Is(err, ErrNoSeeds) {
 			t.Errorf("without seeds: %v", err)
 		}
@@ -75,7 +75,7 @@ func TestNobodyAnswers(t *testing.T) {
 		defer cancel()
 		_, err := s.QueryWithRetry(ctx)
 		if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "no such host") || took < 4*time.Second || took > 6*time.Second {
-			t.Errorf("a name that is nothing: %v after %v", err, took)
+			t.Errorf("unresolvable name: %v after %v", err, took)
 		}
 		n := w.prepare("10.0.1.1")
 		n.start(func(c *Config) { c.Keyring = identity.NewKeyring(identity.NewSecret()) })
@@ -86,8 +86,8 @@ func TestNobodyAnswers(t *testing.T) {
 	})
 }
 
-func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestQueryTask(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		n := w.prepare("10.0.1.1")
 		var from netip.Addr
 		n.start(func(c *Config) {
@@ -96,23 +96,23 @@ func TestATaskIsDoneForWhoHasTheSecret(t *testing.T) {
 				return append(append([]byte(`{"did":`), task...), '}')
 			}
 		})
-		s := w.stranger()
+		s := w.seedClient()
 		a, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{From: s.Name, Task: []byte(`"this"`)})
 		if err != nil || string(a.Result) != `{"did":"this"}` || from != netip.MustParseAddr("10.7.7.7") {
 			t.Errorf("%+v, %v, for %v", a, err, from)
 		}
 		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{Task: []byte(`"` + strings.Repeat("x", maxMessageSize) + `"`)}); err == nil {
-			t.Error("too long a task is asked for")
+			t.Error("an oversized task was sent")
 		}
 	})
 }
 
-// TestQuestionsHoldNobodyUp opens more questions than are answered at once and never ends them.
-func TestQuestionsHoldNobodyUp(t *testing.T) {
-	in(t, 1, func(w *world) {
+// A client opens more than the maximum number of concurrent queries and never completes them.
+func TestStalledQueriesDoNotBlockGossip(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		n := w.add()
 		e := newQueryCipher(w.secret)
-		s := w.stranger()
+		s := w.seedClient()
 		for range 2 * maxConcurrentQueries {
 			conn, err := s.Network.DialContext(w.t.Context(), "tcp", n.list.Addr().String())
 			if err != nil {
@@ -124,20 +124,20 @@ func TestQuestionsHoldNobodyUp(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{}); err == nil {
-			t.Error("one more is answered")
+			t.Error("a query above the limit was answered")
 		}
 		w.add(n.address())
-		w.within(5*time.Second, "others join meanwhile", one(w.nodes...))
+		w.within(5*time.Second, "others join meanwhile", converged(w.nodes...))
 		time.Sleep(labelTimeout)
 		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{}); err != nil {
-			t.Errorf("after their time: %v", err)
+			t.Errorf("after the timeout: %v", err)
 		}
 		w.within(5*time.Second, "no stream is left", func() bool { return streams(n) == 0 })
 	})
 }
 
-// TestAnAnswerIsToOneQuestion takes an answer for another question's.
-func TestAnAnswerIsToOneQuestion(t *testing.T) {
+// The server encrypts its response for a different query's nonce.
+func TestResponseIsBoundToItsQuery(t *testing.T) {
 	secret := identity.NewSecret()
 	e := newQueryCipher(secret)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -158,17 +158,17 @@ func TestAnAnswerIsToOneQuestion(t *testing.T) {
 		}
 	}()
 	if a, err := SendQuery(t.Context(), Sockets{}, secret, netip.MustParseAddrPort(l.Addr().String()), Query{}); err == nil {
-		t.Errorf("taken: %+v", a)
+		t.Errorf("accepted: %+v", a)
 	}
 }
 
-func TestAnotherDomainIsSaid(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestDomainMismatchIsLogged(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		a, b, c := w.prepare("10.0.1.1"), w.prepare("10.0.2.1"), w.prepare("10.0.3.1")
 		a.start(func(c *Config) { c.Domain = "a.example" })
 		b.start(func(c *Config) { c.Domain, c.Join = "b.example", []string{a.address()} })
 		c.start(func(c *Config) { c.Domain, c.Join = "a.example", []string{a.address()} })
-		w.within(10*time.Second, "they are one cluster", one(a, b, c))
+		w.within(10*time.Second, "they are one cluster", converged(a, b, c))
 		time.Sleep(time.Minute)
 		if got := a.lines.with("serves a different domain", "theirs=b.example"); len(got) == 0 {
 			t.Errorf("lines %q", a.lines.String())
@@ -179,8 +179,8 @@ func TestAnotherDomainIsSaid(t *testing.T) {
 	})
 }
 
-// FuzzQuestion reads what it likes, and seals of it what it likes.
-func FuzzQuestion(f *testing.F) {
+// FuzzQuery reads arbitrary input, either raw or correctly encrypted.
+func FuzzQuery(f *testing.F) {
 	e := newQueryCipher(identity.NewSecret())
 	f.Add([]byte(`{"from":"ubiig7mfa4","task":{}}`), true)
 	f.Add([]byte(`{"task":"`), true)
@@ -194,7 +194,7 @@ func FuzzQuestion(f *testing.F) {
 		var q Query
 		_, err := e.read(strings.NewReader(string(b)), &q, queryAAD)
 		if err == nil && !sealed {
-			t.Fatal("what nobody sealed is read")
+			t.Fatal("accepted unauthenticated input")
 		}
 	})
 }

@@ -2,4 +2,4 @@
 
 package member
 
-func init() { realLists = 20 } // the race detector makes ten of one
+func init() { realLists = 20 } // the race detector is ten times slower

@@ -44,20 +44,20 @@ func drawRecord(t *rapid.T, name identity.Name) record {
 	}
 	r.meta.DNSAt = r.meta.dnsAt(rapid.Byte().Draw(t, "dns at"))
 	if r.validate() != nil {
-		t.Skip("nobody says that")
+		t.Skip("invalid record")
 	}
 	return r
 }
 
-func TestRecordComesBackAsItWas(t *testing.T) {
+func TestRecordRoundTrip(t *testing.T) {
 	key := identity.NewKey()
 	rapid.Check(t, func(t *rapid.T) {
 		r := drawRecord(t, key.Name())
-		sealed, err := r.sign(key)
+		signed, err := r.sign(key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := verifyRecord(key.Name(), sealed)
+		got, err := verifyRecord(key.Name(), signed)
 		if d := cmp.Diff(r, got, recordDiff); err != nil || d != "" {
 			t.Fatal(err, d)
 		}
@@ -83,30 +83,30 @@ func TestLargestRecordFits(t *testing.T) {
 	r.meta.Link = []netip.AddrPort{r.addr, r.addr, r.addr, r.addr}
 	r.meta.Media, r.meta.Bindings, r.meta.XMPP = r.meta.Link, 7, 5222
 	r.meta.Region, r.meta.Build, r.meta.URL = strings.Repeat("x", maxText), strings.Repeat("x", maxText), strings.Repeat("x", maxURL)
-	sealed, err := r.sign(key)
-	if err != nil || len(sealed) > maxRecord {
-		t.Errorf("%d bytes, %v", len(sealed), err)
+	signed, err := r.sign(key)
+	if err != nil || len(signed) > maxRecord {
+		t.Errorf("%d bytes, %v", len(signed), err)
 	}
-	t.Logf("largest %d bytes", len(sealed))
+	t.Logf("largest %d bytes", len(signed))
 }
 
 func TestEveryByteIsSigned(t *testing.T) {
 	key := identity.NewKey()
-	sealed := must(sample().sign(key))
-	for i := range sealed {
+	signed := must(sample().sign(key))
+	for i := range signed {
 		for _, bit := range []byte{1, 0x80} {
-			b := bytes.Clone(sealed)
+			b := bytes.Clone(signed)
 			b[i] ^= bit
 			if _, err := verifyRecord(key.Name(), b); err == nil {
 				t.Errorf("byte %d can be changed", i)
 			}
 		}
 	}
-	if _, err := verifyRecord(identity.NewKey().Name(), sealed); err == nil {
-		t.Error("it is taken as another's")
+	if _, err := verifyRecord(identity.NewKey().Name(), signed); err == nil {
+		t.Error("accepted under another node's name")
 	}
 	if _, err := verifyRecord(key.Name(), must(sample().sign(identity.NewKey()))); err == nil {
-		t.Error("another's is taken as its own")
+		t.Error("accepted another node's signature")
 	}
 }
 
@@ -114,8 +114,8 @@ func TestLaterVersionsMayAppend(t *testing.T) {
 	key := identity.NewKey()
 	want := sample()
 	want.meta.XMPP = 5222 // today's last field
-	sealed := must(want.sign(key))
-	b := append(sealed[:len(sealed)-64:len(sealed)-64], "what is not known yet"...)
+	signed := must(want.sign(key))
+	b := append(signed[:len(signed)-64:len(signed)-64], "what is not known yet"...)
 	b = append(b, key.Sign(signatureInput(b))...)
 	got, err := verifyRecord(key.Name(), b)
 	want.name = key.Name()
@@ -131,25 +131,25 @@ func TestLaterVersionsMayAppend(t *testing.T) {
 
 func TestShortRecordIsRefused(t *testing.T) {
 	key := identity.NewKey()
-	sealed := must(sample().sign(key))
-	authority := len(sealed) - 64 - 4 // what older nodes say ends before where they order certificates
+	signed := must(sample().sign(key))
+	authority := len(signed) - 64 - 4 // older nodes end before the authority
 	ports := authority - 4            // or before the ports of HTTPS and HTTP
 	newest := ports - 1               // or before the addresses of DNS
 	old := newest - 12                // or before the URL
 	older := old - 12                 // or before one address of media and two ports
-	for end := 33; end < len(sealed)-64; end++ {
+	for end := 33; end < len(signed)-64; end++ {
 		if end == authority || end == ports || end == newest || end == old || end == older {
 			continue
 		}
-		b := append(sealed[:end:end], key.Sign(signatureInput(sealed[:end]))...)
+		b := append(signed[:end:end], key.Sign(signatureInput(signed[:end]))...)
 		if _, err := verifyRecord(key.Name(), b); err == nil {
-			t.Errorf("cut to %d bytes it is taken", end)
+			t.Errorf("accepted a record truncated to %d bytes", end)
 		}
 	}
 }
 
-// TestWordForm holds the layout of the package comment.
-func TestWordForm(t *testing.T) {
+// TestRecordLayout pins the layout in the package comment.
+func TestRecordLayout(t *testing.T) {
 	key := identity.NewKey()
 	want := append([]byte{1}, key.Public()...)
 	want = append(want, 4, 192, 0, 2, 1, 0x1f, 0x0a)
@@ -176,23 +176,22 @@ func FuzzRecord(f *testing.F) {
 			return
 		}
 		r.name = key.Name()
-		sealed, err := r.sign(key)
+		signed, err := r.sign(key)
 		if err != nil {
-			t.Fatalf("taken, and cannot be said: %v", err)
+			t.Fatalf("parsed, but cannot be signed: %v", err)
 		}
-		again, err := verifyRecord(key.Name(), sealed)
+		again, err := verifyRecord(key.Name(), signed)
 		if d := cmp.Diff(r, again, recordDiff); err != nil || d != "" {
 			t.Fatal(err, d)
 		}
 		if _, err := verifyRecord(key.Name(), b); err == nil && !bytes.HasPrefix(b[1:], key.Public()) {
-			t.Fatal("taken without the key's signature")
+			t.Fatal("accepted without the key's signature")
 		}
 	})
 }
 
-// TestOlderNodesAreUnderstood reads what nodes say that know nothing of media addresses, of URLs, at which addresses DNS answers, of the
-// ports of HTTPS and HTTP, or of authorities for certificates.
-func TestOlderNodesAreUnderstood(t *testing.T) {
+// Older nodes omit the media addresses, the URL, the DNS bitmap, the HTTPS and HTTP ports, or the certificate authority.
+func TestRecordsOfOlderNodes(t *testing.T) {
 	key := identity.NewKey()
 	r := sample()
 	r.meta.URL = ""

@@ -14,7 +14,7 @@ import (
 // TestRestartWithEmptyFolder restarts a node on its address with another name.
 func TestRestartWithEmptyFolder(t *testing.T) {
 	for _, size := range []int{2, 5, many()} {
-		in(t, 1, func(w *world) {
+		simulate(t, 1, func(w *world) {
 			nodes := w.cluster(size)
 			time.Sleep(30 * time.Second)
 			n := nodes[1]
@@ -23,16 +23,16 @@ func TestRestartWithEmptyFolder(t *testing.T) {
 			n.key, n.folder = identity.NewKey(), &folder{files: map[string][]byte{}}
 			n.start(func(c *Config) { c.Join = []string{nodes[0].address()} })
 			took := w.within(10*time.Second, "the new name is in, the old is out", func() bool {
-				return one(nodes...)() && !slices.ContainsFunc(nodes, func(o *node) bool {
+				return converged(nodes...)() && !slices.ContainsFunc(nodes, func(o *node) bool {
 					return o != n && !slices.Equal(o.sees(Dead), []identity.Name{old})
 				})
 			})
 			if size == 2 && took > 3*time.Second {
-				t.Errorf("%v is what probes alone take", took)
+				t.Errorf("took %v, as long as probes alone would", took)
 			}
 			time.Sleep(time.Minute)
-			if !one(nodes...)() {
-				t.Error("not so a minute later")
+			if !converged(nodes...)() {
+				t.Error("not converged a minute later")
 			}
 		})
 	}
@@ -40,7 +40,7 @@ func TestRestartWithEmptyFolder(t *testing.T) {
 
 func TestRestartWithTheSameName(t *testing.T) {
 	for _, size := range []int{2, 5, many()} {
-		in(t, 1, func(w *world) {
+		simulate(t, 1, func(w *world) {
 			nodes := w.cluster(size)
 			time.Sleep(30 * time.Second)
 			n := nodes[1]
@@ -53,7 +53,7 @@ func TestRestartWithTheSameName(t *testing.T) {
 			n.start(func(c *Config) { c.Join, c.Self.Build = []string{nodes[0].address()}, "new" })
 			restarted := time.Now().UnixMilli()
 			w.within(10*time.Second, "the new one is in", func() bool {
-				return one(nodes...)() && !slices.ContainsFunc(nodes, func(o *node) bool {
+				return converged(nodes...)() && !slices.ContainsFunc(nodes, func(o *node) bool {
 					m, _ := o.member(n.name())
 					return m.Build != "new" || m.Started != uint64(restarted)
 				})
@@ -62,8 +62,7 @@ func TestRestartWithTheSameName(t *testing.T) {
 	}
 }
 
-// TestChangedAddress moves a node to another machine with its data folder. The old address answers no more, or is another
-// node's by now.
+// A node moves to another machine with its data folder. The old address is silent, or belongs to another node.
 func TestChangedAddress(t *testing.T) {
 	for name, c := range map[string]struct {
 		size int
@@ -80,7 +79,7 @@ func TestChangedAddress(t *testing.T) {
 		"without seeds":        {5, 0, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in(t, 5, func(w *world) {
+			simulate(t, 5, func(w *world) {
 				nodes := w.cluster(c.size)
 				time.Sleep(30 * time.Second)
 				n, was := nodes[1], nodes[1].host
@@ -103,15 +102,15 @@ func TestChangedAddress(t *testing.T) {
 					}
 				})
 				w.within(10*time.Second, "it is in with its new address", func() bool {
-					return one(w.nodes...)() && !slices.ContainsFunc(nodes, func(o *node) bool {
+					return converged(w.nodes...)() && !slices.ContainsFunc(nodes, func(o *node) bool {
 						m, _ := o.member(n.name())
 						return m.Addr != addrPort("10.200.0.1:7946") || m.Build != "new"
 					})
 				})
 				for range 120 {
 					time.Sleep(time.Second)
-					if !one(w.nodes...)() {
-						t.Fatal("it does not stay")
+					if !converged(w.nodes...)() {
+						t.Fatal("the cluster did not stay converged")
 					}
 				}
 				for _, o := range w.nodes {
@@ -124,10 +123,10 @@ func TestChangedAddress(t *testing.T) {
 	}
 }
 
-// TestMove gives machines other addresses while their nodes run: nobody is seen to leave, and the old address is nobody's.
+// The machines' addresses change while their nodes run. No member may appear to leave, and the old address stays unused.
 func TestMove(t *testing.T) {
 	for _, size := range []int{2, 5, many()} {
-		in(t, 7, func(w *world) {
+		simulate(t, 7, func(w *world) {
 			nodes := w.cluster(size)
 			time.Sleep(30 * time.Second)
 			for i, n := range nodes[:min(2, size-1)] {
@@ -138,10 +137,10 @@ func TestMove(t *testing.T) {
 				at := fmt.Sprintf("10.200.0.%d", i+1)
 				n.host.Readdress(at)
 				must(0, n.list.Move(netip.MustParseAddr(at), Meta{Build: "new"}))
-				all := one(nodes...)
+				all := converged(nodes...)
 				w.within(10*time.Second, "it is at its new address", func() bool {
 					if !all() {
-						t.Fatal("somebody is seen to leave")
+						t.Fatal("a member appeared to leave")
 					}
 					return !slices.ContainsFunc(nodes, func(o *node) bool {
 						m, _ := o.member(n.name())
@@ -151,7 +150,7 @@ func TestMove(t *testing.T) {
 				for range 60 {
 					time.Sleep(time.Second)
 					if !all() {
-						t.Fatal("it does not stay")
+						t.Fatal("the cluster did not stay converged")
 					}
 				}
 			}
@@ -160,7 +159,7 @@ func TestMove(t *testing.T) {
 					t.Errorf("%q", got)
 				}
 			}
-			// Who died while a node moved is not taken to be there for ever.
+			// A member that died while a node moved is eventually detected.
 			if size > 2 {
 				nodes[2].crash()
 				nodes[0].host.Readdress("10.210.0.1")
@@ -173,7 +172,7 @@ func TestMove(t *testing.T) {
 
 // TestClockWentBack restarts a node whose clock was half a minute ahead when it started before.
 func TestClockWentBack(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(3)
 		n := nodes[1]
 		n.list.table.mu.Lock()
@@ -194,9 +193,9 @@ func TestClockWentBack(t *testing.T) {
 	})
 }
 
-// TestCopiedKey runs two nodes with one key: the one that started last is the member, and both sides stay as they are.
+// Two nodes run with one key. The one that started last is the member, and that stays stable.
 func TestCopiedKey(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(3)
 		time.Sleep(10 * time.Second)
 		twin := w.prepare("10.99.0.1")
@@ -226,12 +225,12 @@ func TestCopiedKey(t *testing.T) {
 	})
 }
 
-// TestAddressOfAnother has a member claim the address of another, which answers there: nobody believes it.
-func TestAddressOfAnother(t *testing.T) {
-	in(t, 1, func(w *world) {
+// A member claims the address of another that still answers there. No node accepts the claim.
+func TestAddressConflict(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(4)
-		liar := w.prepare("10.66.6.6")
-		liar.start(func(c *Config) {
+		impostor := w.prepare("10.66.6.6")
+		impostor.start(func(c *Config) {
 			c.Join, c.Advertise = []string{nodes[0].address()}, nodes[1].list.Addr()
 		})
 		for range 600 {
@@ -242,7 +241,7 @@ func TestAddressOfAnother(t *testing.T) {
 				}
 			}
 		}
-		// A newcomer hears of both at once and asks.
+		// A new node learns both claims at once and pings the address.
 		late := w.add(nodes[0].address())
 		w.within(5*time.Second, "the newcomer knows", func() bool { return slices.Equal(late.sees(Alive), names(append(nodes, late)...)) })
 	})

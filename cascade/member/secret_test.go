@@ -9,27 +9,27 @@ import (
 )
 
 func TestAnotherSecretIsRefusedOnBothSides(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(3)
-		stranger := w.prepare("10.9.9.9")
-		stranger.start(func(c *Config) {
+		outsider := w.prepare("10.9.9.9")
+		outsider.start(func(c *Config) {
 			c.Keyring = identity.NewKeyring(identity.NewSecret())
 			c.Join = []string{nodes[0].address(), nodes[1].address()}
 		})
 		time.Sleep(3*time.Minute + 30*time.Second)
-		if !slices.Equal(stranger.sees(Alive), names(stranger)) || len(stranger.list.Members()) != 1 {
-			t.Errorf("the stranger has members %v", stranger.list.Members())
+		if !slices.Equal(outsider.sees(Alive), names(outsider)) || len(outsider.list.Members()) != 1 {
+			t.Errorf("the node with another secret has members %v", outsider.list.Members())
 		}
-		if !one(nodes...)() {
-			t.Error("the cluster is not what it was")
+		if !converged(nodes...)() {
+			t.Error("the cluster's membership changed")
 		}
-		if got := stranger.lines.with("uses a different secret", "addr=10.0."); len(got) != 4 {
+		if got := outsider.lines.with("uses a different secret", "addr=10.0."); len(got) != 4 {
 			t.Errorf("%d lines in 3.5 minutes, want 4: %q", len(got), got)
 		}
-		if got := stranger.lines.with("does not answer"); len(got) > 0 {
+		if got := outsider.lines.with("does not answer"); len(got) > 0 {
 			t.Errorf("and %q", got)
 		}
-		stranger.stop()
+		outsider.stop()
 		time.Sleep(5 * time.Second)
 		for _, n := range nodes {
 			if len(n.list.Members()) != 3 {
@@ -43,30 +43,30 @@ func TestAnotherSecretIsRefusedOnBothSides(t *testing.T) {
 			}
 		}
 		if got := nodes[2].lines.with("different secret"); len(got) > 0 {
-			t.Errorf("the node that was not asked says %q", got)
+			t.Errorf("the node that was not contacted logged %q", got)
 		}
 	})
 }
 
-// TestPacketsOfAnotherSecretAreDropped turns a member's memory of an address against it: a node with another secret is there now.
+// A node with another secret now runs at a member's known address.
 func TestPacketsOfAnotherSecretAreDropped(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		nodes := w.cluster(3)
 		nodes[2].stop()
 		nodes[2].start(func(c *Config) { c.Keyring = identity.NewKeyring(identity.NewSecret()) })
-		w.within(15*time.Second, "who changed its secret is no member", func() bool { return one(nodes[:2]...)() && one(nodes[2])() })
+		w.within(15*time.Second, "who changed its secret is no member", func() bool { return converged(nodes[:2]...)() && converged(nodes[2])() })
 		if got := nodes[2].lines.with("uses a different secret", "addr=10.0."); len(got) != 1 {
 			t.Errorf("lines %q", got)
 		}
 		time.Sleep(2 * time.Minute)
-		if !one(nodes[:2]...)() || !one(nodes[2])() {
-			t.Error("not so two minutes later")
+		if !converged(nodes[:2]...)() || !converged(nodes[2])() {
+			t.Error("the membership changed two minutes later")
 		}
 	})
 }
 
-func TestNoSecretIsNoStart(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestStartRequiresSecret(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		n := w.prepare("10.0.0.1")
 		if _, err := Start(n.config(func(c *Config) { c.Keyring = identity.NewKeyring(identity.Secret{}) })); err == nil {
 			t.Error("no error")

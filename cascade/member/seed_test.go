@@ -16,15 +16,15 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// book is a resolver that can be written to.
-type book struct {
+// fakeResolver is a resolver with mutable records.
+type fakeResolver struct {
 	mu       sync.Mutex
 	hosts    map[string][]netip.Addr
 	services map[string][]*net.SRV
 	asked    int
 }
 
-func (b *book) LookupNetIP(_ context.Context, network, host string) ([]netip.Addr, error) {
+func (b *fakeResolver) LookupNetIP(_ context.Context, network, host string) ([]netip.Addr, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.asked++
@@ -34,7 +34,7 @@ func (b *book) LookupNetIP(_ context.Context, network, host string) ([]netip.Add
 	return nil, &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
 }
 
-func (b *book) LookupSRV(_ context.Context, service, proto, name string) (string, []*net.SRV, error) {
+func (b *fakeResolver) LookupSRV(_ context.Context, service, proto, name string) (string, []*net.SRV, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if found := b.services["_"+service+"._"+proto+"."+name]; len(found) > 0 {
@@ -43,7 +43,7 @@ func (b *book) LookupSRV(_ context.Context, service, proto, name string) (string
 	return "", nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
 }
 
-func (b *book) write(host string, addrs ...string) {
+func (b *fakeResolver) write(host string, addrs ...string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.hosts[host] = nil
@@ -52,31 +52,31 @@ func (b *book) write(host string, addrs ...string) {
 	}
 }
 
-func newBook() *book {
-	return &book{hosts: map[string][]netip.Addr{}, services: map[string][]*net.SRV{}}
+func newFakeResolver() *fakeResolver {
+	return &fakeResolver{hosts: map[string][]netip.Addr{}, services: map[string][]*net.SRV{}}
 }
 
-func TestJoinByService(t *testing.T) {
-	in(t, 1, func(w *world) {
-		names := newBook()
+func TestJoinBySRV(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		names := newFakeResolver()
 		names.services["_atoll._udp.meet.example"] = []*net.SRV{
 			{Target: "gone.meet.example.", Port: 7946}, {Target: "one.meet.example.", Port: 7999},
 		}
 		names.write("one.meet.example.", "10.0.1.1")
-		names.write("meet.example", "192.0.2.1") // not asked for when there are services
+		names.write("meet.example", "192.0.2.1") // not looked up when SRV records exist
 		a, b := w.prepare("10.0.1.1"), w.prepare("10.0.2.1")
 		a.start(func(c *Config) { c.Bind = ":7999" })
 		b.start(func(c *Config) { c.Join, c.Resolver = []string{"meet.example"}, names })
-		w.within(5*time.Second, "one cluster", one(a, b))
+		w.within(5*time.Second, "one cluster", converged(a, b))
 		if got := w.net.Unroutable(); got > 0 {
 			t.Errorf("%d packets to the wrong address", got)
 		}
 	})
 }
 
-func TestJoinByNameIsResolvedAnew(t *testing.T) {
-	in(t, 1, func(w *world) {
-		names := newBook()
+func TestSeedNameIsResolvedAgain(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		names := newFakeResolver()
 		names.write("meet.example", "10.0.9.9")
 		w.net.Host("10.0.9.9")
 		a, b := w.add(), w.prepare("10.0.2.1")
@@ -86,11 +86,11 @@ func TestJoinByNameIsResolvedAnew(t *testing.T) {
 			t.Errorf("%d lines in ten minutes: %q", len(got), got)
 		}
 		names.write("meet.example", "10.0.1.1")
-		w.within(8*time.Second, "one cluster", one(a, b))
+		w.within(8*time.Second, "one cluster", converged(a, b))
 	})
 }
 
-func TestSeedsAreRead(t *testing.T) {
+func TestParseSeed(t *testing.T) {
 	for text, want := range map[string]seed{
 		"192.0.2.1":        {ip: netip.MustParseAddr("192.0.2.1"), port: 7946},
 		" 192.0.2.1:1 ":    {ip: netip.MustParseAddr("192.0.2.1"), port: 1},
@@ -121,7 +121,7 @@ func TestSeedsAreRead(t *testing.T) {
 }
 
 func TestSeedsHaveBoundedAddresses(t *testing.T) {
-	names := newBook()
+	names := newFakeResolver()
 	var many []string
 	for i := range 100 {
 		many = append(many, netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}).String())
@@ -142,8 +142,8 @@ func TestSeedsHaveBoundedAddresses(t *testing.T) {
 	}
 }
 
-func TestOwnAddressIsNoSeed(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestOwnAddressIsSkipped(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		n := w.add("10.0.1.1")
 		time.Sleep(time.Minute)
 		if s := w.net.Stats(n.host, n.host); s.Sent > 0 {
@@ -152,8 +152,8 @@ func TestOwnAddressIsNoSeed(t *testing.T) {
 	})
 }
 
-func TestWrongSeedIsNoStart(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestStartRejectsInvalidConfig(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		n := w.prepare("10.0.1.1")
 		if _, err := Start(n.config(func(c *Config) { c.Join = []string{"a:b"} })); err == nil {
 			t.Error("no error")
@@ -165,18 +165,18 @@ func TestWrongSeedIsNoStart(t *testing.T) {
 	})
 }
 
-// TestSeedBehindAnotherAddress joins a member by an address that it does not advertise: that is done now and then, not always.
+// A seed's address differs from the one that it advertises. It is contacted periodically, not in every round.
 func TestSeedBehindAnotherAddress(t *testing.T) {
-	in(t, 1, func(w *world) {
+	simulate(t, 1, func(w *world) {
 		a := w.prepare("10.0.1.1")
 		a.host = w.net.Host("10.50.0.1", "10.50.0.2")
 		a.start(nil)
 		b := w.add("10.50.0.2")
-		w.within(5*time.Second, "one cluster", one(a, b))
+		w.within(5*time.Second, "one cluster", converged(a, b))
 		if m, _ := b.member(a.name()); m.Addr != addrPort("10.50.0.1:7946") {
 			t.Errorf("it is at %v", m.Addr)
 		}
-		dials := &counting{Network: simnet.Sockets{Host: b.host}}
+		dials := &dialCounter{Network: simnet.Sockets{Host: b.host}}
 		b.stop()
 		b.start(func(c *Config) { c.Network, c.Join = dials, []string{"10.50.0.2"} })
 		time.Sleep(10 * time.Minute)
@@ -186,21 +186,20 @@ func TestSeedBehindAnotherAddress(t *testing.T) {
 	})
 }
 
-// counting counts dials.
-type counting struct {
+type dialCounter struct {
 	Network
 	mu    sync.Mutex
 	dials []string
 }
 
-func (c *counting) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *dialCounter) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	c.mu.Lock()
 	c.dials = append(c.dials, address)
 	c.mu.Unlock()
 	return c.Network.DialContext(ctx, network, address)
 }
 
-func (c *counting) to(address string) (n int) {
+func (c *dialCounter) to(address string) (n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, d := range c.dials {

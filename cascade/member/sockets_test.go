@@ -17,7 +17,7 @@ import (
 // realLists is how many lists run with real sockets.
 var realLists = 50
 
-// TestFiftyRealListsFormOneCluster runs with real sockets and real time. The bar is that of a quiet machine.
+// This test uses real sockets and real time. Its limit assumes an idle machine.
 func TestFiftyRealListsFormOneCluster(t *testing.T) {
 	size := realLists
 	secret := identity.NewSecret()
@@ -65,7 +65,7 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 	case took > 5*time.Second:
 		t.Errorf("it took %v, want 5 s at most", took)
 	}
-	time.Sleep(2 * time.Second) // the young ones look again
+	time.Sleep(2 * time.Second) // until settleDuration's extra exchanges have run
 	used, start = cpu(t), time.Now()
 	time.Sleep(2 * time.Second)
 	t.Logf("idle: %.2f %% of a core per list", 100*(cpu(t)-used).Seconds()/time.Since(start).Seconds()/float64(size))
@@ -74,7 +74,7 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for range 300 { // memberlist's probes that were under way
+	for range 300 { // waits for memberlist's pending probes
 		if runtime.NumGoroutine() < 20 {
 			return
 		}
@@ -83,7 +83,7 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 	t.Errorf("%d goroutines are left", runtime.NumGoroutine())
 }
 
-// lateness measures for how long a goroutine that wants to run does not get to it: others use the machine.
+// lateness measures scheduling delay, which shows that other processes load the machine.
 func lateness(t *testing.T) func() time.Duration {
 	t.Helper()
 	stop, sum := make(chan struct{}), make(chan time.Duration)
@@ -146,7 +146,7 @@ func TestBothProtocolsHaveOnePort(t *testing.T) {
 	if err := tr.Shutdown(); err != nil {
 		t.Error(err)
 	}
-	// A port that is asked for is tried once, and given back.
+	// An explicit port is tried once, and released on failure.
 	free := freeport.Get(t)
 	if _, err := openTransport(&busy{taken: 1}, free, identity.NewKeyring(identity.NewSecret()), problems); err == nil {
 		t.Error("no error")
@@ -163,9 +163,9 @@ func TestBothProtocolsHaveOnePort(t *testing.T) {
 	}
 }
 
-// TestAnotherSecretOverTCP sees that the answer arrives although unread bytes are thrown away.
+// The reply must arrive although unread bytes are discarded.
 func TestAnotherSecretOverTCP(t *testing.T) {
-	out := [2]*lines{{}, {}}
+	out := [2]*logBuffer{{}, {}}
 	var lists [2]*List
 	for i := range lists {
 		c := Config{
@@ -184,7 +184,7 @@ func TestAnotherSecretOverTCP(t *testing.T) {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	t.Errorf("said %s and %s", out[0], out[1])
+	t.Errorf("logs: %s and %s", out[0], out[1])
 }
 
 func TestAdvertisedAddress(t *testing.T) {

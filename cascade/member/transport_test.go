@@ -11,12 +11,11 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestOnlyPacketsWithTheLabelComeIn sends packets of all kinds to a transport.
-func TestOnlyPacketsWithTheLabelComeIn(t *testing.T) {
+func TestTransportFiltersByLabel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1)
 		defer n.Close()
-		out := &lines{}
+		out := &logBuffer{}
 		problems := newComplaints(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug})))
 		tr := must(openTransport(simnet.Sockets{Host: n.Host("10.0.0.1")}, ":7946", identity.NewKeyring(identity.NewSecret()), problems))
 		other := must(n.Host("10.0.0.2").ListenPacket("udp", ":7"))
@@ -36,11 +35,11 @@ func TestOnlyPacketsWithTheLabelComeIn(t *testing.T) {
 				t.Errorf("%q from %v", p.Buf, p.From)
 			}
 		case <-time.After(time.Second):
-			t.Error("nothing came in")
+			t.Error("no packet was delivered")
 		}
 		select {
 		case p := <-tr.PacketCh():
-			t.Errorf("%q came in too", p.Buf)
+			t.Errorf("%q was delivered too", p.Buf)
 		case <-time.After(time.Minute):
 		}
 		if len(out.with("different secret", "addr=10.0.0.2:7")) != 1 || len(out.with("level=DEBUG", "non-gossip")) != 1 {
@@ -76,13 +75,13 @@ func (l *faultyListener) Accept() (net.Conn, error) {
 	return l.Listener.Accept()
 }
 
-func TestFailingSocketIsTriedAgain(t *testing.T) {
-	in(t, 1, func(w *world) {
+func TestAcceptBacksOff(t *testing.T) {
+	simulate(t, 1, func(w *world) {
 		a, b := w.prepare("10.0.1.1"), w.prepare("10.0.2.1")
 		f := &faulty{simnet.Sockets{Host: a.host}, time.Now().Add(10 * time.Second)}
 		a.start(func(c *Config) { c.Network = f })
 		b.start(func(c *Config) { c.Join = []string{a.address()} })
-		w.within(30*time.Second, "one cluster in the end", one(a, b))
+		w.within(30*time.Second, "one cluster in the end", converged(a, b))
 		if l, _ := a.list.transport.listener.(*faultyListener); l.tries > 50 {
 			t.Errorf("tried %d times", l.tries)
 		}

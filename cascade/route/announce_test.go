@@ -12,21 +12,21 @@ import (
 
 const ms = time.Millisecond
 
-// TestAnnounce: links are told every two seconds and at once when they change, though not more often than every 100 ms.
+// Link state is announced every two seconds and immediately after a change, but at most every 100 ms.
 func TestAnnounce(t *testing.T) {
 	a, b, c := node(0), node(1), node(2)
 	table := NewTable(a)
 	at := func(d time.Duration) time.Time { return start.Add(d) }
 	if next := table.Next(); !next.IsZero() {
-		t.Errorf("nobody to tell, next at %v", next)
+		t.Errorf("next announcement at %v without peers", next)
 	}
 	table.Set(start, c, Link{})
 	if _, to, due := table.Announce(start); due || to != nil {
-		t.Errorf("told a link that is down to %v", to)
+		t.Errorf("announced to %v, whose link is down", to)
 	}
 	var seq uint64
 	for _, s := range []struct {
-		at   time.Duration // a change
+		at   time.Duration // time of the change
 		peer identity.Name
 		link Link
 		due  time.Duration
@@ -35,7 +35,7 @@ func TestAnnounce(t *testing.T) {
 		{5 * ms, b, Link{RTT: 80 * ms, Up: true}, 5 * ms, "the first link"},
 		{50 * ms, c, Link{RTT: 50 * ms, Loss: 7, Up: true}, 105 * ms, "another one soon after"},
 		{200 * ms, b, Link{RTT: 88 * ms, Up: true}, 2105 * ms, "10 % slower"},
-		{3000 * ms, b, Link{RTT: 97 * ms, Up: true}, 3000 * ms, "more than 10 % slower than was told"},
+		{3000 * ms, b, Link{RTT: 97 * ms, Up: true}, 3000 * ms, "more than 10 % slower than announced"},
 		{3500 * ms, c, Link{RTT: 44 * ms, Loss: 7, Up: true}, 3500 * ms, "more than 10 % faster"},
 		{4000 * ms, c, Link{RTT: 44 * ms, Loss: 300, Up: true}, 5500 * ms, "loss alone"},
 		{6000 * ms, c, Link{RTT: 500 * time.Microsecond, Up: true}, 6000 * ms, "much faster"},
@@ -52,7 +52,7 @@ func TestAnnounce(t *testing.T) {
 		}
 		state, to, due := table.Announce(at(s.due))
 		if !due || to[0] != b {
-			t.Fatalf("%s: not told: %v, %v", s.why, due, to)
+			t.Fatalf("%s: not announced: due %v, to %v", s.why, due, to)
 		}
 		if state.Seq <= seq {
 			t.Errorf("%s: sequence %d after %d", s.why, state.Seq, seq)
@@ -63,7 +63,7 @@ func TestAnnounce(t *testing.T) {
 			i = 1
 		}
 		if got := state.Rows[i]; got != (wire.LinkRow{Node: s.peer, RTT: s.link.RTT, Loss: s.link.Loss, Up: s.link.Up}) {
-			t.Errorf("%s: told %+v", s.why, got)
+			t.Errorf("%s: announced %+v", s.why, got)
 		}
 	}
 	table.Set(at(10800*ms), b, Link{RTT: time.Hour, Loss: 2000, Up: true})
@@ -73,7 +73,7 @@ func TestAnnounce(t *testing.T) {
 	}
 	table.Set(at(11*time.Second), b, Link{})
 	if _, _, due := table.Announce(at(11 * time.Second)); due || !table.Next().IsZero() {
-		t.Error("announces to nobody")
+		t.Error("an announcement is due without peers")
 	}
 	after := NewTable(a)
 	after.Set(at(12*time.Second), b, Link{Up: true})

@@ -9,9 +9,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestMeshSettles: whatever happened to links, sources and wishes, in the end every wanted source that can be reached
-// comes over one live path, and nothing else is sent. At no moment do subscriptions form a loop.
-func TestMeshSettles(t *testing.T) {
+// After any changes of links, sources and demand, every wanted and reachable source eventually arrives over one live path, and nothing else
+// is sent. Subscriptions never form a loop.
+func TestMeshConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.IntRange(2, 5).Draw(t, "nodes")
 		delays := rapid.SliceOfN(rapid.IntRange(0, 300), 16, 16).Draw(t, "delays")

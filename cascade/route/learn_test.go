@@ -19,7 +19,7 @@ func state(seq uint64, rows ...wire.LinkRow) wire.LinkState {
 	return wire.LinkState{Seq: seq, Rows: rows}
 }
 
-// TestLearnRefuses: what makes no sense changes nothing.
+// An invalid frame changes nothing.
 func TestLearnRefuses(t *testing.T) {
 	many := make([]wire.LinkRow, maxRows+1)
 	for i := range many {
@@ -32,7 +32,7 @@ func TestLearnRefuses(t *testing.T) {
 	}{
 		"good":        {1, state(8, up(3)), true},
 		"as many":     {1, state(8, many[:maxRows]...), true},
-		"old":         {1, state(7, up(3)), true}, // passed over
+		"old":         {1, state(7, up(3)), true}, // ignored
 		"too many":    {1, state(8, many...), false},
 		"of itself":   {1, state(8, up(3), up(1)), false},
 		"twice":       {1, state(8, up(3), up(3)), false},
@@ -58,7 +58,7 @@ func TestLearnRefuses(t *testing.T) {
 	}
 }
 
-// TestLearnIsBounded: also by nodes that have no link with us.
+// The limit also applies to nodes without a link to this one.
 func TestLearnIsBounded(t *testing.T) {
 	table := NewTable(node(0))
 	for i := range 2 * maxNodes {
@@ -72,7 +72,7 @@ func TestLearnIsBounded(t *testing.T) {
 	}
 }
 
-// TestReachable: directly, or over one node to which the link is up; what is not said again is forgotten.
+// A node is reachable directly or through one peer whose link is up. Link state expires unless it is announced again.
 func TestReachable(t *testing.T) {
 	table := NewTable(node(0))
 	at := func(s float64) time.Time { return start.Add(time.Duration(s*1000+0.5) * ms) }
@@ -83,7 +83,7 @@ func TestReachable(t *testing.T) {
 			got.WriteByte(n[0])
 		}
 		if got.String() != want {
-			t.Errorf("after %v s: %s can be reached, want %s", s, got.String(), want)
+			t.Errorf("after %v s: %s are reachable, want %s", s, got.String(), want)
 		}
 	}
 	learn := func(s float64, from int, f wire.LinkState) {
@@ -108,7 +108,7 @@ func TestReachable(t *testing.T) {
 	check(2, "c")
 	table.Set(at(6.9), node(1), Link{Up: true}) // kept for 5 s
 	check(6.9, "bcef")
-	learn(6.9, 1, state(1, up(4))) // it started anew
+	learn(6.9, 1, state(1, up(4))) // the peer has restarted
 	check(6.9, "bce")
 	if next := table.Next(); !next.Equal(at(0)) { // to announce
 		t.Error(next)
@@ -118,7 +118,7 @@ func TestReachable(t *testing.T) {
 		t.Error(next)
 	}
 	check(16.8, "bce")
-	check(16.9, "bc") // not said again for 10 s
+	check(16.9, "bc") // not announced for 10 s
 	learn(17, 1, state(1, up(4)))
 	table.Set(at(18), node(1), Link{})
 	if next := table.Next(); !next.Equal(at(18)) {
@@ -140,8 +140,8 @@ func TestReachable(t *testing.T) {
 	}
 }
 
-// TestLearnAnything: whatever comes is refused or shown as it came.
-func TestLearnAnything(t *testing.T) {
+// Arbitrary link state is either rejected or stored unchanged.
+func TestLearnArbitraryInput(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		table := NewTable(node(0))
 		table.Set(start, node(1), Link{Up: true})

@@ -24,21 +24,21 @@ func source(i int) room.SourceName { return room.SourceName(fmt.Sprintf("0000000
 
 const (
 	step  = 20 * time.Millisecond
-	fresh = 100 * time.Millisecond // media that came within is coming
+	fresh = 100 * time.Millisecond // a source counts as flowing for this long after a packet
 )
 
 type pair [2]int // lower first
 
 func between(i, j int) pair { return pair{min(i, j), max(i, j)} }
 
-// cable is what is between two nodes.
+// cable is the network path between two nodes.
 type cable struct {
 	delay      time.Duration
 	cut        bool // nothing passes; connections stay
-	connection int  // counts the connections; odd: there is one
+	connection int  // counts connects and disconnects; odd while connected
 }
 
-// packet is a frame on its way, or held while the cable is cut.
+// packet is a frame in flight, or held while the cable is cut.
 type packet struct {
 	from, to, connection int
 	at                   time.Time
@@ -47,26 +47,26 @@ type packet struct {
 
 // site is one node of a mesh.
 type site struct {
-	table   *Table
-	planner *Planner
-	pulls   *Subscriptions
-	serving *Serving
-	local   map[room.SourceName]int // what its own clients want
-	relay   map[identity.Name]map[room.SourceName]Demand
-	seen    map[int]view // by node
-	heard   map[room.SourceName]map[int]time.Time
-	numbers uint32
-	stale   bool // it has subscribed since its last Recheck
+	table    *Table
+	planner  *Planner
+	subs     *Subscriptions
+	serving  *Serving
+	local    map[room.SourceName]int // demand of its own clients
+	relay    map[identity.Name]map[room.SourceName]Demand
+	seen     map[int]view // by node
+	received map[room.SourceName]map[int]time.Time
+	lastID   uint32
+	stale    bool // it has subscribed since its last Recheck
 }
 
-// view is what a node knows of its link to another, and since when it would know better.
+// view is a node's view of one link, and the time when it notices a change.
 type view struct {
 	connection int
 	alive      bool
 	stale      time.Time
 }
 
-// mesh is a handful of nodes in one room, joined by the engines of this package and by cables.
+// mesh simulates a few nodes in one room.
 type mesh struct {
 	now     time.Time
 	sites   []*site
@@ -74,7 +74,7 @@ type mesh struct {
 	packets []packet
 	origin  map[room.SourceName]int
 	muted   map[room.SourceName]bool
-	late    func() time.Duration // how long a node takes to see a change of a cable
+	late    func() time.Duration // the delay until a node notices a change of a cable
 	regions map[identity.Name]string
 	faults  []string
 	used    map[[2]uint32]bool
@@ -90,9 +90,9 @@ func newMesh(nodes, sources int, late func() time.Duration) *mesh {
 			table: NewTable(node(i)), planner: NewPlanner(node(i), "r"),
 			serving: NewServing(node(i), "r"), local: make(map[room.SourceName]int),
 			relay: make(map[identity.Name]map[room.SourceName]Demand), seen: make(map[int]view),
-			heard: make(map[room.SourceName]map[int]time.Time),
+			received: make(map[room.SourceName]map[int]time.Time),
 		}
-		s.pulls = NewSubscriptions(s.serving, func() uint32 { s.numbers++; return s.numbers })
+		s.subs = NewSubscriptions(s.serving, func() uint32 { s.lastID++; return s.lastID })
 		m.sites = append(m.sites, s)
 		for j := range i {
 			m.cables[pair{j, i}] = &cable{delay: time.Duration(20+10*i+15*j) * time.Millisecond, connection: 1}
@@ -112,8 +112,8 @@ func index(n identity.Name) int { return int(n[0] - 'a') }
 
 func (m *mesh) cable(i, j int) *cable { return m.cables[between(i, j)] }
 
-// whole reports whether media passes between two nodes.
-func (m *mesh) whole(i, j int) bool {
+// connected reports whether media passes between two nodes.
+func (m *mesh) connected(i, j int) bool {
 	if i == j {
 		return false
 	}
@@ -121,7 +121,7 @@ func (m *mesh) whole(i, j int) bool {
 	return !c.cut && c.connection%2 == 1
 }
 
-// kill ends the connection between two nodes and what is on its way; mend makes a new one.
+// kill closes a connection and drops its frames in flight. mend opens a new one.
 func (m *mesh) kill(i, j int) {
 	if c := m.cable(i, j); c.connection%2 == 1 {
 		c.connection++
@@ -135,7 +135,6 @@ func (m *mesh) mend(i, j int) {
 	c.connection += (c.connection + 1) % 2
 }
 
-// run lets time pass.
 func (m *mesh) run(d time.Duration) {
 	for end := m.now.Add(d); m.now.Before(end); {
 		m.now = m.now.Add(step)
@@ -143,10 +142,10 @@ func (m *mesh) run(d time.Duration) {
 		m.deliver()
 		m.media()
 		for i, s := range m.sites {
-			if next := s.pulls.Next(); !next.IsZero() && !next.After(m.now) {
-				m.send(i, s.pulls.Tick(m.now))
-				if next := s.pulls.Next(); !next.IsZero() && !next.After(m.now) {
-					m.fault("node %d ticks and is not done", i)
+			if next := s.subs.Next(); !next.IsZero() && !next.After(m.now) {
+				m.send(i, s.subs.Tick(m.now))
+				if next := s.subs.Next(); !next.IsZero() && !next.After(m.now) {
+					m.fault("node %d has a timer that Tick did not handle", i)
 				}
 			}
 			if next := s.table.Next(); !next.IsZero() && !next.After(m.now) {
@@ -155,7 +154,7 @@ func (m *mesh) run(d time.Duration) {
 					m.send(i, []Send{{n, state}})
 				}
 				if next := s.table.Next(); !due && !next.IsZero() && !next.After(m.now) {
-					m.fault("node %d has nothing to announce and is not done", i)
+					m.fault("node %d has a timer but nothing to announce", i)
 				}
 				m.reroute(i)
 			}
@@ -173,8 +172,8 @@ func (m *mesh) checkLoops() {
 	var follow func(source room.SourceName, trail []int)
 	follow = func(source room.SourceName, trail []int) {
 		at := trail[len(trail)-1]
-		for to, pulls := range m.sites[at].relay {
-			switch _, taken := m.sites[index(to)].pulls.Source(node(at), pulls[source].Sub); {
+		for to, demands := range m.sites[at].relay {
+			switch _, taken := m.sites[index(to)].subs.Source(node(at), demands[source].Sub); {
 			case !taken:
 			case slices.Contains(trail, index(to)):
 				m.fault("%s loops: %v, then %d", source, trail, index(to))
@@ -193,14 +192,14 @@ func (m *mesh) checkLoops() {
 // justified reports whether a path is direct, or has a reason not to be.
 func (m *mesh) justified(path []identity.Name) bool {
 	origin, via, self := path[0], path[len(path)-2], path[len(path)-1]
-	if via == origin || !m.whole(index(origin), index(self)) || m.regions[self] != "" && m.regions[self] == m.regions[via] {
+	if via == origin || !m.connected(index(origin), index(self)) || m.regions[self] != "" && m.regions[self] == m.regions[via] {
 		return true
 	}
 	table := m.sites[index(self)].table
 	return table.through(via, origin).cost() < table.quality(self, origin).cost()
 }
 
-// watch lets nodes see what became of their links, some time later.
+// watch lets nodes notice link changes after a delay.
 func (m *mesh) watch() {
 	for i, s := range m.sites {
 		for j := range m.sites {
@@ -227,10 +226,10 @@ func (m *mesh) see(i, j int) {
 	s.seen[j] = view{connection: c.connection, alive: !c.cut}
 	if was.connection%2 == 1 && was.connection != c.connection {
 		s.table.Set(m.now, node(j), Link{})
-		m.send(i, s.pulls.PeerGone(m.now, node(j)))
-		m.pulled(i, s.serving.PeerGone(node(j)))
+		m.send(i, s.subs.PeerGone(m.now, node(j)))
+		m.applyDemands(i, s.serving.PeerGone(node(j)))
 	}
-	s.table.Set(m.now, node(j), Link{RTT: 2 * c.delay, Up: m.whole(i, j)})
+	s.table.Set(m.now, node(j), Link{RTT: 2 * c.delay, Up: m.connected(i, j)})
 	m.reroute(i)
 }
 
@@ -248,15 +247,15 @@ func (m *mesh) reroute(i int) {
 			plans[origin] = s.planner.Routes(m.now, n, origin)
 		}
 	}
-	m.send(i, s.pulls.Reroute(m.now, func(origin identity.Name) []Route { return plans[origin] }))
+	m.send(i, s.subs.Reroute(m.now, func(origin identity.Name) []Route { return plans[origin] }))
 	m.recheck(i)
 }
 
 func (m *mesh) recheck(i int) {
 	m.sites[i].stale = false
-	sends, pulls := m.sites[i].pulls.Recheck()
+	sends, demands := m.sites[i].subs.Recheck()
 	m.send(i, sends)
-	m.pulled(i, pulls)
+	m.applyDemands(i, demands)
 }
 
 func (m *mesh) send(i int, sends []Send) {
@@ -265,7 +264,7 @@ func (m *mesh) send(i int, sends []Send) {
 		if f, ok := e.Frame.(wire.Subscribe); ok {
 			m.sites[i].stale = true
 			if m.used[[2]uint32{uint32(i), f.Sub}] {
-				m.fault("node %d uses number %d again", i, f.Sub)
+				m.fault("node %d reuses subscription ID %d", i, f.Sub)
 			}
 			m.used[[2]uint32{uint32(i), f.Sub}] = true
 			if n := len(slices.Compact(slices.Sorted(slices.Values(f.Path)))); n != len(f.Path) || n > 3 {
@@ -292,15 +291,15 @@ func (m *mesh) deliver() {
 			held = append(held, p)
 		default:
 			if m.sites[p.to].seen[p.from].connection != p.connection {
-				m.see(p.to, p.from) // a frame of a connection comes after the word of it
+				m.see(p.to, p.from) // a connection is reported before its first frame
 			}
-			m.take(p.to, p.from, p.frame)
+			m.handle(p.to, p.from, p.frame)
 		}
 	}
 	m.packets = append(held, m.packets...)
 }
 
-func (m *mesh) take(i, from int, f wire.Frame) {
+func (m *mesh) handle(i, from int, f wire.Frame) {
 	s, n := m.sites[i], node(from)
 	var err error
 	switch f := f.(type) {
@@ -309,22 +308,22 @@ func (m *mesh) take(i, from int, f wire.Frame) {
 		m.reroute(i)
 	case wire.Subscribe:
 		var answer wire.Subscribed
-		var pulls []Demand
-		answer, pulls, err = s.serving.Subscribe(m.now, n, f, func(source room.SourceName) (identity.Name, bool) {
+		var demands []Demand
+		answer, demands, err = s.serving.Subscribe(m.now, n, f, func(source room.SourceName) (identity.Name, bool) {
 			at, ok := m.origin[source]
 			return node(at), ok
-		}, s.pulls.Admit)
+		}, s.subs.Admit)
 		m.send(i, []Send{{n, answer}})
-		m.pulled(i, pulls)
+		m.applyDemands(i, demands)
 	case wire.Routed:
-		err = s.pulls.HandleRouted(n, f)
+		err = s.subs.HandleRouted(n, f)
 	case wire.Update:
-		m.pulled(i, s.serving.Update(n, f))
+		m.applyDemands(i, s.serving.Update(n, f))
 	case wire.Unsubscribe:
-		m.pulled(i, s.serving.Unsubscribe(n, f))
+		m.applyDemands(i, s.serving.Unsubscribe(n, f))
 	case wire.Subscribed:
 		var sends []Send
-		sends, err = s.pulls.HandleSubscribed(m.now, n, f)
+		sends, err = s.subs.HandleSubscribed(m.now, n, f)
 		m.send(i, sends)
 	}
 	if err != nil {
@@ -333,10 +332,10 @@ func (m *mesh) take(i, from int, f wire.Frame) {
 	m.want(i)
 }
 
-// pulled keeps what the forwarding part of a node would be told.
-func (m *mesh) pulled(i int, pulls []Demand) {
+// applyDemands records what the node's SFU would be told.
+func (m *mesh) applyDemands(i int, demands []Demand) {
 	s := m.sites[i]
-	for _, p := range pulls {
+	for _, p := range demands {
 		if s.relay[p.Node] == nil {
 			s.relay[p.Node] = make(map[room.SourceName]Demand)
 		}
@@ -349,7 +348,7 @@ func (m *mesh) pulled(i int, pulls []Demand) {
 	m.want(i)
 }
 
-// wanted is in which heights a node is to pull a source.
+// wanted returns the heights at which a node must subscribe to a source.
 func (m *mesh) wanted(i int, source room.SourceName) []int {
 	var heights []int
 	if height := m.sites[i].local[source]; height > 0 {
@@ -366,10 +365,10 @@ func (m *mesh) want(i int) {
 	for _, source := range m.sources() {
 		at, ok := m.origin[source]
 		if !ok {
-			m.send(i, s.pulls.Remove(source))
+			m.send(i, s.subs.Remove(source))
 			continue
 		}
-		m.send(i, s.pulls.SetDemand(m.now, source, node(at), m.wanted(i, source)))
+		m.send(i, s.subs.SetDemand(m.now, source, node(at), m.wanted(i, source)))
 	}
 }
 
@@ -387,7 +386,7 @@ func (m *mesh) has(i int, source room.SourceName) bool {
 	if at, ok := m.origin[source]; ok && at == i {
 		return !m.muted[source]
 	}
-	for _, at := range m.sites[i].heard[source] {
+	for _, at := range m.sites[i].received[source] {
 		if m.now.Sub(at) < fresh {
 			return true
 		}
@@ -395,7 +394,7 @@ func (m *mesh) has(i int, source room.SourceName) bool {
 	return false
 }
 
-// media carries one packet of everything that is pulled.
+// media delivers one packet for every subscription.
 func (m *mesh) media() {
 	type hop struct {
 		from, to int
@@ -405,7 +404,7 @@ func (m *mesh) media() {
 	for i, s := range m.sites {
 		for _, n := range slices.Sorted(maps.Keys(s.relay)) {
 			for _, source := range slices.Sorted(maps.Keys(s.relay[n])) {
-				if m.whole(i, index(n)) && m.has(i, source) {
+				if m.connected(i, index(n)) && m.has(i, source) {
 					hops = append(hops, hop{i, index(n), s.relay[n][source]})
 				}
 			}
@@ -413,80 +412,80 @@ func (m *mesh) media() {
 	}
 	for _, h := range hops {
 		s := m.sites[h.to]
-		if source, ok := s.pulls.Source(node(h.from), h.Sub); ok {
+		if source, ok := s.subs.Source(node(h.from), h.Sub); ok {
 			if source != h.Source {
-				m.fault("node %d takes %s for %s", h.to, h.Source, source)
+				m.fault("node %d mistakes %s for %s", h.to, h.Source, source)
 			}
-			if s.heard[source] == nil {
-				s.heard[source] = make(map[int]time.Time)
+			if s.received[source] == nil {
+				s.received[source] = make(map[int]time.Time)
 			}
-			s.heard[source][h.from] = m.now
-			s.pulls.OnFirstPacket(m.now, h.Sub)
+			s.received[source][h.from] = m.now
+			s.subs.OnFirstPacket(m.now, h.Sub)
 		}
 	}
 }
 
-// settled returns what is wrong with a mesh in which nothing has changed for long enough.
+// settled returns the invariant violations of a mesh that has had time to converge.
 func (m *mesh) settled() []string {
 	for i, s := range m.sites {
 		upstreams := make(map[room.SourceName]Upstream)
-		for _, u := range s.pulls.Upstreams() {
+		for _, u := range s.subs.Upstreams() {
 			upstreams[u.Source] = u
 		}
 		for _, source := range m.sources() {
 			var senders []int
 			for j, other := range m.sites {
-				if other.relay[node(i)][source].Sub > 0 && m.whole(j, i) { // over a cut cable the end has not come yet
+				if other.relay[node(i)][source].Sub > 0 && m.connected(j, i) { // over a cut cable, Unsubscribe has not arrived yet
 					senders = append(senders, j)
 				}
 			}
-			u, pulled := upstreams[source]
+			u, subscribed := upstreams[source]
 			at, known := m.origin[source]
 			heights := m.wanted(i, source)
 			switch {
 			case !known || at == i || len(heights) == 0:
-				if pulled || len(senders) > 0 {
-					m.fault("node %d pulls %s, which it does not want: %v, sent by %v", i, source, u, senders)
+				if subscribed || len(senders) > 0 {
+					m.fault("node %d subscribes to %s without demand: %v, sent by %v", i, source, u, senders)
 				}
 				continue
-			case !m.way(at, i):
+			case !m.reachable(at, i):
 				continue
-			case !pulled:
-				m.fault("node %d does not pull %s", i, source)
+			case !subscribed:
+				m.fault("node %d does not subscribe to %s", i, source)
 				continue
 			}
 			if !slices.Equal(u.Heights, heights) {
-				m.fault("node %d pulls %s with heights %d, wants %d", i, source, u.Heights, heights)
+				m.fault("node %d subscribes to %s with heights %d, want %d", i, source, u.Heights, heights)
 			}
 			if u.Path[0] != node(at) || u.Path[len(u.Path)-1] != node(i) || !m.justified(u.Path) {
-				m.fault("node %d pulls %s by %q", i, source, u.Path)
+				m.fault("node %d receives %s over %q", i, source, u.Path)
 			}
 			for k := range u.Path[1:] {
-				if !m.whole(index(u.Path[k]), index(u.Path[k+1])) {
-					m.fault("node %d pulls %s by the dead path %q", i, source, u.Path)
+				if !m.connected(index(u.Path[k]), index(u.Path[k+1])) {
+					m.fault("node %d receives %s over the dead path %q", i, source, u.Path)
 				}
 			}
 			from := index(u.Path[len(u.Path)-2])
 			if !slices.Equal(senders, []int{from}) {
-				m.fault("node %d pulls %s by %q; it is sent by %v", i, source, u.Path, senders)
+				m.fault("node %d receives %s over %q, but it is sent by %v", i, source, u.Path, senders)
 			} else if p := m.sites[from].relay[node(i)][source]; !slices.Equal(p.Heights, heights) || !reflect.DeepEqual(p, m.sites[from].serving.demand(node(i), source)) {
-				m.fault("node %d pulls %s and gets %+v", i, source, p)
+				m.fault("node %d subscribes to %s and is served %+v", i, source, p)
 			}
 			if !m.muted[source] && !m.has(i, source) {
-				m.fault("nothing of %s comes to node %d by %q", source, i, u.Path)
+				m.fault("%s does not reach node %d over %q", source, i, u.Path)
 			}
 		}
 	}
 	return m.faults
 }
 
-// way reports whether two nodes can reach each other, directly or over one other.
-func (m *mesh) way(i, j int) bool {
-	if m.whole(i, j) {
+// reachable reports whether two nodes are connected directly or through one other.
+func (m *mesh) reachable(i, j int) bool {
+	if m.connected(i, j) {
 		return true
 	}
 	for r := range m.sites {
-		if r != i && r != j && m.whole(i, r) && m.whole(r, j) {
+		if r != i && r != j && m.connected(i, r) && m.connected(r, j) {
 			return true
 		}
 	}

@@ -70,7 +70,7 @@ func (w *world) changes(d time.Duration, each func(Route)) (n int) {
 	return n
 }
 
-func TestWhoSharesAnIngress(t *testing.T) {
+func TestIngressSharing(t *testing.T) {
 	for name, c := range map[string]struct {
 		region string
 		change func(*world)
@@ -100,7 +100,7 @@ func TestWhoSharesAnIngress(t *testing.T) {
 	}
 }
 
-func TestWhenADetourIsTaken(t *testing.T) {
+func TestDetourSelection(t *testing.T) {
 	outsider := func(w *world, l *Link) { l.Up, w.holders = false, w.holders[:2] }
 	for name, c := range map[string]struct {
 		change func(w *world, direct *Link)
@@ -154,8 +154,8 @@ func TestRoutesDoNotOscillate(t *testing.T) {
 
 func TestBackupStaysOffThePath(t *testing.T) {
 	for name, c := range map[string]struct {
-		path, downstream, barred []identity.Name
-		want                     identity.Name
+		path, downstream, forbidden []identity.Name
+		want                        identity.Name
 	}{
 		"a third region":               {path(0, 1), nil, nil, node(4)},
 		"never a possible leaf":        {path(0, 1), nil, path(4, 5), ""},
@@ -165,7 +165,7 @@ func TestBackupStaysOffThePath(t *testing.T) {
 	} {
 		w := newWorld("eu", "us", "us", "us", "ap", "ap")
 		for i := range w.nodes {
-			w.nodes[i].Forbidden = slices.Contains(c.barred, node(i))
+			w.nodes[i].Forbidden = slices.Contains(c.forbidden, node(i))
 		}
 		if got := w.network(index(c.path[len(c.path)-1])).Backup(c.path, c.downstream, ""); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -191,7 +191,7 @@ func TestReachableIsNotRecomputedForJitter(t *testing.T) {
 	}
 }
 
-// TestTransitNeedsMediaConnections: node 2 is to forward from node 0 to node 1.
+// Node 2 must forward from node 0 to node 1.
 func TestTransitNeedsMediaConnections(t *testing.T) {
 	noMedia := func(t *Table, from, to int) { t.remote[node(from)].rows[node(to)] = Link{Up: true} }
 	for name, c := range map[string]struct {

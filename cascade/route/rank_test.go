@@ -17,13 +17,13 @@ func request(role wire.Role, nodes ...int) wire.Subscribe {
 	return withRole(role, subscribe(9, nodes[0], h(180), nodes...)).Frame.(wire.Subscribe)
 }
 
-func (a *asking) plan(routes ...Route) []Send {
+func (a *subscriberRig) plan(routes ...Route) []Send {
 	return a.Reroute(a.now, func(identity.Name) []Route { return routes })
 }
 
-// TestNodesDisagree: two nodes take each other for the ingress. Each refuses, and subscribes directly meanwhile.
+// Two nodes each consider the other the ingress. Both refuse, and subscribe directly in the meantime.
 func TestNodesDisagree(t *testing.T) {
-	a := newAsking(t)
+	a := newSubscriberRig(t)
 	a.plan(Route{node(2), wire.RoleIngress}, Route{})
 	a.check(a.want(1, 180), withRole(wire.RoleIngress, subscribe(1, 1, h(180), 1, 2, 0)))
 	if a.Admit(a.now, request(wire.RoleIngress, 1, 0, 2)) {
@@ -33,19 +33,19 @@ func TestNodesDisagree(t *testing.T) {
 	a.OnFirstPacket(a.now, 2)
 	a.check(a.until(minBackoff), withRole(wire.RoleIngress, subscribe(3, 1, h(180), 1, 2, 0)))
 	if a.HandleRouted(node(3), wire.Routed{Sub: 3, Path: path(1, 3, 0)}) == nil {
-		t.Error("another node than the ingress sets the path")
+		t.Error("a node other than the ingress set the path")
 	}
 }
 
 func TestIngressRefusesItsOwnRelay(t *testing.T) {
-	a := newAsking(t)
+	a := newSubscriberRig(t)
 	a.plan(Route{Via: node(2)}, Route{})
 	if a.Admit(a.now, request(wire.RoleIngress, 1, 0, 2)) || !a.Admit(a.now, request(wire.RoleIngress, 1, 0, 3)) {
 		t.Error("want node 2 refused and node 3 admitted")
 	}
 }
 
-// TestTransitLease: a transit subscription outlives the control connection, and ends unless it is renewed.
+// A transit subscription outlives the control connection, and expires unless it is renewed.
 func TestTransitLease(t *testing.T) {
 	s := NewServing(node(0), "r")
 	f := request(wire.RoleTransit, 0, 2, 1)

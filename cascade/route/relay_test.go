@@ -13,7 +13,7 @@ import (
 
 func all(identity.Name) bool { return true }
 
-// TestVia: direct while the link is up, however slow; else over the best relay that is allowed.
+// The direct link is used while it is up, however slow. Otherwise the best allowed relay is used.
 func TestVia(t *testing.T) {
 	type leg struct{ first, second Link }
 	alive := func(rtt time.Duration, loss uint16) Link { return Link{RTT: rtt, Loss: loss, Up: true} }
@@ -53,12 +53,12 @@ func TestVia(t *testing.T) {
 		}
 	}
 	if _, ok := NewTable(node(0)).Via(start, node(0), all); ok {
-		t.Error("a way to itself")
+		t.Error("found a route to the node itself")
 	}
 }
 
-// TestViaStays: another relay is taken only when it is better by more than 5 ms and 5 %, in each room by itself.
-func TestViaStays(t *testing.T) {
+// The relay changes only for one that is better by more than 5 ms and 5 %. Rooms with different relays do not affect each other.
+func TestViaHysteresis(t *testing.T) {
 	table := NewTable(node(0))
 	now := start
 	set := func(relay int, rtt time.Duration) { // of both links
@@ -108,15 +108,15 @@ func TestViaStays(t *testing.T) {
 	table.Set(now, node(9), Link{RTT: 600 * ms, Up: true})
 	check(9)
 	table.Set(now, node(9), Link{})
-	check(1) // the best when a relay is needed anew
+	check(1) // the best relay, once one is needed again
 	table.Set(now, node(1), Link{})
 	check(2)
 	table.Set(now, node(1), Link{RTT: 370 * ms, Up: true})
 	check(2)
 }
 
-// TestSettle: whoever comes first is at most the dead band worse than anybody after, and nobody moves without need.
-func TestSettle(t *testing.T) {
+// No relay ranks above one that is better by more than the hysteresis, and the ranking changes only when it must.
+func TestRankRelays(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var order []identity.Name
 		for range rapid.IntRange(1, 12).Draw(t, "rounds") {
@@ -140,11 +140,11 @@ func TestSettle(t *testing.T) {
 			}
 			if len(was) > 0 {
 				if old, ok := costs[was[0]]; ok && old-best(costs) <= max(5*ms, old/20) && order[0] != was[0] {
-					t.Fatalf("%v gave way to %v", old, costs[order[0]])
+					t.Fatalf("%v was displaced by %v", old, costs[order[0]])
 				}
 			}
 			if again := rankRelays(order, costs); !slices.Equal(again, order) {
-				t.Fatal("it does not stay")
+				t.Fatal("the ranking is not stable")
 			}
 		}
 	})

@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// TestOvertakenSubscribe: a Subscribe waits on a cut link while its successor and its Unsubscribe arrive by relay.
+// A Subscribe is stuck on a failed link while its successor and its Unsubscribe arrive through a relay.
 func TestOvertakenSubscribe(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile func(*Serving)
@@ -17,12 +17,12 @@ func TestOvertakenSubscribe(t *testing.T) {
 		"much later":        {func(s *Serving) { s.Expire(start); s.Expire(start.Add(transitLease)) }, 1},
 	} {
 		s := NewServing(node(0), "r")
-		transit := ask(2, 0, 180, 0, 2, 1)
+		transit := singleRequest(2, 0, 180, 0, 2, 1)
 		transit.Role = wire.RoleTransit
 		s.Subscribe(start, node(1), transit, origins, direct)
 		s.Unsubscribe(node(1), wire.Unsubscribe{Room: "r", Sub: 1})
 		c.meanwhile(s)
-		_, _, err := s.Subscribe(start, node(1), ask(1, 0, 180, 0, 1), origins, direct)
+		_, _, err := s.Subscribe(start, node(1), singleRequest(1, 0, 180, 0, 1), origins, direct)
 		if got, _ := s.Sub(node(1), source(0)); got != c.want || err != nil {
 			t.Errorf("%s: subscription %d is served, want %d; error %v", name, got, c.want, err)
 		}
@@ -30,7 +30,7 @@ func TestOvertakenSubscribe(t *testing.T) {
 }
 
 func TestUnknownSubscriptionIsEnded(t *testing.T) {
-	a := newAsking(t)
+	a := newSubscriberRig(t)
 	a.check(a.answer(1, 7, wire.CodeOK), Send{node(1), wire.Unsubscribe{Room: "r", Sub: 7}})
 	a.check(a.answer(1, 7, wire.CodeBusy))
 }

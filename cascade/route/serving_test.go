@@ -22,70 +22,70 @@ func origins(s room.SourceName) (identity.Name, bool) {
 	return "", false
 }
 
-// direct is the state of the links of node 0: up to 1 and 2.
+// direct admits the origins to which node 0 has a link: 1 and 2.
 func direct(_ time.Time, f wire.Subscribe) bool { return f.Path[0] == node(1) || f.Path[0] == node(2) }
 
-// ask is how a node asks that takes one encoding at a time.
-func ask(sub uint32, of, height int, nodes ...int) wire.Subscribe {
+// singleRequest is a Subscribe from a node that takes one encoding at a time.
+func singleRequest(sub uint32, of, height int, nodes ...int) wire.Subscribe {
 	f := subscribe(sub, of, h(height), nodes...).Frame.(wire.Subscribe)
 	f.Heights = nil
 	return f
 }
 
-// one is a pull of such a node.
-func one(n, of, height int, sub uint32, lower ...int) Demand {
+// singleDemand is the demand of such a node.
+func singleDemand(n, of, height int, sub uint32, lower ...int) Demand {
 	return Demand{Node: node(n), Source: source(of), Heights: append(h(height), lower...), Single: true, Sub: sub}
 }
 
-// TestServingRefuses: a node serves what is its own, and as a relay what it gets from the origin itself.
+// A node serves its own sources, and relays those that it receives directly from their origin.
 func TestServingRefuses(t *testing.T) {
-	standby := ask(2, 0, 180, 0, 1)
+	standby := singleRequest(2, 0, 180, 0, 1)
 	standby.Standby = true
 	for name, c := range map[string]struct {
-		from     int
-		f        wire.Subscribe
-		code     uint8
-		nonsense bool
+		from    int
+		f       wire.Subscribe
+		code    uint8
+		invalid bool
 	}{
-		"own":                       {1, ask(2, 0, 180, 0, 1), wire.CodeOK, false},
-		"as a relay":                {1, ask(2, 2, 180, 2, 0, 1), wire.CodeOK, false},
-		"on standby":                {1, standby, wire.CodeOK, false},
-		"unknown":                   {1, ask(2, 4, 180, 0, 1), wire.CodeUnknownSource, false},
-		"of another":                {1, ask(2, 2, 180, 0, 1), wire.CodeUnknownSource, false},
-		"of another origin":         {1, ask(2, 2, 180, 3, 0, 1), wire.CodeUnknownSource, false},
-		"own, with us as a relay":   {1, ask(2, 0, 180, 2, 0, 1), wire.CodeUnknownSource, false},
-		"no link to the origin":     {1, ask(2, 3, 180, 3, 0, 1), wire.CodeNoRoute, false},
-		"for another":               {1, ask(2, 0, 180, 0, 2), wire.CodeNoRoute, true},
-		"by another":                {1, ask(2, 2, 180, 2, 1), wire.CodeNoRoute, true},
-		"by another relay":          {1, ask(2, 0, 180, 0, 2, 1), wire.CodeNoRoute, true},
-		"by two relays":             {1, ask(2, 2, 180, 2, 3, 0, 1), wire.CodeNoRoute, true},
-		"back to the origin":        {1, ask(2, 1, 180, 1, 0, 1), wire.CodeNoRoute, true},
-		"twice over us":             {1, ask(2, 0, 180, 0, 0, 1), wire.CodeNoRoute, true},
-		"to ourselves":              {0, ask(2, 2, 180, 2, 0, 0), wire.CodeNoRoute, true},
-		"only the subscriber":       {1, wire.Subscribe{Room: "r", Sub: 2, Source: source(0), Height: 180, Path: path(1)}, wire.CodeNoRoute, true},
-		"no path":                   {1, wire.Subscribe{Room: "r", Sub: 2, Source: source(0), Height: 180}, wire.CodeNoRoute, true},
-		"a number that is in use":   {1, ask(1, 0, 180, 0, 1), wire.CodeNoRoute, true},
-		"the number of another":     {2, ask(1, 0, 180, 0, 2), wire.CodeOK, false},
-		"less than nothing":         {1, ask(2, 0, -1, 0, 1), wire.CodeNoRoute, true},
-		"nothing, which is allowed": {1, ask(2, 0, 0, 0, 1), wire.CodeOK, false},
+		"own":                     {1, singleRequest(2, 0, 180, 0, 1), wire.CodeOK, false},
+		"as a relay":              {1, singleRequest(2, 2, 180, 2, 0, 1), wire.CodeOK, false},
+		"on standby":              {1, standby, wire.CodeOK, false},
+		"unknown":                 {1, singleRequest(2, 4, 180, 0, 1), wire.CodeUnknownSource, false},
+		"of another":              {1, singleRequest(2, 2, 180, 0, 1), wire.CodeUnknownSource, false},
+		"of another origin":       {1, singleRequest(2, 2, 180, 3, 0, 1), wire.CodeUnknownSource, false},
+		"own, with us as a relay": {1, singleRequest(2, 0, 180, 2, 0, 1), wire.CodeUnknownSource, false},
+		"no link to the origin":   {1, singleRequest(2, 3, 180, 3, 0, 1), wire.CodeNoRoute, false},
+		"for another":             {1, singleRequest(2, 0, 180, 0, 2), wire.CodeNoRoute, true},
+		"by another":              {1, singleRequest(2, 2, 180, 2, 1), wire.CodeNoRoute, true},
+		"by another relay":        {1, singleRequest(2, 0, 180, 0, 2, 1), wire.CodeNoRoute, true},
+		"by two relays":           {1, singleRequest(2, 2, 180, 2, 3, 0, 1), wire.CodeNoRoute, true},
+		"back to the origin":      {1, singleRequest(2, 1, 180, 1, 0, 1), wire.CodeNoRoute, true},
+		"twice over us":           {1, singleRequest(2, 0, 180, 0, 0, 1), wire.CodeNoRoute, true},
+		"to ourselves":            {0, singleRequest(2, 2, 180, 2, 0, 0), wire.CodeNoRoute, true},
+		"only the subscriber":     {1, wire.Subscribe{Room: "r", Sub: 2, Source: source(0), Height: 180, Path: path(1)}, wire.CodeNoRoute, true},
+		"no path":                 {1, wire.Subscribe{Room: "r", Sub: 2, Source: source(0), Height: 180}, wire.CodeNoRoute, true},
+		"ID in use":               {1, singleRequest(1, 0, 180, 0, 1), wire.CodeNoRoute, true},
+		"ID of another peer":      {2, singleRequest(1, 0, 180, 0, 2), wire.CodeOK, false},
+		"negative height":         {1, singleRequest(2, 0, -1, 0, 1), wire.CodeNoRoute, true},
+		"zero height":             {1, singleRequest(2, 0, 0, 0, 1), wire.CodeOK, false},
 	} {
 		s := NewServing(node(0), "r")
-		s.Subscribe(start, node(1), ask(1, 9, 180, 0, 1), origins, direct)
-		answer, pulls, err := s.Subscribe(start, node(c.from), c.f, origins, direct)
-		if answer != (wire.Subscribed{Room: "r", Sub: c.f.Sub, Code: c.code}) || (err != nil) != c.nonsense {
+		s.Subscribe(start, node(1), singleRequest(1, 9, 180, 0, 1), origins, direct)
+		answer, demands, err := s.Subscribe(start, node(c.from), c.f, origins, direct)
+		if answer != (wire.Subscribed{Room: "r", Sub: c.f.Sub, Code: c.code}) || (err != nil) != c.invalid {
 			t.Errorf("%s: %+v, %v", name, answer, err)
 		}
 		var want []Demand
 		if c.code == wire.CodeOK && c.f.Height > 0 && !c.f.Standby {
 			want = []Demand{{node(c.from), c.f.Source, h(c.f.Height), true, c.f.Sub}}
 		}
-		if diff := cmp.Diff(want, pulls); diff != "" {
+		if diff := cmp.Diff(want, demands); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}
 }
 
-// TestServing: several subscriptions of a peer for one source are one pull, of all their heights, under the newest number.
+// A peer's subscriptions to one source merge into one demand, with all their heights and the newest ID.
 func TestServing(t *testing.T) {
 	s := NewServing(node(0), "r")
 	check := func(what string, got []Demand, want ...Demand) {
@@ -96,11 +96,11 @@ func TestServing(t *testing.T) {
 	}
 	take := func(f wire.Subscribe) []Demand {
 		t.Helper()
-		_, pulls, err := s.Subscribe(start, f.Path[len(f.Path)-1], f, origins, direct)
+		_, demands, err := s.Subscribe(start, f.Path[len(f.Path)-1], f, origins, direct)
 		if err != nil {
 			t.Error(err)
 		}
-		return pulls
+		return demands
 	}
 	change := func(from int, sub uint32, height int) []Demand {
 		return s.Update(node(from), wire.Update{Room: "r", Sub: sub, Height: height})
@@ -108,13 +108,13 @@ func TestServing(t *testing.T) {
 	end := func(from int, sub uint32) []Demand {
 		return s.Unsubscribe(node(from), wire.Unsubscribe{Room: "r", Sub: sub})
 	}
-	check("the first", take(ask(7, 0, 360, 0, 1)), one(1, 0, 360, 7))
-	check("another source", take(ask(4, 2, 180, 2, 0, 1)), one(1, 2, 180, 4))
-	check("another peer", take(ask(7, 0, 180, 0, 2)), one(2, 0, 180, 7))
-	check("a second one", take(ask(5, 0, 180, 0, 1)), one(1, 0, 360, 5, 180))
-	check("more", change(1, 5, 720), one(1, 0, 720, 5, 360))
+	check("the first", take(singleRequest(7, 0, 360, 0, 1)), singleDemand(1, 0, 360, 7))
+	check("another source", take(singleRequest(4, 2, 180, 2, 0, 1)), singleDemand(1, 2, 180, 4))
+	check("another peer", take(singleRequest(7, 0, 180, 0, 2)), singleDemand(2, 0, 180, 7))
+	check("a second one", take(singleRequest(5, 0, 180, 0, 1)), singleDemand(1, 0, 360, 5, 180))
+	check("more", change(1, 5, 720), singleDemand(1, 0, 720, 5, 360))
 	check("the same", change(1, 5, 720))
-	check("less", change(1, 7, 180), one(1, 0, 720, 5, 180))
+	check("less", change(1, 7, 180), singleDemand(1, 0, 720, 5, 180))
 	check("unknown", change(2, 5, 720))
 	check("negative", change(1, 5, -1))
 	if sub, ok := s.Sub(node(1), source(0)); !ok || sub != 5 {
@@ -126,56 +126,55 @@ func TestServing(t *testing.T) {
 	if got, ok := s.Source(node(2), 4); ok {
 		t.Error(got)
 	}
-	check("the newer ends", end(1, 5), one(1, 0, 180, 7))
+	check("the newer ends", end(1, 5), singleDemand(1, 0, 180, 7))
 	check("on standby", change(1, 7, 0), Demand{Node: node(1), Source: source(0)})
 	if sub, ok := s.Sub(node(1), source(0)); ok {
 		t.Error(sub)
 	}
-	check("again", change(1, 7, 90), one(1, 0, 90, 7))
+	check("again", change(1, 7, 90), singleDemand(1, 0, 90, 7))
 	check("unknown", end(1, 5))
 	check("another's", end(2, 4))
 	check("the last ends", end(1, 7), Demand{Node: node(1), Source: source(0)})
-	check("once more", take(ask(8, 0, 180, 0, 1)), one(1, 0, 180, 8))
+	check("once more", take(singleRequest(8, 0, 180, 0, 1)), singleDemand(1, 0, 180, 8))
 	check("gone", s.PeerGone(node(1)), Demand{Node: node(1), Source: source(0)}, Demand{Node: node(1), Source: source(2)})
 	check("gone already", s.PeerGone(node(1)))
-	check("its number is free", take(ask(8, 0, 180, 0, 1)), one(1, 0, 180, 8))
+	check("its ID is free", take(singleRequest(8, 0, 180, 0, 1)), singleDemand(1, 0, 180, 8))
 }
 
-// TestRecheck: a relay that has come to need a relay ends what it serves as one.
+// A relay that now needs a relay itself revokes what it relays.
 func TestRecheck(t *testing.T) {
-	a := newAsking(t)
+	a := newSubscriberRig(t)
 	s := a.serving
-	for _, f := range []wire.Subscribe{ask(1, 1, 180, 1, 0, 3), ask(2, 2, 180, 2, 0, 3), ask(3, 0, 180, 0, 3), ask(9, 1, 180, 1, 0, 2)} {
+	for _, f := range []wire.Subscribe{singleRequest(1, 1, 180, 1, 0, 3), singleRequest(2, 2, 180, 2, 0, 3), singleRequest(3, 0, 180, 0, 3), singleRequest(9, 1, 180, 1, 0, 2)} {
 		if answer, _, err := s.Subscribe(start, f.Path[len(f.Path)-1], f, origins, direct); err != nil || answer.Code != wire.CodeOK {
 			t.Fatal(answer, err)
 		}
 	}
-	a.way(1, 4)
-	a.way(2, 2)
+	a.route(1, 4)
+	a.route(2, 2)
 	a.want(1, 180)
 	a.want(2, 180)
-	sends, pulls := a.Recheck()
+	sends, demands := a.Recheck()
 	no := func(sub uint32) wire.Subscribed { return wire.Subscribed{Room: "r", Sub: sub, Code: wire.CodeNoRoute} }
 	if diff := cmp.Diff([]Send{{node(2), no(9)}, {node(3), no(1)}}, sends); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff([]Demand{{Node: node(2), Source: source(1)}, {Node: node(3), Source: source(1)}}, pulls); diff != "" {
+	if diff := cmp.Diff([]Demand{{Node: node(2), Source: source(1)}, {Node: node(3), Source: source(1)}}, demands); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// TestServingIsBounded: a peer cannot make us remember more than so much.
 func TestServingIsBounded(t *testing.T) {
 	s := NewServing(node(0), "r")
 	for i := range uint32(maxSubs) {
-		if answer, _, err := s.Subscribe(start, node(1), ask(i, 0, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeOK {
+		if answer, _, err := s.Subscribe(start, node(1), singleRequest(i, 0, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeOK {
 			t.Fatal(i, answer, err)
 		}
 	}
-	if answer, pulls, err := s.Subscribe(start, node(1), ask(maxSubs, 5, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeBusy || pulls != nil {
-		t.Error(answer, pulls, err)
+	if answer, demands, err := s.Subscribe(start, node(1), singleRequest(maxSubs, 5, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeBusy || demands != nil {
+		t.Error(answer, demands, err)
 	}
-	if answer, _, _ := s.Subscribe(start, node(2), ask(1, 0, 180, 0, 2), origins, direct); answer.Code != wire.CodeOK {
+	if answer, _, _ := s.Subscribe(start, node(2), singleRequest(1, 0, 180, 0, 2), origins, direct); answer.Code != wire.CodeOK {
 		t.Error(answer)
 	}
 	s.PeerGone(node(1))
@@ -184,11 +183,11 @@ func TestServingIsBounded(t *testing.T) {
 	}
 }
 
-func TestCloseTellsEverySubscriber(t *testing.T) {
+func TestCloseNotifiesEverySubscriber(t *testing.T) {
 	s := NewServing(node(0), "r")
 	var want []Send
 	for _, peer := range []int{1, 2} {
-		if _, _, err := s.Subscribe(time.Time{}, node(peer), ask(7, 0, 180, 0, peer), origins, direct); err != nil {
+		if _, _, err := s.Subscribe(time.Time{}, node(peer), singleRequest(7, 0, 180, 0, peer), origins, direct); err != nil {
 			t.Fatal(err)
 		}
 		want = append(want, Send{node(peer), wire.Subscribed{Room: "r", Sub: 7, Code: wire.CodeNoRoute}})

@@ -10,23 +10,23 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// asking is the pulling side of node 0 in a test that says everything by hand. Source i begins at node i.
-type asking struct {
+// subscriberRig drives the subscriptions of node 0 step by step. The origin of source i is node i.
+type subscriberRig struct {
 	*testing.T
 	*Subscriptions
-	now     time.Time
-	ways    map[identity.Name]identity.Name
-	numbers uint32
+	now       time.Time
+	upstreams map[identity.Name]identity.Name
+	lastID    uint32
 }
 
-func newAsking(t *testing.T) *asking {
-	a := &asking{T: t, now: start, ways: make(map[identity.Name]identity.Name)}
-	a.Subscriptions = NewSubscriptions(NewServing(node(0), "r"), func() uint32 { a.numbers++; return a.numbers })
+func newSubscriberRig(t *testing.T) *subscriberRig {
+	a := &subscriberRig{T: t, now: start, upstreams: make(map[identity.Name]identity.Name)}
+	a.Subscriptions = NewSubscriptions(NewServing(node(0), "r"), func() uint32 { a.lastID++; return a.lastID })
 	return a
 }
 
-func (a *asking) via(origin identity.Name) []Route {
-	switch via := a.ways[origin]; via {
+func (a *subscriberRig) via(origin identity.Name) []Route {
+	switch via := a.upstreams[origin]; via {
 	case "":
 		return nil
 	case origin:
@@ -36,27 +36,27 @@ func (a *asking) via(origin identity.Name) []Route {
 	}
 }
 
-// way changes the way to an origin; 0 means that there is none.
-func (a *asking) way(origin, upstream int) []Send {
-	a.ways[node(origin)] = node(upstream)
+// route sets the upstream for an origin; 0 means no route.
+func (a *subscriberRig) route(origin, upstream int) []Send {
+	a.upstreams[node(origin)] = node(upstream)
 	if upstream == 0 {
-		delete(a.ways, node(origin))
+		delete(a.upstreams, node(origin))
 	}
 	return a.Reroute(a.now, a.via)
 }
 
-func (a *asking) want(i int, heights ...int) []Send {
+func (a *subscriberRig) want(i int, heights ...int) []Send {
 	return a.SetDemand(a.now, source(i), node(i), heights)
 }
 
-func (a *asking) check(got []Send, want ...Send) {
+func (a *subscriberRig) check(got []Send, want ...Send) {
 	a.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
 		a.Errorf("after %v, want-, got+:\n%s", a.now.Sub(start), diff)
 	}
 }
 
-func (a *asking) answer(from int, sub uint32, code uint8) []Send {
+func (a *subscriberRig) answer(from int, sub uint32, code uint8) []Send {
 	a.Helper()
 	sends, err := a.HandleSubscribed(a.now, node(from), wire.Subscribed{Room: "r", Sub: sub, Code: code})
 	if err != nil {
@@ -65,8 +65,8 @@ func (a *asking) answer(from int, sub uint32, code uint8) []Send {
 	return sends
 }
 
-// until checks that nothing happens before d is over, and returns what then does.
-func (a *asking) until(d time.Duration) []Send {
+// until checks that no timer fires before d has passed, and returns the frames sent then.
+func (a *subscriberRig) until(d time.Duration) []Send {
 	a.Helper()
 	want := a.now.Add(d)
 	if next := a.Next(); !next.Equal(want) {
@@ -77,7 +77,7 @@ func (a *asking) until(d time.Duration) []Send {
 	return a.Tick(want)
 }
 
-func (a *asking) quiet() {
+func (a *subscriberRig) quiet() {
 	a.Helper()
 	if next := a.Next(); !next.IsZero() {
 		a.Errorf("after %v: next at %v", a.now.Sub(start), next.Sub(start))
@@ -94,7 +94,7 @@ func path(nodes ...int) []identity.Name {
 	return p
 }
 
-// h are heights that are wanted, the greatest first.
+// h lists heights in descending order.
 func h(heights ...int) []int { return heights }
 
 func subscribe(sub uint32, of int, heights []int, nodes ...int) Send {
@@ -110,17 +110,17 @@ func unsubscribe(to int, sub uint32) Send {
 	return Send{node(to), wire.Unsubscribe{Room: "r", Sub: sub}}
 }
 
-// TestPullHeights: more at once, less after two seconds, nothing after five.
-func TestPullHeights(t *testing.T) {
-	a := newAsking(t)
+// Heights are added at once and removed after two seconds. A subscription without demand ends after five.
+func TestSubscribedHeights(t *testing.T) {
+	a := newSubscriberRig(t)
 	a.check(a.want(1, 180))
-	a.check(a.way(1, 1), subscribe(1, 1, h(180), 1, 0))
+	a.check(a.route(1, 1), subscribe(1, 1, h(180), 1, 0))
 	a.check(a.want(1, 180))
 	a.check(a.want(1, 360, 180), update(1, 1, 360, 180))
 	a.check(a.answer(1, 1, wire.CodeOK))
 	a.quiet()
 
-	a.check(a.want(1, 720), update(1, 1, 720, 360, 180)) // the others until it has come
+	a.check(a.want(1, 720), update(1, 1, 720, 360, 180)) // the old heights stay until the new one arrives
 	a.now = a.now.Add(time.Second)
 	a.check(a.want(1, 720, 360)) // still less
 	a.check(a.until(time.Second), update(1, 1, 720, 360))
@@ -154,14 +154,14 @@ func TestPullHeights(t *testing.T) {
 	a.check(a.Remove(source(1)))
 	a.check(a.answer(1, 2, wire.CodeOK), unsubscribe(1, 2))
 	a.quiet()
-	a.check(a.SetDemand(a.now, source(3), node(0), h(90))) // our own
+	a.check(a.SetDemand(a.now, source(3), node(0), h(90))) // a local source
 	a.quiet()
 }
 
-// TestHeightsAreBounded, however often somebody changes the size of a window.
+// A user may resize a window any number of times.
 func TestHeightsAreBounded(t *testing.T) {
-	a := newAsking(t)
-	a.way(1, 1)
+	a := newSubscriberRig(t)
+	a.route(1, 1)
 	a.want(1, 100)
 	for i := range 100 {
 		for _, s := range a.want(1, 101+i) {
@@ -172,24 +172,24 @@ func TestHeightsAreBounded(t *testing.T) {
 	}
 }
 
-// TestMakeBeforeBreak: the old upstream is left when the new one sends.
+// The old upstream is dropped once the new one sends.
 func TestMakeBeforeBreak(t *testing.T) {
-	a := newAsking(t)
-	a.check(a.way(1, 1))
+	a := newSubscriberRig(t)
+	a.check(a.route(1, 1))
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
-	a.OnFirstPacket(a.now, 1) // before the answer
+	a.OnFirstPacket(a.now, 1) // before the reply
 	a.quiet()
 	a.check(a.answer(1, 1, wire.CodeOK))
-	a.check(a.way(1, 1))
+	a.check(a.route(1, 1))
 
-	a.check(a.way(1, 2), subscribe(2, 1, h(180), 1, 2, 0))
+	a.check(a.route(1, 2), subscribe(2, 1, h(180), 1, 2, 0))
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 0), h(180)}}) {
 		t.Error(got)
 	}
 	if a.ranksBelow(source(1), rankDetour) {
-		t.Error("it will come by a relay")
+		t.Error("the source ranks as direct while it switches to a relay")
 	}
-	a.OnFirstPacket(a.now, 1) // the old one goes on
+	a.OnFirstPacket(a.now, 1) // the old upstream keeps sending
 	a.check(a.answer(2, 2, wire.CodeOK))
 	a.check(a.want(1, 360, 180), update(2, 2, 360, 180))
 	a.OnFirstPacket(a.now, 2)
@@ -201,53 +201,53 @@ func TestMakeBeforeBreak(t *testing.T) {
 	a.OnFirstPacket(a.now, 1)
 	a.quiet()
 
-	a.check(a.way(1, 1), subscribe(3, 1, h(360, 180), 1, 0)) // nothing comes of it: muted
+	a.check(a.route(1, 1), subscribe(3, 1, h(360, 180), 1, 0)) // muted, so no packet arrives
 	a.check(a.answer(1, 3, wire.CodeOK))
 	a.check(a.until(2*time.Second), unsubscribe(2, 2))
 	a.quiet()
 
-	a.check(a.way(1, 2), subscribe(4, 1, h(360, 180), 1, 2, 0))
+	a.check(a.route(1, 2), subscribe(4, 1, h(360, 180), 1, 2, 0))
 	a.now = a.now.Add(time.Second)
-	a.check(a.way(1, 3), subscribe(5, 1, h(360, 180), 1, 3, 0), unsubscribe(2, 4)) // two at most
+	a.check(a.route(1, 3), subscribe(5, 1, h(360, 180), 1, 3, 0), unsubscribe(2, 4)) // two at most
 	a.check(a.want(1, 720, 360, 180), update(3, 5, 720, 360, 180))
-	a.check(a.way(1, 1), unsubscribe(3, 5), update(1, 3, 720, 360, 180)) // back to what is there
+	a.check(a.route(1, 1), unsubscribe(3, 5), update(1, 3, 720, 360, 180)) // back to the existing subscription
 	a.quiet()
 
 	// The source moves to another origin; the relay stays.
-	a.check(a.way(1, 2), subscribe(6, 1, h(720, 360, 180), 1, 2, 0))
+	a.check(a.route(1, 2), subscribe(6, 1, h(720, 360, 180), 1, 2, 0))
 	a.OnFirstPacket(a.now, 6)
 	a.check(a.until(switchOverlap), unsubscribe(1, 3))
-	a.ways[node(4)] = node(2)
+	a.upstreams[node(4)] = node(2)
 	a.check(a.SetDemand(a.now, source(1), node(4), h(720, 360, 180)), subscribe(7, 1, h(720, 360, 180), 4, 2, 0))
 	a.OnFirstPacket(a.now, 7)
 	a.check(a.until(switchOverlap), unsubscribe(2, 6))
-	a.check(a.SetDemand(a.now, source(1), node(0), h(720, 360, 180)), unsubscribe(2, 7)) // to us
+	a.check(a.SetDemand(a.now, source(1), node(0), h(720, 360, 180)), unsubscribe(2, 7)) // the source has moved here
 	a.quiet()
 }
 
-// TestRefused: another attempt follows, later each time; what there is is kept.
-func TestRefused(t *testing.T) {
-	a := newAsking(t)
-	a.check(a.way(1, 1))
+// A refused subscription is retried with back-off, and the existing one is kept.
+func TestRefusalBackoff(t *testing.T) {
+	a := newSubscriberRig(t)
+	a.check(a.route(1, 1))
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
 	for i, d := range []time.Duration{500 * ms, time.Second, 2 * time.Second, 4 * time.Second, 5 * time.Second, 5 * time.Second} {
 		a.check(a.answer(1, uint32(i+1), wire.CodeBusy))
-		a.check(a.want(1, 180)) // not sooner for being asked again
-		a.check(a.way(1, 1))
+		a.check(a.want(1, 180)) // new demand does not shorten the back-off
+		a.check(a.route(1, 1))
 		a.check(a.until(d), subscribe(uint32(i+2), 1, h(180), 1, 0))
 	}
 	a.check(a.answer(1, 7, wire.CodeBusy))
-	a.check(a.way(1, 2), subscribe(8, 1, h(180), 1, 2, 0)) // at once by another way
+	a.check(a.route(1, 2), subscribe(8, 1, h(180), 1, 2, 0)) // a new route is tried at once
 	a.check(a.answer(2, 8, wire.CodeBusy))
 	a.check(a.until(500*ms), subscribe(9, 1, h(180), 1, 2, 0))
 	a.check(a.answer(2, 9, wire.CodeOK))
 	a.quiet()
 	a.check(a.answer(2, 9, wire.CodeNoRoute)) // revoked
 	a.check(a.until(500*ms), subscribe(10, 1, h(180), 1, 2, 0))
-	a.check(a.until(2*time.Second), unsubscribe(2, 10)) // no answer
+	a.check(a.until(2*time.Second), unsubscribe(2, 10)) // no reply
 	a.check(a.until(time.Second), subscribe(11, 1, h(180), 1, 2, 0))
 	a.OnFirstPacket(a.now, 11)
-	a.check(a.way(1, 1), subscribe(12, 1, h(180), 1, 0))
+	a.check(a.route(1, 1), subscribe(12, 1, h(180), 1, 0))
 	a.check(a.answer(1, 12, wire.CodeUnknownSource))
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(180)}}) || a.ranksBelow(source(1), rankDetour) {
 		t.Error(got)
@@ -257,27 +257,27 @@ func TestRefused(t *testing.T) {
 	a.check(a.answer(2, 11, wire.CodeNoRoute)) // the old one ends
 	a.check(a.answer(1, 13, wire.CodeOK))
 	a.quiet()
-	a.check(a.way(1, 2), subscribe(14, 1, h(360, 180), 1, 2, 0))
+	a.check(a.route(1, 2), subscribe(14, 1, h(360, 180), 1, 2, 0))
 	a.check(a.answer(2, 14, wire.CodeBusy))
-	a.check(a.way(1, 1)) // what it still has
+	a.check(a.route(1, 1)) // the existing subscription
 	a.quiet()
 
 	if _, err := a.HandleSubscribed(a.now, node(2), wire.Subscribed{Room: "r", Sub: 13, Code: wire.CodeBusy}); err == nil {
-		t.Error("another node answers")
+		t.Error("accepted a reply from another node")
 	}
 	a.quiet()
-	a.check(a.way(1, 0)) // no way: it may be back in a moment
+	a.check(a.route(1, 0)) // no route, but the link may return soon
 	a.quiet()
 	a.check(a.answer(1, 13, wire.CodeBusy))
 	a.quiet()
-	a.check(a.way(1, 1), subscribe(15, 1, h(360, 180), 1, 0))
+	a.check(a.route(1, 1), subscribe(15, 1, h(360, 180), 1, 0))
 }
 
-// TestPeerGone: what was subscribed over a connection ends with it.
+// Subscriptions end with their control connection.
 func TestPeerGone(t *testing.T) {
-	a := newAsking(t)
-	a.check(a.way(1, 1))
-	a.check(a.way(2, 2))
+	a := newSubscriberRig(t)
+	a.check(a.route(1, 1))
+	a.check(a.route(2, 2))
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
 	a.check(a.want(2, 180), subscribe(2, 2, h(180), 2, 0))
 	for sub := range uint32(2) {
@@ -285,28 +285,28 @@ func TestPeerGone(t *testing.T) {
 	}
 	gone := func(i int) []Send { return a.PeerGone(a.now, node(i)) }
 	a.check(gone(3))
-	a.check(gone(1)) // and is not asked again before it is back
+	a.check(gone(1)) // no retry until the peer is back
 	a.check(a.want(1, 360, 180))
 	a.quiet()
 	if _, ok := a.Source(node(1), 1); ok {
-		t.Error("its media is taken")
+		t.Error("media from the closed connection is accepted")
 	}
-	a.check(a.way(1, 1), subscribe(3, 1, h(360, 180), 1, 0))
+	a.check(a.route(1, 1), subscribe(3, 1, h(360, 180), 1, 0))
 	a.OnFirstPacket(a.now, 3)
-	a.ways[node(1)] = node(2)
+	a.upstreams[node(1)] = node(2)
 	a.check(gone(1), subscribe(4, 1, h(360, 180), 1, 2, 0))
 	a.OnFirstPacket(a.now, 4)
-	a.check(a.way(1, 1), subscribe(5, 1, h(360, 180), 1, 0))
+	a.check(a.route(1, 1), subscribe(5, 1, h(360, 180), 1, 0))
 	a.check(gone(1)) // the new one: back to the old
 	a.quiet()
 	a.check(a.want(1, 720, 360, 180), update(2, 4, 720, 360, 180))
-	a.check(a.way(1, 1), subscribe(6, 1, h(720, 360, 180), 1, 0))
+	a.check(a.route(1, 1), subscribe(6, 1, h(720, 360, 180), 1, 0))
 	a.check(gone(2)) // the old one
 	a.check(a.answer(1, 6, wire.CodeOK))
 	a.quiet()
-	a.check(a.way(2, 2), subscribe(7, 2, h(180), 2, 0))
+	a.check(a.route(2, 2), subscribe(7, 2, h(180), 2, 0))
 
-	a.check(a.want(1)) // nobody wants it: nothing new is asked
+	a.check(a.want(1)) // no demand, so no new subscription
 	a.check(gone(1))
 	a.check(a.Reroute(a.now, a.via))
 	a.check(a.want(1, 90), subscribe(8, 1, h(720, 360, 180, 90), 1, 0))
@@ -314,14 +314,14 @@ func TestPeerGone(t *testing.T) {
 	a.quiet()
 }
 
-// TestSource: media counts only when it comes from where it was asked for.
+// Media is accepted only from the subscription's upstream.
 func TestSource(t *testing.T) {
-	a := newAsking(t)
-	a.way(1, 1)
-	a.way(2, 2)
+	a := newSubscriberRig(t)
+	a.route(1, 1)
+	a.route(2, 2)
 	a.want(1, 180)
 	a.want(2, 180)
-	a.way(1, 2)
+	a.route(1, 2)
 	for _, c := range []struct {
 		from   int
 		sub    uint32

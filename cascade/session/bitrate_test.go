@@ -24,7 +24,7 @@ func TestBandwidthEstimateIsBounded(t *testing.T) {
 	}
 }
 
-func TestThinRoundsTheEstimateDown(t *testing.T) {
+func TestMinimizeRoundsTheEstimateDown(t *testing.T) {
 	for exact := Bitrate(0); exact < MaxBitrate; exact += exact/50 + 1 {
 		p := withEstimate(exact)
 		p.Minimize()

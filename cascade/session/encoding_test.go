@@ -30,7 +30,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// fill draws a value for every field by reflection, so that a field forgotten by the encoding is found.
+// fill generates every field by reflection, which finds a field that the encoding omits.
 func fill(t *rapid.T, v reflect.Value, path string) {
 	switch v.Interface().(type) {
 	case time.Time:
@@ -153,7 +153,7 @@ func TestWipeOverwritesKeys(t *testing.T) {
 		t.Error(diff)
 	}
 	if !bytes.Equal(key, make([]byte, 3)) || !bytes.Equal(state, make([]byte, 2)) {
-		t.Errorf("keys are still there: %v %v", key, state)
+		t.Errorf("the keys were not wiped: %v %v", key, state)
 	}
 }
 
@@ -216,6 +216,6 @@ func TestOutgrownBufferIsWiped(t *testing.T) {
 	small := make([]byte, 0, 128)
 	AppendRest(small, &Participant{Media: Media{LocalKey: []byte("secret"), DTLS: make([]byte, 1000)}})
 	if bytes.Contains(small[:cap(small)], []byte("secret")) {
-		t.Error("the key is still there")
+		t.Error("the key was not wiped")
 	}
 }

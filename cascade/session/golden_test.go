@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestGolden reads a value as nodes of the first release write it, every field set, and writes it as they can read it: a standby keeps
-// values that it does not understand, and hands them to any node.
+// The file is a value of the first release with every field set. Both directions must stay compatible, because a standby stores opaque
+// values and hands them to any node.
 func TestGolden(t *testing.T) {
 	digits, err := os.ReadFile("testdata/version1.golden")
 	if err != nil {
@@ -31,9 +31,9 @@ func TestGolden(t *testing.T) {
 	}
 	got, err := Decode(then)
 	if diff := cmp.Diff(&want, got); err != nil || diff != "" {
-		t.Errorf("read otherwise than it was: %v %s", err, diff)
+		t.Errorf("the value decodes differently: %v %s", err, diff)
 	}
 	if diff := cmp.Diff(then, Encode(&want)); diff != "" {
-		t.Errorf("written otherwise than it was: %s", diff)
+		t.Errorf("the encoding has changed: %s", diff)
 	}
 }

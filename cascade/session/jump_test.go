@@ -2,8 +2,8 @@ package session
 
 import "testing"
 
-// TestThin: what a record leaves out is what a jump makes anew, so that a thin value jumps to the same.
-func TestThin(t *testing.T) {
+// Minimize omits only what Jump resets, so a minimized and a full value are equal after a jump.
+func TestMinimize(t *testing.T) {
 	value := func() *Participant {
 		p := &Participant{}
 		p.Media.Sent = []SentRTP{{SSRC: 1, Index: 70_000, Window: [8]uint64{7}}}
@@ -11,15 +11,15 @@ func TestThin(t *testing.T) {
 		p.Forwarding.NextTransportSeq = 77
 		return p
 	}
-	thin, full := value(), value()
-	thin.Minimize()
-	if len(Encode(thin)) >= len(Encode(full)) || thin.Media.Sent[0].Window != [8]uint64{} || thin.Forwarding.Slots[0].Rewrite.InSSRC != 0 || thin.Forwarding.NextTransportSeq != 0 {
-		t.Errorf("a thin value is %+v", thin)
+	minimized, full := value(), value()
+	minimized.Minimize()
+	if len(Encode(minimized)) >= len(Encode(full)) || minimized.Media.Sent[0].Window != [8]uint64{} || minimized.Forwarding.Slots[0].Rewrite.InSSRC != 0 || minimized.Forwarding.NextTransportSeq != 0 {
+		t.Errorf("minimized value: %+v", minimized)
 	}
-	thin.Jump()
+	minimized.Jump()
 	full.Jump()
-	if string(Encode(thin)) != string(Encode(full)) {
-		t.Errorf("a thin value jumps to %+v, a full one to %+v", thin, full)
+	if string(Encode(minimized)) != string(Encode(full)) {
+		t.Errorf("after the jump, the minimized value is %+v and the full one %+v", minimized, full)
 	}
 }
 
@@ -32,6 +32,6 @@ func TestTransportNumbersJumpAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got.Jump(); got.Forwarding.SentTransportSeq != 77+JumpRTP {
-		t.Errorf("goes on with %d", got.Forwarding.SentTransportSeq)
+		t.Errorf("SentTransportSeq = %d after the jump", got.Forwarding.SentTransportSeq)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestDeltaMakesTheNextValue of any other, and of one that differs by a few bytes it is short.
-func TestDeltaMakesTheNextValue(t *testing.T) {
+// A delta turns any value into any other.
+func TestDeltaRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		prev := rapid.SliceOfN(rapid.Byte(), 0, 600).Draw(t, "prev")
 		next := rapid.SliceOfN(rapid.Byte(), 0, 600).Draw(t, "next")
@@ -22,20 +22,20 @@ func TestDeltaMakesTheNextValue(t *testing.T) {
 			}
 		}
 		delta := appendDelta(nil, prev, next)
-		got, err := amended(prev, delta, len(next))
+		got, err := applied(prev, delta, len(next))
 		if err != nil || !bytes.Equal(got, next) {
 			t.Fatalf("%x by %x is %x (%v), want %x", prev, delta, got, err, next)
 		}
 		if len(next) > 0 {
-			if _, err := amended(prev, delta, len(next)-1); err == nil {
-				t.Fatal("a value above the limit")
+			if _, err := applied(prev, delta, len(next)-1); err == nil {
+				t.Fatal("accepted a value above the limit")
 			}
 		}
 	})
 }
 
-// TestDeltaIsAsShortAsTheChange: what stays is not sent again, wherever something came, went or became another.
-func TestDeltaIsAsShortAsTheChange(t *testing.T) {
+// Unchanged bytes are not sent again, wherever bytes were inserted, deleted or replaced.
+func TestDeltaSize(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	prev := make([]byte, 20_000)
 	for i := range prev {
@@ -51,59 +51,58 @@ func TestDeltaIsAsShortAsTheChange(t *testing.T) {
 		"window":  append(append(bytes.Clone(prev[:9000]), bytes.Repeat([]byte{0x55}, 64)...), prev[9064:]...),
 	} {
 		delta := appendDelta(nil, prev, next)
-		most := 30
+		limit := 30
 		switch name {
 		case "came":
-			most += 1200
+			limit += 1200
 		case "window":
-			most += 64
+			limit += 64
 		}
-		if got, err := amended(prev, delta, 1<<20); err != nil || !bytes.Equal(got, next) || len(delta) > most {
-			t.Errorf("%s: %d bytes, want at most %d (%v)", name, len(delta), most, err)
+		if got, err := applied(prev, delta, 1<<20); err != nil || !bytes.Equal(got, next) || len(delta) > limit {
+			t.Errorf("%s: %d bytes, want at most %d (%v)", name, len(delta), limit, err)
 		}
 	}
 }
 
-// TestDeltaOfHostileValuesIsCheap: values that are made to be hard to compare are given up on.
+// The search gives up on values that are crafted to be expensive to compare.
 func TestDeltaOfHostileValuesIsCheap(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	prev, next := make([]byte, 1<<20), make([]byte, 1<<20)
 	for i := range prev {
 		prev[i], next[i] = byte(r.Uint32()), byte(r.Uint32())
-		if i%90 < 15 && i >= 90 { // by turns ahead and behind, so that the two never go on together at the same offset
+		if i%90 < 15 && i >= 90 { // alternate offsets, so that the values never match at the same one
 			next[i] = prev[i-30-i/90%2*30]
 		}
 	}
 	if _, rest := appendDeltaWithin(nil, prev, next, maxDeltaCost); rest > 0 || rest < -len(prev) {
-		t.Errorf("%d of %d are left, want all spent and little more", rest, maxDeltaCost)
+		t.Errorf("%d of the budget of %d is left, want it spent and barely exceeded", rest, maxDeltaCost)
 	}
-	if got, err := amended(prev, appendDelta(nil, prev, next), 1<<21); err != nil || !bytes.Equal(got, next) {
-		t.Errorf("the change does not make the value: %v", err)
+	if got, err := applied(prev, appendDelta(nil, prev, next), 1<<21); err != nil || !bytes.Equal(got, next) {
+		t.Errorf("the delta does not produce the value: %v", err)
 	}
 }
 
-// TestDeltaThatDoesNotFit the value is an error, whatever is wrong with it.
-func TestDeltaThatDoesNotFit(t *testing.T) {
+func TestInvalidDelta(t *testing.T) {
 	for name, delta := range map[string][]byte{
-		"copies too much":      {5, 0, 0},
-		"leaves out too much":  {1, 4, 0},
-		"has not what it puts": {4, 0, 1},
-		"ends early":           {3, 0, 0},
-		"is cut off":           {4, 0},
+		"copies too much":          {5, 0, 0},
+		"deletes too much":         {1, 4, 0},
+		"lacks its inserted bytes": {4, 0, 1},
+		"ends early":               {3, 0, 0},
+		"is cut off":               {4, 0},
 	} {
-		if next, err := amended([]byte("prev"), delta, 100); err == nil {
-			t.Errorf("a change that %s makes %q", name, next)
+		if next, err := applied([]byte("prev"), delta, 100); err == nil {
+			t.Errorf("a delta that %s produced %q", name, next)
 		}
 	}
 }
 
-// FuzzAmend: a change that another node sends makes at most as much as it may, or is an error.
-func FuzzAmend(f *testing.F) {
+// A delta from another node yields a value within the limit, or an error.
+func FuzzApplyDelta(f *testing.F) {
 	f.Add([]byte("prev"), appendDelta(nil, []byte("prev"), []byte("prefix")))
 	f.Add([]byte("prev"), []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0, 0})
 	f.Fuzz(func(t *testing.T, prev, delta []byte) {
 		const limit = 1000
-		next, err := amended(prev, delta, limit)
+		next, err := applied(prev, delta, limit)
 		if err == nil && len(next) > limit {
 			t.Fatalf("%d bytes", len(next))
 		}
@@ -113,8 +112,8 @@ func FuzzAmend(f *testing.F) {
 	})
 }
 
-// amended returns the whole value that a delta makes of prev.
-func amended(prev, delta []byte, limit int) ([]byte, error) {
+// applied returns the result of applying a delta to prev.
+func applied(prev, delta []byte, limit int) ([]byte, error) {
 	kept, tail, err := applyDelta(prev, delta, limit)
 	if err != nil {
 		return nil, err

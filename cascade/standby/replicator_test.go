@@ -15,8 +15,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// give brings frames to a keeper and returns its answer, if there is one.
-func give(t interface{ Fatal(...any) }, k *Store, now time.Time, frames []wire.Frame) (answer wire.StandbyAck, due bool) {
+// deliver passes frames to a store and returns its acknowledgement, if any.
+func deliver(t interface{ Fatal(...any) }, k *Store, now time.Time, frames []wire.Frame) (answer wire.StandbyAck, due bool) {
 	for _, f := range frames {
 		switch f := f.(type) {
 		case wire.StandbyRecord:
@@ -33,9 +33,8 @@ func give(t interface{ Fatal(...any) }, k *Store, now time.Time, frames []wire.F
 	return answer, due
 }
 
-// TestCopyIsWhatTheKeeperHas after any frames and answers were lost, and after the keeper has forgotten: at the latest with the third
-// push that nothing happens to.
-func TestCopyIsWhatTheKeeperHas(t *testing.T) {
+// After any loss of frames, acknowledgements or the record, the store has the value by the third undisturbed push.
+func TestReplicationConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
 		c := NewReplicator(token.String())
@@ -52,31 +51,31 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 			case 0: // frames lost
 				undisturbed = 0
 				continue
-			case 1: // forgotten
+			case 1: // the store loses the record
 				k.Delete(nodeA, wire.StandbyDelete{Token: token.String()})
 				undisturbed = 0
 			}
-			answer, due := give(t, k, now, frames)
+			answer, due := deliver(t, k, now, frames)
 			if due && rapid.IntRange(0, 4).Draw(t, "answered") > 0 {
 				if c.HandleAck(answer.Sum) != (answer.Sum == emptyChecksum.add([]byte("value "+value)).sum()) {
-					t.Fatal("the copy is sure of another value")
+					t.Fatal("the replicator considers a different value acknowledged")
 				}
 			}
 		}
-		for range 4 { // one of these is more than unsure away
+		for range 4 { // one of these pushes follows ackTimeout
 			now = now.Add(ackTimeout)
-			if answer, due := give(t, k, now, c.Push(now, NewPrefix(nil), []byte("value "+value+" end"))); due {
+			if answer, due := deliver(t, k, now, c.Push(now, NewPrefix(nil), []byte("value "+value+" end"))); due {
 				c.HandleAck(answer.Sum)
 			}
 		}
 		if got := k.Take(token); string(got) != "value "+value+" end" {
-			t.Fatalf("the keeper has %q, want %q", got, value)
+			t.Fatalf("the store has %q, want %q", got, value)
 		}
 	})
 }
 
-// TestChangesAreAmended once the keeper has said that it has the value, and are whole again when it has it no more.
-func TestChangesAreAmended(t *testing.T) {
+// Changes are sent as deltas once the store has acknowledged the value, and in full after it has lost it.
+func TestChangesAreSentAsDeltas(t *testing.T) {
 	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
 	c := NewReplicator(token.String())
 	long := func(n int) []byte { return fmt.Appendf(nil, "%0100d %d", 0, n) }
@@ -84,7 +83,7 @@ func TestChangesAreAmended(t *testing.T) {
 		now := start.Add(time.Duration(n) * time.Second)
 		value := long(n)
 		switch n {
-		case 3: // it begins anew
+		case 3: // the standby restarts
 			k.Close()
 			value = long(2)
 		case 4:
@@ -103,56 +102,55 @@ func TestChangesAreAmended(t *testing.T) {
 		if got != want || len(frames) > 1 {
 			t.Fatalf("second %d: %q, want %q", n, got, want)
 		}
-		if answer, due := give(t, k, now, frames); due && !c.HandleAck(answer.Sum) {
-			t.Fatalf("second %d: the keeper does not have it", n)
+		if answer, due := deliver(t, k, now, frames); due && !c.HandleAck(answer.Sum) {
+			t.Fatalf("second %d: the store does not have the value", n)
 		}
 	}
 	if frames := c.Push(start.Add(RefreshInterval+5*time.Second), NewPrefix(nil), long(5)); len(frames) != 1 {
-		t.Error("what does not change is not repeated")
+		t.Error("an unchanged value was not refreshed")
 	}
 }
 
-// TestRefusedRecordIsNotPushedEverySecond.
-func TestRefusedRecordIsNotPushedEverySecond(t *testing.T) {
+func TestRefusedRecordBacksOff(t *testing.T) {
 	k := NewStore(Limits{Records: 1})
-	give(t, k, start, NewReplicator(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
+	deliver(t, k, start, NewReplicator(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
 	c := NewReplicator(tokenOf(nodeA, 2).String())
 	pushes := 0
 	for n := range 180 {
 		now := start.Add(time.Duration(n) * time.Second)
 		frames := c.Push(now, NewPrefix(nil), fmt.Appendf(nil, "value %d", n))
 		pushes += len(frames)
-		if answer, due := give(t, k, now, frames); due && c.HandleAck(answer.Sum) {
-			t.Fatal("it was kept")
+		if answer, due := deliver(t, k, now, frames); due && c.HandleAck(answer.Sum) {
+			t.Fatal("the full store accepted the record")
 		}
 	}
 	if pushes != 3 {
 		t.Errorf("%d pushes in three minutes, want 3", pushes)
 	}
 	if !c.Overdue(start.Add(time.Minute)) {
-		t.Error("what is refused is waited for")
+		t.Error("a refused record is not overdue")
 	}
 }
 
-// TestRefusedRecordIsTheLast that was pushed, when there is room for it again.
-func TestRefusedRecordIsTheLast(t *testing.T) {
+// Once the store has space, it gets the last value pushed.
+func TestRetrySendsLatestValue(t *testing.T) {
 	full, free := NewStore(Limits{Records: 1}), NewStore(Limits{})
-	give(t, full, start, NewReplicator(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
+	deliver(t, full, start, NewReplicator(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
 	token := tokenOf(nodeA, 2)
 	c := NewReplicator(token.String())
-	answer, _ := give(t, full, start, c.Push(start, NewPrefix(nil), []byte("old")))
+	answer, _ := deliver(t, full, start, c.Push(start, NewPrefix(nil), []byte("old")))
 	c.HandleAck(answer.Sum)
 	c.Push(start.Add(time.Second), NewPrefix(nil), []byte("new"))
 	if c.Due(start.Add(refusalBackoff-1)) || !c.Due(start.Add(refusalBackoff)) {
-		t.Error("it is not tried again when it is time")
+		t.Error("the retry is not due after refusalBackoff")
 	}
-	give(t, free, start.Add(refusalBackoff), c.Refresh(start.Add(refusalBackoff)))
+	deliver(t, free, start.Add(refusalBackoff), c.Refresh(start.Add(refusalBackoff)))
 	if got := free.Take(token); string(got) != "new" {
-		t.Errorf("kept is %q", got)
+		t.Errorf("the store has %q", got)
 	}
 }
 
-// TestSilentStandby is of a build that does not answer: it is sent all of it, and not waited for.
+// A standby whose release sends no acknowledgements gets full values, and becomes overdue.
 func TestSilentStandby(t *testing.T) {
 	c := NewReplicator(tokenOf(nodeA, 1).String())
 	for n := range 10 {
@@ -168,8 +166,8 @@ func TestSilentStandby(t *testing.T) {
 	}
 }
 
-// TestUnansweredValueIsSentAgain, although it has not changed, before it would be repeated.
-func TestUnansweredValueIsSentAgain(t *testing.T) {
+// An unacknowledged value is retransmitted before its refresh is due, even if unchanged.
+func TestUnackedValueIsRetransmitted(t *testing.T) {
 	c := NewReplicator(tokenOf(nodeA, 1).String())
 	for after, want := range map[time.Duration]int{ackTimeout - time.Second: 0, ackTimeout: 1} {
 		c.Wipe()
@@ -180,9 +178,8 @@ func TestUnansweredValueIsSentAgain(t *testing.T) {
 	}
 }
 
-// TestSecondOfAMeeting: what a second changes of a participant who talks with nine others is told in less than 100 bytes and 50 for
-// each stream.
-func TestSecondOfAMeeting(t *testing.T) {
+// One second of changes to a participant with nine peers takes at most 100 bytes plus 50 per stream.
+func TestDeltaSizeInAMeeting(t *testing.T) {
 	p := &session.Participant{Room: "room@conference.example.org", Endpoint: "0123abcd"}
 	p.Media.DTLS = make([]byte, 800)
 	p.Occupancy.Presence = make([]byte, 2000)
@@ -209,7 +206,7 @@ func TestSecondOfAMeeting(t *testing.T) {
 			t.Fatalf("%d frames", len(frames))
 		}
 		size = len(wire.Append(nil, frames[0], wire.Version))
-		answer, _ := give(t, k, now, frames)
+		answer, _ := deliver(t, k, now, frames)
 		c.HandleAck(answer.Sum)
 		t.Logf("second %d: %d bytes of %d", n, size, all)
 		for i := range p.Media.Sent {
@@ -229,14 +226,13 @@ func TestSecondOfAMeeting(t *testing.T) {
 			p.Media.ReceivedRTCP[i].Index += 5
 		}
 	}
-	if most := 100 + 50*len(p.Media.Sent); size > most {
-		t.Errorf("a second takes %d bytes, want at most %d", size, most)
+	if limit := 100 + 50*len(p.Media.Sent); size > limit {
+		t.Errorf("a second takes %d bytes, want at most %d", size, limit)
 	}
 }
 
-// TestLateRefusalOfAChange: a standby that had lost the record says so when all of it is already on its way. It has it then, and is
-// told of what changes after that.
-func TestLateRefusalOfAChange(t *testing.T) {
+// A standby that lost the record refuses a delta while the full value is already in flight. It must still receive later changes.
+func TestLateRefusalOfADelta(t *testing.T) {
 	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
 	c := NewReplicator(token.String())
 	second := func(n int) (time.Time, []byte) {
@@ -244,23 +240,23 @@ func TestLateRefusalOfAChange(t *testing.T) {
 	}
 	push := func(n int) (wire.StandbyAck, bool) {
 		now, value := second(n)
-		return give(t, k, now, c.Push(now, NewPrefix(nil), value))
+		return deliver(t, k, now, c.Push(now, NewPrefix(nil), value))
 	}
 	answer, _ := push(0)
 	c.HandleAck(answer.Sum)
 	k.Delete(nodeA, wire.StandbyDelete{Token: token.String()})
-	refusal, _ := push(1) // a change
-	answer, _ = push(2)   // the answer is not there yet: all of it
+	refusal, _ := push(1) // a delta
+	answer, _ = push(2)   // not acknowledged yet, so the full value
 	if refusal.Sum != 0 || answer.Sum == 0 {
 		t.Fatalf("answers %v, %v", refusal, answer)
 	}
 	c.HandleAck(refusal.Sum)
 	if !c.HandleAck(answer.Sum) {
-		t.Fatal("the keeper does not have it")
+		t.Fatal("the store does not have the value")
 	}
 	push(3)
 	if _, want := second(3); string(k.Take(token)) != string(want) {
-		t.Error("what changed is not pushed")
+		t.Error("a later change was not pushed")
 	}
 }
 
@@ -282,18 +278,18 @@ func TestPrefixedValueArrivesWhole(t *testing.T) {
 			parts[1] = append(parts[1], 1) // a value is never empty
 			frames := c.Push(now, NewPrefix(parts[0]), parts[1])
 			if rapid.Bool().Draw(t, "repeated") {
-				answer, _ := give(t, k, now, frames)
+				answer, _ := deliver(t, k, now, frames)
 				c.HandleAck(answer.Sum)
 				frames = c.Refresh(now)
 			}
-			answer, _ := give(t, k, now, frames)
+			answer, _ := deliver(t, k, now, frames)
 			want, h := slices.Concat(parts[0], parts[1]), fnv.New64a()
 			h.Write(want)
 			if !bytes.Equal(k.Peek(token), want) || answer.Sum != h.Sum64() || !c.HandleAck(answer.Sum) {
-				t.Fatalf("the keeper has %q with sum %x, want %q with %x", k.Peek(token), answer.Sum, want, h.Sum64())
+				t.Fatalf("the store has %q with sum %x, want %q with %x", k.Peek(token), answer.Sum, want, h.Sum64())
 			}
 			if _, size := k.Len(); size != len(want) {
-				t.Fatalf("the keeper counts %d bytes of %d", size, len(want))
+				t.Fatalf("the store counts %d bytes of %d", size, len(want))
 			}
 		}
 	})
@@ -305,7 +301,7 @@ func TestUnchangedPrefixIsNotReadAgain(t *testing.T) {
 	c, prefix := NewReplicator(token.String()), NewPrefix(bytes.Repeat([]byte("occupant"), 1000))
 	for n := range 5 {
 		now := start.Add(time.Duration(n) * time.Second)
-		answer, _ := give(t, k, now, c.Push(now, prefix, fmt.Appendf(nil, "counter %d", n)))
+		answer, _ := deliver(t, k, now, c.Push(now, prefix, fmt.Appendf(nil, "counter %d", n)))
 		if !c.HandleAck(answer.Sum) {
 			t.Fatalf("second %d: the checksums differ", n)
 		}

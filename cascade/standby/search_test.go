@@ -13,21 +13,21 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// world is a cluster as a search sees it: who is dead, who has the session, who points where, who keeps a record of whom.
+// world models a cluster for a search: its dead nodes, the holder, redirects and standby records.
 type world struct {
-	token  session.Token
-	nodes  []identity.Name
-	dead   map[identity.Name]bool
-	slow   map[identity.Name]bool // does not answer
-	holder identity.Name
-	trail  map[identity.Name]identity.Name
-	record map[identity.Name]identity.Name // standby to holder
+	token     session.Token
+	nodes     []identity.Name
+	dead      map[identity.Name]bool
+	slow      map[identity.Name]bool // does not answer
+	holder    identity.Name
+	redirects map[identity.Name]identity.Name
+	record    map[identity.Name]identity.Name // standby to holder
 }
 
 func newWorld(nodes ...identity.Name) *world {
 	return &world{
 		token: tokenOf(nodeA, 1), nodes: nodes, dead: make(map[identity.Name]bool), slow: make(map[identity.Name]bool),
-		trail: make(map[identity.Name]identity.Name), record: make(map[identity.Name]identity.Name),
+		redirects: make(map[identity.Name]identity.Name), record: make(map[identity.Name]identity.Name),
 	}
 }
 
@@ -36,19 +36,19 @@ func (w *world) view() View {
 	return View{Alive: alive, Standbys: alive}
 }
 
-// keepAs makes the record where the holder pushes it.
-func (w *world) keepAs(holder identity.Name) identity.Name {
+// storeRecord places a record at the holder's standby.
+func (w *world) storeRecord(holder identity.Name) identity.Name {
 	at := Choose(w.token.Address, w.view().Standbys, []identity.Name{holder})[0]
 	w.record[at] = holder
 	return at
 }
 
-// answer is what a node says, as its driver does.
+// answer returns the reply that a node's driver would send.
 func (w *world) answer(n identity.Name, without []identity.Name) (wire.SessionCode, identity.Name) {
 	if n == w.holder {
 		return wire.SessionSent, ""
 	}
-	if to := w.trail[n]; to != "" && !slices.Contains(without, to) {
+	if to := w.redirects[n]; to != "" && !slices.Contains(without, to) {
 		return wire.SessionRedirect, to
 	}
 	if holder := w.record[n]; holder != "" {
@@ -60,7 +60,7 @@ func (w *world) answer(n identity.Name, without []identity.Name) (wire.SessionCo
 	return wire.SessionUnknown, ""
 }
 
-// run searches from a node and returns what came out, how long it took, and who was asked.
+// run searches from a node, and returns the result, the duration and the queried nodes.
 func (w *world) run(t interface{ Fatalf(string, ...any) }, from identity.Name) (State, time.Duration, []identity.Name) {
 	s := NewSearch(from, w.token)
 	now := start
@@ -76,7 +76,7 @@ func (w *world) run(t interface{ Fatalf(string, ...any) }, from identity.Name) (
 		}
 		asked = append(asked, ask)
 		if w.dead[ask] {
-			t.Fatalf("asks %s, which is dead", ask)
+			t.Fatalf("queried %s, which is dead", ask)
 		}
 		if w.slow[ask] {
 			continue
@@ -85,7 +85,7 @@ func (w *world) run(t interface{ Fatalf(string, ...any) }, from identity.Name) (
 		code, at := w.answer(ask, s.Excluded())
 		s.HandleReply(ask, code, at)
 	}
-	t.Fatalf("no end: %v", asked)
+	t.Fatalf("the search does not end: %v", asked)
 	return 0, 0, nil
 }
 
@@ -96,30 +96,30 @@ func TestSearch(t *testing.T) {
 		within  time.Duration
 	}{
 		"with its first holder": {func(w *world) { w.holder = nodeA }, Local, 20 * time.Millisecond},
-		"moved":                 {func(w *world) { w.holder, w.trail[nodeA] = nodeB, nodeB }, Local, 30 * time.Millisecond},
+		"moved":                 {func(w *world) { w.holder, w.redirects[nodeA] = nodeB, nodeB }, Local, 30 * time.Millisecond},
 		"moved twice": {func(w *world) {
-			w.holder, w.trail[nodeA], w.trail[nodeB] = nodeD, nodeB, nodeD
+			w.holder, w.redirects[nodeA], w.redirects[nodeB] = nodeD, nodeB, nodeD
 		}, Local, 40 * time.Millisecond},
-		"holder dead":            {func(w *world) { w.keepAs(nodeA); w.dead[nodeA] = true }, Found, 30 * time.Millisecond},
-		"holder does not answer": {func(w *world) { w.keepAs(nodeA); w.slow[nodeA] = true }, Found, queryTimeout + 40*time.Millisecond},
-		"holder began anew":      {func(w *world) { w.keepAs(nodeA) }, Found, 50 * time.Millisecond},
+		"holder dead":            {func(w *world) { w.storeRecord(nodeA); w.dead[nodeA] = true }, Found, 30 * time.Millisecond},
+		"holder does not answer": {func(w *world) { w.storeRecord(nodeA); w.slow[nodeA] = true }, Found, queryTimeout + 40*time.Millisecond},
+		"holder restarted":       {func(w *world) { w.storeRecord(nodeA) }, Found, 50 * time.Millisecond},
 		"moved, then its holder died": {func(w *world) {
-			w.keepAs(nodeB)
-			w.trail[nodeA], w.dead[nodeB] = nodeB, true
+			w.storeRecord(nodeB)
+			w.redirects[nodeA], w.dead[nodeB] = nodeB, true
 		}, Found, 40 * time.Millisecond},
-		"moved, and its maker is gone": {func(w *world) {
-			w.keepAs(nodeB)
+		"moved, and its issuer is gone": {func(w *world) {
+			w.storeRecord(nodeB)
 			w.holder, w.dead[nodeA] = nodeB, true
 		}, Local, 40 * time.Millisecond},
-		"nobody keeps it":     {func(w *world) { w.dead[nodeA] = true }, Unknown, 40 * time.Millisecond},
-		"nobody has it":       {func(*world) {}, Unknown, 50 * time.Millisecond},
-		"pointed in a circle": {func(w *world) { w.trail[nodeA], w.trail[nodeB] = nodeB, nodeA }, Unknown, 100 * time.Millisecond},
+		"no record":     {func(w *world) { w.dead[nodeA] = true }, Unknown, 40 * time.Millisecond},
+		"nobody has it": {func(*world) {}, Unknown, 50 * time.Millisecond},
+		"redirect loop": {func(w *world) { w.redirects[nodeA], w.redirects[nodeB] = nodeB, nodeA }, Unknown, 100 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, from := range []identity.Name{nodeC, nodeD, nodeB} {
 				w := newWorld(nodeA, nodeB, nodeC, nodeD)
 				c.arrange(w)
-				if w.dead[from] || w.holder == from || w.trail[from] != "" {
+				if w.dead[from] || w.holder == from || w.redirects[from] != "" {
 					continue
 				}
 				got, took, asked := w.run(t, from)
@@ -131,7 +131,7 @@ func TestSearch(t *testing.T) {
 	}
 }
 
-// TestSearchAwaitsARecordFromANodeThatSeemsDead: a standby gives its record away only once.
+// A standby hands out its record only once.
 func TestSearchAwaitsARecordFromANodeThatSeemsDead(t *testing.T) {
 	w := newWorld(nodeA, nodeB)
 	s := NewSearch(nodeA, w.token)
@@ -148,7 +148,6 @@ func TestSearchAwaitsARecordFromANodeThatSeemsDead(t *testing.T) {
 	}
 }
 
-// TestSearchEnds: only the ends of it matter that say more than "ask somebody else".
 func TestLocatorGivesUpOnlyDeadNodes(t *testing.T) {
 	for dead, want := range map[identity.Name][]identity.Name{"": nil, nodeA: {nodeA}} {
 		w := newWorld(nodeA, nodeB, nodeC)
@@ -175,7 +174,7 @@ func TestSearchEnds(t *testing.T) {
 	s.Next(start, view)
 	s.HandleReply(nodeB, wire.SessionRefused, "") // not awaited
 	if s.State() != Searching {
-		t.Error("an answer counts that was not asked for")
+		t.Error("an unsolicited reply was accepted")
 	}
 	s.HandleReply(nodeA, wire.SessionRefused, "")
 	if s.State() != Refused {
@@ -186,13 +185,13 @@ func TestSearchEnds(t *testing.T) {
 	s.Next(start, view)
 	s.HandleReply(nodeB, wire.SessionUnknown, "")
 	s.Next(start, view)
-	s.HandleReply(nodeA, wire.SessionRedirect, nodeB) // it came while the question was on its way
+	s.HandleReply(nodeA, wire.SessionRedirect, nodeB) // the session arrived while the query was in flight
 	if s.State() != Local {
-		t.Errorf("a session that has just come is %d", s.State())
+		t.Errorf("state %d for a session that has just arrived", s.State())
 	}
 }
 
-// TestSearchAlwaysEnds in a cluster that points anywhere and dies meanwhile, after a bounded number of questions and waits.
+// With arbitrary redirects and failures, a search ends after a bounded number of queries and timeouts.
 func TestSearchAlwaysEnds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var nodes []identity.Name
@@ -203,7 +202,7 @@ func TestSearchAlwaysEnds(t *testing.T) {
 		w.token = tokenOf(nodes[0], 1)
 		some := func(what string) identity.Name { return rapid.SampledFrom(nodes).Draw(t, what) }
 		for range rapid.IntRange(0, 5).Draw(t, "pointers") {
-			w.trail[some("from")] = some("to")
+			w.redirects[some("from")] = some("to")
 		}
 		for range rapid.IntRange(0, 3).Draw(t, "records") {
 			w.record[some("standby")] = some("holder")

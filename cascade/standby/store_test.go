@@ -24,7 +24,7 @@ const (
 
 var start = time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC)
 
-// tokenOf returns the nth token that a node made.
+// tokenOf returns the nth token issued by a node.
 func tokenOf(node identity.Name, n int) session.Token {
 	t, ok := session.ParseToken(fmt.Sprintf("%s-%016d%032d", node, n, n+1000))
 	if !ok {
@@ -33,12 +33,11 @@ func tokenOf(node identity.Name, n int) session.Token {
 	return t
 }
 
-func whole(t session.Token, value string) wire.StandbyRecord {
+func singlePart(t session.Token, value string) wire.StandbyRecord {
 	return wire.StandbyRecord{Token: t.String(), Parts: 1, Value: []byte(value)}
 }
 
-// kept gives a record to the keeper.
-func kept(k *Store, now time.Time, from identity.Name, f wire.StandbyRecord) error {
+func put(k *Store, now time.Time, from identity.Name, f wire.StandbyRecord) error {
 	_, _, err := k.Put(now, from, f)
 	return err
 }
@@ -54,21 +53,21 @@ func TestRecordIsFoundAndTakenOnce(t *testing.T) {
 	k := NewStore(Limits{})
 	token := tokenOf(nodeA, 1)
 	first := []byte("first")
-	if err := kept(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: first}); err != nil {
+	if err := put(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: first}); err != nil {
 		t.Fatal(err)
 	}
 	second := []byte("second")
-	if err := kept(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: second}); err != nil {
+	if err := put(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: second}); err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(first, make([]byte, len(first))) {
-		t.Error("the value that was replaced is still there")
+		t.Error("the replaced value was not wiped")
 	}
-	if holder, known, proven := k.Find(token); holder != nodeA || !known || !proven {
-		t.Errorf("found %s %v %v", holder, known, proven)
+	if holder, known, authentic := k.Find(token); holder != nodeA || !known || !authentic {
+		t.Errorf("found %s %v %v", holder, known, authentic)
 	}
-	if _, known, proven := k.Find(forged(token)); !known || proven {
-		t.Errorf("a forged token: known %v, proven %v", known, proven)
+	if _, known, authentic := k.Find(forged(token)); !known || authentic {
+		t.Errorf("a forged token: known %v, proven %v", known, authentic)
 	}
 	if k.Take(forged(token)) != nil {
 		t.Error("a forged token takes the record")
@@ -77,7 +76,7 @@ func TestRecordIsFoundAndTakenOnce(t *testing.T) {
 		t.Errorf("took %q", v)
 	}
 	if !bytes.Equal(second, make([]byte, len(second))) {
-		t.Error("the value that was taken is still there")
+		t.Error("the taken value was not wiped")
 	}
 	if k.Take(token) != nil {
 		t.Error("taken twice")
@@ -92,7 +91,7 @@ func TestRecordComesInParts(t *testing.T) {
 	token := tokenOf(nodeA, 1)
 	part := func(i, of uint16, value string) {
 		t.Helper()
-		if err := kept(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Part: i, Parts: of, Value: []byte(value)}); err != nil {
+		if err := put(k, start, nodeA, wire.StandbyRecord{Token: token.String(), Part: i, Parts: of, Value: []byte(value)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -111,7 +110,7 @@ func TestRecordComesInParts(t *testing.T) {
 func TestRecordEnds(t *testing.T) {
 	k := NewStore(Limits{})
 	for i := range 3 {
-		if err := kept(k, start, nodeA, whole(tokenOf(nodeA, i), "v")); err != nil {
+		if err := put(k, start, nodeA, singlePart(tokenOf(nodeA, i), "v")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -119,13 +118,13 @@ func TestRecordEnds(t *testing.T) {
 	k.Delete(nodeA, wire.StandbyDelete{Token: forged(tokenOf(nodeA, 0)).String()})
 	k.Delete(nodeA, wire.StandbyDelete{Token: "nonsense"})
 	if n, _ := k.Len(); n != 3 {
-		t.Errorf("%d records: somebody else's word counted", n)
+		t.Errorf("%d records: an unauthorised delete took effect", n)
 	}
 	k.Delete(nodeA, wire.StandbyDelete{Token: tokenOf(nodeA, 0).String()})
-	_ = kept(k, start.Add(RefreshInterval), nodeA, whole(tokenOf(nodeA, 1), "w"))
+	_ = put(k, start.Add(RefreshInterval), nodeA, singlePart(tokenOf(nodeA, 1), "w"))
 	k.Tick(start.Add(recordTTL), nobody)
 	if n, _ := k.Len(); n != 1 {
-		t.Errorf("%d records are left, want the one that was repeated", n)
+		t.Errorf("%d records are left, want the refreshed one", n)
 	}
 	k.Close()
 	if n, b := k.Len(); n != 0 || b != 0 || len(k.perHolder) != 0 {
@@ -136,11 +135,11 @@ func TestRecordEnds(t *testing.T) {
 func TestRecordMovesWithItsHolder(t *testing.T) {
 	k := NewStore(Limits{})
 	token := tokenOf(nodeA, 1)
-	_ = kept(k, start, nodeA, whole(token, "old"))
-	if kept(k, start, nodeB, whole(forged(token), "forged")) == nil {
-		t.Error("another session takes the place of one")
+	_ = put(k, start, nodeA, singlePart(token, "old"))
+	if put(k, start, nodeB, singlePart(forged(token), "forged")) == nil {
+		t.Error("another session replaced the record")
 	}
-	_ = kept(k, start, nodeB, whole(token, "new"))
+	_ = put(k, start, nodeB, singlePart(token, "new"))
 	k.Delete(nodeA, wire.StandbyDelete{Token: token.String()}) // late
 	if holder, _, _ := k.Find(token); holder != nodeB {
 		t.Errorf("its holder is %q", holder)
@@ -150,8 +149,8 @@ func TestRecordMovesWithItsHolder(t *testing.T) {
 	}
 }
 
-// TestKeeperIsBounded: whatever is pushed, no holder has more than its share, all have no more than all, and the books are right.
-func TestKeeperIsBounded(t *testing.T) {
+// Whatever is pushed, the limits per holder and in total hold, and the accounting is exact.
+func TestStoreIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limits := Limits{RecordsPerHolder: 3, BytesPerHolder: 40, Records: 5, Bytes: 60}
 		k := NewStore(limits)
@@ -159,10 +158,10 @@ func TestKeeperIsBounded(t *testing.T) {
 		nodes := []identity.Name{nodeA, nodeB, nodeC}
 		t.Repeat(map[string]func(*rapid.T){
 			"keep": func(t *rapid.T) {
-				f := whole(tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token")), strings.Repeat("v", rapid.IntRange(0, 30).Draw(t, "bytes")))
+				f := singlePart(tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token")), strings.Repeat("v", rapid.IntRange(0, 30).Draw(t, "bytes")))
 				f.Parts = rapid.Uint16Range(1, 3).Draw(t, "parts")
 				f.Part = rapid.Uint16Range(0, f.Parts-1).Draw(t, "part")
-				if err := kept(k, now, rapid.SampledFrom(nodes).Draw(t, "from"), f); err != nil && !errors.Is(err, ErrFull) {
+				if err := put(k, now, rapid.SampledFrom(nodes).Draw(t, "from"), f); err != nil && !errors.Is(err, ErrFull) {
 					t.Fatal(err)
 				}
 			},
@@ -203,15 +202,14 @@ func TestKeeperIsBounded(t *testing.T) {
 	})
 }
 
-// TestAmend: a change counts from the holder that knows the token, of the value that is kept; the books are right; and a holder that
-// has all that it may leave here is refused more.
-func TestAmend(t *testing.T) {
+// A delta applies only if its holder, token and base match. The accounting stays exact, and the holder's limit applies.
+func TestApplyDelta(t *testing.T) {
 	token := tokenOf(nodeA, 1)
 	change := func(base, next string) wire.StandbyDelta {
 		return wire.StandbyDelta{Token: token.String(), Base: emptyChecksum.add([]byte(base)).sum(), Delta: appendDelta(nil, []byte(base), []byte(next))}
 	}
 	k := NewStore(Limits{BytesPerHolder: 10})
-	_ = kept(k, start, nodeA, whole(token, "value"))
+	_ = put(k, start, nodeA, singlePart(token, "value"))
 	other := change("value", "stolen")
 	other.Token = forged(token).String()
 	for name, c := range map[string]struct {
@@ -240,11 +238,11 @@ func TestAmend(t *testing.T) {
 	}
 }
 
-// TestStaleRecordIsNotGoneOnWith: a holder that lives and cannot say what has changed uses numbers that a jump does not reach.
-func TestStaleRecordIsNotGoneOnWith(t *testing.T) {
+// A live holder that cannot refresh its record advances its counters beyond the reach of a jump.
+func TestStaleRecordExpires(t *testing.T) {
 	k := NewStore(Limits{})
 	for n, holder := range []identity.Name{nodeA, nodeB} {
-		_ = kept(k, start, holder, whole(tokenOf(nodeA, n), "v"))
+		_ = put(k, start, holder, singlePart(tokenOf(nodeA, n), "v"))
 	}
 	lives := func(n identity.Name) bool { return n == nodeA }
 	k.Tick(start.Add(maxRecordAge-time.Second), lives)
@@ -253,32 +251,32 @@ func TestStaleRecordIsNotGoneOnWith(t *testing.T) {
 	}
 	k.Tick(start.Add(maxRecordAge), lives)
 	if _, known, _ := k.Find(tokenOf(nodeA, 0)); known {
-		t.Error("the record of a holder that lives and does not say more is kept")
+		t.Error("the stale record of a live holder was kept")
 	}
 	if _, known, _ := k.Find(tokenOf(nodeA, 1)); !known {
 		t.Error("the record of a dead holder is not kept")
 	}
 }
 
-func TestTrail(t *testing.T) {
-	trail := NewRedirects()
-	trail.Set("first", nodeA)
-	trail.Set("first", nodeB)
+func TestRedirects(t *testing.T) {
+	redirects := NewRedirects()
+	redirects.Set("first", nodeA)
+	redirects.Set("first", nodeB)
 	for i := range maxRedirects - 1 {
-		trail.Set(fmt.Sprint(i), nodeC)
+		redirects.Set(fmt.Sprint(i), nodeC)
 	}
-	if got := trail.Lookup("first"); got != nodeB {
+	if got := redirects.Lookup("first"); got != nodeB {
 		t.Errorf("first went to %q", got)
 	}
-	trail.Set("one more", nodeC)
-	if got := trail.Lookup("first"); got != "" || len(trail.to) != maxRedirects || len(trail.order) != maxRedirects {
-		t.Errorf("first went to %q, %d are known", got, len(trail.to))
+	redirects.Set("one more", nodeC)
+	if got := redirects.Lookup("first"); got != "" || len(redirects.to) != maxRedirects || len(redirects.order) != maxRedirects {
+		t.Errorf("first went to %q, %d are known", got, len(redirects.to))
 	}
-	trail.Clear("one more")
-	if got := trail.Lookup("one more"); got != "" {
-		t.Errorf("who is back went to %q", got)
+	redirects.Clear("one more")
+	if got := redirects.Lookup("one more"); got != "" {
+		t.Errorf("a cleared session redirects to %q", got)
 	}
-	if got := trail.Lookup("never here"); got != "" {
-		t.Errorf("who was never here went to %q", got)
+	if got := redirects.Lookup("never here"); got != "" {
+		t.Errorf("an unknown session redirects to %q", got)
 	}
 }

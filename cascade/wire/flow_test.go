@@ -14,12 +14,12 @@ func TestFlowRoundTrip(t *testing.T) {
 		packet := rapid.SliceOfN(rapid.Byte(), 1, 20).Draw(t, "packet")
 		got, rest, err := ParseFlow(append(AppendFlow(nil, want), packet...))
 		if err != nil || got != want || !bytes.Equal(rest, packet) {
-			t.Fatalf("%+v is %+v, %x is %x, %v", want, got, packet, rest, err)
+			t.Fatalf("flow %+v parsed as %+v, packet %x as %x, error %v", want, got, packet, rest, err)
 		}
 	})
 }
 
-func TestFlowOnTheWire(t *testing.T) {
+func TestFlowEncoding(t *testing.T) {
 	for _, c := range []struct {
 		flow Flow
 		want string
@@ -36,19 +36,19 @@ func TestFlowOnTheWire(t *testing.T) {
 		{Flow{1<<32 - 1, 7, true}, "c000000fffffffff"},
 	} {
 		if got := hex.EncodeToString(AppendFlow(nil, c.flow)); got != c.want {
-			t.Errorf("%+v is written %s, want %s", c.flow, got, c.want)
+			t.Errorf("%+v encodes to %s, want %s", c.flow, got, c.want)
 		}
 	}
 }
 
-func TestFlowRefused(t *testing.T) {
+func TestParseFlowRejects(t *testing.T) {
 	for _, in := range []string{"", "00", "40", "4001", "c0000000000000", "c000001000000000ff", "ffffffffffffffffff"} {
 		b, err := hex.DecodeString(in)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if f, packet, err := ParseFlow(b); err == nil {
-			t.Errorf("%s is %+v and %x", in, f, packet)
+			t.Errorf("%s parsed as %+v and %x, want an error", in, f, packet)
 		}
 	}
 }

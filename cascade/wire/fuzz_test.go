@@ -14,7 +14,7 @@ func FuzzParseVersion1(f *testing.F) { fuzzParse(f, 1) }
 
 func FuzzParseVersion2(f *testing.F) { fuzzParse(f, 2) }
 
-// fuzzParse checks that what is read can be written, that both are the same value, and that there is no second encoding.
+// fuzzParse checks that every parsed frame can be encoded again, to the same value and with a single encoding.
 func fuzzParse(f *testing.F, version uint16) {
 	for _, s := range samples() {
 		f.Add(Append(nil, s, version))
@@ -26,10 +26,10 @@ func fuzzParse(f *testing.F, version uint16) {
 		}
 		again := Append(nil, frame, version)
 		if len(again) == 0 {
-			t.Fatalf("read, but not written: %+v: %v", frame, Valid(frame))
+			t.Fatalf("parsed, but cannot be encoded: %+v: %v", frame, Valid(frame))
 		}
 		if _, hello := frame.(Hello); len(again) > len(b) && !hello {
-			t.Fatalf("%d bytes are read from %d: %+v", len(again), len(b), frame)
+			t.Fatalf("re-encoded to %d bytes from %d: %+v", len(again), len(b), frame)
 		}
 		back, err := Parse(again, version)
 		if err != nil {
@@ -50,7 +50,7 @@ func fuzzParse(f *testing.F, version uint16) {
 	})
 }
 
-func FuzzParseHeader(f *testing.F) {
+func FuzzParseRoomState(f *testing.F) {
 	for _, s := range samples() {
 		if r, ok := s.(Replica); ok {
 			if m, ok := r.Message.(room.State); ok {

@@ -24,13 +24,13 @@ func each(t *testing.T, f func(t *testing.T, draw func(*rapid.T) Frame)) {
 			continue
 		}
 		t.Run(reflect.TypeOf(blank).Name(), func(t *testing.T) {
-			f(t, func(rt *rapid.T) Frame { return mend(rt, drawAs(rt, blank)) })
+			f(t, func(rt *rapid.T) Frame { return constrain(rt, drawAs(rt, blank)) })
 		})
 	}
 	for _, blank := range messages {
 		t.Run("Replica"+reflect.TypeOf(blank).Name(), func(t *testing.T) {
 			f(t, func(rt *rapid.T) Frame {
-				return Replica{Room: drawRoom(rt), Message: mendMessage(rt, drawAs(rt, blank))}
+				return Replica{Room: drawRoom(rt), Message: constrainMessage(rt, drawAs(rt, blank))}
 			})
 		})
 	}
@@ -55,7 +55,7 @@ func drawEndpoint(t *rapid.T) room.EndpointID {
 	return room.EndpointID(fmt.Sprintf("%08x", rapid.Uint32().Draw(t, "endpoint")))
 }
 
-// fill draws a value for every field by reflection, so that a field forgotten by a layout is found.
+// fill generates every field by reflection, which finds a field that a layout omits.
 func fill(t *rapid.T, v reflect.Value, path string) {
 	switch v.Interface().(type) {
 	case identity.Name:
@@ -142,8 +142,8 @@ func fill(t *rapid.T, v reflect.Value, path string) {
 	}
 }
 
-// mend brings what was drawn field by field within the rules that bind fields to each other.
-func mend(t *rapid.T, f Frame) Frame {
+// constrain makes independently generated fields satisfy the rules between them.
+func constrain(t *rapid.T, f Frame) Frame {
 	switch f := f.(type) {
 	case Hello:
 		f.Oldest = max(f.Oldest, 1)
@@ -292,7 +292,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case SessionReply:
 		f.Code = SessionCode(rapid.IntRange(int(SessionUnknown), int(SessionReleased)).Draw(t, "code"))
-		f.Part, f.Parts = drawPiece(t)
+		f.Part, f.Parts = drawValuePart(t)
 		if f.Code != SessionRecord && f.Code != SessionReleased {
 			f.Part, f.Parts, f.Value = 0, 1, nil
 		}
@@ -302,7 +302,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case StandbyRecord:
 		f.Token += "t"
-		f.Part, f.Parts = drawPiece(t)
+		f.Part, f.Parts = drawValuePart(t)
 		return f
 	case StandbyDelete:
 		f.Token += "t"
@@ -365,7 +365,7 @@ func mend(t *rapid.T, f Frame) Frame {
 	return nil
 }
 
-// drawHeights draws some below the greatest.
+// drawHeights generates descending heights, starting with greatest.
 func drawHeights(t *rapid.T, greatest int) []int {
 	var all []int
 	for h := greatest; h > 0 && len(all) < maxHeights && rapid.Bool().Draw(t, "one more"); h /= 2 {
@@ -374,7 +374,7 @@ func drawHeights(t *rapid.T, greatest int) []int {
 	return all
 }
 
-func mendMessage(t *rapid.T, m room.Message) room.Message {
+func constrainMessage(t *rapid.T, m room.Message) room.Message {
 	switch m := m.(type) {
 	case room.Digest:
 		m.Sum = max(m.Sum, 1)
@@ -415,7 +415,7 @@ func drawPart(t *rapid.T) (part, parts uint16) {
 	return rapid.Uint16Range(0, parts-1).Draw(t, "part"), parts
 }
 
-func drawPiece(t *rapid.T) (part, parts uint16) {
+func drawValuePart(t *rapid.T) (part, parts uint16) {
 	parts = rapid.Uint16Range(1, MaxValueParts).Draw(t, "parts")
 	return rapid.Uint16Range(0, parts-1).Draw(t, "part"), parts
 }

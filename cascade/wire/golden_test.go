@@ -20,13 +20,12 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden file of the newest version, which must not have been released")
 
-// addresses says when two addresses are the same.
 var addresses = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 
-// samples are one frame of every type with every field set, and one of every message and step.
+// samples returns one frame of every type with every field set, and one of every message and operation.
 func samples() []Frame { return samplesOf(Version) }
 
-// samplesOf leaves out the types of frames that came after a version.
+// samplesOf omits the frame types that are newer than a version.
 func samplesOf(version uint16) []Frame {
 	if version < 5 {
 		return firstSamples()
@@ -188,13 +187,12 @@ func TestGolden(t *testing.T) {
 			want := as(version, samples()[i])
 			got, err := Parse(b, version)
 			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), addresses); err != nil || diff != "" {
-				t.Errorf("version %d, %s is read otherwise than it was: %v %s", version, label(want), err, diff)
+				t.Errorf("version %d: %s decodes differently: %v %s", version, label(want), err, diff)
 			}
 		}
 	}
 }
 
-// Every type of frame and message has a sample.
 func TestSamplesAreComplete(t *testing.T) {
 	have := map[string]bool{}
 	for _, f := range samples() {

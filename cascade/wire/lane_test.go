@@ -17,7 +17,7 @@ func TestLane(t *testing.T) {
 				of = v.String()
 			}
 			if got := RoomOf(f); got != of {
-				t.Fatalf("%+v is about %q", f, got)
+				t.Fatalf("RoomOf(%+v) = %q", f, got)
 			}
 			want := Lane(Claim{Room: of})
 			switch f.(type) {
@@ -27,13 +27,13 @@ func TestLane(t *testing.T) {
 				want = 7
 			}
 			if got := Lane(f); got != want || of != "" && (got < 1 || got > 6) {
-				t.Fatalf("%T about %q takes lane %d, want %d", f, of, got, want)
+				t.Fatalf("%T of room %q uses lane %d, want %d", f, of, got, want)
 			}
 		})
 	})
 }
 
-// Lanes are a part of the protocol: two nodes may send about a room in different versions of the program.
+// Lanes are part of the protocol, because two nodes of one room may run different releases.
 func TestLaneIsStable(t *testing.T) {
 	for of, want := range map[string]uint8{"demo@conference.example.org": 1, "a": 5, "b": 2} {
 		if got := Lane(Claim{Room: of}); got != want {

@@ -10,7 +10,7 @@ import (
 // The signature covers every field before it: two frames that differ are signed differently, two that do not are not.
 func TestSignedCoversEverything(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		f, _ := mend(t, drawAs(t, Relayed{})).(Relayed)
+		f, _ := constrain(t, drawAs(t, Relayed{})).(Relayed)
 		got, err := Parse(Append(nil, f, OldestVersion), OldestVersion)
 		if err != nil {
 			t.Fatal(err)
@@ -38,7 +38,7 @@ func TestSignedCoversEverything(t *testing.T) {
 			changed.Frame = append(bytes.Clone(f.Frame), 0)
 		}
 		if bytes.Equal(changed.Signed(), f.Signed()) {
-			t.Fatalf("%+v and %+v have one signature", changed, f)
+			t.Fatalf("%+v and %+v have the same signed bytes", changed, f)
 		}
 		changed = f
 		changed.Signature = make([]byte, 64)

@@ -11,11 +11,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-func TestHeaderRoundTrip(t *testing.T) {
+func TestRoomStateRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var want []room.State
 		for range rapid.IntRange(0, 3).Draw(t, "parts") {
-			m, _ := mendMessage(t, drawAs(t, room.State{})).(room.State)
+			m, _ := constrainMessage(t, drawAs(t, room.State{})).(room.State)
 			want = append(want, m)
 		}
 		got, err := ParseRoomState(AppendRoomState([]byte(nil), want))
@@ -25,16 +25,16 @@ func TestHeaderRoundTrip(t *testing.T) {
 	})
 }
 
-func TestHeaderLimits(t *testing.T) {
+func TestRoomStateLimits(t *testing.T) {
 	large := room.State{Parts: 1}
 	for range 9 {
 		large.Registers = append(large.Registers, room.Register{Key: "k", Value: strings.Repeat("x", maxText), Dot: room.Dot{Term: room.Term{Node: nodeA}, Seq: 1}})
 	}
 	if b := AppendRoomState([]byte("before"), []room.State{large}); string(b) != "before" {
-		t.Errorf("written: %d bytes", len(b))
+		t.Errorf("encoded %d bytes, want none", len(b))
 	}
 	if b := AppendRoomState([]byte("before"), []room.State{{Parts: 0}}); string(b) != "before" {
-		t.Errorf("written: %q", b)
+		t.Errorf("encoded %q, want nothing", b)
 	}
 	for what, b := range map[string][]byte{
 		"empty":     nil,

@@ -21,7 +21,7 @@ func TestRoundTrip(t *testing.T) {
 			prefix := []byte("before")
 			b := Append(prefix, want, Version)
 			if !bytes.HasPrefix(b, prefix) {
-				t.Fatalf("%q lost what was before", b)
+				t.Fatalf("Append overwrote its prefix: %q", b)
 			}
 			b = b[len(prefix):]
 			got, err := Parse(b, Version)
@@ -31,7 +31,7 @@ func TestRoundTrip(t *testing.T) {
 			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), addresses); diff != "" {
 				t.Fatal(diff)
 			}
-			for range 3 { // maps have no order of their own
+			for range 3 { // map iteration order is random
 				if again := Append(nil, got, Version); !bytes.Equal(again, b) {
 					t.Fatalf("two encodings of one value:\n%x\n%x", b, again)
 				}
@@ -57,7 +57,7 @@ func TestParsedSharesNoMemory(t *testing.T) {
 	})
 }
 
-// Every prefix of a frame is refused, but what a release wrote before a field was appended: no field is optional by accident.
+// No field is optional by accident: every prefix of a frame is rejected, unless it only lacks a field that was appended later.
 func TestTruncatedIsRefused(t *testing.T) {
 	each(t, func(t *testing.T, draw func(*rapid.T) Frame) {
 		rapid.Check(t, func(t *rapid.T) {
@@ -68,13 +68,13 @@ func TestTruncatedIsRefused(t *testing.T) {
 				return
 			}
 			if got, err := Parse(b[:n], OldestVersion); err == nil {
-				t.Fatalf("%d of %d bytes are %+v", n, len(b), got)
+				t.Fatalf("%d of %d bytes parsed as %+v", n, len(b), got)
 			}
 		})
 	})
 }
 
-// withoutAppended is a frame as nodes write it that do not know its optional last field, such as a sum.
+// withoutAppended returns a frame without its optional last field, as older nodes write it.
 func withoutAppended(f Frame) Frame {
 	if s, ok := f.(SessionQuery); ok {
 		s.Locate = false
@@ -97,7 +97,7 @@ func withoutAppended(f Frame) Frame {
 	return f
 }
 
-// TestDigestWithSum: a sum stands behind all that nodes read which know none.
+// The sum follows all fields that older nodes read.
 func TestDigestWithSum(t *testing.T) {
 	before := Replica{"r", room.Digest{Mine: room.ShardVersion{Incarnation: 1, Seq: 2}, Context: room.Context{{Since: 5, Node: "aaaaaaaaaa"}: 1}}}
 	now := before

@@ -16,7 +16,7 @@ func TestTunnelRoundTrip(t *testing.T) {
 	})
 }
 
-func TestSubscriptionsAreNoTunnels(t *testing.T) {
+func TestSubscriptionsAreNotTunnels(t *testing.T) {
 	for _, f := range []Flow{{}, {Sub: FirstTunnel - 1, Encoding: 1}, {Sub: FirstTunnel}, {Sub: FirstTunnel + 1, Encoding: 2}} {
 		if got, ok := f.Tunnel(); ok {
 			t.Errorf("%+v is %+v", f, got)

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// build is a release of this package that speaks up to a version.
+// build is a release that supports a range of versions.
 type build struct{ oldest, newest uint16 }
 
 var builds = []build{{1, 1}, {1, 2}, {1, Version}}
@@ -24,12 +24,12 @@ func (b build) hello(f Hello) Hello {
 	return f
 }
 
-// send passes f from one build to another: hello first, then in the version that both came to.
+// send passes f from one build to another, in the version that their Hellos negotiate.
 func send(t *rapid.T, from, to build, f Frame) Frame {
 	t.Helper()
 	ours := Hello{Name: "aaaaaaaaaa", Build: "ours"}
 	theirs := Hello{Name: "bbbbbbbbbb", Build: "theirs"}
-	// Each writes its hello as it would, and reads the other's before anything is agreed on.
+	// Each side encodes its Hello in its newest version, and parses the other's before negotiation.
 	read := func(reader build, b []byte) Hello {
 		f, err := Parse(b, reader.oldest)
 		if err != nil {
@@ -46,7 +46,7 @@ func send(t *rapid.T, from, to build, f Frame) Frame {
 	}
 	received, err := Negotiate(to.hello(theirs), there)
 	if err != nil || received != sent {
-		t.Fatalf("%v speaks version %d, %v version %d, %v", from, sent, to, received, err)
+		t.Fatalf("%v negotiated version %d, %v version %d, error %v", from, sent, to, received, err)
 	}
 	got, err := Parse(Append(nil, f, sent), received)
 	if err != nil {
@@ -55,7 +55,7 @@ func send(t *rapid.T, from, to build, f Frame) Frame {
 	return got
 }
 
-// as is what is left of a frame in a version.
+// as returns the part of a frame that a version can carry.
 func as(version uint16, f Frame) Frame {
 	switch f := f.(type) {
 	case Bindings:
@@ -110,7 +110,7 @@ func as(version uint16, f Frame) Frame {
 	return f
 }
 
-func TestNeighboursUnderstandEachOther(t *testing.T) {
+func TestVersionsInteroperate(t *testing.T) {
 	each(t, func(t *testing.T, draw func(*rapid.T) Frame) {
 		rapid.Check(t, func(t *rapid.T) {
 			f := draw(t)
@@ -163,11 +163,11 @@ func TestNegotiate(t *testing.T) {
 	}
 }
 
-func TestVersionsThatAreNotSpoken(t *testing.T) {
+func TestUnsupportedVersions(t *testing.T) {
 	b := Append(nil, Release{Room: "r"}, Version)
 	for _, version := range []uint16{0, Version + 1, 1<<16 - 1} {
 		if _, err := Parse(b, version); err == nil {
-			t.Errorf("version %d was read", version)
+			t.Errorf("unsupported version %d was accepted", version)
 		}
 	}
 }
@@ -189,8 +189,7 @@ func TestAppendedFieldsAreSkipped(t *testing.T) {
 	})
 }
 
-// A newer node may append fields to every record. The writer of version 2 is one for the reader of version 1: rows of link
-// states have a field more. All other records are padded here.
+// A newer node may append fields to every record. Version 2 did so for link state rows. The other records are padded here.
 func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 	node := identity.Name("aaaaaaaaaa")
 	rows := LinkState{Seq: 1, Rows: []LinkRow{{Node: node, Loss: 7}, {Node: "bbbbbbbbbb", Up: true, Loss: 1000}}}
@@ -202,7 +201,7 @@ func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 	dot := room.Dot{Term: room.Term{Since: 1, Node: node}, Seq: 1}
 	for _, c := range []struct {
 		frame Frame
-		// last are the last bytes of the only record, which stands at the end of the frame.
+		// last are the final bytes of the only record, which ends the frame.
 		last []byte
 		size int
 	}{
@@ -227,7 +226,7 @@ func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 	}
 }
 
-func TestHeaderOfANewerNode(t *testing.T) {
+func TestRoomStateOfNewerVersion(t *testing.T) {
 	parts := []room.State{{Part: 0, Parts: 1, Registers: []room.Register{{Key: "k", Value: "v", Dot: room.Dot{Term: room.Term{Since: 1, Node: "aaaaaaaaaa"}, Seq: 1}}}}}
 	b := AppendRoomState(nil, parts)
 	newer := binary.AppendUvarint(nil, Version+7)

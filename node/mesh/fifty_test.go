@@ -52,8 +52,8 @@ func (*quietRoom) Linked(identity.Name)            {}
 func (*quietRoom) Unlinked(identity.Name)          {}
 func (*quietRoom) Frame(identity.Name, wire.Frame) {}
 
-// patience is how long something may take when others have the machine.
-const patience = 4 * time.Minute
+// busyTimeout allows for a machine that other processes load.
+const busyTimeout = 4 * time.Minute
 
 // within waits until ok, and fails the test when it takes longer.
 func within(t *testing.T, d time.Duration, what string, ok func() bool) {
@@ -76,8 +76,8 @@ func cpu() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// TestFiftyNodes is a cluster on real sockets: it forms in time, rooms find all their nodes, and only those are linked that have
-// business with each other.
+// TestFiftyNodes runs a cluster on real sockets. It must form in time, rooms must find all their holders, and only the necessary links may
+// exist.
 func TestFiftyNodes(t *testing.T) {
 	nodes, rooms := 50, 20
 	if underRace {
@@ -115,11 +115,11 @@ func TestFiftyNodes(t *testing.T) {
 		names[i] = m.Name()
 	}
 	t.Logf("%d nodes started in %v", nodes, time.Since(began).Round(time.Millisecond))
-	within(t, patience, "one cluster", func() bool {
+	within(t, busyTimeout, "one cluster", func() bool {
 		return !slices.ContainsFunc(all, func(m *Mesh) bool { return alive(m) != nodes })
 	})
 	took, lost := time.Since(began), late()
-	t.Logf("one cluster %v after the first began, of which the machine took %v", took.Round(time.Millisecond), lost.Round(time.Millisecond))
+	t.Logf("one cluster %v after the first start, with %v of scheduling delay", took.Round(time.Millisecond), lost.Round(time.Millisecond))
 	switch {
 	case !tier.Long():
 	case lost >= time.Second:
@@ -143,7 +143,7 @@ func TestFiftyNodes(t *testing.T) {
 			defer all[i].Leave(name, r)
 		}
 	}
-	within(t, patience, "every room knows its nodes", func() bool {
+	within(t, busyTimeout, "every room knows its nodes", func() bool {
 		for name, rs := range held {
 			for _, r := range rs {
 				if len(r.others()) != len(holders[name])-1 {
@@ -154,7 +154,7 @@ func TestFiftyNodes(t *testing.T) {
 		return true
 	})
 
-	business := make(map[[2]identity.Name]bool) // share a room, or one keeps its directory
+	needed := make(map[[2]identity.Name]bool) // share a room, or one keeps its directory
 	for name, at := range holders {
 		parties := make([]identity.Name, 0, 3+len(at))
 		parties = append(parties, directory.Rank(name, names)[:3]...)
@@ -163,19 +163,19 @@ func TestFiftyNodes(t *testing.T) {
 		}
 		for _, a := range parties {
 			for _, b := range parties {
-				business[[2]identity.Name{a, b}] = true
+				needed[[2]identity.Name{a, b}] = true
 			}
 		}
 	}
 	links := 0
-	within(t, patience, "only those are linked that have business with each other", func() bool {
+	within(t, busyTimeout, "only the necessary links exist", func() bool {
 		links = 0
 		for _, m := range all {
 			for _, l := range m.Links() {
 				if l.Control {
 					links++
-					if !business[[2]identity.Name{m.Name(), l.Name}] {
-						return false // a link ends some seconds after nobody wants it any more
+					if !needed[[2]identity.Name{m.Name(), l.Name}] {
+						return false // a link lingers for some seconds after it is no longer wanted
 					}
 				}
 			}
@@ -198,8 +198,7 @@ func alive(m *Mesh) int {
 	return n
 }
 
-// lateness returns how much later than it wanted a goroutine that sleeps again and again was woken: the time that others had the
-// machine.
+// lateness returns the total delay of a repeatedly sleeping goroutine, which shows that other processes load the machine.
 func lateness(t *testing.T) func() time.Duration {
 	const nap = 10 * time.Millisecond
 	var lost atomic.Int64

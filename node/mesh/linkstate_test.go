@@ -63,7 +63,7 @@ func (m *sparseMesh) receiveLinkState(tb testing.TB) {
 	}
 }
 
-func TestRoomsHearOfLinkStateOnlyWhenALinkGoesUpOrDown(t *testing.T) {
+func TestRoomsAreNotifiedOnlyOfReachabilityChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newSparseMesh(t, 1)
 		for range 10 {

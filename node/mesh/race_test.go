@@ -2,5 +2,5 @@
 
 package mesh
 
-// underRace says that the race detector slows everything down.
+// underRace is set when the race detector slows everything down.
 const underRace = true

@@ -11,8 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// TestRelaysAreNotToBlame: who passes a frame on answers for nothing but the seal.
-func TestRelaysAreNotToBlame(t *testing.T) {
+// A relay is responsible only for the signature of what it forwards.
+func TestRelayIsNotBlamedForOriginErrors(t *testing.T) {
 	origin, self, relay := identity.NewKey(), identity.NewKey().Name(), identity.NewKey().Name()
 	m := &Mesh{
 		self: self, members: map[identity.Name]member.Member{origin.Name(): {}}, table: route.NewTable(self),
@@ -29,20 +29,20 @@ func TestRelaysAreNotToBlame(t *testing.T) {
 	update := wire.Update{Room: "room", Sub: 1, Height: 1}
 	for _, counter := range []uint64{2, 2, 1, 3} {
 		if err := m.handleRelayed(relay, frame(counter, update)); err != nil {
-			t.Errorf("frame %d, in its turn or not: %v", counter, err)
+			t.Errorf("frame %d, in order or not: %v", counter, err)
 		}
 	}
 	if last := m.relayed[origin.Name()]; last.counter != 3 {
-		t.Errorf("it came as far as %d", last.counter)
+		t.Errorf("the last counter is %d", last.counter)
 	}
 	var wrong *relayedError
 	if err := m.handleRelayed(relay, frame(4, wire.LinkState{Seq: 1})); !errors.As(err, &wrong) || wrong.origin != origin.Name() {
-		t.Errorf("the state of links: %v", err)
+		t.Errorf("relayed link state: %v", err)
 	}
 	forged := frame(5, update)
 	forged.Counter = 6
 	if err := m.handleRelayed(relay, forged); err == nil || errors.As(err, &wrong) {
-		t.Errorf("a broken seal: %v", err)
+		t.Errorf("invalid signature: %v", err)
 	}
 }
 

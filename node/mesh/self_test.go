@@ -10,9 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 )
 
-// TestStanding is two nodes on real sockets: what one says of itself reaches the other, and when it goes without a word heartbeats
-// say so before gossip does.
-func TestStanding(t *testing.T) {
+// Two nodes run on real sockets. Metadata reaches the other node, and heartbeats detect a crash before gossip does.
+func TestMembersByHeartbeat(t *testing.T) {
 	loopback, secret := netip.MustParseAddr("127.0.0.1"), identity.NewSecret()
 	start := func(url string, join ...string) *Mesh {
 		m, err := Start(Config{
@@ -49,7 +48,7 @@ func TestStanding(t *testing.T) {
 	}
 	within(t, 10*time.Second, "the load is known", func() bool { return of(b.Name()).Load == 100 })
 
-	// A crash: nothing is said any more.
+	// Simulate a crash.
 	b.links.Close()
 	b.list.Close()
 	within(t, 5*time.Second, "its heartbeats are missed", func() bool { return of(b.Name()).State == member.Dead })

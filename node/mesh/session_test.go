@@ -7,18 +7,17 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// counter is a Sessions that counts.
 type counter int
 
 func (c *counter) Session(identity.Name, wire.Frame) { *c++ }
 
-// TestRelayedFramesOfSessions: what holds a token or keys, or answers that, counts only over the link of the node that sends it.
+// Frames with a token or keys, and their replies, are accepted only over the sender's own link.
 func TestRelayedFramesOfSessions(t *testing.T) {
 	m, taken := &Mesh{}, new(counter)
 	m.SetSessions(taken)
 	for _, f := range []wire.Frame{wire.SessionQuery{}, wire.SessionReply{}, wire.StandbyRecord{}, wire.StandbyDelta{}, wire.StandbyAck{}, wire.StandbyDelete{}} {
 		if err := m.handleSessionFrame("another", f, true); err == nil || *taken != 0 {
-			t.Errorf("a relayed %T is taken", f)
+			t.Errorf("accepted a relayed %T", f)
 		}
 		if err := m.handleSessionFrame("another", f, false); err != nil || *taken != 1 {
 			t.Errorf("%T: %v", f, err)

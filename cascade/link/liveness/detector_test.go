@@ -10,10 +10,10 @@ import (
 
 const ms = time.Millisecond
 
-func TestAliveWhenBothHear(t *testing.T) {
+func TestAliveWhenBothReceive(t *testing.T) {
 	p := newPair(t, false, false)
 	p.run(10 * time.Second)
-	// Both speak at 0 and hear at 40 ms; that they hear reaches the other at 80 ms.
+	// Both send at 0 and receive at 40 ms. The Receiving flag reaches the other at 80 ms.
 	want := []event{{80 * ms, Alive}}
 	if diff := cmp.Diff([][]event{want, want}, [][]event{p.a.events, p.b.events}); diff != "" {
 		t.Error(diff)
@@ -21,8 +21,8 @@ func TestAliveWhenBothHear(t *testing.T) {
 	if p.a.sent < 11 || p.a.sent > 12 {
 		t.Errorf("%d heartbeats in ten seconds", p.a.sent)
 	}
-	if rtt, least := p.a.w.RTT(p.now); rtt != 80*ms || least != 80*ms || p.a.w.Loss() != 0 {
-		t.Errorf("round trip %v, least %v, loss %v", rtt, least, p.a.w.Loss())
+	if rtt, minRTT := p.a.w.RTT(p.now); rtt != 80*ms || minRTT != 80*ms || p.a.w.Loss() != 0 {
+		t.Errorf("RTT %v, minimum %v, loss %v", rtt, minRTT, p.a.w.Loss())
 	}
 }
 
@@ -36,14 +36,14 @@ func TestFastWhenOneWantsIt(t *testing.T) {
 	a, b := p.a.sent, p.b.sent
 	p.run(10 * time.Second)
 	if a, b = p.a.sent-a, p.b.sent-b; a < 18 || a > 22 || b < 18 || b > 24 {
-		t.Errorf("%d and %d heartbeats when nobody wants them fast", a, b)
+		t.Errorf("%d and %d heartbeats at the slow rate", a, b)
 	}
 	if len(p.a.events)+len(p.b.events) != 2 {
 		t.Errorf("%v %v", p.a.events, p.b.events)
 	}
 }
 
-func TestSilence(t *testing.T) {
+func TestTimeout(t *testing.T) {
 	cases := map[string]struct {
 		fast bool
 		want time.Duration // from the last heartbeat that arrives to death
@@ -70,7 +70,7 @@ func TestSilence(t *testing.T) {
 			if len(p.a.events) != 1 || len(p.b.events) != 1 {
 				t.Fatalf("%v %v", p.a.events, p.b.events)
 			}
-			// Fast: three heartbeats within 40 ms, 40 ms for them, 40 ms for the answer, and what is left of a pace.
+			// At the fast rate: 40 ms for three heartbeats, 40 ms in flight, 40 ms for the reply, and the rest of an interval.
 			limit := time.Second + 120*ms
 			if c.fast {
 				limit = 150 * ms
@@ -82,8 +82,8 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-// TestDoubt: a peer that is asked to send fast is soon known to be dead, or goes on.
-func TestDoubt(t *testing.T) {
+// After a request for the fast rate, a dead peer is detected quickly and a live one stays alive.
+func TestFastRateRequest(t *testing.T) {
 	for name, c := range map[string]struct {
 		cut  bool
 		want []event
@@ -106,60 +106,60 @@ func TestDoubt(t *testing.T) {
 	}
 }
 
-func TestThreeHeartbeatsReviveAtTheFastPace(t *testing.T) {
+func TestRecoveryAtFastRate(t *testing.T) {
 	p := newPair(t, true, true)
 	p.run(5 * time.Second)
-	p.a.deaf = true
+	p.a.dropIncoming = true
 	p.run(5 * time.Second)
-	p.a.deaf = false
-	heard := 0
-	for !p.a.w.Receiving() && heard < 10 {
+	p.a.dropIncoming = false
+	received := 0
+	for !p.a.w.Receiving() && received < 10 {
 		before := p.a.w.received
 		p.run(ms)
-		heard += int(p.a.w.received - before)
+		received += int(p.a.w.received - before)
 	}
-	if heard != recoveryHeartbeats {
-		t.Errorf("hears after %d heartbeats, want %d", heard, recoveryHeartbeats)
+	if received != recoveryHeartbeats {
+		t.Errorf("receiving after %d heartbeats, want %d", received, recoveryHeartbeats)
 	}
 }
 
-func TestSilenceLimitFollowsTheGaps(t *testing.T) {
+func TestTimeoutAdaptsToJitter(t *testing.T) {
 	var g intervalStats
 	if g.timeout() != 80*ms {
-		t.Errorf("limit %v at first", g.timeout())
+		t.Errorf("initial timeout %v", g.timeout())
 	}
 	for range 100 {
 		g.add(20 * ms)
 	}
 	if g.timeout() != 80*ms || g.mean != 20*ms {
-		t.Errorf("limit %v of a steady peer, mean %v", g.timeout(), g.mean)
+		t.Errorf("timeout %v for a steady peer, mean %v", g.timeout(), g.mean)
 	}
 	for i := range 100 {
 		g.add(time.Duration(i%2) * 40 * ms)
 	}
 	if g.timeout() < 120*ms || g.timeout() > 160*ms {
-		t.Errorf("limit %v of an unsteady peer, want about 20+6*20 ms", g.timeout())
+		t.Errorf("timeout %v for a jittery peer, want about 20+6*20 ms", g.timeout())
 	}
 	for range 100 {
 		g.add(time.Second)
 	}
 	if g.timeout() != 250*ms {
-		t.Errorf("limit %v of a very slow peer", g.timeout())
+		t.Errorf("timeout %v for a very slow peer", g.timeout())
 	}
 }
 
-func TestMediaCounts(t *testing.T) {
+func TestMediaResetsTimeout(t *testing.T) {
 	p := newPair(t, true, true)
 	p.run(5 * time.Second)
 	p.a.events = nil
 	p.b.lose = func(Heartbeat) bool { return true }
-	p.b.deaf = true
+	p.b.dropIncoming = true
 	for range 100 {
 		p.a.w.OnMedia(p.now)
 		p.run(50 * ms)
 	}
 	if len(p.a.events) != 0 {
-		t.Errorf("%v while media comes", p.a.events)
+		t.Errorf("%v while media arrives", p.a.events)
 	}
 	last := p.now.Add(-50 * ms).Sub(start)
 	p.run(time.Second)
@@ -168,41 +168,41 @@ func TestMediaCounts(t *testing.T) {
 	}
 }
 
-// TestOneDirectionCut holds that both ends find it, the one that still hears by being told.
+// Both ends detect a one-way outage. The one that still receives learns it from the flags.
 func TestOneDirectionCut(t *testing.T) {
 	p := newPair(t, true, true)
 	p.run(5*time.Second + ms)
 	p.a.events, p.b.events = nil, nil
-	p.a.lose = func(Heartbeat) bool { return true } // b hears nothing
+	p.a.lose = func(Heartbeat) bool { return true } // b receives nothing
 	p.run(time.Second)
 	at := 5*time.Second + 40*ms + 80*ms
 	if diff := cmp.Diff([][]event{{{at + 40*ms, Dead}}, {{at, Dead}}}, [][]event{p.a.events, p.b.events}); diff != "" {
 		t.Error(diff)
 	}
 	if !p.a.w.Receiving() || p.b.w.Receiving() {
-		t.Error("who hears whom is wrong")
+		t.Error("Receiving does not match the direction of the outage")
 	}
 }
 
-func TestLateCallerIsGivenTime(t *testing.T) {
+func TestLateTickGrace(t *testing.T) {
 	p := newPair(t, true, true)
 	p.run(5 * time.Second)
 	w := p.a.w
-	now := p.now.Add(300 * ms) // the process stood still
+	now := p.now.Add(300 * ms) // the process was stalled
 	w.Tick(now, 290*ms)
 	if _, changed := w.State(); changed {
-		t.Error("dead although nothing could be read")
+		t.Error("declared dead without a grace period")
 	}
 	if w.Next().After(now.Add(40 * ms)) {
 		t.Errorf("next at %v", w.Next().Sub(now))
 	}
 	w.Tick(now.Add(40*ms), 0)
 	if s, changed := w.State(); !changed || s != Dead {
-		t.Error("not dead after the time was over")
+		t.Error("not dead after the grace period")
 	}
 }
 
-func TestPlayedBack(t *testing.T) {
+func TestReplay(t *testing.T) {
 	p := newPair(t, false, false)
 	var kept []Heartbeat
 	p.b.lose = func(b Heartbeat) bool { kept = append(kept, b); return false }
@@ -210,33 +210,33 @@ func TestPlayedBack(t *testing.T) {
 	p.b.lose = func(Heartbeat) bool { return true }
 	p.run(10 * time.Second)
 	if p.a.w.Receiving() {
-		t.Fatal("still hears")
+		t.Fatal("still receiving")
 	}
 	for _, b := range kept {
 		if p.a.w.Receive(p.now, addrB, &b) {
-			t.Errorf("heartbeat %d counts again", b.Sequence)
+			t.Errorf("replayed heartbeat %d was accepted", b.Sequence)
 		}
 	}
 	if p.a.w.Receiving() {
-		t.Error("the dead were raised")
+		t.Error("replayed heartbeats revived the peer")
 	}
 
-	// A node that started since hears them, but nobody answers it.
+	// A node that started later accepts them, but they echo none of its own.
 	later := p.now.Add(time.Hour)
 	fresh := NewDetector(later, NewClock(later), nameA, nameB, 3)
 	for _, b := range kept {
 		fresh.Receive(later, addrB, &b)
 		fresh.Tick(later, 0)
 		if s, _ := fresh.State(); s != Dead {
-			t.Fatal("alive by what was said to another")
+			t.Fatal("alive because of heartbeats to an earlier run")
 		}
 	}
 }
 
-func TestPeerStartsAgainWithItsClockSetBack(t *testing.T) {
+func TestRestartWithClockSetBack(t *testing.T) {
 	p := newPair(t, false, false)
 	p.run(20 * time.Second)
-	p.a.w.lastSent += uint64(time.Hour.Microseconds()) // the clock before was an hour ahead of the one now
+	p.a.w.lastSent += uint64(time.Hour.Microseconds()) // the previous clock was an hour ahead
 	p.b.w = NewDetector(p.now, NewClock(p.now), nameB, nameA, 77)
 	p.b.w.Configure(p.now, false, false, []netip.AddrPort{addrA})
 	p.run(5 * time.Second)
@@ -268,12 +268,12 @@ func TestPathFollowsThePeer(t *testing.T) {
 		beat(other)
 	}
 	if p.a.w.Path() != other {
-		t.Error("the path stays where nothing comes from")
+		t.Error("the path stayed at the silent address")
 	}
 	p.b.lose = func(Heartbeat) bool { return true }
 	p.run(5 * time.Second)
 	if got := len(p.a.w.Targets(nil)); got != 2 {
-		t.Errorf("%d targets for one that is not heard, want both addresses", got)
+		t.Errorf("%d targets for a silent peer, want both addresses", got)
 	}
 }
 
@@ -294,46 +294,46 @@ func TestLoss(t *testing.T) {
 	p.a.lose = nil
 	p.run(200 * ms)
 	if l := p.a.w.Loss(); l > before {
-		t.Errorf("loss %.3f: a cut counts", l)
+		t.Errorf("loss %.3f includes an outage", l)
 	}
 }
 
-func TestLeastRoundTripIsOfTheLastSeconds(t *testing.T) {
+func TestMinRTTWindow(t *testing.T) {
 	p := newPair(t, false, false)
 	p.run(20 * time.Second)
 	p.a.delay = 90 * ms
 	p.run(9 * time.Second)
-	if rtt, least := p.a.w.RTT(p.now); least != 80*ms || rtt <= 80*ms {
-		t.Errorf("round trip %v, least %v", rtt, least)
+	if rtt, minRTT := p.a.w.RTT(p.now); minRTT != 80*ms || rtt <= 80*ms {
+		t.Errorf("RTT %v, minimum %v", rtt, minRTT)
 	}
 	p.run(5 * time.Second)
-	if _, least := p.a.w.RTT(p.now); least != 130*ms {
-		t.Errorf("least %v after it was over", least)
+	if _, minRTT := p.a.w.RTT(p.now); minRTT != 130*ms {
+		t.Errorf("minimum RTT %v after the old one expired", minRTT)
 	}
 }
 
-func TestLinkWish(t *testing.T) {
+func TestLinkRequest(t *testing.T) {
 	p := newPair(t, false, false)
 	p.run(5 * time.Second)
 	p.a.w.Configure(p.now, false, true, []netip.AddrPort{addrB})
 	p.run(41 * ms)
 	if !p.b.w.LinkWanted() || p.a.w.LinkWanted() {
-		t.Error("the wish did not go at once")
+		t.Error("the link request was not sent at once")
 	}
 	p.a.w.Configure(p.now, false, false, []netip.AddrPort{addrB})
 	p.run(65 * ms)
 	if p.b.w.LinkWanted() {
-		t.Error("the wish stays")
+		t.Error("the link request was not withdrawn")
 	}
 }
 
-func TestDeadAreLeftInPeace(t *testing.T) {
+func TestDeadPeerGetsSlowRate(t *testing.T) {
 	p := newPair(t, true, true)
 	p.b.lose = func(Heartbeat) bool { return true }
 	p.run(31 * time.Second)
 	sent := p.a.sent
 	p.run(10 * time.Second)
 	if n := p.a.sent - sent; n > 11 {
-		t.Errorf("%d heartbeats in ten seconds to one that is dead for long", n)
+		t.Errorf("%d heartbeats in ten seconds to a peer that has long been dead", n)
 	}
 }

@@ -13,7 +13,7 @@ var example = Heartbeat{
 	Sent: 1 << 50, Echo: 1<<50 - 5, Hold: 77, Received: 9, Highest: 10,
 }
 
-func TestBeatRoundTrip(t *testing.T) {
+func TestHeartbeatRoundTrip(t *testing.T) {
 	s := NewCodec([]byte("key"))
 	b := s.Append([]byte("x"), &example)[1:]
 	if len(b) != Size || b[0] >= 0x40 {
@@ -28,7 +28,7 @@ func TestBeatRoundTrip(t *testing.T) {
 	}
 }
 
-func TestLongerBeatOfALaterVersion(t *testing.T) {
+func TestLongerHeartbeatOfNewerVersion(t *testing.T) {
 	s := NewCodec([]byte("key"))
 	b := append(s.Append(nil, &example)[:fieldSize], "more"...)
 	b = append(b, s.tag(b)...)
@@ -38,7 +38,7 @@ func TestLongerBeatOfALaterVersion(t *testing.T) {
 	}
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestParseRejects(t *testing.T) {
 	s := NewCodec([]byte("key"))
 	good := s.Append(nil, &example)
 	other := NewCodec([]byte("other")).Append(nil, &example)
@@ -68,7 +68,7 @@ func TestOpenRefuses(t *testing.T) {
 		t.Errorf("for another node: %v", err)
 	}
 	if kept != (Heartbeat{}) {
-		t.Error("something was kept")
+		t.Error("a rejected heartbeat changed the output")
 	}
 }
 
@@ -92,12 +92,12 @@ func TestNothingIsAllocated(t *testing.T) {
 	}
 }
 
-func FuzzOpen(f *testing.F) {
+func FuzzParse(f *testing.F) {
 	s := NewCodec([]byte("key"))
 	f.Add(s.Append(nil, &example), true)
 	f.Add([]byte{1}, false)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
-		if seal && len(b) >= Size { // what a member may send
+		if seal && len(b) >= Size { // as a member could send it
 			b = append(bytes.Clone(b[:len(b)-macSize]), s.tag(b[:len(b)-macSize])...)
 		}
 		var got Heartbeat

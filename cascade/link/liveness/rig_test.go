@@ -18,15 +18,15 @@ var (
 
 const nameA, nameB = identity.Name("aaaaaaaaaa"), identity.Name("bbbbbbbbbb")
 
-// end is one of two nodes that watch each other.
+// end is one of two nodes that monitor each other.
 type end struct {
-	w      *Detector
-	addr   netip.AddrPort
-	deaf   bool // nothing arrives
-	lose   func(b Heartbeat) bool
-	delay  time.Duration // of what arrives
-	sent   int
-	events []event
+	w            *Detector
+	addr         netip.AddrPort
+	dropIncoming bool // nothing arrives
+	lose         func(b Heartbeat) bool
+	delay        time.Duration // of incoming heartbeats
+	sent         int
+	events       []event
 }
 
 // event is a change of state, and when.
@@ -35,20 +35,20 @@ type event struct {
 	State State
 }
 
-// flight is a heartbeat under way.
+// flight is a heartbeat in flight.
 type flight struct {
 	at time.Time
 	to *end
 	b  Heartbeat
 }
 
-// pair is two nodes and what is between them, in a time of its own.
+// pair simulates two nodes and their path in virtual time.
 type pair struct {
-	t     *testing.T
-	now   time.Time
-	a, b  *end
-	fly   []flight
-	clock Clock
+	t        *testing.T
+	now      time.Time
+	a, b     *end
+	inFlight []flight
+	clock    Clock
 }
 
 func newPair(t *testing.T, fastA, fastB bool) *pair {
@@ -60,13 +60,12 @@ func newPair(t *testing.T, fastA, fastB bool) *pair {
 	return p
 }
 
-// run lets so much time pass.
 func (p *pair) run(d time.Duration) {
 	p.t.Helper()
 	until := p.now.Add(d)
 	for steps := 0; ; steps++ {
 		if steps > 1e6 {
-			p.t.Fatal("time stands still")
+			p.t.Fatal("virtual time does not advance")
 		}
 		next := until
 		for _, e := range []*end{p.a, p.b} {
@@ -74,8 +73,8 @@ func (p *pair) run(d time.Duration) {
 				next = at
 			}
 		}
-		if len(p.fly) > 0 && p.fly[0].at.Before(next) {
-			next = p.fly[0].at
+		if len(p.inFlight) > 0 && p.inFlight[0].at.Before(next) {
+			next = p.inFlight[0].at
 		}
 		if next.After(p.now) {
 			p.now = next
@@ -83,10 +82,10 @@ func (p *pair) run(d time.Duration) {
 		if !p.now.Before(until) {
 			return
 		}
-		for len(p.fly) > 0 && !p.fly[0].at.After(p.now) {
-			f := p.fly[0]
-			p.fly = p.fly[1:]
-			if !f.to.deaf {
+		for len(p.inFlight) > 0 && !p.inFlight[0].at.After(p.now) {
+			f := p.inFlight[0]
+			p.inFlight = p.inFlight[1:]
+			if !f.to.dropIncoming {
 				f.to.w.Receive(p.now, p.other(f.to).addr, &f.b)
 			}
 		}
@@ -117,6 +116,6 @@ func (p *pair) step(e *end) {
 		return
 	}
 	to := p.other(e)
-	p.fly = append(p.fly, flight{p.now.Add(to.delay), to, b})
-	slices.SortStableFunc(p.fly, func(a, b flight) int { return cmp.Compare(a.at.UnixNano(), b.at.UnixNano()) })
+	p.inFlight = append(p.inFlight, flight{p.now.Add(to.delay), to, b})
+	slices.SortStableFunc(p.inFlight, func(a, b flight) int { return cmp.Compare(a.at.UnixNano(), b.at.UnixNano()) })
 }

@@ -20,7 +20,7 @@ type Controller struct {
 	payloadBytes, wireBytes float64 // of the most recent traffic
 }
 
-// OnReport takes the receiver's feedback.
+// OnReport handles the receiver's feedback.
 func (c *Controller) OnReport(now time.Time, rtt time.Duration, r Report) {
 	c.estimator.update(now, rtt, r)
 	if !c.Probing() {
@@ -52,7 +52,7 @@ func (c *Controller) Budget() int {
 	return int(c.estimator.estimate * min(max(c.payloadBytes/max(c.wireBytes, 1), 0.5), 1))
 }
 
-// SetDemand takes the bits per second of payload that the link would send without a limit.
+// SetDemand sets the payload bitrate that the link would send without a limit.
 func (c *Controller) SetDemand(bitrate int) { c.demand = bitrate }
 
 // Probing reports whether padding should fill the estimate.

@@ -75,7 +75,7 @@ type lossDetector struct {
 	suspect   bool    // the last sample had heavy loss
 }
 
-// add takes a report. Probing says that the link sends a little more than it did at the last congestion, where less loss tells.
+// add records a report. Probing is set just above the bitrate of the last congestion, where less loss is significant.
 func (d *lossDetector) add(r Report, probing bool) {
 	d.sample.add(r)
 	d.highest = max(d.highest, r.bitrate())

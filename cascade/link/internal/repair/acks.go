@@ -32,7 +32,7 @@ type AckQueue struct {
 // NewAckQueue returns a queue that passes its bundles to send.
 func NewAckQueue(send func(Packet)) *AckQueue { return &AckQueue{send: send} }
 
-// Push takes a QUIC packet of at most [MaxAck] bytes. Handshake packets leave at once.
+// Push queues a QUIC packet of at most [MaxAck] bytes. Handshake packets leave at once.
 func (q *AckQueue) Push(now time.Time, packet []byte) {
 	if packet[0]&quicLongHeader == 0 {
 		q.queue.push(now, packet)

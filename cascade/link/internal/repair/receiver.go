@@ -40,7 +40,7 @@ func NewReceiver(now time.Time, send func(Packet)) *Receiver {
 	return &Receiver{start: now, send: send}
 }
 
-// Receive takes a data, retransmission, parity or skip packet. It returns the QUIC packet to deliver, valid until the next call, or nil.
+// Receive handles a data, retransmission, parity or skip packet. It returns the QUIC packet to deliver, valid until the next call, or nil.
 func (r *Receiver) Receive(now time.Time, p Packet) []byte {
 	r.state.bytes += uint32(p.WireSize())
 	r.lastArrival = now
