@@ -30,7 +30,7 @@ type arrival struct {
 	mu        sync.Mutex
 	opened    *edge.Transport
 	transport *edge.Transport // set to opened once the participant is in its room
-	taken     bool            // Take has arrived: the ICE session belongs to the transport, or is closed
+	taken     bool            // Transfer has arrived: the ICE session belongs to the transport, or is closed
 	closed    bool
 	inRoom    bool
 	buffered  [][]byte // protected packets that arrived before the transport
@@ -104,7 +104,7 @@ func (m *Mover) expire(key arrivalKey, a *arrival) {
 	}
 }
 
-// forwardUplink tunnels a protected packet from the client to the other node, which owns the transport until Take.
+// forwardUplink tunnels a protected packet from the client to the other node, which owns the transport until Transfer.
 func (a *arrival) forwardUplink(protected []byte) {
 	a.m.cfg.Mesh.Tunnel(a.from, a.move, true, true, linkClass(protected), protected)
 }
@@ -135,7 +135,7 @@ func (a *arrival) handleTunneled(packet []byte, uplink bool) {
 	}
 }
 
-// handleTake adopts the participant and answers with Taken.
+// handleTake adopts the participant and answers with TransferReply.
 func (a *arrival) handleTake(f wire.Transfer) {
 	code := wire.CodeOK
 	if err := a.adoptOnce(f); err != nil {
@@ -174,7 +174,7 @@ func (a *arrival) adoptOnce(f wire.Transfer) error {
 	return err
 }
 
-// adopt makes the participant local. It runs only for the first Take.
+// adopt makes the participant local. It runs only for the first Transfer.
 func (a *arrival) adopt(f wire.Transfer) error {
 	v, err := session.Decode(f.Value)
 	if err != nil {
@@ -245,7 +245,7 @@ func (a *arrival) startDelivery() {
 	transport.Resume()
 }
 
-// close closes the tunnel, and the ICE session unless Take has arrived: with Take the other node has given the
+// close closes the tunnel, and the ICE session unless Transfer has arrived: with Transfer the other node has given the
 // participant up, and it does not roll back merely because the link is lost.
 func (a *arrival) close() {
 	a.mu.Lock()

@@ -43,7 +43,7 @@ type offlineStream struct{ Stream }
 func (offlineStream) Close(string) {}
 func (offlineStream) Settle()      {}
 
-// take sends Prepare and Take to a new mover, and returns the mover, its rooms and the credentials of the prepared ICE
+// take sends Prepare and Transfer to a new mover, and returns the mover, its rooms and the credentials of the prepared ICE
 // session.
 func take(t *testing.T, adopt func(m *Mover, r adoptingRooms, a conference.Arrival) error) (*Mover, adoptingRooms, edge.Credentials) {
 	t.Helper()

@@ -35,7 +35,7 @@ type guest struct {
 // maxGuests bounds the participants that have no ICE session here yet.
 const maxGuests = 1024
 
-// handleGuestTake adopts a participant whose client has reconnected to this node, and answers with Taken.
+// handleGuestTake adopts a participant whose client has reconnected to this node, and answers with TransferReply.
 func (m *Mover) handleGuestTake(from identity.Name, f wire.Transfer) {
 	defer clear(f.Value)
 	code := wire.CodeOK

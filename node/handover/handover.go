@@ -15,16 +15,16 @@
 //
 // # Media during a move
 //
-// An ICE session only carries protected packets, so it can relay for a transport at another node. Before Take, the old
+// An ICE session only carries protected packets, so it can relay for a transport at another node. Before Transfer, the old
 // node's transport sends each packet on its own session and through the tunnel, and accepts packets from either; the
-// browser switches whenever it likes. After Take the old node is the relay: packets from its session go to the new
-// node, and uplink packets that come through the tunnel because they crossed the Take are sent back. Up to 128 packets
+// browser switches whenever it likes. After Transfer the old node is the relay: packets from its session go to the new
+// node, and uplink packets that come through the tunnel because they crossed the Transfer are sent back. Up to 128 packets
 // are buffered for a transport that does not exist yet. The client is not notified when the old session is closed.
 //
 // # Following a client to another node
 //
 // A client that loses its WebSocket may reconnect to another node, which requests its session (node/handover/resume).
-// The participant then moves first and its media follows: [Mover.Transfer] sends Take without a prepared ICE session,
+// The participant then moves first and its media follows: [Mover.Transfer] sends the Transfer frame without a prepared ICE session,
 // the old session relays from then on, and the new node restarts ICE as soon as the client has resumed
 // ([Mover.ClientResumed]). A participant whose node died ([Mover.Restore]) is handled in the same way, without a relay.
 // A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited.
@@ -43,7 +43,7 @@
 //
 // # Trust
 //
-// Only the node that serves a participant can move it, and only to a node that it chose and has a link to. Take is
+// Only the node that serves a participant can move it, and only to a node that it chose and has a link to. Transfer is
 // accepted for a session whose token a client has presented here. Otherwise it is accepted only from the node that sent
 // Prepare, for the endpoint and room named there, and with the epoch that follows the one the room knows
 // ([conference.Rooms.Adopt]). With [Config].PinSessions no keys leave the node. Serialized state is wiped once it has
@@ -52,7 +52,7 @@
 // # Limits
 //
 // At most 256 ICE sessions are prepared per peer, and 1024 in total. One that is not taken is closed after 20 s, unless
-// it was requested as a standby. Each move and each Take has one goroutine.
+// it was requested as a standby. Each move and each Transfer has one goroutine.
 package handover
 
 import (

@@ -65,7 +65,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	return nil
 }
 
-// awaitTaken waits for the other node's answer to Take.
+// awaitTaken waits for the other node's answer to Transfer.
 func (d *departure) awaitTaken(ctx context.Context) error {
 	for {
 		select {

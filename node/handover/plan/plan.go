@@ -29,7 +29,7 @@ const (
 	CheckTimeout   = 3 * time.Second // for a candidate pair to become valid
 	AcceptTimeout  = 5 * time.Second // for the client to accept a new session
 	ReleaseTimeout = 5 * time.Second // for its streams to stop at this node
-	TakeTimeout    = 5 * time.Second // for the new node to confirm Take
+	TakeTimeout    = 5 * time.Second // for the new node to confirm Transfer
 )
 
 // Method is how a client's media gets to the new node.

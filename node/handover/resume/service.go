@@ -100,7 +100,7 @@ type Service struct {
 	trail          *standby.Redirects // by the address part of the token
 	moved          *standby.Redirects // by endpoint
 	flights        map[flightKey]*flight
-	requests       map[uint64]*flight // by ID of the Seek
+	requests       map[uint64]*flight // by ID of the SessionQuery
 	lastID         uint64
 	transfers      int
 	transferring   map[string]chan struct{}  // by token; closed when the transfer has ended
