@@ -30,7 +30,7 @@ func (delegate) AckPayload() []byte { return nil }
 
 // NotifyPingComplete is called when a member has answered over UDP.
 func (d delegate) NotifyPingComplete(other *memberlist.Node, _ time.Duration, _ []byte) {
-	d.list.problems.doubts.answered(other.Name)
+	d.list.problems.unconfirmed.answered(other.Name)
 }
 
 // NotifyMsg receives the metadata that a leaving node sends directly to every member.
@@ -50,11 +50,11 @@ func (d delegate) MergeRemoteState(b []byte, _ bool) {
 	now := time.Now()
 	theirs := time.UnixMilli(int64(binary.BigEndian.Uint64(b[1:])))
 	name, err := identity.ParseName(string(b[stateNameOffset:stateDomainOffset]))
-	if offset := theirs.Sub(now); err == nil && d.list.problems.doubts.clock(string(name), offset) {
-		d.list.problems.say(otherClock, "peer", string(name), "ahead", offset.Round(time.Second))
+	if offset := theirs.Sub(now); err == nil && d.list.problems.unconfirmed.clock(string(name), offset) {
+		d.list.problems.report(clockSkew, "peer", string(name), "ahead", offset.Round(time.Second))
 	}
 	domain := string(b[stateDomainOffset:])
 	if own := d.list.cfg.Domain; err == nil && own != "" && domain != "" && domain != own && len(domain) <= maxDomainLength {
-		d.list.problems.say(otherDomain, "peer", string(name), "theirs", domain, "ours", own)
+		d.list.problems.report(domainMismatch, "peer", string(name), "theirs", domain, "ours", own)
 	}
 }

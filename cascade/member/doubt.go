@@ -8,16 +8,16 @@ import (
 // clockTolerance is the maximum difference between two clock offsets that confirm each other.
 const clockTolerance = 5 * time.Second
 
-// doubts holds warnings until they are seen twice, because one message can raise a false alarm: it was queued while this machine was
+// unconfirmed holds warnings until they are seen twice, because one message can raise a false alarm: it was queued while this machine was
 // suspended, or a UDP probe was lost in an outage that ended before the TCP probe.
-type doubts struct {
+type unconfirmed struct {
 	mu        sync.Mutex
 	clocks    map[string]time.Duration // offsets of the peers whose last message showed clock skew
 	udpFailed map[string]bool          // in the last probe
 }
 
 // clock records a peer's clock offset, and reports whether it is excessive for the second time in a row.
-func (d *doubts) clock(peer string, offset time.Duration) bool {
+func (d *unconfirmed) clock(peer string, offset time.Duration) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	before, seen := d.clocks[peer]
@@ -33,7 +33,7 @@ func (d *doubts) clock(peer string, offset time.Duration) bool {
 }
 
 // noUDP reports whether a peer was reachable only over TCP for the second time in a row.
-func (d *doubts) noUDP(peer string) bool {
+func (d *unconfirmed) noUDP(peer string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	seen := d.udpFailed[peer]
@@ -45,7 +45,7 @@ func (d *doubts) noUDP(peer string) bool {
 }
 
 // answered records that a peer has answered over UDP.
-func (d *doubts) answered(peer string) {
+func (d *unconfirmed) answered(peer string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.udpFailed, peer)

@@ -25,7 +25,7 @@ func newTableRig(t *testing.T) tableRig {
 	t.Helper()
 	out := &logBuffer{}
 	key := identity.NewKey()
-	table, err := newTable(key, addrPort("10.0.0.1:7946"), Meta{}, newComplaints(slog.New(slog.NewTextHandler(out, nil))))
+	table, err := newTable(key, addrPort("10.0.0.1:7946"), Meta{}, newProblemLog(slog.New(slog.NewTextHandler(out, nil))))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ type List struct {
 	self      identity.Name
 	cfg       Config
 	log       *slog.Logger
-	problems  *complaints
+	problems  *problemLog
 	table     *table
 	transport *transport
 	gossip    atomic.Pointer[memberlist.Memberlist] // of the current generation
@@ -96,7 +96,7 @@ func Start(cfg Config) (*List, error) {
 		return nil, err
 	}
 	l := &List{
-		self: cfg.Key.Name(), cfg: cfg, log: cfg.Log, problems: newComplaints(cfg.Log),
+		self: cfg.Key.Name(), cfg: cfg, log: cfg.Log, problems: newProblemLog(cfg.Log),
 		reannounce: make(chan struct{}, 1), conflictCheck: make(chan struct{}, 1),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())

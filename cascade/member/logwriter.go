@@ -8,7 +8,7 @@ import (
 // logWriter passes memberlist's log on at debug level, and rephrases the lines that operators need to see.
 type logWriter struct {
 	log        *slog.Logger
-	problems   *complaints
+	problems   *problemLog
 	superseded func() bool // the node's address has changed, so failures are expected
 }
 
@@ -22,11 +22,11 @@ func (j logWriter) Write(line []byte) (int, error) {
 	case bytes.Contains(text, []byte("over TCP but UDP probes failed")):
 		_, rest, _ := bytes.Cut(text, []byte("connect to "))
 		name, _, _ := bytes.Cut(rest, []byte(" "))
-		if j.problems.doubts.noUDP(string(name)) {
-			j.problems.say(noUDP, "peer", string(name))
+		if j.problems.unconfirmed.noUDP(string(name)) {
+			j.problems.report(noUDP, "peer", string(name))
 		}
 	case bytes.Contains(text, []byte("handler queue full")):
-		j.problems.say(overload)
+		j.problems.report(overload)
 	}
 	j.log.Debug("memberlist", "line", string(text))
 	return len(line), nil

@@ -122,7 +122,7 @@ func (l *List) resolve(seeds []seed) []netip.AddrPort {
 		wg.Go(func() {
 			var err error
 			if found[i], err = s.resolve(l.ctx, l.cfg.Resolver); err != nil && l.ctx.Err() == nil {
-				l.problems.say(deafSeed, "seed", s.text, "error", err)
+				l.problems.report(seedUnreachable, "seed", s.text, "error", err)
 			}
 		})
 	}
@@ -144,9 +144,9 @@ func (l *List) exchangeState(targets []target, exchanged map[netip.AddrPort]time
 			exchanged[t.addr] = time.Now()
 		case l.ctx.Err() != nil, reason == errOtherSecret.Error(): // the latter has been logged
 		case t.expected:
-			l.problems.say(deafSeed, "addr", t.addr.String(), "error", reason)
+			l.problems.report(seedUnreachable, "addr", t.addr.String(), "error", reason)
 		default:
-			l.problems.say(deafMember, "addr", t.addr.String(), "error", reason)
+			l.problems.report(memberUnreachable, "addr", t.addr.String(), "error", reason)
 		}
 	}
 }

@@ -133,7 +133,7 @@ func (b *busy) ListenPacket(network, address string) (net.PacketConn, error) {
 }
 
 func TestBothProtocolsHaveOnePort(t *testing.T) {
-	problems := newComplaints(slog.New(slog.DiscardHandler))
+	problems := newProblemLog(slog.New(slog.DiscardHandler))
 	b := &busy{taken: 3}
 	tr, err := openTransport(b, "127.0.0.1:0", identity.NewKeyring(identity.NewSecret()), problems)
 	if err != nil {

@@ -100,10 +100,10 @@ func (t *transport) dispatch(s *stream) {
 			t.untrack(s)
 			return
 		}
-		t.problems.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
+		t.problems.report(invalidQuery, "addr", s.RemoteAddr().String(), "error", err)
 	case ours && isQuery && server != nil:
 		if err := server.serve(t.ctx, s, c.query); err != nil {
-			t.problems.say(badQuestion, "addr", s.RemoteAddr().String(), "error", err)
+			t.problems.report(invalidQuery, "addr", s.RemoteAddr().String(), "error", err)
 		}
 	case ours && !isQuery:
 		select {
@@ -112,10 +112,10 @@ func (t *transport) dispatch(s *stream) {
 		case <-t.ctx.Done():
 		}
 	case head[0] == hasLabel && head[1] == labelSize-labelHeader && err == nil:
-		t.problems.say(otherSecret, "addr", s.RemoteAddr().String())
+		t.problems.report(secretMismatch, "addr", s.RemoteAddr().String())
 		t.replyWithLabel(s)
 	default:
-		t.problems.say(notGossip, "addr", s.RemoteAddr().String())
+		t.problems.report(notGossip, "addr", s.RemoteAddr().String())
 	}
 	_ = s.Close()
 }
@@ -140,7 +140,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	n, err := s.Conn.Read(b[:min(len(b), s.remaining)])
 	s.remaining -= n
 	if s.dialled && !s.hasRead && n > 0 && b[0] == hasLabel {
-		s.transport.problems.say(otherSecret, "addr", s.RemoteAddr().String())
+		s.transport.problems.report(secretMismatch, "addr", s.RemoteAddr().String())
 		return 0, errOtherSecret
 	}
 	s.hasRead = s.hasRead || n > 0

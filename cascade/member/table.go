@@ -28,7 +28,7 @@ var errStale = errors.New("newer metadata is known")
 type table struct {
 	key        identity.Key
 	self       identity.Name
-	problems   *complaints
+	problems   *problemLog
 	changed    chan struct{}
 	reannounce chan struct{}
 
@@ -64,7 +64,7 @@ func (e *entry) state() State {
 	return Dead
 }
 
-func newTable(key identity.Key, addr netip.AddrPort, meta Meta, problems *complaints) (*table, error) {
+func newTable(key identity.Key, addr netip.AddrPort, meta Meta, problems *problemLog) (*table, error) {
 	now := uint64(time.Now().UnixMilli())
 	if meta.Started == 0 {
 		meta.Started = now
@@ -158,7 +158,7 @@ func (t *table) notifyAlive(gen uint64, node *memberlist.Node) error {
 	}
 	err := t.admit(node, time.Now())
 	if err != nil && !errors.Is(err, errStale) {
-		t.problems.say(refusedMember, "peer", node.Name, "addr", node.Address(), "error", err)
+		t.problems.report(refusedMember, "peer", node.Name, "addr", node.Address(), "error", err)
 	}
 	return err
 }
@@ -218,7 +218,7 @@ func (t *table) admitSelf(r record) {
 	switch {
 	case r.addr != t.own.addr && r.boot > t.own.boot:
 		t.duplicate, t.duplicateSeen = r.addr, time.Now()
-		t.problems.say(copiedKey, "addr", r.addr)
+		t.problems.report(duplicateKey, "addr", r.addr)
 	case r.addr != t.own.addr: // from before a move; the next state exchange shows which incarnation to exceed
 	case r.newer(t.own):
 		own := t.own
@@ -254,7 +254,7 @@ func (t *table) handleLeave(b []byte) {
 	}
 	switch {
 	case err != nil:
-		t.problems.say(refusedMember, "error", err)
+		t.problems.report(refusedMember, "error", err)
 	case e != nil && r.leaving && r.addr == e.addr && r.newer(e.record):
 		e.record, e.raw = r, bytes.Clone(b)
 		signal(t.changed)

@@ -35,7 +35,7 @@ type transport struct {
 	keyring  *identity.Keyring
 	ciphers  func() []*gossipCipher
 	unwatch  func()
-	problems *complaints
+	problems *problemLog
 	server   atomic.Pointer[rpcServer] // nil until the node can answer queries
 	packets  chan *memberlist.Packet
 	accepted chan net.Conn
@@ -51,7 +51,7 @@ type transport struct {
 }
 
 // openTransport listens on the same port for packets and streams.
-func openTransport(network Network, bind string, keyring *identity.Keyring, problems *complaints) (*transport, error) {
+func openTransport(network Network, bind string, keyring *identity.Keyring, problems *problemLog) (*transport, error) {
 	host, port, err := net.SplitHostPort(bind)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %q: %w", bind, err)
@@ -114,7 +114,7 @@ func (t *transport) readPackets() {
 		}
 		plain, err := c.open(nil, b[labelSize:n])
 		if err != nil {
-			t.problems.say(notGossip, "addr", from.String())
+			t.problems.report(notGossip, "addr", from.String())
 			continue
 		}
 		select {
@@ -139,9 +139,9 @@ func (t *transport) cipherOf(b []byte) (c *gossipCipher, isQuery bool) {
 func (t *transport) reject(b []byte, from net.Addr) {
 	kind := notGossip
 	if len(b) > 2 && b[0] == hasLabel && len(b) > 2+int(b[1]) && b[1] == labelSize-labelHeader {
-		kind = otherSecret
+		kind = secretMismatch
 	}
-	t.problems.say(kind, "addr", from.String())
+	t.problems.report(kind, "addr", from.String())
 }
 
 // retry backs off exponentially after an error. It returns false if the transport is closed.

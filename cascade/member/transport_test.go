@@ -16,7 +16,7 @@ func TestTransportFiltersByLabel(t *testing.T) {
 		n := simnet.New(1)
 		defer n.Close()
 		out := &logBuffer{}
-		problems := newComplaints(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug})))
+		problems := newProblemLog(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug})))
 		tr := must(openTransport(simnet.Sockets{Host: n.Host("10.0.0.1")}, ":7946", identity.NewKeyring(identity.NewSecret()), problems))
 		other := must(n.Host("10.0.0.2").ListenPacket("udp", ":7"))
 		send := func(s string) { must(other.WriteTo([]byte(s), net.UDPAddrFromAddrPort(tr.addr()))) }

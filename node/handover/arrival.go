@@ -135,13 +135,13 @@ func (a *arrival) handleTunneled(packet []byte, uplink bool) {
 	}
 }
 
-// handleTake adopts the participant and answers with TransferReply.
-func (a *arrival) handleTake(f wire.Transfer) {
+// handleTransfer adopts the participant and answers with TransferReply.
+func (a *arrival) handleTransfer(f wire.Transfer) {
 	code := wire.CodeOK
 	if err := a.adoptOnce(f); err != nil {
 		code = wire.CodeBusy
 		a.m.cfg.Log.Warn("cannot adopt a participant from another node", "peer", string(a.from), "participant", a.endpoint, "error", err)
-		if errors.Is(err, errUnexpectedTake) {
+		if errors.Is(err, errUnexpectedTransfer) {
 			a.m.cfg.Mesh.Misbehaved(a.from, err)
 		}
 	}
@@ -152,7 +152,7 @@ func (a *arrival) handleTake(f wire.Transfer) {
 	}
 }
 
-var errUnexpectedTake = errors.New("the participant is not the expected one")
+var errUnexpectedTransfer = errors.New("the participant is not the expected one")
 
 func (a *arrival) adoptOnce(f wire.Transfer) error {
 	a.mu.Lock()
@@ -182,7 +182,7 @@ func (a *arrival) adopt(f wire.Transfer) error {
 	}
 	defer v.Wipe()
 	if f.Endpoint != a.endpoint || v.Endpoint != a.endpoint || v.Room != a.jid || v.Epoch != f.Epoch {
-		return errUnexpectedTake
+		return errUnexpectedTransfer
 	}
 	a.session.Redirect(nil) // buffer the client's packets
 	stream, err := a.m.cfg.Import(v.Stream, false)

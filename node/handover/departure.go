@@ -183,11 +183,11 @@ func (d *departure) transfer(method plan.Method) {
 			media.RemoteFingerprint = d.answer.Fingerprint
 		}
 	}
-	d.sendTake()
+	d.sendTransfer()
 }
 
-// sendTake sends the participant and turns the old ICE session into a relay.
-func (d *departure) sendTake() {
+// sendTransfer sends the participant and turns the old ICE session into a relay.
+func (d *departure) sendTransfer() {
 	v := d.released.Participant
 	if d.m.cfg.PinSessions && len(v.Media.LocalKey) > 0 {
 		v.Media.Wipe()

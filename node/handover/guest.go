@@ -35,8 +35,8 @@ type guest struct {
 // maxGuests bounds the participants that have no ICE session here yet.
 const maxGuests = 1024
 
-// handleGuestTake adopts a participant whose client has reconnected to this node, and answers with TransferReply.
-func (m *Mover) handleGuestTake(from identity.Name, f wire.Transfer) {
+// handleGuestTransfer adopts a participant whose client has reconnected to this node, and answers with TransferReply.
+func (m *Mover) handleGuestTransfer(from identity.Name, f wire.Transfer) {
 	defer clear(f.Value)
 	code := wire.CodeOK
 	if err := m.adoptGuest(from, f); err != nil {
@@ -53,7 +53,7 @@ func (m *Mover) adoptGuest(from identity.Name, f wire.Transfer) error {
 	}
 	defer v.Wipe()
 	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.IsExpected == nil || !m.cfg.IsExpected(v.Stream.ResumeToken) {
-		return errUnexpectedTake
+		return errUnexpectedTransfer
 	}
 	g := &guest{m: m, from: from, move: f.Move, roomJID: f.Room, endpoint: f.Endpoint}
 	m.cfg.Mesh.OpenTunnel(from, f.Move, true, g.handleTunneled)

@@ -9,9 +9,9 @@
 //	  the client answers ── Answered ─────────────────────▶ ICESession.SetRemote
 //	  Transport.Deliver ◀═ protected packets, up ══════════ ICESession.Redirect
 //	  Rooms.HandOver ◀── PathState valid ──────────────────
-//	  ICESession.Redirect ── Take ────────────────────────▶ Config.Import, Edge.Import, Rooms.Adopt
-//	                      ◀── Taken ───────────────────────
-//	  3 s later: ICESession.Close ── Drop ────────────────▶
+//	  ICESession.Redirect ── Transfer ────────────────────▶ Config.Import, Edge.Import, Rooms.Adopt
+//	                      ◀── TransferReply ───────────────
+//	  3 s later: ICESession.Close ── CancelMove ──────────▶
 //
 // # Media during a move
 //
@@ -237,10 +237,10 @@ func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 		}
 	case wire.Transfer:
 		a := m.arrival(from, f.Move, f.Room)
-		if a == nil && m.spawn(func() { m.handleGuestTake(from, f) }) {
+		if a == nil && m.spawn(func() { m.handleGuestTransfer(from, f) }) {
 			return
 		}
-		if a == nil || !m.spawn(func() { a.handleTake(f) }) {
+		if a == nil || !m.spawn(func() { a.handleTransfer(f) }) {
 			m.cfg.Mesh.SendDirect(from, wire.TransferReply{Room: f.Room, Move: f.Move, Code: wire.CodeUnknownSource})
 		}
 	case wire.Prepared:

@@ -47,9 +47,9 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 		v.Media = session.Media{}
 	}
 	m.ClientClosed(v.Stream.JID) // a guest whose ICE session is not here moves on without one
-	d.sendTake()
+	d.sendTransfer()
 	defer v.Wipe()
-	if err := d.awaitTaken(ctx); err != nil {
+	if err := d.awaitTransferReply(ctx); err != nil {
 		if rollbackErr := d.rollback(m.ctx); rollbackErr != nil {
 			err = errors.Join(err, rollbackErr)
 		}
@@ -65,8 +65,8 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	return nil
 }
 
-// awaitTaken waits for the other node's answer to Transfer.
-func (d *departure) awaitTaken(ctx context.Context) error {
+// awaitTransferReply waits for the other node's answer to Transfer.
+func (d *departure) awaitTransferReply(ctx context.Context) error {
 	for {
 		select {
 		case e := <-d.events:

@@ -24,12 +24,12 @@ import "time"
 
 // Timeouts of the steps.
 const (
-	PrepareTimeout = time.Second     // for the new node to create an ICE session
-	AnswerTimeout  = 2 * time.Second // for the client to answer an ICE restart
-	CheckTimeout   = 3 * time.Second // for a candidate pair to become valid
-	AcceptTimeout  = 5 * time.Second // for the client to accept a new session
-	ReleaseTimeout = 5 * time.Second // for its streams to stop at this node
-	TakeTimeout    = 5 * time.Second // for the new node to confirm Transfer
+	PrepareTimeout  = time.Second     // for the new node to create an ICE session
+	AnswerTimeout   = 2 * time.Second // for the client to answer an ICE restart
+	CheckTimeout    = 3 * time.Second // for a candidate pair to become valid
+	AcceptTimeout   = 5 * time.Second // for the client to accept a new session
+	ReleaseTimeout  = 5 * time.Second // for its streams to stop at this node
+	TransferTimeout = 5 * time.Second // for the new node to confirm Transfer
 )
 
 // Method is how a client's media gets to the new node.
@@ -164,7 +164,7 @@ func (m *Move) Handle(now time.Time, e Event) []Effect {
 	case releasing:
 		switch e {
 		case Released:
-			m.enter(now, taking, TakeTimeout)
+			m.enter(now, taking, TransferTimeout)
 			return []Effect{Transfer}
 		case ReleaseFailed:
 			return m.abort()

@@ -58,7 +58,7 @@ func TestMoves(t *testing.T) {
 			{Prepared, 0, []Effect{Release}},
 			{Released, 0, []Effect{Transfer}},
 			{LinkLost, 0, nil}, // the new node may have the participant
-			{0, TakeTimeout, []Effect{SendDrop, Done}},
+			{0, TransferTimeout, []Effect{SendDrop, Done}},
 		}, Unconfirmed},
 	} {
 		now := start

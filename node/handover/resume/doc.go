@@ -2,7 +2,7 @@
 // to a different node, and proxies its bridge channel. It is a driver: it exchanges frames with other nodes and has a
 // clock; the decisions are made in cascade/standby.
 //
-//	stream ──Fetch──▶ ┌─────────┐ ◀──Seek, Sought, Keep, Wipe──▶ mesh
+//	stream ──Fetch──▶ ┌─────────┐ ◀──SessionQuery, Standby…────▶ mesh
 //	bridge ──Open───▶ │ Service │ ◀──ChannelOpen … Closed──────▶
 //	                  └─────────┘ ──Transfer, Restore──▶ [Mover]   ──Snapshot──▶ rooms
 //

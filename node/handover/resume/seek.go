@@ -263,8 +263,8 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	return wire.SessionRecord, "", value
 }
 
-// handleSought handles the answer to a SessionQuery.
-func (s *Service) handleSought(from identity.Name, f wire.SessionReply) {
+// handleSessionReply handles the answer to a SessionQuery.
+func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	flight := s.requests[f.ID]

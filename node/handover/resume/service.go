@@ -212,7 +212,7 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 	case wire.SessionQuery:
 		s.handleSeek(from, f)
 	case wire.SessionReply:
-		s.handleSought(from, f)
+		s.handleSessionReply(from, f)
 	case wire.StandbyRecord:
 		s.mu.Lock()
 		answer, due, err := s.keeper.Put(time.Now(), from, f)

@@ -11,10 +11,10 @@ import (
 func TestComplaintsComeOnceAMinuteAndKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		out := &logBuffer{}
-		c := newComplaints(slog.New(slog.NewTextHandler(out, nil)))
+		c := newProblemLog(slog.New(slog.NewTextHandler(out, nil)))
 		for range 150 {
-			c.say(otherSecret, "addr", "x")
-			c.say(refusedMember, "peer", "y")
+			c.report(secretMismatch, "addr", "x")
+			c.report(refusedMember, "peer", "y")
 			time.Sleep(time.Second)
 		}
 		if got := out.with("different secret", "addr=x"); len(got) != 3 || strings.Contains(got[0], "unsaid") || !strings.Contains(got[1], "unsaid=59") || !strings.Contains(got[2], "unsaid=59") {
@@ -27,7 +27,7 @@ func TestComplaintsComeOnceAMinuteAndKind(t *testing.T) {
 }
 
 func TestEveryComplaintHasWords(t *testing.T) {
-	for kind, w := range wording {
+	for kind, w := range problemMessages {
 		if w.text == "" {
 			t.Errorf("kind %d has none", kind)
 		}
@@ -37,7 +37,7 @@ func TestEveryComplaintHasWords(t *testing.T) {
 func TestOperatorsHearOfWhatMatters(t *testing.T) {
 	out := &logBuffer{}
 	log := slog.New(slog.NewTextHandler(out, nil))
-	j := logWriter{log, newComplaints(log), func() bool { return false }}
+	j := logWriter{log, newProblemLog(log), func() bool { return false }}
 	healed := "2026/01/01 00:00:00 [WARN] memberlist: Was able to connect to klmnopqrst over TCP but UDP probes failed, network may be misconfigured\n"
 	for _, line := range []string{
 		healed, // once, when a cut heals
@@ -68,7 +68,7 @@ func TestOneMessageIsNoAlarm(t *testing.T) {
 		"another time":      {[]time.Duration{2 * time.Hour, 2*time.Hour + time.Second}, true},
 		"another time late": {[]time.Duration{0, -70 * time.Second, -69 * time.Second}, true},
 	} {
-		var d doubts
+		var d unconfirmed
 		said := false
 		for _, off := range c.offs {
 			said = d.clock("a", off)
@@ -78,7 +78,7 @@ func TestOneMessageIsNoAlarm(t *testing.T) {
 			t.Errorf("%s: %v", name, said)
 		}
 	}
-	var d doubts
+	var d unconfirmed
 	if d.noUDP("a") || !d.noUDP("a") || d.noUDP("b") {
 		t.Error("who is deaf to UDP is told of the second time")
 	}
