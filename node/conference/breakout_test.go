@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // leaveForBreakoutRoom adds a breakout room and returns its JID. The client is then between the rooms.
@@ -19,7 +18,7 @@ func (c *client) leaveForBreakoutRoom() string {
 	c.onLoop(func(c *Conference, _ time.Time, _ *participant) {
 		ids = room.Field[string]{Key: "breakout/"}.Subjects(c.Replica.Values())
 	})
-	return mapper.Mapper{Domain: "example.org"}.Breakout(testRoom, ids[0])
+	return testNames.Breakout(testRoom, ids[0])
 }
 
 // withVisitor runs a test on three nodes, each with a participant. That of the first is in a breakout room.
@@ -30,7 +29,7 @@ func withVisitor(t *testing.T, test func(t *testing.T, c *cluster, visitor *clie
 		c.at(2)
 		wait(3 * time.Second)
 		jid := visitor.leaveForBreakoutRoom()
-		visitor.sendJoin(mapper.Mapper{Domain: "example.org"}.Public(jid), "", "")
+		visitor.sendJoin(testNames.Public(jid), "", "")
 		wait(time.Second)
 		test(t, c, visitor, jid)
 	})
@@ -75,7 +74,7 @@ func TestVisitorHasOneEpoch(t *testing.T) {
 		c.nodes[1].router.Resumed(visitor)
 		c.wantServed(visitor, jid, 1, 4)
 
-		visitor.send(`<presence to="` + mapper.Mapper{Domain: "example.org"}.Public(jid) + `/` + string(visitor.id) + `" type="unavailable" xmlns="jabber:client"/>`)
+		visitor.send(`<presence to="` + testNames.Public(jid) + `/` + string(visitor.id) + `" type="unavailable" xmlns="jabber:client"/>`)
 		visitor.join()
 		wait(time.Second)
 		if c.nodes[2].rooms.Adopt(t.Context(), jid, []Arrival{{Participant: record, Session: visitor, AfterCrash: true}}) == nil {

@@ -214,7 +214,7 @@ func (b *breakouts) occupancy(p *participant) session.Occupancy {
 }
 
 func (b *breakouts) Next(time.Time) (next time.Time) {
-	for p := range b.roster.away {
+	for _, p := range b.roster.away {
 		next = part.Earliest(next, p.placeDeadline)
 	}
 	return next
@@ -225,7 +225,7 @@ func (b *breakouts) Tick(now time.Time) {
 	current := versions{b.StateVersion, b.lobby.Version(), b.roleChanges}
 	changed := current != b.told
 	b.told = current
-	for p := range b.roster.away {
+	for _, p := range b.roster.away {
 		v := p.visit
 		if v != nil && (changed || !v.isCurrent) {
 			b.watchClosing(now, p)

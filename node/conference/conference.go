@@ -72,7 +72,6 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 	c.buildParts()
 	c.MUC = c.newMUC()
 	c.all = c.listParts()
-	cfg.Mesh.Enter(jid, meshRoom{c})
 	return c
 }
 
@@ -116,6 +115,7 @@ func (c *Conference) tick(now time.Time) (closed bool) {
 	}
 	if c.mayClose(now) && c.rooms.close(c) {
 		c.withdraw(now)
+		c.loop.detach(c)
 		return true
 	}
 	sleep := c.sleepTime(now)

@@ -40,10 +40,12 @@ func (l *locals) newParticipant(now time.Time, stream Session, o muc.Occupant) *
 }
 
 func (l *locals) add(p *participant) {
+	if l.roster.byJID[p.jid] == nil { // otherwise it replaces a stale copy
+		l.streams.add(p.jid)
+	}
 	l.roster.isEmpty = false
 	l.roster.byJID[p.jid], l.roster.local[p.endpoint] = p, p
 	l.roster.noteAway(p)
-	l.streams.add(p.jid)
 }
 
 func (l *locals) remove(p *participant) {
@@ -52,7 +54,7 @@ func (l *locals) remove(p *participant) {
 	}
 	delete(l.roster.byJID, p.jid)
 	delete(l.roster.local, p.endpoint)
-	delete(l.roster.away, p)
+	delete(l.roster.away, p.jid)
 	l.commands.cancel(p.jid)
 	l.streams.remove(p.jid)
 }

@@ -108,3 +108,11 @@ func (l *loop) stopIfAsked() {
 
 // rooms returns the open rooms, the main room first. The caller holds rooms.mu.
 func (l *loop) rooms() []*Conference { return append([]*Conference{l.main}, l.breakouts...) }
+
+// detach forgets a room that has closed. The main room may have waited for that.
+func (l *loop) detach(c *Conference) {
+	c.rooms.mu.Lock()
+	defer c.rooms.mu.Unlock()
+	l.breakouts = slices.DeleteFunc(l.breakouts, func(other *Conference) bool { return other == c })
+	l.main.mailbox.Wake()
+}

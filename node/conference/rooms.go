@@ -395,6 +395,7 @@ func (r *Rooms) open(jid string, main *Conference) *Conference {
 	r.restoreTombstones(c)
 	r.rooms[jid] = c
 	r.byID[c.id] = c
+	r.cfg.Mesh.Enter(jid, meshRoom{c}) // from here on, the loop of a breakout room may run it
 	c.mailbox.Wake()
 	if main == nil {
 		r.loops.Go(c.loop.serve)
@@ -416,12 +417,8 @@ func (r *Rooms) id(jid string) string {
 func (r *Rooms) close(c *Conference) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := c.loop
-	if c == l.main && len(l.breakouts) > 0 || !c.mailbox.CloseIfEmpty() {
+	if l := c.loop; c == l.main && len(l.breakouts) > 0 || !c.mailbox.CloseIfEmpty() {
 		return false
-	}
-	if l.breakouts = slices.DeleteFunc(l.breakouts, func(other *Conference) bool { return other == c }); len(l.breakouts) == 0 {
-		l.main.mailbox.Wake()
 	}
 	r.remove(c)
 	r.keepTombstones(c)

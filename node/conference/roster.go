@@ -25,8 +25,8 @@ type roster struct {
 	// callers are the streams for which the MUC is being called, by full JID. They need not be occupants, and the MUC
 	// refers to them by JID alone: in replies, and when it asks for their rights.
 	callers map[string]Session
-	away    map[*participant]bool // the local participants who are in a breakout room or on their way
-	isEmpty bool                  // the MUC has no local occupant
+	away    map[string]*participant // those of byJID who are in a breakout room or on their way
+	isEmpty bool                    // the MUC has no local occupant
 
 	// [connectivity] maintains the rest.
 	lost             map[room.EndpointID]bool // as last sent to the local clients
@@ -37,7 +37,7 @@ type roster struct {
 func newRoster(self identity.Name) *roster {
 	return &roster{
 		self: self, isEmpty: true,
-		away:             make(map[*participant]bool),
+		away:             make(map[string]*participant),
 		lost:             make(map[room.EndpointID]bool),
 		unreachableSince: make(map[identity.Name]time.Time),
 		local:            make(map[room.EndpointID]*participant),
@@ -83,8 +83,8 @@ func (r *roster) IsAway(id room.EndpointID) bool {
 }
 
 func (r *roster) noteAway(p *participant) {
-	if delete(r.away, p); p.isAway() {
-		r.away[p] = true
+	if delete(r.away, p.jid); p.isAway() {
+		r.away[p.jid] = p
 	}
 }
 

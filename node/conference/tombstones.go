@@ -37,7 +37,7 @@ func (r *Rooms) keepTombstones(c *Conference) {
 	r.tombstones[id] = kept
 }
 
-// restoreTombstones is called with the lock held, before the room's loop starts.
+// restoreTombstones is called with the lock held, before the room's first event.
 func (r *Rooms) restoreTombstones(c *Conference) {
 	kept := r.tombstones[c.id]
 	if kept == nil {

@@ -67,27 +67,34 @@ func (vs *visitors) find(v *visit) *participant {
 func (vs *visitors) update(now time.Time, v *visit, o session.Occupancy) {
 	isSame := reflect.DeepEqual(v.occupancy, o)
 	v.occupancy, v.isCurrent = o, true
-	if p := vs.find(v); p != nil {
+	vs.withGuest(now, v, func(now time.Time, p *participant) {
 		if !isSame {
 			p.recorded = nil
 		}
 		vs.Effects.ApplyMUC(now, vs.MUC.SetMainLobby(vs.main.MUC.Admission().HasLobby()))
 		vs.Effects.ApplyMUC(now, vs.MUC.RefreshRights(now, p.jid))
-		vs.mailbox.Wake()
-	}
+	})
 }
 
-// dismiss ends a visit because the main room says so, after its join if that is still waiting.
+// dismiss ends a visit because the main room says so.
 func (vs *visitors) dismiss(now time.Time, v *visit, why muc.Left, venue string) {
+	vs.withGuest(now, v, func(now time.Time, p *participant) {
+		if why.Cause == muc.Destroyed {
+			vs.Effects.ApplyMUC(now, vs.MUC.Dismiss(now, p.jid, why.Reason, venue))
+			return
+		}
+		why.Occupant.Nick = string(p.endpoint)
+		vs.Effects.ApplyMUC(now, vs.MUC.Evict(now, removal(why)))
+	})
+}
+
+// withGuest is how the main room calls this one: f runs after the joins of the visitor that are still waiting, and only
+// if the visit has a guest then.
+func (vs *visitors) withGuest(now time.Time, v *visit, f func(time.Time, *participant)) {
 	vs.mailbox.Wake()
 	vs.gate.run(now, v.session.JID(), func(now time.Time) {
-		switch p := vs.find(v); {
-		case p == nil:
-		case why.Cause == muc.Destroyed:
-			vs.Effects.ApplyMUC(now, vs.MUC.Dismiss(now, p.jid, why.Reason, venue))
-		default:
-			why.Occupant.Nick = string(p.endpoint)
-			vs.Effects.ApplyMUC(now, vs.MUC.Evict(now, removal(why)))
+		if p := vs.find(v); p != nil {
+			f(now, p)
 		}
 	})
 }
