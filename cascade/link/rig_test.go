@@ -85,9 +85,15 @@ type node struct {
 	mute        atomic.Bool           // sends no heartbeats
 	sink        func(datagram []byte) // receives media instead of the list
 	on          func(peer identity.Name, f wire.Frame)
+
+	nameOnce   sync.Once // tests ask for the name with every packet, and deriving it is slow
+	cachedName identity.Name
 }
 
-func (n *node) name() identity.Name { return n.key.Name() }
+func (n *node) name() identity.Name {
+	n.nameOnce.Do(func() { n.cachedName = n.key.Name() })
+	return n.cachedName
+}
 
 // Write receives the log.
 func (n *node) Write(b []byte) (int, error) {

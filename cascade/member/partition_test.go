@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestPartitionsHeal(t *testing.T) {
@@ -18,7 +20,7 @@ func TestPartitionsHeal(t *testing.T) {
 		{many(), many() / 4, 10 * time.Minute, true},
 		{5, 2, 2 * time.Hour, false},
 	} {
-		if testing.Short() && c.lasts > 10*time.Minute {
+		if testing.Short() && c.lasts > 10*time.Minute || !tier.Long() && c.size > 10 && c.lasts > time.Minute {
 			continue
 		}
 		t.Run(fmt.Sprintf("%d of %d for %v, seeds %v", c.cut, c.size, c.lasts, c.seeded), func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/pion/rtcp"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // countSent runs the cameras for d, and returns the audio packets and the bitrate of all else that the node sends.
@@ -255,7 +257,7 @@ func TestReceiverThatReportsNoAudio(t *testing.T) {
 // Two speakers and the lowest layer of a busy camera take more than all of 300 kbit/s. The queue that the drop has filled
 // must still drain, and its loss must not be answered with redundant audio.
 func TestFullQueueDrainsAtTheLowestLayer(t *testing.T) {
-	for seed := range 24 {
+	for seed := range tier.Pick(12, 24) {
 		r := newRig(t)
 		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
 		a.lowestBitrate, a.keyframeFactor, b.lowestBitrate = 170_000+10_000*(seed%6), 4+4*(seed%4), 60_000

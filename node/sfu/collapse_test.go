@@ -4,12 +4,14 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The downlink drops from 5 Mbit/s to 300 kbit/s, which two speakers and half the frames of one camera fill. From 2 s on
 // that camera has 10 fps and nothing is lost, and after 4 s the queue of 800 ms has drained.
 func testCapacityCollapse(t *testing.T, where placement) {
-	for seed := range 20 {
+	for seed := range tier.Pick(6, 20) {
 		r := where.rig(t)
 		a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
 		a.layeredSizes, b.layeredSizes = true, true

@@ -4,13 +4,15 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // A downlink that stalls for up to 0.3 s every second, as radio links do, has its full capacity afterwards. Video must
 // not be reduced.
 func testStallingDownlink(t *testing.T, where placement) {
 	taken, shown, freezes := 0, 0, 0
-	for seed := range uint64(20) {
+	for seed := range tier.Pick[uint64](5, 20) {
 		rnd := rand.New(rand.NewPCG(seed+10, 7))
 		r := where.rig(t)
 		a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)

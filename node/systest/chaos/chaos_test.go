@@ -27,7 +27,7 @@ const (
 )
 
 func TestChaos(t *testing.T) {
-	playSeeds(t, seeds(8, 100), func(t *testing.T, seed uint64) excuses {
+	playSeeds(t, seeds(4, 100), func(t *testing.T, seed uint64) excuses {
 		return inWorld(t, seed, func(w *world) { play(w, seed) })
 	})
 }
@@ -65,18 +65,19 @@ func inCluster(t *testing.T, seed uint64, cluster topology, f func(*world), flag
 	return used
 }
 
-// seeds returns those that the flags name, or else some fixed ones, or in the long tier some random ones.
+// seeds returns those that the flags name, or else some fixed ones. The long tier has twice as many, and random ones too.
 func seeds(fixed, random uint64) (all []uint64) {
-	first, n := max(*seedFlag, 1), max(*seedsFlag, 1)
-	if *seedFlag == 0 && *seedsFlag == 0 {
-		n = fixed
-		if tier.Long() {
-			first, n = uint64(rand.Uint32()), random
+	add := func(first, n uint64) {
+		for k := range n {
+			all = append(all, first+k)
 		}
 	}
-	for k := range n {
-		all = append(all, first+k)
+	if *seedFlag != 0 || *seedsFlag != 0 {
+		add(max(*seedFlag, 1), max(*seedsFlag, 1))
+		return all
 	}
+	add(1, tier.Pick(fixed, 2*fixed))
+	add(uint64(rand.Uint32()), tier.Pick(0, random))
 	return all
 }
 

@@ -46,7 +46,7 @@
 //
 // A new feature adds its actions to the table in actions_test.go and its invariants to check_test.go.
 //
-//	go test ./node/systest/chaos                        the fixed seeds; with -tags long, 100 or 300 random ones
+//	go test ./node/systest/chaos                        the fixed seeds; with -tags long, also 100 or 300 random ones
 //	go test ./node/systest/chaos -chaos.seeds=500       seeds 1 to 500
 //	go test ./node/systest/chaos -chaos.seed=7 -v       one seed, with the log of nodes and clients
 //

@@ -20,7 +20,7 @@ const (
 
 // TestModulesChaos is the storm for the room modules: a meeting with a lobby, breakout rooms, polls and moderation.
 func TestModulesChaos(t *testing.T) {
-	playSeeds(t, seeds(8, 100), func(t *testing.T, seed uint64) excuses {
+	playSeeds(t, seeds(4, 100), func(t *testing.T, seed uint64) excuses {
 		return inWorld(t, seed, func(w *world) { playModules(w, seed) })
 	})
 }
