@@ -3,18 +3,23 @@ package conference
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestClusterChurn runs ten nodes with real gossip and QUIC for five minutes (two under the race detector). Clients
 // join, leave and chat, nodes crash and restart without state, and the network partitions and heals. Once it has
 // settled, everybody sees exactly the current occupants, there is exactly one moderator, and everybody is heard.
 func TestClusterChurn(t *testing.T) {
-	seeds, seconds := []uint64{1, 2}, 270
+	seeds, seconds := tier.Pick([]uint64{1}, []uint64{1, 2}), 270
 	if underRace {
 		seeds, seconds = seeds[:1], 80
+	} else {
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // in virtual time a second processor only adds wake-ups
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { clusterChurn(t, seed, seconds) })
