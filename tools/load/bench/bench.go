@@ -272,7 +272,7 @@ func (r *Result) sum(of *room) error {
 		took, video = append(took, j.took), append(video, j.video)
 	}
 	if !of.scenario.AudioOnly {
-		r.JoinVideo = quantile(video, 0.5)
+		r.JoinVideo = quantile(video[:min(len(video), videoJoinSamples)], 0.5)
 	}
 	r.JoinP50, r.JoinP95, r.Trips = quantile(took, 0.5), quantile(took, 0.95), of.trips
 	now, err := memory(of.server)

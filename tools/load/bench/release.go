@@ -14,6 +14,8 @@ const (
 	// Limits on the CPU per packet, as multiples of the release's.
 	maxPooledRegression   = 1.1
 	maxScenarioRegression = 1.25
+	// One pair varies by about 12 %, so the median of fewer pairs would cross the pooled limit by chance.
+	minPooledPairs = 30
 
 	pairWindow = time.Second
 	// pairOffset is half the common period of audio and video, so that neither server's packets always follow the other's.
@@ -107,8 +109,10 @@ func judgePooled(outcomes []Outcome) Verdict {
 			pooled = append(pooled, ratios(o.Pairs, cpuPerPacket)...)
 		}
 	}
-	if len(pooled) >= minWindows {
+	if len(pooled) >= minPooledPairs {
 		v.regression("CPU per packet", pooled, maxPooledRegression)
+	} else if len(pooled) > 0 {
+		v.regression("CPU per packet", pooled, maxScenarioRegression)
 	}
 	return v
 }

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -41,6 +42,13 @@ func TestPooledRatioSeparatesRegressionFromNoise(t *testing.T) {
 		if slower := noisyRun(random, 1.2); slower.Err() == nil {
 			t.Errorf("run %d, 20 %% slower: %v", run, slower.Verdicts)
 		}
+	}
+}
+
+func TestFewPairsHaveTheWideLimit(t *testing.T) {
+	for pairs, missed := range map[int]int{minPooledPairs - 1: 0, minPooledPairs: 1} {
+		o := Outcome{Scenario: Scenario{Nodes: 1}, Pairs: slices.Repeat([]Pair{{window(12), window(10)}}, pairs)}
+		wantVerdict(t, fmt.Sprint(pairs, " pairs"), judgePooled([]Outcome{o}), missed, 0)
 	}
 }
 

@@ -16,10 +16,11 @@ import (
 const (
 	joinTimeout = 30 * time.Second
 	// gracePeriod is how long a window's packets may still arrive after its end, while the publishers continue.
-	gracePeriod     = 250 * time.Millisecond
-	feedbackRate    = 100 * time.Millisecond
-	joinTripSamples = 3 // at most
-	idleTime        = 3 * time.Second
+	gracePeriod      = 250 * time.Millisecond
+	feedbackRate     = 100 * time.Millisecond
+	joinTripSamples  = 3 // at most
+	videoJoinSamples = 10
+	idleTime         = 3 * time.Second
 )
 
 // room is one server with all clients of a scenario.
@@ -43,7 +44,7 @@ type room struct {
 // join is the timing of one client's join.
 type join struct {
 	took  time.Duration // from the start of signalling to the first media packet
-	video time.Duration // to the first video packet
+	video time.Duration // to the first video packet; valid for the first videoJoinSamples
 }
 
 // fill starts a server and joins the clients in turn, while the publishers already send.
@@ -151,7 +152,9 @@ func (r *room) fill(ctx context.Context) error {
 		if e == nil {
 			continue
 		}
-		if err := e.await(ctx, !r.scenario.AudioOnly); err != nil {
+		// Each first frame waits for a keyframe request of its own, so only a sample waits for video. The memory benchmark needs slow joins.
+		timed := len(r.joins) < videoJoinSamples || r.two != nil
+		if err := e.await(ctx, timed && !r.scenario.AudioOnly); err != nil {
 			return errors.Join(fmt.Errorf("client %d: %w", at, err), failed)
 		}
 		if at == 1 && r.two != nil {
@@ -162,6 +165,13 @@ func (r *room) fill(ctx context.Context) error {
 		if at > 1 {
 			first, video := e.firstArrivals()
 			r.joins = append(r.joins, join{first.Sub(begun), video.Sub(begun)})
+		}
+	}
+	videoCtx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	for _, e := range r.subscribers {
+		if err := e.await(videoCtx, !r.scenario.AudioOnly); err != nil {
+			return err
 		}
 	}
 	if r.scenario.sized() {
