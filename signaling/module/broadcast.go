@@ -63,8 +63,8 @@ func (l *List) VetoViewer(r Room, secret string, throttle func(right bool) time.
 	if secret != "" {
 		a.Throttle = throttle
 	}
-	for i := range l.Modules {
-		if m := &l.Modules[i]; m.Lock {
+	for m := range l.Each {
+		if m.Lock {
 			if refusal := m.Admit(r, a); refusal != nil {
 				return refusal
 			}
@@ -103,12 +103,8 @@ var broadcasts = Module{
 		return nil
 	},
 
-	Next: func(r Room) time.Time {
-		if CurrentBroadcast(r.State).On && r.IsEncrypted() { // a node of an older release has merged it with an encrypted meeting
-			return Immediately
-		}
-		return time.Time{}
-	},
+	// A node of an older release may merge it with an encrypted meeting.
+	Next: func(r Room) time.Time { return dueIf(CurrentBroadcast(r.State).On && r.IsEncrypted()) },
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) { return stopBroadcast(r.State, ""), nil },
 }
 

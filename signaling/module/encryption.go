@@ -59,12 +59,8 @@ var encryption = Module{
 	},
 
 	Next: func(r Room) time.Time {
-		if r.IsEncrypted() && StoredCheck(r.State) == "" || len(strangers(r)) > 0 {
-			return Immediately
-		}
-		return time.Time{}
+		return dueIf(r.IsEncrypted() && StoredCheck(r.State) == "" || len(strangers(r)) > 0)
 	},
-
 	Tick: func(now time.Time, r Room) (writes []room.Write, _ []Expulsion) {
 		if check, _ := r.meetingCheck(0); check != StoredCheck(r.State) {
 			writes = append(writes, FieldEncryption.Set(Encryption{check, now.UnixMilli()}))

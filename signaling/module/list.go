@@ -49,6 +49,15 @@ func NewList(modules ...Module) *List {
 	return &List{Modules: modules, Schema: schema, Breakout: &List{Modules: local, Schema: schema}}
 }
 
+// Each yields the modules in order.
+func (l *List) Each(yield func(*Module) bool) {
+	for i := range l.Modules {
+		if !yield(&l.Modules[i]) {
+			return
+		}
+	}
+}
+
 // JID returns the module's address below a domain, "" when it has none.
 func (m *Module) JID(domain string) string {
 	if m.Address == "" {
@@ -86,8 +95,8 @@ func declares(fields []room.Rule, key string) bool {
 // At returns the module with a JID, nil when there is none.
 func (l *List) At(jid, domain string) *Module {
 	label, host, _ := strings.Cut(jid, ".")
-	for i := range l.Modules {
-		if m := &l.Modules[i]; m.Address != "" && strings.EqualFold(label, m.Address) && strings.EqualFold(host, domain) {
+	for m := range l.Each {
+		if m.Address != "" && strings.EqualFold(label, m.Address) && strings.EqualFold(host, domain) {
 			return m
 		}
 	}
@@ -99,8 +108,8 @@ func (l *List) ForFocus(st *stanza.Element) *Module {
 	if st.Local != "iq" || st.Attr("type") != "set" {
 		return nil
 	}
-	for i := range l.Modules {
-		if m := &l.Modules[i]; m.FocusRequest != "" && st.Child(m.FocusRequest, "*") != nil {
+	for m := range l.Each {
+		if m.FocusRequest != "" && st.Child(m.FocusRequest, "*") != nil {
 			return m
 		}
 	}
@@ -109,8 +118,8 @@ func (l *List) ForFocus(st *stanza.Element) *Module {
 
 // Owner returns the module that a key belongs to, nil for a core field or an unknown one.
 func (l *List) Owner(key string) *Module {
-	for i := range l.Modules {
-		if m := &l.Modules[i]; m.Owns(key) {
+	for m := range l.Each {
+		if m.Owns(key) {
 			return m
 		}
 	}
@@ -139,8 +148,7 @@ func (l *List) ClientConfig() map[string]any {
 // requests, has a timer running or has a field set.
 func (l *List) RequiredVersion(r Room) int {
 	version := 0
-	for i := range l.Modules {
-		m := &l.Modules[i]
+	for m := range l.Each {
 		if m.MinVersion() <= version {
 			continue
 		}
@@ -179,8 +187,8 @@ func (l *List) Ignored(settings Settings, version int) []string {
 
 // Configure returns the writes that a submitted configuration form asks for, or the first refusal.
 func (l *List) Configure(r Room, form Form) (all []room.Write, _ *Refusal) {
-	for i := range l.Modules {
-		if m := &l.Modules[i]; m.Configure != nil {
+	for m := range l.Each {
+		if m.Configure != nil {
 			writes, refusal := m.Configure(r, form)
 			if refusal != nil {
 				return nil, refusal
@@ -189,4 +197,16 @@ func (l *List) Configure(r Room, form Form) (all []room.Write, _ *Refusal) {
 		}
 	}
 	return all, nil
+}
+
+// Veto returns the first refusal of a join, or nil.
+func (l *List) Veto(r Room, a Applicant) *Refusal {
+	for m := range l.Each {
+		if m.Admit != nil {
+			if refusal := m.Admit(r, a); refusal != nil {
+				return refusal
+			}
+		}
+	}
+	return nil
 }

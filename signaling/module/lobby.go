@@ -61,13 +61,7 @@ var lobby = Module{
 		return nil // the first to come moderates
 	},
 
-	Next: func(r Room) time.Time {
-		if isRuleDue(r) {
-			return Immediately
-		}
-		return time.Time{}
-	},
-
+	Next: func(r Room) time.Time { return dueIf(isRuleDue(r)) },
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
 		return append(closeLobby(r), fieldRuleApplied.Set(true)), nil
 	},

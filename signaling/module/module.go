@@ -156,6 +156,14 @@ type Expulsion struct{ Nick, Reason string }
 // Immediately is a time for [Module].Next that has always passed.
 var Immediately = time.Unix(0, 0)
 
+// dueIf returns the time for a [Module].Next that waits for a condition.
+func dueIf(condition bool) time.Time {
+	if condition {
+		return Immediately
+	}
+	return time.Time{}
+}
+
 // Room is what hooks see of a room. They must not change it.
 type Room struct {
 	// JID is the room's address as nodes know it, and Names translates it.

@@ -55,13 +55,7 @@ var roomSize = Module{
 		return []room.Write{fieldRoomSize.Set(configuredSize(r))}
 	},
 
-	Next: func(r Room) time.Time {
-		if configuredSize(r) < storedSize(r) {
-			return Immediately
-		}
-		return time.Time{}
-	},
-
+	Next: func(r Room) time.Time { return dueIf(configuredSize(r) < storedSize(r)) },
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
 		return []room.Write{fieldRoomSize.Set(configuredSize(r))}, nil
 	},

@@ -13,8 +13,7 @@ func (f *fixture) admin(jid, items string, args ...any) {
 }
 
 func TestKick(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.admin(alice, `<item nick="bbbbbbbb" role="none"><reason>noise</reason></item>`)
 	f.want(bob, "presence bbbbbbbb unavailable none/none by aaaaaaaa (noise) 307 110")
 	f.want(carol, "presence bbbbbbbb unavailable none/none by aaaaaaaa (noise) 307")
@@ -34,8 +33,7 @@ func TestGrantModerator(t *testing.T) {
 		"nick":         `affiliation="owner" nick="bbbbbbbb"`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.admin(alice, `<item %s/>`, item)
 			f.want(bob, "presence bbbbbbbb owner/moderator 110")
 			f.want(alice, "presence bbbbbbbb owner/moderator", "iq room result #adm")
@@ -50,8 +48,7 @@ func TestGrantModerator(t *testing.T) {
 }
 
 func TestGrantRoleAlone(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
 	f.want(carol, "presence bbbbbbbb none/moderator")
 	f.admin(bob, `<item nick="aaaaaaaa" role="none"/>`)
@@ -88,8 +85,7 @@ func TestAdminRefused(t *testing.T) {
 		"all or nothing":         {alice, `<item nick="bbbbbbbb" role="none"/><item nick="focus" role="none"/>`, "not-allowed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.admin(c.from, `%s`, c.items)
 			f.want(c.from, "iq room error #adm "+c.want)
 			f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
@@ -116,8 +112,7 @@ func TestAffiliationsAreBounded(t *testing.T) {
 }
 
 func TestBan(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.admin(alice, `<item jid="%s" affiliation="outcast"><reason>spam</reason></item>`, bareJID(bob))
 	f.want(bob, "presence bbbbbbbb unavailable outcast/none by aaaaaaaa (spam) 301 110")
 	f.enter(bob, "bbbbbbbb", "", "")
@@ -132,8 +127,7 @@ func TestBan(t *testing.T) {
 }
 
 func TestOwnerResigns(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.admin(alice, `<item nick="bbbbbbbb" affiliation="owner"/>`)
 	f.admin(alice, `<item nick="aaaaaaaa" affiliation="none"/>`)
 	f.wantPresent("aaaaaaaa none/participant, bbbbbbbb owner/moderator")
@@ -142,8 +136,7 @@ func TestOwnerResigns(t *testing.T) {
 }
 
 func TestLists(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	for ask, want := range map[string]string{`role="moderator"`: "aaaaaaaa", `role="participant"`: "bbbbbbbb cccccccc", `affiliation="owner"`: "aaaaaaaa"} {
 		f.send(alice, `<iq to="%s" type="get" id="l"><query xmlns="http://jabber.org/protocol/muc#admin"><item %s/></query></iq>`, roomJID, ask)
 		var nicks []string

@@ -1,8 +1,12 @@
 package muc
 
 import (
+	"cmp"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -36,44 +40,211 @@ func Decide(rights Rights, m Meeting) *module.Refusal {
 // Throttle limits the guesses of a password; see [module.Applicant].
 type Throttle = func(right bool) (wait time.Duration)
 
-// Admission answers who may enter a room. It admits nobody.
-type Admission struct{ r *Room }
+// Admission gathers what [Decide] needs to know of a room, and answers for every entrance who may enter or stay. It
+// admits and removes nobody.
+type Admission struct {
+	cfg     *Config
+	state   *state
+	roster  *roster
+	roles   *roles
+	logins  *logins
+	modules *modules
+}
 
-// Admission returns the room's admission.
-func (r *Room) Admission() *Admission { return &Admission{r} }
-
-func (r *Room) decideJoin(now time.Time, o *occupant, join *stanza.Element, rights Rights) *module.Refusal {
-	return Decide(rights, Meeting{
-		Open: r.isOpenFor(o), Banned: r.state.isBanned(o) || r.isClaimRevoked(o),
-		Veto: func() *module.Refusal { return r.vetoJoin(o, join, r.throttleOf(now, o, join)) },
+// consider returns the occupant that a join would add, or why the join is refused. presence is sanitized.
+func (a *Admission) consider(join request, presence []byte) (*occupant, *module.Refusal) {
+	rights, x := a.logins.rights(join.from), join.Child(nsMUC, "x")
+	o := &occupant{jid: strings.Clone(join.from), nick: strings.Clone(join.nick), toAttr: toAttribute(join.from), presence: presence, local: true}
+	o.setPassword(childText(x, nsMUC, "password"))
+	o.seat, o.check = rights.Seat, checkOf(presence)
+	o.applyClaim(join.claim, module.FieldPassword.Get(a.state.values))
+	o.applyRights(rights)
+	switch {
+	case o.nick == FocusNick || !nickAllowed(o.jid, o.nick):
+		return nil, refuse("modify", "not-acceptable", "the nick is the endpoint id")
+	case a.cfg.isFocusJID(o.jid):
+		return nil, refuse("cancel", "not-allowed", "the focus is here already")
+	}
+	refusal := Decide(rights, Meeting{
+		// The holder of a ticket and an encoder that reconnects may enter a meeting that has no participant.
+		Open:   a.IsOpen() || o.joined != 0 || a.cfg.isEncoder(o.jid) && a.roster.hasMedia(),
+		Banned: a.state.isBanned(o) || a.isClaimRevoked(o, join.claim),
+		Veto:   func() *module.Refusal { return a.vetoJoin(o, join) },
 	})
+	switch {
+	case refusal != nil:
+		return nil, refusal
+	case a.roster.nicks[o.nick] != nil || a.roster.jids[o.jid] != nil || a.roster.isNameTaken(o, o.presence):
+		return nil, refuse("cancel", "conflict", "")
+	case len(a.roster.order) >= a.cfg.Limits.Occupants:
+		return nil, refuse("wait", "service-unavailable", "the room is full")
+	}
+	return o, nil
 }
 
-// isOpenFor lets the holder of a ticket and an encoder that reconnects into a meeting that has no participant.
-func (r *Room) isOpenFor(o *occupant) bool {
-	return r.Admission().IsOpen() || o.joined != 0 || r.isEncoder(o.jid) && r.HasMedia()
+// isClaimRevoked reports whether o joins with the ticket of an occupant who was kicked.
+func (a *Admission) isClaimRevoked(o *occupant, claim *Claim) bool {
+	if o.joined == 0 {
+		return false
+	}
+	_, out := a.state.expulsion(o)
+	return out || a.state.kicks[claim.Nick].At >= o.joined
 }
 
-// throttleOf returns nil for a join that guesses nothing, so that a neighbour's guesses do not keep a ticket's holder out.
-func (r *Room) throttleOf(now time.Time, o *occupant, join *stanza.Element) Throttle {
-	hasTicket := r.claim != nil && r.claim.Password == module.FieldPassword.Get(r.state.values)
-	if r.cfg.Throttle == nil || hasTicket || childText(join.Child(nsMUC, "x"), nsMUC, "password") == "" {
+// vetoJoin asks all modules about a join.
+func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
+	applicant, x := a.applicant(o, join.claim != nil), join.Child(nsMUC, "x")
+	// Only a guess is throttled, so that a neighbour's guesses do not keep a ticket's holder out.
+	hasTicket := join.claim != nil && join.claim.Password == module.FieldPassword.Get(a.state.values)
+	if a.cfg.Throttle != nil && !hasTicket && childText(x, nsMUC, "password") != "" {
+		applicant.Throttle = a.cfg.Throttle(join.now, o.jid)
+	}
+	applicant.Asks = func(namespace string) bool { return x.Child(namespace, "ask") != nil }
+	applicant.Ahead = a.countPlaces(a.roster.order)
+	applicant.HasPlace = o.isReturning() && len(a.roster.bares[o.bare]) == 1
+	return a.cfg.Modules.Veto(a.modules.room(), applicant)
+}
+
+// vetoStay asks the module that owns a field about an occupant who is in the room already. Without hasPlace, the
+// occupant is judged as it would have been at its join.
+func (a *Admission) vetoStay(o *occupant, key string, hasPlace bool) *module.Refusal {
+	m := a.cfg.Modules.Owner(key)
+	if m == nil || m.Admit == nil {
 		return nil
 	}
-	return r.cfg.Throttle(now, o.jid)
+	position, _ := slices.BinarySearchFunc(a.roster.order, o, compareByJoin)
+	applicant := a.applicant(o, false)
+	applicant.Ahead, applicant.HasPlace = a.countPlaces(a.roster.order[:position]), hasPlace
+	return m.Admit(a.modules.room(), applicant)
+}
+
+func (a *Admission) applicant(o *occupant, showsTicket bool) module.Applicant {
+	applicant := module.Applicant{Occupant: a.modules.occupant(o), Knows: o.knowsPassword, Asks: func(string) bool { return false }}
+	// No password that was set in its absence locks an owner out. A host shows by its ticket that it was in this meeting.
+	if applicant.Affiliation == affOwner && (o.joined != 0 || o.isReturning()) || o.host && showsTicket && o.joined != 0 {
+		applicant.Knows = func(string) bool { return true }
+	}
+	if a.cfg.isEncoder(o.jid) { // its stream key is a moderator's invitation
+		applicant.Affiliation, applicant.Knows = affMember, func(string) bool { return true }
+	}
+	return applicant
+}
+
+// countPlaces counts occupants, but not the second one on a seat: a client that returned with its ticket is shown twice
+// until its previous session expires. Further ones count, so that a shared ticket does not lift the limit.
+func (a *Admission) countPlaces(occupants []*occupant) int {
+	n := len(occupants)
+	for _, o := range occupants {
+		if sharing := a.roster.bares[o.bare]; o.seat != "" && len(sharing) > 1 && sharing[1] == o {
+			n--
+		}
+	}
+	return n
+}
+
+// checkRights returns why an occupant whose login has changed may not stay, or nil.
+func (a *Admission) checkRights(rights Rights) *module.Refusal {
+	return Decide(rights, Meeting{Open: true, Banned: a.IsBanned(rights.User)})
+}
+
+// checkField returns the departure of an occupant who is banned, or whom the restriction in a field excludes.
+func (a *Admission) checkField(o *occupant, key string) (departure, bool) {
+	if a.state.isBanned(o) {
+		return departure{cause: Banned}, true
+	}
+	return kickFor(a.vetoStay(o, key, true))
+}
+
+// checkAsLatecomer returns the departure of an occupant whom the room state would not admit now.
+func (a *Admission) checkAsLatecomer(o *occupant) (departure, bool) {
+	if d, out := a.state.expulsion(o); out {
+		return d, true
+	}
+	if a.cfg.isEncoder(o.jid) && o.jid != EncoderJID(a.cfg.Domain, module.StreamKey(a.state.values), o.nick) {
+		return departure{cause: Kicked}, true
+	}
+	applicant := a.applicant(o, false)
+	applicant.Ahead, applicant.HasPlace = 1, true
+	return kickFor(a.cfg.Modules.Veto(a.modules.room(), applicant))
+}
+
+// checkForOlderNode returns the departure of an occupant whom the module m refuses. A join is judged once, sources at
+// every call.
+func (a *Admission) checkForOlderNode(o *occupant, m *module.Module, u Unchecked) (d departure, out bool) {
+	if !u.Predates && !slices.Contains(o.passed, u.Key) {
+		d, out = kickFor(a.vetoStay(o, u.Key, false))
+		o.passed = append(o.passed, u.Key)
+	}
+	if len(a.modules.allowedBy(m, o, u.Sources)) < len(u.Sources) {
+		return departure{cause: Kicked, reason: "sending is not allowed"}, true
+	}
+	return d, out
+}
+
+func kickFor(refusal *module.Refusal) (departure, bool) {
+	if refusal == nil {
+		return departure{}, false
+	}
+	return departure{cause: Kicked, reason: cmp.Or(refusal.Text, "the room was locked")}, true
+}
+
+func (a *Admission) checkEncryption(join *stanza.Element) *module.Refusal {
+	return a.modules.room().CompareCheck(module.CheckOf(join), 0)
+}
+
+// RefuseStranger returns the error reply for a presence whose check value is not the meeting's, or nil. It is for the
+// joins that need no new admission: to the room's lobby and its breakout rooms, and back from them.
+func (a *Admission) RefuseStranger(join *stanza.Element) *stanza.Element {
+	refusal := a.checkEncryption(join)
+	if refusal == nil {
+		return nil
+	}
+	return stanza.ErrorReply(join, refusal.Type, refusal.Condition, refusal.Text, refusal.Detail)
+}
+
+// CheckJoin returns the error reply that a join without a ticket would get, or nil.
+func (a *Admission) CheckJoin(now time.Time, from string, join *stanza.Element) []Effect {
+	_, refusal := a.consider(request{Element: join, now: now, from: from, nick: resource(join.Attr("to"))}, serialize(sanitize(join)))
+	return errorReply(from, join, refusal)
 }
 
 // AdmitViewer returns why a viewer with a secret may not watch the room's broadcast, or nil. throttle may be nil.
 func (a *Admission) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
 	return Decide(rights, Meeting{
 		Open: true, Banned: a.IsBanned(a.UserOf(rights)),
-		Veto: func() *module.Refusal { return a.r.cfg.Modules.VetoViewer(a.r.forModules(), secret, throttle) },
+		Veto: func() *module.Refusal { return a.cfg.Modules.VetoViewer(a.modules.room(), secret, throttle) },
 	})
 }
 
-// IsBanned reports whether a [Rights].User is banned from the meeting.
-func (a *Admission) IsBanned(user string) bool { return module.IsBanned(a.r.state.values, user) }
-
-func (h *state) isBanned(o *occupant) bool {
-	return h.affiliationOf(o) == affOutcast || module.IsBanned(h.values, o.user)
+// MayOpen reports whether a client's login lets it begin a meeting, and whether it would own that meeting.
+func (a *Admission) MayOpen(jid string) (open, own bool) {
+	rights := a.logins.rights(jid)
+	open = Decide(rights, Meeting{}) == nil
+	return open, open && (rights.Host || !rights.Follower)
 }
+
+// IsOpen reports whether those may enter who may not open the room.
+func (a *Admission) IsOpen() bool {
+	return !a.roles.isVacant() || room.FieldIdle.Get(a.state.values) && a.roster.first(a.roles.isOwner) != nil
+}
+
+// HasLobby reports whether guests must wait to be admitted.
+func (a *Admission) HasLobby() bool { return module.HasLobby(a.modules.room()) }
+
+// Standing says what the room would do with a join of the full JID, as far as its affiliation decides.
+func (a *Admission) Standing(jid string) (member, banned bool) {
+	affiliation := a.state.affiliation(bareJID(jid))
+	return affiliation == affMember || affiliation == affOwner, affiliation == affOutcast
+}
+
+// IsKnown reports whether the meeting knows a full JID as that of a member, an owner or an encoder.
+func (a *Admission) IsKnown(jid string) bool {
+	member, _ := a.Standing(jid)
+	return member || a.cfg.isEncoder(jid)
+}
+
+// UserOf returns the name by which the meeting knows a login: [Rights].User, or one of its aliases.
+func (a *Admission) UserOf(rights Rights) string { return a.logins.userOf(rights) }
+
+// IsBanned reports whether a [Rights].User is banned from the meeting.
+func (a *Admission) IsBanned(user string) bool { return module.IsBanned(a.state.values, user) }

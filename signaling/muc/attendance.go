@@ -113,8 +113,9 @@ func (r *Room) SetSpeaker(now time.Time, nick string) {
 }
 
 // Attendees returns who is or was in the room, in the order of joining, with their times up to now.
-func (r *Room) Attendees(now time.Time) []room.Attendee {
-	a := &r.attendance
+func (r *Room) Attendees(now time.Time) []room.Attendee { return r.attendance.list(now) }
+
+func (a *attendance) list(now time.Time) []room.Attendee {
 	all := make([]room.Attendee, 0, len(a.people))
 	for _, p := range a.people {
 		current := p.Attendee
@@ -133,8 +134,9 @@ func (r *Room) Attendees(now time.Time) []room.Attendee {
 
 // MergeAttendees takes over the record of a node that has held the room for longer. It may come before that node's
 // occupants do.
-func (r *Room) MergeAttendees(now time.Time, all []room.Attendee) {
-	a := &r.attendance
+func (r *Room) MergeAttendees(now time.Time, all []room.Attendee) { r.attendance.merge(now, all) }
+
+func (a *attendance) merge(now time.Time, all []room.Attendee) {
 	a.setSpeaker(now, a.speaker)
 	for _, theirs := range all[:min(len(all), maxAttendees)] {
 		p := a.people[string(theirs.ID)]

@@ -27,15 +27,14 @@ func (f *fixture) wantAttendees(want ...string) {
 }
 
 func TestAttendanceCountsPresenceAndSpeech(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.room.SetSpeaker(f.now, nickOf(alice))
 	f.appear(bob, `<nick xmlns="`+nsNick+`">Bob &amp; Co</nick>`)
 	f.room.SetSpeaker(f.now, nickOf(bob))
 	f.advance(5 * time.Second)
 	f.wantAttendees(`aaaaaaaa "" attended 7s, spoke 1s`, `bbbbbbbb "Bob & Co" attended 6s, spoke 5s`)
 
-	f.vanish(nickOf(bob), room.Cause(ByItself), "", "")
+	f.vanish(nickOf(bob), room.ByItself, "", "")
 	f.send(alice, `<presence to="%s/aaaaaaaa"><nick xmlns="%s">Alice</nick></presence>`, roomJID, nsNick)
 	f.advance(10 * time.Second)
 	f.wantAttendees(`aaaaaaaa "Alice" attended 17s, spoke 1s`, `bbbbbbbb "Bob & Co" attended 6s, spoke 5s, left 10s ago`)
@@ -78,8 +77,7 @@ func TestAttendanceIsCopiedFromAnotherNode(t *testing.T) {
 }
 
 func TestShortestPastVisitMakesWayInAFullRecord(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	var past []room.Attendee
 	for i := range 999 {
 		past = append(past, room.Attendee{ID: room.EndpointID(fmt.Sprintf("%08d", i)), Left: 1, Attended: time.Hour - time.Duration(i)*time.Second})

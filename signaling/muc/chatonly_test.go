@@ -9,7 +9,7 @@ func TestOlderNodesAreToldThatABotFollows(t *testing.T) {
 	})
 	f.join(bob)
 	o := f.room.roster.jids[bob]
-	if !f.room.parseCredentials(f.room.parsePresence(o.jid, o.nick, o.presence)).follower {
+	if !parseCredentials(&f.room.cfg, parsePresence(&f.room.cfg, o.jid, o.nick, o.presence)).follower {
 		t.Errorf("the presence is %s", o.presence)
 	}
 }

@@ -20,8 +20,7 @@ const (
 func TestCommandsGoToTheSequencer(t *testing.T) {
 	for name, text := range map[string]string{"admin": kickBob, "owner": lockRoom, "destroy": destroyRoom, "subject": setSubject} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.room.SetSequencer(false)
 			for _, from := range []string{alice, bob} { // only the sequencer checks permissions
 				f.send(from, "%s", text)
@@ -39,8 +38,7 @@ func TestCommandsGoToTheSequencer(t *testing.T) {
 }
 
 func TestReadsAreAnsweredLocally(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.room.SetSequencer(false)
 	f.send(alice, `<iq to="%s" type="get" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"/></iq>`, roomJID)
 	f.want(alice, "iq room result #1 query")
@@ -111,16 +109,14 @@ func TestOnlyCommandsAreAppliedForRemoteOccupants(t *testing.T) {
 }
 
 func TestCommandFails(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.take(f.room.FailCommand(f.now, alice, f.parse(alice, kickBob)))
 	f.take(f.room.FailCommand(f.now, alice, f.parse(alice, setSubject)))
 	f.want(alice, "iq room error #k remote-server-timeout")
 }
 
 func TestDestroyedAtAnotherNode(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.appear(carol, "")
 	at := room.At(f.now)
 	f.clear()
@@ -141,8 +137,7 @@ func TestDestroyedAtAnotherNode(t *testing.T) {
 
 // Occupants join after the destruction, of which this node learns late.
 func TestDestroySparesLaterJoiners(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "")
 	at := room.At(f.now)
 	f.now = f.now.Add(1e9)
@@ -156,12 +151,11 @@ func TestDestroySparesLaterJoiners(t *testing.T) {
 }
 
 func TestDestroyNotifiesOtherNodes(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "")
 	f.send(alice, destroyRoom)
 	d := first[Destroy](f.other)
-	if diff := cmp.Diff(Destroy{At: f.room.lastStamp, Reason: "over"}, d); diff != "" {
+	if diff := cmp.Diff(Destroy{At: f.room.cfg.Stamp(f.now) - 1, Reason: "over"}, d); diff != "" {
 		t.Errorf("destroy:\n%s", diff)
 	}
 	f.wantPresent("")

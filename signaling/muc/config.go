@@ -1,10 +1,13 @@
 package muc
 
 import (
+	"cmp"
+	"crypto/rand"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 // Config identifies a room and sets its limits and callbacks.
@@ -66,26 +69,41 @@ type Limits struct {
 	PendingTimeout time.Duration // 30 s
 }
 
-func (l Limits) withDefaults() Limits {
-	for _, f := range []struct {
-		value    *int
-		fallback int
-	}{
-		{&l.Occupants, 500},
-		{&l.Payload, 64 << 10},
-		{&l.Presence, 16 << 10},
-		{&l.Subject, 2048},
-		{&l.Reason, 1024},
-		{&l.ID, 256},
-		{&l.Affiliations, 2000},
-		{&l.State, 384 << 10},
-		{&l.Items, 512},
-		{&l.Pending, 4096},
-		{&l.PendingEach, 64},
-	} {
-		if *f.value == 0 {
-			*f.value = f.fallback
+func (c Config) withDefaults() Config {
+	c.Limits, c.Modules = c.Limits.withDefaults(), cmp.Or(c.Modules, module.All)
+	if c.NewSecret == nil {
+		c.NewSecret = rand.Text
+	}
+	if c.Stamp == nil {
+		var last room.Time
+		c.Stamp = func(now time.Time) room.Time {
+			last = max(room.At(now), last+1)
+			return last
 		}
+	}
+	return c
+}
+
+// envelope returns the envelope of a stanza from an occupant, or from the room itself when nick is "".
+func (c *Config) envelope(name, kind, nick string) stanza.Envelope {
+	from := c.JID
+	if nick != "" {
+		from += "/" + nick
+	}
+	return stanza.Envelope{Name: name, Type: kind, From: from}
+}
+
+func (c *Config) isFocusNick(nick string) bool { return c.Focus != "" && nick == FocusNick }
+func (c *Config) isFocusJID(jid string) bool {
+	return c.Focus != "" && bareJID(jid) == bareJID(c.Focus)
+}
+
+func (l Limits) withDefaults() Limits {
+	for limit, fallback := range map[*int]int{
+		&l.Occupants: 500, &l.Payload: 64 << 10, &l.Presence: 16 << 10, &l.Subject: 2048, &l.Reason: 1024, &l.ID: 256,
+		&l.Affiliations: 2000, &l.State: 384 << 10, &l.Items: 512, &l.Pending: 4096, &l.PendingEach: 64,
+	} {
+		*limit = cmp.Or(*limit, fallback)
 	}
 	if l.PendingTimeout == 0 {
 		l.PendingTimeout = 30 * time.Second

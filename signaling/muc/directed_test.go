@@ -39,7 +39,7 @@ func TestPrivateMessageAcrossNodes(t *testing.T) {
 
 func TestIQToRemoteOccupant(t *testing.T) {
 	f := newPair(t)
-	f.send(alice, request, "bbbbbbbb", "j1")
+	f.send(alice, relayedIQ, "bbbbbbbb", "j1")
 	f.wantAway("iq", "set", "j1", `<jingle xmlns="urn:xmpp:jingle:1" action="session-initiate" sid="1"/>`)
 	f.directed("aaaaaaaa", "iq", "result", "j2", "") // wrong id
 	f.want(alice)
@@ -52,26 +52,22 @@ func TestIQToRemoteOccupant(t *testing.T) {
 func TestIQFromRemoteOccupant(t *testing.T) {
 	f := newPair(t)
 	f.send(alice, `<iq to="%s/bbbbbbbb" type="result" id="j1"/>`, roomJID) // no such request
-	if len(f.other) != 0 {
-		t.Errorf("effects %+v", f.other)
-	}
+	f.wantNoEffects()
 	f.directed("aaaaaaaa", "iq", "set", "j1", `<jingle xmlns="urn:xmpp:jingle:1"/>`)
 	f.want(alice, "iq bbbbbbbb set #j1 jingle")
 	f.send(alice, `<iq to="%s/bbbbbbbb" type="result" id="j1"/>`, roomJID)
 	f.wantAway("iq", "result", "j1", "")
 	f.send(alice, `<iq to="%s/bbbbbbbb" type="result" id="j1"/>`, roomJID)
-	if len(f.other) != 0 {
-		t.Errorf("effects %+v", f.other)
-	}
+	f.wantNoEffects()
 }
 
 func TestResponderVanishes(t *testing.T) {
 	f := newPair(t)
-	f.send(alice, request, "bbbbbbbb", "j1")
+	f.send(alice, relayedIQ, "bbbbbbbb", "j1")
 	f.directed("aaaaaaaa", "iq", "get", "j2", "<a/>")
 	f.vanish("bbbbbbbb", room.Gone, "", "")
 	f.want(alice, "presence bbbbbbbb unavailable none/none 333", "iq bbbbbbbb error #j1 recipient-unavailable")
-	if n := f.room.pending.order.Len(); n != 0 {
+	if n := f.room.relay.pending.order.Len(); n != 0 {
 		t.Errorf("%d requests left behind", n)
 	}
 }
@@ -101,8 +97,8 @@ func TestDirectedRefused(t *testing.T) {
 			f := newPair(t)
 			f.directed(c.to, c.name, c.kind, c.id, c.inner)
 			f.want(alice)
-			if len(f.other) != 0 || f.room.pending.order.Len() != 0 {
-				t.Errorf("effects %+v, %d waiting", f.other, f.room.pending.order.Len())
+			if len(f.other) != 0 || f.room.relay.pending.order.Len() != 0 {
+				t.Errorf("effects %+v, %d waiting", f.other, f.room.relay.pending.order.Len())
 			}
 		})
 	}

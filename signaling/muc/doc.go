@@ -12,18 +12,28 @@
 // up to 1,000 people joined and left, and how long they were present and spoke. When the last occupant of the whole
 // room leaves from this node, the room state, the history and the attendance are dropped too.
 //
+// # Parts
+//
+// [Room] is a facade over parts that each have one job; dispatch.go says which part gets which stanza.
+//
+//	state, roster, attendance  the data
+//	outbox                     the effects of the current call
+//	roles, logins              who owns and moderates, and what a login allows
+//	modules                    the room as modules see it, and their notices and greetings
+//	Admission                  who may enter or stay
+//	history, relay, chat       messages and IQs between occupants
+//	announcer, roomList, disco what occupants are told of each other and of the room
+//	occupancy                  adding and removing local and remote occupants
+//	entrance, handover         joins and presence of local clients, and those who move between nodes
+//	sequencer                  the requests and timers of modules, and their writes
+//	admin                      what moderators and owners ask of the room
+//
 // # Modules
 //
 // Features beyond presence, chat and roles are modules (signaling/module, [Config].Modules), among them the password
-// and the lobby. The room calls their hooks (modules.go): they add fields to the room state and to the configuration
-// form, add disco features, handle stanzas to their own address, run timers, and may veto a join, a message or a source
-// ([Room.AllowedSources]). They bound their own values, such as the length of a password. [Room.Readmit] checks an
-// occupant again, against the one field that it names. [Room.Enforce] applies a restriction on behalf of a node that is
-// too old to know it.
-//
-// Modules tell the local occupants of changes (notices.go). They greet an occupant with their state when it enters,
-// arrives from another node ([Room.Greet]) or becomes a moderator. The stanzas of a module with a confirmed field are
-// wrapped in [AfterConfirmation].
+// and the lobby. They bound their own values, such as the length of a password. They greet an occupant with their state
+// when it enters, arrives from another node ([Room.Greet]) or becomes a moderator. The stanzas of a module with a
+// confirmed field are wrapped in [AfterConfirmation].
 //
 // While the lobby is on, a moderator's mediated invitation makes the invitees members; signaling/lobby tells them. If
 // more than 250 members are absent at an invitation, not counting those invited in the last minute, all of them lose
@@ -103,9 +113,12 @@
 //
 // # Admission
 //
-// [Decide] is the one decision on who may enter or open a meeting. A ban names a JID, and holds for the user who was
-// logged in with it until that JID's ban is lifted. A kick or a ban also withdraws the keys and links that the person
-// was given, unless a user removes another of their own devices.
+// [Decide] is the one decision on who may enter or open a meeting, and [Admission] gathers its inputs. An occupant is
+// checked again when its login changes ([Room.RefreshRights]), when its node learns of a restriction late
+// ([Room.Readmit]) or is too old to know it ([Room.Enforce]), and in [Room.SetMeeting].
+//
+// A ban names a JID, and holds for the user who was logged in with it until that JID's ban is lifted. A kick or a ban
+// also withdraws the keys and links that the person was given, unless a user removes another of their own devices.
 //
 // # Seats
 //

@@ -5,9 +5,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Effect is an action that the caller must take, in list order: one of [Deliver], [Joined], [Updated], [RoleChanged],
-// [Relocated], [Left], [FocusIQ], [Groupchat], [DirectedToRemote], [Write], [Command], [Destroy], [SendersChanged],
-// [AfterConfirmation], [Empty].
+// Effect is an action that the caller must take, in list order: one of the types of this file.
 type Effect interface{ effect() }
 
 // Deliver asks the caller to send a complete stanza to a full JID: a local client, or the remote occupant whose command
@@ -112,56 +110,15 @@ func (LinksRevoked) effect()      {}
 func (Empty) effect()             {}
 
 // Cause says why an occupant left.
-type Cause uint8
+type Cause = room.Cause
 
-// The causes of leaving.
+// The causes of leaving. A session that was silent for too long is Gone.
 const (
-	// ByItself: it sent unavailable presence.
-	ByItself Cause = iota + 1
-	// Kicked by a moderator, or by the server with [Room.Remove] (status 307).
-	Kicked
-	// Banned by an owner (status 301).
-	Banned
-	// Gone: its session ended without leaving, or was silent for too long (status 333).
-	Gone
-	// Failed: its session was ended because of an error (status 333).
-	Failed
-	// Destroyed: an owner destroyed the room.
-	Destroyed
-	// Moved to another node: no client is notified.
-	Moved
+	ByItself  = room.ByItself
+	Kicked    = room.Kicked
+	Banned    = room.Banned
+	Gone      = room.Gone
+	Failed    = room.Failed
+	Destroyed = room.Destroyed
+	Moved     = room.Moved
 )
-
-// String returns the cause as one word.
-func (c Cause) String() string {
-	switch c {
-	case ByItself:
-		return "left"
-	case Kicked:
-		return "kicked"
-	case Banned:
-		return "banned"
-	case Gone:
-		return "gone"
-	case Failed:
-		return "failed"
-	case Destroyed:
-		return "destroyed"
-	case Moved:
-		return "moved"
-	}
-	return "unknown"
-}
-
-// codes returns the XEP-0045 status codes that go with the cause.
-func (c Cause) codes() []string {
-	switch c {
-	case Kicked:
-		return []string{"307"}
-	case Banned:
-		return []string{"301"}
-	case Gone, Failed:
-		return []string{"333"}
-	}
-	return nil
-}

@@ -39,24 +39,3 @@ func parseIfEncrypted(children []byte) *stanza.Element {
 	}
 	return st
 }
-
-func (r *Room) eachKeyHolder(yield func(module.KeyHolder) bool) {
-	for _, o := range r.roster.order {
-		if !yield(module.KeyHolder{Nick: o.nick, Joined: o.joined, Check: o.check, Away: o.isAway()}) {
-			return
-		}
-	}
-}
-
-// IsEncrypted reports whether the meeting is one of the web client's encrypted meetings.
-func (r *Room) IsEncrypted() bool { return r.forModules().IsEncrypted() }
-
-// RefuseStranger returns the error reply for a presence whose check value is not the meeting's, or nil. It is for the
-// joins that do not pass the room's admission: to its lobby and its breakout rooms, and back from them.
-func (a *Admission) RefuseStranger(join *stanza.Element) *stanza.Element {
-	refusal := a.r.forModules().CompareCheck(module.CheckOf(join), 0)
-	if refusal == nil {
-		return nil
-	}
-	return stanza.ErrorReply(join, refusal.Type, refusal.Condition, refusal.Text, refusal.Detail)
-}

@@ -114,8 +114,7 @@ func TestSimultaneousFoundersDoNotMix(t *testing.T) {
 }
 
 func TestManyStrangersAreAllKicked(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	for i := range 2 * maxKicks {
 		f.appear(fmt.Sprintf("%08x-x@meet.test/r", i+1), proof(ourCheck))
 	}
@@ -181,8 +180,7 @@ func TestEncryptedMeetingIsNotRecorded(t *testing.T) {
 
 func TestEncryptedChatHasNoHistory(t *testing.T) {
 	const sealed = `<body>encrypted</body><encrypted v="1" xmlns="urn:atoll:e2ee">AAAA</encrypted>`
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.say(alice, "m", sealed)
 	if f.last[bob].Child(module.NSEncryption, "encrypted") == nil {
 		t.Errorf("bob got %s", f.last[bob].Bytes())

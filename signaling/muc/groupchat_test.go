@@ -21,8 +21,7 @@ func TestRemoteGroupchat(t *testing.T) {
 		"too long":  {"bbbbbbbb", "<body>" + strings.Repeat("x", 70_000) + "</body>", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice)
+			f := newRoomWith(t, alice)
 			f.appear(bob, "")
 			f.clear()
 			f.take(f.room.DeliverGroupchat(f.now, room.Utterance{From: room.EndpointID(c.from), ID: "m1", Lang: "fr", Inner: []byte(c.inner)}))
@@ -34,9 +33,7 @@ func TestRemoteGroupchat(t *testing.T) {
 			if lang := f.last[alice].Attr("xml:lang"); lang != "fr" {
 				t.Errorf("language %q", lang)
 			}
-			if len(f.other) != 0 {
-				t.Errorf("effects %+v", f.other)
-			}
+			f.wantNoEffects()
 		})
 	}
 }

@@ -11,8 +11,7 @@ import (
 )
 
 func TestHandOverIsSilent(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.send(alice, `<presence to="%s/aaaaaaaa"><SourceInfo>{}</SourceInfo></presence>`, roomJID)
 	value, ok := f.room.Export(alice)
 	want := session.Occupancy{
@@ -47,8 +46,7 @@ func TestHandOverIsSilent(t *testing.T) {
 }
 
 func TestAdmitReplaces(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	value, _ := f.room.Export(alice)
 	f.take(f.room.Admit(f.now, alice, value))
 	if len(f.inbox) != 0 || count[Updated](f.other) != 1 {
@@ -61,9 +59,8 @@ func TestAdmitReplaces(t *testing.T) {
 }
 
 func TestRequestsSurviveAMove(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
-	f.send(bob, request, "aaaaaaaa", "1")
+	f := newRoomWith(t, alice, bob)
+	f.send(bob, relayedIQ, "aaaaaaaa", "1")
 	value, _ := f.room.Export(alice)
 	f.room.Remove(f.now, alice, Moved)
 	f.room.Admit(f.now, alice, value)
@@ -73,13 +70,12 @@ func TestRequestsSurviveAMove(t *testing.T) {
 
 func TestAdmitUnderAnotherNick(t *testing.T) {
 	const plain = "plain@meet.test/r"
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.enter(plain, "eeeeeeee", "", "")
-	f.send(alice, request, "eeeeeeee", "1")
+	f.send(alice, relayedIQ, "eeeeeeee", "1")
 	f.take(f.room.Admit(f.now, plain, session.Occupancy{Nick: "ffffffff", Joined: f.now}))
 	f.wantPresent("aaaaaaaa owner/moderator, ffffffff none/participant")
-	if n := f.room.pending.order.Len(); n != 0 {
+	if n := f.room.relay.pending.order.Len(); n != 0 {
 		t.Errorf("%d requests to a nick that is gone", n)
 	}
 }
@@ -100,8 +96,7 @@ func TestAdmitValidatesInput(t *testing.T) {
 }
 
 func TestMovedAway(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.send(bob, `<presence to="%s/bbbbbbbb"><a/></presence>`, roomJID)
 	before, _ := f.room.Occupant("bbbbbbbb")
 	f.clear()
@@ -123,8 +118,7 @@ func TestMovedAway(t *testing.T) {
 
 // The occupant appears at its new node before this node has released it.
 func TestAppearBeforeMoveCompletes(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	before, _ := f.room.Occupant("bbbbbbbb")
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: before.Joined, Presence: []byte("<news/>")}))
 	f.want(alice)
@@ -135,8 +129,7 @@ func TestAppearBeforeMoveCompletes(t *testing.T) {
 }
 
 func TestUnfinishedMoveExpires(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.appear(carol, "")
 	f.clear()
 	f.take(f.room.Remove(f.now, bob, Moved))
@@ -150,8 +143,7 @@ func TestUnfinishedMoveExpires(t *testing.T) {
 
 // This node takes over an occupant that it knew as a remote one.
 func TestMovedHere(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "<a/>")
 	known, _ := f.room.Occupant("bbbbbbbb")
 	f.clear()
@@ -171,8 +163,7 @@ func TestMovedHere(t *testing.T) {
 
 // The previous node and this one may briefly disagree on who moderates.
 func TestRoleIsCorrectedAfterMove(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.take(f.room.Admit(f.now, bob, session.Occupancy{Nick: "bbbbbbbb", Role: "moderator", Affiliation: "owner", Joined: f.now}))
 	f.clear()
 	if next := f.room.Next(); next.IsZero() || next.After(f.now) {
@@ -185,15 +176,12 @@ func TestRoleIsCorrectedAfterMove(t *testing.T) {
 }
 
 func TestAdmitRefusesBannedOccupant(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	value, _ := f.room.Export(bob)
 	f.take(f.room.Remove(f.now, bob, Moved))
 	f.setState(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.clear()
 	f.take(f.room.Admit(f.now, bob, value))
-	if len(f.other) != 0 {
-		t.Errorf("effects %+v", f.other)
-	}
+	f.wantNoEffects()
 	f.wantPresent("aaaaaaaa owner/moderator")
 }

@@ -59,6 +59,14 @@ func newFixture(t testing.TB, change ...func(*Config)) *fixture {
 	return f
 }
 
+// newRoomWith returns the fixture of a room that the JIDs have joined.
+func newRoomWith(t testing.TB, jids ...string) *fixture {
+	t.Helper()
+	f := newFixture(t)
+	f.join(jids...)
+	return f
+}
+
 func (f *fixture) clear() {
 	f.inbox, f.last, f.other = map[string][]string{}, map[string]*stanza.Element{}, nil
 }
@@ -234,4 +242,12 @@ func first[E Effect](effects []Effect) (found E) {
 		}
 	}
 	return found
+}
+
+// wantNoEffects allows stanzas only.
+func (f *fixture) wantNoEffects() {
+	f.t.Helper()
+	if len(f.other) > 0 {
+		f.t.Errorf("effects %+v", f.other)
+	}
 }

@@ -24,8 +24,16 @@ const (
 	nickStartTag, nickEndTag = `<nick xmlns="` + nsNick + `">`, "</nick>"
 )
 
-// addToHistory stores a groupchat message if it has a readable body or is a reaction.
-func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
+// history holds the last messages that this node has seen.
+type history struct {
+	cfg     *Config
+	roster  *roster
+	out     *outbox
+	entries []room.Past // oldest first
+}
+
+// add stores a groupchat message if it has a readable body or is a reaction.
+func (h *history) add(now time.Time, o *occupant, u room.Utterance) {
 	if !containsBody(u.Inner) && !bytes.Contains(u.Inner, []byte(nsReactions)) || isSealed(u.Inner) {
 		return
 	}
@@ -33,23 +41,23 @@ func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
 	if name := nickname(o.presence); name != nil { // a later reader may never have seen o
 		u.Inner = slices.Concat([]byte(nickStartTag), name, []byte(nickEndTag), u.Inner)
 	}
-	r.history = append(r.history, room.Past{At: room.At(now), Say: u})
-	r.trimHistory()
+	h.entries = append(h.entries, room.Past{At: room.At(now), Say: u})
+	h.trim()
 }
 
 func containsBody(inner []byte) bool {
 	return bytes.Contains(inner, []byte("<body>")) || bytes.Contains(inner, []byte("<body "))
 }
 
-// trimHistory drops the oldest entries. Reactions displace only other reactions.
-func (r *Room) trimHistory() {
-	messages, reactions, size, first := 0, 0, 0, len(r.history)
-	for i := len(r.history) - 1; i >= 0 && messages < maxHistoryMessages; i-- {
-		inner := r.history[i].Say.Inner
+// trim drops the oldest entries. Reactions displace only other reactions.
+func (h *history) trim() {
+	messages, reactions, size, first := 0, 0, 0, len(h.entries)
+	for i := len(h.entries) - 1; i >= 0 && messages < maxHistoryMessages; i-- {
+		inner := h.entries[i].Say.Inner
 		if !containsBody(inner) {
 			reactions++
 			if reactions > maxHistoryEntries-maxHistoryMessages || len(inner) > maxReactionBytes {
-				r.history, first = slices.Delete(r.history, i, i+1), first-1
+				h.entries, first = slices.Delete(h.entries, i, i+1), first-1
 			}
 			continue
 		}
@@ -59,7 +67,7 @@ func (r *Room) trimHistory() {
 		}
 		messages, first = messages+1, i
 	}
-	r.history = slices.Delete(r.history, 0, first)
+	h.entries = slices.Delete(h.entries, 0, first)
 }
 
 // nickname returns the raw text of the first XEP-0172 nick element, or nil when there is none.
@@ -73,30 +81,32 @@ func nickname(inner []byte) []byte {
 }
 
 // History returns the discussion history, for a node that has just opened the room.
-func (r *Room) History() []room.Past { return slices.Clone(r.history) }
+func (r *Room) History() []room.Past { return slices.Clone(r.history.entries) }
 
 // MergeHistory merges another node's history. Occupants who joined here before it arrived receive the new entries.
 func (r *Room) MergeHistory(_ time.Time, past []room.Past) []Effect {
-	var effects []Effect
+	r.history.merge(past)
+	return r.out.take()
+}
+
+func (h *history) merge(past []room.Past) {
 	for _, p := range past {
-		v := r.envelope("message", string(p.Say.From))
-		if max(len(p.Say.ID), len(p.Say.Lang)) > r.cfg.Limits.ID {
+		if max(len(p.Say.ID), len(p.Say.Lang)) > h.cfg.Limits.ID {
 			continue
 		}
-		p.Say.Inner = serialize(r.parseRemoteMessage(v, p.Say.Inner))
-		if len(p.Say.Inner) == 0 || isSealed(p.Say.Inner) || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
+		p.Say.Inner = serialize(parseRemoteMessage(h.cfg, p.Say.Inner))
+		if len(p.Say.Inner) == 0 || isSealed(p.Say.Inner) || slices.ContainsFunc(h.entries, func(q room.Past) bool { return sameMessage(p, q) }) {
 			continue
 		}
-		at, _ := slices.BinarySearchFunc(r.history, p, func(a, b room.Past) int { return cmp.Compare(a.At, b.At) })
-		r.history = slices.Insert(r.history, at, p)
-		for _, o := range r.roster.local {
+		at, _ := slices.BinarySearchFunc(h.entries, p, func(a, b room.Past) int { return cmp.Compare(a.At, b.At) })
+		h.entries = slices.Insert(h.entries, at, p)
+		for _, o := range h.roster.local {
 			if o.wantsHistory && !o.isAway() {
-				effects = append(effects, r.historyMessage(o, p))
+				h.out.emit(h.message(o, p))
 			}
 		}
 	}
-	r.trimHistory()
-	return effects
+	h.trim()
 }
 
 // sameMessage reports whether two history entries from different nodes are the same message.
@@ -105,20 +115,20 @@ func sameMessage(a, b room.Past) bool {
 		a.At.Clock().Sub(b.At.Clock()).Abs() < duplicateWindow
 }
 
-// historyMessage returns a history entry as the delayed message that a joiner receives.
-func (r *Room) historyMessage(to *occupant, p room.Past) Deliver {
-	v := r.envelope("message", string(p.Say.From))
-	v.To, v.Type, v.ID, v.Lang = to.jid, "groupchat", p.Say.ID, p.Say.Lang
-	delay := stanza.New(nsDelay, "delay", "from", r.cfg.JID, "stamp", p.At.Clock().UTC().Format("2006-01-02T15:04:05.000Z"))
+// message returns a history entry as the delayed message that a joiner receives.
+func (h *history) message(to *occupant, p room.Past) Deliver {
+	v := h.cfg.envelope("message", "groupchat", string(p.Say.From))
+	v.To, v.ID, v.Lang = to.jid, p.Say.ID, p.Say.Lang
+	delay := stanza.New(nsDelay, "delay", "from", h.cfg.JID, "stamp", p.At.Clock().UTC().Format("2006-01-02T15:04:05.000Z"))
 	inner := delay.Append(bytes.Clone(p.Say.Inner))
 	if name := nickname(p.Say.Inner); name != nil && bytes.HasPrefix(p.Say.Inner, []byte(nickStartTag)) { // Jitsi's clients read another element
 		inner = slices.Concat(inner, []byte(`<display-name xmlns="`+nsName+`" source="guest">`), name, []byte("</display-name>"))
 	}
-	return deliver(v, inner)
+	return Deliver{To: to.jid, Stanza: v.Append(nil, inner)}
 }
 
-// historyFor returns the history messages for a joiner, within the limits that its join requests.
-func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effect {
+// replay sends a joiner the history, within the limits that its join requests.
+func (h *history) replay(now time.Time, to *occupant, x *stanza.Element) {
 	stanzas, chars, since := maxHistoryEntries, maxHistoryBytes*2, time.Time{}
 	if request := x.Child(nsMUC, "history"); request != nil {
 		if n, err := strconv.Atoi(request.Attr("maxstanzas")); err == nil && n >= 0 {
@@ -136,8 +146,8 @@ func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effe
 	}
 	to.wantsHistory = stanzas > 0 && chars > 0
 	var effects []Effect
-	for _, p := range slices.Backward(r.history) {
-		d := r.historyMessage(to, p)
+	for _, p := range slices.Backward(h.entries) {
+		d := h.message(to, p)
 		chars -= len(d.Stanza)
 		if len(effects) == stanzas || chars < 0 || p.At.Clock().Before(since) {
 			break
@@ -145,5 +155,35 @@ func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effe
 		effects = append(effects, d)
 	}
 	slices.Reverse(effects)
-	return effects
+	h.out.emit(effects...)
+}
+
+// find returns the index of the last message with an id, of one author unless that is nil, or -1.
+func (h *history) find(id string, author *occupant) int {
+	for i, p := range slices.Backward(h.entries) {
+		if p.Say.ID == id && (author == nil || string(p.Say.From) == author.nick) {
+			return i
+		}
+	}
+	return -1
+}
+
+// amend makes the history show a later joiner the result of an amendment by o.
+func (h *history) amend(o *occupant, a amendment) {
+	if a.kind != edit {
+		h.entries = slices.DeleteFunc(h.entries, func(p room.Past) bool {
+			return p.Say.ID == a.id && (a.kind == moderation || string(p.Say.From) == o.nick)
+		})
+		return
+	}
+	i := h.find(a.id, o)
+	if i < 0 {
+		return
+	}
+	children := parseRemoteMessage(h.cfg, h.entries[i].Say.Inner)
+	if body := slices.IndexFunc(children, func(e *stanza.Element) bool { return e.Is(nsClient, "body") }); body >= 0 {
+		children[body] = stanza.New(nsClient, "body").WithText(a.text)
+		h.entries[i].Say.Inner = serialize(children)
+		h.trim()
+	}
 }

@@ -43,7 +43,7 @@ func TestHistory(t *testing.T) {
 		f.send(bob, `<presence type="unavailable" to="`+roomJID+`/bbbbbbbb"/>`)
 	}
 	past := f.room.History()
-	d := f.check(f.room.historyMessage(f.room.roster.nicks["aaaaaaaa"], past[0]))
+	d := f.check(f.room.history.message(f.room.roster.nicks["aaaaaaaa"], past[0]))
 	if stamp := d.Child(nsDelay, "delay").Attr("stamp"); stamp != "2026-08-01T12:00:00.000Z" {
 		t.Errorf("delay stamp %s", stamp)
 	}
@@ -76,7 +76,7 @@ func TestHistoryNames(t *testing.T) {
 			f := newFixture(t)
 			f.enter(alice, "aaaaaaaa", "", c.presence)
 			f.send(alice, `<message to="%s" type="groupchat"><body>hi</body><nick xmlns="http://jabber.org/protocol/nick">Bob</nick><x xmlns="urn:x"><nick xmlns="http://jabber.org/protocol/nick">Bob</nick></x></message>`, roomJID)
-			d := f.check(f.room.historyMessage(f.room.roster.nicks["aaaaaaaa"], f.room.History()[0]))
+			d := f.check(f.room.history.message(f.room.roster.nicks["aaaaaaaa"], f.room.History()[0]))
 			for space, local := range map[string]string{"http://jabber.org/protocol/nick": "nick", nsName: "display-name"} {
 				got := ""
 				if e := d.Child(space, local); e != nil {

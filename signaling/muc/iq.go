@@ -4,115 +4,137 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-func (r *Room) handleIQ(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
-	id := st.Attr("id")
-	switch st.Attr("type") {
-	case "get", "set":
-		if id == "" || len(id) > r.cfg.Limits.ID {
-			return refuse(from, st, "modify", "bad-request", "an id is needed, and a short one")
-		}
-	case "result", "error":
-		return r.handleIQResponse(now, o, nick, id, st)
-	default:
-		return refuse(from, st, "modify", "bad-request", "unknown type")
-	}
-	if nick == "" {
-		return r.handleRoomIQ(now, from, o, st)
-	}
-	target := r.visible(nick)
+// relay passes stanzas from one occupant to another, and lets a response pass only for a pending request.
+type relay struct {
+	cfg     *Config
+	roster  *roster
+	out     *outbox
+	roles   *roles
+	pending pendingRequests
+}
+
+func (r *relay) toFocus(req request) {
+	r.out.emit(FocusIQ{From: r.roles.snapshot(req.sender), IQ: req.Element})
+}
+
+// handleRequest relays a local client's IQ get or set.
+func (r *relay) handleRequest(req request) *module.Refusal {
+	o, target := req.sender, r.roster.visible(req.nick)
 	switch {
 	case o == nil:
-		return refuse(from, st, "cancel", "not-acceptable", "not in the room")
-	case nick == FocusNick && r.cfg.Focus != "":
-		return []Effect{FocusIQ{From: r.export(o), IQ: st}}
+		return notInRoom()
+	case r.cfg.isFocusNick(req.nick):
+		r.toFocus(req)
+		return nil
 	case target == nil:
-		return refuse(from, st, "cancel", "item-not-found", "")
-	case target == o && st.Attr("type") == "get" && st.Child(nsPing, "ping") != nil:
-		return answer(from, stanza.Result(st))
+		return refuse("cancel", "item-not-found", "")
+	case target == o && req.kind == "get" && req.Child(nsPing, "ping") != nil:
+		r.out.result(req, nil)
+		return nil
 	}
-	inner := st.Inner()
+	inner := req.Inner()
 	switch {
 	case len(inner) > r.cfg.Limits.Payload:
-		return refuse(from, st, "modify", "policy-violation", "request too large")
-	case !r.pending.add(now, requestKey{o.nick, target.nick, strings.Clone(id)}):
-		return refuse(from, st, "wait", "resource-constraint", "too many requests without an answer")
+		return tooLarge("request")
+	case !r.pending.add(req.now, requestKey{o.nick, target.nick, strings.Clone(req.Attr("id"))}):
+		return refuse("wait", "resource-constraint", tooManyPending)
 	}
-	return []Effect{r.relay(o, target, r.relayEnvelope("iq", o, st), inner)}
+	r.forward(o, target, r.envelope(req), inner)
+	return nil
 }
 
-// handleIQResponse relays a result or an error if it answers a relayed request.
-func (r *Room) handleIQResponse(now time.Time, o *occupant, nick, id string, st *stanza.Element) []Effect {
-	if o == nil {
-		return nil
+const tooManyPending = "too many requests without an answer"
+
+// handleResponse relays a local client's IQ result or error.
+func (r *relay) handleResponse(req request) {
+	switch o, target := req.sender, r.roster.nicks[req.nick]; {
+	case o == nil:
+	case r.cfg.isFocusNick(req.nick):
+		r.toFocus(req)
+	case target != nil:
+		if inner := req.Inner(); len(inner) <= r.cfg.Limits.Payload && r.pending.take(req.now, requestKey{target.nick, o.nick, req.Attr("id")}) {
+			r.forward(o, target, r.envelope(req), inner)
+		}
 	}
-	if nick == FocusNick && r.cfg.Focus != "" {
-		return []Effect{FocusIQ{From: r.export(o), IQ: st}}
-	}
-	target, inner := r.roster.nicks[nick], st.Inner()
-	if target == nil || len(inner) > r.cfg.Limits.Payload || !r.pending.take(now, requestKey{target.nick, o.nick, id}) {
-		return nil
-	}
-	return []Effect{r.relay(o, target, r.relayEnvelope("iq", o, st), inner)}
 }
 
-// relayEnvelope returns the envelope for relaying a stanza from o, without a recipient.
-func (r *Room) relayEnvelope(name string, o *occupant, st *stanza.Element) stanza.Envelope {
-	v := r.envelope(name, o.nick)
-	v.Type, v.ID, v.Lang = st.Attr("type"), st.Attr("id"), st.Attr("xml:lang")
-	if len(v.Lang) > r.cfg.Limits.ID {
-		v.Lang = ""
+// handleRemote delivers the IQ of a remote occupant to a local one.
+func (r *relay) handleRemote(now time.Time, from, to *occupant, v stanza.Envelope, inner []byte) {
+	if v.ID == "" || len(inner) > r.cfg.Limits.Payload {
+		return
+	}
+	st, err := stanza.Parse(v.Append(nil, inner), relayedLimits)
+	if err != nil {
+		return
+	}
+	isRequest, isResponse := v.Type == "get" || v.Type == "set", v.Type == "result" || v.Type == "error"
+	switch {
+	case isRequest && !r.pending.add(now, requestKey{from.nick, to.nick, strings.Clone(v.ID)}):
+		busy := stanza.ErrorReply(st, "wait", "resource-constraint", tooManyPending)
+		r.forward(to, from, stanza.Envelope{Name: "iq", Type: "error", ID: v.ID}, busy.Inner())
+	case isRequest, isResponse && r.pending.take(now, requestKey{to.nick, from.nick, v.ID}):
+		r.forward(from, to, v, st.Inner())
+	}
+}
+
+// failRequestsTo tells the local occupants who wait for a response of o that it has left.
+func (r *relay) failRequestsTo(now time.Time, o *occupant) {
+	for _, lost := range r.pending.removeOccupant(now, o.nick) {
+		if requester := r.roster.nicks[lost.requester]; requester.isLocal() {
+			st := stanza.New(nsClient, "iq", "type", "get", "id", lost.id, "to", r.cfg.JID+"/"+lost.responder)
+			r.out.emit(errorReply(requester.jid, st, refuse("wait", "recipient-unavailable", ""))...)
+		}
+	}
+}
+
+// envelope returns the envelope with which an occupant's stanza is passed on, without a recipient.
+func (r *relay) envelope(req request) stanza.Envelope {
+	v := r.cfg.envelope(req.Local, req.kind, req.sender.nick)
+	v.ID = req.Attr("id")
+	if lang := req.Attr("xml:lang"); len(lang) <= r.cfg.Limits.ID {
+		v.Lang = lang
 	}
 	return v
 }
 
-// relay passes a stanza from o to a single local or remote occupant.
-func (r *Room) relay(o, target *occupant, v stanza.Envelope, inner []byte) Effect {
-	if !target.local {
-		return DirectedToRemote{
-			From: r.export(o), To: r.export(target), Name: v.Name,
-			Type: strings.Clone(v.Type), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner,
-		}
+// forward passes a stanza to a single local or remote occupant.
+func (r *relay) forward(from, to *occupant, v stanza.Envelope, inner []byte) {
+	if to.local {
+		r.out.send(to, v, inner)
+		return
 	}
-	v.To = target.jid
-	return deliver(v, inner)
+	r.out.emit(DirectedToRemote{
+		From: r.roles.snapshot(from), To: r.roles.snapshot(to), Name: v.Name,
+		Type: strings.Clone(v.Type), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner,
+	})
 }
 
-// handleRoomIQ answers an IQ that is addressed to the room itself.
-func (r *Room) handleRoomIQ(now time.Time, from string, o *occupant, st *stanza.Element) []Effect {
-	if len(st.Children) == 0 {
-		return refuse(from, st, "modify", "bad-request", "nothing is asked")
+// Directed is a stanza from a remote occupant to a local one. Name is "message" or "iq".
+type Directed struct {
+	From, To             room.EndpointID
+	Name, Type, ID, Lang string
+	Inner                []byte
+}
+
+// Directed delivers a remote occupant's stanza to a local one. An IQ request becomes pending; a response passes only if
+// its request is pending.
+func (r *Room) Directed(now time.Time, m Directed) []Effect {
+	from, to := r.roster.visible(string(m.From)), r.roster.visible(string(m.To))
+	if !from.isRemote() || !to.isLocal() || max(len(m.ID), len(m.Lang)) > r.cfg.Limits.ID {
+		return nil
 	}
-	q, get := st.Children[0], st.Attr("type") == "get"
-	switch {
-	case q.Space == nsPing && q.Local == "ping" && get:
-		return answer(from, stanza.Result(st))
-	case q.Local != "query":
-	case q.Space == nsDiscoInfo && get:
-		return r.handleDiscoInfo(from, o, st, q)
-	case q.Space == nsDiscoItems && get:
-		return r.handleDiscoItems(from, o, st, q)
-	case q.Space == nsAdmin || q.Space == nsOwner:
-		switch {
-		case o == nil:
-			return refuse(from, st, "auth", "forbidden", "not in the room")
-		case q.Space == nsAdmin && get:
-			return r.handleAdminList(o, st, q)
-		case !get && !r.isSequencer:
-			if len(st.Inner()) > r.cfg.Limits.Payload {
-				return refuse(from, st, "modify", "policy-violation", "request too large")
-			}
-			return []Effect{Command{From: r.export(o), Stanza: st}}
-		case q.Space == nsAdmin:
-			return r.handleAdminSet(now, o, st, q)
-		case r.affiliation(o) != affOwner:
-			return refuse(from, st, "auth", "forbidden", "only owners configure a room")
-		case get:
-			return answer(from, stanza.Result(st, r.configuration()))
-		}
-		return r.configure(now, o, st, q)
+	v := r.cfg.envelope(m.Name, m.Type, from.nick)
+	v.ID, v.Lang = m.ID, m.Lang
+	switch m.Name {
+	case "message":
+		r.chat.handleRemotePrivate(from, to, v, m.Inner)
+	case "iq":
+		r.relay.handleRemote(now, from, to, v, m.Inner)
 	}
-	return refuse(from, st, "cancel", "service-unavailable", "")
+	return r.out.take()
 }

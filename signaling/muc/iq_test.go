@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-const request = `<iq to="` + roomJID + `/%s" type="set" id="%s"><jingle xmlns="urn:xmpp:jingle:1" action="session-initiate" sid="1"/></iq>`
+const relayedIQ = `<iq to="` + roomJID + `/%s" type="set" id="%s"><jingle xmlns="urn:xmpp:jingle:1" action="session-initiate" sid="1"/></iq>`
 
 func TestRelay(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
-	f.send(alice, request, "bbbbbbbb", "j1")
+	f := newRoomWith(t, alice, bob, carol)
+	f.send(alice, relayedIQ, "bbbbbbbb", "j1")
 	f.want(bob, "iq aaaaaaaa set #j1 jingle")
 	f.want(alice)
 	f.send(carol, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID) // wrong responder
@@ -24,23 +23,22 @@ func TestRelay(t *testing.T) {
 	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID) // duplicate
 	f.want(alice)
 	f.want(bob)
-	f.send(alice, request, "bbbbbbbb", "j3")
+	f.send(alice, relayedIQ, "bbbbbbbb", "j3")
 	f.send(bob, `<iq to="%s/aaaaaaaa" type="error" id="j3"><error type="cancel"><item-not-found xmlns="urn:ietf:params:xml:ns:xmpp-stanzas"/></error></iq>`, roomJID)
 	f.want(alice, "iq bbbbbbbb error #j3 item-not-found")
 }
 
 func TestRelayTimesOut(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
-	f.send(alice, request, "bbbbbbbb", "j1")
-	f.send(alice, request, "bbbbbbbb", "j2")
+	f := newRoomWith(t, alice, bob)
+	f.send(alice, relayedIQ, "bbbbbbbb", "j1")
+	f.send(alice, relayedIQ, "bbbbbbbb", "j2")
 	f.now = f.now.Add(30*time.Second - 1)
 	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID)
 	f.want(alice, "iq bbbbbbbb result #j1")
 	f.now = f.now.Add(1)
 	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j2"/>`, roomJID)
 	f.want(alice)
-	if n := f.room.pending.order.Len(); n != 0 {
+	if n := f.room.relay.pending.order.Len(); n != 0 {
 		t.Errorf("%d are still waiting", n)
 	}
 }
@@ -48,29 +46,28 @@ func TestRelayTimesOut(t *testing.T) {
 func TestRelayIsBounded(t *testing.T) {
 	f := newFixture(t, func(c *Config) { c.Limits.Pending, c.Limits.PendingEach = 3, 2 })
 	f.join(alice, bob, carol)
-	f.send(alice, request, "bbbbbbbb", "1")
-	f.send(alice, request, "bbbbbbbb", "2")
-	f.send(alice, request, "bbbbbbbb", "3")
+	f.send(alice, relayedIQ, "bbbbbbbb", "1")
+	f.send(alice, relayedIQ, "bbbbbbbb", "2")
+	f.send(alice, relayedIQ, "bbbbbbbb", "3")
 	f.want(alice, "iq bbbbbbbb error #3 resource-constraint")
 	f.want(bob)
-	f.send(carol, request, "bbbbbbbb", "1")
+	f.send(carol, relayedIQ, "bbbbbbbb", "1")
 	f.want(bob, "iq cccccccc set #1 jingle")
-	f.send(carol, request, "bbbbbbbb", "2")
+	f.send(carol, relayedIQ, "bbbbbbbb", "2")
 	f.want(carol, "iq bbbbbbbb error #2 resource-constraint")
 	f.now = f.now.Add(time.Minute)
-	f.send(alice, request, "bbbbbbbb", "4")
+	f.send(alice, relayedIQ, "bbbbbbbb", "4")
 	f.want(bob, "iq aaaaaaaa set #4 jingle")
 }
 
 func TestResponderLeaves(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
-	f.send(alice, request, "bbbbbbbb", "1")
-	f.send(bob, request, "aaaaaaaa", "2")
+	f := newRoomWith(t, alice, bob, carol)
+	f.send(alice, relayedIQ, "bbbbbbbb", "1")
+	f.send(bob, relayedIQ, "aaaaaaaa", "2")
 	f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable"/>`, roomJID)
 	f.want(alice, "presence bbbbbbbb unavailable none/none", "iq bbbbbbbb error #1 recipient-unavailable")
 	f.want(carol, "presence bbbbbbbb unavailable none/none")
-	if p := f.room.pending; p.order.Len() != 0 || len(p.byKey) != 0 || len(p.perRequester) != 0 {
+	if p := f.room.relay.pending; p.order.Len() != 0 || len(p.byKey) != 0 || len(p.perRequester) != 0 {
 		t.Errorf("left behind: %+v", p)
 	}
 }
@@ -103,8 +100,7 @@ func TestEveryRequestIsAnswered(t *testing.T) {
 		"an error without reason":    {bob, "/aaaaaaaa", "error", "1", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.send(c.from, `<iq to="%s%s" type="%s" id="%s">%s</iq>`, roomJID, c.to, c.kind, c.id, c.child)
 			if c.want == "" {
 				f.want(c.from)
@@ -123,8 +119,7 @@ func TestStanzasToFocusArePassedOn(t *testing.T) {
 		`<iq to="%s/focus" type="error" id="1"/>`,
 		`<message to="%s/focus" type="chat"><body>x</body></message>`,
 	} {
-		f := newFixture(t)
-		f.join(alice, bob)
+		f := newRoomWith(t, alice, bob)
 		f.send(bob, text, roomJID)
 		if len(f.inbox) != 0 || len(f.other) != 1 {
 			t.Fatalf("%s: %v %v", text, f.inbox, f.other)
@@ -136,9 +131,8 @@ func TestStanzasToFocusArePassedOn(t *testing.T) {
 }
 
 func TestRelayToOneself(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
-	f.send(alice, request, "aaaaaaaa", "1")
+	f := newRoomWith(t, alice)
+	f.send(alice, relayedIQ, "aaaaaaaa", "1")
 	f.want(alice, "iq aaaaaaaa set #1 jingle")
 	f.send(alice, `<iq to="%s/aaaaaaaa" type="result" id="1"/>`, roomJID)
 	f.want(alice, "iq aaaaaaaa result #1")

@@ -1,9 +1,7 @@
 package muc
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
-	"slices"
+	"bytes"
 	"strings"
 	"time"
 
@@ -11,134 +9,149 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// join admits the JID from under the nick, or refuses it.
-func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kept []*stanza.Element, payload []byte) []Effect {
-	rights := r.rights(from)
-	o := r.newOccupant(from, nick, x, payload, rights)
-	if refusal := r.checkAdmission(now, o, st, rights); refusal != nil {
+// entrance handles the presence of local clients: their joins, updates and departures.
+type entrance struct {
+	cfg       *Config
+	state     *state
+	roster    *roster
+	out       *outbox
+	roles     *roles
+	modules   *modules
+	admission *Admission
+	chat      *chat
+	announcer *announcer
+	occupancy *occupancy
+
+	createdHere bool // see [Room.SetCreatedHere]
+}
+
+func (e *entrance) handlePresence(req request) *module.Refusal {
+	switch o := req.sender; {
+	case req.kind == "unavailable" && o != nil:
+		e.leave(req)
+		return nil
+	case req.kind != "": // a room ignores probes, subscriptions and errors
+		return nil
+	case req.nick == "":
+		return refuse("modify", "jid-malformed", "a room is joined with a nick")
+	case o != nil && req.nick != o.nick:
+		return refuse("modify", "not-acceptable", "the nick is fixed")
+	case o == nil && req.Child(nsMUC, "x") == nil:
+		return refuse("cancel", "item-not-found", "not in the room")
+	case len(req.Attr("id")) > e.cfg.Limits.ID:
+		return refuse("modify", "policy-violation", "the id is too long")
+	}
+	kept := sanitize(req.Element)
+	payload := serialize(kept)
+	if excess := len(payload) - e.cfg.Limits.Presence; excess > 0 {
+		kept = dropLargest(kept, excess)
+		payload = serialize(kept)
+	}
+	if req.sender == nil {
+		return e.join(req, visiblePresence(req.Element, kept), payload)
+	}
+	return e.update(req, visiblePresence(req.Element, kept), payload)
+}
+
+// join admits a client, or refuses it. visible is its presence as others see it, and payload the children of that.
+func (e *entrance) join(req request, visible *stanza.Element, payload []byte) *module.Refusal {
+	o, refusal := e.admission.consider(req, payload)
+	if refusal != nil {
 		return refusal
 	}
-	created := len(r.roster.order) == 0
+	created := len(e.roster.order) == 0 && e.createdHere
 	if o.joined == 0 {
-		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // the kick must not apply again when the clock is behind
+		o.joined = max(e.cfg.Stamp(req.now), e.state.kicks[o.nick].At+1) // the kick must not apply again when the clock is behind
 	}
-	r.addOccupant(now, o)
-	r.assignRoles(now)
+	e.occupancy.add(req.now, o)
 	if created {
-		r.reopen(now, o, childText(x, nsMUC, "password"))
+		e.relock(req, o)
 	}
-	o.announced = r.privileges(o)
+	o.announced = e.roles.privileges(o)
 	var codes []string
-	if created && r.createdHere && !r.cfg.QuietCreation {
+	if created && !e.cfg.QuietCreation {
 		codes = append(codes, "201")
 	}
-	effects := r.welcome(now, now, o, st, x, codes...)
-	effects = append(effects, Joined{Occupant: r.export(o), Presence: visiblePresence(st, kept)})
-	return r.updateOwner(now, effects, o)
-}
-
-func (r *Room) newOccupant(from, nick string, x *stanza.Element, payload []byte, rights Rights) *occupant {
-	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), toAttr: toAttribute(from), presence: payload, local: true}
-	o.setPassword(childText(x, nsMUC, "password"))
-	o.seat, o.check = rights.Seat, checkOf(payload)
-	r.applyClaim(o)
-	o.applyRights(rights)
-	return o
-}
-
-// addOccupant adds o to the roster.
-func (r *Room) addOccupant(now time.Time, o *occupant) {
-	if at := o.joined.Clock(); r.created.IsZero() || at.Before(r.created) && r.cfg.Created.IsZero() {
-		r.created = at
-	}
-	r.roster.add(o)
-	r.attendance.enter(now, o)
-	r.summaries.outdate()
-}
-
-// checkAdmission returns the error reply for a join, or nil when the join is allowed.
-func (r *Room) checkAdmission(now time.Time, o *occupant, st *stanza.Element, rights Rights) []Effect {
-	from, nick := o.jid, o.nick
-	switch {
-	case nick == FocusNick || !nickAllowed(from, nick):
-		return refuse(from, st, "modify", "not-acceptable", "the nick is the endpoint id")
-	case r.cfg.Focus != "" && bareJID(from) == bareJID(r.cfg.Focus):
-		return refuse(from, st, "cancel", "not-allowed", "the focus is here already")
-	}
-	if refusal := r.decideJoin(now, o, st, rights); refusal != nil {
-		return refuseWith(from, st, refusal)
-	}
-	switch {
-	case r.roster.nicks[nick] != nil || r.roster.jids[from] != nil || r.isNameTaken(o, o.presence):
-		return refuse(from, st, "cancel", "conflict", "")
-	case len(r.roster.order) >= r.cfg.Limits.Occupants:
-		return refuse(from, st, "wait", "service-unavailable", "the room is full")
-	}
+	e.welcome(req, o, req.now, codes...)
+	e.out.emit(Joined{Occupant: e.roles.snapshot(o), Presence: visible})
+	e.announcer.updateOwner(req.now, o)
 	return nil
+}
+
+// relock sets the password with which an owner creates the room just after a restart: the client was in a locked
+// meeting. It could lock the room by hand too.
+func (e *entrance) relock(join request, o *occupant) {
+	restarted := e.cfg.Restarted != nil && e.cfg.Restarted(join.now)
+	if !restarted || !e.state.isSequencer || o.isReturning() || e.roles.affiliation(o) != affOwner || module.FieldPassword.Get(e.state.values) != "" {
+		return
+	}
+	form := module.Form{module.FormSecret: childText(join.Child(nsMUC, "x"), nsMUC, "password")}
+	writes, _ := e.cfg.Modules.Configure(e.modules.room(), form) // no meeting had a password that is refused
+	for _, w := range e.state.changes(writes) {
+		e.state.put(w)
+	}
 }
 
 // welcome sends a client that enters the room all that it needs. It may have missed what happened after since.
-func (r *Room) welcome(now, since time.Time, o *occupant, st, x *stanza.Element, codes ...string) []Effect {
-	g := module.Greeting{Occasion: module.Entered, Now: now, Since: since}
-	early := r.greet(nil, o, g, func(m *module.Module) bool { return m.GreetsEarly })
-	effects := r.sendJoinBurst(nil, o, st.Attr("id"), early, r.historyFor(now, o, x), codes...)
-	return r.greet(effects, o, g, func(m *module.Module) bool { return !m.GreetsEarly })
+func (e *entrance) welcome(join request, o *occupant, since time.Time, codes ...string) {
+	g := module.Greeting{Occasion: module.Entered, Now: join.now, Since: since}
+	e.announcer.introduce(o, join.Attr("id"))
+	e.modules.greet(o, g, func(m *module.Module) bool { return m.GreetsEarly })
+	e.announcer.sendOwn(o, join.Attr("id"), append(codes, "100")...)
+	e.chat.history.replay(join.now, o, join.Child(nsMUC, "x"))
+	e.chat.sendSubject(o)
+	e.modules.greet(o, g, func(m *module.Module) bool { return !m.GreetsEarly })
 }
 
-// sendJoinBurst announces o to the others, and sends o the occupants' presence, the history and the subject.
-func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, early, history []Effect, codes ...string) []Effect {
-	effects = slices.Grow(r.announceOthers(effects, o, id), len(r.roster.order)+2)
-	if r.cfg.Focus != "" {
-		v := r.envelope("presence", FocusNick)
-		v.To = o.jid
-		effects = append(effects, deliver(v, r.focusPayload()))
+// update applies the presence of an occupant. One who was away enters this room again, without a new admission.
+func (e *entrance) update(req request, visible *stanza.Element, payload []byte) *module.Refusal {
+	o, id := req.sender, req.Attr("id")
+	if o.chatOnly && !bytes.Equal(nickname(payload), nickname(o.presence)) && e.roster.isNameTaken(o, payload) {
+		return refuse("cancel", "conflict", "")
 	}
-	for _, other := range r.roster.order {
-		if other == o || other.isAway() {
-			continue
+	if o.isAway() {
+		if refusal := e.admission.checkEncryption(req.Element); refusal != nil {
+			return refusal
 		}
-		effects = append(effects, withRecipient(o, "presence", r.presenceStanza(other)))
 	}
-	effects = r.greetWithPresences(effects, o, module.Greeting{Occasion: module.Entered}) // they may name an occupant
-	effects = append(append(effects, early...), r.selfPresence(o, id, append(codes, "100")...))
-	effects = append(effects, history...)
-	return append(effects, r.subjectFor(o))
-}
-
-// Readmit checks an occupant of this node against the restriction in a field, which this node did not know of when the
-// occupant joined. An occupant whom the field's module refuses is removed (status 307).
-func (r *Room) Readmit(now time.Time, nick, key string) []Effect {
-	o := r.roster.nicks[nick]
-	if o == nil || !o.local {
+	encrypted := Encrypts(o.presence)
+	e.occupancy.setPresence(o, append(payload, o.elements...))
+	if o.isAway() {
+		since := o.missedSince(req.now)
+		o.place = ""
+		e.roster.version++
+		e.welcome(req, o, since)
+		e.out.emit(Relocated{Occupant: e.roles.snapshot(o), Presence: visible})
 		return nil
 	}
-	if r.state.isBanned(o) {
-		return r.finish(r.remove(now, o, departure{cause: Banned}))
+	if encrypted != Encrypts(o.presence) {
+		e.modules.sendersChanged()
 	}
-	if refusal := r.vetoStay(o, key, true); refusal != nil {
-		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: kickReason(refusal)}))
+	rejoined := req.Child(nsMUC, "x") != nil
+	if rejoined { // without history: some clients rejoin in every presence, and show a message as often as it arrives
+		e.announcer.introduce(o, id)
+		e.announcer.sendOwn(o, id, "100")
+		e.chat.sendSubject(o)
+	} else {
+		e.announcer.announce(o, id)
 	}
+	e.out.emit(Updated{Occupant: e.roles.snapshot(o), Presence: visible, Rejoined: rejoined})
 	return nil
 }
 
-// knowsPassword reports whether o gave the password when it joined. That is unknown, and so false, for an occupant who
-// moved in from another node.
-func (o *occupant) knowsPassword(password string) bool {
-	sum := sha256.Sum256([]byte(password))
-	return o.password != nil && subtle.ConstantTimeCompare(sum[:], o.password[:]) == 1
-}
-
-// setPassword records the hash of a password that o knows.
-func (o *occupant) setPassword(password string) {
-	if password != "" {
-		sum := sha256.Sum256([]byte(password))
-		o.password = &sum
+// leave removes an occupant. In a meeting with breakout rooms it leaves only this room, since it may be on its way to
+// another.
+func (e *entrance) leave(req request) {
+	o, d := req.sender, departure{cause: ByItself, id: req.Attr("id")}
+	if status := childText(req.Element, nsClient, "status"); len(status) <= e.cfg.Limits.Reason { // XEP-0045 7.14
+		d.reason = strings.Clone(status)
 	}
-}
-
-func childText(e *stanza.Element, space, local string) string {
-	if c := e.Child(space, local); c != nil {
-		return c.Text
+	if !module.HadBreakoutRooms(e.state.values) {
+		e.occupancy.remove(req.now, o, d)
+		return
 	}
-	return ""
+	e.announcer.sendOwnDeparture(o, d)
+	e.occupancy.announceDeparture(req.now, o, d)
+	e.occupancy.setPlace(req.now, o, module.InTransit, o.presence)
+	e.out.prepend(Relocated{Occupant: e.roles.snapshot(o)})
 }

@@ -28,8 +28,7 @@ func TestJoinBurst(t *testing.T) {
 }
 
 func TestBurstShowsRealJIDs(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	effects := f.room.Handle(f.now, bob, f.parse(bob, `<presence to="`+roomJID+`/bbbbbbbb"><x xmlns="http://jabber.org/protocol/muc"/></presence>`))
 	var jids []string
 	for _, e := range effects {
@@ -77,17 +76,14 @@ func TestJoinRefused(t *testing.T) {
 			f.enter(c.jid, c.nick, c.password, "")
 			f.want(c.jid, "presence "+c.nick+" error "+c.want)
 			f.want(alice)
-			if len(f.other) != 0 {
-				t.Errorf("effects %v", f.other)
-			}
+			f.wantNoEffects()
 			f.wantPresent("aaaaaaaa owner/moderator")
 		})
 	}
 }
 
 func TestJoinAllowed(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.configure(alice, fieldSecret, "secret")
 	f.enter(mallory, "dddddddd", "secret", "")
 	f.enter("alice@meet.test/phone", "0123abcd", "secret", "")
@@ -95,8 +91,7 @@ func TestJoinAllowed(t *testing.T) {
 }
 
 func TestNotAuthorizedIsOfTypeAuth(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.configure(alice, fieldSecret, "secret")
 	f.enter(mallory, "dddddddd", "", "")
 	if got := f.last[mallory].Child(nsClient, "error").Attr("type"); got != "auth" {
@@ -117,8 +112,7 @@ func TestPresenceWithoutJoining(t *testing.T) {
 }
 
 func TestRejoin(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.enter(bob, "bbbbbbbb", "", "<stats-id>2</stats-id>")
 	f.want(alice, "presence bbbbbbbb none/participant stats-id=2")
 	f.want(bob,

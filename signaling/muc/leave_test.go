@@ -1,6 +1,7 @@
 package muc
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -8,8 +9,7 @@ import (
 )
 
 func TestLeave(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable" id="bye"/>`, roomJID)
 	f.want(alice, "presence bbbbbbbb unavailable none/none")
 	f.want(carol, "presence bbbbbbbb unavailable none/none")
@@ -25,8 +25,7 @@ func TestLeave(t *testing.T) {
 
 // The status text of a leaving occupant reaches all occupants, including those at other nodes (XEP-0045 7.14).
 func TestLeaveStatus(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable"><status>changed room</status></presence>`, roomJID)
 	f.want(alice, "presence bbbbbbbb unavailable none/none status=changed room")
 	f.want(bob, "presence bbbbbbbb unavailable none/none 110 status=changed room")
@@ -48,9 +47,8 @@ func TestLeaveStatus(t *testing.T) {
 
 func TestRemovedByTheServer(t *testing.T) {
 	for cause, code := range map[Cause]string{Gone: "333", Failed: "333", Kicked: "307"} {
-		t.Run(cause.String(), func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+		t.Run(fmt.Sprint("cause ", cause), func(t *testing.T) {
+			f := newRoomWith(t, alice, bob)
 			f.take(f.room.Remove(f.now, bob, cause))
 			f.want(alice, "presence bbbbbbbb unavailable none/none "+code)
 			f.want(bob, "presence bbbbbbbb unavailable none/none "+code+" 110")
@@ -66,8 +64,7 @@ func TestRemovedByTheServer(t *testing.T) {
 }
 
 func TestNextModerator(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.send(alice, `<presence to="%s/aaaaaaaa" type="unavailable"/>`, roomJID)
 	f.want(bob, "presence aaaaaaaa unavailable owner/none", "presence bbbbbbbb owner/moderator 110")
 	f.want(carol, "presence aaaaaaaa unavailable owner/none", "presence bbbbbbbb owner/moderator")
@@ -79,8 +76,7 @@ func TestNextModerator(t *testing.T) {
 }
 
 func TestNextOwnerIsAModerator(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.admin(alice, `<item nick="cccccccc" role="moderator"/>`)
 	f.send(alice, `<presence to="%s/aaaaaaaa" type="unavailable"/>`, roomJID)
 	f.want(bob, "presence aaaaaaaa unavailable owner/none", "presence cccccccc owner/moderator") // the grant made alice an explicit owner
@@ -88,8 +84,7 @@ func TestNextOwnerIsAModerator(t *testing.T) {
 }
 
 func TestEmptyRoomResets(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.configure(alice, fieldSecret, "secret")
 	f.send(alice, `<message to="%s" type="groupchat"><subject>S</subject></message>`, roomJID)
 	f.send(alice, `<presence to="%s/aaaaaaaa" type="unavailable"/>`, roomJID)

@@ -146,7 +146,7 @@ func (m *machine) check(t *rapid.T) {
 	if len(nicks) != len(m.present) || len(nicks) > 0 && moderators == 0 {
 		t.Fatalf("%d occupants of %d, %d moderators", len(nicks), len(m.present), moderators)
 	}
-	if m.room.roster.first(m.room.isOwner) != nil && len(m.room.state.interim) > 0 {
+	if m.room.roster.first(m.room.roles.isOwner) != nil && len(m.room.state.interim) > 0 {
 		t.Fatalf("interim roles beside an owner: %v", m.room.state.interim)
 	}
 	for jid, view := range m.sees {
@@ -165,7 +165,7 @@ func (m *machine) check(t *rapid.T) {
 	if len(m.sees) != len(m.present) {
 		t.Fatalf("%d have a view, %d are there", len(m.sees), len(m.present))
 	}
-	if len(m.room.pending.byKey) != m.room.pending.order.Len() {
+	if len(m.room.relay.pending.byKey) != m.room.relay.pending.order.Len() {
 		t.Fatal("the indexes of the pending requests disagree")
 	}
 }

@@ -5,99 +5,67 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/module"
-	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// isParticipant reports whether o is somebody whose presence keeps a meeting going, unlike a bot or an encoder.
-func (r *Room) isParticipant(o *occupant) bool { return !o.chatOnly && !r.isEncoder(o.jid) }
-
-// IsVacant reports whether the room has no occupants other than encoders and those who only chat.
-func (r *Room) IsVacant() bool { return r.roster.first(r.isParticipant) == nil }
-
-// HasMedia reports whether the room has a participant or an encoder.
-func (r *Room) HasMedia() bool { return len(r.roster.order) > 0 && !r.hasOnlyChat() }
-
-// IsOpen reports whether those may enter who may not open the room.
-func (a *Admission) IsOpen() bool {
-	return !a.r.IsVacant() || room.FieldIdle.Get(a.r.state.values) && a.r.roster.first(a.r.isOwner) != nil
+// SetState replaces the room state with the values of all fields after a merge or a write; a missing field is not set.
+// It notifies the local occupants of the differences, in this order: kicks and bans, remote occupants who become hidden
+// or visible again, roles and affiliations, settings, subject. It returns nothing when nothing has changed.
+func (r *Room) SetState(now time.Time, values room.Values) []Effect {
+	r.announceState(now, r.state.load(values))
+	return r.finish()
 }
 
-// IsKnown reports whether the meeting knows a full JID as that of a member, an owner or an encoder.
-func (a *Admission) IsKnown(jid string) bool {
-	member, _ := a.Standing(jid)
-	return member || a.r.isEncoder(jid)
-}
-
-// MayOpen reports whether a client's login lets it begin a meeting, and whether it would own that meeting.
-func (a *Admission) MayOpen(jid string) (open, own bool) {
-	rights := a.r.rights(jid)
-	open = Decide(rights, Meeting{}) == nil
-	return open, open && (rights.Host || !rights.Follower)
-}
-
-// CheckJoin returns the error reply that a join without a ticket would get, or nil. It admits nobody.
-func (a *Admission) CheckJoin(now time.Time, from string, join *stanza.Element) []Effect {
-	rights := a.r.rights(from)
-	return a.r.checkAdmission(now, a.r.newOccupant(from, resource(join.Attr("to")), join.Child(nsMUC, "x"), serialize(sanitize(join)), rights), join, rights)
-}
-
-// Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted.
-func (r *Room) Inheritance(now time.Time) room.Values {
-	return r.cfg.Modules.Inheritance(now, r.forModules(), r.HasMedia())
+func (r *Room) announceState(now time.Time, before room.Values) {
+	r.state.replicated = true
+	hadLocal := r.roster.hasLocal()
+	if restored := room.FieldRestored.Get(r.state.values); restored != room.FieldRestored.Get(before) {
+		r.roles.await(earlier(restored.At.Clock(), now).Add(restartWait))
+	}
+	r.occupancy.expelExcluded(now)
+	r.occupancy.settle(now)
+	r.modules.notifyChanges(before)
+	if room.FieldSubject.Get(r.state.values) != room.FieldSubject.Get(before) {
+		r.out.broadcast(r.chat.subjectStanza())
+	}
+	r.occupancy.closeIfEmpty(hadLocal)
 }
 
 // SetMeeting is [Room.SetState] with the state of another meeting. The room drops its history, its attendance and its
 // remote occupants, and removes the local ones whom that meeting would refuse before it tells anybody anything of it.
 // Unless the meeting was founded at this node, its owners are awaited.
 func (r *Room) SetMeeting(now time.Time, values room.Values, founded bool) []Effect {
-	before := r.loadState(values)
-	var effects []Effect
-	wasSequencer, hadLocal := r.isSequencer, len(r.roster.local) > 0
-	r.isSequencer = false // these departures revoke nothing in the other meeting
+	before, wasSequencer, hadLocal := r.state.load(values), r.state.isSequencer, r.roster.hasLocal()
+	r.state.isSequencer = false // these departures revoke nothing in the other meeting
 	for _, o := range slices.Clone(r.roster.order) {
 		if !o.local {
-			effects = r.drop(effects, now, o, departure{cause: Failed})
+			r.occupancy.drop(now, o, departure{cause: Failed})
 		}
 	}
 	for _, o := range slices.Clone(r.roster.local) {
-		if d, out := r.checkAgain(o); out {
-			effects = r.drop(effects, now, o, d)
+		if d, out := r.admission.checkAsLatecomer(o); out {
+			r.occupancy.drop(now, o, d)
 		}
 	}
-	r.isSequencer, r.createdHere, r.created = wasSequencer, founded, r.cfg.Created
-	r.history, r.attendance, r.removals, r.ownership = nil, attendance{}, removals{}, ownership{}
-	r.encoderKickedAt = time.Time{}
-	clear(r.hidden)
+	r.state.isSequencer, r.entrance.createdHere, r.sequencer.encoderKickedAt = wasSequencer, founded, time.Time{}
+	r.forgetMeeting()
 	for _, o := range r.roster.order {
 		r.attendance.enter(now, o)
 	}
 	if !founded && !room.FieldIdle.Get(values) {
-		r.ownership.await(now.Add(failoverWait))
+		r.roles.await(now.Add(failoverWait))
 	}
-	effects = r.announceState(now, effects, before)
-	if hadLocal && len(r.roster.local) == 0 {
-		effects = append(effects, Empty{})
+	r.announceState(now, before)
+	if hadLocal && !r.roster.hasLocal() { // the other meeting goes on, so the room is not reset
+		r.out.emit(Empty{})
 	}
-	return r.finish(effects)
+	return r.finish()
 }
 
 // SetReopened says that everybody had left the meeting of [Room.SetMeeting]. No owner is awaited, and the next client to
 // join counts as the room's creator.
-func (r *Room) SetReopened() { r.createdHere, r.ownership.deadline = true, time.Time{} }
+func (r *Room) SetReopened() { r.entrance.createdHere, r.roles.deadline = true, time.Time{} }
 
-// checkAgain returns the departure of an occupant whom the room state would not admit as a latecomer.
-func (r *Room) checkAgain(o *occupant) (departure, bool) {
-	if d, out := r.expulsion(o); out {
-		return d, true
-	}
-	if r.isEncoder(o.jid) && o.jid != EncoderJID(r.cfg.Domain, module.StreamKey(r.state.values), o.nick) {
-		return departure{cause: Kicked}, true
-	}
-	a := r.applicant(o)
-	a.Ahead, a.HasPlace = 1, true
-	if refusal := r.vetoAll(a); refusal != nil {
-		return departure{cause: Kicked, reason: kickReason(refusal)}, true
-	}
-	return departure{}, false
+// Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted.
+func (r *Room) Inheritance(now time.Time) room.Values {
+	return r.cfg.Modules.Inheritance(now, r.modules.room(), r.roster.hasMedia())
 }

@@ -20,8 +20,7 @@ func TestSetMeetingTellsTheRefusedNothing(t *testing.T) {
 			maps.Copy(older, room.Values{
 				restriction.Key: restriction.Value, room.FieldSubject.Key: "aaaaaaaa 1 secret", room.FieldAffiliation.Key + bareJID(bob): affMember,
 			})
-			f := newFixture(t)
-			f.join(mallory)
+			f := newRoomWith(t, mallory)
 			f.enter(bob, nickOf(bob), "one", "")
 			f.admin(mallory, `<item nick="bbbbbbbb" affiliation="owner"/>`)
 			f.send(mallory, `<message to="%s" type="groupchat"><body>x</body></message>`, roomJID)
@@ -35,8 +34,8 @@ func TestSetMeetingTellsTheRefusedNothing(t *testing.T) {
 			if got := strings.Join(f.inbox[bob], ","); !strings.Contains(got, "subject=secret") {
 				t.Errorf("the admitted occupant received %s", got)
 			}
-			if count[Write](f.other)+count[Empty](f.other)+len(f.room.history) > 0 || len(f.room.Attendees(f.now)) != 1 {
-				t.Errorf("effects %v, history %v, attendees %v", f.other, f.room.history, f.room.Attendees(f.now))
+			if count[Write](f.other)+count[Empty](f.other)+len(f.room.History()) > 0 || len(f.room.Attendees(f.now)) != 1 {
+				t.Errorf("effects %v, history %v, attendees %v", f.other, f.room.History(), f.room.Attendees(f.now))
 			}
 
 			alone := newFixture(t)

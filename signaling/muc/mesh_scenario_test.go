@@ -32,7 +32,7 @@ func TestMeeting(t *testing.T) {
 	for _, jid := range []string{alice, bob, carol} {
 		m.received(t, jid, "message bbbbbbbb groupchat body=1")
 	}
-	m.send(bob, request, "cccccccc", "1")
+	m.send(bob, relayedIQ, "cccccccc", "1")
 	m.deliverAll()
 	m.received(t, carol, "iq bbbbbbbb set #1 jingle")
 	m.send(carol, `<iq to="%s/bbbbbbbb" type="result" id="1"/>`, roomJID)

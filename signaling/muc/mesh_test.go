@@ -241,8 +241,8 @@ func (m *mesh) checkConverged() string {
 		if diff := cmp.Diff(order, all); diff != "" {
 			m.Fatalf("node %d has another roster than the first (-first +this):\n%s", n.id, diff)
 		}
-		if len(n.room.hidden) > 0 || len(n.room.pendingMoves()) > 0 {
-			m.Fatalf("node %d still has %v hidden and %v moving", n.id, n.room.hidden, n.room.pendingMoves())
+		if len(n.room.roster.hidden) > 0 || len(n.room.roster.pendingMoves()) > 0 {
+			m.Fatalf("node %d still has %v hidden and %v moving", n.id, n.room.roster.hidden, n.room.roster.pendingMoves())
 		}
 	}
 	for jid, c := range m.clients {

@@ -142,7 +142,7 @@ func (n *meshNode) apply(effects []Effect) {
 			}
 			if e.Cause != Moved {
 				gone := room.Removal{
-					Endpoint: room.EndpointID(e.Occupant.Nick), Cause: room.Cause(e.Cause),
+					Endpoint: room.EndpointID(e.Occupant.Nick), Cause: e.Cause,
 					Actor: room.EndpointID(e.Actor), Reason: e.Reason,
 				}
 				epoch := n.clients[e.Occupant.JID].epoch

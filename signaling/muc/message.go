@@ -7,135 +7,162 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// maxType is the longest type attribute of a message that other nodes accept.
-const maxType = 64
+// chat checks and delivers groupchat messages, private messages and the subject. amendment.go has its rules for edits,
+// retractions and moderation.
+type chat struct {
+	cfg     *Config
+	state   *state
+	roster  *roster
+	out     *outbox
+	roles   *roles
+	modules *modules
+	history *history
+	relay   *relay
+}
 
-func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
-	kind := st.Attr("type")
+// handle applies an occupant's groupchat message to the room, or its private message to another occupant.
+func (c *chat) handle(req request) *module.Refusal {
+	o, target := req.sender, c.roster.visible(req.nick)
+	if req.nick != "" && target == nil {
+		return refuse("cancel", "item-not-found", "")
+	}
+	subject, setsSubject := req.Child(nsClient, "subject"), req.isSubjectChange()
+	kept := slices.DeleteFunc(sanitize(req.Element), func(e *stanza.Element) bool {
+		if setsSubject { // nothing else is checked on this path
+			return e != subject
+		}
+		return e.Is(nsClient, "subject") || target == nil && e.Is(nsNick, "nick") // the name comes from the presence, as in Jitsi
+	})
+	inner, v := serialize(kept), c.relay.envelope(req)
 	switch {
-	case kind == "error":
+	case len(kept) == 0:
 		return nil
-	case o == nil:
-		return refuse(from, st, "cancel", "not-acceptable", "not in the room")
-	case nick == FocusNick && r.cfg.Focus != "":
-		return []Effect{FocusIQ{From: r.export(o), IQ: st}}
-	case len(kind) > maxType:
-		return refuse(from, st, "modify", "bad-request", "unknown type")
-	case isInvitation(st):
-		return r.handleInvitation(now, o, st)
-	case (nick == "") != (kind == "groupchat"):
-		if nick == "" {
-			return refuse(from, st, "cancel", "feature-not-implemented", "only groupchat is sent to a room")
+	case len(inner) > c.cfg.Limits.Payload || len(v.ID) > c.cfg.Limits.ID:
+		return tooLarge("message")
+	case setsSubject:
+		return c.setSubject(req, subject.Text, inner)
+	case target != nil:
+		refusal := c.checkRestrictions(o, target, kept)
+		if refusal == nil {
+			c.relay.forward(o, target, v, inner)
 		}
-		return refuse(from, st, "modify", "bad-request", "groupchat is sent to the room")
+		return refusal
 	}
-	target := r.visible(nick)
-	if nick != "" && target == nil {
-		return refuse(from, st, "cancel", "item-not-found", "")
-	}
-	kept := sanitize(st)
-	subject := st.Child(nsClient, "subject")
-	setsSubject := kind == "groupchat" && subject != nil && st.Child(nsClient, "body") == nil
-	if setsSubject { // nothing else is checked on this path
-		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e != subject })
-	}
-	if subject != nil && !setsSubject {
-		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e.Space == nsClient && e.Local == "subject" })
-	}
-	if kind == "groupchat" { // the sender's name comes from its presence, as in Jitsi
-		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e.Is(nsNick, "nick") })
-	}
-	if len(kept) == 0 {
-		return nil
-	}
-	inner := serialize(kept)
-	if len(inner) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID {
-		return refuse(from, st, "modify", "policy-violation", "message too large")
-	}
-	if setsSubject {
-		if !r.isSequencer {
-			return []Effect{Command{From: r.export(o), Stanza: st}}
-		}
-		if refusal := r.setSubject(now, o, subject.Text, st); refusal != nil {
-			return refusal
-		}
-	}
-	v := r.relayEnvelope("message", o, st)
-	if target != nil {
-		if refusal := r.vetoMessage(o, target, kept); refusal != nil {
-			return refuseWith(from, st, refusal)
-		}
-		return []Effect{r.relay(o, target, v, inner)}
-	}
-	if r.cfg.StanzaID != nil {
-		inner = stanza.New(nsStanzaID, "stanza-id", "by", r.cfg.JID, "id", r.cfg.StanzaID()).Append(inner)
-	}
-	if setsSubject { // the other nodes learn the subject from the room state
-		return r.broadcast(nil, v, inner)
-	}
+	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: c.appendStanzaID(inner)}
 	amendments := parseAmendments(kept)
-	if refusal := r.checkGroupchat(o, kept, amendments); refusal != nil {
-		return refuseWith(from, st, refusal)
+	if refusal := c.checkGroupchat(o, kept, amendments); refusal != nil {
+		return refusal
 	}
-	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner}
-	if u.ID == "" && hasBody(kept) { // otherwise each client would make one up, and reactions could not name the message
-		u.ID = o.nick + "-" + strconv.FormatUint(uint64(r.stamp(now)), 36)
+	if u.ID == "" && slices.ContainsFunc(kept, func(e *stanza.Element) bool { return e.Local == "body" }) {
+		// Otherwise each client would make one up, and reactions could not name the message.
+		u.ID = o.nick + "-" + strconv.FormatUint(uint64(c.cfg.Stamp(req.now)), 36)
 	}
-	return append(r.publishGroupchat(now, o, u, amendments), Groupchat{u})
-}
-
-// publishGroupchat delivers a message of o to the local occupants, and updates the history.
-func (r *Room) publishGroupchat(now time.Time, o *occupant, u room.Utterance, amendments []amendment) []Effect {
-	if len(amendments) == 0 {
-		r.addToHistory(now, o, u)
-	}
-	for _, a := range amendments {
-		r.amendHistory(o, a)
-	}
-	v, inner := r.groupchatStanza(u, amendments)
-	return r.broadcast(nil, v, inner)
-}
-
-func hasBody(children []*stanza.Element) bool {
-	return slices.ContainsFunc(children, func(e *stanza.Element) bool { return e.Local == "body" })
-}
-
-// setSubject writes the subject and returns nil, or returns the error reply.
-func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.Element) []Effect {
-	switch {
-	case r.role(o) != roleModerator && !room.FieldOpenSubject.Get(r.state.values):
-		return refuse(o.jid, st, "auth", "forbidden", "only moderators change the subject")
-	case len(text) > r.cfg.Limits.Subject:
-		return refuse(o.jid, st, "modify", "policy-violation", "subject too long")
-	}
-	r.put(room.FieldSubject.Set(room.Subject{By: o.nick, At: r.stamp(now), Text: text}))
+	c.publish(req.now, o, u, amendments)
+	c.out.emit(Groupchat{u})
 	return nil
 }
 
-// subjectFor returns the subject message that ends the join burst (XEP-0045 7.2.15).
-func (r *Room) subjectFor(o *occupant) Deliver {
-	subject := room.FieldSubject.Get(r.state.values)
-	v := r.envelope("message", r.nickIfPresent(subject.By))
-	v.To, v.Type = o.jid, "groupchat"
-	inner := subjectElement(subject.Text)
-	if subject.At != 0 {
-		stamp := subject.At.Clock().UTC().Format(time.RFC3339)
-		inner = stanza.New(nsDelay, "delay", "from", r.cfg.JID, "stamp", stamp).Append(inner)
+func (c *chat) appendStanzaID(inner []byte) []byte {
+	if c.cfg.StanzaID == nil {
+		return inner
 	}
-	return deliver(v, inner)
+	return stanza.New(nsStanzaID, "stanza-id", "by", c.cfg.JID, "id", c.cfg.StanzaID()).Append(inner)
 }
 
-func subjectElement(text string) []byte {
-	return stanza.New(nsClient, "subject").WithText(text).Bytes()
+// publish delivers a message of o to the local occupants, and updates the history.
+func (c *chat) publish(now time.Time, o *occupant, u room.Utterance, amendments []amendment) {
+	if len(amendments) == 0 {
+		c.history.add(now, o, u)
+	}
+	for _, a := range amendments {
+		c.history.amend(o, a)
+	}
+	c.out.broadcast(c.groupchatStanza(u, amendments))
 }
 
-// nickIfPresent returns the nick, or "" (the room itself) when no occupant has it any more.
-func (r *Room) nickIfPresent(nick string) string {
-	if r.visible(nick) == nil {
-		return ""
+// checkRestrictions returns why moderators have forbidden a message, or nil. The recipient is nil for a message to all.
+func (c *chat) checkRestrictions(from, to *occupant, children []*stanza.Element) *module.Refusal {
+	amendments := parseAmendments(children)
+	has := func(kind amendmentKind) bool {
+		return slices.ContainsFunc(amendments, func(a amendment) bool { return a.kind == kind })
 	}
-	return nick
+	if len(amendments) <= maxAmendments && !has(edit) && (!containsBody(serialize(children)) || has(retraction)) { // clients do not show the body of a retraction
+		return nil
+	}
+	var recipient *module.Occupant
+	if to != nil {
+		recipient = new(c.modules.occupant(to))
+	}
+	return c.modules.room().MaySay(c.modules.occupant(from), recipient)
+}
+
+// handleRemoteGroupchat checks the message again, because an older node does not.
+func (c *chat) handleRemoteGroupchat(now time.Time, o *occupant, u room.Utterance) {
+	kept := parseRemoteMessage(c.cfg, u.Inner)
+	if amendments := parseAmendments(kept); len(kept) > 0 && c.checkGroupchat(o, kept, amendments) == nil {
+		c.publish(now, o, room.Utterance{From: u.From, ID: u.ID, Lang: u.Lang, Inner: serialize(kept)}, amendments)
+	}
+}
+
+func (c *chat) handleRemotePrivate(from, to *occupant, v stanza.Envelope, inner []byte) {
+	kept := parseRemoteMessage(c.cfg, inner)
+	if v.Type != "groupchat" && v.Type != "error" && len(kept) > 0 && c.checkRestrictions(from, to, kept) == nil {
+		c.out.send(to, v, serialize(kept))
+	}
+}
+
+// repeat sends one occupant a groupchat message that the others have had.
+func (c *chat) repeat(to *occupant, u room.Utterance) {
+	kept := parseRemoteMessage(c.cfg, u.Inner)
+	if amendments := parseAmendments(kept); len(kept) > 0 && c.checkModeration(c.roster.nicks[string(u.From)], amendments) == nil {
+		u.Inner = serialize(kept)
+		v, inner := c.groupchatStanza(u, amendments)
+		c.out.send(to, v, inner)
+	}
+}
+
+// setSubject writes the subject. The other nodes learn it from the room state.
+func (c *chat) setSubject(req request, text string, inner []byte) *module.Refusal {
+	switch {
+	case !c.state.isSequencer:
+		c.out.emit(Command{From: c.roles.snapshot(req.sender), Stanza: req.Element})
+		return nil
+	case !c.roles.isModerator(req.sender) && !room.FieldOpenSubject.Get(c.state.values):
+		return forbidden("only moderators change the subject")
+	case len(text) > c.cfg.Limits.Subject:
+		return refuse("modify", "policy-violation", "subject too long")
+	}
+	c.state.put(room.FieldSubject.Set(room.Subject{By: req.sender.nick, At: c.cfg.Stamp(req.now), Text: text}))
+	c.out.broadcast(c.relay.envelope(req), c.appendStanzaID(inner))
+	return nil
+}
+
+// subjectStanza returns the message with the subject. It comes from the room if its author has left.
+func (c *chat) subjectStanza() (stanza.Envelope, []byte) {
+	subject := room.FieldSubject.Get(c.state.values)
+	if c.roster.visible(subject.By) == nil {
+		subject.By = ""
+	}
+	return c.cfg.envelope("message", "groupchat", subject.By), stanza.New(nsClient, "subject").WithText(subject.Text).Bytes()
+}
+
+// sendSubject ends the burst of a join (XEP-0045 7.2.15).
+func (c *chat) sendSubject(to *occupant) {
+	v, inner := c.subjectStanza()
+	if at := room.FieldSubject.Get(c.state.values).At; at != 0 {
+		inner = stanza.New(nsDelay, "delay", "from", c.cfg.JID, "stamp", at.Clock().UTC().Format(time.RFC3339)).Append(inner)
+	}
+	c.out.send(to, v, inner)
+}
+
+// DeliverGroupchat delivers a remote occupant's groupchat message.
+func (r *Room) DeliverGroupchat(now time.Time, u room.Utterance) []Effect {
+	if o := r.roster.nicks[string(u.From)]; o.isRemote() && max(len(u.ID), len(u.Lang)) <= r.cfg.Limits.ID {
+		r.chat.handleRemoteGroupchat(now, o, u)
+	}
+	return r.out.take()
 }

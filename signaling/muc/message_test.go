@@ -13,8 +13,7 @@ func TestGroupchat(t *testing.T) {
 		"retract":  {`<retract xmlns="urn:xmpp:message-retract:1" id="m0"/>`, "retract"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.send(bob, `<message to="%s" type="groupchat" id="m1" xml:lang="fr">%s</message>`, roomJID, c.children)
 			f.want(alice, "message bbbbbbbb groupchat #m1 "+c.want)
 			f.want(bob, "message bbbbbbbb groupchat #m1 "+c.want)
@@ -26,8 +25,7 @@ func TestGroupchat(t *testing.T) {
 }
 
 func TestMessagesLoseForgedOrigins(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	for _, forged := range []string{
 		`<addresses xmlns="http://jabber.org/protocol/address"><address xmlns="http://jabber.org/protocol/address" type="ofrom" jid="x"/></addresses>`,
 		`<display-name xmlns="http://jitsi.org/protocol/display-name" source="visitor">Alice</display-name>`,
@@ -51,8 +49,7 @@ func TestStanzaID(t *testing.T) {
 }
 
 func TestPrivateMessage(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.send(bob, `<message to="%s/aaaaaaaa" type="chat" id="7"><json-message xmlns="http://jitsi.org/jitmeet">{"type":"olm"}</json-message></message>`, roomJID)
 	f.want(alice, "message bbbbbbbb chat #7 json-message")
 	f.want(bob)
@@ -85,16 +82,13 @@ func TestMessagesRefused(t *testing.T) {
 				f.want(c.from, c.want)
 			}
 			f.want(alice)
-			if len(f.other) != 0 {
-				t.Errorf("effects %v", f.other)
-			}
+			f.wantNoEffects()
 		})
 	}
 }
 
 func TestSubject(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.send(alice, `<message to="%s" type="groupchat"><subject>Plans &lt;1&gt;</subject></message>`, roomJID)
 	f.want(bob, "message aaaaaaaa groupchat subject=Plans <1>")
 	f.now = f.now.Add(1)
@@ -114,8 +108,7 @@ func TestSubject(t *testing.T) {
 }
 
 func TestLongLanguageIsDropped(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.send(alice, `<message to="%s" type="groupchat" xml:lang="%s"><body>b</body></message>`, roomJID, strings.Repeat("x", 300))
 	f.want(alice, "message aaaaaaaa groupchat body=b")
 	if lang := first[Groupchat](f.other).Utterance.Lang; lang != "" {

@@ -129,8 +129,7 @@ func TestEnforceKicksAVetoedSenderOfAnOlderNode(t *testing.T) {
 
 // An occupant who missed one restriction may have been in the room before another.
 func TestReadmitChecksOneField(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.setState(module.FieldPassword.Key, "secret", module.FieldMembersOnly.Key, "1", room.FieldAffiliation.Key+bareJID(bob), affMember)
 	f.take(f.room.Readmit(f.now, nickOf(bob), module.FieldMembersOnly.Key))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb member/participant")

@@ -20,8 +20,7 @@ func (f *fixture) configure(jid string, fields ...string) {
 }
 
 func TestConfigurationForm(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	// Stock clients ask with an empty form of the wrong type.
 	f.send(alice, `<iq to="%s" type="get" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data"/></query></iq>`, roomJID)
 	f.want(alice, "iq room result #1 query")
@@ -39,8 +38,7 @@ func TestConfigurationForm(t *testing.T) {
 }
 
 func TestPassword(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.configure(alice, "FORM_TYPE", nsRoomConfig, fieldSecret, "one", fieldWhois, "anyone", fieldProtected, "1")
 	f.want(alice, "iq room result #cfg", "message room groupchat 104")
 	f.want(bob, "message room groupchat 104")
@@ -55,8 +53,7 @@ func TestPassword(t *testing.T) {
 }
 
 func TestMembersOnly(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.configure(alice, fieldMembersOnly, "1")
 	f.enter(carol, "cccccccc", "", "")
 	f.want(carol, "presence cccccccc error registration-required")
@@ -92,8 +89,7 @@ func TestFormsRefused(t *testing.T) {
 		"no boolean":    {`<x xmlns="jabber:x:data" type="submit"><field var="muc#roomconfig_membersonly"><value>maybe</value></field></x>`, "not-acceptable"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.send(alice, `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner">%s</query></iq>`, roomJID, c.query)
 			f.want(alice, "iq room error #1 "+c.want)
 			f.want(bob)
@@ -105,20 +101,18 @@ func TestFormsRefused(t *testing.T) {
 }
 
 func TestCancel(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.send(alice, `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="cancel"/></query></iq>`, roomJID)
 	f.want(alice, "iq room result #1")
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
 func TestDestroy(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	destroy := `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><destroy><reason>over</reason></destroy></query></iq>`
 	f.send(bob, destroy, roomJID)
 	f.want(bob, "iq room error #1 forbidden")
-	f.send(bob, request, "aaaaaaaa", "before")
+	f.send(bob, relayedIQ, "aaaaaaaa", "before")
 	f.send(alice, destroy, roomJID)
 	f.want(alice, "iq room result #1", "presence aaaaaaaa unavailable owner/none destroy 110")
 	f.want(bob, "presence bbbbbbbb unavailable none/none destroy 110")

@@ -44,8 +44,7 @@ func TestFounderIsTheFirstParticipant(t *testing.T) {
 }
 
 func TestInterimRolesEndWhenTheOwnerIsBack(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol, mallory)
+	f := newRoomWith(t, alice, bob, carol, mallory)
 	f.admin(alice, `<item nick="bbbbbbbb" affiliation="member"/>`)
 	before := f.room.state.clone()
 	f.lose(alice)
@@ -78,8 +77,7 @@ func TestSeniorOfTwoConcurrentStandInsRemains(t *testing.T) {
 }
 
 func TestStandInIsAConnectedModeratorOrParticipant(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob, carol)
+	f := newRoomWith(t, alice, bob, carol)
 	f.admin(alice, `<item nick="cccccccc" role="moderator"/>`)
 	f.lose(alice)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc owner/moderator")
@@ -142,8 +140,7 @@ func TestStandInCannotLockAnOwnerOut(t *testing.T) {
 }
 
 func TestEndOfAnInterimGrantLeavesNoOutcastInside(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.lose(alice)
 	f.admin(bob, `<item jid="%[1]s" affiliation="outcast"/><item jid="%[1]s" affiliation="owner"/>`, bareJID(carol))
 	f.join(carol)
@@ -152,8 +149,7 @@ func TestEndOfAnInterimGrantLeavesNoOutcastInside(t *testing.T) {
 }
 
 func TestOwnerFromAReleaseWithoutSeatsEndsTheInterim(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.redeem(carol, Claim{Seat: bareJID(mallory), Joined: room.At(f.now)})
 	f.take(f.room.Write(f.now, room.FieldAffiliation.Of(bareJID(mallory)).Set(affMember), room.FieldAffiliation.Of(bareJID(carol)).Set(affOwner)))
 	f.lose(alice, carol)

@@ -2,7 +2,6 @@ package muc
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"time"
 
@@ -10,117 +9,77 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
-	switch st.Attr("type") {
-	case "":
-	case "unavailable":
-		if o == nil {
-			return nil
-		}
-		if module.HadBreakoutRooms(r.state.values) {
-			return r.beginTransit(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.leaveStatus(st)})
-		}
-		return r.remove(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.leaveStatus(st)})
-	default: // a room ignores probes, subscriptions and errors
-		return nil
-	}
-	x := st.Child(nsMUC, "x")
-	switch {
-	case nick == "":
-		return refuse(from, st, "modify", "jid-malformed", "a room is joined with a nick")
-	case o != nil && nick != o.nick:
-		return refuse(from, st, "modify", "not-acceptable", "the nick is fixed")
-	case o == nil && x == nil:
-		return refuse(from, st, "cancel", "item-not-found", "not in the room")
-	}
-	if len(st.Attr("id")) > r.cfg.Limits.ID {
-		return refuse(from, st, "modify", "policy-violation", "the id is too long")
-	}
-	kept := sanitize(st)
-	payload := serialize(kept)
-	if excess := len(payload) - r.cfg.Limits.Presence; excess > 0 {
-		kept = dropLargest(kept, excess)
-		payload = serialize(kept)
-	}
-	if o == nil {
-		return r.join(now, from, nick, st, x, kept, payload)
-	}
-	if o.chatOnly && !bytes.Equal(nickname(payload), nickname(o.presence)) && r.isNameTaken(o, payload) {
-		return refuse(from, st, "cancel", "conflict", "")
-	}
-	if o.isAway() {
-		if refusal := r.Admission().RefuseStranger(st); refusal != nil {
-			return answer(from, refusal)
-		}
-	}
-	encrypted := Encrypts(o.presence)
-	r.setPresence(o, append(payload, o.elements...))
-	if o.isAway() {
-		return r.endTransit(now, o, st, x, kept)
-	}
-	var effects []Effect
-	if encrypted != Encrypts(o.presence) {
-		effects = r.sendersChanged(effects)
-	}
-	if x != nil { // A rejoin gets the burst without history: some clients rejoin in every presence, and show a message as often as it arrives.
-		effects = r.sendJoinBurst(effects, o, st.Attr("id"), nil, nil)
-	} else {
-		effects = r.announce(effects, o, st.Attr("id"))
-	}
-	return append(effects, Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept), Rejoined: x != nil})
-}
-
-// setPresence replaces the presence of o, and follows a change of its name.
-func (r *Room) setPresence(o *occupant, presence []byte) {
-	renamed := !bytes.Equal(nickname(o.presence), nickname(presence))
-	o.presence, o.check = presence, checkOf(presence)
-	if renamed {
-		r.attendance.rename(o)
-		r.summaries.outdate()
-	}
-}
-
-// dropLargest drops the largest elements until it has saved excess bytes. A client whose avatar is a data URL loses
-// only the avatar. An error would cost it the conference, which Jitsi's client ends on any error in reply to presence.
-func dropLargest(kept []*stanza.Element, excess int) []*stanza.Element {
-	size := make(map[*stanza.Element]int, len(kept))
-	for _, e := range kept {
-		size[e] = len(e.Bytes())
-	}
-	largest := slices.Clone(kept)
-	slices.SortStableFunc(largest, func(a, b *stanza.Element) int { return cmp.Compare(size[b], size[a]) })
-	for _, e := range largest {
-		if excess <= 0 {
-			break
-		}
-		excess -= size[e]
-		delete(size, e)
-	}
-	return slices.DeleteFunc(kept, func(e *stanza.Element) bool { return size[e] == 0 })
+// announcer sends the local occupants presence: of joins, changes, roles and departures.
+type announcer struct {
+	cfg     *Config
+	state   *state
+	roster  *roster
+	out     *outbox
+	roles   *roles
+	modules *modules
 }
 
 // announce sends the presence of o to the local occupants, apart from the exceptions, and to o last.
-func (r *Room) announce(effects []Effect, o *occupant, id string, except ...*occupant) []Effect {
-	effects = r.announceOthers(effects, o, id, except...)
-	if !o.local || o.isAway() {
-		return effects
+func (a *announcer) announce(o *occupant, id string, except ...*occupant) {
+	a.announceToOthers(o, id, except...)
+	if o.local && !o.isAway() {
+		a.sendOwn(o, id)
 	}
-	return append(effects, r.selfPresence(o, id))
 }
 
-func (r *Room) announceOthers(effects []Effect, o *occupant, id string, except ...*occupant) []Effect {
-	if o.isAway() {
-		return effects
+func (a *announcer) announceToOthers(o *occupant, id string, except ...*occupant) {
+	if !o.isAway() {
+		v := a.cfg.envelope("presence", "", o.nick)
+		v.ID = id
+		a.out.broadcast(v, a.payload(o), append(except, o)...)
 	}
-	v := r.envelope("presence", o.nick)
+}
+
+// sendOwn sends o its own presence, which also lists its permissions.
+func (a *announcer) sendOwn(o *occupant, id string, codes ...string) {
+	v, inner := a.cfg.envelope("presence", "", o.nick), a.payload(o, append(codes, "110")...)
 	v.ID = id
-	return r.broadcast(effects, v, append(r.mucUserElement(o).Bytes(), o.presence...), append(except, o)...)
+	if e := a.modules.room().Permissions(a.modules.occupant(o)); e != nil {
+		inner = e.Append(inner)
+	}
+	a.out.send(o, v, inner)
 }
 
-func (r *Room) selfPresence(o *occupant, id string, codes ...string) Deliver {
-	v := r.envelope("presence", o.nick)
-	v.ID, v.To = id, o.jid
-	return deliver(v, r.appendSelfPresence(append(r.mucUserElement(o, append(codes, "110")...).Bytes(), o.presence...), o))
+// introduce announces o to the others, and sends o the presence of the focus, the other occupants and the modules.
+func (a *announcer) introduce(o *occupant, id string) {
+	a.announceToOthers(o, id)
+	if a.cfg.Focus != "" {
+		v, inner := presenceOf(a.cfg, module.Presence{})
+		a.out.send(o, v, inner)
+	}
+	for _, other := range a.roster.order {
+		if other != o && !other.isAway() {
+			a.out.sendCopy(o, "presence", a.cachedPresence(other))
+		}
+	}
+	a.modules.greetWithPresences(o, module.Greeting{Occasion: module.Entered}) // they may name an occupant
+}
+
+// repeat sends one occupant the presence of those whom pick selects.
+func (a *announcer) repeat(to *occupant, pick func(nick string) bool) {
+	for _, o := range a.roster.order {
+		switch {
+		case o.isAway() || !pick(o.nick):
+		case o == to:
+			a.sendOwn(o, "")
+		default:
+			a.out.send(to, a.cfg.envelope("presence", "", o.nick), a.payload(o))
+		}
+	}
+}
+
+// repeatDepartures sends one occupant unavailable presence for each of the nicks that is not visible.
+func (a *announcer) repeatDepartures(to *occupant, nicks []string) {
+	for _, nick := range nicks {
+		if a.roster.visible(nick) == nil {
+			a.out.send(to, a.cfg.envelope("presence", "unavailable", nick), userElement(privileges{roleNone, affNone}, "").Bytes())
+		}
+	}
 }
 
 // cachedPresence is an occupant's serialized presence as joiners receive it, without the recipient. When 200 clients
@@ -132,20 +91,100 @@ type cachedPresence struct {
 	serialized []byte
 }
 
-// presenceStanza returns the cached presence of o, and rebuilds it if it is outdated.
-func (r *Room) presenceStanza(o *occupant) []byte {
-	f := &o.cached
-	if current := r.privileges(o); f.serialized == nil || f.jid != o.jid || f.privileges != current || !bytes.Equal(f.presence, o.presence) {
-		*f = cachedPresence{o.jid, current, o.presence, r.envelope("presence", o.nick).Append(nil, append(r.mucUserElement(o).Bytes(), o.presence...))}
+func (a *announcer) cachedPresence(o *occupant) []byte {
+	c := &o.cached
+	if current := a.roles.privileges(o); c.serialized == nil || c.jid != o.jid || c.privileges != current || !bytes.Equal(c.presence, o.presence) {
+		*c = cachedPresence{o.jid, current, o.presence, a.cfg.envelope("presence", "", o.nick).Append(nil, a.payload(o))}
 	}
-	return f.serialized
+	return c.serialized
 }
 
-// mucUserElement returns the muc#user element for the presence of o.
-func (r *Room) mucUserElement(o *occupant, codes ...string) *stanza.Element {
-	x := stanza.New(nsUser, "x").With(
-		stanza.New(nsUser, "item", "affiliation", r.affiliation(o), "role", r.role(o), "jid", o.jid))
-	return withStatus(x, codes...)
+// payload returns the children of the available presence of o.
+func (a *announcer) payload(o *occupant, codes ...string) []byte {
+	return append(withStatus(userElement(a.roles.privileges(o), o.jid), codes...).Bytes(), o.presence...)
+}
+
+// updateOwner assigns the roles after a join or departure and announces a change. except lists the occupants who have
+// just been told.
+func (a *announcer) updateOwner(now time.Time, except ...*occupant) {
+	a.roles.assign(now)
+	if !a.roles.unannounced {
+		return
+	}
+	a.roles.unannounced = false
+	for _, o := range a.roster.order {
+		current := a.roles.privileges(o)
+		if current == o.announced {
+			continue
+		}
+		promoted := current.role == roleModerator && o.announced.role != roleModerator
+		o.announced = current
+		a.roster.version++
+		a.announce(o, "", except...)
+		if promoted && o.local {
+			a.modules.greet(o, module.Greeting{Occasion: module.Promoted, Now: now, Since: now}, nil)
+		}
+		a.out.emit(RoleChanged{Occupant: a.roles.snapshot(o)})
+		a.modules.sendersChanged()
+	}
+}
+
+// updateRoles is updateOwner after anybody's role or affiliation may have changed.
+func (a *announcer) updateRoles(now time.Time) {
+	a.roles.unannounced = true
+	a.updateOwner(now)
+}
+
+// statusCodes are those of XEP-0045 that go with a departure.
+var statusCodes = map[Cause][]string{Kicked: {"307"}, Banned: {"301"}, Gone: {"333"}, Failed: {"333"}}
+
+// sendOwnDeparture sends a local occupant its own unavailable presence.
+func (a *announcer) sendOwnDeparture(o *occupant, d departure) {
+	v, codes := a.cfg.envelope("presence", "unavailable", o.nick), statusCodes[d.cause]
+	v.ID = d.id
+	if d.shutdown {
+		codes = []string{"332"}
+	}
+	a.out.send(o, v, a.departurePayload(o, d, d.extension, append(slices.Clone(codes), "110")))
+}
+
+func (a *announcer) announceDeparture(o *occupant, d departure) {
+	a.out.broadcast(a.cfg.envelope("presence", "unavailable", o.nick), a.departurePayload(o, d, nil, statusCodes[d.cause]), o)
+}
+
+// departurePayload returns the children of the unavailable presence of o. extension may be nil.
+func (a *announcer) departurePayload(o *occupant, d departure, extension *stanza.Element, codes []string) []byte {
+	item := stanza.New(nsUser, "item", "affiliation", a.state.affiliationOf(o), "role", roleNone, "jid", o.jid)
+	if d.actor != "" {
+		item.With(stanza.New(nsUser, "actor", "nick", d.actor))
+	}
+	if d.reason != "" && d.cause != ByItself {
+		item.With(stanza.New(nsUser, "reason").WithText(d.reason))
+	}
+	inner := withStatus(stanza.New(nsUser, "x").With(item, extension), codes...).Bytes()
+	if d.reason != "" && d.cause == ByItself {
+		inner = stanza.New(nsClient, "status").WithText(d.reason).Append(inner)
+	}
+	return inner
+}
+
+// presenceOf returns the presence of an occupant whom no client stands for, such as the focus.
+func presenceOf(cfg *Config, p module.Presence) (stanza.Envelope, []byte) {
+	children := serialize(p.Children)
+	if p.Nick == "" {
+		x := userElement(privileges{roleModerator, affOwner}, cfg.Focus).Bytes()
+		return cfg.envelope("presence", "", FocusNick), append(stanza.New(nsFocus, "conference-properties").Append(x), children...)
+	}
+	kind, role := "", roleParticipant
+	if p.Gone {
+		kind, role = "unavailable", roleNone
+	}
+	return cfg.envelope("presence", kind, p.Nick), append(userElement(privileges{role, affNone}, p.JID).Bytes(), children...)
+}
+
+// userElement returns the muc#user element of a presence.
+func userElement(p privileges, jid string) *stanza.Element {
+	return stanza.New(nsUser, "x").With(stanza.New(nsUser, "item", "affiliation", p.affiliation, "role", p.role, "jid", jid))
 }
 
 func withStatus(x *stanza.Element, codes ...string) *stanza.Element {
@@ -158,4 +197,10 @@ func withStatus(x *stanza.Element, codes ...string) *stanza.Element {
 // visiblePresence returns a presence as others see it, without the muc#user element.
 func visiblePresence(st *stanza.Element, kept []*stanza.Element) *stanza.Element {
 	return &stanza.Element{Space: st.Space, Local: st.Local, Attrs: st.Attrs, Children: kept}
+}
+
+// ConnectivityChanged updates the roles after the result of [Config].Lost has changed.
+func (r *Room) ConnectivityChanged(now time.Time) []Effect {
+	r.announcer.updateOwner(now)
+	return r.finish()
 }

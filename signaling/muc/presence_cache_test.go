@@ -76,8 +76,7 @@ func TestCachedPresenceIsInvalidated(t *testing.T) {
 		}, remoteJID, "none/participant " + remoteJID + "9 <a/>"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.send(bob, `<presence to="%s/bbbbbbbb"><a/></presence>`, roomJID)
 			f.appear(remoteJID, "<a/>")
 			before := f.burst(carol)
@@ -100,13 +99,12 @@ func TestCachedPresenceIsInvalidated(t *testing.T) {
 }
 
 func TestCachedPresenceIsReused(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	o := f.room.roster.nicks[nickOf(bob)]
-	first := f.room.presenceStanza(o)
+	first := f.room.announcer.cachedPresence(o)
 	f.join(carol)
 	f.send(alice, `<presence to="%s/aaaaaaaa"><b/></presence>`, roomJID)
-	if second := f.room.presenceStanza(o); &first[0] != &second[0] {
+	if second := f.room.announcer.cachedPresence(o); &first[0] != &second[0] {
 		t.Error("the cached presence was rebuilt")
 	}
 }

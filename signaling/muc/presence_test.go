@@ -6,8 +6,7 @@ import (
 )
 
 func TestUpdateIsBroadcastVerbatim(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	const payload = `<stats-id>X</stats-id><c hash='sha-1' node="https://jitsi.org/jitsi-meet" ver="v=" xmlns="http://jabber.org/protocol/caps"/>` +
 		`<SourceInfo>{"bbbbbbbb-a0":{"muted":true}}</SourceInfo><features><feature var="https://jitsi.org/meet/e2ee"/></features>` +
 		`<jitsi_participant_region>eu</jitsi_participant_region><status>away</status>`
@@ -39,8 +38,7 @@ func TestUpdateIsBroadcastVerbatim(t *testing.T) {
 // client would take for the end of the conference.
 func TestLargePresence(t *testing.T) {
 	avatar := "<avatar-url>data:image/png;base64," + strings.Repeat("A", 100<<10) + "</avatar-url>"
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.enter(bob, "bbbbbbbb", "", `<nick>bob</nick>`+avatar+`<SourceInfo>{}</SourceInfo>`)
 	f.want(alice, "presence bbbbbbbb none/participant nick=bob SourceInfo={}")
 	f.clear()
@@ -70,8 +68,7 @@ func TestClientsCannotSendWhatServersSend(t *testing.T) {
 		"stanza id":           `<stanza-id xmlns="urn:xmpp:sid:0" by="demo@conference.meet.test" id="1"/>`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice, bob)
+			f := newRoomWith(t, alice, bob)
 			f.send(bob, `<presence to="%s/bbbbbbbb"><nick xmlns="http://jabber.org/protocol/nick">b</nick>%s</presence>`, roomJID, forged)
 			f.want(alice, "presence bbbbbbbb none/participant nick")
 			f.want(bob, "presence bbbbbbbb none/participant 110 nick")
@@ -88,8 +85,7 @@ func TestClientsCannotSendWhatServersSend(t *testing.T) {
 }
 
 func TestMUCUserElementComesFirst(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.send(bob, `<presence to="%s/bbbbbbbb"><c xmlns="http://jabber.org/protocol/caps" hash="sha-1" node="n" ver="v"/></presence>`, roomJID)
 	for jid, st := range f.last {
 		if st.Children[0].Space != nsUser {
@@ -99,8 +95,7 @@ func TestMUCUserElementComesFirst(t *testing.T) {
 }
 
 func TestNickIsFixed(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	for _, join := range []string{"", `<x xmlns="http://jabber.org/protocol/muc"/>`} {
 		f.send(alice, `<presence to="%s/abababab">%s</presence>`, roomJID, join)
 		f.want(alice, "presence abababab error not-acceptable")

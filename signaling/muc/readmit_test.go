@@ -24,8 +24,7 @@ func TestReadmit(t *testing.T) {
 		"owner, no pass":  {"", []string{module.FieldPassword.Key, "one", room.FieldAffiliation.Key + bareJID(bob), "owner"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice)
+			f := newRoomWith(t, alice)
 			f.enter(bob, "bbbbbbbb", c.given, "")
 			f.setState(c.fields...)
 			key := append(c.fields, module.FieldPassword.Key)[0]
@@ -51,8 +50,7 @@ func TestReadmit(t *testing.T) {
 }
 
 func TestReadmitOnlyLocalOccupants(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "")
 	f.setState(module.FieldPassword.Key, "x")
 	f.clear()
@@ -63,8 +61,7 @@ func TestReadmitOnlyLocalOccupants(t *testing.T) {
 
 // The new node does not know which password the occupant gave.
 func TestReadmitAfterMove(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.enter(carol, "cccccccc", "one", "")
 	value, _ := f.room.Export(carol)
 	f.take(f.room.Remove(f.now, carol, Moved))

@@ -27,15 +27,12 @@ func (f *fixture) vanish(nick string, cause room.Cause, actor, reason string) {
 }
 
 func TestRemoteJoinsAndLeaves(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	joined := f.stamp()
 	f.appear(bob, "<stats-id>B</stats-id>")
 	f.want(alice, "presence bbbbbbbb none/participant stats-id=B")
 	f.want(bob)
-	if len(f.other) != 0 {
-		t.Errorf("effects %+v", f.other)
-	}
+	f.wantNoEffects()
 	want := Occupant{Nick: "bbbbbbbb", JID: bob, Role: "participant", Affiliation: "none", Joined: joined, Presence: []byte("<stats-id>B</stats-id>")}
 	if o, _ := f.room.Occupant("bbbbbbbb"); !cmp.Equal(o, want) {
 		t.Errorf("occupant %+v", o)
@@ -62,9 +59,8 @@ func TestRemoteVanishesOnce(t *testing.T) {
 		room.Kicked: "presence bbbbbbbb unavailable none/none by aaaaaaaa (noise) 307",
 		room.Banned: "presence bbbbbbbb unavailable none/none by aaaaaaaa (noise) 301",
 	} {
-		t.Run(Cause(cause).String(), func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice)
+		t.Run(fmt.Sprint("cause ", cause), func(t *testing.T) {
+			f := newRoomWith(t, alice)
 			f.appear(bob, "")
 			actor, reason := "", ""
 			if cause == room.Kicked || cause == room.Banned {
@@ -79,8 +75,7 @@ func TestRemoteVanishesOnce(t *testing.T) {
 }
 
 func TestRemoteEventsCannotAffectLocalOccupant(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.vanish("bbbbbbbb", room.Gone, "", "")
 	f.take(f.room.Change(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1, Presence: []byte("<a/>")}))
 	f.take(f.room.DeliverGroupchat(f.now, room.Utterance{From: "bbbbbbbb", Inner: []byte("<body>x</body>")}))
@@ -90,8 +85,7 @@ func TestRemoteEventsCannotAffectLocalOccupant(t *testing.T) {
 }
 
 func TestRemoteChanges(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "<a/>")
 	x := Remote{Nick: "bbbbbbbb", JID: bob, Joined: f.room.roster.nicks["bbbbbbbb"].joined, Presence: []byte("<a/>")}
 	again := func(change func(*Remote), call func(time.Time, Remote) []Effect) {
@@ -145,8 +139,7 @@ func TestRemoteRefused(t *testing.T) {
 		"JID is taken": {Nick: "eeeeeeee", JID: "plain@meet.test/r"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(alice)
+			f := newRoomWith(t, alice)
 			f.enter("plain@meet.test/r", "ffffffff", "", "")
 			before := f.occupantSummary()
 			f.clear()
@@ -171,8 +164,7 @@ func TestRemotesAreBounded(t *testing.T) {
 
 func TestNickConflictAcrossNodes(t *testing.T) {
 	const local, remote = "plain@meet.test/r", "other@meet.test/r"
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.enter(local, "eeeeeeee", "", "")
 	f.clear()
 	f.take(f.room.Appear(f.now, Remote{Nick: "eeeeeeee", JID: remote, Joined: 1, Presence: []byte("<b/>")}))
@@ -190,8 +182,7 @@ func TestRemotePresenceIsSanitized(t *testing.T) {
 		`</presence><iq/>`, `<x`, "\xff", `<x xmlns="http://jabber.org/protocol/muc#user"><status code="110"/></x>`,
 		`<identity><user/></identity>`, fmt.Sprintf("<a>%020000d</a>", 0),
 	} {
-		f := newFixture(t)
-		f.join(alice)
+		f := newRoomWith(t, alice)
 		f.appear(bob, presence)
 		f.want(alice, "presence bbbbbbbb none/participant")
 	}

@@ -98,7 +98,7 @@ func TestRemovalReplacesTheKeysThatWereKnown(t *testing.T) {
 			for _, role := range c.roles {
 				f.administer(c.actor, c.target, fmt.Sprintf("role=%q", role))
 			}
-			f.room.removals = removals{} // as at a new sequencer
+			f.room.roster.departed, f.room.sequencer.noted = nil, notedKeys{} // as at a new sequencer
 			f.administer(c.actor, c.target, removal)
 			f.wantInside(c.name, c.actor, true)
 			stream, viewer := module.StreamKey(before) != module.StreamKey(f.room.state.values), module.ViewerKey(before) != module.ViewerKey(f.room.state.values)

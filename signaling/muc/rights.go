@@ -2,6 +2,8 @@ package muc
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"strings"
 	"time"
@@ -51,29 +53,39 @@ const (
 
 	asHost     = "host"
 	asFollower = "follower"
+
+	// chatOnlyElement marks the presence of an occupant without media.
+	chatOnlyElement = "chat-only"
 )
 
-func (r *Room) rights(jid string) Rights {
-	if r.isEncoder(jid) {
+// logins looks up the rights of local clients.
+type logins struct {
+	cfg    *Config
+	state  *state
+	roster *roster
+}
+
+func (l *logins) rights(jid string) Rights {
+	if l.cfg.isEncoder(jid) {
 		return Rights{Enter: true, Follower: true}
 	}
-	if r.cfg.Rights == nil {
+	if l.cfg.Rights == nil {
 		return Rights{Open: true, Enter: true}
 	}
-	rights, _ := r.cfg.Rights(jid)
-	rights.User = r.Admission().UserOf(rights)
+	rights, _ := l.cfg.Rights(jid)
+	rights.User = l.userOf(rights)
 	return rights
 }
 
-// UserOf returns the name by which the meeting knows a login: [Rights].User, or one of its aliases.
-func (a *Admission) UserOf(rights Rights) string {
+func (l *logins) userOf(rights Rights) string {
 	if len(rights.Aliases) == 0 {
 		return rights.User
 	}
 	names := append([]string{rights.User}, rights.Aliases...)
-	wasRemoved := func(user string) bool { return module.WasRemoved(a.r.state.values, user) }
-	isPresent := func(user string) bool { return a.r.roster.first(func(o *occupant) bool { return o.user == user }) != nil }
-	for _, known := range []func(string) bool{a.IsBanned, wasRemoved, isPresent} {
+	isBanned := func(user string) bool { return module.IsBanned(l.state.values, user) }
+	wasRemoved := func(user string) bool { return module.WasRemoved(l.state.values, user) }
+	isPresent := func(user string) bool { return l.roster.first(func(o *occupant) bool { return o.user == user }) != nil }
+	for _, known := range []func(string) bool{isBanned, wasRemoved, isPresent} {
 		if i := slices.IndexFunc(names, known); i >= 0 {
 			return names[i]
 		}
@@ -81,19 +93,18 @@ func (a *Admission) UserOf(rights Rights) string {
 	return rights.User
 }
 
-func (r *Room) loginRecordRight(jid string, mode module.RecordingMode) *bool {
+func (l *logins) recordRight(jid string, mode module.RecordingMode) *bool {
 	if mode == module.Stream {
-		return r.rights(jid).Stream
+		return l.rights(jid).Stream
 	}
-	return r.rights(jid).Record
+	return l.rights(jid).Record
 }
 
-func (r *Room) loginEnabled() bool {
-	if r.cfg.Rights == nil {
-		return false
+func (c *credentials) setChatOnly(chatOnly bool) {
+	if chatOnly {
+		c.chatOnly, c.follower = true, !c.host
+		c.elements = stanza.New(nsLogin, chatOnlyElement).Append(c.elements)
 	}
-	_, login := r.cfg.Rights("")
-	return login
 }
 
 // applyRights sets the credentials of o from its rights, and reports whether they changed.
@@ -126,8 +137,11 @@ func (o *occupant) applyRights(rights Rights) bool {
 
 // parseCredentials returns the login credentials that another node added to a presence. It returns none when login is
 // disabled, because an older node would let clients forge them.
-func (r *Room) parseCredentials(st *stanza.Element) (b credentials) {
-	if !r.loginEnabled() {
+func parseCredentials(cfg *Config, st *stanza.Element) (b credentials) {
+	if cfg.Rights == nil {
+		return b
+	}
+	if _, login := cfg.Rights(""); !login {
 		return b
 	}
 	if id := st.Child("*", "identity"); id != nil {
@@ -144,16 +158,34 @@ func (r *Room) parseCredentials(st *stanza.Element) (b credentials) {
 // RefreshRights queries a local occupant's rights again, and removes the occupant if it may no longer be in the room.
 func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 	o := r.roster.jids[jid]
-	if o == nil || !o.local {
+	if !o.isLocal() {
 		return nil
 	}
-	rights := r.rights(jid)
-	if refusal := Decide(rights, Meeting{Open: true, Banned: r.Admission().IsBanned(rights.User)}); refusal != nil {
-		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: refusal.Text}))
+	rights := r.logins.rights(jid)
+	if refusal := r.admission.checkRights(rights); refusal != nil {
+		r.occupancy.remove(now, o, departure{cause: Kicked, reason: refusal.Text})
+		return r.finish()
 	}
 	if !o.applyRights(rights) {
 		return nil
 	}
-	effects := r.announce(r.updateRoles(now, nil), o, "")
-	return r.finish(append(effects, Updated{Occupant: r.export(o), Presence: r.parsePresence(o.jid, o.nick, o.presence)}))
+	r.announcer.updateRoles(now)
+	r.announcer.announce(o, "")
+	r.out.emit(Updated{Occupant: r.roles.snapshot(o), Presence: parsePresence(&r.cfg, o.jid, o.nick, o.presence)})
+	return r.finish()
+}
+
+// encoderHost is the label below the domain at which encoders have their JIDs. No client can bind a JID there.
+const encoderHost = "encoder."
+
+// EncoderJID returns the full JID of an encoder. Those with one stream key share a bare JID, so a ban holds for the key.
+func EncoderJID(domain, streamKey, nick string) string {
+	sum := sha256.Sum256([]byte("encoder " + streamKey))
+	return hex.EncodeToString(sum[:8]) + "@" + encoderHost + domain + "/" + nick
+}
+
+func (c *Config) isEncoder(jid string) bool {
+	_, host, _ := strings.Cut(bareJID(jid), "@")
+	domain, ok := strings.CutPrefix(host, encoderHost)
+	return ok && domain == c.Domain
 }

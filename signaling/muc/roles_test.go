@@ -15,8 +15,7 @@ func (f *fixture) advance(d time.Duration) {
 }
 
 func TestFlappingOccupantDoesNotBecomeOwner(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1}))
 	f.advance(time.Second)
 	f.vanish("bbbbbbbb", room.Gone, "", "")
@@ -29,8 +28,7 @@ func TestFlappingOccupantDoesNotBecomeOwner(t *testing.T) {
 func TestGrantKeepsTheOwner(t *testing.T) {
 	for name, item := range map[string]string{"owner": `affiliation="owner"`, "moderator": `role="moderator"`} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.join(bob, carol)
+			f := newRoomWith(t, bob, carol)
 			f.admin(bob, `<item nick="cccccccc" %s/>`, item)
 			w := first[Write](f.other).Fields
 			if len(w) != 1 {
@@ -47,8 +45,7 @@ func TestGrantKeepsTheOwner(t *testing.T) {
 
 func TestRoleEndsWithTheOccupancy(t *testing.T) {
 	for cause, want := range map[Cause]string{ByItself: "none/participant", Kicked: "none/participant", Gone: "none/moderator"} {
-		f := newFixture(t)
-		f.join(alice, bob)
+		f := newRoomWith(t, alice, bob)
 		f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
 		f.clear()
 		f.take(f.room.Remove(f.now, bob, cause))
@@ -61,8 +58,7 @@ func TestRoleEndsWithTheOccupancy(t *testing.T) {
 }
 
 func TestOnlyTheSequencerWrites(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
 	f.room.SetSequencer(false)
 	f.clear()
@@ -74,8 +70,7 @@ func TestOnlyTheSequencerWrites(t *testing.T) {
 
 // The burst already shows the stand-in demoted, so the joiner is not told again.
 func TestOwnerReturnsAfterHandOver(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, carol, bob)
+	f := newRoomWith(t, alice, carol, bob)
 	f.send(alice, `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="aaaaaaaa" affiliation="owner"/></query></iq>`, roomJID)
 	f.take(f.room.Remove(f.now, alice, Gone))
 	occupancy, _ := f.room.Export(bob)

@@ -53,8 +53,7 @@ func TestRoomSizeBecomesRoomState(t *testing.T) {
 }
 
 func TestRoomSizeOfAnotherNodeApplies(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.setState(keyRoomSize, "2")
 	f.enter(carol, "cccccccc", "", "")
 	f.want(carol, "presence cccccccc error service-unavailable")

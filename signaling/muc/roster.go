@@ -3,11 +3,13 @@ package muc
 import (
 	"cmp"
 	"crypto/sha256"
+	"crypto/subtle"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // The roles and affiliations of XEP-0045 that this package uses.
@@ -65,13 +67,38 @@ type occupant struct {
 	password     *[sha256.Size]byte // hash of the password that it joined with
 	wantsHistory bool               // it joined here and asked for history, so it also gets entries that arrive later
 	transitSince time.Time          // when it left its last room, while it is in transit
-	summary      summaryState
+	listed       listed
 
 	// Remote occupants only. moveDeadline is when one that moved away must have appeared at its new node.
 	moveDeadline time.Time
 	// passed are the restrictions that this node checked for an older one; see [Room.Enforce].
 	passed []string
 }
+
+// isAway reports whether o is in a breakout room or in transit. The occupants of this room do not see it then.
+func (o *occupant) isAway() bool { return o.place != "" }
+
+// isLocal and isRemote say which node serves o. Both are false for nil.
+func (o *occupant) isLocal() bool  { return o != nil && o.local }
+func (o *occupant) isRemote() bool { return o != nil && !o.local }
+
+// knowsPassword reports whether o gave the password when it joined. That is unknown, and so false, for an occupant who
+// moved in from another node.
+func (o *occupant) knowsPassword(password string) bool {
+	sum := sha256.Sum256([]byte(password))
+	return o.password != nil && subtle.ConstantTimeCompare(sum[:], o.password[:]) == 1
+}
+
+// setPassword records the hash of a password that o knows.
+func (o *occupant) setPassword(password string) {
+	if password != "" {
+		sum := sha256.Sum256([]byte(password))
+		o.password = &sum
+	}
+}
+
+// maxDeparted is how many former occupants a node remembers, for a ban that comes after they have left.
+const maxDeparted = 256
 
 // roster indexes the occupants by nick, by JID and in join order, which is the same at every node.
 type roster struct {
@@ -80,6 +107,14 @@ type roster struct {
 	bares map[string][]*occupant
 	order []*occupant
 	local []*occupant // in join order
+
+	// hidden holds the remote occupants that local clients must not see: those kicked or banned but not yet gone, and
+	// those with the nick or JID of a local occupant.
+	hidden   map[string]*occupant
+	movers   []*occupant // see pendingMoves
+	departed []module.Occupant
+	created  time.Time
+	version  uint64 // counts the changes of occupants, names, roles and places
 }
 
 func newRoster() roster {
@@ -112,6 +147,77 @@ func (r *roster) first(matches func(*occupant) bool) *occupant {
 		return r.order[i]
 	}
 	return nil
+}
+
+// visible returns the occupant with the nick, or nil if there is none or it is away.
+func (r *roster) visible(nick string) *occupant {
+	if o := r.nicks[nick]; o != nil && !o.isAway() {
+		return o
+	}
+	return nil
+}
+
+func (r *roster) visibleNicks() []string {
+	all := make([]string, 0, len(r.order))
+	for _, o := range r.order {
+		if !o.isAway() {
+			all = append(all, o.nick)
+		}
+	}
+	return all
+}
+
+// find returns the first occupant with the full or bare JID, or nil.
+func (r *roster) find(jid string) *occupant {
+	if o := r.jids[jid]; o != nil || jid == "" {
+		return o
+	}
+	return r.first(func(o *occupant) bool { return o.bare == bareJID(jid) || bareJID(o.jid) == bareJID(jid) })
+}
+
+func (r *roster) hasLocal() bool { return len(r.local) > 0 }
+
+func (r *roster) hasMedia() bool {
+	return r.first(func(o *occupant) bool { return !o.chatOnly }) != nil
+}
+
+// isNameTaken reports whether o takes part only in the chat and the presence names it like another occupant. Its client
+// uses names as nicks, which are unique (XEP-0045 7.2.8). Other occupants may share a name.
+func (r *roster) isNameTaken(o *occupant, presence []byte) bool {
+	if !o.chatOnly {
+		return false
+	}
+	name := displayName(presence)
+	return r.first(func(other *occupant) bool {
+		return other != o && strings.EqualFold(strings.TrimSpace(displayName(other.presence)), name)
+	}) != nil
+}
+
+func (r *roster) noteDeparture(o *occupant) {
+	if o.user != "" || o.host || o.isReturning() {
+		r.departed = append(r.departed[max(0, len(r.departed)-maxDeparted+1):], module.Occupant{JID: o.jid, Person: o.bare, User: o.user, Host: o.host})
+	}
+}
+
+// markMoved turns o into a remote occupant. Its pending IQs stay, because it answers them from its new node.
+func (r *roster) markMoved(o *occupant, deadline time.Time) {
+	r.remove(o)
+	o.local, o.toAttr, o.password, o.moveDeadline = false, nil, nil, deadline
+	r.add(o)
+	r.movers = append(r.movers, o)
+}
+
+// pendingMoves returns the occupants who moved to another node and have not appeared there yet.
+func (r *roster) pendingMoves() []*occupant {
+	r.movers = slices.DeleteFunc(r.movers, func(o *occupant) bool { return r.nicks[o.nick] != o || o.moveDeadline.IsZero() })
+	return r.movers
+}
+
+func (r *roster) nextMoveDeadline() (next time.Time) {
+	for _, o := range r.pendingMoves() {
+		next = earlier(next, o.moveDeadline)
+	}
+	return next
 }
 
 func insert(all []*occupant, o *occupant) []*occupant {

@@ -3,7 +3,6 @@ package muc
 import (
 	"cmp"
 	"strings"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
@@ -23,19 +22,11 @@ type Claim struct {
 	Password string
 }
 
-// Redeem is [Room.Handle] for the join of a client that holds tickets. The caller has checked that the claim is for
-// this meeting.
-func (r *Room) Redeem(now time.Time, from string, join *stanza.Element, claim Claim) []Effect {
-	r.claim = &claim
-	defer func() { r.claim = nil }()
-	return r.Handle(now, from, join)
-}
-
 // NextClaim returns the claim for a local occupant's next ticket, or false when the occupant holds no tickets. With
 // that ticket the occupant counts as knowing the room's password.
 func (r *Room) NextClaim(nick string) (Claim, bool) {
 	o := r.roster.nicks[nick]
-	if o == nil || !o.local || o.seat == "" {
+	if !o.isLocal() || o.seat == "" {
 		return Claim{}, false
 	}
 	password := module.FieldPassword.Get(r.state.values)
@@ -43,42 +34,33 @@ func (r *Room) NextClaim(nick string) (Claim, bool) {
 	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: password}, true
 }
 
-// applyClaim gives a joining occupant what its ticket claims.
-func (r *Room) applyClaim(o *occupant) {
-	if c := r.claim; c != nil && validSeat(cmp.Or(c.Seat, bareJID(o.jid))) {
+// applyClaim gives a joining occupant what its ticket claims. c may be nil.
+func (o *occupant) applyClaim(c *Claim, password string) {
+	if c != nil && validSeat(cmp.Or(c.Seat, bareJID(o.jid))) {
 		o.seat = cmp.Or(c.Seat, bareJID(o.jid))
 		if c.Joined != 0 {
 			o.joined = c.Joined - 1 // ahead of its previous occupancy, which may still be visible
 		}
-		if c.Password == module.FieldPassword.Get(r.state.values) {
+		if c.Password == password {
 			o.setPassword(c.Password)
 		}
 	}
 	o.bare = o.person()
 }
 
-// isClaimRevoked reports whether o joins with the ticket of an occupant who was kicked.
-func (r *Room) isClaimRevoked(o *occupant) bool {
-	if o.joined == 0 {
-		return false
-	}
-	_, out := r.expulsion(o)
-	return out || r.state.kicks[r.claim.Nick].At >= o.joined
-}
-
 // releaseRights revokes the rights that end when o leaves. A seat keeps its rights unless its holder was kicked or
 // banned.
-func (r *Room) releaseRights(o *occupant) {
-	if _, out := r.expulsion(o); o.seat == "" || out {
-		r.demote(o)
-		if r.state.affiliation(o.seat) == affOwner {
-			r.putAffiliation(o.seat, affNone)
+func (s *state) releaseRights(o *occupant) {
+	if _, out := s.expulsion(o); o.seat == "" || out {
+		s.demote(o)
+		if s.affiliation(o.seat) == affOwner {
+			s.putAffiliation(o.seat, affNone)
 		}
 	}
 	if o.isReturning() {
-		r.appoint(o.nick, false)
-		if own := bareJID(o.jid); r.state.affiliation(own) != affOutcast {
-			r.putAffiliation(own, affNone)
+		s.appoint(o.nick, false)
+		if own := bareJID(o.jid); s.affiliation(own) != affOutcast {
+			s.putAffiliation(own, affNone)
 		}
 	}
 }
@@ -99,17 +81,17 @@ func (o *occupant) nicks() []string {
 
 // affiliationOf returns the affiliation of the JID of o, which is the only one that a release without seats writes, or
 // else the affiliation of its seat. An invitation of that JID does not demote an owner.
-func (h *state) affiliationOf(o *occupant) string {
+func (s *state) affiliationOf(o *occupant) string {
 	if o.isReturning() {
-		if a, ok := h.affiliations[bareJID(o.jid)]; ok && h.affiliations[o.seat] != affOutcast && (a != affMember || h.affiliations[o.seat] != affOwner) {
+		if a, ok := s.affiliations[bareJID(o.jid)]; ok && s.affiliations[o.seat] != affOutcast && (a != affMember || s.affiliations[o.seat] != affOwner) {
 			return a
 		}
 	}
-	return h.affiliation(o.bare)
+	return s.affiliation(o.bare)
 }
 
-func (h *state) appointed(o *occupant) bool {
-	return h.moderators[o.nick] || o.isReturning() && h.moderators[o.seat[:8]]
+func (s *state) appointed(o *occupant) bool {
+	return s.moderators[o.nick] || o.isReturning() && s.moderators[o.seat[:8]]
 }
 
 // validSeat reports whether a bare JID begins with an endpoint id and fits into a presence.
@@ -129,7 +111,7 @@ func appendSeat(b []byte, seat string) []byte {
 
 // SeatOf returns the seat of an exported occupancy, or "".
 func (r *Room) SeatOf(jid string, o session.Occupancy) string {
-	return seatOf(r.parsePresence(jid, o.Nick, o.Presence))
+	return seatOf(parsePresence(&r.cfg, jid, o.Nick, o.Presence))
 }
 
 // seatOf returns the seat in a presence that another node relayed.

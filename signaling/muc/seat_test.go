@@ -20,8 +20,7 @@ func (f *fixture) redeem(jid string, claim Claim) Claim {
 }
 
 func TestInterruptSends332OnlyToTheOccupant(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, bob)
+	f := newRoomWith(t, alice, bob)
 	f.take(f.room.Interrupt(f.now, bob))
 	f.want(bob, "presence bbbbbbbb unavailable none/none 332 110")
 	f.want(alice, "presence bbbbbbbb unavailable none/none 333")
@@ -36,8 +35,7 @@ func TestEveryOccupantOfTheFoundersSeatModerates(t *testing.T) {
 }
 
 func TestKickEndsEveryOccupancyOfASeat(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	claim := f.redeem(bob, Claim{})
 	f.admin(alice, `<item nick="bbbbbbbb" affiliation="owner"/>`)
 	f.redeem(carol, claim)
@@ -61,8 +59,7 @@ func TestClientsCannotNameASeat(t *testing.T) {
 
 // The sequencer's release has no seats, so it knows an occupant only by its own JID and nick.
 func TestNodeWithoutSeatsDecides(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.room.SetSequencer(false)
 	f.redeem(carol, Claim{Seat: bareJID(bob), Nick: nickOf(bob), Joined: room.At(f.now)})
 	f.setState(room.FieldAffiliation.Key+bareJID(alice), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOwner)

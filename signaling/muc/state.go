@@ -1,12 +1,13 @@
 package muc
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // maxKicks is how many kicks the room state keeps.
@@ -20,32 +21,39 @@ type state struct {
 	moderators   map[string]bool      // nicks with an explicit grant of the role
 	kicks        map[string]room.Kick // by nick
 	interim      map[string]string    // see [room.FieldInterim]
+
+	writes []room.Write // of the current call
+	// isSequencer: this node writes the room state. replicated: [Room.SetState] has been called at least once.
+	isSequencer, replicated bool
 }
 
-func newState() state {
-	return state{
-		values: make(room.Values), affiliations: make(map[string]string), moderators: make(map[string]bool), kicks: make(map[string]room.Kick),
-		interim: make(map[string]string),
+// load replaces all fields, and returns the previous ones.
+func (s *state) load(values room.Values) (before room.Values) {
+	before, s.values = s.values, make(room.Values)
+	s.affiliations, s.moderators, s.kicks, s.interim = map[string]string{}, map[string]bool{}, map[string]room.Kick{}, map[string]string{}
+	for key, value := range values {
+		s.set(room.Write{Key: key, Value: value})
 	}
+	return before
 }
 
-func (h *state) set(w room.Write) {
-	setOrDelete(h.values, w.Key, w.Value)
+func (s *state) set(w room.Write) {
+	setOrDelete(s.values, w.Key, w.Value)
 	if bare, ok := room.FieldAffiliation.Subject(w.Key); ok {
 		affiliation := room.FieldAffiliation.Decode(w.Value)
 		if affiliation != affOwner && affiliation != affMember && affiliation != affOutcast {
 			affiliation = ""
 		}
-		setOrDelete(h.affiliations, bare, affiliation)
+		setOrDelete(s.affiliations, bare, affiliation)
 	}
 	if nick, ok := room.FieldModerator.Subject(w.Key); ok {
-		setOrDelete(h.moderators, nick, room.FieldModerator.Decode(w.Value))
+		setOrDelete(s.moderators, nick, room.FieldModerator.Decode(w.Value))
 	}
 	if key, ok := room.FieldInterim.Subject(w.Key); ok {
-		setOrDelete(h.interim, key, w.Value)
+		setOrDelete(s.interim, key, w.Value)
 	}
 	if nick, ok := room.FieldKick.Subject(w.Key); ok {
-		setOrDelete(h.kicks, nick, room.FieldKick.Decode(w.Value))
+		setOrDelete(s.kicks, nick, room.FieldKick.Decode(w.Value))
 	}
 }
 
@@ -58,9 +66,9 @@ func setOrDelete[M ~map[string]V, V comparable](m M, key string, value V) {
 	}
 }
 
-func (h *state) clone() room.Values { return maps.Clone(h.values) }
+func (s *state) clone() room.Values { return maps.Clone(s.values) }
 
-// changedKeys returns the keys whose values differ, in any order.
+// changedKeys returns the sorted keys whose values differ.
 func changedKeys(before, after room.Values) []string {
 	var keys []string
 	for key, value := range before {
@@ -73,20 +81,26 @@ func changedKeys(before, after room.Values) []string {
 			keys = append(keys, key)
 		}
 	}
+	slices.Sort(keys)
 	return keys
 }
 
-func (h *state) affiliation(bare string) string {
-	if a, ok := h.affiliations[bare]; ok {
+// changes removes the writes that would change nothing.
+func (s *state) changes(writes []room.Write) []room.Write {
+	return slices.DeleteFunc(writes, func(w room.Write) bool { return s.values[w.Key] == w.Value })
+}
+
+func (s *state) affiliation(bare string) string {
+	if a, ok := s.affiliations[bare]; ok {
 		return a
 	}
 	return affNone
 }
 
 // withAffiliation returns the sorted bare JIDs that have the affiliation.
-func (h *state) withAffiliation(affiliation string) []string {
+func (s *state) withAffiliation(affiliation string) []string {
 	var all []string
-	for bare, a := range h.affiliations {
+	for bare, a := range s.affiliations {
 		if a == affiliation {
 			all = append(all, bare)
 		}
@@ -96,9 +110,9 @@ func (h *state) withAffiliation(affiliation string) []string {
 }
 
 // size returns the approximate size of the fields in bytes.
-func (h *state) size() int {
+func (s *state) size() int {
 	n := 0
-	for key, value := range h.values {
+	for key, value := range s.values {
 		n += len(key) + len(value) + fieldOverhead
 	}
 	return n
@@ -107,63 +121,35 @@ func (h *state) size() int {
 // fieldOverhead is the size of a field apart from its key and value.
 const fieldOverhead = 64
 
-// SetState replaces the room state with the values of all fields after a merge or a write; a missing field is not set.
-// It notifies the local occupants of the differences, in this order: kicks and bans, remote occupants who become hidden
-// or visible again, roles and affiliations, settings, subject. It returns nothing when nothing has changed.
-func (r *Room) SetState(now time.Time, values room.Values) []Effect {
-	return r.finish(r.announceState(now, nil, r.loadState(values)))
-}
-
-func (r *Room) loadState(values room.Values) (before room.Values) {
-	before = r.state.values
-	r.state = newState()
-	for key, value := range values {
-		r.state.set(room.Write{Key: key, Value: value})
-	}
-	r.replicated = true
-	return before
-}
-
-func (r *Room) announceState(now time.Time, effects []Effect, before room.Values) []Effect {
-	values := r.state.values
-	if restored := room.FieldRestored.Get(values); restored != room.FieldRestored.Get(before) {
-		r.ownership.await(earlier(restored.At.Clock(), now).Add(restartWait))
-	}
-	effects, left := r.removeExpelled(effects, now)
-	effects = r.updateRoles(now, r.reveal(now, effects))
-	effects = r.notifyChanges(effects, before)
-	if subject := room.FieldSubject.Get(values); subject != room.FieldSubject.Get(before) {
-		v := r.envelope("message", r.nickIfPresent(subject.By))
-		v.Type = "groupchat"
-		effects = r.broadcast(effects, v, subjectElement(subject.Text))
-	}
-	if left {
-		effects = r.closeIfEmpty(effects)
-	}
-	return effects
-}
-
-// removeExpelled removes every occupant whom the room state excludes, and reports whether a local one was among them.
-func (r *Room) removeExpelled(effects []Effect, now time.Time) (_ []Effect, left bool) {
-	for _, o := range slices.Clone(r.roster.order) {
-		if d, out := r.expulsion(o); out {
-			left = left || o.local
-			effects = r.drop(effects, now, o, d)
-			if !o.local {
-				r.hidden[o.nick] = o
-			}
+// hasSpaceFor reports whether the writes leave enough of the room state for kicks, roles and restrictions. Writes that
+// add little always fit, so that a full room can still be ended or moderated.
+func (s *state) hasSpaceFor(writes []room.Write, limit int) bool {
+	const reservedBytes, reservedFields = 16 << 10, 256
+	bytes, fields := 0, 0
+	for _, w := range writes {
+		before := s.values[w.Key]
+		if len(w.Value) <= len(before) || !strings.Contains(w.Key, "/") {
+			continue
+		}
+		bytes += len(w.Value) - len(before)
+		if before == "" {
+			bytes, fields = bytes+len(w.Key)+fieldOverhead, fields+1
 		}
 	}
-	return effects, left
+	return bytes == 0 || s.size()+bytes+reservedBytes <= limit && len(s.values)+fields+reservedFields <= room.MaxFields
+}
+
+func (s *state) isBanned(o *occupant) bool {
+	return s.affiliationOf(o) == affOutcast || module.IsBanned(s.values, o.user)
 }
 
 // expulsion returns the departure of o if the room state bans or kicks it.
-func (r *Room) expulsion(o *occupant) (departure, bool) {
-	if r.state.isBanned(o) {
+func (s *state) expulsion(o *occupant) (departure, bool) {
+	if s.isBanned(o) {
 		return departure{cause: Banned}, true
 	}
 	for _, nick := range o.nicks() {
-		if k, ok := r.state.kicks[nick]; ok && o.joined <= k.At {
+		if k, ok := s.kicks[nick]; ok && o.joined <= k.At {
 			return departure{cause: Kicked, actor: string(k.Actor), reason: k.Reason}, true
 		}
 	}
@@ -171,62 +157,101 @@ func (r *Room) expulsion(o *occupant) (departure, bool) {
 }
 
 // put writes a field of the room state and queues the write for replication.
-func (r *Room) put(w room.Write) {
+func (s *state) put(w room.Write) {
 	w = room.Write{Key: strings.Clone(w.Key), Value: strings.Clone(w.Value)}
-	r.state.set(w)
-	r.writes = slices.DeleteFunc(r.writes, func(other room.Write) bool { return other.Key == w.Key })
-	r.writes = append(r.writes, w)
-	if r.state.interim[w.Key] != "" {
-		r.put(room.FieldInterim.Of(w.Key).Set(""))
+	s.set(w)
+	s.writes = slices.DeleteFunc(s.writes, func(other room.Write) bool { return other.Key == w.Key })
+	s.writes = append(s.writes, w)
+	if s.interim[w.Key] != "" {
+		s.put(room.FieldInterim.Of(w.Key).Set(""))
 	}
 }
 
 // putAffiliation gives a person an affiliation.
-func (r *Room) putAffiliation(bare, affiliation string) {
-	if r.state.affiliation(bare) == affiliation {
+func (s *state) putAffiliation(bare, affiliation string) {
+	if s.affiliation(bare) == affiliation {
 		return
 	}
 	if affiliation == affNone {
 		affiliation = ""
 	}
-	r.put(room.FieldAffiliation.Of(bare).Set(affiliation))
+	s.put(room.FieldAffiliation.Of(bare).Set(affiliation))
 }
 
 // demote revokes a grant of the moderator role.
-func (r *Room) demote(o *occupant) {
+func (s *state) demote(o *occupant) {
 	for _, nick := range o.nicks() {
-		r.appoint(nick, false)
+		s.appoint(nick, false)
 	}
 }
 
 // appoint grants a nick the moderator role, or revokes it.
-func (r *Room) appoint(nick string, moderator bool) {
-	if r.state.moderators[nick] != moderator {
-		r.put(room.FieldModerator.Of(nick).Set(moderator))
+func (s *state) appoint(nick string, moderator bool) {
+	if s.moderators[nick] != moderator {
+		s.put(room.FieldModerator.Of(nick).Set(moderator))
 	}
 }
 
 // putKick ends an occupancy at every node. It deletes the oldest kicks when there are too many.
-func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
-	kick := room.Kick{At: max(r.stamp(now), o.joined), Actor: room.EndpointID(actor), Reason: reason}
-	if r.isEncoder(o.jid) {
-		r.encoderKickedAt = now
-	}
+func (s *state) putKick(o *occupant, kick room.Kick, limit int) {
 	for _, nick := range o.nicks() {
-		r.put(room.FieldKick.Of(nick).Set(kick))
+		s.put(room.FieldKick.Of(nick).Set(kick))
 	}
 	for _, bare := range []string{o.bare, bareJID(o.jid)} {
-		if r.state.affiliation(bare) != affOutcast { // it must pass the lobby again
-			r.putAffiliation(bare, affNone)
+		if s.affiliation(bare) != affOutcast { // it must pass the lobby again
+			s.putAffiliation(bare, affNone)
 		}
 	}
-	for len(r.state.kicks) > maxKicks || len(r.state.kicks) > 1 && r.state.size() > r.cfg.Limits.State {
+	for len(s.kicks) > maxKicks || len(s.kicks) > 1 && s.size() > limit {
 		oldest := ""
-		for _, nick := range slices.Sorted(maps.Keys(r.state.kicks)) {
-			if oldest == "" || r.state.kicks[nick].At < r.state.kicks[oldest].At {
+		for _, nick := range slices.Sorted(maps.Keys(s.kicks)) {
+			if oldest == "" || s.kicks[nick].At < s.kicks[oldest].At {
 				oldest = nick
 			}
 		}
-		r.put(room.FieldKick.Of(oldest).Set(room.Kick{}))
+		s.put(room.FieldKick.Of(oldest).Set(room.Kick{}))
 	}
+}
+
+// putGrant writes an owner's affiliation or a grant of the moderator role, which nodes of every release read. An interim
+// one is marked with the value that it replaces.
+func (s *state) putGrant(w room.Write, interim bool) {
+	before := s.values[w.Key]
+	if before == w.Value && (interim || s.interim[w.Key] == "") {
+		return
+	}
+	s.put(w)
+	if before == affOutcast { // the grant has lifted the ban
+		before = ""
+	}
+	if interim {
+		s.put(room.FieldInterim.Of(w.Key).Set(cmp.Or(before, affNone)))
+	}
+}
+
+// lasting returns the value that an affiliation or grant has without the interim ones.
+func (s *state) lasting(key string) string {
+	switch before, value := s.interim[key], s.values[key]; {
+	case before == "", value == affOutcast: // banned on the other side of a partition
+		return value
+	case before == affNone:
+		return ""
+	default:
+		return before
+	}
+}
+
+func (s *state) lastingAffiliationOf(o *occupant) string {
+	if a := s.affiliationOf(o); a != affOwner || len(s.interim) == 0 {
+		return a
+	}
+	own := s.lasting(room.FieldAffiliation.Of(bareJID(o.jid)).Key)
+	if own == affOwner { // a release without seats writes only this one
+		return own
+	}
+	return cmp.Or(s.lasting(room.FieldAffiliation.Of(o.bare).Key), own, affNone)
+}
+
+func (s *state) isLastingModerator(o *occupant) bool {
+	return s.appointed(o) && slices.ContainsFunc(o.nicks(), func(nick string) bool { return s.lasting(room.FieldModerator.Of(nick).Key) != "" })
 }

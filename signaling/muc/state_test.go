@@ -19,7 +19,7 @@ import (
 func (f *fixture) setState(fields ...string) {
 	f.t.Helper()
 	values := map[string]string{}
-	if slices.Contains(fields, affOwner) && f.room.isSequencer {
+	if slices.Contains(fields, affOwner) && f.room.state.isSequencer {
 		values[room.FieldFounder.Key] = noFounder
 	} else if founder := room.FieldFounder.Get(f.room.state.values); founder != "" {
 		values = foundedBy(founder)
@@ -40,8 +40,7 @@ func foundedBy(jid string) room.Values {
 
 func TestReplicatedSettings(t *testing.T) {
 	for field, value := range map[string]string{module.FieldPassword.Key: "p", module.FieldMembersOnly.Key: "1", room.FieldOpenSubject.Key: "1"} {
-		f := newFixture(t)
-		f.join(alice)
+		f := newRoomWith(t, alice)
 		f.appear(bob, "")
 		f.setState(field, value)
 		f.want(alice, "message room groupchat 104")
@@ -58,8 +57,7 @@ func TestReplicatedSettings(t *testing.T) {
 }
 
 func TestReplicatedSubject(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "")
 	f.setState(room.FieldSubject.Key, fmt.Sprintf("bbbbbbbb %d two words", room.At(f.now)))
 	f.want(alice, "message bbbbbbbb groupchat subject=two words")
@@ -77,8 +75,7 @@ func TestReplicatedSubject(t *testing.T) {
 }
 
 func TestReplicatedRoles(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, carol)
+	f := newRoomWith(t, alice, carol)
 	f.appear(bob, "")
 	f.setState(room.FieldModerator.Key+"bbbbbbbb", "1", room.FieldAffiliation.Key+bareJID(carol), "member")
 	f.want(alice, "presence cccccccc member/participant", "presence bbbbbbbb none/moderator")
@@ -91,8 +88,7 @@ func TestReplicatedRoles(t *testing.T) {
 }
 
 func TestReplicatedKick(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, carol)
+	f := newRoomWith(t, alice, carol)
 	f.appear(bob, "")
 	at := uint64(room.At(f.now))
 	kicks := []string{room.FieldKick.Key + "cccccccc", fmt.Sprintf("%d bbbbbbbb so it is", at), room.FieldKick.Key + "bbbbbbbb", fmt.Sprintf("%d  ", at)}
@@ -116,8 +112,7 @@ func TestReplicatedKick(t *testing.T) {
 }
 
 func TestReplicatedBan(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice, carol)
+	f := newRoomWith(t, alice, carol)
 	f.appear(bob, "")
 	f.setState(room.FieldAffiliation.Key+bareJID(carol), "outcast", room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.want(alice, "presence cccccccc unavailable outcast/none 301", "presence bbbbbbbb unavailable outcast/none 301")
@@ -134,8 +129,7 @@ func TestReplicatedBan(t *testing.T) {
 
 // The occupant's node receives the ban and its lifting together.
 func TestBanLifted(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "")
 	f.admin(alice, `<item jid="%s" affiliation="outcast"/>`, bareJID(bob))
 	f.want(alice, "presence bbbbbbbb unavailable outcast/none by aaaaaaaa 301", "iq room result #adm")
@@ -144,8 +138,7 @@ func TestBanLifted(t *testing.T) {
 }
 
 func TestHiddenUntilGone(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	f.appear(bob, "")
 	f.setState(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.vanish("bbbbbbbb", room.Banned, "", "")
@@ -155,8 +148,7 @@ func TestHiddenUntilGone(t *testing.T) {
 }
 
 func TestReplicatedMeetingID(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	for _, want := range []string{"meeting-2", "meeting-1"} {
 		f.send(alice, `<iq to="%s" type="get" id="d"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`, roomJID)
 		f.setState(room.FieldMeeting.Key, "meeting-2")
@@ -205,6 +197,7 @@ func TestWritesAreTheState(t *testing.T) {
 				}
 			}
 			before := r.state
+			before.replicated = true
 			if effects := r.SetState(f.now, values); len(effects) > 0 {
 				t.Fatalf("%v brings %+v", values, effects)
 			}
@@ -216,8 +209,7 @@ func TestWritesAreTheState(t *testing.T) {
 }
 
 func TestKicksAreBounded(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
+	f := newRoomWith(t, alice)
 	for i := range 2 * maxKicks {
 		jid := fmt.Sprintf("%08x-1111-4222-8333-444444444444@meet.test/r", i)
 		f.appear(jid, "")

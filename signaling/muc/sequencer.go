@@ -1,0 +1,231 @@
+package muc
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+// moduleRetryInterval is the pause before a module's timer runs again although its time has not moved, for example
+// because the write was refused.
+const moduleRetryInterval = time.Second
+
+// sequencer runs the hooks of modules that write, their requests and timers, and carries out what they return. At a
+// node that is not the room's sequencer it only forwards requests.
+type sequencer struct {
+	cfg       *Config
+	state     *state
+	roster    *roster
+	out       *outbox
+	roles     *roles
+	modules   *modules
+	announcer *announcer
+	occupancy *occupancy
+
+	ticked          map[*module.Module]time.Time // when the timer of each module last ran
+	encoderKickedAt time.Time                    // zero unless the stream key is due to be replaced
+	noted           notedKeys
+}
+
+// notedKeys says for which stream key and which version of the roster the key holders were last written.
+type notedKeys struct {
+	key     string
+	version uint64
+}
+
+// commit applies the writes of modules and tells this node's occupants what changed.
+func (s *sequencer) commit(now time.Time, writes []room.Write) {
+	if writes = s.state.changes(writes); len(writes) == 0 {
+		return
+	}
+	before := s.state.clone()
+	for _, w := range writes {
+		if s.state.interim[w.Key] != "" { // modules see and write the lasting affiliation
+			w = room.FieldInterim.Of(w.Key).Set(cmp.Or(w.Value, affNone))
+		}
+		s.state.put(w)
+	}
+	s.announcer.updateRoles(now)
+	s.modules.notifyChanges(before)
+}
+
+// handleModule applies a stanza to a module.
+func (s *sequencer) handleModule(m *module.Module, req request) *module.Refusal {
+	o, isIQ := req.sender, req.Local == "iq"
+	switch {
+	case req.Local == "presence", req.kind == "error", isIQ && req.kind != "get" && req.kind != "set":
+		return nil
+	case m.Handle == nil && m.Check == nil:
+		return unavailable()
+	case o == nil, o.isAway() && !m.Meeting:
+		return notInRoom()
+	case m.Handle != nil && (len(req.Inner()) > s.cfg.Limits.Payload || len(req.Attr("id")) > s.cfg.Limits.ID):
+		return tooLarge("request")
+	}
+	call := &module.Request{Now: req.now, From: s.modules.occupant(o), Stanza: req.Element}
+	if m.Check != nil && o.local {
+		if refusal := m.Check(s.modules.room(), call); refusal != nil {
+			return refusal
+		}
+	}
+	switch {
+	case call.Result != nil:
+		s.out.result(req, call.Result)
+	case m.Handle == nil && isIQ:
+		return unavailable()
+	case m.Handle == nil:
+	case s.state.isSequencer:
+		return s.apply(m, req, call)
+	case o.local:
+		s.out.emit(Command{From: s.roles.snapshot(o), Stanza: req.Element})
+	default:
+		return servedElsewhere()
+	}
+	return nil
+}
+
+func (s *sequencer) apply(m *module.Module, req request, call *module.Request) *module.Refusal {
+	writes, refusal := m.Handle(s.modules.room(), call)
+	if slices.ContainsFunc(writes, func(w room.Write) bool { return w.Key == room.FieldDestroyed.Key }) {
+		refusal = cmp.Or(refusal, s.roles.mayEnd(req.sender))
+	}
+	switch {
+	case refusal != nil:
+		return refusal
+	case !s.state.hasSpaceFor(writes, s.cfg.Limits.State):
+		return module.OverLimit("the room holds too much already")
+	case req.Local == "iq": // another node gets the writes before the answer
+		s.out.confirm(m.IsConfirmed() && req.sender.local, func() { s.out.result(req, call.Result) })
+	}
+	s.commit(req.now, writes)
+	return nil
+}
+
+// kick writes the end of an occupancy.
+func (s *sequencer) kick(now time.Time, o *occupant, actor, reason string) {
+	if s.cfg.isEncoder(o.jid) {
+		s.encoderKickedAt = now
+	}
+	s.state.putKick(o, room.Kick{At: max(s.cfg.Stamp(now), o.joined), Actor: room.EndpointID(actor), Reason: reason}, s.cfg.Limits.State)
+}
+
+// expel kicks occupants on behalf of a module. It leaves those for later whose kicks would displace each other.
+func (s *sequencer) expel(now time.Time, all ...module.Expulsion) {
+	if len(all) == 0 {
+		return
+	}
+	hadLocal := s.roster.hasLocal()
+	for _, e := range all[:min(len(all), maxKicks/2)] { // an occupant can have two nicks
+		s.kick(now, s.roster.nicks[e.Nick], "", e.Reason)
+	}
+	s.occupancy.expelExcluded(now)
+	s.announcer.updateRoles(now)
+	s.occupancy.closeIfEmpty(hadLocal)
+}
+
+// replaceStreamKey follows the kick of an encoder, which would otherwise reconnect by itself.
+func (s *sequencer) replaceStreamKey(now time.Time) {
+	if !s.encoderKickedAt.IsZero() && s.state.isSequencer && len(s.roster.order) > 0 {
+		s.commit(now, module.ReplaceStreamKey(now, s.modules.room()))
+	}
+	s.encoderKickedAt = time.Time{}
+}
+
+// noteKeyHolders writes down who has been sent the keys of the broadcast.
+func (s *sequencer) noteKeyHolders() {
+	if current := (notedKeys{module.KeysVersion(s.state.values), s.roster.version}); s.state.isSequencer && current.key != "" && current != s.noted {
+		s.noted = current
+		for _, w := range module.NoteKeyHolders(s.modules.room()) {
+			s.state.put(w)
+		}
+	}
+}
+
+// deadline returns when a module's timer is due at this node, the zero time for never.
+func (s *sequencer) deadline(m *module.Module) time.Time {
+	if m.Next == nil || !s.state.isSequencer || len(s.roster.order) == 0 {
+		return time.Time{}
+	}
+	due := m.Next(s.modules.room())
+	if !due.IsZero() && !due.After(s.ticked[m]) {
+		return s.ticked[m].Add(moduleRetryInterval)
+	}
+	return due
+}
+
+func (s *sequencer) next() time.Time {
+	next := s.encoderKickedAt
+	for m := range s.cfg.Modules.Each {
+		next = earlier(next, s.deadline(m))
+	}
+	return next
+}
+
+func (s *sequencer) tickModules(now time.Time) {
+	for m := range s.cfg.Modules.Each {
+		if due := s.deadline(m); !due.IsZero() && !now.Before(due) {
+			s.ticked[m] = now
+			writes, expelled := m.Tick(now, s.modules.room())
+			s.commit(now, writes)
+			s.expel(now, expelled...)
+		}
+	}
+}
+
+// reconfigure applies the operator's new settings.
+func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorder module.Recorder) {
+	before, offered := s.cfg.Settings, s.cfg.Recorder
+	s.cfg.Settings, s.cfg.Recorder = settings, recorder
+	for m := range s.cfg.Modules.Each {
+		if m.SettingsChanged != nil && s.state.isSequencer {
+			s.commit(now, m.SettingsChanged(s.modules.room(), before))
+		}
+	}
+	if slices.ContainsFunc(module.RecordingModes[:], func(mode module.RecordingMode) bool { return offered.Offers(mode) != recorder.Offers(mode) }) {
+		for _, o := range s.roster.local {
+			if !o.isAway() {
+				s.announcer.sendOwn(o, "")
+			}
+		}
+	}
+	s.modules.sendersChanged()
+}
+
+// Reconfigure replaces the operator's settings and what the node offers to record.
+func (r *Room) Reconfigure(now time.Time, settings module.Settings, recorder module.Recorder) []Effect {
+	r.sequencer.reconfigure(now, settings, recorder)
+	return r.finish()
+}
+
+// Write changes the room state on behalf of the node, if this one is the sequencer.
+func (r *Room) Write(now time.Time, writes ...room.Write) []Effect {
+	if !r.state.isSequencer {
+		return nil
+	}
+	r.sequencer.commit(now, writes)
+	return r.finish()
+}
+
+// Unchecked is an occupant of a node that is too old to enforce a restriction.
+type Unchecked struct {
+	Nick    string
+	Key     string // of the restricting field
+	Sources []room.Source
+	// Predates: the occupant was in the room before the restriction, so only its sources are checked.
+	Predates bool
+}
+
+// Enforce applies a restriction on behalf of an older node, if this one is the sequencer. It kicks an occupant whom the
+// module refuses, since nodes of every release carry out a kick.
+func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
+	if o, m := r.roster.nicks[u.Nick], r.cfg.Modules.Owner(u.Key); r.state.isSequencer && o.isRemote() && m != nil {
+		if d, out := r.admission.checkForOlderNode(o, m, u); out {
+			r.sequencer.expel(now, module.Expulsion{Nick: o.nick, Reason: d.reason})
+			return r.finish()
+		}
+	}
+	return nil
+}
