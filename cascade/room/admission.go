@@ -8,22 +8,33 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
+// readmitter finds the local occupants who joined without knowing of a restriction.
+type readmitter struct {
+	config     *Config
+	store      *store
+	local      *shard
+	peers      *peerSet
+	out        *outbox
+	admissions map[EndpointID]*admission
+	view       *view
+}
+
 // admissionVector returns the shard versions that a commit carries. Occupants who are in those versions were present
 // when a restriction was written, and may stay. If the restriction replaces one that a node is not known to have
 // received, that node's entry stays at the earlier restriction's version, because the node has not yet checked those
 // who joined since.
-func (r *Replica) admissionVector(writes []Write) Vector {
-	v := maps.Clone(r.knownVersions)
+func (ra *readmitter) admissionVector(writes []Write) Vector {
+	v := maps.Clone(ra.peers.knownVersions)
 	for _, w := range writes {
-		if !r.store.schema.restricts(w.Key, w.Value) {
+		if !ra.store.schema.restricts(w.Key, w.Value) {
 			continue
 		}
-		for _, g := range r.store.registers[w.Key] {
-			if !r.store.schema.restricts(g.Key, g.Value) {
+		for _, g := range ra.store.registers[w.Key] {
+			if !ra.store.schema.restricts(g.Key, g.Value) {
 				continue
 			}
 			for _, name := range v.names() {
-				if p := r.peers[name]; p != nil && p.context.Has(g.Dot) {
+				if p := ra.peers.byName[name]; p != nil && p.context.Has(g.Dot) {
 					continue
 				}
 				if was := g.Shards[name]; was.Before(v[name]) {
@@ -32,42 +43,44 @@ func (r *Replica) admissionVector(writes []Write) Vector {
 			}
 		}
 	}
-	v[r.config.Self] = r.local.version
+	v[ra.config.Self] = ra.local.version
 	return v
 }
 
 // IsRestricted reports whether the room state has a restriction.
-func (r *Replica) IsRestricted() bool {
-	return slices.ContainsFunc(r.store.schema.Restricting(), func(key string) bool { return r.store.schema.restricts(key, r.store.value(key)) })
+func (r *Replica) IsRestricted() bool { return r.store.isRestricted() }
+
+func (h *store) isRestricted() bool {
+	return slices.ContainsFunc(h.schema.Restricting(), func(key string) bool { return h.schema.restricts(key, h.value(key)) })
 }
 
 // readmit emits [Readmit] for each local occupant who joined without knowing of a restriction among the added
 // registers. It records the current context as passed for the other local occupants.
-func (r *Replica) readmit(added []Register) {
+func (ra *readmitter) readmit(added []Register) {
 	restricted := false
 	for _, g := range added {
-		if !r.store.schema.restricts(g.Key, g.Value) {
+		if !ra.store.schema.restricts(g.Key, g.Value) {
 			continue
 		}
 		restricted = true
-		for _, o := range r.local.sorted() {
-			if o.Admitted.Has(g.Dot) || r.local.occupants[o.Endpoint].predates(g, r.config.Self) {
+		for _, o := range ra.local.sorted() {
+			if o.Admitted.Has(g.Dot) || ra.local.occupants[o.Endpoint].predates(g, ra.config.Self) {
 				continue
 			}
-			r.admissions[o.Endpoint].readmitPending = true
-			r.emit(Readmit{o.Endpoint, g.Key})
+			ra.admissions[o.Endpoint].readmitPending = true
+			ra.out.emit(Readmit{o.Endpoint, g.Key})
 		}
 	}
 	if !restricted {
 		return
 	}
-	for id, c := range r.local.occupants {
-		if !r.admissions[id].readmitPending {
-			r.local.bytes -= c.size()
-			c.Admitted = r.store.context
-			r.local.bytes += c.size()
-			r.local.occupants[id] = c
-			if s := r.view[id]; s != nil && s.Node == r.config.Self {
+	for id, c := range ra.local.occupants {
+		if !ra.admissions[id].readmitPending {
+			ra.local.bytes -= c.size()
+			c.Admitted = ra.store.context
+			ra.local.bytes += c.size()
+			ra.local.occupants[id] = c
+			if s := ra.view.entries[id]; s != nil && s.Node == ra.config.Self {
 				s.Admitted = c.Admitted
 			}
 		}
@@ -122,13 +135,13 @@ func AdmittedUnder(now time.Time, passed []Dot) Context {
 
 // checkMovedOccupant returns the admission context of an occupant who arrives from another node. It also returns a
 // [Readmit] for each restriction that the occupant neither passed nor predates, as far as the shard copies tell.
-func (r *Replica) checkMovedOccupant(o Occupant) (Context, []Effect) {
+func (ra *readmitter) checkMovedOccupant(o Occupant) (Context, []Effect) {
 	records := make(map[identity.Name]record)
-	if c, ok := r.local.record(o.Endpoint); ok && c.Joined == o.Joined {
-		records[r.config.Self] = c
+	if c, ok := ra.local.record(o.Endpoint); ok && c.Joined == o.Joined {
+		records[ra.config.Self] = c
 	}
-	for _, name := range r.order {
-		if c, ok := r.peers[name].shard.record(o.Endpoint); ok && c.Joined == o.Joined {
+	for _, name := range ra.peers.order {
+		if c, ok := ra.peers.byName[name].shard.record(o.Endpoint); ok && c.Joined == o.Joined {
 			records[name] = c
 		}
 	}
@@ -144,17 +157,17 @@ func (r *Replica) checkMovedOccupant(o Occupant) (Context, []Effect) {
 		return false
 	}
 	var readmits []Effect
-	for _, key := range r.store.schema.Restricting() {
-		for _, g := range r.store.registers[key] {
-			if r.store.schema.restricts(g.Key, g.Value) && !passed(g) {
+	for _, key := range ra.store.schema.Restricting() {
+		for _, g := range ra.store.registers[key] {
+			if ra.store.schema.restricts(g.Key, g.Value) && !passed(g) {
 				readmits = append(readmits, Readmit{o.Endpoint, g.Key})
 			}
 		}
 	}
 	if len(readmits) > 0 {
-		return o.Admitted.union(Context{r.store.context.first(): 1}), readmits // the first commit names the meeting
+		return o.Admitted.union(Context{ra.store.context.first(): 1}), readmits // the first commit names the meeting
 	}
-	return r.store.context.union(o.Admitted), nil
+	return ra.store.context.union(o.Admitted), nil
 }
 
 // Predates reports whether an occupant is known to have been in the room when the restrictions of a field were
@@ -165,7 +178,7 @@ func (r *Replica) Predates(id EndpointID, key string) bool {
 		return false
 	}
 	var c record
-	if p := r.peers[m.Node]; p != nil {
+	if p := r.peers.byName[m.Node]; p != nil {
 		c, _ = p.shard.record(id)
 	}
 	return !slices.ContainsFunc(r.store.registers[key], func(g Register) bool {

@@ -41,8 +41,8 @@ func ParseKick(value string) (Kick, error) {
 }
 
 // kickOf returns the kick that ended the occupancy o.
-func (r *Replica) kickOf(o Occupant) (Removal, bool) {
-	for _, k := range r.store.registers[FieldKick.Key+string(o.Endpoint)] {
+func (h *store) kickOf(o Occupant) (Removal, bool) {
+	for _, k := range h.registers[FieldKick.Key+string(o.Endpoint)] {
 		if kick, err := ParseKick(k.Value); err == nil && o.Joined <= kick.At {
 			return Removal{o.Endpoint, Kicked, kick.Actor, kick.Reason}, true
 		}
@@ -65,8 +65,8 @@ func (r *Replica) applyKicks(keys []string) {
 				}
 			}
 		}
-		if r.view[EndpointID(id)] != nil {
-			r.resolve(EndpointID(id), Removal{})
+		if r.view.entries[EndpointID(id)] != nil {
+			r.view.resolve(EndpointID(id), Removal{})
 		}
 	}
 }

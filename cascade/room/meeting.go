@@ -28,13 +28,13 @@ func (r *Replica) IsForeign(c Context) bool { return r.store.context.isForeign(c
 
 // IsRival reports whether a peer is known to hold another meeting.
 func (r *Replica) IsRival(name identity.Name) bool {
-	p := r.peers[name]
+	p := r.peers.byName[name]
 	return p != nil && r.IsForeign(p.context)
 }
 
 // InSync reports whether a peer is known to hold this meeting, and this node has all the state that the peer has reported.
 func (r *Replica) InSync(name identity.Name) bool {
-	p := r.peers[name]
+	p := r.peers.byName[name]
 	return p != nil && len(p.context) > 0 && r.store.context.Covers(p.context)
 }
 
@@ -78,7 +78,7 @@ func (a precedence) outranks(b precedence) bool {
 	return older
 }
 
-func (r *Replica) isVacant() bool { return r.config.Vacant != nil && r.config.Vacant() }
+func (c *Config) isVacant() bool { return c.Vacant != nil && c.Vacant() }
 
 // merge joins a state of this meeting. The state of another one replaces the room state if it takes precedence, and is
 // ignored otherwise. merge reports whether the room state contains s now.
@@ -88,7 +88,7 @@ func (r *Replica) merge(now time.Time, s State) bool {
 		return true
 	}
 	theirs := s.store(r.store.schema)
-	if !precedenceOf(now, theirs, s.Vacant).outranks(precedenceOf(now, &r.store, r.isVacant())) {
+	if !precedenceOf(now, theirs, s.Vacant).outranks(precedenceOf(now, &r.store, r.config.isVacant())) {
 		return false
 	}
 	r.replace(now, *theirs, false)
@@ -99,11 +99,11 @@ func (r *Replica) merge(now time.Time, s State) bool {
 // Occupants who met in a meeting that then yields to a third would see each other leave and return.
 func (r *Replica) settleOpening(now time.Time) {
 	var rivals []*peer
-	for _, name := range r.order {
-		switch p := r.peers[name]; {
+	for _, name := range r.peers.order {
+		switch p := r.peers.byName[name]; {
 		case p.rival != nil:
 			rivals = append(rivals, p)
-		case now.Before(r.openingUntil) && r.isAvailable(name) && (len(p.context) == 0 || r.IsForeign(p.context)):
+		case now.Before(r.openingUntil) && r.peers.isAvailable(name) && (len(p.context) == 0 || r.IsForeign(p.context)):
 			return
 		}
 	}
@@ -149,21 +149,21 @@ func (r *Replica) Found(now time.Time, values Values) []Effect {
 // again. The peers get the state at the next tick, when the occupant for whom it was replaced has joined.
 func (r *Replica) replace(now time.Time, with store, founded bool) {
 	former, before := r.Snapshot(), r.store.values()
-	former.Vacant = r.isVacant()
+	former.Vacant = r.config.isVacant()
 	r.store = with
 	r.observeTime(with.context.last().Since)
 	for _, a := range r.admissions {
 		a.readmitPending = true
 	}
-	r.emit(MeetingChanged{Former: former, Founded: founded})
+	r.out.emit(MeetingChanged{Former: former, Founded: founded})
 	for _, m := range r.Occupants() {
 		if _, local := r.local.occupants[m.Endpoint]; !local || m.Node != r.config.Self {
-			r.setVisible(r.view[m.Endpoint], nil, Removal{Endpoint: m.Endpoint, Cause: Failed})
+			r.view.setVisible(r.view.entries[m.Endpoint], nil, Removal{Endpoint: m.Endpoint, Cause: Failed})
 		}
 	}
 	r.stateChanged(nil, before, r.store.values())
-	r.resolveEveryone()
-	for _, p := range r.peers {
+	r.view.resolveEveryone()
+	for _, p := range r.peers.byName {
 		if !p.ended {
 			p.needsState, p.needsDigest, p.repliedAt = !p.context.Covers(with.context), true, now.Add(-minReplyInterval)
 		}
@@ -171,13 +171,13 @@ func (r *Replica) replace(now time.Time, with store, founded bool) {
 }
 
 // resolveEveryone resolves all endpoints, after a change in which occupants belong to the meeting.
-func (r *Replica) resolveEveryone() {
+func (v *view) resolveEveryone() {
 	var all []Occupant
-	for _, s := range r.shards() {
+	for _, s := range v.shards() {
 		all = append(all, s.sorted()...)
 		for _, m := range s.moving {
 			all = append(all, m.Occupant)
 		}
 	}
-	r.resolveAll(all, Removal{})
+	v.resolveAll(all, Removal{})
 }

@@ -19,16 +19,16 @@ var mutants = map[string][]edit{
 	"terms are not fenced": {
 		{"sequencer.go", " && r.term == r.store.context.last()", ""},
 		{"sequencer.go", "last := r.store.context.last().Node", "if r.term.Node == r.config.Self { return r.config.Self }; last := r.store.context.last().Node"},
-		{"sequencer.go", "&& r.hasSynced() {", `&& r.hasSynced() && r.term.Node == "" {`},
+		{"sequencer.go", "&& r.peers.hasSynced() {", `&& r.peers.hasSynced() && r.term.Node == "" {`},
 		{"validate.go", "m.Seen.last().Compare(m.Dot.Term) > 0", "false"},
 	},
 	"ties are not broken": {
 		{"store.go", "return a.Dot.Compare(b.Dot)", "return int(a.Dot.Term.Since - b.Dot.Term.Since)"},
-		{"view.go", "return a.Node < b.Node", "s := r.view[a.Endpoint]; return s.visible && s.Node == a.Node"},
+		{"view.go", "return a.Node < b.Node", "s := v.entries[a.Endpoint]; return s.visible && s.Node == a.Node"},
 	},
 	"occupants vanish twice": {{
-		"peer.go", "r.resolveAll(touched, Removal{})",
-		"r.resolveAll(touched, Removal{}); for _, o := range touched { r.emit(Vanished{p.name, Removal{Endpoint: o.Endpoint, Cause: Gone}}) }",
+		"peer.go", "v.resolveAll(touched, Removal{})",
+		"v.resolveAll(touched, Removal{}); for _, o := range touched { v.out.emit(Vanished{p.name, Removal{Endpoint: o.Endpoint, Cause: Gone}}) }",
 	}},
 	"readmission is skipped": {
 		{"admission.go", "readmit(added []Register) {", "readmit(added []Register) { return"},

@@ -49,6 +49,13 @@ type peer struct {
 	repliedAt                           time.Time
 }
 
+// peerSet holds the other nodes that hold the room.
+type peerSet struct {
+	byName        map[identity.Name]*peer
+	order         []identity.Name // sorted
+	knownVersions Vector          // latest versions of their shards, including dropped copies
+}
+
 func (p *peer) needsReply() bool { return p.needsShard || p.needsState || p.needsDigest }
 
 // shardExpiry returns when the copy of the peer's shard is dropped unless something happens, or the zero time for
@@ -75,18 +82,18 @@ func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 			listed[name] = true
 		}
 	}
-	for _, name := range r.order {
-		p := r.peers[name]
+	for _, name := range r.peers.order {
+		p := r.peers.byName[name]
 		if p.listed && !listed[name] {
 			p.lastContact = now
 		}
 		p.listed = listed[name]
 	}
 	for _, name := range slices.Sorted(maps.Keys(listed)) {
-		if r.peers[name] == nil {
+		if r.peers.byName[name] == nil {
 			r.addPeer(now, name)
 		}
-		p := r.peers[name]
+		p := r.peers.byName[name]
 		p.listed, p.lastContact = true, now
 	}
 	return r.flush(now)
@@ -94,12 +101,12 @@ func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 
 // IsIncomplete reports whether a peer holds the room whose occupants this node has never seen.
 func (r *Replica) IsIncomplete() bool {
-	return slices.ContainsFunc(r.order, func(name identity.Name) bool { return !r.peers[name].everReceived })
+	return slices.ContainsFunc(r.peers.order, func(name identity.Name) bool { return !r.peers.byName[name].everReceived })
 }
 
 // HasShard reports whether this node has a whole copy of some version of a peer's shard.
 func (r *Replica) HasShard(name identity.Name) bool {
-	p := r.peers[name]
+	p := r.peers.byName[name]
 	return p != nil && p.shard.version != ShardVersion{}
 }
 
@@ -109,20 +116,20 @@ func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
 	if !r.reachable[name] {
 		p.unreachableSince = now
 	}
-	r.peers[name] = p
-	at, _ := slices.BinarySearch(r.order, name)
-	r.order = slices.Insert(r.order, at, name)
+	r.peers.byName[name] = p
+	at, _ := slices.BinarySearch(r.peers.order, name)
+	r.peers.order = slices.Insert(r.peers.order, at, name)
 	if r.digestAt.IsZero() {
 		r.digestAt = now.Add(digestInterval)
 	}
-	r.sendDigest(p)
+	r.sender.sendDigest(p)
 	return p
 }
 
-func (r *Replica) removePeer(name identity.Name) {
-	delete(r.peers, name)
-	if at, ok := slices.BinarySearch(r.order, name); ok {
-		r.order = slices.Delete(r.order, at, at+1)
+func (ps *peerSet) remove(name identity.Name) {
+	delete(ps.byName, name)
+	if at, ok := slices.BinarySearch(ps.order, name); ok {
+		ps.order = slices.Delete(ps.order, at, at+1)
 	}
 }
 
@@ -135,8 +142,8 @@ func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 	for _, name := range names {
 		r.reachable[name] = true
 	}
-	for _, name := range r.order {
-		p := r.peers[name]
+	for _, name := range r.peers.order {
+		p := r.peers.byName[name]
 		switch {
 		case r.reachable[name] && !p.unreachableSince.IsZero():
 			p.unreachableSince, p.lastReceived, p.silent, p.timedOut = time.Time{}, now, false, false
@@ -150,43 +157,43 @@ func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 
 // LinkUp reports that a node is reachable again and may have missed earlier messages.
 func (r *Replica) LinkUp(now time.Time, name identity.Name) []Effect {
-	p := r.peers[name]
+	p := r.peers.byName[name]
 	if r.left || p == nil {
 		return nil
 	}
 	p.sentAt, p.sum = time.Time{}, 0 // it may have restarted with another release
 	if !p.ended {
-		r.sendDigest(p)
+		r.sender.sendDigest(p)
 	}
 	return r.flush(now)
 }
 
 // dropShard drops the copy of a peer's shard. Its occupants vanish, unless another node has them.
-func (r *Replica) dropShard(p *peer) {
+func (v *view) dropShard(p *peer) {
 	touched := p.shard.sorted()
 	for _, m := range p.shard.moving {
 		touched = append(touched, m.Occupant)
 	}
 	p.shard, p.snapshot, p.state = newShard(ShardVersion{}), snapshotParts{}, stateParts{}
-	r.resolveAll(touched, Removal{})
+	v.resolveAll(touched, Removal{})
 }
 
 // advance records the version that the copy of a peer's shard has reached.
-func (r *Replica) advance(p *peer, v ShardVersion) {
+func (ps *peerSet) advance(p *peer, v ShardVersion) {
 	p.shard.version = v
-	previous, ok := r.knownVersions[p.name]
+	previous, ok := ps.knownVersions[p.name]
 	if previous.Incarnation == v.Incarnation && previous.Seq > v.Seq {
 		return // a copy that was dropped had a later version
 	}
-	if !ok && len(r.knownVersions) >= maxPeers {
-		for _, name := range r.knownVersions.names() {
-			if r.peers[name] == nil {
-				delete(r.knownVersions, name)
+	if !ok && len(ps.knownVersions) >= maxPeers {
+		for _, name := range ps.knownVersions.names() {
+			if ps.byName[name] == nil {
+				delete(ps.knownVersions, name)
 				break
 			}
 		}
 	}
-	r.knownVersions[p.name] = v
+	ps.knownVersions[p.name] = v
 }
 
 // newer reports whether version a is after b.
@@ -194,82 +201,92 @@ func newer(a, b ShardVersion) bool {
 	return b.Before(a)
 }
 
-func (r *Replica) broadcast(m Message) {
-	for _, name := range r.order {
-		if !r.peers[name].ended {
-			r.emit(Send{name, m})
+// sender sends the peers the local shard and the room state.
+type sender struct {
+	config *Config
+	store  *store
+	local  *shard
+	peers  *peerSet
+	out    *outbox
+	log    *opLog
+}
+
+func (s *sender) broadcast(m Message) {
+	for _, name := range s.peers.order {
+		if !s.peers.byName[name].ended {
+			s.out.emit(Send{name, m})
 		}
 	}
 }
 
-func (r *Replica) sendDigest(p *peer) {
+func (s *sender) sendDigest(p *peer) {
 	p.needsDigest = false
 	yours := p.shard.version
 	if p.ended {
 		yours = p.endVersion // a node that returns with a slower clock must exceed this version
 	}
-	d := Digest{Mine: r.local.version, Yours: yours, Sum: r.store.context.sum()}
+	d := Digest{Mine: s.local.version, Yours: yours, Sum: s.store.context.sum()}
 	if d.Sum != p.sum {
-		d.Context = r.store.context
+		d.Context = s.store.context
 	}
-	r.emit(Send{p.name, d})
+	s.out.emit(Send{p.name, d})
 }
 
 // reply sends a peer what it lacks, at most once per minReplyInterval.
-func (r *Replica) reply(now time.Time, p *peer) {
+func (s *sender) reply(now time.Time, p *peer) {
 	if !p.needsReply() || now.Sub(p.repliedAt) < minReplyInterval {
 		return
 	}
 	p.repliedAt = now
 	if p.needsState {
-		p.sentContext, p.sentAt = r.store.context, now
+		p.sentContext, p.sentAt = s.store.context, now
 	}
-	if p.needsState && r.IsRestricted() { // the peer removes who may not be there before it shows them anybody
-		r.sendState(p)
+	if p.needsState && s.store.isRestricted() { // the peer removes who may not be there before it shows them anybody
+		s.sendState(p)
 	}
 	if p.needsShard {
-		r.sendShard(p)
-		p.sentVersion, p.sentAt = r.local.version, now
+		s.sendShard(p)
+		p.sentVersion, p.sentAt = s.local.version, now
 	}
 	if p.needsState {
-		r.sendState(p)
+		s.sendState(p)
 	}
 	if p.needsDigest {
-		r.sendDigest(p)
+		s.sendDigest(p)
 	}
 }
 
 // sendShard sends a peer the operations that it lacks, or else a snapshot of the local shard.
-func (r *Replica) sendShard(p *peer) {
+func (s *sender) sendShard(p *peer) {
 	p.needsShard = false
-	if p.acked.Incarnation == r.local.version.Incarnation {
-		if ops, ok := r.log.since(p.acked.Seq); ok {
+	if p.acked.Incarnation == s.local.version.Incarnation {
+		if ops, ok := s.log.since(p.acked.Seq); ok {
 			seq := p.acked.Seq + 1
 			for _, chunk := range chunks(ops, Op.size) {
-				r.emit(Send{p.name, Ops{r.local.version.Incarnation, seq, chunk}})
+				s.out.emit(Send{p.name, Ops{s.local.version.Incarnation, seq, chunk}})
 				seq += uint64(len(chunk))
 			}
 			return
 		}
 	}
-	parts := chunks(r.local.sorted(), Occupant.size)
+	parts := chunks(s.local.sorted(), Occupant.size)
 	if len(parts) == 0 {
 		parts = append(parts, nil)
 	}
 	for i, chunk := range parts {
-		r.emit(Send{p.name, Snapshot{r.local.version, uint16(i), uint16(len(parts)), chunk}})
+		s.out.emit(Send{p.name, Snapshot{s.local.version, uint16(i), uint16(len(parts)), chunk}})
 	}
 }
 
-func (r *Replica) sendState(p *peer) {
+func (s *sender) sendState(p *peer) {
 	p.needsState = false
-	whole := r.store.state()
+	whole := s.store.state()
 	parts := chunks(whole.Registers, Register.size)
 	if len(parts) == 0 {
 		parts = append(parts, nil)
 	}
 	for i, chunk := range parts {
-		r.emit(Send{p.name, State{whole.Context, uint16(i), uint16(len(parts)), chunk, r.isVacant()}})
+		s.out.emit(Send{p.name, State{whole.Context, uint16(i), uint16(len(parts)), chunk, s.config.isVacant()}})
 	}
 }
 
@@ -293,10 +310,10 @@ func (r *Replica) senderPeer(now time.Time, name identity.Name) (*peer, error) {
 	if name == r.config.Self || name == "" {
 		return nil, errors.New("the sender's name is empty or this node's own")
 	}
-	p := r.peers[name]
+	p := r.peers.byName[name]
 	if p == nil {
-		if len(r.order) >= maxPeers {
-			return nil, fmt.Errorf("too many peers: %d nodes hold the room", len(r.order))
+		if len(r.peers.order) >= maxPeers {
+			return nil, fmt.Errorf("too many peers: %d nodes hold the room", len(r.peers.order))
 		}
 		p = r.addPeer(now, name)
 	}

@@ -34,7 +34,7 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 	if err := r.check(now, from, m); err != nil {
 		return nil, fmt.Errorf("message from %s: %w", from, err)
 	}
-	if _, ok := m.(End); ok && r.peers[from] == nil {
+	if _, ok := m.(End); ok && r.peers.byName[from] == nil {
 		return nil, nil
 	}
 	p, err := r.senderPeer(now, from)
@@ -59,13 +59,13 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 		return r.flush(now), fmt.Errorf("message from %s: %w", from, err)
 	}
 	r.settleOpening(now)
-	r.reply(now, p)
+	r.sender.reply(now, p)
 	return r.flush(now), nil
 }
 
 // rejectStale reports whether a peer's message predates its End. A later message means that the peer is back and has
 // lost everything that it was sent before.
-func (r *Replica) rejectStale(p *peer, v ShardVersion) bool {
+func (p *peer) rejectStale(v ShardVersion) bool {
 	if p.ended && !newer(v, p.endVersion) {
 		return true
 	}
@@ -76,7 +76,7 @@ func (r *Replica) rejectStale(p *peer, v ShardVersion) bool {
 }
 
 func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
-	if r.rejectStale(p, d.Mine) {
+	if p.rejectStale(d.Mine) {
 		p.needsDigest = true
 		return
 	}
@@ -84,7 +84,7 @@ func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
 		p.outageStart = time.Time{}
 	}
 	for id := range p.shard.occupants {
-		r.reportStale(p, id)
+		r.view.reportStale(p, id)
 	}
 	if d.Mine.Incarnation != p.announced.Incarnation { // what is in flight was meant for its previous replica
 		p.sentAt = time.Time{}
@@ -114,7 +114,7 @@ func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
 
 func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {
 	last := ShardVersion{m.Incarnation, m.First + uint64(len(m.Ops)) - 1}
-	if r.rejectStale(p, last) || !newer(last, p.shard.version) {
+	if p.rejectStale(last) || !newer(last, p.shard.version) {
 		return
 	}
 	if m.Incarnation != p.shard.version.Incarnation {
@@ -133,17 +133,17 @@ func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {
 		if v.Seq <= p.shard.version.Seq {
 			continue
 		}
-		known := !r.knownVersions[p.name].Before(v)
-		r.advance(p, v)
+		known := !r.peers.knownVersions[p.name].Before(v)
+		r.peers.advance(p, v)
 		switch {
 		case op.Put != nil:
 			r.observeTime(op.Put.Joined)
 			p.shard.put(*op.Put, v)
-			r.resolve(op.Put.Endpoint, Removal{})
+			r.view.resolve(op.Put.Endpoint, Removal{})
 		case op.Remove != nil:
-			r.applyRemoval(now, &p.shard, *op.Remove)
-		case !known && r.canSpeak(p.shard.occupants[op.Say.From].Occupant):
-			r.emit(Groupchat{p.name, *op.Say})
+			r.view.applyRemoval(now, &p.shard, *op.Remove)
+		case !known && r.view.canSpeak(p.shard.occupants[op.Say.From].Occupant):
+			r.out.emit(Groupchat{p.name, *op.Say})
 		}
 	}
 }
@@ -159,11 +159,11 @@ func (r *Replica) resetShard(now time.Time, p *peer, v ShardVersion) {
 		p.shard.moving[id] = pendingMove{c, since, now.Add(gracePeriod)}
 	}
 	p.shard = shard{version: v, occupants: make(map[EndpointID]record), moving: p.shard.moving}
-	r.advance(p, v)
+	r.peers.advance(p, v)
 }
 
 func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
-	if r.rejectStale(p, m.Version) || !newer(m.Version, p.shard.version) {
+	if p.rejectStale(m.Version) || !newer(m.Version, p.shard.version) {
 		return nil
 	}
 	if m.Part == 0 {
@@ -195,7 +195,7 @@ func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
 	} else {
 		touched = p.shard.sorted()
 		p.shard = shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
-		r.advance(p, m.Version)
+		r.peers.advance(p, m.Version)
 	}
 	for _, o := range occupants {
 		r.observeTime(o.Joined)
@@ -207,7 +207,7 @@ func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
 		}
 		touched = append(touched, o)
 	}
-	r.resolveAll(touched, Removal{})
+	r.view.resolveAll(touched, Removal{})
 	return nil
 }
 
@@ -226,8 +226,8 @@ func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
 	p.ended, p.shard = true, shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
 	p.snapshot, p.state = snapshotParts{}, stateParts{}
 	p.needsShard, p.needsState, p.needsDigest, p.sum = false, false, false, 0
-	delete(r.knownVersions, p.name)
-	r.resolveAll(left, Removal{})
+	delete(r.peers.knownVersions, p.name)
+	r.view.resolveAll(left, Removal{})
 }
 
 func (r *Replica) handleState(now time.Time, p *peer, m State) error {
@@ -244,7 +244,7 @@ func (r *Replica) handleState(now time.Time, p *peer, m State) error {
 	for _, register := range m.Registers {
 		s.bytes += register.size()
 	}
-	if len(s.registers) > 2*maxRegisters || s.bytes > 2*maxStateBytes || !r.fits(s.registers) {
+	if len(s.registers) > 2*maxRegisters || s.bytes > 2*maxStateBytes || !r.store.fits(s.registers) {
 		p.state = stateParts{}
 		return errors.New("state: the room state is too large")
 	}
@@ -265,7 +265,7 @@ func (r *Replica) mergeFrom(now time.Time, p *peer, m State) {
 	foreign := r.IsForeign(m.Context)
 	if !r.merge(now, m) {
 		p.needsState = p.needsState || now.Sub(p.sentAt) >= resendDelay
-	} else if last := m.Context.last().Node; foreign && last != r.config.Self && r.peers[last] == nil && len(r.order) < maxPeers {
+	} else if last := m.Context.last().Node; foreign && last != r.config.Self && r.peers.byName[last] == nil && len(r.peers.order) < maxPeers {
 		r.addPeer(now, last) // otherwise this node might take the sequencer's role before it knows the occupants
 	}
 }

@@ -26,18 +26,17 @@ type Replica struct {
 	config Config
 	left   bool
 
-	local         shard
-	log           opLog
-	admissions    map[EndpointID]*admission
-	peers         map[identity.Name]*peer
-	order         []identity.Name // names of the peers, sorted
-	reachable     map[identity.Name]bool
-	knownVersions Vector // latest versions of other nodes' shards, including dropped copies
-	view          map[EndpointID]*viewEntry
-	digestAt      time.Time
-	raisedAt      time.Time
+	local      shard
+	log        opLog
+	admissions map[EndpointID]*admission
+	peers      peerSet
+	reachable  map[identity.Name]bool
+	digestAt   time.Time
+	raisedAt   time.Time
 
-	tombstones map[EndpointID]Tombstone // of view entries that were removed recently
+	view       view
+	sender     sender
+	readmitter readmitter
 
 	store          store
 	term           Term // the last term that this replica began
@@ -45,25 +44,30 @@ type Replica struct {
 	nextKickExpiry time.Time // zero when no kick is waiting to expire
 
 	lastStamp Time
-	out       []Effect
+	out       outbox
 
 	openingUntil time.Time // the end of the openingWindow, if this node has created the room
 }
 
 // NewReplica returns an empty replica that knows nothing of the room yet.
 func NewReplica(c Config) *Replica {
-	return &Replica{
-		config:        c,
-		store:         store{schema: c.Schema},
-		local:         newShard(ShardVersion{Incarnation: c.Incarnation}),
-		admissions:    make(map[EndpointID]*admission),
-		peers:         make(map[identity.Name]*peer),
-		knownVersions: make(Vector),
-		view:          make(map[EndpointID]*viewEntry),
+	r := &Replica{
+		config:     c,
+		store:      store{schema: c.Schema},
+		local:      newShard(ShardVersion{Incarnation: c.Incarnation}),
+		admissions: make(map[EndpointID]*admission),
+		peers:      peerSet{byName: make(map[identity.Name]*peer), knownVersions: make(Vector)},
 	}
+	r.view = view{&r.config, &r.store, &r.local, &r.peers, &r.out, r.admissions, make(map[EndpointID]*viewEntry), nil}
+	r.sender = sender{&r.config, &r.store, &r.local, &r.peers, &r.out, &r.log}
+	r.readmitter = readmitter{&r.config, &r.store, &r.local, &r.peers, &r.out, r.admissions, &r.view}
+	return r
 }
 
-func (r *Replica) emit(e Effect) { r.out = append(r.out, e) }
+// outbox holds the effects of the current call.
+type outbox []Effect
+
+func (o *outbox) emit(e Effect) { *o = append(*o, e) }
 
 // flush ends a call: it re-evaluates the sequencer and returns the queued effects.
 func (r *Replica) flush(now time.Time) []Effect {
@@ -102,8 +106,8 @@ func (r *Replica) Snapshot() State { return r.store.state() }
 
 // Occupants returns the visible occupants in join order.
 func (r *Replica) Occupants() []Member {
-	all := make([]Member, 0, len(r.view))
-	for _, s := range r.view {
+	all := make([]Member, 0, len(r.view.entries))
+	for _, s := range r.view.entries {
 		if s.visible {
 			all = append(all, s.Member)
 		}
@@ -114,7 +118,7 @@ func (r *Replica) Occupants() []Member {
 
 // Occupant returns the occupant with the id, if it is in the room.
 func (r *Replica) Occupant(id EndpointID) (Member, bool) {
-	if s := r.view[id]; s != nil && s.visible {
+	if s := r.view.entries[id]; s != nil && s.visible {
 		return s.Member, true
 	}
 	return Member{}, false
@@ -125,7 +129,7 @@ func (r *Replica) Leave(time.Time) []Effect {
 	if r.left {
 		return nil
 	}
-	r.broadcast(End{r.local.version})
+	r.sender.broadcast(End{r.local.version})
 	r.left = true
 	out := r.out
 	r.out = nil
@@ -137,29 +141,29 @@ func (r *Replica) Tick(now time.Time) []Effect {
 	if r.left {
 		return nil
 	}
-	r.expireMoves(now)
+	r.view.expireMoves(now)
 	r.settleOpening(now)
-	for _, name := range slices.Clone(r.order) {
-		p := r.peers[name]
+	for _, name := range slices.Clone(r.peers.order) {
+		p := r.peers.byName[name]
 		if !p.listed && now.Sub(p.lastContact) >= peerExpiry {
-			r.dropShard(p)
-			r.removePeer(name)
+			r.view.dropShard(p)
+			r.peers.remove(name)
 			continue
 		}
 		p.silent = p.unreachableSince.IsZero() && now.Sub(p.lastReceived) >= silenceTimeout
 		p.timedOut = !p.unreachableSince.IsZero() && now.Sub(p.unreachableSince) >= sequencerTimeout
 		if due := p.shardExpiry(); !due.IsZero() && !now.Before(due) {
-			r.dropShard(p)
+			r.view.dropShard(p)
 		}
-		r.reply(now, p)
+		r.sender.reply(now, p)
 	}
 	if !now.Before(r.digestAt) {
 		r.digestAt = now.Add(digestInterval)
 		r.compactTerms(now)
-		r.sweepTombstones(now)
-		for _, name := range r.order {
-			if p := r.peers[name]; !p.ended && p.unreachableSince.IsZero() {
-				r.sendDigest(p)
+		r.view.sweepTombstones(now)
+		for _, name := range r.peers.order {
+			if p := r.peers.byName[name]; !p.ended && p.unreachableSince.IsZero() {
+				r.sender.sendDigest(p)
 			}
 		}
 	}
@@ -183,7 +187,7 @@ func (r *Replica) Next() time.Time {
 	for _, l := range r.local.moving {
 		at(l.until)
 	}
-	for _, p := range r.peers {
+	for _, p := range r.peers.byName {
 		for _, l := range p.shard.moving {
 			at(l.until)
 		}

@@ -115,7 +115,7 @@ func (r *Replica) Restoring(now time.Time) (Restoration, bool) {
 // nothing if the room is older than [RestoreWindow], if the room already contains the saved state, or if the current
 // meeting takes precedence.
 func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisional bool) []Effect {
-	if r.left || saved.check(now) != nil || !r.fits(saved.Registers) || r.store.context.Covers(saved.Context) {
+	if r.left || saved.check(now) != nil || !r.store.fits(saved.Registers) || r.store.context.Covers(saved.Context) {
 		return nil
 	}
 	want, last := saved.store(r.store.schema), saved.Context.last()
@@ -130,7 +130,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 	case r.IsForeign(saved.Context):
 		theirs := precedenceOf(now, want, false)
 		theirs.restored = next
-		if !restoring && !r.IsRestorable(now) || !theirs.outranks(precedenceOf(now, &r.store, r.isVacant())) {
+		if !restoring && !r.IsRestorable(now) || !theirs.outranks(precedenceOf(now, &r.store, r.config.isVacant())) {
 			return nil
 		}
 		r.observeTime(last.Since)
@@ -150,7 +150,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 		r.adopt(saved.Context, saved.Registers)
 		r.undo(now, void, want, FieldRestored.Set(next))
 	}
-	r.broadcastState()
+	r.sender.broadcastState()
 	return r.flush(now)
 }
 
@@ -169,19 +169,19 @@ func (r *Replica) IsRestorable(now time.Time) bool {
 // restrictions.
 func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) {
 	r.beginTerm(now)
-	writes := append(r.corrections(void, want), FieldSequencer.Set(string(r.config.Self)))
+	writes := append(r.store.corrections(void, want), FieldSequencer.Set(string(r.config.Self)))
 	writes = append(writes, more...)
-	before := r.valuesOf(writes)
-	r.stateChanged(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
+	before := r.store.valuesOf(writes)
+	r.stateChanged(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.store.valuesOf(writes))
 }
 
 // corrections returns the writes that remove the values of void terms and bring back the values of want that they
 // replaced.
-func (r *Replica) corrections(void Context, want *store) (writes []Write) {
-	keys := maps.Clone(r.store.registers)
+func (h *store) corrections(void Context, want *store) (writes []Write) {
+	keys := maps.Clone(h.registers)
 	maps.Copy(keys, want.registers)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		all, rule := r.store.registers[key], r.store.schema.Rule(key)
+		all, rule := h.registers[key], h.schema.Rule(key)
 		rest := slices.DeleteFunc(slices.Clone(all), func(g Register) bool { return void.Has(g.Dot) })
 		value := rule.resolve(rest)
 		switch {
@@ -198,10 +198,10 @@ func (r *Replica) corrections(void Context, want *store) (writes []Write) {
 }
 
 // broadcastState sends every peer the whole room state, because a peer must not see a partial restoration.
-func (r *Replica) broadcastState() {
-	for _, name := range r.order {
-		if p := r.peers[name]; !p.ended {
-			r.sendState(p)
+func (s *sender) broadcastState() {
+	for _, name := range s.peers.order {
+		if p := s.peers.byName[name]; !p.ended {
+			s.sendState(p)
 		}
 	}
 }

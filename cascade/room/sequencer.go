@@ -32,12 +32,12 @@ func (r *Replica) elect() identity.Name {
 		return ""
 	}
 	last := r.store.context.last().Node
-	if last == r.config.Self || r.isAvailable(last) || r.isBrieflyUnreachable(last) {
+	if last == r.config.Self || r.peers.isAvailable(last) || r.peers.isBrieflyUnreachable(last) {
 		return last
 	}
-	first, minWeight := r.config.Self, r.weight(r.config.Self)
-	for _, name := range r.order {
-		if w := r.weight(name); r.isAvailable(name) && (w < minWeight || w == minWeight && name < first) {
+	first, minWeight := r.config.Self, r.config.weight(r.config.Self)
+	for _, name := range r.peers.order {
+		if w := r.config.weight(name); r.peers.isAvailable(name) && (w < minWeight || w == minWeight && name < first) {
 			first, minWeight = name, w
 		}
 	}
@@ -45,21 +45,21 @@ func (r *Replica) elect() identity.Name {
 }
 
 // isAvailable reports whether another node holds the room, is reachable and is not silent.
-func (r *Replica) isAvailable(name identity.Name) bool {
-	p := r.peers[name]
+func (ps *peerSet) isAvailable(name identity.Name) bool {
+	p := ps.byName[name]
 	return p != nil && !p.ended && !p.silent && p.unreachableSince.IsZero()
 }
 
 // isBrieflyUnreachable reports whether a peer has been unreachable for less than sequencerTimeout. Media is rerouted at
 // once, but the election waits, because every new term stays in the context for a long time.
-func (r *Replica) isBrieflyUnreachable(name identity.Name) bool {
-	p := r.peers[name]
+func (ps *peerSet) isBrieflyUnreachable(name identity.Name) bool {
+	p := ps.byName[name]
 	return p != nil && !p.ended && !p.unreachableSince.IsZero() && !p.timedOut
 }
 
 // weight orders the nodes for the election, by rendezvous hashing: FNV-1a over the room and node names, mixed.
-func (r *Replica) weight(name identity.Name) uint64 {
-	return mix(fnv(r.config.Room, "\x00", string(name)))
+func (c *Config) weight(name identity.Name) uint64 {
+	return mix(fnv(c.Room, "\x00", string(name)))
 }
 
 // fnv is FNV-1a with 64 bits.
@@ -83,13 +83,13 @@ func mix(h uint64) uint64 {
 // updateSequencer begins a term if this node has become the sequencer, and reports a change of sequencer.
 func (r *Replica) updateSequencer(now time.Time) {
 	s := r.elect()
-	if s == r.config.Self && r.term != r.store.context.last() && r.hasSynced() {
+	if s == r.config.Self && r.term != r.store.context.last() && r.peers.hasSynced() {
 		r.beginTerm(now)
 		r.write([]Write{FieldSequencer.Set(string(s))})
 	}
 	if s != r.sequencer {
 		r.sequencer = s
-		r.emit(SequencerChanged{s})
+		r.out.emit(SequencerChanged{s})
 		r.expireKicks(now)
 	}
 }
@@ -97,7 +97,7 @@ func (r *Replica) updateSequencer(now time.Time) {
 // TakeOver makes this node the sequencer although the present one is alive. Nodes of every release follow the highest
 // term, so the other steps down. It does nothing before the room state is known.
 func (r *Replica) TakeOver(now time.Time) []Effect {
-	if r.left || len(r.store.context) == 0 || r.isSequencer() || !r.hasSynced() {
+	if r.left || len(r.store.context) == 0 || r.isSequencer() || !r.peers.hasSynced() {
 		return nil
 	}
 	r.beginTerm(now)
@@ -107,11 +107,11 @@ func (r *Replica) TakeOver(now time.Time) []Effect {
 
 // hasSynced reports whether a message has arrived from an available peer, or there is no such peer. A node that has
 // just opened the room may not know the last term yet.
-func (r *Replica) hasSynced() bool {
+func (ps *peerSet) hasSynced() bool {
 	alone := true
-	for _, name := range r.order {
-		if r.isAvailable(name) {
-			if r.peers[name].everReceived {
+	for _, name := range ps.order {
+		if ps.isAvailable(name) {
+			if ps.byName[name].everReceived {
 				return true
 			}
 			alone = false
@@ -149,7 +149,7 @@ func (r *Replica) Create(now time.Time, meeting string) []Effect {
 	r.beginTerm(now)
 	r.openingUntil = now.Add(openingWindow)
 	r.write([]Write{FieldIdle.Set(true), FieldMeeting.Set(meeting), FieldSequencer.Set(string(r.config.Self))})
-	r.resolveEveryone()
+	r.view.resolveEveryone()
 	return r.flush(now)
 }
 
@@ -160,7 +160,7 @@ func (r *Replica) Adopt(now time.Time, states []State) []Effect {
 		return nil
 	}
 	for _, s := range states {
-		if s.check(now) == nil && r.fits(s.Registers) {
+		if s.check(now) == nil && r.store.fits(s.Registers) {
 			r.merge(now, s)
 		}
 	}
@@ -212,12 +212,12 @@ func (r *Replica) write(writes []Write) {
 	c := Commit{
 		Dot:    Dot{r.term, r.store.context[r.term] + 1},
 		Seen:   r.store.context,
-		Shards: r.admissionVector(writes),
+		Shards: r.readmitter.admissionVector(writes),
 		Writes: writes,
 	}
-	before := r.valuesOf(writes)
-	r.stateChanged(r.store.commit(c), before, r.valuesOf(writes))
-	r.broadcast(c)
+	before := r.store.valuesOf(writes)
+	r.stateChanged(r.store.commit(c), before, r.store.valuesOf(writes))
+	r.sender.broadcast(c)
 }
 
 // handleCommit applies a commit from the sequencer of a term.
@@ -238,10 +238,10 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 		}
 	}
 	r.observeTime(m.Dot.Term.Since)
-	before := r.valuesOf(m.Writes)
-	r.stateChanged(r.store.commit(m), before, r.valuesOf(m.Writes))
+	before := r.store.valuesOf(m.Writes)
+	r.stateChanged(r.store.commit(m), before, r.store.valuesOf(m.Writes))
 	if len(m.Seen) == 0 {
-		r.resolveEveryone()
+		r.view.resolveEveryone()
 	}
 	if slices.ContainsFunc(m.Writes, func(w Write) bool { return r.store.schema.Rule(w.Key).Confirmed }) {
 		p.needsDigest = true
@@ -255,8 +255,8 @@ func (r *Replica) Context() Context { return r.store.context }
 // Confirmed reports whether a peer's digest has shown that it has the commits of c. If none has, possible reports
 // whether there is a peer that still could.
 func (r *Replica) Confirmed(c Context) (confirmed, possible bool) {
-	for name, p := range r.peers {
-		if r.isAvailable(name) {
+	for name, p := range r.peers.byName {
+		if r.peers.isAvailable(name) {
 			confirmed, possible = confirmed || p.context.Covers(c), true
 		}
 	}
@@ -264,10 +264,10 @@ func (r *Replica) Confirmed(c Context) (confirmed, possible bool) {
 }
 
 // fits reports whether the room state stays within its bounds when the registers are merged.
-func (r *Replica) fits(registers []Register) bool {
-	count, bytes := r.store.count, r.store.bytes
+func (h *store) fits(registers []Register) bool {
+	count, bytes := h.count, h.bytes
 	for _, g := range registers {
-		if !r.store.context.Has(g.Dot) {
+		if !h.context.Has(g.Dot) {
 			count, bytes = count+1, bytes+g.size()
 		}
 	}
@@ -284,14 +284,14 @@ func (r *Replica) adopt(context Context, registers []Register) {
 	r.stateChanged(added, before, r.store.values())
 	// This is the first state, or one in which a node of an older release has merged two meetings.
 	if slices.ContainsFunc(added, func(g Register) bool { return g.Key == FieldMeeting.Key }) {
-		r.resolveEveryone()
+		r.view.resolveEveryone()
 	}
 }
 
-func (r *Replica) valuesOf(writes []Write) map[string]string {
+func (h *store) valuesOf(writes []Write) map[string]string {
 	values := make(map[string]string, len(writes))
 	for _, w := range writes {
-		if v := r.store.value(w.Key); v != "" {
+		if v := h.value(w.Key); v != "" {
 			values[w.Key] = v
 		}
 	}
@@ -313,11 +313,11 @@ func (r *Replica) stateChanged(added []Register, before, after map[string]string
 		}
 	}
 	if len(changed) > 0 {
-		r.emit(StateChanged{slices.Sorted(maps.Keys(changed))})
+		r.out.emit(StateChanged{slices.Sorted(maps.Keys(changed))})
 	}
 	for _, g := range added {
 		changed[g.Key] = true
 	}
 	r.applyKicks(slices.Sorted(maps.Keys(changed)))
-	r.readmit(added)
+	r.readmitter.readmit(added)
 }

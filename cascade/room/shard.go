@@ -139,7 +139,7 @@ func (r *Replica) MessagesBetween(since, until ShardVersion) []Utterance {
 // ShardVersions returns the version of every shard as this node has it, including the local shard.
 func (r *Replica) ShardVersions() Vector {
 	v := Vector{r.config.Self: r.local.version}
-	for name, p := range r.peers {
+	for name, p := range r.peers.byName {
 		if p.shard.version != (ShardVersion{}) {
 			v[name] = p.shard.version
 		}
@@ -184,7 +184,7 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	var readmits []Effect
 	switch {
 	case moved:
-		o.Admitted, readmits = r.checkMovedOccupant(o)
+		o.Admitted, readmits = r.readmitter.checkMovedOccupant(o)
 		s.readmitPending = len(readmits) > 0
 	case o.Admitted != nil:
 		s.readmitPending = false
@@ -197,9 +197,9 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	if r.local.bytes-old.size()+o.size() > maxShardBytes {
 		o.Presence, o.Sources = nil, nil
 	}
-	r.appendOp(Op{Put: &o})
+	r.sender.appendOp(Op{Put: &o})
 	r.local.put(o, r.local.version)
-	r.resolve(o.Endpoint, Removal{})
+	r.view.resolve(o.Endpoint, Removal{})
 	r.out = append(r.out, readmits...)
 	return r.flush(now)
 }
@@ -211,50 +211,50 @@ func (r *Replica) Remove(now time.Time, removal Removal) []Effect {
 		return nil
 	}
 	removal = removal.trimmed()
-	r.appendOp(Op{Remove: &removal})
+	r.sender.appendOp(Op{Remove: &removal})
 	delete(r.admissions, removal.Endpoint)
-	r.applyRemoval(now, &r.local, removal)
+	r.view.applyRemoval(now, &r.local, removal)
 	return r.flush(now)
 }
 
 // Say broadcasts a local occupant's groupchat message. It drops the message of an occupant who is not visible.
 func (r *Replica) Say(now time.Time, u Utterance) []Effect {
-	if r.left || u.check() != nil || !r.canSpeak(r.local.occupants[u.From].Occupant) {
+	if r.left || u.check() != nil || !r.view.canSpeak(r.local.occupants[u.From].Occupant) {
 		return nil
 	}
-	r.appendOp(Op{Say: &u})
-	r.emit(Groupchat{r.config.Self, u})
+	r.sender.appendOp(Op{Say: &u})
+	r.out.emit(Groupchat{r.config.Self, u})
 	return r.flush(now)
 }
 
 // appendOp logs an operation on the local shard and sends it to the peers.
-func (r *Replica) appendOp(op Op) {
-	r.local.version.Seq++
-	r.log.append(r.local.version.Seq, op)
-	r.broadcast(Ops{r.local.version.Incarnation, r.local.version.Seq, []Op{op}})
+func (s *sender) appendOp(op Op) {
+	s.local.version.Seq++
+	s.log.append(s.local.version.Seq, op)
+	s.broadcast(Ops{s.local.version.Incarnation, s.local.version.Seq, []Op{op}})
 }
 
 // applyRemoval removes an occupant from a shard.
-func (r *Replica) applyRemoval(now time.Time, s *shard, removal Removal) {
+func (v *view) applyRemoval(now time.Time, s *shard, removal Removal) {
 	c, had := s.remove(removal.Endpoint)
 	if had && removal.Cause == Moved {
 		s.moving[removal.Endpoint] = pendingMove{c, now, now.Add(gracePeriod)}
 	}
-	r.resolve(removal.Endpoint, removal)
+	v.resolve(removal.Endpoint, removal)
 }
 
 // shards returns the local shard and the copies of the peers' shards.
-func (r *Replica) shards() []*shard {
-	all := []*shard{&r.local}
-	for _, name := range r.order {
-		all = append(all, &r.peers[name].shard)
+func (v *view) shards() []*shard {
+	all := []*shard{v.local}
+	for _, name := range v.peers.order {
+		all = append(all, &v.peers.byName[name].shard)
 	}
 	return all
 }
 
 // expireMoves ends the occupancies of moving occupants who did not appear at another node in time.
-func (r *Replica) expireMoves(now time.Time) {
-	for _, s := range r.shards() {
+func (v *view) expireMoves(now time.Time) {
+	for _, s := range v.shards() {
 		var expired []Occupant
 		for _, m := range s.moving {
 			if !m.until.After(now) {
@@ -264,7 +264,7 @@ func (r *Replica) expireMoves(now time.Time) {
 		slices.SortFunc(expired, byJoining)
 		for _, o := range expired {
 			delete(s.moving, o.Endpoint)
-			r.resolve(o.Endpoint, Removal{})
+			v.resolve(o.Endpoint, Removal{})
 		}
 	}
 }
@@ -284,10 +284,10 @@ func (r *Replica) raiseIncarnation(now time.Time, above ShardVersion) {
 		c.since = append(c.since[max(0, len(c.since)-8):len(c.since):len(c.since)], r.local.version)
 		r.local.occupants[o.Endpoint] = c
 	}
-	for _, name := range r.order {
-		if p := r.peers[name]; !p.ended {
+	for _, name := range r.peers.order {
+		if p := r.peers.byName[name]; !p.ended {
 			p.acked = ShardVersion{}
-			r.sendShard(p)
+			r.sender.sendShard(p)
 		}
 	}
 }

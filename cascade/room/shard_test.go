@@ -144,12 +144,12 @@ func TestRaisedIncarnationKeepsOccupants(t *testing.T) {
 	b.apply(alpha, effects)
 	b.settle()
 	b.want(bravo, b.take()[bravo])
-	if v := b.rooms[bravo].peers[alpha].shard.version; v != b.rooms[alpha].Version() || v.Incarnation == uint64(At(epoch)) {
+	if v := b.rooms[bravo].peers.byName[alpha].shard.version; v != b.rooms[alpha].Version() || v.Incarnation == uint64(At(epoch)) {
 		t.Errorf("version %v", v)
 	}
 	// The occupant counts as present in both incarnations.
 	for _, v := range []ShardVersion{{uint64(At(epoch)), 1}, b.rooms[alpha].Version()} {
-		for name, c := range map[identity.Name]record{alpha: b.rooms[alpha].local.occupants["00000001"], bravo: b.rooms[bravo].peers[alpha].shard.occupants["00000001"]} {
+		for name, c := range map[identity.Name]record{alpha: b.rooms[alpha].local.occupants["00000001"], bravo: b.rooms[bravo].peers.byName[alpha].shard.occupants["00000001"]} {
 			if !c.presentAt(v) {
 				t.Errorf("%s: not covered by %v: %v", name, v, c.since)
 			}
@@ -181,7 +181,7 @@ func TestDuplicateOpsAreIgnored(t *testing.T) {
 	receive(1, put("a"), say("1"), put("b"))
 	receive(1, put("a"), say("1"), put("b"), say("2"))
 	b.want(bravo, b.take()[bravo], "appeared alphaaaaaa 00000001", "heard 00000001 1", "changed alphaaaaaa 00000001", "heard 00000001 2")
-	r.dropShard(r.peers[alpha])
+	r.view.dropShard(r.peers.byName[alpha])
 	r.out = nil
 	receive(1, put("a"), say("1"), put("b"), say("2"), say("3"))
 	b.want(bravo, b.take()[bravo], "appeared alphaaaaaa 00000001", "changed alphaaaaaa 00000001", "heard 00000001 3")

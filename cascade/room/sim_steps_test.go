@@ -209,7 +209,7 @@ func (n *node) write(what func(*node) []Write, must bool) {
 	n.do(func() []Effect {
 		effects, err := n.room.Write(n.clock(), writes)
 		wrote = err == nil
-		if !wrote && must && n.room.hasSynced() {
+		if !wrote && must && n.room.peers.hasSynced() {
 			n.world.fail("%s: is the sequencer and may not write: %v", n.name, err)
 		}
 		return effects

@@ -121,7 +121,7 @@ func (w *world) checkAdmission(n *node) {
 		}
 	}
 	for _, m := range n.room.Occupants() {
-		if kick, ok := n.room.kickOf(m.Occupant); ok {
+		if kick, ok := n.room.store.kickOf(m.Occupant); ok {
 			w.fail("%s: %s was kicked by %s and is there", n.name, m.Endpoint, kick.Actor)
 		}
 	}
@@ -144,16 +144,16 @@ func (w *world) checkNoLeaks() {
 			continue
 		}
 		r := n.room
-		if len(r.view)+len(r.admissions)+len(r.local.occupants)+len(r.local.moving)+r.local.bytes > 0 {
-			w.fail("%s: %d view entries, %d admissions, %d occupants, %d moving, %d bytes leaked", n.name, len(r.view), len(r.admissions), len(r.local.occupants), len(r.local.moving), r.local.bytes)
+		if len(r.view.entries)+len(r.admissions)+len(r.local.occupants)+len(r.local.moving)+r.local.bytes > 0 {
+			w.fail("%s: %d view entries, %d admissions, %d occupants, %d moving, %d bytes leaked", n.name, len(r.view.entries), len(r.admissions), len(r.local.occupants), len(r.local.moving), r.local.bytes)
 		}
-		for _, p := range r.peers {
+		for _, p := range r.peers.byName {
 			if len(p.shard.occupants)+len(p.shard.moving)+p.shard.bytes+len(p.snapshot.occupants)+len(p.state.registers) > 0 || p.needsReply() {
 				w.fail("%s: of %s %d occupants, %d moving, %d bytes leaked", n.name, p.name, len(p.shard.occupants), len(p.shard.moving), p.shard.bytes)
 			}
 		}
-		if len(r.peers) > len(w.nodes)+1 || len(r.knownVersions) > len(w.nodes)+1 {
-			w.fail("%s: %d peers, %d known", n.name, len(r.peers), len(r.knownVersions))
+		if len(r.peers.byName) > len(w.nodes)+1 || len(r.peers.knownVersions) > len(w.nodes)+1 {
+			w.fail("%s: %d peers, %d known", n.name, len(r.peers.byName), len(r.peers.knownVersions))
 		}
 	}
 }

@@ -86,7 +86,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 				return fmt.Errorf("ops: %w", err)
 			}
 		}
-		return r.checkShardCapacity(from, m.Ops)
+		return r.peers.checkShardCapacity(from, m.Ops)
 	case Snapshot:
 		return m.check(now)
 	case Commit:
@@ -109,8 +109,8 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 }
 
 // checkShardCapacity returns an error if the operations would let a shard exceed its limits.
-func (r *Replica) checkShardCapacity(from identity.Name, ops []Op) error {
-	p := r.peers[from]
+func (ps *peerSet) checkShardCapacity(from identity.Name, ops []Op) error {
+	p := ps.byName[from]
 	if p == nil {
 		return nil
 	}

@@ -127,13 +127,13 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 	} {
 		b := newHarness(t, alpha, bravo)
 		r := b.rooms[alpha]
-		before := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knownVersions)
+		before := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.peers.knownVersions)
 		if effects, err := r.Receive(now, bravo, m); err == nil || len(effects) > 0 {
 			t.Errorf("%s: %v, %v", name, effects, err)
 		} else if len(err.Error()) > 300 {
 			t.Errorf("%s: the error has %d bytes", name, len(err.Error()))
 		}
-		if after := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knownVersions); after != before {
+		if after := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.peers.knownVersions); after != before {
 			t.Errorf("%s changes something: %s", name, cmp.Diff(before, after))
 		}
 	}
@@ -283,8 +283,8 @@ func TestArbitraryPeerMessages(t *testing.T) {
 			if n := len(r.Occupants()); n != len(shown) {
 				t.Fatalf("%d occupants, the effects say %d", n, len(shown))
 			}
-			if len(r.peers) > 2 || len(r.order) != len(r.peers) || !slices.IsSorted(r.order) {
-				t.Fatalf("peers %v", r.order)
+			if len(r.peers.byName) > 2 || len(r.peers.order) != len(r.peers.byName) || !slices.IsSorted(r.peers.order) {
+				t.Fatalf("peers %v", r.peers.order)
 			}
 		}
 	})

@@ -8,6 +8,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
+// view merges the shards: it decides which record of each endpoint is visible.
+type view struct {
+	config     *Config
+	store      *store
+	local      *shard
+	peers      *peerSet
+	out        *outbox
+	admissions map[EndpointID]*admission
+	entries    map[EndpointID]*viewEntry
+	tombstones map[EndpointID]Tombstone // of entries that were removed recently
+}
+
 // viewEntry is the merged view of one endpoint. It exists as long as some shard has a record of the endpoint.
 type viewEntry struct {
 	Member  // valid while visible
@@ -21,7 +33,7 @@ type viewEntry struct {
 func (s *viewEntry) isStale(o Occupant) bool { return o.Epoch < s.epoch && o.Joined <= s.joined }
 
 // precedes reports whether a takes precedence over b, of two records of one endpoint.
-func (r *Replica) precedes(a, b Member) bool {
+func (v *view) precedes(a, b Member) bool {
 	switch {
 	case a.Epoch != b.Epoch:
 		return a.Epoch > b.Epoch
@@ -33,20 +45,22 @@ func (r *Replica) precedes(a, b Member) bool {
 
 // resolve recomputes which record of an endpoint is visible and emits the changes. trigger is the removal that caused
 // the call, if any.
-func (r *Replica) resolve(id EndpointID, trigger Removal) {
+func (v *view) resolve(id EndpointID, trigger Removal) {
 	var records []Member
-	if c, ok := r.local.record(id); ok {
-		records = append(records, Member{r.config.Self, c.Occupant})
+	if c, ok := v.local.record(id); ok {
+		records = append(records, Member{v.config.Self, c.Occupant})
 	}
-	for _, name := range r.order {
-		if c, ok := r.peers[name].shard.record(id); ok {
+	for _, name := range v.peers.order {
+		if c, ok := v.peers.byName[name].shard.record(id); ok {
 			records = append(records, Member{name, c.Occupant})
 		}
 	}
-	_, served := r.local.occupants[id]
+	_, served := v.local.occupants[id]
 	known := len(records)
-	records = slices.DeleteFunc(records, func(m Member) bool { return r.IsForeign(m.Admitted) && (m.Node != r.config.Self || !served) })
-	s := r.view[id]
+	records = slices.DeleteFunc(records, func(m Member) bool {
+		return v.store.context.isForeign(m.Admitted) && (m.Node != v.config.Self || !served)
+	})
+	s := v.entries[id]
 	if s == nil && len(records) == 0 && trigger.Cause == 0 {
 		return
 	}
@@ -55,11 +69,11 @@ func (r *Replica) resolve(id EndpointID, trigger Removal) {
 	}
 	if s == nil {
 		s = &viewEntry{}
-		if t := r.tombstones[id]; len(records) == 0 || records[0].Joined <= t.Joined { // otherwise it has rejoined
+		if t := v.tombstones[id]; len(records) == 0 || records[0].Joined <= t.Joined { // otherwise it has rejoined
 			s.epoch, s.joined = t.Epoch, t.Joined
 		}
-		delete(r.tombstones, id)
-		r.view[id] = s
+		delete(v.tombstones, id)
+		v.entries[id] = s
 	}
 	for _, m := range records {
 		if m.Epoch > s.epoch {
@@ -68,41 +82,41 @@ func (r *Replica) resolve(id EndpointID, trigger Removal) {
 	}
 	var best *Member
 	for i, m := range records {
-		if _, kicked := r.kickOf(m.Occupant); kicked || s.isStale(m.Occupant) {
+		if _, kicked := v.store.kickOf(m.Occupant); kicked || s.isStale(m.Occupant) {
 			continue
 		}
-		if best == nil || r.precedes(m, *best) {
+		if best == nil || v.precedes(m, *best) {
 			best = &records[i]
 		}
 	}
-	r.setVisible(s, best, trigger)
+	v.setVisible(s, best, trigger)
 	for _, m := range records {
-		if p := r.peers[m.Node]; p != nil {
-			r.reportStale(p, id)
+		if p := v.peers.byName[m.Node]; p != nil {
+			v.reportStale(p, id)
 		}
 	}
 	if len(records) == 0 {
-		delete(r.view, id)
-		r.AddTombstone(Tombstone{Endpoint: id, Epoch: s.epoch, Joined: s.joined})
+		delete(v.entries, id)
+		v.addTombstone(Tombstone{Endpoint: id, Epoch: s.epoch, Joined: s.joined})
 	}
-	r.evict(id, best)
+	v.evict(id, best)
 }
 
 // setVisible makes best the visible record of an entry, or hides the entry if best is nil.
-func (r *Replica) setVisible(s *viewEntry, best *Member, trigger Removal) {
+func (v *view) setVisible(s *viewEntry, best *Member, trigger Removal) {
 	old := s.Member
 	stays := s.visible && best != nil &&
 		(best.Epoch > old.Epoch || best.Node == old.Node && best.Epoch == old.Epoch && best.Joined == old.Joined)
 	if s.visible && !stays {
 		removal := Removal{Endpoint: old.Endpoint, Cause: Gone}
-		if kick, ok := r.kickOf(old.Occupant); ok {
+		if kick, ok := v.store.kickOf(old.Occupant); ok {
 			removal = kick
 		} else if trigger.Cause != 0 && trigger.Cause != Moved {
 			removal = trigger
 		} else if best != nil {
 			removal = Removal{Endpoint: old.Endpoint, Cause: Failed, Reason: reasonConflict}
 		}
-		r.emit(Vanished{old.Node, removal})
+		v.out.emit(Vanished{old.Node, removal})
 	}
 	s.visible = best != nil
 	if !s.visible {
@@ -110,9 +124,9 @@ func (r *Replica) setVisible(s *viewEntry, best *Member, trigger Removal) {
 	}
 	s.Member = *best
 	if !stays {
-		r.emit(Appeared(*best))
+		v.out.emit(Appeared(*best))
 	} else if !best.Occupant.visiblyEqual(old.Occupant) {
-		r.emit(Changed(*best))
+		v.out.emit(Changed(*best))
 	}
 }
 
@@ -120,13 +134,13 @@ func (r *Replica) setVisible(s *viewEntry, best *Member, trigger Removal) {
 const reasonConflict = "conflict"
 
 // evict emits [Evict] once when a local occupant's record is no longer the visible one.
-func (r *Replica) evict(id EndpointID, best *Member) {
-	o, ok := r.local.occupants[id]
+func (v *view) evict(id EndpointID, best *Member) {
+	o, ok := v.local.occupants[id]
 	if !ok {
 		return
 	}
-	s := r.admissions[id]
-	if best != nil && best.Node == r.config.Self {
+	s := v.admissions[id]
+	if best != nil && best.Node == v.config.Self {
 		s.evicted = false
 		return
 	}
@@ -135,14 +149,14 @@ func (r *Replica) evict(id EndpointID, best *Member) {
 	}
 	s.evicted = true
 	removal := Removal{Endpoint: id, Cause: Moved}
-	if kick, ok := r.kickOf(o.Occupant); ok {
+	if kick, ok := v.store.kickOf(o.Occupant); ok {
 		removal = kick
 	} else if best == nil {
 		removal.Cause = Gone
 	} else if best.Epoch == o.Epoch {
 		removal = Removal{Endpoint: id, Cause: Failed, Reason: reasonConflict}
 	}
-	r.emit(Evict{removal})
+	v.out.emit(Evict{removal})
 }
 
 // Orphans returns the occupants who are visible although no node serves them, each with the time since when that is so.
@@ -151,7 +165,7 @@ func (r *Replica) Orphans() map[EndpointID]time.Time {
 	var orphans map[EndpointID]time.Time
 	add := func(node identity.Name, s *shard) {
 		for id, m := range s.moving {
-			if entry := r.view[id]; entry != nil && entry.visible && entry.Node == node {
+			if entry := r.view.entries[id]; entry != nil && entry.visible && entry.Node == node {
 				if orphans == nil {
 					orphans = make(map[EndpointID]time.Time)
 				}
@@ -160,15 +174,15 @@ func (r *Replica) Orphans() map[EndpointID]time.Time {
 		}
 	}
 	add(r.config.Self, &r.local)
-	for name, p := range r.peers {
+	for name, p := range r.peers.byName {
 		add(name, &p.shard)
 	}
 	return orphans
 }
 
 // canSpeak reports whether an occupant's messages are delivered: it is the visible occupancy of its endpoint id.
-func (r *Replica) canSpeak(o Occupant) bool {
-	s := r.view[o.Endpoint]
+func (v *view) canSpeak(o Occupant) bool {
+	s := v.entries[o.Endpoint]
 	return s != nil && s.visible && o.Joined == s.Joined
 }
 
@@ -182,13 +196,13 @@ func (o Occupant) visiblyEqual(p Occupant) bool {
 }
 
 // resolveAll resolves several endpoints in join order.
-func (r *Replica) resolveAll(touched []Occupant, trigger Removal) {
+func (v *view) resolveAll(touched []Occupant, trigger Removal) {
 	slices.SortFunc(touched, byJoining)
 	for i, o := range touched {
 		if i > 0 && touched[i-1].Endpoint == o.Endpoint {
 			continue
 		}
 		trigger.Endpoint = o.Endpoint
-		r.resolve(o.Endpoint, trigger)
+		v.resolve(o.Endpoint, trigger)
 	}
 }

@@ -191,11 +191,11 @@ func TestPeerLeavesRoom(t *testing.T) {
 	b.settle()
 	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 4", "state [sequencer]", "sequencer bravoaaaaa")
 	for _, m := range late {
-		if _, err := b.rooms[bravo].Receive(b.now, alpha, m); err != nil || len(b.rooms[bravo].Occupants()) > 0 || !b.rooms[bravo].peers[alpha].ended {
+		if _, err := b.rooms[bravo].Receive(b.now, alpha, m); err != nil || len(b.rooms[bravo].Occupants()) > 0 || !b.rooms[bravo].peers.byName[alpha].ended {
 			t.Errorf("a message from before the End brings the node back: %T, %v", m, err)
 		}
 	}
-	if v := b.rooms[bravo].knownVersions; len(v) > 0 {
+	if v := b.rooms[bravo].peers.knownVersions; len(v) > 0 {
 		t.Errorf("remembers %v", v)
 	}
 
@@ -232,7 +232,7 @@ func TestUnlistedPeerExpires(t *testing.T) {
 	b.want(bravo, b.take()[bravo])
 	delete(b.rooms, alpha)
 	b.sleep(peerExpiry + 10*time.Second)
-	if n := len(b.rooms[bravo].peers); n > 0 {
+	if n := len(b.rooms[bravo].peers.byName); n > 0 {
 		t.Errorf("%d peers after silence", n)
 	}
 }
@@ -249,7 +249,7 @@ func TestReachableAgainResetsSilenceTimeout(t *testing.T) {
 	r.Tick(b.now)
 	r.SetReachable(b.now, []identity.Name{alpha})
 	r.Tick(b.now)
-	if !r.isAvailable(alpha) {
+	if !r.peers.isAvailable(alpha) {
 		t.Error("counts as silent for the time when it was unreachable")
 	}
 }
