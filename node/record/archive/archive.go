@@ -100,10 +100,11 @@ type Archive struct {
 
 	surveys, lookups, finishes, uploads, joins, timelines semaphore
 
+	locator locator
+	sweeps  sweeps
+
 	mu        sync.Mutex
 	jobs      map[string]*job
-	found     map[query]*finding
-	swept     map[identity.Name]sweep
 	downloads map[string]int // by ID, and for "" of all
 	totals    Stats
 
@@ -115,11 +116,12 @@ func Open(cfg Config) (*Archive, error) {
 	a := &Archive{
 		cfg: cfg, self: string(cfg.Self), links: cfg.Keyring.Keys("recording link"), opened: time.Now(), limitsDue: make(chan struct{}, 1),
 		endpoint: transfer.Endpoint{Self: string(cfg.Self), Keys: cfg.Keyring.Keys("recording transfer"), Dial: cfg.Network.DialContext},
-		jobs:     make(map[string]*job), found: make(map[query]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
+		jobs:     make(map[string]*job), sweeps: sweeps{last: make(map[identity.Name]sweep)}, downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
 		timelines: make(semaphore, 2), revocationDue: make(chan struct{}, 1), hasSpool: make(chan struct{}),
 	}
+	a.locator = locator{find: a.findFor, found: make(map[query]*finding)}
 	a.state.Store(new(state))
 	if err := a.Set(cfg.Settings); err != nil {
 		return nil, err
@@ -253,7 +255,7 @@ func (a *Archive) Create(id, room string) (*Part, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.forget(id)
+	a.locator.forget(id)
 	return &Part{archive: a, id: id, writer: writer}, nil
 }
 

@@ -46,7 +46,7 @@ func (a *Archive) delete(ctx context.Context, id string, s survey) (Deletion, er
 	}
 	// Once begun, it is not left half done because the operator has hung up.
 	done := a.askAll(context.WithoutCancel(ctx), a.cfg.Cluster.Members(), task{Op: opDelete, ID: id}, nil)
-	a.resweep(done.silent(a.cfg.Self))
+	a.sweeps.repeat(done.silent(a.cfg.Self))
 	if found && !s.deleted[id] {
 		a.mu.Lock()
 		a.totals.Deleted++
@@ -65,7 +65,7 @@ func (a *Archive) delete(ctx context.Context, id string, s survey) (Deletion, er
 
 // purge deletes what this node has of a recording, except a part that is being written.
 func (a *Archive) purge(ctx context.Context, id string) error {
-	defer a.forget(id)
+	defer a.locator.forget(id)
 	if a.store() == nil {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (a *Archive) completeDeletion(id string, s survey) error {
 			holders = append(holders, identity.Name(c.Holder))
 		}
 	}
-	a.resweep(a.askAll(a.alive, a.membersNamed(holders...), task{Op: opDelete, ID: id}, nil).silent(a.cfg.Self))
+	a.sweeps.repeat(a.askAll(a.alive, a.membersNamed(holders...), task{Op: opDelete, ID: id}, nil).silent(a.cfg.Self))
 	ctx, cancel := context.WithTimeout(a.alive, patientTimeout)
 	defer cancel()
 	if err := a.purge(ctx, id); err != nil {

@@ -170,7 +170,7 @@ func (a *Archive) round(j *job, leaving bool) (outcome, error) {
 	if err != nil {
 		return waiting, err
 	}
-	a.resweep(s.silent(a.cfg.Self))
+	a.sweeps.repeat(s.silent(a.cfg.Self))
 	if s.deleted[j.id] {
 		return settled, a.completeDeletion(j.id, s)
 	}
@@ -206,7 +206,7 @@ func (a *Archive) follow(j *job, s survey, leaving bool) (outcome, error) {
 		next = again
 	}
 	if next == again {
-		a.forget(j.id)
+		a.locator.forget(j.id)
 		return again, nil
 	}
 	woken := a.askAll(a.alive, a.membersNamed(others...), task{Op: opSettle, ID: j.id}, nil)

@@ -3,6 +3,7 @@ package archive
 import (
 	"context"
 	"maps"
+	"sync"
 	"time"
 )
 
@@ -19,24 +20,31 @@ type finding struct {
 	done   chan struct{}
 	survey survey
 	err    error
-	until  time.Time // guarded by Archive.mu; zero while the survey runs
+	until  time.Time // guarded by locator.mu; zero while the survey runs
 }
 
 func (f *finding) expired(now time.Time) bool { return !f.until.IsZero() && !now.Before(f.until) }
 
+// locator shares the surveys of clients' requests.
+type locator struct {
+	find  func(context.Context, query) (survey, error)
+	mu    sync.Mutex
+	found map[query]*finding
+}
+
 // locate is find for clients. The caller must not change the result.
-func (a *Archive) locate(ctx context.Context, q query) (survey, error) {
+func (l *locator) locate(ctx context.Context, q query) (survey, error) {
 	now := time.Now()
-	a.mu.Lock()
-	f := a.found[q]
+	l.mu.Lock()
+	f := l.found[q]
 	if f == nil || f.expired(now) {
-		maps.DeleteFunc(a.found, func(_ query, f *finding) bool { return f.expired(now) || len(a.found) >= maxFindings })
+		maps.DeleteFunc(l.found, func(_ query, f *finding) bool { return f.expired(now) || len(l.found) >= maxFindings })
 		f = &finding{done: make(chan struct{})}
-		a.found[q] = f
-		a.mu.Unlock()
-		a.complete(f, q)
+		l.found[q] = f
+		l.mu.Unlock()
+		l.complete(f, q)
 	} else {
-		a.mu.Unlock()
+		l.mu.Unlock()
 	}
 	select {
 	case <-f.done:
@@ -47,23 +55,23 @@ func (a *Archive) locate(ctx context.Context, q query) (survey, error) {
 }
 
 // complete does not end with the request that began the survey, because others wait for it.
-func (a *Archive) complete(f *finding, q query) {
+func (l *locator) complete(f *finding, q query) {
 	defer close(f.done)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*patientTimeout)
 	defer cancel()
-	f.survey, f.err = a.findFor(ctx, q)
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	f.survey, f.err = l.find(ctx, q)
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	f.until = time.Now()
 	if playable(f.survey) || f.survey.revoked {
 		f.until = f.until.Add(findingLifetime)
 	}
 }
 
-func (a *Archive) forget(id string) { a.forgetIf(func(q query) bool { return q.id == id }) }
+func (l *locator) forget(id string) { l.forgetIf(func(q query) bool { return q.id == id }) }
 
-func (a *Archive) forgetIf(matches func(query) bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	maps.DeleteFunc(a.found, func(q query, _ *finding) bool { return matches(q) })
+func (l *locator) forgetIf(matches func(query) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.found, func(q query, _ *finding) bool { return matches(q) })
 }

@@ -83,7 +83,7 @@ func (a *Archive) spread(r *revocation) (done bool) {
 
 // markRevoked writes to the spool, which serves while the store is away, and to the store, which outlives the node.
 func (a *Archive) markRevoked(ctx context.Context, holder string) error {
-	defer a.forgetIf(func(q query) bool { return q.holder == holder })
+	defer a.locator.forgetIf(func(q query) bool { return q.holder == holder })
 	if a.store() == nil {
 		return nil
 	}

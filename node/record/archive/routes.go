@@ -117,7 +117,7 @@ func (a *Archive) serve(w http.ResponseWriter, r *http.Request, q request) {
 	// A copy may be replaced between finding and opening it.
 	err := a.respond(w, r, q)
 	if err != nil {
-		a.forget(q.id)
+		a.locator.forget(q.id)
 		err = a.respond(w, r, q)
 	}
 	if err != nil {
@@ -133,7 +133,7 @@ func retryLater(w http.ResponseWriter, status int, text string) {
 
 // respond has written nothing if it fails.
 func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) error {
-	s, err := a.locate(r.Context(), query{q.id, q.holder})
+	s, err := a.locator.locate(r.Context(), query{q.id, q.holder})
 	switch {
 	case err != nil:
 		return err

@@ -65,10 +65,8 @@ func (a *Archive) Set(settings Settings) (err error) {
 	if next.store != before.store {
 		before.store.Close()
 		a.slowUntil.Store(0)
-		a.mu.Lock()
-		clear(a.found)
-		clear(a.swept)
-		a.mu.Unlock()
+		a.locator.forgetIf(func(query) bool { return true })
+		a.sweeps.reset()
 	}
 	signal(a.limitsDue)
 	return nil

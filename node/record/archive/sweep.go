@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -25,7 +26,7 @@ type sweep struct {
 
 // sweep compares all recordings with those of the members that are new, back, or have missed something, and starts jobs for the unsettled ones.
 func (a *Archive) sweep(ctx context.Context) {
-	due := a.dueForSweep(time.Now())
+	due := a.sweeps.due(time.Now(), a.cfg.Cluster.Members())
 	if len(due) == 0 {
 		return
 	}
@@ -42,33 +43,45 @@ func (a *Archive) sweep(ctx context.Context) {
 	if complete {
 		due = s.silent(a.cfg.Self)
 	}
-	a.resweep(due)
+	a.sweeps.repeat(due)
 }
 
-func (a *Archive) dueForSweep(now time.Time) (due []identity.Name) {
-	alive := slices.DeleteFunc(a.cfg.Cluster.Members(), func(m member.Member) bool { return m.State != member.Alive && !m.Self })
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	maps.DeleteFunc(a.swept, func(name identity.Name, last sweep) bool {
+// sweeps says when each member is compared.
+type sweeps struct {
+	mu   sync.Mutex
+	last map[identity.Name]sweep
+}
+
+func (s *sweeps) due(now time.Time, members []member.Member) (due []identity.Name) {
+	alive := slices.DeleteFunc(members, func(m member.Member) bool { return m.State != member.Alive && !m.Self })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.last, func(name identity.Name, last sweep) bool {
 		return !slices.ContainsFunc(alive, func(m member.Member) bool { return m.Name == name && m.Started == last.started })
 	})
 	for _, m := range alive {
-		if last, ok := a.swept[m.Name]; !ok || last.stale && now.Sub(last.at) >= sweepRetry {
-			a.swept[m.Name] = sweep{started: m.Started, at: now}
+		if last, ok := s.last[m.Name]; !ok || last.stale && now.Sub(last.at) >= sweepRetry {
+			s.last[m.Name] = sweep{started: m.Started, at: now}
 			due = append(due, m.Name)
 		}
 	}
 	return due
 }
 
-// resweep schedules another comparison with the members.
-func (a *Archive) resweep(names []identity.Name) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+// repeat schedules another comparison with the members.
+func (s *sweeps) repeat(names []identity.Name) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, name := range names {
-		if last, ok := a.swept[name]; ok {
+		if last, ok := s.last[name]; ok {
 			last.stale = true
-			a.swept[name] = last
+			s.last[name] = last
 		}
 	}
+}
+
+func (s *sweeps) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.last)
 }
