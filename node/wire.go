@@ -64,7 +64,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },
 	}
 	if n.mesh != nil {
-		rooms.Mesh = n.mesh
+		rooms.Mesh, rooms.Datagrams = n.mesh, n.mesh.Datagrams()
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
@@ -121,7 +121,7 @@ func (n *Node) wireHandover() {
 	}
 	pinSessions := n.cfg.Handover == config.HandoverOff
 	n.mover = handover.New(handover.Config{
-		Mesh: n.mesh, Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.sites.SocketURL, PinSessions: pinSessions, Log: n.log,
+		Mesh: n.mesh, Tunnels: n.mesh.Datagrams(), Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.sites.SocketURL, PinSessions: pinSessions, Log: n.log,
 		Import: func(value session.Stream, dead bool) (handover.Stream, error) {
 			s, err := n.streams.Arrive(value, dead)
 			if err != nil {

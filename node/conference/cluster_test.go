@@ -127,7 +127,7 @@ func (c *cluster) start(n *clusterNode) *clusterNode {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	n.mesh, n.rig = m, newRig(c.t, string(m.Name()), m)
+	n.mesh, n.rig = m, newRig(c.t, string(m.Name()), m, m.Datagrams())
 	n.rooms.cfg.Policy, n.rooms.cfg.Checkpoints = m.Policy, checkpoints
 	c.nodes = append(c.nodes, n)
 	return n

@@ -39,7 +39,7 @@ func (m *breakoutMesh) Leave(name string, r mesh.Room) {
 
 func (m *breakoutMesh) run(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "node", m)
+		r := newRig(t, "node", m, &noMesh{})
 		test(r)
 		_ = r.rooms.Close(context.Background()) // a test injects a panic
 	})

@@ -28,7 +28,7 @@ type Mesh interface {
 	View() mesh.View
 }
 
-// noMesh is the Mesh of a standalone node.
+// noMesh is the Mesh and the Datagrams of a standalone node.
 type noMesh struct{}
 
 func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Claimed(directory.Absent, nil) }

@@ -30,7 +30,7 @@ func TestOldUpstreamCannotSuspendVideo(t *testing.T) {
 		}
 		w.wantPath(0, 2, 1)
 		w.play(150 * time.Millisecond)
-		w.nodes[0].mesh.SendMedia(w.nodes[1].key.Name(), old, 0, link.Audio, packet.ShedNotice{Sender: 1, Layers: 0b111}.Append(nil))
+		w.nodes[0].mesh.Datagrams().SendMedia(w.nodes[1].key.Name(), old, 0, link.Audio, packet.ShedNotice{Sender: 1, Layers: 0b111}.Append(nil))
 		w.play(time.Second)
 		var forwarded []room.SourceName
 		w.nodes[1].onLoop(func(c *Conference) {

@@ -76,7 +76,7 @@ func (c *Conference) buildParts() {
 	if c.IsBreakout { // its visitors remain occupants of the main room, and hold that room's tickets
 		observe, authority = nil, nil
 	}
-	c.exchange = exchange.New(&c.Room, cfg.Mesh)
+	c.exchange = exchange.New(&c.Room, cfg.Mesh, cfg.Datagrams)
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.viewers = broadcast.New(&c.Room, broadcast.Config{
 		Counters: &c.rooms.media.audiences,

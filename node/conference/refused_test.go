@@ -9,12 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 // watchedMesh lists a node's subscriptions.
 type watchedMesh struct {
 	Mesh
+	exchange.Datagrams
 	mu            sync.Mutex
 	open          map[uint32]room.SourceName
 	strayFeedback int // for subscriptions that are not open
@@ -22,8 +24,8 @@ type watchedMesh struct {
 
 // watchSubscriptions must be called before the node has a room.
 func (r *rig) watchSubscriptions() *watchedMesh {
-	m := &watchedMesh{Mesh: r.rooms.cfg.Mesh, open: make(map[uint32]room.SourceName)}
-	r.rooms.cfg.Mesh = m
+	m := &watchedMesh{Mesh: r.rooms.cfg.Mesh, Datagrams: r.rooms.cfg.Datagrams, open: make(map[uint32]room.SourceName)}
+	r.rooms.cfg.Mesh, r.rooms.cfg.Datagrams = m, m
 	return m
 }
 
@@ -40,7 +42,7 @@ func (m *watchedMesh) RemoveMediaSink(peer identity.Name, sub uint32) {
 	m.mu.Lock()
 	delete(m.open, sub)
 	m.mu.Unlock()
-	m.Mesh.RemoveMediaSink(peer, sub)
+	m.Datagrams.RemoveMediaSink(peer, sub)
 }
 
 func (m *watchedMesh) SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte) {
@@ -49,7 +51,7 @@ func (m *watchedMesh) SendFeedback(peer identity.Name, sub uint32, encoding int,
 		m.strayFeedback++
 	}
 	m.mu.Unlock()
-	m.Mesh.SendFeedback(peer, sub, encoding, compound)
+	m.Datagrams.SendFeedback(peer, sub, encoding, compound)
 }
 
 func (m *watchedMesh) subscriptions() map[uint32]room.SourceName {

@@ -20,7 +20,7 @@ func (d *observedDirectory) Hold(string, uint64, []byte, bool) { d.onHold() }
 func TestRoomIsRegisteredBeforeTheFirstJoinerIsWelcomed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		directory := &observedDirectory{}
-		r := newRig(t, "node", directory)
+		r := newRig(t, "node", directory, &noMesh{})
 		host := r.client()
 		var welcomed []bool // at each registration
 		directory.onHold = func() {

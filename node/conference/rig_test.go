@@ -17,6 +17,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -45,7 +46,7 @@ type rig struct {
 // inBubble runs a test in virtual time and closes the rooms afterwards.
 func inBubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "node", nil)
+		r := newRig(t, "node", nil, nil)
 		test(t, r)
 		if err := r.rooms.Close(context.Background()); err != nil {
 			t.Error(err)
@@ -53,9 +54,9 @@ func inBubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	})
 }
 
-func newRig(t *testing.T, node string, way Mesh) *rig {
+func newRig(t *testing.T, node string, way Mesh, datagrams exchange.Datagrams) *rig {
 	r := &rig{t: t}
-	r.rooms = NewRooms(Config{Domain: "example.org", Node: node, Media: r, Mesh: way, Log: slog.New(slog.DiscardHandler)})
+	r.rooms = NewRooms(Config{Domain: "example.org", Node: node, Media: r, Mesh: way, Datagrams: datagrams, Log: slog.New(slog.DiscardHandler)})
 	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.RequestHandler{Domain: "example.org"})
 	return r
 }

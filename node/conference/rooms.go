@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
@@ -61,14 +62,15 @@ type Media interface {
 
 // Config is shared by all conferences of a node.
 type Config struct {
-	Domain   string
-	Node     string // name of the node, part of bridge channel URLs
-	Region   string
-	Codecs   []focus.Codec // offered, best first
-	Media    Media
-	Mesh     Mesh // nil for a standalone node
-	Log      *slog.Logger
-	MaxRooms int // default 10,000
+	Domain    string
+	Node      string // name of the node, part of bridge channel URLs
+	Region    string
+	Codecs    []focus.Codec // offered, best first
+	Media     Media
+	Mesh      Mesh               // nil for a standalone node
+	Datagrams exchange.Datagrams // of Mesh
+	Log       *slog.Logger
+	MaxRooms  int // default 10,000
 	// DataChannels is nil if bridge channels use only WebSockets. PreferSCTP offers SCTP to every client that supports
 	// it, without trying the WebSocket first; nil means no.
 	DataChannels DataChannels
@@ -151,7 +153,7 @@ func NewRooms(cfg Config) *Rooms {
 		cfg.Modules = module.All
 	}
 	if cfg.Mesh == nil {
-		cfg.Mesh = &noMesh{}
+		cfg.Mesh, cfg.Datagrams = &noMesh{}, &noMesh{}
 	}
 	if cfg.Checkpoints == nil {
 		cfg.Checkpoints = new(checkpoint.Store)

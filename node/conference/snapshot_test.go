@@ -84,7 +84,7 @@ func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 // resumed.
 func TestMoveWithoutMedia(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
-		other := newRig(t, "other", nil)
+		other := newRig(t, "other", nil, nil)
 		defer func() { _ = other.rooms.Close(t.Context()) }()
 		a, b := r.client(), other.client()
 		a.join()

@@ -20,7 +20,7 @@ func TestLateSpeaker(t *testing.T) {
 			for _, n := range c.nodes {
 				if old {
 					_ = n.rooms.Close(context.Background())
-					n.rig = newRig(t, string(n.mesh.Name()), oldPeers{n.mesh})
+					n.rig = newRig(t, string(n.mesh.Name()), oldPeers{n.mesh}, n.mesh.Datagrams())
 				}
 			}
 			listener := c.at(0)

@@ -26,7 +26,7 @@ func (*staleDirectory) Enter(_ string, r mesh.Room) {
 // state.
 func TestMissingRoomStateIsCreated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "node", &staleDirectory{})
+		r := newRig(t, "node", &staleDirectory{}, &noMesh{})
 		a := r.client()
 		a.join()
 		wait(20 * time.Second)

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/media/opus"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/tools/simnet"
@@ -93,12 +94,13 @@ func film(d time.Duration, clients ...*client) {
 // countingMesh counts what a node sends for its rooms.
 type countingMesh struct {
 	Mesh
+	exchange.Datagrams
 	packets, frames *atomic.Int64
 }
 
 func (m countingMesh) SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte) {
 	m.packets.Add(1)
-	m.Mesh.SendMedia(peer, sub, encoding, class, packet)
+	m.Datagrams.SendMedia(peer, sub, encoding, class, packet)
 }
 
 func (m countingMesh) Send(to identity.Name, f wire.Frame) bool {
@@ -110,7 +112,8 @@ func TestRoomDoesNotFeelTheSizeOfItsAudience(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		var packets, frames atomic.Int64
 		for _, n := range c.nodes {
-			n.rooms.cfg.Mesh = countingMesh{n.rooms.cfg.Mesh, &packets, &frames}
+			counting := countingMesh{n.rooms.cfg.Mesh, n.rooms.cfg.Datagrams, &packets, &frames}
+			n.rooms.cfg.Mesh, n.rooms.cfg.Datagrams = counting, counting
 		}
 		host := c.nodes[0].client()
 		host.threeLayers = true

@@ -120,7 +120,8 @@ func (w *wan) addNode(i int) {
 		Region: w.regions[i], Advertise: addresses(n.host), Join: join, Log: slog.New(slog.DiscardHandler),
 	})
 	w.must(err)
-	n.rig = newRig(w.t, string(n.key.Name()), tappedMesh{n.mesh, w})
+	tapped := tappedMesh{n.mesh, n.mesh.Datagrams(), w}
+	n.rig = newRig(w.t, string(n.key.Name()), tapped, tapped)
 }
 
 // impair configures a link. Its delay is added to the regions' base delay.
@@ -135,17 +136,18 @@ func (w *wan) cut(i, j int) { w.net.Partition(sites(w.nodes[i:i+1]), sites(w.nod
 // tappedMesh is a real mesh that reports to the test.
 type tappedMesh struct {
 	*mesh.Mesh
+	*mesh.Datagrams
 	w *wan
 }
 
 func (m tappedMesh) SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte) {
 	m.w.record(packet, m.Name(), peer)
-	m.Mesh.SendMedia(peer, sub, encoding, class, packet)
+	m.Datagrams.SendMedia(peer, sub, encoding, class, packet)
 }
 
 func (m tappedMesh) SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte) {
 	m.w.record(packet, m.Name(), via, peer)
-	m.Mesh.SendVia(via, peer, f, class, packet)
+	m.Datagrams.SendVia(via, peer, f, class, packet)
 }
 
 func (m tappedMesh) Send(to identity.Name, f wire.Frame) bool {
@@ -187,7 +189,7 @@ func (m tappedMesh) Plan(room string, plan func(route.Network)) {
 }
 
 func (m tappedMesh) AddMediaSink(peer identity.Name, sub uint32, to mesh.Sink) {
-	m.Mesh.AddMediaSink(peer, sub, tappedSink{to, m, peer, peer})
+	m.Datagrams.AddMediaSink(peer, sub, tappedSink{to, m, peer, peer})
 }
 
 // tappedSink records the trail of a packet's first copy, which is the one that the node forwards.

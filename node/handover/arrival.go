@@ -68,7 +68,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	m.mu.Unlock()
 	p.Redirect(a.forwardUplink)
 	p.OnEvent(a.reportICEEvent)
-	m.cfg.Mesh.OpenTunnel(from, f.Move, true, a.handleTunneled)
+	m.cfg.Tunnels.OpenTunnel(from, f.Move, true, a.handleTunneled)
 	if f.Standby {
 		a.offer()
 		return
@@ -106,7 +106,7 @@ func (m *Mover) expire(key arrivalKey, a *arrival) {
 
 // forwardUplink tunnels a protected packet from the client to the other node, which owns the transport until Transfer.
 func (a *arrival) forwardUplink(protected []byte) {
-	a.m.cfg.Mesh.Tunnel(a.from, a.move, true, true, linkClass(protected), protected)
+	a.m.cfg.Tunnels.Tunnel(a.from, a.move, true, true, linkClass(protected), protected)
 }
 
 func (a *arrival) reportICEEvent(e edge.ICEEvent) {
@@ -255,7 +255,7 @@ func (a *arrival) close() {
 	if a.timer != nil {
 		a.timer.Stop()
 	}
-	a.m.cfg.Mesh.CloseTunnel(a.from, a.move, true)
+	a.m.cfg.Tunnels.CloseTunnel(a.from, a.move, true)
 	if mustClose {
 		a.session.Close()
 	}

@@ -56,7 +56,7 @@ func take(t *testing.T, adopt func(m *Mover, r adoptingRooms, a conference.Arriv
 	rooms := adoptingRooms{adopted: make(chan error, 1), unexpected: make(chan struct{}, 8)}
 	rooms.adopt = func(a conference.Arrival) error { return adopt(m, rooms, a) }
 	m = New(Config{
-		Mesh: emptyMesh{}, Edge: e, Rooms: rooms, Log: slog.New(slog.DiscardHandler),
+		Mesh: emptyMesh{}, Tunnels: emptyMesh{}, Edge: e, Rooms: rooms, Log: slog.New(slog.DiscardHandler),
 		Import: func(session.Stream, bool) (Stream, error) { return offlineStream{}, nil },
 	})
 	t.Cleanup(m.Close)

@@ -61,7 +61,7 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 	m.mu.Unlock()
 	defer m.running.Done()
 
-	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.handleTunneled)
+	m.cfg.Tunnels.OpenTunnel(to, d.move, false, d.handleTunneled)
 	p := plan.New(time.Now(), method)
 	if !m.cfg.Mesh.SendDirect(to, wire.Prepare{Room: jid, Endpoint: endpoint, Move: d.move, Sources: wants}) {
 		d.post(plan.LinkLost)
@@ -199,7 +199,7 @@ func (d *departure) sendTransfer() {
 	clear(encoded)
 	if p := d.session.Load(); p != nil {
 		p.Redirect(func(protected []byte) {
-			d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, linkClass(protected), protected)
+			d.m.cfg.Tunnels.Tunnel(d.to, d.move, false, true, linkClass(protected), protected)
 		})
 	}
 }
@@ -240,7 +240,7 @@ var errTunnel = errors.New("the tunnel does not accept packets")
 
 // Send implements edge.Pipe.
 func (p downlink) Send(protected []byte) error {
-	if !p.d.m.cfg.Mesh.Tunnel(p.d.to, p.d.move, false, false, linkClass(protected), protected) {
+	if !p.d.m.cfg.Tunnels.Tunnel(p.d.to, p.d.move, false, false, linkClass(protected), protected) {
 		return errTunnel
 	}
 	return nil
@@ -257,7 +257,7 @@ func (d *departure) handleTunneled(packet []byte, uplink bool) {
 	if t := d.transport.Load(); t != nil && t.Deliver(packet) {
 		return
 	}
-	d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, linkClass(packet), packet)
+	d.m.cfg.Tunnels.Tunnel(d.to, d.move, false, true, linkClass(packet), packet)
 }
 
 // finish cleans up after a move. The old ICE session keeps relaying for relayDuration first.
@@ -284,7 +284,7 @@ func (d *departure) close() {
 	d.m.mu.Lock()
 	delete(d.m.departures, departureKey{d.to, d.move})
 	d.m.mu.Unlock()
-	d.m.cfg.Mesh.CloseTunnel(d.to, d.move, false)
+	d.m.cfg.Tunnels.CloseTunnel(d.to, d.move, false)
 	if s := d.session.Load(); s != nil {
 		s.Close()
 	}

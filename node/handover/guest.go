@@ -56,7 +56,7 @@ func (m *Mover) adoptGuest(from identity.Name, f wire.Transfer) error {
 		return errUnexpectedTransfer
 	}
 	g := &guest{m: m, from: from, move: f.Move, roomJID: f.Room, endpoint: f.Endpoint}
-	m.cfg.Mesh.OpenTunnel(from, f.Move, true, g.handleTunneled)
+	m.cfg.Tunnels.OpenTunnel(from, f.Move, true, g.handleTunneled)
 	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
 	defer cancel()
 	return g.adopt(ctx, v, false, f.Subscriptions)
@@ -123,7 +123,7 @@ func (g *guest) openTransport(media session.Media, r conference.TransportReceive
 
 // Send implements edge.Pipe by tunneling to the ICE session at the other node.
 func (g *guest) Send(protected []byte) error {
-	if !g.m.cfg.Mesh.Tunnel(g.from, g.move, true, false, linkClass(protected), protected) {
+	if !g.m.cfg.Tunnels.Tunnel(g.from, g.move, true, false, linkClass(protected), protected) {
 		return errTunnel
 	}
 	return nil
@@ -185,7 +185,7 @@ func (g *guest) close(sendDrop bool) {
 	if sendDrop {
 		g.m.cfg.Mesh.SendDirect(g.from, wire.CancelMove{Room: g.roomJID, Move: g.move})
 	}
-	g.m.cfg.Mesh.CloseTunnel(g.from, g.move, true)
+	g.m.cfg.Tunnels.CloseTunnel(g.from, g.move, true)
 }
 
 // ClientResumed notes that a client has resumed its stream here. It reports whether the client is a guest, whose ICE is

@@ -63,7 +63,7 @@ func TestICERestartIsRetriedAfterConcurrentResume(t *testing.T) {
 	}
 	tries, once := make(chan struct{}, 3), true
 	var m *Mover
-	m = New(Config{Mesh: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: unreachableRooms{restart: func() {
+	m = New(Config{Mesh: emptyMesh{}, Tunnels: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: unreachableRooms{restart: func() {
 		tries <- struct{}{}
 		if once {
 			once = false
@@ -106,7 +106,7 @@ func TestGuestLeavesBeforeICERestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := New(Config{Mesh: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: emptyRooms{}})
+	m := New(Config{Mesh: emptyMesh{}, Tunnels: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: emptyRooms{}})
 	defer m.Close()
 	g := &guest{m: m, clientJID: "a@meet.test/1", transport: transport}
 	m.addGuest(g)

@@ -73,13 +73,17 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// Mesh carries frames and tunnels to other nodes.
+// Mesh carries frames to other nodes.
 type Mesh interface {
 	SendDirect(to identity.Name, f wire.Frame) bool
+	Misbehaved(node identity.Name, what error)
+}
+
+// Tunnels carries the packets of a move.
+type Tunnels interface {
 	OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(protected []byte, uplink bool))
 	CloseTunnel(peer identity.Name, move uint32, theirs bool)
 	Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, protected []byte) bool
-	Misbehaved(node identity.Name, what error)
 }
 
 // Rooms are the rooms of this node.
@@ -102,10 +106,11 @@ type Stream interface {
 
 // Config configures a Mover.
 type Config struct {
-	Mesh  Mesh
-	Edge  *edge.Edge
-	Rooms Rooms
-	Self  identity.Name
+	Mesh    Mesh
+	Tunnels Tunnels
+	Edge    *edge.Edge
+	Rooms   Rooms
+	Self    identity.Name
 	// Import imports a stream that another node exported or, if dead is set, one from the standby record of a dead
 	// node.
 	Import func(value session.Stream, dead bool) (Stream, error)

@@ -36,7 +36,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	m.running.Add(1)
 	m.mu.Unlock()
 	defer m.running.Done()
-	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.handleTunneled)
+	m.cfg.Tunnels.OpenTunnel(to, d.move, false, d.handleTunneled)
 	event, err := d.release(ctx)
 	if event != plan.Released {
 		d.close()

@@ -75,7 +75,7 @@ func (h handler) Frame(peer identity.Name, f wire.Frame) {
 }
 
 func (h handler) Datagram(peer identity.Name, datagram []byte, arrived time.Time) {
-	h.m.handleDatagram(peer, datagram, arrived)
+	h.m.datagrams.handleDatagram(peer, datagram, arrived)
 }
 
 // handleFrame handles a frame from a node, which arrived directly or relayed.

@@ -48,39 +48,60 @@ func (s *sinks) count() (n int) {
 	return n
 }
 
+// Datagrams is the media plane of a mesh: subscriptions, transit, the tunnels of hand-overs, and the links' budgets.
+type Datagrams struct {
+	self  identity.Name
+	links *link.Endpoint
+	// countFlows and prime tell the mesh which links carry media, or are about to.
+	countFlows func(peer identity.Name, n int)
+	prime      func(peer identity.Name)
+
+	mediaSinks    sinks // for this node's subscriptions
+	feedbackSinks sinks // for the peers' subscriptions
+	tunnels       tunnels
+	shedding      shedding
+	transitPeers  transitPeers
+
+	mu      sync.Mutex
+	lastSub uint32
+}
+
+// Datagrams returns the media plane.
+func (m *Mesh) Datagrams() *Datagrams { return &m.datagrams }
+
 // NextSub returns an unused subscription ID.
-func (m *Mesh) NextSub() uint32 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.lastSub = m.lastSub&(1<<24-1) + 1
-	return m.lastSub
+func (d *Datagrams) NextSub() uint32 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastSub = d.lastSub&(1<<24-1) + 1
+	return d.lastSub
 }
 
 // AddMediaSink delivers the media that the peer sends for this node's subscription sub.
-func (m *Mesh) AddMediaSink(peer identity.Name, sub uint32, to Sink) {
-	if m.mediaSinks.add(flow{peer, sub}, to) {
-		m.countFlows(peer, 1)
+func (d *Datagrams) AddMediaSink(peer identity.Name, sub uint32, to Sink) {
+	if d.mediaSinks.add(flow{peer, sub}, to) {
+		d.countFlows(peer, 1)
 	}
 }
 
 // RemoveMediaSink undoes AddMediaSink.
-func (m *Mesh) RemoveMediaSink(peer identity.Name, sub uint32) {
-	if m.mediaSinks.remove(flow{peer, sub}) {
-		m.countFlows(peer, -1)
+func (d *Datagrams) RemoveMediaSink(peer identity.Name, sub uint32) {
+	if d.mediaSinks.remove(flow{peer, sub}) {
+		d.countFlows(peer, -1)
 	}
 }
 
 // AddFeedbackSink delivers the feedback for the peer's subscription sub.
-func (m *Mesh) AddFeedbackSink(peer identity.Name, sub uint32, to Sink) {
-	if m.feedbackSinks.add(flow{peer, sub}, to) {
-		m.countFlows(peer, 1)
+func (d *Datagrams) AddFeedbackSink(peer identity.Name, sub uint32, to Sink) {
+	if d.feedbackSinks.add(flow{peer, sub}, to) {
+		d.countFlows(peer, 1)
 	}
 }
 
 // RemoveFeedbackSink undoes AddFeedbackSink.
-func (m *Mesh) RemoveFeedbackSink(peer identity.Name, sub uint32) {
-	if m.feedbackSinks.remove(flow{peer, sub}) {
-		m.countFlows(peer, -1)
+func (d *Datagrams) RemoveFeedbackSink(peer identity.Name, sub uint32) {
+	if d.feedbackSinks.remove(flow{peer, sub}) {
+		d.countFlows(peer, -1)
 	}
 }
 
@@ -97,44 +118,44 @@ func (m *Mesh) countFlows(peer identity.Name, n int) {
 var buffers = sync.Pool{New: func() any { b := make([]byte, 0, 2048); return &b }}
 
 // SendMedia sends a packet for the peer's subscription sub.
-func (m *Mesh) SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte) {
-	m.sendDatagram(peer, sub, encoding, false, class, packet)
+func (d *Datagrams) SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte) {
+	d.sendDatagram(peer, sub, encoding, false, class, packet)
 }
 
 // SendFeedback sends RTCP for this node's subscription sub to its upstream.
-func (m *Mesh) SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte) {
-	m.sendDatagram(peer, sub, encoding, true, link.Audio, compound)
+func (d *Datagrams) SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte) {
+	d.sendDatagram(peer, sub, encoding, true, link.Audio, compound)
 }
 
-func (m *Mesh) sendDatagram(peer identity.Name, sub uint32, encoding int, feedback bool, class link.Class, packet []byte) {
+func (d *Datagrams) sendDatagram(peer identity.Name, sub uint32, encoding int, feedback bool, class link.Class, packet []byte) {
 	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
 	*b = append(wire.AppendFlow((*b)[:0], wire.Flow{Sub: sub, Encoding: encoding, Feedback: feedback}), packet...)
-	m.links.SendMedia(peer, class, *b)
+	d.links.SendMedia(peer, class, *b)
 	buffers.Put(b)
 }
 
-func (m *Mesh) handleDatagram(peer identity.Name, datagram []byte, arrived time.Time) {
+func (d *Datagrams) handleDatagram(peer identity.Name, datagram []byte, arrived time.Time) {
 	if wire.IsTransit(datagram) {
-		m.handleTransit(peer, datagram, arrived)
+		d.handleTransit(peer, datagram, arrived)
 		return
 	}
 	f, packet, err := wire.ParseFlow(datagram)
 	if err != nil {
-		m.links.Misbehaved(peer, err)
+		d.links.Misbehaved(peer, err)
 		return
 	}
 	if t, ok := f.Tunnel(); ok {
-		m.handleTunnelPacket(peer, t, packet)
+		d.handleTunnelPacket(peer, t, packet)
 		return
 	}
-	if to := m.sink(peer, f); to != nil { // late packets are dropped
+	if to := d.sink(peer, f); to != nil { // late packets are dropped
 		to.Packet(f.Encoding, packet, arrived)
 	}
 }
 
-func (m *Mesh) sink(peer identity.Name, f wire.Flow) Sink {
+func (d *Datagrams) sink(peer identity.Name, f wire.Flow) Sink {
 	if f.Feedback {
-		return m.feedbackSinks.get(flow{peer, f.Sub})
+		return d.feedbackSinks.get(flow{peer, f.Sub})
 	}
-	return m.mediaSinks.get(flow{peer, f.Sub})
+	return d.mediaSinks.get(flow{peer, f.Sub})
 }

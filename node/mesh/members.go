@@ -89,7 +89,7 @@ func (m *Mesh) selectMembers(now time.Time) {
 	}
 	m.members = members
 	m.trackLogin(now)
-	m.transitPeers.set(m.members)
+	m.datagrams.transitPeers.set(m.members)
 	for name := range before {
 		if _, still := m.members[name]; !still {
 			delete(m.memberSince, name)

@@ -22,10 +22,10 @@
 //
 // # Media
 //
-// A datagram is delivered to the subscription that its flow id names. Sinks are looked up without a lock and are called
+// [Datagrams] delivers each one to the subscription that its flow id names. Sinks are looked up without a lock and are called
 // on the link's goroutine. A datagram with a transit header is forwarded to the member that it names, whether or not
 // this node holds the room. This node tells the sender of such datagrams its share of the onward link, and the sender
-// drops layers to fit that share ([Mesh.AllocateVia]).
+// drops layers to fit that share ([Datagrams.AllocateVia]).
 //
 // # Concurrency
 //
@@ -119,17 +119,12 @@ type Mesh struct {
 	list    *member.List
 	region  string
 
-	mover         atomic.Pointer[Mover]
-	recorder      atomic.Pointer[Recorder]
-	sessions      atomic.Pointer[Sessions]
-	tunnels       tunnels
-	shedding      shedding
-	bindings      bindings
-	mediaSinks    sinks // for this node's subscriptions
-	feedbackSinks sinks // for the peers' subscriptions
-
-	transitPeers transitPeers
-	checkpoints  *checkpoint.Store
+	mover       atomic.Pointer[Mover]
+	recorder    atomic.Pointer[Recorder]
+	sessions    atomic.Pointer[Sessions]
+	bindings    bindings
+	datagrams   Datagrams
+	checkpoints *checkpoint.Store
 
 	mu           sync.Mutex
 	closed       bool
@@ -144,7 +139,6 @@ type Mesh struct {
 	mediaFlows   map[identity.Name]int // in both directions
 	relayed      map[identity.Name]relayPosition
 	relayCounter uint64
-	lastSub      uint32
 	linkRequests map[identity.Name]time.Time // expiry of on-demand links
 	suspects     map[identity.Name]time.Time // expiry of on-demand fast heartbeats
 	rtt          map[identity.Name]time.Duration
@@ -180,6 +174,7 @@ func Start(cfg Config) (*Mesh, error) {
 		relayed:      make(map[identity.Name]relayPosition),
 		stop:         make(chan struct{}),
 	}
+	m.datagrams = Datagrams{self: m.self, countFlows: m.countFlows, prime: m.prime}
 	m.checkpoints = cmp.Or(cfg.Checkpoints, new(checkpoint.Store))
 	m.table = route.NewTable(m.self)
 	m.service = directory.NewService()
@@ -199,6 +194,7 @@ func Start(cfg Config) (*Mesh, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open links: %w", err), conn.Close())
 	}
+	m.datagrams.links = m.links
 	membership := m.memberConfig(cfg)
 	m.meta = membership.Self
 	m.list, err = member.Start(membership)
@@ -278,8 +274,8 @@ func (m *Mesh) tick(now time.Time) {
 	m.announce(now)
 	m.propagate(now)
 	m.mu.Unlock()
-	m.shedding.tick(now, m.self, m.links, m.PeerVersion)
-	m.shedding.tickLegs(now, m.links)
+	m.datagrams.shedding.tick(now, m.self, m.links, m.PeerVersion)
+	m.datagrams.shedding.tickLegs(now, m.links)
 }
 
 // announce updates the link state and sends it to the linked nodes.

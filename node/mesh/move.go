@@ -55,31 +55,31 @@ type tunnels struct{ all sync.Map } // tunnelEnd to func(packet []byte, uplink b
 
 // OpenTunnel delivers a tunnel's encrypted packets to a handler until CloseTunnel. The handler is called on the link's goroutine and must
 // not block. The packet is valid during the call and may be modified.
-func (m *Mesh) OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(packet []byte, uplink bool)) {
-	if _, existed := m.tunnels.all.Swap(tunnelEnd{peer, move, theirs}, to); !existed {
-		m.countFlows(peer, 1)
+func (d *Datagrams) OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(packet []byte, uplink bool)) {
+	if _, existed := d.tunnels.all.Swap(tunnelEnd{peer, move, theirs}, to); !existed {
+		d.countFlows(peer, 1)
 	}
 }
 
 // CloseTunnel undoes OpenTunnel.
-func (m *Mesh) CloseTunnel(peer identity.Name, move uint32, theirs bool) {
-	if _, existed := m.tunnels.all.LoadAndDelete(tunnelEnd{peer, move, theirs}); existed {
-		m.countFlows(peer, -1)
+func (d *Datagrams) CloseTunnel(peer identity.Name, move uint32, theirs bool) {
+	if _, existed := d.tunnels.all.LoadAndDelete(tunnelEnd{peer, move, theirs}); existed {
+		d.countFlows(peer, -1)
 	}
 }
 
 // Tunnel sends a copy of an encrypted packet through a tunnel. Theirs is set if the peer chose the move's number, and uplink if the packet
 // comes from the client.
-func (m *Mesh) Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, packet []byte) bool {
+func (d *Datagrams) Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, packet []byte) bool {
 	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
 	*b = append(wire.AppendFlow((*b)[:0], wire.Tunnel{Move: move, Theirs: theirs, Uplink: uplink}.Flow()), packet...)
-	sent := m.links.SendMedia(peer, class, *b)
+	sent := d.links.SendMedia(peer, class, *b)
 	buffers.Put(b)
 	return sent
 }
 
-func (m *Mesh) handleTunnelPacket(peer identity.Name, t wire.Tunnel, packet []byte) {
-	if to, ok := m.tunnels.all.Load(tunnelEnd{peer, t.Move, !t.Theirs}); ok { // late packets are dropped
+func (d *Datagrams) handleTunnelPacket(peer identity.Name, t wire.Tunnel, packet []byte) {
+	if to, ok := d.tunnels.all.Load(tunnelEnd{peer, t.Move, !t.Theirs}); ok { // late packets are dropped
 		to.(func([]byte, bool))(packet, t.Uplink) //nolint:forcetypeassert // the map holds nothing else
 	}
 }

@@ -38,7 +38,7 @@ func (m *Mesh) PortStats() link.PortStats { return m.links.PortStats() }
 
 // Subscriptions returns the number of this node's subscriptions, and of those that it serves.
 func (m *Mesh) Subscriptions() (subscribed, served int) {
-	return m.mediaSinks.count(), m.feedbackSinks.count()
+	return m.datagrams.mediaSinks.count(), m.datagrams.feedbackSinks.count()
 }
 
 // Addr returns the advertised gossip address.

@@ -35,22 +35,22 @@ func (s *shedding) link(peer identity.Name) *sharedLink {
 }
 
 // Budget returns the media bitrate that the link to a peer can carry, and whether the link has shown a limit.
-func (m *Mesh) Budget(peer identity.Name) (bitrate int, limited bool) {
-	return m.links.Budget(peer)
+func (d *Datagrams) Budget(peer identity.Name) (bitrate int, limited bool) {
+	return d.links.Budget(peer)
 }
 
 // Allocate sets Granted in the steps that a room would send to a peer. Each room calls it every 100 ms while the link is limited.
-func (m *Mesh) Allocate(now time.Time, peer identity.Name, budget int, room string, steps []shed.Step) {
-	s := &m.shedding
+func (d *Datagrams) Allocate(now time.Time, peer identity.Name, budget int, room string, steps []shed.Step) {
+	s := &d.shedding
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := s.link(peer)
-	l.allocator.Update(now, l.split.Share(m.self, budget), room, steps)
+	l.allocator.Update(now, l.split.Share(d.self, budget), room, steps)
 }
 
 // Shed returns what this node sheds for the links to a peer, its own and those of third nodes.
 func (m *Mesh) Shed(peer identity.Name) shed.Report {
-	s := &m.shedding
+	s := &m.datagrams.shedding
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var sum shed.Report

@@ -34,11 +34,11 @@ func (m *Mesh) Plan(room string, plan func(route.Network)) {
 }
 
 // SendVia sends a packet of a flow to a peer through a third node.
-func (m *Mesh) SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte) {
+func (d *Datagrams) SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte) {
 	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
 	*b = wire.AppendTransit((*b)[:0], wire.Transit{Class: uint8(class)}, peer)
 	*b = append(wire.AppendFlow(*b, f), packet...)
-	m.links.SendMedia(via, class, *b)
+	d.links.SendMedia(via, class, *b)
 	buffers.Put(b)
 }
 
@@ -47,10 +47,10 @@ const primeTime = 5 * time.Second
 
 // Prime treats both links to a peer through a third node as links that carry media for a while: their windows open, and
 // their heartbeats are fast.
-func (m *Mesh) Prime(via, peer identity.Name) {
-	m.prime(via)
+func (d *Datagrams) Prime(via, peer identity.Name) {
+	d.prime(via)
 	datagram := wire.AppendFlow(wire.AppendTransit(nil, wire.Transit{Class: wire.ClassPrime}, peer), wire.Flow{})
-	m.links.SendMedia(via, link.Audio, append(datagram, 0))
+	d.links.SendMedia(via, link.Audio, append(datagram, 0))
 }
 
 func (m *Mesh) prime(peer identity.Name) {
@@ -67,32 +67,32 @@ func (m *Mesh) prime(peer identity.Name) {
 }
 
 // handleTransit forwards a datagram once, or delivers one that was forwarded.
-func (m *Mesh) handleTransit(from identity.Name, datagram []byte, arrived time.Time) {
+func (d *Datagrams) handleTransit(from identity.Name, datagram []byte, arrived time.Time) {
 	t, node, inner, err := wire.ParseTransit(datagram)
 	if err != nil {
-		m.links.Misbehaved(from, err)
+		d.links.Misbehaved(from, err)
 		return
 	}
-	peer := m.transitPeers.find(node)
+	peer := d.transitPeers.find(node)
 	if peer == "" || peer == from {
 		return
 	}
 	if t.Class == wire.ClassPrime {
-		m.prime(peer)
+		d.prime(peer)
 		return
 	}
 	if t.Class == wire.ClassBitrate {
-		m.handleTransitBitrate(arrived, from, peer, t.Forwarded, inner)
+		d.handleTransitBitrate(arrived, from, peer, t.Forwarded, inner)
 		return
 	}
 	if !t.Forwarded {
 		t.Forwarded = true
 		wire.AppendTransit(datagram[:0], t, from) // in place: all names have one length
-		m.links.SendMedia(peer, link.Class(t.Class), datagram)
+		d.links.SendMedia(peer, link.Class(t.Class), datagram)
 		return
 	}
 	f, packet, _ := wire.ParseFlow(inner) // ParseTransit has checked it
-	sink, ok := m.sink(peer, f).(TransitSink)
+	sink, ok := d.sink(peer, f).(TransitSink)
 	if !ok {
 		return
 	}

@@ -27,8 +27,8 @@ func (l *secondLeg) limited(now time.Time) bool { return now.Sub(l.answered) < l
 
 // LimitedVia reports whether the link from a third node to a peer has shown a limit. The mesh asks that node for as long as a
 // room calls it every 100 ms.
-func (m *Mesh) LimitedVia(now time.Time, via, peer identity.Name) bool {
-	s, path := &m.shedding, transitPath{via, peer}
+func (d *Datagrams) LimitedVia(now time.Time, via, peer identity.Name) bool {
+	s, path := &d.shedding, transitPath{via, peer}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.legs == nil {
@@ -42,8 +42,8 @@ func (m *Mesh) LimitedVia(now time.Time, via, peer identity.Name) bool {
 }
 
 // AllocateVia is Allocate for this node's share of the link from a third node to a peer.
-func (m *Mesh) AllocateVia(now time.Time, via, peer identity.Name, room string, steps []shed.Step) {
-	s := &m.shedding
+func (d *Datagrams) AllocateVia(now time.Time, via, peer identity.Name, room string, steps []shed.Step) {
+	s := &d.shedding
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l := s.legs[transitPath{via, peer}]; l != nil {
@@ -91,18 +91,18 @@ func (s *shedding) share(now time.Time, sender, peer identity.Name, demand, budg
 }
 
 // handleTransitBitrate handles a sender's demand, or a third node's reply to this node's demand.
-func (m *Mesh) handleTransitBitrate(now time.Time, from, peer identity.Name, answer bool, inner []byte) {
+func (d *Datagrams) handleTransitBitrate(now time.Time, from, peer identity.Name, answer bool, inner []byte) {
 	bitrate, err := wire.ParseBitrate(inner)
 	if err != nil {
-		m.links.Misbehaved(from, err)
+		d.links.Misbehaved(from, err)
 		return
 	}
 	if answer {
-		m.shedding.setBudget(now, transitPath{from, peer}, bitrate)
+		d.shedding.setBudget(now, transitPath{from, peer}, bitrate)
 		return
 	}
-	if budget, limited := m.links.Budget(peer); limited {
-		share := m.shedding.share(now, from, peer, bitrate, budget)
-		m.links.SendMedia(from, link.Audio, wire.AppendBitrate(nil, true, peer, share))
+	if budget, limited := d.links.Budget(peer); limited {
+		share := d.shedding.share(now, from, peer, bitrate, budget)
+		d.links.SendMedia(from, link.Audio, wire.AppendBitrate(nil, true, peer, share))
 	}
 }

@@ -26,9 +26,10 @@ const inboundTickInterval = 20 * time.Millisecond
 // Exchange is the part of a conference that trades media with other nodes. The conference's loop calls it.
 type Exchange struct {
 	part.Base
-	room *part.Room
-	self identity.Name
-	mesh Mesh
+	room      *part.Room
+	self      identity.Name
+	mesh      Mesh
+	datagrams Datagrams
 
 	subscriptions *route.Subscriptions
 	serving       *route.Serving
@@ -43,12 +44,12 @@ type Exchange struct {
 }
 
 // New returns an exchange without subscriptions.
-func New(r *part.Room, mesh Mesh) *Exchange {
+func New(r *part.Room, mesh Mesh, datagrams Datagrams) *Exchange {
 	self, name := r.Self, r.JID
 	serving := route.NewServing(self, name)
 	return &Exchange{
-		room: r, self: self, mesh: mesh,
-		subscriptions: route.NewSubscriptions(serving, mesh.NextSub), serving: serving,
+		room: r, self: self, mesh: mesh, datagrams: datagrams,
+		subscriptions: route.NewSubscriptions(serving, datagrams.NextSub), serving: serving,
 		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
 		wanted:  make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
@@ -119,12 +120,12 @@ func (x *Exchange) Close(now time.Time) {
 // Abandon is Close after a panic. It calls none of the engines.
 func (x *Exchange) Abandon() {
 	for sub, h := range x.inbound {
-		x.mesh.RemoveMediaSink(h.peer, sub)
+		x.datagrams.RemoveMediaSink(h.peer, sub)
 		x.mesh.Send(h.peer, wire.Unsubscribe{Room: x.room.JID, Sub: sub})
 	}
 	for node, r := range x.relays {
 		for sub := range r.hops {
-			x.mesh.RemoveFeedbackSink(node, sub)
+			x.datagrams.RemoveFeedbackSink(node, sub)
 			x.mesh.Send(node, wire.Subscribed{Room: x.room.JID, Sub: sub, Code: wire.CodeNoRoute})
 		}
 	}
@@ -205,7 +206,7 @@ func (x *Exchange) applySubscriptions(sends []route.Send) {
 		switch f := s.Frame.(type) {
 		case wire.Subscribe:
 			if via := route.FromSubscribe(f).Transit(); via != "" && x.mayForward(via) {
-				x.mesh.Prime(via, s.To)
+				x.datagrams.Prime(via, s.To)
 			}
 			if node, media := x.room.Roster.Remote(f.Source.Endpoint()); media != nil && x.inbound[f.Sub] == nil {
 				x.openInbound(s.To, f, media)
@@ -233,10 +234,10 @@ func (x *Exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.
 	if r.Via != "" {
 		x.routing.invalidate() // this node may have to stop relaying
 	}
-	h := &hop{mesh: x.mesh, peer: peer, sub: f.Sub, source: f.Source, transit: r.Transit()}
+	h := &hop{datagrams: x.datagrams, peer: peer, sub: f.Sub, source: f.Source, transit: r.Transit()}
 	x.inbound[f.Sub] = h
 	x.setUpstreams(f.Source, append(slices.Clone(x.upstreams(f.Source)), h))
-	x.mesh.AddMediaSink(peer, f.Sub, &mediaSink{hop: h, x: x, media: media})
+	x.datagrams.AddMediaSink(peer, f.Sub, &mediaSink{hop: h, x: x, media: media})
 }
 
 func (x *Exchange) closeInbound(sub uint32) {
@@ -245,7 +246,7 @@ func (x *Exchange) closeInbound(sub uint32) {
 		return
 	}
 	delete(x.inbound, sub)
-	x.mesh.RemoveMediaSink(h.peer, sub)
+	x.datagrams.RemoveMediaSink(h.peer, sub)
 	x.setUpstreams(h.source, slices.DeleteFunc(slices.Clone(x.upstreams(h.source)), func(other *hop) bool { return other == h }))
 }
 

@@ -21,7 +21,7 @@ const replayMargin = 120 * time.Millisecond
 // hop is either end of a subscription: it sends over the direct link, through a transit node, or through the backup.
 // Any goroutine may call it.
 type hop struct {
-	mesh       Mesh
+	datagrams  Datagrams
 	peer       identity.Name
 	sub        uint32
 	source     room.SourceName
@@ -90,7 +90,7 @@ func (h *hop) setLink(now time.Time, up bool, rtt time.Duration) {
 		return
 	}
 	for p := range h.sent.Since(now.Add(-rtt - replayMargin)) {
-		h.mesh.SendVia(h.backup, h.peer, wire.Flow{Sub: h.sub, Encoding: p.Encoding}, link.Class(p.Class), p.Data)
+		h.datagrams.SendVia(h.backup, h.peer, wire.Flow{Sub: h.sub, Encoding: p.Encoding}, link.Class(p.Class), p.Data)
 	}
 }
 
@@ -123,14 +123,14 @@ func (h *hop) sendMedia(encoding int, class link.Class, packet []byte) {
 	}
 	flow := wire.Flow{Sub: h.sub, Encoding: encoding}
 	if via := h.via(); via != "" {
-		h.mesh.SendVia(via, h.peer, flow, class, packet)
+		h.datagrams.SendVia(via, h.peer, flow, class, packet)
 		return
 	}
-	h.mesh.SendMedia(h.peer, h.sub, encoding, class, packet)
+	h.datagrams.SendMedia(h.peer, h.sub, encoding, class, packet)
 	switch {
 	case h.backup == "":
 	case h.redundant:
-		h.mesh.SendVia(h.backup, h.peer, flow, class, packet)
+		h.datagrams.SendVia(h.backup, h.peer, flow, class, packet)
 	default:
 		h.sent.Add(replay.Packet{Sent: time.Now(), Encoding: encoding, Class: uint8(class), Data: packet})
 	}
@@ -143,8 +143,8 @@ func (h *hop) sendFeedback(encoding int, compound []byte) {
 		return
 	}
 	if via := h.via(); via != "" {
-		h.mesh.SendVia(via, h.peer, wire.Flow{Sub: h.sub, Encoding: encoding, Feedback: true}, link.Audio, compound)
+		h.datagrams.SendVia(via, h.peer, wire.Flow{Sub: h.sub, Encoding: encoding, Feedback: true}, link.Audio, compound)
 		return
 	}
-	h.mesh.SendFeedback(h.peer, h.sub, encoding, compound)
+	h.datagrams.SendFeedback(h.peer, h.sub, encoding, compound)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
-// Mesh carries the frames and packets of an exchange.
+// Mesh carries the frames of an exchange.
 type Mesh interface {
 	part.Links
 	// Misbehaved records that a node broke the protocol.
@@ -21,7 +21,10 @@ type Mesh interface {
 	Plan(room string, plan func(route.Network))
 	// Direct reports whether the link to a node is up.
 	Direct(node identity.Name) bool
+}
 
+// Datagrams carries the packets of an exchange.
+type Datagrams interface {
 	// Budget returns the bandwidth estimate of the link to a node, and whether the link has shown a limit.
 	Budget(peer identity.Name) (bitrate int, limited bool)
 	// Allocate grants the steps that fit into a room's share of that estimate.

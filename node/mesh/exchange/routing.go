@@ -114,7 +114,7 @@ func (x *Exchange) handleBackup(from identity.Name, f wire.Backup) error {
 	}
 	r.hops[f.Sub].arm(f.Via)
 	if f.Via != "" {
-		x.mesh.Prime(f.Via, from)
+		x.datagrams.Prime(f.Via, from)
 	}
 	return nil
 }

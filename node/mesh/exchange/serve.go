@@ -54,7 +54,7 @@ func (x *Exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 			x.mesh.Send(from, wire.Subscribed{Room: x.room.JID, Sub: f.Sub, Code: wire.CodeNoRoute})
 			return nil
 		}
-		x.mesh.Prime(transit, from)
+		x.datagrams.Prime(transit, from)
 	}
 	answer, changes, err := x.serving.Subscribe(now, from, f, x.Origin, x.subscriptions.Admit)
 	if route.FromSubscribe(f).Via == x.self {
@@ -72,9 +72,9 @@ func (x *Exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
 		if r.hops[f.Sub] == nil { // otherwise this is a renewal
-			h := &hop{mesh: x.mesh, peer: from, sub: f.Sub, source: f.Source, transit: transit, redundant: x.routing.redundant(f.Source)}
+			h := &hop{datagrams: x.datagrams, peer: from, sub: f.Sub, source: f.Source, transit: transit, redundant: x.routing.redundant(f.Source)}
 			r.hops[f.Sub] = h
-			x.mesh.AddFeedbackSink(from, f.Sub, &feedbackSink{h, r, x.room.Contain})
+			x.datagrams.AddFeedbackSink(from, f.Sub, &feedbackSink{h, r, x.room.Contain})
 		}
 	}
 	x.mesh.Send(from, answer)
@@ -104,7 +104,7 @@ func (x *Exchange) closeOutbound(node identity.Name, sub uint32) {
 	}
 	if _, ok := r.hops[sub]; ok {
 		delete(r.hops, sub)
-		x.mesh.RemoveFeedbackSink(node, sub)
+		x.datagrams.RemoveFeedbackSink(node, sub)
 	}
 }
 
@@ -134,7 +134,7 @@ func (x *Exchange) dropRelay(now time.Time, node identity.Name) {
 	}
 	delete(x.relays, node)
 	for sub := range r.hops {
-		x.mesh.RemoveFeedbackSink(node, sub)
+		x.datagrams.RemoveFeedbackSink(node, sub)
 	}
 	x.room.Effects.ApplySFU(now, x.room.SFU.LeaveRelay(now, string(node)))
 }

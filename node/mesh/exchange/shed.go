@@ -31,11 +31,11 @@ func (x *Exchange) Shed(now time.Time) {
 // allocate returns the room's steps for a node, or none if no link on the way to it is congested.
 func (x *Exchange) allocate(now time.Time, r *relay) []shed.Step {
 	next, share := r.nextHop(), x.room.JID
-	budget, firstLimited := x.mesh.Budget(next)
+	budget, firstLimited := x.datagrams.Budget(next)
 	secondLimited := false
 	if next != r.node {
 		share += " " + string(r.node) // the room may send to the transit node too
-		secondLimited = x.mesh.LimitedVia(now, next, r.node)
+		secondLimited = x.datagrams.LimitedVia(now, next, r.node)
 	}
 	if !firstLimited && !secondLimited {
 		return nil
@@ -43,12 +43,12 @@ func (x *Exchange) allocate(now time.Time, r *relay) []shed.Step {
 	steps := x.room.SFU.Demand(now, r.media)
 	var denied []shed.Step
 	if secondLimited { // steps that the second link sheds take no share of the first
-		x.mesh.AllocateVia(now, next, r.node, x.room.JID, steps)
+		x.datagrams.AllocateVia(now, next, r.node, x.room.JID, steps)
 		denied = slices.DeleteFunc(slices.Clone(steps), func(s shed.Step) bool { return s.Granted })
 		steps = slices.DeleteFunc(steps, func(s shed.Step) bool { return !s.Granted })
 	}
 	if firstLimited {
-		x.mesh.Allocate(now, next, budget, share, steps)
+		x.datagrams.Allocate(now, next, budget, share, steps)
 	}
 	return append(steps, denied...)
 }
