@@ -63,14 +63,7 @@ func (l *List) VetoViewer(r Room, secret string, throttle func(right bool) time.
 	if secret != "" {
 		a.Throttle = throttle
 	}
-	for m := range l.Each {
-		if m.Lock {
-			if refusal := m.Admit(r, a); refusal != nil {
-				return refusal
-			}
-		}
-	}
-	return nil
+	return l.veto(r, a, true)
 }
 
 // broadcasts lets moderators open the meeting to viewers (WHEP), and gives them the keys for viewers and encoders (WHIP).

@@ -200,9 +200,11 @@ func (l *List) Configure(r Room, form Form) (all []room.Write, _ *Refusal) {
 }
 
 // Veto returns the first refusal of a join, or nil.
-func (l *List) Veto(r Room, a Applicant) *Refusal {
+func (l *List) Veto(r Room, a Applicant) *Refusal { return l.veto(r, a, false) }
+
+func (l *List) veto(r Room, a Applicant, onlyLocks bool) *Refusal {
 	for m := range l.Each {
-		if m.Admit != nil {
+		if m.Admit != nil && (m.Lock || !onlyLocks) {
 			if refusal := m.Admit(r, a); refusal != nil {
 				return refusal
 			}

@@ -14,19 +14,7 @@
 //
 // # Parts
 //
-// [Room] is a facade over parts that each have one job; dispatch.go says which part gets which stanza.
-//
-//	state, roster, attendance  the data
-//	outbox                     the effects of the current call
-//	roles, logins              who owns and moderates, and what a login allows
-//	modules                    the room as modules see it, and their notices and greetings
-//	Admission                  who may enter or stay
-//	history, relay, chat       messages and IQs between occupants
-//	announcer, roomList, disco what occupants are told of each other and of the room
-//	occupancy                  adding and removing local and remote occupants
-//	entrance, handover         joins and presence of local clients, and those who move between nodes
-//	sequencer                  the requests and timers of modules, and their writes
-//	admin                      what moderators and owners ask of the room
+// [Room] is a facade over parts that each have one job. room.go lists them, and dispatch.go says which gets which stanza.
 //
 // # Modules
 //

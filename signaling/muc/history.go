@@ -129,20 +129,17 @@ func (h *history) message(to *occupant, p room.Past) Deliver {
 
 // replay sends a joiner the history, within the limits that its join requests.
 func (h *history) replay(now time.Time, to *occupant, x *stanza.Element) {
-	stanzas, chars, since := maxHistoryEntries, maxHistoryBytes*2, time.Time{}
-	if request := x.Child(nsMUC, "history"); request != nil {
-		if n, err := strconv.Atoi(request.Attr("maxstanzas")); err == nil && n >= 0 {
-			stanzas = min(n, stanzas)
+	request := cmp.Or(x.Child(nsMUC, "history"), new(stanza.Element))
+	limit := func(name string, fallback int) int {
+		if n, err := strconv.Atoi(request.Attr(name)); err == nil && n >= 0 {
+			return n
 		}
-		if n, err := strconv.Atoi(request.Attr("maxchars")); err == nil && n >= 0 {
-			chars = n
-		}
-		if at, err := time.Parse(time.RFC3339, request.Attr("since")); err == nil {
-			since = at
-		}
-		if n, err := strconv.Atoi(request.Attr("seconds")); err == nil && n >= 0 && now.Add(-time.Duration(n)*time.Second).After(since) {
-			since = now.Add(-time.Duration(n) * time.Second)
-		}
+		return fallback
+	}
+	stanzas, chars := min(limit("maxstanzas", maxHistoryEntries), maxHistoryEntries), limit("maxchars", 2*maxHistoryBytes)
+	since, _ := time.Parse(time.RFC3339, request.Attr("since")) // zero if absent or malformed
+	if n := limit("seconds", -1); n >= 0 && now.Add(-time.Duration(n)*time.Second).After(since) {
+		since = now.Add(-time.Duration(n) * time.Second)
 	}
 	to.wantsHistory = stanzas > 0 && chars > 0
 	var effects []Effect

@@ -13,28 +13,28 @@ import (
 // outbox. A part uses only the parts that are listed before it, and none knows the Room.
 type Room struct {
 	cfg        Config
-	state      state
-	roster     roster
-	attendance attendance
-	out        outbox
+	state      state      // the replicated fields
+	roster     roster     // the occupants of all nodes
+	attendance attendance // who was there, and who spoke
+	out        outbox     // the effects of the current call
 
-	roles     roles
-	logins    logins
-	modules   modules
-	admission Admission
+	roles     roles     // who owns and moderates
+	logins    logins    // what a client's login allows
+	modules   modules   // the room as modules see it, and what they tell occupants
+	admission Admission // who may enter or stay
 
-	history   history
-	relay     relay
-	chat      chat
-	announcer announcer
-	roomList  roomList
-	disco     disco
+	history   history   // the last messages
+	relay     relay     // IQs between occupants
+	chat      chat      // messages and the subject
+	announcer announcer // outgoing presence
+	roomList  roomList  // the list of breakout rooms
+	disco     disco     // service discovery
 
-	occupancy occupancy
-	entrance  entrance
-	handover  handover
-	sequencer sequencer
-	admin     admin
+	occupancy occupancy // adding and removing occupants
+	entrance  entrance  // the presence of local clients
+	handover  handover  // moves between nodes
+	sequencer sequencer // the requests, timers and writes of modules
+	admin     admin     // the requests of moderators and owners
 }
 
 // New returns an empty room that is its own sequencer and counts as created here, which suits a single node.
