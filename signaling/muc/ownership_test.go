@@ -133,6 +133,8 @@ func TestStandInCannotLockAnOwnerOut(t *testing.T) {
 			f.want(bob, notAllowed)
 			f.admin(bob, `<item nick="aaaaaaaa" affiliation="outcast"/>`)
 			f.configure(bob, fieldSecret, "one", fieldMembersOnly, "1")
+			f.redeem(carol, Claim{})
+			f.wantInside("without its ticket", carol, false)
 			f.redeem(carol, claim)
 			f.wantPresent("cccccccc owner/moderator, bbbbbbbb member/participant, dddddddd member/participant")
 		})
