@@ -115,9 +115,6 @@ func (r Room) meetingCheck(before room.Time) (check string, decided bool) {
 	if stored := StoredCheck(r.State); stored != "" {
 		return stored, true
 	}
-	if r.KeyHolders == nil {
-		return "", false
-	}
 	for o := range r.KeyHolders {
 		switch {
 		case before != 0 && o.Joined >= before:
@@ -166,7 +163,7 @@ func checkRefusal(want, got string, decided bool) *Refusal {
 // before a restart was noticed, or at an older node.
 func strangers(r Room) (all []Expulsion) {
 	want, decided := r.meetingCheck(0)
-	if !decided || r.KeyHolders == nil {
+	if !decided {
 		return nil
 	}
 	for o := range r.KeyHolders {

@@ -42,6 +42,7 @@ type fixture struct {
 func newFixture(t *testing.T, m Module) *fixture {
 	f := &fixture{T: t, module: m, now: time.Unix(1_800_000_000, 0), occupants: []Occupant{alice, bob, carol}}
 	f.room = Room{JID: roomJID, Names: mapper.Mapper{Domain: "meet.test"}, State: room.Values{}, Occupants: func() []Occupant { return f.occupants }}
+	f.room.KeyHolders = func(func(KeyHolder) bool) {}
 	secrets := 0
 	f.room.NewSecret = func() string {
 		secrets++

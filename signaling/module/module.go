@@ -176,7 +176,7 @@ type Room struct {
 	Settings Settings
 	// Occupants returns the occupants of all nodes in the order of joining.
 	Occupants func() []Occupant
-	// KeyHolders yields the same occupants without allocating. It may be nil.
+	// KeyHolders yields the same occupants without allocating.
 	KeyHolders iter.Seq[KeyHolder]
 	// OnlyChat says that there are occupants, and that none of them has media: bots have stayed after a meeting.
 	OnlyChat bool

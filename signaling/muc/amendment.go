@@ -1,6 +1,7 @@
 package muc
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -66,10 +67,7 @@ func (c *chat) checkGroupchat(o *occupant, children []*stanza.Element, amendment
 			return forbidden("only its author may change a message")
 		}
 	}
-	if refusal := c.checkModeration(o, amendments); refusal != nil {
-		return refusal
-	}
-	return c.checkRestrictions(o, nil, children)
+	return cmp.Or(c.checkModeration(o, amendments), c.checkRestrictions(o, nil, children))
 }
 
 // checkModeration refuses the moderation of a message by anybody but a moderator. o is nil if the sender has left.

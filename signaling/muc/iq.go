@@ -9,6 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
+const tooManyPending = "too many requests without an answer"
+
 // relay passes stanzas from one occupant to another, and lets a response pass only for a pending request.
 type relay struct {
 	cfg     *Config
@@ -47,8 +49,6 @@ func (r *relay) handleRequest(req request) *module.Refusal {
 	r.forward(o, target, r.envelope(req), inner)
 	return nil
 }
-
-const tooManyPending = "too many requests without an answer"
 
 // handleResponse relays a local client's IQ result or error.
 func (r *relay) handleResponse(req request) {

@@ -52,13 +52,13 @@ func (c *chat) handle(req request) *module.Refusal {
 		}
 		return refusal
 	}
-	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: c.appendStanzaID(inner)}
+	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: c.withStanzaID(inner)}
 	amendments := parseAmendments(kept)
 	if refusal := c.checkGroupchat(o, kept, amendments); refusal != nil {
 		return refusal
 	}
-	if u.ID == "" && slices.ContainsFunc(kept, func(e *stanza.Element) bool { return e.Local == "body" }) {
-		// Otherwise each client would make one up, and reactions could not name the message.
+	hasBody := slices.ContainsFunc(kept, func(e *stanza.Element) bool { return e.Local == "body" })
+	if u.ID == "" && hasBody { // otherwise each client would make one up, and reactions could not name the message
 		u.ID = o.nick + "-" + strconv.FormatUint(uint64(c.cfg.Stamp(req.now)), 36)
 	}
 	c.publish(req.now, o, u, amendments)
@@ -66,7 +66,7 @@ func (c *chat) handle(req request) *module.Refusal {
 	return nil
 }
 
-func (c *chat) appendStanzaID(inner []byte) []byte {
+func (c *chat) withStanzaID(inner []byte) []byte {
 	if c.cfg.StanzaID == nil {
 		return inner
 	}
@@ -137,7 +137,7 @@ func (c *chat) setSubject(req request, text string, inner []byte) *module.Refusa
 		return refuse("modify", "policy-violation", "subject too long")
 	}
 	c.state.put(room.FieldSubject.Set(room.Subject{By: req.sender.nick, At: c.cfg.Stamp(req.now), Text: text}))
-	c.out.broadcast(c.relay.envelope(req), c.appendStanzaID(inner))
+	c.out.broadcast(c.relay.envelope(req), c.withStanzaID(inner))
 	return nil
 }
 

@@ -99,14 +99,7 @@ func (s *state) affiliation(bare string) string {
 
 // withAffiliation returns the sorted bare JIDs that have the affiliation.
 func (s *state) withAffiliation(affiliation string) []string {
-	var all []string
-	for bare, a := range s.affiliations {
-		if a == affiliation {
-			all = append(all, bare)
-		}
-	}
-	slices.Sort(all)
-	return all
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.affiliations)), func(bare string) bool { return s.affiliations[bare] != affiliation })
 }
 
 // size returns the approximate size of the fields in bytes.
@@ -203,12 +196,7 @@ func (s *state) putKick(o *occupant, kick room.Kick, limit int) {
 		}
 	}
 	for len(s.kicks) > maxKicks || len(s.kicks) > 1 && s.size() > limit {
-		oldest := ""
-		for _, nick := range slices.Sorted(maps.Keys(s.kicks)) {
-			if oldest == "" || s.kicks[nick].At < s.kicks[oldest].At {
-				oldest = nick
-			}
-		}
+		oldest := slices.MinFunc(slices.Sorted(maps.Keys(s.kicks)), func(a, b string) int { return cmp.Compare(s.kicks[a].At, s.kicks[b].At) })
 		s.put(room.FieldKick.Of(oldest).Set(room.Kick{}))
 	}
 }
