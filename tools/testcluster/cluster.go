@@ -69,7 +69,7 @@ func (c *Cluster[N]) Close() {
 		m.Stop()
 	}
 	c.Network.Close()
-	time.Sleep(3 * time.Minute) // libraries end their goroutines by timers
+	time.Sleep(time.Minute) // libraries end their goroutines by timers
 }
 
 // JoinFlags returns the flags by which a machine joins all others.
