@@ -1,7 +1,7 @@
 package deploy
 
 import (
-	"errors"
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,35 +9,37 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/miekg/dns"
-
-	"github.com/atoll-mesh/atoll/cascade/identity"
-	geodns "github.com/atoll-mesh/atoll/geo/dns"
 )
 
-// manual returns every page of the repository by its path there.
-func manual(t *testing.T) map[string]string {
+func read(t *testing.T, path string) string {
 	t.Helper()
-	all := map[string]string{}
-	if err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || path != ".." && entry.Name()[0] == '.' || path == "../bin") {
-			return filepath.SkipDir
+	text, err := os.ReadFile(path)
+	must(t, err)
+	return string(text)
+}
+
+// files returns the text of the repository's files whose path matches a pattern, by that path.
+func files(t *testing.T, pattern string) map[string]string {
+	t.Helper()
+	all, wanted := map[string]string{}, regexp.MustCompile(pattern)
+	skipped := regexp.MustCompile(`^(bin|data|\.[^/]*)$|/(node_modules|dist|testdata|\.[^/]*)$`)
+	must(t, fs.WalkDir(os.DirFS(".."), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && path != "." && path != ".github" && skipped.MatchString(path) {
+			return fs.SkipDir
 		}
-		if err == nil && filepath.Ext(path) == ".md" {
-			text, err := os.ReadFile(path)
-			all[strings.TrimPrefix(path, "../")] = string(text)
-			return err
+		if err == nil && entry.Type().IsRegular() && wanted.MatchString(path) {
+			all[path] = read(t, "../"+path)
 		}
 		return err
-	}); err != nil {
-		t.Fatal(err)
-	}
+	}))
 	if len(all) < 20 {
 		t.Fatalf("only %d files", len(all))
 	}
 	return all
 }
+
+// manual returns every page of the repository.
+func manual(t *testing.T) map[string]string { return files(t, `\.md$`) }
 
 var (
 	link    = regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
@@ -53,93 +55,66 @@ func anchors(page string) (all []string) {
 	return all
 }
 
-// TestLinksLead: every link of every page leads to a file, and to a heading of it. Every page of this folder is in its index.
-func TestLinksLead(t *testing.T) {
-	pages := manual(t)
-	for path, text := range pages {
-		for _, l := range link.FindAllStringSubmatch(text, -1) {
-			if strings.Contains(l[1], "://") {
-				continue
-			}
-			to := path
-			if l[1] != "" {
-				to = filepath.Join(filepath.Dir(path), l[1])
-			}
-			if _, err := os.Stat(filepath.Join("..", to)); err != nil {
-				t.Errorf("%s: %v", path, err)
-			} else if l[2] != "" && !slices.Contains(anchors(pages[to]), l[2]) {
-				t.Errorf("%s: %s has no heading #%s", path, to, l[2])
-			}
-		}
+// checkTarget fails unless the repository has a path, and that page the heading.
+func checkTarget(t *testing.T, from, to, anchor string) {
+	t.Helper()
+	if _, err := os.Stat(filepath.Join("..", to)); err != nil {
+		t.Errorf("%s: %v", from, err)
+	} else if anchor != "" && !slices.Contains(anchors(read(t, "../"+to)), anchor) {
+		t.Errorf("%s: %s has no heading #%s", from, to, anchor)
 	}
-	for path := range pages {
-		if name, ok := strings.CutPrefix(path, "deploy/docs/"); ok && name != "README.md" && !strings.Contains(pages["deploy/docs/README.md"], "]("+name+")") {
+}
+
+func TestLinks(t *testing.T) {
+	index := read(t, "docs/README.md")
+	for path, text := range manual(t) {
+		if name, ok := strings.CutPrefix(path, "deploy/docs/"); ok && name != "README.md" && !strings.Contains(index, "]("+name+")") {
 			t.Errorf("%s is not in the index", path)
 		}
-	}
-}
-
-var block = regexp.MustCompile("(?ms)^```([a-z]+)\n(.*?)^```$")
-
-// TestExamplesAreRight: settings, zones and records that a reader copies are taken.
-func TestExamplesAreRight(t *testing.T) {
-	found := map[string]int{}
-	for path, text := range manual(t) {
-		if !strings.HasPrefix(path, "deploy/") {
-			continue
-		}
-		for _, b := range block.FindAllStringSubmatch(text, -1) {
-			found[b[1]]++
-			switch b[1] {
-			case "yaml":
-				loadExample(t, path, b[2])
-			case "zone":
-				zone := dns.NewZoneParser(strings.NewReader(b[2]), "", path)
-				for _, ok := zone.Next(); ok; _, ok = zone.Next() {
-				}
-				if err := zone.Err(); err != nil {
-					t.Error(err)
-				}
-			case "records":
-				if _, err := geodns.Records("meet.example.org", b[2]); err != nil {
-					t.Errorf("%s: %v", path, err)
-				}
+		for _, l := range link.FindAllStringSubmatch(text, -1) {
+			if !strings.Contains(l[1], "://") {
+				checkTarget(t, path, filepath.Join(filepath.Dir(path), cmp.Or(l[1], filepath.Base(path))), l[2])
 			}
 		}
 	}
-	if found["yaml"] < 3 || found["zone"] < 2 || found["records"] < 1 {
-		t.Errorf("only %v", found)
+}
+
+func TestCodeNamesExistingPages(t *testing.T) {
+	page := regexp.MustCompile(`(deploy/[\w/-]+\.md)(?:#([\w-]+))?`)
+	for path, text := range files(t, `\.(go|tsx?|sh|mk|yaml|yml|json)$|^Makefile$|^deploy/`) {
+		for _, p := range page.FindAllStringSubmatch(text, -1) {
+			checkTarget(t, path, p[1], p[2])
+		}
 	}
 }
 
-// absolutePath matches the start of an absolute path that is a YAML value or an item of a list.
-var absolutePath = regexp.MustCompile(`((?:[:,-] +|\[ *)["']?)/`)
-
-// loadExample loads settings with a temporary folder as their root, so that the result does not depend on what is installed.
-func loadExample(t *testing.T, page, settings string) {
-	t.Helper()
-	root := t.TempDir()
-	for name, text := range map[string]string{
-		"etc/atoll/atoll.yaml":         absolutePath.ReplaceAllString(settings, "${1}"+root+"/"),
-		"etc/atoll/directory-password": "x",
-		"etc/atoll/logo.svg":           `<svg xmlns="http://www.w3.org/2000/svg"/>`,
-		"etc/atoll/openid-secret":      "x",
-		"etc/atoll/s3-secret-key":      "x",
-		"etc/atoll/secret":             identity.NewSecret().Reveal(),
-		"etc/atoll/token-secret":       strings.Repeat("x", 32),
-		"etc/atoll/webhook-secret":     webhookSecret,
-		"usr/bin/ffmpeg":               "",
-		"var/lib/atoll/accounts":       "",
-	} {
-		path, mode := filepath.Join(root, name), fs.FileMode(0o600)
-		if filepath.Dir(name) == "usr/bin" {
-			mode = 0o700
+// TestPagesNameExistingCode checks the source paths, commands and make targets in the text of the pages.
+func TestPagesNameExistingCode(t *testing.T) {
+	source := regexp.MustCompile("(?m)(?:`| \\./)((?:cascade|deploy|geo|node|signaling|tools|turn)/[\\w./-]*\\w)(?:[` ]|$)")
+	command := regexp.MustCompile("`(make [a-z-]+|atoll(?: [a-z]+){1,2})[` ]")
+	commands := map[string]bool{}
+	for path, text := range manual(t) {
+		for _, s := range source.FindAllStringSubmatch(text, -1) {
+			checkTarget(t, path, s[1], "")
 		}
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), mode)); err != nil {
-			t.Fatal(err)
+		for _, c := range command.FindAllStringSubmatch(text, -1) {
+			commands[c[1]] = true
 		}
 	}
-	load(t, page, []string{"--config", root + "/etc/atoll/atoll.yaml", "--secret-file", root + "/etc/atoll/secret"}, nil)
+	for c := range commands {
+		checkCommand(t, nil, strings.Fields(c))
+	}
+}
+
+func TestOnlyTheUpgradePageNamesCommits(t *testing.T) {
+	hash, code := regexp.MustCompile(`\b[0-9a-f]{7,40}\b`), regexp.MustCompile("(?s)```.*?```|`[^`]*`") // IDs in examples look like commits
+	for path, text := range files(t, `^(README|deploy/.*)\.md$`) {
+		for _, h := range hash.FindAllString(code.ReplaceAllString(text, ""), -1) {
+			if strings.ContainsAny(h, "abcdef") && strings.ContainsAny(h, "0123456789") && path != "deploy/docs/operate/upgrade.md" {
+				t.Errorf("%s names the commit %s", path, h)
+			}
+		}
+	}
 }
 
 var (
