@@ -67,13 +67,9 @@ func (c chart) nodeOf(t *testing.T) []string {
 	t.Helper()
 	folder := etc(t, "")
 	text := strings.ReplaceAll(c.settings.Data["atoll.yaml"], "/etc/atoll", folder)
-	if err := os.WriteFile(filepath.Join(folder, "atoll.yaml"), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(filepath.Join(folder, "atoll.yaml"), []byte(text), 0o600))
 	for from, to := range map[string]string{"tls.crt": "tls/fullchain.pem", "tls.key": "tls/privkey.pem"} {
-		if err := os.Symlink(filepath.Join(folder, to), filepath.Join(folder, from)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.Symlink(filepath.Join(folder, to), filepath.Join(folder, from)))
 	}
 	return environment(t, c.nodes.Spec.Template.Spec.Containers[0], strings.NewReplacer("/run/atoll", folder, "/etc/atoll", folder, "/run/tls", folder))
 }
@@ -110,9 +106,7 @@ func values(t *testing.T, word string) string {
 	for _, b := range block.FindAllStringSubmatch(manual(t)["deploy/docs/install/kubernetes.md"], -1) {
 		if b[1] == "values" && strings.Contains(b[2], word) {
 			file := filepath.Join(t.TempDir(), "values.yaml")
-			if err := os.WriteFile(file, []byte(b[2]), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must(t, os.WriteFile(file, []byte(b[2]), 0o600))
 			return file
 		}
 	}
@@ -164,9 +158,7 @@ func TestChartFitsAKubernetesCluster(t *testing.T) {
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{"accounts": "", "token-secret": strings.Repeat("x", 32), "logo.svg": "<svg/>"} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 	c.settings.Data["atoll.yaml"] = strings.NewReplacer("/data/node", folder, "/run/atoll", folder, "/files", folder).Replace(c.settings.Data["atoll.yaml"])
 	if cfg := load(t, "chart", nil, c.nodeOf(t)); len(cfg.Login.Tokens) != 1 || !slices.Equal(cfg.Join, []string{"atoll-mesh.atoll.svc.k8s.example:17946"}) {

@@ -80,9 +80,7 @@ func TestComposeRunsThreeRegions(t *testing.T) {
 // TestContainerIsSmall: one static file that runs as nobody, and commands that it has.
 func TestContainerIsSmall(t *testing.T) {
 	text, err := os.ReadFile("container/Containerfile")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	last := string(text[strings.LastIndex(string(text), "\nFROM ")+1:])
 	for _, want := range []string{
 		"FROM scratch\n", "\nUSER 65532:65532\n", "\nENV ATOLL_DATA=/data\n", "\nVOLUME /data\n", "\nENTRYPOINT [\"/atoll\"]\n", "\nCMD [\"run\"]\n", "\nSTOPSIGNAL SIGTERM\n",
@@ -97,11 +95,8 @@ func TestContainerIsSmall(t *testing.T) {
 	if strings.Contains(last, "RUN") {
 		t.Error("there is no shell to run something in")
 	}
-	module, err := os.ReadFile("../go.mod")
-	if err != nil {
-		t.Fatal(err)
-	}
-	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(string(module))
+	module := read(t, "../go.mod")
+	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(module)
 	if !strings.Contains(string(text), "library/golang:"+version[1]+"-") {
 		t.Errorf("not built by Go %s", version[1])
 	}

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -204,9 +203,7 @@ func TestManifestsAreComplete(t *testing.T) {
 	var k kustomization
 	decodeYAML(t, "kubernetes/kustomization.yaml", &k)
 	files, err := filepath.Glob("kubernetes/*.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for _, path := range files {
 		file := filepath.Base(path)
 		if applied := slices.Contains(k.Resources, file); applied == (file == "secret.yaml" || file == "kustomization.yaml") {
@@ -352,13 +349,10 @@ func mayLittle(t *testing.T, nodes nodesManifest) {
 
 // TestStrictManifests: a mistyped field is found.
 func TestStrictManifests(t *testing.T) {
-	text, err := os.ReadFile("kubernetes/nodes.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := read(t, "kubernetes/nodes.yaml")
 	for _, typo := range [][2]string{{"hostNetwork", "hostNetworks"}, {"preStop:", "prestop:"}, {"serviceName", "service"}, {"defaultMode", "mode"}} {
 		var nodes nodesManifest
-		if err := yaml.UnmarshalWithOptions([]byte(strings.Replace(string(text), typo[0], typo[1], 1)), &nodes, yaml.Strict()); err == nil {
+		if err := yaml.UnmarshalWithOptions([]byte(strings.Replace(text, typo[0], typo[1], 1)), &nodes, yaml.Strict()); err == nil {
 			t.Errorf("%s is taken for %s", typo[1], typo[0])
 		}
 	}

@@ -65,13 +65,9 @@ type panel struct {
 func dashboardExpressions(t *testing.T) (all []expression) {
 	t.Helper()
 	text, err := os.ReadFile("grafana/atoll.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var d dashboard
-	if err := json.Unmarshal(text, &d); err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(text, &d))
 	variables := map[string]bool{"__rate_interval": true}
 	for _, v := range d.Templating.List {
 		variables[v.Name] = true

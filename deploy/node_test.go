@@ -37,13 +37,9 @@ func start(t *testing.T, flags ...string) (admin string) {
 	cfg, err := config.Load(append([]string{
 		"--http", "127.0.0.1:0", "--media", "127.0.0.1:0", "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--admin", admin, "--data", t.TempDir(),
 	}, flags...), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	n, err := node.Start(cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
@@ -57,9 +53,7 @@ func start(t *testing.T, flags ...string) (admin string) {
 func get(t *testing.T, url string) []byte {
 	t.Helper()
 	response, err := http.Get(url)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
@@ -74,15 +68,11 @@ var webhookSecret = "whsec_" + strings.Repeat("x", 32)
 func pair(t *testing.T) (admin string) {
 	t.Helper()
 	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600))
 	receiver := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(receiver.Close)
 	settings := filepath.Join(t.TempDir(), "atoll.yaml")
-	if err := os.WriteFile(settings, []byte("local: {lobby: board}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(settings, []byte("local: {lobby: board}\n"), 0o600))
 	admin = start(t, "--config", settings, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
 		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret, "--recordings", t.TempDir(), "--ffmpeg", "/bin/true")
 	var cluster struct {
@@ -137,9 +127,7 @@ func shown(t *testing.T) map[string]metric {
 func decodeYAML(t *testing.T, path string, value any) {
 	t.Helper()
 	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if err := yaml.UnmarshalWithOptions(text, value, yaml.Strict()); err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}

@@ -3,7 +3,6 @@ package deploy
 import (
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,11 +55,8 @@ func covers(t *testing.T, where string, listed, used []string) {
 // TestDefaultPorts: the program's own defaults are ports of the face, and the container exposes them.
 func TestDefaultPorts(t *testing.T) {
 	cfg := load(t, "defaults", []string{"--domain", "meet.example.org"}, nil)
-	text, err := os.ReadFile("container/Containerfile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	exposed := regexp.MustCompile(`(?m)^EXPOSE (.*)$`).FindStringSubmatch(string(text))
+	text := read(t, "container/Containerfile")
+	exposed := regexp.MustCompile(`(?m)^EXPOSE (.*)$`).FindStringSubmatch(text)
 	if exposed == nil {
 		t.Fatal("nothing is exposed")
 	}
@@ -69,12 +65,9 @@ func TestDefaultPorts(t *testing.T) {
 
 // TestFirewallTable: the page lists every port that others must reach, and no other.
 func TestFirewallTable(t *testing.T) {
-	text, err := os.ReadFile("docs/configure/network.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := read(t, "docs/configure/network.md")
 	all := map[string]bool{}
-	for _, row := range regexp.MustCompile(`(?m)^\| (\d+) \| ([A-Z, ]+) \|`).FindAllStringSubmatch(string(text), -1) {
+	for _, row := range regexp.MustCompile(`(?m)^\| (\d+) \| ([A-Z, ]+) \|`).FindAllStringSubmatch(text, -1) {
 		for _, protocol := range strings.Split(strings.ToLower(row[2]), ", ") {
 			all[row[1]+"/"+protocol] = true
 		}

@@ -22,19 +22,12 @@ func etc(t *testing.T, from string) (folder string) {
 		"secret": identity.NewSecret().Reveal(), "tls/fullchain.pem": "certificate", "tls/privkey.pem": "key", "atoll.yaml": "",
 	} {
 		path := filepath.Join(folder, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.MkdirAll(filepath.Dir(path), 0o700))
 		if name == "atoll.yaml" && from != "" {
-			yaml, err := os.ReadFile(from)
-			if err != nil {
-				t.Fatal(err)
-			}
-			text = strings.ReplaceAll(string(yaml), "/etc/atoll", folder)
+			yaml := read(t, from)
+			text = strings.ReplaceAll(yaml, "/etc/atoll", folder)
 		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(path, []byte(text), 0o600))
 	}
 	return folder
 }
@@ -51,19 +44,14 @@ func load(t *testing.T, where string, args, environ []string) config.Config {
 
 // TestCommentedSettingsWork: what an operator gets by taking a comment sign away is right too.
 func TestCommentedSettingsWork(t *testing.T) {
-	text, err := os.ReadFile("systemd/atoll.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := read(t, "systemd/atoll.yaml")
 	folder := etc(t, "")
-	all := regexp.MustCompile(`(?m)^#([a-z-]+: )`).ReplaceAllString(strings.ReplaceAll(string(text), "/etc/atoll", folder), "$1")
-	if all == string(text) {
+	all := regexp.MustCompile(`(?m)^#([a-z-]+: )`).ReplaceAllString(strings.ReplaceAll(text, "/etc/atoll", folder), "$1")
+	if all == text {
 		t.Fatal("nothing is commented out")
 	}
 	path := filepath.Join(folder, "atoll.yaml")
-	if err := os.WriteFile(path, []byte(all), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(path, []byte(all), 0o600))
 	cfg := load(t, "atoll.yaml", []string{"--config", path, "--secret-file", filepath.Join(folder, "secret")}, nil)
 	if !cfg.Given("join") || !cfg.Given("advertise") || !cfg.Given("location") || !cfg.Given("dns") || cfg.HTTPS.Port != 443 || !cfg.HTTP.Off {
 		t.Errorf("%+v", cfg)
@@ -105,12 +93,9 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 	}
 	found := 0
 	for _, path := range texts {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := read(t, path)
 		// A command goes on over lines that end with a backslash.
-		for _, line := range strings.Split(strings.ReplaceAll(string(text), "\\\n", " "), "\n") {
+		for _, line := range strings.Split(strings.ReplaceAll(text, "\\\n", " "), "\n") {
 			flags := codeFlag.FindAllStringSubmatch(line, -1)
 			help := usage
 			if command := ours.FindStringSubmatch(line); command != nil {

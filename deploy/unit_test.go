@@ -16,12 +16,9 @@ type unit map[string][]string
 
 func readUnit(t *testing.T, path string) unit {
 	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := read(t, path)
 	u, section := unit{}, ""
-	for number, line := range strings.Split(string(text), "\n") {
+	for number, line := range strings.Split(text, "\n") {
 		switch {
 		case line == "" || line[0] == '#':
 		case line[0] == '[' && strings.HasSuffix(line, "]"):
@@ -75,9 +72,7 @@ func TestUnitGivesTimeToDrain(t *testing.T) {
 		t.Fatal("no default deadline")
 	}
 	deadline, err := time.ParseDuration(found[1])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	patience, err := time.ParseDuration(u.one(t, "TimeoutStopSec") + "s")
 	if err != nil || patience < deadline+10*time.Second {
 		t.Errorf("stops after %v, %v; a drain may take %v and closing 10 s", patience, err, deadline)
@@ -134,15 +129,11 @@ func TestUnitFitsOlderSystemd(t *testing.T) {
 // TestUpgradeKeepsTheSecretInUse: under systemd 249 the node of the release before made a secret of its own, which other nodes may share.
 func TestUpgradeKeepsTheSecretInUse(t *testing.T) {
 	postinst, err := os.ReadFile("debian/postinst")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for version, want := range map[string]string{"249": "atoll1-own\n", "252": "atoll1-etc\n"} {
 		folder := t.TempDir()
 		write := func(name, text string) {
-			if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 		}
 		upgrade := func() string {
 			script := "getent() { :; }; systemctl() { echo 'systemd " + version + " (" + version + ".11)'; }\n" + strings.NewReplacer(
@@ -152,9 +143,7 @@ func TestUpgradeKeepsTheSecretInUse(t *testing.T) {
 				t.Fatalf("%v: %s", err, out)
 			}
 			secret, err := os.ReadFile(filepath.Join(folder, "secret"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			return string(secret)
 		}
 		write("secret", "atoll1-etc\n")
