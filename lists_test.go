@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // fatalPanics are the drivers below node/conference in which a panic ends the process, and not only a room.
@@ -46,10 +48,7 @@ func TestPanicListsCoverTheImports(t *testing.T) {
 // go test passes if a name selects nothing.
 func TestRaceListsNameWhatExists(t *testing.T) {
 	c := read(t, os.DirFS("."))
-	makefile, err := os.ReadFile("tools/tests.mk")
-	if err != nil {
-		t.Fatal(err)
-	}
+	makefile := testfile.Read(t, "tools/tests.mk")
 	words := func(variable string) (all []string) {
 		for _, line := range regexp.MustCompile(`(?m)^`+variable+` [:+]= (.*)$`).FindAllStringSubmatch(string(makefile), -1) {
 			all = append(all, strings.Fields(line[1])...)

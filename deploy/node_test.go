@@ -3,10 +3,8 @@
 package deploy
 
 import (
-	"context"
 	"encoding/json"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -20,8 +18,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // metric is what a node shows under one name.
@@ -34,19 +32,10 @@ type metric struct {
 func start(t *testing.T, flags ...string) (admin string) {
 	t.Helper()
 	admin = freeport.Get(t)
-	cfg, err := config.Load(append([]string{
+	_, stop := testcluster.StartOnSockets(t, node.Start, 20*time.Second, append([]string{
 		"--http", "127.0.0.1:0", "--media", "127.0.0.1:0", "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--admin", admin, "--data", t.TempDir(),
-	}, flags...), nil)
-	must(t, err)
-	n, err := node.Start(cfg, slog.New(slog.DiscardHandler))
-	must(t, err)
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		if err := n.Stop(ctx); err != nil {
-			t.Error(err)
-		}
-	})
+	}, flags...)...)
+	t.Cleanup(stop)
 	return admin
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestStartWithABrokenAccountsFile(t *testing.T) {
@@ -38,9 +39,7 @@ func TestStartWithABrokenAccountsFile(t *testing.T) {
 		{"zeroed by a crash", strings.Repeat("\x00", len(line)), true, true},
 		{"large and truncated", strings.Repeat("#\n", 2<<20) + line[:40], true, true},
 	} {
-		if err := os.WriteFile(path, []byte(step.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, path, step.text)
 		n, err := Start(cfg, slog.New(slog.DiscardHandler))
 		if (err == nil) != step.starts {
 			t.Fatalf("%s: start: %v", step.name, err)
@@ -54,7 +53,7 @@ func TestStartWithABrokenAccountsFile(t *testing.T) {
 		if err := n.Stop(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if readFile(t, path) != step.text {
+		if testfile.Text(t, path) != step.text {
 			t.Errorf("%s: the file was changed", step.name)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestApplyRoomRulesToARunningMeeting(t *testing.T) {
@@ -44,9 +45,7 @@ func TestApplyRoomRulesToARunningMeeting(t *testing.T) {
 func TestApplyGoesOnAfterAFailure(t *testing.T) {
 	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
 		n, key := c.nodes[0], filepath.Join(t.TempDir(), "key")
-		if err := os.WriteFile(key, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, key, "")
 		next := c.load(`--login {"tokens":{"issuer":"app","secret-file":"` + key + `"}} --embed https://lms.example --stream-hosts live.example ` +
 			`--client {"title":"School","bridgeChannel":{"preferSctp":true}}`)
 		if err := n.apply(next); validate(next) == nil || err == nil || !strings.Contains(err.Error(), "login") {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // attendee is a participant that records the roles that it is given and the breakout room of its meeting.
@@ -198,10 +197,7 @@ func TestBreakoutRoomsStayInTheBoundRegion(t *testing.T) {
 // a logged-in user.
 func startWithLogin(t *testing.T) (guestURL, userURL string) {
 	t.Helper()
-	accounts := filepath.Join(t.TempDir(), "accounts")
-	if err := os.WriteFile(accounts, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	accounts := testfile.Temp(t, "accounts", "")
 	secret := identity.NewSecret()
 	_, url := startNode(t, "--secret", secret.Reveal(), "--login", fmt.Sprintf(`{"accounts": %q,
 		"openid": {"name": "id", "issuer": "https://id.example.org", "client-id": "atoll"},

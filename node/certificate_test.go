@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/tools/fake/acme"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // servedCertificate returns the certificate that a node presents for the domain.
@@ -43,15 +44,10 @@ func TestCertificates(t *testing.T) {
 	wild := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: resolver})
 	// On the port of the other challenge type, each CA finds a node that does not know its challenge.
 	key, keyFile := make([]byte, 32), filepath.Join(t.TempDir(), "eab-key")
-	if err := os.WriteFile(keyFile, []byte(base64.StdEncoding.EncodeToString(key)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, keyFile, base64.StdEncoding.EncodeToString(key))
 	byFile := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: acme.Resolver(t), Bindings: map[string][]byte{"kid": key}})
 	byTLS := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: acme.Resolver(t)})
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	run := func(more ...string) *Node {
 		return startUnnamedNode(t, append([]string{"--https", "127.0.0.1:0", "--turn", "off"}, more...)...)
 	}
@@ -66,10 +62,7 @@ func TestCertificates(t *testing.T) {
 	}
 	first := run("--http", "off", "--domain", "meet.example.org", "--secret-file", secret)
 	more := []string{"--http", "off", "--secret-file", secret, "--join", first.mesh.Addr().String()}
-	records := filepath.Join(t.TempDir(), "zone")
-	if err := os.WriteFile(records, []byte("@ MX 10 mail.example.org.\r\n_acme-challenge CNAME elsewhere.example.\r\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	records := testfile.Temp(t, "zone", "@ MX 10 mail.example.org.\r\n_acme-challenge CNAME elsewhere.example.\r\n")
 	third := run(append(more, "--dns", resolver)...)
 	second := run(append(more, "--acme", wild.URL, "--records", records)...) // it starts last, so that it knows of the DNS node when it orders
 	if c := servedCertificate(t, single); c.Issuer.String() != c.Subject.String() {
@@ -105,9 +98,7 @@ func TestCertificates(t *testing.T) {
 	}
 	eventually(ctx, t, "the operator's record", mail("mail.example.org."))
 	for _, text := range []string{"@ MX mail", "@ MX 10 post.example.org."} { // an invalid file changes nothing
-		if err := os.WriteFile(records, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, records, text)
 		if err := os.Chtimes(records, time.Time{}, time.Now().Add(-time.Hour)); err != nil { // like a restored backup
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // fleet is machines with settings files in virtual time, 200 ms of round trip apart.
@@ -49,9 +50,7 @@ func (f *fleet) found(text string) {
 }
 
 func (m *fleetMachine) save(text string) *fleetMachine {
-	if err := os.WriteFile(m.file, []byte(text), 0o600); err != nil {
-		m.t.Fatal(err)
-	}
+	testfile.Write(m.t, m.file, text)
 	return m
 }
 
@@ -214,9 +213,7 @@ func TestEditWaitsForTheFileThatItNames(t *testing.T) {
 		f.machines[1].save("client: {title: Branded, logo: " + logo + "}\n")
 		time.Sleep(time.Minute)
 		f.machines[0].answers("GET 9090/api/v1/cluster", "", "no such file")
-		if err := os.WriteFile(logo, []byte("GIF89a"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, logo, "GIF89a")
 		f.converge("Branded", 10*time.Second)
 	})
 }

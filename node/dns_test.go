@@ -2,10 +2,7 @@ package node
 
 import (
 	"context"
-	"log/slog"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -13,35 +10,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
-	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // Both name servers drop a draining node from the domain's answers, but still answer for its own name.
 func TestDrainingNodeIsRemovedFromDNS(t *testing.T) {
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	run := func(ip string, more ...string) *Node {
-		cfg, err := config.Load(append([]string{
+		n, stop := testcluster.StartOnSockets(t, Start, testTimeout, append([]string{
 			"--http", ip + ":0", "--https", "off", "--turn", "off", "--admin", "off", "--media", ip + ":0", "--mesh", ip + ":0", "--dns", ip + ":0",
 			"--domain", "meet.example.org", "--secret-file", secret, "--data", t.TempDir(),
-		}, more...), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		n, err := Start(cfg, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
-			defer cancel()
-			if err := n.Stop(ctx); err != nil {
-				t.Error(err)
-			}
-		})
+		}, more...)...)
+		t.Cleanup(stop)
 		return n
 	}
 	stays := run("127.0.0.5")

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestDoctorProbesLoginServers(t *testing.T) {
@@ -32,9 +32,7 @@ func TestDoctorWarnsOfLoginFileProblems(t *testing.T) {
 	n, _ := startNode(t, "--login", fmt.Sprintf(`{"accounts": %q, "directory": {"servers": "ldap://localhost", "base": "dc=a", "filter": null}}`, accounts))
 	expect := func(text string, want ...string) {
 		t.Helper()
-		if err := os.WriteFile(accounts, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, accounts, text)
 		n.access.Accounts().Reload()
 		got := n.access.Facts(t.Context())
 		if !slices.EqualFunc(got, want, func(p login.Probe, part string) bool { return strings.Contains(p.Err, part) && p.Remedy != "" }) {

@@ -3,13 +3,13 @@ package node
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // The node keeps its identity, and finds its cluster from the data folder alone.
@@ -38,7 +38,7 @@ func TestStartWithTheFirstReleasesDataFolder(t *testing.T) {
 	}
 	for _, file := range []string{"node.key", "secret"} {
 		before, after := filepath.Join(folder, file), filepath.Join(data, file)
-		if was, is := readFile(t, before), readFile(t, after); was != is {
+		if was, is := testfile.Text(t, before), testfile.Text(t, after); was != is {
 			t.Errorf("%s became %q", file, is)
 		}
 	}
@@ -47,21 +47,10 @@ func TestStartWithTheFirstReleasesDataFolder(t *testing.T) {
 // copyReleasedFile copies a file to another folder with mode 0600, and returns its new path.
 func copyReleasedFile(t *testing.T, folder, file, to string, today *strings.Replacer) string {
 	t.Helper()
-	contents, path := readFile(t, filepath.Join(folder, file)), filepath.Join(to, file)
+	contents, path := testfile.Text(t, filepath.Join(folder, file)), filepath.Join(to, file)
 	if today != nil {
 		contents = today.Replace(contents)
 	}
-	if err := os.WriteFile(path, []byte(contents), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, path, contents)
 	return path
-}
-
-func readFile(t *testing.T, path string) string {
-	t.Helper()
-	contents, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(contents)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // testTimeout bounds every wait, generously enough for a loaded machine. A passing test does not wait for it.
@@ -29,21 +30,10 @@ func startNode(t *testing.T, flags ...string) (*Node, string) {
 func startUnnamedNode(t *testing.T, flags ...string) *Node {
 	t.Helper()
 	flags = append([]string{"--mesh", "127.0.0.1:0", "--media", "127.0.0.1:0", "--admin", "off", "--data", t.TempDir()}, flags...)
-	cfg, err := config.Load(flags, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWraparound())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
-		defer cancel()
-		if err := n.Stop(ctx); err != nil {
-			t.Error(err)
-		}
-	})
+	n, stop := testcluster.StartOnSockets(t, func(cfg config.Config, log *slog.Logger) (*Node, error) {
+		return start(member.Sockets{}, cfg, log, nearWraparound())
+	}, testTimeout, flags...)
+	t.Cleanup(stop)
 	return n
 }
 

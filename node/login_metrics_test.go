@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,13 +12,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/token"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestRefusedLoginsAreCounted(t *testing.T) {
-	accounts := filepath.Join(t.TempDir(), "accounts")
-	if err := os.WriteFile(accounts, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	accounts := testfile.Temp(t, "accounts", "")
 	secret := identity.NewSecret()
 	n, _ := startNode(t, "--secret", secret.Reveal(), "--login", fmt.Sprintf(`{"accounts": %q,
 		"openid": {"name": "id", "issuer": "http://localhost", "client-id": "atoll"},

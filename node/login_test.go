@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -15,16 +14,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // A host whose node is drained remains the host at the next node, and other participants see no change. The host resumes there without its token.
 func TestHostMovesWithItsLogin(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	accounts := filepath.Join(t.TempDir(), "accounts")
-	if err := os.WriteFile(accounts, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	accounts := testfile.Temp(t, "accounts", "")
 	secret := identity.NewSecret()
 	flags := []string{"--secret", secret.Reveal(), "--login", fmt.Sprintf(`{"accounts": %q, "openid": {"name": "id", "issuer": "https://id.example.org", "client-id": "atoll"}, "rooms": {"enter": "everybody"}}`, accounts)}
 	first, _ := startNode(t, flags...)
@@ -83,9 +80,7 @@ func TestAccountsAreReplicated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(files[0], []byte("\ufeff"+ann.String()+"\r\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, files[0], "\ufeff"+ann.String()+"\r\n")
 	first.Reload()
 	eventually(ctx, t, "the account at the other node", func() bool {
 		f, err := account.Open(files[1], nil)

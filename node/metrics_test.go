@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -12,6 +10,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // scrapeResult holds metric families by name.
@@ -57,10 +56,7 @@ func (s scrapeResult) sum(name string, labels ...string) (sum float64, series in
 func TestMetricsOfACluster(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	eu, euURL := startNode(t, "--secret-file", secret, "--region", "eu", "--https", "127.0.0.1:0")
 	us, usURL := startNode(t, "--secret-file", secret, "--region", "us", "--join", eu.mesh.Addr().String())
 	a, b := join(ctx, t, euURL, "a", 1000), join(ctx, t, usURL, "b", 2000)

@@ -6,14 +6,13 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // A region or location that is not configured comes from the GeoIP entry of the public address.
@@ -46,10 +45,7 @@ func TestLocationDefaultsToGeoIP(t *testing.T) {
 func TestNearestOfTwo(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	eu, socket := startNode(t, "--secret-file", secret, "--region", "eu", "--location", "50,9", "--node-url", "http://eu.example:1")
 	us, _ := startNode(t, "--secret-file", secret, "--region", "us", "--location", "39,-77", "--node-url", "http://us.example:2", "--join", eu.mesh.Addr().String())
 	api := strings.NewReplacer("ws://", "http://", "/xmpp-websocket", "/api/v1/nearest").Replace(socket)
@@ -107,10 +103,7 @@ func TestNearestOfTwo(t *testing.T) {
 }
 
 func TestInvalidGeoIPFileFailsTheStart(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "table.mmdb")
-	if err := os.WriteFile(path, []byte("no table"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := testfile.Temp(t, "table.mmdb", "no table")
 	cfg, err := config.Load([]string{
 		"--geoip", path, "--data", t.TempDir(), "--http", "127.0.0.1:0", "--media", "127.0.0.1:0", "--mesh", "off", "--admin", "off", "--turn", "off",
 	}, nil)

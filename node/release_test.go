@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stream"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // The binary of 7d28bdc wrote testdata/release1: the settings with check --print, the accounts with user add, the data folder as one of two nodes
@@ -60,7 +61,7 @@ func TestStartWithAllStateOfTheFirstRelease(t *testing.T) {
 		}
 	}()
 
-	if secret := strings.TrimSpace(readFile(t, filepath.Join(golden, "data/secret"))); n.name != "2xeo7oys6h" || n.keyring.Primary().Reveal() != secret {
+	if secret := strings.TrimSpace(testfile.Text(t, filepath.Join(golden, "data/secret"))); n.name != "2xeo7oys6h" || n.keyring.Primary().Reveal() != secret {
 		t.Errorf("the node is %s now, or has another secret", n.name)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
@@ -77,7 +78,7 @@ func TestStartWithAllStateOfTheFirstRelease(t *testing.T) {
 			t.Errorf("%s cannot log in: %+v", name, verdict)
 		}
 	}
-	token := strings.TrimSpace(readFile(t, "session-token"))
+	token := strings.TrimSpace(testfile.Text(t, "session-token"))
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC)))
 		person, ok := n.login.VerifySessionToken(token)
@@ -91,7 +92,7 @@ func TestStartWithAllStateOfTheFirstRelease(t *testing.T) {
 		}
 	})
 	for _, file := range []string{"accounts", "node.key", "secret", "notes.json"} {
-		if is := readFile(t, filepath.Join("data", file)); is != readFile(t, filepath.Join(golden, "data", file)) {
+		if is := testfile.Text(t, filepath.Join("data", file)); is != testfile.Text(t, filepath.Join(golden, "data", file)) {
 			t.Errorf("%s became %q", file, is)
 		}
 	}

@@ -3,24 +3,20 @@ package node
 import (
 	"log/slog"
 	"net"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // All ports are in use and the data folder is a file. The start fails, names each problem, and leaves nothing open.
 func TestStartReportsEveryProblem(t *testing.T) {
 	var taken []string
 	for range 2 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = l.Close() }()
+		l := testconn.Listen(t)
 		taken = append(taken, l.Addr().String())
 	}
 	media, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -29,10 +25,7 @@ func TestStartReportsEveryProblem(t *testing.T) {
 	}
 	defer func() { _ = media.Close() }()
 	https := freeport.Get(t)
-	file := filepath.Join(t.TempDir(), "data")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "data", "")
 	cfg := config.Default()
 	for into, addr := range map[*config.Addr]string{&cfg.HTTP: taken[0], &cfg.Admin: taken[1], &cfg.HTTPS: https, &cfg.Media: media.LocalAddr().String()} {
 		if *into, err = config.ParseAddr(addr); err != nil {

@@ -8,8 +8,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +20,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/signaling/domain"
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // startTURNNode runs a node with TURN and HTTPS, and a TURN peer that is not a member.
@@ -168,11 +168,7 @@ func TestTURNBehindABalancer(t *testing.T) {
 		port               uint16
 	}{{"TCP", "203.0.113", n.relay.Ports().Plain}, {"TLS", "198.51.100", n.relay.Ports().TLS}} {
 		mappedAt := func(port uint16, client string) string {
-			raw, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { _ = raw.Close() })
+			raw := testconn.Dial(t, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
 			_ = raw.SetDeadline(time.Now().Add(testTimeout))
 			from := netip.MustParseAddrPort(client)
 			if _, err := fmt.Fprintf(raw, "PROXY TCP4 %s 192.0.2.1 %d %d\r\n", from.Addr(), from.Port(), port); err != nil {
@@ -235,10 +231,7 @@ func TestTURNRelaysOnlyToMediaPorts(t *testing.T) {
 // Each of two nodes offers both TURN servers, its peer's first. The second accepts a credential from the first and relays to the first's media
 // port, until the first has left.
 func TestTURNCredentialIsValidAtEveryNode(t *testing.T) {
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	a, _ := startNode(t, "--secret-file", secret, "--turn", "127.0.0.1:0")
 	b, _ := startNode(t, "--secret-file", secret, "--turn", "127.0.0.1:0", "--join", a.mesh.Addr().String())
 	eventually := func(what string, yes func() bool) {
@@ -287,11 +280,7 @@ func TestTURNCredentialIsValidAtEveryNode(t *testing.T) {
 func sendViaRelay(t *testing.T, s domain.Service, peer net.Addr) error {
 	t.Helper()
 	at := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
-	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
+	conn := testconn.ListenUDP(t)
 	c, err := turn.NewClient(&turn.ClientConfig{STUNServerAddr: at, TURNServerAddr: at, Conn: conn, Username: s.Username, Password: s.Password})
 	if err != nil {
 		t.Fatal(err)

@@ -4,24 +4,20 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // Without node names, a page still learns where it can fail over to, and CORS allows its origin there.
 func TestUnnamedNodesAreOfferedByIPAddress(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	here, there := freeport.Get(t), freeport.Get(t)
 	one := startUnnamedNode(t, "--secret-file", secret, "--turn", "off", "--http", here)
 	two := startUnnamedNode(t, "--secret-file", secret, "--turn", "off", "--http", there, "--join", one.mesh.Addr().String())

@@ -93,12 +93,8 @@ func TestReplayedRequest(t *testing.T) {
 // A credential gives no access to another user's allocation, even from the same socket.
 func TestAllocationOfAnotherUser(t *testing.T) {
 	withServer(t, nil, func(w *fixture) {
-		username, password := w.key.Issue(time.Now(), "ann")
-		r := w.newRawClient(w.newHost(), "UDP", username, password)
+		r := w.allocateRaw("ann", "UDP")
 		defer r.conn.Close()
-		if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
-			t.Fatalf("answered %d", got)
-		}
 		r.username, r.password = w.key.Issue(time.Now(), "eve")
 		if got := errorCode(r.roundTrip(r.request(stun.MethodRefresh, true, lifetime(0)))); got != -1 {
 			t.Errorf("answered %d, want nothing", got)

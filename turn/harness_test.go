@@ -280,3 +280,15 @@ func errorCode(m *stun.Message) int {
 
 // smallLimits are low enough for a test to reach.
 var smallLimits = quota.Limits{User: 3, Address: 4, Total: 100, Addresses: 2, UserRate: 10_000, AddressRate: 1_000_000, Burst: time.Second, Requests: 100}
+
+// allocateRaw returns a raw client on a new host that has an allocation.
+func (w *fixture) allocateRaw(user, transport string) *rawClient {
+	w.Helper()
+	username, password := w.key.Issue(time.Now(), user)
+	r := w.newRawClient(w.newHost(), transport, username, password)
+	if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
+		_ = r.conn.Close()
+		w.Fatalf("answered %d", got)
+	}
+	return r
+}

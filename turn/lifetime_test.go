@@ -42,12 +42,8 @@ func TestAllocationEndsWithoutRefresh(t *testing.T) {
 // Refreshes succeed after the credential expires, until the grace period ends.
 func TestMeetingLongerThanItsCredential(t *testing.T) {
 	withServer(t, nil, func(w *fixture) {
-		username, password := w.key.Issue(time.Now(), "ann")
-		r := w.newRawClient(w.newHost(), "TCP", username, password)
+		r := w.allocateRaw("ann", "TCP")
 		defer r.conn.Close()
-		if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
-			t.Fatalf("answered %d", got)
-		}
 		started := time.Now()
 		for {
 			time.Sleep(5 * time.Minute)
@@ -78,11 +74,7 @@ func TestMeetingLongerThanItsCredential(t *testing.T) {
 
 func TestClosingStreamDeletesAllocation(t *testing.T) {
 	withServer(t, nil, func(w *fixture) {
-		username, password := w.key.Issue(time.Now(), "ann")
-		r := w.newRawClient(w.newHost(), "TLS", username, password)
-		if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
-			t.Fatalf("answered %d", got)
-		}
+		r := w.allocateRaw("ann", "TLS")
 		_ = r.conn.Close()
 		time.Sleep(time.Second)
 		if s := w.server.Stats(); s.Allocations != 0 || s.Streams != 0 {
@@ -95,12 +87,8 @@ func TestClosingStreamDeletesAllocation(t *testing.T) {
 func TestConcurrentStreamClose(t *testing.T) {
 	withServer(t, nil, func(w *fixture) {
 		for _, transport := range []string{"TCP", "TLS"} {
-			username, password := w.key.Issue(time.Now(), transport)
-			r := w.newRawClient(w.newHost(), transport, username, password)
+			r := w.allocateRaw(transport, transport)
 			defer r.conn.Close()
-			if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
-				t.Fatalf("answered %d", got)
-			}
 			w.server.mu.Lock()
 			all := slices.Collect(maps.Values(w.server.conns))
 			w.server.mu.Unlock()
@@ -120,12 +108,8 @@ func TestConcurrentStreamClose(t *testing.T) {
 func TestCloseEndsEverything(t *testing.T) {
 	withServer(t, nil, func(w *fixture) {
 		for transport := range transports {
-			username, password := w.key.Issue(time.Now(), transport)
-			r := w.newRawClient(w.newHost(), transport, username, password)
+			r := w.allocateRaw(transport, transport)
 			defer r.conn.Close()
-			if got := errorCode(r.roundTrip(r.request(stun.MethodAllocate, true))); got != 0 {
-				t.Fatalf("answered %d", got)
-			}
 		}
 		if n := w.server.Stats().Allocations; n != len(transports) {
 			t.Errorf("%d allocations", n)

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // eventually waits on the real clock.
@@ -87,21 +88,9 @@ func TestSockets(t *testing.T) {
 
 // Heartbeats and QUIC packets arrive together, and are read in one batch.
 func TestMixedBatch(t *testing.T) {
-	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	from, err := net.DialUDP("udp", nil, conn.LocalAddr().(*net.UDPAddr))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer from.Close()
-	second, err := net.DialUDP("udp", nil, conn.LocalAddr().(*net.UDPAddr))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer second.Close()
+	conn := testconn.ListenUDP(t)
+	from := testconn.DialUDP(t, "udp", conn.LocalAddr().(*net.UDPAddr))
+	second := testconn.DialUDP(t, "udp", conn.LocalAddr().(*net.UDPAddr))
 	var others []string
 	s := newSocket(conn, func(_ netip.AddrPort, datagram []byte) { others = append(others, string(datagram)) }).(*udpSocket)
 	for _, datagram := range []string{"\x01a", "Q1", "\x02bb", "", "Q22", "\x3fc", "Q333", "\x01d"} {

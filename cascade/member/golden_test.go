@@ -3,19 +3,17 @@ package member
 import (
 	"encoding/hex"
 	"net/netip"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // The file is the metadata of a node of the first release, with every field set.
 func TestGolden(t *testing.T) {
-	digits, err := os.ReadFile("testdata/version1.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	digits := testfile.Read(t, "testdata/version1.golden")
 	then, err := hex.DecodeString(strings.TrimSpace(string(digits)))
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"net"
 	"net/netip"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // seedClient returns a client at 10.7.7.7, outside the cluster.
@@ -140,11 +140,7 @@ func TestStalledQueriesDoNotBlockGossip(t *testing.T) {
 func TestResponseIsBoundToItsQuery(t *testing.T) {
 	secret := identity.NewSecret()
 	e := newQueryCipher(secret)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
+	l := testconn.Listen(t)
 	go func() {
 		conn, err := l.Accept()
 		if err != nil {

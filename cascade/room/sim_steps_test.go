@@ -2,6 +2,7 @@ package room
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -25,11 +26,7 @@ func (w *world) randomClient() (*node, *client) {
 	if n == nil || len(n.clients) == 0 {
 		return nil, nil
 	}
-	ids := make([]EndpointID, 0, len(n.clients))
-	for id := range n.clients {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
+	ids := slices.Sorted(maps.Keys(n.clients))
 	return n, n.clients[ids[w.rand.IntN(len(ids))]]
 }
 
@@ -332,11 +329,7 @@ func (w *world) crash(n *node) {
 		return
 	}
 	w.stats["crashes"]++
-	ids := make([]EndpointID, 0, len(n.clients))
-	for id := range n.clients {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
+	ids := slices.Sorted(maps.Keys(n.clients))
 	for _, id := range ids {
 		c, o := n.clients[id], n.room.local.occupants[id].Occupant
 		if w.rand.IntN(2) == 0 {

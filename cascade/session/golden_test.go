@@ -3,28 +3,23 @@ package session
 import (
 	"encoding/hex"
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // The file is a value of the first release with every field set. Both directions must stay compatible, because a standby stores opaque
 // values and hands them to any node.
 func TestGolden(t *testing.T) {
-	digits, err := os.ReadFile("testdata/version1.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	digits := testfile.Read(t, "testdata/version1.golden")
 	then, err := hex.DecodeString(strings.TrimSpace(string(digits)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	fields, err := os.ReadFile("testdata/version1.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	fields := testfile.Read(t, "testdata/version1.json")
 	var want Participant
 	if err := json.Unmarshal(fields, &want); err != nil {
 		t.Fatal(err)

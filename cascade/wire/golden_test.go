@@ -16,6 +16,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden file of the newest version, which must not have been released")
@@ -169,10 +170,7 @@ func TestGolden(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		then, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		then := testfile.Read(t, file)
 		// A label is the name that a frame's Go type had when the file was written. Only the bytes are the format.
 		sameBytes := cmp.Comparer(func(a, b string) bool { return a[strings.IndexByte(a, ' ')+1:] == b[strings.IndexByte(b, ' ')+1:] })
 		if diff := cmp.Diff(strings.Split(string(then), "\n"), strings.Split(now.String(), "\n"), sameBytes); diff != "" {

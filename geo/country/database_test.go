@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestDatabaseReload(t *testing.T) {
@@ -19,9 +21,7 @@ func TestDatabaseReload(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "table.mmdb")
 	put := func(b []byte) {
 		t.Helper()
-		if err := os.WriteFile(path, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, path, b)
 	}
 	put(of("DE"))
 	var log bytes.Buffer
@@ -68,10 +68,7 @@ func TestOpen(t *testing.T) {
 	if err != nil || b.String() != Embedded().String() {
 		t.Errorf("without a file: %v, %v", b, err)
 	}
-	path := filepath.Join(t.TempDir(), "table.mmdb")
-	if err := os.WriteFile(path, []byte("no table"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := testfile.Temp(t, "table.mmdb", "no table")
 	for _, bad := range []string{path, path + ".absent", filepath.Dir(path)} {
 		if b, err := Open(bad, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), bad) {
 			t.Errorf("%s: %v, %v", bad, b, err)

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // serve runs a server on loopback until the test ends, and then checks for leaked goroutines.
@@ -113,11 +115,7 @@ func TestIdleConnectionsAreEvicted(t *testing.T) {
 	s := serve(t)
 	var idle []net.Conn
 	for range maxTCPConnsPerNetwork + 4 {
-		conn, err := net.Dial("tcp", s.Addrs()[0].String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = conn.Close() }()
+		conn := testconn.Dial(t, "tcp", s.Addrs()[0].String())
 		idle = append(idle, conn)
 		queryOver(t, "tcp", s, question(domain+".", dns.TypeSOA)) // by then the server has accepted conn
 	}
@@ -142,11 +140,7 @@ func TestIdleConnectionsAreEvicted(t *testing.T) {
 func TestSurvivesRandomInput(t *testing.T) {
 	s := serve(t)
 	random := rand.NewChaCha8([32]byte{1})
-	udp, err := net.Dial("udp", s.Addrs()[0].String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = udp.Close() }()
+	udp := testconn.Dial(t, "udp", s.Addrs()[0].String())
 	b := make([]byte, 1200)
 	for i := range 5000 {
 		_, _ = random.Read(b)

@@ -6,13 +6,15 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // memory is a folder in memory.
@@ -62,11 +64,7 @@ func handshake(t *testing.T, s *Store, name string) error {
 	t.Helper()
 	roots := x509.NewCertPool()
 	roots.AddCert(s.Current().Leaf)
-	listener, err := net.Listen("tcp", "127.0.0.1:0") // not a pipe: both sides write at once
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = listener.Close() }()
+	listener := testconn.Listen(t) // not a pipe: both sides write at once
 	go func() {
 		server, err := listener.Accept()
 		if err != nil {
@@ -75,11 +73,7 @@ func handshake(t *testing.T, s *Store, name string) error {
 		defer func() { _ = server.Close() }()
 		_ = tls.Server(server, s.TLS()).Handshake() // only the client's result matters
 	}()
-	client, err := net.Dial("tcp", listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = client.Close() }()
+	client := testconn.Dial(t, "tcp", listener.Addr().String())
 	return tls.Client(client, &tls.Config{ServerName: name, RootCAs: roots, Time: s.now, MinVersion: tls.VersionTLS12}).Handshake()
 }
 
@@ -157,9 +151,7 @@ func writePair(t *testing.T, folder, name string, when time.Time) (certFile, key
 	newSelfSigned(t, m, &clock{time.Now()}, []string{name})
 	certFile, keyFile = filepath.Join(folder, "cert.pem"), filepath.Join(folder, "key.pem")
 	for _, path := range []string{certFile, keyFile} { // the parser picks the block that it needs
-		if err := os.WriteFile(path, m[selfSignedFile], 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, path, m[selfSignedFile])
 		if err := os.Chtimes(path, when, when); err != nil {
 			t.Fatal(err)
 		}
@@ -186,9 +178,7 @@ func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 		t.Errorf("not read again: %v", err)
 	}
 	for _, path := range []string{certFile, keyFile} {
-		if err := os.WriteFile(path, []byte("half"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, path, "half")
 	}
 	s.Reload()
 	if err := handshake(t, s, "two.example"); err != nil {
@@ -213,13 +203,9 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	certFile, keyFile := writePair(t, folder, "one.example", time.Now())
 	_, otherKey := writePair(t, t.TempDir(), "two.example", time.Now())
 	garbage := filepath.Join(folder, "garbage")
-	if err := os.WriteFile(garbage, []byte("x"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, garbage, "x")
 	large := filepath.Join(folder, "large")
-	if err := os.WriteFile(large, make([]byte, maxFileSize+1), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, large, make([]byte, maxFileSize+1))
 	cases := map[string]struct{ cert, key, want string }{
 		"no certificate":             {folder + "/none", keyFile, "/none: no such file"},
 		"no key":                     {certFile, folder + "/none", "/none: no such file"},

@@ -13,27 +13,18 @@ import (
 	"encoding/pem"
 	"log/slog"
 	"math/big"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testcert"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
-// issued is a certificate with its key.
-type issued struct {
-	*x509.Certificate
-	key *ecdsa.PrivateKey
-}
-
 // issue signs a certificate. Without an issuer it is self-signed.
-func issue(t *testing.T, name string, by *issued, notAfter time.Time) *issued {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+func issue(name string, by *testcert.Pair, notAfter time.Time) *testcert.Pair {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: notAfter,
 		BasicConstraintsValid: true, IsCA: !strings.Contains(name, "."),
@@ -44,19 +35,7 @@ func issue(t *testing.T, name string, by *issued, notAfter time.Time) *issued {
 	if by != nil && by.Subject.CommonName == "Middle" { // as public CAs do
 		template.IssuingCertificateURL = []string{"http://authority.example/middle.crt"}
 	}
-	parent := by
-	if parent == nil {
-		parent = &issued{template, key}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent.Certificate, key.Public(), parent.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &issued{c, key}
+	return testcert.Issue(template, by)
 }
 
 func inPEM(kind string, contents ...[]byte) []byte {
@@ -69,19 +48,12 @@ func inPEM(kind string, contents ...[]byte) []byte {
 
 func TestCertificateMistakesAreExplained(t *testing.T) {
 	later := time.Now().Add(24 * time.Hour)
-	root := issue(t, "Root", nil, later)
-	middle := issue(t, "Middle", root, later)
-	leaf, other := issue(t, "a.example", middle, later), issue(t, "b.example", middle, later)
-	expired, own := issue(t, "a.example", middle, time.Now().Add(-time.Hour)), issue(t, "a.example", nil, later)
-	company := issue(t, "a.example", root, later)
-	der := func(c *issued) []byte {
-		key, err := x509.MarshalPKCS8PrivateKey(c.key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return key
-	}
-	key := inPEM("PRIVATE KEY", der(leaf))
+	root := issue("Root", nil, later)
+	middle := issue("Middle", root, later)
+	leaf, other := issue("a.example", middle, later), issue("b.example", middle, later)
+	expired, own := issue("a.example", middle, time.Now().Add(-time.Hour)), issue("a.example", nil, later)
+	company := issue("a.example", root, later)
+	key := inPEM("PRIVATE KEY", leaf.KeyDER())
 	chain := inPEM("CERTIFICATE", leaf.Raw, middle.Raw, root.Raw)
 	pfx, err := asn1.Marshal(struct {
 		Version int
@@ -90,10 +62,10 @@ func TestCertificateMistakesAreExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reissue := func(change func(*x509.Certificate), of, by *issued) []byte {
+	reissue := func(change func(*x509.Certificate), of, by *testcert.Pair) []byte {
 		template := *of.Certificate
 		change(&template)
-		der, err := x509.CreateCertificate(rand.Reader, &template, by.Certificate, of.key.Public(), by.key)
+		der, err := x509.CreateCertificate(rand.Reader, &template, by.Certificate, of.Key.Public(), by.Key)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,8 +82,8 @@ func TestCertificateMistakesAreExplained(t *testing.T) {
 		want             string // "" if nothing is wrong
 	}{
 		"right":                     {chain, key, ""},
-		"self-signed":               {inPEM("CERTIFICATE", own.Raw), inPEM("PRIVATE KEY", der(own)), ""},
-		"a company's own root":      {inPEM("CERTIFICATE", company.Raw), inPEM("PRIVATE KEY", der(company)), ""},
+		"self-signed":               {inPEM("CERTIFICATE", own.Raw), inPEM("PRIVATE KEY", own.KeyDER()), ""},
+		"a company's own root":      {inPEM("CERTIFICATE", company.Raw), inPEM("PRIVATE KEY", company.KeyDER()), ""},
 		"wrong order":               {inPEM("CERTIFICATE", root.Raw, middle.Raw, leaf.Raw), key, ""},
 		"the leaf twice":            {inPEM("CERTIFICATE", leaf.Raw, leaf.Raw, root.Raw, middle.Raw), key, ""},
 		"byte-order mark":           {append([]byte("\ufeff"), chain...), append([]byte("\ufeff"), key...), ""},
@@ -124,7 +96,7 @@ func TestCertificateMistakesAreExplained(t *testing.T) {
 		"bag attributes":            {slices.Concat(bag, first, bag, second), slices.Concat(bag, key), ""},
 		"EC parameters":             {chain, withParameters, ""},
 		"trust settings":            {slices.Concat(inPEM("TRUSTED CERTIFICATE", slices.Concat(leaf.Raw, []byte{0x30, 0})), second), key, ""},
-		"two keys":                  {chain, inPEM("PRIVATE KEY", der(other), der(leaf)), ""},
+		"two keys":                  {chain, inPEM("PRIVATE KEY", other.KeyDER(), leaf.KeyDER()), ""},
 		"a renewal appended":        {inPEM("CERTIFICATE", reissue(expire, leaf, middle), middle.Raw, leaf.Raw), key, ""},
 		"expired issuer":            {inPEM("CERTIFICATE", leaf.Raw, reissue(expire, middle, root)), key, `its issuer "CN=Middle" expired on`},
 		"a common name alone":       {inPEM("CERTIFICATE", reissue(func(c *x509.Certificate) { c.DNSNames = nil }, leaf, middle), middle.Raw), key, "no subject alternative name"},
@@ -139,13 +111,13 @@ func TestCertificateMistakesAreExplained(t *testing.T) {
 		"switched, EC parameters":    {withParameters, chain, "swapped?"},
 		"without its chain":          {inPEM("CERTIFICATE", leaf.Raw), key, `its chain is missing: the issuer "CN=Middle"`},
 		"with the root alone":        {inPEM("CERTIFICATE", leaf.Raw, root.Raw), key, "its chain is missing"},
-		"expired":                    {inPEM("CERTIFICATE", expired.Raw, middle.Raw), inPEM("PRIVATE KEY", der(expired)), "it expired on "},
-		"for another name":           {inPEM("CERTIFICATE", other.Raw, middle.Raw), inPEM("PRIVATE KEY", der(other)), "it is for other names: b.example; use one for a.example"},
-		"key of another certificate": {chain, inPEM("PRIVATE KEY", der(other)), "does not match certificate "},
+		"expired":                    {inPEM("CERTIFICATE", expired.Raw, middle.Raw), inPEM("PRIVATE KEY", expired.KeyDER()), "it expired on "},
+		"for another name":           {inPEM("CERTIFICATE", other.Raw, middle.Raw), inPEM("PRIVATE KEY", other.KeyDER()), "it is for other names: b.example; use one for a.example"},
+		"key of another certificate": {chain, inPEM("PRIVATE KEY", other.KeyDER()), "does not match certificate "},
 		"encrypted key":              {chain, inPEM("ENCRYPTED PRIVATE KEY", []byte("x")), "openssl pkey -in 'FOLDER/key' -out 'FOLDER/key.pem'"},
 		"encrypted key, old style":   {chain, bytes.Replace(key, []byte("KEY-----\n"), []byte("KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\n"), 1), "it is encrypted"},
 		"DER":                        {leaf.Raw, key, "openssl x509 -inform der -in 'FOLDER/cert' -out 'FOLDER/cert.pem'"},
-		"key in DER":                 {chain, der(leaf), "openssl pkey -inform der -in 'FOLDER/key' -out 'FOLDER/key.pem'"},
+		"key in DER":                 {chain, leaf.KeyDER(), "openssl pkey -inform der -in 'FOLDER/key' -out 'FOLDER/key.pem'"},
 		"PKCS#12":                    {pfx, pfx, "openssl pkcs12 -nodes -in 'FOLDER/cert' -out 'FOLDER/cert.pem'"},
 		"PKCS#12 as key":             {chain, pfx, "openssl pkcs12 -nodes -in 'FOLDER/key'"},
 		"PKCS#7":                     {inPEM("PKCS7", []byte("x")), key, "openssl pkcs7 -print_certs -in 'FOLDER/cert'"},
@@ -157,12 +129,8 @@ func TestCertificateMistakesAreExplained(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()
 			certFile, keyFile := filepath.Join(folder, "cert"), filepath.Join(folder, "key")
-			if err := os.WriteFile(certFile, c.certificate, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(keyFile, c.key, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testfile.Write(t, certFile, c.certificate)
+			testfile.Write(t, keyFile, c.key)
 			inspection, err := Inspect(certFile, keyFile, "a.example")
 			found := inspection.Problems
 			if err != nil {

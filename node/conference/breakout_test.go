@@ -141,9 +141,7 @@ func TestFailedAdoptionLeavesNoTransitBehind(t *testing.T) {
 		if to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: mover, Open: broken}}) == nil {
 			t.Fatal("it is adopted without its transport")
 		}
-		if err := to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: mover}}); err != nil {
-			t.Fatal(err)
-		}
+		to.mustAdopt(Arrival{Participant: released.Participant, Session: mover})
 		to.router.Resumed(mover)
 		mover.join()
 		wait(transitTimeout)

@@ -27,16 +27,7 @@ func TestCatchUpAfterHandOver(t *testing.T) {
 			}
 			wait(time.Second)
 			b.rig = c.nodes[at].rig
-			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeTransport{to: to, delivered: make(map[string]int)}
-				b.rig.mu.Lock()
-				b.rig.transports = append(b.rig.transports, l)
-				b.rig.mu.Unlock()
-				return l, nil
-			}}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			b.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: b, Open: b.rig.openAdopted})
 			a.chat("then " + text)
 			b.rig.router.Resumed(b)
 			wait(2 * time.Second)
@@ -79,9 +70,7 @@ func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.rig = c.nodes[0].rig
-		if err := b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b}}); err != nil {
-			t.Fatal(err)
-		}
+		b.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: b})
 		b.rig.router.Resumed(b)
 		wait(afterGracePeriod)
 		if n := b.unavailable(leaver); n != 1 {
@@ -101,9 +90,7 @@ func TestRoleChangesDuringAHandOver(t *testing.T) {
 		host.send(`<iq id="grant" type="set" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin">` +
 			`<item nick="` + string(helper.id) + `" role="moderator"/></query></iq>`)
 		mover.rig = c.nodes[2].rig
-		if err := mover.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: mover}}); err != nil {
-			t.Fatal(err)
-		}
+		mover.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: mover})
 		mover.rig.router.Resumed(mover)
 		if wait(time.Second); mover.role(helper) != "moderator" {
 			t.Errorf("the new moderator is shown as a %s", mover.role(helper))

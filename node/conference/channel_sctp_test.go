@@ -94,9 +94,7 @@ func (r sctpRig) move(c *client, media *session.Media) {
 			return t, err
 		}
 	}
-	if err := r.rooms.Adopt(r.t.Context(), testRoom, []Arrival{a}); err != nil {
-		r.t.Fatal(err)
-	}
+	r.mustAdopt(a)
 	r.router.Resumed(c)
 	wait(time.Second)
 }

@@ -101,9 +101,7 @@ func TestEncryptedMeetingSurvivesHandOver(t *testing.T) {
 			transport, _, err := to.Open(receiver)
 			return transport, err
 		}
-		if err := to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: mover, Open: open}}); err != nil {
-			t.Fatal(err)
-		}
+		to.mustAdopt(Arrival{Participant: released.Participant, Session: mover, Open: open})
 		to.router.Resumed(mover)
 		wait(10 * time.Second)
 		if !witness.sees(mover) || !mover.sees(mover) {

@@ -101,9 +101,7 @@ func TestAdoptionEndsTheTransitOfAStaleCopy(t *testing.T) {
 		other.join()
 		record := (&clusterNode{rig: r}).records()[host.jid]
 		host.leaveForBreakoutRoom()
-		if err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: record, Session: host, AfterCrash: true}}); err != nil {
-			t.Fatal(err)
-		}
+		r.mustAdopt(Arrival{Participant: record, Session: host, AfterCrash: true})
 		r.router.Resumed(host)
 		if wait(transitTimeout + time.Second); len(r.rooms.RoomsOf(host.jid)) != 1 {
 			t.Error("the transit of the replaced copy has removed the live participant")

@@ -205,9 +205,7 @@ func TestVetoedSenderStaysSilentAfterAHandOver(t *testing.T) {
 			transport, _, err := to.Open(receiver)
 			return transport, err
 		}
-		if err := to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: pupil, Open: open}}); err != nil {
-			t.Fatal(err)
-		}
+		to.mustAdopt(Arrival{Participant: released.Participant, Session: pupil, Open: open})
 		to.router.Resumed(pupil)
 		wait(2 * time.Second)
 		if got := talk(2*time.Second, teacher, pupil); got[teacher][pupil] > 0 || got[pupil][teacher] < 90 {

@@ -27,16 +27,7 @@ func TestMoveBetweenNodes(t *testing.T) {
 					t.Error("adopted from a node that does not serve the participant")
 				}
 			}
-			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeTransport{to: to, delivered: make(map[string]int)}
-				b.rig.mu.Lock()
-				b.rig.transports = append(b.rig.transports, l)
-				b.rig.mu.Unlock()
-				return l, nil
-			}}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			b.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: b, Open: b.rig.openAdopted})
 			b.rig.router.Resumed(b)
 			wait(2 * time.Second)
 			text := "from " + c.nodes[at].host.Addr().String()
@@ -68,9 +59,7 @@ func TestRemainingParticipantKeepsMedia(t *testing.T) {
 			t.Fatal(err)
 		}
 		goes.rig = to.rig
-		if err := to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: goes}}); err != nil {
-			t.Fatal(err)
-		}
+		to.mustAdopt(Arrival{Participant: released.Participant, Session: goes})
 		to.router.Resumed(goes)
 		wait(2 * loneSessionTimeout)
 		if n := stays.jingles("session-terminate"); n != 0 {
@@ -118,9 +107,7 @@ func TestRecordFromBeforeAMoveIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.rig = c.nodes[2].rig
-		if err := c.nodes[2].rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: moved.Participant, Session: b, From: from}}); err != nil {
-			t.Fatal(err)
-		}
+		c.nodes[2].mustAdopt(Arrival{Participant: moved.Participant, Session: b, From: from})
 		wait(time.Second)
 		if err := c.nodes[0].rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: records[b.jid], Session: b, AfterCrash: true}}); err == nil {
 			t.Error("the old record is adopted")
@@ -175,9 +162,7 @@ func TestRevivalWithoutTheClient(t *testing.T) {
 		holder, standby := c.nodes[0], c.nodes[1]
 		record := holder.records()[b.jid]
 		holder.router.Suspended(b)
-		if err := standby.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: record, Session: b, AfterCrash: true}}); err != nil {
-			t.Fatal(err)
-		}
+		standby.mustAdopt(Arrival{Participant: record, Session: b, AfterCrash: true})
 		standby.router.Resumed(b) // on a socket that no longer reaches the client
 		holder.router.Resumed(b)
 		wait(time.Second)

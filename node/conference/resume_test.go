@@ -28,9 +28,7 @@ func (n *clusterNode) records() map[string]*session.Participant {
 // revive resumes a dead node's client at this node, from its record.
 func (n *clusterNode) revive(c *client, records map[string]*session.Participant) {
 	c.rig = n.rig
-	if err := n.rooms.Adopt(n.t.Context(), testRoom, []Arrival{{Participant: records[c.jid], Session: c, AfterCrash: true}}); err != nil {
-		n.t.Fatal(err)
-	}
+	n.mustAdopt(Arrival{Participant: records[c.jid], Session: c, AfterCrash: true})
 	n.router.Resumed(c)
 }
 
@@ -155,16 +153,7 @@ func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
 			if cl == b {
 				v.Forwarding.Constraints = []byte(`{"colibriClass":"ReceiverVideoConstraints","lastN":-1}`)
 			}
-			err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: v, Session: cl, AfterCrash: true, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeTransport{to: to, delivered: make(map[string]int)}
-				r.mu.Lock()
-				r.transports = append(r.transports, l)
-				r.mu.Unlock()
-				return l, nil
-			}}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			r.mustAdopt(Arrival{Participant: v, Session: cl, AfterCrash: true, Open: r.openAdopted})
 			r.router.Resumed(cl)
 		}
 		wait(time.Minute)

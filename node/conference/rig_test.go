@@ -73,6 +73,23 @@ func (r *rig) Open(to TransportReceiver) (Transport, focus.Transport, error) {
 	return l, focus.Transport{Ufrag: "ufrag", Pwd: "pwd", Fingerprint: "sha-256 AB"}, nil
 }
 
+// openAdopted opens the transport of an Arrival.
+func (r *rig) openAdopted(to TransportReceiver) (Transport, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := &fakeTransport{to: to, delivered: make(map[string]int)}
+	r.transports = append(r.transports, l)
+	return l, nil
+}
+
+// mustAdopt adopts one participant into the test's room.
+func (r *rig) mustAdopt(a Arrival) {
+	r.t.Helper()
+	if err := r.rooms.Adopt(r.t.Context(), testRoom, []Arrival{a}); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
 // transport returns a client's most recent transport.
 func (r *rig) transport(c *client) *fakeTransport {
 	r.mu.Lock()

@@ -94,9 +94,7 @@ func TestMoveWithoutMedia(t *testing.T) {
 		}
 		b.join()
 		a.rig = other
-		if err := other.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: a}}); err != nil {
-			t.Fatal(err)
-		}
+		other.mustAdopt(Arrival{Participant: released.Participant, Session: a})
 		synctest.Wait()
 		if n := a.jingles("session-initiate"); n != 0 {
 			t.Errorf("invited %d times without a socket", n)

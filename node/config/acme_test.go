@@ -2,16 +2,14 @@ package config
 
 import (
 	"bytes"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"math/big"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/tools/testcert"
 )
 
 func TestACME(t *testing.T) {
@@ -89,22 +87,10 @@ func TestACMEOptionsThatAreRefused(t *testing.T) {
 	}
 }
 
-func rootCertificate(t *testing.T) (der []byte) {
-	t.Helper()
-	public, key, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
-	der, err = x509.CreateCertificate(rand.Reader, template, template, public, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return der
-}
+func rootCertificate() (der []byte) { return testcert.Issue(&x509.Certificate{}, nil).Raw }
 
 func TestACMERootInPEMOrDER(t *testing.T) {
-	der := rootCertificate(t)
+	der := rootCertificate()
 	for _, file := range []string{string(der), "\ufeff" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))} {
 		if c, err := withACME("--acme-ca-file", write(t, "ca", file, 0o600)); err != nil || c.ACMEOptions.Roots == nil {
 			t.Errorf("%.10q: %v", file, err)

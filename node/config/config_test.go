@@ -93,7 +93,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--dns", "off", "--admin", "localhost:9191", "--metrics", ":9464", "--advertise", "192.0.2.1,[2001:db8::1]:9", "--region", "eu-west",
 		"--location", "-33.9,151.2", "--secret-file", secretFile, "--handover", "drain", "--data", "d", "--log", "debug", "--acme", "off", "--records", geo, "--client", `{"title": "Reef"}`,
 		"--acme-email", "ann@example.org", "--acme-profile", "p", "--acme-eab-id", "i", "--acme-eab-key-file", write(t, "eab", "a2V5", 0o600),
-		"--acme-ca-file", write(t, "ca", string(rootCertificate(t)), 0o600),
+		"--acme-ca-file", write(t, "ca", string(rootCertificate()), 0o600),
 		"--webhook-url", "https://a.example/hook", "--webhook-secret-file", write(t, "whsec", webhookSecret, 0o600),
 		"--recordings", bucketURL, "--recordings-s3-region", "auto", "--recordings-s3-access-key", "id", "--recordings-s3-secret-key-file", write(t, "s3", "k", 0o600),
 		"--recordings-max-age", "30d", "--recordings-max-size", "1TB", "--recordings-link-lifetime", "1d", "--ffmpeg", write(t, "ffmpeg", "", 0o700), "--stream-hosts", "a.example",

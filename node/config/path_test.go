@@ -1,11 +1,12 @@
 package config
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestHomeFolderExpansion(t *testing.T) {
@@ -26,9 +27,7 @@ func TestHomeFolderExpansion(t *testing.T) {
 			}
 		}
 	}
-	if err := os.WriteFile(filepath.Join(home, "a.yaml"), []byte("region: eu\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(home, "a.yaml"), "region: eu\n")
 	if c, err := load([]string{"--config=~/a.yaml"}, environ, false); err != nil || c.Region != "eu" {
 		t.Errorf("--config: %v", err)
 	}

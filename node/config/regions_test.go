@@ -2,18 +2,15 @@ package config
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func loadRegions(t *testing.T, rooms string, flags ...string) (Config, error) {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "atoll.yaml")
-	if err := os.WriteFile(file, []byte("regions:\n  rooms: "+rooms+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "atoll.yaml", "regions:\n  rooms: "+rooms+"\n")
 	return Load(append(flags, "--config", file, "--data", "d"), nil)
 }
 

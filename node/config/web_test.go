@@ -1,11 +1,11 @@
 package config
 
 import (
-	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestWebFolderIsChecked(t *testing.T) {
@@ -30,9 +30,7 @@ func TestWebFolderIsChecked(t *testing.T) {
 		folder := t.TempDir()
 		for name, text := range c.files {
 			path := filepath.Join(folder, name)
-			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-				t.Fatal(err)
-			}
+			testfile.WriteAll(t, path, text)
 		}
 		cfg, err := Load(nil, []string{"HOME=" + folder, "ATOLL_WEB=~/web"})
 		if c.want == "" && (err != nil || cfg.Web != filepath.Join(folder, "web")) {

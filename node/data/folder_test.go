@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func open(t *testing.T, path string) *Folder {
@@ -100,10 +102,7 @@ func TestNamesStayInsideTheFolder(t *testing.T) {
 }
 
 func TestAFileInPlaceOfTheFolder(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(path, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := testfile.Temp(t, "file", "")
 	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("error %v, want one that names %s", err, path)
 	}

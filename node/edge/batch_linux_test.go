@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/edge/socket"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // Packets of all sizes for several clients, sent in one batch, arrive intact, in order and as separate datagrams, with
@@ -67,10 +68,7 @@ func TestBatchArrivesAsSeparateDatagrams(t *testing.T) {
 }
 
 func TestPacketsWaitOnlyForABatch(t *testing.T) {
-	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := testconn.ListenUDP(t)
 	sock, err := socket.Open(conn)
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -14,6 +15,8 @@ import (
 	"github.com/pion/ice/v4"
 	"github.com/pion/logging"
 	"github.com/pion/srtp/v3"
+
+	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
 const testTimeout = 10 * time.Second
@@ -228,6 +231,15 @@ func (c *client) handleMedia(b []byte) {
 	c.rtp[ssrc] = append(c.rtp[ssrc], seq)
 }
 
+func (c *client) wantCloseNotify() {
+	c.t.Helper()
+	select {
+	case <-c.closed:
+	case <-time.After(testTimeout):
+		c.t.Error("the client got no close_notify")
+	}
+}
+
 // wait blocks until done, which is called with the lock held, returns true.
 func (c *client) wait(what string, done func() bool) {
 	c.t.Helper()
@@ -352,18 +364,32 @@ func (r *recorder) Closed(reason error) {
 
 func (r *recorder) wait(what string, done func() bool) {
 	r.t.Helper()
+	await(r.t, &r.mu, r.changed, what, done)
+}
+
+func (r *recorder) wantClosed(reason error) {
+	r.t.Helper()
+	r.wait("closed", func() bool { return r.reason != nil })
+	if !errors.Is(r.reason, reason) {
+		r.t.Errorf("closed with %v, want %v", r.reason, reason)
+	}
+}
+
+// await calls done with the lock held, again after every change, until it returns true.
+func await(t testing.TB, mu sync.Locker, changed <-chan struct{}, what string, done func() bool) {
+	t.Helper()
 	timeout := time.After(testTimeout)
 	for {
-		r.mu.Lock()
+		mu.Lock()
 		ok := done()
-		r.mu.Unlock()
+		mu.Unlock()
 		if ok {
 			return
 		}
 		select {
-		case <-r.changed:
+		case <-changed:
 		case <-timeout:
-			r.t.Fatalf("%s: did not happen in %v", what, testTimeout)
+			t.Fatalf("%s: did not happen in %v", what, testTimeout)
 		}
 	}
 }
@@ -378,14 +404,37 @@ func listen(t testing.TB) *Edge {
 	return e
 }
 
-// join connects a new client to a new transport.
-func join(t testing.TB, e *Edge) (*Transport, *recorder, *client) {
+func openTransport(t testing.TB, e *Edge, r Receiver) *Transport {
 	t.Helper()
-	r, c := newRecorder(t), newClient(t)
 	tr, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return tr
+}
+
+func importTransport(t testing.TB, e *Edge, state session.Media, r Receiver) *Transport {
+	t.Helper()
+	tr, err := e.Import(state, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tr
+}
+
+// sendDown sends one RTP packet to the transport's client.
+func sendDown(t testing.TB, tr *Transport, ssrc uint32, seq uint16) {
+	t.Helper()
+	if err := tr.SendRTP(packet(tr.Buffer(), ssrc, seq)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// join connects a new client to a new transport.
+func join(t testing.TB, e *Edge) (*Transport, *recorder, *client) {
+	t.Helper()
+	r, c := newRecorder(t), newClient(t)
+	tr := openTransport(t, e, r)
 	invite(t, tr, c)
 	if err := c.dial(tr, e.Candidates()); err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package edge
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/pion/dtls/v3"
 	"github.com/pion/srtp/v3"
@@ -24,10 +23,7 @@ func TestMediaFlowsBothWays(t *testing.T) {
 			e := listen(t)
 			r, k := newRecorder(t), newClient(t)
 			k.profiles = c.offered
-			tr, err := e.NewTransport(r)
-			if err != nil {
-				t.Fatal(err)
-			}
+			tr := openTransport(t, e, r)
 			invite(t, tr, k)
 			if err := k.dial(tr, e.Candidates()); err != nil {
 				t.Fatal(err)
@@ -38,9 +34,7 @@ func TestMediaFlowsBothWays(t *testing.T) {
 			}
 			for i := range uint16(100) {
 				k.sendRTP(1, 65500+i)
-				if err := tr.SendRTP(packet(tr.Buffer(), 2, 65500+i)); err != nil {
-					t.Fatal(err)
-				}
+				sendDown(t, tr, 2, 65500+i)
 			}
 			k.sendRTCP(1)
 			if err := tr.SendRTCP(report(2)); err != nil {
@@ -55,10 +49,7 @@ func TestMediaFlowsBothWays(t *testing.T) {
 func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()
@@ -89,10 +80,7 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 func TestEarlyMediaIsBounded(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()
@@ -114,10 +102,7 @@ func TestEarlyMediaIsBounded(t *testing.T) {
 func TestWrongCertificateIsRefused(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	ufrag, pwd, _ := c.agent.GetLocalUserCredentials()
 	if err := tr.SetRemote(ufrag, pwd, e.Fingerprint()); err != nil {
 		t.Fatal(err)
@@ -136,11 +121,7 @@ func TestCloseSendsCloseNotify(t *testing.T) {
 	e := listen(t)
 	tr, r, c := join(t, e)
 	tr.Close()
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reason != nil {
@@ -152,18 +133,13 @@ func TestClientCloseNotifyEndsTransport(t *testing.T) {
 	e := listen(t)
 	_, r, c := join(t, e)
 	c.dtls.Close()
-	r.wait("closed", func() bool { return r.reason != nil })
-	if !errors.Is(r.reason, errPeerClosed) {
-		t.Errorf("closed with %v", r.reason)
-	}
+	r.wantClosed(errPeerClosed)
 }
 
 func TestIndexIsNeverProtectedTwice(t *testing.T) {
 	e := listen(t)
 	tr, _, _ := join(t, e)
-	if err := tr.SendRTP(packet(tr.Buffer(), 2, 7)); err != nil {
-		t.Fatal(err)
-	}
+	sendDown(t, tr, 2, 7)
 	if err := tr.SendRTP(packet(tr.Buffer(), 2, 7)); !errors.Is(err, counter.ErrIndexUsed) {
 		t.Errorf("same packet again: %v", err)
 	}
@@ -174,10 +150,7 @@ func TestIndexIsNeverProtectedTwice(t *testing.T) {
 
 func TestBadSignallingIsRefused(t *testing.T) {
 	e := listen(t)
-	tr, err := e.NewTransport(newRecorder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, newRecorder(t))
 	for _, c := range [][3]string{
 		{"", "pwd", e.Fingerprint()},
 		{"ufrag", "", e.Fingerprint()},

@@ -12,6 +12,7 @@ import (
 	"github.com/pion/srtp/v3"
 
 	"github.com/atoll-mesh/atoll/node/edge/socket"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // cipherPair returns a protector and an unprotector with the same key.
@@ -93,10 +94,7 @@ func TestUnprotectDoesNotAllocate(t *testing.T) {
 func BenchmarkSendRun(b *testing.B) {
 	for _, length := range []int{1, 3, 6, 10} {
 		b.Run(fmt.Sprintf("length=%d", length), func(b *testing.B) {
-			listening, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-			if err != nil {
-				b.Fatal(err)
-			}
+			listening := testconn.ListenUDP(b)
 			sock, err := socket.Open(listening)
 			if err != nil {
 				b.Fatal(err)
@@ -106,11 +104,7 @@ func BenchmarkSendRun(b *testing.B) {
 			defer tx.Close()
 			var routes []*socket.Route
 			for range 50 {
-				conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-				if err != nil {
-					b.Fatal(err)
-				}
-				defer conn.Close()
+				conn := testconn.ListenUDP(b)
 				conn.SetReadBuffer(4096)
 				routes = append(routes, sock.Route(conn.LocalAddr().(*net.UDPAddr).AddrPort(), netip.Addr{}))
 			}

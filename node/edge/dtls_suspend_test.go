@@ -61,10 +61,7 @@ func TestAssociationIsSuspendedAfterHandshake(t *testing.T) {
 func TestSuspendedAssociationRetransmitsLostFlight(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	invite(t, tr, c)
 	lost := 0
 	c.dropRecord = func(record []byte) bool {
@@ -84,10 +81,7 @@ func TestSuspendedAssociationRetransmitsLostFlight(t *testing.T) {
 	c.sendRTP(1, 1)
 	r.wait("media", func() bool { return len(r.rtp[1]) > 0 })
 	c.dtls.Close()
-	r.wait("closed", func() bool { return r.reason != nil })
-	if !errors.Is(r.reason, errPeerClosed) {
-		t.Errorf("closed with %v", r.reason)
-	}
+	r.wantClosed(errPeerClosed)
 }
 
 // An on-path attacker can forge handshake records.
@@ -127,21 +121,14 @@ func TestSuspendedAssociationReceivesCloseNotify(t *testing.T) {
 	e := listen(t)
 	_, r, c := joinSuspended(t, e)
 	c.dtls.Close()
-	r.wait("closed", func() bool { return r.reason != nil })
-	if !errors.Is(r.reason, errPeerClosed) {
-		t.Errorf("closed with %v", r.reason)
-	}
+	r.wantClosed(errPeerClosed)
 }
 
 func TestSuspendedAssociationSendsCloseNotify(t *testing.T) {
 	e := listen(t)
 	tr, _, c := joinSuspended(t, e)
 	tr.Close()
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 }
 
 func TestSuspendedAssociationMoves(t *testing.T) {
@@ -149,10 +136,7 @@ func TestSuspendedAssociationMoves(t *testing.T) {
 	tr, _, c := joinSuspended(t, a)
 	session := tr.ICESession()
 	rb := newRecorder(t)
-	moved, err := b.Import(exportEncoded(t, tr), rb)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, exportEncoded(t, tr), rb)
 	moved.SetPipe(session)
 	session.Redirect(func(protected []byte) { moved.Deliver(protected) })
 	c.sendRTP(1, 2)
@@ -181,11 +165,7 @@ func TestResumingAssociationSendsCloseNotify(t *testing.T) {
 	tr, _, c := joinSuspended(t, e)
 	halfResume(t, tr.dtls)
 	tr.Close()
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 }
 
 func TestResumingAssociationMoves(t *testing.T) {
@@ -197,17 +177,10 @@ func TestResumingAssociationMoves(t *testing.T) {
 	if !bytes.Equal(m.DTLS, state) {
 		t.Errorf("the exported state differs: %d bytes", len(m.DTLS))
 	}
-	moved, err := b.Import(m, newRecorder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, m, newRecorder(t))
 	moved.SetPipe(session)
 	moved.Close()
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 }
 
 // An association that cannot be suspended yet is tried again.

@@ -51,9 +51,5 @@ func TestCloseDuringWakeSendsCloseNotify(t *testing.T) {
 	e := listen(t)
 	tr, _, c := joinSuspended(t, e)
 	inTurn(&tr.dtls.mu, tr.dtls.wake, tr.Close)
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 }

@@ -21,9 +21,7 @@ func TestDuplicateToSendsIdenticalPackets(t *testing.T) {
 	other := &recordingPipe{}
 	tr.DuplicateTo(other)
 	send := func(seq uint16) {
-		if err := tr.SendRTP(packet(tr.Buffer(), 1, seq)); err != nil {
-			t.Fatal(err)
-		}
+		sendDown(t, tr, 1, seq)
 	}
 	send(1)
 	send(2)

@@ -60,9 +60,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 	sent := 0
 	send := func(tr *Transport, n int) {
 		for range n {
-			if err := tr.SendRTP(packet(tr.Buffer(), down, first+uint16(sent))); err != nil {
-				t.Fatal(err)
-			}
+			sendDown(t, tr, down, first+uint16(sent))
 			sent++
 			time.Sleep(time.Millisecond / 2)
 		}
@@ -78,10 +76,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 		t.Errorf("send on an exported transport: %v", err)
 	}
 	rb := newRecorder(t)
-	moved, err := b.Import(m, rb)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, m, rb)
 	moved.SetPipe(session)
 	session.Redirect(func(protected []byte) { moved.Deliver(protected) })
 	send(moved, 100)
@@ -89,10 +84,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 
 	session.Redirect(nil)
 	rc := newRecorder(t)
-	back, err := a.Import(exportEncoded(t, moved), rc)
-	if err != nil {
-		t.Fatal(err)
-	}
+	back := importTransport(t, a, exportEncoded(t, moved), rc)
 	if back.ICESession() != session {
 		t.Fatal("the transport did not take over its ICE session")
 	}
@@ -130,11 +122,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 	}
 	// The association moved too, so the last node can send close_notify.
 	back.Close()
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 	for _, r := range []*recorder{ra, rb, rc} {
 		r.mu.Lock()
 		if r.reason != nil {
@@ -148,10 +136,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 func TestAStandbyTakesOver(t *testing.T) {
 	a, b := listen(t), listen(t)
 	r, c := newRecorder(t), newClient(t)
-	transport, err := a.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	transport := openTransport(t, a, r)
 	invite(t, transport, c)
 	standby, err := b.NewICESession(transport.LocalCredentials(), true)
 	if err != nil {
@@ -175,23 +160,16 @@ func TestAStandbyTakesOver(t *testing.T) {
 	if err := standby.Send([]byte{0x80}); !errors.Is(err, ErrNoRoute) {
 		t.Errorf("a standby sends: %v", err)
 	}
-	if err := transport.SendRTP(packet(transport.Buffer(), 2, 65535)); err != nil {
-		t.Fatal(err)
-	}
+	sendDown(t, transport, 2, 65535)
 	c.wait("down", func() bool { return len(c.rtp[2]) == 1 })
 
 	old := transport.ICESession()
-	moved, err := b.Import(exportEncoded(t, transport), newRecorder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, exportEncoded(t, transport), newRecorder(t))
 	if moved.ICESession() != standby {
 		t.Fatal("the transport did not take over the standby session")
 	}
 	moved.Resume()
-	if err := moved.SendRTP(packet(moved.Buffer(), 2, 0)); err != nil {
-		t.Fatal(err)
-	}
+	sendDown(t, moved, 2, 0)
 	c.wait("down", func() bool { return len(c.rtp[2]) == 2 })
 	if port := <-selected; port != int(other.Addr.Port()) {
 		t.Fatalf("the client uses port %d, want the standby's", port)
@@ -201,11 +179,7 @@ func TestAStandbyTakesOver(t *testing.T) {
 	c.sendRTP(1, 1)
 	rb.wait("up", func() bool { return len(rb.rtp[1]) == 1 && rb.ticks > 0 })
 	moved.Close()
-	select {
-	case <-c.closed:
-	case <-time.After(testTimeout):
-		t.Error("the client got no close_notify")
-	}
+	c.wantCloseNotify()
 }
 
 // What the client sends between export and import arrives at the new edge, including close_notify.
@@ -222,10 +196,7 @@ func TestPacketsDuringMoveAreBuffered(t *testing.T) {
 		return len(session.buffered) == 2
 	})
 	r := newRecorder(t)
-	moved, err := b.Import(m, r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, m, r)
 	moved.SetPipe(session)
 	session.Redirect(func(protected []byte) { moved.Deliver(protected) })
 	r.wait("both", func() bool { return len(r.rtp[1]) == 1 && errors.Is(r.reason, errPeerClosed) })
@@ -233,10 +204,7 @@ func TestPacketsDuringMoveAreBuffered(t *testing.T) {
 
 func TestExportRequiresConnectedTransport(t *testing.T) {
 	e := listen(t)
-	tr, err := e.NewTransport(newRecorder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, newRecorder(t))
 	if _, err := tr.Export(); !errors.Is(err, ErrNotConnected) {
 		t.Errorf("export before the handshake: %v", err)
 	}

@@ -14,10 +14,7 @@ func TestReplaceICESessionDuringDelivery(t *testing.T) {
 	}
 	transport, _, c := join(t, a)
 	session, rb := transport.ICESession(), newRecorder(t)
-	moved, err := b.Import(exportEncoded(t, transport), rb)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, exportEncoded(t, transport), rb)
 	moved.SetPipe(session)
 	p, err := b.NewICESession(Credentials{}, false)
 	if err != nil {
@@ -75,10 +72,7 @@ func TestImportedTransportHasNoRouteUntilPipeIsSet(t *testing.T) {
 	transport, _, _ := join(t, a)
 	session := transport.ICESession()
 	rb := newRecorder(t)
-	moved, err := b.Import(exportEncoded(t, transport), rb)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moved := importTransport(t, b, exportEncoded(t, transport), rb)
 	if moved.hasRoute() {
 		t.Error("a transport without an ICE session has a route")
 	}

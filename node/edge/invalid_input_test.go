@@ -21,10 +21,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 
 func TestGarbageIsCountedAndDropped(t *testing.T) {
 	e := listen(t)
-	tr, err := e.NewTransport(newRecorder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, newRecorder(t))
 	b := newManualICE(t, e, tr)
 	hello := append([]byte{22, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}, 1)
 	forged := b.request("another password")
@@ -133,10 +130,7 @@ func TestForgedAndReplayedMediaIsDropped(t *testing.T) {
 func TestNATRebindingIsFollowed(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()

@@ -19,10 +19,7 @@ func TestClosingLeavesNothing(t *testing.T) {
 			}
 			c.close()
 		}
-		tr, err := e.NewTransport(newRecorder(t)) // its client never connects
-		if err != nil {
-			t.Fatal(err)
-		}
+		tr := openTransport(t, e, newRecorder(t)) // its client never connects
 		tr.Close()
 	}
 	round()

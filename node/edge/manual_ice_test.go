@@ -4,7 +4,6 @@ import (
 	"net"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/pion/stun/v4"
 )
@@ -135,18 +134,5 @@ func (b *manualICE) Read(p []byte) (int, error) {
 
 func (b *manualICE) wait(what string, done func() bool) {
 	b.t.Helper()
-	timeout := time.After(testTimeout)
-	for {
-		b.mu.Lock()
-		ok := done()
-		b.mu.Unlock()
-		if ok {
-			return
-		}
-		select {
-		case <-b.changed:
-		case <-timeout:
-			b.t.Fatalf("%s: did not happen in %v", what, testTimeout)
-		}
-	}
+	await(b.t, &b.mu, b.changed, what, done)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/pion/srtp/v3"
 
 	"github.com/atoll-mesh/atoll/node/edge/ice"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // forwarder is a Receiver that only passes RTP to a function.
@@ -30,14 +31,8 @@ func (f forwarder) RTP(b []byte, _ time.Time) bool {
 // connectDirectly returns a transport that is wired to a socket without ICE or DTLS, and the client's SRTP context.
 func connectDirectly(t testing.TB, e *Edge, r Receiver) (tr *Transport, conn *net.UDPConn, up *srtp.Context) {
 	t.Helper()
-	conn, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(e.Addr()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { conn.Close() })
-	if tr, err = e.NewTransport(r); err != nil {
-		t.Fatal(err)
-	}
+	conn = testconn.DialUDP(t, "udp4", net.UDPAddrFromAddrPort(e.Addr()))
+	tr = openTransport(t, e, r)
 	const profile = srtp.ProtectionProfileAeadAes128Gcm
 	key, salt := make([]byte, 16), make([]byte, 12)
 	protect, err := newProtector(key, salt, profile)

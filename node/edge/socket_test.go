@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/atoll-mesh/atoll/node/edge/socket"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // On a multi-homed machine the reply comes from the address that the request was sent to, in both address families.
@@ -21,10 +22,7 @@ func TestReplySourceIsRequestDestination(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	tr, err := e.NewTransport(newRecorder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, newRecorder(t))
 	for _, to := range []string{"127.0.0.1", "127.0.0.2", "::1"} {
 		conn, err := net.ListenUDP("udp", nil)
 		if err != nil {
@@ -106,21 +104,14 @@ func TestPortInUseIsAnError(t *testing.T) {
 
 // A datagram that arrives during the wait for a frame is returned at once, and an empty wait lasts its full time.
 func TestReceiveWaitsForRestOfFrame(t *testing.T) {
-	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := testconn.ListenUDP(t)
 	s, err := socket.Open(conn)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	defer s.Stop()
-	client, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(s.Addr()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
+	client := testconn.DialUDP(t, "udp4", net.UDPAddrFromAddrPort(s.Addr()))
 	if _, err := client.Write([]byte{0x80, 111}); err != nil {
 		t.Fatal(err)
 	}

@@ -33,10 +33,7 @@ func TestSupervisorPanicAbortsOneCall(t *testing.T) {
 	e := listen(t)
 	_, r, healthy := join(t, e)
 	f, c := faulty{make(chan any, 1024)}, newClient(t)
-	tr, err := e.NewTransport(f)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, f)
 	invite(t, tr, c)
 	if err := c.dial(tr, e.Candidates()); err != nil {
 		t.Fatal(err)

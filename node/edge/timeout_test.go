@@ -1,7 +1,6 @@
 package edge
 
 import (
-	"errors"
 	"testing"
 	"time"
 	"unsafe"
@@ -51,43 +50,28 @@ func TestSilentClientTimesOut(t *testing.T) {
 		t.Fatalf("closed with %v too early", r.reason)
 	}
 	tr.tick(time.Now().Add(silenceTimeout + time.Second))
-	r.wait("closed", func() bool { return r.reason != nil })
-	if !errors.Is(r.reason, errSilenceTimeout) {
-		t.Errorf("closed with %v", r.reason)
-	}
+	r.wantClosed(errSilenceTimeout)
 }
 
 func TestClientThatNeverConnectsTimesOut(t *testing.T) {
 	e := listen(t)
 	r := newRecorder(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	tr.tick(time.Now().Add(10 * silenceTimeout)) // it has not been invited yet
 	if err := tr.SetRemote("ufrag", "pwd", e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
 	tr.tick(time.Now().Add(silenceTimeout + time.Second))
-	r.wait("closed", func() bool { return r.reason != nil })
-	if !errors.Is(r.reason, errSilenceTimeout) {
-		t.Errorf("closed with %v", r.reason)
-	}
+	r.wantClosed(errSilenceTimeout)
 }
 
 func TestConsentExpiryEndsTransport(t *testing.T) {
 	e := listen(t)
 	r := newRecorder(t)
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tr := openTransport(t, e, r)
 	if err := tr.SetRemote("ufrag", "pwd", e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
 	tr.ICESession().tick(time.Now().Add(silenceTimeout))
-	r.wait("closed", func() bool { return r.reason != nil })
-	if !errors.Is(r.reason, errConsentExpired) {
-		t.Errorf("closed with %v", r.reason)
-	}
+	r.wantClosed(errConsentExpired)
 }

@@ -41,10 +41,7 @@ func (e *simulatedEdge) connect(r Receiver) (*Transport, net.PacketConn) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	tr, err := e.NewTransport(r)
-	if err != nil {
-		e.t.Fatal(err)
-	}
+	tr := openTransport(e.t, e.Edge, r)
 	protect, err := newProtector(make([]byte, 16), make([]byte, 12), srtp.ProtectionProfileAeadAes128Gcm)
 	if err != nil {
 		e.t.Fatal(err)

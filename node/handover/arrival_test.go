@@ -47,11 +47,7 @@ func (offlineStream) Settle()      {}
 // session.
 func take(t *testing.T, adopt func(m *Mover, r adoptingRooms, a conference.Arrival) error) (*Mover, adoptingRooms, edge.Credentials) {
 	t.Helper()
-	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = e.Close() })
+	e := listen(t)
 	var m *Mover
 	rooms := adoptingRooms{adopted: make(chan error, 1), unexpected: make(chan struct{}, 8)}
 	rooms.adopt = func(a conference.Arrival) error { return adopt(m, rooms, a) }
@@ -102,4 +98,14 @@ func TestRejectedArrivalClosesICESession(t *testing.T) {
 	} else {
 		p.Close()
 	}
+}
+
+func listen(t *testing.T) *edge.Edge {
+	t.Helper()
+	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = e.Close() })
+	return e
 }

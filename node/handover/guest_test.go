@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
@@ -52,11 +51,7 @@ func (nopReceiver) Closed(error)               {}
 
 // A guest resumes before the failure of the first offer is known: the offer is then retried.
 func TestICERestartIsRetriedAfterConcurrentResume(t *testing.T) {
-	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = e.Close() }()
+	e := listen(t)
 	transport, err := e.NewTransport(nopReceiver{})
 	if err != nil {
 		t.Fatal(err)
@@ -97,11 +92,7 @@ func (emptyRooms) Restart(context.Context, string, room.EndpointID, identity.Nam
 // A guest that has left its room but keeps its stream no longer needs the ICE session at its former node, whose drain
 // would wait for it.
 func TestGuestLeavesBeforeICERestart(t *testing.T) {
-	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = e.Close() }()
+	e := listen(t)
 	transport, err := e.NewTransport(nopReceiver{})
 	if err != nil {
 		t.Fatal(err)

@@ -3,21 +3,18 @@ package homing
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/place"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // TestOrder checks the committed ranking, both for single addresses and for their networks.
 func TestOrder(t *testing.T) {
-	text, err := os.ReadFile("../../geo/place/testdata/order.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testfile.Read(t, "../../geo/place/testdata/order.txt")
 	var nodes []place.Node
 	r := New(country.Embedded(), func() []place.Node { return nodes })
 	addresses, countries := 0, map[string]bool{}

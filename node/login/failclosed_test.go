@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 const (
@@ -50,9 +50,7 @@ func deploy(t *testing.T, settings string) *deployment {
 func (d *deployment) write(name, text string) string {
 	d.t.Helper()
 	path := filepath.Join(d.folder, name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		d.t.Fatal(err)
-	}
+	testfile.Write(d.t, path, text)
 	return path
 }
 

@@ -6,18 +6,18 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/signaling/stream"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 // A session ends one day after the login, however often its token was renewed.
@@ -44,9 +44,7 @@ func TestNewPasswordEndsSessions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(settings.Accounts, []byte(boss.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, settings.Accounts, boss.String())
 	set(t, s, settings)
 	_, after := s.SessionToken(person)
 	for _, session := range []string{before, after} {
@@ -65,14 +63,7 @@ func TestTokensAcrossSettingsChanges(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public()}}})
 	}))
 	defer server.Close()
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: key}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": "*", "sub": "*"}).Serialize()
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testtoken.Sign(t, jose.SigningKey{Algorithm: jose.EdDSA, Key: key}, map[string]any{"iss": "app", "room": "*", "sub": "*"})
 	settings := config.Login{On: true, Tokens: []config.Tokens{{Issuers: []string{"app"}, Keys: server.URL}, {Issuers: []string{"other"}, Keys: server.URL + "/other"}}}
 	node := func() *Service {
 		s := New("example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.DiscardHandler))

@@ -9,26 +9,22 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 func readManual(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../deploy/docs/configure/login.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return testfile.Text(t, "../../deploy/docs/configure/login.md")
 }
 
 // examples returns the YAML blocks of the manual that contain a text.
@@ -145,14 +141,7 @@ func TestManualPublicKeys(t *testing.T) {
 	})
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: jose.JSONWebKey{Key: key, KeyID: "one"}}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	roomless, err := jwt.Signed(signer).Claims(object{"iss": "my_app"}).Serialize()
-	if err != nil {
-		t.Fatal(err)
-	}
+	roomless := testtoken.Sign(t, jose.SigningKey{Algorithm: jose.EdDSA, Key: jose.JSONWebKey{Key: key, KeyID: "one"}}, object{"iss": "my_app"})
 	example := regexp.MustCompile(`https://[a-z.]+`).ReplaceAllString(examples(t, "tokens:")[0], server.URL)
 	example = strings.Replace(example, "secret-file:", "# secret-file:", 1)
 	for _, source := range []string{"key-file", "keys", "key-files"} {

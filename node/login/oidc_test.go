@@ -9,8 +9,6 @@ import (
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // site is a node's public HTTP handler with an OIDC provider.
@@ -37,19 +36,14 @@ type site struct {
 func newSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{provider: oidc.Start(t)}
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(oidc.Secret+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", oidc.Secret+"\n")
 	s.settings = config.Login{
 		On: true, Rules: rights.Rules{{Moderate: []string{"teachers"}, Enter: []string{"everybody"}}},
 		OpenID: []config.OpenID{{Name: "école", Path: "school", Issuer: s.provider.URL + "/", ClientID: oidc.ClientID, SecretFile: secret, Scopes: []string{"openid"}, GroupsClaim: "groups"}},
 	}
 	log := slog.New(slog.NewTextHandler(&s.log, nil))
 	s.service = New("localhost", identity.NewKeyring(identity.Secret{}), log)
-	if err := s.service.Set(s.settings); err != nil {
-		t.Fatal(err)
-	}
+	set(t, s.service, s.settings)
 	server := httptest.NewServer(web.Public(web.Config{Domain: "localhost", Log: log}, web.Services{Login: s.service, Health: func() error { return nil }}))
 	t.Cleanup(server.Close)
 	s.url = server.URL
@@ -138,9 +132,7 @@ func TestOIDCLogin(t *testing.T) {
 		without := s.settings
 		without.OpenID = nil
 		for _, settings := range []config.Login{without, s.settings} {
-			if err := s.service.Set(settings); err != nil {
-				t.Fatal(err)
-			}
+			set(t, s.service, settings)
 			if r := s.service.Rights(person, "standup"); r.Host != (settings.OpenID != nil) {
 				t.Errorf("with the providers %v a teacher may %+v", settings.OpenID, r)
 			}
@@ -177,9 +169,7 @@ func TestOIDCReturnsToTheWatchPage(t *testing.T) {
 func TestOIDCCallbackAtAnotherNode(t *testing.T) {
 	first, second, b := newSite(t), newSite(t), browser(t, 0)
 	second.settings.OpenID[0].Issuer = first.provider.URL
-	if err := second.service.Set(second.settings); err != nil {
-		t.Fatal(err)
-	}
+	set(t, second.service, second.settings)
 	_, to, _ := open(t, b, first.url+"/api/v1/login/school?room=x")
 	_, to, _ = open(t, b, to.String())
 	_, to, text := open(t, b, second.url+to.RequestURI()) // cookies ignore the port
@@ -261,16 +251,12 @@ func TestOIDCInvalidCallbacks(t *testing.T) {
 		"another cluster": {func(t *testing.T, s *site, b *http.Client) string {
 			u := toCallback(t, s, b).String()
 			s.service.sessions.Keys = identity.FixedKeys(bytes.Repeat([]byte{1}, 32))
-			if err := s.service.Set(s.settings); err != nil {
-				t.Fatal(err)
-			}
+			set(t, s.service, s.settings)
 			return u
 		}, http.StatusBadRequest, "another browser"},
 		"the settings": {func(t *testing.T, s *site, b *http.Client) string {
 			u := toCallback(t, s, b).String()
-			if err := s.service.Set(config.Login{}); err != nil {
-				t.Fatal(err)
-			}
+			set(t, s.service, config.Login{})
 			return u
 		}, http.StatusNotFound, "no such provider"},
 	} {
@@ -341,9 +327,7 @@ func TestOIDCWithTenantsAndProxies(t *testing.T) {
 func TestOIDCUserinfo(t *testing.T) {
 	s := newSite(t)
 	s.settings.OpenID[0].GroupsClaim = "realm_access.roles"
-	if err := s.service.Set(s.settings); err != nil {
-		t.Fatal(err)
-	}
+	set(t, s.service, s.settings)
 	s.provider.Info = map[string]any{"preferred_username": "ann", "realm_access": map[string]any{"roles": map[string]any{"teachers": 1}}}
 	for subject, want := range map[string]*rights.Person{
 		"1234": {Method: "openid", ID: "school:1234", Name: "ann", Groups: []string{"teachers"}},

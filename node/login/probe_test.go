@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,6 +15,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // probed returns the probes of a login section in YAML, in which FILES is a folder with the files.
@@ -25,9 +25,7 @@ func probed(ctx context.Context, t *testing.T, section string, files map[string]
 	folder := t.TempDir()
 	files["atoll.yaml"] = "login: " + strings.ReplaceAll(section, "FILES", folder)
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), text)
 	}
 	c, err := config.Load([]string{"--config", filepath.Join(folder, "atoll.yaml"), "--data", folder}, nil)
 	if err != nil {
@@ -118,11 +116,7 @@ func TestProbeNamesCauseAndRemedy(t *testing.T) {
 }
 
 func TestProbeTimesOut(t *testing.T) {
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = silent.Close() }()
+	silent := testconn.Listen(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	section := strings.ReplaceAll("{directory: {servers: 'ldap://AT', base: dc=a}, openid: {name: X, client-id: x, issuer: 'http://AT'}, tokens: {issuer: x, keys: 'http://AT'}}",

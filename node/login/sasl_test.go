@@ -3,7 +3,6 @@ package login
 import (
 	"log/slog"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 var secureClient = stream.Visitor{Network: netip.MustParsePrefix("192.0.2.1/32"), Secure: true}
@@ -51,17 +51,13 @@ func withDirectory(t *testing.T) (*Service, config.Login) {
 		t.Fatal(err)
 	}
 	for path, text := range map[string]string{ca: string(server.Certificate), accounts: boss.String()} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, path, text)
 	}
 	settings := config.Login{On: true, Accounts: accounts, Rules: rights.Rules{{Moderate: []string{"teachers"}}}, Directory: &config.Directory{
 		Servers: []string{server.URL}, StartTLS: true, CAFile: ca, Base: base, Filter: "(uid={name})", GroupBase: base, GroupFilter: "(member={dn})",
 	}}
 	s := New("example.org", identity.NewKeyring(identity.Secret{}), slog.New(slog.DiscardHandler))
-	if err := s.Set(settings); err != nil {
-		t.Fatal(err)
-	}
+	set(t, s, settings)
 	return s, settings
 }
 
@@ -92,9 +88,7 @@ func TestAccountsFileThenLDAP(t *testing.T) {
 		t.Errorf("a session token of %d bytes is for %s", len(session), back)
 	}
 	settings.Directory = nil
-	if err := s.Set(settings); err != nil {
-		t.Fatal(err)
-	}
+	set(t, s, settings)
 	if _, ok := s.VerifySessionToken(session); ok {
 		t.Error("an LDAP user's session outlives the directory's removal")
 	}
@@ -105,9 +99,7 @@ func TestLDAPOutage(t *testing.T) {
 	down := *settings.Directory
 	down.Servers = []string{"ldap://127.0.0.1:1"}
 	settings.Directory = &down
-	if err := s.Set(settings); err != nil {
-		t.Fatal(err)
-	}
+	set(t, s, settings)
 	for range 10 {
 		if v := plain(t, s, "anna", "a"); v.Refused != "temporary-auth-failure" || !strings.Contains(v.Text, "does not answer") {
 			t.Fatalf("%+v", v)

@@ -1,11 +1,12 @@
 package sfu
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // The node recovers from a panic in a room, after which goroutines that serve all rooms take these locks.
@@ -18,10 +19,7 @@ func TestLocksAreReleasedByDefer(t *testing.T) {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := testfile.Read(t, file)
 		lines := strings.Split(string(text), "\n")
 		for i, line := range lines {
 			mutex, locks := strings.CutSuffix(strings.TrimSpace(line), ".Lock()")

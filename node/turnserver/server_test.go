@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/discovery"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 	"github.com/atoll-mesh/atoll/turn"
 )
 
@@ -31,11 +32,7 @@ func TestTURNRespondsFromTheRequestedAddress(t *testing.T) {
 	}
 	defer func() { _ = server.Close() }()
 	for _, ip := range []string{"127.0.0.1", "127.0.0.7"} {
-		conn, err := net.Dial("udp", net.JoinHostPort(ip, strconv.Itoa(int(sockets.Ports().Plain))))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = conn.Close() }()
+		conn := testconn.Dial(t, "udp", net.JoinHostPort(ip, strconv.Itoa(int(sockets.Ports().Plain))))
 		if _, err := conn.Write(stun.MustBuild(stun.TransactionID, stun.BindingRequest).Raw); err != nil {
 			t.Fatal(err)
 		}

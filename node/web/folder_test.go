@@ -2,7 +2,6 @@ package web
 
 import (
 	"compress/gzip"
-	"errors"
 	"io"
 	"net/http"
 	"net/netip"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 var bundle = strings.Repeat("app();", 1000)
@@ -41,9 +41,7 @@ func testFolder(t *testing.T) string {
 		"../outside.js":            "private",
 	} {
 		path := filepath.Join(root, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		testfile.WriteAll(t, path, text)
 	}
 	if err := os.Symlink("../../outside.js", filepath.Join(root, "libs/link.js")); err != nil {
 		t.Fatal(err)
@@ -138,9 +136,7 @@ func TestFolderChangesWhileServed(t *testing.T) {
 	root := testFolder(t)
 	h := testHandler(t, Config{Folder: root})
 	for _, want := range []string{bundle, bundle + "upgraded();"} {
-		if err := os.WriteFile(filepath.Join(root, "libs/app.bundle.min.js"), []byte(want), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(root, "libs/app.bundle.min.js"), want)
 		w := request(h, "GET", "/libs/app.bundle.min.js", nil, "Accept-Encoding: gzip")
 		reader, err := gzip.NewReader(w.Body)
 		if err != nil {

@@ -15,16 +15,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
-)
 
-func listen(t *testing.T) net.Listener {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
-}
+	"github.com/atoll-mesh/atoll/tools/testconn"
+)
 
 // serve runs a server until the test ends.
 func serve(t *testing.T, s *Server, l net.Listener) {
@@ -54,7 +47,7 @@ func TestServerHasLimits(t *testing.T) {
 }
 
 func TestLargeHeaderIsRejected(t *testing.T) {
-	l := listen(t)
+	l := testconn.Listen(t)
 	serve(t, NewServer(echo("x"), nil, false, discardLog), l)
 	for size, want := range map[int]int{8 << 10: 200, 64 << 10: 431} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+l.Addr().String()+"/", nil)
@@ -75,7 +68,7 @@ func TestLargeHeaderIsRejected(t *testing.T) {
 }
 
 func TestLimitListenerRejectsExcessConnections(t *testing.T) {
-	inner := listen(t)
+	inner := testconn.Listen(t)
 	var refused atomic.Int32
 	l := LimitListener(inner, 2, func() { refused.Add(1) })
 	accepted := make(chan net.Conn, 8)
@@ -96,12 +89,7 @@ func TestLimitListenerRejectsExcessConnections(t *testing.T) {
 		}
 	})
 	dial := func() net.Conn {
-		c, err := net.Dial("tcp", inner.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = c.Close() })
-		return c
+		return testconn.Dial(t, "tcp", inner.Addr().String())
 	}
 	dial()
 	first := <-accepted
@@ -130,11 +118,7 @@ func TestConnectionsToLostAddressAreReset(t *testing.T) {
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	var clients []net.Conn
 	for _, ip := range []string{"127.0.0.7", "127.0.0.8"} {
-		c, err := net.Dial("tcp", net.JoinHostPort(ip, port))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
+		c := testconn.Dial(t, "tcp", net.JoinHostPort(ip, port))
 		served, err := l.Accept()
 		if err != nil {
 			t.Fatal(err)
@@ -153,18 +137,14 @@ func TestConnectionsToLostAddressAreReset(t *testing.T) {
 }
 
 func TestShutdownClosesHangingRequests(t *testing.T) {
-	l, entered, release := listen(t), make(chan struct{}), make(chan struct{})
+	l, entered, release := testconn.Listen(t), make(chan struct{}), make(chan struct{})
 	s := NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		close(entered)
 		<-release
 	}), nil, false, discardLog)
 	done := make(chan error, 1)
 	go func() { done <- s.Serve(l) }()
-	c, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
+	c := testconn.Dial(t, "tcp", l.Addr().String())
 	if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: x\r\n\r\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -184,7 +164,7 @@ func TestShutdownClosesHangingRequests(t *testing.T) {
 }
 
 func TestTLSNeedsACertificate(t *testing.T) {
-	err := NewServer(http.NotFoundHandler(), &tls.Config{MinVersion: tls.VersionTLS12}, false, discardLog).Serve(listen(t))
+	err := NewServer(http.NotFoundHandler(), &tls.Config{MinVersion: tls.VersionTLS12}, false, discardLog).Serve(testconn.Listen(t))
 	if err == nil {
 		t.Error("served TLS without a certificate")
 	}

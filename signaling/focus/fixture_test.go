@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/signaling/stanza/stanzatest"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 var update = flag.Bool("update", false, "write golden files")
@@ -152,10 +153,7 @@ func (b *fixture) golden(name string, got []byte) {
 			b.t.Fatal(err)
 		}
 	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	want := testfile.Read(b.t, path)
 	if d := cmp.Diff(string(want), pretty); d != "" {
 		b.t.Error(d)
 	}

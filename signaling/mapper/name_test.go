@@ -2,9 +2,10 @@ package mapper
 
 import (
 	"encoding/json"
-	"os"
 	"slices"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func covers(typed, local string) bool {
@@ -13,10 +14,7 @@ func covers(typed, local string) bool {
 
 // The web client's tests read the same table.
 func TestNamesAsInThePage(t *testing.T) {
-	table, err := os.ReadFile("testdata/names.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	table := testfile.Read(t, "testdata/names.json")
 	var names []struct{ Text, Encoded, Typed, Link, Browser string }
 	if err := json.Unmarshal(table, &names); err != nil || len(names) == 0 {
 		t.Fatalf("%d names: %v", len(names), err)

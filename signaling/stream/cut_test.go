@@ -2,36 +2,26 @@ package stream
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"math/big"
 	"net"
 	"net/http"
 	"testing"
 	"time"
 
 	"github.com/coder/websocket"
+
+	"github.com/atoll-mesh/atoll/tools/testcert"
 )
 
 // dialTLS is bind of a client over TLS.
 func (n *network) dialTLS() *client {
 	n.t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{"meet.test"}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	certificate := testcert.Issue(&x509.Certificate{DNSNames: []string{"meet.test"}}, nil).TLS()
 	c := &client{t: n.t}
 	transport := &http.Transport{DialTLSContext: func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
-		n.listener.conns <- tls.Server(far, &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}})
+		n.listener.conns <- tls.Server(far, &tls.Config{Certificates: []tls.Certificate{certificate}})
 		c.net = near
 		return tls.Client(near, &tls.Config{InsecureSkipVerify: true}), nil //nolint:gosec // the certificate is made up
 	}}

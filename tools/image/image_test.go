@@ -4,19 +4,16 @@ import (
 	"archive/tar"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func read(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../deploy/container/Containerfile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return testfile.Text(t, "../../deploy/container/Containerfile")
 }
 
 // TestImageMatchesContainerfile also checks that the image is reproducible.

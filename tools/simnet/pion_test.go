@@ -1,18 +1,15 @@
 package simnet
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
-	"math/big"
 	"net"
 	"testing"
 	"time"
 
 	"github.com/pion/dtls/v3"
 	"github.com/pion/ice/v4"
+
+	"github.com/atoll-mesh/atoll/tools/testcert"
 )
 
 // TestICEAndDTLS connects two pion agents in virtual time, one behind a filtering NAT, and runs a DTLS handshake over
@@ -56,7 +53,7 @@ func TestICEAndDTLS(t *testing.T) {
 			t.Errorf("the server sees %s", got)
 		}
 
-		certificate := selfSigned(t)
+		certificate := testcert.Issue(&x509.Certificate{NotBefore: time.Now(), NotAfter: time.Now().Add(time.Hour)}, nil).TLS()
 		go func() {
 			conn, err := dtls.ServerWithOptions(packetConnAdapter{serverSide}, serverSide.RemoteAddr(), dtls.WithCertificates(certificate))
 			if err == nil {
@@ -118,12 +115,4 @@ func gather(t *testing.T, a *ice.Agent) []ice.Candidate {
 	check(t, a.GatherCandidates())
 	<-done
 	return all
-}
-
-func selfSigned(t *testing.T) tls.Certificate {
-	t.Helper()
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now(), NotAfter: time.Now().Add(time.Hour)}
-	der := must(x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key))
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }

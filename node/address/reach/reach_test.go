@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -67,11 +68,7 @@ func do(t *testing.T, c Cluster, from netip.Addr, probes ...Probe) []string {
 // silentPort returns a UDP port that never answers, and its socket.
 func silentPort(t *testing.T) (netip.AddrPort, net.PacketConn) {
 	t.Helper()
-	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = conn.Close() })
+	conn := testconn.ListenUDP(t)
 	return netip.MustParseAddrPort(conn.LocalAddr().String()), conn
 }
 
@@ -134,11 +131,7 @@ func TestSTUNAndDNSProbes(t *testing.T) {
 
 func TestUnreachablePorts(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
+	l := testconn.Listen(t)
 	open := netip.MustParseAddrPort(l.Addr().String())
 	closed := netip.MustParseAddrPort(freeport.Get(t))
 	quiet, _ := silentPort(t)

@@ -33,6 +33,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/webhook"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/turn"
 )
 
@@ -128,10 +129,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	current, err := os.ReadFile(referencePath)
-	if err != nil {
-		t.Fatal(err)
-	}
+	current := testfile.Read(t, referencePath)
 	if diff := cmp.Diff(page.String(), string(current)); diff != "" {
 		t.Errorf("deploy/docs/reference/metrics.md is outdated (-want +got):\n%s\nregenerate it with: %s", diff, regenerate)
 	}

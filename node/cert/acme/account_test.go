@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func requests(a *acme.Authority, containing string) int {
@@ -87,10 +87,7 @@ func TestPrivateCA(t *testing.T) {
 	if last := order(t, s, domain); last.Problem != plan.CAUntrusted || !strings.Contains(last.Remedy(), "--acme-ca-file") {
 		t.Errorf("%+v: %s", last, last.Remedy())
 	}
-	root, err := os.ReadFile(a.Root)
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := testfile.Read(t, a.Root)
 	s.cfg.Roots = x509.NewCertPool()
 	s.cfg.Roots.AppendCertsFromPEM(root)
 	if last := order(t, s, domain); last.Failures != 0 {

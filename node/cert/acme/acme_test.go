@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 const domain = "meet.example.org"
@@ -167,10 +168,7 @@ func TestEarlyRenewal(t *testing.T) {
 
 func txt(t *testing.T, s *Service) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	listener := testconn.Listen(t)
 	server := &dns.Server{Listener: listener, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, query *dns.Msg) {
 		reply := new(dns.Msg).SetReply(query)
 		q := query.Question[0]
@@ -187,7 +185,6 @@ func txt(t *testing.T, s *Service) string {
 		_ = w.WriteMsg(reply)
 	})}
 	go func() { _ = server.ActivateAndServe() }()
-	t.Cleanup(func() { _ = listener.Close() })
 	return listener.Addr().String()
 }
 

@@ -1,41 +1,20 @@
 package main
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
-	"math/big"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testcert"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // selfSigned writes a certificate with its key into one file.
 func selfSigned(t *testing.T, ends time.Time, names ...string) string {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: names, NotBefore: ends.AddDate(0, 0, -90), NotAfter: ends}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "both.pem")
-	both := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
-	if err := os.WriteFile(file, both, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
+	certificate, key := testcert.Issue(&x509.Certificate{DNSNames: names, NotBefore: ends.AddDate(0, 0, -90), NotAfter: ends}, nil).PEM()
+	return testfile.Temp(t, "both.pem", append(certificate, key...))
 }
 
 // Browsers still accept these certificates, so check only warns.
@@ -72,10 +51,7 @@ func TestCheckReadsRecords(t *testing.T) {
 		"meet.example.com. TXT x":               "want a name in a.example",
 		"@ TXT " + strings.Repeat("x ", 50_000): "the limit is 10000",
 	} {
-		file := filepath.Join(t.TempDir(), "zone")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		file := testfile.Temp(t, "zone", text)
 		code, out, errs := atoll(t, "check", "--domain", "a.example", "--records", file)
 		if want == "" && (code != 0 || errs != "") || want != "" && (code != exitFailure || !strings.HasPrefix(errs, "atoll: --records: "+file) || !strings.Contains(errs, want)) {
 			t.Errorf("%.30q: code %d, out %q, err %q", text, code, out, errs)
@@ -84,10 +60,7 @@ func TestCheckReadsRecords(t *testing.T) {
 }
 
 func TestCheckWarnsAboutRecords(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "zone")
-	if err := os.WriteFile(file, []byte("@ NS ns.example.\n@ MX 10 mail.example\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "zone", "@ NS ns.example.\n@ MX 10 mail.example\n")
 	if code, _, errs := atoll(t, "check", "--domain", "a.example", "--records", file); code != 0 || strings.Count(errs, "atoll: warning: --records: "+file) != 2 {
 		t.Errorf("code %d, err %q", code, errs)
 	}

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -68,10 +68,7 @@ func (j *syncBuffer) String() string {
 // processes starts a cluster of n nodes on 127.0.0.2 and up. The later ones join through the first.
 func processes(t *testing.T, n int, more ...string) []*process {
 	t.Helper()
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	var all []*process
 	for i := range n {
 		ip := netip.AddrFrom4([4]byte{127, 0, 0, byte(2 + i)})

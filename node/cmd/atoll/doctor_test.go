@@ -1,20 +1,17 @@
 package main
 
 import (
-	"net"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // A node without free file descriptors leaves the connection in the kernel's accept queue.
 func TestDoctorExplainsTimeout(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
+	l := testconn.Listen(t)
 	at := l.Addr().String()
 	client, err := adminFlags{Admin: at}.client(streams{})
 	if err != nil {

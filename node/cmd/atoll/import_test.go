@@ -7,10 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
-
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 const tokenEnv = "export ENABLE_AUTH=1\r\nAUTH_TYPE=\"jwt\"\r\nJWT_APP_ID='app'\r\nJWT_APP_SECRET=" + loginTokenSecret + "\r\nJVB_AUTH_PASSWORD=cut$hunter2\r\nETHERPAD_URL_BASE=x\r\n"
@@ -22,14 +20,7 @@ func TestImportedTokensLogIn(t *testing.T) {
 		t.Fatalf("code %d: %s", code, out)
 	}
 	for key, want := range map[string]int{loginTokenSecret: 0, strings.Repeat("x", 32): exitFailure} {
-		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(key)}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": "x"}).Serialize()
-		if err != nil {
-			t.Fatal(err)
-		}
+		token := testtoken.Sign(t, testtoken.HS256(key), map[string]any{"iss": "app", "room": "x"})
 		if code, out := tryLogin(t, root, token, "--token", "--room", "x"); code != want {
 			t.Errorf("code %d, want %d: %s", code, want, out)
 		}

@@ -2,21 +2,19 @@ package main
 
 import (
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
-
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/token"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 const loginTokenSecret = "0123456789abcdef0123456789abcdef"
@@ -31,9 +29,7 @@ func loginFolder(t *testing.T, files map[string]string) string {
 	folder := t.TempDir()
 	files["accounts"] = ann.String()
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(strings.ReplaceAll(text, "FILES", folder)), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), strings.ReplaceAll(text, "FILES", folder))
 	}
 	return folder
 }
@@ -64,16 +60,8 @@ login:
     - {moderate: everybody}
 `})
 	issue := func(key string, claims map[string]any) string {
-		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(key)}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
 		claims["iss"] = "app"
-		text, err := jwt.Signed(signer).Claims(claims).Serialize()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return text + "\r\n"
+		return testtoken.Sign(t, testtoken.HS256(key), claims) + "\r\n"
 	}
 	standup := issue(loginTokenSecret, map[string]any{"room": "standup", "context": map[string]any{"user": map[string]any{"id": "7", "moderator": false}}})
 	now := time.Now()
@@ -135,10 +123,7 @@ func saltOf(t *testing.T, folder string) string {
 
 // TestLoginTestAsInTheManual runs the manual's commands for ann with the manual's rules, and compares the output with the one printed there.
 func TestLoginTestAsInTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../deploy/docs/configure/login.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := testfile.Read(t, "../../../deploy/docs/configure/login.md")
 	find := func(pattern string) string {
 		match := regexp.MustCompile(pattern).FindSubmatch(page)
 		if match == nil {

@@ -25,6 +25,8 @@ import (
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // TestMain lets the test binary be the command: exit codes, signals and the environment are then the real ones.
@@ -57,9 +59,7 @@ func machine(t *testing.T, files map[string]string) string {
 	root := t.TempDir()
 	for name, text := range files {
 		path := filepath.Join(root, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		testfile.WriteAll(t, path, text)
 	}
 	return root
 }
@@ -135,19 +135,13 @@ func TestCommandLine(t *testing.T) {
 }
 
 func TestCheckNamesFileAndLine(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "atoll.yaml")
-	if err := os.WriteFile(file, []byte("http: x\nnope: 1\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "atoll.yaml", "http: x\nnope: 1\n")
 	code, _, errs := atoll(t, "check", "--config", file)
 	want := "atoll: atoll.yaml:2: unknown setting \"nope\"; want the name of a flag without its --\natoll: atoll.yaml:1: http: \"x\" is not a valid address; want host:port, :port or off\n"
 	if code != exitFailure || errs != want {
 		t.Errorf("code %d, err %q; want %q", code, errs, want)
 	}
-	garbage := filepath.Join(t.TempDir(), "x.pem")
-	if err := os.WriteFile(garbage, []byte("x"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	garbage := testfile.Temp(t, "x.pem", "x")
 	if code, _, errs := atoll(t, "check", "--https", ":8443", "--tls-cert", garbage, "--tls-key", garbage); code != exitFailure || !strings.Contains(errs, "atoll: --tls-cert: certificate "+garbage) {
 		t.Errorf("code %d, err %q", code, errs)
 	}
@@ -155,10 +149,7 @@ func TestCheckNamesFileAndLine(t *testing.T) {
 
 // The systemd unit in deploy/ passes the secret only to the service.
 func TestCheckOfServiceSettings(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "atoll.yaml")
-	if err := os.WriteFile(file, []byte("region: EU\njoin: [198.51.100.7]\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "atoll.yaml", "region: EU\njoin: [198.51.100.7]\n")
 	code, out, errs := atoll(t, "check", "--config", file)
 	if code != 0 || out != "the configuration is valid\n" || !strings.HasPrefix(errs, "atoll: note: atoll.yaml:2: join: no secret is given here") {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
@@ -182,9 +173,7 @@ func TestCheckRefusesWhatBrowsersRefuse(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "both.pem")
 	both := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
-	if err := os.WriteFile(file, both, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, file, both)
 	if code, out, errs := atoll(t, "check", "--domain", "example.com", "--tls-cert", file, "--tls-key", file); code != 0 || errs != "" {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
 	}
@@ -332,20 +321,9 @@ func TestRunServesAndStops(t *testing.T) {
 }
 
 func TestRunReportsAllStartupErrors(t *testing.T) {
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = taken.Close() }()
-	media, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = media.Close() }()
-	inTheWay := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(inTheWay, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	taken := testconn.Listen(t)
+	media := testconn.ListenUDP(t)
+	inTheWay := testfile.Temp(t, "file", "")
 	code, _, errs := atoll(t, "run", "--http", taken.Addr().String(), "--admin", freeport.Get(t), "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--media", media.LocalAddr().String(), "--data", inTheWay)
 	if code != exitFailure {
 		t.Errorf("code %d", code)

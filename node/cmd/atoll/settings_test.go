@@ -1,12 +1,12 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestSettingsCommands(t *testing.T) {
@@ -17,9 +17,7 @@ func TestSettingsCommands(t *testing.T) {
 		"typo.yaml":  "lobyy: a\n",
 		"logo.gif":   "GIF89a",
 	} {
-		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(root, name), text)
 	}
 	serveOn(t, root, admin, "--config", "atoll.yaml", "--data", "data")
 	for _, c := range []struct {

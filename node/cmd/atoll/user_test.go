@@ -11,6 +11,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestUsers(t *testing.T) {
@@ -67,9 +68,7 @@ func TestUsers(t *testing.T) {
 	if code != 0 {
 		t.Errorf("check: %s%s", out, errs)
 	}
-	if err := os.WriteFile(file, []byte("ann\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, file, "ann\n")
 	if code, _, errs := atoll(t, "check", "--login", `{"accounts": "`+file+`"}`); code != exitFailure || !strings.Contains(errs, "line 1") {
 		t.Errorf("check of a broken file: %d, %s", code, errs)
 	}
@@ -122,9 +121,7 @@ func TestUserAddDecodesStandardInput(t *testing.T) {
 func TestUserCommandsFollowTheSettings(t *testing.T) {
 	dir := t.TempDir()
 	file, settings := filepath.Join(dir, "people"), filepath.Join(dir, "atoll.yaml")
-	if err := os.WriteFile(settings, []byte("join: elsewhere\nlogin:\n  accounts: "+file+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, settings, "join: elsewhere\nlogin:\n  accounts: "+file+"\n")
 	var adding sync.WaitGroup // at once: no command may overwrite another's change
 	for name, variable := range map[string]string{
 		"ann": "ATOLL_CONFIG=" + settings, "bob": "ATOLL_CONFIG=" + settings, "cid": `ATOLL_LOGIN={"accounts": "` + file + `"}`,

@@ -2,10 +2,8 @@ package secret
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/watch"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func must[T any](v T, err error) T {
@@ -22,13 +21,6 @@ func must[T any](v T, err error) T {
 		panic(err)
 	}
 	return v
-}
-
-func write(t *testing.T, path, text string) {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // starter returns a function that starts the service on one data folder.
@@ -48,17 +40,17 @@ func TestGeneratedSecret(t *testing.T) {
 	if held, removed := must(start()).Held(); held[0] != first || len(removed) != 0 {
 		t.Error("the second start has another secret")
 	}
-	write(t, s.Path(), next.Reveal()+"\n"+first.Reveal())
+	testfile.WriteAll(t, s.Path(), next.Reveal()+"\n"+first.Reveal())
 	if s = must(start()); !slices.Equal(s.keyring.Secrets(), []identity.Secret{next, first}) {
 		t.Error("the second line is not read")
 	}
-	write(t, s.Path(), next.Reveal())
+	testfile.WriteAll(t, s.Path(), next.Reveal())
 	for range 2 {
 		if _, got := must(start()).Held(); len(got) != 1 || got[0] != first.Fingerprint() {
 			t.Errorf("removed while down: %v", got)
 		}
 	}
-	write(t, s.Path(), "broken")
+	testfile.WriteAll(t, s.Path(), "broken")
 	if _, err := start(); err == nil || !strings.Contains(err.Error(), "secret in the data folder") || string(must(os.ReadFile(s.Path()))) != "broken" {
 		t.Errorf("a broken file: %v", err)
 	}
@@ -82,7 +74,7 @@ func TestSecretIsHeldOrRemoved(t *testing.T) {
 	})
 	for range 20 {
 		for _, text := range []string{own + "\n" + other.Reveal(), own} {
-			write(t, s.Path(), text)
+			testfile.WriteAll(t, s.Path(), text)
 			s.reload()
 		}
 	}
@@ -102,13 +94,13 @@ func TestBadFileChangesNothing(t *testing.T) {
 		"larger than":                own + strings.Repeat("#", maxFileBytes),
 		"none of the secrets in use": fresh(),
 	} {
-		write(t, s.Path(), text)
+		testfile.WriteAll(t, s.Path(), text)
 		s.reload()
 		if got := s.Problem(); !strings.Contains(got, want) || !strings.Contains(got, s.Path()) || strings.Contains(got, own[7:30]) || !slices.Equal(s.keyring.Secrets(), before) {
 			t.Errorf("%s: %q", want, got)
 		}
 	}
-	write(t, s.Path(), "\ufeff# ours\r\n"+strings.ReplaceAll(own+"\n "+strings.ToUpper(fresh()), "\n", " \r\n"))
+	testfile.WriteAll(t, s.Path(), "\ufeff# ours\r\n"+strings.ReplaceAll(own+"\n "+strings.ToUpper(fresh()), "\n", " \r\n"))
 	if s.reload(); s.Problem() != "" || len(s.keyring.Secrets()) != 2 {
 		t.Errorf("a file from Windows: %q", s.Problem())
 	}
@@ -116,9 +108,9 @@ func TestBadFileChangesNothing(t *testing.T) {
 
 func TestReloadedCredentialTakesPrecedence(t *testing.T) {
 	run, old, next := t.TempDir(), identity.NewSecret(), identity.NewSecret()
-	write(t, run+"/credentials/atoll.service/secret", old.Reveal())
+	testfile.WriteAll(t, run+"/credentials/atoll.service/secret", old.Reveal())
 	s := must(starter(t, "--secret-file", run+"/credentials/atoll.service/secret")())
-	write(t, run+"/atoll/secret", old.Reveal()+"\n"+next.Reveal())
+	testfile.WriteAll(t, run+"/atoll/secret", old.Reveal()+"\n"+next.Reveal())
 	if s.reload(); !s.keyring.Has(next) {
 		t.Errorf("the copy is not read: %q", s.Problem())
 	}
@@ -144,13 +136,13 @@ func TestClusterRetiresOnlyAnOlderSecret(t *testing.T) {
 	s.Retire(func(identity.Secret) []identity.Fingerprint {
 		return []identity.Fingerprint{old.Fingerprint(), next.Fingerprint()}
 	})
-	write(t, s.Path(), old.Reveal()+"\n"+next.Reveal())
+	testfile.WriteAll(t, s.Path(), old.Reveal()+"\n"+next.Reveal())
 	for range 2 {
 		if s.reload(); !s.keyring.Has(old) || !s.keyring.Has(next) {
 			t.Error("a peer can veto the primary or an added secret")
 		}
 	}
-	write(t, s.Path(), next.Reveal()+"\n"+old.Reveal())
+	testfile.WriteAll(t, s.Path(), next.Reveal()+"\n"+old.Reveal())
 	if s.reload(); s.keyring.Has(old) || !strings.Contains(s.Problem(), old.Fingerprint().String()) {
 		t.Errorf("the retired secret is accepted: %q", s.Problem())
 	}

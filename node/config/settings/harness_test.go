@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/settings/history"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // records is a table that all nodes of a test share.
@@ -113,9 +114,7 @@ func (m *machine) upgrade(text string) *machine {
 
 func (m *machine) write(name, text string) {
 	_ = os.Remove(filepath.Join(m.dir, name)) // ext4 flushes a file that is overwritten
-	if err := os.WriteFile(filepath.Join(m.dir, name), []byte(strings.ReplaceAll(text, "DIR/", m.dir+"/")), 0o600); err != nil {
-		m.t.Fatal(err)
-	}
+	testfile.Write(m.t, filepath.Join(m.dir, name), strings.ReplaceAll(text, "DIR/", m.dir+"/"))
 }
 
 func (m *machine) start() *machine {

@@ -3,7 +3,6 @@ package httpprobe
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // proxiedSite starts a node's site behind the given proxy behaviour.
@@ -150,11 +150,7 @@ func TestUnreachableSite(t *testing.T) {
 
 // The server accepts the connection and never completes the handshake. The probe must close it.
 func TestStalledHandshakeTimesOut(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
+	listener := testconn.Listen(t)
 	go func() { _, _ = Probe(t.Context(), "https://"+listener.Addr().String(), 0) }()
 	conn, err := listener.Accept()
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // Datagrams that wait in the socket together keep their own arrival times.
@@ -23,11 +25,7 @@ func TestKernelTimestampsArrivals(t *testing.T) {
 		if network == "udp6" {
 			to.IP = net.IPv6loopback
 		}
-		client, err := net.DialUDP(network, nil, to)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer client.Close()
+		client := testconn.DialUDP(t, network, to)
 		// The kernel starts timestamping some time after the option is set; until then it stamps the time of the read.
 		for deadline := time.Now().Add(testTimeout); !stampedOnArrival(t, s, client); {
 			if time.Now().After(deadline) {

@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // The clients send to several addresses of one machine. Their sockets are connected, so they accept replies from no
@@ -17,11 +19,7 @@ func TestReplySourceIsRequestDestination(t *testing.T) {
 		defer conn.Close()
 		var clients []net.Conn
 		for _, ip := range destinations {
-			client, err := net.DialUDP("udp", nil, &net.UDPAddr{IP: net.ParseIP(ip), Port: conn.LocalAddr().(*net.UDPAddr).Port})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer client.Close()
+			client := testconn.DialUDP(t, "udp", &net.UDPAddr{IP: net.ParseIP(ip), Port: conn.LocalAddr().(*net.UDPAddr).Port})
 			clients = append(clients, client)
 		}
 		b := make([]byte, 100)

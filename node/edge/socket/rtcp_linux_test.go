@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // RTCP arrives on the second socket of the port and everything else on the first, at any size and in both address
@@ -97,20 +99,13 @@ func TestRTCPIsSteeredToSecondSocket(t *testing.T) {
 // The reader is woken by datagrams for its socket, and not by those that leave, arrive on the other socket or arrived
 // earlier.
 func TestReaderWakesOnlyForItsSocket(t *testing.T) {
-	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := testconn.ListenUDP(t)
 	s, err := openBatch(conn)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	client, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(s.Addr()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
+	client := testconn.DialUDP(t, "udp4", net.UDPAddrFromAddrPort(s.Addr()))
 	type got struct {
 		n   int
 		err error

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func newAccount(t *testing.T, name, password string, groups ...string) Account {
@@ -28,9 +28,7 @@ func newAccount(t *testing.T, name, password string, groups ...string) Account {
 
 func write(t *testing.T, path string, lines ...string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, path, strings.Join(lines, "\n"))
 }
 
 // loginBySCRAM logs in as Jitsi's client does.

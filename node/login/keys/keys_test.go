@@ -16,8 +16,6 @@ import (
 	"math/big"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -27,6 +25,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/atoll-mesh/atoll/node/login/token"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {
@@ -77,10 +76,7 @@ func TestKeyFiles(t *testing.T) {
 		{"a weak key", string(publicPEM(t, weak)), 0, "cannot verify tokens"},
 		{"nothing", "", 0, "no key found"},
 	} {
-		path := filepath.Join(t.TempDir(), "key")
-		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		path := testfile.Temp(t, "key", c.text)
 		f, err := OpenPublic(path)
 		if c.err != "" {
 			if err == nil || !strings.Contains(err.Error(), c.err) || !strings.Contains(err.Error(), path) {
@@ -92,10 +88,7 @@ func TestKeyFiles(t *testing.T) {
 			t.Errorf("%s: %d keys, %v", c.name, len(got), err)
 		}
 	}
-	path := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(path, []byte("\"s3cret\" \r\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := testfile.Temp(t, "secret", "\"s3cret\" \r\n")
 	f, err := OpenSecret(path)
 	if err != nil {
 		t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +17,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 const (
@@ -52,9 +53,7 @@ func openSettings(t *testing.T, settings string, ca []byte) (*Client, *bytes.Buf
 	folder := t.TempDir()
 	file := filepath.Join(folder, "atoll.yaml")
 	for name, text := range map[string]string{"directory-ca.pem": string(ca), "directory-password": "look\n", "atoll.yaml": strings.ReplaceAll(settings, "/etc/atoll", folder)} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), text)
 	}
 	c, err := config.Load([]string{"--config", file, "--data", folder}, nil)
 	if err != nil {
@@ -159,11 +158,7 @@ func TestFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = gone.Close()
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections and never responds
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = silent.Close() }()
+	silent := testconn.Listen(t) // accepts connections and never responds
 	server := ldap.Start(t, people...)
 	list := "'ldap://" + gone.Addr().String() + ", ldap://" + silent.Addr().String() + ", SERVER'"
 	d, log := openSection(t, server, strings.Replace(serviceSection, "SERVER", list, 1))

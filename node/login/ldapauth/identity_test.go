@@ -2,13 +2,13 @@ package ldapauth
 
 import (
 	"errors"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // logins maps a name and a password to "id, name, mail: groups", to the condition of a refusal, or to "" for a wrong password.
@@ -66,10 +66,7 @@ func checkOneThrottle(t *testing.T, server *ldap.Server, section string, names .
 // manualExample returns the manual's directory example that contains a text, with its optional keys turned on.
 func manualExample(t *testing.T, text string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../deploy/docs/configure/login.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := testfile.Read(t, "../../../deploy/docs/configure/login.md")
 	for _, block := range regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$").FindAllStringSubmatch(string(page), -1) {
 		if strings.Contains(block[1], "  directory:") && strings.Contains(block[1], text) {
 			return regexp.MustCompile(`(?m)^( +)# `).ReplaceAllString(block[1], "$1")

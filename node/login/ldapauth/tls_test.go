@@ -11,8 +11,6 @@ import (
 	"encoding/pem"
 	"log/slog"
 	"math/big"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +18,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 var (
@@ -130,10 +129,7 @@ func TestCAFileFormats(t *testing.T) {
 		"empty": {nil, "no certificate"}, "a key": {key, "no certificate"}, "half of PEM": {text[:200], "no certificate"}, "half of DER": {ca[:200], "no certificate"},
 		"an empty p7b": {bundle(), "no certificate"}, "too large": {bytes.Repeat(text, 4000), "larger than"},
 	} {
-		path := filepath.Join(t.TempDir(), "ca")
-		if err := os.WriteFile(path, c.file, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		path := testfile.Temp(t, "ca", c.file)
 		if _, err := Open(config.Directory{CAFile: path}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}

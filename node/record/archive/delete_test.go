@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestDeletedRecordingStaysDeleted(t *testing.T) {
@@ -91,9 +92,7 @@ func TestLimits(t *testing.T) {
 				foreign := []string{"holiday.webm", "2000/0a1b2c3d.webm", numberedID(0) + "/notes.txt", numberedID(0) + "/edited.webm", otherID}
 				for _, name := range foreign {
 					name = filepath.Join(folder, name)
-					if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, make([]byte, 200_000), 0o600)); err != nil {
-						t.Fatal(err)
-					}
+					testfile.WriteAll(t, name, make([]byte, 200_000))
 				}
 				a := c.add(in(Location{Folder: folder}), test.limit)
 				pass(7 * time.Second)

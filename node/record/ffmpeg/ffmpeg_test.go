@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 const streamURL = "rtmp://live.example/app/hidden-key?token=hidden-token"
@@ -31,11 +33,7 @@ func fake(t *testing.T, script string) (*Tool, string) {
 
 func contents(t *testing.T, path ...string) string {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(path...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(b)
+	return testfile.Text(t, filepath.Join(path...))
 }
 
 func stream(ctx context.Context, t *testing.T, tool *Tool, url string) io.WriteCloser {

@@ -1,36 +1,23 @@
 package contract
 
 import (
-	"context"
-	"log/slog"
-	"os"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // start runs a node on loopback and returns its public URL. It tells of addresses of both families, which nobody contacts.
 func start(t *testing.T) string {
 	t.Helper()
 	addr := freeport.Get(t)
-	cfg, err := config.Load([]string{"--http", addr, "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--media", "127.0.0.1:0", "--advertise", "192.0.2.1", "--advertise", "2001:db8::1", "--admin", "off", "--data", t.TempDir()}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Start(cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		if err := n.Stop(ctx); err != nil {
-			t.Error(err)
-		}
-	})
+	_, stop := testcluster.StartOnSockets(t, node.Start, 10*time.Second,
+		"--http", addr, "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--media", "127.0.0.1:0",
+		"--advertise", "192.0.2.1", "--advertise", "2001:db8::1", "--admin", "off", "--data", t.TempDir())
+	t.Cleanup(stop)
 	return "http://" + addr
 }
 
@@ -38,10 +25,7 @@ func start(t *testing.T) string {
 func TestContract(t *testing.T) {
 	for _, name := range []string{"contract", "modules"} {
 		t.Run(name, func(t *testing.T) {
-			script, err := os.ReadFile("testdata/" + name + ".txt")
-			if err != nil {
-				t.Fatal(err)
-			}
+			script := testfile.Read(t, "testdata/"+name+".txt")
 			play(t, start(t), string(script))
 		})
 	}

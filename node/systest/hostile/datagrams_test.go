@@ -3,10 +3,11 @@ package hostile
 import (
 	"crypto/rand"
 	"encoding/binary"
-	"net"
 	"testing"
 
 	"github.com/pion/stun/v4"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // TestDatagrams: whatever comes to the media port without a session is dropped, counted by what it looked like, and never
@@ -14,11 +15,7 @@ import (
 func TestDatagrams(t *testing.T) {
 	t.Parallel()
 	n := serve(t)
-	conn, err := net.Dial("udp", n.media)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = conn.Close() }()
+	conn := testconn.Dial(t, "udp", n.media)
 	noise := func(first byte, size int) []byte {
 		b := make([]byte, size)
 		_, _ = rand.Read(b)

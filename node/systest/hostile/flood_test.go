@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -94,11 +95,7 @@ func TestDeaf(t *testing.T) {
 	t.Parallel()
 	n := serve(t)
 	a, b := n.in("deaf"), n.in("deaf")
-	deaf, err := net.Dial("tcp", n.http)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = deaf.Close() }()
+	deaf := testconn.Dial(t, "tcp", n.http)
 	_ = deaf.(*net.TCPConn).SetReadBuffer(4096)
 	evil := n.dial("", deaf)
 	evil.login()

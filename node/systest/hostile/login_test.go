@@ -5,17 +5,15 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
-
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
@@ -30,9 +28,7 @@ func guarded(t *testing.T) *served {
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{"accounts": ann.String() + "\n", "secret": appSecret + "\n"} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), text)
 	}
 	return serve(t, "--login", fmt.Sprintf(`{"accounts": %q, "tokens": {"issuer": "app", "secret-file": %q}, "rooms": {"name": "hall", "enter": "everybody"}}`,
 		filepath.Join(folder, "accounts"), filepath.Join(folder, "secret")))
@@ -41,17 +37,9 @@ func guarded(t *testing.T) *served {
 // tokenOf returns a token of the app that ends some time from now.
 func tokenOf(t *testing.T, room string, left time.Duration) string {
 	t.Helper()
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(appSecret)}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := jwt.Signed(signer).Claims(map[string]any{
+	return testtoken.Sign(t, testtoken.HS256(appSecret), map[string]any{
 		"iss": "app", "aud": "jitsi", "room": room, "exp": time.Now().Add(left).Unix(), "context": map[string]any{"user": map[string]any{"name": "Bob"}},
-	}).Serialize()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return text
+	})
 }
 
 // plain begins a stream by a name and a password, and returns how that is answered.

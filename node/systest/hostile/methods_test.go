@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // TestMethodsSideBySide has people of a directory, of a provider and of a file in one node, with the same rules.
@@ -31,9 +31,7 @@ func TestMethodsSideBySide(t *testing.T) {
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{"accounts": ann.String(), "ca": string(people.Certificate), "secret": oidc.Secret} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), text)
 	}
 	n := serve(t, "--login", strings.ReplaceAll(fmt.Sprintf(`{
 		"accounts": "FOLDER/accounts",

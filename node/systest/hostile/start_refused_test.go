@@ -3,13 +3,15 @@ package hostile
 import (
 	"bytes"
 	"errors"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // program builds the program once.
@@ -50,25 +52,15 @@ func TestStartIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		file := filepath.Join(dir, name)
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, file, text)
 		return file
 	}
 	var tcp []string // taken
 	for range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = l.Close() }()
+		l := testconn.Listen(t)
 		tcp = append(tcp, l.Addr().String())
 	}
-	media, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = media.Close() }()
+	media := testconn.ListenUDP(t)
 	udp := media.LocalAddr().String()
 	running := t.TempDir()
 	free := []string{"--http", "127.0.0.1:0", "--admin", "off", "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--media", "127.0.0.1:0"}
@@ -175,9 +167,7 @@ func garbled(t *testing.T) string {
 	}
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && strings.Contains(file, "key") {
-			if err := os.WriteFile(file, []byte("garbage"), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testfile.Write(t, file, "garbage")
 		}
 	}
 	return dir

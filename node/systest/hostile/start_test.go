@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"strconv"
 	"strings"
@@ -14,9 +13,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // patience is how long something expected may take. A test that passes does not wait for it.
@@ -42,21 +41,8 @@ func serve(t *testing.T, flags ...string) *served {
 // run runs a node with flags until the function that it returns is called.
 func run(t *testing.T, flags ...string) (stop func()) {
 	t.Helper()
-	cfg, err := config.Load(flags, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	running, err := node.Start(cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
-		defer cancel()
-		if err := running.Stop(ctx); err != nil {
-			t.Error(err)
-		}
-	}
+	_, stop = testcluster.StartOnSockets(t, node.Start, patience, flags...)
+	return stop
 }
 
 // get returns the answer of the admin listener.

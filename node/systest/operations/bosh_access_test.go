@@ -3,14 +3,12 @@ package operations
 import (
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 const (
@@ -89,21 +87,10 @@ func (c *boshClient) wantAt(holder *server) {
 
 func TestBOSHLogin(t *testing.T) {
 	const secret = "0123456789abcdef0123456789abcdef"
-	file := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(file, []byte(secret), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "secret", secret)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		issue := func(room string, life time.Duration) string {
-			signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, (&jose.SignerOptions{}).WithType("JWT"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": room, "exp": time.Now().Add(life).Unix()}).Serialize()
-			if err != nil {
-				t.Fatal(err)
-			}
-			return token
+			return testtoken.SignTyped(t, testtoken.HS256(secret), map[string]any{"iss": "app", "room": room, "exp": time.Now().Add(life).Unix()})
 		}
 		valid := issue("r", time.Hour)
 		host := (&boshClient{w: w, at: w.a, room: "r", token: valid}).create()

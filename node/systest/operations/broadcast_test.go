@@ -3,15 +3,13 @@ package operations
 import (
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 const (
@@ -102,17 +100,10 @@ func TestLockedBroadcast(t *testing.T) {
 
 func TestViewersFollowTheLoginRules(t *testing.T) {
 	const secret = "0123456789abcdef0123456789abcdef"
-	file := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(file, []byte(secret), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "secret", secret)
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		token := func(room string) string {
-			signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, (&jose.SignerOptions{}).WithType("JWT"))
-			w.must(err)
-			signed, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": room, "exp": time.Now().Add(time.Hour).Unix()}).Serialize()
-			w.must(err)
-			return signed
+			return testtoken.SignTyped(w.T, testtoken.HS256(secret), map[string]any{"iss": "app", "room": room, "exp": time.Now().Add(time.Hour).Unix()})
 		}
 		host, url, v := w.present(w.a, "demo", token("demo")), whepURL(w.c, "demo"), w.newViewer()
 		host.ask("start")

@@ -3,15 +3,13 @@ package operations
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 const (
@@ -232,10 +230,7 @@ func TestEntrancesAgainstRestrictions(t *testing.T) {
 }
 
 func staffLogin(t *testing.T) string {
-	secretFile := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secretFile, []byte(tokenSecret), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secretFile := testfile.Temp(t, "secret", tokenSecret)
 	return fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q},
 		"rooms": [{"name": ["Ann's office (private)*"], "enter": "staff"}, {"enter": "everybody"}]}`, secretFile)
 }
@@ -337,11 +332,7 @@ func (v *visit) logIn(user string, claim ...string) string {
 	if claim != nil {
 		claims[claim[0]] = claim[1]
 	}
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(tokenSecret)}, (&jose.SignerOptions{}).WithType("JWT"))
-	v.w.must(err)
-	token, err := jwt.Signed(signer).Claims(claims).Serialize()
-	v.w.must(err)
-	return token
+	return testtoken.SignTyped(v.w.T, testtoken.HS256(tokenSecret), claims)
 }
 
 func (v *visit) arrive(at *server, token, ticket string) *caller {

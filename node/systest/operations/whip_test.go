@@ -3,21 +3,19 @@ package operations
 import (
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
 	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 // producer is a participant who receives media and sends none.
@@ -369,15 +367,9 @@ func TestEncoderWaitsForADistantMeeting(t *testing.T) {
 
 func TestEncoderNeedsNoLogin(t *testing.T) {
 	const secret = "0123456789abcdef0123456789abcdef"
-	file := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(file, []byte(secret), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "secret", secret)
 	inCluster(t, func(_ *testing.T, w *cluster) {
-		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, nil)
-		w.must(err)
-		token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": "demo", "exp": time.Now().Add(time.Hour).Unix()}).Serialize()
-		w.must(err)
+		token := testtoken.Sign(w.T, testtoken.HS256(secret), map[string]any{"iss": "app", "room": "demo", "exp": time.Now().Add(time.Hour).Unix()})
 		host := w.joinAsProducerAt(w.a.WebSocket()+"?token="+token, "demo")
 		key := host.streamKey("create-keys")
 		w.publish(w.b, "/whip/demo", token, encoding{}).want(http.StatusUnauthorized)

@@ -3,17 +3,16 @@ package operations
 import (
 	"encoding/base64"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
 	"github.com/xdg-go/scram"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
 )
 
 func TestXMPPStreamErrors(t *testing.T) {
@@ -132,21 +131,11 @@ func TestXMPPLogin(t *testing.T) {
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{"accounts": ann.String() + "\n", "secret": secret} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), text)
 	}
 	inXMPPCluster(t, func(t *testing.T, w *cluster) {
 		issue := func(life time.Duration) string {
-			signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": "r", "exp": time.Now().Add(life).Unix()}).Serialize()
-			if err != nil {
-				t.Fatal(err)
-			}
-			return token
+			return testtoken.Sign(t, testtoken.HS256(secret), map[string]any{"iss": "app", "room": "r", "exp": time.Now().Add(life).Unix()})
 		}
 		w.secure(w.a).logIn(plainXML("ann", password)).send(joinXML("r", "Ann")).expect(`affiliation="owner"`, `jid="ann@localhost/desk"`)
 		w.guest(w.b).send(joinXML("r", "guest")).expect(`type="error"`, "<not-allowed", "log in to enter")

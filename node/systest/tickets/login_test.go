@@ -4,11 +4,12 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 var tokenSecret = strings.Repeat("s", 32)
@@ -21,9 +22,7 @@ func withLogin(t *testing.T, test func(t *testing.T, c *cluster)) {
 		secret:   tokenSecret,
 		settings: "login:\n  tokens: {issuer: app, secret-file: " + secret + "}\n  rooms:\n    - enter: everybody\n",
 	} {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, file, text)
 	}
 	inCluster(t, 1, test, "--config", settings)
 }

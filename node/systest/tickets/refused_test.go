@@ -2,16 +2,13 @@ package tickets
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func TestWhomLoginRefusesRestoresNothing(t *testing.T) {
-	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte(tokenSecret), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	secret := testfile.Temp(t, "secret", tokenSecret)
 	// The second rule lets guests connect.
 	login := fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q}, "rooms": [{"name": "reef", "enter": "users"}, {"enter": "everybody"}]}`, secret)
 	inCluster(t, 1, func(t *testing.T, c *cluster) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // proxyHeader returns a PROXY protocol header.
@@ -36,7 +37,7 @@ func proxyHeader(t *testing.T, version byte, to string, tlvs ...proxyproto.TLV) 
 }
 
 func TestPROXYProtocol(t *testing.T) {
-	l := forwarded.NewListener(listen(t), nil)
+	l := forwarded.NewListener(testconn.Listen(t), nil)
 	serve(t, l)
 	ssl, err := tlvparse.PP2SSL{Client: tlvparse.PP2_BITFIELD_CLIENT_SSL, TLV: []proxyproto.TLV{{Type: proxyproto.PP2_SUBTYPE_SSL_VERSION, Value: []byte("TLSv1.3")}}}.Marshal()
 	if err != nil {
@@ -52,11 +53,7 @@ func TestPROXYProtocol(t *testing.T) {
 		"broken":             {"PROXY TCP4 nonsense\r\n", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c1, err := net.Dial("tcp", l.Addr().String())
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = c1.Close() }()
+			c1 := testconn.Dial(t, "tcp", l.Addr().String())
 			if _, err := io.WriteString(c1, c.before+"GET /xmpp-websocket HTTP/1.1\r\nHost: h.example\r\nConnection: close\r\n\r\n"); err != nil {
 				t.Fatal(err)
 			}
@@ -95,7 +92,7 @@ func (l untrustedListener) Accept() (net.Conn, error) {
 
 // The test also checks that an idle trusted connection does not block others.
 func TestUntrustedPROXYHeaderIsIgnored(t *testing.T) {
-	inner := listen(t)
+	inner := testconn.Listen(t)
 	silent := forwarded.NewListener(inner, nil)
 	t.Cleanup(func() { _ = silent.Close() })
 	if _, err := net.Dial("tcp", inner.Addr().String()); err != nil {
@@ -113,7 +110,7 @@ func TestUntrustedPROXYHeaderIsIgnored(t *testing.T) {
 		t.Errorf("%v, %v", c.RemoteAddr(), err)
 	}
 
-	untrusted := forwarded.NewListener(untrustedListener{listen(t)}, nil)
+	untrusted := forwarded.NewListener(untrustedListener{testconn.Listen(t)}, nil)
 	third, err := net.Dial("tcp", untrusted.Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -131,15 +128,6 @@ func TestUntrustedPROXYHeaderIsIgnored(t *testing.T) {
 	if _, err := untrusted.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Accept after Close: %v", err)
 	}
-}
-
-func listen(t *testing.T) net.Listener {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
 }
 
 // serve runs a server until the test ends.

@@ -28,6 +28,8 @@ import (
 	"github.com/letsencrypt/pebble/v2/va"
 	"github.com/letsencrypt/pebble/v2/wfe"
 	"github.com/miekg/dns"
+
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // Config configures an [Authority].
@@ -149,10 +151,7 @@ func Start(t *testing.T, cfg Config) *Authority {
 // Resolver runs a DNS server that answers every A query with 127.0.0.1 until the test ends, and returns its address.
 func Resolver(t *testing.T) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	listener := testconn.Listen(t)
 	server := &dns.Server{Listener: listener, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, query *dns.Msg) {
 		reply := new(dns.Msg).SetReply(query)
 		if q := query.Question[0]; q.Qtype == dns.TypeA {
@@ -161,6 +160,5 @@ func Resolver(t *testing.T) string {
 		_ = w.WriteMsg(reply) // the client retries
 	})}
 	go func() { _ = server.ActivateAndServe() }() // ends with its listener
-	t.Cleanup(func() { _ = listener.Close() })
 	return listener.Addr().String()
 }

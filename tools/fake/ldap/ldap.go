@@ -7,14 +7,9 @@
 package ldap
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"maps"
-	"math/big"
 	"net"
 	"slices"
 	"strings"
@@ -24,6 +19,9 @@ import (
 
 	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
+
+	"github.com/atoll-mesh/atoll/tools/testcert"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // Entry is a directory entry. It binds with its userPassword.
@@ -65,11 +63,7 @@ func StartWith(t testing.TB, certificate, key []byte, entries ...Entry) *Server 
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := testconn.Listen(t)
 	s := &Server{
 		URL: "ldap://" + l.Addr().String(), Certificate: certificate, entries: entries,
 		config: &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}},
@@ -89,23 +83,10 @@ func StartWith(t testing.TB, certificate, key []byte, entries ...Entry) *Server 
 // Certificate returns a self-signed certificate for an address and DNS names, and its key, as PEM.
 func Certificate(t testing.TB, ip string, names ...string) (certificate, key []byte) {
 	t.Helper()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := x509.Certificate{
-		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
+	return testcert.Issue(&x509.Certificate{
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
 		IPAddresses: []net.IP{net.ParseIP(ip)}, DNSNames: names,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, &template, &template, private.Public(), private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	bytes, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: bytes})
+	}, nil).PEM()
 }
 
 // Requests returns the requests so far: "starttls", "whoami", "bind <DN>", "search <filter>".

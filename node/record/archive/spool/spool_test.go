@@ -15,6 +15,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/webm"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 const id = "20261227T004100Z-3fa94c01be27"
@@ -63,9 +64,7 @@ func TestStoredFormat(t *testing.T) {
 		".deleted":        "",
 		".notes.txt":      "of the operator",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, id+name), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, id+name), content)
 	}
 	s := open(dir)
 	for _, c := range s.Copies(id) {

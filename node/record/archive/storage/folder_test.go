@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 const id = "20261227T004100Z-3fa94c01be27"
@@ -18,13 +18,6 @@ func must[T any](value T, err error) T {
 		panic(err)
 	}
 	return value
-}
-
-func write(t *testing.T, name, content string) {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(content), 0o600)); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestStoredFormat(t *testing.T) {
@@ -40,7 +33,7 @@ func TestStoredFormat(t *testing.T) {
 		"00000003.jsonl":        "of an interrupted upload",
 		"00000003.webm.partial": "of an interrupted upload",
 	} {
-		write(t, filepath.Join(dir, id, name), content)
+		testfile.WriteAll(t, filepath.Join(dir, id, name), content)
 	}
 	s := must(OpenFolder(dir))
 	for _, tag := range []string{"5d1c09be", "00000003"} {
@@ -65,7 +58,7 @@ func TestStoredFormat(t *testing.T) {
 func TestPutLinksOrCopies(t *testing.T) {
 	for _, linkable := range []bool{true, false} {
 		name := filepath.Join(t.TempDir(), "spooled")
-		write(t, name, "video")
+		testfile.WriteAll(t, name, "video")
 		source := must(os.Open(name))
 		defer func() { _ = source.Close() }()
 		if !linkable { // as on another file system

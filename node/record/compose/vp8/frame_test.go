@@ -4,18 +4,15 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func card(t testing.TB) []byte {
-	b, err := os.ReadFile("../../../media/stage/card.vp8")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
+	return testfile.Read(t, "../../../media/stage/card.vp8")
 }
 
 func TestCheck(t *testing.T) {
