@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 func TestDoctorProbesLoginServers(t *testing.T) {
@@ -47,10 +48,7 @@ func TestDoctorWarnsOfLoginFileProblems(t *testing.T) {
 func TestDoctorReportsARedirectLoop(t *testing.T) {
 	n, socket := startNode(t, "--https", "127.0.0.1:0")
 	ask := func(headers ...string) *http.Response {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http"+strings.TrimSuffix(strings.TrimPrefix(socket, "ws"), "xmpp-websocket")+"standup", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		request := testhttp.Request(t.Context(), t, http.MethodGet, "http"+strings.TrimSuffix(strings.TrimPrefix(socket, "ws"), "xmpp-websocket")+"standup", nil)
 		request.Host = "meet.example.org"
 		for _, name := range headers {
 			request.Header.Set(name, "https")

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"crypto/tls"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -18,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -169,21 +169,13 @@ func TestForwardingNeedsNoNodeNames(t *testing.T) {
 				t.Errorf("%d at the other node", there)
 			}
 			asked := strings.NewReader(`{"room": "late@conference.localhost"}`)
-			request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.scheme+"://"+at+"/conference-request/v1", asked)
-			if err != nil {
-				t.Fatal(err)
-			}
+			request := testhttp.Request(ctx, t, http.MethodPost, c.scheme+"://"+at+"/conference-request/v1", asked)
 			request.Header.Set("Content-Type", "application/json")
 			client := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 			defer client.CloseIdleConnections()
-			response, err := client.RoundTrip(request)
-			if err != nil {
-				t.Fatal(err)
-			}
-			answer, err := io.ReadAll(response.Body)
-			_ = response.Body.Close()
-			if err != nil || response.StatusCode != http.StatusOK || !strings.Contains(string(answer), `"ready":true`) {
-				t.Errorf("the conference request: %s %s %v", response.Status, answer, err)
+			response, answer := testhttp.Fetch(t, client.RoundTrip, request)
+			if response.StatusCode != http.StatusOK || !strings.Contains(answer, `"ready":true`) {
+				t.Errorf("the conference request: %s %s", response.Status, answer)
 			}
 		})
 	}
@@ -234,19 +226,11 @@ func TestOnlySignedClientHeadersAreTrusted(t *testing.T) {
 		if !strings.Contains(forwarded.Body.String(), `"wss://meet.example.org/site/xmpp-websocket"`) {
 			t.Errorf("a node %s answers a forwarded client with: %s", name, forwarded.Body)
 		}
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+to+"/config.js", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		request := testhttp.Request(ctx, t, http.MethodGet, "http://"+to+"/config.js", nil)
 		request.Header.Set("X-Forwarded-Host", "forged.example.org")
-		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answer, err := io.ReadAll(response.Body)
-		_ = response.Body.Close()
-		if err != nil || !strings.Contains(string(answer), `"ws://`+to+`/xmpp-websocket"`) {
-			t.Errorf("a node %s answers an unsigned request from a peer's address with: %s %v", name, answer, err)
+		_, answer := testhttp.Fetch(t, (&http.Transport{DisableKeepAlives: true}).RoundTrip, request)
+		if !strings.Contains(answer, `"ws://`+to+`/xmpp-websocket"`) {
+			t.Errorf("a node %s answers an unsigned request from a peer's address with: %s", name, answer)
 		}
 	}
 }

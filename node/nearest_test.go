@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 // A region or location that is not configured comes from the GeoIP entry of the public address.
@@ -51,10 +51,7 @@ func TestNearestOfTwo(t *testing.T) {
 	api := strings.NewReplacer("ws://", "http://", "/xmpp-websocket", "/api/v1/nearest").Replace(socket)
 	ask := func(client string) web.Nearest {
 		t.Helper()
-		r, err := http.NewRequestWithContext(ctx, http.MethodGet, api, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := testhttp.Request(ctx, t, http.MethodGet, api, nil)
 		r.Header.Set("X-Forwarded-For", client)
 		response, err := http.DefaultClient.Do(r)
 		if err != nil {
@@ -82,18 +79,10 @@ func TestNearestOfTwo(t *testing.T) {
 	}
 
 	// The page at the other node has measured that Boston is near the node in Europe.
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, api, strings.NewReader(`{"trips":[{"node":"`+string(eu.name)+`","rtt_ms":5}]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := testhttp.Request(ctx, t, http.MethodPost, api, strings.NewReader(`{"trips":[{"node":"`+string(eu.name)+`","rtt_ms":5}]}`))
 	r.Header.Set("Origin", "http://us.example:2")
 	r.Header.Set("X-Forwarded-For", boston)
-	response, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, _ = io.Copy(io.Discard, response.Body)
-	_ = response.Body.Close()
+	response, _ := testhttp.Fetch(t, http.DefaultClient.Do, r)
 	if response.StatusCode != http.StatusNoContent {
 		t.Errorf("the report is answered with %s", response.Status)
 	}

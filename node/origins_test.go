@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 // A portal's page sends a CORS preflight before and after its origin is allowed.
@@ -13,16 +14,9 @@ func TestOriginsChangeWhileTheNodeRuns(t *testing.T) {
 	t.Parallel()
 	n, socket := startNode(t, "--mesh", "off")
 	preflight := func() int {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodOptions, "http"+strings.TrimPrefix(socket, "ws"), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := testhttp.Request(t.Context(), t, http.MethodOptions, "http"+strings.TrimPrefix(socket, "ws"), nil)
 		r.Header.Set("Origin", "https://portal.example")
-		response, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = response.Body.Close()
+		response, _ := testhttp.Fetch(t, http.DefaultClient.Do, r)
 		return response.StatusCode
 	}
 	if got := preflight(); got != http.StatusForbidden {

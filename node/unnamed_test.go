@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 // Without node names, a page still learns where it can fail over to, and CORS allows its origin there.
@@ -23,10 +24,7 @@ func TestUnnamedNodesAreOfferedByIPAddress(t *testing.T) {
 	two := startUnnamedNode(t, "--secret-file", secret, "--turn", "off", "--http", there, "--join", one.mesh.Addr().String())
 	call := func(method, url, origin string) *http.Response {
 		t.Helper()
-		r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(`{"trips":[]}`))
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := testhttp.Request(ctx, t, method, url, strings.NewReader(`{"trips":[]}`))
 		r.Header.Set("Origin", origin)
 		response, err := http.DefaultClient.Do(r)
 		if err != nil {

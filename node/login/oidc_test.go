@@ -3,7 +3,6 @@ package login
 import (
 	"bytes"
 	"encoding/json"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/cookiejar"
@@ -22,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 // site is a node's public HTTP handler with an OIDC provider.
@@ -69,21 +69,10 @@ func browser(t *testing.T, steps int) *http.Client {
 // open requests a URL, and returns the status, the redirect target and the body.
 func open(t *testing.T, b *http.Client, address string) (status int, to *url.URL, text string) {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	response, err := b.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := testhttp.Request(t.Context(), t, http.MethodGet, address, nil)
+	response, body := testhttp.Fetch(t, b.Do, r)
 	to, _ = response.Location()
-	return response.StatusCode, to, string(body)
+	return response.StatusCode, to, body
 }
 
 // sessionTokenIn returns the session token that Jitsi's clients read from a URL, where JSON follows #jwt=.
@@ -286,10 +275,7 @@ func TestOIDCWithTenantsAndProxies(t *testing.T) {
 		jar := map[string]string{}
 		step := func(address string) *url.URL {
 			t.Helper()
-			q, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			q := testhttp.Request(t.Context(), t, http.MethodGet, address, nil)
 			for i := 0; i < len(header); i += 2 {
 				q.Header.Set(header[i], header[i+1])
 			}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 // loopbackNode is the command line of a node that needs no fixed port.
@@ -51,18 +51,10 @@ func expectOn(t *testing.T, root string, code int, want string, args ...string) 
 
 func getAs(t *testing.T, host, url string) (status int, body string) {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	request := testhttp.Request(t.Context(), t, http.MethodGet, url, nil)
 	request.Host = host
-	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = response.Body.Close() }()
-	text, _ := io.ReadAll(response.Body)
-	return response.StatusCode, string(text)
+	response, text := testhttp.Fetch(t, (&http.Transport{DisableKeepAlives: true}).RoundTrip, request)
+	return response.StatusCode, text
 }
 
 func TestAdminSocket(t *testing.T) {

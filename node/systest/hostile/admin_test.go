@@ -1,10 +1,11 @@
 package hostile
 
 import (
-	"io"
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 )
 
 // TestAdminIsForOperators: neither a page of another origin nor a name that was made to resolve to this machine gets
@@ -14,18 +15,10 @@ func TestAdminIsForOperators(t *testing.T) {
 	n := serve(t)
 	ask := func(addr, path, method string, change func(*http.Request)) (int, string) {
 		t.Helper()
-		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+addr+path, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := testhttp.Request(t.Context(), t, method, "http://"+addr+path, nil)
 		change(r)
-		resp, err := http.DefaultTransport.RoundTrip(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = resp.Body.Close() }()
-		body, _ := io.ReadAll(resp.Body)
-		return resp.StatusCode, string(body)
+		resp, body := testhttp.Fetch(t, http.DefaultTransport.RoundTrip, r)
+		return resp.StatusCode, body
 	}
 	set := func(name, value string) func(*http.Request) {
 		return func(r *http.Request) { r.Header.Set(name, value) }

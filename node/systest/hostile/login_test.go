@@ -3,7 +3,6 @@ package hostile
 import (
 	"encoding/base64"
 	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testhttp"
 	"github.com/atoll-mesh/atoll/tools/testtoken"
 	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
@@ -142,21 +142,13 @@ func TestConferenceRequestByHTTP(t *testing.T) {
 		{"x", tokenOf(t, "x", -time.Hour), "expired", http.StatusForbidden},
 		{"x", "no token", "not a valid JWT", http.StatusForbidden},
 	} {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+n.http+"/conference-request/v1", strings.NewReader(`{"room":"`+at(c.room, "")+`","properties":{}}`))
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := testhttp.Request(t.Context(), t, http.MethodPost, "http://"+n.http+"/conference-request/v1", strings.NewReader(`{"room":"`+at(c.room, "")+`","properties":{}}`))
 		r.Header.Set("Content-Type", "application/json")
 		if c.token != "" {
 			r.Header.Set("Authorization", "Bearer "+c.token)
 		}
-		answer, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		body, _ := io.ReadAll(answer.Body)
-		_ = answer.Body.Close()
-		if answer.StatusCode != c.status || !strings.Contains(string(body), c.says) {
+		answer, body := testhttp.Fetch(t, http.DefaultClient.Do, r)
+		if answer.StatusCode != c.status || !strings.Contains(body, c.says) {
 			t.Errorf("%s with %.20q: %d %s", c.room, c.token, answer.StatusCode, body)
 		}
 	}
