@@ -71,6 +71,7 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("import transport: %w", err)
 	}
+	t.phase, t.out.err = connected, nil // before the ICE session can see the transport
 	e.mu.RLock()
 	s := e.sessions[m.LocalUfrag]
 	e.mu.RUnlock()
@@ -79,8 +80,6 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	} else {
 		s = nil
 	}
-	t.phase = connected
-	t.out.err = nil
 	t.delivering.Store(true)
 	if err := e.register(t); err != nil {
 		if s != nil {
