@@ -160,11 +160,14 @@ func (c *Cluster) Await(ctx context.Context, timeout time.Duration) error {
 	return Eventually(ctx, timeout, c.CheckMembership)
 }
 
-// CheckMembership returns an error unless every node sees exactly the cluster's members as alive.
+// CheckMembership returns an error unless every node serves clients, and sees exactly the cluster's members as alive.
 func (c *Cluster) CheckMembership(ctx context.Context) error {
 	var errs []error
 	for _, m := range c.Members {
 		status, err := m.Cluster(ctx)
+		if err == nil { // a new member serves only when it has the cluster's settings
+			_, err = m.host.Get(ctx, "http://127.0.0.1:9090/about/health")
+		}
 		if err != nil {
 			errs = append(errs, err)
 			continue
