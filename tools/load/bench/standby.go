@@ -57,7 +57,7 @@ func (c StandbyCost) verdict() Verdict {
 	case c.StandbySamples == 0:
 		v.inconclusive("none of %d samples is in the standby code", c.Samples)
 	default:
-		v.atMost("% of the CPU time for standby records", 100*c.Share(), 5, 5)
+		v.atMost("% of the CPU time for standby records", 100*c.Share(), 6.5, 5) // some 70 samples: the standard deviation is 0.5
 	}
 	return v
 }

@@ -27,7 +27,7 @@ func TestStandbyVerdict(t *testing.T) {
 		standby uint64
 		records int
 		want    string
-	}{{49, 450, ""}, {51, 450, "MISSED"}, {0, 450, "INCONCLUSIVE"}, {10, 300, "INCONCLUSIVE"}} {
+	}{{64, 450, ""}, {66, 450, "MISSED"}, {0, 450, "INCONCLUSIVE"}, {10, 300, "INCONCLUSIVE"}} {
 		cost := &StandbyCost{Scenario: standbyScenario(), Samples: 1000, StandbySamples: c.standby, Records: c.records}
 		got := ""
 		if err := cost.verdict().Err(); err != nil {

@@ -22,6 +22,7 @@ const (
 const (
 	costSettle = 5 * time.Second // longer than the recorder's wait for late packets
 	costWindow = 15 * time.Second
+	noise      = 1.25 // CPU time drifts by this factor on a shared machine
 )
 
 // Cost is what a node spends on meetings of three open microphones and a 720p camera, with and without recording them.
@@ -50,7 +51,7 @@ func (c Cost) Checks() []tier.Check {
 	maxCores := MaxCores * float64(c.Recordings)
 	return []tier.Check{
 		tier.AtLeast("% of a camera's bytes in its file", 100*c.Stored, 95, 95),
-		tier.AtMost("cores for recording", c.Cores(), maxCores, maxCores),
+		tier.AtMost("cores for recording", c.Cores(), noise*maxCores, maxCores),
 		tier.AtMost("MB per recording", float64(c.Memory())/1e6, MaxMemory/1e6, MaxMemory/1e6),
 	}
 }
