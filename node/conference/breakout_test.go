@@ -8,17 +8,22 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 // leaveForBreakoutRoom adds a breakout room and returns its JID. The client is then between the rooms.
 func (c *client) leaveForBreakoutRoom() string {
 	c.send(`<message to="breakout.example.org" xmlns="jabber:client"><breakout_rooms type="features/breakout-rooms/add"/></message>`)
-	c.send(`<presence to="` + testRoom + `/` + string(c.id) + `" type="unavailable" xmlns="jabber:client"><status>switch_room</status></presence>`)
+	c.leaveMainRoom()
 	var ids []string
 	c.onLoop(func(c *Conference, _ time.Time, _ *participant) {
 		ids = room.Field[string]{Key: "breakout/"}.Subjects(c.Replica.Values())
 	})
 	return testNames.Breakout(testRoom, ids[0])
+}
+
+func (c *client) leaveMainRoom() {
+	c.send(`<presence to="` + testRoom + `/` + string(c.id) + `" type="unavailable" xmlns="jabber:client"><status>switch_room</status></presence>`)
 }
 
 // withVisitor runs a test on three nodes, each with a participant. That of the first is in a breakout room.
@@ -91,6 +96,30 @@ func TestVisitorIsLostInBothRooms(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.wantServed(visitor, jid, 1, 2)
+	})
+}
+
+// No arrival will follow in the breakout room, so its other visitors must not wait for one.
+func TestVisitorWhoResumesInTheMainRoomLeavesItsBreakoutRoom(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		visitor, other := c.at(0), c.at(2)
+		c.at(1)
+		wait(3 * time.Second)
+		records := c.nodes[0].records()
+		jid := testNames.Public(visitor.leaveForBreakoutRoom())
+		wait(time.Second)
+		other.leaveMainRoom()
+		visitor.sendJoin(jid, "", "")
+		other.sendJoin(jid, "", "")
+		wait(time.Second)
+
+		c.nodes[1].revive(visitor, records)
+		wait(time.Second)
+		if n := other.count(func(st *stanza.Element) bool {
+			return st.Attr("from") == jid+"/"+string(visitor.id) && st.Attr("type") == "unavailable"
+		}); n != 1 {
+			t.Errorf("the other visitor saw it leave %d times, want once", n)
+		}
 	})
 }
 

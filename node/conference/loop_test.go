@@ -2,6 +2,7 @@ package conference
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -105,6 +106,43 @@ func TestAdoptionEndsTheTransitOfAStaleCopy(t *testing.T) {
 		r.router.Resumed(host)
 		if wait(transitTimeout + time.Second); len(r.rooms.RoomsOf(host.jid)) != 1 {
 			t.Error("the transit of the replaced copy has removed the live participant")
+		}
+	})
+}
+
+// slowMainMesh answers the lookup of the main room after 300 ms, and lists the rooms that were registered.
+type slowMainMesh struct {
+	noMesh
+	held sync.Map
+}
+
+func (m *slowMainMesh) Enter(name string, r mesh.Room) {
+	if name != testRoom {
+		r.Claimed(directory.Absent, nil)
+		return
+	}
+	time.AfterFunc(300*time.Millisecond, func() { r.Claimed(directory.Absent, nil) })
+}
+
+func (m *slowMainMesh) Hold(name string, _ uint64, _ []byte, _ bool) { m.held.Store(name, true) }
+
+// The main room admits a breakout room's visitors, so it must know the meeting's state before one arrives.
+func TestBreakoutRoomWaitsForItsMainRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		directory, ready := new(slowMainMesh), make(chan time.Time, 1)
+		r, began := newRig(t, "node", directory, &noMesh{}), time.Now()
+		if err := r.rooms.Expect(testNames.Breakout(testRoom, "0123abcd"), "00000001", nil, began.Add(5*time.Second), func() { ready <- time.Now() }); err != nil {
+			t.Fatal(err)
+		}
+		if took := (<-ready).Sub(began); took != 300*time.Millisecond {
+			t.Errorf("the breakout room is ready after %v, want the main room's 300 ms", took)
+		}
+		synctest.Wait()
+		if _, ok := directory.held.Load(testRoom); !ok {
+			t.Error("the main room is not registered, so no other node replicates to it")
+		}
+		if err := r.rooms.Close(t.Context()); err != nil {
+			t.Error(err)
 		}
 	})
 }
