@@ -169,15 +169,19 @@ func (s *session) checkVideos(playing map[string]track, wanted map[string]int, v
 	return videos
 }
 
+func (w *world) hangUpAll() {
+	for _, c := range w.clients {
+		c.hangUp()
+	}
+	w.running.Wait()
+}
+
 // checkEmpty lets everybody leave. Then no node holds a room.
 func (w *world) checkEmpty() {
 	if w.T.Failed() {
 		return
 	}
-	for _, c := range w.clients {
-		c.hangUp()
-	}
-	w.running.Wait()
+	w.hangUpAll()
 	time.Sleep(5 * time.Second)
 	deadline := time.Now()
 	if w.hosted != nil { // guests who dropped their sockets wait until the room has been empty for a while

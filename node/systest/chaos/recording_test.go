@@ -60,6 +60,8 @@ func playRecording(w *world, seed uint64) {
 		}
 	}
 	lasted := time.Since(began)
+	w.hangUpAll()
+	time.Sleep(time.Until(w.ghostsUntil())) // a recording node stays in the room while somebody may still resume
 	w.checkEmpty()
 	for _, m := range w.Machines {
 		if !m.Running() { // it may hold a part
