@@ -110,21 +110,22 @@ func firewallFaults(c *doctorLab) (all []fault) {
 		{"the TURN port is closed", "meta l4proto { tcp, udp } th dport 3478", []string{"TURN", "3478"}, []string{"port 3478", "firewall"}},
 		{"gossip by UDP is closed", "udp dport 7946", []string{"7946", "UDP"}, []string{"UDP port 7946", "firewall"}},
 		{"gossip by TCP is closed", "tcp dport 7946", []string{"7946", "TCP"}, []string{"TCP port 7946", "firewall"}},
-		{"the port of links is closed", "udp dport 7947", []string{"7947"}, []string{"UDP port 7947", "firewall"}},
 	} {
 		inject, revert := c.blockPorts(a, w.ports)
-		f := fault{name: w.name, at: node, inject: inject, revert: revert, cause: w.cause, remedy: w.remedy}
-		if w.ports == "udp dport 7947" {
-			f.inject = func() {
-				inject()
-				node.await(2, 0)
-			}
-		}
-		all = append(all, f)
+		all = append(all, fault{name: w.name, at: node, inject: inject, revert: revert, cause: w.cause, remedy: w.remedy})
 	}
 	inject, revert := c.blockPorts(a, "tcp dport 7946")
-	return append(all, fault{
+	all = append(all, fault{
 		name: "gossip by TCP is closed at the other node", at: other, inject: inject, revert: revert, cause: []string{addrOf(a) + ":7946"}, remedy: []string{"TCP", "--mesh"},
+	})
+	// This fault comes last, because the link reports its loss for another 10 s.
+	inject, revert = c.blockPorts(a, "udp dport 7947")
+	return append(all, fault{
+		name: "the port of links is closed", at: node, revert: revert, cause: []string{"7947"}, remedy: []string{"UDP port 7947", "firewall"},
+		inject: func() {
+			inject()
+			node.await(2, 0)
+		},
 	})
 }
 
