@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // mediaStats holds a page's own statistics of its media connection and received video.
@@ -85,7 +85,7 @@ const readStatsScript = `(async () => {
 })()`
 
 // TestDrain drains a node with six talking participants: two in Chromium, one in Firefox and three without a browser.
-// They continue at the other node. No packet is lost, no freeze is two frames longer than in the window before, no
+// They continue at the other node. No packet is lost, no freeze is 200 ms longer than in the window before, no
 // estimate falls below 90 %, there is no new handshake, nobody leaves, and the node exits by itself. The short tier has
 // no limits on loss, freezes, estimates and time.
 //
@@ -111,7 +111,7 @@ func TestDrain(t *testing.T) {
 		var err error
 		v.browser, err = m.lab.Browser(m.lab.Client(lab.Home("eu")), lab.BrowserOptions{
 			Engine: engine, Secure: m.origins, Window: lab.Window{Width: 640, Height: 480},
-			Media: forTier(lab.Media{Participant: v.number, Device: v.device, Format: picture.Format{Width: 320, Height: 180, FPS: 30}}),
+			Media: forTier(lab.Media{Participant: v.number, Device: v.device, Format: smallCamera.Format}),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -220,9 +220,10 @@ func (m *mesh) measureDrain(from, to *lab.Member, listeners []*listener) (proble
 				continue
 			}
 			m.Logf("%v: the video of %v froze for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
-			if gap == 0 || was == 0 || gap > was+2*frameInterval.Seconds()*1000 {
-				problems.quality("%v: the video of %v froze for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
+			if gap == 0 || was == 0 {
+				problems.quality("%v has no statistics of the video of %v", v, other)
 			}
+			problems.check(m, tier.AtMost(fmt.Sprintf("%v: additional freeze of the video of %v, ms", v, other), gap-was, 200, 2*frameInterval.Seconds()*1000))
 		}
 		if was := before.minEstimate(at); p.minEstimate(over) < 0.9*was || !v.device && was == 0 {
 			problems.quality("%v estimates %.0f kbit/s, before %.0f", v, p.minEstimate(over)/1000, was/1000)

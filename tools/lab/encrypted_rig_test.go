@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
@@ -36,10 +35,7 @@ const (
 	meterDelay = 1300 * ms
 )
 
-var (
-	smallCamera = lab.Media{Format: picture.Format{Width: 320, Height: 180, FPS: 30}}
-	base64url   = base64.RawURLEncoding.EncodeToString
-)
+var base64url = base64.RawURLEncoding.EncodeToString
 
 // linkSecret is the secret of an encrypted meeting. Its methods follow deploy/docs/develop/encryption-protocol.md, not the page's code.
 type linkSecret []byte

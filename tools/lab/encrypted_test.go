@@ -72,8 +72,8 @@ func (p *duo) costs(sender *visitor) (problems problemList) {
 		if v == sender {
 			way = v.String() + " encrypts"
 		}
-		if v.home == "fr" { // Firefox runs each WebCrypto call on another thread
-			limit = 6
+		if v.home == "fr" { // Firefox runs each WebCrypto call on another thread, which may have to wait for a core
+			limit = 15
 		}
 		for _, kind := range []string{"audio", "video"} {
 			var elapsed []float64
@@ -88,11 +88,12 @@ func (p *duo) costs(sender *visitor) (problems problemList) {
 				continue
 			}
 			slices.Sort(elapsed)
-			p95 := elapsed[len(elapsed)*95/100]
-			p.Logf("RESULT %s %d frames of %s: median %.2f ms, p95 %.2f ms, at most %d bytes added", way, len(elapsed), kind, elapsed[len(elapsed)/2], p95, maxAdded)
+			median, p95 := elapsed[len(elapsed)/2], elapsed[len(elapsed)*95/100]
+			p.Logf("RESULT %s %d frames of %s: median %.2f ms, p95 %.2f ms, at most %d bytes added", way, len(elapsed), kind, median, p95, maxAdded)
 			if maxAdded < 17 || maxAdded > 27 {
 				problems.must("%s %s with %d more bytes, want a header and a tag of 27 at most", way, kind, maxAdded)
 			}
+			problems.check(p, tier.AtMost(fmt.Sprintf("%s %s, ms (median)", way, kind), median, 2, 2))
 			problems.check(p, tier.AtMost(fmt.Sprintf("%s %s, ms (p95)", way, kind), p95, limit, 2))
 		}
 	}

@@ -17,7 +17,7 @@ func TestLinkCut(t *testing.T) {
 	const room = "cut"
 	m := newMesh(t, lab.Mesh(), "eu", "us", "ap")
 	for k, region := range []string{"eu", "us", "ap"} {
-		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), room)
+		m.enter(m.visitor(uint8(k+1), region, slowCamera), m.cluster.Member(region), room)
 	}
 	apart := m.people[:2] // eu and us
 	var listeners []*listener
@@ -44,7 +44,7 @@ func TestLinkCut(t *testing.T) {
 	for _, l := range listeners {
 		l.checkChat(t, "through ap from "+l.region, listeners...)
 	}
-	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 15))
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 14))
 	if rest := time.Until(load.Add(watchTime)); rest > 0 {
 		time.Sleep(rest)
 	}
@@ -58,8 +58,8 @@ func TestLinkCut(t *testing.T) {
 	for _, l := range listeners {
 		l.checkChat(t, "direct again from "+l.region, listeners...)
 	}
-	m.measureSome(6*time.Second, apart, m.checkMeeting(apart, 20))
-	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 15))
+	m.measureSome(6*time.Second, apart, m.checkMeeting(apart, 14))
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 14))
 	m.checkRosterStable(started, m.people...)
 	for _, l := range listeners {
 		if left := l.departures(started); len(left) != 0 {

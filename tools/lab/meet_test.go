@@ -59,6 +59,12 @@ func program(t *testing.T) string {
 	return path
 }
 
+// Two cores cannot carry three browsers with the standard camera. Only slowCamera has simulcast layers.
+var (
+	smallCamera = lab.Media{Format: picture.Format{Width: 320, Height: 180, FPS: 30}}
+	slowCamera  = lab.Media{Format: picture.Format{Width: 640, Height: 360, FPS: 15}}
+)
+
 // forTier limits a camera to 15 fps in the short tier, so that the browsers do not saturate two cores.
 func forTier(media lab.Media) lab.Media {
 	if !tier.Long() {
@@ -181,7 +187,7 @@ func (m *meeting) judge(window time.Duration) []lab.Report {
 	return reports
 }
 
-// checkMedia checks that everybody sees and hears everybody else, in correctly labelled tiles and at a minimum frame rate.
+// checkMedia checks that everybody sees and hears everybody else, in correctly labelled tiles at the senders' [frameRate].
 func (m *meeting) checkMedia(fps func(from, to guest) float64) verdict {
 	return func(reports []lab.Report) (problems problemList) {
 		for k, report := range reports {
@@ -198,7 +204,7 @@ func (m *meeting) checkMedia(fps func(from, to guest) float64) verdict {
 					len(v.Samples), v.Last.Codec, v.Width, v.Height, v.FPS(), v.Decoded, v.Received, sent, v.Last.PacketsLost)
 				problems.identity(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, of)
 				problems.moving(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, 10)
-				problems.rate(name(self)+": "+name(of), v, fps(m.guests[of-1], m.guests[k]))
+				problems.check(m, frameRate(name(self)+": "+name(of), v.FPS(), sent, fps(m.guests[of-1], m.guests[k])))
 				seen[of] = true
 			}
 			for _, s := range report.Audios {

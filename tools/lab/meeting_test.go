@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
 // screenShown is the participant number of a shared screen's test pattern.
@@ -18,7 +17,7 @@ const screenShown = 9
 func TestMeetingOfEveryClient(t *testing.T) {
 	// Cameras and pages are small: four browsers at 360p saturate two cores, and without a GPU painting a large page
 	// costs more than decoding.
-	window, camera := lab.Window{Width: 800, Height: 600}, lab.Media{Format: picture.Format{Width: 320, Height: 180, FPS: 30}}
+	window, camera := lab.Window{Width: 800, Height: 600}, smallCamera
 	m := meet(t, []guest{
 		{window: window, media: lab.Media{Format: camera.Format, Screen: screenShown}},
 		{window: window, media: camera, nat: true},

@@ -214,6 +214,9 @@ func (m *mesh) checkRosterStable(since time.Time, people ...*visitor) {
 // measureSome applies a verdict to one window of some pages.
 func (m *mesh) measureSome(window time.Duration, people []*visitor, verdict verdict) {
 	m.Helper()
+	if len(m.people) > 2 { // three browsers can saturate two cores
+		defer m.preferAudio()()
+	}
 	measure(m.T, m.lab, func() problemList { return verdict(m.judge(window, people)) })
 }
 
@@ -267,7 +270,7 @@ func labelled(label string, people []*visitor) uint8 {
 }
 
 // checkMeeting checks that everybody sees and hears everybody else exactly once, in a correctly labelled tile, and in the long
-// tier at a minimum frame rate.
+// tier at the senders' [frameRate].
 func (m *mesh) checkMeeting(people []*visitor, fps float64) verdict {
 	return func(reports []lab.Report) (problems problemList) {
 		for k, self := range people {
@@ -288,7 +291,7 @@ func (m *mesh) checkMeeting(people []*visitor, fps float64) verdict {
 					problems.identity(fmt.Sprintf("%v: the tile of %v", self, of), v, of.number)
 				}
 				problems.moving(fmt.Sprintf("%v: the tile of %v", self, of), v, 10)
-				problems.rate(fmt.Sprintf("%v: %v", self, of), v, fps)
+				problems.check(m, frameRate(fmt.Sprintf("%v: %v", self, of), v.FPS(), sent, fps))
 			}
 			for _, s := range reports[k].Audios {
 				of := labelled(s.Label, people)

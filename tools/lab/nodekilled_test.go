@@ -25,7 +25,7 @@ func TestNodeKilled(t *testing.T) {
 	regions := []string{"eu", "us", "ap"}
 	m := newMesh(t, lab.Mesh(), regions...)
 	for k, region := range regions {
-		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "killed")
+		m.enter(m.visitor(uint8(k+1), region, slowCamera), m.cluster.Member(region), "killed")
 	}
 	m.awaitVideo(m.people...)
 	time.Sleep(3 * time.Second) // jitter buffers start too long

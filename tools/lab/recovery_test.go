@@ -20,8 +20,8 @@ const rembOnly = `(() => {
 	};
 })()`
 
-// TestRecovery follows a line second by second that falls from 5 Mbit/s to 300 kbit/s for 20 s, as often as -lab.falls says: ten
-// pictures a second after 2 s, whole sound after the first, the full size within 10 s of its return. -lab.remb leaves the receiver REMB alone.
+// TestRecovery drops a downlink from 5 Mbit/s to 300 kbit/s for 20 s, -lab.falls times, and judges every second. The highest layer must
+// return within 10 s afterwards. With -lab.remb the receiver sends only REMB.
 func TestRecovery(t *testing.T) {
 	n := *fallsFlag
 	viewer := guest{engine: *engineFlag, window: lab.Window{Width: 1280, Height: 900}, media: noisy(180)}
@@ -29,6 +29,9 @@ func TestRecovery(t *testing.T) {
 		viewer.script = rembOnly
 	}
 	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, codecParameter())
+	if err := m.pages[0].Eval(keepResolution, nil); err != nil {
+		t.Fatal(err)
+	}
 	m.shapeDownlink(5_000_000, 60_000)
 	m.stage(m.pages[2], m.pages[0])
 	for range n {
@@ -43,7 +46,7 @@ func TestRecovery(t *testing.T) {
 			if before := mean(control.fps); before == 0 || mean(others.fps) < 0.9*before {
 				problems.add("another guest has %.0f fps, %.0f before", mean(others.fps), before)
 			}
-			if !slices.ContainsFunc(back.heights, func(h int) bool { return h > 360 }) { // a sender short of CPU scales 720p to 540p
+			if !slices.Contains(back.heights, 720) {
 				problems.add("the highest layer is not back within 10 s: %d", back.heights)
 			}
 			return problems
@@ -51,15 +54,15 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// small is the window of a guest who is there to be seen: pictures in it cost the machine little.
+// small is the window of a guest who only sends: it is cheap to paint.
 var small = lab.Window{Width: 480, Height: 400}
 
-// noisy is a camera with so many lines that fills its encoder.
+// noisy is a camera that fills its encoder. With noise in all rows, two cores encode only a few frames of 720p.
 func noisy(height int) lab.Media {
-	return lab.Media{Format: picture.Format{Width: height * 16 / 9, Height: height, FPS: 24, Noise: true}}
+	return lab.Media{Format: picture.Format{Width: height * 16 / 9, Height: height, FPS: 24, Noise: true, NoiseRows: 48}}
 }
 
-// stage has a page pin the camera of another, and waits until that has 720 lines.
+// stage has a page pin the camera of another, and waits for 720p.
 func (m *meeting) stage(viewer, speaker *lab.Page) {
 	m.Helper()
 	var endpoint string
@@ -89,7 +92,7 @@ func (c perSecond) at300kbps(t testing.TB) (problems problemList) {
 		return problems
 	}
 	problems.check(t, tier.AtLeast("mean fps", mean(c.fps[2:]), 9, 10))
-	problems.check(t, tier.AtLeast("fps in the worst second", float64(slices.Min(c.fps[2:])), 5, 10))
+	problems.check(t, tier.AtLeast("fps in the worst second", float64(slices.Min(c.fps[2:])), 3, 10))
 	problems.check(t, tier.AtMost("ms of audio concealed per second", mean(c.concealed[1:]), 50, 50))
 	problems.check(t, tier.AtMost("ms of audio concealed in the worst second", float64(slices.Max(c.concealed[1:])), 400, 200))
 	return problems

@@ -5,7 +5,6 @@ package lab_test
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/emulator"
+	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -34,14 +34,14 @@ func TestThreeNodes(t *testing.T) {
 	}
 	const room = "files"
 	for k, region := range []string{"eu", "us", "ap"} {
-		m.visitor(uint8(k+1), region, lab.Media{})
+		m.visitor(uint8(k+1), region, slowCamera)
 	}
-	late := m.latecomer(4, "sa", lab.Media{})
+	late := m.latecomer(4, "sa", lab.Media{Format: picture.Format{Width: 320, Height: 180, FPS: 10}})
 	for _, v := range m.people {
 		m.enter(v, m.cluster.Member(v.home), room)
 	}
 	m.awaitVideo(m.people...)
-	m.measureSome(6*time.Second, m.people, m.checkSaturatedMeeting)
+	m.measureSome(6*time.Second, m.people, m.checkMeeting(m.people, 14))
 	m.chat("good morning", m.people...)
 	m.roundTrips()
 	m.panel(m.people[1], room)
@@ -64,23 +64,6 @@ func TestThreeNodes(t *testing.T) {
 	}
 	m.people = nil
 	m.clocks()
-}
-
-// Three browsers, three nodes and the emulator saturate two cores, which costs frames and adds delay.
-const (
-	saturatedFPS           = 16
-	saturatedPipelineDelay = 200 * ms
-)
-
-func (m *mesh) checkSaturatedMeeting(reports []lab.Report) problemList {
-	problems, lowest := m.checkMeeting(m.people, 0)(reports), math.Inf(1)
-	for _, r := range reports {
-		for _, v := range r.Remote() {
-			lowest = min(lowest, v.FPS())
-		}
-	}
-	problems.check(m, tier.AtLeast("fps of the slowest video", lowest, saturatedFPS, 20))
-	return problems
 }
 
 // roundTrips checks what the nodes have measured.
@@ -184,7 +167,7 @@ func (m *mesh) traffic(f func()) map[emulator.Direction]float64 {
 func (m *mesh) carriedOnce(room string) {
 	m.Helper()
 	const (
-		more  = 80_000 // bits a second: heartbeats, acknowledgements, gossip
+		more  = 110_000 // bit/s of heartbeats, acknowledgements and gossip, which take about 90,000
 		slack = 1.25
 	)
 	rooms, err := m.rooms(m.Context(), room)
@@ -308,7 +291,7 @@ func (m *mesh) unwanted(of *visitor, room string) {
 	want(360)
 	wait(len(m.people) - 1)
 	time.Sleep(2 * time.Second) // a key frame
-	m.measureSome(5*time.Second, m.people, m.checkSaturatedMeeting)
+	m.measureSome(5*time.Second, m.people, m.checkMeeting(m.people, 14))
 }
 
 // third returns the node at which neither of two visitors is.
@@ -334,11 +317,7 @@ func (m *mesh) fourth(v *visitor, room string) {
 	m.enter(v, node, room)
 	m.awaitVideo(m.people...)
 	m.Logf("the fourth participant sees and is seen after %.1f s", time.Since(started).Seconds())
-	// Four browsers and four nodes are more than two cores carry at full rate.
-	if !tier.Long() { // the long tier has a threshold on the frame rate
-		defer m.preferAudio()()
-	}
-	m.measureSome(8*time.Second, m.people, m.checkMeeting(m.people, 10))
+	m.measureSome(8*time.Second, m.people, m.checkMeeting(m.people, 9))
 	m.chat("welcome", m.people...)
 	for _, other := range before {
 		if events := m.rosterEvents(other, started); len(events) != 1 || !events[0].Joined || events[0].Of != v.endpoint {
@@ -358,7 +337,7 @@ func (m *mesh) fourth(v *visitor, room string) {
 func (m *mesh) clocks() {
 	m.Helper()
 	for k, region := range []string{"eu", "us", "ap"} {
-		m.enter(m.visitor(uint8(k+1), region, lab.Media{Clock: true}), m.cluster.Member(region), "clocks")
+		m.enter(m.visitor(uint8(k+1), region, lab.Media{Clock: true, Format: smallCamera.Format}), m.cluster.Member(region), "clocks")
 	}
 	m.awaitVideo(m.people...)
 	time.Sleep(3 * time.Second) // receivers begin with longer buffers than they need
@@ -376,7 +355,7 @@ func (m *mesh) clocks() {
 					problems.add("%v: frames of %v are %v old (%v), want %v or more", self, of, age, ok, way)
 				}
 				what := fmt.Sprintf("%v: age of the frames of %v beyond the link, ms", self, of)
-				problems.check(m, tier.AtMost(what, float64((age-way)/ms), float64(saturatedPipelineDelay/ms), float64(maxPipelineDelay/ms)))
+				problems.check(m, tier.AtMost(what, float64((age-way)/ms), float64(maxPipelineDelay/ms), float64(maxPipelineDelay/ms)))
 				if who, ok := v.Colour(1, 2, 3); !ok || who != of.number || of == self {
 					problems.add("%v: the tile %q has the colour %v of %d (%v)", self, v.Label, v.Mean, who, ok)
 				}

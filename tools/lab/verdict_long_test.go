@@ -78,3 +78,19 @@ func TestWrongIdentityIsCertain(t *testing.T) {
 		}
 	}
 }
+
+func TestFrameRateFollowsTheSender(t *testing.T) {
+	for name, c := range map[string]struct {
+		decoded, encoded float64
+		ok               bool
+	}{
+		"a slow machine":           {9, 10, true},
+		"a missing temporal layer": {15, 30, false},
+		"a stalled sender":         {2, 2, false},
+		"no statistics":            {0, 0, false},
+	} {
+		if check := frameRate(name, c.decoded, c.encoded, 20); check.OK() != c.ok {
+			t.Errorf("%v: passes: %t", check, check.OK())
+		}
+	}
+}

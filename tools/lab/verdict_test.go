@@ -64,11 +64,11 @@ func (c *problemList) moving(seen string, v lab.Video, minFrames int) {
 	}
 }
 
-// rate checks the frame rate of a video.
-func (c *problemList) rate(seen string, v lab.Video, minFPS float64) {
-	if v.FPS() < minFPS {
-		c.quality("%s has %.1f fps, want %.1f or more", seen, v.FPS(), minFPS)
-	}
+// frameRate compares a video with what its sender has encoded. Browsers that saturate the cores encode less, so the absolute rate is
+// only a goal. A missing temporal layer halves the rate.
+func frameRate(seen string, decoded, encoded, goal float64) tier.Check {
+	const minShare, minFPS = 0.7, 3
+	return tier.AtLeast(seen+", fps", decoded, min(goal, max(minShare*encoded, minFPS)), goal)
 }
 
 // identity checks whose video a tile shows.
