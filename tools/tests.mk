@@ -21,7 +21,7 @@ unit: ## run the Go tests
 
 # The Go tests with random seeds, wall-clock performance thresholds, long simulations and mutation tests.
 unit-long:
-	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 60m -v ./...
+	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 120m -v ./...
 
 race: ## run the Go tests with the race detector and shortened simulations
 	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
@@ -103,7 +103,7 @@ lab-short: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
 	@$(GO) test -tags lab -vet=off -count=1 -p 1 -timeout 20m -v -run '$(RUN)' $(LAB_PACKAGES)
 
 lab-test: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
-	@$(GO) test -tags lab,long -vet=off -count=1 -p 1 -timeout 120m -v -run '$(RUN)' $(LAB_PACKAGES)
+	@$(GO) test -tags lab,long -vet=off -count=1 -p 1 -timeout 180m -v -run '$(RUN)' $(LAB_PACKAGES)
 
 lab-clean: ## clean up after lab runs that were killed; needs root
 	$(GO) run ./tools/lab/cmd/lab down
