@@ -159,15 +159,34 @@ func (b Bench) measureMemory(ctx context.Context) ([]MemoryUsage, error) {
 	return usage, nil
 }
 
-func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
-	o.Scenario = s
+// play measures all servers side by side. In a heavy scenario they run one after the other, because a server that is overloaded keeps
+// a core busy with its backlog during the windows of the others.
+func (b Bench) play(ctx context.Context, s Scenario) (Outcome, error) {
+	o := Outcome{Scenario: s}
+	for _, kind := range s.of(b.Servers) {
+		o.Results = append(o.Results, Result{Server: kind})
+	}
+	together := max(1, len(o.Results))
+	if s.Heavy {
+		together = 1
+	}
+	for results := range slices.Chunk(o.Results, together) {
+		if err := b.playTogether(ctx, &o, results); err != nil {
+			return o, err
+		}
+	}
+	return o, nil
+}
+
+// playTogether starts the servers of some of an outcome's results, and fills these in.
+func (b Bench) playTogether(ctx context.Context, o *Outcome, results []Result) (err error) {
 	pool, err := socket.NewPool()
 	if err != nil {
-		return o, err
+		return err
 	}
 	defer pool.Close()
 	pool.Whole(b.Offload)
-	var rooms []*room
+	rooms := make([]*room, len(results))
 	defer func() {
 		for _, r := range rooms {
 			if r != nil {
@@ -175,38 +194,34 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 			}
 		}
 	}()
-	kinds := s.of(b.Servers)
-	o.Results = make([]Result, len(kinds))
-	rooms = make([]*room, len(kinds))
-	for i, kind := range kinds {
-		o.Results[i].Server = kind
-		if rooms[i], err = fill(ctx, kind, s, b.Programs, pool); err != nil {
+	for i := range results {
+		kind := results[i].Server
+		if rooms[i], err = fill(ctx, kind, o.Scenario, b.Programs, pool); err != nil {
 			if kind == Node || ctx.Err() != nil {
-				return o, err
+				return err
 			}
-			o.Results[i].Unfinished = firstLine(err) // a peer that fails is a result
-			rooms[i], err = nil, nil
+			results[i].Unfinished = firstLine(err) // a peer that fails is a result
 			continue
 		}
 		rooms[i].wakeReceivers = b.WakeReceivers
 		if kind == Node && b.Release != "" {
 			if o.Pairs, o.Discarded, err = b.compareWithRelease(ctx, rooms[i]); err != nil {
-				return o, err
+				return err
 			}
 		}
 	}
-	if err := b.rounds(ctx, rooms, o.Results); err != nil {
-		return o, err
+	if err := b.rounds(ctx, rooms, results); err != nil {
+		return err
 	}
 	for i, r := range rooms {
 		if r == nil {
 			continue
 		}
-		if err := o.Results[i].sum(r); err != nil {
-			return o, err
+		if err := results[i].sum(r); err != nil {
+			return err
 		}
 	}
-	return o, nil
+	return nil
 }
 
 func firstLine(err error) string {

@@ -3,7 +3,8 @@
 // # Servers
 //
 // Every server is a separate process: the node, its last release, plain pion with or without the default interceptors (package
-// plain), and Debian's Janus (package janus). All of them run for a whole scenario, with their clients joined.
+// plain), and Debian's Janus (package janus). All of them run for a whole scenario, with their clients joined. In a scenario
+// that needs most of the machine ([Scenario.Heavy]), they run one after the other.
 //
 // # Load
 //
@@ -18,8 +19,8 @@
 // # Regression check
 //
 // On a shared machine, the CPU time of one binary varies by a quarter from one window to the next. So the node and the release are
-// loaded at the same time, in pairs of short windows, and each pair gives one ratio of CPU per packet. A scenario that needs most of
-// the machine ([Scenario.Heavy]) loads them in turn, in alternating order.
+// loaded at the same time, in pairs of short windows, and each pair gives one ratio of CPU per packet. A heavy scenario loads them
+// in turn, in alternating order.
 //
 // The median ratio of each scenario has a wide limit. The median over the pairs of all other single-node scenarios has the narrow
 // one: it has the most samples, and every scenario starts new processes, which averages out their placement in memory and on cores.
@@ -47,6 +48,7 @@
 //   - Recordings: the node's CPU time and memory while it records 20 meetings, less those of the same meetings unrecorded.
 //   - Viewers: 1,000 arrive at three nodes at 100 a second, and wait for a complete keyframe. Traffic between nodes and signalling to
 //     participants are compared with those for 10 viewers, in windows that start after the arrivals and their keyframe requests.
+//     The same with 1,000 runs only by name, because it saturates two cores.
 //
 // tools/README.md lists the limits and goals. Only a limit fails the run ([Report.Err]).
 package bench
