@@ -14,12 +14,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestBreakoutRooms moves 200 participants at three nodes into 20 breakout rooms and back. All of them have a
 // microphone: everybody talks in the breakout rooms, and three participants do in the main room.
 func TestBreakoutRooms(t *testing.T) {
-	const guests, rooms, rounds, maxSilence = 200, 20, 3, 5 * time.Second
+	const guests, rooms, rounds = 200, 20, 3
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	c, err := load.StartCluster(ctx, binary(t), 3)
@@ -63,9 +64,8 @@ func TestBreakoutRooms(t *testing.T) {
 		delays := awaitAudio(t, class, started, arrived)
 		t.Logf("%s: audio after %v for the first, %v in the median, %v for the last; the nodes took %v of CPU",
 			action, delays[0], delays[guests/2], delays[guests-1], (cpuTime(t, c) - spent).Round(10*time.Millisecond))
-		if delays[guests-1] > maxSilence {
-			t.Errorf("%s: the last participant has audio after %v, want at most %v", action, delays[guests-1], maxSilence)
-		}
+		// The nodes and the clients saturate two cores, so this time follows the processor's speed.
+		tier.AtMost(action+": s until the last participant has audio", delays[guests-1].Seconds(), 9, 5).Report(t)
 		sizes := make(map[string]int)
 		for _, s := range class {
 			sizes[s.RoomJID()]++

@@ -121,7 +121,7 @@ func (b Bench) runScenario(ctx context.Context, s Scenario, report *Report) (Ver
 	case s.Recordings > 0:
 		cost, err := b.measureRecording(ctx, s)
 		report.Recording = &cost
-		return Verdict{Name: s.Name, Checks: cost.Checks()}, err
+		return Verdict{Name: s.Name, Checks: cost.Checks(maxRecordingCost)}, err
 	case s.Viewers > 0:
 		cost, err := b.measureBroadcast(ctx, s)
 		report.Broadcast = &cost

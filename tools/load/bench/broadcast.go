@@ -17,8 +17,8 @@ import (
 )
 
 // broadcastScenario is a meeting with one participant at each of three nodes. One of them sends, and viewers watch at all three.
-func broadcastScenario() Scenario {
-	return Scenario{Name: "viewers-1000", Senders: 1, Receivers: 2, Encodings: 1, Nodes: 3, Viewers: 1000}
+func broadcastScenario(viewers int) Scenario {
+	return Scenario{Name: fmt.Sprintf("viewers-%d", viewers), Senders: 1, Receivers: 2, Encodings: 1, Nodes: 3, Viewers: viewers}
 }
 
 const (
@@ -27,8 +27,8 @@ const (
 	stageFrameRate = 15
 	stageFrameSize = 900
 
-	fewViewers    = 10
-	arrivalPeriod = 10 * time.Millisecond
+	fewViewers  = 10
+	arrivalTime = 10 * time.Second // of the whole audience
 	// viewerFeedbackPeriod is the longest that libwebrtc waits with transport-wide feedback, which it does at this bitrate.
 	viewerFeedbackPeriod = 250 * time.Millisecond
 	broadcastSettle      = 6 * time.Second
@@ -72,25 +72,23 @@ func (c BroadcastCost) String() string {
 
 func (c BroadcastCost) verdict() Verdict {
 	v := Verdict{Name: c.Name}
-	// Three nodes and the generator saturate two cores. That delays first frames, and links react to it with control frames and
-	// fewer bytes.
-	v.atMost("s to the first frame (p95)", c.FirstFrameP95.Seconds(), 10, 3)
+	v.atMost("s to the first frame (p95)", c.FirstFrameP95.Seconds(), 3, 3)
 	if delivered := min(c.Few.Delivered, c.Many.Delivered); delivered < minDelivered {
 		v.inconclusive("viewers got %.1f %% of the media", 100*delivered)
 	}
 	for _, traffic := range []struct {
-		what             string
-		few, many, limit float64
+		what      string
+		few, many float64
 	}{
-		{"media between nodes", c.Few.LinkBytes, max(c.Many.LinkBytes, c.Few.LinkBytes), 10},
-		{"control traffic between nodes", c.Few.LinkFrames, c.Many.LinkFrames, 40},
-		{"signalling to participants", c.Few.Signalling, c.Many.Signalling, 10},
+		{"media between nodes", c.Few.LinkBytes, c.Many.LinkBytes},
+		{"control traffic between nodes", c.Few.LinkFrames, c.Many.LinkFrames},
+		{"signalling to participants", c.Few.Signalling, c.Many.Signalling},
 	} {
 		if traffic.few == 0 {
 			v.inconclusive("no %s was seen", traffic.what)
 			continue
 		}
-		v.atMost("% change of "+traffic.what, 100*math.Abs(traffic.many/traffic.few-1), traffic.limit, 10)
+		v.atMost("% change of "+traffic.what, 100*math.Abs(traffic.many/traffic.few-1), 10, 10)
 	}
 	return v
 }
@@ -231,7 +229,7 @@ func (c *broadcast) grow(ctx context.Context, viewers int) error {
 				fail(fmt.Errorf("viewer %d: %w", i, err))
 			}
 		})
-		due = due.Add(arrivalPeriod)
+		due = due.Add(arrivalTime / time.Duration(c.scenario.Viewers))
 	}
 	joining.Wait()
 	return context.Cause(ctx)

@@ -46,7 +46,7 @@
 //   - Standby records: their share of the nodes' CPU profiles in a room of 450 on three nodes. It leaves out what the links spend on
 //     the records' frames, and the background work of the garbage collector.
 //   - Recordings: the node's CPU time and memory while it records 20 meetings, less those of the same meetings unrecorded.
-//   - Viewers: 1,000 arrive at three nodes at 100 a second, and wait for a complete keyframe. Traffic between nodes and signalling to
+//   - Viewers: 400 arrive at three nodes within 10 s, and wait for a complete keyframe. Traffic between nodes and signalling to
 //     participants are compared with those for 10 viewers, in windows that start after the arrivals and their keyframe requests.
 //     The same with 1,000 runs only by name, because it saturates two cores.
 //

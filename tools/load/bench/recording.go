@@ -8,6 +8,9 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/recording"
 )
 
+// maxRecordingCost is the CPU time that recording may add, as a multiple of that of the unrecorded meetings.
+const maxRecordingCost = 5
+
 func recordingScenario() Scenario {
 	return Scenario{Name: "recordings-20", Senders: actor.People, Encodings: 1, Nodes: 1, Recordings: 20}
 }

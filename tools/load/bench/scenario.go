@@ -134,15 +134,16 @@ func long() []Scenario {
 	}
 }
 
-// Choose returns the named scenarios and client types of the short or the full run. Without names it returns all.
+// Choose returns the named scenarios and client types of the short or the full run. Without names it returns the default ones.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientType, err error) {
-	all, clientTypes := append(long(), standbyScenario(), recordingScenario(), broadcastScenario()), ClientTypes
+	all, clientTypes := append(long(), standbyScenario(), recordingScenario(), broadcastScenario(400)), ClientTypes
 	if short {
 		all, clientTypes = quick(), nil
 	}
 	if len(names) == 0 {
 		return all, clientTypes, nil
 	}
+	all = append(all, broadcastScenario(1000)) // only by name, because it saturates two cores
 	for _, name := range names {
 		if i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name }); i >= 0 {
 			scenarios = append(scenarios, all[i])

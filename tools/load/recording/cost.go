@@ -46,12 +46,13 @@ func (c Cost) String() string {
 		c.Recordings, c.Cores(), c.CoresWith, c.CoresWithout, float64(c.Memory())/1e6, 100*c.Stored)
 }
 
-// Checks compares the cost with its limits.
-func (c Cost) Checks() []tier.Check {
-	maxCores := MaxCores * float64(c.Recordings)
+// Checks compares the cost with its limits. [MaxCores] suits a fast processor, so the recordings may also add up to a multiple of what
+// the meetings cost without them.
+func (c Cost) Checks(multiple float64) []tier.Check {
+	goal := MaxCores * float64(c.Recordings)
 	return []tier.Check{
 		tier.AtLeast("% of a camera's bytes in its file", 100*c.Stored, 95, 95),
-		tier.AtMost("cores for recording", c.Cores(), noise*maxCores, maxCores),
+		tier.AtMost("cores for recording", c.Cores(), max(noise*goal, multiple*c.CoresWithout), goal),
 		tier.AtMost("MB per recording", float64(c.Memory())/1e6, MaxMemory/1e6, MaxMemory/1e6),
 	}
 }

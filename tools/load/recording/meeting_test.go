@@ -104,7 +104,7 @@ func TestCost(t *testing.T) {
 	cost, err := recording.Measure(t.Context(), binary(t), clips(t), 1)
 	check(t, err)
 	t.Log(cost)
-	for _, c := range cost.Checks() {
+	for _, c := range cost.Checks(2) {
 		c.Report(t)
 	}
 }

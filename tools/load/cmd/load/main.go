@@ -34,7 +34,7 @@ type benchCommand struct {
 	Release       string        `help:"Binary of the last release, for the regression check." placeholder:"PATH"`
 	Pairs         int           `help:"Valid pairs of windows per scenario for the regression check." default:"10"`
 	Quick         bool          `help:"Run two scenarios, without Janus."`
-	Only          []string      `help:"Scenarios to run, such as 1-to-50 or memory-muted; all by default." placeholder:"NAME"`
+	Only          []string      `help:"Scenarios to run, such as 1-to-50 or memory-muted; by default all but viewers-1000." placeholder:"NAME"`
 	Servers       []string      `help:"Servers to compare: atoll, pion, janus (the default), pion-interceptors, or the path of another Atoll binary." placeholder:"NAME"`
 	Windows       int           `help:"Valid windows per server and scenario." default:"5"`
 	Window        time.Duration `help:"Length of such a window." default:"2s"`
