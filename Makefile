@@ -45,7 +45,7 @@ run: $(BIN) ## build and run one node: http://localhost:8080, data in ./data
 
 # The three test tiers are test, ci and long. tools/README.md describes them.
 test: ## run the tests that need only Go and Node.js
-	+@sh tools/steps.sh build vet page-test unit
+	+@sh tools/steps.sh page-modules build vet 'page-test unit'
 
 ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short

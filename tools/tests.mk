@@ -15,9 +15,12 @@ lint: $(LINTER) $(ACTIONLINT) ## run the linters, and check the formatting and t
 vet:
 	$(GO) vet -tags lab,load,long ./...
 
+# The slowest packages start first, or one core idles while the last of them ends.
+SLOWEST := ./node/conference ./node/systest/chaos ./node
+
 # Tests have small heaps and much garbage: at the default GOGC, the collector takes up to a quarter of their CPU time.
 unit: ## run the Go tests
-	GOGC=400 GOMEMLIMIT=2GiB $(GO) test -vet=off -count=1 -p 3 ./...
+	GOGC=400 GOMEMLIMIT=2GiB $(GO) test -vet=off -count=1 -p 3 $(SLOWEST) ./...
 
 # The Go tests with random seeds, wall-clock performance thresholds, long simulations and mutation tests.
 unit-long:
