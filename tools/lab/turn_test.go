@@ -60,7 +60,7 @@ func TestNetworkWithoutUDP(t *testing.T) {
 	blocked := m.behindNAT(1, "eu")
 	without := m.withoutTURN(blocked)
 	for k, region := range []string{"us", "ap"} {
-		m.enter(m.visitor(uint8(k+2), region, lab.Media{}), m.cluster.Member(region), "firewall")
+		m.enter(m.visitor(uint8(k+2), region, smallCamera), m.cluster.Member(region), "firewall")
 	}
 
 	m.checkRelayed(blocked, "tcp", "turn:")
@@ -85,7 +85,8 @@ func TestNetworkWithoutUDP(t *testing.T) {
 func (m *mesh) behindNAT(number uint8, region string) *visitor {
 	m.Helper()
 	b, err := m.lab.Browser(m.lab.NATClient(lab.Home(region)), lab.BrowserOptions{
-		Media: forTier(lab.Media{Participant: number}), Secure: m.origins, Window: lab.Window{Width: 800, Height: 600}, Args: []string{"--ignore-certificate-errors"},
+		Media: forTier(lab.Media{Participant: number, Format: smallCamera.Format}), Secure: m.origins, Window: lab.Window{Width: 800, Height: 600},
+		Args: []string{"--ignore-certificate-errors"},
 	})
 	if err != nil {
 		m.Fatal(err)
