@@ -121,10 +121,10 @@ func TestFiftyNodes(t *testing.T) {
 	took, lost := time.Since(began), late()
 	t.Logf("one cluster %v after the first start, with %v of scheduling delay", took.Round(time.Millisecond), lost.Round(time.Millisecond))
 	switch {
-	case !tier.Long():
+	case !tier.Long(), took <= 5*time.Second:
 	case lost >= time.Second:
 		tier.Inconclusive(t, "timers were late by %v in total", lost)
-	case took > 5*time.Second:
+	default:
 		t.Errorf("one cluster after %v, want 5 s", took)
 	}
 
