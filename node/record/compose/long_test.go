@@ -23,6 +23,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/media/opus"
 	"github.com/atoll-mesh/atoll/node/record/webm"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func liveHeap() int64 {
@@ -195,8 +196,7 @@ func TestCost(t *testing.T) {
 		heap = max(heap, liveHeap()-before)
 	}
 	share := float64(processorTime(t)-start) / float64(length)
-	t.Logf("%.2f %% of a core and %.1f MB for %.1f Mbit/s", 100*share, float64(heap)/1e6, float64(written)*8/1e6/length.Seconds())
-	if share > 0.03 || heap > 15e6/2 { // the collector lets the heap double
-		t.Error("too dear")
-	}
+	t.Logf("%.1f Mbit/s", float64(written)*8/1e6/length.Seconds())
+	tier.AtMost("% of a core", 100*share, 8, 3).Report(t)
+	tier.AtMost("MB of live heap", float64(heap)/1e6, 15.0/2, 15.0/2).Report(t) // the collector lets the heap double
 }
