@@ -1,6 +1,6 @@
 /**
  * The room ticket restores the user's rights in the meeting after a lost stream, a reload or a server restart. It is
- * stored per tab. Only nodes can read it; node/internal/ticket describes what it grants.
+ * stored per tab. Only nodes can read it; node/conference/ticket describes what it grants.
  */
 import { NS } from '../xmpp/names';
 import { attribute, child, text } from '../xmpp/xml';
