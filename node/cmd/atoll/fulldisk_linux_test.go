@@ -4,12 +4,17 @@ package main
 
 import (
 	"errors"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
 // TestFullDisk needs root: it runs again in a mount namespace of its own, with the data folder on a small tmpfs.
@@ -70,16 +75,25 @@ func TestFullDisk(t *testing.T) {
 	run("two.example", "cannot write to the data folder") // another domain needs another certificate
 	after := stored()
 	for name, contents := range before {
-		kept := after[name] == contents
-		if name == "table.log" { // the new domain's record fits into the file's last page, and the header has the file's length
-			const header = 30
-			kept = len(after[name]) > header && strings.HasPrefix(after[name][header:], contents[header:])
-		}
-		if !kept {
+		// A new record may still fit into the last page of the table's file.
+		if name != table.File && after[name] != contents {
 			t.Errorf("%s has changed", name)
 		}
 	}
 	if len(after) != len(before) {
 		t.Errorf("%d files became %d", len(before), len(after))
+	}
+	folder, err := data.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = folder.Close() }()
+	records, err := table.Open(table.Config{Folder: folder, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer records.Close()
+	if n := len(accountsync.NewRecords(records).Keys()); n != 1 || records.Partial() {
+		t.Errorf("the table has %d accounts; partial: %v", n, records.Partial())
 	}
 }
