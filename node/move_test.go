@@ -17,7 +17,7 @@ import (
 // A live participant moves between two nodes several times, and then the other one moves: the new node prepares an ICE session, the client restarts
 // ICE, packets are tunnelled in both directions, and the participant is handed over. Both publish throughout. No packet is lost or duplicated in
 // either direction, across the wraparound of every sequence number. The exception is what a link drops because it cannot send it within 40 ms,
-// which happens on a loaded machine.
+// which happens on a loaded machine. Only such drops may make video resync on a keyframe.
 func TestMove(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
@@ -54,15 +54,16 @@ func TestMove(t *testing.T) {
 		g.done.Wait()
 	}
 	dropped := udpReceiveErrors(t) - overflow // by links that were too slow, and by sockets
-	if testing.Short() {                      // the race detector: the 128-packet buffers of ICE sessions overflow too
-		dropped += 20
-	}
 	for _, n := range []*Node{first, second} {
 		for _, l := range n.mesh.Links() {
 			for _, class := range l.Dropped {
 				dropped += int(class.Packets)
 			}
 		}
+	}
+	mayResync := dropped > 0
+	if testing.Short() { // the race detector: the 128-packet buffers of ICE sessions overflow too
+		dropped += 20
 	}
 	for name, g := range map[string]*client{"a": a, "b": b} {
 		streams := g.recorder.streams()
@@ -71,7 +72,7 @@ func TestMove(t *testing.T) {
 		}
 		for ssrc, s := range streams {
 			t.Logf("%s, ssrc %d: %+v", name, ssrc, s)
-			if s.missing > dropped || s.duplicates != 0 || s.jumps+s.resyncs != 0 || !s.wrapped {
+			if s.missing > dropped || s.duplicates != 0 || s.jumps != 0 || s.resyncs != 0 && !mayResync || !s.wrapped {
 				t.Errorf("%s, ssrc %d: %+v; want nothing missing (except %d packets that links and sockets dropped), no duplicates, no jump, a wrap", name, ssrc, s, dropped)
 			}
 		}
