@@ -121,8 +121,8 @@
 //   - A client that only chats (node/gateway/c2s) is never invited, and is no company for others.
 //   - A session that the client terminated without requesting a restart stays ended until the client joins again. An
 //     occupant may do that, and gets a new session.
-//   - A new session replaces a transport that fails while the stream is alive, and an offer that is not accepted
-//     within a minute.
+//   - A new session replaces a transport that fails while the stream is alive, even before the client's answer is read,
+//     and an offer that is not accepted within a minute.
 //   - The bridge channel is offered as a WebSocket. A client that supports SCTP and has not opened the WebSocket 4 s
 //     after its media connected gets a new session with SCTP instead, and so are all its later sessions, also at other
 //     nodes. A client that declines SCTP gets the WebSocket again. A new session replaces one whose data channel closed.

@@ -2,6 +2,7 @@ package conference
 
 import (
 	"errors"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -81,6 +82,47 @@ func TestFailures(t *testing.T) {
 				wait(2 * reinviteDelay)
 				if got := r.rooms.UnreachableStreak(); got != int(c.want[Unreachable]) {
 					t.Errorf("unreachable streak %d", got)
+				}
+				if got := r.rooms.Failures(); got != c.want {
+					t.Errorf("%v, want %v", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+// TestLateAccept: an answer that waited in the mailbox until its transport had expired is not the client's fault, unlike an invalid one.
+func TestLateAccept(t *testing.T) {
+	for name, c := range map[string]struct {
+		err      error
+		restarts bool
+		offers   int
+		want     Failures
+	}{
+		"expired":                              {err: net.ErrClosed, offers: 2, want: Failures{Unreachable: 1}},
+		"expired, and the client has given up": {err: net.ErrClosed, restarts: true, offers: 2, want: Failures{Unreachable: 1}},
+		"invalid":                              {err: errors.New("no fingerprint"), offers: 1, want: Failures{Refused: 1}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, r *rig) {
+				a, b := r.client(), r.client()
+				b.ignoresOffers.Store(true)
+				a.join()
+				b.join()
+				wait(30 * time.Second)
+				first := r.transport(b)
+				first.mu.Lock()
+				first.setRemoteErr = c.err
+				first.mu.Unlock()
+				b.ignoresOffers.Store(false)
+				b.acceptLastOffer()
+				if c.restarts {
+					b.requestNewSession()
+				}
+				first.to.Closed(errors.New("silent"))
+				wait(2 * reinviteDelay)
+				if got := b.jingles("session-initiate"); got != c.offers || r.openTransports() != c.offers {
+					t.Errorf("%d offers and %d transports in the room, want %d", got, r.openTransports(), c.offers)
 				}
 				if got := r.rooms.Failures(); got != c.want {
 					t.Errorf("%v, want %v", got, c.want)

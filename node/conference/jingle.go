@@ -1,6 +1,8 @@
 package conference
 
 import (
+	"errors"
+	"net"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -278,12 +280,15 @@ func (j *jingle) accepted(now time.Time, p *participant, e focus.Accepted) {
 		j.restartMedia(now, p)
 		return
 	}
-	if err := p.transport.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); err != nil {
+	switch err := p.transport.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); {
+	case errors.Is(err, net.ErrClosed): // it expired while the answer waited in the mailbox
+		j.transportClosed(now, p.media, err)
+	case err != nil:
 		j.Log.Warn("session-accept refused", "participant", p.endpoint, "error", err)
 		j.fail(p, Refused)
 		j.terminate(now, p, "failed-transport")
 		p.ended = true
-		return
+	default:
+		j.sources.set(now, p, e.Sources)
 	}
-	j.sources.set(now, p, e.Sources)
 }

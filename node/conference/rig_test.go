@@ -128,12 +128,18 @@ type fakeTransport struct {
 	tap          func(packet []byte)       // if set, takes the packets instead
 	onRTCP       func()                    // called for every compound RTCP packet
 	pli          atomic.Bool               // a keyframe was requested
+	setRemoteErr error
 }
 
-func (l *fakeTransport) Buffer() []byte                         { return make([]byte, 0, 1500) }
-func (l *fakeTransport) SetRemote(string, string, string) error { return nil }
-func (l *fakeTransport) Hold()                                  {}
-func (l *fakeTransport) Connected() bool                        { return !l.disconnected.Load() }
+func (l *fakeTransport) Buffer() []byte  { return make([]byte, 0, 1500) }
+func (l *fakeTransport) Hold()           {}
+func (l *fakeTransport) Connected() bool { return !l.disconnected.Load() }
+
+func (l *fakeTransport) SetRemote(string, string, string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.setRemoteErr
+}
 
 func (l *fakeTransport) LastReceived() time.Time {
 	if at := l.silentSince.Load(); at != nil {
@@ -224,12 +230,13 @@ type client struct {
 	sctp         bool // it announces SCTP
 	declinesSCTP bool // but leaves the data content out of its answers
 
-	mu       sync.Mutex
-	received []*stanza.Element
-	sids     []string
-	ended    string // how the stream was closed
-	names    mapper.Names
-	person   string // set before it joins, or by the router
+	mu        sync.Mutex
+	received  []*stanza.Element
+	sids      []string
+	lastOffer *stanza.Element
+	ended     string // how the stream was closed
+	names     mapper.Names
+	person    string // set before it joins, or by the router
 }
 
 var clients = 0
@@ -329,15 +336,26 @@ func (c *client) react(st *stanza.Element) {
 		return
 	}
 	c.send(`<iq type="result" id="` + st.Attr("id") + `" to="` + testFocus + `" xmlns="jabber:client"/>`)
-	if j.Attr("action") == "session-initiate" && !c.ignoresOffers.Load() {
-		c.mu.Lock()
-		c.sids = append(c.sids, j.Attr("sid"))
-		c.mu.Unlock()
-		if hasDataContent(j) && !c.declinesSCTP {
-			c.accept(j.Attr("sid"), `<content creator="responder" name="data"/>`)
-		} else {
-			c.accept(j.Attr("sid"))
-		}
+	if j.Attr("action") != "session-initiate" {
+		return
+	}
+	c.mu.Lock()
+	c.lastOffer = j
+	c.mu.Unlock()
+	if !c.ignoresOffers.Load() {
+		c.acceptLastOffer()
+	}
+}
+
+func (c *client) acceptLastOffer() {
+	c.mu.Lock()
+	j := c.lastOffer
+	c.sids = append(c.sids, j.Attr("sid"))
+	c.mu.Unlock()
+	if hasDataContent(j) && !c.declinesSCTP {
+		c.accept(j.Attr("sid"), `<content creator="responder" name="data"/>`)
+	} else {
+		c.accept(j.Attr("sid"))
 	}
 }
 

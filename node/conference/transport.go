@@ -12,6 +12,7 @@ import (
 // Transport is the ICE, DTLS and SRTP state of one participant.
 type Transport interface {
 	sfu.Egress
+	// SetRemote returns an error that wraps net.ErrClosed if the transport has ended.
 	SetRemote(ufrag, pwd, fingerprint string) error
 	// Hold buffers what the client sends from now on, for the node that takes the transport over.
 	Hold()

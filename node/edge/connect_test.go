@@ -2,6 +2,7 @@ package edge
 
 import (
 	"errors"
+	"net"
 	"testing"
 
 	"github.com/pion/dtls/v3"
@@ -114,6 +115,9 @@ func TestWrongCertificateIsRefused(t *testing.T) {
 	}
 	if err := tr.SendRTP(packet(tr.Buffer(), 1, 1)); !errors.Is(err, ErrClosed) {
 		t.Errorf("send: %v", err)
+	}
+	if err := tr.SetRemote(ufrag, pwd, e.Fingerprint()); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("a late answer: %v", err)
 	}
 }
 

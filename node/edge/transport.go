@@ -3,6 +3,7 @@ package edge
 import (
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -142,7 +143,7 @@ func (t *Transport) LastReceived() time.Time {
 func (t *Transport) ICESession() *ICESession { return t.session.Load() }
 
 // SetRemote sets what the client signalled: its ICE credentials and its certificate fingerprint, "sha-256 AB:CD:...". A
-// later call may change the credentials only.
+// later call may change the credentials only. If the transport has ended, the error wraps [net.ErrClosed].
 func (t *Transport) SetRemote(ufrag, pwd, fingerprint string) error {
 	f, err := parseFingerprint(fingerprint)
 	if err != nil {
@@ -155,7 +156,7 @@ func (t *Transport) SetRemote(ufrag, pwd, fingerprint string) error {
 	switch {
 	case t.phase == exported || t.phase == ended:
 		t.mu.Unlock()
-		return fmt.Errorf("set the client's credentials: transport: %w", ErrClosed)
+		return fmt.Errorf("set the client's credentials: %w", net.ErrClosed)
 	case t.remoteFingerprint.hash != 0 && t.remoteFingerprint.String() != f.String():
 		t.mu.Unlock()
 		return errors.New("the client's certificate fingerprint cannot change")
