@@ -219,6 +219,16 @@ func (e *Endpoint) Send(peer identity.Name, lane uint8, f wire.Frame) bool {
 	return l != nil && l.send(lane, f)
 }
 
+// Backlog returns the bytes in the send queues of all lanes, so that a sender can postpone what is not urgent. It is 0 without a link.
+func (e *Endpoint) Backlog(peer identity.Name) int {
+	if p := e.peer(peer); p != nil {
+		if l := p.up.Load(); l != nil {
+			return int(l.queued.Load())
+		}
+	}
+	return 0
+}
+
 // SendMedia queues a copy of a media datagram. It returns false if there is no link or the datagram was dropped. A queued datagram may
 // still be dropped later.
 func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) bool {

@@ -69,12 +69,16 @@ func TestOverflow(t *testing.T) {
 		b.on = func(_ identity.Name, _ wire.Frame) { <-wait } // a handler must not block; this simulates a peer that does not read
 		b.mu.Unlock()
 		message := wire.EndpointMessage{Room: "r", From: "00000001", JSON: make([]byte, 200<<10)}
-		sent := 0
+		sent, backlog := 0, 0
 		for a.e.Send(b.name(), 1, message) {
 			if sent++; sent > 200 {
 				t.Fatal("the send queue is unbounded")
 			}
 			time.Sleep(100 * time.Millisecond)
+			backlog = max(backlog, a.e.Backlog(b.name()))
+		}
+		if backlog < maxQueued-2*len(message.JSON) || backlog > maxQueued {
+			t.Errorf("the backlog was %d bytes before the overflow", backlog)
 		}
 		t.Logf("%d frames, %d MiB", sent, sent*200>>10)
 		if sent*200<<10 < maxQueued {
@@ -86,6 +90,9 @@ func TestOverflow(t *testing.T) {
 		}
 		close(wait)
 		r.linked(5*time.Second, a, b)
+		if backlog := a.e.Backlog(b.name()); backlog != 0 {
+			t.Errorf("the next link has a backlog of %d bytes", backlog)
+		}
 	})
 }
 

@@ -35,6 +35,9 @@ func (m *Mesh) SendDirect(to identity.Name, f wire.Frame) bool {
 	return m.permits(to, f) && m.links.Send(to, wire.Lane(f), f)
 }
 
+// Backlog returns the bytes of frames that are queued for the link to a node.
+func (m *Mesh) Backlog(to identity.Name) int { return m.links.Backlog(to) }
+
 // Linked reports whether there is a link to the node and its heartbeats arrive.
 func (m *Mesh) Linked(to identity.Name) bool {
 	m.mu.Lock()

@@ -31,6 +31,9 @@
 // as far as the record that the standby has confirmed ([stream.Session.Guard]). The standby is told when the session
 // ends or gets another standby; if it misses that, the record expires there.
 //
+// Records must not overflow the link that all rooms share. While its send queue is long, a record is postponed: its
+// standby keeps the previous one, and a later round pushes the participant's state as it is by then.
+//
 // Every record lists the room's occupants. The list comes first and is encoded once per room and round
 // ([standby.Prefix]), so the holder's work for one record does not depend on the size of the room.
 //

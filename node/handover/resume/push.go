@@ -12,11 +12,12 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// A link breaks when more than 8 MB are queued for it, and the records of a full node exceed that, so they are spread
-// over several rounds when a link comes up.
 const (
-	maxBytesPerRound    = 2 << 20 // of full records
-	maxUnplacedPerRound = 500     // snapshots of participants whose record is at no standby
+	// maxBacklog is the length of a link's send queue, in bytes, at which records are postponed. The link closes at 8 MiB, for all rooms, and
+	// the largest record has 6 MiB.
+	maxBacklog = 1 << 20
+	// maxRetriesPerRound limits the snapshots of participants whose record is postponed or at no standby.
+	maxRetriesPerRound = 500
 )
 
 // standbyRecord tracks what the standby has of a local session.
@@ -26,6 +27,7 @@ type standbyRecord struct {
 	standby    identity.Name // empty if no node has the record
 	copy       *standby.Replicator
 	received   uint32 // stanzas received, according to the copy
+	postponed  bool   // the copy is outdated, and must not be refreshed
 }
 
 // pushAll sends the changes of one round to the standbys. Idle rooms are not snapshotted; their records are only
@@ -35,17 +37,16 @@ func (s *Service) pushAll(now time.Time) {
 	alone := s.alone(open)
 	stored := false // another node has a record of ours
 	var stale, unchanged []*standbyRecord
-	unplaced := 0
+	retries := 0
 	s.mu.Lock()
-	s.bytesThisRound = 0
 	for _, p := range s.records {
 		stored = stored || p.standby != ""
 		switch {
 		case alone || p.session.Owes():
 			stale = append(stale, p)
-		case p.standby == "":
-			unplaced++
-			if unplaced <= maxUnplacedPerRound {
+		case p.standby == "" || p.postponed:
+			retries++
+			if retries <= maxRetriesPerRound {
 				stale = append(stale, p)
 			}
 		case p.copy.Due(now):
@@ -151,6 +152,7 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		to = likely[0]
 	}
 	linked := to != "" && s.cfg.Mesh.RequestLink(to)
+	congested := linked && s.isCongested(to)
 	value.Minimize()
 	s.mu.Lock()
 	p := s.records[value.Stream.JID]
@@ -164,7 +166,8 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
 	before := p.standby
-	linked = linked && (before == to || s.bytesThisRound < maxBytesPerRound) // otherwise a later round sends it
+	linked = linked && (before == to || !congested) // a later round finds a standby for it
+	p.postponed = congested
 	if before != to || !linked {
 		p.copy.Wipe()
 	}
@@ -173,17 +176,14 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	full := false
 	if linked {
 		p.standby = to
+	}
+	if linked && !congested {
 		round.buffer = session.AppendRest(round.buffer[:0], value)
 		frames = p.copy.Push(now, round.prefix(value), round.buffer)
 		clear(round.buffer)
 		if len(frames) > 0 {
 			p.received = value.Stream.Received
 			_, full = frames[0].(wire.StandbyRecord)
-		}
-		for _, f := range frames {
-			if keep, ok := f.(wire.StandbyRecord); ok {
-				s.bytesThisRound += len(keep.Value)
-			}
 		}
 	}
 	s.mu.Unlock()
@@ -196,6 +196,8 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	s.deliver(now, p, to, linked, frames)
 }
 
+func (s *Service) isCongested(to identity.Name) bool { return s.cfg.Mesh.Backlog(to) >= maxBacklog }
+
 // refresh tells a participant's standby that nothing has changed. It caches link states in known.
 func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Name]bool) {
 	s.mu.Lock()
@@ -206,17 +208,19 @@ func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Na
 		linked = s.cfg.Mesh.RequestLink(to)
 		known[to] = linked
 	}
+	congested := s.isCongested(to)
 	s.mu.Lock()
-	if p.standby != to { // it was pushed to another node meanwhile
+	if p.standby != to || p.postponed { // it has changed meanwhile
 		s.mu.Unlock()
 		return
 	}
 	var frames []wire.Frame
-	if linked {
-		frames = p.copy.Refresh(now)
-	} else {
+	switch {
+	case !linked:
 		p.copy.Wipe()
 		p.standby = ""
+	case !congested: // an unconfirmed record is sent whole
+		frames = p.copy.Refresh(now)
 	}
 	s.mu.Unlock()
 	s.deliver(now, p, to, linked, frames)

@@ -27,7 +27,7 @@ func TestBytesPerRecordDoNotGrowWithTheRoom(t *testing.T) {
 				holder.occupants = append(holder.occupants, room.EndpointID(fmt.Sprintf("%08x", i)))
 			}
 			c.mu.Unlock()
-			wait(3500 * time.Millisecond) // the first, full records take several rounds
+			wait(5500 * time.Millisecond) // the first, full records take several rounds
 
 			const rounds = 3
 			var before, after runtime.MemStats

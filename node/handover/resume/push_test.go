@@ -139,12 +139,82 @@ func TestFullRecordsArePaced(t *testing.T) {
 		holder.idle = true
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		if got := keeper.service.Stats().RecordBytes; got == 0 || got > maxBytesPerRound+2*size {
+		if got := keeper.service.Stats().RecordBytes; got == 0 || got > maxBacklog+2*size {
 			t.Errorf("%d bytes in the first second", got)
 		}
-		wait(5 * time.Second)
+		wait(sessions * size / maxBacklog * pushInterval)
 		if got := keeper.service.Stats().Records; got != sessions {
 			t.Errorf("%d records of %d", got, sessions)
+		}
+	})
+}
+
+// Records that have a standby change faster than the link carries them. The standby catches up afterwards, although the room is idle by then.
+func TestSlowLinkPostponesRecords(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		holder, keeper := c.nodes[0], c.nodes[1]
+		const sessions, size, changes = 50, 4 << 10, 10
+		tokens := make(map[string]string)
+		for i := range sessions {
+			jid, token := holder.session(i, meeting)
+			tokens[jid] = token
+		}
+		wait(1500 * time.Millisecond)
+		c.mu.Lock()
+		c.rate = 100 << 10
+		c.mu.Unlock()
+		for range changes {
+			for jid := range tokens {
+				holder.streams.Session(jid).Send(make([]byte, size))
+			}
+			wait(time.Second)
+		}
+		c.mu.Lock()
+		holder.idle = true
+		c.mu.Unlock()
+		wait(5 * time.Second)
+		c.mu.Lock()
+		c.rate = 0
+		c.mu.Unlock()
+		wait(15 * time.Second)
+
+		c.mu.Lock()
+		if peak := holder.queue(keeper.name).peak; peak < maxBacklog || peak > maxBacklog+2*changes*size {
+			t.Errorf("%d bytes were queued for the link", peak)
+		}
+		c.mu.Unlock()
+		keeper.service.mu.Lock()
+		defer keeper.service.mu.Unlock()
+		for jid, text := range tokens {
+			token, _ := session.ParseToken(text)
+			if kept, err := session.Decode(keeper.service.keeper.Peek(token)); err != nil || len(kept.Stream.Unacked) != changes {
+				t.Fatalf("the record of %s is not the current one: %v", jid, err)
+			}
+		}
+	})
+}
+
+// While its record is postponed, a session keeps its standby: the client is told of no stanza that the record lacks, and the record ends with
+// the session.
+func TestPostponedRecordKeepsItsStandby(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		holder, keeper := c.nodes[0], c.nodes[1]
+		client := holder.client()
+		c.mu.Lock()
+		holder.rooms[client.Session().JID] = meeting
+		c.mu.Unlock()
+		wait(1500 * time.Millisecond)
+		holder.addBacklog(keeper, maxBacklog)
+		client.Send(`<message xmlns="jabber:client"/>`)
+		wait(2 * pushInterval)
+		client.Send(`<r xmlns="urn:xmpp:sm:3"/>`)
+		if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+			t.Errorf("answered with %s, which the record lacks", got)
+		}
+		holder.service.SessionEnded(client.Session().JID)
+		wait(2 * delay)
+		if got := keeper.service.Stats().Records; got != 0 {
+			t.Errorf("%d records", got)
 		}
 	})
 }
@@ -218,17 +288,22 @@ func TestSingleNodeTakesNoSnapshots(t *testing.T) {
 // The standby may hold a record whose confirmation is still in flight. Nothing beyond that record is acknowledged to
 // the client.
 func TestFirstRecordLimitsAcksAtOnce(t *testing.T) {
-	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		holder := c.nodes[0]
-		client := holder.client()
-		c.mu.Lock()
-		holder.rooms[client.Session().JID] = meeting
-		c.lose = func(f wire.Frame) bool { _, answer := f.(wire.StandbyAck); return answer }
-		c.mu.Unlock()
-		wait(1100 * time.Millisecond)
-		client.Send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
-			t.Errorf("answered with %s, which the record lacks", got)
-		}
-	})
+	for _, congestedFor := range []time.Duration{0, 2 * pushInterval} {
+		inCluster(t, 2, func(t *testing.T, c *cluster) {
+			holder, keeper := c.nodes[0], c.nodes[1]
+			client := holder.client()
+			c.mu.Lock()
+			holder.rooms[client.Session().JID] = meeting
+			c.lose = func(f wire.Frame) bool { _, answer := f.(wire.StandbyAck); return answer }
+			c.mu.Unlock()
+			holder.addBacklog(keeper, maxBacklog)
+			wait(congestedFor)
+			holder.addBacklog(keeper, -maxBacklog)
+			wait(1100 * time.Millisecond)
+			client.Send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+			if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+				t.Errorf("congested for %v: answered with %s, which the record lacks", congestedFor, got)
+			}
+		})
+	}
 }

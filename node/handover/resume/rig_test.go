@@ -34,6 +34,7 @@ type cluster struct {
 	// sent counts frames by type; lose selects the frames to drop.
 	sent map[string]int
 	lose func(wire.Frame) bool
+	rate int // of each link and direction, in bytes per second; 0 is unlimited
 
 	policy atomic.Pointer[binding.Policy]
 }
@@ -56,6 +57,38 @@ type node struct {
 	recorder  *channelRecorder
 	transfers int
 	restored  []*session.Participant
+	queues    map[identity.Name]*sendQueue
+}
+
+// sendQueue holds the bytes of a frame until the peer has it.
+type sendQueue struct {
+	bytes, peak int
+	emptyAt     time.Time
+}
+
+// queue must be called with the cluster's lock held.
+func (n *node) queue(peer identity.Name) *sendQueue {
+	if n.queues == nil {
+		n.queues = make(map[identity.Name]*sendQueue)
+	}
+	if n.queues[peer] == nil {
+		n.queues[peer] = new(sendQueue)
+	}
+	return n.queues[peer]
+}
+
+// addBacklog stands for the frames of rooms.
+func (n *node) addBacklog(peer *node, bytes int) {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	n.queue(peer.name).bytes += bytes
+}
+
+// Backlog implements Mesh.
+func (n *node) Backlog(peer identity.Name) int {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	return n.queue(peer).bytes
 }
 
 // inCluster runs a test with nodes in virtual time.
@@ -151,11 +184,21 @@ func (n *node) SendDirect(to identity.Name, f wire.Frame) bool {
 		n.c.t.Errorf("%T cannot be sent: %v", f, wire.Valid(f))
 		return false
 	}
-	from, at := n.name, time.Now().Add(delay)
+	q := n.queue(to)
+	q.bytes += len(b)
+	q.peak = max(q.peak, q.bytes)
+	if now := time.Now(); q.emptyAt.Before(now) {
+		q.emptyAt = now
+	}
+	if n.c.rate > 0 {
+		q.emptyAt = q.emptyAt.Add(time.Duration(len(b)) * time.Second / time.Duration(n.c.rate))
+	}
+	from, at := n.name, q.emptyAt.Add(delay)
 	peer.inbox <- func() {
 		time.Sleep(time.Until(at))
 		n.c.mu.Lock()
 		dead := peer.dead
+		q.bytes -= len(b)
 		n.c.mu.Unlock()
 		got, err := wire.Parse(b, wire.Version)
 		if err != nil {

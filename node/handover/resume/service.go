@@ -21,6 +21,8 @@ type Mesh interface {
 	// SendDirect sends a frame over the direct link to a node. Send may relay it through another node.
 	SendDirect(to identity.Name, f wire.Frame) bool
 	Send(to identity.Name, f wire.Frame) bool
+	// Backlog returns the bytes that are queued for the direct link to a node.
+	Backlog(to identity.Name) int
 	// RequestLink requests a link, and reports whether it is up.
 	RequestLink(peer identity.Name) bool
 	// Suspect probes a node, so that its death is noticed quickly.
@@ -108,7 +110,6 @@ type Service struct {
 	recordsByToken map[string]*standbyRecord // the same records, by token
 	open           []identity.Name           // the nodes that the standbys were chosen from
 	policy         *binding.Policy           // the policy that the standbys were chosen by
-	bytesThisRound int                       // of full records in this round
 	outbound       map[uint64]*outboundChannel
 	inbound        map[inboundKey]*inboundChannel
 	stats          Stats
