@@ -260,4 +260,8 @@ func (c *cluster) want(states string, clients ...*client) {
 	}
 }
 
-func (cl *client) inside() bool { return cl.state == "moderator" || cl.state == "participant" }
+func (cl *client) inside() bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	return cl.state == "moderator" || cl.state == "participant"
+}
