@@ -76,6 +76,9 @@ func seeds(fixed, random uint64) (all []uint64) {
 		add(max(*seedFlag, 1), max(*seedsFlag, 1))
 		return all
 	}
+	if testing.Short() { // the race detector needs minutes for a seed
+		return []uint64{1}
+	}
 	add(1, tier.Pick(fixed, 2*fixed))
 	add(uint64(rand.Uint32()), tier.Pick(0, random))
 	return all
