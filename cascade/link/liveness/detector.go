@@ -31,7 +31,8 @@ const (
 	lingerHeartbeats   = 10 // sent at the fast rate to announce its end
 	fastRateTimeout    = 30 * time.Second
 	lateTickGrace      = 40 * time.Millisecond
-	recoveryHeartbeats = 3 // needed to come alive at the fast rate
+	recoveryHeartbeats = 3  // needed to come alive at the fast rate
+	maxGraces          = 16 // a starved node is always late, and must still notice a death
 	maxRTT             = time.Minute
 )
 
@@ -86,8 +87,11 @@ type Detector struct {
 	path          netip.AddrPort
 	pathActiveAt  time.Time
 
-	rtt  rttStats
-	loss lossStats
+	rtt rttStats
+
+	graces         int // that have postponed the timeout of the silence since gracedActivity
+	gracedActivity time.Time
+	loss           lossStats
 }
 
 // NewDetector returns a detector for a peer. Started is this node's start time in Unix milliseconds.
@@ -180,8 +184,14 @@ func (w *Detector) OnMedia(at time.Time) {
 
 // Tick checks for a timeout. Late is the caller's delay after the time that Next returned.
 func (w *Detector) Tick(now time.Time, late time.Duration) {
-	if late > fastInterval {
+	if w.lastActivity != w.gracedActivity {
+		w.graces, w.gracedActivity = 0, w.lastActivity
+	}
+	if late > fastInterval && w.graces < maxGraces {
 		w.graceUntil = now.Add(lateTickGrace)
+		if now.Sub(w.lastActivity) >= w.timeout() {
+			w.graces++
+		}
 	}
 	if w.receiving && !now.Before(w.deadline()) {
 		w.receiving, w.peerReceiving, w.recoveryCount = false, false, 0

@@ -337,3 +337,18 @@ func TestDeadPeerGetsSlowRate(t *testing.T) {
 		t.Errorf("%d heartbeats in ten seconds to a peer that has long been dead", n)
 	}
 }
+
+// A node that is always late still notices a death.
+func TestGraceEnds(t *testing.T) {
+	w := NewDetector(time.Unix(1e9, 0), NewClock(time.Unix(1e9, 0)), nameA, nameB, 1)
+	now := time.Unix(1e9, 0)
+	w.receiving, w.peerReceiving, w.lastActivity = true, true, now
+	ticks := 0
+	for now = now.Add(time.Minute); w.receiving && ticks < 100; now = now.Add(100 * ms) {
+		w.Tick(now, 60*ms)
+		ticks++
+	}
+	if ticks != maxGraces+1 {
+		t.Errorf("dead after %d late ticks, want %d", ticks, maxGraces+1)
+	}
+}

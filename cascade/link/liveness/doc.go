@@ -43,7 +43,7 @@
 // that suspects a failure learns the answer quickly. Media from the peer also resets the timeout. A peer is [Alive]
 // when both nodes hear each other. Both ends therefore detect a one-way outage at the same time, and a media sender
 // needs no separate notification. When the caller ticks late, it gets a grace period of 40 ms to read pending datagrams
-// before a timeout is declared.
+// before a timeout is declared, up to 16 times in a row.
 //
 // Both nodes send at the fast rate when either requests it. A node returns to the slow rate when neither does, or when
 // it has received nothing for 30 s. It first announces the change in ten heartbeats at the fast rate. When its flags
