@@ -24,7 +24,7 @@
 // A record is deleted
 //
 //   - when its holder asks for that;
-//   - when it has been handed to another node;
+//   - when the node that it was lent to confirms the adoption;
 //   - when its holder is alive but has not refreshed it for twice [RefreshInterval];
 //   - 90 s after its last refresh, by which time the client has given up.
 //
@@ -41,6 +41,8 @@
 // list has grown, since its response may then differ: a standby whose record has a live holder redirects to that
 // holder, unless the holder is on the list. Each query also carries the token. A node that has the session or its
 // record compares the secret in constant time before it reveals anything more, and a wrong secret ends the search.
+//
+// A node that is slow, or has only just missed its heartbeats, is waited for, because its silence does not mean that it lacks the session.
 //
 // A token does not name its room. If a room is bound to regions, the standby is the highest-ranked node of its own
 // region, so the search also queries the first two nodes of each such region ([View].Regions).

@@ -68,7 +68,7 @@ func TestReplicationConverges(t *testing.T) {
 				c.HandleAck(answer.Sum)
 			}
 		}
-		if got := k.Take(token); string(got) != "value "+value+" end" {
+		if got := take(k, token); string(got) != "value "+value+" end" {
 			t.Fatalf("the store has %q, want %q", got, value)
 		}
 	})
@@ -145,7 +145,7 @@ func TestRetrySendsLatestValue(t *testing.T) {
 		t.Error("the retry is not due after refusalBackoff")
 	}
 	deliver(t, free, start.Add(refusalBackoff), c.Refresh(start.Add(refusalBackoff)))
-	if got := free.Take(token); string(got) != "new" {
+	if got := take(free, token); string(got) != "new" {
 		t.Errorf("the store has %q", got)
 	}
 }
@@ -255,7 +255,7 @@ func TestLateRefusalOfADelta(t *testing.T) {
 		t.Fatal("the store does not have the value")
 	}
 	push(3)
-	if _, want := second(3); string(k.Take(token)) != string(want) {
+	if _, want := second(3); string(take(k, token)) != string(want) {
 		t.Error("a later change was not pushed")
 	}
 }

@@ -21,6 +21,8 @@ type View struct {
 	Alive []identity.Name
 	// Standbys are the live members that may store records, because they are not draining.
 	Standbys []identity.Name
+	// Doubtful are the members that were alive moments ago. A starved node misses heartbeats, and then returns.
+	Doubtful []identity.Name
 	// Regions are the standbys of each region that the session's room may be bound to, the likeliest region first.
 	Regions [][]identity.Name
 }
@@ -36,6 +38,7 @@ const (
 	Refused         // the token is forged
 	Unknown         // no node has the session
 	Located         // the holder keeps the session: see [Search.Holder]
+	Busy            // a node was too slow, so a later search may find the session
 )
 
 // Search looks for one session. It ends with a conclusive reply, or when no node is left to query. The caller enforces the overall timeout.
@@ -49,7 +52,9 @@ type Search struct {
 	queried       map[identity.Name]int
 	pending       identity.Name // whose reply is awaited; may be empty
 	deadline      time.Time
-	// graceUntil is the deadline for a node that seemed to die after it was queried. A node keeps no copy of a record that it has sent.
+	unanswered    []identity.Name // whose replies are overdue
+	missed        []identity.Name // that were excluded without having said so
+	// graceUntil is the deadline for a node that seemed to die after it was queried. Its record may be on the way.
 	graceUntil time.Time
 	queries    int
 	// locates is set if the search only looks for the holder.
@@ -92,6 +97,7 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 			return "", s.deadline
 		}
 		s.exclude(s.pending)
+		s.unanswered, s.missed = append(s.unanswered, s.pending), append(s.missed, s.pending)
 		s.pending, s.graceUntil = "", s.deadline
 	}
 	if target = s.candidate(v); s.queries >= maxQueries+standbysQueried*len(v.Regions) {
@@ -104,13 +110,26 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 		if now.Before(s.graceUntil) {
 			return "", s.graceUntil
 		}
+		if s.mayStillAnswer(v) {
+			return "", now.Add(queryTimeout)
+		}
 		s.state = Unknown
+		if slices.ContainsFunc(s.missed, func(n identity.Name) bool { return slices.Contains(v.Alive, n) }) {
+			s.state = Busy
+		}
 		return "", time.Time{}
 	}
 	s.queries++
 	s.queried[target] = len(s.excluded)
 	s.pending, s.deadline = target, now.Add(queryTimeout)
 	return target, s.deadline
+}
+
+// mayStillAnswer reports whether a slow node may have the session. The node that issued the token does not count once it
+// has died, because its clients would wait in vain for sessions that have no record.
+func (s *Search) mayStillAnswer(v View) bool {
+	return slices.ContainsFunc(s.unanswered, func(n identity.Name) bool { return slices.Contains(v.Alive, n) }) ||
+		slices.ContainsFunc(v.Doubtful, func(n identity.Name) bool { return string(n) != s.token.Node })
 }
 
 // candidate returns the next node to query, or "".
@@ -124,6 +143,9 @@ func (s *Search) candidate(v View) identity.Name {
 		}
 		if !s.locates || s.location != s.self && !slices.Contains(v.Alive, s.location) {
 			s.exclude(s.location)
+		}
+		if !slices.Contains(v.Alive, s.location) {
+			s.missed = append(s.missed, s.location)
 		}
 		s.formerHolders = append(s.formerHolders, s.location)
 		s.location = ""
@@ -164,6 +186,7 @@ func (s *Search) exclude(n identity.Name) {
 // HandleReply handles a node's reply. A late reply is ignored unless it delivers the session.
 func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at identity.Name) {
 	hasSession := code == wire.SessionSent || code == wire.SessionRecord || code == wire.SessionReleased
+	s.unanswered = slices.DeleteFunc(s.unanswered, func(n identity.Name) bool { return n == from })
 	if s.state != Searching || from != s.pending && !hasSession {
 		return
 	}
@@ -185,6 +208,8 @@ func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at ident
 		}
 	case wire.SessionFailed: // the session is alive, so its record must not be used
 		s.state = Unknown
+	case wire.SessionBusy:
+		s.state = Busy
 	case wire.SessionUnknown:
 		if from == s.location && !s.locates {
 			s.exclude(from)

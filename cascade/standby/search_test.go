@@ -70,6 +70,8 @@ func (w *world) run(t interface{ Fatalf(string, ...any) }, from identity.Name) (
 		switch {
 		case s.State() != Searching:
 			return s.State(), now.Sub(start), asked
+		case ask == "" && len(s.unanswered) > 0 && now.Sub(start) >= maxQueries*queryTimeout:
+			return Searching, maxQueries * queryTimeout, asked // the driver's timeout ends the wait for a slow node
 		case ask == "":
 			now = until
 			continue
@@ -219,4 +221,40 @@ func TestSearchAlwaysEnds(t *testing.T) {
 			t.Fatalf("asked %v for %v", asked, took)
 		}
 	})
+}
+
+// Whoever may have the session keeps the search from saying that nobody has.
+func TestSlowNodesMakeASearchInconclusive(t *testing.T) {
+	token, all := tokenOf(nodeA, 1), []identity.Name{nodeB, nodeC}
+	begin := func(v View) *Search { // at nodeB, after the holder's death
+		s := NewSearch(nodeB, token)
+		for ask, _ := s.Next(start, v); ask == nodeB; ask, _ = s.Next(start, v) {
+			s.HandleReply(nodeB, wire.SessionUnknown, "")
+		}
+		return s
+	}
+	finish := func(s *Search, now time.Time, v View) State {
+		for ask, _ := s.Next(now, v); ask != ""; ask, _ = s.Next(now, v) {
+			s.HandleReply(ask, wire.SessionUnknown, "")
+		}
+		return s.State()
+	}
+	healthy := View{Alive: all, Standbys: all}
+	alone := View{Alive: all[:1], Standbys: all[:1], Doubtful: []identity.Name{nodeA, nodeC}}
+
+	s := begin(alone)
+	if got := finish(s, start, alone); got != Searching {
+		t.Errorf("with a standby that has just missed its heartbeats: %v", got)
+	}
+	if alone.Doubtful = alone.Doubtful[:1]; finish(s, start, alone) != Unknown {
+		t.Errorf("with only the holder in doubt: %v", s.State())
+	}
+	s = begin(healthy)
+	if got := finish(s, start.Add(5*time.Second), healthy); got != Busy {
+		t.Errorf("after a live node has missed its deadline: %v", got)
+	}
+	s = begin(healthy)
+	if s.HandleReply(nodeC, wire.SessionBusy, ""); s.State() != Busy {
+		t.Errorf("with a busy holder: %v", s.State())
+	}
 }

@@ -45,6 +45,8 @@ type record struct {
 	token     session.Token
 	updatedAt time.Time
 	storedValue
+	borrower identity.Name // the last node that it was lent to
+	loans    int
 
 	pending [][]byte // the parts of the next value received so far
 	parts   uint16
@@ -217,15 +219,29 @@ func (k *Store) Peek(t session.Token) []byte {
 	return nil
 }
 
-// Take deletes a record and returns its value if the token matches, and otherwise nil. The caller must wipe the value.
-func (k *Store) Take(t session.Token) []byte {
+// Lend returns a copy of a record's value if the token matches, and otherwise nil, and how often it has been lent before. The caller must
+// wipe the value. The record stays until [Store.Settle].
+func (k *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLoans int) {
 	r := k.records[t.Address]
 	if r == nil || r.value == nil || !r.token.Equal(t) {
-		return nil
+		return nil, 0
 	}
-	value := append(make([]byte, 0, len(r.value)), r.value...)
-	k.drop(r)
-	return value
+	r.borrower = to
+	r.loans++
+	return append(make([]byte, 0, len(r.value)), r.value...), r.loans - 1
+}
+
+// IsLentTo reports whether a node is the last that a record was lent to.
+func (k *Store) IsLentTo(t session.Token, node identity.Name) bool {
+	r := k.records[t.Address]
+	return r != nil && r.token.Equal(t) && r.loans > 0 && r.borrower == node
+}
+
+// Settle deletes a record that is lent to a node. It leaves a record that the session's new holder has pushed since.
+func (k *Store) Settle(t session.Token, borrower identity.Name) {
+	if k.IsLentTo(t, borrower) {
+		k.drop(k.records[t.Address])
+	}
 }
 
 // Tick deletes the records that were not refreshed. That of a live holder expires sooner, because its counters may have advanced by more

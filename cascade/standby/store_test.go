@@ -69,16 +69,16 @@ func TestRecordIsFoundAndTakenOnce(t *testing.T) {
 	if _, known, authentic := k.Find(forged(token)); !known || authentic {
 		t.Errorf("a forged token: known %v, proven %v", known, authentic)
 	}
-	if k.Take(forged(token)) != nil {
+	if take(k, forged(token)) != nil {
 		t.Error("a forged token takes the record")
 	}
-	if v := k.Take(token); string(v) != "second" {
+	if v := take(k, token); string(v) != "second" {
 		t.Errorf("took %q", v)
 	}
 	if !bytes.Equal(second, make([]byte, len(second))) {
 		t.Error("the taken value was not wiped")
 	}
-	if k.Take(token) != nil {
+	if take(k, token) != nil {
 		t.Error("taken twice")
 	}
 	if n, b := k.Len(); n != 0 || b != 0 {
@@ -102,7 +102,7 @@ func TestRecordComesInParts(t *testing.T) {
 	part(1, 2, "b")
 	part(0, 3, "x")
 	part(2, 3, "z") // one was lost
-	if v := k.Take(token); string(v) != "ab" {
+	if v := take(k, token); string(v) != "ab" {
 		t.Errorf("took %q", v)
 	}
 }
@@ -144,7 +144,7 @@ func TestRecordMovesWithItsHolder(t *testing.T) {
 	if holder, _, _ := k.Find(token); holder != nodeB {
 		t.Errorf("its holder is %q", holder)
 	}
-	if v := k.Take(token); string(v) != "new" {
+	if v := take(k, token); string(v) != "new" {
 		t.Errorf("took %q", v)
 	}
 }
@@ -179,7 +179,7 @@ func TestStoreIsBounded(t *testing.T) {
 			"wipe": func(t *rapid.T) {
 				k.Delete(rapid.SampledFrom(nodes).Draw(t, "from"), wire.StandbyDelete{Token: tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token")).String()})
 			},
-			"take": func(t *rapid.T) { k.Take(tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token"))) },
+			"take": func(t *rapid.T) { take(k, tokenOf(nodeA, rapid.IntRange(0, 7).Draw(t, "token"))) },
 			"time": func(*rapid.T) { now = now.Add(30 * time.Second); k.Tick(now, nobody) },
 			"": func(t *rapid.T) {
 				var all usage
@@ -278,5 +278,36 @@ func TestRedirects(t *testing.T) {
 	}
 	if got := redirects.Lookup("never here"); got != "" {
 		t.Errorf("an unknown session redirects to %q", got)
+	}
+}
+
+// take borrows a record and confirms its adoption.
+func take(k *Store, t session.Token) []byte {
+	value, _ := k.Lend(t, nodeB)
+	k.Settle(t, nodeB)
+	return value
+}
+
+func TestRecordStaysUntilItsBorrowerSettles(t *testing.T) {
+	k, token := NewStore(Limits{}), tokenOf(nodeA, 0)
+	push := func(from identity.Name) {
+		if err := put(k, start, from, wire.StandbyRecord{Token: token.String(), Parts: 1, Value: []byte("value")}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	push(nodeA)
+	k.Settle(token, "")
+	for want := range 2 {
+		if value, loans := k.Lend(token, nodeB); string(value) != "value" || loans != want {
+			t.Errorf("lent %q after %d loans, want %d", value, loans, want)
+		}
+		k.Settle(token, nodeA)
+		k.Settle(forged(token), nodeB)
+		push(nodeA) // a holder that only stalled
+	}
+	push(nodeB)
+	k.Settle(token, nodeB)
+	if value, loans := k.Lend(token, nodeA); value == nil || loans != 0 {
+		t.Errorf("the new holder's record: %q after %d loans", value, loans)
 	}
 }

@@ -45,7 +45,7 @@
 //	26 MuteRequest    27 DominantSpeaker 28 ReplayRequest     29 ReplayReply
 //	30 Subscribe      31 Update          32 Unsubscribe       33 Subscribed     34 Backup         35 Routed
 //	40 Prepare        41 Prepared        42 ClientCredentials 43 PathState      44 Transfer       45 TransferReply 46 CancelMove
-//	50 SessionQuery   51 SessionReply    52 StandbyRecord     53 StandbyDelete  54 StandbyDelta   55 StandbyAck
+//	50 SessionQuery   51 SessionReply    52 StandbyRecord     53 StandbyDelete  54 StandbyDelta   55 StandbyAck     56 SessionAdopted
 //	60 ChannelOpen    61 ChannelOpened   62 ChannelText       63 ChannelClosed
 //	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
 //	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
@@ -102,6 +102,7 @@
 //	version 11 Checkpoints, State.Vacant. The node keeps two meetings of one room apart, stores all roles, bans users,
 //	           revokes links to recordings and can require a recording. Proofs, which its first release skips
 //	version 12 Bindings.Own. The node has the cluster's settings
+//	version 13 SessionAdopted, SessionBusy
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -42,12 +42,13 @@ const (
 	typeBackup      = 34
 	typeRouted      = 35
 
-	typeSessionQuery  = 50
-	typeSessionReply  = 51
-	typeStandbyRecord = 52
-	typeStandbyDelete = 53
-	typeStandbyDelta  = 54
-	typeStandbyAck    = 55
+	typeSessionQuery   = 50
+	typeSessionReply   = 51
+	typeStandbyRecord  = 52
+	typeStandbyDelete  = 53
+	typeStandbyDelta   = 54
+	typeStandbyAck     = 55
+	typeSessionAdopted = 56
 
 	typeChannelOpen       = 60
 	typeChannelOpened     = 61
@@ -111,6 +112,7 @@ var frameTypes = func() map[uint64]Frame {
 		StandbyDelete{},
 		StandbyDelta{},
 		StandbyAck{},
+		SessionAdopted{},
 		ChannelOpen{},
 		ChannelOpened{},
 		ChannelText{},
@@ -325,6 +327,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case StandbyRecord:
+		f.fields(c)
+		return f
+	case SessionAdopted:
 		f.fields(c)
 		return f
 	case StandbyDelete:

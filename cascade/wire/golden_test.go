@@ -62,11 +62,15 @@ func samplesOf(version uint16) []Frame {
 	if version < MeetingsVersion {
 		return all
 	}
-	return append(all,
+	all = append(all,
 		Checkpoints{List: []Checkpoint{{Meeting: 1 << 63, At: 1 << 50, Phase: Closed, Sum: 7}}},
 		Replica{Room: "r", Message: room.State{Parts: 1, Vacant: true}},
 		Proofs{MACs: [][]byte{[]byte(strings.Repeat("m", proofSize))}},
 	)
+	if version < AdoptionVersion {
+		return all
+	}
+	return append(all, SessionAdopted{Token: "aaaaaaaaaa-0123456789abcdefsecret"})
 }
 
 func firstSamples() []Frame {

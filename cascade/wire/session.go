@@ -27,6 +27,7 @@ const (
 	SessionRecord                          // the holder is dead; Value is the receiver's standby record, in parts
 	SessionFailed                          // the session stays at the receiver
 	SessionReleased                        // the holder has released the session; Value is its complete state, in parts
+	SessionBusy                            // the session stays at the receiver for now; from AdoptionVersion on
 )
 
 // SessionReply is the reply to SessionQuery.
@@ -62,12 +63,17 @@ type StandbyAck struct {
 // StandbyDelete deletes a standby record.
 type StandbyDelete struct{ Token string }
 
-func (SessionQuery) frame() uint64  { return typeSessionQuery }
-func (SessionReply) frame() uint64  { return typeSessionReply }
-func (StandbyRecord) frame() uint64 { return typeStandbyRecord }
-func (StandbyDelete) frame() uint64 { return typeStandbyDelete }
-func (StandbyDelta) frame() uint64  { return typeStandbyDelta }
-func (StandbyAck) frame() uint64    { return typeStandbyAck }
+// SessionAdopted tells a standby that the sender has finished with the record that it was lent. From AdoptionVersion on, the standby keeps
+// the record until then.
+type SessionAdopted struct{ Token string }
+
+func (SessionAdopted) frame() uint64 { return typeSessionAdopted }
+func (SessionQuery) frame() uint64   { return typeSessionQuery }
+func (SessionReply) frame() uint64   { return typeSessionReply }
+func (StandbyRecord) frame() uint64  { return typeStandbyRecord }
+func (StandbyDelete) frame() uint64  { return typeStandbyDelete }
+func (StandbyDelta) frame() uint64   { return typeStandbyDelta }
+func (StandbyAck) frame() uint64     { return typeStandbyAck }
 
 func (f *SessionQuery) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)
@@ -82,7 +88,7 @@ func (f *SessionQuery) fields(c *coder) {
 
 func (f *SessionReply) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)
-	number(c, &f.Code, uint64(SessionUnknown), uint64(SessionReleased))
+	number(c, &f.Code, uint64(SessionUnknown), uint64(SessionBusy))
 	optional(c, &f.At, name)
 	c.valuePart(&f.Part, &f.Parts)
 	c.bytes(&f.Value, MaxPartSize)
@@ -112,6 +118,8 @@ func (f *StandbyAck) fields(c *coder) {
 }
 
 func (f *StandbyDelete) fields(c *coder) { token(c, &f.Token) }
+
+func (f *SessionAdopted) fields(c *coder) { token(c, &f.Token) }
 
 func token(c *coder, v *string) {
 	if text(c, v, maxToken); *v == "" {

@@ -6,7 +6,7 @@ import (
 
 // This build supports the protocol versions from OldestVersion to Version.
 const (
-	Version       = 12
+	Version       = 13
 	OldestVersion = 1
 )
 
@@ -27,6 +27,9 @@ const MeetingsVersion = 11
 
 // SettingsVersion is the first version whose nodes share the cluster's settings.
 const SettingsVersion = 12
+
+// AdoptionVersion is the first version whose nodes send SessionAdopted and know SessionBusy.
+const AdoptionVersion = 13
 
 // Negotiate returns the newest version that both nodes support. The result is the same at both.
 func Negotiate(ours, theirs Hello) (uint16, error) {

@@ -109,6 +109,9 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, header bosh.Head
 		s.tooOften(w)
 		return
 	}
+	if s.divert(w, withBody(r, body.bytes), "") {
+		return
+	}
 	wait := min(header.Wait, s.limits.Hold)
 	t := newSession(s, newToken(s.config.Node))
 	t.ledger.enabled = true
@@ -160,7 +163,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, header bosh.He
 			}
 			charged = true
 			err = s.search(func(ctx context.Context) error { return holders.Locate(ctx, sid) })
-			if errors.Is(err, errBusy) || errors.Is(err, context.DeadlineExceeded) {
+			if isInconclusive(err) {
 				retryLater(w, "the session has not been found yet")
 				return
 			}
@@ -183,7 +186,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, header bosh.He
 				sleep(r.Context(), s.limits.Hold) // the client has few attempts, and needs one for when this server is gone
 				break
 			}
-			s.fetch(sid)
+			_, _ = s.fetch(sid) // the next turn looks for the session
 		}
 	}
 	switch {

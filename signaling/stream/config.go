@@ -33,6 +33,11 @@ type Config struct {
 	Coming func() bool
 	// Instead returns who takes a client that [Server.Refuse] keeps out, nil when nobody does: then it is refused. Nil stands for never.
 	Instead func(*http.Request) http.Handler
+	// Divert may pass a client on to another server, and reports whether it did. It is asked for new streams, and with the token for
+	// those that resume a session which is not here. Nil stands for never.
+	Divert func(w http.ResponseWriter, r *http.Request, token string) bool
+	// Exhausted reports whether the server has no capacity for another session. Nil stands for never.
+	Exhausted func() bool
 	// Login finds out who clients are. Nil: nobody asks, all are guests.
 	Login Login
 	// Limits bounds what clients can take. Zero fields stand for their defaults.
@@ -43,7 +48,7 @@ type Config struct {
 type Elsewhere interface {
 	// Fetch looks for the session of a resume token that has the right form, and brings it here by [Server.Import]. It returns nil
 	// when it did, or when somebody else did meanwhile. It is called on the goroutine of a socket, for at most Limits.Fetch, and
-	// for at most Limits.Fetches sockets at once.
+	// for at most Limits.Fetches sockets at once. An error that wraps [context.DeadlineExceeded] makes the client try again.
 	Fetch(ctx context.Context, token string) error
 }
 

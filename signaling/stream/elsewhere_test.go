@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/coder/websocket"
+
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
@@ -64,7 +66,7 @@ func TestResumeOfSessionElsewhere(t *testing.T) {
 	})
 }
 
-// TestElsewhereHasAnEnd: who does not answer is not waited for, and the stream goes on.
+// TestElsewhereHasAnEnd: who does not answer is not waited for. The socket breaks without a denial, so that the client tries again.
 func TestElsewhereHasAnEnd(t *testing.T) {
 	o := &other{fetch: func(ctx context.Context, _ string) error { <-ctx.Done(); return ctx.Err() }}
 	bubble(t, func(c *Config) { c.Elsewhere = o }, func(t *testing.T, n *network) {
@@ -72,14 +74,55 @@ func TestElsewhereHasAnEnd(t *testing.T) {
 		c := n.dial("?previd=" + token).login()
 		began := time.Now()
 		c.send(resumeXML(token, 0))
-		c.expect(notFound)
+		c.expectBreak()
 		if took := time.Since(began); took != 4*time.Second {
 			t.Errorf("answered after %v", took)
 		}
+	})
+}
+
+// A session that was found but has moved on is not denied, and one that nobody has is: then the stream goes on.
+func TestOnlyAConclusiveSearchDenies(t *testing.T) {
+	o := &other{fetch: func(context.Context, string) error { return nil }}
+	bubble(t, func(c *Config) { c.Elsewhere = o }, func(t *testing.T, n *network) {
+		token := newToken("far").String()
+		c := n.dial("?previd=" + token).login()
+		c.send(resumeXML(token, 0))
+		c.expectBreak()
+		o.fetch = func(context.Context, string) error { return errors.New("unknown") }
+		c = n.dial("?previd=" + token).login()
+		c.send(resumeXML(token, 0))
+		c.expect(notFound)
 		c.send(bindXML)
 		c.expect(`type="result"`)
 		c.cut()
 	})
+}
+
+func TestExhaustedServerBindsNobody(t *testing.T) {
+	var exhausted atomic.Bool
+	bubble(t, func(c *Config) { c.Exhausted = exhausted.Load }, func(t *testing.T, n *network) {
+		c := n.dial("").bind()
+		token := c.enable()
+		c.cut()
+		exhausted.Store(true)
+		c = n.dial("").login()
+		c.send(bindXML)
+		c.expect("the server is overloaded")
+		c.cut()
+		c = n.dial("?previd=" + token).login()
+		c.send(resumeXML(token, 0))
+		c.expect(`<resumed `)
+		c.cut()
+	})
+}
+
+func (c *client) expectBreak() {
+	c.t.Helper()
+	if _, message, err := c.ws.Read(context.Background()); err == nil || websocket.CloseStatus(err) != -1 {
+		c.t.Fatalf("got %q, %v; want a broken socket", message, err)
+	}
+	c.cut()
 }
 
 // TestElsewhereIsNotAskedForEverything: only for tokens that could be another server's, from who came with them, and for a few at once.
@@ -123,14 +166,13 @@ func TestElsewhereIsNotAskedForEverything(t *testing.T) {
 		synctest.Wait()
 		second := n.dial("?previd=" + far).login()
 		second.send(resumeXML(far, 0))
-		second.expect(notFound)
+		second.expectBreak()
 		if s := n.server.Stats(); s.FetchRefused != 1 {
 			t.Errorf("stats %+v", s)
 		}
 		close(hold)
 		first.expect(notFound)
 		first.cut()
-		second.cut()
 	})
 }
 

@@ -89,9 +89,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the subprotocol xmpp is required (RFC 7395)", http.StatusBadRequest)
 	case !s.mayConnect(s.address(r)):
 		s.tooOften(w)
-	default:
+	case !s.divert(w, r, r.URL.Query().Get("previd")):
 		s.accept(w, r)
 	}
+}
+
+// divert reports whether another server has taken a client whose session is not here.
+func (s *Server) divert(w http.ResponseWriter, r *http.Request, token string) bool {
+	return s.config.Divert != nil && s.find(token) == nil && s.config.Divert(w, r, token)
 }
 
 // turnAway answers a client that [Server.Refuse] keeps out.
@@ -253,60 +258,14 @@ func socketURL(r *http.Request) string {
 	return scheme + r.Host + r.Header.Get("X-Forwarded-Prefix")
 }
 
-// find returns the session of a resume token, nil when there is none.
-func (s *Server) find(text string) *Session {
-	t, ok := session.ParseToken(text)
-	if !ok {
-		return nil
-	}
-	s.mu.Lock()
-	found := s.sessions[t.Address]
-	s.mu.Unlock()
-	if found == nil || !found.token.Equal(t) {
-		return nil
-	}
-	return found
-}
-
-// How long a client waits for its session, and how often it is looked for.
-const (
-	comingTime = 2 * time.Second
-	comingLook = 20 * time.Millisecond
-)
-
-// await returns the session of a resume token, also one that comes from another server in a moment.
-func (s *Server) await(text string) *Session {
-	until := time.Now().Add(comingTime)
-	for {
-		coming := s.config.Coming != nil && s.config.Coming()
-		t := s.find(text)
-		if _, ok := session.ParseToken(text); t != nil || !ok || !coming || time.Now().After(until) {
-			return t
-		}
-		time.Sleep(comingLook)
-	}
-}
-
-// exportTimeout is how long a client waits for the export of a session that [Session.Suspend] has cut off.
-const exportTimeout = 500 * time.Millisecond
-
-// keeps reports whether the session of a resume token is here to stay. A client that was let in just before the export
-// would find no session, and a refusing server cannot fetch it back.
-func (s *Server) keeps(token string) bool {
-	deadline := time.Now().Add(exportTimeout)
-	for {
-		t := s.find(token)
-		if t == nil || !t.leaving.Load() || time.Now().After(deadline) {
-			return t != nil
-		}
-		time.Sleep(comingLook)
-	}
-}
-
 // bind makes a session for a socket.
 func (s *Server) bind(k *socket, st step) step {
 	if k.late {
 		return k.engine.failLate()
+	}
+	if s.config.Exhausted != nil && s.config.Exhausted() {
+		s.stats.refused.Add(1)
+		return k.engine.fail("resource-constraint", "the server is overloaded; try again later", nil)
 	}
 	owner, endpoint := s.newOwner()
 	t := newSession(s, newToken(s.config.Node))
@@ -338,81 +297,6 @@ func (s *Server) newOwner() (string, room.EndpointID) {
 			return u + "@" + s.config.Domain, id
 		}
 	}
-}
-
-// resume gives a session a new socket. Only the owner of the token, proven by the log-in, can.
-func (s *Server) resume(k *socket, st step) step {
-	if k.previd == st.token && s.find(st.token) == nil {
-		s.fetch(st.token)
-	}
-	t, me := s.await(st.token), s.find(k.previd)
-	if t != nil && me != nil && t.owner == me.owner {
-		t.awaitGuard(k.dead)
-		ok, detail := t.resume(k, st.h)
-		if ok {
-			s.log.Debug("session resumed", "endpoint", t.endpoint)
-			return st
-		}
-		if detail != nil {
-			return k.engine.fail("undefined-condition", "", detail)
-		}
-	}
-	s.stats.resumeFailed.Add(1)
-	k.queue.fill(managementFailure("item-not-found"))
-	return st
-}
-
-// fetch has the session of a token brought here when another server has it. The socket waits for it and reads nothing.
-func (s *Server) fetch(text string) {
-	t, ok := session.ParseToken(text)
-	if !ok || s.config.Elsewhere == nil {
-		return
-	}
-	s.mu.Lock()
-	known := s.sessions[t.Address] != nil
-	s.mu.Unlock()
-	if known { // and the secret is wrong
-		return
-	}
-	if err := s.search(func(ctx context.Context) error { return s.config.Elsewhere.Fetch(ctx, text) }); err != nil {
-		s.log.Debug("session not found", "error", err)
-		return
-	}
-	s.stats.fetched.Add(1)
-}
-
-// search runs a search at other servers within Limits.Fetch and Limits.Fetches.
-func (s *Server) search(find func(context.Context) error) error {
-	select {
-	case s.fetches <- struct{}{}:
-	default:
-		s.stats.fetchesRefused.Add(1)
-		return errBusy
-	}
-	defer func() { <-s.fetches }()
-	ctx, cancel := context.WithTimeout(s.life, s.limits.Fetch)
-	defer cancel()
-	return find(ctx)
-}
-
-// Prove returns the session of a resume token when the token is right. known says that there is a session at its address: then a
-// token that is not right is a forged one.
-func (s *Server) Prove(text string) (proven *Session, known bool) {
-	t, ok := session.ParseToken(text)
-	if !ok {
-		return nil, false
-	}
-	s.mu.Lock()
-	found := s.sessions[t.Address]
-	s.mu.Unlock()
-	switch {
-	case found == nil:
-		return nil, false
-	case !found.token.Equal(t):
-		s.stats.forged.Add(1)
-		return nil, true
-	}
-	return found, true
 }
 
 // Import takes over a session that another server exported. It is suspended until its client resumes it here, for at most

@@ -14,6 +14,10 @@
 // pushed; the record's counters and epoch are advanced, and [Mover.Restore] continues from it. All WebSockets that
 // present the same token at once share one search. If two nodes ask at once, the second is redirected to the first.
 //
+// The standby keeps a record until the node that borrowed it confirms the adoption (wire.SessionAdopted). If the reply is lost, or the
+// borrower dies or runs out of time, the record is lent again, but without its keys: the client then keeps its place in the room and gets
+// a new media session.
+//
 // A node that pins its sessions ([Config].PinSessions, --handover off) gives none up: the client is told that there is
 // no such session, and starts a new one.
 //

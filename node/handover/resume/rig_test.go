@@ -40,24 +40,26 @@ type cluster struct {
 }
 
 type node struct {
-	c         *cluster
-	name      identity.Name
-	service   *Service
-	streams   *stream.Server
-	channels  *bridge.Server
-	inbox     chan func()
-	dead      bool
-	vanished  bool // dead, but not detected yet
-	drains    bool
-	idle      bool              // its rooms do not change
-	snapshots int               // participants snapshotted
-	occupants []room.EndpointID // that the records list
-	rooms     map[string]string // full JID to room
-	serving   map[string]identity.Name
-	recorder  *channelRecorder
-	transfers int
-	restored  []*session.Participant
-	queues    map[identity.Name]*sendQueue
+	c            *cluster
+	name         identity.Name
+	service      *Service
+	streams      *stream.Server
+	channels     *bridge.Server
+	inbox        chan func()
+	dead         bool
+	vanished     bool // dead, but not detected yet
+	drains       bool
+	old          bool // it confirms no adoption
+	restoreDelay time.Duration
+	idle         bool              // its rooms do not change
+	snapshots    int               // participants snapshotted
+	occupants    []room.EndpointID // that the records list
+	rooms        map[string]string // full JID to room
+	serving      map[string]identity.Name
+	recorder     *channelRecorder
+	transfers    int
+	restored     []*session.Participant
+	queues       map[identity.Name]*sendQueue
 }
 
 // sendQueue holds the bytes of a frame until the peer has it.
@@ -159,6 +161,16 @@ func (c *cluster) restart(dead *node) *node {
 	dead.name = "" // lookups no longer find the old instance
 	c.mu.Unlock()
 	return c.start(name)
+}
+
+// PeerVersion implements Mesh.
+func (n *node) PeerVersion(peer identity.Name) int {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	if p := n.c.node(peer); p != nil && p.old {
+		return wire.AdoptionVersion - 1
+	}
+	return wire.Version
 }
 
 // Policy implements Mesh.
@@ -313,7 +325,14 @@ func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to i
 	return peer.Restore(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false)
 }
 
-func (n *node) Restore(_ context.Context, p *session.Participant, dead bool) error {
+func (n *node) Restore(ctx context.Context, p *session.Participant, dead bool) error {
+	if n.restoreDelay > 0 {
+		select {
+		case <-time.After(n.restoreDelay):
+		case <-ctx.Done():
+			return errors.New("the room does not answer")
+		}
+	}
 	s, err := n.streams.Arrive(p.Stream, dead)
 	if err != nil {
 		return err

@@ -29,6 +29,8 @@ type Mesh interface {
 	Suspect(peer identity.Name)
 	// Alive returns the reachable nodes, and those of them that accept new participants.
 	Alive() (alive, open []identity.Name)
+	// PeerVersion returns the newest wire version of a node.
+	PeerVersion(peer identity.Name) int
 	// Policy returns the bindings of rooms to regions.
 	Policy() *binding.Policy
 }
@@ -104,6 +106,7 @@ type Service struct {
 	flights        map[flightKey]*flight
 	requests       map[uint64]*flight // by ID of the SessionQuery
 	lastID         uint64
+	aliveAt        map[identity.Name]time.Time
 	transfers      int
 	transferring   map[string]chan struct{}  // by token; closed when the transfer has ended
 	records        map[string]*standbyRecord // by full JID
@@ -132,8 +135,8 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, keeper: standby.NewStore(cfg.Limits), trail: standby.NewRedirects(), moved: standby.NewRedirects(),
 		flights: make(map[flightKey]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
-		transferring: make(map[string]chan struct{}),
-		outbound:     make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
+		transferring: make(map[string]chan struct{}), aliveAt: make(map[identity.Name]time.Time),
+		outbound: make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -187,6 +190,7 @@ func (s *Service) tick(now time.Time) {
 		reachable[n] = true
 	}
 	s.mu.Lock()
+	s.noteAlive(now, alive)
 	s.keeper.Tick(now, func(holder identity.Name) bool { return reachable[holder] })
 	s.mu.Unlock()
 	s.closeChannels(func(n identity.Name) bool { return !reachable[n] })
@@ -235,6 +239,12 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		s.mu.Lock()
 		s.keeper.Delete(from, f)
 		s.mu.Unlock()
+	case wire.SessionAdopted:
+		if t, ok := session.ParseToken(f.Token); ok {
+			s.mu.Lock()
+			s.keeper.Settle(t, from)
+			s.mu.Unlock()
+		}
 	case wire.ChannelOpen:
 		s.handleChannelOpen(from, f)
 	case wire.ChannelOpened:

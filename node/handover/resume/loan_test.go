@@ -1,0 +1,118 @@
+package resume
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// orphan kills the holder of a session, and returns the standby, the two other nodes and the token.
+func orphan(t *testing.T, c *cluster) (standby *node, others []*node, token string) {
+	t.Helper()
+	_, token = c.nodes[0].session(1, "room@conference.localhost")
+	wait(2 * time.Second)
+	c.nodes[0].kill()
+	i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.service.Stats().Records > 0 })
+	if i < 1 {
+		t.Fatal("there is no standby")
+	}
+	return c.nodes[i], slices.Concat(c.nodes[1:i], c.nodes[i+1:]), token
+}
+
+func (c *cluster) loseFrames(lose func(wire.Frame) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lose = lose
+}
+
+func isRecord(f wire.Frame) bool {
+	reply, ok := f.(wire.SessionReply)
+	return ok && reply.Code == wire.SessionRecord
+}
+
+// fetchPatiently tries again as long as the search is inconclusive, as a client does.
+func (n *node) fetchPatiently(token string) (err error) {
+	for range 15 {
+		if err = n.fetch(token); !errors.Is(err, context.DeadlineExceeded) {
+			break
+		}
+	}
+	return err
+}
+
+func TestAdoptionEndsTheLoan(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		inCluster(t, 4, func(t *testing.T, c *cluster) {
+			standby, others, token := orphan(t, c)
+			others[0].old = old
+			c.loseFrames(func(f wire.Frame) bool {
+				_, isAdopted := f.(wire.SessionAdopted)
+				_, isPush := f.(wire.StandbyRecord)
+				return isPush || old && isAdopted
+			})
+			if err := others[0].fetch(token); err != nil {
+				t.Fatal(err)
+			}
+			wait(time.Second)
+			if n := standby.service.Stats().Records; n != 0 || len(others[0].restored[0].Media.Sent) == 0 {
+				t.Errorf("old borrower %v: the standby has %d records; restored %+v", old, n, others[0].restored[0].Media)
+			}
+		})
+	}
+}
+
+// Whatever keeps the first borrower from adopting, the session survives, and its keys are handed out only once.
+func TestRecordOutlivesAFailedAdoption(t *testing.T) {
+	for name, fail := range map[string]func(c *cluster, first, second *node, token string) (next *node){
+		"the reply is lost": func(c *cluster, first, _ *node, token string) *node {
+			c.loseFrames(isRecord)
+			_ = first.fetch(token)
+			c.loseFrames(nil)
+			return first
+		},
+		"the room is too slow": func(_ *cluster, first, _ *node, token string) *node {
+			first.restoreDelay = time.Hour
+			_ = first.fetch(token)
+			wait(restoreTimeout)
+			first.restoreDelay = 0
+			return first
+		},
+		"the borrower dies": func(_ *cluster, first, second *node, token string) *node {
+			first.restoreDelay = time.Hour
+			_ = first.fetch(token)
+			first.kill()
+			return second
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 4, func(t *testing.T, c *cluster) {
+				_, others, token := orphan(t, c)
+				next := fail(c, others[0], others[1], token)
+				if err := next.fetchPatiently(token); err != nil {
+					t.Fatal(err)
+				}
+				if p := next.restored[0]; len(next.restored) != 1 || len(p.Media.Sent)+len(p.Media.LocalKey) > 0 || p.Epoch <= 1+1<<8 {
+					t.Errorf("restored %d times, at epoch %d with %+v", len(next.restored), p.Epoch, p.Media)
+				}
+			})
+		})
+	}
+}
+
+// A standby whose answer takes longer than the client waits costs neither the session nor its keys.
+func TestLateRecordIsAdopted(t *testing.T) {
+	inCluster(t, 4, func(t *testing.T, c *cluster) {
+		standby, others, token := orphan(t, c)
+		standby.inbox <- func() { time.Sleep(8 * time.Second) }
+		if err := others[0].fetch(token); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("the first attempt ends with %v", err)
+		}
+		if err := others[0].fetchPatiently(token); err != nil || len(others[0].restored[0].Media.Sent) == 0 {
+			t.Errorf("a later attempt ends with %v", err)
+		}
+	})
+}
