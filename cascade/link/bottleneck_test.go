@@ -60,7 +60,7 @@ func TestWindowOfALimitedLink(t *testing.T) {
 		l := m.from.e.peer(m.to.name()).up.Load()
 		l.media.renew()
 		m.run(5*time.Second, 1.5*capacity)
-		if lasts := 8 * float64(l.shim.current.Load().tracer.windowSize.Load()) / capacity; lasts < 0.7 {
+		if lasts := 8 * float64(l.media.(*stripedCarrier).shim.current.Load().tracer.windowSize.Load()) / capacity; lasts < 0.7 {
 			t.Errorf("the window of a new connection lasts for %.2f s, less than a repair may take", lasts)
 		}
 	})

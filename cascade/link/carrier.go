@@ -16,6 +16,8 @@ const fragmentsVersion = 3
 type carrier interface {
 	// run maintains media connections until the context ends.
 	run(ctx context.Context)
+	// outbox returns where a datagram waits.
+	outbox(datagram []byte) *outbox
 	// ready reports whether there is a media connection.
 	ready() bool
 	// renew replaces a connection that an outage or a move has made useless.
@@ -28,10 +30,12 @@ type carrier interface {
 }
 
 // newCarrier returns the best carrier for the version that the Hellos agreed on.
-func newCarrier(l *control) carrier {
+func newCarrier(l *control, shims []*shim) carrier {
 	switch {
+	case l.version >= stripesVersion:
+		return newStripedCarrier(l, shims[1:])
 	case l.version >= repairVersion:
-		return newRepairedCarrier(l)
+		return newRepairedCarrier(l, shims[0])
 	case l.version >= fragmentsVersion:
 		return newPlainCarrier(l, []uint16{mediaPacketSize, minPacketSize})
 	}

@@ -32,7 +32,6 @@ type control struct {
 	cancel  context.CancelFunc
 	lanes   [wire.Lanes]lane
 	queued  atomic.Int64
-	shim    *shim
 	media   carrier
 	recheck chan struct{} // the demand for the link may have changed
 	revived chan struct{} // the peer came alive
@@ -67,13 +66,13 @@ func newer(a, b wire.Hello) bool {
 }
 
 // newControl validates the peer's Hello and returns the link.
-func (p *peer) newControl(conn *quic.Conn, shim *shim, stream *quic.Stream, hello wire.Hello) (*control, error) {
+func (p *peer) newControl(conn *quic.Conn, shims []*shim, stream *quic.Stream, hello wire.Hello) (*control, error) {
 	version, err := p.e.negotiate(p.name, hello, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	l := &control{
-		p: p, conn: conn, shim: shim, stream: stream, hello: hello, version: version,
+		p: p, conn: conn, stream: stream, hello: hello, version: version,
 		recheck: make(chan struct{}, 1), revived: make(chan struct{}, 1),
 		ready: make(chan struct{}), done: make(chan struct{}),
 	}
@@ -81,7 +80,7 @@ func (p *peer) newControl(conn *quic.Conn, shim *shim, stream *quic.Stream, hell
 	for i := range l.lanes {
 		l.lanes[i].wake = make(chan struct{}, 1)
 	}
-	l.media = newCarrier(l)
+	l.media = newCarrier(l, shims)
 	return l, nil
 }
 

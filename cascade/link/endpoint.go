@@ -233,7 +233,11 @@ func (e *Endpoint) Backlog(peer identity.Name) int {
 // still be dropped later.
 func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) bool {
 	p := e.peer(peer)
-	return p != nil && class < Classes && p.up.Load() != nil && p.out.put(time.Now(), class, datagram)
+	if p == nil || class >= Classes {
+		return false
+	}
+	l := p.up.Load()
+	return l != nil && l.media.outbox(datagram).put(time.Now(), class, datagram)
 }
 
 // receive handles a datagram that is not QUIC.

@@ -6,10 +6,11 @@ import (
 
 	"github.com/quic-go/quic-go"
 
+	"github.com/atoll-mesh/atoll/cascade/link/internal/stripe"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// maxRepairedConns allows for the connection in use, its successor, and some whose close was lost.
+// maxRepairedConns allows for a stripe's connection in use, its successor, and some whose close was lost.
 const maxRepairedConns = 4
 
 // receive delivers the datagrams of a media connection of the peer, until it or the link ends.
@@ -54,7 +55,14 @@ func (l *control) admit(conn *quic.Conn) (replaced *quic.Conn, ok bool) {
 	}
 	l.running.Add(1)
 	l.inbound = slices.DeleteFunc(l.inbound, func(c *quic.Conn) bool { return c.Context().Err() != nil })
-	if len(l.inbound) == maxRepairedConns || len(l.inbound) == 1 && l.version < repairVersion {
+	limit := 1
+	switch {
+	case l.version >= stripesVersion:
+		limit = maxRepairedConns * stripe.Max
+	case l.version >= repairVersion:
+		limit = maxRepairedConns
+	}
+	if len(l.inbound) == limit {
 		replaced = l.inbound[0]
 		l.inbound = slices.Delete(l.inbound, 0, 1)
 	}

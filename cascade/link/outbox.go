@@ -124,6 +124,12 @@ func (o *outbox) get(now time.Time, limit Class) (data *[]byte, class Class) {
 	return i.data, best
 }
 
+func (o *outbox) isEmpty() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.bytes == 0
+}
+
 func pooledCopy(b []byte) *[]byte {
 	data, _ := payloads.Get().(*[]byte)
 	*data = append((*data)[:0], b...)

@@ -306,7 +306,7 @@ func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, erro
 
 // clientHandshake sends this node's Hello and reads the peer's.
 func (p *peer) clientHandshake(ctx context.Context, conn *quic.Conn) (*control, error) {
-	shim, err := p.e.mux.open(p, conn)
+	shims, err := p.e.mux.open(p, conn)
 	if err != nil {
 		return nil, err
 	}
@@ -323,7 +323,7 @@ func (p *peer) clientHandshake(ctx context.Context, conn *quic.Conn) (*control, 
 		return nil, describeError(err)
 	}
 	_ = stream.SetDeadline(time.Time{})
-	return p.newControl(conn, shim, stream, hello)
+	return p.newControl(conn, shims, stream, hello)
 }
 
 func (p *peer) acceptControl(conn *quic.Conn) {
@@ -357,11 +357,11 @@ func (p *peer) serverHandshake(conn *quic.Conn) (*control, quic.ApplicationError
 	if err != nil {
 		return nil, codeFraming, describeError(err)
 	}
-	shim, err := p.e.mux.open(p, conn)
+	shims, err := p.e.mux.open(p, conn)
 	if err != nil {
 		return nil, codeMismatch, err
 	}
-	l, err := p.newControl(conn, shim, stream, hello)
+	l, err := p.newControl(conn, shims, stream, hello)
 	if err != nil {
 		return nil, codeMismatch, err
 	}

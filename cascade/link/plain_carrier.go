@@ -23,6 +23,7 @@ func newPlainCarrier(l *control, packetSizes []uint16) *plainCarrier {
 }
 
 func (c *plainCarrier) ready() bool           { return c.up.Load() }
+func (c *plainCarrier) outbox([]byte) *outbox { return c.l.p.out }
 func (c *plainCarrier) renew()                { signal(c.renewal) }
 func (c *plainCarrier) budget() int           { return 0 }
 func (c *plainCarrier) report() CarrierReport { return CarrierReport{} }

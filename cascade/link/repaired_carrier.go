@@ -12,6 +12,8 @@ import (
 const (
 	// repairVersion is the first version whose nodes repair loss.
 	repairVersion = 5
+	// stripesVersion is the first whose nodes have stripes, batches and their cheaper tag.
+	stripesVersion = 13
 
 	slowStartRoundTrips = 8 // in which slow start opens a new connection's window to any bitrate
 	idleCheckInterval   = 500 * time.Millisecond
@@ -19,24 +21,31 @@ const (
 	startBitrate        = 10e6 // with acknowledgements that take two round trips
 	paddingSize         = 1000
 	minPacingDelay      = time.Millisecond
+	// gatherDelay is how long a busy link lets datagrams gather once it has sent all. A burst wakes eight goroutines on its way, which costs
+	// more than its packets.
+	gatherDelay = 2 * time.Millisecond
 )
 
 // repairedCarrier sends a link's media through its shim. It keeps one connection in slow start: once quic-go has backed off for good, its window
 // grows by a packet per round trip, too slowly for media, and the carrier replaces the connection.
 type repairedCarrier struct {
 	l        *control
+	shim     *shim
 	renewal  chan struct{}
-	fallback *plainCarrier
-	failing  bool // the last dial failed
+	fallback *plainCarrier // nil for all stripes but the first
+	failing  bool          // the last dial failed
 
+	busy     atomic.Bool
 	previous atomic.Pointer[repairedConn] // takes what does not yet fit into the window of the current one
 }
 
-func newRepairedCarrier(l *control) *repairedCarrier {
-	return &repairedCarrier{l: l, renewal: make(chan struct{}, 1), fallback: newPlainCarrier(l, []uint16{minPacketSize})}
+func newRepairedCarrier(l *control, s *shim) *repairedCarrier {
+	return &repairedCarrier{l: l, shim: s, renewal: make(chan struct{}, 1), fallback: newPlainCarrier(l, []uint16{minPacketSize})}
 }
 
-func (c *repairedCarrier) ready() bool { return c.l.shim.current.Load() != nil || c.fallback.ready() }
+func (c *repairedCarrier) ready() bool { return c.shim.current.Load() != nil || c.fallback.ready() }
+
+func (c *repairedCarrier) outbox([]byte) *outbox { return c.shim.outbox }
 
 func (c *repairedCarrier) renew() { signal(c.renewal) }
 
@@ -44,17 +53,17 @@ func (c *repairedCarrier) renew() { signal(c.renewal) }
 func (c *repairedCarrier) peerMoved() bool { return c.fallback.peerMoved() }
 
 func (c *repairedCarrier) budget() int {
-	if c.fallback.ready() {
+	if c.fallback != nil && c.fallback.ready() {
 		return 0
 	}
-	return int(c.l.shim.out.budget.Load())
+	return int(c.shim.out.budget.Load())
 }
 
 func (c *repairedCarrier) report() CarrierReport {
-	if c.l.shim.current.Load() == nil {
+	if c.shim.current.Load() == nil {
 		return CarrierReport{}
 	}
-	return c.l.shim.out.report()
+	return c.shim.out.report()
 }
 
 func (c *repairedCarrier) run(ctx context.Context) {
@@ -82,7 +91,9 @@ func (c *repairedCarrier) connect(ctx context.Context) (conn *repairedConn) {
 		conn = c.dial(ctx)
 	}
 	if conn == nil {
-		defer background(ctx, c.fallback.run)()
+		if c.fallback != nil {
+			defer background(ctx, c.fallback.run)()
+		}
 		conn = c.dial(ctx)
 	}
 	for conn == nil && sleep(ctx, fallbackDuration) {
@@ -96,7 +107,7 @@ func (c *repairedCarrier) dial(ctx context.Context) *repairedConn {
 	if ctx.Err() != nil {
 		return nil
 	}
-	conn, err := dialRepaired(ctx, c.l.shim)
+	conn, err := dialRepaired(ctx, c.shim)
 	if ctx.Err() == nil {
 		if err != nil && !c.failing {
 			c.l.p.e.errorLog.warn("no media connection", c.l.p.name, c.l.conn.RemoteAddr(), err)
@@ -109,9 +120,9 @@ func (c *repairedCarrier) dial(ctx context.Context) *repairedConn {
 // serve sends over a connection and its successors, until one of them ends.
 func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 	c.l.p.setLastError(nil)
-	c.l.p.out.setLimits(repairedLimits)
-	c.l.shim.current.Store(conn)
-	defer func() { c.l.shim.current.Swap(nil).close() }()
+	c.shim.outbox.setLimits(repairedLimits)
+	c.shim.current.Store(conn)
+	defer func() { c.shim.current.Swap(nil).close() }()
 	defer background(ctx, c.pump)()
 
 	if conn.train(ctx) {
@@ -140,8 +151,8 @@ func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 // replace moves the media to the next connection, and closes the previous one once its last packets have had time to be repaired.
 func (c *repairedCarrier) replace(ctx context.Context, previous, next *repairedConn) {
 	c.previous.Store(previous)
-	c.l.shim.current.Store(next)
-	signal(c.l.p.out.wake)
+	c.shim.current.Store(next)
+	signal(c.shim.outbox.wake)
 	sleep(ctx, slowStartRoundTrips*next.roundTrip())
 	c.previous.Store(nil)
 	sleep(ctx, 2*next.roundTrip())
@@ -157,11 +168,16 @@ func (c *repairedCarrier) pump(ctx context.Context) {
 		if sent {
 			continue
 		}
-		if delay > 0 {
+		wake := c.shim.outbox.wake
+		switch {
+		case delay > 0:
 			timer.Reset(max(delay, minPacingDelay))
+		case c.busy.Load() && c.shim.outbox.isEmpty():
+			wake = nil
+			timer.Reset(gatherDelay)
 		}
 		select {
-		case <-c.l.p.out.wake:
+		case <-wake:
 		case <-timer.C:
 		case <-ctx.Done():
 		}
@@ -170,14 +186,14 @@ func (c *repairedCarrier) pump(ctx context.Context) {
 
 // sendNext sends one datagram, or returns how long the pacer holds the next one back.
 func (c *repairedCarrier) sendNext() (sent bool, delay time.Duration) {
-	conn := c.l.shim.current.Load()
+	conn := c.shim.current.Load()
 	if previous := c.previous.Load(); previous != nil && !conn.tracer.hasRoom() && previous.tracer.hasRoom() {
 		conn = previous
 	}
 	if conn.tracer.backlogFull() {
 		return false, 0
 	}
-	p, out := c.l.p, &c.l.shim.out
+	p, out := c.l.p, &c.shim.out
 	audioDelay, delay, probing := out.pace(int(conn.tracer.backlog.Load()))
 	if audioDelay > 0 {
 		return false, audioDelay
@@ -186,7 +202,7 @@ func (c *repairedCarrier) sendNext() (sent bool, delay time.Duration) {
 	if delay > 0 || !conn.tracer.hasRoom() {
 		classes = Audio + 1
 	}
-	data, class := p.out.get(time.Now(), classes)
+	data, class := c.shim.outbox.get(time.Now(), classes)
 	switch {
 	case data != nil:
 		out.countPayload(len(*data))
@@ -207,7 +223,7 @@ func (c *repairedCarrier) warmingUp(conn *repairedConn) bool {
 		return false
 	}
 	stats := conn.conn.ConnectionStats()
-	conn.warm = c.l.shim.out.budget.Load() > 0 || 8*float64(stats.CongestionWindow) >= 2*startBitrate*stats.MinRTT.Seconds()
+	conn.warm = c.shim.out.budget.Load() > 0 || 8*float64(stats.CongestionWindow) >= 2*startBitrate*stats.MinRTT.Seconds()
 	return !conn.warm
 }
 

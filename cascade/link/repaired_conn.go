@@ -32,7 +32,7 @@ type repairedConn struct {
 func dialRepaired(ctx context.Context, s *shim) (*repairedConn, error) {
 	p := s.peer
 	c := &repairedConn{shimAddr: shimAddr(p.name), out: &s.out}
-	c.tracer, c.fragments = newTracer(p.out.wake), true
+	c.tracer, c.fragments = newTracer(s.outbox.wake), true
 	c.tracer.onGap = c.release
 	conn, err := p.e.dial(ctx, p.e.repaired.transport, p.name, c, protocolMedia, mediaConfig(repair.MaxBody, c.tracer), true)
 	if err != nil {
@@ -43,17 +43,18 @@ func dialRepaired(ctx context.Context, s *shim) (*repairedConn, error) {
 }
 
 func (c *repairedConn) writeQUIC(packet []byte) {
+	more := c.tracer.written(packet)
 	if len(packet) <= maxTrainingPacket && c.withhold.CompareAndSwap(true, false) {
 		c.withheld.Store(new(bytes.Clone(packet)))
-		return
+		packet = nil
 	}
-	c.out.send(packet)
+	c.out.send(packet, more)
 }
 
 // release sends the withheld packet.
 func (c *repairedConn) release() {
 	if packet := c.withheld.Swap(nil); packet != nil {
-		c.out.send(*packet)
+		c.out.send(*packet, false)
 	}
 }
 

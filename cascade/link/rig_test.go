@@ -58,7 +58,7 @@ func midRangeKey() identity.Key {
 
 // rig is a network of nodes, sorted by name.
 type rig struct {
-	t      *testing.T
+	t      testing.TB
 	net    *simnet.Network
 	secret identity.Secret
 	nodes  []*node
@@ -340,7 +340,7 @@ func (n *node) report(o *node) Report {
 }
 
 // within waits until the condition holds and returns how long that took.
-func within(t *testing.T, limit time.Duration, what string, holds func() bool) time.Duration {
+func within(t testing.TB, limit time.Duration, what string, holds func() bool) time.Duration {
 	t.Helper()
 	start := time.Now()
 	for !holds() {

@@ -1,8 +1,10 @@
 package link
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -10,14 +12,20 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+	"github.com/atoll-mesh/atoll/cascade/link/internal/stripe"
 )
 
-const shimKeyLabel = "EXPERIMENTAL atoll link repair"
+const (
+	shimKeyLabel   = "EXPERIMENTAL atoll link repair"
+	stripeKeyLabel = "EXPERIMENTAL atoll link stripe "
+)
 
-// shim drives loss repair and rate control for one link, between its media connections and the socket.
+// shim drives loss repair and rate control for one stripe of a link, between its media connections and the socket.
 type shim struct {
 	peer    *peer
 	control *quic.Conn
+	outbox  *outbox
+	buckets atomic.Int32                 // its share of the link's flows, of stripe.Buckets
 	current atomic.Pointer[repairedConn] // sends the media; set by the carrier
 	out     shimSender
 	in      shimReceiver
@@ -27,40 +35,46 @@ type shim struct {
 	opener  repair.WindowOpener
 }
 
-// newShim derives the keys of both directions from the link's control connection.
-func newShim(p *peer, control *quic.Conn) (*shim, error) {
-	ours, errOurs := shimKey(control, p.e.self)
-	theirs, errTheirs := shimKey(control, p.name)
-	if err := errors.Join(errOurs, errTheirs); err != nil {
-		return nil, fmt.Errorf("export keys for loss repair: %w", err)
-	}
-	s := &shim{peer: p, control: control, inbound: repair.NewCodec(theirs)}
+// newShims returns the shim for a peer below stripesVersion, followed by those of the stripes. A peer may use them before this node has
+// read its Hello.
+func newShims(p *peer, control *quic.Conn) ([]*shim, error) {
 	p.rtt.CompareAndSwap(0, int64(control.ConnectionStats().SmoothedRTT))
-	now := time.Now()
-	s.out.init(now, s, s.writer(ours))
-	s.in.init(now, s, s.writer(ours))
-	return s, nil
+	state := control.ConnectionState().TLS
+	shims := make([]*shim, 1+stripe.Max)
+	for i := range shims {
+		s, label, newCodec := &shim{peer: p, control: control, outbox: p.out}, shimKeyLabel, repair.NewCodec
+		if i > 0 {
+			label, newCodec = stripeKeyLabel+strconv.Itoa(i-1), repair.NewStripeCodec
+		}
+		if i > 1 {
+			s.outbox = newOutbox(&p.stats)
+		} else {
+			s.buckets.Store(stripe.Buckets)
+		}
+		ours, errOurs := shimKey(&state, label, p.e.self)
+		theirs, errTheirs := shimKey(&state, label, p.name)
+		if err := errors.Join(errOurs, errTheirs); err != nil {
+			return nil, fmt.Errorf("export keys for loss repair: %w", err)
+		}
+		now := time.Now()
+		s.inbound = newCodec(theirs)
+		s.out.init(now, s, newShimWriter(s, newCodec(ours)))
+		s.in.init(now, s, newShimWriter(s, newCodec(ours)).write)
+		shims[i] = s
+	}
+	return shims, nil
 }
 
-func shimKey(control *quic.Conn, sender identity.Name) (key [repair.KeySize]byte, err error) {
-	state := control.ConnectionState().TLS
-	material, err := state.ExportKeyingMaterial(shimKeyLabel, []byte(sender), len(key))
+func shimKey(state *tls.ConnectionState, label string, sender identity.Name) (key [repair.KeySize]byte, err error) {
+	material, err := state.ExportKeyingMaterial(label, []byte(sender), len(key))
 	copy(key[:], material)
 	return key, err
 }
 
-// writer returns a function that sends packets, for one goroutine at a time. Packets go to the peer's verified address, never to the source
-// address of another packet, so nobody can reflect them.
-func (s *shim) writer(key [repair.KeySize]byte) func(repair.Packet) {
-	codec := repair.NewCodec(key)
-	var datagram []byte
-	return func(p repair.Packet) {
-		datagram = codec.Append(datagram[:0], p)
-		_ = s.peer.e.socket.send(datagram, s.peer.mediaAddr(s.control)) // repaired like any other loss
-	}
-}
-
 func (s *shim) roundTrip() time.Duration { return time.Duration(s.peer.rtt.Load()) }
+
+// demand returns the stripe's share of what the link's senders would send without shedding.
+func (s *shim) demand() int64 { return s.peer.demand.Load() * int64(s.buckets.Load()) / stripe.Buckets }
 
 // receive handles a datagram with the link's id, on the socket's goroutine, and reports whether it is authentic.
 func (s *shim) receive(datagram []byte) bool {
@@ -89,7 +103,7 @@ func (s *shim) deliverAcks(bundle []byte) {
 // window returns the congestion window while it can be opened: the link sends at its limit, and a trained connection is in slow start.
 func (s *shim) window() repair.Window {
 	conn, budget := s.current.Load(), s.out.budget.Load()
-	if conn == nil || s.peer.demand.Load() <= budget || !conn.tracer.trained.Load() || conn.tracer.degraded.Load() {
+	if conn == nil || s.demand() <= budget || !conn.tracer.trained.Load() || conn.tracer.degraded.Load() {
 		return repair.Window{}
 	}
 	return repair.Window{Size: int(conn.tracer.windowSize.Load()), InFlight: int(conn.tracer.inFlight.Load()), Bitrate: int(budget)}

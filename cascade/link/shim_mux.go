@@ -34,28 +34,30 @@ func (shimAddr) Network() string  { return "atoll" }
 func (a shimAddr) String() string { return string(a) }
 
 func newShimMux() *shimMux {
-	return &shimMux{inbound: make(chan inboundPacket, 16), closed: make(chan struct{}), shims: make(map[uint32]*shim)}
+	return &shimMux{inbound: make(chan inboundPacket, 64), closed: make(chan struct{}), shims: make(map[uint32]*shim)}
 }
 
-// open adds a shim for the life of a control connection. A node does so before it says Hello, after which the peer may use it.
-func (m *shimMux) open(p *peer, control *quic.Conn) (*shim, error) {
-	s, err := newShim(p, control)
+// open adds the shims of a control connection for its life. A node does so before it says Hello, after which the peer may use them.
+func (m *shimMux) open(p *peer, control *quic.Conn) ([]*shim, error) {
+	shims, err := newShims(p, control)
 	if err != nil {
 		return nil, err
 	}
-	id := s.inbound.LinkID()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.shims[id] != nil {
-		return nil, errors.New("the link id is in use")
+	for _, s := range shims {
+		id := s.inbound.LinkID()
+		if m.shims[id] != nil {
+			return nil, errors.New("the link id is in use")
+		}
+		m.shims[id] = s
+		context.AfterFunc(control.Context(), func() {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			delete(m.shims, id)
+		})
 	}
-	m.shims[id] = s
-	context.AfterFunc(control.Context(), func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		delete(m.shims, id)
-	})
-	return s, nil
+	return shims, nil
 }
 
 // receive reports whether a datagram from the socket was an authentic packet of a shim.

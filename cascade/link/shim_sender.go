@@ -12,7 +12,7 @@ import (
 // shimSender is the sending half of a shim.
 type shimSender struct {
 	shim   *shim
-	write  func(repair.Packet)
+	writer *shimWriter
 	budget atomic.Int64 // of the controller, for readers that take no lock
 
 	mu         sync.Mutex
@@ -21,8 +21,8 @@ type shimSender struct {
 	timer      deadlineTimer
 }
 
-func (s *shimSender) init(now time.Time, owner *shim, write func(repair.Packet)) {
-	s.shim, s.write = owner, write
+func (s *shimSender) init(now time.Time, owner *shim, writer *shimWriter) {
+	s.shim, s.writer = owner, writer
 	s.sender = repair.NewSender(now, &s.controller, s.transmit)
 	s.timer.fire = s.tick
 }
@@ -33,14 +33,20 @@ func (s *shimSender) transmit(p repair.Packet) {
 	if p.Kind != repair.KindData {
 		s.shim.peer.stats.repair.add(len(p.Body))
 	}
-	s.write(p)
+	s.writer.write(p)
 }
 
-func (s *shimSender) send(packet []byte) {
+// send sends a QUIC packet, unless that is nil. If more follow at once, it may wait for them.
+func (s *shimSender) send(packet []byte, more bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	s.sender.Send(now, packet)
+	if packet != nil {
+		s.sender.Send(now, packet)
+	}
+	if !more {
+		s.writer.flush()
+	}
 	s.timer.set(now, s.sender.Deadline(s.shim.roundTrip()))
 }
 
@@ -48,6 +54,7 @@ func (s *shimSender) tick() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now, rtt := time.Now(), s.shim.roundTrip()
+	s.writer.flush() // of a connection that has ended in the middle of a batch
 	s.sender.Tick(now, rtt)
 	s.timer.clear()
 	s.timer.set(now, s.sender.Deadline(rtt))
@@ -62,11 +69,11 @@ func (s *shimSender) handleFeedback(feedback repair.Packet) {
 		return
 	}
 	p.lastMedia.Store(int64(now.Sub(p.e.start)))
-	s.controller.SetDemand(int(p.demand.Load()))
+	s.controller.SetDemand(int(s.shim.demand()))
 	s.controller.OnReport(now, rtt, report)
 	s.budget.Store(int64(s.controller.Budget()))
 	if s.controller.Probing() {
-		signal(p.out.wake)
+		signal(s.shim.outbox.wake)
 	}
 }
 
@@ -77,7 +84,7 @@ func (s *shimSender) pace(pending int) (audio, other time.Duration, probing bool
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.controller.SetDemand(int(s.shim.peer.demand.Load()))
+	s.controller.SetDemand(int(s.shim.demand()))
 	audio, other = s.controller.PacingDelay(time.Now(), pending)
 	return audio, other, s.controller.Probing()
 }

@@ -1,20 +1,31 @@
 package link
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
+	"sync/atomic"
+	"syscall"
 
 	"golang.org/x/net/ipv4"
 )
 
-const minQUICFirstByte = 0x40
+const (
+	minQUICFirstByte = 0x40
+
+	readBatchSize    = 8
+	maxCoalescedSize = 1 << 16
+	controlSize      = 128 // as quic-go's
+)
 
 // socket is the packet connection beneath quic-go. It diverts the datagrams that are not QUIC.
 type socket interface {
 	net.PacketConn
 	// send sends a datagram that is not QUIC.
 	send(datagram []byte, to netip.AddrPort) error
+	// sendSegments sends several with one system call, and reports whether it has. control is from segmentControl.
+	sendSegments(segments, control []byte, to netip.AddrPort) bool
 }
 
 // datagramHandler receives a datagram that is not QUIC, valid during the call.
@@ -22,7 +33,12 @@ type datagramHandler func(from netip.AddrPort, datagram []byte)
 
 func newSocket(conn net.PacketConn, handle datagramHandler) socket {
 	if udp, ok := conn.(*net.UDPConn); ok {
-		return &udpSocket{UDPConn: udp, batch: ipv4.NewPacketConn(udp), handle: handle}
+		s := &udpSocket{UDPConn: udp, batch: ipv4.NewPacketConn(udp), handle: handle, read: make([]ipv4.Message, readBatchSize)}
+		s.gso.Store(enableOffload(udp))
+		for i := range s.read {
+			s.read[i] = ipv4.Message{Buffers: [][]byte{make([]byte, maxCoalescedSize)}, OOB: make([]byte, controlSize)}
+		}
+		return s
 	}
 	return &genericSocket{PacketConn: conn, handle: handle}
 }
@@ -53,6 +69,8 @@ func (s *genericSocket) send(datagram []byte, to netip.AddrPort) error {
 	return err
 }
 
+func (*genericSocket) sendSegments(_, _ []byte, _ netip.AddrPort) bool { return false }
+
 // SetReadBuffer sets the receive buffer size if the connection has one.
 func (s *genericSocket) SetReadBuffer(bytes int) error {
 	if c, ok := s.PacketConn.(interface{ SetReadBuffer(bytes int) error }); ok {
@@ -74,6 +92,12 @@ type udpSocket struct {
 	*net.UDPConn
 	batch  *ipv4.PacketConn
 	handle datagramHandler
+	gso    atomic.Bool
+
+	// These belong to quic-go's reader.
+	read   []ipv4.Message
+	unread []ipv4.Message // the end of read
+	offset int            // into the first of them
 }
 
 // ReadFrom returns the next QUIC packet, on systems where quic-go does not read batches.
@@ -81,33 +105,50 @@ func (s *udpSocket) ReadFrom(b []byte) (int, net.Addr, error) {
 	return readQUIC(s.UDPConn, s.handle, b)
 }
 
-// ReadBatch returns the next QUIC packets. quic-go identifies buffers by their index, so packets after a heartbeat are copied forward
-// instead of being swapped.
-func (s *udpSocket) ReadBatch(messages []ipv4.Message, flags int) (int, error) {
-	for {
-		n, err := s.batch.ReadBatch(messages, flags)
-		if err != nil || n == 0 {
-			return n, err
-		}
-		kept := 0
-		for i := range messages[:n] {
-			m := &messages[i]
-			if data := m.Buffers[0][:m.N]; m.N == 0 || data[0] < minQUICFirstByte {
-				s.handle(addrPort(m.Addr), data)
-				continue
+// ReadBatch returns the next QUIC packets. It reads into buffers of its own, because quic-go's are too small for coalesced datagrams.
+func (s *udpSocket) ReadBatch(messages []ipv4.Message, flags int) (kept int, err error) {
+	for kept == 0 || len(s.unread) > 0 && kept < len(messages) {
+		if len(s.unread) == 0 {
+			n, err := s.batch.ReadBatch(s.read, flags)
+			if err != nil || n == 0 {
+				return 0, err
 			}
-			if kept < i {
-				to := &messages[kept]
-				to.N = copy(to.Buffers[0], m.Buffers[0][:m.N])
-				to.NN = copy(to.OOB, m.OOB[:m.NN])
-				to.Addr, to.Flags = m.Addr, m.Flags
-			}
-			kept++
+			s.unread = s.read[:n]
 		}
-		if kept > 0 {
-			return kept, nil
+		m, data := s.nextDatagram()
+		if len(data) == 0 || data[0] < minQUICFirstByte {
+			s.handle(addrPort(m.Addr), data)
+			continue
 		}
+		to := &messages[kept]
+		to.N, to.NN = copy(to.Buffers[0], data), copy(to.OOB, m.OOB[:m.NN])
+		to.Addr, to.Flags = m.Addr, m.Flags
+		kept++
 	}
+	return kept, nil
+}
+
+// nextDatagram takes one datagram from the unread messages.
+func (s *udpSocket) nextDatagram() (*ipv4.Message, []byte) {
+	m := &s.unread[0]
+	data := m.Buffers[0][s.offset:m.N]
+	if size := segmentSize(m.OOB[:m.NN]); size > 0 && size < len(data) {
+		s.offset += size
+		return m, data[:size]
+	}
+	s.unread, s.offset = s.unread[1:], 0
+	return m, data
+}
+
+func (s *udpSocket) sendSegments(segments, control []byte, to netip.AddrPort) bool {
+	if !s.gso.Load() {
+		return false
+	}
+	_, _, err := s.WriteMsgUDPAddrPort(segments, control, to)
+	if errors.Is(err, syscall.EIO) { // the driver has no checksum offload
+		s.gso.Store(false)
+	}
+	return err == nil
 }
 
 func (s *udpSocket) send(datagram []byte, to netip.AddrPort) error {

@@ -24,6 +24,7 @@ type tracer struct {
 
 	backlog    atomic.Int64 // bytes of datagrams that quic-go has not sent; several share a packet, so packet counts do not tell
 	frames     atomic.Int64 // how many datagrams those are
+	unwritten  atomic.Int64 // packets that quic-go has packed and is about to write
 	window     atomic.Int64 // free bytes of the congestion window, less a reserve for audio
 	windowSize atomic.Int64 // bytes
 	inFlight   atomic.Int64 // bytes
@@ -54,10 +55,23 @@ func (t *tracer) dequeued(bytes int) {
 	}
 }
 
+// written counts a datagram that quic-go writes, and reports whether another follows at once. One with a long header may hold several
+// packets, so it starts the count anew.
+func (t *tracer) written(datagram []byte) (more bool) {
+	const longHeader = 0x80
+	if left := t.unwritten.Add(-1); left > 0 && datagram[0]&longHeader == 0 {
+		return true
+	} else if left != 0 {
+		t.unwritten.Add(-left)
+	}
+	return false
+}
+
 // RecordEvent handles a qlog event.
 func (t *tracer) RecordEvent(event qlogwriter.Event) {
 	switch e := event.(type) {
 	case qlog.PacketSent:
+		t.unwritten.Add(1)
 		for _, f := range e.Frames {
 			if d, ok := f.Frame.(*qlog.DatagramFrame); ok {
 				t.dequeued(int(d.Length))

@@ -57,3 +57,12 @@ func ParseFlow(b []byte) (f Flow, packet []byte, err error) {
 		Feedback: id%2 == 1,
 	}, b[size:], nil
 }
+
+// SubOf returns the subscription that a datagram belongs to, also in transit, or 0 if it is malformed.
+func SubOf(datagram []byte) uint32 {
+	if IsTransit(datagram) && len(datagram) > transitSize {
+		datagram = datagram[transitSize:]
+	}
+	f, _, _ := ParseFlow(datagram)
+	return f.Sub
+}

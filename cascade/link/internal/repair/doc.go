@@ -11,7 +11,7 @@
 //	5..8     sequence number
 //	9..12    timestamp, in microseconds of the sender's clock
 //	..       body
-//	last 10  HMAC-SHA-256 of all preceding bytes, truncated
+//	last 10  tag of all preceding bytes, truncated
 //
 //	kind                 sequence number              body
 //	0x20 data            counts data packets          one QUIC packet
@@ -21,6 +21,10 @@
 //	0x23 feedback        counts feedback packets      five numbers of 4 bytes, then up to 128 ranges of missing packets
 //	0x24 acks            0                            QUIC packets of the receiving end, each prefixed with a 2-byte length
 //	0x25 skip            oldest packet still stored   none; sent in reply to feedback that requests older packets
+//	0x31 to 0x3f         as for data                  one QUIC packet and 1 to 15 bytes of padding; from wire version 13 on
+//
+// The tag is HMAC-SHA-256. From wire version 13 on, it is the GMAC under the first half of the key and a nonce of zeros,
+// encrypted with AES-128 under the second half.
 //
 // The five numbers of a feedback packet are the next expected sequence number; the totals of data packets that arrived
 // without repair, of packets that were never recovered, and of bytes received; and the minimum difference between

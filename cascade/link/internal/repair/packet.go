@@ -2,9 +2,7 @@ package repair
 
 import (
 	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/binary"
-	"hash"
 	"time"
 )
 
@@ -26,10 +24,14 @@ const (
 	tagSize       = 10
 	udpHeaderSize = 28 // with IPv4
 
+	// A data packet that ends in padding has the kind kindPadded plus the number of those bytes.
+	kindPadded Kind = 0x30
+	maxPadding      = 15
+
 	// MaxBody is the size of the largest QUIC packet. With header and tag it has 1232 bytes, which pass wherever IPv6 does.
 	MaxBody = 1232 - headerSize - tagSize
 	// KeySize is how much keying material a [Codec] needs.
-	KeySize = 4 + sha256.Size
+	KeySize = 4 + 32
 )
 
 // Packet is a packet without link id and tag. Its body is valid only during the call that it is passed to.
@@ -46,7 +48,10 @@ func (p Packet) WireSize() int { return udpHeaderSize + headerSize + len(p.Body)
 // LinkID returns the link id of a datagram, and false when the datagram is no packet of this protocol.
 func LinkID(datagram []byte) (uint32, bool) {
 	body := len(datagram) - headerSize - tagSize
-	if body < 0 || body > MaxBody || Kind(datagram[0]) < KindData || Kind(datagram[0]) > KindSkip {
+	if body < 0 || body > MaxBody {
+		return 0, false
+	}
+	if kind := Kind(datagram[0]); (kind < KindData || kind > KindSkip) && (kind <= kindPadded || int(kind-kindPadded) > min(maxPadding, body)) {
 		return 0, false
 	}
 	return binary.BigEndian.Uint32(datagram[1:]), true
@@ -54,27 +59,40 @@ func LinkID(datagram []byte) (uint32, bool) {
 
 // Codec encodes and authenticates the packets that one node of a link sends to the other.
 type Codec struct {
-	id  uint32
-	mac hash.Hash
-	sum [sha256.Size]byte
+	id uint32
+	authenticator
+	pads bool
 }
 
 // NewCodec returns a codec whose link id is the first four bytes of the keying material, and whose key is the rest.
 func NewCodec(material [KeySize]byte) *Codec {
-	return &Codec{id: binary.BigEndian.Uint32(material[:]), mac: hmac.New(sha256.New, material[4:])}
+	return &Codec{id: binary.BigEndian.Uint32(material[:]), authenticator: newHMAC(material[4:])}
 }
+
+// NewStripeCodec is NewCodec for nodes from wire version 13 on.
+func NewStripeCodec(material [KeySize]byte) *Codec {
+	return &Codec{id: binary.BigEndian.Uint32(material[:]), authenticator: newEncryptedGMAC((*[32]byte)(material[4:])), pads: true}
+}
+
+// Pads reports whether the codec can be used for a [Batch].
+func (c *Codec) Pads() bool { return c.pads }
 
 // LinkID returns the id in the codec's packets.
 func (c *Codec) LinkID() uint32 { return c.id }
 
 // Append appends the datagram for p.
-func (c *Codec) Append(dst []byte, p Packet) []byte {
+func (c *Codec) Append(dst []byte, p Packet) []byte { return c.appendPadded(dst, p, 0) }
+
+func (c *Codec) appendPadded(dst []byte, p Packet, padding int) []byte {
 	start := len(dst)
+	if padding > 0 {
+		p.Kind = kindPadded + Kind(padding)
+	}
 	dst = append(dst, byte(p.Kind))
 	dst = binary.BigEndian.AppendUint32(dst, c.id)
 	dst = binary.BigEndian.AppendUint32(dst, p.Seq)
 	dst = binary.BigEndian.AppendUint32(dst, p.Timestamp)
-	dst = append(dst, p.Body...)
+	dst = append(append(dst, p.Body...), make([]byte, padding)...)
 	return append(dst, c.tag(dst[start:])...)
 }
 
@@ -84,18 +102,16 @@ func (c *Codec) Parse(datagram []byte) (Packet, bool) {
 	if _, ok := LinkID(datagram); !ok || !hmac.Equal(datagram[end:], c.tag(datagram[:end])) {
 		return Packet{}, false
 	}
+	kind := Kind(datagram[0])
+	if kind > kindPadded {
+		kind, end = KindData, end-int(kind-kindPadded)
+	}
 	return Packet{
-		Kind:      Kind(datagram[0]),
+		Kind:      kind,
 		Seq:       binary.BigEndian.Uint32(datagram[5:]),
 		Timestamp: binary.BigEndian.Uint32(datagram[9:]),
 		Body:      datagram[headerSize:end],
 	}, true
-}
-
-func (c *Codec) tag(b []byte) []byte {
-	c.mac.Reset()
-	c.mac.Write(b)
-	return c.mac.Sum(c.sum[:0])[:tagSize]
 }
 
 // distance returns a - b for numbers that wrap (RFC 1982).

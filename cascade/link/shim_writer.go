@@ -1,0 +1,51 @@
+package link
+
+import "github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+
+// shimWriter sends the packets of one half of a shim, for one goroutine at a time. They go to the peer's verified address, never to the
+// source address of another packet, so nobody can reflect them. A packet that cannot be sent is repaired like any other loss.
+type shimWriter struct {
+	shim     *shim
+	codec    *repair.Codec
+	batch    *repair.Batch // nil if the peer takes no padding
+	datagram []byte
+	control  segmentControl
+	send     func(segments []byte, size int) // a method value, which would allocate each time
+}
+
+func newShimWriter(s *shim, codec *repair.Codec) *shimWriter {
+	w := &shimWriter{shim: s, codec: codec}
+	if codec.Pads() {
+		w.batch, w.send = repair.NewBatch(codec), w.sendSegments
+	}
+	return w
+}
+
+// write sends a packet. A data packet may wait for flush.
+func (w *shimWriter) write(p repair.Packet) {
+	if w.batch != nil && p.Kind == repair.KindData {
+		if !w.batch.Add(p) {
+			w.flush()
+		}
+		return
+	}
+	w.flush()
+	w.datagram = w.codec.Append(w.datagram[:0], p)
+	_ = w.shim.peer.e.socket.send(w.datagram, w.shim.peer.mediaAddr(w.shim.control))
+}
+
+func (w *shimWriter) flush() {
+	if w.batch != nil {
+		w.batch.Flush(w.send)
+	}
+}
+
+func (w *shimWriter) sendSegments(segments []byte, size int) {
+	socket, to := w.shim.peer.e.socket, w.shim.peer.mediaAddr(w.shim.control)
+	if len(segments) > size && socket.sendSegments(segments, w.control.set(size), to) {
+		return
+	}
+	for ; len(segments) > 0; segments = segments[min(size, len(segments)):] {
+		_ = socket.send(segments[:min(size, len(segments))], to)
+	}
+}
