@@ -21,7 +21,7 @@ const module = "github.com/atoll-mesh/atoll/"
 // layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
 var layers = [][]string{
 	{"data", "policy", "edge", "sfu"},    // the disk, the operator's rules, and packets
-	{"config", "part"},                   // settings; what the parts of a conference have in common
+	{"config", "load", "part"},           // settings; overload; what the parts of a conference have in common
 	{"address", "cert", "media"},         // how clients find and trust a node; the stage and the mix
 	{"mesh", "turnserver", "web"},        // the ports for nodes and clients
 	{"dns", "homing", "login", "record"}, // services of the whole cluster
@@ -50,6 +50,7 @@ var engines = map[string]string{
 	"node/cert/acme/plan":        "who orders a certificate when is tested over years of virtual time",
 	"node/doctor":                "what is wrong follows from what is known",
 	"node/edge/ice":              "when to check, answer and nominate is tested in virtual time",
+	"node/edge/codel":            "whether a queue stands is tested with the time as an argument",
 	"node/edge/counter":          "a counter that repeats gives keys away; every case is tested without sockets",
 	"cascade/session":            "what is handed over is a value",
 	"node/handover/plan":         "who waits for what how long is tested in virtual time",
@@ -85,6 +86,8 @@ var engines = map[string]string{
 	"node/config/settings/history":  "edits that nodes merge in any order give one version",
 	"node/config/settings/override": "what is an edit follows from what was read before",
 
+	"node/web/streamproxy/spread": "who takes a dead node's clients follows from the order in which they come",
+
 	"node/record/assign": "who is replaced when is tested with the time as an argument",
 	"node/media/stage":   "what a recording shows follows from the occupants and the speaker",
 
@@ -110,6 +113,7 @@ var engines = map[string]string{
 
 	"cascade/link/internal/congestion": "the estimate follows from feedback alone",
 	"cascade/link/internal/repair":     "what is retransmitted when is tested packet by packet",
+	"cascade/link/internal/stripe":     "which connection carries what follows from the bitrate and the time",
 }
 
 // engineImports are the packages that an engine may import besides the standard library's pure ones and other engines.

@@ -49,6 +49,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
+	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
@@ -71,7 +72,10 @@ import (
 // Version is the version of the program. The build sets it.
 var Version = "dev"
 
-var errDraining = errors.New("the node is being drained")
+var (
+	errDraining   = errors.New("the node is being drained")
+	errOverloaded = errors.New("the node is overloaded")
+)
 
 // Node is a running node.
 type Node struct {
@@ -139,6 +143,7 @@ type Node struct {
 
 	// Operation.
 	drainer  *drain.Drainer
+	load     *load.Monitor
 	machine  *machine.Monitor
 	admin    admin.Config
 	webhooks *webhook.Service
@@ -197,7 +202,8 @@ func (n *Node) run(ctx context.Context) {
 		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
-		n.settings.Run, n.watchSettings,
+		n.settings.Run, n.watchSettings, n.load.Run,
+		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
 	}
 	if n.chat != nil {
 		tasks = append(tasks, n.chat.Run)
@@ -206,7 +212,7 @@ func (n *Node) run(ctx context.Context) {
 		tasks = append(tasks, n.zone.Run)
 	}
 	if n.mesh != nil {
-		tasks = append(tasks, n.placement.TrackOrigins, func(ctx context.Context) { cluster.ReportLoad(ctx, n.mesh.SetLoad, n.log) })
+		tasks = append(tasks, n.placement.TrackOrigins, func(ctx context.Context) { n.drainer.Relieve(ctx, n.load.FullSince, n.cluster.IdleNeighbours) })
 	}
 	// The following use the machine's resolver and sockets, which do not reach a simulated network.
 	if _, isReal := n.network.(member.Sockets); isReal {

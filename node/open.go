@@ -28,6 +28,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
+	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
@@ -36,6 +37,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/webhook"
@@ -192,7 +194,11 @@ func (n *Node) openLogin() (err error) {
 
 // openEdge opens the media port.
 func (n *Node) openEdge() (err error) {
-	n.edge, err = edge.Listen(edge.Config{Listen: n.cfg.Media.String(), ListenPacket: n.network.ListenPacket, Advertise: n.addresses.Advertised(), Log: n.log})
+	n.edge, err = edge.Listen(edge.Config{
+		Listen: n.cfg.Media.String(), ListenPacket: n.network.ListenPacket, Advertise: n.addresses.Advertised(),
+		Shards: n.cfg.Shards, AudioPayloadType: sfu.AudioPayloadType, Log: n.log,
+	})
+	n.load = load.NewMonitor(n.edge, n.log)
 	n.media = transports.Transports{Edge: n.edge, Addresses: n.addresses}
 	return flagError("--media", err)
 }

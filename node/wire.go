@@ -30,6 +30,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
@@ -53,6 +54,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
 
 		Media:    n.media,
+		Governor: n.load,
 		Login:    n.login,
 		Policy:   n.cluster.Policy,
 		Recorder: n.wireRecorder(),
@@ -103,6 +105,8 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Origins:   []string{"*"}, // node/web has already checked the origin
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
 		Instead:   n.streamProxy.Route,
+		Divert:    (&streamproxy.Diverter{Proxy: n.streamProxy, Peers: n.cluster, IsFull: n.load.IsFull}).Divert,
+		Exhausted: func() bool { return n.load.State() == overload.Exhausted },
 		Login:     n.login,
 	})
 	if l := n.listeners.XMPP(); l != nil {
@@ -208,19 +212,15 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Challenge:  n.acme,
 		Recordings: n.recordings,
 		WHEP:       whep.WithScopes(viewers),
-		Health: func() error {
-			if n.drainer.Started() {
-				return errDraining
-			}
-			return n.failure.get()
-		},
+		Health:     n.publicHealth,
 	})
 
 	n.machine = machine.New(n.folder.Probe, n.log)
 	reporter := status.Reporter{Name: n.name, Region: n.cfg.Region, Version: Version, Secrets: n.secrets, Settings: n.settings, Rooms: n.rooms}
 	sources := metrics.Sources{
 		Node: string(n.name), Region: n.cfg.Region, Version: Version,
-		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Streams: n.streams.Stats, Channels: n.channels.Stats,
+		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Shards: n.edge.Shards(), Load: n.load.Status,
+		Streams: n.streams.Stats, Channels: n.channels.Stats,
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
 		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(), Settings: n.settings.Status,
 	}
@@ -291,6 +291,25 @@ func (n *Node) announceAddresses() (changed bool) {
 		n.log.Warn("cannot advertise this node's addresses to peers", "error", err)
 	}
 	return changed
+}
+
+// publicHealth tells load balancers whether to send clients here. A full node stays healthy while no peer could serve them better.
+func (n *Node) publicHealth() error {
+	switch {
+	case n.drainer.Started():
+		return errDraining
+	case n.load.State() == overload.Exhausted, n.load.IsFull() && len(n.cluster.Spare()) > 0:
+		return errOverloaded
+	}
+	return n.failure.get()
+}
+
+// announceLoad tells the peers, if the node has a mesh.
+func (n *Node) announceLoad(load uint8) error {
+	if n.mesh == nil {
+		return nil
+	}
+	return n.mesh.SetLoad(load)
 }
 
 // meshPlace returns the addresses that the node gossips.

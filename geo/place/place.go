@@ -4,8 +4,8 @@
 // # Ranking
 //
 // A node is never chosen if it is dead or draining, or if it does not support the protocol version that most nodes
-// support. The other nodes fall into three tiers by load: up to 80 %, above 80 %, and above 95 %. Within a tier, the
-// node with the lowest cost comes first:
+// support. The other nodes fall into four tiers by load: up to 80 %, above 80 %, above 95 %, and full. Within a tier,
+// the node with the lowest cost comes first:
 //
 //	cost = RTT + up to 10 ms for load + up to 3 ms from a hash of the client's prefix and the node's name
 //
@@ -72,8 +72,11 @@ type Measurement struct {
 	RTT  time.Duration
 }
 
+// FullLoad is the load of a node that sheds video.
+const FullLoad = 255
+
 const (
-	lightLoad, heavyLoad, fullLoad = 204, 242, 255 // 80 %, 95 % and 100 %
+	lightLoad, heavyLoad = 204, 242 // 80 % and 95 %
 
 	loadCost        = 10 * time.Millisecond
 	spreadCost      = 3 * time.Millisecond
@@ -138,8 +141,10 @@ func (n *Node) tier() int {
 		return 0
 	case n.Load <= heavyLoad:
 		return 1
+	case n.Load < FullLoad:
+		return 2
 	}
-	return 2
+	return 3
 }
 
 // majorityVersion returns the version that most usable nodes support. The newest wins a tie.
@@ -164,7 +169,7 @@ func majorityVersion(nodes []Node) uint16 {
 }
 
 func cost(node *Node, client Client) time.Duration {
-	used := float64(node.Load) / fullLoad
+	used := float64(node.Load) / FullLoad
 	load := time.Duration(float64(loadCost) * used * used)
 	for _, t := range client.RTTs {
 		if t.Node == node.Name {

@@ -59,7 +59,8 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 	c.streams, c.gate = streamIndex{c}, newGate(&c.core)
 	c.Room = part.Room{
 		JID: jid, IsBreakout: c.breakout != "", Self: self, Log: log,
-		SFU: sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true}),
+		SFU:      sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true, Governor: cfg.Governor, Contain: c.supervisor.contain}),
+		Governor: cfg.Governor,
 		Replica: room.NewReplica(room.Config{
 			Self: self, Room: jid, Schema: cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro()),
 			Vacant: func() bool { return c.MUC.IsVacant() },

@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -77,6 +78,8 @@ type Config struct {
 	OnHandOver func(jid string, to identity.Name)
 	// Busy reports that so much output is queued for clients that joins of large rooms should wait. Nil means never.
 	Busy func() bool
+	// Governor limits video while the node is overloaded. It may be nil.
+	Governor sfu.Governor
 	// Standby returns a function that sends a participant's record to its standby, as for [Rooms.Snapshot]. If either
 	// is nil, no node keeps records.
 	Standby func() (push func(*session.Participant))

@@ -140,7 +140,7 @@ func (j *jingle) invite(now time.Time, p *participant) {
 
 // newReceiver returns the receiver for a new transport of p. The caller sets its SFU participant.
 func (j *jingle) newReceiver(p *participant) *receiver {
-	r := &receiver{p: p, supervisor: j.supervisor, counters: &j.rooms.media, connectTimes: j.cfg.ConnectTimes}
+	r := &receiver{p: p, room: j.JID, supervisor: j.supervisor, counters: &j.rooms.media, connectTimes: j.cfg.ConnectTimes}
 	r.onConnected = func() {
 		j.Post(func(now time.Time) {
 			if p.media == r {

@@ -47,6 +47,7 @@ type TransportReceiver interface {
 type receiver struct {
 	*sfu.Participant
 	p            *participant
+	room         string
 	supervisor   *supervisor
 	counters     *mediaCounters
 	connectTimes Histogram // may be nil
@@ -71,6 +72,9 @@ func (r *receiver) Connected() {
 }
 
 func (r *receiver) SocketURL() string { return r.p.session.SocketURL() }
+
+// Room implements edge.Member.
+func (r *receiver) Room() string { return r.room }
 
 func (r *receiver) Closed(reason error) { r.onClosed(reason) }
 
@@ -130,4 +134,13 @@ func (e *deferredEgress) WakeAt(at time.Time) {
 	if t := e.transport.Load(); t != nil {
 		(*t).WakeAt(at)
 	}
+}
+
+func (e *deferredEgress) Shard() sfu.Shard {
+	if t := e.transport.Load(); t != nil {
+		if sharded, ok := (*t).(interface{ Shard() sfu.Shard }); ok {
+			return sharded.Shard()
+		}
+	}
+	return nil
 }

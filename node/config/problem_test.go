@@ -87,6 +87,7 @@ func TestInvalidValues(t *testing.T) {
 		{"location", "52,181", "longitude"},
 		{"location", "NaN,0", "latitude"},
 		{"handover", "always", "is not a hand-over mode"},
+		{"shards", "257", "is not a number of shards"},
 		{"log", "INFO+1", "is not a log level"},
 		{"secret", "swordfish", "must begin with"},
 	}

@@ -190,6 +190,10 @@ var settings = append([]setting{
 		help:     "UDP listener for WebRTC media (ICE, DTLS and SRTP)",
 		accessor: single(func(c *Config) *Addr { return &c.Media }, ParseAddr),
 	}, {
+		name: "shards", placeholder: "NUMBER", defaultValue: "0", defaultHelp: "0: one per usable core",
+		help:     "number of shards that receive and send media in parallel",
+		accessor: single(func(c *Config) *int { return &c.Shards }, parseShards),
+	}, {
 		name: "geoip", placeholder: filePlaceholder, defaultHelp: "embedded table", reload: reloadContents,
 		help:     "GeoIP database in MaxMind DB (mmdb) format",
 		accessor: pathValue(func(c *Config) *string { return &c.GeoIP }),

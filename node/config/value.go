@@ -57,6 +57,14 @@ func parseViewers(text string) (int, error) {
 	return int(n), nil
 }
 
+func parseShards(text string) (int, error) {
+	n, err := strconv.ParseUint(text, 10, 32)
+	if err != nil || n > 256 {
+		return 0, invalid(fmt.Sprintf("%q is not a number of shards", text), "1 to 256, or 0 for one per usable core")
+	}
+	return int(n), nil
+}
+
 func parseText(text string) (string, error) { return text, nil }
 
 func parseRegion(text string) (string, error) {

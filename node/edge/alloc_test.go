@@ -38,7 +38,7 @@ func receiveWithoutAllocating(t *testing.T, rtcp bool) {
 	e := listen(t)
 	_, conn, up := connectDirectly(t, e, forwarder{})
 	var protected [][]byte
-	for i := range 1100 {
+	for i := range 5 * 1100 { // for every attempt of allocations
 		b, err := up.EncryptRTP(nil, packet(nil, 1, uint16(i)), nil)
 		if rtcp {
 			b, err = up.EncryptRTCP(nil, report(1), nil)
@@ -54,7 +54,7 @@ func receiveWithoutAllocating(t *testing.T, rtcp bool) {
 			conn.Write(protected[i])
 			i++
 		}
-		for e.stats.received.Load() < uint64(i) {
+		for e.Stats().Received < uint64(i) {
 			time.Sleep(50 * time.Microsecond)
 		}
 	}

@@ -18,7 +18,8 @@ import (
 func TestBatchArrivesAsSeparateDatagrams(t *testing.T) {
 	for _, segmentation := range []bool{true, false} {
 		e := listen(t)
-		for _, s := range e.egress.shards {
+		for _, shard := range e.shards {
+			s := &shard.egress
 			s.sending.Lock()
 			if !s.tx.GSOEnabled() {
 				t.Error("the kernel does not support GSO")
@@ -39,7 +40,7 @@ func TestBatchArrivesAsSeparateDatagrams(t *testing.T) {
 			b := bytes.Repeat([]byte{byte(client)}, []int{1100, 1100, 1099, 1100, 1, 1200}[i%6])
 			return append(b, byte(i))
 		}
-		e.egress.hold()
+		sessions[0].shard.Hold()
 		for i := range packets {
 			for c, p := range sessions {
 				if err := p.Send(body(c, i)); err != nil {
@@ -47,7 +48,7 @@ func TestBatchArrivesAsSeparateDatagrams(t *testing.T) {
 				}
 			}
 		}
-		e.egress.release()
+		sessions[0].shard.Release()
 		for c, conn := range conns {
 			b := make([]byte, 65536)
 			conn.SetReadDeadline(time.Now().Add(testTimeout))
@@ -74,10 +75,10 @@ func TestPacketsWaitOnlyForABatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer sock.Close()
-	g := &egress{stats: &counters{}}
-	g.start(sock)
+	s := &shard{egress: egress{stats: &counters{}, tx: sock.Sender()}}
+	g := &s.egress
 	defer g.close()
-	p := &ICESession{shard: g.shards[0]}
+	p := &ICESession{shard: s}
 	p.route.Store(sock.Route(conn.LocalAddr().(*net.UDPAddr).AddrPort(), netip.Addr{}))
 	step := func(what string, sent uint64, do func()) {
 		t.Helper()
@@ -86,21 +87,25 @@ func TestPacketsWaitOnlyForABatch(t *testing.T) {
 			t.Errorf("%s: %d sent, want %d", what, got, sent)
 		}
 	}
-	send := func() { g.queue(p, outgoing{packet: append(newBuffer(), 0x80)}) }
+	send := func() { g.queue(&p.queue, p, outgoing{packet: append(newBuffer(), 0x80)}) }
 	step("outside a batch", 1, send)
-	step("in a batch", 1, func() { g.hold(); g.hold(); send(); send() })
-	step("at the end of one of two", 3, g.release)
+	step("in a batch", 1, func() { g.beginBatch(); g.beginBatch(); send(); send() })
+	step("at the end of one of two", 3, g.endBatch)
 	step("in the other", 3, send)
-	step("at its end", 4, g.release)
-	step("a batch without end", 4+maxQueuedPackets, func() {
-		g.hold()
+	step("at its end", 4, g.endBatch)
+	step("held", 4, func() { s.Hold(); send() })
+	step("released in a batch", 4, func() { g.beginBatch(); s.Release() })
+	step("at the end of that batch", 5, g.endBatch)
+	step("released", 6, func() { s.Hold(); send(); s.Release() })
+	step("a batch without end", 6+maxQueuedPackets, func() {
+		g.beginBatch()
 		for range maxQueuedPackets + 1 {
 			send()
 		}
 	})
 	p.route.Store(nil)
-	step("without a route", 4+maxQueuedPackets, g.release)
-	step("without a route", 4+maxQueuedPackets, send)
+	step("without a route", 6+maxQueuedPackets, g.endBatch)
+	step("without a route", 6+maxQueuedPackets, send)
 	if failed := g.stats.sendFailed.Load(); failed != 2 {
 		t.Errorf("%d failed, want 2", failed)
 	}
@@ -136,7 +141,7 @@ func BenchmarkForward(b *testing.B) {
 			syscall.Getrusage(syscall.RUSAGE_SELF, &before)
 			b.ResetTimer()
 			for i := 0; i < b.N; i += burst {
-				want := e.stats.sent.Load() + uint64(burst*receivers)
+				want := e.Stats().Sent + uint64(burst*receivers)
 				for range burst {
 					binary.BigEndian.PutUint16(plain[2:], seq)
 					seq++
@@ -146,7 +151,7 @@ func BenchmarkForward(b *testing.B) {
 					}
 					conn.Write(s)
 				}
-				for deadline := time.Now().Add(time.Second); e.stats.sent.Load() < want; {
+				for deadline := time.Now().Add(time.Second); e.Stats().Sent < want; {
 					if time.Now().After(deadline) {
 						b.Fatal("packets are missing")
 					}

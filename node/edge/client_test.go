@@ -396,12 +396,24 @@ func await(t testing.TB, mu sync.Locker, changed <-chan struct{}, what string, d
 
 func listen(t testing.TB) *Edge {
 	t.Helper()
-	e, err := Listen(Config{Listen: "127.0.0.1:0"})
+	return listenOn(t, Config{Listen: "127.0.0.1:0", Shards: 8, AudioPayloadType: 111})
+}
+
+func listenOn(t testing.TB, c Config) *Edge {
+	t.Helper()
+	e, err := Listen(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { e.Close() })
 	return e
+}
+
+func countTransports(e *Edge) (n int) {
+	for _, s := range e.shards {
+		n += len(s.members.Load().transports)
+	}
+	return n
 }
 
 func openTransport(t testing.TB, e *Edge, r Receiver) *Transport {

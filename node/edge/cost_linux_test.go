@@ -137,7 +137,7 @@ func TestSendingFramesDoesNotAllocate(t *testing.T) {
 	}
 	seq := uint16(0)
 	frame := func() {
-		e.egress.hold()
+		transports[0].shard.Hold()
 		for range 6 {
 			seq++
 			for _, tr := range transports {
@@ -149,7 +149,7 @@ func TestSendingFramesDoesNotAllocate(t *testing.T) {
 				}
 			}
 		}
-		e.egress.release()
+		transports[0].shard.Release()
 	}
 	for range 50 {
 		frame() // lets the lists grow to their final size

@@ -95,7 +95,7 @@ func newAssociation(t *Transport) *association {
 // handleDatagram processes a datagram of DTLS records.
 func (a *association) handleDatagram(b []byte) {
 	if !validRecords(b) {
-		a.transport.edge.stats.dtlsDropped.Add(1)
+		a.transport.shard.stats.dtlsDropped.Add(1)
 		return
 	}
 	for range 2 { // the association may be suspended meanwhile
@@ -112,7 +112,7 @@ func (a *association) handleDatagram(b []byte) {
 			return
 		}
 	}
-	a.transport.edge.stats.dtlsDropped.Add(1)
+	a.transport.shard.stats.dtlsDropped.Add(1)
 }
 
 // retransmitFlight resends the last flight. It reports false if none is saved.
@@ -126,7 +126,7 @@ func (a *association) retransmitFlight() bool {
 	case flight == nil:
 		return false
 	case exhausted:
-		a.transport.edge.stats.dtlsDropped.Add(1)
+		a.transport.shard.stats.dtlsDropped.Add(1)
 	default:
 		for _, b := range flight {
 			a.transport.sendRecord(b)

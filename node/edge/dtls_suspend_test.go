@@ -89,11 +89,11 @@ func TestFlightRetransmissionsAreLimited(t *testing.T) {
 	e := listen(t)
 	tr, _, _ := join(t, e)
 	eventually(t, "the association is suspended", tr.dtls.suspended)
-	before := e.stats.dtlsDropped.Load()
+	before := e.Stats().DTLSDropped
 	for range maxFlightRetransmits + 5 {
 		tr.dtls.handleDatagram([]byte{recordHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 9, 0, 1, 1})
 	}
-	if n := e.stats.dtlsDropped.Load() - before; n < 5 || n >= maxFlightRetransmits || !tr.dtls.suspended() { // a slow client may have retransmitted its own flight
+	if n := e.Stats().DTLSDropped - before; n < 5 || n >= maxFlightRetransmits || !tr.dtls.suspended() { // a slow client may have retransmitted its own flight
 		t.Errorf("%d of %d were dropped, suspended: %v", n, maxFlightRetransmits+5, tr.dtls.suspended())
 	}
 }

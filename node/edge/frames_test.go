@@ -20,31 +20,31 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 			t.Errorf("%s: flushed %d and %d times, want %v", what, a.times, b.times, times)
 		}
 	}
-	note := func(tr *Transport, more, ends bool) func() {
+	note := func(tr *Transport, more bool) func() {
 		return func() {
 			t.Helper()
-			if f.record(tr, more) != ends {
-				t.Errorf("record returned %v", !ends)
+			if !f.record(tr, more) {
+				t.Error("record returned false")
 			}
 		}
 	}
-	step("outside a batch", note(ta, true, false), false, 0, 0)
-	step("at first", f.beginBatch, false, 0, 0)
-	step("a single-packet frame", note(ta, false, true), false, 0, 0)
-	step("the first of a frame", note(ta, true, true), true, 0, 0)
-	step("the second", note(ta, true, true), true, 0, 0)
-	step("another's first", note(tb, true, true), true, 0, 0)
-	step("the last", note(ta, false, true), true, 0, 0)
-	step("the other's last", note(tb, false, true), false, 0, 0)
-	step("the first of a frame", note(ta, true, true), true, 0, 0)
-	step("its last", note(ta, false, true), false, 0, 0)
-	step("the first of a frame", note(ta, true, true), true, 0, 0)
-	step("the end", f.endBatch, false, 1, 0)
-	step("another batch", f.beginBatch, false, 1, 0)
-	step("the last of the frame from before", note(ta, false, true), false, 1, 0)
-	step("the first of another", note(tb, true, true), true, 1, 0)
-	step("the end", f.endBatch, false, 1, 1)
-	step("an empty batch", func() { f.beginBatch(); f.endBatch() }, false, 1, 1)
+	if (*frameTracker)(nil).record(ta, true) {
+		t.Error("a frame is tracked outside a batch")
+	}
+	step("a single-packet frame", note(ta, false), false, 0, 0)
+	step("the first of a frame", note(ta, true), true, 0, 0)
+	step("the second", note(ta, true), true, 0, 0)
+	step("another's first", note(tb, true), true, 0, 0)
+	step("the last", note(ta, false), true, 0, 0)
+	step("the other's last", note(tb, false), false, 0, 0)
+	step("the first of a frame", note(ta, true), true, 0, 0)
+	step("its last", note(ta, false), false, 0, 0)
+	step("the first of a frame", note(ta, true), true, 0, 0)
+	step("the end", f.flush, false, 1, 0)
+	step("the last of the frame from before", note(ta, false), false, 1, 0)
+	step("the first of another", note(tb, true), true, 1, 0)
+	step("the end", f.flush, false, 1, 1)
+	step("an empty batch", f.flush, false, 1, 1)
 }
 
 // flushCounter is a Receiver that counts its Flush calls.

@@ -40,11 +40,13 @@ func FuzzInput(f *testing.F) {
 	} {
 		f.Add(b)
 	}
+	r := newReader(e.shards[0])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, at := range []ice.CandidatePair{unknown, known} {
-			e.demux(append([]byte(nil), b...), at, time.Unix(1, 0))
+			r.demux(append([]byte(nil), b...), at, time.Unix(1, 0), len(b)%2 == 0)
+			r.endBatch()
 		}
-		if e.findPair(unknown) != nil {
+		if r.findPair(unknown) != nil {
 			t.Error("an unauthenticated address got a candidate pair")
 		}
 	})

@@ -124,9 +124,6 @@ func (t *Transport) ReplaceICESession(s *ICESession, remote Credentials) (previo
 		return nil, fmt.Errorf("replace ICE session: %w", err)
 	}
 	t.SetPipe(nil)
-	if previous != nil {
-		previous.shard.drain() // nothing of the transport is protected in that shard afterwards
-	}
 	s.sink = t.deliver
 	s.deliverBuffered()
 	return previous, nil
@@ -143,9 +140,10 @@ func (t *Transport) installSession(s, previous *ICESession, remote Credentials) 
 	}
 	t.local, t.remote = s.agent.LocalCredentials(), ice.Credentials(remote)
 	t.session.Store(s)
+	signal(t.edge.resteer)
 	if previous != nil {
 		previous.owner.Store(nil)
-		previous.sink = func(b []byte, _ time.Time) bool { return t.Deliver(b) }
+		previous.sink = func(b []byte, _ time.Time, _ *frameTracker) bool { return t.Deliver(b) }
 	}
 	return nil
 }

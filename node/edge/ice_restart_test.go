@@ -33,7 +33,7 @@ func TestReplaceICESessionDuringDelivery(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		p.dispatch(protected, time.Now())
+		p.dispatch(protected, time.Now(), nil)
 	}
 	through := make(chan error, 1)
 	go func() {

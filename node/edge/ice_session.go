@@ -22,11 +22,11 @@ var ErrNoRoute = errors.New("no route to the client")
 // use.
 type ICESession struct {
 	// The fields that sending and ticks read are adjacent, because both run with a cold cache.
-	edge    *Edge
-	due     atomic.Int64                 // instant at which tick next has work
-	route   atomic.Pointer[socket.Route] // of the pair that packets are sent on
-	shard   *shard
-	pending []outgoing // guarded by the shard's lock
+	edge  *Edge
+	due   atomic.Int64                 // instant at which tick next has work
+	route atomic.Pointer[socket.Route] // of the pair that packets are sent on
+	shard *shard
+	queue sendQueue // of Send
 
 	fallback atomic.Pointer[socket.Route]   // where the last DTLS record came from
 	owner    atomic.Pointer[Transport]      // the transport that owns the session
@@ -44,8 +44,8 @@ type ICESession struct {
 }
 
 // sink consumes a protected packet, which it may overwrite, and reports whether it did. Packets that it declines are
-// buffered.
-type sink func(protected []byte, arrived time.Time) bool
+// buffered. frames is nil unless the packet is part of a reader's batch.
+type sink func(protected []byte, arrived time.Time, frames *frameTracker) bool
 
 type bufferedPacket struct {
 	packet  []byte
@@ -58,11 +58,12 @@ type knownPair struct {
 	addrs        ice.CandidatePair
 	route        *socket.Route
 	lastReceived atomic.Int64 // instant of the last DTLS or SRTP packet
+	removed      atomic.Bool  // from the edge's table, so readers must forget it
 	reported     int64        // value of lastReceived last passed to the agent; guarded by session.mu
 }
 
-func (e *Edge) newSession(local ice.Credentials, mode ice.Mode) (*ICESession, error) {
-	s := &ICESession{edge: e, shard: e.egress.nextShard(), agent: ice.NewAgent(ice.Config{Local: local, Mode: mode, Random: e.randomUint64})}
+func (e *Edge) newSession(home *shard, local ice.Credentials, mode ice.Mode) (*ICESession, error) {
+	s := &ICESession{edge: e, shard: home, agent: ice.NewAgent(ice.Config{Local: local, Mode: mode, Random: e.randomUint64})}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -72,6 +73,7 @@ func (e *Edge) newSession(local ice.Credentials, mode ice.Mode) (*ICESession, er
 		return nil, fmt.Errorf("new ICE session: the username fragment %q is in use", local.Ufrag)
 	}
 	e.sessions[local.Ufrag] = s
+	home.changeMembers(func(m *members) { m.sessions = append(m.sessions, s) })
 	return s, nil
 }
 
@@ -85,7 +87,7 @@ func (e *Edge) NewICESession(local Credentials, standby bool) (*ICESession, erro
 		local = Credentials{Ufrag: e.randomICEString(12), Pwd: e.randomICEString(32)}
 	}
 	mode := ice.Mode{Answer: true, Check: true, Nominate: !standby, Send: !standby, SendEarly: !standby}
-	return e.newSession(ice.Credentials(local), mode)
+	return e.newSession(e.shards[0], ice.Credentials(local), mode)
 }
 
 // ICEEvent is a state change of an ICE session.
@@ -135,7 +137,7 @@ func (s *ICESession) Redirect(sink func(protected []byte)) {
 		s.setSink(nil)
 		return
 	}
-	s.setSink(func(b []byte, _ time.Time) bool {
+	s.setSink(func(b []byte, _ time.Time, _ *frameTracker) bool {
 		sink(b)
 		return true
 	})
@@ -154,7 +156,7 @@ func (s *ICESession) Send(protected []byte) error {
 	if s.route.Load() == nil {
 		return ErrNoRoute
 	}
-	s.edge.egress.queue(s, outgoing{packet: append(newBuffer(), protected...)})
+	s.shard.egress.queue(&s.queue, s, outgoing{packet: append(newBuffer(), protected...)})
 	return nil
 }
 
@@ -175,20 +177,21 @@ func (s *ICESession) Close() {
 	delete(e.sessions, ufrag)
 	for _, pair := range pairs {
 		if e.pairs[pair.addrs] == pair {
-			delete(e.pairs, pair.addrs)
+			e.removePair(pair.addrs)
 		}
 	}
+	s.shard.changeMembers(func(m *members) { m.sessions = without(m.sessions, s) })
 	e.mu.Unlock()
 }
 
 // dispatch delivers or buffers a protected packet from the client.
-func (s *ICESession) dispatch(b []byte, now time.Time) {
+func (s *ICESession) dispatch(b []byte, now time.Time, frames *frameTracker) {
 	s.in.Lock()
 	defer s.in.Unlock()
-	if len(s.buffered) == 0 && s.sink != nil && s.sink(b, now) {
+	if len(s.buffered) == 0 && s.sink != nil && s.sink(b, now, frames) {
 		return
 	}
-	if len(s.buffered) > 0 && s.sink != nil && isDTLS(b) && s.sink(b, now) {
+	if len(s.buffered) > 0 && s.sink != nil && isDTLS(b) && s.sink(b, now, frames) {
 		return // the handshake must not queue behind media that waits for it
 	}
 	s.buffer(b, now)
@@ -196,7 +199,7 @@ func (s *ICESession) dispatch(b []byte, now time.Time) {
 
 func (s *ICESession) buffer(b []byte, now time.Time) {
 	if len(s.buffered) >= maxBufferedPackets {
-		s.edge.stats.mediaEarly.Add(1)
+		s.shard.stats.mediaEarly.Add(1)
 		return
 	}
 	s.buffered = append(s.buffered, bufferedPacket{append(newBuffer(), b...), now})
@@ -204,7 +207,7 @@ func (s *ICESession) buffer(b []byte, now time.Time) {
 
 // deliverBuffered delivers the buffered packets. The caller holds s.in.
 func (s *ICESession) deliverBuffered() {
-	for len(s.buffered) > 0 && s.sink != nil && s.sink(s.buffered[0].packet, s.buffered[0].arrived) {
+	for len(s.buffered) > 0 && s.sink != nil && s.sink(s.buffered[0].packet, s.buffered[0].arrived, nil) {
 		recycle(s.buffered[0].packet)
 		s.buffered[0] = bufferedPacket{}
 		s.buffered = s.buffered[1:]
@@ -216,7 +219,7 @@ func (s *ICESession) deliverBuffered() {
 
 // handleSTUN passes a STUN message to the agent and counts it if it is dropped.
 func (s *ICESession) handleSTUN(now time.Time, at ice.CandidatePair, raw []byte) {
-	c := &s.edge.stats
+	c := &s.shard.stats
 	switch err := s.withAgent(now, func(now time.Time) error { return s.agent.HandleSTUN(now, at, raw) }); {
 	case err == nil:
 		if t := s.owner.Load(); t != nil {
@@ -303,7 +306,7 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 		}
 	}
 	for _, d := range datagrams {
-		s.edge.egress.queueControl(s.routeTo(d.Pair), append(newBuffer(), d.Data...))
+		s.shard.egress.queueControl(s.routeTo(d.Pair), append(newBuffer(), d.Data...))
 	}
 	var to *socket.Route
 	if at, ok := s.agent.SendPair(now); ok {
@@ -340,17 +343,27 @@ func (s *ICESession) addPair(at ice.CandidatePair) {
 	pair := &knownPair{session: s, addrs: at, route: s.edge.sock.Route(at.Remote, at.Local)}
 	s.pairs = append(s.pairs, pair)
 	s.edge.mu.Lock()
+	s.edge.removePair(at) // another session may have had the address
 	s.edge.pairs[at] = pair
 	s.edge.mu.Unlock()
+	signal(s.edge.resteer)
 }
 
 func (s *ICESession) removePair(at ice.CandidatePair) {
 	s.pairs = slices.DeleteFunc(s.pairs, func(pair *knownPair) bool { return pair.addrs == at })
 	s.edge.mu.Lock()
 	if pair := s.edge.pairs[at]; pair != nil && pair.session == s {
-		delete(s.edge.pairs, at)
+		s.edge.removePair(at)
 	}
 	s.edge.mu.Unlock()
+}
+
+// removePair takes a pair out of the table, if it is there. The caller holds e.mu.
+func (e *Edge) removePair(at ice.CandidatePair) {
+	if pair := e.pairs[at]; pair != nil {
+		pair.removed.Store(true)
+		delete(e.pairs, at)
+	}
 }
 
 func (s *ICESession) routeTo(at ice.CandidatePair) *socket.Route {
@@ -370,10 +383,10 @@ func (s *ICESession) sendRecord(b []byte) {
 		to = s.fallback.Load()
 	}
 	if to == nil {
-		s.edge.stats.sendFailed.Add(1)
+		s.shard.stats.sendFailed.Add(1)
 		return
 	}
-	s.edge.egress.queueControl(to, append(newBuffer(), b...))
+	s.shard.egress.queueControl(to, append(newBuffer(), b...))
 }
 
 func isDTLS(b []byte) bool { return len(b) > 0 && b[0] >= 20 && b[0] < 64 }

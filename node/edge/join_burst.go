@@ -16,26 +16,21 @@ const (
 	joinBurstHold = time.Second
 )
 
-// joinBurst detects that many clients join at once. Only the read loop calls its methods.
+// joinBurst detects that many clients join at once. Only the first shard's reader updates it.
 type joinBurst struct {
-	connecting int // transports counted in this round
-	lastSeen   time.Time
-	active     atomic.Bool
+	lastSeen time.Time
+	active   atomic.Bool
 }
 
-// count considers a transport. It is called at most once per transport and round.
-func (b *joinBurst) count(t *Transport, now time.Time) {
-	if !t.delivering.Load() && now.Sub(t.created) < connectWindow {
-		b.connecting++
-	}
+func (t *Transport) isConnecting(now time.Time) bool {
+	return !t.delivering.Load() && now.Sub(t.created) < connectWindow
 }
 
-// endRound updates active from the round's count.
-func (b *joinBurst) endRound(now time.Time) {
-	if b.connecting >= joinBurstSize {
+// update takes the number of connecting transports.
+func (b *joinBurst) update(connecting int, now time.Time) {
+	if connecting >= joinBurstSize {
 		b.lastSeen = now
 	}
-	b.connecting = 0
 	if active := now.Sub(b.lastSeen) < joinBurstHold; active != b.active.Load() {
 		b.active.Store(active)
 	}

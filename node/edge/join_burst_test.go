@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"strconv"
 	"testing"
 	"time"
 )
@@ -9,10 +10,13 @@ func TestJoinBurstDetection(t *testing.T) {
 	start := time.Now()
 	var c joinBurst
 	round := func(at time.Duration, transports ...*Transport) bool {
+		connecting := 0
 		for _, tr := range transports {
-			c.count(tr, start.Add(at))
+			if tr.isConnecting(start.Add(at)) {
+				connecting++
+			}
 		}
-		c.endRound(start.Add(at))
+		c.update(connecting, start.Add(at))
 		return c.active.Load()
 	}
 	transport := func(born time.Duration, connected bool) *Transport {
@@ -43,13 +47,13 @@ func TestJoinBurstDetection(t *testing.T) {
 	}
 }
 
-// While two transports are still connecting, a third client connects and its media arrives.
+// While two transports of different shards are still connecting, a third client connects and its media arrives.
 func TestMediaFlowsDuringJoinBurst(t *testing.T) {
 	e := listen(t)
 	awaited := make([]*Transport, joinBurstSize)
 	for i := range awaited {
 		var err error
-		if awaited[i], err = e.NewTransport(forwarder{}); err != nil {
+		if awaited[i], err = e.NewTransport(member{room: strconv.Itoa(i)}); err != nil {
 			t.Fatal(err)
 		}
 	}

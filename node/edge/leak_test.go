@@ -23,14 +23,14 @@ func TestClosingLeavesNothing(t *testing.T) {
 		tr.Close()
 	}
 	round()
-	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() < 20 })
+	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() < 20+2*e.Shards() })
 	before := runtime.NumGoroutine()
 	round()
 	round()
 	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() <= before })
 	e.mu.RLock()
-	if len(e.sessions)+len(e.pairs)+len(e.transports) != 0 {
-		t.Errorf("%d ICE sessions, %d pairs, %d transports are left", len(e.sessions), len(e.pairs), len(e.transports))
+	if len(e.sessions)+len(e.pairs)+countTransports(e) != 0 {
+		t.Errorf("%d ICE sessions, %d pairs, %d transports are left", len(e.sessions), len(e.pairs), countTransports(e))
 	}
 	e.mu.RUnlock()
 	join(t, e)

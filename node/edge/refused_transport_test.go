@@ -23,8 +23,8 @@ func TestRefusedTransportLeavesNothing(t *testing.T) {
 			}
 			e.mu.Lock()
 			defer e.mu.Unlock()
-			if len(e.transports)+len(e.sessions) > 0 {
-				t.Errorf("%d transports and %d ICE sessions are left", len(e.transports), len(e.sessions))
+			if countTransports(e)+len(e.sessions) > 0 {
+				t.Errorf("%d transports and %d ICE sessions are left", countTransports(e), len(e.sessions))
 			}
 		})
 	}

@@ -58,12 +58,12 @@ func (t *Transport) SendRTP(packets ...[]byte) error {
 		batch[n] = outgoing{b, t.out.protector.rtpCipher, index}
 		n++
 		if n == len(batch) {
-			t.edge.egress.queue(session, batch[:n]...)
+			t.shard.egress.queue(&t.queue, session, batch[:n]...)
 			n = 0
 		}
 	}
 	if n > 0 {
-		t.edge.egress.queue(session, batch[:n]...)
+		t.shard.egress.queue(&t.queue, session, batch[:n]...)
 	}
 	return err
 }
@@ -101,7 +101,7 @@ func (t *Transport) sendSession() (*ICESession, error) {
 	case t.out.pipe != nil:
 		return nil, nil
 	case s == nil || s.route.Load() == nil:
-		t.edge.stats.sendFailed.Add(1)
+		t.shard.stats.sendFailed.Add(1)
 		return nil, ErrNoRoute
 	default:
 		return s, nil
@@ -125,7 +125,7 @@ func (t *Transport) sendProtected(session *ICESession, protected []byte) error {
 		_ = t.out.duplicate.Send(protected) // the primary route carries it too
 	}
 	if session != nil {
-		t.edge.egress.queue(session, outgoing{packet: protected})
+		t.shard.egress.queue(&t.queue, session, outgoing{packet: protected})
 		return nil
 	}
 	err := t.out.pipe.Send(protected)

@@ -34,6 +34,7 @@ type SharedConn struct {
 	mu     sync.RWMutex // guards the fields below; held for reading while a datagram is queued for sending
 	claims map[string]*claim
 	peers  map[netip.AddrPort]*sharedPeer
+	next   int // picks the shard that sends for the next peer
 }
 
 type sharedDatagram struct {
@@ -94,7 +95,7 @@ func (c *SharedConn) Claim(local Credentials) (release func()) {
 }
 
 // deliver queues a datagram that no ICE session of the edge owns, and reports whether it did. c may be nil.
-func (c *SharedConn) deliver(data []byte, at ice.CandidatePair, now time.Time) bool {
+func (c *SharedConn) deliver(data []byte, at ice.CandidatePair, now time.Time, stats *counters) bool {
 	if c == nil || isBindingRequest(data) && !c.admit(data, at) {
 		return false
 	}
@@ -107,8 +108,8 @@ func (c *SharedConn) deliver(data []byte, at ice.CandidatePair, now time.Time) b
 	d := sharedDatagram{append(newBuffer(), data...), at.Remote}
 	select {
 	case c.queue <- d:
-		c.edge.stats.received.Add(1)
-		c.edge.stats.receivedBytes.Add(uint64(len(data)))
+		stats.received.Add(1)
+		stats.receivedBytes.Add(uint64(len(data)))
 		return true
 	default:
 		recycle(d.data)
@@ -133,7 +134,8 @@ func (c *SharedConn) admit(check []byte, at ice.CandidatePair) bool {
 	if c.claims[string(ice.LocalUfrag(check))] != cl || len(cl.peers) == maxClaimedAddresses {
 		return false
 	}
-	p = &sharedPeer{claim: cl, local: at.Local, egress: ICESession{shard: c.edge.egress.nextShard()}}
+	c.next = (c.next + 1) % len(c.edge.shards)
+	p = &sharedPeer{claim: cl, local: at.Local, egress: ICESession{shard: c.edge.shards[c.next]}}
 	p.egress.route.Store(c.edge.sock.Route(at.Remote, at.Local))
 	cl.peers = append(cl.peers, at.Remote)
 	c.peers[at.Remote] = p
@@ -162,8 +164,7 @@ func (c *SharedConn) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	if p == nil {
 		return 0, ErrNoRoute
 	}
-	c.edge.egress.queue(&p.egress, outgoing{packet: append(newBuffer(), b...)})
-	return len(b), nil
+	return len(b), p.egress.Send(b)
 }
 
 // ReadFrom implements [net.PacketConn].

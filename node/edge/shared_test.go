@@ -26,7 +26,7 @@ func TestSharedConnAdmitsOnlyCheckedAddresses(t *testing.T) {
 	want := func(what string, passes bool, data []byte, at ice.CandidatePair) {
 		t.Helper()
 		before := len(c.queue)
-		e.demux(data, at, e.started)
+		newReader(e.shards[0]).demux(data, at, e.started, false)
 		if got := len(c.queue) > before; got != passes {
 			t.Errorf("%s passes: %v", what, got)
 		}
@@ -73,7 +73,7 @@ func TestSharedConnLimitsTheRateOfAClaim(t *testing.T) {
 		passed := 0
 		for range 20_000 {
 			now = now.Add(50 * time.Microsecond)
-			e.demux(kind.data, from, now)
+			newReader(e.shards[0]).demux(kind.data, from, now, false)
 			if len(c.queue) > 0 {
 				recycle((<-c.queue).data)
 				passed++

@@ -23,6 +23,11 @@ type Stats struct {
 	MediaForged   uint64 // could not be unprotected
 	MediaReplayed uint64
 	MediaEarly    uint64 // overflowed the buffer of a transport that is not ready
+
+	// Shed counts the video packets from clients, and the tasks, that an overloaded shard has dropped.
+	Shed uint64
+	// SocketDrops counts the datagrams that the kernel has dropped before they were read.
+	SocketDrops uint64
 }
 
 type counters struct {
@@ -33,16 +38,32 @@ type counters struct {
 }
 
 // Stats returns the current counters.
-func (e *Edge) Stats() Stats {
-	c := &e.stats
-	return Stats{
-		Received: c.received.Load(), ReceivedBytes: c.receivedBytes.Load(),
-		Sent: c.sent.Load(), SentBytes: c.sentBytes.Load(), SendFailed: c.sendFailed.Load(),
-		Garbage: c.garbage.Load(), Oversized: c.oversized.Load(),
-		STUNUnknown: c.stunUnknown.Load(), STUNMalformed: c.stunMalformed.Load(), STUNForged: c.stunForged.Load(),
-		STUNLimited: c.stunLimited.Load(), STUNIgnored: c.stunIgnored.Load(),
-		DTLSRefused: c.dtlsRefused.Load(), DTLSDropped: c.dtlsDropped.Load(),
-		MediaRefused: c.mediaRefused.Load(), MediaForged: c.mediaForged.Load(),
-		MediaReplayed: c.mediaReplayed.Load(), MediaEarly: c.mediaEarly.Load(),
+func (e *Edge) Stats() (sum Stats) {
+	for _, s := range e.shards {
+		s.stats.addTo(&sum)
+		sum.Shed += s.reader.load.late.Load() + s.inbox.load.late.Load()
+		sum.SocketDrops += s.socketDrops()
 	}
+	return sum
+}
+
+func (c *counters) addTo(s *Stats) {
+	s.Received += c.received.Load()
+	s.ReceivedBytes += c.receivedBytes.Load()
+	s.Sent += c.sent.Load()
+	s.SentBytes += c.sentBytes.Load()
+	s.SendFailed += c.sendFailed.Load()
+	s.Garbage += c.garbage.Load()
+	s.Oversized += c.oversized.Load()
+	s.STUNUnknown += c.stunUnknown.Load()
+	s.STUNMalformed += c.stunMalformed.Load()
+	s.STUNForged += c.stunForged.Load()
+	s.STUNLimited += c.stunLimited.Load()
+	s.STUNIgnored += c.stunIgnored.Load()
+	s.DTLSRefused += c.dtlsRefused.Load()
+	s.DTLSDropped += c.dtlsDropped.Load()
+	s.MediaRefused += c.mediaRefused.Load()
+	s.MediaForged += c.mediaForged.Load()
+	s.MediaReplayed += c.mediaReplayed.Load()
+	s.MediaEarly += c.mediaEarly.Load()
 }

@@ -9,57 +9,49 @@ import (
 // However many transports there are and however long the packets in between take, every transport is ticked within one
 // interval, in small batches while those suffice.
 func TestEveryTransportIsTickedWithinAnInterval(t *testing.T) {
-	e := &Edge{transports: make(map[*Transport]struct{})}
-	for range 100 * minTickBatch {
-		e.transports[&Transport{edge: e, phase: ended}] = struct{}{}
+	e := new(Edge)
+	s := &shard{edge: e, index: 1}
+	all := make([]*Transport, 100*minTickBatch)
+	for i := range all {
+		all[i] = &Transport{edge: e, phase: ended}
 	}
-	begin := time.Now()
-	e.tick(begin)
-	if n := e.ticking.next; n != minTickBatch {
-		t.Errorf("%d at first, want %d", n, minTickBatch)
+	s.members.Store(&members{transports: all})
+	k, begin := ticker{shard: s}, time.Now()
+	k.run(begin)
+	if k.next != minTickBatch {
+		t.Errorf("%d at first, want %d", k.next, minTickBatch)
 	}
-	e.tickTransports(begin.Add(tickInterval / 2))
-	if n := e.ticking.next; n != len(e.transports)/2 {
-		t.Errorf("%d after half of the time, want %d", n, len(e.transports)/2)
+	k.run(begin.Add(tickInterval / 2))
+	if k.next != len(all)/2 {
+		t.Errorf("%d after half of the time, want %d", k.next, len(all)/2)
 	}
-	e.tickTransports(begin.Add(tickInterval))
-	if n := len(e.ticking.transports); n != 0 {
-		t.Errorf("%d are left", n-e.ticking.next)
+	k.run(begin.Add(tickInterval))
+	if k.transports != nil {
+		t.Errorf("%d are left", len(all)-k.next)
 	}
 }
 
-// tickCounter is a Receiver that counts its ticks and records the longest tick queue.
+// tickCounter is a Receiver that counts its ticks.
 type tickCounter struct {
 	forwarder
-	edge     *Edge
-	times    atomic.Int64
-	maxQueue int // owned by the read loop
+	times atomic.Int64
 }
 
-func (r *tickCounter) Tick(time.Time) {
-	r.maxQueue = max(r.maxQueue, len(r.edge.ticking.transports))
-	r.times.Add(1)
-}
+func (r *tickCounter) Tick(time.Time) { r.times.Add(1) }
 
-// The read loop finishes one round of ticks before it starts the next.
+// Every shard ticks its transports, and none more often than once per interval.
 func TestTickRoundsDoNotOverlap(t *testing.T) {
-	e := listen(t)
-	const transports = 3 * minTickBatch
+	e, begin := listen(t), time.Now()
 	var all []*tickCounter
-	for range transports {
-		r := &tickCounter{edge: e}
+	for range 3 * minTickBatch {
+		r := new(tickCounter)
 		connectDirectly(t, e, r)
 		all = append(all, r)
 	}
-	for i, r := range all {
-		eventually(t, "five ticks each", func() bool { return r.times.Load() >= 5 })
-		if i == len(all)-1 {
-			e.Close()
-		}
-	}
 	for _, r := range all {
-		if r.maxQueue > transports {
-			t.Fatalf("%d ticks are queued for %d transports", r.maxQueue, transports)
+		eventually(t, "five ticks each", func() bool { return r.times.Load() >= 5 })
+		if times, limit := r.times.Load(), int64(time.Since(begin)/tickInterval)+2; times > limit {
+			t.Fatalf("%d ticks in %d intervals", times, limit)
 		}
 	}
 }

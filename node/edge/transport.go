@@ -43,6 +43,7 @@ const (
 type Transport struct {
 	// The fields that tick reads are adjacent, because it runs 50 times a second with a cold cache.
 	edge          *Edge
+	shard         *shard
 	receiver      Receiver
 	session       atomic.Pointer[ICESession] // nil if the session is at another node
 	lastReceived  atomic.Int64               // instant of the last valid packet; 0 while none is expected
@@ -51,8 +52,8 @@ type Transport struct {
 	mediaStarted  atomic.Bool
 	hasCopies     atomic.Bool // out.copies is not empty
 
-	frameIncomplete bool       // guarded by the edge's frameTracker
-	receiverMu      sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
+	queue      sendQueue
+	receiverMu sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
 
 	out struct {
 		sync.Mutex
@@ -71,6 +72,7 @@ type Transport struct {
 	wake    wakeRequest
 	dtls    *association
 	created time.Time
+	room    string
 	local   ice.Credentials
 
 	mu                sync.Mutex // guards the fields below
@@ -84,11 +86,11 @@ type Transport struct {
 // NewTransport creates a transport with its own ICE session, which waits for a client.
 func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
 	local := ice.Credentials{Ufrag: e.randomICEString(12), Pwd: e.randomICEString(32)}
-	s, err := e.newSession(local, ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
+	t := e.newTransport(r)
+	s, err := e.newSession(t.shard, local, ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	if err != nil {
 		return nil, fmt.Errorf("new transport: %w", err)
 	}
-	t := e.newTransport(r)
 	t.local = local
 	t.session.Store(s)
 	s.owner.Store(t)
@@ -102,6 +104,10 @@ func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
 
 func (e *Edge) newTransport(r Receiver) *Transport {
 	t := &Transport{edge: e, created: time.Now(), receiver: r}
+	if member, ok := r.(Member); ok {
+		t.room = member.Room()
+	}
+	t.shard = e.place(t.room)
 	t.out.err = ErrNotConnected
 	t.dtls = newAssociation(t)
 	return t
@@ -113,7 +119,7 @@ func (e *Edge) register(t *Transport) error {
 	if e.closed {
 		return fmt.Errorf("edge: %w", ErrClosed)
 	}
-	e.transports[t] = struct{}{}
+	t.shard.add(t)
 	return nil
 }
 
@@ -240,7 +246,7 @@ func (t *Transport) connectIfReady(now time.Time) {
 }
 
 // deliver unprotects a packet in place and passes it to the receiver. It reports whether it consumed the packet.
-func (t *Transport) deliver(b []byte, now time.Time) (consumed bool) {
+func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (consumed bool) {
 	if isDTLS(b) {
 		t.dtls.handleDatagram(b)
 		return true
@@ -248,7 +254,7 @@ func (t *Transport) deliver(b []byte, now time.Time) (consumed bool) {
 	if !t.delivering.Load() {
 		return false
 	}
-	rtcp := len(b) > 1 && b[1] >= 192 && b[1] < 224 // RFC 5761 4
+	rtcp := isRTCP(b)
 	var plain []byte
 	var err error
 	t.in.Lock()
@@ -262,7 +268,7 @@ func (t *Transport) deliver(b []byte, now time.Time) (consumed bool) {
 		plain, err = t.in.unprotector.unprotectRTP(b)
 	}
 	t.in.Unlock()
-	c := &t.edge.stats
+	c := &t.shard.stats
 	switch {
 	case errors.Is(err, counter.ErrIndexUsed):
 		c.mediaReplayed.Add(1)
@@ -292,7 +298,7 @@ func (t *Transport) deliver(b []byte, now time.Time) (consumed bool) {
 		t.receiver.RTCP(plain, now)
 	} else {
 		more := t.receiver.RTP(plain, now)
-		if !t.edge.frames.record(t, more) && more {
+		if !frames.record(t, more) && more {
 			t.receiver.Flush()
 		}
 	}
@@ -314,7 +320,7 @@ func (t *Transport) Deliver(protected []byte) bool {
 		s.in.Lock()
 		defer s.in.Unlock()
 	}
-	return t.deliver(protected, time.Now())
+	return t.deliver(protected, time.Now(), nil)
 }
 
 func (t *Transport) tick(now time.Time) {
@@ -413,8 +419,8 @@ func (t *Transport) removeCiphers(err error) (*protector, *unprotector) {
 	outbound := t.out.protector
 	t.out.protector, t.out.err = nil, err
 	t.out.Unlock()
-	if s := t.session.Load(); s != nil && outbound != nil {
-		s.shard.drain()
+	if outbound != nil {
+		t.shard.egress.drain()
 	}
 	t.in.Lock()
 	inbound := t.in.unprotector
@@ -425,7 +431,7 @@ func (t *Transport) removeCiphers(err error) (*protector, *unprotector) {
 
 func (e *Edge) unregister(t *Transport) {
 	e.mu.Lock()
-	delete(e.transports, t)
+	t.shard.remove(t)
 	e.mu.Unlock()
 }
 

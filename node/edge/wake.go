@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// wakeInterval is the granularity of [Transport.WakeAt]. All transports share its multiples, so the edge wakes up at
+// wakeInterval is the granularity of [Transport.WakeAt]. All transports share its multiples, so a shard wakes up at
 // most once per interval and sends their packets in one batch.
 const wakeInterval = 5 * time.Millisecond
 
@@ -16,7 +16,7 @@ const wakeInterval = 5 * time.Millisecond
 func (t *Transport) WakeAt(at time.Time) {
 	due := max(time.Duration(t.edge.instant(at)).Round(wakeInterval), wakeInterval)
 	if pending := t.wake.due.Load(); pending == 0 || int64(due) < pending {
-		t.edge.waker.schedule(t, due)
+		t.shard.waker.schedule(t, due)
 	}
 }
 
@@ -26,10 +26,11 @@ type wakeRequest struct {
 	next *Transport
 }
 
-// waker serves the requests of [Transport.WakeAt] with one timer, which runs only while a request is pending.
+// waker serves a shard's requests of [Transport.WakeAt] with one timer, which runs only while a request is pending.
 type waker struct {
 	edge  *Edge
 	timer *time.Timer
+	due   []*Transport // scratch space of pace
 
 	mu       sync.Mutex
 	first    *Transport    // of the list of pending requests
@@ -60,25 +61,16 @@ func (w *waker) schedule(t *Transport, due time.Duration) {
 	}
 }
 
-// run calls the receivers until the edge is closed.
-func (w *waker) run() {
-	defer w.timer.Stop()
-	var batch []*Transport
-	for {
-		select {
-		case <-w.edge.stop:
-			return
-		case <-w.timer.C:
-		}
-		now := time.Now()
-		batch = w.takeDue(batch[:0], time.Duration(w.edge.instant(now)))
-		w.edge.egress.hold()
-		for _, t := range batch {
-			t.pace(now)
-		}
-		w.edge.egress.release()
-		clear(batch)
+// pace calls the receivers that are due.
+func (w *waker) pace(g *egress) {
+	now := time.Now()
+	w.due = w.takeDue(w.due[:0], time.Duration(w.edge.instant(now)))
+	g.beginBatch()
+	for _, t := range w.due {
+		t.pace(now)
 	}
+	g.endBatch()
+	clear(w.due)
 }
 
 // takeDue moves the transports that are due from the list to batch, and arms the timer for the rest.

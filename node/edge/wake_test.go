@@ -121,7 +121,7 @@ func TestWakeAt(t *testing.T) {
 				if got := e.arrivals(conn); !slices.Equal(got, c.want) {
 					t.Errorf("packets arrived at %v ms, want %v", got, c.want)
 				}
-				if e.waker.timer.Stop() {
+				if tr.shard.waker.timer.Stop() {
 					t.Error("the timer runs without a request")
 				}
 			})
@@ -168,12 +168,12 @@ func TestClosedTransportIsNotPaced(t *testing.T) {
 
 func TestWakeAtDoesNotAllocate(t *testing.T) {
 	e := &Edge{started: time.Now()}
-	e.waker = newWaker(e)
-	defer e.waker.timer.Stop()
-	tr, batch := &Transport{edge: e}, make([]*Transport, 0, 1)
+	s := &shard{waker: newWaker(e)}
+	defer s.waker.timer.Stop()
+	tr, batch := &Transport{edge: e, shard: s}, make([]*Transport, 0, 1)
 	allocs := testing.AllocsPerRun(100, func() {
 		tr.WakeAt(time.Now().Add(time.Minute))
-		if len(e.waker.takeDue(batch, time.Hour)) != 1 {
+		if len(s.waker.takeDue(batch, time.Hour)) != 1 {
 			t.Fatal("the request was lost")
 		}
 	})

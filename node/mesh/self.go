@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"math"
 	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -9,11 +10,12 @@ import (
 // loadStep is the smallest change of the load that is announced: 3 %.
 const loadStep = 8
 
-// SetLoad announces the node's utilisation, where 255 is full. It ignores small changes.
+// SetLoad announces the node's utilisation, where 255 is full. It ignores other small changes.
 func (m *Mesh) SetLoad(load uint8) error {
 	m.mu.Lock()
 	defer m.mu.Unlock() // held during Update, which would otherwise undo a concurrent change of the metadata
-	if step := int(load) - int(m.meta.Load); step > -loadStep && step < loadStep || m.closed {
+	step, crossesFull := int(load)-int(m.meta.Load), (load == math.MaxUint8) != (m.meta.Load == math.MaxUint8)
+	if step > -loadStep && step < loadStep && !crossesFull || m.closed {
 		return nil
 	}
 	m.meta.Load = load

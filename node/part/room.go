@@ -26,6 +26,8 @@ type Room struct {
 	Roster  Roster
 	Gate    Gate
 
+	// Governor is that of SFU, for parts with an SFU room of their own. It may be nil.
+	Governor sfu.Governor
 	// Register lists this node in the directory as a holder of the room, so that the others replicate to it.
 	Register func()
 	// IsForbidden reports whether the room is bound to other regions.

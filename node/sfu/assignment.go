@@ -68,11 +68,16 @@ func (r *Room) assignVideo(fx []Effect, p *Participant) []Effect {
 		r.wants = allocate.Subscriptions(r.wants, r.videoCandidates, p.id, &p.constraints, limit)
 	}
 	p.wanted = p.wanted[:0]
-	names := r.names[:0]
 	for _, w := range r.wants {
-		p.wanted = append(p.wanted, wantedSource{r.videoSources[w.Index], int16(w.Height), int16(min(w.FrameRate, 1000)), w.Forward})
-		if w.Forward {
-			names = append(names, r.videoCandidates[w.Index].Name)
+		p.wanted = append(p.wanted, wantedSource{
+			source: r.videoSources[w.Index], height: int16(w.Height), maxFrameRate: int16(min(w.FrameRate, 1000)), forward: w.Forward,
+		})
+	}
+	r.shedVideo(p)
+	names := r.names[:0]
+	for _, w := range p.wanted {
+		if w.forward {
+			names = append(names, w.source.name)
 		}
 	}
 	if p.constraints.LastN >= 0 {

@@ -3,6 +3,7 @@ package sfu
 import (
 	"crypto/rand"
 	"encoding/binary"
+	"sync/atomic"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
@@ -48,6 +49,10 @@ type Config struct {
 	Rand func() uint32
 	// SlowStart paces the first packets to a receiver, before its feedback has shown what the downlink carries.
 	SlowStart bool
+	// Governor limits video while the node is overloaded. It may be nil.
+	Governor Governor
+	// Contain is deferred by the shards' goroutines while they work for the room, to recover from a panic. It may be nil.
+	Contain func()
 }
 
 // format describes one payload type.
@@ -65,6 +70,9 @@ type settings struct {
 	rand       func() uint32
 	firstSeq   func() uint16
 	slowStart  bool
+	governor   Governor
+	contain    func()
+	overload   atomic.Uint32 // the room's overload.Level
 }
 
 // payloadTypes is a lookup table by payload type.
@@ -74,9 +82,12 @@ type payloadTypes struct {
 	audio   uint8 // Opus payload type
 }
 
+// AudioPayloadType is that of Opus in DefaultFormats.
+const AudioPayloadType = 111
+
 // The offer to Jitsi clients.
 var (
-	DefaultFormats    = []Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}}
+	DefaultFormats    = []Format{{AudioPayloadType, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}}
 	DefaultExtensions = packet.Extensions{AudioLevel: 1, SendTime: 3, TransportSeq: 5, Dependency: 11}
 )
 
@@ -102,7 +113,7 @@ func newPayloadTypes(offered []Format) *payloadTypes {
 }
 
 func (c *Config) settings() *settings {
-	s := &settings{payloadTypes: defaultPayloadTypes, extensions: c.Extensions, rand: c.Rand, slowStart: c.SlowStart}
+	s := &settings{payloadTypes: defaultPayloadTypes, extensions: c.Extensions, rand: c.Rand, slowStart: c.SlowStart, governor: c.Governor, contain: c.Contain}
 	s.firstSeq = func() uint16 { return uint16(s.rand()) }
 	if c.Formats != nil {
 		s.payloadTypes = newPayloadTypes(c.Formats)

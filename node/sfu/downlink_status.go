@@ -57,19 +57,21 @@ func (c *DownlinkStatus) sameSources(last *DownlinkStatus) bool {
 	if last == nil {
 		return c.unconstrained()
 	}
-	return slices.Equal(c.Reduced, last.Reduced) && slices.Equal(c.Suspended, last.Suspended)
+	return c.Overloaded == last.Overloaded && slices.Equal(c.Reduced, last.Reduced) && slices.Equal(c.Suspended, last.Suspended)
 }
 
 func (p *Participant) downlinkStatus() DownlinkStatus {
-	c := DownlinkStatus{To: p.id}
+	c := DownlinkStatus{To: p.id, Overloaded: p.isShed}
 	withLock(&p.down.mu, func() { c.Estimate = p.down.estimator.Estimate() })
 	for _, w := range p.wanted {
 		s := p.slot(w.source.name)
 		switch {
+		case w.isPaused():
+			c.Suspended = append(c.Suspended, w.source.name)
 		case !w.forward || s == nil || s.source != w.source:
 		case s.suspended():
 			c.Suspended = append(c.Suspended, w.source.name)
-		case s.reduced():
+		case s.reduced() || w.isLowered():
 			c.Reduced = append(c.Reduced, w.source.name)
 		}
 	}

@@ -35,11 +35,13 @@ type Forwarded struct {
 }
 
 // DownlinkStatus tells a receiver which videos it gets at a lower layer than it wants (Reduced) or not at all
-// (Suspended), because its downlink or a link between nodes is congested. Both lists are sorted by name.
+// (Suspended), because its downlink or a link between nodes is congested, or the node is overloaded. Both lists are
+// sorted by name.
 type DownlinkStatus struct {
 	To                 room.EndpointID
 	Estimate           bwe.Bitrate // bandwidth estimate, 0 while the downlink has shown no limit
 	Reduced, Suspended []room.SourceName
+	Overloaded         bool // the node sheds some of them
 }
 
 // SenderConstraints tells the local owner of a source the greatest height that any receiver wants. 0 means that nobody

@@ -2,6 +2,7 @@ package sfu
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
@@ -12,14 +13,15 @@ const maxBatchPackets = 64
 // frameBatch collects a sender's packets until their frame is complete. Fanning out receiver by receiver is cheaper
 // than packet by packet, because a receiver's state is rarely in the CPU cache.
 //
-// mu is the outermost lock. It is held for the whole fan-out, during which the lock of each receiver's downlink and of
+// mu is the outermost lock. It is held for the whole fan-out, unless that is posted to shards, during which the lock of each receiver's downlink and of
 // each subscription is taken in turn.
 type frameBatch struct {
 	mu         sync.Mutex
 	packets    []inbound
-	incomplete layerMask  // encodings with an unfinished frame
-	single     [1]inbound // scratch space for a packet that is not batched
-	out        [][]byte   // scratch space for the packets to one receiver
+	incomplete layerMask    // encodings with an unfinished frame
+	single     [1]inbound   // scratch space for a packet that is not batched
+	posted     atomic.Int32 // frames that shards have yet to fan out
+	out        [][]byte     // scratch space for the packets to one receiver
 }
 
 // packetPool holds the buffers of batched packets.
@@ -90,27 +92,4 @@ func (batch *frameBatch) flush() {
 	}
 	clear(batch.packets)
 	batch.packets, batch.incomplete = batch.packets[:0], 0
-}
-
-// deliver fans out packets that share a forwarding table.
-func (batch *frameBatch) deliver(packets []inbound) {
-	if len(packets) == 0 {
-		return
-	}
-	t := packets[0].table
-	var layers layerMask
-	for i := range packets {
-		layers |= packets[i].layers
-	}
-	for i := range t.targets {
-		to := &t.targets[i]
-		if mask := to.layerMask(); mask&layers != 0 {
-			batch.out = to.down.forward(to.slot, mask, packets, batch.out[:0])
-		}
-	}
-	for _, sub := range t.subscriptions {
-		for i := range packets {
-			sub.forward(&packets[i])
-		}
-	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
+	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -40,7 +41,7 @@ func (d *downlink) updatePacer(now time.Time) {
 		pacing, burst = max(floor, bwe.MinBitrate), limitedBurst
 	case estimate > 0:
 		pacing, burst = max(pacing, floor), limitedBurst
-		if d.availableBitrate() == estimate && d.paddingSlot() != nil {
+		if d.availableBitrate() == estimate && d.paddingSlot() != nil && d.p.settings.level() < overload.NoRepair {
 			padding = d.estimator.ProbeBitrate(now)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Egress sends packets to a participant. It is called from several goroutines at once and must neither block nor call
-// back into the participant.
+// back into the participant. One that belongs to a [Shard] returns that from a method Shard.
 type Egress interface {
 	// Buffer returns an empty buffer that can hold a packet of the path MTU.
 	Buffer() []byte
@@ -55,6 +55,8 @@ type Participant struct {
 	// The remaining fields belong to the control side.
 	plain             bool
 	constrained       bool
+	inProcess         bool // a recorder or the like, from which an overload takes nothing
+	isShed            bool // an overload lowers or pauses some of its video
 	constraints       allocate.Constraints
 	audioSubscription AudioSubscription
 	sources           []*source
@@ -73,8 +75,10 @@ type Participant struct {
 // wantedSource is what a receiver wants of one video source.
 type wantedSource struct {
 	source       *source
-	height       int16
+	height       int16 // 0 if an overload pauses the video
+	requested    int16 // the height without an overload
 	maxFrameRate int16
+	rank         uint8 // among the forwarded videos
 	forward      bool
 }
 

@@ -89,7 +89,7 @@ func TestConcurrentUse(t *testing.T) {
 func TestTableGrowsWhileThePacketSideWrites(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})
-	first := new(slot)
+	first := &slot{down: &downlink{p: new(Participant)}}
 	s.addTarget(first)
 	s.publish()
 	var wg sync.WaitGroup
@@ -99,7 +99,7 @@ func TestTableGrowsWhileThePacketSideWrites(t *testing.T) {
 		}
 	})
 	for range 1000 {
-		s.addTarget(new(slot))
+		s.addTarget(&slot{down: &downlink{p: new(Participant)}})
 		s.publish()
 	}
 	wg.Wait()

@@ -66,6 +66,19 @@ func (m *Remote) RTP(from string, source room.SourceName, encoding int, b []byte
 	}
 }
 
+// BatchRTP is like RTP, but batches packets until their frame is complete, as [Participant.RTP] does. It reports whether
+// any are batched. The caller then calls Flush if the rest does not come.
+func (m *Remote) BatchRTP(from string, source room.SourceName, encoding int, b []byte, arrived time.Time) (more bool) {
+	in := inbound{from: from}
+	if !m.p.up.receiveRelayed(source, encoding, b, arrived, &in) {
+		return m.p.batch.hasPending()
+	}
+	return m.p.batch.add(&in)
+}
+
+// Flush forwards the batched packets.
+func (m *Remote) Flush() { m.p.Flush() }
+
 // RTCP handles a compound packet with sender reports or a shed notice for one encoding of a source. The packet is only
 // used during the call.
 func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arrived time.Time) {

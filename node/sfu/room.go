@@ -79,7 +79,7 @@ func (r *Room) JoinPlain(now time.Time, id room.EndpointID, out Egress) *Partici
 // JoinLocal is Join for a receiver in this process, such as a recorder. It is connected at once and never paced.
 func (r *Room) JoinLocal(now time.Time, id room.EndpointID, out Egress) *Participant {
 	p := r.add(now, id, out, false)
-	p.down.connected = true
+	p.inProcess, p.down.connected = true, true
 	p.down.updatePacer(now)
 	r.pending = append(r.pending, r.assign(now, p)...)
 	return p
@@ -265,6 +265,7 @@ func (r *Room) Tick(now time.Time) []Effect {
 	r.Open(now)
 	fx := r.announceSpeaking(r.detectSpeaker(now), now)
 	r.rankSpeakers(now)
+	fx = append(fx, r.followGovernor(now)...)
 	if r.assignmentDeferred {
 		fx = append(fx, r.assign(now, nil)...)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -80,7 +81,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	}
 	place, ok := s.stream.Locate(seq)
 	rate, burst := d.rtxLimit()
-	if !ok || d.resyncing(s) || !s.mayRetransmit(seq, d.minRetransmitInterval(), now) {
+	if !ok || d.p.settings.level() >= overload.NoRepair || d.resyncing(s) || !s.mayRetransmit(seq, d.minRetransmitInterval(), now) {
 		d.counters.RetransmitsRefused++
 		return
 	}

@@ -21,7 +21,8 @@ type target struct {
 	slot *slot
 	// mask is the layerMask forwarded to the slot. It is the only mutable part of a table and is accessed atomically,
 	// because every receiver switches layers several times during a join.
-	mask uint32
+	mask  uint32
+	shard uint16 // index into the table's shards
 }
 
 func (t *target) setMask(s layerMask) { atomic.StoreUint32(&t.mask, uint32(s)) }
@@ -31,6 +32,7 @@ func (t *target) layerMask() layerMask { return layerMask(atomic.LoadUint32(&t.m
 // forwardingTable lists the destinations of a source's packets. It is immutable except for the targets' masks.
 type forwardingTable struct {
 	targets       []target
+	shards        []Shard // of the targets; nil stands for those without one
 	subscriptions []*subscription
 }
 
@@ -262,21 +264,23 @@ func (s *source) publish() {
 	if s.published {
 		return
 	}
-	list := s.table.Load().targets
+	list, shards := s.table.Load().targets, s.table.Load().shards
 	if s.publishedTargets < len(list) {
-		list = nil // readers of the old table keep using it
+		list, shards = nil, nil // readers of the old table keep using it
 		s.publishedTargets = 0
 	}
 	if n := len(s.targets); n > cap(list) {
 		old := list
 		list = make([]target, len(old), n+n/8)
 		for i := range old { // the packet side may write mask concurrently
-			list[i] = target{down: old[i].down, slot: old[i].slot, mask: uint32(old[i].layerMask())}
+			list[i] = target{down: old[i].down, slot: old[i].slot, mask: uint32(old[i].layerMask()), shard: old[i].shard}
 		}
 	}
 	for _, to := range s.targets[s.publishedTargets:] {
-		list = append(list, target{down: to.down, slot: to, mask: uint32(to.forwardMask)})
+		t := target{down: to.down, slot: to, mask: uint32(to.forwardMask)}
+		shards, t.shard = shardIndex(shards, shardOf(to.down.p.out))
+		list = append(list, t)
 	}
-	s.table.Store(&forwardingTable{list, slices.Clone(s.subscriptions)})
+	s.table.Store(&forwardingTable{list, shards, slices.Clone(s.subscriptions)})
 	s.published, s.publishedTargets = true, len(list)
 }

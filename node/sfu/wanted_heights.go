@@ -24,6 +24,9 @@ func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 	}
 	for _, p := range r.list {
 		for i, w := range p.wanted {
+			if w.height == 0 {
+				continue
+			}
 			sl, height := p.slot(w.source.name), int(w.height)
 			if sl != nil && sl.source == w.source {
 				sl.maxFrameRate.Store(int32(w.maxFrameRate))

@@ -27,8 +27,9 @@ type Homing interface {
 type Nearest struct {
 	Node       string      `json:"node"` // the responding node
 	Region     string      `json:"region"`
-	Draining   bool        `json:"draining"`   // the node accepts no new clients
-	Candidates []Candidate `json:"candidates"` // for this client, best first, at most three
+	Draining   bool        `json:"draining"`       // the node accepts no new clients
+	Full       bool        `json:"full,omitempty"` // the node sheds video, so new clients should go elsewhere
+	Candidates []Candidate `json:"candidates"`     // for this client, best first, at most three
 	// Ports holds, by node, the port of an HTTPS listener that is not 443 although the node's URL names no port.
 	Ports map[string]uint16 `json:"-"`
 }
@@ -41,6 +42,7 @@ type Candidate struct {
 	// Address is the node's origin by IP address, if it has no other. No client is sent there, but one that has lost
 	// its node resumes there.
 	Address string `json:"address,omitempty"`
+	Full    bool   `json:"full,omitempty"`
 }
 
 // RTTReport is the body of POST /api/v1/nearest: the RTTs that a page has measured to at most eight nodes.

@@ -21,7 +21,7 @@ type fakeHoming struct {
 func (f *fakeHoming) Nearest(client netip.Addr, _ string) Nearest {
 	f.queried = append(f.queried, client)
 	return Nearest{Node: "a", Region: "eu", Candidates: []Candidate{
-		{"b", "us", "https://b.example.org:8443", ""}, {"a", "eu", "http://a.example.org", ""}, {"c", "ap", "https://evil';script-src", "http://192.0.2.3:8080"},
+		{"b", "us", "https://b.example.org:8443", "", false}, {"a", "eu", "http://a.example.org", "", false}, {"c", "ap", "https://evil';script-src", "http://192.0.2.3:8080", false},
 	}}
 }
 
@@ -50,7 +50,7 @@ func TestNearest(t *testing.T) {
 	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || w.Code != 200 {
 		t.Fatal(w.Code, w.Body, err)
 	}
-	want := Nearest{Node: "a", Region: "eu", Candidates: []Candidate{{"b", "us", "https://b.example.org:8443", ""}, {"a", "eu", "http://a.example.org", ""}, {"c", "ap", "", "http://192.0.2.3:8080"}}}
+	want := Nearest{Node: "a", Region: "eu", Candidates: []Candidate{{"b", "us", "https://b.example.org:8443", "", false}, {"a", "eu", "http://a.example.org", "", false}, {"c", "ap", "", "http://192.0.2.3:8080", false}}}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}

@@ -24,6 +24,7 @@
 //	SenderSourceConstraints        sourceName, maxHeight: a number
 //	ConnectionStats                estimatedDownlinkBandwidth in bit/s; reducedSources and suspendedSources, if not
 //	                               empty: the sources that are downgraded or paused because of the downlink's bandwidth
+//	                               or, if nodeOverloaded is true, because of the node's load
 //	VideoSourcesMap                mappedSources: source, owner, ssrc, rtx, videoType
 //	AudioSourcesMap                mappedSources: source, owner, ssrc
 //	EndpointConnectivityStatusChangeEvent  endpoint, active: the string "true" or "false"

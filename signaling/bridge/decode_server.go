@@ -31,6 +31,7 @@ func decodeServerClass(class string, b []byte) (Message, error) {
 		return as(b, func(w *struct {
 			EstimatedDownlinkBandwidth       number
 			ReducedSources, SuspendedSources []string
+			NodeOverloaded                   bool
 		},
 		) (Message, error) {
 			reduced, err := names(w.ReducedSources)
@@ -38,7 +39,7 @@ func decodeServerClass(class string, b []byte) (Message, error) {
 				return nil, err
 			}
 			suspended, err := names(w.SuspendedSources)
-			return ConnectionStats{int64(w.EstimatedDownlinkBandwidth), reduced, suspended}, err
+			return ConnectionStats{int64(w.EstimatedDownlinkBandwidth), reduced, suspended, w.NodeOverloaded}, err
 		})
 	case "VideoSourcesMap":
 		return as(b, decodeVideoMap)

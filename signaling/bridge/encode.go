@@ -148,11 +148,12 @@ func (m SenderSourceConstraints) wire() any {
 
 func (m ConnectionStats) wire() any {
 	return struct {
-		Class     string            `json:"colibriClass"`
-		Bandwidth int64             `json:"estimatedDownlinkBandwidth"`
-		Reduced   []room.SourceName `json:"reducedSources,omitempty"`
-		Suspended []room.SourceName `json:"suspendedSources,omitempty"`
-	}{"ConnectionStats", m.EstimatedDownlinkBandwidth, m.Reduced, m.Suspended}
+		Class      string            `json:"colibriClass"`
+		Bandwidth  int64             `json:"estimatedDownlinkBandwidth"`
+		Reduced    []room.SourceName `json:"reducedSources,omitempty"`
+		Suspended  []room.SourceName `json:"suspendedSources,omitempty"`
+		Overloaded bool              `json:"nodeOverloaded,omitempty"`
+	}{"ConnectionStats", m.EstimatedDownlinkBandwidth, m.Reduced, m.Suspended, m.Overloaded}
 }
 
 type mappingJSON struct {

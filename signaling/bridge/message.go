@@ -101,6 +101,7 @@ type SenderSourceConstraints struct {
 type ConnectionStats struct {
 	EstimatedDownlinkBandwidth int64
 	Reduced, Suspended         []room.SourceName
+	Overloaded                 bool // the cause is the node's load
 }
 
 // VideoMapping says which source comes on an SSRC of the receiver. RTX is 0 when there are no retransmissions.

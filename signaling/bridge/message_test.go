@@ -63,12 +63,12 @@ var wireCases = []struct {
 	},
 	{
 		"connection stats", `{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":4000000}`,
-		ConnectionStats{4000000, []room.SourceName{}, []room.SourceName{}},
+		ConnectionStats{4000000, []room.SourceName{}, []room.SourceName{}, false},
 	},
 	{
 		"connection stats of a thin line",
-		`{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":300000,"reducedSources":["a1b2c3d4-v0"],"suspendedSources":["b1b2c3d4-v0","b1b2c3d4-v1"]}`,
-		ConnectionStats{300000, []room.SourceName{"a1b2c3d4-v0"}, []room.SourceName{"b1b2c3d4-v0", "b1b2c3d4-v1"}},
+		`{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":300000,"reducedSources":["a1b2c3d4-v0"],"suspendedSources":["b1b2c3d4-v0","b1b2c3d4-v1"],"nodeOverloaded":true}`,
+		ConnectionStats{300000, []room.SourceName{"a1b2c3d4-v0"}, []room.SourceName{"b1b2c3d4-v0", "b1b2c3d4-v1"}, true},
 	},
 	{
 		"video map",

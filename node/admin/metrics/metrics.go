@@ -8,6 +8,7 @@ package metrics
 
 import (
 	"crypto/tls"
+	"regexp"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -17,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
+	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record/archive"
@@ -62,6 +64,8 @@ type Sources struct {
 	Channels      func() bridge.Stats
 	LoginRefusals func(rights.Reason) uint64
 	Draining      func() bool
+	Shards        int
+	Load          func() load.Status
 	Settings      func() *settings.Status
 	Viewers       func() int
 	Audiences     *audience.Counters
@@ -96,6 +100,7 @@ var groups = []group{
 	{"Settings", "See [Cluster settings](../configure/cluster-settings.md).", registerSettings},
 	{"Rooms and participants", "", registerRooms},
 	{"Media", "`direction` is seen from the node.", registerMedia},
+	{"Load", "See [Cores and overload](../operate/overload.md).", registerLoad},
 	{"Broadcasts", "", registerBroadcasts},
 	{"Signalling", "", registerSignalling},
 	{"Login", "The counters stay at 0 without a `login` section. [Login](../configure/login.md) explains the reasons.", registerLogin},
@@ -112,7 +117,8 @@ var groups = []group{
 // NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.
 func NewRegistry(s Sources) prometheus.Gatherer {
 	r := registry{prometheus.NewRegistry()}
-	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	lockWaits := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^/sync/mutex/wait/")})
+	r.MustRegister(collectors.NewGoCollector(lockWaits), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	for _, g := range groups {
 		g.register(r, s)
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
+	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record/archive"
@@ -89,6 +90,7 @@ func allSources(t *testing.T) Sources {
 		Node: anyValue, Region: anyValue, Version: anyValue,
 		Rooms: idleNode{}, Listeners: idleNode{}, Mesh: idleNode{}, Relay: idleNode{}, Latencies: NewLatencies(),
 		Edge: zero[edge.Stats], Streams: zero[stream.Stats], Channels: zero[bridge.Stats], Resume: zero[resume.Stats], DNS: zero[dns.Stats], Draining: zero[bool],
+		Shards: 1, Load: zero[load.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
 		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
 		Viewers: zero[int], Audiences: new(audience.Counters),

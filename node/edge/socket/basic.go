@@ -77,6 +77,12 @@ func (s *basicSocket) Route(client netip.AddrPort, _ netip.Addr) *Route {
 
 func (s *basicSocket) Sender() Sender { return &basicSender{conn: s.conn} }
 
+func (s *basicSocket) Sibling() (Socket, error) { return nil, errors.ErrUnsupported }
+
+func (s *basicSocket) Steer(map[netip.AddrPort]int) error { return errors.ErrUnsupported }
+
+func (s *basicSocket) Drops() uint64 { return 0 }
+
 type basicSender struct {
 	conn   net.PacketConn
 	failed int

@@ -2,8 +2,8 @@
 // address that the request was sent to (RFC 8489 6.3.1); otherwise the client would not accept it.
 //
 // [Socket] is for media. On Linux it receives in batches, and its [Sender] sends in batches, passing packets of equal
-// size as one datagram that the kernel splits (GSO). Neither allocates. On other systems and on a simulated network,
-// both handle one datagram at a time.
+// size as one datagram that the kernel splits (GSO). Neither allocates. Several sockets can share a port
+// (SO_REUSEPORT). On other systems and on a simulated network, a port has one socket, which handles one datagram at a time.
 //
 // [PacketConn] gives the same source address guarantee to libraries that need a net.PacketConn.
 package socket
@@ -35,6 +35,15 @@ type Socket interface {
 	// source.
 	Route(client netip.AddrPort, local netip.Addr) *Route
 	Sender() Sender
+	// Sibling opens one more socket on the port of a socket from [Open]. It receives nothing before Steer. The error is
+	// [errors.ErrUnsupported] where a port cannot be shared.
+	Sibling() (Socket, error)
+	// Steer sends the datagrams of the given clients to the port's sockets with the given numbers, which count from 0 in the order of
+	// opening. That is exact for at least 480 clients. Any other address arrives at one of the same sockets, or at the first if there
+	// are no clients.
+	Steer(sockets map[netip.AddrPort]int) error
+	// Drops returns how many datagrams the kernel has dropped, mostly for lack of buffer space.
+	Drops() uint64
 	// Stop ends receiving. Senders keep working until Close.
 	Stop()
 	Close() error

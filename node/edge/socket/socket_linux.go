@@ -69,7 +69,17 @@ func openBatch(conn *net.UDPConn) (*batchSocket, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &batchSocket{fd: fd, epollFD: -1, timerFD: -1, addr: conn.LocalAddr().(*net.UDPAddr).AddrPort(), media: newRecvBuffers(fd)}
+	s, err := newBatchSocket(fd, conn.LocalAddr().(*net.UDPAddr).AddrPort())
+	if err != nil {
+		return nil, err
+	}
+	s.rtcp = s.openRTCPSocket()
+	return s, nil
+}
+
+// newBatchSocket takes ownership of fd.
+func newBatchSocket(fd int, addr netip.AddrPort) (*batchSocket, error) {
+	s := &batchSocket{fd: fd, epollFD: -1, timerFD: -1, addr: addr, media: newRecvBuffers(fd)}
 	if err := s.open(); err != nil {
 		s.Stop()
 		_ = s.Close()
@@ -126,7 +136,6 @@ func (s *batchSocket) open() error {
 		return fmt.Errorf("create an epoll set: %w", err)
 	}
 	s.call = s.receiveCall
-	s.rtcp = s.openRTCPSocket()
 	return nil
 }
 

@@ -1,5 +1,6 @@
 // Package drain takes a node out of service. It stops accepting clients and moves all participants to peers. node/handover/plan schedules the
-// moves, and node/handover carries out each of them.
+// moves, and node/handover carries out each of them. A node that stays overloaded moves some of its participants in the same way
+// ([Drainer.Relieve]).
 package drain
 
 import (

@@ -2,6 +2,7 @@ package drain
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,7 +21,7 @@ type participantID struct {
 	endpoint room.EndpointID
 }
 
-// evacuation moves the participants of a draining node.
+// evacuation moves the participants of a draining node, or some of an overloaded one.
 type evacuation struct {
 	cfg      Config
 	moves    sync.WaitGroup
@@ -39,7 +40,7 @@ func newEvacuation(cfg Config) *evacuation {
 // run returns when no participant is left and the old ICE sessions have had their grace period.
 func (e *evacuation) run(ctx context.Context) Result {
 	for {
-		e.moveAll(ctx)
+		e.moveAll(ctx, e.cfg.Cluster.HandoverTargets, func(conference.ParticipantStatus) bool { return true })
 		e.cfg.Mover.WaitForDepartures(ctx)
 		e.cfg.Rooms.AwaitHandOff(ctx)
 		// A client whose WebSocket was already open may have joined meanwhile.
@@ -49,15 +50,16 @@ func (e *evacuation) run(ctx context.Context) Result {
 	}
 }
 
-func (e *evacuation) moveAll(ctx context.Context) {
+// moveAll moves the participants that leave, until none of them is left.
+func (e *evacuation) moveAll(ctx context.Context, targets func() []identity.Name, leaves func(conference.ParticipantStatus) bool) {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for ctx.Err() == nil && len(e.cfg.Cluster.ServingPeers()) > 0 {
-		remaining := e.cfg.Rooms.Participants(ctx)
+		remaining := slices.DeleteFunc(e.cfg.Rooms.Participants(ctx), func(p conference.ParticipantStatus) bool { return !leaves(p) })
 		if len(remaining) == 0 {
 			break
 		}
-		if targets := e.cfg.Cluster.HandoverTargets(); len(targets) > 0 {
+		if targets := targets(); len(targets) > 0 {
 			e.startMoves(ctx, remaining, targets)
 		}
 		select {

@@ -137,12 +137,12 @@ func (s *Service) offer(nodes []place.Node, scheme string) web.Nearest {
 	offer := web.Nearest{Node: string(s.cfg.Name), Region: s.cfg.Region, Ports: make(map[string]uint16)}
 	for _, node := range s.homing.Nodes() {
 		if node.Name == offer.Node {
-			offer.Draining = node.Draining
+			offer.Draining, offer.Full = node.Draining, node.Load == place.FullLoad
 		}
 	}
 	alive := s.cfg.Cluster.Alive()
 	for _, node := range nodes {
-		candidate := web.Candidate{Node: node.Name, Region: node.Region, URL: node.URL}
+		candidate := web.Candidate{Node: node.Name, Region: node.Region, URL: node.URL, Full: node.Load == place.FullLoad}
 		if i := slices.IndexFunc(alive, func(m member.Member) bool { return string(m.Name) == node.Name }); i >= 0 && node.URL == "" {
 			candidate.Address = fallbackOrigin(node, alive[i].Meta, scheme)
 		}

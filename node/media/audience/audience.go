@@ -35,6 +35,7 @@ type Config struct {
 	// RequestKeyframe is called from the audience's goroutine.
 	RequestKeyframe func(source room.SourceName, encoding int)
 	Counters        *Counters
+	Governor        sfu.Governor // may be nil
 	Log             *slog.Logger
 }
 

@@ -57,7 +57,7 @@ type shard struct {
 
 func newShard(a *Audience, codecs codecSet) *shard {
 	s := &shard{
-		audience: a, codecs: codecs, room: sfu.NewRoom(sfu.Config{SlowStart: true}),
+		audience: a, codecs: codecs, room: sfu.NewRoom(sfu.Config{SlowStart: true, Governor: a.cfg.Governor}),
 		inbox: make(chan output, maxQueuedPackets), wake: make(chan struct{}, 1), emptied: make(chan struct{}),
 	}
 	now := time.Now()

@@ -37,7 +37,7 @@ type feed struct {
 func startFeed(now time.Time, r *part.Room, counters *audience.Counters) *feed {
 	var relay *sfu.Relay
 	f := &feed{Room: r, audience: audience.New(audience.Config{
-		Counters: counters, Log: r.Log,
+		Counters: counters, Governor: r.Governor, Log: r.Log,
 		RequestKeyframe: func(source room.SourceName, encoding int) {
 			defer r.Contain()
 			relay.Feedback(source, encoding, packet.AppendPLI(nil, 0, 0), time.Now())

@@ -30,7 +30,7 @@ const unlimitedBitrate = 20_000_000
 
 // ConnectionStats tells a client of its downlink.
 func ConnectionStats(e sfu.DownlinkStatus) bridge.ConnectionStats {
-	m := bridge.ConnectionStats{EstimatedDownlinkBandwidth: int64(e.Estimate), Reduced: e.Reduced, Suspended: e.Suspended}
+	m := bridge.ConnectionStats{EstimatedDownlinkBandwidth: int64(e.Estimate), Reduced: e.Reduced, Suspended: e.Suspended, Overloaded: e.Overloaded}
 	if e.Estimate == 0 {
 		m.EstimatedDownlinkBandwidth = unlimitedBitrate
 	}

@@ -6,7 +6,6 @@
 package cluster
 
 import (
-	"cmp"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -117,11 +116,13 @@ func (v *View) ServingPeers() (names []identity.Name) {
 	return names
 }
 
-// HandoverTargets returns the serving peers to which this node has a link, ordered by RTT.
+// HandoverTargets returns the serving peers to which this node has a link, ordered by RTT, but full ones last.
 func (v *View) HandoverTargets() []identity.Name {
 	names := slices.DeleteFunc(v.ServingPeers(), func(name identity.Name) bool { return !v.Mesh().Linked(name) })
-	slices.SortStableFunc(names, func(a, b identity.Name) int { return cmp.Compare(v.Mesh().RTT(a), v.Mesh().RTT(b)) })
-	return names
+	v.sortByRTT(names)
+	spare := v.Spare()
+	full := slices.DeleteFunc(slices.Clone(names), func(name identity.Name) bool { return slices.Contains(spare, name) })
+	return append(slices.DeleteFunc(names, func(name identity.Name) bool { return slices.Contains(full, name) }), full...)
 }
 
 // ServingSince reports whether a peer has neither restarted nor begun to drain since a time on its own clock.

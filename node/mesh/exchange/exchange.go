@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -237,7 +236,7 @@ func (x *Exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.
 	h := &hop{datagrams: x.datagrams, peer: peer, sub: f.Sub, source: f.Source, transit: r.Transit()}
 	x.inbound[f.Sub] = h
 	x.setUpstreams(f.Source, append(slices.Clone(x.upstreams(f.Source)), h))
-	x.datagrams.AddMediaSink(peer, f.Sub, &mediaSink{hop: h, x: x, media: media})
+	x.datagrams.AddMediaSink(peer, f.Sub, newMediaSink(x, h, media))
 }
 
 func (x *Exchange) closeInbound(sub uint32) {
@@ -285,37 +284,4 @@ func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte
 	for _, h := range f.x.upstreams(source) {
 		h.sendFeedback(encoding, compound)
 	}
-}
-
-// mediaSink takes the packets of one subscription. A link's goroutine calls it.
-type mediaSink struct {
-	*hop
-	x       *Exchange
-	media   *sfu.Remote
-	arrived atomic.Bool
-}
-
-// superseded reports whether a newer subscription delivers the source. What the older route sheds no longer matters
-// then.
-func (s *mediaSink) superseded() bool {
-	hops := s.x.upstreams(s.source)
-	return slices.ContainsFunc(hops[slices.Index(hops, s.hop)+1:], func(h *hop) bool { return h.delivering.Load() })
-}
-
-func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
-	if len(packet) < 2 {
-		return
-	}
-	defer s.x.room.Contain()
-	s.delivering.Store(true)
-	if 192 <= packet[1] && packet[1] <= 223 { // RTCP, by RFC 5761 section 4
-		if !s.superseded() {
-			s.media.RTCP(s.source, encoding, packet, arrived)
-		}
-		return
-	}
-	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
-		s.x.room.Post(func(time.Time) { s.x.subscriptions.OnFirstPacket(arrived, s.sub) })
-	}
-	s.media.RTP(string(s.peer), s.source, encoding, packet, arrived)
 }

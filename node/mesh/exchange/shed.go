@@ -28,7 +28,7 @@ func (x *Exchange) Shed(now time.Time) {
 	}
 }
 
-// allocate returns the room's steps for a node, or none if no link on the way to it is congested.
+// allocate returns the room's steps for a node, or none if this node is not overloaded and no link on the way is congested.
 func (x *Exchange) allocate(now time.Time, r *relay) []shed.Step {
 	next, share := r.nextHop(), x.room.JID
 	budget, firstLimited := x.datagrams.Budget(next)
@@ -37,14 +37,13 @@ func (x *Exchange) allocate(now time.Time, r *relay) []shed.Step {
 		share += " " + string(r.node) // the room may send to the transit node too
 		secondLimited = x.datagrams.LimitedVia(now, next, r.node)
 	}
-	if !firstLimited && !secondLimited {
+	if !firstLimited && !secondLimited && !x.room.SFU.ShedsVideo() {
 		return nil
 	}
-	steps := x.room.SFU.Demand(now, r.media)
-	var denied []shed.Step
+	steps, denied := x.room.SFU.SplitShed(x.room.SFU.Demand(now, r.media))
 	if secondLimited { // steps that the second link sheds take no share of the first
 		x.datagrams.AllocateVia(now, next, r.node, x.room.JID, steps)
-		denied = slices.DeleteFunc(slices.Clone(steps), func(s shed.Step) bool { return s.Granted })
+		denied = append(denied, slices.DeleteFunc(slices.Clone(steps), func(s shed.Step) bool { return s.Granted })...)
 		steps = slices.DeleteFunc(steps, func(s shed.Step) bool { return !s.Granted })
 	}
 	if firstLimited {

@@ -5,6 +5,9 @@
 // (RFC 7395 3.6.1) does not help, because Strophe drops all its handlers when it follows one. The draining node therefore acts as a reverse proxy.
 // When it stops, the client resumes wherever the domain points then.
 //
+// A [Diverter] forwards in the same way the new streams that reach a full node, and spreads the clients of a dead node that all come
+// here (package spread). Only their signalling passes through this node.
+//
 // The holder of a BOSH session is remembered until a request to it fails. Connections to it are kept for a minute, and a request ends as soon as
 // the holder is found dead.
 //
@@ -75,6 +78,10 @@ func (p *Proxy) Route(r *http.Request) http.Handler {
 
 // Forward proxies a request to the first upstream that accepts a connection. It returns when the stream ends or the node stops.
 func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Request) {
+	p.forward(func(ctx context.Context) (net.Conn, error) { return dialFirst(ctx, p.Network, upstreams) }, w, r)
+}
+
+func (p *Proxy) forward(dial func(context.Context) (net.Conn, error), w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	go func() {
@@ -87,7 +94,7 @@ func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Req
 	reverse := httputil.ReverseProxy{
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
-			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dialFirst(ctx, p.Network, upstreams) },
+			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 		},
 		Rewrite: func(req *httputil.ProxyRequest) {
 			req.Out.URL.Scheme, req.Out.URL.Host = "http", "node" // the dialer chooses the host and adds TLS

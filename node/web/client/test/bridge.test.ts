@@ -34,11 +34,12 @@ test('bridge messages are parsed', () => {
 
 test('connection statistics are parsed, also those of stock clients', () => {
   const read = (value: unknown) => readMessage(JSON.stringify(value));
-  expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 2e7 })).toEqual({ class: 'downlink', reduced: [], suspended: [] });
-  expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 3e5, reducedSources: ['a-v0'], suspendedSources: ['b-v0', 3] })).toEqual({
+  expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 2e7 })).toEqual({ class: 'downlink', reduced: [], suspended: [], overloaded: false });
+  expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 3e5, reducedSources: ['a-v0'], suspendedSources: ['b-v0', 3], nodeOverloaded: true })).toEqual({
     class: 'downlink',
     reduced: ['a-v0'],
     suspended: ['b-v0'],
+    overloaded: true,
   });
   const stats = { connectionQuality: 30, packetLoss: { total: 5, upload: 9, download: 1 } };
   const loss = { class: 'loss', endpoint: 'a', loss: 9 };

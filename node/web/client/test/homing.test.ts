@@ -29,6 +29,11 @@ describe('nearest in config.js', () => {
       ],
     });
   });
+  it('leaves a full node, however near, and never goes to one', () => {
+    const candidates = answer.candidates.map((one) => ({ ...one, full: one.node === 'b' }));
+    expect(choose(readNearest({ ...answer, candidates })!, trips(50, 1, 60))).toBeNull();
+    expect(choose(readNearest({ ...answer, full: true, candidates })!, trips(1, 2, 60))?.node).toBe('c');
+  });
   it('is nothing when there is no choice, or no sense', () => {
     for (const value of [
       undefined,

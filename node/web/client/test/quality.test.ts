@@ -86,3 +86,14 @@ test('packets of all streams are counted together', () => {
     { type: 'inbound-rtp', packetsLost: 9 },
   ])).toEqual({ packets: 150, lost: 3 });
 });
+
+test('an overloaded node is not a weak connection', async () => {
+  const state = new State();
+  state.endpoint.value = 'own';
+  const own = new LocalQuality(state, new ConnectionQuality(state));
+  own.setLimitedSources([], ['b-v0'], true);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect([state.nodeOverloaded.value, state.weak.value.size, state.suspended.value.size]).toEqual([true, 0, 1]);
+  own.setLimitedSources([], []);
+  expect(state.nodeOverloaded.value).toBe(false);
+});

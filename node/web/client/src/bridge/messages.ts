@@ -9,7 +9,7 @@ export type BridgeMessage =
   | { class: 'map'; kind: Kind; mappings: Mapping[] }
   | { class: 'forwarded'; sources: string[] }
   /** sources that the node reduces or suspends because our downlink is congested */
-  | { class: 'downlink'; reduced: string[]; suspended: string[] }
+  | { class: 'downlink'; reduced: string[]; suspended: string[]; overloaded: boolean }
   /** a participant's uplink loss, in percent */
   | { class: 'loss'; endpoint: string; loss: number }
   | { class: 'dominant'; endpoint: string; silence: boolean }
@@ -52,7 +52,7 @@ export function readMessage(data: unknown): BridgeMessage | undefined {
       return { class: 'forwarded', sources: strings(sources) };
     }
     case 'ConnectionStats':
-      return { class: 'downlink', reduced: strings(message['reducedSources']), suspended: strings(message['suspendedSources']) };
+      return { class: 'downlink', reduced: strings(message['reducedSources']), suspended: strings(message['suspendedSources']), overloaded: message['nodeOverloaded'] === true };
     case 'EndpointStats':
       return lossOf(message['from'], message);
     case 'DominantSpeakerEndpointChangeEvent': {

@@ -17,7 +17,7 @@ export interface Nearest {
   /** the node that served the page */
   readonly node: string;
   readonly label: string;
-  /** the node wants its clients to leave */
+  /** the node wants new clients to go elsewhere, because it is draining or full */
   readonly draining: boolean;
   /** the other usable nodes, best guess first */
   readonly candidates: readonly Candidate[];
@@ -31,16 +31,16 @@ const MAX_CANDIDATES = 3;
 
 /** @returns null when there is nothing to choose from */
 export function readNearest(value: unknown): Nearest | null {
-  const { node, region, draining, candidates } = object(value);
+  const { node, region, draining, full, candidates } = object(value);
   if (typeof node !== 'string' || !Array.isArray(candidates)) return null;
   const others: Candidate[] = [];
   for (const one of candidates.slice(0, MAX_CANDIDATES).map(object)) {
     const url = origin(one['url']);
-    if (typeof one['node'] !== 'string' || one['node'] === node || url === '') continue;
+    if (typeof one['node'] !== 'string' || one['node'] === node || url === '' || one['full'] === true) continue;
     others.push({ node: one['node'], label: label(one['region'], one['node']), url });
   }
   if (others.length === 0) return null;
-  return { node, label: label(region, node), draining: draining === true, candidates: others };
+  return { node, label: label(region, node), draining: draining === true || full === true, candidates: others };
 }
 
 /** Returns the origins of the other nodes, by name or else by address. A session that is lost here can resume there. */

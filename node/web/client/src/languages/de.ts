@@ -162,6 +162,8 @@ export default {
   'You were redirected to {here}, {near} away; {from} is {far} away.': 'Sie wurden zu {here} weitergeleitet, {near} entfernt; {from} ist {far} entfernt.',
   'You were removed from the meeting.': 'Sie wurden aus der Besprechung entfernt.',
   'Your camera is off.': 'Ihre Kamera ist aus.',
+  'The server is overloaded: video is reduced or paused, audio continues': 'Der Server ist überlastet: Video wird reduziert oder pausiert, Audio läuft weiter',
+  'The server is overloaded and takes nobody new. Trying again …': 'Der Server ist überlastet und nimmt niemanden mehr auf. Neuer Versuch …',
   'Your connection is weak: video is reduced or paused, audio continues': 'Ihre Verbindung ist schwach: Video wird reduziert oder pausiert, Audio läuft weiter',
   'Your name': 'Ihr Name',
   'Your video': 'Ihr Video',

@@ -162,6 +162,8 @@ export default {
   'You were redirected to {here}, {near} away; {from} is {far} away.': 'Se le ha redirigido a {here}, a {near}; {from} está a {far}.',
   'You were removed from the meeting.': 'Se le ha expulsado de la reunión.',
   'Your camera is off.': 'Su cámara está apagada.',
+  'The server is overloaded: video is reduced or paused, audio continues': 'El servidor está sobrecargado: el vídeo se reduce o se pausa; el audio continúa',
+  'The server is overloaded and takes nobody new. Trying again …': 'El servidor está sobrecargado y no admite a nadie más. Reintentando …',
   'Your connection is weak: video is reduced or paused, audio continues': 'Su conexión es débil: el vídeo se reduce o se pausa; el audio continúa',
   'Your name': 'Su nombre',
   'Your video': 'Su vídeo',

@@ -162,6 +162,8 @@ export default {
   'You were redirected to {here}, {near} away; {from} is {far} away.': 'Vous avez été redirigé vers {here}, à {near} ; {from} est à {far}.',
   'You were removed from the meeting.': 'Vous avez été exclu de la réunion.',
   'Your camera is off.': 'Votre caméra est éteinte.',
+  'The server is overloaded: video is reduced or paused, audio continues': 'Le serveur est surchargé : la vidéo est réduite ou en pause, l’audio continue',
+  'The server is overloaded and takes nobody new. Trying again …': 'Le serveur est surchargé et n’accepte plus personne. Nouvelle tentative …',
   'Your connection is weak: video is reduced or paused, audio continues': 'Votre connexion est faible : la vidéo est réduite ou en pause, l’audio continue',
   'Your name': 'Votre nom',
   'Your video': 'Votre vidéo',

@@ -16,6 +16,7 @@ export const MESSAGES: Readonly<Record<string, string>> = {
   'locked-out': 'This meeting is locked. You joined while the lock was temporarily not in effect.',
   'not-allowed': 'You are not allowed to join this meeting.',
   'not-authorized': 'This server does not allow guests.',
+  overloaded: 'The server is overloaded and takes nobody new. Trying again …',
   'registration-required': 'This meeting is for members only.',
   'resource-constraint': 'This server cannot host another meeting right now. Please try again later.',
   removed: 'You are no longer in the meeting.',

@@ -14,11 +14,16 @@ export class LocalQuality {
     private readonly quality: ConnectionQuality,
   ) {}
 
-  /** @param reduced sources that the node sends smaller than requested @param suspended sources that it does not send */
-  setLimitedSources(reduced: readonly string[], suspended: readonly string[]): void {
+  /**
+   * @param reduced sources that the node sends smaller than requested
+   * @param suspended sources that it does not send
+   * @param overloaded the cause is the node's load, and not our connection
+   */
+  setLimitedSources(reduced: readonly string[], suspended: readonly string[], overloaded = false): void {
     const before = this.state.suspended.value;
     if (suspended.length !== before.size || suspended.some((source) => !before.has(source))) this.state.suspended.value = new Set(suspended);
-    this.#congested = reduced.length + suspended.length > 0;
+    this.state.nodeOverloaded.value = overloaded;
+    this.#congested = !overloaded && reduced.length + suspended.length > 0;
     this.#update();
   }
 

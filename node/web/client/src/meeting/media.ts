@@ -336,7 +336,7 @@ export class MediaRoom {
         this.#localQuality.setLimitedSources([], []);
         return;
       case 'downlink':
-        this.#localQuality.setLimitedSources(message.reduced, message.suspended);
+        this.#localQuality.setLimitedSources(message.reduced, message.suspended, message.overloaded);
         return;
       case 'loss':
         if (this.state.participants.value.some(({ id }) => id === message.endpoint)) this.#quality.reportLoss(message.endpoint, message.loss);

@@ -299,7 +299,7 @@ export class Meeting {
     if (reason === 'not-allowed' && this.person.token !== '') this.#tokenRejected(why);
     else if (this.state.phase.value === 'ready') this.#unprepare();
     else if (reason === 'conflict' || reason === 'not-authorized') this.#end(explain(reason));
-    else this.#membership.rejoinLater(explain('connection-lost'));
+    else this.#membership.rejoinLater(explain(reason === 'overloaded' ? reason : 'connection-lost'));
   }
 
   /** Handles a link whose token is not valid. The user decides how to continue. */

@@ -138,8 +138,10 @@ export class State {
   readonly lost = signal<ReadonlySet<string>>(new Set());
   /** endpoint ids of participants with a weak connection, including our own */
   readonly weak = signal<ReadonlySet<string>>(new Set());
-  /** video sources that the node has suspended because our downlink is congested */
+  /** video sources that the node has suspended because our downlink is congested or it is overloaded */
   readonly suspended = signal<ReadonlySet<string>>(new Set());
+  /** our node reduces or pauses video because of its load */
+  readonly nodeOverloaded = signal(false);
   /** by endpoint id; their audio is not played, and their video is not requested */
   readonly unreadable = signal<ReadonlyMap<string, Unreadable>>(new Map());
   readonly slots = signal<readonly Slot[]>([]);

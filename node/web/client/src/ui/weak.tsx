@@ -1,4 +1,4 @@
-/** Announces weak connections: our own in a notice above the videos, the others' to screen readers. */
+/** Announces an overloaded node and our own weak connection in a notice above the videos, and the others' to screen readers. */
 import type { Meeting } from '../meeting/meeting';
 import { t } from '../settings/language';
 import { Icon } from './icons';
@@ -8,6 +8,12 @@ export function Weak({ meeting: { state } }: { meeting: Meeting }) {
   const weak = state.weak.value;
   return (
     <div class="weak-connections" role="status" aria-atomic="false" data-testid="weak">
+      {state.nodeOverloaded.value && (
+        <p key="node">
+          <Icon name="weak" off />
+          {t('The server is overloaded: video is reduced or paused, audio continues')}
+        </p>
+      )}
       {weak.has(state.endpoint.value) && (
         <p key="own">
           <Icon name="weak" off />

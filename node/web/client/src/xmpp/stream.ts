@@ -251,6 +251,7 @@ export class Stream {
         return;
       case 'stream:error':
         if (errorCondition(element) === 'conflict') this.#lose('conflict');
+        else if (errorCondition(element) === 'resource-constraint' && this.#phase === 'connecting') this.#lose('overloaded');
         return;
       case 'close':
         this.#drop();

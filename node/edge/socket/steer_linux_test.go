@@ -3,6 +3,7 @@ package socket
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"slices"
 	"testing"
 	"time"
@@ -197,4 +198,69 @@ func TestRTCPIsFoundBehindIPOptions(t *testing.T) {
 		s.Stop()
 		s.Close()
 	}
+}
+
+// Clients reach their sockets with media and RTCP, in both address families. When there are too many to list, the others spread evenly.
+func TestClientsAreSteeredToSiblings(t *testing.T) {
+	for _, to := range []string{"127.0.0.1", "::1"} {
+		for _, clients := range []int{2, maxRanges, 800} {
+			sockets := openSiblings(t, 5)
+			owners, want := make(map[netip.AddrPort]int), make([][]uint16, len(sockets))
+			var conns []*net.UDPConn
+			for i := range clients {
+				client, err := net.DialUDP("udp", nil, &net.UDPAddr{IP: net.ParseIP(to), Port: int(sockets[0].Addr().Port())})
+				if err != nil {
+					t.Skipf("no route to %s: %v", to, err)
+				}
+				from, owner := client.LocalAddr().(*net.UDPAddr).AddrPort(), 1+i%4
+				conns, owners[from], want[owner] = append(conns, client), owner, append(want[owner], from.Port())
+			}
+			if err := sockets[0].Steer(owners); err != nil {
+				t.Fatal(err)
+			}
+			for _, client := range conns {
+				client.Write([]byte{0x80, 100})
+				client.Write([]byte{0x80, 200})
+				client.Close()
+			}
+			for i, s := range sockets {
+				media := sourcePorts(s.Media(), func() int { n, _ := s.Receive(10 * time.Millisecond); return n })
+				rtcp := sourcePorts(s.RTCP(), s.ReceiveRTCP)
+				slices.Sort(want[i])
+				if !slices.Equal(media, rtcp) || clients <= maxRanges && !slices.Equal(media, want[i]) || len(media) < len(want[i])/2 || i == 0 && len(media) > 0 {
+					t.Errorf("%s: socket %d has the media of %d clients and the RTCP of %d, want %d", to, i, len(media), len(rtcp), len(want[i]))
+				}
+			}
+		}
+	}
+}
+
+func openSiblings(t *testing.T, n int) []Socket {
+	t.Helper()
+	conn, err := net.ListenUDP("udp", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, err := Open(conn)
+	var all []Socket
+	for s := first; ; s, err = first.Sibling() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { s.Stop(); s.Close() })
+		if all = append(all, s); len(all) == n {
+			return all
+		}
+	}
+}
+
+func sourcePorts(in RecvBatch, receive func() int) (ports []uint16) {
+	for n := receive(); n > 0; n = receive() {
+		for i := range n {
+			_, from, _, _, _ := in.Datagram(i)
+			ports = append(ports, from.Port())
+		}
+	}
+	slices.Sort(ports)
+	return ports
 }

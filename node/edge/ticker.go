@@ -1,0 +1,76 @@
+package edge
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	tickInterval = 20 * time.Millisecond
+	// minTickBatch is the minimum number of transports that are ticked before the socket is read again.
+	minTickBatch = 64
+)
+
+// ticker runs the timers of a shard's members in rounds, on the goroutine of its reader.
+type ticker struct {
+	shard      *shard
+	since      time.Time    // when the round began
+	transports []*Transport // of the round; nil once it has ended
+	next       int          // index into transports
+	counted    int32
+	connecting atomic.Int32 // transports that were connecting in the last round
+}
+
+// due returns how long the reader may wait.
+func (k *ticker) due(now time.Time) time.Duration {
+	if k.transports != nil {
+		return 0
+	}
+	return k.since.Add(tickInterval).Sub(now)
+}
+
+// run continues the round, or begins one if it is time.
+func (k *ticker) run(now time.Time) {
+	if k.due(now) > 0 {
+		return
+	}
+	k.shard.egress.beginBatch()
+	defer k.shard.egress.endBatch()
+	if k.transports == nil {
+		m := k.shard.members.Load()
+		for _, s := range m.sessions {
+			s.tick(now)
+		}
+		k.since, k.transports, k.next, k.counted = now, m.transports, 0, 0
+	}
+	// The transports are ticked in proportion to the elapsed part of the interval.
+	due := int(int64(len(k.transports)) * int64(now.Sub(k.since)) / int64(tickInterval))
+	for end := min(max(k.next+minTickBatch, due), len(k.transports)); k.next < end; k.next++ {
+		t := k.transports[k.next]
+		t.tick(now)
+		if t.isConnecting(now) {
+			k.counted++
+		}
+	}
+	if k.next == len(k.transports) {
+		k.endRound(now)
+	}
+}
+
+func (k *ticker) endRound(now time.Time) {
+	k.transports = nil
+	k.connecting.Store(k.counted)
+	if e := k.shard.edge; k.shard.index == 0 {
+		total := 0
+		for _, s := range e.shards {
+			total += int(s.reader.ticker.connecting.Load())
+		}
+		e.joinBurst.update(total, now)
+	}
+}
+
+// stop forgets the last round of a shard that has no members left.
+func (k *ticker) stop() {
+	k.transports = nil
+	k.connecting.Store(0)
+}

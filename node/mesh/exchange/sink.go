@@ -1,0 +1,67 @@
+package exchange
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/sfu"
+)
+
+// maxFrameWait bounds how long the first packets of a frame wait for the rest, as at the sender's node.
+const maxFrameWait = 2 * time.Millisecond
+
+// mediaSink takes the packets of one subscription. A link's goroutine calls it.
+type mediaSink struct {
+	*hop
+	x       *Exchange
+	media   *sfu.Remote
+	arrived atomic.Bool
+
+	waiting atomic.Bool // for the rest of a frame
+	timer   *time.Timer
+}
+
+func newMediaSink(x *Exchange, h *hop, media *sfu.Remote) *mediaSink {
+	s := &mediaSink{hop: h, x: x, media: media}
+	s.timer = time.AfterFunc(time.Hour, s.flush)
+	s.timer.Stop()
+	return s
+}
+
+// superseded reports whether a newer subscription delivers the source. What the older route sheds no longer matters
+// then.
+func (s *mediaSink) superseded() bool {
+	hops := s.x.upstreams(s.source)
+	return slices.ContainsFunc(hops[slices.Index(hops, s.hop)+1:], func(h *hop) bool { return h.delivering.Load() })
+}
+
+func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
+	if len(packet) < 2 {
+		return
+	}
+	defer s.x.room.Contain()
+	s.delivering.Store(true)
+	if 192 <= packet[1] && packet[1] <= 223 { // RTCP, by RFC 5761 section 4
+		if !s.superseded() {
+			s.media.RTCP(s.source, encoding, packet, arrived)
+		}
+		return
+	}
+	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
+		s.x.room.Post(func(time.Time) { s.x.subscriptions.OnFirstPacket(arrived, s.sub) })
+	}
+	switch more := s.media.BatchRTP(string(s.peer), s.source, encoding, packet, arrived); {
+	case more && s.waiting.CompareAndSwap(false, true):
+		s.timer.Reset(maxFrameWait)
+	case !more && s.waiting.CompareAndSwap(true, false):
+		s.timer.Stop()
+	}
+}
+
+// flush forwards a frame whose last packet is late or lost.
+func (s *mediaSink) flush() {
+	defer s.x.room.Contain()
+	s.waiting.Store(false)
+	s.media.Flush()
+}
