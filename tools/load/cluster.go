@@ -19,20 +19,21 @@ type Cluster struct {
 	seed  string // mesh address of the first node
 }
 
-// StartCluster runs a binary n times, all joining the first, and returns once every node knows every other.
-func StartCluster(ctx context.Context, binary string, n int) (*Cluster, error) {
+// StartCluster runs a binary n times, all joining the first, and returns once every node knows every other. The flags are
+// as for [StartNode].
+func StartCluster(ctx context.Context, binary string, n int, flags ...string) (*Cluster, error) {
 	folder, err := os.MkdirTemp("", "atoll-cluster-")
 	if err != nil {
 		return nil, fmt.Errorf("make folder: %w", err)
 	}
 	c := &Cluster{dir: folder}
-	if err := c.start(ctx, binary, n); err != nil {
+	if err := c.start(ctx, binary, n, flags); err != nil {
 		return nil, errors.Join(fmt.Errorf("start cluster: %w", err), c.Stop())
 	}
 	return c, nil
 }
 
-func (c *Cluster) start(ctx context.Context, binary string, n int) error {
+func (c *Cluster) start(ctx context.Context, binary string, n int, flags []string) error {
 	secret, err := exec.CommandContext(ctx, binary, "secret").Output()
 	if err != nil {
 		return fmt.Errorf("make secret: %w", err)
@@ -41,7 +42,7 @@ func (c *Cluster) start(ctx context.Context, binary string, n int) error {
 		return fmt.Errorf("keep secret: %w", err)
 	}
 	for range n {
-		if err := c.add(ctx, binary); err != nil {
+		if err := c.add(ctx, binary, flags...); err != nil {
 			return err
 		}
 	}

@@ -32,3 +32,11 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 	}
 	return 0
 }
+
+// Within returns how many latencies are at most d, which must be below 200 ms.
+func (h *Histogram) Within(d time.Duration) (n int64) {
+	for _, count := range h.buckets[:min(int(d/bucketWidth), len(h.buckets)-1)] {
+		n += int64(count)
+	}
+	return n
+}

@@ -12,12 +12,13 @@ import (
 
 // Receiver counts the packets of one subscriber. Its lock is taken only by the reading goroutine and, once a second, for the report.
 type Receiver struct {
-	mu      sync.Mutex
-	span    span
-	streams []*stream
-	inSpan  int64
-	latency Histogram
-	foreign int64
+	mu        sync.Mutex
+	span      span
+	streams   []*stream
+	inSpan    int64
+	latency   Histogram
+	foreign   int64
+	onlyAudio bool
 }
 
 // span is the measurement window. Packets are assigned to it by their send time.
@@ -56,7 +57,7 @@ func (r *Receiver) RTP(h *rtp.Header, packet []byte, arrived time.Time) {
 	}
 	r.stream(h.SSRC, h.SequenceNumber).update(h.SequenceNumber)
 	at := time.Unix(0, int64(binary.BigEndian.Uint64(payload[stampOffset:])))
-	if r.span.contains(at) {
+	if r.span.contains(at) && (!r.onlyAudio || h.PayloadType == payloadOpus) {
 		r.inSpan++
 		r.latency.add(arrived.Sub(at))
 	}
@@ -153,6 +154,13 @@ func (r *Receiver) Open(from time.Time) {
 	r.span = span{from, from.Add(time.Hour)}
 	r.inSpan = 0
 	r.latency = Histogram{}
+}
+
+// CountOnlyAudio says whether windows leave video out.
+func (r *Receiver) CountOnlyAudio(yes bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.onlyAudio = yes
 }
 
 // Close ends the window at to. Packets that were sent earlier still count when they arrive.

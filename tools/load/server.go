@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -26,7 +28,8 @@ type Node struct {
 	argv  []string
 }
 
-// StartNode runs the binary, with further flags, on free ports of loopback and returns once it is healthy.
+// StartNode runs the binary, with further flags, on free ports of loopback and returns once it is healthy. A flag of the
+// form GONAME=value is an environment variable of the Go runtime.
 func StartNode(ctx context.Context, binary string, flags ...string) (*Node, error) {
 	return startNode(ctx, binary, append([]string{"--mesh", "off"}, flags...)...)
 }
@@ -42,9 +45,13 @@ func startNode(ctx context.Context, binary string, flags ...string) (*Node, erro
 	}
 	n := &Node{URL: "ws://" + ports[0] + "/xmpp-websocket?room=load", Domain: "localhost", Admin: "http://" + ports[2], Media: ports[1], data: data}
 	n.Site = "http://" + ports[0]
-	n.argv = append([]string{
+	isVariable := func(flag string) bool { return strings.HasPrefix(flag, "GO") && strings.Contains(flag, "=") }
+	if variables := slices.DeleteFunc(slices.Clone(flags), func(f string) bool { return !isVariable(f) }); len(variables) > 0 {
+		n.argv = append([]string{"env"}, variables...)
+	}
+	n.argv = slices.Concat(n.argv, []string{
 		binary, "run", "--http", ports[0], "--media", ports[1], "--admin", ports[2], "--mesh", "127.0.0.1:0", "--data", data, "--turn", "off", "--log", "warn",
-	}, flags...)
+	}, slices.DeleteFunc(slices.Clone(flags), isVariable))
 	if err := n.Restart(ctx); err != nil {
 		_ = os.RemoveAll(data)
 		return nil, err

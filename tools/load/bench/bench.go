@@ -52,9 +52,10 @@ type Report struct {
 // Outcome is the result of one forwarding scenario.
 type Outcome struct {
 	Scenario
-	Results   []Result `json:"servers"`
-	Pairs     []Pair   `json:"pairs,omitempty"`
-	Discarded string   `json:"discarded,omitempty"` // why the last invalid pair was discarded
+	Results   []Result      `json:"servers"`
+	Pairs     []Pair        `json:"pairs,omitempty"`
+	Discarded string        `json:"discarded,omitempty"`           // why the last invalid pair was discarded
+	Floor     time.Duration `json:"floor_ns_per_packet,omitempty"` // the CPU time of only sending
 }
 
 // Result is the figures of one server in one scenario.
@@ -114,6 +115,10 @@ func (b Bench) Run(ctx context.Context) (Report, error) {
 // runScenario adds a scenario's figures to the report, and returns its verdict.
 func (b Bench) runScenario(ctx context.Context, s Scenario, report *Report) (Verdict, error) {
 	switch {
+	case s.measure != nil:
+		v := Verdict{Name: s.Name}
+		err := s.measure(ctx, b, &v)
+		return v, err
 	case s.Standby:
 		cost, err := b.measureStandby(ctx, s)
 		report.Standby = &cost
@@ -221,7 +226,10 @@ func (b Bench) playTogether(ctx context.Context, o *Outcome, results []Result) (
 			return err
 		}
 	}
-	return nil
+	if o.CPUGoal > 0 && !o.Heavy {
+		o.Floor, err = b.measureFloor(ctx, o.Scenario, pool)
+	}
+	return err
 }
 
 func firstLine(err error) string {

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,7 +28,9 @@ type publisher struct {
 	listeners  int   // receivers of the audio
 	viewers    []int // receivers of each encoding
 	phase      time.Duration
+	skip       time.Duration // of the plan's first round, so that publishers have their keyframes at different times
 	begun      bool
+	onlyAudio  bool // is expected; guarded by the generator's lock
 
 	mu             sync.Mutex
 	keyframeWanted bool
@@ -108,7 +111,9 @@ func (f *publisher) send(elapsed time.Duration, now time.Time) (expected, sent i
 			return expected, sent, err
 		}
 		sent++
-		expected += int64(f.viewers[s.encoding])
+		if !f.onlyAudio {
+			expected += int64(f.viewers[s.encoding])
+		}
 		if f.next++; f.next == len(f.plan.packets) {
 			f.next = 0
 			f.round += f.plan.length
@@ -207,6 +212,14 @@ func (s *generator) close() (to time.Time, expected, sent int64, slipped time.Du
 	return time.Now(), s.expected, s.sent, s.slipped
 }
 
+func (s *generator) countOnlyAudio(yes bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.publishers {
+		f.onlyAudio = yes
+	}
+}
+
 func (s *generator) add(f *publisher) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,4 +236,7 @@ func (s *generator) active() []*publisher {
 func (f *publisher) begin(elapsed time.Duration) {
 	f.begun, f.next, f.since = true, 0, f.frame
 	f.round, f.nextAudio = elapsed+f.phase, elapsed+f.phase
+	if i := slices.IndexFunc(f.plan.packets, func(p plannedPacket) bool { return p.at >= f.skip && p.start && p.encoding == 0 }); f.skip > 0 && i > 0 {
+		f.next, f.round = i, f.round-f.plan.packets[i].at
+	}
 }

@@ -3,8 +3,11 @@
 package bench
 
 import (
+	"context"
 	"errors"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
 // SetPriority fails.
@@ -14,3 +17,7 @@ func SetPriority(int) error { return errors.New("set priority: it needs Linux") 
 func SetSessionPriority(int) (func(), error) { return func() {}, nil }
 
 func queued(int) time.Duration { return 0 }
+
+func (Bench) measureFloor(context.Context, Scenario, *socket.Pool) (time.Duration, error) {
+	return 0, nil
+}

@@ -50,6 +50,9 @@ func (o Outcome) print(out io.Writer) {
 		}
 		_, _ = fmt.Fprintln(out, line)
 	}
+	if node := o.result(Node); o.Floor > 0 && node != nil {
+		_, _ = fmt.Fprintf(out, "%-22s %-17s %11.2f       us  the node takes %.2f times that\n", o.Name, "kernel's floor", micros(o.Floor), float64(node.CPU.Median)/float64(o.Floor))
+	}
 }
 
 // machine names the processor and the kernel.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 )
 
 // Field numbers of profile.proto (github.com/google/pprof), by message.
@@ -19,6 +20,10 @@ const (
 
 	sampleLocations = 1
 	sampleValues    = 2
+	sampleLabel     = 3
+
+	labelKey  = 1
+	labelText = 2
 
 	locationID   = 1
 	locationLine = 4
@@ -31,41 +36,73 @@ const (
 
 var errProfile = errors.New("malformed profile")
 
-// countSamples reads a gzipped Go profile. It returns the number of samples, and of those with a matching function on their stack.
-func countSamples(gzipped []byte, match func(function string) bool) (matched, total uint64, err error) {
+// samplePeriod is the CPU time that one sample of a Go profile stands for.
+const samplePeriod = 10 * time.Millisecond
+
+// sample is the samples of a profile that have the same stack and labels.
+type sample struct {
+	count     uint64
+	stack     []string // the innermost function first
+	goroutine string   // the label of that name
+}
+
+// readSamples reads a gzipped Go profile.
+func readSamples(gzipped []byte) ([]sample, error) {
 	r, err := gzip.NewReader(bytes.NewReader(gzipped))
 	if err != nil {
-		return 0, 0, fmt.Errorf("unpack profile: %w", err)
+		return nil, fmt.Errorf("unpack profile: %w", err)
 	}
 	raw, err := io.ReadAll(r)
 	if err != nil {
-		return 0, 0, fmt.Errorf("unpack profile: %w", err)
+		return nil, fmt.Errorf("unpack profile: %w", err)
 	}
 	var p protoReader
 	profile := p.message(raw)
-	names := profile[profileString]
-	functions := make(map[uint64]bool)
+	text := func(field [][]byte) string {
+		if i := p.number(field); i < uint64(len(profile[profileString])) {
+			return string(profile[profileString][i])
+		}
+		return ""
+	}
+	functions := make(map[uint64]string)
 	for _, b := range profile[profileFunction] {
 		f := p.message(b)
-		name := p.number(f[functionName])
-		functions[p.number(f[functionID])] = name < uint64(len(names)) && match(string(names[name]))
+		functions[p.number(f[functionID])] = text(f[functionName])
 	}
-	locations := make(map[uint64]bool)
+	locations := make(map[uint64][]string)
 	for _, b := range profile[profileLocation] {
 		l := p.message(b)
-		locations[p.number(l[locationID])] = slices.ContainsFunc(l[locationLine], func(line []byte) bool {
-			return functions[p.number(p.message(line)[lineFunction])]
-		})
-	}
-	for _, b := range profile[profileSample] {
-		s := p.message(b)
-		count := p.number(s[sampleValues])
-		total += count
-		if slices.ContainsFunc(p.numbers(s[sampleLocations]), func(id uint64) bool { return locations[id] }) {
-			matched += count
+		id := p.number(l[locationID])
+		for _, line := range l[locationLine] {
+			locations[id] = append(locations[id], functions[p.number(p.message(line)[lineFunction])])
 		}
 	}
-	return matched, total, p.err
+	var all []sample
+	for _, b := range profile[profileSample] {
+		fields := p.message(b)
+		s := sample{count: p.number(fields[sampleValues])}
+		for _, id := range p.numbers(fields[sampleLocations]) {
+			s.stack = append(s.stack, locations[id]...)
+		}
+		for _, b := range fields[sampleLabel] {
+			if label := p.message(b); text(label[labelKey]) == "goroutine" {
+				s.goroutine = text(label[labelText])
+			}
+		}
+		all = append(all, s)
+	}
+	return all, p.err
+}
+
+// countSamples returns the number of samples in a gzipped Go profile, and of those with a matching function on their stack.
+func countSamples(gzipped []byte, match func(function string) bool) (matched, total uint64, err error) {
+	samples, err := readSamples(gzipped)
+	for _, s := range samples {
+		if total += s.count; slices.ContainsFunc(s.stack, match) {
+			matched += s.count
+		}
+	}
+	return matched, total, err
 }
 
 // protoReader reads the two wire types of Protocol Buffers that a profile uses, and remembers a failure.

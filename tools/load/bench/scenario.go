@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -30,6 +31,7 @@ type Scenario struct {
 	Standby    bool `json:"standby,omitempty"`    // measure the cost of standby records
 	Recordings int  `json:"recordings,omitempty"` // record this many such rooms at once
 	Viewers    int  `json:"viewers,omitempty"`    // broadcast the room to this many
+	measure    func(context.Context, Bench, *Verdict) error
 }
 
 // The sources of the video packets' sizes and times.
@@ -137,6 +139,7 @@ func long() []Scenario {
 // Choose returns the named scenarios and client types of the short or the full run. Without names it returns the default ones.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientType, err error) {
 	all, clientTypes := append(long(), standbyScenario(), recordingScenario(), broadcastScenario(400)), ClientTypes
+	all = slices.Concat(all, shardScenarios(), overloadScenarios())
 	if short {
 		all, clientTypes = quick(), nil
 	}

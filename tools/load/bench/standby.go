@@ -249,8 +249,8 @@ func (a *audience) profile(ctx context.Context) (StandbyCost, error) {
 	return cost, nil
 }
 
-func (a *audience) received() (packets int64) {
-	for _, e := range a.subscribers {
+func (r *room) received() (packets int64) {
+	for _, e := range r.subscribers {
 		packets += int64(e.Tally().Packets)
 	}
 	return packets

@@ -19,6 +19,10 @@ func (v *Verdict) atMost(what string, value, limit, goal float64) {
 	v.Checks = append(v.Checks, tier.AtMost(what, value, limit, goal))
 }
 
+func (v *Verdict) atLeast(what string, value, limit, goal float64) {
+	v.Checks = append(v.Checks, tier.AtLeast(what, value, limit, goal))
+}
+
 func (v *Verdict) inconclusive(format string, args ...any) {
 	v.Inconclusive = append(v.Inconclusive, fmt.Sprintf(format, args...))
 }
