@@ -85,13 +85,37 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} fails to send {{ $value | humanize }} packets per second"
           description: Raise net.core.wmem_max, and check the firewall and the network interface.
+      - alert: AtollSocketDrops
+        expr: rate(atoll_media_socket_drops_total{job="atoll"}[5m]) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The kernel drops {{ $value | humanize }} packets per second before {{ $labels.instance }} reads them
+          description: If the node is overloaded, give it more CPU. Otherwise raise net.core.rmem_max and restart it.
       - alert: AtollBusy
-        expr: rate(process_cpu_seconds_total{job="atoll"}[5m]) > 0.8 * go_sched_gomaxprocs_threads{job="atoll"}
+        # The busiest shard shows one hot core, a CPU quota and steal time, and the process's CPU time shows the work beside the media.
+        expr: >-
+          avg_over_time(atoll_media_busy_ratio{job="atoll"}[5m]) > 0.8
+          or rate(process_cpu_seconds_total{job="atoll"}[5m]) / go_sched_gomaxprocs_threads{job="atoll"} > 0.8
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanize }} cores, more than 80 % of its CPU"
-          description: Add a node to its region.
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its busiest shard or of its CPU"
+          description: Give the node more CPU, or add a node to its region.
+      - alert: AtollOverloaded
+        expr: atoll_overload_state{job="atoll"} >= 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded and sheds video"
+          description: Its participants get lower video layers or no video, so that audio continues. Give the node more CPU, or add a node to its region.
+      - alert: AtollRefusesNewcomers
+        # The state can last as little as 2 s, so one scrape that sees it is enough.
+        expr: max_over_time(atoll_overload_state{job="atoll"}[5m]) >= 3
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded even without video"
+          description: Audio is late, and the node refuses newcomers unless another node has room for them. Give it more CPU, or add a node to its region.
       - alert: AtollFiles
         expr: process_open_fds{job="atoll"} > 0.8 * process_max_fds{job="atoll"}
         for: 5m

@@ -107,6 +107,48 @@ tests:
             exp_annotations:
               summary: eu rejects control frames from us b
               description: This indicates a bug or a compromised node. Save the logs of both nodes.
+  - name: a node with one hot shard sheds video, then refuses newcomers
+    interval: 1m
+    input_series:
+      - {series: 'process_cpu_seconds_total{job="atoll",instance="eu"}', values: 0+60x30}
+      - {series: 'go_sched_gomaxprocs_threads{job="atoll",instance="eu"}', values: 8x30}
+      - {series: 'atoll_media_busy_ratio{job="atoll",instance="eu"}', values: 0.5x5 0.9x24}
+      - {series: 'atoll_overload_state{job="atoll",instance="eu"}', values: 0x4 1x4 2x9 3 2x9}
+      - {series: 'atoll_media_socket_drops_total{job="atoll",instance="eu"}', values: 0x9 0+600x20}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: AtollBusy}
+      - {eval_time: 9m, alertname: AtollOverloaded}
+      - {eval_time: 9m, alertname: AtollSocketDrops}
+      - {eval_time: 18m, alertname: AtollRefusesNewcomers}
+      - eval_time: 18m
+        alertname: AtollBusy
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu uses 90% of its busiest shard or of its CPU
+              description: Give the node more CPU, or add a node to its region.
+      - eval_time: 18m
+        alertname: AtollOverloaded
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu is overloaded and sheds video
+              description: Its participants get lower video layers or no video, so that audio continues. Give the node more CPU, or add a node to its region.
+      - eval_time: 18m
+        alertname: AtollSocketDrops
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu}
+            exp_annotations:
+              summary: The kernel drops 10 packets per second before eu reads them
+              description: If the node is overloaded, give it more CPU. Otherwise raise net.core.rmem_max and restart it.
+      - eval_time: 22m
+        alertname: AtollRefusesNewcomers
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu is overloaded even without video
+              description: Audio is late, and the node refuses newcomers unless another node has room for them. Give it more CPU, or add a node to its region.
+      - {eval_time: 28m, alertname: AtollRefusesNewcomers}
   - name: an overloaded node
     interval: 1m
     input_series:
@@ -125,8 +167,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu}
             exp_annotations:
-              summary: eu uses 1.833 cores, more than 80 % of its CPU
-              description: Add a node to its region.
+              summary: eu uses 91.67% of its busiest shard or of its CPU
+              description: Give the node more CPU, or add a node to its region.
       - eval_time: 15m
         alertname: AtollFiles
         exp_alerts:
