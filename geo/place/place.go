@@ -49,7 +49,7 @@ type Node struct {
 	Region     string
 	Location   Location
 	Located    bool // Location is known
-	// Load is the node's utilization; 255 is 100 %.
+	// Load is the node's utilization, up to [FullLoad].
 	Load uint8
 	// MinVersion and MaxVersion bound the inter-node protocol versions that it supports.
 	MinVersion, MaxVersion uint16

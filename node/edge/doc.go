@@ -1,10 +1,10 @@
 // Package edge is the WebRTC transport towards clients: one UDP port that carries ICE, DTLS and SRTP for every client
 // of the node.
 //
-// It is a driver: it owns the socket, its goroutines and the clock. Decisions are made by the engines below it:
-// node/edge/ice (the ICE agent, which selects the candidate pair) and node/edge/counter (packet indices, rollover
-// counters and replay windows). DTLS handshakes use pion/dtls. SRTP with AES-GCM is implemented in srtp_gcm.go; the
-// other profile uses pion/srtp. The socket is node/edge/socket.
+// It is a driver: it owns the sockets, its goroutines and the clock. Decisions are made by the engines below it:
+// node/edge/ice (the ICE agent, which selects the candidate pair), node/edge/counter (packet indices, rollover counters
+// and replay windows) and node/edge/codel (whether a queue stands). DTLS handshakes use pion/dtls. SRTP with AES-GCM is
+// implemented in srtp_gcm.go; the other profile uses pion/srtp. The sockets are node/edge/socket.
 //
 // # ICE sessions and transports
 //
@@ -14,6 +14,23 @@
 // redirected ([ICESession.Redirect]) to whatever carries protected packets to the new node, and sends what comes back
 // ([ICESession.Send], [Transport.SetPipe], [Transport.Deliver]). A standby has an ICE session without a transport
 // ([Edge.NewICESession]), with the same credentials as the owner's session.
+//
+// # Shards
+//
+// The edge has one shard per processor ([Config].Shards), at most 256, and only one where sockets cannot share a port.
+// A shard has its own socket, send queue, timers and counters, and two goroutines. Its reader receives and runs the
+// ticks. Its worker calls Pace and runs the tasks that others post to the [Shard].
+//
+// A transport belongs to one shard for life. Up to 16 transports of a room ([Member]) share a shard, so that the copies
+// of a packet leave in one system call; the next goes to the shard with the fewest transports, where every room counts
+// as at least 8. An ICE session that is made without a transport belongs to the first shard.
+//
+// The kernel steers a client's datagrams to the socket of its shard, by source address. The edge updates that table at
+// most every 100 ms. Steering only saves work: any reader handles any datagram, so a client that changes its address
+// loses nothing, and neither do those for which the table has no room ([socket.Socket]).
+//
+// A shard other than the first is dormant while it owns nothing and nothing is steered to it. Its reader then neither
+// reads nor ticks, so an idle node wakes no more often for having many processors.
 //
 // # Receiving
 //
@@ -27,10 +44,10 @@
 // per session are buffered while the transport is not ready: until the handshake is complete and verified, and between
 // export and redirection.
 //
-// RTCP arrives on a second socket of the same port, to which the kernel steers it, and wakes no goroutine: the read
-// loop polls it after it has read and sent media, at most every 4 ms, and with every tick. Where the kernel cannot
-// steer, RTCP arrives with the rest. So a transport receives RTP in order and RTCP in order, but the two are not
-// ordered against each other.
+// RTCP arrives on a second socket of each shard, to which the kernel steers it, and wakes no goroutine: the reader
+// polls it after it has read and sent media, at most every 4 ms, and with every tick. Where the kernel cannot steer,
+// RTCP arrives with the rest. So a transport receives RTP in order and RTCP in order, except while its address moves to
+// another socket, but the two are not ordered against each other.
 //
 // A receive batch ends when the socket is empty and no frame is incomplete: the first packets of a frame wait up to 2
 // ms for its last one. A subscriber cannot use part of a frame, and a whole frame leaves as one datagram per client. A
@@ -39,22 +56,36 @@
 // # Sending
 //
 // [Transport.SendRTP] reserves the packet's index under the transport's lock and takes ownership of the buffer. Packets
-// are queued per ICE session, in the shard that sends for it, and leave at the end of the read loop's current batch, or
-// at once if no batch is in progress. Then they are protected in place (AES-GCM; other profiles are protected in
-// SendRTP) and sent with one system call per 64 clients. Packets of equal size for the same client leave as one
-// datagram that the kernel or the network interface splits (UDP segmentation offload, GSO), where that works. Packets
-// leave from the address that the client sent to. If the machine's addresses change, the socket receives on all of
-// them, and new clients are offered those of [Edge.SetAdvertised].
+// are queued per client, in its shard. They wait while that shard has a batch in progress (of received datagrams, ticks,
+// Pace calls or tasks) or is held ([Shard]), and otherwise leave at once. Then they are protected in place (AES-GCM;
+// other profiles are protected in SendRTP) and sent with one system call per 64 clients. Packets of equal size for the
+// same client leave as one datagram that the kernel or the network interface splits (UDP segmentation offload, GSO),
+// where that works. Packets leave from the address that the client sent to. If the machine's addresses change, the
+// sockets receive on all of them, and new clients are offered those of [Edge.SetAdvertised].
 //
-// There is one shard per processor. The goroutine that ends a batch protects and sends it; in a large batch, every
-// shard but the first does its own part in parallel, on its own goroutine.
+// The goroutine that ends a batch or a hold protects and sends the shard's packets, unless another is already doing so.
+// At 1024 queued packets, the caller sends them without waiting for the end. A large fan-out runs in parallel if its
+// caller posts one task to each receiving shard.
 //
 // The same SSRC and index are never protected twice: [Transport.SendRTP] refuses. An index is used from the moment it
 // is reserved, even if the packet is then not sent. For redundant audio, [Transport.Repeat] protects a packet once and
 // sends it several times.
 //
 // A receiver that paces its output more finely than the 20 ms tick asks for a call of Pace with [Transport.WakeAt]. One
-// timer serves all transports, and it runs only while a request is pending.
+// timer serves all transports of a shard, and it runs only while a request is pending.
+//
+// # Queue delay and overload
+//
+// Each shard has two queues, its socket and its tasks, and measures how long their oldest item has waited
+// ([Edge.Load]). A queue is overloaded once that delay has stayed above 5 ms for 100 ms ([Edge.Overloads]). The edge
+// only measures and drops; node/load decides what the rooms shed.
+//
+// An overloaded queue drops video that has waited for more than 20 ms, which bounds the delay of the audio behind it.
+// The reader does so before it unprotects a packet, and takes all RTP for video that lacks [Config].AudioPayloadType. It
+// never drops STUN, DTLS or RTCP for their delay. A shard refuses video tasks while 1024 tasks wait, and all at 4096.
+//
+// After [Edge.SetOverloaded], every queue drops late video, and a reader that has emptied its socket pauses for 3 ms,
+// because larger batches are cheaper. The pause does not count as queue delay.
 //
 // # Life cycle of a transport
 //
@@ -85,8 +116,9 @@
 //
 // # Goroutines
 //
-// An edge has one for the read loop, which also drives the ticks, one that calls Pace, and one for every processor but
-// the first. A transport has four (one of ours, three of pion/dtls) from its first DTLS record until the handshake is
-// complete, and for 2 to 10 s after any later record; otherwise it has none. With SCTP it keeps them, and has four more
-// (one of ours, three of pion/sctp). An ICE session has none. Each goroutine ends when its owner is closed.
+// An edge has a reader and a worker for every shard, which CPU profiles label as reader-N and worker-N, and with several
+// shards one goroutine that updates the steering. A transport has four (one of ours, three of pion/dtls) from its first
+// DTLS record until the handshake is complete, and for 2 to 10 s after any later record; otherwise it has none. With
+// SCTP it keeps them, and has four more (one of ours, three of pion/sctp). An ICE session has none. Each goroutine ends
+// when its owner is closed.
 package edge

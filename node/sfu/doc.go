@@ -23,15 +23,33 @@
 // own and one per subscription. They nest as follows:
 //
 //   - The sender's batch lock is the outermost. It is held for the whole fan-out, while the lock of each receiver's
-//     downlink and of each subscription is taken in turn. All other locks are held only briefly.
+//     downlink and of each subscription is taken in turn. A fan-out that is posted to shards takes the downlinks' locks
+//     later, without the batch lock. All other locks are held only briefly.
 //   - An uplink or downlink lock is never held while another participant's uplink or downlink lock is taken. Within one
 //     participant, the uplink's comes first.
 //   - A subscription's lock comes after an uplink's and before its relay's.
 //   - An encoding's lock is the innermost. Any participant or subscription may take it.
 //
 // An [Egress], a [RelayEgress] and an [Upstream] are called under the lock of their own participant or subscription,
-// and during fan-out also under the sender's batch lock, so they must not call back. Every lock is released by defer,
-// because the caller may recover from a panic, after which it abandons the room.
+// and during fan-out perhaps also under the sender's batch lock, so they must not call back. Every lock is released by
+// defer, because the caller may recover from a panic, after which it abandons the room. A shard's goroutine recovers
+// through [Config].Contain.
+//
+// # Frame batching and fan-out
+//
+// A sender's packets are collected until their frame is complete, at most 64, and then fanned out receiver by receiver,
+// because a receiver's state is rarely in the CPU cache. That holds for local senders ([Participant.RTP]) and remote ones
+// ([Remote.BatchRTP]). The caller flushes a frame whose last packet does not come. Audio and late packets do not wait.
+//
+// A receiver's Egress may belong to a [Shard]. The caller's goroutine serves the subscriptions of other nodes itself,
+// and also the receivers of a small fan-out, shard by shard. It instead posts one copy of the frame to the receivers'
+// shards, which fan it out in parallel, if
+//
+//   - the source has 64 receivers or more, on several shards;
+//   - the packets came over a link, whose goroutine serves many rooms; or
+//   - an earlier frame of the sender is still posted, which no packet may overtake.
+//
+// An overloaded shard may drop posted video.
 //
 // # Layer selection
 //
@@ -254,6 +272,17 @@
 // and report the source to their receivers as reduced or suspended ([DownlinkStatus]). The notice is repeated every
 // second and expires after 3.5 s. While a room sheds, its retransmissions are limited to a quarter of its share. The
 // link drops whatever still does not fit by [Class], the highest first.
+//
+// # Overload
+//
+// Every [Room.Tick] asks the [Governor] for the room's level (node/sfu/overload), which it chooses by what each level
+// would forward ([Room.Costs]). A link counts as four receivers. The first level ends probes and video retransmissions to
+// clients. The others lower or pause what receivers want, as if they had changed their constraints, so senders and
+// upstream nodes are asked for less. A higher layer stops at once, because waiting for the keyframe of the lower one
+// would prolong the overload.
+//
+// Links to other nodes get what the level allows ([Room.SplitShed]). Audio is never shed, and what an in-process receiver
+// such as a recorder wants is not lowered. [DownlinkStatus] tells a receiver that the node is the cause.
 //
 // # Dominant speaker
 //

@@ -51,8 +51,13 @@
 //
 // If the server does not know a token, whether in the URL or in <resume/>, it fetches the session from the other
 // servers ([Elsewhere]). The socket waits for at most Limits.Fetch and is not read meanwhile. After that either the
-// session has moved to this server or the client gets item-not-found, the same answer as for a forged token. The token
+// session has moved to this server or the client gets item-not-found, the same answer as for a forged token. If the
+// search times out or cannot start, the socket is cut without an answer, so that the client tries again. The token
 // does not change when its session moves.
+//
+// Before it accepts a stream whose session is not here, the server offers it to [Config].Divert, which may pass it on to
+// another server. While [Config].Exhausted reports true, a WebSocket that binds a new session ends with
+// resource-constraint.
 //
 // A server that takes a session over from a failed server has the counters of an earlier snapshot ([Session.Snapshot],
 // [Server.Arrive]). The client may then acknowledge more stanzas than this server knows to have been sent, and the

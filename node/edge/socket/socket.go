@@ -3,7 +3,9 @@
 //
 // [Socket] is for media. On Linux it receives in batches, and its [Sender] sends in batches, passing packets of equal
 // size as one datagram that the kernel splits (GSO). Neither allocates. Several sockets can share a port
-// (SO_REUSEPORT). On other systems and on a simulated network, a port has one socket, which handles one datagram at a time.
+// (SO_REUSEPORT). A classic BPF program then picks the socket by a hash of the source address, and diverts RTCP to a
+// second descriptor of that socket. On other systems and on a simulated network, a port has one socket, which handles
+// one datagram at a time.
 //
 // [PacketConn] gives the same source address guarantee to libraries that need a net.PacketConn.
 package socket
@@ -69,7 +71,7 @@ type Sender interface {
 	Close()
 }
 
-// Route is a destination of one Socket.
+// Route is a destination of one Socket and its siblings.
 type Route struct {
 	kernelRoute
 	to net.Addr // for a basicSocket

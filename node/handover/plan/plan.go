@@ -1,6 +1,6 @@
 // Package plan decides the steps and timeouts of one participant's move from its node to another ([Move]), and the
-// order of moves when a node drains ([DrainScheduler]). It is an engine package: no sockets, clock or goroutines.
-// Events and time come in; effects go out.
+// order of moves when a node drains ([DrainScheduler]) or is overloaded ([Relief]). It is an engine package: no sockets,
+// clock or goroutines. Events and time come in; effects go out.
 //
 //	preparing ─Prepared─▶ restarting ─Answered─▶ checking ─PairValid─▶ releasing ─Released─▶ taking ─Taken─▶ moved
 //	    │                     │ 2 s                 │ 3 s                  ▲

@@ -2,7 +2,8 @@
 // sources while the SFU wants them, and serves the subscriptions of other nodes. cascade/route decides the paths.
 //
 // Each subscription is a hop, which sends over the direct link, through a transit node, or through its backup once the
-// link has failed. Packets bypass the conference's loop.
+// link has failed. Packets bypass the conference's loop. Those of a frame wait up to 2 ms for its last one, as at the
+// sender's node.
 package exchange
 
 import (
