@@ -26,6 +26,7 @@ type shim struct {
 	control *quic.Conn
 	outbox  *outbox
 	buckets atomic.Int32                 // its share of the link's flows, of stripe.Buckets
+	ceiling atomic.Int64                 // the most of the link's demand that it probes for; 0 for all
 	current atomic.Pointer[repairedConn] // sends the media; set by the carrier
 	out     shimSender
 	in      shimReceiver
@@ -74,7 +75,13 @@ func shimKey(state *tls.ConnectionState, label string, sender identity.Name) (ke
 func (s *shim) roundTrip() time.Duration { return time.Duration(s.peer.rtt.Load()) }
 
 // demand returns the stripe's share of what the link's senders would send without shedding.
-func (s *shim) demand() int64 { return s.peer.demand.Load() * int64(s.buckets.Load()) / stripe.Buckets }
+func (s *shim) demand() int64 {
+	demand, buckets := s.peer.demand.Load(), int64(s.buckets.Load())
+	if ceiling := s.ceiling.Load(); ceiling > 0 && buckets < stripe.Buckets {
+		demand = min(demand, ceiling)
+	}
+	return demand * buckets / stripe.Buckets
+}
 
 // receive handles a datagram with the link's id, on the socket's goroutine, and reports whether it is authentic.
 func (s *shim) receive(datagram []byte) bool {

@@ -16,6 +16,9 @@ const balanceInterval = 100 * time.Millisecond
 // busyBitrate is that of about one frame per gatherDelay.
 const busyBitrate = 20e6
 
+// probeHeadroom is more than an estimate grows in a balanceInterval.
+const probeHeadroom = 1.1
+
 // stripedCarrier spreads a busy link's flows over several repaired carriers. Each has its own outbox, QUIC connection, shim and rate
 // controller, so they share neither a congestion window nor a core.
 type stripedCarrier struct {
@@ -45,7 +48,7 @@ func (c *stripedCarrier) renew() {
 	}
 }
 
-// budget returns the bitrate at which the first stripe reaches its own.
+// budget returns the lowest bitrate of the link at which a stripe reaches its own.
 func (c *stripedCarrier) budget() (bitrate int) {
 	for _, s := range c.stripes {
 		if own, buckets := s.budget(), int(s.shim.buckets.Load()); own > 0 && buckets > 0 {
@@ -104,6 +107,15 @@ func (c *stripedCarrier) run(ctx context.Context) {
 				interval = balanceInterval
 			}
 		}
+		c.limitProbing()
+	}
+}
+
+// limitProbing lets only the stripes probe that hold the link's budget down. The padding of the others would take the path from them.
+func (c *stripedCarrier) limitProbing() {
+	ceiling := int64(probeHeadroom * float64(c.budget()))
+	for _, s := range c.stripes {
+		s.shim.ceiling.Store(ceiling)
 	}
 }
 

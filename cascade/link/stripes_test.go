@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/link/internal/stripe"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
@@ -96,4 +97,26 @@ func TestStripesComeAndGo(t *testing.T) {
 			t.Errorf("%d stripes are left", k.stripes())
 		}
 	})
+}
+
+// Stripes share a path, so the padding of one that is ahead would keep the link's budget low for good.
+func TestOnlyTheNarrowestStripeProbes(t *testing.T) {
+	p := &peer{}
+	p.demand.Store(400e6)
+	shims := make([]*shim, stripe.Max)
+	for i := range shims {
+		shims[i] = &shim{peer: p}
+	}
+	for i, budget := range []int64{40e6, 90e6} {
+		shims[i].out.budget.Store(budget)
+		shims[i].buckets.Store(stripe.Buckets / 2)
+	}
+	c := newStripedCarrier(&control{p: p}, shims)
+	c.limitProbing()
+	if narrow, wide := shims[0].demand(), shims[1].demand(); c.budget() != 80e6 || narrow <= 40e6 || wide > 90e6 {
+		t.Errorf("budget %d, demands %d and %d", c.budget(), narrow, wide)
+	}
+	if shims[0].buckets.Store(stripe.Buckets); shims[0].demand() != 400e6 {
+		t.Errorf("the only stripe has a demand of %d", shims[0].demand())
+	}
 }
