@@ -10,6 +10,10 @@
 // read batch. On a [net.UDPConn], quic-go retains batched reads and, for connections without loss repair, also
 // segmentation offload and ECN.
 //
+// On Linux, the socket reads coalesced datagrams (UDP GRO) and splits them before it demultiplexes. Stripes send the
+// packets that quic-go has ready in batches, with one system call for each run of similar size (UDP GSO). Where the
+// kernel lacks GSO or refuses a batch, the same datagrams are sent one by one. A peer cannot tell the difference.
+//
 // Every new QUIC connection is answered with a stateless Retry, so only clients with a validated address reach the TLS
 // handshake. (Connections with loss repair need no Retry, because their packets are already authenticated.) At most 256
 // handshakes run at a time, 64 per address. A client without a certificate from the cluster's CA fails the handshake.
@@ -21,8 +25,9 @@
 // heartbeats convey the request to the peer. A link consists of
 //
 //   - one control connection, ALPN "atoll-control-1", dialled by the node with the lower name;
-//   - two media connections, ALPN "atoll-media-1", each dialled by the node that sends on it. Media has separate
-//     connections so that it cannot delay control frames: quic-go sends datagrams before stream data.
+//   - one media connection in each direction, or up to eight (see Stripes), ALPN "atoll-media-1", each dialled by the
+//     node that sends on it. Media has separate connections so that it cannot delay control frames: quic-go sends
+//     datagrams before stream data.
 //
 // On the control connection, the dialler opens a bidirectional stream and sends its Hello, framed as specified in
 // cascade/wire. The peer replies with its own. Either side closes the connection if the name in the Hello does not
@@ -43,8 +48,9 @@
 // A restarted node is treated as a new peer: the old link ends when the heartbeats or the Hello show a new start time.
 // A new control connection replaces an existing one of the same peer if that one has ended, or if the new Hello is more
 // recent (by start time, then by clock). Otherwise the new connection is refused. A new media connection replaces the
-// previous one; from version 5 on, up to four may be open, and a fifth replaces the oldest. A node that is not yet a
-// known member may connect. Up to 64 such connections wait for 10 s for their node to become a member.
+// previous one. From version 5 on up to four may be open, from version 13 on up to 32, and one more replaces the oldest.
+// A node that is not yet a known member may connect. Up to 64 such connections wait for 10 s for their node to become a
+// member.
 //
 // Dialling starts immediately and is retried with exponential back-off and jitter, doubling from 100 ms to 2 s. The
 // dialler first tries the source address of the peer's heartbeats, then its other addresses in turn. The back-off is
@@ -105,8 +111,21 @@
 //     moves the media to it.
 //
 // All four depend on internal behaviour of quic-go v0.65.0. TestRandomLoss, TestLossTable and TestWindowOfALimitedLink
-// show whether another version preserves it. quic-go's maximum window of 10,000 packets limits one link to about
-// 300 Mbit/s on a lossy path with an RTT of 100 ms.
+// show whether another version preserves it. quic-go's maximum window of 10,000 packets limits one connection to
+// about 300 Mbit/s on a lossy path with an RTT of 100 ms, and with it a link to a peer below version 13.
+//
+// # Stripes
+//
+// From version 13 on, each direction of a link has one to eight repaired carriers, its stripes. Each has its own outbox,
+// connection, shim, keys and rate controller; all share the port. The sender alone decides how many it uses: one more
+// for every 100 Mbit/s (internal/stripe). Only the first falls back to the plain carrier.
+//
+// A subscription is on one stripe at a time. When it moves, its packets may overtake those that the previous stripe
+// still holds. Priorities and the limits of the outbox apply within a stripe. A stripe that carries 20 Mbit/s or more
+// waits for 2 ms whenever its outbox runs empty, so that datagrams, audio included, gather into batches.
+//
+// The link's budget is the lowest bitrate at which a stripe, with its share of the subscriptions, reaches its own
+// budget. Only stripes within 10 % of that probe for more, because the others would take the path from them.
 //
 // # Concurrency
 //

@@ -64,3 +64,25 @@ func TestFlowAllocatesNothing(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+func TestSubOfAgreesWithTheParsers(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var b []byte
+		for range rapid.IntRange(0, 2).Draw(t, "transit headers") {
+			b = AppendTransit(b, Transit{rapid.Bool().Draw(t, "forwarded"), rapid.Uint8().Draw(t, "class")}, "abcdefghij")
+		}
+		if rapid.Bool().Draw(t, "has a flow") {
+			b = AppendFlow(b, Flow{Sub: rapid.Uint32().Draw(t, "sub"), Encoding: 1})
+		}
+		b = append(b, rapid.SliceOfN(rapid.Byte(), 1, 10).Draw(t, "packet")...)
+		for size := range len(b) + 1 {
+			inner := b[:size]
+			if IsTransit(inner) {
+				_, _, inner, _ = ParseTransit(inner)
+			}
+			if want, _, _ := ParseFlow(inner); SubOf(b[:size]) != want.Sub {
+				t.Fatalf("%x belongs to %d, want %d", b[:size], SubOf(b[:size]), want.Sub)
+			}
+		}
+	})
+}

@@ -1,6 +1,7 @@
 // Package repair recovers the QUIC packets that are lost between two nodes, before QUIC's congestion control reacts to
 // the loss. It is an engine package: it has no sockets and no clocks, and is not safe for concurrent use. Each
 // direction of a link has a [Sender] and a [WindowOpener] at one node, and a [Receiver] and an [AckQueue] at the other.
+// From wire version 13 on, each stripe of a link has its own.
 //
 // # Packet format
 //
@@ -23,16 +24,23 @@
 //	0x25 skip            oldest packet still stored   none; sent in reply to feedback that requests older packets
 //	0x31 to 0x3f         as for data                  one QUIC packet and 1 to 15 bytes of padding; from wire version 13 on
 //
-// The tag is HMAC-SHA-256. From wire version 13 on, it is the GMAC under the first half of the key and a nonce of zeros,
-// encrypted with AES-128 under the second half.
+// Below wire version 13, the tag is HMAC-SHA-256 ([NewCodec]). From then on, it is the GMAC under the first half of the
+// key and a nonce of zeros, encrypted with AES-128 under the second half ([NewStripeCodec]). The GMAC itself is never
+// sent, so the nonce may repeat.
 //
 // The five numbers of a feedback packet are the next expected sequence number; the totals of data packets that arrived
 // without repair, of packets that were never recovered, and of bytes received; and the minimum difference between
 // arrival time and timestamp since the previous feedback. Its timestamp is the arrival time of the last packet. A range
 // is a sequence number and a 2-byte count.
 //
-// The link ID and the key differ for each link and direction ([NewCodec]). A feedback packet is accepted only if it is
-// newer than all before it.
+// The link ID and the key differ for each link, stripe and direction. A feedback packet is accepted only if it is newer
+// than all before it.
+//
+// # Batches
+//
+// Segmentation offload needs packets of one size, except that the last may be shorter. A [Batch] holds up to 32 data
+// packets. It keeps their order, and pads each run whose sizes differ by at most 15 bytes to its longest. The kind of a
+// padded packet is 0x30 plus the length of the padding. The tag covers the padding; parity and byte counts do not.
 //
 // # Retransmission
 //

@@ -26,7 +26,8 @@ const (
 
 	// A data packet that ends in padding has the kind kindPadded plus the number of those bytes.
 	kindPadded Kind = 0x30
-	maxPadding      = 15
+
+	maxPadding = 15
 
 	// MaxBody is the size of the largest QUIC packet. With header and tag it has 1232 bytes, which pass wherever IPv6 does.
 	MaxBody = 1232 - headerSize - tagSize
@@ -84,6 +85,7 @@ func (c *Codec) LinkID() uint32 { return c.id }
 func (c *Codec) Append(dst []byte, p Packet) []byte { return c.appendPadded(dst, p, 0) }
 
 func (c *Codec) appendPadded(dst []byte, p Packet, padding int) []byte {
+	var zeros [maxPadding]byte
 	start := len(dst)
 	if padding > 0 {
 		p.Kind = kindPadded + Kind(padding)
@@ -92,7 +94,7 @@ func (c *Codec) appendPadded(dst []byte, p Packet, padding int) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, c.id)
 	dst = binary.BigEndian.AppendUint32(dst, p.Seq)
 	dst = binary.BigEndian.AppendUint32(dst, p.Timestamp)
-	dst = append(append(dst, p.Body...), make([]byte, padding)...)
+	dst = append(append(dst, p.Body...), zeros[:padding]...)
 	return append(dst, c.tag(dst[start:])...)
 }
 

@@ -1,8 +1,10 @@
 // Package stripe decides how many stripes a link uses, and which of them carries a subscription. It is an engine.
 //
-// Subscriptions are hashed into 64 buckets, so that their packets stay in order. A link has one stripe for every 100 Mbit/s of the highest
-// bitrate of the last 30 to 60 s, up to eight. Each update moves a few buckets from the fullest stripes to the emptiest, which gives a new
-// stripe's congestion window time to open. A stripe that is not ready loses its buckets at once.
+// Subscriptions are hashed into 64 buckets, and each bucket is on one stripe. A link has one stripe, plus one for every
+// 100 Mbit/s of the highest bitrate of the last 30 to 60 s, up to eight in all. Each update moves buckets from the
+// fullest stripes to the emptiest. A stripe gains at most one that way, which gives its congestion window time to open.
+// A stripe that is not ready loses its buckets at once. One that is no longer wanted is drained like the fullest, and
+// stays connected for another 2 s.
 package stripe
 
 import "time"
