@@ -194,6 +194,7 @@ func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyfr
 	d.allocate(now)
 	d.updatePacer(now)
 	d.drainPacer(now)
+	d.pacer.trim(now)
 	for _, s := range d.slots {
 		if !s.open {
 			continue

@@ -18,6 +18,10 @@ const (
 	maxTimerDelay  = 20 * time.Millisecond
 	maxPacerDebt   = 100 * time.Millisecond // longest that video waits to make up for audio
 	maxPaddingDebt = 500 * time.Millisecond
+
+	// Storage for more packets than a keyframe has is given up once the queue has been empty for storageTimeout.
+	keptStorage    = 128
+	storageTimeout = 3 * time.Second
 )
 
 // pacedPacket is a video packet or retransmission that is ready but for the extensions that are written at send time.
@@ -35,6 +39,7 @@ type pacer struct {
 	media       tokenBucket
 	padding     tokenBucket // is charged for all packets, so padding only fills up
 	refilledAt  instant
+	pushedAt    instant
 	queuedBytes int
 	retransmits int           // at the head of the queue
 	queue       []pacedPacket // a window that moves through storage
@@ -113,6 +118,14 @@ func (p *pacer) push(q pacedPacket, isRetransmit bool) {
 	}
 	p.queue = slices.Insert(p.queue, at, q)
 	p.queuedBytes += len(q.b) + packetOverheadBytes
+	p.pushedAt = p.refilledAt
+}
+
+// trim frees the storage of a long queue, such as that of slow start.
+func (p *pacer) trim(now time.Time) {
+	if len(p.storage) > keptStorage && len(p.queue) == 0 && p.pushedAt.age(now) >= storageTimeout {
+		p.queue, p.storage = nil, nil
+	}
 }
 
 // rewind moves the queue to the start of its storage, which grows if that would not free half of it.

@@ -207,3 +207,21 @@ func TestQueueIsDroppedWhenSlotChangesSource(t *testing.T) {
 		t.Errorf("%d packets, %d bytes", len(c.down.pacer.queue), c.down.pacer.queuedBytes)
 	}
 }
+
+func TestPacerFreesTheStorageOfALongQueue(t *testing.T) {
+	r := newRig(t)
+	a, b := r.join(1, 1), r.join(2, 1)
+	senders := []*client{a, b}
+	r.play(senders, time.Second)
+	p := &b.down.pacer
+	for range 4 * keptStorage {
+		p.push(pacedPacket{}, false)
+	}
+	p.drop(nil)
+	if r.play(senders, storageTimeout/2); len(p.storage) == 0 {
+		t.Error("the storage was freed while a queue may form again")
+	}
+	if r.play(senders, storageTimeout); len(p.storage) > keptStorage {
+		t.Errorf("storage for %d packets is kept", len(p.storage))
+	}
+}

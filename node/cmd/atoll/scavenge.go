@@ -42,6 +42,9 @@ func scavenge(ctx context.Context) {
 		case collect:
 			runtime.GC()
 		case release:
+			if s.burst {
+				runtime.GC() // pools keep the packet buffers of a burst, such as slow start's queues, through one collection
+			}
 			debug.FreeOSMemory()
 		case skip:
 			continue
