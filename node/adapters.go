@@ -93,6 +93,13 @@ func (r remoteSessions) Locate(ctx context.Context, sid string) (identity.Name, 
 	return r.n.resume.Locate(ctx, sid)
 }
 
+func (r remoteSessions) holder(t session.Token) identity.Name {
+	if r.n.resume == nil {
+		return ""
+	}
+	return r.n.resume.Holder(t)
+}
+
 // Reachable implements [streamproxy.Sessions]. It is called only for a node that Locate has returned.
 func (r remoteSessions) Reachable(node identity.Name) bool { return r.n.resume.Reachable(node) }
 

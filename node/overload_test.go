@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -87,10 +88,19 @@ func expectParticipants(t *testing.T, what string, machines []*testcluster.Machi
 	}
 }
 
+func countIn(t *testing.T, m *testcluster.Machine[*Node], room string) (n int) {
+	for _, p := range m.Node.rooms.Participants(t.Context()) {
+		if strings.HasPrefix(p.Room, room+"@") {
+			n++
+		}
+	}
+	return n
+}
+
 func TestFullNodeSpreadsItsClients(t *testing.T) {
 	testcluster.Run(t, time.Millisecond, StartOn, func(t *testing.T, c *simulated) {
-		both := startSimulated(c, 2)
-		full, idle := both[0], both[1]
+		all := startSimulated(c, 3)
+		full, idle := all[0], all[1]
 		ctx, cancel := context.WithCancel(t.Context())
 		var following sync.WaitGroup
 		for i := range 3 {
@@ -110,20 +120,23 @@ func TestFullNodeSpreadsItsClients(t *testing.T) {
 				t.Errorf("%s: %s", url, response.Status)
 			}
 		}
-		for _, m := range both {
+		for _, m := range all {
 			if _, body := c.Fetch(http.MethodGet, m.URL("/api/v1/nearest"), ""); !strings.Contains(body, `"full":true}]`) {
 				t.Errorf("the full node is not the last candidate: %s", body)
 			}
 		}
 		defer mustJoin(t, simulatedConfig(c, full, "late", 3)).Abort()
-		expectParticipants(t, "after a join", both, 3, 1)
+		expectParticipants(t, "after a join", all[:1], 3)
 		time.Sleep(15 * time.Second)
-		expectParticipants(t, "after the overload has lasted", both, 0, 4)
+		expectParticipants(t, "after the overload has lasted", all[:1], 0)
+		if early := []int{countIn(t, all[1], "early"), countIn(t, all[2], "early")}; slices.Max(early) != 3 {
+			t.Errorf("the meeting was split: %v", early)
+		}
 
 		stop()
 		time.Sleep(10 * time.Second)
 		defer mustJoin(t, simulatedConfig(c, full, "last", 4)).Abort()
-		expectParticipants(t, "after the overload", both, 1, 4)
+		expectParticipants(t, "after the overload", all[:1], 1)
 	})
 }
 
@@ -170,5 +183,38 @@ func TestDeadNodesClientsSpread(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		expectParticipants(t, "afterwards", neighbours, clients/3, clients/3, clients/3)
+	})
+}
+
+// A neighbour that has taken some of a burst begins to drain, as in a rolling upgrade.
+func TestDrainingNeighbourGetsNoMoreClients(t *testing.T) {
+	const clients = 30
+	testcluster.Run(t, time.Millisecond, StartOn, func(t *testing.T, c *simulated) {
+		machines := startSimulated(c, 3)
+		dying, first, draining := machines[0], machines[1], machines[2]
+		var all []*participant.Participant
+		for i := range clients {
+			p := mustJoin(t, simulatedConfig(c, dying, "room"+strconv.Itoa(i), i))
+			defer p.Abort()
+			all = append(all, p)
+		}
+		time.Sleep(3 * time.Second)
+		dying.PowerOff()
+		resume := func(p *participant.Participant) {
+			p.Stream().Cut()
+			if err := p.Stream().Resume(t.Context(), first.WebSocket()); err != nil {
+				t.Error(err)
+			}
+		}
+		testcluster.Together(all, resume)
+		time.Sleep(time.Second)
+		expectParticipants(t, "after the failure", machines[1:], 20, 10)
+		if err := draining.Node.mesh.SetDraining(true); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Second)
+		testcluster.Together(all, resume)
+		time.Sleep(time.Second)
+		expectParticipants(t, "during the drain", machines[1:], clients, 0)
 	})
 }

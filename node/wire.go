@@ -105,7 +105,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Origins:   []string{"*"}, // node/web has already checked the origin
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
 		Instead:   n.streamProxy.Route,
-		Divert:    (&streamproxy.Diverter{Proxy: n.streamProxy, Peers: n.cluster, IsFull: n.load.IsFull}).Divert,
+		Divert:    (&streamproxy.Diverter{Proxy: n.streamProxy, Peers: n.cluster, IsFull: n.load.IsFull, Holder: remoteSessions{n}.holder}).Divert,
 		Exhausted: func() bool { return n.load.State() == overload.Exhausted },
 		Login:     n.login,
 	})

@@ -51,11 +51,16 @@ func (n *network) createBOSH(wait int) *boshClient {
 	return c
 }
 
-func (c *boshClient) bind() *boshClient {
+func (c *boshClient) login() *boshClient {
 	c.t.Helper()
 	c.expect("", authXML, "<success")
 	c.expect(restartAttrs, "", "<bind")
-	c.expect("", bindXML, "<jid")
+	return c
+}
+
+func (c *boshClient) bind() *boshClient {
+	c.t.Helper()
+	c.login().expect("", bindXML, "<jid")
 	return c
 }
 

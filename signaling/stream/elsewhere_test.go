@@ -114,6 +114,7 @@ func TestExhaustedServerBindsNobody(t *testing.T) {
 		c.send(resumeXML(token, 0))
 		c.expect(`<resumed `)
 		c.cut()
+		n.createBOSH(60).login().expect("", bindXML, "the server is overloaded")
 	})
 }
 

@@ -398,10 +398,10 @@ func (p *poller) handle(k *socket, xml []byte) {
 
 // bind gives the session its JID.
 func (p *poller) bind(k *socket, st step) step {
-	if k.late {
-		return k.engine.failLate()
-	}
 	s := p.session
+	if refusal, refused := s.server.refuseBind(k); refused {
+		return refusal
+	}
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
 	owner, endpoint := s.server.newOwner()

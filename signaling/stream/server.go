@@ -94,9 +94,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// divert reports whether another server has taken a client whose session is not here.
+// divert reports whether another server has taken a client whose session is neither here nor perhaps on its way.
 func (s *Server) divert(w http.ResponseWriter, r *http.Request, token string) bool {
-	return s.config.Divert != nil && s.find(token) == nil && s.config.Divert(w, r, token)
+	mayArrive := token != "" && s.config.Coming != nil && s.config.Coming()
+	return s.config.Divert != nil && !mayArrive && !s.keeps(token) && s.config.Divert(w, r, token)
 }
 
 // turnAway answers a client that [Server.Refuse] keeps out.
@@ -258,14 +259,22 @@ func socketURL(r *http.Request) string {
 	return scheme + r.Host + r.Header.Get("X-Forwarded-Prefix")
 }
 
+// refuseBind ends a stream that may not get a session.
+func (s *Server) refuseBind(k *socket) (_ step, refused bool) {
+	switch {
+	case k.late:
+		return k.engine.failLate(), true
+	case s.config.Exhausted != nil && s.config.Exhausted():
+		s.stats.refused.Add(1)
+		return k.engine.fail("resource-constraint", "the server is overloaded; try again later", nil), true
+	}
+	return step{}, false
+}
+
 // bind makes a session for a socket.
 func (s *Server) bind(k *socket, st step) step {
-	if k.late {
-		return k.engine.failLate()
-	}
-	if s.config.Exhausted != nil && s.config.Exhausted() {
-		s.stats.refused.Add(1)
-		return k.engine.fail("resource-constraint", "the server is overloaded; try again later", nil)
+	if refusal, refused := s.refuseBind(k); refused {
+		return refusal
 	}
 	owner, endpoint := s.newOwner()
 	t := newSession(s, newToken(s.config.Node))

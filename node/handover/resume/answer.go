@@ -1,6 +1,7 @@
 package resume
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -224,6 +225,14 @@ func (s *Service) transfer(to identity.Name, f wire.SessionQuery, sess *stream.S
 	}
 	s.noteTransfer(t.Address, sess, to)
 	s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: f.ID, Code: wire.SessionSent, Parts: 1})
+}
+
+// Holder returns the node that has a session which is not here, as far as this node knows without asking, or "".
+func (s *Service) Holder(t session.Token) identity.Name {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	holder, _, _ := s.keeper.Find(t)
+	return cmp.Or(s.trail.Lookup(t.Address), holder)
 }
 
 // movedTo returns the node that a formerly local session has moved to.

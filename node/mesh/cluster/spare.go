@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
@@ -35,17 +37,32 @@ func (v *View) peersUpTo(load uint8) (names []identity.Name) {
 	return names
 }
 
-// near judges by the minimum RTT, to which the queues of a loaded node add nothing.
 func (v *View) near(names []identity.Name) []identity.Name {
 	if len(names) == 0 {
 		return nil
 	}
-	for _, r := range v.Mesh().Links() {
-		if r.MinRTT > maxNeighbourRTT {
-			names = slices.DeleteFunc(names, func(name identity.Name) bool { return name == r.Name })
+	return near(names, v.Members(), v.Links())
+}
+
+// near judges by the minimum RTT, to which the queues of a loaded node add nothing. A large cluster does not measure it to every peer;
+// those count as the farthest neighbours if they are in this node's region.
+func near(names []identity.Name, members []member.Member, links []link.Report) []identity.Name {
+	rtts, region := make(map[identity.Name]time.Duration), ""
+	if i := slices.IndexFunc(members, func(m member.Member) bool { return m.Self }); i >= 0 {
+		region = members[i].Region
+	}
+	for _, m := range members {
+		if m.Region == region {
+			rtts[m.Name] = maxNeighbourRTT
 		}
 	}
-	v.sortByRTT(names)
+	for _, r := range links {
+		if r.MinRTT > 0 {
+			rtts[r.Name] = r.MinRTT
+		}
+	}
+	names = slices.DeleteFunc(names, func(name identity.Name) bool { return rtts[name] == 0 || rtts[name] > maxNeighbourRTT })
+	slices.SortStableFunc(names, func(a, b identity.Name) int { return cmp.Compare(rtts[a], rtts[b]) })
 	return names
 }
 

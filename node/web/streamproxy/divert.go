@@ -30,6 +30,8 @@ type Diverter struct {
 	Peers Peers
 	// IsFull reports whether this node sheds video.
 	IsFull func() bool
+	// Holder returns the node that is known to have a session, or "".
+	Holder func(session.Token) identity.Name
 
 	mu    sync.Mutex
 	burst spread.Burst
@@ -88,11 +90,20 @@ func (d *Diverter) targets(r *http.Request, token string) []identity.Name {
 	}
 	if resumes {
 		// The node that issued the token is the likeliest to have died, which this node may not know yet.
+		if holder := d.Holder(t); isFull && string(holder) != t.Node && slices.Contains(usable(d.Peers.Spare()), holder) {
+			return []identity.Name{holder}
+		}
 		candidates := slices.DeleteFunc(usable(d.Peers.Neighbours()), func(n identity.Name) bool { return string(n) == t.Node })
 		if !isFull {
 			candidates = slices.Insert(candidates, 0, self)
 		}
+		members := d.Peers.Gossiped()
 		d.mu.Lock()
+		for _, m := range members {
+			if m.Drain {
+				d.burst.Forget(m.Name)
+			}
+		}
 		to := d.burst.Assign(time.Now(), t.Address, self, candidates)
 		d.mu.Unlock()
 		if to != "" && to != self && d.Proxy.allowed(r, self, to) {

@@ -62,3 +62,6 @@ func (b *Burst) Dialled(node identity.Name, reached, timedOut bool) {
 		b.reachable[node] = reached || timedOut && b.reachable[node]
 	}
 }
+
+// Forget makes a node count as untried, so that it gets clients only while it is a candidate.
+func (b *Burst) Forget(node identity.Name) { delete(b.reachable, node) }
