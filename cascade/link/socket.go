@@ -33,7 +33,7 @@ type datagramHandler func(from netip.AddrPort, datagram []byte)
 
 func newSocket(conn net.PacketConn, handle datagramHandler) socket {
 	if udp, ok := conn.(*net.UDPConn); ok {
-		s := &udpSocket{UDPConn: udp, batch: ipv4.NewPacketConn(udp), handle: handle, read: make([]ipv4.Message, readBatchSize)}
+		s := &udpSocket{UDPConn: udp, direct: newDirectIO(udp), handle: handle, read: make([]ipv4.Message, readBatchSize)}
 		s.gso.Store(enableOffload(udp))
 		for i := range s.read {
 			s.read[i] = ipv4.Message{Buffers: [][]byte{make([]byte, maxCoalescedSize)}, OOB: make([]byte, controlSize)}
@@ -90,7 +90,7 @@ func (s *genericSocket) SetWriteBuffer(bytes int) error {
 // udpSocket wraps a [net.UDPConn]. quic-go still detects all its capabilities, but uses this ReadBatch.
 type udpSocket struct {
 	*net.UDPConn
-	batch  *ipv4.PacketConn
+	direct *directIO
 	handle datagramHandler
 	gso    atomic.Bool
 
@@ -106,10 +106,10 @@ func (s *udpSocket) ReadFrom(b []byte) (int, net.Addr, error) {
 }
 
 // ReadBatch returns the next QUIC packets. It reads into buffers of its own, because quic-go's are too small for coalesced datagrams.
-func (s *udpSocket) ReadBatch(messages []ipv4.Message, flags int) (kept int, err error) {
+func (s *udpSocket) ReadBatch(messages []ipv4.Message, _ int) (kept int, err error) {
 	for kept == 0 || len(s.unread) > 0 && kept < len(messages) {
 		if len(s.unread) == 0 {
-			n, err := s.batch.ReadBatch(s.read, flags)
+			n, err := s.direct.readBatch(s.read)
 			if err != nil || n == 0 {
 				return 0, err
 			}
@@ -144,6 +144,9 @@ func (s *udpSocket) sendSegments(segments, control []byte, to netip.AddrPort) bo
 	if !s.gso.Load() {
 		return false
 	}
+	if s.direct.trySend(segments, control, to) {
+		return true
+	}
 	_, _, err := s.WriteMsgUDPAddrPort(segments, control, to)
 	if errors.Is(err, syscall.EIO) { // the driver has no checksum offload
 		s.gso.Store(false)
@@ -152,8 +155,19 @@ func (s *udpSocket) sendSegments(segments, control []byte, to netip.AddrPort) bo
 }
 
 func (s *udpSocket) send(datagram []byte, to netip.AddrPort) error {
+	if s.direct.trySend(datagram, nil, to) {
+		return nil
+	}
 	_, err := s.WriteToUDPAddrPort(datagram, to)
 	return err
+}
+
+// WriteMsgUDP sends a packet of quic-go.
+func (s *udpSocket) WriteMsgUDP(packet, control []byte, to *net.UDPAddr) (n, controlLength int, err error) {
+	if s.direct.trySend(packet, control, to.AddrPort()) {
+		return len(packet), len(control), nil
+	}
+	return s.UDPConn.WriteMsgUDP(packet, control, to)
 }
 
 func addrPort(a net.Addr) netip.AddrPort {
