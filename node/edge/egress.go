@@ -10,6 +10,9 @@ import (
 // maxQueuedPackets bounds the packets that wait in a shard for the end of a batch.
 const maxQueuedPackets = 1024
 
+// maxBatchBytes ends a batch before its next client, so that a fan-out reuses buffers that are still in the processor's cache.
+const maxBatchBytes = 32 << 10
+
 // egress collects the outgoing packets of one shard and sends them in batches. Packets wait while it is held, and leave at once
 // otherwise. One goroutine at a time protects and sends them: the one that ends a batch.
 type egress struct {
@@ -20,6 +23,7 @@ type egress struct {
 
 	mu            sync.Mutex
 	dirty         []*sendQueue // those with packets
+	queuedBytes   int
 	queuedControl []controlDatagram
 	free          [][]outgoing // packet lists for reuse
 
@@ -69,6 +73,14 @@ func (g *egress) endBatch() {
 // queue sends packets over the session's route and takes ownership of their buffers.
 func (g *egress) queue(q *sendQueue, session *ICESession, packets ...outgoing) {
 	g.mu.Lock()
+	if len(q.packets) == 0 && g.queuedBytes >= maxBatchBytes {
+		g.mu.Unlock()
+		g.flush()
+		g.mu.Lock()
+	}
+	for _, o := range packets {
+		g.queuedBytes += len(o.packet)
+	}
 	if len(q.packets) == 0 {
 		g.dirty = append(g.dirty, q)
 		if n := len(g.free); q.packets == nil && n > 0 {
@@ -133,7 +145,7 @@ func (g *egress) dequeue() bool {
 		g.sendingMedia = append(g.sendingMedia, *q)
 		*q, g.dirty[i] = sendQueue{}, nil
 	}
-	g.dirty = g.dirty[:0]
+	g.dirty, g.queuedBytes = g.dirty[:0], 0
 	g.queued.Store(0)
 	return len(g.sendingMedia)+len(g.sendingControl) > 0
 }
