@@ -44,7 +44,7 @@ func startTestbed(ctx context.Context, binary string, nodes int, flags ...string
 	}
 	// With a processor to spare, the kernel wakes the goroutine that enforces a quota in time, however busy the clients are.
 	runtime.GOMAXPROCS(runtime.NumCPU() + nodes + 1)
-	return &testbed{node: &node{c.Nodes, c.Stop}, pool: pool}, nil
+	return &testbed{node: &node{nodes: c.Nodes, end: c.Stop}, pool: pool}, nil
 }
 
 // close stops everything, and adds the nodes' output to the error that err points to.

@@ -13,6 +13,8 @@ import (
 type node struct {
 	nodes []*load.Node
 	end   func() error
+
+	localSender bool
 }
 
 func startNode(ctx context.Context, s Scenario, binary string) (server, error) {
@@ -21,13 +23,13 @@ func startNode(ctx context.Context, s Scenario, binary string) (server, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &node{c.Nodes, c.Stop}, nil
+		return &node{nodes: c.Nodes, end: c.Stop, localSender: s.localSender}, nil
 	}
 	n, err := load.StartNode(ctx, binary)
 	if err != nil {
 		return nil, err
 	}
-	return &node{[]*load.Node{n}, n.Stop}, nil
+	return &node{nodes: []*load.Node{n}, end: n.Stop}, nil
 }
 
 func (n *node) pids() (all []int) {
@@ -64,7 +66,7 @@ func (n *node) counter(ctx context.Context, name string) (sum uint64, err error)
 
 func (n *node) join(ctx context.Context, c client) (session, error) {
 	at := n.nodes[0]
-	if !c.sends() {
+	if !c.sends() || n.localSender {
 		at = n.nodes[len(n.nodes)-1]
 	}
 	cfg := participant.Config{

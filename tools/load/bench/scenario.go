@@ -27,6 +27,8 @@ type Scenario struct {
 	// The node's CPU per packet and p99 latency as multiples of plain pion's. A limit of 0 is not checked.
 	CPULimit, CPUGoal, LatencyLimit float64 `json:"-"`
 
+	localSender bool // the senders join at the receivers' node
+
 	// Each of these replaces the measurement of forwarding.
 	Standby    bool `json:"standby,omitempty"`    // measure the cost of standby records
 	Recordings int  `json:"recordings,omitempty"` // record this many such rooms at once
@@ -131,6 +133,7 @@ func long() []Scenario {
 		{Name: "audio-50-all-to-all", Senders: 50, AudioOnly: true, Nodes: 1, Without: Janus, Heavy: true, CPULimit: 1, CPUGoal: 2.0 / 3},
 		{Name: "class-100-97-muted", Senders: 100, Muted: 97, Encodings: 3, Trace: VP8, Nodes: 1, Heavy: true},
 		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2},
+		{Name: "1-to-50-behind-link", measure: func(ctx context.Context, b Bench, v *Verdict) error { return b.measureLinkedSender(ctx, v) }},
 		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2},
 		{Name: "6-to-1-relayed-vp8", Senders: 6, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2},
 	}

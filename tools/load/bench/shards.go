@@ -80,7 +80,7 @@ func (b Bench) measureSpread(ctx context.Context, v *Verdict, rooms, nodes int, 
 	_, _ = fmt.Fprintf(b.Out, "%-22s %d shards send %.0f packets/s on %.2f cores; the busiest goroutine is %s with %d of %d samples\n",
 		v.Name, shards, growth[1]/shardsProfile.Seconds(), spent/shardsProfile.Seconds(), busiest, work[busiest], total)
 	v.atMost("% of the packet work in the busiest goroutine", 100*float64(work[busiest])/float64(total), 25, 20)
-	v.atMost("waiting for locks, in % of the packet work", 100*growth[0]/spent, 10, 2)
+	v.atMost("waiting for locks, in % of the packet work", 100*growth[0]/spent, 5, 2)
 	return nil
 }
 
