@@ -196,7 +196,7 @@ func (n *Node) openLogin() (err error) {
 func (n *Node) openEdge() (err error) {
 	n.edge, err = edge.Listen(edge.Config{
 		Listen: n.cfg.Media.String(), ListenPacket: n.network.ListenPacket, Advertise: n.addresses.Advertised(),
-		Shards: n.cfg.Shards, AudioPayloadType: sfu.AudioPayloadType, Log: n.log,
+		Shards: n.cfg.Shards, AudioPayloadType: sfu.AudioPayloadType, NoShedding: !bool(n.cfg.Shedding), Log: n.log,
 	})
 	n.load = load.NewMonitor(n.edge, n.log)
 	n.media = transports.Transports{Edge: n.edge, Addresses: n.addresses}

@@ -161,6 +161,17 @@ func TestLoneNodeRefusesLast(t *testing.T) {
 	})
 }
 
+func TestSheddingOff(t *testing.T) {
+	testcluster.Run(t, time.Millisecond, StartOn, func(t *testing.T, c *simulated) {
+		m := c.Add()
+		m.Start("--shedding", "off")
+		defer overloadShard(t, m.Node, true)()
+		if s := m.Node.load.Status(); s.State != overload.Calm || s.Delay == 0 || m.Node.edge.Stats().Shed != 0 {
+			t.Errorf("%+v, %d dropped; want only a delay", s, m.Node.edge.Stats().Shed)
+		}
+	})
+}
+
 // The clients of a node that loses power all resume at the same neighbour.
 func TestDeadNodesClientsSpread(t *testing.T) {
 	const clients = 90

@@ -49,7 +49,7 @@ func runNode(args []string) error {
 // startProcess runs a node in its own process, and returns its WebSocket URL and a function that kills it.
 func startProcess(ctx context.Context, t *testing.T, flags ...string) (url string, kill func()) {
 	t.Helper()
-	flags = append(flags, "--http", freeport.Get(t), "--mesh", "127.0.0.1:0", "--turn", "off", "--media", "127.0.0.1:0", "--admin", "off", "--data", t.TempDir())
+	flags = append(flags, "--http", freeport.Get(t), "--mesh", "127.0.0.1:0", "--turn", "off", "--media", "127.0.0.1:0", "--admin", "off", "--shedding", "off", "--data", t.TempDir())
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -60,6 +60,7 @@ type Config struct {
 	NodeURL   *url.URL   // this node's own address; nil: https://<node>.<domain>
 	Media     Addr       // UDP for ICE, DTLS, SRTP
 	Shards    int        // of Media; 0 for one per usable core
+	Shedding  Switch     // video gives way under overload
 	GeoIP     string     // mmdb file; "": the embedded table
 	Embed     []Origin   // web origins that may frame and command the page
 	Origins   []Origin   // web origins that may open WebSockets; none: the domain and its nodes

@@ -13,7 +13,7 @@ func TestNoSettingTakesASwitchForAName(t *testing.T) {
 	names := []string{"data", "region", "acme-profile", "recordings-s3-region", "recordings-s3-secret-key-file"}
 	for _, s := range settings {
 		for _, word := range []string{"true", "Yes", "on", "all", "1", "everybody", "enabled", "false", "no", "none", "0", "disabled"} {
-			if slices.Contains(names, s.name) || s.placeholder == "NUMBER" && len(word) == 1 {
+			if slices.Contains(names, s.name) || s.placeholder == "NUMBER" && len(word) == 1 || s.placeholder == "on|off" && word == "on" {
 				continue
 			}
 			c, err := load([]string{s.flag() + "=" + word}, home, false)

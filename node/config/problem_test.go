@@ -88,6 +88,7 @@ func TestInvalidValues(t *testing.T) {
 		{"location", "NaN,0", "latitude"},
 		{"handover", "always", "is not a hand-over mode"},
 		{"shards", "257", "is not a number of shards"},
+		{"shedding", "video", "is neither on nor off"},
 		{"log", "INFO+1", "is not a log level"},
 		{"secret", "swordfish", "must begin with"},
 	}

@@ -194,6 +194,10 @@ var settings = append([]setting{
 		help:     "number of shards that receive and send media in parallel",
 		accessor: single(func(c *Config) *int { return &c.Shards }, parseShards),
 	}, {
+		name: "shedding", placeholder: "on|off", defaultValue: "on",
+		help:     "whether an overloaded node sheds video and sends newcomers elsewhere",
+		accessor: single(func(c *Config) *Switch { return &c.Shedding }, parseSwitch),
+	}, {
 		name: "geoip", placeholder: filePlaceholder, defaultHelp: "embedded table", reload: reloadContents,
 		help:     "GeoIP database in MaxMind DB (mmdb) format",
 		accessor: pathValue(func(c *Config) *string { return &c.GeoIP }),

@@ -57,6 +57,27 @@ func parseViewers(text string) (int, error) {
 	return int(n), nil
 }
 
+// Switch is on or off.
+type Switch bool
+
+func (s Switch) String() string {
+	if s {
+		return "on"
+	}
+	return "off"
+}
+
+func parseSwitch(text string) (Switch, error) {
+	switch strings.ToLower(text) {
+	case "on", "true", "yes":
+		return true, nil
+	}
+	if !isOff(text) {
+		return false, invalid(fmt.Sprintf("%q is neither on nor off", text), "on or off")
+	}
+	return false, nil
+}
+
 func parseShards(text string) (int, error) {
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || n > 256 {

@@ -64,8 +64,8 @@
 // sockets receive on all of them, and new clients are offered those of [Edge.SetAdvertised].
 //
 // The goroutine that ends a batch or a hold protects and sends the shard's packets, unless another is already doing so.
-// At 1024 queued packets, the caller sends them without waiting for the end. A large fan-out runs in parallel if its
-// caller posts one task to each receiving shard.
+// At 1024 queued packets, or at 32 KB before another client, the caller sends them without waiting for the end. A large
+// fan-out runs in parallel if its caller posts one task to each receiving shard.
 //
 // The same SSRC and index are never protected twice: [Transport.SendRTP] refuses. An index is used from the moment it
 // is reserved, even if the packet is then not sent. For redundant audio, [Transport.Repeat] protects a packet once and

@@ -62,6 +62,8 @@ type Config struct {
 	Shards int
 	// AudioPayloadType tells audio from video before a packet is unprotected. An overloaded shard drops only video.
 	AudioPayloadType uint8
+	// NoShedding makes the edge only measure its queues: it neither reports an overload nor drops late video.
+	NoShedding bool
 	// Log receives messages for operators. If nil, nothing is logged.
 	Log *slog.Logger
 }
@@ -75,6 +77,7 @@ type Edge struct {
 	resteer     chan struct{} // the owner of an address has changed
 	overloads   chan struct{}
 	overloaded  atomic.Bool
+	sheds       bool
 	audioType   uint8
 	joinBurst   joinBurst
 	candidates  atomic.Pointer[[]Candidate]
@@ -109,6 +112,7 @@ func Listen(c Config) (*Edge, error) {
 		resteer:   make(chan struct{}, 1),
 		overloads: make(chan struct{}, 1),
 		audioType: c.AudioPayloadType,
+		sheds:     !c.NoShedding,
 		stop:      make(chan struct{}),
 	}
 	if e.log == nil {

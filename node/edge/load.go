@@ -55,7 +55,7 @@ func (q *queueLoad) begin(e *Edge, arrived, now int64) {
 	q.delay.Store(int64(q.meter.Delay()))
 	if overloaded := q.meter.Overloaded(); overloaded != q.overloaded.Load() {
 		q.overloaded.Store(overloaded)
-		if overloaded {
+		if overloaded && e.sheds {
 			signal(e.overloads)
 		}
 	}
@@ -75,7 +75,7 @@ func (q *queueLoad) end(now int64) {
 
 // isLate reports whether video that arrived at the given time is to be dropped.
 func (q *queueLoad) isLate(e *Edge, arrived, now int64) bool {
-	return time.Duration(now-arrived) > maxVideoDelay && (q.meter.Overloaded() || e.overloaded.Load())
+	return time.Duration(now-arrived) > maxVideoDelay && e.sheds && (q.meter.Overloaded() || e.overloaded.Load())
 }
 
 func (q *queueLoad) read() QueueLoad {

@@ -11,9 +11,11 @@ import (
 
 // StartOnSockets runs one node outside the simulation, at the addresses in its flags. The function that it returns
 // stops the node, and fails the test if the node does not stop cleanly within stopTimeout.
+//
+// The node does not shed, because other tests may starve it at any time. Overload is tested in virtual time and by the benchmark.
 func StartOnSockets[N Node](t *testing.T, start func(config.Config, *slog.Logger) (N, error), stopTimeout time.Duration, flags ...string) (n N, stop func()) {
 	t.Helper()
-	cfg, err := config.Load(flags, nil)
+	cfg, err := config.Load(flags, []string{"ATOLL_SHEDDING=off"})
 	if err != nil {
 		t.Fatal(err)
 	}
