@@ -36,6 +36,8 @@
 // For a cluster, the senders' node also has a figure per packet sent to it, less its idle load. Each packet wakes the reader, the
 // link's pump and two goroutines of QUIC. These wake-ups are most of the figure, which therefore falls as the packet rate rises.
 //
+// The kernel's floor is the CPU time of a thread that only sends the same datagrams, at the same times, with sendmmsg and GSO.
+//
 // The round trips of a join are those that a client waits for until its first media packet, from the TCP handshake and without TLS.
 //
 // # Other scenarios
@@ -49,6 +51,8 @@
 //   - Viewers: 400 arrive at three nodes within 10 s, and wait for a complete keyframe. Traffic between nodes and signalling to
 //     participants are compared with those for 10 viewers, in windows that start after the arrivals and their keyframe requests.
 //     The same with 1,000 runs only by name, because it saturates two cores.
+//   - Shards: each goroutine's share of the packet work in a CPU profile, and the runtime's total wait for locks.
+//   - Overload and failover: nodes run under a CPU quota, which stops and continues their process.
 //
 // tools/README.md lists the limits and goals. Only a limit fails the run ([Report.Err]).
 package bench
