@@ -145,7 +145,7 @@ func landNewcomers(ctx context.Context, full, idle *load.Node) (int, error) {
 		}
 		defer p.Leave()
 	}
-	landed, err := metric(ctx, idle, participants)
+	landed, err := metric(ctx, idle, "atoll_stream_bound_total") // unlike the participants, without those who were moved
 	return int(landed), err
 }
 
