@@ -172,27 +172,36 @@ func TestSheddingOff(t *testing.T) {
 	})
 }
 
+// orphans joins clients at a node, which then loses power.
+func orphans(t *testing.T, c *simulated, dying *testcluster.Machine[*Node], n int) (all []*participant.Participant) {
+	t.Helper()
+	for i := range n {
+		all = append(all, mustJoin(t, simulatedConfig(c, dying, "room"+strconv.Itoa(i), i)))
+	}
+	time.Sleep(3 * time.Second)
+	dying.PowerOff()
+	return all
+}
+
+func resumeAll(t *testing.T, all []*participant.Participant, at *testcluster.Machine[*Node]) {
+	testcluster.Together(all, func(p *participant.Participant) {
+		p.Stream().Cut()
+		if err := p.Stream().Resume(t.Context(), at.WebSocket()); err != nil {
+			t.Error(err)
+		}
+	})
+	time.Sleep(time.Second)
+}
+
 // The clients of a node that loses power all resume at the same neighbour.
 func TestDeadNodesClientsSpread(t *testing.T) {
 	const clients = 90
 	testcluster.Run(t, time.Millisecond, StartOn, func(t *testing.T, c *simulated) {
 		machines := startSimulated(c, 4)
 		dying, neighbours := machines[0], machines[1:]
-		var all []*participant.Participant
-		for i := range clients {
-			p := mustJoin(t, simulatedConfig(c, dying, "room"+strconv.Itoa(i), i))
-			defer p.Abort()
-			all = append(all, p)
-		}
-		time.Sleep(3 * time.Second)
-		dying.PowerOff()
-		testcluster.Together(all, func(p *participant.Participant) {
-			p.Stream().Cut()
-			if err := p.Stream().Resume(t.Context(), neighbours[0].WebSocket()); err != nil {
-				t.Error(err)
-			}
-		})
-		time.Sleep(time.Second)
+		all := orphans(t, c, dying, clients)
+		defer testcluster.Together(all, (*participant.Participant).Abort)
+		resumeAll(t, all, neighbours[0])
 		expectParticipants(t, "afterwards", neighbours, clients/3, clients/3, clients/3)
 	})
 }
@@ -203,29 +212,15 @@ func TestDrainingNeighbourGetsNoMoreClients(t *testing.T) {
 	testcluster.Run(t, time.Millisecond, StartOn, func(t *testing.T, c *simulated) {
 		machines := startSimulated(c, 3)
 		dying, first, draining := machines[0], machines[1], machines[2]
-		var all []*participant.Participant
-		for i := range clients {
-			p := mustJoin(t, simulatedConfig(c, dying, "room"+strconv.Itoa(i), i))
-			defer p.Abort()
-			all = append(all, p)
-		}
-		time.Sleep(3 * time.Second)
-		dying.PowerOff()
-		resume := func(p *participant.Participant) {
-			p.Stream().Cut()
-			if err := p.Stream().Resume(t.Context(), first.WebSocket()); err != nil {
-				t.Error(err)
-			}
-		}
-		testcluster.Together(all, resume)
-		time.Sleep(time.Second)
+		all := orphans(t, c, dying, clients)
+		defer testcluster.Together(all, (*participant.Participant).Abort)
+		resumeAll(t, all, first)
 		expectParticipants(t, "after the failure", machines[1:], 20, 10)
 		if err := draining.Node.mesh.SetDraining(true); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
-		testcluster.Together(all, resume)
-		time.Sleep(time.Second)
+		resumeAll(t, all, first)
 		expectParticipants(t, "during the drain", machines[1:], clients, 0)
 	})
 }
