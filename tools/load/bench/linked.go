@@ -9,6 +9,10 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/socket"
 )
 
+func linkedSenderScenario() Scenario {
+	return Scenario{Name: "1-to-50-behind-link", measure: func(ctx context.Context, b Bench, v *Verdict) error { return b.measureLinkedSender(ctx, v) }}
+}
+
 // measureLinkedSender compares the CPU time of a node with 50 receivers whose sender is at another node with that of one where the sender
 // is local. Both nodes have a peer, and so the same heartbeats and standby records.
 func (b Bench) measureLinkedSender(ctx context.Context, v *Verdict) (err error) {

@@ -133,7 +133,6 @@ func long() []Scenario {
 		{Name: "audio-50-all-to-all", Senders: 50, AudioOnly: true, Nodes: 1, Without: Janus, Heavy: true, CPULimit: 1, CPUGoal: 2.0 / 3},
 		{Name: "class-100-97-muted", Senders: 100, Muted: 97, Encodings: 3, Trace: VP8, Nodes: 1, Heavy: true},
 		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2},
-		{Name: "1-to-50-behind-link", measure: func(ctx context.Context, b Bench, v *Verdict) error { return b.measureLinkedSender(ctx, v) }},
 		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2},
 		{Name: "6-to-1-relayed-vp8", Senders: 6, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2},
 	}
@@ -141,7 +140,7 @@ func long() []Scenario {
 
 // Choose returns the named scenarios and client types of the short or the full run. Without names it returns the default ones.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientType, err error) {
-	all, clientTypes := append(long(), standbyScenario(), recordingScenario(), broadcastScenario(400)), ClientTypes
+	all, clientTypes := append(long(), linkedSenderScenario(), standbyScenario(), recordingScenario(), broadcastScenario(400)), ClientTypes
 	all = slices.Concat(all, shardScenarios(), overloadScenarios())
 	if short {
 		all, clientTypes = quick(), nil
