@@ -25,7 +25,7 @@ var layers = [][]string{
 	{"address", "cert", "media"},         // how clients find and trust a node; the stage and the mix
 	{"mesh", "turnserver", "web"},        // the ports for nodes and clients
 	{"dns", "homing", "login", "record"}, // services of the whole cluster
-	{"webhook"},                          // reports of meetings and recordings
+	{"registry", "webhook"},              // stored rooms; reports of meetings and recordings
 	{"conference"},                       // meetings
 	{"gateway", "handover"},              // other ways into a meeting
 	{"doctor"},                           // reads all of the above
@@ -87,6 +87,8 @@ var engines = map[string]string{
 	"node/config/settings/override": "what is an edit follows from what was read before",
 
 	"node/web/streamproxy/spread": "who takes a dead node's clients follows from the order in which they come",
+
+	"node/registry/stored": "rooms that nodes merge in any order become equal",
 
 	"node/record/assign": "who is replaced when is tested with the time as an argument",
 	"node/media/stage":   "what a recording shows follows from the occupants and the speaker",

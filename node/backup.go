@@ -19,10 +19,7 @@ func (n *Node) backupHandler() *backup.Handler {
 }
 
 func (n *Node) takeBackup() (*backup.Backup, error) {
-	seeds := n.cluster.Seeds()
-	seeds.Folder = n.folder
-	isAlone := len(n.cfg.Join) == 0 && !seeds.KnowsMembers() // so no peer will complete the table
-	if n.settings.Ready() != nil || n.table.Partial() && !isAlone {
+	if n.settings.Ready() != nil || n.table.Partial() && !n.isAlone() {
 		return nil, errors.New("this node does not have the cluster's whole state yet; take the backup at another node")
 	}
 	n.access.Accounts().Reload() // the watcher takes seconds to report what atoll user has just written

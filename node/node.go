@@ -61,6 +61,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
@@ -110,6 +111,7 @@ type Node struct {
 	files    *watch.Watcher
 	table    *table.Table
 	accounts *accountsync.Records
+	registry *registry.Registry
 	store    *store.Store
 	acme     *acme.Service
 	certs    *tlscert.Service
@@ -202,6 +204,7 @@ func (n *Node) run(ctx context.Context) {
 		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
+		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshRights) },
 		n.settings.Run, n.watchSettings, n.load.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
 	}

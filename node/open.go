@@ -37,6 +37,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
@@ -123,8 +124,16 @@ func (n *Node) openTable() (err error) {
 	}
 	if n.table, err = table.Open(cfg); err == nil {
 		n.accounts = accountsync.NewRecords(n.table)
+		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: n.isAlone, Log: n.log})
 	}
 	return err
+}
+
+// isAlone reports whether no peer will complete the table.
+func (n *Node) isAlone() bool {
+	seeds := n.cluster.Seeds()
+	seeds.Folder = n.folder
+	return len(n.cfg.Join) == 0 && !seeds.KnowsMembers()
 }
 
 // bootstrap asks the cluster for its settings and for this node's public address. It reports whether the node knows of a peer.

@@ -6,7 +6,7 @@ import (
 
 // This build supports the protocol versions from OldestVersion to Version.
 const (
-	Version       = 13
+	Version       = 14
 	OldestVersion = 1
 )
 
@@ -30,6 +30,9 @@ const SettingsVersion = 12
 
 // AdoptionVersion is the first version whose nodes send SessionAdopted and know SessionBusy.
 const AdoptionVersion = 13
+
+// StoredRoomsVersion is the first version whose nodes enforce stored rooms and logouts.
+const StoredRoomsVersion = 14
 
 // Negotiate returns the newest version that both nodes support. The result is the same at both.
 func Negotiate(ours, theirs Hello) (uint16, error) {

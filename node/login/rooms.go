@@ -26,6 +26,14 @@ func (s *Service) person(m *methods, text string) *rights.Person {
 	return m.refresh(p)
 }
 
+// User implements node/conference's Login.
+func (s *Service) User(person string) *rights.Person {
+	if m := s.active.Load(); m != nil {
+		return s.person(m, person)
+	}
+	return nil
+}
+
 // Rights implements node/conference's Login.
 func (s *Service) Rights(person, room string) muc.Rights {
 	m := s.active.Load()

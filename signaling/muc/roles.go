@@ -90,6 +90,11 @@ func (r *roles) isInterim(o *occupant) bool {
 	return !r.isOwner(o) && (r.affiliation(o) == affOwner || !r.state.isLastingModerator(o))
 }
 
+// standsIn reports whether o moderates only until an owner returns.
+func (r *roles) standsIn(o *occupant) bool {
+	return r.isModerator(o) && !r.isOwner(o) && !r.state.isLastingModerator(o)
+}
+
 func (r *roles) isConnected(o *occupant) bool { return r.cfg.Lost == nil || !r.cfg.Lost(o.nick) }
 
 // mayEnd returns why o may not end the meeting for all, which would remove its owners too.

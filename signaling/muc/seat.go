@@ -2,6 +2,7 @@ package muc
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -120,4 +121,9 @@ func seatOf(st *stanza.Element) string {
 		return strings.Clone(e.Attr("id"))
 	}
 	return ""
+}
+
+// IsLastingModerator reports whether an occupant of a seat moderates, and would go on doing so if an owner returned.
+func (r *Room) IsLastingModerator(seat string) bool {
+	return slices.ContainsFunc(r.roster.bares[seat], func(o *occupant) bool { return r.roles.isModerator(o) && !r.roles.standsIn(o) })
 }

@@ -143,7 +143,7 @@ func (p *Provider) person(subject string, claims rights.Claims) *rights.Person {
 	text := func(name string) string { s, _ := claims[name].(string); return strings.TrimSpace(s) }
 	fullName := strings.TrimSpace(text("given_name") + " " + text("family_name"))
 	person := &rights.Person{
-		Method: "openid", ID: p.settings.Path + ":" + subject, Email: text("email"),
+		Method: "openid", ID: p.settings.Path + ":" + subject, Email: text("email"), EmailVerified: claims["email_verified"] == true,
 		// AD FS has only upn and unique_name (MS-OIDCE 2.2.3.1).
 		Name: cmp.Or(text("name"), text("preferred_username"), fullName, text("email"), text("upn"), text("unique_name")),
 	}

@@ -68,6 +68,13 @@ func (k *Kind[T]) All() iter.Seq2[string, T] {
 	}
 }
 
+// Len returns the number of records.
+func (k *Kind[T]) Len() int {
+	k.table.mu.RLock()
+	defer k.table.mu.RUnlock()
+	return k.table.replica.Count(k.name)
+}
+
 // Keys returns the keys in order.
 func (k *Kind[T]) Keys() (keys []string) {
 	for _, r := range k.records() {

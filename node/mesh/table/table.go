@@ -1,6 +1,6 @@
 // Package table is the cluster's durable, replicated table. Every node holds all records, in memory and in its data folder, and may write any of
-// them: there is no leader. A [Kind] gives typed access. Records of kinds that a node does not know are stored and passed on. Package replica
-// specifies how records merge, and the limits.
+// them: there is no leader. A [Kind] gives typed access, and an [Index] finds records by their values. Records of kinds that a node does not
+// know are stored and passed on. Package replica specifies how records merge, and the limits.
 //
 // # Replication
 //
@@ -88,6 +88,7 @@ type Table struct {
 	synced   bool
 	partial  bool
 	watchers []watcher
+	indexes  []func(replica.Change)
 	peers    peers
 }
 
@@ -161,6 +162,11 @@ func (t *Table) commit(edit func() ([]replica.Change, error)) error {
 	t.mu.Lock()
 	wasSynced := t.synced
 	changes, err := edit()
+	for _, update := range t.indexes {
+		for _, c := range changes {
+			update(c)
+		}
+	}
 	watchers, notifyAll := t.watchers, t.synced != wasSynced
 	t.mu.Unlock()
 

@@ -26,6 +26,7 @@ package rights
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"unicode"
@@ -43,6 +44,9 @@ type Person struct {
 	Issuer string `json:"issuer,omitempty"` // of a token
 	Salt   string `json:"salt,omitempty"`   // of an account's password: not secret, and changes with the password
 	Since  int64  `json:"since,omitempty"`  // Unix time of the login, from which session tokens expire
+
+	// EmailVerified says that an OpenID Connect provider vouches for Email. Without that, users may have typed any address.
+	EmailVerified bool `json:"emailVerified,omitempty"`
 
 	// PublicGroup is the member of Groups that a token's issuer wants other participants to see.
 	PublicGroup string `json:"publicGroup,omitempty"`
@@ -120,6 +124,35 @@ func (p *Person) Public() (id, name string) {
 		name, _, _ = strings.Cut(name, "@")
 	}
 	return id, name
+}
+
+// Key returns a name that is the same for all logins of a user, and differs between methods and issuers. It is "" for a guest, and for a token
+// that names nobody.
+func (p *Person) Key() string {
+	switch {
+	case p == nil || p.ID == "":
+		return ""
+	case p.Issuer != "":
+		return p.Method + ":" + url.QueryEscape(p.Issuer) + ":" + p.ID
+	}
+	return p.Method + ":" + p.ID
+}
+
+// Handles returns the names by which other users can refer to the person, in lower case.
+func (p *Person) Handles() (all []string) {
+	if p.Key() == "" {
+		return nil
+	}
+	all = append(all, strings.ToLower(p.ID))
+	if p.Email != "" && (p.Method != "openid" || p.EmailVerified) && !strings.EqualFold(p.Email, p.ID) {
+		all = append(all, strings.ToLower(p.Email))
+	}
+	return all
+}
+
+// IsAppointed reports whether the person's token makes them a moderator of the rooms that it names, as opposed to all rooms.
+func (p *Person) IsAppointed() bool {
+	return p != nil && p.Moderates != nil && *p.Moderates && p.Scope != nil && !slices.Contains([]string{"", "*", ".*"}, p.Scope.Room)
 }
 
 func (p *Person) isMailAddress(text string) bool {

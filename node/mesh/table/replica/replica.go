@@ -41,14 +41,14 @@ type MergeFunc func(older, newer []byte) []byte
 // Replica is a set of records.
 type Replica struct {
 	tree   branch
-	live   map[string]map[string]*Record // by kind and key
+	live   map[string]map[*Record]struct{} // by kind
 	merges map[string]MergeFunc
 	size   int
 }
 
 // New returns an empty replica.
 func New() *Replica {
-	return &Replica{live: map[string]map[string]*Record{}, merges: map[string]MergeFunc{}}
+	return &Replica{live: map[string]map[*Record]struct{}{}, merges: map[string]MergeFunc{}}
 }
 
 // SetMerge makes a kind merge its values.
@@ -67,7 +67,10 @@ func (r *Replica) Get(id ID) *Record { return r.tree.get(id) }
 func (r *Replica) All() []*Record { return r.tree.collect(make([]*Record, 0, r.Len())) }
 
 // Kind returns the live records of a kind, in no order.
-func (r *Replica) Kind(kind string) []*Record { return slices.Collect(maps.Values(r.live[kind])) }
+func (r *Replica) Kind(kind string) []*Record { return slices.Collect(maps.Keys(r.live[kind])) }
+
+// Count returns the number of live records of a kind.
+func (r *Replica) Count(kind string) int { return len(r.live[kind]) }
 
 // Change is the effect of a write or a merge. New is nil if there was none.
 type Change struct{ Old, New *Record }
@@ -114,13 +117,14 @@ func (r *Replica) replace(old, next *Record, limitFactor int) (Change, error) {
 	}
 	r.size += growth
 	r.tree.replace(old, next, 0)
+	if old.Live() {
+		delete(r.live[old.Kind], old)
+	}
 	switch {
 	case next.Live() && r.live[next.Kind] == nil:
-		r.live[next.Kind] = map[string]*Record{next.Key: next}
+		r.live[next.Kind] = map[*Record]struct{}{next: {}}
 	case next.Live():
-		r.live[next.Kind][next.Key] = next
-	case old.Live():
-		delete(r.live[old.Kind], old.Key)
+		r.live[next.Kind][next] = struct{}{}
 	}
 	return Change{old, next}, nil
 }

@@ -1,0 +1,126 @@
+// Package stored defines a stored room: its record, its limits, its keys, and what it means for a user's rights. It is an engine.
+//
+// # Format
+//
+// A [Room] is one record of the cluster's table, as JSON, under its ID. The names of the fields are short, because every node holds all records in
+// memory. The ID is 24 hex digits, which sort by the second of creation. Later releases may add fields.
+//
+//	{"n":"[school]maths%207b","c":1798569376000,"t":"Maths 7b","o":"account:ann","h":["bob"],"a":"lobby","m":33,
+//	 "e":1798569376000,"s":"9wfNoCbeQ2yVUXkKm3ZbFA==","gh":1798569400000,"u":20816}
+//
+// # Merging
+//
+// Of two copies, the later edit gives all [Settings]. The generations and the day of last use merge by their maximum, so that no concurrent edit
+// undoes a revocation. A deleted room is the record {"x":true}, which wins over every other: a tombstone of the table would lose to a later use at
+// a node that has not heard of it.
+//
+// # Names
+//
+// Two rooms can have one name after a partition. The earlier claim holds it ([Room.Precedes]). The other room keeps its ID, and so its recordings,
+// and can be renamed.
+package stored
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/hex"
+	"time"
+)
+
+const (
+	// MaxUnused is how long a room is kept without a meeting or an edit.
+	MaxUnused = 365 * day
+	// expiryGrace keeps an expired room for the meeting that is running in it.
+	expiryGrace = day
+
+	day = 24 * time.Hour
+)
+
+// Room is a stored room.
+type Room struct {
+	ID string `json:"-"`
+	Settings
+	// Edited is when Settings last changed, in Unix milliseconds.
+	Edited int64 `json:"e,omitempty"`
+	// Seed makes the keys independent of the cluster's secret, so that they survive its rotation.
+	Seed []byte `json:"s,omitempty"`
+	Generations
+	// Used is the day of the last meeting, counted from 1970.
+	Used int32 `json:"u,omitempty"`
+	// Kept is the ID of the meeting that was running when its moderator stored the room.
+	Kept    string `json:"k,omitempty"`
+	Deleted bool   `json:"x,omitempty"`
+}
+
+// Entropy is the random input of [New].
+type Entropy [idRandomBytes + seedBytes]byte
+
+const (
+	idRandomBytes = 7
+	seedBytes     = 16
+)
+
+// New returns a room that claims its name now.
+func New(now time.Time, s Settings, random Entropy) Room {
+	id := append(binary.BigEndian.AppendUint64(nil, uint64(now.Unix()))[3:], random[:idRandomBytes]...)
+	s.Claimed = now.UnixMilli()
+	return Room{ID: hex.EncodeToString(id), Settings: s, Edited: s.Claimed, Seed: random[idRandomBytes:]}
+}
+
+// Created returns the time in the room's ID.
+func (r Room) Created() time.Time {
+	var seconds [8]byte
+	_, _ = hex.Decode(seconds[3:], []byte(r.ID[:min(len(r.ID), 10)])) // a malformed ID gives an early time
+	return time.Unix(int64(binary.BigEndian.Uint64(seconds[:])), 0).UTC()
+}
+
+// Edit returns the room with new settings.
+func (r Room) Edit(now time.Time, s Settings) Room {
+	if s.Claimed = r.Claimed; s.Name != r.Name || r.IsExpired(now) {
+		s.Claimed = now.UnixMilli()
+	}
+	r.Settings, r.Edited = s, max(now.UnixMilli(), r.Edited+1)
+	return r
+}
+
+// Use returns the room after a meeting has used it.
+func (r Room) Use(now time.Time) Room {
+	r.Used = max(r.Used, int32(now.Unix()/int64(day.Seconds())))
+	return r
+}
+
+// LastUsed returns the start of the day of the last meeting, or the zero time.
+func (r Room) LastUsed() time.Time {
+	if r.Used == 0 {
+		return time.Time{}
+	}
+	return time.Unix(int64(r.Used)*int64(day.Seconds()), 0).UTC()
+}
+
+// IsExpired reports whether the room has given up its name.
+func (r Room) IsExpired(now time.Time) bool { return r.Expires != 0 && now.Unix() >= r.Expires }
+
+// IsObsolete reports whether the room is due to be deleted.
+func (r Room) IsObsolete(now time.Time) bool {
+	if r.Deleted {
+		return false
+	}
+	return r.IsExpired(now.Add(-expiryGrace)) || now.Sub(time.UnixMilli(r.Edited)) > MaxUnused && now.Sub(r.LastUsed()) > MaxUnused+day
+}
+
+// Precedes reports whether r holds a name that both rooms claim.
+func (r Room) Precedes(other Room) bool {
+	return cmp.Or(cmp.Compare(r.Claimed, other.Claimed), cmp.Compare(r.ID, other.ID)) < 0
+}
+
+// Merge combines two copies of a room. newer wins between edits of the same millisecond.
+func Merge(older, newer Room) Room {
+	if older.Deleted || newer.Deleted {
+		return Room{ID: newer.ID, Deleted: true}
+	}
+	if older.Edited > newer.Edited {
+		newer.Settings, newer.Edited = older.Settings, older.Edited
+	}
+	newer.Generations, newer.Used = newer.Max(older.Generations), max(newer.Used, older.Used)
+	return newer
+}

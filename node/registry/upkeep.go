@@ -1,0 +1,95 @@
+package registry
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+)
+
+const (
+	sweepInterval = 6 * time.Hour
+	// minNotifyInterval bounds what a stream of changes costs the open meetings.
+	minNotifyInterval = 100 * time.Millisecond
+)
+
+// usage holds what meetings have reported until it is written. It has at most one entry for each open meeting.
+type usage struct {
+	due chan struct{}
+
+	mu      sync.Mutex
+	pending map[string]stored.Generations // by ID
+}
+
+// NoteUse records that a meeting is using a room today, with keys of at least these generations. It never blocks.
+func (g *Registry) NoteUse(id string, keys stored.Generations) {
+	g.usage.mu.Lock()
+	defer g.usage.mu.Unlock()
+	if g.usage.pending == nil {
+		g.usage.pending = make(map[string]stored.Generations)
+	}
+	g.usage.pending[id] = keys.Max(g.usage.pending[id])
+	signal(g.usage.due)
+}
+
+// Run calls changed after rooms have changed, writes what meetings report, and deletes obsolete rooms, until ctx ends.
+func (g *Registry) Run(ctx context.Context, changed func()) {
+	defer g.writeUsage()
+	sweep := time.NewTicker(sweepInterval)
+	defer sweep.Stop()
+	changes, pause := g.changed, (<-chan time.Time)(nil)
+	for swept := time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-changes:
+			changed()
+			changes, pause = nil, time.After(minNotifyInterval)
+		case <-pause:
+			changes = g.changed
+		case <-g.usage.due:
+			g.writeUsage()
+		case now := <-sweep.C:
+			g.sweep(swept, now)
+			swept = now
+		}
+	}
+}
+
+func (g *Registry) writeUsage() {
+	g.usage.mu.Lock()
+	pending := g.usage.pending
+	g.usage.pending = nil
+	g.usage.mu.Unlock()
+	now, changes := time.Now(), make(map[string]stored.Room)
+	for id, keys := range pending {
+		if r, ok := g.Get(id); ok {
+			r.Generations = r.Max(keys)
+			changes[id] = r.Use(now) // the merge keeps an edit that is made meanwhile
+		}
+	}
+	if err := g.rooms.PutAll(changes); err != nil && len(changes) > 0 {
+		g.cfg.Log.Warn("cannot record the use of stored rooms", "error", err)
+	}
+}
+
+func (g *Registry) sweep(previous, now time.Time) {
+	if !g.cfg.Table.Synced() && !g.cfg.IsAlone() {
+		return
+	}
+	obsolete := make(map[string]stored.Room)
+	for id, r := range g.rooms.All() {
+		if r.IsObsolete(previous) && r.IsObsolete(now) {
+			obsolete[id] = stored.Room{Deleted: true}
+		}
+	}
+	if len(obsolete) == 0 {
+		return
+	}
+	if err := g.rooms.PutAll(obsolete); err != nil {
+		g.cfg.Log.Warn("cannot delete obsolete stored rooms", "error", err)
+		return
+	}
+	g.cfg.Log.Info("deleted stored rooms that had expired or were unused for a year", "rooms", len(obsolete))
+}
