@@ -2,7 +2,9 @@
 import { signal, type Signal } from '@preact/signals';
 
 type Switch = 'blur' | 'noiseSuppression' | 'sounds' | 'dataSaver';
-export type Remembered = Switch | 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'recordings' | 'secret' | 'viewerKey';
+export type Remembered = Switch | 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'recordings' | 'secret' | 'viewerKey' | Kept;
+/** These hold JSON. */
+type Kept = 'hostKeys' | 'recent' | 'recordingLinks' | 'seats';
 
 /** These survive a reload, but not the tab. */
 const PER_TAB: readonly Remembered[] = ['microphoneOff', 'cameraOff', 'breakoutRoom', 'recordings', 'secret', 'viewerKey'];
@@ -24,6 +26,15 @@ export function remember(what: Remembered, value: string): void {
     storageOf(what).setItem(`atoll.${what}`, value);
   } catch {
     // Storage is blocked.
+  }
+}
+
+/** Returns null for nothing, and for what is damaged. */
+export function rememberedJson(what: Kept): unknown {
+  try {
+    return JSON.parse(remembered(what));
+  } catch {
+    return null;
   }
 }
 

@@ -65,7 +65,7 @@ function kept(): string {
 }
 
 /** Removes parameters from a query or hash and leaves the others unchanged. */
-function without(part: string, names: readonly string[]): string {
+export function without(part: string, names: readonly string[]): string {
   const all = part.slice(1).split('&');
   const rest = all.filter((one) => !names.includes(one.split('=')[0]!));
   if (rest.length === all.length) return part;

@@ -1,0 +1,182 @@
+/** The node's routes for sessions, stored rooms and owned recordings. Every method rejects with an ApiError. */
+import { list, record, string, type Json } from '../xmpp/json';
+import { readRecording, readRoom, readUser, webLink, type KeyKind, type OwnedRecording, type RoomSettings, type StoredRoom, type User } from './model';
+
+const TIMEOUT = 15_000;
+
+export class ApiError extends Error {
+  constructor(
+    /** 0 if there was no usable answer */
+    readonly status: number,
+    /** such as name_taken, '' if the answer is not the API's */
+    readonly code = '',
+    message = '',
+    /** in seconds, 0 if the node does not say */
+    readonly retryAfter = 0,
+  ) {
+    super(message);
+  }
+}
+
+export interface Page<T> {
+  readonly items: readonly T[];
+  /** what to ask for next, '' after the last page */
+  readonly next: string;
+}
+
+/** What anybody may know of a stored room. */
+export interface Invitation {
+  readonly title: string;
+  readonly access: string;
+}
+
+export interface Schedule {
+  /** local time in the zone, such as 2027-03-22T09:00 */
+  readonly start: string;
+  /** such as Europe/Berlin */
+  readonly zone: string;
+  readonly minutes: number;
+  readonly weekly: boolean;
+  /** of weekly meetings, 0 for no end */
+  readonly count: number;
+}
+
+export interface SharedLink {
+  readonly url: string;
+  readonly token: string;
+  readonly expires: Date;
+}
+
+export class Api {
+  /** @param folder see baseOf @param bearer a session token, a JWT or a host key, '' for a guest */
+  constructor(
+    readonly folder: URL,
+    readonly bearer = '',
+  ) {}
+
+  /** Returns the same routes for another credential. */
+  as(bearer: string): Api {
+    return new Api(this.folder, bearer);
+  }
+
+  async user(): Promise<User | null> {
+    return readUser((await this.#json('GET', 'session'))['user']);
+  }
+
+  async logIn(name: string, password: string): Promise<{ token: string; user: User | null }> {
+    const { token, user } = await this.as('').#json('POST', 'session', { name, password });
+    return { token: string(token, 16_384), user: readUser(user) };
+  }
+
+  async logOut(): Promise<void> {
+    await this.#send('DELETE', 'session');
+  }
+
+  async rooms(after = '', limit = 50): Promise<Page<StoredRoom> & { mayCreate: boolean }> {
+    const { rooms, next, may_create } = await this.#json('GET', `stored-rooms${query({ limit, after })}`);
+    return { items: list(rooms).map((room) => readRoom(room)), next: string(next), mayCreate: may_create === true };
+  }
+
+  /** @param settings with a moderator's room ticket, they keep a running meeting */
+  createRoom(settings: Partial<RoomSettings> & { ticket?: string } = {}): Promise<StoredRoom> {
+    return this.#room('POST', 'stored-rooms', settings);
+  }
+
+  room(id: string): Promise<StoredRoom> {
+    return this.#room('GET', roomPath(id));
+  }
+
+  /** @param etag the change fails with status 412 if the room no longer has it */
+  changeRoom(id: string, change: Partial<RoomSettings>, etag = ''): Promise<StoredRoom> {
+    return this.#room('PATCH', roomPath(id), change, etag);
+  }
+
+  async deleteRoom(id: string): Promise<void> {
+    await this.#send('DELETE', roomPath(id));
+  }
+
+  revoke(id: string, keys: readonly KeyKind[]): Promise<StoredRoom> {
+    return this.#room('POST', `${roomPath(id)}/revoke`, { keys });
+  }
+
+  /** Returns an iCalendar file. */
+  async calendar(id: string, { start, zone, minutes, weekly, count }: Schedule): Promise<Blob> {
+    const response = await this.#send('GET', `${roomPath(id)}/invitation.ics${query({ start, zone, minutes, weekly, count: weekly && count })}`);
+    return response.blob().catch(noAnswer);
+  }
+
+  /** @param name see storedName @returns null if the room is not stored */
+  async invitation(name: string): Promise<Invitation | null> {
+    const { stored, title, access } = await this.#json('GET', `invitation${query({ room: name })}`);
+    return stored === true ? { title: string(title), access: string(access) } : null;
+  }
+
+  /** @param room an ID, '' for all of the caller's */
+  async recordings(room = '', after = '', limit = 50): Promise<Page<OwnedRecording>> {
+    const { recordings, next } = await this.#json('GET', `owned-recordings${query({ room, limit, after })}`);
+    return { items: list(recordings).map(readRecording), next: string(next) };
+  }
+
+  async recording(id: string): Promise<OwnedRecording> {
+    return readRecording(await this.#json('GET', recordingPath(id)));
+  }
+
+  async requireLogin(id: string, needed: boolean): Promise<OwnedRecording> {
+    return readRecording(await this.#json('PATCH', recordingPath(id), { need_login: needed }));
+  }
+
+  async shareRecording(id: string, revokeOthers: boolean): Promise<SharedLink> {
+    const { url, token, expires } = await this.#json('POST', `${recordingPath(id)}/links`, { revoke_others: revokeOthers });
+    return { url: webLink(url), token: string(token, 4_096), expires: new Date(string(expires)) };
+  }
+
+  async deleteRecording(id: string): Promise<void> {
+    await this.#send('DELETE', recordingPath(id));
+  }
+
+  /** Exchanges the token of a link that needs a login for a short-lived one that does not. */
+  async unlockRecording(token: string): Promise<string> {
+    return string((await this.#json('POST', `recordings/${token}/session`))['token'], 4_096);
+  }
+
+  async #room(method: string, path: string, body?: object, etag = ''): Promise<StoredRoom> {
+    const response = await this.#send(method, path, body, etag);
+    // A proxy that compresses weakens the tag, and If-Match compares strongly.
+    return readRoom(await response.json().catch(noAnswer), response.headers.get('ETag')?.replace(/^W\//, '') ?? '');
+  }
+
+  async #json(method: string, path: string, body?: object): Promise<Json> {
+    return record(await (await this.#send(method, path, body)).json().catch(noAnswer));
+  }
+
+  async #send(method: string, path: string, body?: object, etag = ''): Promise<Response> {
+    const headers = { ...(this.bearer !== '' && { Authorization: `Bearer ${this.bearer}` }), ...(body && { 'Content-Type': 'application/json' }), ...(etag !== '' && { 'If-Match': etag }) };
+    const request = { method, headers, body: body ? JSON.stringify(body) : null, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT) } as const;
+    const response = await fetch(new URL(`api/v1/${path}`, this.folder).href, request).catch(noAnswer);
+    if (response.ok) return response;
+    const { code, message } = record(record(await response.json().catch(() => null))['error']);
+    throw new ApiError(response.status, string(code), string(message), Number(response.headers.get('Retry-After')) || 0);
+  }
+}
+
+/** Whether an error is the API's answer with one of these statuses, and not that of a proxy or an older node. */
+export function isRefusal(error: unknown, ...statuses: number[]): error is ApiError {
+  return error instanceof ApiError && error.code !== '' && statuses.includes(error.status);
+}
+
+function noAnswer(): never {
+  throw new ApiError(0);
+}
+
+function roomPath(id: string): string {
+  return `stored-rooms/${encodeURIComponent(id)}`;
+}
+
+function recordingPath(id: string): string {
+  return `owned-recordings/${encodeURIComponent(id)}`;
+}
+
+/** Leaves out what is empty, 0 or false. */
+function query(values: Readonly<Record<string, string | number | boolean>>): string {
+  return `?${new URLSearchParams(Object.entries(values).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])))}`;
+}
