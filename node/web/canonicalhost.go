@@ -9,9 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
-// canonicalHostRedirect redirects a browser from a node's own origin, which the page may have moved to, to the
-// cluster's domain. An OpenID Connect provider accepts only that domain in its redirect URI. The page finds its node
-// again after login.
+// canonicalHostRedirect redirects a browser from a node's own origin to the cluster's domain. An OpenID Connect
+// provider accepts only that domain in its redirect URI.
 type canonicalHostRedirect struct {
 	domain    string
 	httpsPort uint16 // 0 if a proxy terminates TLS

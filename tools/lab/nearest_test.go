@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// TestNearest opens the page at the farthest of three nodes. The page must move to the nearest, keep its URL
-// parameters, tell the user, and stay there.
+// TestNearest opens the page at the farthest of three nodes. The page must keep its address, connect to the nearest
+// node and tell the user.
 func TestNearest(t *testing.T) {
 	m := newMesh(t, fourRegions())
 	for _, region := range []string{"eu", "us", "ap"} {
@@ -32,20 +32,20 @@ func TestNearest(t *testing.T) {
 	if v.page, err = v.browser.Open(ap.Origin() + link); err != nil {
 		t.Fatal(err)
 	}
-	arrived := fmt.Sprintf("location.origin === %q && document.querySelector('[data-testid=arrived]')", eu.Origin())
+	const arrived = "document.querySelector('[data-testid=arrived]')"
 	if err := v.page.Wait(arrived, 20*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	var href, name string
-	if err := v.page.Eval("location.href", &href); err != nil || href != eu.Origin()+link {
-		t.Errorf("the page is at %s, want %s (%v)", href, eu.Origin()+link, err)
+	if err := v.page.Eval("location.href", &href); err != nil || href != ap.Origin()+link {
+		t.Errorf("the page is at %s, want %s (%v)", href, ap.Origin()+link, err)
 	}
 	if err := v.page.Eval("document.querySelector('[data-testid=name]').value", &name); err != nil || name != "Ann A." {
 		t.Errorf("the name is %q, %v", name, err)
 	}
 	said := m.textOf(v, "arrived")
 	var is, was float64
-	if _, err := fmt.Sscanf(said, "You were redirected to eu, %f ms away; ap is %f ms away.", &is, &was); err != nil || is < 2 || was < 222 || is > was/2 {
+	if _, err := fmt.Sscanf(said, "You are connected through eu, %f ms away; ap is %f ms away.", &is, &was); err != nil || is < 2 || was < 222 || is > was/2 {
 		t.Errorf("the page says %q, want 2 ms and 222 ms or somewhat more", said)
 	}
 
@@ -61,19 +61,8 @@ func TestNearest(t *testing.T) {
 	if err := openNetwork(v.page); err != nil {
 		t.Fatal(err)
 	}
-	if panel := m.textOf(v, "network-home"); panel != said {
-		t.Errorf("the panel says %q, want %q", panel, said)
-	}
-
-	// After a reload the page neither moves nor measures.
-	if err := v.page.Goto(eu.Origin() + link + "&again=1"); err != nil {
-		t.Fatal(err)
-	}
-	if err := v.page.Eval("location.reload()", nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := v.page.Wait(arrived, 20*time.Second); err != nil {
-		t.Errorf("after a reload: %v", err)
+	if panel := m.textOf(v, "network-home"); !strings.HasPrefix(panel, "Nodes near you: eu (yours) ") {
+		t.Errorf("the panel says %q", panel)
 	}
 	if err := v.page.Close(); err != nil {
 		t.Fatal(err)
@@ -90,7 +79,7 @@ func TestNearest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if panel := m.textOf(v, "network-home"); !strings.HasPrefix(panel, "Nodes near you: eu (yours) ") {
-		t.Errorf("the panel of a page that did not move says %q", panel)
+		t.Errorf("the panel of a page from the nearest node says %q", panel)
 	}
 
 	// The far node has learned the measured RTTs, and now ranks the nearest first.

@@ -72,7 +72,7 @@ func TestResumeAnywhere(t *testing.T) {
 	m := newMesh(t, lab.Mesh())
 	regions := []string{"eu", "us", "ap"}
 	for _, region := range regions {
-		// No page is redirected: all nodes have the same location, and each visitor starts at its nearest.
+		// No page chooses another node: all nodes have the same location, and each visitor starts at its nearest.
 		flags := []string{"--node-url", lab.Origin(m.lab.Node(region)), "--origins", strings.Join(m.origins, ",")}
 		if _, err := m.cluster.Start(region, flags...); err != nil {
 			t.Fatal(err)

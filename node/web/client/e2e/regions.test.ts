@@ -8,6 +8,10 @@ useBrowser();
 const RULES = JSON.stringify({ rooms: [{ tenant: 'clinic', region: 'eu' }] });
 const MUTED = 'config.startWithAudioMuted=true&config.startWithVideoMuted=true';
 
+function socketHosts({ page }: Guest): Promise<string[]> {
+  return page.evaluate(() => [...new Set((window as unknown as { sockets: WebSocket[] }).sockets.map(({ url }) => new URL(url).host))]);
+}
+
 test('the page takes people to the region of a bound room, or tells them why it cannot', async () => {
   const secret = execFileSync(process.env['ATOLL_BIN']!, ['secret'], { encoding: 'utf8' }).trim();
   const start = async (region: string, ...flags: string[]) => {
@@ -25,14 +29,16 @@ test('the page takes people to the region of a bound room, or tells them why it 
   const eu = await start('eu', '--mesh', '127.0.0.1:0', '--join', mesh, '--regions', RULES);
   await cy.page.getByText('This meeting may not be held on this server.').waitFor();
   await cy.click('rejoin');
-  await cy.page.waitForURL(`${eu.origin}/**`);
+  await cy.click('join');
+  await cy.joined();
+  expect(await socketHosts(cy)).toEqual([new URL(eu.origin).host]);
   await cy.page.close();
 
   const ann = await Guest.at('Ann', { ...visit, room: 'Clinic/Ward' });
-  await ann.page.waitForURL(`${eu.origin}/Clinic/Ward*`);
   await ann.page.getByText('This meeting is held only on servers in: eu.').waitFor();
   await ann.click('join');
   await ann.joined();
+  expect([new URL(ann.page.url()).origin, await socketHosts(ann)]).toEqual([us.origin, [new URL(eu.origin).host]]);
   await ann.page.goto('about:blank');
 
   await eu.stop();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { hashParameters } from '../src/settings/address';
-import { readConfig } from '../src/settings/config';
+import { atNode, readConfig } from '../src/settings/config';
 import { ALL_FEATURES } from '../src/settings/features';
 
 const here = new URL('https://meet.example/demo');
@@ -93,6 +93,17 @@ test('nodes that have no names are tried by their addresses, and the own one is 
   const candidates = [{ node: 'a', url: '', address: 'http://192.0.2.1:8080' }, { node: 'b', url: '', address: 'http://192.0.2.2:8080' }, { node: 'c', url: '' }];
   const config = readConfig({ nearest: { node: 'a', candidates } }, new Map(), new URL('http://192.0.2.1:8080/room'));
   expect(config.elsewhere).toEqual(['ws://192.0.2.2:8080/xmpp-websocket']);
+});
+
+test("a proxy's path prefix is no part of the way to another node, and a tenant is", () => {
+  const nearest = { node: 'a', candidates: ['b', 'c'].map((node) => ({ node, url: `https://${node}.example` })) };
+  for (const [tenant, path] of [['', ''], ['team', '/team']]) {
+    const folder = new URL(`https://example.org/services/meet${path}/`);
+    expect(atNode(readConfig({ tenant, nearest }, new Map(), new URL('demo', folder), folder), 'https://b.example')).toMatchObject({
+      websocket: `wss://b.example${path}/xmpp-websocket`,
+      elsewhere: [`wss://example.org/services/meet${path}/xmpp-websocket`, `wss://c.example${path}/xmpp-websocket`],
+    });
+  }
 });
 
 test('below a path of a site and below a tenant sockets are there too', () => {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { destination, explain, settle, takeArrival } from '../src/homing/arrival';
+import { findHome } from '../src/homing/home';
 import { measure } from '../src/homing/measure';
 import { choose, rttThreshold, readNearest, describeRtts, type Nearest } from '../src/homing/nearest';
 
@@ -151,60 +151,40 @@ describe('measuring', () => {
   });
 });
 
-describe('the way to another node', () => {
-  const at = new URL('https://meet.example.org/My%20Room?x=1#userInfo.displayName="Ann"&config.subject="a%26b"');
-  const to = nearest.candidates[0]!;
+describe('the page', () => {
+  afterEach(() => {
+    vi.useRealTimers();
+    vi.unstubAllGlobals();
+  });
 
-  it('keeps room, query and hash, and names the previous node', () => {
-    const there = new URL(destination(to, nearest, trips(220.123, 80), at, { name: 'Ann', session: 'a.b.c' }));
-    expect(there.origin + there.pathname + there.search).toBe('https://b.example.org:8443/My%20Room?x=1');
-    const { hash, arrival } = takeArrival(there.hash);
-    expect(hash).toBe(at.hash);
-    expect(arrival).toEqual({ from: 'eu', was: 220.1, is: 80, name: 'Ann', session: 'a.b.c' });
-  });
-  it('leaves nothing in a hash that was empty', () => {
-    const there = new URL(destination(to, nearest, trips(), new URL('https://meet.example.org/room'), { name: '' }));
-    expect(takeArrival(there.hash)).toEqual({ hash: '', arrival: { from: 'eu', was: 0, is: 0, name: '' } });
-  });
-  it('has no mark when nobody was sent', () => {
-    expect(takeArrival('#a=1&b=2')).toEqual({ hash: '#a=1&b=2', arrival: null });
-    expect(takeArrival('')).toEqual({ hash: '', arrival: null });
-  });
-  it('treats a malformed parameter as a redirect', () => {
-    for (const mark of ['', '%', '[]', '"x"', '{"from":1,"was":"x","is":-1}', encodeURIComponent('{"was":1e9}')]) {
-      expect(takeArrival(`#atoll.arrival=${mark}&a=1`)).toEqual({ hash: '#a=1', arrival: { from: '', was: 0, is: 0, name: '' } });
-    }
-  });
-  it('is told', () => {
-    expect(explain({ from: 'ap', was: 220.4, is: 2.1, name: '' }, 'eu')).toBe('You were redirected to eu, 2.1 ms away; ap is 220 ms away.');
-    expect(explain({ from: 'ap', was: 0, is: 0, name: '' }, 'eu')).toBe('You were redirected to eu, which is closer.');
-    expect(explain({ from: '', was: 0, is: 3, name: '' }, 'eu')).toBe('You were redirected to eu, 3.0 ms away.');
-  });
-});
+  /** Its location can only be read. @param rtts by the first letter of the host */
+  async function home(config: object, rtts: Record<string, number>) {
+    vi.useFakeTimers();
+    vi.stubGlobal('location', new URL('https://a.example.org/room'));
+    vi.stubGlobal('document', { querySelector: () => null });
+    vi.stubGlobal('window', globalThis);
+    vi.stubGlobal('top', globalThis);
+    vi.stubGlobal('fetch', (url: string) => new Promise((resolve) => setTimeout(resolve, rtts[new URL(url).host[0]!], { ok: true, text: () => '' })));
+    const found = findHome(config);
+    await vi.runAllTimersAsync();
+    return found;
+  }
 
-describe('a redirected user', () => {
-  const stored = new Map<string, string>();
-  vi.stubGlobal('sessionStorage', { getItem: (key: string) => stored.get(key) ?? null, setItem: (key: string, value: string) => stored.set(key, value) });
-  const arrival = { from: 'ap', was: 220, is: 2, name: '' };
-
-  it('is not sent on, also after a reload, for an hour', () => {
-    stored.clear();
-    expect(settle(null, 1000)).toBeNull();
-    expect(settle(arrival, 1000)).toEqual(arrival);
-    expect(settle(null, 2000)).toEqual(arrival);
-    expect(settle(null, 1000 + 3_600_000)).toBeNull();
-    settle({ ...arrival, session: 'secret' });
-    expect([...stored.values()].join()).not.toContain('secret');
+  it('sends its sockets to a nearer node, and says so', async () => {
+    expect(await home({ nearest: answer }, { a: 100, b: 2, c: 60 })).toEqual({
+      node: 'https://b.example.org:8443',
+      arrived: 'You are connected through us, 2.0 ms away; eu is 100 ms away.',
+      measured: 'Nodes near you: us (yours) 2.0 ms, c 60 ms, eu 100 ms.',
+    });
   });
-  it('is recognised without storage, until a reload', () => {
-    vi.stubGlobal('sessionStorage', undefined);
-    expect(settle(arrival, 1000)).toEqual(arrival);
-    expect(settle(null, 1000)).toBeNull();
+  it('says nothing at the nearest node', async () => {
+    expect(await home({ nearest: answer }, { a: 20, b: 19, c: 19 })).toEqual({ arrived: '', measured: expect.stringContaining('eu (yours) 20 ms') as string });
   });
-  it('does not trip over what others stored', () => {
-    for (const text of ['x', '1', 'null', '{}']) {
-      vi.stubGlobal('sessionStorage', { getItem: () => text, setItem: () => undefined });
-      expect(settle(null, 1000)).toBeNull();
-    }
+  it('leaves a draining node without calling the other one nearer', async () => {
+    expect(await home({ nearest: { ...answer, draining: true } }, { a: 1, b: 50, c: 20 })).toMatchObject({ node: 'http://c.example.org', arrived: 'You are connected through c, 20 ms away.' });
+  });
+  it("leaves a node outside the room's regions, however near", async () => {
+    const binding = { regions: ['us'], here: false, origin: 'https://b.example.org:8443' };
+    expect(await home({ nearest: answer, binding }, { a: 1, b: 50, c: 20 })).toMatchObject({ node: 'http://c.example.org', arrived: 'This meeting is held only on servers in: us.' });
   });
 });

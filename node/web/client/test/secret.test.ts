@@ -99,7 +99,7 @@ test('the way back to the desktop app is marked too', () => {
 
 test('a page that stays opens its stream at the nearer node, and falls back on its own', () => {
   const candidates = ['b', 'c'].map((node) => ({ node, url: `https://${node}.example` }));
-  const config = readConfig({ websocket: '/team/xmpp-websocket', nearest: { node: 'a', candidates } }, new Map(), FOLDER);
+  const config = readConfig({ websocket: '/team/xmpp-websocket', tenant: 'team', nearest: { node: 'a', candidates } }, new Map(), FOLDER);
   expect(atNode(config, 'https://b.example')).toMatchObject({
     websocket: 'wss://b.example/team/xmpp-websocket',
     elsewhere: ['wss://meet.example/team/xmpp-websocket', 'wss://c.example/team/xmpp-websocket'],

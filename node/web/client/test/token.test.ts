@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { keepToken, nameIn, split, takeToken, withToken } from '../src/settings/token';
+import { keepToken, nameIn, split, takeToken } from '../src/settings/token';
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -43,11 +43,12 @@ test('a token stays with the tab and the room until it is forgotten, and goes al
   expect(takeToken()).toBe('x.y.z');
   address('https://meet.example/a');
   expect(takeToken()).toBe('');
+});
 
-  for (const hash of ['', '#config.subject="c"']) {
-    expect(split({ pathname: '/a', search: '', hash: withToken(hash, 'x.y.z') })).toEqual({ token: 'x.y.z', rest: `/a${hash}` });
-    expect(withToken(hash, '')).toBe(hash);
-  }
+test("the session in an older page's redirect is removed from the address, and not used", () => {
+  const arrival = `atoll.arrival=${encodeURIComponent('{"session":"a.b.c"}')}`;
+  expect(split({ pathname: '/a', search: '', hash: `#${arrival}` })).toEqual({ token: '', rest: '/a' });
+  expect(split({ pathname: '/a', search: '', hash: `#a=1&jwt=%22x.y.z%22&${arrival}` })).toEqual({ token: 'x.y.z', rest: '/a#a=1' });
 });
 
 test('the name of somebody stands in their token', () => {

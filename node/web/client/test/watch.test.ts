@@ -158,7 +158,7 @@ test('expired logins are dropped, and a login and a password are each asked for 
 test("the endpoints are the nearest node's, the page's, the cluster's and the other nodes'", () => {
   const page = new URL('https://n1.meet.example/team/static/watch.html?lang=de&room=Caf%C3%A9');
   const nearest = { node: 'n1', candidates: [{ node: 'n2', url: 'https://n2.meet.example' }, { node: 'n3', url: 'https://n3.meet.example' }] };
-  const config = readConfig({ hosts: { domain: 'meet.example' }, nearest }, new Map(), page, new URL('/team/', page));
+  const config = readConfig({ hosts: { domain: 'meet.example' }, tenant: 'team', nearest }, new Map(), page, new URL('/team/', page));
   expect(endpoints(atNode(config, 'https://n3.meet.example'), readRoom(page.search))).toEqual(['n3.', 'n1.', '', 'n2.'].map((node) => `https://${node}meet.example/team/whep/caf%c3%a9`));
 });
 

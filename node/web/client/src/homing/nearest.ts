@@ -1,6 +1,6 @@
 /**
  * Chooses a node. The one that DNS returned is only a guess: it lists candidates, and the page measures them and
- * redirects to one that is clearly closer. A redirect costs a page load, so the gain must be worth it.
+ * connects to one that is clearly closer. A few samples are noisy, so the gain must be large.
  */
 import { t } from '../settings/language';
 
@@ -23,7 +23,7 @@ export interface Nearest {
   readonly candidates: readonly Candidate[];
 }
 
-/** A redirect is worthwhile if the candidate is closer by both this time and this ratio. */
+/** A candidate is chosen if it is closer by both this time and this ratio. */
 const GAIN_MS = 10;
 const GAIN_RATIO = 0.2;
 
@@ -56,7 +56,7 @@ export function failoverOrigins(value: unknown): readonly string[] {
 }
 
 /**
- * Returns the RTT in ms below which a candidate is worth a redirect, or 0 or less if none can be.
+ * Returns the RTT in ms below which a candidate is chosen, or 0 or less if none can be.
  * @param own RTT to our own node, undefined if not measured
  */
 export function rttThreshold({ draining }: Nearest, own: number | undefined): number {
@@ -64,7 +64,7 @@ export function rttThreshold({ draining }: Nearest, own: number | undefined): nu
   return own === undefined ? 0 : Math.min(own - GAIN_MS, own * (1 - GAIN_RATIO));
 }
 
-/** @param rtts median RTT by node @returns the candidate to redirect to, or null to stay */
+/** @param rtts median RTT by node @returns the candidate to use, or null for our own node */
 export function choose(nearest: Nearest, rtts: ReadonlyMap<string, number>): Candidate | null {
   const threshold = rttThreshold(nearest, rtts.get(nearest.node));
   let best: Candidate | null = null;
@@ -74,6 +74,14 @@ export function choose(nearest: Nearest, rtts: ReadonlyMap<string, number>): Can
     if (best === null || rtt < rtts.get(best.node)!) best = candidate;
   }
   return best;
+}
+
+/** Returns the notice that another node than the page's own is used. @param to the result of `choose` */
+export function explainChoice({ node, label: from }: Nearest, to: Candidate, rtts: ReadonlyMap<string, number>): string {
+  const [is, was] = [rtts.get(to.node)!, rtts.get(node)];
+  const chosen = { here: to.label, near: milliseconds(is) };
+  if (was === undefined || was <= is) return t('You are connected through {here}, {near} away.', chosen);
+  return t('You are connected through {here}, {near} away; {from} is {far} away.', { ...chosen, from, far: milliseconds(was) });
 }
 
 /** Returns the RTTs as text, closest node first, or '' if nothing was measured. */
@@ -95,7 +103,7 @@ function label(region: unknown, node: string): string {
   return typeof region === 'string' && region !== '' ? region.slice(0, 48) : node;
 }
 
-/** Returns the origin of a URL, or '' if a page cannot be served from it. */
+/** Returns the origin of a URL, or '' if it cannot be a node's. */
 function origin(url: unknown): string {
   if (typeof url !== 'string') return '';
   try {

@@ -107,9 +107,14 @@ function loginMethods(login: unknown, folder: URL): LoginMethods {
   return { passwords: passwords === true, openid: usable.slice(0, MAX_PROVIDERS).map(({ name, url }) => ({ name, url: underBase(folder, url) })) };
 }
 
+/** Returns a socket's path at a node that is reached by its own name, where there is no proxy's prefix. */
+function pathAtNode(websocket: string, tenant: boolean): string {
+  return `/${new URL(websocket).pathname.slice(1).split('/').slice(tenant ? -2 : -1).join('/')}`;
+}
+
 /** Returns the WebSocket URLs of the cluster's domain, if the page came from a node's name, and of the nodes in config.js. */
 function elsewhere(websocket: string, domain: string, location: Location | URL, config: Json): readonly string[] {
-  const { pathname } = new URL(websocket);
+  const pathname = pathAtNode(websocket, string(config['tenant'], '') !== '');
   const origins = [...failoverOrigins(config['nearest'])];
   // The cluster's domain may resolve to a node outside a bound room's regions.
   if (readBinding(config) === null && location.hostname.endsWith(`.${domain}`)) origins.unshift(`${location.protocol}//${domain}${location.port === '' ? '' : `:${location.port}`}`);
@@ -118,7 +123,7 @@ function elsewhere(websocket: string, domain: string, location: Location | URL, 
 
 /** Returns the configuration with its stream at another node, and this one as the first to fall back on. */
 export function atNode(config: Config, origin: string): Config {
-  const websocket = absolute(new URL(config.websocket).pathname, new URL(origin));
+  const websocket = absolute(pathAtNode(config.websocket, config.tenant), new URL(origin));
   return { ...config, websocket, elsewhere: [...new Set([config.websocket, ...config.elsewhere])].filter((url) => url !== websocket) };
 }
 

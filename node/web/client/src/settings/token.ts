@@ -6,13 +6,15 @@ import { hashParameters } from './address';
 
 const KEY = 'atoll.token';
 const NAMES = ['jwt', 'token'];
+/** The page of an older node adds this when it redirects. It can hold a session token, which no link may set. */
+const ARRIVAL = 'atoll.arrival';
 
 /** @returns the token, '' for none, and the address without it */
 export function split(address: Pick<URL, 'pathname' | 'search' | 'hash'>): { token: string; rest: string } {
   const query = new URLSearchParams(address.search);
   const inHash = hashParameters(address.hash).get('jwt');
   const token = query.get('jwt') || query.get('token') || (typeof inHash === 'string' ? inHash : '');
-  return { token: token.trim(), rest: address.pathname + without(address.search, NAMES) + without(address.hash, ['jwt']) };
+  return { token: token.trim(), rest: address.pathname + without(address.search, NAMES) + without(address.hash, ['jwt', ARRIVAL]) };
 }
 
 /** Takes the token out of the address bar. */
@@ -33,12 +35,6 @@ export function keepToken(token: string): void {
   } catch {
     // Storage is blocked, so a reload loses the token.
   }
-}
-
-/** Adds the token to the hash of a redirect to another node's page. */
-export function withToken(hash: string, token: string): string {
-  if (token === '') return hash;
-  return `${hash === '' ? '#' : `${hash}&`}jwt=${encodeURIComponent(JSON.stringify(token))}`;
 }
 
 /** Returns the display name in a token, or ''. Only the node can verify the token. */

@@ -47,9 +47,9 @@ export function App(visit: Visit) {
   return unusable === '' ? <AtHome room={room} {...visit} /> : <CannotEncrypt title={roomTitle(room)} reason={unusable} host={visit.host} />;
 }
 
-/** Chooses the node before starting the meeting, because a redirect would discard whatever had been started. */
+/** Chooses the node before starting the meeting, which connects to it at once. */
 function AtHome({ room, token, secret, host }: Visit & { room: string }) {
-  const found = useMemo(() => findHome(window.config, token, secret !== null), []);
+  const found = useMemo(() => findHome(window.config), []);
   const [home, setHome] = useState<Home | null>(found instanceof Promise ? null : found);
   useEffect(() => void Promise.resolve(found).then(setHome), [found]);
   if (home !== null) return <InRoom room={room} token={token} secret={secret} host={host} home={home} />;
@@ -69,7 +69,7 @@ function InRoom({ room, token, secret, host, home }: Visit & { room: string; hom
     const config = readConfig(window.config, hash, location, base(), framedByNamedSite(window.config));
     return {
       meeting: new Meeting(home.node ? atNode(config, home.node) : config, room, token, secret),
-      name: displayName(hash) || home.name || remembered('displayName'),
+      name: displayName(hash) || remembered('displayName'),
       prejoin: config.prejoin,
     };
   }, [room, token, secret, home]);

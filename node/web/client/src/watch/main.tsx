@@ -1,8 +1,8 @@
 /** The watch page, at static/watch.html?room=<room>#viewer=<key>. */
 import { render } from 'preact';
-import { readBinding } from '../homing/binding';
+import { offeredNodes } from '../homing/home';
 import { measure } from '../homing/measure';
-import { choose, readNearest } from '../homing/nearest';
+import { choose } from '../homing/nearest';
 import { Person } from '../meeting/person';
 import { base } from '../settings/basepath';
 import { atNode, readConfig, type Config } from '../settings/config';
@@ -18,9 +18,8 @@ import '../ui/styles/index.css';
 
 /** The page stays where it is, and only its requests go to a nearer node. */
 async function atNearestNode(config: Config): Promise<Config> {
-  const offered = readNearest((window.config as { nearest?: unknown } | undefined)?.nearest);
-  if (offered === null) return config;
-  const nearest = readBinding(window.config)?.here === false ? { ...offered, draining: true } : offered;
+  const nearest = offeredNodes(window.config);
+  if (nearest === null) return config;
   const nearer = choose(nearest, await measure(nearest, base().href.replace(/\/$/, '')));
   return nearer ? atNode(config, nearer.url) : config;
 }
