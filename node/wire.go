@@ -195,7 +195,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	proxyDiagnostics := new(forwarded.Diagnostics)
 	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
-	viewers := n.newWHEP()
+	viewers, roomsAPI := n.newWHEP(), n.newAPI()
 	n.public = newPublicHandler(web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
@@ -211,6 +211,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		WHIP:       n.newWHIP(),
 		Challenge:  n.acme,
 		Recordings: n.recordings,
+		API:        roomsAPI,
 		WHEP:       whep.WithScopes(viewers),
 		Health:     n.publicHealth,
 	})

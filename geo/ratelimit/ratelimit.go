@@ -38,7 +38,11 @@ type Limiter struct {
 
 // New returns a Limiter with a bucket for each of at most maxNetworks networks. All arguments must be positive.
 func New(perSecond, burst, maxNetworks int) *Limiter {
-	interval := time.Second / time.Duration(perSecond)
+	return Every(time.Second/time.Duration(perSecond), burst, maxNetworks)
+}
+
+// Every is [New] for one token in each interval.
+func Every(interval time.Duration, burst, maxNetworks int) *Limiter {
 	return &Limiter{interval: interval, capacity: time.Duration(burst) * interval, maxNetworks: maxNetworks, fullAt: make(map[netip.Prefix]time.Time)}
 }
 

@@ -45,6 +45,7 @@ func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	c.checkLogo(report)
 	c.checkWeb(report)
 	c.checkWebhook(bad, report)
+	c.checkAPIKeys(report)
 	c.checkRecordings(bad, report)
 	c.readable("geoip", c.GeoIP, report)
 	c.readable("records", c.Records, report)

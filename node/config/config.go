@@ -94,6 +94,7 @@ type Config struct {
 	FFmpeg      string   // the program; "": off
 	StreamHosts []string // host or host:port of the allowed RTMP servers, lower case
 	MaxViewers  int
+	StoredRooms StoredRooms
 
 	// Warnings are problems that do not prevent the start.
 	Warnings []string

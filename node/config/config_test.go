@@ -98,6 +98,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--recordings", bucketURL, "--recordings-s3-region", "auto", "--recordings-s3-access-key", "id", "--recordings-s3-secret-key-file", write(t, "s3", "k", 0o600),
 		"--recordings-max-age", "30d", "--recordings-max-size", "1TB", "--recordings-link-lifetime", "1d", "--ffmpeg", write(t, "ffmpeg", "", 0o700), "--stream-hosts", "a.example",
 		"--max-viewers", "50",
+		"--store-rooms", "staff", "--max-stored-rooms", "9", "--max-rooms-per-owner", "3", "--api-keys-file", write(t, "keys", strings.Repeat("k", 32), 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),
 		"--login", `{"accounts": "`+geo+`"}`,

@@ -16,6 +16,9 @@ func TestNoSettingTakesASwitchForAName(t *testing.T) {
 			if slices.Contains(names, s.name) || s.placeholder == "NUMBER" && len(word) == 1 || s.placeholder == "on|off" && word == "on" {
 				continue
 			}
+			if s.name == "store-rooms" && word == rights.Everybody { // its keyword
+				continue
+			}
 			c, err := load([]string{s.flag() + "=" + word}, home, false)
 			if err == nil && strings.EqualFold(strings.Join(s.get(&c), ","), word) {
 				t.Errorf("%s takes %s for a name", s.flag(), word)

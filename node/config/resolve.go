@@ -25,11 +25,15 @@ func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c 
 		c.Login.OwnRules = &extra.Login.Rules
 	}
 	c.Regions.Own = extra.Regions.Rules
+	if extra.Given("store-rooms") {
+		c.StoredRooms.OwnWho = extra.StoredRooms.Who
+	}
 
 	report := func(name, what, want string) { unmet = append(unmet, Problem{Where: name, What: what, Want: want}) }
 	c.checkLoginMethods(report)
 	c.checkACMEOptions(nil, report)
 	c.checkWebhook(nil, report)
+	c.checkAPIKeys(report)
 	c.checkS3(nil, report)
 	c.checkRecordRules(nil, report)
 	if c.ACME != "" && c.Domain == localhost {

@@ -350,6 +350,26 @@ var settings = append([]setting{
 		help:     "viewers of all broadcasts that this node serves at once (see deploy/docs/use/broadcasts.md)",
 		accessor: single(func(c *Config) *int { return &c.MaxViewers }, parseViewers),
 	}, {
+		name: "store-rooms", placeholder: "WHO", defaultValue: "everybody", isList: true, scope: scopeAccess,
+		help:     "who may store rooms that they may open and moderate (see deploy/docs/configure/rooms.md)",
+		accessor: storeRoomsSetting,
+	}, {
+		name: "max-stored-rooms", placeholder: "NUMBER", defaultValue: "200000", scope: scopeCluster,
+		help:     "stored rooms in the whole cluster",
+		accessor: single(func(c *Config) *int { return &c.StoredRooms.Max }, parseRoomCount),
+	}, {
+		name: "max-rooms-per-owner", placeholder: "NUMBER", defaultValue: "100", scope: scopeCluster,
+		help:     "rooms that one user may store",
+		accessor: single(func(c *Config) *int { return &c.StoredRooms.MaxPerOwner }, parseRoomCount),
+	}, {
+		name: "api-keys-file", placeholder: filePlaceholder, scope: scopeCluster,
+		help:     "file with keys, one on each line, that manage all stored rooms on the public port",
+		accessor: pathValue(func(c *Config) *string { return &c.StoredRooms.keysFile }),
+	}, {
+		name: "api-keys", placeholder: "SECRET", isSecret: true, scope: scopeCluster,
+		help:     "the API keys themselves, with commas; as a flag they are visible in the process list",
+		accessor: single(func(c *Config) *string { return &c.StoredRooms.keysText }, parseText),
+	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,
 		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),

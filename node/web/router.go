@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
@@ -104,4 +105,21 @@ func isReservedPath(parts []string, path string) bool {
 	}
 	folder := len(parts) > 1 || strings.HasSuffix(path, "/")
 	return folder && slices.Contains(reservedFolders, parts[0]) || !folder && slices.Contains(reservedFiles, parts[0])
+}
+
+// endpoints are the paths of [Public] that look like rooms and are not reserved anyway.
+var endpoints = []string{"xmpp-websocket", "colibri-ws", "config.js", "conference-request/v1"}
+
+var builtIn = sync.OnceValue(embeddedPage)
+
+// IsRoomPath reports whether a link to name or tenant/name, percent-encoded, opens the page for a room.
+func IsRoomPath(path string) bool {
+	parts := strings.Split(path, "/")
+	name := parts[len(parts)-1]
+	for _, p := range []string{path, name} { // every endpoint and file is also served below a tenant
+		if slices.Contains(endpoints, p) || builtIn().hasFile("/"+p) {
+			return false
+		}
+	}
+	return !isReservedPath(parts, path) && !slices.Contains(reservedFiles, name) && parts[0] != "colibri-ws" && !strings.Contains(path, "%2f")
 }

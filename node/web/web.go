@@ -19,6 +19,7 @@
 //	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
 //	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room=: node/login/openid
 //	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/record/archive
+//	     /api/v1/stored-rooms/...         with /api/v1/invitation and /api/v1/owned-recordings/...: node/registry/api
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
 // Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is
@@ -109,6 +110,7 @@ type Services struct {
 	Login      http.Handler // GET /api/v1/login/; may be nil
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
 	Recordings http.Handler // /api/v1/recordings/; may be nil
+	API        http.Handler // stored rooms, invitations and owned recordings; may be nil
 	WHIP       http.Handler // /whip/<room>: an endpoint of node/gateway/rtc; may be nil
 	WHEP       http.Handler // /whep/<room>, likewise
 }
@@ -144,6 +146,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	if services.Recordings != nil {
 		mux.Handle("/api/v1/recordings/", services.Recordings)
 	}
+	apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: services.API}.mount(mux)
 	if services.Homing != nil {
 		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors, limiter: newClientLimiter(clientRate, clientBurst)})
 		page = page.withHoming(services.Homing)

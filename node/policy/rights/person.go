@@ -92,6 +92,9 @@ func Parse(text string) (*Person, error) {
 	return &p, nil
 }
 
+// IsAmong reports whether a list of keywords and groups, as in a [Rule], includes the person, who is nil for a guest.
+func (p *Person) IsAmong(who []string) bool { return slices.Contains(who, Everybody) || p.inAny(who) }
+
 // inAny reports whether the person is in one of the groups.
 func (p *Person) inAny(groups []string) bool {
 	return p != nil && slices.ContainsFunc(groups, func(g string) bool {

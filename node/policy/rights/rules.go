@@ -62,7 +62,7 @@ func (r Rules) Of(p *Person, room string) Rights {
 			return Rights{Follower: true, Why: why}
 		}
 	}
-	may := func(who []string) bool { return slices.Contains(who, Everybody) || p.inAny(who) }
+	may := p.IsAmong
 	rights := Rights{Open: true, Enter: true, Host: true}
 	for _, rule := range r.applied(tenant, name) {
 		rights.Open = rights.Open && may(rule.Open)

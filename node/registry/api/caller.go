@@ -1,0 +1,93 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/node/web"
+)
+
+// Caller is who has sent a request. At most one of Operator, User and HostKey is set, and none for a guest.
+type Caller struct {
+	Operator bool // by an API key, or on the admin port
+	User     *rights.Person
+	HostKey  string // the current one of the room stored.HostKeyRoom(HostKey)
+
+	Site web.Site
+	Now  time.Time // of the request
+
+	person string // User, encoded
+	login  Login
+}
+
+// RoleIn returns the caller's role in a room. A token that is limited to some rooms gives none in others.
+func (c Caller) RoleIn(room stored.Room) stored.Role {
+	switch {
+	case c.Operator:
+		return stored.Owner
+	case !c.Covers(room.Name):
+		return stored.Guest
+	}
+	return room.RoleOf(c.User, c.HostKey)
+}
+
+// Covers is false if the caller's token is limited to some rooms and does not admit to this one, which is the local part of a JID.
+func (c Caller) Covers(room string) bool {
+	return c.User == nil || c.User.Scope == nil || c.login.Rights(c.person, room).Enter
+}
+
+// RoleName returns a role as the API spells it.
+func RoleName(role stored.Role) string {
+	return [...]string{stored.Guest: "guest", stored.CoHost: "co_host", stored.Owner: "owner"}[role]
+}
+
+var errBadCredential = Unauthorized.Errorf("the bearer token is not valid, or no longer")
+
+// Identify returns the caller of a request to the public port.
+func (s *Server) Identify(r *http.Request) (Caller, error) {
+	c := Caller{Site: web.SiteOf(r), login: s.cfg.Login}
+	token, err := Bearer(r)
+	if c.Operator = s.cfg.Settings().Keys.Has(token); c.Operator {
+		return c, nil
+	}
+	if refusal := s.limits.requests.take(time.Now(), r); refusal != nil {
+		return Caller{}, refusal
+	}
+	if err != nil || token == "" {
+		return c, err
+	}
+	if id := stored.HostKeyRoom(token); id != "" {
+		switch room, found := s.cfg.Registry.Get(id); {
+		case !found && !s.cfg.Registry.IsComplete():
+			return Caller{}, registry.ErrIncomplete
+		case !found || !room.IsHostKey(token):
+			return Caller{}, errBadCredential
+		}
+		c.HostKey = token
+		return c, nil
+	}
+	if c.person, err = s.cfg.Login.Identify(r.Context(), token); err != nil {
+		return Caller{}, errBadCredential
+	}
+	if c.User = s.cfg.Login.User(c.person); c.User == nil { // also while login is off
+		return Caller{}, errBadCredential
+	}
+	return c, nil
+}
+
+// Bearer returns a request's bearer token, or "" if it has no Authorization header.
+func Bearer(r *http.Request) (string, error) {
+	values := r.Header.Values("Authorization")
+	if len(values) == 0 {
+		return "", nil
+	}
+	parts := strings.Fields(values[0])
+	if len(values) > 1 || len(parts) != 2 || !strings.EqualFold(parts[0], "Bearer") {
+		return "", Unauthorized.Errorf("want one Authorization header with a bearer token")
+	}
+	return parts[1], nil
+}

@@ -1,0 +1,136 @@
+package api
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
+)
+
+// RoomsPath is the collection of stored rooms, on both ports.
+const RoomsPath = "/api/v1/stored-rooms"
+
+func (s *Server) list(w http.ResponseWriter, r *http.Request, c Caller) error {
+	page, err := ReadPage(r)
+	if err != nil {
+		return err
+	}
+	found, err := s.find(c, r.URL.RawQuery, page)
+	if err != nil {
+		return err
+	}
+	if !s.cfg.Registry.IsComplete() {
+		return registry.ErrIncomplete
+	}
+	list, warning := Rooms{Rooms: []Room{}}, s.warning(c)
+	found, list.Next = Cut(page, found, func(room stored.Room) string { return room.ID })
+	for _, room := range found {
+		if role := c.RoleIn(room); role != stored.Guest {
+			list.Rooms = append(list.Rooms, s.describe(c, room, role, warning))
+		}
+	}
+	generated, err := parseClaim("", c.Site.Tenant)
+	list.MayCreate = err == nil && s.permit(c, generated.name) == nil
+	WriteJSON(w, http.StatusOK, list)
+	return nil
+}
+
+// find refuses a filter that is empty or misspelt: a script that deletes what it lists must not get every room.
+func (s *Server) find(c Caller, rawQuery string, page Page) (found []stored.Room, err error) {
+	filter, err := url.ParseQuery(rawQuery)
+	filter.Del("after")
+	filter.Del("limit")
+	g, name, owner := s.cfg.Registry, filter.Get("name"), filter.Get("owner")
+	switch {
+	case err != nil, len(filter) > 1, len(filter) == 1 && name+owner == "":
+		return nil, Invalid.Errorf("want the parameters after and limit, and a value for at most one of name and owner")
+	case name != "":
+		local, err := localPart(name, c.Site.Tenant)
+		if room, isHeld := g.Named(c.Now, local); err == nil && isHeld && (page.After == "" || room.ID < page.After) {
+			found = append(found, room)
+		}
+		return found, err
+	case owner != "" && !c.Operator:
+		return nil, Forbidden.Errorf("owner: only the operator can select by it")
+	case owner != "":
+		return g.ListOwnedBy(owner, page.After, page.Limit+1), nil
+	case c.Operator:
+		return g.List(page.After, page.Limit+1), nil
+	case c.User.Key() != "":
+		return g.ListOf(c.User, page.After, page.Limit+1), nil
+	}
+	if room, ok := g.Get(stored.HostKeyRoom(c.HostKey)); ok && (page.After == "" || room.ID < page.After) {
+		found = append(found, room)
+	}
+	return found, nil
+}
+
+// Room returns the room with an ID if the caller has at least a role in it.
+func (s *Server) Room(c Caller, id string, least stored.Role) (stored.Room, error) {
+	room, found := s.cfg.Registry.Get(id)
+	switch {
+	case found:
+		return room, authorize(c, room, least)
+	case s.cfg.Registry.IsComplete():
+		return room, registry.ErrNotFound
+	}
+	return room, registry.ErrIncomplete
+}
+
+func authorize(c Caller, room stored.Room, least stored.Role) error {
+	switch role := c.RoleIn(room); {
+	case role == stored.Guest:
+		return registry.ErrNotFound
+	case role < least:
+		return Forbidden.Errorf("only the room's owner can do this")
+	}
+	return nil
+}
+
+func (s *Server) show(w http.ResponseWriter, r *http.Request, c Caller) error {
+	room, err := s.Room(c, r.PathValue("id"), stored.CoHost)
+	if err == nil {
+		s.writeRoom(w, http.StatusOK, c, room, c.RoleIn(room))
+	}
+	return err
+}
+
+func (s *Server) writeRoom(w http.ResponseWriter, status int, c Caller, room stored.Room, role stored.Role) {
+	w.Header().Set("ETag", etag(room))
+	WriteJSON(w, status, s.describe(c, room, role, s.warning(c)))
+}
+
+// invitation is what a guest link tells about its room.
+type invitation struct {
+	Stored bool          `json:"stored"`
+	Title  string        `json:"title,omitempty"`
+	Access stored.Access `json:"access,omitempty"`
+}
+
+// serveInvitation tells the title only to those who may enter.
+func (s *Server) serveInvitation(w http.ResponseWriter, r *http.Request, c Caller) error {
+	tenant, name, hasTenant := strings.Cut(r.URL.Query().Get("room"), "/")
+	if !hasTenant {
+		tenant, name = c.Site.Tenant, tenant
+	}
+	local := mapper.Name(name)
+	if local == "" {
+		return Invalid.Errorf("room: want a name, or tenant/name")
+	}
+	if tenant != "" {
+		local = "[" + mapper.Tenant(tenant) + "]" + local
+	}
+	room, isStored := s.cfg.Registry.Named(c.Now, local)
+	if !isStored && !s.cfg.Registry.IsComplete() {
+		return registry.ErrIncomplete
+	}
+	answer := invitation{Stored: isStored, Access: room.Access}
+	if isStored && (c.Operator || room.Restrict(s.cfg.Login.Rights(c.person, local), c.User, c.HostKey).Enter) {
+		answer.Title = room.Title
+	}
+	WriteJSON(w, http.StatusOK, answer)
+	return nil
+}

@@ -1,0 +1,178 @@
+package api
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
+)
+
+func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error {
+	var edit Edit
+	if err := ReadJSON(r, &edit); err != nil {
+		return err
+	}
+	wanted, err := parseClaim(*cmp.Or(edit.Name, new("")), c.Site.Tenant)
+	if err != nil {
+		return err
+	}
+	if err := s.permit(c, wanted.name); err != nil {
+		return err
+	}
+	settings, err := edit.apply(stored.Settings{Name: wanted.name, Owner: c.User.Key(), Access: stored.Lobby}, c, s.cfg.Login.Active())
+	if err != nil {
+		return err
+	}
+	if warning := s.warning(c); warning != "" {
+		return OutdatedNodes.Errorf("no room can be stored yet: %s", warning)
+	}
+	if err := s.limits.takeRoom(r, c); err != nil {
+		return err
+	}
+	kept, err := s.checkVacant(r.Context(), c.Now, "", wanted, edit.Ticket)
+	if err != nil {
+		return err
+	}
+	rules := s.cfg.Settings()
+	limits := registry.Limits{Total: rules.Max, PerOwner: rules.MaxPerOwner}
+	if c.Operator {
+		limits.PerOwner = registry.MaxRecords
+	}
+	room, err := s.cfg.Registry.Create(c.Now, settings, kept, limits)
+	if errors.Is(err, registry.ErrQuota) {
+		return Quota.Errorf("you may store at most %d rooms; delete one first", limits.PerOwner)
+	}
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Location", c.Site.Prefix+RoomsPath+"/"+room.ID)
+	s.writeRoom(w, http.StatusCreated, c, room, stored.Owner)
+	return nil
+}
+
+func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error {
+	var edit Edit
+	if err := ReadJSON(r, &edit); err != nil {
+		return err
+	}
+	seen, err := s.Room(c, r.PathValue("id"), stored.Owner)
+	if err = cmp.Or(err, checkIfMatch(r, seen)); err != nil {
+		return err
+	}
+	wanted, err := renaming(seen, edit.Name, c.Site.Tenant)
+	if err != nil {
+		return err
+	}
+	edited, err := s.edited(c, seen, edit, wanted.name)
+	if err != nil {
+		return err
+	}
+	// The check for a meeting waits for other nodes, so it cannot run inside the update.
+	isClaim := takesName(c, seen, edited)
+	if isClaim {
+		if err := s.permit(c, wanted.name); err != nil {
+			return err
+		}
+		if edited.Kept, err = s.checkVacant(r.Context(), c.Now, seen.ID, wanted, edit.Ticket); err != nil {
+			return err
+		}
+	}
+	return s.update(w, r, c, func(room stored.Room) (stored.Room, error) {
+		name := room.Name
+		if isClaim {
+			name, room.Kept = wanted.name, edited.Kept
+		}
+		after, err := s.edited(c, room, edit, name)
+		if err == nil && !isClaim && takesName(c, room, after) {
+			err = Changed.Errorf("the room has changed meanwhile")
+		}
+		return after, err
+	})
+}
+
+// renaming returns the name that a room is to have. A generated one stays in the room's tenant.
+func renaming(room stored.Room, typed *string, tenant string) (claim, error) {
+	switch {
+	case typed == nil, *typed == DisplayName(room.Name):
+		return claim{name: room.Name}, nil
+	case *typed == "":
+		tenant, _ = mapper.Split(room.Name)
+	}
+	return parseClaim(*typed, tenant)
+}
+
+// takesName reports whether an edit renames a room, or revives an expired one.
+func takesName(c Caller, before, after stored.Room) bool {
+	return after.Name != before.Name || before.IsExpired(c.Now) && !after.IsExpired(c.Now)
+}
+
+func (s *Server) edited(c Caller, room stored.Room, edit Edit, name string) (stored.Room, error) {
+	settings := room.Settings
+	settings.Name = name
+	settings, err := edit.apply(settings, c, s.cfg.Login.Active())
+	if room.Owner != "" && settings.Owner != room.Owner { // the former owner knows the key
+		room = room.Revoke(c.Now, stored.HostKey)
+	}
+	return room.Edit(c.Now, settings), err
+}
+
+// update changes the room of a request for its owner, and responds with the result.
+func (s *Server) update(w http.ResponseWriter, r *http.Request, c Caller, change func(stored.Room) (stored.Room, error)) error {
+	room, err := s.cfg.Registry.Update(c.Now, r.PathValue("id"), func(room stored.Room) (stored.Room, error) {
+		if err := mayChange(r, c, room); err != nil {
+			return room, err
+		}
+		return change(room)
+	})
+	if err == nil {
+		s.writeRoom(w, http.StatusOK, c, room, stored.Owner)
+	}
+	return err
+}
+
+func mayChange(r *http.Request, c Caller, room stored.Room) error {
+	return cmp.Or(authorize(c, room, stored.Owner), checkIfMatch(r, room))
+}
+
+// Revocation is the request that replaces keys.
+type Revocation struct {
+	Keys []stored.KeyKind `json:"keys"`
+}
+
+func (s *Server) revoke(w http.ResponseWriter, r *http.Request, c Caller) error {
+	var request Revocation
+	if err := ReadJSON(r, &request); err != nil {
+		return err
+	}
+	if _, err := s.Room(c, r.PathValue("id"), stored.Owner); err != nil {
+		return err
+	}
+	known := []stored.KeyKind{stored.HostKey, stored.ViewerKey, stored.StreamKey}
+	if len(request.Keys) == 0 || slices.ContainsFunc(request.Keys, func(kind stored.KeyKind) bool { return !slices.Contains(known, kind) }) {
+		return Invalid.Errorf("keys: want some of host, viewer and stream; a new name replaces the guest link")
+	}
+	return s.update(w, r, c, func(room stored.Room) (stored.Room, error) {
+		for _, kind := range known {
+			if slices.Contains(request.Keys, kind) {
+				room = room.Revoke(c.Now, kind)
+			}
+		}
+		return room, nil
+	})
+}
+
+func (s *Server) delete(w http.ResponseWriter, r *http.Request, c Caller) error {
+	room, err := s.Room(c, r.PathValue("id"), stored.Owner)
+	if err != nil {
+		return err
+	}
+	if err := s.cfg.Registry.Delete(c.Now, room.ID, func(room stored.Room) error { return mayChange(r, c, room) }); err != nil {
+		return err
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
