@@ -88,6 +88,8 @@ var engines = map[string]string{
 
 	"node/web/streamproxy/spread": "who takes a dead node's clients follows from the order in which they come",
 
+	"node/login/logout/revocation": "logouts that nodes merge in any order end the same sessions",
+
 	"node/registry/stored": "rooms that nodes merge in any order become equal",
 
 	"node/record/assign": "who is replaced when is tested with the time as an argument",

@@ -53,6 +53,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/login/logout"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
@@ -117,6 +118,7 @@ type Node struct {
 	certs    *tlscert.Service
 	records  *dnszone.Records
 	login    *login.Service
+	logouts  *logout.Records
 	access   *access.Service
 	secrets  *secret.Service
 
@@ -205,6 +207,7 @@ func (n *Node) run(ctx context.Context) {
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
 		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshRights) },
+		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
 		n.settings.Run, n.watchSettings, n.load.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
 	}

@@ -32,6 +32,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/login/logout"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
@@ -125,6 +126,7 @@ func (n *Node) openTable() (err error) {
 	if n.table, err = table.Open(cfg); err == nil {
 		n.accounts = accountsync.NewRecords(n.table)
 		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: n.isAlone, Log: n.log})
+		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, HasOutdatedNodes: n.cluster.HasOutdatedNodes, Log: n.log})
 	}
 	return err
 }
@@ -192,6 +194,7 @@ func (n *Node) openCertificates(hasPeers bool) error {
 // openLogin restores the accounts and applies the login settings.
 func (n *Node) openLogin() (err error) {
 	n.login = login.New(n.cfg.Domain, n.keyring, n.log)
+	n.login.SetLogouts(n.logouts)
 	n.access, err = access.Open(access.Config{
 		Name: n.name, Login: n.login, Settings: n.cfg.Login, Folder: n.folder, Store: n.store, Log: n.log,
 		Cluster:          n.cluster.Route(cluster.PathAccounts).ByName(),

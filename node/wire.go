@@ -208,6 +208,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Homing:     n.placement,
 		Bindings:   n.placement,
 		Login:      n.login,
+		Session:    access.SessionHandler{Login: n.login, Visitor: n.streams.Visitor},
 		WHIP:       n.newWHIP(),
 		Challenge:  n.acme,
 		Recordings: n.recordings,

@@ -22,6 +22,10 @@ type Login interface {
 	SessionToken(person string) (name, token string)
 	// VerifySessionToken returns the user of a session token, and whether the token is valid.
 	VerifySessionToken(token string) (person string, ok bool)
+	// KnowsLogouts reports whether the node has all the cluster's logouts. Until then it may refuse a valid token.
+	KnowsLogouts() bool
+	// LogOut ends the sessions of a user and of a session token at all nodes. Either may be "". It waits for the disk.
+	LogOut(person, token string) error
 	// Denied records that a user lacked the rights to enter a room.
 	Denied(person, room string)
 }
@@ -136,9 +140,7 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 		return false
 	}
 	if r.desk.IsLogout(st) {
-		s.SetPerson("")
-		r.refreshRights(s)
-		s.Send(stanza.Result(st).Bytes())
+		r.logOut(s, st)
 		return true
 	}
 	request, ok := r.desk.ParseRequest(st)
@@ -148,6 +150,10 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	person := s.Person()
 	if name, token := login.SessionToken(person); request.Session != "" && (name == "" || token != "") { // otherwise it has a JWT
 		person, ok = login.VerifySessionToken(request.Session)
+		if !ok && !login.KnowsLogouts() { // the client keeps its token
+			refuse(s, st, "wait", "service-unavailable")
+			return true
+		}
 		if !ok {
 			s.Send(r.desk.InvalidSession(st).Bytes())
 			return true
@@ -167,6 +173,18 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 		s.Send(r.desk.Ready(st, request.Room, &focus.Login{Identity: name, Session: token, MustWait: denial != ""}).Bytes())
 	})
 	return true
+}
+
+// logOut runs on the goroutine of the stream, so only that waits for the disk. The stream becomes a guest's even if the session cannot be ended.
+func (r *Router) logOut(s Session, st *stanza.Element) {
+	person := s.Person()
+	s.SetPerson("")
+	r.refreshRights(s)
+	if err := r.rooms.cfg.Login.LogOut(person, r.desk.LogoutSession(st)); err != nil {
+		refuse(s, st, "wait", "internal-server-error")
+		return
+	}
+	s.Send(stanza.Result(st).Bytes())
 }
 
 // refreshRights has the rooms of s re-evaluate its rights.

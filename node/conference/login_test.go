@@ -18,6 +18,10 @@ type rules struct {
 
 func (r *rules) Denied(string, string) { r.denied.Add(1) }
 
+func (r *rules) KnowsLogouts() bool { return true }
+
+func (r *rules) LogOut(string, string) error { return nil }
+
 func (r *rules) Active() bool { return !r.off.Load() }
 
 func (r *rules) Rights(person, _ string) muc.Rights {

@@ -14,6 +14,12 @@
 // for a day. Jitsi's clients store it as their session-id and present it on the stream that is already in the meeting,
 // so a guest becomes a host without leaving.
 //
+// # Logout
+//
+// Each login is a session with a random ID, which all its tokens share. A logout ends that session at every node
+// (node/login/logout): its tokens are refused, and its streams become guests. A node whose table is incomplete refuses
+// earlier sessions for the time being. An issuer's JWT is no session, and cannot be revoked.
+//
 // # Authorization
 //
 // One [rights.Policy] applies to all methods. Every node decides alone from its copy of the rules, so a network partition
@@ -53,6 +59,7 @@ const sessionTTL = 24 * time.Hour
 type Service struct {
 	sessions      token.Sessions
 	pseudonymKeys identity.Keys
+	logouts       Logouts
 	log           *slog.Logger
 	active        atomic.Pointer[methods] // nil while login is disabled
 
@@ -70,6 +77,7 @@ type methods struct {
 	issuers  []issuer
 	accounts *account.File // nil without an accounts file
 	rules    rights.Policy
+	logouts  Logouts
 
 	directory *ldapauth.Client // nil without LDAP
 	providers []*openid.Provider
@@ -85,6 +93,7 @@ func New(domain string, keyring *identity.Keyring, log *slog.Logger) *Service {
 	const purpose = "login pass"
 	return &Service{
 		sessions: token.Sessions{Keys: keyring.Keys(purpose), Domain: domain}, pseudonymKeys: keyring.NamingKeys(purpose), log: log, refusals: newRefusals(log),
+		logouts: noLogouts{},
 	}
 }
 
@@ -95,7 +104,7 @@ func (s *Service) Set(settings config.Login) error {
 		s.active.Store(nil)
 		return nil
 	}
-	m := &methods{settings: settings, rules: rights.Policy{Cluster: settings.Rules, Own: settings.OwnRules}}
+	m := &methods{settings: settings, rules: rights.Policy{Cluster: settings.Rules, Own: settings.OwnRules}, logouts: s.logouts}
 	var problems []error
 	for _, one := range settings.Tokens {
 		source, err := s.keySource(one)
@@ -171,8 +180,8 @@ func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text
 	}
 	now := time.Now()
 	if person, ok, err := sessions.Verify(t, now); ok {
-		if err == nil && !m.acceptsSession(person) {
-			err = errWithdrawn
+		if err == nil {
+			err = m.checkSession(person)
 		}
 		if err != nil {
 			err = rights.SessionInvalid.Wrap(err)
@@ -206,14 +215,15 @@ func (m *methods) acceptsSession(p *rights.Person) bool {
 	return m.refresh(p) != nil
 }
 
-// refresh returns the user's current data, or nil if the settings or accounts no longer accept the user.
+// refresh returns the user's current data, or nil if the user has logged out, or the settings or accounts no longer accept the user.
 func (m *methods) refresh(p *rights.Person) *rights.Person {
 	switch {
-	case p == nil:
+	case p == nil, m.hasLoggedOut(p):
+		return nil
 	case p.Method == "account" && m.accounts != nil:
 		current := m.accounts.Find(p.ID)
 		if current != nil {
-			current.Salt, current.Since = p.Salt, p.Since
+			current.Salt, current.Since, current.Session = p.Salt, p.Since, p.Session
 		}
 		return current
 	case p.Method == "token" && !slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.HasName(p.Issuer) }):

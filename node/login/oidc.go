@@ -54,7 +54,7 @@ func (m *methods) sessionIssuer(s *Service) openid.IssueFunc {
 	return func(p *rights.Person) (string, error) {
 		m.rules.All().Truncate(p)
 		now := time.Now()
-		p.Since = now.Unix()
+		s.beginSession(now, p)
 		return s.sessions.Issue(p, now, now.Add(sessionTTL))
 	}
 }

@@ -107,7 +107,7 @@ func TestOIDCLogin(t *testing.T) {
 		got, _ := rights.Parse(person)
 		wanted := &rights.Person{Method: "openid", ID: "school:1234", Name: "Änne", Email: "anne@example.org", Groups: []string{"Teachers", "a b"}}
 		if got != nil && time.Since(time.Unix(got.Since, 0)) < time.Minute {
-			got.Since = 0
+			got.Since, got.Session = 0, ""
 		}
 		if d := cmp.Diff(wanted, got); d != "" || err != nil {
 			t.Errorf("%v %s", err, d)
@@ -323,7 +323,7 @@ func TestOIDCUserinfo(t *testing.T) {
 		_, to, _ := open(t, browser(t, 9), s.url+"/api/v1/login/school?room=x")
 		person, _ := s.service.Identify(t.Context(), sessionTokenIn(t, to))
 		got, _ := rights.Parse(person)
-		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(rights.Person{}, "Since")); d != "" {
+		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(rights.Person{}, "Since", "Session")); d != "" {
 			t.Errorf("userinfo of %s: %s", subject, d)
 		}
 	}

@@ -130,13 +130,11 @@ func (m *methods) verifySession(sessions token.Sessions, session string) (*right
 	p, ok, err := sessions.Verify(t, time.Now())
 	switch {
 	case !ok:
-		return nil, token.Refusal("the token is not a session token")
+		return nil, ErrNoSession
 	case err != nil:
 		return nil, err
-	case !m.acceptsSession(p):
-		return nil, errWithdrawn
 	}
-	return p, nil
+	return p, m.checkSession(p)
 }
 
 // Identify verifies the token of an HTTP request and returns the encoded person. A request without a token is a

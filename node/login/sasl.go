@@ -2,6 +2,7 @@ package login
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,35 @@ func (s *Service) Begin(mechanism string, from stream.Visitor) stream.Exchange {
 	return a
 }
 
+// PasswordError says why [Service.LogIn] has failed.
+type PasswordError struct {
+	Text        string
+	Insecure    bool          // the password has not been checked, because others could have read it
+	Unavailable bool          // the directory does not answer
+	RetryAfter  time.Duration // positive if the attempt is throttled
+}
+
+func (e *PasswordError) Error() string { return e.Text }
+
+// LogIn is SASL PLAIN without a stream. It returns the encoded person of a new session.
+func (s *Service) LogIn(ctx context.Context, from stream.Visitor, name, password string) (string, *PasswordError) {
+	a, offered := s.Begin("PLAIN", from).(*passwordExchange)
+	switch {
+	case !offered && s.Passwords():
+		return "", &PasswordError{Text: "logging in with a password needs HTTPS", Insecure: true}
+	case !offered:
+		return "", &PasswordError{Text: "this site has no login with a password"}
+	}
+	v := a.Next(ctx, []byte("\x00"+name+"\x00"+password))
+	if !v.Done {
+		return "", &PasswordError{
+			Text: cmp.Or(v.Text, "the name or the password is wrong"), RetryAfter: a.retryAfter,
+			Unavailable: a.retryAfter == 0 && v.Refused == ldapauth.Unavailable.Condition,
+		}
+	}
+	return v.Person, nil
+}
+
 // anonymousExchange is SASL ANONYMOUS, for a guest or for a client with a JWT in its URL.
 type anonymousExchange struct {
 	service *Service
@@ -89,6 +119,9 @@ func (a *anonymousExchange) Next(ctx context.Context, _ []byte) stream.Verdict {
 		return stream.Verdict{Done: true, Late: true}
 	}
 	a.service.refuseToken(err)
+	if errors.Is(err, ErrIncomplete) {
+		return stream.Verdict{Refused: "temporary-auth-failure", Text: err.Error()}
+	}
 	return stream.Verdict{Refused: "not-allowed", Text: err.Error()}
 }
 
@@ -211,6 +244,6 @@ func (a *passwordExchange) step(ctx context.Context, message []byte) stream.Verd
 		return stream.Verdict{Refused: "not-authorized"}
 	}
 	a.refund()
-	person.Since = time.Now().Unix()
+	a.service.beginSession(time.Now(), person)
 	return stream.Verdict{Done: true, Person: person.String(), Data: response}
 }

@@ -28,24 +28,24 @@ type corsPolicy struct {
 	nodes       Homing // may be nil
 }
 
-// enforce passes requests of one method to next and rejects those from origins that are not allowed.
-func (p corsPolicy) enforce(method string, next http.Handler) http.Handler {
+// enforce passes requests of some methods, separated by ", ", to next and rejects those from origins that are not allowed.
+func (p corsPolicy) enforce(methods string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !p.admit(w, r) {
 			return
 		}
 		header := w.Header()
-		switch r.Method {
-		case method:
+		switch {
+		case slices.Contains(strings.Split(methods, ", "), r.Method):
 			next.ServeHTTP(w, r)
-		case http.MethodOptions:
-			header.Set("Access-Control-Allow-Methods", method)
+		case r.Method == http.MethodOptions:
+			header.Set("Access-Control-Allow-Methods", methods)
 			header.Set("Access-Control-Allow-Headers", "Content-Type, Authorization")
 			header.Set("Access-Control-Max-Age", "86400")
 			w.WriteHeader(http.StatusNoContent)
 		default:
-			header.Set("Allow", method+", OPTIONS")
-			http.Error(w, "want "+method, http.StatusMethodNotAllowed)
+			header.Set("Allow", methods+", OPTIONS")
+			http.Error(w, "want "+methods, http.StatusMethodNotAllowed)
 		}
 	})
 }

@@ -17,7 +17,8 @@
 //	GET  /about/health                    200 while the node takes clients, else 503; the cluster's pages measure the RTT with it
 //	GET  /api/v1/nearest                  the nodes nearest to the client: [Nearest]
 //	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
-//	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room=: node/login/openid
+//	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room= or ?home: node/login/openid
+//	GET  /api/v1/session                  the bearer's user; POST logs in, DELETE logs out: node/login/access
 //	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/record/archive
 //	     /api/v1/stored-rooms/...         with /api/v1/invitation and /api/v1/owned-recordings/...: node/registry/api
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
@@ -108,6 +109,7 @@ type Services struct {
 	Homing     Homing       // nil if the node knows no other nodes
 	Bindings   Bindings     // nil if no room is bound to regions
 	Login      http.Handler // GET /api/v1/login/; may be nil
+	Session    http.Handler // /api/v1/session; may be nil
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
 	Recordings http.Handler // /api/v1/recordings/; may be nil
 	API        http.Handler // stored rooms, invitations and owned recordings; may be nil
@@ -139,6 +141,9 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	mux.Handle("/about/health", readOnly(cors.allowRead(HealthHandler(services.Health))))
 	if services.Login != nil {
 		mux.Handle("/api/v1/login/", readOnly(canonicalHostRedirect{cfg.Domain, cfg.HTTPSPort, services.Homing, services.Login}))
+	}
+	if services.Session != nil {
+		mux.Handle("/api/v1/session", cors.enforce("GET, POST, DELETE", services.Session))
 	}
 	if services.Challenge != nil {
 		mux.Handle("/.well-known/acme-challenge/", readOnly(services.Challenge))

@@ -79,6 +79,11 @@ func (h RequestHandler) IsLogout(iq *stanza.Element) bool {
 	return iq.Local == "iq" && iq.Attr("type") == "set" && iq.Child(nsFocus, "logout") != nil
 }
 
+// LogoutSession returns the session token in a logout request, or "".
+func (h RequestHandler) LogoutSession(iq *stanza.Element) string {
+	return iq.Child(nsFocus, "logout").Attr("session-id")
+}
+
 // Login is the login state that a client gets if authentication is enabled.
 type Login struct {
 	Identity string // "" for a guest

@@ -236,9 +236,15 @@ func (s *Server) originOf(r *http.Request) origin {
 func (s *Server) prepareLogin(k *socket, r *http.Request) {
 	if s.config.Login != nil {
 		k.token = tokenOf(r)
-		k.secure = strings.HasPrefix(k.base, "wss:") || s.address(r).IsLoopback()
+		k.secure = s.Visitor(r).Secure
 		k.engine.asks, k.engine.mechanisms = true, s.config.Login.Mechanisms(k.visitor())
 	}
+}
+
+// Visitor returns the network of a request's client and whether its connection is secure, as a stream would judge them.
+func (s *Server) Visitor(r *http.Request) Visitor {
+	from := s.address(r)
+	return Visitor{Network: networkOf(from), Secure: strings.HasPrefix(socketURL(r), "wss:") || from.IsLoopback()}
 }
 
 // tokenOf returns the token that a client came with, "" for none.

@@ -1,5 +1,5 @@
-// Package access runs login at a node. It applies changed login settings, keeps the accounts in step with the cluster, and
-// answers the HTTP conference request, by which a client learns in advance whether it may join. node/login makes the decisions.
+// Package access runs login at a node. It applies changed login settings, keeps the accounts in step with the cluster, and serves
+// /api/v1/session and the HTTP conference request, by which a client learns in advance whether it may join. node/login makes the decisions.
 package access
 
 import (

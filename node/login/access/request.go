@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/login"
@@ -55,11 +54,7 @@ func (h ConferenceHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // denial returns why the sender of a request may not join a room now, or "" if it may.
 func (h ConferenceHandler) denial(r *http.Request, jid string) string {
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if !strings.EqualFold(scheme, "Bearer") {
-		token = ""
-	}
-	person, err := h.Login.Identify(r.Context(), strings.TrimSpace(token))
+	person, err := h.Login.Identify(r.Context(), bearer(r))
 	if err != nil {
 		return err.Error()
 	}

@@ -57,12 +57,16 @@ func (p *Provider) Serve(w http.ResponseWriter, r *http.Request, issue IssueFunc
 func (p *Provider) handleLogin(w http.ResponseWriter, r *http.Request) {
 	prefix := r.Header.Get("X-Forwarded-Prefix") // node/web sets it to the node's path prefix as the browser sees it
 	room, ok := roomOf(r.URL.RawQuery)
+	home := r.URL.Query().Has("home")
+	if home {
+		room, ok = "", true
+	}
 	if !ok {
 		errorPage(w, http.StatusBadRequest, "there is no room by that name", "")
 		return
 	}
 	returnPath := prefix + "/" + url.PathEscape(room)
-	if r.URL.Query().Has("watch") {
+	if r.URL.Query().Has("watch") && !home {
 		returnPath = prefix + watchPath + "?room=" + strings.ReplaceAll(url.QueryEscape(room), "+", "%20")
 	}
 	metadata, err := p.discover(time.Now())

@@ -45,6 +45,9 @@ type Person struct {
 	Salt   string `json:"salt,omitempty"`   // of an account's password: not secret, and changes with the password
 	Since  int64  `json:"since,omitempty"`  // Unix time of the login, from which session tokens expire
 
+	// Session is random, and the same in all session tokens of one login. A logout names it.
+	Session string `json:"session,omitempty"`
+
 	// EmailVerified says that an OpenID Connect provider vouches for Email. Without that, users may have typed any address.
 	EmailVerified bool `json:"emailVerified,omitempty"`
 

@@ -1,0 +1,150 @@
+package access
+
+import (
+	"encoding/json"
+	"errors"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/signaling/stream"
+)
+
+const maxCredentialBytes = 4 << 10
+
+// SessionHandler serves /api/v1/session. A token is taken only from the Authorization header.
+//
+//	GET     the bearer's user, or null without a bearer
+//	POST    logs in with {"name","password"}, where and as often as SASL PLAIN would
+//	DELETE  ends the bearer's session at all nodes
+type SessionHandler struct {
+	Login   *login.Service
+	Visitor func(*http.Request) stream.Visitor
+}
+
+type sessionResponse struct {
+	Token string `json:"token,omitempty"`
+	User  *user  `json:"user"`
+}
+
+type user struct {
+	Name   string `json:"name"`
+	Handle string `json:"handle"` // what others type to make the user a co-host
+}
+
+func (h SessionHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case r.Method == http.MethodPost:
+		h.logIn(w, r)
+	case r.Method == http.MethodDelete:
+		h.logOut(w, r)
+	case r.Header.Get("Authorization") == "":
+		respond(w, http.StatusOK, sessionResponse{})
+	default:
+		if person, err := h.identify(r); err != nil {
+			refuseToken(w, err)
+		} else {
+			respond(w, http.StatusOK, sessionResponse{User: h.describe(person)})
+		}
+	}
+}
+
+// identify fails for a guest.
+func (h SessionHandler) identify(r *http.Request) (string, error) {
+	person, err := h.Login.Identify(r.Context(), bearer(r))
+	if err == nil && person == "" {
+		return "", errors.New("nobody is logged in")
+	}
+	return person, err
+}
+
+func (h SessionHandler) describe(person string) *user {
+	name, _ := h.Login.SessionToken(person)
+	return &user{Name: name, Handle: handleOf(h.Login.User(person))}
+}
+
+// handleOf prefers an email address to an ID that an application or a provider has made up.
+func handleOf(p *rights.Person) string {
+	switch handles := p.Handles(); {
+	case len(handles) == 0:
+		return ""
+	case p.Method == "openid", p.Method == "token":
+		return handles[len(handles)-1]
+	default:
+		return handles[0]
+	}
+}
+
+func (h SessionHandler) logIn(w http.ResponseWriter, r *http.Request) {
+	var typed struct{ Name, Password string }
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxCredentialBytes)).Decode(&typed)
+	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+		refuse(w, http.StatusRequestEntityTooLarge, "too_large", "the name or the password is too long")
+		return
+	}
+	if err != nil || typed.Name == "" {
+		refuse(w, http.StatusBadRequest, "invalid", `want {"name": ..., "password": ...}`)
+		return
+	}
+	switch person, failure := h.Login.LogIn(r.Context(), h.Visitor(r), typed.Name, typed.Password); {
+	case failure == nil:
+		_, token := h.Login.SessionToken(person)
+		respond(w, http.StatusOK, sessionResponse{Token: token, User: h.describe(person)})
+	case failure.Insecure:
+		refuse(w, http.StatusForbidden, "insecure", failure.Text)
+	case failure.RetryAfter > 0:
+		w.Header().Set("Retry-After", strconv.Itoa(int(math.Ceil(failure.RetryAfter.Seconds()))))
+		refuse(w, http.StatusTooManyRequests, "rate_limited", failure.Text)
+	case failure.Unavailable:
+		refuse(w, http.StatusServiceUnavailable, "unavailable", failure.Text)
+	default:
+		refuse(w, http.StatusUnauthorized, "unauthorized", failure.Text)
+	}
+}
+
+// logOut also ends a session whose token it refuses, because a meeting keeps a user whose token has expired.
+func (h SessionHandler) logOut(w http.ResponseWriter, r *http.Request) {
+	_, invalid := h.identify(r)
+	switch err := h.Login.EndSession(bearer(r)); {
+	case err != nil && !errors.Is(err, login.ErrNoSession):
+		refuse(w, http.StatusServiceUnavailable, "unavailable", err.Error())
+	case invalid != nil && !errors.Is(invalid, login.ErrIncomplete):
+		refuseToken(w, invalid)
+	case err != nil:
+		refuse(w, http.StatusForbidden, "forbidden", "an application's token cannot be revoked here; it is valid until it expires")
+	default:
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
+func bearer(r *http.Request) string {
+	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
+		return strings.TrimSpace(token)
+	}
+	return ""
+}
+
+func refuseToken(w http.ResponseWriter, err error) {
+	if errors.Is(err, login.ErrIncomplete) {
+		refuse(w, http.StatusServiceUnavailable, "unavailable", err.Error())
+		return
+	}
+	refuse(w, http.StatusUnauthorized, "unauthorized", err.Error())
+}
+
+func refuse(w http.ResponseWriter, status int, code, message string) {
+	if status == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", "Bearer")
+	}
+	respond(w, status, map[string]any{"error": map[string]string{"code": code, "message": message}})
+}
+
+func respond(w http.ResponseWriter, status int, body any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(body) // a client that has disconnected needs no response
+}

@@ -1,0 +1,103 @@
+// Package logout keeps the sessions that have ended in the cluster's table, so that every node refuses their tokens, also after a restart.
+//
+// The table never drops a key, so there is one record for each user who has ever logged out, and none for a logout. Its key is a hash of the user's,
+// and its value a [revocation.List].
+package logout
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/atoll-mesh/atoll/node/login/logout/revocation"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
+)
+
+// minNotifyInterval bounds what a stream of logouts costs the open meetings.
+const minNotifyInterval = 500 * time.Millisecond
+
+// Config connects [Records] to their node.
+type Config struct {
+	Table *table.Table
+	// IsComplete reports whether a record that the table lacks is known not to exist.
+	IsComplete func() bool
+	// HasOutdatedNodes reports whether a member of the cluster knows nothing of logouts.
+	HasOutdatedNodes func() bool
+	Log              *slog.Logger
+}
+
+// Records are a node's view of the logouts. They are safe for concurrent use.
+type Records struct {
+	cfg      Config
+	lists    *table.Kind[revocation.List]
+	opened   time.Time
+	changed  chan struct{}
+	warnings rate.Sometimes
+}
+
+// Open returns the logouts in a table, which must not have met a peer yet.
+func Open(cfg Config) *Records {
+	r := &Records{
+		cfg: cfg, lists: table.NewMergedKind(cfg.Table, "logout", revocation.Merge), opened: time.Now(), changed: make(chan struct{}, 1),
+		warnings: rate.Sometimes{Interval: time.Minute},
+	}
+	r.lists.Watch(func() {
+		select {
+		case r.changed <- struct{}{}:
+		default:
+		}
+	})
+	return r
+}
+
+func keyOf(user string) string {
+	sum := sha256.Sum256([]byte(user))
+	return hex.EncodeToString(sum[:16])
+}
+
+// Of returns the ended sessions of a user.
+func (r *Records) Of(user string) revocation.List {
+	list, _ := r.lists.Get(keyOf(user))
+	return list
+}
+
+// Covers reports whether the node would have heard of the end of a session that began at a Unix time. While its table is incomplete, that holds
+// only for those that began after its start.
+func (r *Records) Covers(since int64) bool { return since >= r.opened.Unix() || r.cfg.IsComplete() }
+
+// End ends a session of a user. It waits for the disk, but not for other nodes.
+func (r *Records) End(user string, s revocation.Session) error {
+	err := r.lists.Put(keyOf(user), revocation.List{Ended: []revocation.Session{s}})
+	if err != nil && !errors.Is(err, table.ErrNotDurable) { // the table logs that, and keeps trying
+		r.warnings.Do(func() { r.cfg.Log.Warn("cannot record a logout; the session stays valid", "error", err) })
+		return fmt.Errorf("record the logout: %w", err)
+	}
+	if r.cfg.HasOutdatedNodes() {
+		r.warnings.Do(func() {
+			r.cfg.Log.Warn("a user has logged out, but nodes of an earlier release accept the session until it expires; upgrade them")
+		})
+	}
+	return nil
+}
+
+// Run calls changed after sessions have ended at any node, until ctx ends.
+func (r *Records) Run(ctx context.Context, changed func()) {
+	changes, pause := r.changed, (<-chan time.Time)(nil)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-changes:
+			changed()
+			changes, pause = nil, time.After(minNotifyInterval)
+		case <-pause:
+			changes = r.changed
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package login
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/login/logout/revocation"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/signaling/stream"
+)
+
+// memoryLogouts knows nothing of the sessions that began before from.
+type memoryLogouts struct {
+	lists map[string]revocation.List
+	from  int64
+}
+
+func (l *memoryLogouts) Of(user string) revocation.List { return l.lists[user] }
+func (l *memoryLogouts) Covers(since int64) bool        { return since >= l.from }
+
+func (l *memoryLogouts) End(user string, s revocation.Session) error {
+	l.lists[user] = revocation.Merge(l.lists[user], revocation.List{Ended: []revocation.Session{s}})
+	return nil
+}
+
+func TestLogout(t *testing.T) {
+	s, settings := withDirectory(t)
+	logouts := &memoryLogouts{lists: map[string]revocation.List{}}
+	s.SetLogouts(logouts)
+	set(t, s, settings)
+	logIn := func() (person, session string) {
+		p := s.active.Load().accounts.Find("boss")
+		s.beginSession(time.Now(), p)
+		_, session = s.SessionToken(p.String())
+		return p.String(), session
+	}
+	isValid := func(session string) bool {
+		_, ok := s.VerifySessionToken(session)
+		return ok
+	}
+	run := func(name string, test func(*testing.T)) {
+		clear(logouts.lists)
+		t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+	}
+
+	run("a token that an earlier release has renewed", func(t *testing.T) {
+		person, session := logIn()
+		p, _ := rights.Parse(person)
+		p.Session = ""
+		_, renewed := s.SessionToken(p.String())
+		if !isValid(renewed) || s.EndSession(renewed) != nil || isValid(renewed) || isValid(session) {
+			t.Error("the session goes on")
+		}
+	})
+	run("a meeting that outlasts the token", func(t *testing.T) {
+		person, session := logIn()
+		time.Sleep(2 * sessionTTL)
+		if s.User(person) == nil || s.EndSession(session) != nil || s.User(person) != nil {
+			t.Error("the session goes on")
+		}
+	})
+	run("a loop", func(t *testing.T) {
+		first, _ := logIn()
+		_ = s.LogOut(first, "")
+		for i := range 3 * revocation.MaxEnded {
+			if _, session := logIn(); !isValid(session) || s.LogOut("", session) != nil || isValid(session) || s.User(first) != nil {
+				t.Fatalf("in round %d", i)
+			}
+		}
+	})
+	run("an incomplete table", func(t *testing.T) {
+		person, session := logIn()
+		logouts.from = time.Now().Unix() + 1
+		_, err := s.Identify(t.Context(), session)
+		v := s.Begin("ANONYMOUS", stream.Visitor{Token: session}).Next(t.Context(), nil)
+		if !errors.Is(err, ErrIncomplete) || isValid(session) || s.KnowsLogouts() || v.Refused != "temporary-auth-failure" || s.User(person) == nil {
+			t.Errorf("%v, %+v", err, v)
+		}
+	})
+}
+
+func TestOIDCReturnsHome(t *testing.T) {
+	s := newSite(t)
+	_, to, text := open(t, browser(t, 2), s.url+`/team/api/v1/login/school?home=1&room=x&watch=1&state={"ios":true}`)
+	if to == nil || to.RequestURI() != "/team/" {
+		t.Fatalf("redirected to %v: %s", to, text)
+	}
+	if p := s.service.holderOf(sessionTokenIn(t, to)); p == nil || p.Session == "" {
+		t.Errorf("the user is %+v", p)
+	}
+}
