@@ -206,7 +206,7 @@ func (n *Node) run(ctx context.Context) {
 		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
-		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshRights) },
+		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshStoredRooms) },
 		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
 		n.settings.Run, n.watchSettings, n.load.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },

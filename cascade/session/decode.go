@@ -194,6 +194,8 @@ func (o *Occupancy) field(tag uint64, v []byte) error {
 		return add(&o.Passed, maxParts, d)
 	case tagOccupancyMeeting:
 		return text(&o.Meeting, v)
+	case tagOccupancyHostKey:
+		return text(&o.HostKey, v)
 	case tagOccupancyModeratorSum:
 		return number(&o.ModeratorSum, v)
 	case tagOccupancyLobby:

@@ -78,6 +78,7 @@ const (
 	tagOccupancyLobby
 	tagOccupancyMeeting
 	tagOccupancyModeratorSum
+	tagOccupancyHostKey
 )
 
 const (
@@ -284,6 +285,7 @@ func (w *writer) occupancy(o *Occupancy) {
 	w.text(tagOccupancyModerator, string(o.Moderator))
 	w.text(tagOccupancyNode, o.Node)
 	w.text(tagOccupancyMeeting, o.Meeting)
+	w.text(tagOccupancyHostKey, o.HostKey)
 	w.number(tagOccupancyModeratorSum, uint64(o.ModeratorSum))
 	w.number(tagOccupancyRemoteOthers, uint64(o.RemoteOthers))
 	for _, d := range o.Passed {

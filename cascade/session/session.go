@@ -104,6 +104,8 @@ type Occupancy struct {
 	Absent []Absentee
 	// Lobby holds a moderator's nick in the room's lobby, followed by the nicks of the guests that it was shown.
 	Lobby []room.EndpointID
+	// HostKey is what the client has presented as the key of a stored room.
+	HostKey string
 }
 
 // Absentee is an occupant who may resume its session until a deadline.

@@ -87,6 +87,7 @@ type arrivals struct {
 	remotes    *remotes
 	lobby      *waitingRoom
 	exchange   *exchange.Exchange
+	access     *access
 }
 
 func (as *arrivals) adopt(now time.Time, all []Arrival) error {
@@ -142,6 +143,8 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	if err := as.meeting.prepareArrival(now, state.Occupancy); err != nil {
 		return err
 	}
+	as.access.followStoredRoom(now)
+	as.roster.importHostKey(a.Session.JID(), state.Occupancy)
 	var presence *stanza.Element
 	for _, e := range as.MUC.Admit(now, a.Session.JID(), state.Occupancy) {
 		switch e := e.(type) {

@@ -209,7 +209,7 @@ func (b *breakouts) followNames(now time.Time, in *Conference, effects []muc.Eff
 
 func (b *breakouts) occupancy(p *participant) session.Occupancy {
 	o, _ := b.MUC.Export(p.jid)
-	o.Passed, o.Lobby = b.Replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid)
+	o.Passed, o.Lobby, o.HostKey = b.Replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid), b.roster.hostKeys[p.jid].export()
 	return o
 }
 

@@ -17,7 +17,7 @@ func (r *Rooms) CheckClaim(ctx context.Context, jid, ticketText string) (meeting
 	done, found := make(chan error, 1), make(chan string, 1)
 	err = r.wait(ctx, jid, true, done, whenOpen(func(c *Conference, now time.Time) {
 		switch {
-		case c.MUC.IsVacant():
+		case !c.MUC.HasMedia():
 			found <- ""
 		case c.tickets.isModerators(now, ticketText):
 			found <- room.FieldMeeting.Get(c.Replica)

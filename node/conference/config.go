@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
@@ -85,6 +86,11 @@ type Config struct {
 	Standby func() (push func(*session.Participant))
 	// Login decides what users may do. Nil disables login.
 	Login Login
+	// Registry has the stored rooms. Nil means that there are none; otherwise Login must be set.
+	Registry Registry
+	// OnRecording is told whom a file belongs to: a stored room, else a user. It is called on the room's loop, possibly
+	// more than once and at several nodes. It must not block, and may be nil.
+	OnRecording func(id, roomID string, host *rights.Person)
 	// Policy returns the current bindings of rooms to regions. Nil means that there are none.
 	Policy func() *binding.Policy
 	// Modules are the features of every room, and Settings what the operator set for them. Nil: [module.All].

@@ -52,6 +52,8 @@
 //	                           interrupted                            over
 //	a session of the meeting   continues it                           continues it
 //	a ticket of the meeting    continues it                           reopens it, unless it was ended for all
+//	a seat token of it         continues it, if it passes its         is anybody else
+//	                           restrictions
 //	anybody else               must pass its restrictions, and        begins a meeting that inherits nothing
 //	                           begins a meeting that inherits them
 //
@@ -74,6 +76,17 @@
 //
 // The main room's conference drives the lobby (signaling/lobby). A waiting guest keeps the conference open, but is in no
 // roster and has no media. A client whom the login rules refuse cannot wait.
+//
+// # Stored rooms
+//
+// A meeting that begins under the name of a stored room (node/registry) is a use of that room, and stays one if the room
+// is renamed, expires or loses its name. One that was running before has nothing to do with the room, unless its moderator
+// stored it ([Rooms.CheckClaim]); it then keeps its roles too. Changes of hosts, access and keys apply at once.
+//
+// A client shows its host key with <host xmlns="urn:atoll:room">key</host> in the MUC element of its join, or of a repeated
+// join. The key moves with its session. An occupant who hosts by a key is removed when that is revoked.
+//
+// While the node may lack stored rooms, nobody opens a room that it does not know as one.
 //
 // # Breakout rooms
 //

@@ -37,6 +37,7 @@ type encoders struct {
 	opening    *opening
 	meeting    *meeting
 	recordings *capture.Recordings
+	stored     *storedRoom
 
 	all     []*participant
 	version uint64 // of the room state at the last update
@@ -44,6 +45,8 @@ type encoders struct {
 
 func (es *encoders) join(now time.Time, e *Encoder) error {
 	switch {
+	case es.stored.awaitsEncoder(now, e.cfg.StreamKey):
+		return ErrNotOpen
 	case es.meeting.isOver(now):
 		return ErrStreamKey
 	case es.opening.isProvisional() && !es.MUC.HasMedia(): // an encoder takes a refusal of its key as final

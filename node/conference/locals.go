@@ -55,6 +55,7 @@ func (l *locals) remove(p *participant) {
 	delete(l.roster.byJID, p.jid)
 	delete(l.roster.local, p.endpoint)
 	delete(l.roster.away, p.jid)
+	delete(l.roster.hostKeys, p.jid)
 	l.commands.cancel(p.jid)
 	l.streams.remove(p.jid)
 }

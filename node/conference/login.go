@@ -5,6 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -17,6 +20,8 @@ type Login interface {
 	Active() bool
 	// Rights returns what a user may do in a room, which is given by the local part of its JID.
 	Rights(person, room string) muc.Rights
+	// User returns the current data of a logged-in user, or nil.
+	User(person string) *rights.Person
 	// SessionToken returns a logged-in user's name and session token. The token is "" if the client has a credential
 	// of its own.
 	SessionToken(person string) (name, token string)
@@ -38,13 +43,25 @@ func (cfg *Config) rightsOf(person, jid string) muc.Rights {
 	return cfg.Login.Rights(person, localPart(jid))
 }
 
-// access applies the login's rules to one room.
+// access applies the login's rules to one room, and then those of the stored room.
 type access struct {
 	*core
+	part.Base
+	stored  *storedRoom
+	viewers *broadcast.Viewers
 }
 
-// rights returns what a client may do in the room, and whether login is enabled.
+// rights returns what a client may do in the room, and whether anything but the order of joining decides that.
 func (a *access) rights(jid string) (muc.Rights, bool) {
+	granted, isActive := a.loginRights(jid)
+	if s := a.roster.session(jid); s != nil {
+		granted = a.stored.restrict(granted, s.Person(), a.roster.hostKeys[jid])
+	}
+	return granted, isActive || a.stored.exists()
+}
+
+// loginRights returns what the login's rules let a client do in the room, and whether login is enabled.
+func (a *access) loginRights(jid string) (muc.Rights, bool) {
 	s := a.roster.session(jid)
 	if !a.cfg.Login.Active() {
 		return muc.Rights{Open: true, Enter: true, ChatOnly: isChatOnly(s)}, false
@@ -52,9 +69,9 @@ func (a *access) rights(jid string) (muc.Rights, bool) {
 	if s == nil {
 		return muc.Rights{}, true
 	}
-	rights := a.cfg.Login.Rights(s.Person(), localPart(a.JID))
-	rights.ChatOnly = isChatOnly(s)
-	return rights, true
+	granted := a.cfg.Login.Rights(s.Person(), localPart(a.JID))
+	granted.ChatOnly = isChatOnly(s)
+	return granted, true
 }
 
 func (a *access) mayEnter(jid string) bool {
@@ -70,7 +87,7 @@ func (a *access) reportDenied(s Session, st *stanza.Element) {
 	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
 		return
 	}
-	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.MUC.Admission().IsOpen()}) != nil {
+	if rights, active := a.loginRights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.MUC.Admission().IsOpen()}) != nil {
 		a.cfg.Login.Denied(s.Person(), localPart(a.JID))
 	}
 }
@@ -93,6 +110,25 @@ func (a *access) refreshAll(now time.Time) {
 	for _, r := range a.roster.remote {
 		a.Effects.ApplyMUC(now, a.MUC.Change(now, mucRemote(r.occupant)))
 	}
+}
+
+// followStoredRoom looks the stored room up, and re-evaluates everybody's rights if it has changed.
+func (a *access) followStoredRoom(now time.Time) {
+	if a.stored.update(now) {
+		a.refreshAll(now)
+		a.viewers.RefreshRights()
+	}
+}
+
+func (a *access) Tick(now time.Time) {
+	if a.stored.isOutdated() {
+		a.followStoredRoom(now)
+	}
+}
+
+// RefreshStoredRooms has every meeting follow its stored room, after some of those have changed.
+func (r *Rooms) RefreshStoredRooms() {
+	r.postToAll(func(c *Conference, now time.Time) { c.access.followStoredRoom(now) })
 }
 
 // RefreshRights re-evaluates everybody's rights after the rules have changed.

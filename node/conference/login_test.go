@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -32,6 +33,13 @@ func (r *rules) Rights(person, _ string) muc.Rights {
 		rights = muc.Rights{Follower: true, Why: "log in to enter"}
 	}
 	return rights
+}
+
+func (r *rules) User(person string) *rights.Person {
+	if person == "" || r.off.Load() {
+		return nil
+	}
+	return &rights.Person{Method: "account", ID: person}
 }
 
 func (r *rules) SessionToken(person string) (name, token string) {

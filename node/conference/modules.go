@@ -109,9 +109,8 @@ func (m *modules) enforceForOldNodes(now time.Time, required int) {
 	for _, o := range m.Replica.Occupants() { // in the order of joining, since a kick makes room for the next
 		for _, key := range unenforced[o.Node] {
 			m.warnOnce(o.Node, key)
-			m.Effects.ApplyMUC(now, m.MUC.Enforce(now, muc.Unchecked{
-				Nick: string(o.Endpoint), Key: key, Sources: o.Sources, Predates: m.Replica.Predates(o.Endpoint, key),
-			}))
+			predates := key != module.FieldStoredRoom.Key && m.Replica.Predates(o.Endpoint, key) // a stored room is older than its meeting
+			m.Effects.ApplyMUC(now, m.MUC.Enforce(now, muc.Unchecked{Nick: string(o.Endpoint), Key: key, Sources: o.Sources, Predates: predates}))
 		}
 	}
 }

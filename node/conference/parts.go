@@ -20,6 +20,10 @@ import (
 // parts are the jobs of a conference. Each depends only on the [core] and on those before it, which
 // TestPartsHaveNoCycle checks.
 type parts struct {
+	// What outlasts the meeting.
+	stored         *storedRoom
+	recordingOwner *recordingOwner
+
 	// Features in the packages of their subjects.
 	exchange   *exchange.Exchange
 	recordings *capture.Recordings
@@ -76,11 +80,13 @@ func (c *Conference) buildParts() {
 	if c.IsBreakout { // its visitors remain occupants of the main room, and hold that room's tickets
 		observe, authority = nil, nil
 	}
+	c.stored = &storedRoom{core: k}
+	c.recordingOwner = &recordingOwner{core: k, stored: c.stored}
 	c.exchange = exchange.New(&c.Room, cfg.Mesh, cfg.Datagrams)
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.viewers = broadcast.New(&c.Room, broadcast.Config{
 		Counters: &c.rooms.media.audiences,
-		Rights:   func(person string) muc.Rights { return cfg.rightsOf(person, c.JID) },
+		Rights:   func(person string) muc.Rights { return c.stored.restrict(cfg.rightsOf(person, c.JID), person, nil) },
 		Throttle: func(now time.Time, from netip.Prefix) muc.Throttle { return c.rooms.guesses.at(now, c.JID, from) },
 	})
 
@@ -91,7 +97,7 @@ func (c *Conference) buildParts() {
 	c.state = &roomState{core: k, registration: c.registration}
 	c.history = replication.NewHistory(time.Now(), &c.Room)
 
-	c.access = &access{core: k}
+	c.access = &access{core: k, stored: c.stored, viewers: c.viewers}
 	c.lobby = &waitingRoom{core: k, access: c.access}
 	c.lobby.Lobby = lobby.New(lobby.Config{JID: c.names().Lobby(c.JID), Room: c.JID, Venue: c.names().Public(c.JID), Meeting: c.lobby, Stamp: c.Replica.Stamp})
 	c.visitors = &visitors{core: k}
@@ -127,14 +133,14 @@ func (c *Conference) buildParts() {
 	}
 	c.arrivals = &arrivals{
 		core: k, locals: c.locals, jingle: c.jingle, forwarding: c.forwarding, expected: c.expected, meeting: c.meeting, catchUp: c.catchUp,
-		standby: c.standby, remotes: c.remotes, lobby: c.lobby, exchange: c.exchange,
+		standby: c.standby, remotes: c.remotes, lobby: c.lobby, exchange: c.exchange, access: c.access,
 	}
 	c.sessions = &sessions{
 		core: k, access: c.access, locals: c.locals, jingle: c.jingle, departures: c.departures, standby: c.standby, tickets: c.tickets,
 		meeting: c.meeting, lobby: c.lobby, visitors: c.visitors,
 	}
 	c.encoders = &encoders{
-		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, recordings: c.recordings,
+		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, recordings: c.recordings, stored: c.stored,
 	}
 	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, arrivals: c.arrivals, jingle: c.jingle}
 }
@@ -142,7 +148,7 @@ func (c *Conference) buildParts() {
 // listParts returns the parts that the loop calls. Clients see their order in the order of stanzas.
 func (c *Conference) listParts() []part.Part {
 	return []part.Part{
-		c.opening, c.gate, c.jingle, c.connectivity, c.health, c.channels, c.modules,
+		c.opening, c.gate, c.access, c.jingle, c.connectivity, c.health, c.channels, c.modules,
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
 		c.encoders,
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
@@ -150,6 +156,6 @@ func (c *Conference) listParts() []part.Part {
 		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.recordings, c.viewers, c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
-		c.observer,
+		c.observer, c.stored, c.recordingOwner,
 	}
 }

@@ -27,6 +27,8 @@ type roster struct {
 	callers map[string]Session
 	away    map[string]*participant // those of byJID who are in a breakout room or on their way
 	isEmpty bool                    // the MUC has no local occupant
+	// hostKeys are those that the participants and the callers have presented, by full JID.
+	hostKeys map[string]*hostKey
 
 	// [connectivity] maintains the rest.
 	lost             map[room.EndpointID]bool // as last sent to the local clients
@@ -44,6 +46,7 @@ func newRoster(self identity.Name) *roster {
 		byJID:            make(map[string]*participant),
 		remote:           make(map[room.EndpointID]*remote),
 		callers:          make(map[string]Session),
+		hostKeys:         make(map[string]*hostKey),
 	}
 }
 
@@ -142,6 +145,9 @@ func (r *roster) withCaller(s Session, f func()) {
 	r.callers[s.JID()] = s
 	f()
 	delete(r.callers, s.JID())
+	if r.byJID[s.JID()] == nil {
+		delete(r.hostKeys, s.JID())
+	}
 }
 
 // checkServedBy returns an error unless node serves the endpoint.

@@ -29,9 +29,14 @@ type sessions struct {
 func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element) {
 	jid := from.JID()
 	s.roster.withCaller(from, func() {
+		hasNewKey := isJoin(st) && s.roster.noteHostKey(jid, st)
 		if s.roster.byJID[jid] == nil && isJoin(st) {
 			s.join(now, jid, st)
 		} else {
+			if hasNewKey { // the occupant has stored the room
+				s.roster.byJID[jid].recorded = nil
+				s.Effects.ApplyMUC(now, s.MUC.RefreshRights(now, jid))
+			}
 			s.Effects.ApplyMUC(now, s.MUC.Handle(now, jid, st))
 		}
 		s.access.reportDenied(from, st)
@@ -39,9 +44,16 @@ func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element)
 }
 
 func (s *sessions) join(now time.Time, jid string, st *stanza.Element) {
+	s.access.followStoredRoom(now)
 	claim, holdsTickets := s.tickets.redeem(now, jid, st)
+	isReturning := claim.Joined != 0
+	if holdsTickets && !isReturning {
+		if seat := s.tickets.redeemSeat(now, st); seat != "" {
+			claim, isReturning = muc.Claim{Seat: seat}, true
+		}
+	}
 	switch {
-	case claim.Joined == 0 && !s.meeting.prepareJoin(now, jid, st):
+	case !isReturning && !s.meeting.prepareJoin(now, jid, st):
 	case holdsTickets:
 		s.Effects.ApplyMUC(now, s.MUC.Redeem(now, jid, st, claim))
 	default:

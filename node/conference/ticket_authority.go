@@ -48,6 +48,15 @@ func (a *ticketAuthority) open(now time.Time, roomJID, text string) (ticket.Tick
 	return ticket.Ticket{}, ticket.ErrInvalid
 }
 
+func (a *ticketAuthority) openSeat(roomJID, meeting, token string) (ticket.Seat, bool) {
+	for _, key := range a.keys() {
+		if seat, ok := ticket.NewKey([32]byte(key)).OpenSeat(roomJID, meeting, token); ok {
+			return seat, true
+		}
+	}
+	return ticket.Seat{}, false
+}
+
 // recentlyStarted reports whether clients from before the node's start may still be reconnecting.
 func (a *ticketAuthority) recentlyStarted(now time.Time) bool {
 	return now.Sub(a.started) < room.RestoreWindow

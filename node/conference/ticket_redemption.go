@@ -50,6 +50,19 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 	return muc.Claim{}, true
 }
 
+// redeemSeat returns the seat that the token in a join names, or "" unless that is one of the running meeting.
+func (ts *tickets) redeemSeat(now time.Time, join *stanza.Element) string {
+	token := join.Child(nsMUC, "x").Child(ticket.Namespace, "ticket").Attr("seat")
+	if token == "" || ts.meeting.isOver(now) {
+		return ""
+	}
+	seat, ok := ts.authority.openSeat(ts.JID, room.FieldMeeting.Get(ts.Replica), token)
+	if !ok || seat.Joined <= room.FieldDestroyed.Get(ts.Replica).At {
+		return ""
+	}
+	return seat.JID
+}
+
 func (ts *tickets) isSameMeeting(saved room.Values) bool {
 	return room.FieldMeeting.Get(saved) == room.FieldMeeting.Get(ts.Replica)
 }

@@ -22,6 +22,7 @@ type issuedTicket struct {
 	version uint64         // of the room state, plus one
 	sent    *ticket.Ticket // nil if none was sent
 	renewAt time.Time      // zero: never
+	meeting string         // that it is a ticket of
 }
 
 // tickets issues and redeems the tickets of one room.
@@ -83,7 +84,7 @@ func (ts *tickets) Tick(now time.Time) {
 		if o, _ := ts.MUC.Occupant(claim.Nick); o.Moderator() {
 			t.Seniority = claim.Joined
 		}
-		*last = issuedTicket{ts.issuedState + 1, t, now.Add(ticket.Renewal)}
+		*last = issuedTicket{ts.issuedState + 1, t, now.Add(ticket.Renewal), room.FieldMeeting.Get(ts.Replica)}
 		cost := time.Duration(ts.send(p, *t)) * time.Second / ticketBytesPerSecond
 		ts.debtUntil = now.Add(max(ts.debtUntil.Sub(now), 0) + cost)
 	}
@@ -111,7 +112,9 @@ func (ts *tickets) issueFinal(now time.Time) {
 // send returns the size of the stanza.
 func (ts *tickets) send(p *participant, t ticket.Ticket) int {
 	message := stanza.Envelope{Name: "message", From: ts.JID, To: p.jid}
-	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ticket.NewKey(ts.authority.primary()).Seal(ts.JID, t)).Bytes())
+	key := ticket.NewKey(ts.authority.primary())
+	seat := key.SealSeat(ts.JID, p.ticket.meeting, ticket.Seat{JID: t.Seat, Joined: t.Joined})
+	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket", "seat", seat).WithText(key.Seal(ts.JID, t)).Bytes())
 	p.session.Send(b)
 	return len(b)
 }

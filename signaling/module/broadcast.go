@@ -91,7 +91,7 @@ var broadcasts = Module{
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
 		b := CurrentBroadcast(r.State)
 		if b.On || b.Since != 0 && g.Occasion == Resumed || to.Moderator && StreamKey(r.State) != "" {
-			return []*stanza.Element{broadcastStatus(r, to.Moderator)}
+			return []*stanza.Element{broadcastStatus(r, to)}
 		}
 		return nil
 	},
@@ -119,20 +119,20 @@ func handleBroadcast(r Room, req *Request) ([]room.Write, *Refusal) {
 	if refusal := refuseEncrypted(r); refusal != nil {
 		return nil, refusal
 	}
-	switch action {
+	switch standIn := req.From.standingIn(); action {
 	case "start":
-		writes := ensureKeys(req.Now, r)
+		writes := ensureKeys(req.Now, r, standIn)
 		if last := CurrentBroadcast(r.State); !last.On {
 			since := max(afterLastEnd(req.Now, r.State), last.Since+1)
 			writes = append(writes, FieldBroadcast.Set(Broadcast{On: true, Since: since, By: req.From.Nick}))
 		}
 		return writes, nil
 	case "create-keys":
-		return ensureKeys(req.Now, r), nil
+		return ensureKeys(req.Now, r, standIn), nil
 	case "replace-stream-key":
-		return ensureKeys(req.Now, r, fieldStreamKey.Key), nil
+		return ensureKeys(req.Now, r, standIn, fieldStreamKey.Key), nil
 	case "replace-viewer-key":
-		return ensureKeys(req.Now, r, fieldViewerKey.Key), nil
+		return ensureKeys(req.Now, r, standIn, fieldViewerKey.Key), nil
 	}
 	return nil, badRequest("want the action start, stop, create-keys, replace-stream-key or replace-viewer-key")
 }
@@ -175,18 +175,24 @@ func broadcastChanged(r Room, before room.Values, keys []string) (notices []Noti
 		notices = append(notices, Notice{Presence: &presences[i]})
 	}
 	if slices.Contains(keys, FieldBroadcast.Key) {
-		notices = append(notices, notice(func(o Occupant) bool { return !o.Moderator }, broadcastStatus(r, false)))
+		notices = append(notices, notice(func(o Occupant) bool { return !o.Moderator }, broadcastStatus(r, Occupant{})))
 	}
-	return append(notices, notice(func(o Occupant) bool { return o.Moderator }, broadcastStatus(r, true)))
+	return append(notices, Notice{
+		To: func(o Occupant) bool { return o.Moderator }, Personal: func(o Occupant) *stanza.Element { return broadcastStatus(r, o) },
+	})
 }
 
-func broadcastStatus(r Room, withKeys bool) *stanza.Element {
+func broadcastStatus(r Room, to Occupant) *stanza.Element {
 	status := object{"on": false}
 	if CurrentBroadcast(r.State).On {
 		status["on"], status["viewers"] = true, r.Viewers
 	}
-	if withKeys {
-		status["streamKey"], status["viewerKey"] = StreamKey(r.State), ViewerKey(r.State)
+	if to.Moderator {
+		stream, viewer := keyFor(r.State, fieldStreamKey, to), keyFor(r.State, fieldViewerKey, to)
+		status["streamKey"], status["viewerKey"] = stream, viewer
+		if stream != StreamKey(r.State) || viewer != ViewerKey(r.State) {
+			status["withheld"] = true
+		}
 	}
 	return jsonMessage(broadcastIdentity, status)
 }

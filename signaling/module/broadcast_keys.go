@@ -13,6 +13,11 @@ import (
 type key struct {
 	Secret string `json:"secret"`
 	Since  int64  `json:"since"` // Unix milliseconds
+	// Room is the ID of the stored room whose [LastingKey] it is, and Generation which one.
+	Room       string `json:"room,omitempty"`
+	Generation int64  `json:"generation,omitempty"`
+	// StandIn is the Person of the stand-in who made it.
+	StandIn string `json:"standIn,omitempty"`
 }
 
 // Of two keys that were made during a partition, the earlier one is more likely to be in use.
@@ -36,7 +41,7 @@ func IsStreamKey(state room.Reader, token string) bool {
 
 // ReplaceStreamKey returns the writes that disconnect all encoders.
 func ReplaceStreamKey(now time.Time, r Room) []room.Write {
-	return ensureKeys(now, r, fieldStreamKey.Key)
+	return ensureKeys(now, r, fieldStreamKey.Get(r.State).StandIn, fieldStreamKey.Key)
 }
 
 func currentKey(state room.Reader, field room.Field[key]) string {
@@ -53,12 +58,74 @@ func matches(secret, presented string) bool {
 	return subtle.ConstantTimeCompare(a[:], b[:]) == 1 && secret != ""
 }
 
-// ensureKeys returns the writes of the missing keys, and of those whose fields are named by replace.
-func ensureKeys(now time.Time, r Room, replace ...string) (writes []room.Write) {
+// ensureKeys returns the writes of the missing and outdated keys, and of those whose fields are named by replace.
+// standIn is who asks, if that is a stand-in.
+func ensureKeys(now time.Time, r Room, standIn string, replace ...string) (writes []room.Write) {
 	for _, field := range keyFields {
-		if slices.Contains(replace, field.Key) || currentKey(r.State, field) == "" {
-			writes = append(writes, field.Set(key{r.NewSecret(), afterLastEnd(now, r.State)}))
+		if revoke := slices.Contains(replace, field.Key); revoke || r.needsKey(field) {
+			writes = append(writes, field.Set(r.nextKey(now, field, standIn, revoke)))
 		}
 	}
 	return writes
+}
+
+// needsKey reports whether a key is missing, or is not the one that the stored room has.
+func (r Room) needsKey(field room.Field[key]) bool {
+	switch k := field.Get(r.State); {
+	case currentKey(r.State, field) == "":
+		return true
+	case r.Stored == nil, k.StandIn != "":
+		return false
+	case k.Room == r.Stored.ID:
+		return k.Generation < r.lastingKey(field).Generation
+	}
+	return !r.Stored.Kept
+}
+
+func (r Room) lacksLastingKeys() bool {
+	return r.needsKey(fieldStreamKey) || r.needsKey(fieldViewerKey)
+}
+
+func (r Room) lastingKey(field room.Field[key]) LastingKey {
+	if field.Key == fieldStreamKey.Key {
+		return r.Stored.StreamKey
+	}
+	return r.Stored.ViewerKey
+}
+
+// nextKey returns the key for a field. With revoke, that of a stored room begins a new generation, which the node then
+// writes to the room ([KeyGenerations]).
+func (r Room) nextKey(now time.Time, field room.Field[key], standIn string, revoke bool) key {
+	k := key{Since: afterLastEnd(now, r.State), StandIn: standIn}
+	if r.Stored == nil || standIn != "" {
+		k.Secret = r.NewSecret()
+		return k
+	}
+	lasting := r.lastingKey(field)
+	k.Room, k.Generation = r.Stored.ID, max(lasting.Generation, generationOf(r.State, field, r.Stored.ID))
+	if revoke {
+		k.Generation = max(k.Generation+1, now.UnixMilli())
+	}
+	k.Secret = lasting.At(k.Generation)
+	return k
+}
+
+// KeyGenerations returns which keys of a stored room a meeting has.
+func KeyGenerations(state room.Reader, roomID string) (stream, viewer int64) {
+	return generationOf(state, fieldStreamKey, roomID), generationOf(state, fieldViewerKey, roomID)
+}
+
+func generationOf(state room.Reader, field room.Field[key], roomID string) int64 {
+	if k := field.Get(state); k.Room == roomID {
+		return k.Generation
+	}
+	return 0
+}
+
+// keyFor returns a key as a moderator may know it: a stand-in gets only one that it has made.
+func keyFor(state room.Reader, field room.Field[key], o Occupant) string {
+	if o.StandIn && field.Get(state).StandIn != o.Person {
+		return ""
+	}
+	return currentKey(state, field)
 }

@@ -142,7 +142,7 @@ func TestBroadcastsAfterAPartition(t *testing.T) {
 	if CurrentBroadcast(merge(on, off)).On || CurrentBroadcast(merge(off, on)).On {
 		t.Error("a broadcast survives being switched off on the other side")
 	}
-	if got := StreamKey(merge(fieldStreamKey.Set(key{"first", 1}), fieldStreamKey.Set(key{"second", 2}))); got != "first" {
+	if got := StreamKey(merge(fieldStreamKey.Set(key{Secret: "first", Since: 1}), fieldStreamKey.Set(key{Secret: "second", Since: 2}))); got != "first" {
 		t.Errorf("the stream key is %q, want the first", got)
 	}
 }

@@ -43,6 +43,13 @@ func newFixture(t *testing.T, m Module) *fixture {
 	f := &fixture{T: t, module: m, now: time.Unix(1_800_000_000, 0), occupants: []Occupant{alice, bob, carol}}
 	f.room = Room{JID: roomJID, Names: mapper.Mapper{Domain: "meet.test"}, State: room.Values{}, Occupants: func() []Occupant { return f.occupants }}
 	f.room.KeyHolders = func(func(KeyHolder) bool) {}
+	f.room.Roles = func(yield func(Role) bool) {
+		for _, o := range f.occupants {
+			if !yield(Role{o.Nick, o.ID, o.Person, o.Moderator, o.StandIn}) {
+				return
+			}
+		}
+	}
 	secrets := 0
 	f.room.NewSecret = func() string {
 		secrets++
@@ -99,16 +106,22 @@ func (f *fixture) commit(writes ...room.Write) {
 		if n.Presence != nil {
 			continue
 		}
-		text := "chat of " + n.As + ": " + n.Children[0].Text
-		if n.As == "" {
-			text = f.content(n.Children[0])
-		}
 		for _, o := range f.occupants {
 			if n.To == nil || n.To(o) {
-				f.inbox[o.Nick] = append(f.inbox[o.Nick], text)
+				f.inbox[o.Nick] = append(f.inbox[o.Nick], f.text(n, o))
 			}
 		}
 	}
+}
+
+func (f *fixture) text(n Notice, to Occupant) string {
+	switch {
+	case n.Personal != nil:
+		return f.content(n.Personal(to))
+	case n.As != "":
+		return "chat of " + n.As + ": " + n.Children[0].Text
+	}
+	return f.content(n.Children[0])
 }
 
 func (f *fixture) content(message *stanza.Element) string {

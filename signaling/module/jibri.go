@@ -86,7 +86,7 @@ func handleJibri(r Room, req *Request) ([]room.Write, *Refusal) {
 	if refusal := refuseEncrypted(r); refusal != nil {
 		return nil, refusal
 	}
-	w := beginRecording(req.Now, r, q.mode, req.From.Nick, q.streamID)
+	w := beginRecording(req.Now, r, q.mode, req.From, q.streamID)
 	req.Result = stanza.New(nsJibri, "jibri", "session_id", FieldRecording.Decode(w.Value).ID)
 	return []room.Write{w}, nil
 }
@@ -145,7 +145,7 @@ func recordingChanged(r Room, before room.Values, _ []string) (notices []Notice)
 		}
 		if mode == File && current.Began && r.Recorder.Link != nil {
 			notices = append(notices, Notice{
-				To:       func(o Occupant) bool { return r.MayRecord(o, File) },
+				To:       func(o Occupant) bool { return r.getsLink(o, current) },
 				Personal: func(o Occupant) *stanza.Element { return linkMessage(time.UnixMilli(current.Since), r, current.ID, o) },
 			})
 		}
@@ -183,7 +183,7 @@ func jibriPresences(r Room, nick string, mode RecordingMode, rec Recording) []Pr
 
 // linkMessage returns an occupant's link in the form that Jitsi Meet shows in its chat.
 func linkMessage(now time.Time, r Room, id string, to Occupant) *stanza.Element {
-	link := r.Recorder.Link(now, id, linkHolder(r, cmp.Or(to.User, to.Person)))
+	link := r.Recorder.Link(now, id, linkHolder(r, cmp.Or(to.standingIn(), to.User, to.Person)))
 	return jsonMessage("system_chat_message", object{
 		"displayName": "Recording", "message": link.URL,
 		"recording": object{"id": id, "token": link.Token, "expires": link.Expires.Unix()},

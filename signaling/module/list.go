@@ -12,6 +12,7 @@ import (
 // All are the modules of every room, in the order in which they may veto a join.
 var All = NewList(
 	encryption, // first, so that nobody waits in the lobby or types a password in vain
+	storedRoom,
 	lobby,
 	password,
 	roomSize,
@@ -26,6 +27,8 @@ var All = NewList(
 	removals,
 	obligation,
 	broadcasts,
+	standIns,
+	supervision,
 	recording, // last, so that only those who may enter learn of it
 )
 

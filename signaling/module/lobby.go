@@ -15,7 +15,7 @@ const formMembersOnly = "muc#roomconfig_membersonly"
 var (
 	// FieldMembersOnly admits only people with an affiliation. The others wait in the lobby.
 	FieldMembersOnly = room.Field[bool]{Key: "membersonly", Codec: room.Bool, Rank: room.Prefer(false, true), Restricts: true}
-	// fieldRuleApplied says that the operator's rule has switched the lobby on, so that a moderator can switch it off.
+	// fieldRuleApplied says that the operator's rule or the stored room has switched the lobby on, so that a moderator can switch it off.
 	fieldRuleApplied = room.Field[bool]{Key: "lobbyrule", Codec: room.Bool, MinVersion: hostVersion}
 )
 
@@ -70,13 +70,16 @@ var lobby = Module{
 // HasLobby reports whether guests must wait to be admitted.
 func HasLobby(r Room) bool { return FieldMembersOnly.Get(r.State) || isRuleDue(r) }
 
-func isRuleDue(r Room) bool { return !fieldRuleApplied.Get(r.State) && r.isListed(settingLobby) }
+func isRuleDue(r Room) bool {
+	return !fieldRuleApplied.Get(r.State) && (r.isListed(settingLobby) || r.Stored != nil && r.Stored.Lobby)
+}
 
-// closeLobby makes the occupants members, so that they can rejoin, and then the room members-only.
+// closeLobby makes the occupants members, so that they can rejoin, and then the room members-only. A stored room's
+// hosts are left out, or they would pass the lobby after their link was revoked.
 func closeLobby(r Room) []room.Write {
 	var writes []room.Write
 	for _, o := range r.Occupants() {
-		if o.Affiliation == "none" && len(writes) < MaxEnrolled {
+		if o.Affiliation == "none" && (!o.Host || r.Stored == nil) && len(writes) < MaxEnrolled {
 			writes = append(writes, room.FieldAffiliation.Of(o.Person).Set("member"))
 		}
 	}

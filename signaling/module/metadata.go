@@ -24,7 +24,7 @@ var fieldMetadata = room.Field[string]{Key: "meta/", Codec: room.String, MinVers
 // everybody a TURN server of its own.
 var serverKeys = []string{
 	"allownersEnabled", "asyncTranscription", "audioTranslationRequests", "conferencePresetsServiceEnabled", "dialinEnabled",
-	"lobbyEnabled", "moderators", "participants", "participantsSoftLimit", "services", "transcriberType", "transcription", "visitorsEnabled",
+	"lobbyEnabled", "moderators", "participants", "participantsSoftLimit", "services", "storedRoom", "transcriberType", "transcription", "visitorsEnabled",
 }
 
 // metadata is Jitsi's room_metadata component: a JSON object that moderators write and everybody reads. Its member

@@ -38,6 +38,19 @@
 // moderators also "streamKey" and "viewerKey". Jitsi's clients see a live stream, which their moderators can stop. A
 // join that asks about recordings is refused with broadcast="true" too.
 //
+// # Stored rooms
+//
+// The node tells a meeting which stored room it is a use of ([Room].Stored). storedroom.go copies the room's title and
+// controls once, and announces {"storedRoom":{"id"}} in the metadata. The stream key and the viewer key are the room's.
+// Whichever of the two has the later generation of a key passes it to the other, so a key that is replaced in a meeting
+// stays replaced.
+//
+// # Without the host
+//
+// A stand-in gets no key that somebody else has made, which its status shows as "withheld", and no link to a recording
+// that somebody else has started. standin.go withdraws the rest when a moderator returns. supervision.go stops
+// recordings, live streams and the broadcast after [MaxUnsupervised] without any moderator.
+//
 // # Removals
 //
 // removal.go remembers who was kicked or banned. A ban holds for the logged-in user, and a kicked user's login no longer
@@ -60,7 +73,7 @@
 //   - The sequencer runs Admit and MaySend for the occupants of a node that is too old for a restriction, as soon as it
 //     learns of them, and kicks those whom the module refuses. Admit knows no password then. Such an occupant is in the
 //     room for one round trip between the nodes. Occupants who were there before the restriction have only their
-//     sources checked.
+//     sources checked, except in a stored room, which removes all of them.
 //   - A room that only old nodes hold has no such field. When the operator has set something that an old member of the
 //     cluster ignores ([List.Ignored]), atoll doctor says so.
 package module
@@ -174,10 +187,13 @@ type Room struct {
 
 	State    room.Values
 	Settings Settings
+	// Stored is nil unless the meeting is a use of a stored room.
+	Stored *StoredRoom
 	// Occupants returns the occupants of all nodes in the order of joining.
 	Occupants func() []Occupant
-	// KeyHolders yields the same occupants without allocating.
+	// KeyHolders and Roles yield the same occupants without allocating.
 	KeyHolders iter.Seq[KeyHolder]
+	Roles      iter.Seq[Role]
 	// OnlyChat says that there are occupants, and that none of them has media: bots have stayed after a meeting.
 	OnlyChat bool
 	// Attendees returns who is or was in the room, in the order of joining.
@@ -206,6 +222,8 @@ type Occupant struct {
 	// Affiliation is the one that the room state records, "none" if it has none.
 	Affiliation string
 	Moderator   bool
+	// StandIn says that it moderates only until an owner returns.
+	StandIn bool
 	// Host and Follower come from its login: it is a moderator in any case, or never by being the first.
 	Host, Follower bool
 	// ChatOnly says that it has no media.
@@ -222,6 +240,12 @@ type Occupant struct {
 	Joined room.Time
 	// Place is the id of the breakout room that it is in, [InTransit], or "" if it is in this room.
 	Place string
+}
+
+// Role is the part of an [Occupant] that says who moderates.
+type Role struct {
+	Nick, ID, Person   string
+	Moderator, StandIn bool
 }
 
 // InTransit is the Place of an occupant who has left one room of the meeting and not entered another yet.
@@ -273,6 +297,8 @@ type Applicant struct {
 	// HasPlace says that admitting the applicant does not make the room larger: it is checked again after a merge, or it
 	// returns with a ticket while its previous occupancy is still shown.
 	HasPlace bool
+	// AtOlderNode says that a node has admitted the applicant which is too old for the module that is asked.
+	AtOlderNode bool
 	// Knows reports whether the applicant joined with a password. The comparison takes constant time.
 	Knows func(password string) bool
 	// Throttle counts a guess of the password, and returns how long the applicant must wait before one is judged. It is

@@ -52,7 +52,7 @@ var obligation = Module{
 		if !fieldRecordRequired.Get(r.State) {
 			return []room.Write{fieldRecordRequired.Set(true)}, nil
 		}
-		return []room.Write{beginRecording(now, r, File, "", "")}, nil
+		return []room.Write{beginRecording(now, r, File, Occupant{}, "")}, nil
 	},
 }
 

@@ -48,6 +48,8 @@ type Recording struct {
 	Began   bool   `json:"began,omitempty"`
 	// StreamID is the destination of a stream. It is a secret that no client is told.
 	StreamID string `json:"streamId,omitempty"`
+	// StandIn is the Person of the stand-in who started it.
+	StandIn string `json:"standIn,omitempty"`
 }
 
 // IsActive reports whether the recording is pending or on.
@@ -55,7 +57,7 @@ func (r Recording) IsActive() bool { return r.Status == RecordingPending || r.St
 
 // Ended returns the recording after its end.
 func (r Recording) Ended(now time.Time, by, failure string) Recording {
-	return Recording{ID: r.ID, Status: RecordingOff, By: by, Since: now.UnixMilli(), Failure: failure, Began: r.Began}
+	return Recording{ID: r.ID, Status: RecordingOff, By: by, Since: now.UnixMilli(), Failure: failure, Began: r.Began, StandIn: r.StandIn}
 }
 
 // FieldRecording holds the recording of each mode.
@@ -136,7 +138,7 @@ var recording = Module{
 	Presences: recordingPresences,
 	Changed:   recordingChanged,
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
-		if file := CurrentRecording(r.State, File); file.Began && r.Recorder.Link != nil && r.MayRecord(to, File) && to.Place == "" {
+		if file := CurrentRecording(r.State, File); file.Began && r.Recorder.Link != nil && r.getsLink(to, file) && to.Place == "" {
 			return []*stanza.Element{linkMessage(g.Now, r, file.ID, to)}
 		}
 		return nil
@@ -179,7 +181,7 @@ var recording = Module{
 		}
 		writes := []room.Write{fieldRecordRule.Set(now.UnixMilli())}
 		if !CurrentRecording(r.State, File).IsActive() {
-			writes = append(writes, beginRecording(now, r, File, "", ""))
+			writes = append(writes, beginRecording(now, r, File, Occupant{}, ""))
 		}
 		return writes, nil
 	},
@@ -198,11 +200,11 @@ func isRecordRuleDue(r Room) bool {
 }
 
 // beginRecording returns the write of a new recording. Its ID sorts by time and does not reveal the room.
-func beginRecording(now time.Time, r Room, mode RecordingMode, by, streamID string) room.Write {
+func beginRecording(now time.Time, r Room, mode RecordingMode, by Occupant, streamID string) room.Write {
 	field := FieldRecording.Of(string(mode))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s %s %d", r.JID, room.FieldMeeting.Get(r.State), mode, field.Get(r.State).ID, now.UnixNano()))
 	id := fmt.Sprintf("%s-%x", now.UTC().Format("20060102T150405Z"), sum[:6])
-	return field.Set(Recording{ID: id, Status: RecordingPending, By: by, Since: now.UnixMilli(), StreamID: streamID})
+	return field.Set(Recording{ID: id, Status: RecordingPending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID, StandIn: by.standingIn()})
 }
 
 // forgetRecordings returns the writes for a state that may be outdated: no recording goes on or is offered as a link, and
@@ -228,6 +230,12 @@ func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
 		}
 	}
 	return o.Moderator
+}
+
+// getsLink leaves out a stand-in who has not started the file, unless its login lets it record without the role.
+func (r Room) getsLink(o Occupant, file Recording) bool {
+	o.Moderator = o.Moderator && (!o.StandIn || file.StandIn == o.Person)
+	return r.MayRecord(o, File)
 }
 
 // refuseEncrypted returns why no recording or broadcast can start, or nil. In Jitsi's clients a moderator turns

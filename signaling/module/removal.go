@@ -73,24 +73,25 @@ func IsBanned(state room.Reader, user string) bool {
 // links, and a mark on its user. outcast is the banned JID, or "" for a kick.
 func Withdraw(now time.Time, r Room, o Occupant, outcast string) []room.Write {
 	writes := forgetOldRemovals(r.State)
-	hasLinks := CurrentRecording(r.State, File).ID != ""
-	mark := func(name, outcast string) {
-		next := removal{At: max(afterLastEnd(now, r.State), lastRemoval(r.State, name).At+1), Outcast: outcast}
-		if hasLinks {
-			next.Holder = linkHolder(r, name)
-		}
-		writes = append(writes, fieldRemoval.Of(name).Set(next))
-	}
 	if o.User != "" {
-		mark(o.User, outcast)
+		writes = append(writes, markRemoval(now, r, o.User, outcast))
 	}
-	if hasLinks {
-		mark(o.Person, "")
+	if CurrentRecording(r.State, File).ID != "" {
+		writes = append(writes, markRemoval(now, r, o.Person, ""))
 	}
 	if StreamKey(r.State) != "" && holdsKeys(r.State, o) {
-		writes = append(append(writes, ensureKeys(now, r, fieldStreamKey.Key, fieldViewerKey.Key)...), fieldKeyHolders.Set(""))
+		writes = append(append(writes, ensureKeys(now, r, "", fieldStreamKey.Key, fieldViewerKey.Key)...), fieldKeyHolders.Set(""))
 	}
 	return writes
+}
+
+// markRemoval also revokes the links that were given to the name.
+func markRemoval(now time.Time, r Room, name, outcast string) room.Write {
+	next := removal{At: max(afterLastEnd(now, r.State), lastRemoval(r.State, name).At+1), Outcast: outcast}
+	if CurrentRecording(r.State, File).ID != "" {
+		next.Holder = linkHolder(r, name)
+	}
+	return fieldRemoval.Of(name).Set(next)
 }
 
 func forgetOldRemovals(state room.Values) (writes []room.Write) {
@@ -132,7 +133,7 @@ func NoteKeyHolders(r Room) []room.Write {
 	}
 	all := strings.Fields(before)
 	for _, o := range r.Occupants() {
-		if o.Moderator {
+		if knowsKeys(r.State, o) {
 			all = append(all, o.digests()...)
 		}
 	}
@@ -150,9 +151,13 @@ func joinKeyHolders(all []string) string {
 	return strings.Join(all, " ")
 }
 
+func knowsKeys(state room.Reader, o Occupant) bool {
+	return o.Moderator && keyFor(state, fieldStreamKey, o)+keyFor(state, fieldViewerKey, o) != ""
+}
+
 func holdsKeys(state room.Reader, o Occupant) bool {
 	holders := fieldKeyHolders.Get(state)
-	return o.Moderator || holders == anyHolder || slices.ContainsFunc(o.digests(), func(d string) bool { return strings.Contains(holders, d) })
+	return knowsKeys(state, o) || holders == anyHolder || slices.ContainsFunc(o.digests(), func(d string) bool { return strings.Contains(holders, d) })
 }
 
 // digests are short, because every ticket carries them. A collision costs a needless replacement of the keys.

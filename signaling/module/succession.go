@@ -34,7 +34,7 @@ func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
 			keep(FieldRecording.Of(string(Stream)).Key)
 		}
 		if CurrentRecording(r.State, File).IsActive() {
-			w := beginRecording(now, r, File, "", "")
+			w := beginRecording(now, r, File, Occupant{}, "")
 			values[w.Key] = w.Value
 		}
 	}

@@ -12,7 +12,7 @@ import (
 func newOutputs(t *testing.T) *fixture {
 	f := newFixture(t, broadcasts)
 	f.request(alice, broadcastRequest("start"), accepted)
-	f.commit(beginRecording(f.now, f.room, File, "", ""), beginRecording(f.now, f.room, Stream, "", "key"))
+	f.commit(beginRecording(f.now, f.room, File, Occupant{}, ""), beginRecording(f.now, f.room, Stream, Occupant{}, "key"))
 	f.now = f.now.Add(time.Second)
 	return f
 }
@@ -68,7 +68,7 @@ func TestOutputSum(t *testing.T) {
 	for _, mode := range RecordingModes {
 		f.commit(FieldRecording.Of(string(mode)).Set(CurrentRecording(f.room.State, mode).Ended(f.now, "", "")))
 		wantNew("the end of the " + string(mode))
-		f.commit(beginRecording(f.now, f.room, mode, "", ""))
+		f.commit(beginRecording(f.now, f.room, mode, Occupant{}, ""))
 		wantNew("another " + string(mode))
 	}
 	f.commit(FieldPassword.Set("one"))

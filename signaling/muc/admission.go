@@ -105,16 +105,16 @@ func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
 	return a.cfg.Modules.Veto(a.modules.room(), applicant)
 }
 
-// vetoStay asks the module that owns a field about an occupant who is in the room already. Without hasPlace, the
-// occupant is judged as it would have been at its join.
-func (a *Admission) vetoStay(o *occupant, key string, hasPlace bool) *module.Refusal {
+// vetoStay asks the module that owns a field about an occupant who is in the room already. One of an older node
+// is judged as it would have been at its join.
+func (a *Admission) vetoStay(o *occupant, key string, atOlderNode bool) *module.Refusal {
 	m := a.cfg.Modules.Owner(key)
 	if m == nil || m.Admit == nil {
 		return nil
 	}
 	position, _ := slices.BinarySearchFunc(a.roster.order, o, compareByJoin)
 	applicant := a.applicant(o, false)
-	applicant.Ahead, applicant.HasPlace = a.countPlaces(a.roster.order[:position]), hasPlace
+	applicant.Ahead, applicant.HasPlace, applicant.AtOlderNode = a.countPlaces(a.roster.order[:position]), !atOlderNode, atOlderNode
 	return m.Admit(a.modules.room(), applicant)
 }
 
@@ -152,7 +152,7 @@ func (a *Admission) checkField(o *occupant, key string) (departure, bool) {
 	if a.state.isBanned(o) {
 		return departure{cause: Banned}, true
 	}
-	return kickFor(a.vetoStay(o, key, true))
+	return kickFor(a.vetoStay(o, key, false))
 }
 
 // checkAsLatecomer returns the departure of an occupant whom the room state would not admit now.
@@ -172,7 +172,7 @@ func (a *Admission) checkAsLatecomer(o *occupant) (departure, bool) {
 // every call.
 func (a *Admission) checkForOlderNode(o *occupant, m *module.Module, u Unchecked) (d departure, out bool) {
 	if !u.Predates && !slices.Contains(o.passed, u.Key) {
-		d, out = kickFor(a.vetoStay(o, u.Key, false))
+		d, out = kickFor(a.vetoStay(o, u.Key, true))
 		o.passed = append(o.passed, u.Key)
 	}
 	if len(a.modules.allowedBy(m, o, u.Sources)) < len(u.Sources) {

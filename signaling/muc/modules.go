@@ -32,7 +32,7 @@ func (ms *modules) occupant(o *occupant) module.Occupant {
 	return module.Occupant{
 		Nick: o.nick, Person: o.bare, Affiliation: ms.state.lastingAffiliationOf(o), Moderator: ms.roles.isModerator(o), Host: o.host, Follower: o.follower,
 		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
-		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly, User: o.user,
+		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly, User: o.user, StandIn: ms.roles.standsIn(o),
 	}
 }
 
@@ -47,6 +47,14 @@ func (ms *modules) occupants() []module.Occupant {
 func (ms *modules) keyHolders(yield func(module.KeyHolder) bool) {
 	for _, o := range ms.roster.order {
 		if !yield(module.KeyHolder{Nick: o.nick, Joined: o.joined, Check: o.check, Away: o.isAway()}) {
+			return
+		}
+	}
+}
+
+func (ms *modules) eachRole(yield func(module.Role) bool) {
+	for _, o := range ms.roster.order {
+		if !yield(module.Role{Nick: o.nick, ID: o.id(), Person: o.bare, Moderator: ms.roles.isModerator(o), StandIn: ms.roles.standsIn(o)}) {
 			return
 		}
 	}
@@ -179,6 +187,9 @@ func (r *Room) RequiredVersion() int { return r.cfg.Modules.RequiredVersion(r.mo
 
 // IsEncrypted reports whether the meeting is one of the web client's encrypted meetings.
 func (r *Room) IsEncrypted() bool { return r.modules.room().IsEncrypted() }
+
+// SetStored says which stored room the meeting is a use of, nil for none.
+func (r *Room) SetStored(stored *module.StoredRoom) { r.modules.base.Stored = stored }
 
 // SetViewers sets the size of the audience at all nodes, which joiners are told.
 func (r *Room) SetViewers(n int) { r.modules.base.Viewers = n }

@@ -250,3 +250,18 @@ func (r *roles) revert(key string) {
 		r.unannounced = true
 	}
 }
+
+// SeniorUser returns the full JID of a moderator who has logged in and is no stand-in: the one with the nick if that is
+// one, else the first to have joined. It returns "" if there is none.
+func (r *Room) SeniorUser(nick string) string {
+	isUser := func(o *occupant) bool {
+		return o != nil && o.user != "" && r.roles.isModerator(o) && !r.roles.standsIn(o)
+	}
+	if o := r.roster.nicks[nick]; isUser(o) {
+		return o.jid
+	}
+	if o := r.roster.first(isUser); o != nil {
+		return o.jid
+	}
+	return ""
+}

@@ -48,7 +48,8 @@ func New(config Config) *Room {
 	modules.cfg, modules.state, modules.roster, modules.out, modules.roles = cfg, state, roster, out, roles
 	modules.base = module.Room{
 		JID: cfg.JID, Names: mapper.Mapper{Domain: cfg.Domain}, NewSecret: cfg.NewSecret,
-		Occupants: modules.occupants, KeyHolders: modules.keyHolders, Attendees: r.attendance.list, RecordRight: r.logins.recordRight,
+		Occupants: modules.occupants, KeyHolders: modules.keyHolders, Roles: modules.eachRole,
+		Attendees: r.attendance.list, RecordRight: r.logins.recordRight,
 	}
 	r.admission = Admission{cfg, state, roster, roles, &r.logins, modules}
 	r.history = history{cfg: cfg, roster: roster, out: out}

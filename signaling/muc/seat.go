@@ -18,7 +18,7 @@ const maxSeatBytes = 512
 type Claim struct {
 	Seat   string    // bare JID of its first occupancy
 	Nick   string    // of the occupancy that got the ticket
-	Joined room.Time // 0 if the ticket is from another meeting, and names only the seat
+	Joined room.Time // 0 if the claim names only the seat
 	// Password is the room's password when the ticket was issued. The holder joined with it, or before it was set.
 	Password string
 }

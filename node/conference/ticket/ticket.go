@@ -1,4 +1,4 @@
-// Package ticket encrypts and decrypts room tickets. Nodes store no room state on disk, so only the tickets that
+// Package ticket encrypts and decrypts room tickets. Nodes store no meeting's state on disk, so only the tickets that
 // its participants hold let a meeting survive a restart of all its nodes.
 //
 // # Protocol
@@ -33,6 +33,13 @@
 // A ticket also reopens its meeting in a room that has no other, if the holder is allowed to create and own that room and
 // the meeting was not ended for all. Such a holder could set up the same state by hand. Recordings, the broadcast and the
 // keys return only if the holder moderated and the checkpoint confirms that they have not changed since.
+//
+// # Seat tokens
+//
+// A ticket is for one tab and a few minutes. With each comes a seat token, as the attribute seat of the same element, which a browser
+// keeps and presents in the same way. For as long as the meeting runs, it returns its holder to the seat and does nothing else: it
+// restores no meeting, and replaces the password only for an owner. It is encrypted like a ticket, with the meeting's ID in the additional
+// data, and holds the time of joining in 8 bytes and the seat.
 //
 // # Format
 //

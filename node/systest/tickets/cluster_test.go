@@ -97,10 +97,16 @@ type client struct {
 	c     *cluster
 	stock bool // it knows no tickets
 	jwt   string
+	// hostKey and seat are presented if they are set. A client takes no seat token by itself; see newTab.
+	hostKey, seat string
 	*xmpptest.Client
 
 	mu        sync.Mutex
 	ticket    string
+	lastSeat  string
+	person    string // its seat, as the others see it
+	metadata  string
+	viewerKey string
 	password  string
 	state     string // its role, or why it is not in the room
 	roles     map[string]string
@@ -122,6 +128,15 @@ func (cl *client) copy() *client {
 	defer cl.mu.Unlock()
 	other := cl.c.client("")
 	other.ticket = cl.ticket
+	return other
+}
+
+// newTab returns a client of the same browser, which has the seat token of cl but not its ticket.
+func (cl *client) newTab() *client {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	other := cl.c.client("")
+	other.seat, other.hostKey, other.jwt = cl.lastSeat, cl.hostKey, cl.jwt
 	return other
 }
 
@@ -150,7 +165,10 @@ func (cl *client) knock(at int) {
 	defer cl.mu.Unlock()
 	inner := "<password>" + cl.password + "</password>"
 	if !cl.stock {
-		inner += `<ticket xmlns="` + ticket.Namespace + `">` + cl.ticket + `</ticket>`
+		inner += `<ticket xmlns="` + ticket.Namespace + `" seat="` + cl.seat + `">` + cl.ticket + `</ticket>`
+	}
+	if cl.hostKey != "" {
+		inner += `<host xmlns="urn:atoll:room">` + cl.hostKey + `</host>`
 	}
 	cl.Send(fmt.Sprintf(`<presence to="%s/%s" xmlns="jabber:client"><x xmlns="%s">%s</x></presence>`, cl.c.room, nick, nsMUC, inner))
 }
@@ -188,13 +206,17 @@ func (cl *client) take(stream *xmpptest.Client, st *stanza.Element) {
 		}
 	case "message":
 		if e := st.Child(ticket.Namespace, "ticket"); e != nil && st.Attr("from") == cl.c.room {
-			cl.ticket = e.Text
+			cl.ticket, cl.lastSeat = e.Text, e.Attr("seat")
 		} else if e := st.Child("*", "subject"); e != nil {
 			cl.subject = e.Text
 		} else if e := st.Child("*", "json-message"); e != nil {
-			var status struct{ StreamKey string }
+			var status struct {
+				StreamKey, ViewerKey string
+				Metadata             json.RawMessage
+			}
 			_ = json.Unmarshal([]byte(e.Text), &status)
-			cl.streamKey = cmp.Or(status.StreamKey, cl.streamKey)
+			cl.streamKey, cl.viewerKey = cmp.Or(status.StreamKey, cl.streamKey), cmp.Or(status.ViewerKey, cl.viewerKey)
+			cl.metadata = cmp.Or(string(status.Metadata), cl.metadata)
 		}
 	case "presence":
 		if refusal != nil {
@@ -208,6 +230,9 @@ func (cl *client) take(stream *xmpptest.Client, st *stanza.Element) {
 			return
 		}
 		cl.state = cl.roles[nick]
+		if id := st.Child("*", "occupant-id"); id != nil {
+			cl.person = id.Attr("id")
+		}
 		cl.wasOwner = cl.wasOwner || x.Child("*", "item").Attr("affiliation") == "owner"
 		if st.Attr("type") == "unavailable" {
 			cl.state = "status " + x.Child("*", "status").Attr("code")
@@ -264,4 +289,9 @@ func (cl *client) inside() bool {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	return cl.state == "moderator" || cl.state == "participant"
+}
+
+func (cl *client) broadcast(action string) {
+	cl.Send(`<iq id="b" type="set" to="broadcast.localhost" xmlns="jabber:client"><broadcast xmlns="urn:atoll:broadcast" action="` + action + `"/></iq>`)
+	time.Sleep(500 * time.Millisecond)
 }

@@ -1,0 +1,79 @@
+package module
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// StoredRoomsVersion is the first protocol version whose nodes know of stored rooms (wire.StoredRoomsVersion).
+const StoredRoomsVersion = 14
+
+// StoredRoom is what a meeting takes from the stored room that it is a use of. Who hosts and who may enter is in each
+// occupant's rights.
+type StoredRoom struct {
+	ID, Title string
+	Lobby     bool
+	Controls  Controls
+	// Kept says that the meeting is older than the room, and so keeps the controls and the keys that it has.
+	Kept                 bool
+	StreamKey, ViewerKey LastingKey
+}
+
+// LastingKey is a key that is the same in all meetings of a stored room, until it is replaced.
+type LastingKey struct {
+	Generation int64
+	// At derives the key of a generation.
+	At func(generation int64) string
+}
+
+var (
+	// FieldStoredRoom is the ID of the stored room. The meeting stays with that room if the name passes to another.
+	FieldStoredRoom = room.Field[string]{Key: "storedroom", Codec: room.String, Merge: room.FirstWins, Restricts: true, MinVersion: StoredRoomsVersion}
+	// fieldStoredApplied is when the meeting took the room's title and controls, in Unix milliseconds.
+	fieldStoredApplied = room.Field[int64]{Key: "storedapplied", Codec: jsonCodec[int64](), MinVersion: StoredRoomsVersion}
+)
+
+// storedRoom copies a stored room's settings at the start of a meeting, and keeps the meeting's keys those of the room.
+var storedRoom = Module{
+	Meeting: true,
+	Fields:  []room.Rule{FieldStoredRoom.Rule(), fieldStoredApplied.Rule()},
+
+	Admit: func(_ Room, a Applicant) *Refusal {
+		if a.AtOlderNode { // which cannot tell the room's hosts from its guests
+			return notAllowed("this server is too old for a stored room; try another one")
+		}
+		return nil
+	},
+
+	Next: func(r Room) time.Time {
+		return dueIf(r.Stored != nil && (!r.hasStoredSettings() || r.lacksLastingKeys()))
+	},
+	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
+		writes := ensureKeys(now, r, "")
+		if !r.hasStoredSettings() {
+			writes = append(writes, storedSettings(now, r)...)
+		}
+		return writes, nil
+	},
+}
+
+func (r Room) hasStoredSettings() bool {
+	applied := fieldStoredApplied.Get(r.State)
+	return FieldStoredRoom.Get(r.State) == r.Stored.ID && applied != 0 && !endedSince(r.State, time.UnixMilli(applied))
+}
+
+func storedSettings(now time.Time, r Room) []room.Write {
+	announcement, _ := json.Marshal(object{"id": r.Stored.ID}) // cannot fail: only a string
+	writes := []room.Write{
+		FieldStoredRoom.Set(r.Stored.ID), fieldStoredApplied.Set(afterLastEnd(now, r.State)), fieldMetadata.Of("storedRoom").Set(string(announcement)),
+	}
+	if r.Stored.Title != "" && room.FieldSubject.Get(r.State).Text == "" {
+		writes = append(writes, room.FieldSubject.Set(room.Subject{At: room.At(now), Text: r.Stored.Title}))
+	}
+	if !r.Stored.Kept {
+		writes = append(writes, r.Stored.Controls.writes(r.Occupants()[0].Nick)...)
+	}
+	return writes
+}

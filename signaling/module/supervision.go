@@ -1,0 +1,72 @@
+package module
+
+import (
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// MaxUnsupervised is how long a recording, a live stream or a broadcast goes on while nobody could stop it.
+const MaxUnsupervised = 5 * time.Minute
+
+// fieldUnsupervised is since when that has been so, in Unix milliseconds.
+var fieldUnsupervised = room.Field[int64]{Key: "unsupervised", Codec: jsonCodec[int64](), MinVersion: StoredRoomsVersion}
+
+// supervision stops what the last moderator has left running. A recording that the operator's rules have started goes on.
+var supervision = Module{
+	Meeting: true,
+	Fields:  []room.Rule{fieldUnsupervised.Rule()},
+
+	Next: func(r Room) time.Time {
+		since, isUnsupervised := fieldUnsupervised.Get(r.State), r.isUnsupervised()
+		if isUnsupervised && since != 0 {
+			return time.UnixMilli(since).Add(MaxUnsupervised)
+		}
+		return dueIf(isUnsupervised || since != 0)
+	},
+
+	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
+		writes := []room.Write{fieldUnsupervised.Set(0)}
+		switch {
+		case !r.isUnsupervised():
+			return writes, nil
+		case fieldUnsupervised.Get(r.State) == 0:
+			return []room.Write{fieldUnsupervised.Set(now.UnixMilli())}, nil
+		}
+		for _, mode := range RecordingModes {
+			if current := CurrentRecording(r.State, mode); r.needsSupervision(mode, current) {
+				writes = append(writes, FieldRecording.Of(string(mode)).Set(current.Ended(now, "", "")))
+			}
+		}
+		return append(writes, stopBroadcast(r.State, "")...), nil
+	},
+}
+
+func (r Room) needsSupervision(mode RecordingMode, rec Recording) bool {
+	return rec.IsActive() && (mode == Stream || !r.mustRecord() && (rec.By != "" || !r.isListed(SettingRecord)))
+}
+
+// isUnsupervised also counts who has started a recording, which a login may allow without the role.
+func (r Room) isUnsupervised() bool {
+	for o := range r.Roles {
+		if o.Moderator {
+			return false
+		}
+	}
+	var starters []string
+	for _, mode := range RecordingModes {
+		if current := CurrentRecording(r.State, mode); r.needsSupervision(mode, current) {
+			starters = append(starters, current.By)
+		}
+	}
+	if len(starters) == 0 {
+		return CurrentBroadcast(r.State).On
+	}
+	for o := range r.Roles {
+		if slices.Contains(starters, o.Nick) || slices.Contains(starters, o.ID) {
+			return false
+		}
+	}
+	return true
+}
