@@ -47,11 +47,17 @@ func TestKeysReachOnlyModeratorsAndOutliveTheirNode(t *testing.T) {
 		if heir.wasTold(keys.StreamKey) {
 			t.Error("a guest was told the stream key")
 		}
+		host.send(`<iq to="` + testRoom + `" type="set" id="promote" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin">` +
+			`<item nick="` + string(heir.id) + `" role="moderator"/></query></iq>`)
+		wait(time.Second)
 		c.kill(c.nodes[1])
 		wait(2 * time.Minute)
-		if got := heir.broadcastView(); !got.On || got.StreamKey != keys.StreamKey || got.ViewerKey != keys.ViewerKey {
+		heir.commandBroadcast("stop")
+		if got := heir.broadcastView(); got.On || got.StreamKey != keys.StreamKey || got.ViewerKey != keys.ViewerKey {
 			t.Errorf("the next moderator knows %+v, want %+v", got, keys)
 		}
+		c.nodes[2].router.Closed(heir, true)
+		wait(time.Second) // the guest stands in
 		if guest.wasTold(keys.StreamKey) || guest.wasTold(keys.ViewerKey) {
 			t.Error("a guest was told a key")
 		}

@@ -119,7 +119,7 @@ func Merge(older, newer Room) Room {
 		return Room{ID: newer.ID, Deleted: true}
 	}
 	if older.Edited > newer.Edited {
-		newer.Settings, newer.Edited = older.Settings, older.Edited
+		newer.Settings, newer.Kept, newer.Edited = older.Settings, older.Kept, older.Edited
 	}
 	newer.Generations, newer.Used = newer.Max(older.Generations), max(newer.Used, older.Used)
 	return newer

@@ -27,9 +27,11 @@ func withLogin(t *testing.T, test func(t *testing.T, c *cluster)) {
 	inCluster(t, 1, test, "--config", settings)
 }
 
-func (c *cluster) user() *client {
+func (c *cluster) user() *client { return c.withToken(`"room":"*","context":{"user":{"id":"ann"}}`) }
+
+func (c *cluster) withToken(claims string) *client {
 	encode := base64.RawURLEncoding.EncodeToString
-	text := encode([]byte(`{"alg":"HS256","typ":"JWT"}`)) + "." + encode([]byte(`{"iss":"app","room":"*","context":{"user":{"id":"ann"}}}`))
+	text := encode([]byte(`{"alg":"HS256","typ":"JWT"}`)) + "." + encode([]byte(`{"iss":"app",`+claims+`}`))
 	mac := hmac.New(sha256.New, []byte(tokenSecret))
 	mac.Write([]byte(text))
 	cl := c.client("")
