@@ -2,8 +2,9 @@ package node
 
 import (
 	"context"
-	"slices"
+	"errors"
 
+	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
@@ -21,9 +22,10 @@ func (n *Node) newAPI() *api.Server {
 	})
 }
 
-func (n *Node) checkClaim(_ context.Context, name, _ string) (string, error) {
-	if slices.Contains(n.rooms.Names(), name+"@"+mapper.Mapper{Domain: n.cfg.Domain}.Rooms()) {
+func (n *Node) checkClaim(ctx context.Context, name, ticket string) (string, error) {
+	meeting, err := n.rooms.CheckClaim(ctx, name+"@"+mapper.Mapper{Domain: n.cfg.Domain}.Rooms(), ticket)
+	if errors.Is(err, conference.ErrInUse) {
 		return "", api.ErrInUse
 	}
-	return "", nil
+	return meeting, err
 }

@@ -13,20 +13,19 @@ var ErrInUse = errors.New("a meeting is running under this name, and only its mo
 
 // CheckClaim finds out whether a room may be stored under a JID. It returns the ID of the meeting that is running there, or "" if there is none.
 // ticketText must then be the ticket of a present moderator who is no stand-in.
-func (r *Rooms) CheckClaim(ctx context.Context, jid, ticketText string) (meeting string, err error) {
-	done, found := make(chan error, 1), make(chan string, 1)
-	err = r.wait(ctx, jid, true, done, whenOpen(func(c *Conference, now time.Time) {
+func (r *Rooms) CheckClaim(ctx context.Context, jid, ticketText string) (string, error) {
+	found := make(chan string, 1)
+	err := r.await(ctx, jid, func(c *Conference, now time.Time) error {
 		switch {
 		case !c.MUC.HasMedia():
 			found <- ""
 		case c.tickets.isModerators(now, ticketText):
 			found <- room.FieldMeeting.Get(c.Replica)
 		default:
-			done <- ErrInUse
-			return
+			return ErrInUse
 		}
-		done <- nil
-	}))
+		return nil
+	})
 	if err != nil {
 		return "", err
 	}

@@ -24,9 +24,7 @@ func (r *Room) announceState(now time.Time, before room.Values) {
 	r.occupancy.expelExcluded(now)
 	r.occupancy.settle(now)
 	r.modules.notifyChanges(before)
-	if room.FieldSubject.Get(r.state.values) != room.FieldSubject.Get(before) {
-		r.out.broadcast(r.chat.subjectStanza())
-	}
+	r.chat.announceSubject(before)
 	r.occupancy.closeIfEmpty(hadLocal)
 }
 

@@ -150,6 +150,13 @@ func (c *chat) subjectStanza() (stanza.Envelope, []byte) {
 	return c.cfg.envelope("message", "groupchat", subject.By), stanza.New(nsClient, "subject").WithText(subject.Text).Bytes()
 }
 
+// announceSubject tells the local occupants of a subject that the room state did not have before.
+func (c *chat) announceSubject(before room.Values) {
+	if room.FieldSubject.Get(c.state.values) != room.FieldSubject.Get(before) {
+		c.out.broadcast(c.subjectStanza())
+	}
+}
+
 // sendSubject ends the burst of a join (XEP-0045 7.2.15).
 func (c *chat) sendSubject(to *occupant) {
 	v, inner := c.subjectStanza()

@@ -62,8 +62,8 @@ func New(config Config) *Room {
 	r.entrance = entrance{cfg, state, roster, out, roles, modules, &r.admission, &r.chat, &r.announcer, &r.occupancy, true}
 	r.handover = handover{cfg, state, roster, out, roles, &r.logins, &r.relay, &r.occupancy}
 	r.sequencer = sequencer{
-		cfg: cfg, state: state, roster: roster, out: out, roles: roles, modules: modules, announcer: &r.announcer, occupancy: &r.occupancy,
-		ticked: map[*module.Module]time.Time{},
+		cfg: cfg, state: state, roster: roster, out: out, roles: roles, modules: modules, chat: &r.chat, announcer: &r.announcer,
+		occupancy: &r.occupancy, ticked: map[*module.Module]time.Time{},
 	}
 	r.admin = admin{cfg, state, roster, out, roles, modules, &r.occupancy, &r.sequencer, map[string]time.Time{}}
 	r.reset()

@@ -22,6 +22,7 @@ type sequencer struct {
 	out       *outbox
 	roles     *roles
 	modules   *modules
+	chat      *chat
 	announcer *announcer
 	occupancy *occupancy
 
@@ -50,6 +51,7 @@ func (s *sequencer) commit(now time.Time, writes []room.Write) {
 	}
 	s.announcer.updateRoles(now)
 	s.modules.notifyChanges(before)
+	s.chat.announceSubject(before)
 }
 
 // handleModule applies a stanza to a module.
