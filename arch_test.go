@@ -162,6 +162,7 @@ var libraries = map[string]struct {
 	why    string
 }{
 	"github.com/alecthomas/kong":              {[]string{"node/cmd/atoll"}, "only the command reads the command line"},
+	"github.com/arran4/golang-ical":           {[]string{"node/registry/calendar"}, "invitations are written in one place"},
 	"github.com/at-wat/ebml-go":               {[]string{"node/record/webm"}, "the file format is known in one place"},
 	"github.com/thesyncim/gopus":              {[]string{"node/media/opus"}, "one package recovers from its panics"},
 	"golang.org/x/image":                      {[]string{"node/record/compose/vp8"}, "keyframes are decoded only to check them"},

@@ -104,6 +104,7 @@ func (s *Server) addRoomRoutes(to routes) {
 	to.handle("PATCH "+RoomsPath+"/{id}", s.limitChanges(s.change))
 	to.handle("DELETE "+RoomsPath+"/{id}", s.limitChanges(s.delete))
 	to.handle("POST "+RoomsPath+"/{id}/revoke", s.limitChanges(s.revoke))
+	to.handle("GET "+RoomsPath+"/{id}/invitation.ics", s.serveCalendar)
 }
 
 // routes is a multiplexer whose own refusals are JSON too.

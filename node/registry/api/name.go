@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -51,6 +52,9 @@ func parseClaim(typed, tenant string) (c claim, err error) {
 	}
 	if c.name, err = localPart(typed, tenant); err != nil {
 		return claim{}, err
+	}
+	if strings.ContainsFunc(DisplayName(c.name), unicode.IsControl) { // it was typed percent-encoded
+		return claim{}, Invalid.Errorf("name: want one line of text")
 	}
 	if !web.IsRoomPath(stored.Settings{Name: c.name}.Path()) {
 		return claim{}, Invalid.Errorf("name: the site needs this address for something else")

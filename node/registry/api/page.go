@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"net/url"
 	"strconv"
 )
 
@@ -22,17 +23,22 @@ type Page struct {
 // ReadPage reads ?after= and ?limit=.
 func ReadPage(r *http.Request) (Page, error) {
 	query := r.URL.Query()
-	p := Page{After: query.Get("after"), Limit: DefaultLimit}
-	if len(p.After) > maxCursorBytes {
+	if len(query.Get("after")) > maxCursorBytes {
 		return Page{}, Invalid.Errorf("after: want the value of next in the previous page")
 	}
-	if query.Has("limit") {
-		var err error
-		if p.Limit, err = strconv.Atoi(query.Get("limit")); err != nil || p.Limit < 1 || p.Limit > MaxLimit {
-			return Page{}, Invalid.Errorf("limit: want 1 to %d", MaxLimit)
-		}
+	limit, err := readNumber(query, "limit", DefaultLimit, MaxLimit)
+	return Page{After: query.Get("after"), Limit: limit}, err
+}
+
+func readNumber(query url.Values, name string, absent, most int) (int, error) {
+	if !query.Has(name) {
+		return absent, nil
 	}
-	return p, nil
+	n, err := strconv.Atoi(query.Get(name))
+	if err != nil || n < 1 || n > most {
+		return 0, Invalid.Errorf("%s: want 1 to %d", name, most)
+	}
+	return n, nil
 }
 
 // Cut returns the page's share of up to Limit+1 items, and the value of "next", which is "" for the last page.

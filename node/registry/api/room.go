@@ -69,15 +69,21 @@ var controls = map[string]module.Controls{
 	"restrict_chat": module.RestrictChat, "restrict_private_chat": module.RestrictPrivateChat, "restrict_polls": module.RestrictPolls,
 }
 
+// ControlsOf returns every control by its name, and whether it is in a set.
+func ControlsOf(set module.Controls) map[string]bool {
+	all := make(map[string]bool, len(controls))
+	for name, control := range controls {
+		all[name] = set.Has(control)
+	}
+	return all
+}
+
 // describe takes the role as an argument, because a revocation may just have ended the caller's.
 func (s *Server) describe(c Caller, r stored.Room, role stored.Role, warning string) Room {
 	room := Room{
 		ID: r.ID, Name: DisplayName(r.Name), Title: r.Title, Owner: r.Owner, CoHosts: append([]string{}, r.CoHosts...), Access: r.Access,
-		Controls: make(map[string]bool, len(controls)), RecordingsNeedLogin: r.RecordingsNeedLogin, Created: r.Created(),
+		Controls: ControlsOf(r.Controls), RecordingsNeedLogin: r.RecordingsNeedLogin, Created: r.Created(),
 		State: Active, Role: RoleName(role), Warning: warning, Keys: Keys{Viewer: r.Key(stored.ViewerKey), Stream: r.Key(stored.StreamKey)},
-	}
-	for name, control := range controls {
-		room.Controls[name] = r.Controls.Has(control)
 	}
 	if r.Expires != 0 {
 		room.Expires = new(time.Unix(r.Expires, 0).UTC())
