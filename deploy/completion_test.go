@@ -19,6 +19,8 @@ func TestCompletion(t *testing.T) {
 		{"bash", bash, []string{"atoll", "d"}, "drain doctor"},
 		{"bash", bash, []string{"atoll", "run", "--tls"}, "--tls-cert --tls-key"},
 		{"bash", bash, []string{"atoll", "drain", "--dead"}, "--deadline"},
+		{"bash", bash, []string{"atoll", "rooms", "c"}, "create change"},
+		{"bash", bash, []string{"atoll", "rooms", "create", "--ti"}, "--title"},
 		{"bash", bash, []string{"atoll", "i"}, "import"},
 		{"bash", bash, []string{"atoll", "import", "--o"}, "--output"},
 		{"bash", bash, []string{"atoll", "login", "t"}, "test"},

@@ -225,7 +225,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Shards: n.edge.Shards(), Load: n.load.Status,
 		Streams: n.streams.Stats, Channels: n.channels.Stats,
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
-		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(), Settings: n.settings.Status,
+		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(), Settings: n.settings.Status, StoredRooms: n.registry.Len,
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,
@@ -233,6 +233,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State, Secrets: n.secretFacts,
 		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,
+		Registry: n.registry,
 	}
 	if n.mesh != nil {
 		reporter.Mesh, sources.Mesh, sources.Resume, facts.Mesh = n.mesh, n.mesh, n.resume.Stats, n.mesh
@@ -267,6 +268,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Settings: n.settings,
 		Operator: rooms,
 		Archive:  operator.Recordings{Domain: n.cfg.Domain, Archive: n.recordings},
+
+		StoredRooms: roomsAPI.Admin(linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port())),
 	}
 }
 

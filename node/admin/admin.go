@@ -1,5 +1,5 @@
 // Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, ending
-// meetings, recordings, drain and doctor. [NewHandler] lists the routes.
+// meetings, stored rooms, recordings, drain and doctor. [NewHandler] lists the routes.
 //
 // The API has no password and listens on loopback or a Unix socket. A page in the operator's browser could reach it under a name
 // that its owner resolves to 127.0.0.1 (DNS rebinding). A request must therefore name a loopback host or the address
@@ -28,6 +28,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
+	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
@@ -44,6 +45,8 @@ type Config struct {
 	Operator Operator
 	// Archive serves the routes below /api/v1/recordings.
 	Archive Archive
+	// StoredRooms serves /api/v1/stored-rooms and the routes below it.
+	StoredRooms http.Handler
 	// Settings serves the routes below /api/v1/settings.
 	Settings Settings
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
@@ -86,6 +89,8 @@ func NewMetricsHandler(cfg Config) *http.ServeMux {
 //	POST /api/v1/settings/apply         the same, published unless ?if_version= is not in force
 //	POST /api/v1/settings/rollback      the same for the values of ?version=
 //
+//	/api/v1/stored-rooms/...            as on the public port, for the operator: node/registry/api
+//
 //	GET /api/v1/recordings              Recordings, of one ?room= or of all
 //	GET /api/v1/recordings/{id}/{file}  a file, as in the public routes
 //	POST /api/v1/recordings/{id}/link   RecordingLink
@@ -107,6 +112,8 @@ func NewHandler(cfg Config) http.Handler {
 	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
 	cfg.handleRecordings(mux)
 	cfg.handleSettings(mux)
+	mux.Handle(api.RoomsPath, cmp.Or(cfg.StoredRooms, http.NotFoundHandler()))
+	mux.Handle(api.RoomsPath+"/", cmp.Or(cfg.StoredRooms, http.NotFoundHandler()))
 	mux.Handle("GET /api/v1/backup", cmp.Or(cfg.Backup, http.NotFoundHandler()))
 	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {

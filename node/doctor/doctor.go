@@ -87,6 +87,8 @@ type Facts struct {
 	Recordings  Recordings
 
 	IgnoredSettings []IgnoredSetting
+	// WithoutStoredRooms are the members whose release does not enforce stored rooms, if any room is stored.
+	WithoutStoredRooms []string
 }
 
 // Clock is how far a peer's clock is ahead of this node's, within a tolerance.

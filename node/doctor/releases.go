@@ -13,5 +13,11 @@ func checkReleases(_ time.Time, f Facts) []Check {
 			Remedy: "upgrade or stop that node",
 		})
 	}
+	for _, node := range f.WithoutStoredRooms {
+		all = append(all, Check{
+			Status: Fail, Text: node + " runs a release without stored rooms: their hosts and access do not apply to those who join there",
+			Remedy: "upgrade or stop that node; no room can be stored until then",
+		})
+	}
 	return all
 }

@@ -68,6 +68,7 @@ type Sources struct {
 	Load          func() load.Status
 	Settings      func() *settings.Status
 	Viewers       func() int
+	StoredRooms   func() int
 	Audiences     *audience.Counters
 	// Certificate returns the certificate of the HTTPS listener, or nil without one.
 	Certificate func() *tls.Certificate
@@ -99,6 +100,7 @@ var groups = []group{
 	{"Node", "", registerNode},
 	{"Settings", "See [Cluster settings](../configure/cluster-settings.md).", registerSettings},
 	{"Rooms and participants", "", registerRooms},
+	{"Stored rooms", "", registerStoredRooms},
 	{"Media", "`direction` is seen from the node.", registerMedia},
 	{"Load", "See [Cores and overload](../operate/overload.md).", registerLoad},
 	{"Broadcasts", "", registerBroadcasts},

@@ -93,7 +93,7 @@ func allSources(t *testing.T) Sources {
 		Shards: 1, Load: zero[load.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
 		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
-		Viewers: zero[int], Audiences: new(audience.Counters),
+		Viewers: zero[int], StoredRooms: zero[int], Audiences: new(audience.Counters),
 		Settings:      func() *settings.Status { return &settings.Status{Report: settings.Report{Access: []string{anyValue}}} },
 		LoginRefusals: func(rights.Reason) uint64 { return 0 },
 		Certificate:   func() *tls.Certificate { return &tls.Certificate{Leaf: &x509.Certificate{}} },

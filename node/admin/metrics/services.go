@@ -89,6 +89,12 @@ func registerWebhooks(r registry, s Sources) {
 	})
 }
 
+func registerStoredRooms(r registry, s Sources) {
+	if s.StoredRooms != nil {
+		r.gauge("atoll_stored_rooms", "Stored rooms of the whole cluster, as this node has them. `--max-stored-rooms` limits them.", s.StoredRooms)
+	}
+}
+
 func registerBroadcasts(r registry, s Sources) {
 	if s.Viewers == nil {
 		return

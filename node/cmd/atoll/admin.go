@@ -61,6 +61,24 @@ func (f adminFlags) address(warnings io.Writer) (config.Addr, error) {
 	return cfg.Admin, err
 }
 
+// jsonFlags are those of a command that can also print its result as JSON.
+type jsonFlags struct {
+	adminFlags
+
+	JSON bool `name:"json" help:"Print JSON."`
+}
+
+// print writes the result as JSON, or else the text.
+func (f jsonFlags) print(w io.Writer, result any, text string) error {
+	if !f.JSON {
+		_, err := io.WriteString(w, text)
+		return err
+	}
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(result)
+}
+
 // adminClient sends requests to a node's admin API. It ignores the environment's HTTP proxy, which must not come between
 // a node and its operator.
 type adminClient struct{ addr config.Addr }

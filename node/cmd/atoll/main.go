@@ -8,6 +8,7 @@
 //	atoll drain [--deadline D]             move all participants to other nodes and stop
 //	atoll doctor                           diagnose why calls fail
 //	atoll settings COMMAND                 show, compare, change and roll back the settings of the cluster
+//	atoll rooms COMMAND                    list, create, show, change, revoke and delete stored rooms
 //	atoll recordings list|get|link|delete  manage the recordings of the cluster
 //	atoll backup FILE                      save the cluster's secret, settings, accounts and certificate
 //	atoll restore FILE                     fill an empty data folder from a backup
@@ -62,6 +63,7 @@ type commands struct {
 	Drain      drainCommand      `cmd:"" help:"Move all participants to other nodes and stop the node."`
 	Doctor     doctorCommand     `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
 	Settings   settingsCommand   `cmd:"" help:"Manage the settings of the cluster."`
+	Rooms      roomsCommand      `cmd:"" help:"Manage the stored rooms of the cluster."`
 	Recordings recordingsCommand `cmd:"" help:"Manage the recordings of the cluster."`
 	Backup     backupCommand     `cmd:"" help:"Save the cluster's secret, settings, accounts and certificate."`
 	Restore    restoreCommand    `cmd:"" help:"Fill an empty data folder from a backup."`

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -32,11 +31,7 @@ type recordingsCommand struct {
 }
 
 // recordingsFlags are common to the subcommands.
-type recordingsFlags struct {
-	adminFlags
-
-	JSON bool `name:"json" help:"Print JSON."`
-}
+type recordingsFlags struct{ jsonFlags }
 
 // request sends a request below /api/v1/recordings.
 func (f recordingsFlags) request(ctx context.Context, s streams, method, rest string) (*http.Response, error) {
@@ -54,17 +49,6 @@ func (f recordingsFlags) call(s streams, method, rest string, result any) error 
 		return err
 	}
 	return client.call(recordingsTimeout, method, "/api/v1/recordings"+rest, nil, result)
-}
-
-// print writes the result as JSON, or else the text.
-func (f recordingsFlags) print(w io.Writer, result any, text string) error {
-	if !f.JSON {
-		_, err := io.WriteString(w, text)
-		return err
-	}
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(result)
 }
 
 type recordingsList struct {

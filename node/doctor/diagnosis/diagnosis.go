@@ -24,6 +24,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -100,6 +101,7 @@ type Collector struct {
 	Proxy        *forwarded.Diagnostics
 
 	ClusterSettings ClusterSettings
+	Registry        *registry.Registry // may be nil
 
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
@@ -146,6 +148,9 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
 	f.IgnoredSettings = ignoredSettings(c.Settings().Modules, c.Cluster.Members())
+	if c.Registry != nil && !c.Registry.IsEmpty() {
+		f.WithoutStoredRooms = registry.Outdated(c.Cluster.Members())
+	}
 	f.Secrets = c.Secrets()
 	f.Settings = c.clusterSettings()
 	f.Machine = c.machine()
