@@ -57,7 +57,7 @@ export default defineConfig(({ command }) => ({
   server: {
     proxy: {
       '/config.js': NODE,
-      '/api/v1/recordings': NODE,
+      '/api/v1': NODE,
       '/xmpp-websocket': { target: NODE, ws: true },
       '/colibri-ws': { target: NODE, ws: true },
     },

@@ -12,10 +12,10 @@ export interface Info {
   readonly mp4: boolean;
 }
 
-export type Obstacle = 'recording' | 'storing' | 'unreachable' | 'invalid' | 'expired' | 'deleted';
+export type Obstacle = 'recording' | 'storing' | 'unreachable' | 'invalid' | 'expired' | 'deleted' | 'login';
 export type File = 'info.json' | 'video.webm' | 'video.mp4' | 'speakers.vtt';
 
-const REFUSALS = new Map<number, Obstacle>([[403, 'invalid'], [404, 'deleted'], [410, 'expired']]);
+const REFUSALS = new Map<number, Obstacle>([[401, 'login'], [403, 'invalid'], [404, 'deleted'], [410, 'expired']]);
 /** The obstacles that pass, and the time in ms after which the node is asked again. */
 const RETRY_DELAYS: Readonly<Partial<Record<Obstacle, number>>> = { recording: 3_000, storing: 1_000, unreachable: 5_000 };
 const TIMEOUT = 30_000;
@@ -25,19 +25,19 @@ const EXPORT_POLL_MAX = 30;
 
 export class RecordingFiles {
   /** '' if the link has none */
-  readonly #token: string;
+  readonly token: string;
 
   /** @param folder see baseOf @param hash of the link */
   constructor(
-    private readonly folder: URL,
+    readonly folder: URL,
     hash: string,
   ) {
     // The token becomes a segment of a path.
-    this.#token = /^#([\w~-][\w.~%-]*)$/.exec(hash)?.[1] ?? '';
+    this.token = /^#([\w~-][\w.~%-]*)$/.exec(hash)?.[1] ?? '';
   }
 
   url(file: File): string {
-    return new URL(`api/v1/recordings/${this.#token}/${file}`, this.folder).href;
+    return new URL(`api/v1/recordings/${this.token}/${file}`, this.folder).href;
   }
 
   /** Reports what the node says, until the recording is ready or never will be. */
@@ -52,7 +52,7 @@ export class RecordingFiles {
   }
 
   async look(): Promise<Info | Obstacle> {
-    if (this.#token === '') return 'invalid';
+    if (this.token === '') return 'invalid';
     try {
       const response = await this.#get('info.json');
       return response.ok ? readInfo(await response.json()) : (REFUSALS.get(response.status) ?? 'unreachable');

@@ -1,15 +1,24 @@
 /** The player page, at static/recording.html#<token>. */
 import { render } from 'preact';
+import { Account } from '../rooms/account';
+import { Api } from '../rooms/api';
+import { followLoginHop, readLogin } from '../rooms/openid';
 import { base } from '../settings/basepath';
 import { loadLanguage, wantedLanguages } from '../settings/language';
+import { takeToken } from '../settings/token';
 import { applyBranding } from '../ui/branding';
 import { RecordingFiles } from './api';
 import { Playback } from './page';
+import { Viewing } from './viewing';
 import '../ui/styles/index.css';
 
+const login = readLogin();
+if (followLoginHop(login)) await new Promise(() => undefined);
+const viewing = new Viewing(new RecordingFiles(base(), location.hash), new Account(new Api(base()), takeToken()));
+void viewing.open();
 document.documentElement.lang = await loadLanguage(wantedLanguages(location, navigator.languages, window.config));
 // The node serves the assets, and so the logo, next to this page as well: --web replaces the others.
 applyBranding(window.config, new URL('.', location.href));
 addEventListener('hashchange', () => location.reload());
 document.getElementById('no-script')?.remove();
-render(<Playback files={new RecordingFiles(base(), location.hash)} />, document.getElementById('app')!);
+render(<Playback viewing={viewing} login={login} />, document.getElementById('app')!);

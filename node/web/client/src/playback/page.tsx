@@ -1,5 +1,8 @@
 /** Shows a recording, or why it cannot be shown. */
 import { useEffect, useState } from 'preact/hooks';
+import { dateAndTime, megabytes } from '../home/format';
+import { LoginForm } from '../home/loginform';
+import type { Login } from '../rooms/openid';
 import { roomTitle } from '../settings/address';
 import { t } from '../settings/language';
 import { branding, Legal, Logo } from '../ui/branding';
@@ -7,19 +10,20 @@ import { duration } from '../ui/duration';
 import { Problem } from '../ui/problem';
 import type { Info, Obstacle, RecordingFiles } from './api';
 import { Video } from './video';
+import type { Viewing } from './viewing';
 
 export const OBSTACLES: Readonly<Record<Obstacle, string>> = {
   recording: 'The meeting is still being recorded. The video appears here when the recording ends.',
   storing: 'The recording is being saved. The video appears here in a moment.',
   unreachable: 'The server that has this recording cannot be reached. Trying again …',
   invalid: 'This link is not valid. Check that you have copied all of it.',
-  expired: 'This link has expired. Ask the operator of this server for a new one.',
+  expired: 'This link has expired. Ask the person who shared it for a new one.',
+  login: 'Log in to watch this recording.',
   deleted: 'This recording has been deleted, or does not exist.',
 };
 
-export function Playback({ files }: { files: RecordingFiles }) {
-  const [found, setFound] = useState<Info | Obstacle | null>(null);
-  useEffect(() => void files.watch(setFound), [files]);
+export function Playback({ viewing, login }: { viewing: Viewing; login: Login }) {
+  const found = viewing.found.value;
   const info = typeof found === 'string' ? null : found;
   const title = info ? t('Recording of {room}', { room: roomTitle(info.room) }) : t('Recording');
   useEffect(() => void (document.title = `${title} · ${branding.title}`), [title]);
@@ -30,19 +34,26 @@ export function Playback({ files }: { files: RecordingFiles }) {
       <p role="status" data-testid="playback-status">
         {found === null ? t('Loading …') : typeof found === 'string' ? t(OBSTACLES[found]) : [dateAndTime(found.started), duration(Math.round(found.seconds))].join(' · ')}
       </p>
-      {info && <Ready files={files} info={info} />}
+      {found === 'login' && (
+        <>
+          <Problem text={viewing.problem.value} />
+          <LoginForm account={viewing.account} login={login} onDone={() => void viewing.open()} />
+        </>
+      )}
+      {info && <Ready files={viewing.files} info={info} shared={viewing.shared} />}
       <Legal />
     </main>
   );
 }
 
-export function Ready({ files, info }: { files: RecordingFiles; info: Info }) {
+/** @param shared whether the files are those of the link in the address bar */
+export function Ready({ files, info, shared = true }: { files: RecordingFiles; info: Info; shared?: boolean }) {
   const [problem, setProblem] = useState('');
   const [exporting, setExporting] = useState(false);
   /** The link may have expired since the page was loaded. */
   const fail = async (otherwise: string): Promise<void> => {
     const found = await files.look();
-    setProblem(found === 'expired' || found === 'deleted' ? t(OBSTACLES[found]) : otherwise);
+    setProblem((found === 'expired' && shared) || found === 'deleted' ? t(OBSTACLES[found]) : otherwise);
   };
   const downloadMP4 = async (): Promise<void> => {
     if (exporting) return;
@@ -52,7 +63,7 @@ export function Ready({ files, info }: { files: RecordingFiles; info: Info }) {
     else await fail(t('The MP4 could not be made. Try again later, or download the WebM.'));
     setExporting(false);
   };
-  const expires = dateAndTime(info.expires);
+  const expires = shared ? dateAndTime(info.expires) : '';
   return (
     <>
       <Video files={files} onError={() => void fail(t('The video cannot be played. Reload the page, or download it.'))}>
@@ -72,13 +83,4 @@ export function Ready({ files, info }: { files: RecordingFiles; info: Info }) {
       {expires !== '' && <p>{t('This link works until {time}.', { time: expires })}</p>}
     </>
   );
-}
-
-/** Returns '' for a date that is invalid or not set. */
-function dateAndTime(time: Date): string {
-  return time.getTime() > 0 ? time.toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' }) : '';
-}
-
-function megabytes(bytes: number): string {
-  return Math.max(bytes / 1e6, 0.1).toLocaleString([], { style: 'unit', unit: 'megabyte', maximumFractionDigits: 1 });
 }

@@ -5,7 +5,11 @@ const KEEP_FOR = 60_000;
 
 /** Saves a table as `<name>-<date>.csv`. */
 export function downloadCsv(name: string, rows: readonly (readonly Cell[])[]): void {
-  const href = URL.createObjectURL(new Blob([csv(rows)], { type: 'text/csv;charset=utf-8' }));
-  Object.assign(document.createElement('a'), { href, download: `${name}-${new Date().toISOString().slice(0, 10)}.csv` }).click();
+  download(`${name}-${new Date().toISOString().slice(0, 10)}.csv`, new Blob([csv(rows)], { type: 'text/csv;charset=utf-8' }));
+}
+
+export function download(name: string, content: Blob): void {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), KEEP_FOR);
 }

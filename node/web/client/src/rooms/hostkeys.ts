@@ -12,6 +12,8 @@ import type { StoredRoom } from './model';
 export const MAX_HOST_KEYS = 200;
 /** For so many ms after a key has come here, a node that refuses it may just not have heard of it. */
 export const SPREAD_TIME = 5 * 60_000;
+/** The same for a node that knows no room of the name: it may be cut off from the one that has made it. */
+export const PARTITION_TIME = 7 * 24 * 3_600_000;
 
 export interface HostKey {
   readonly key: string;
@@ -84,14 +86,15 @@ export function forgetHostKey(key: string): void {
 }
 
 /** Returns a key's room, or null if the node refuses the key, which is then dropped unless it is new. Rejects if the node cannot tell. */
-export async function openByKey(api: Api, { key, id, added }: HostKey, now = Date.now()): Promise<StoredRoom | null> {
+export async function openByKey(api: Api, { key, id, name, added }: HostKey, now = Date.now()): Promise<StoredRoom | null> {
   try {
     const room = await api.as(key).room(id);
     keepHostKey(room, key, now);
     return room;
   } catch (error) {
     if (!isRefusal(error, 401, 404)) throw error;
-    if (now - added > SPREAD_TIME) forgetHostKey(key);
+    const age = now - added;
+    if (age > PARTITION_TIME || (age > SPREAD_TIME && (await api.as('').invitation(name)) !== null)) forgetHostKey(key);
     return null;
   }
 }

@@ -39,13 +39,22 @@ export function keepToken(token: string): void {
 
 /** Returns the display name in a token, or ''. Only the node can verify the token. */
 export function nameIn(token: string): string {
+  const name = claimsIn(token)?.context?.user?.name;
+  return typeof name === 'string' ? name.trim().slice(0, 80) : '';
+}
+
+/** Whether a token claims to be a node's own, as after an OpenID login, and not one that a site has put in a link. */
+export function isSessionToken(token: string): boolean {
+  const claims = claimsIn(token);
+  return claims?.iss === 'atoll' && claims.person !== undefined;
+}
+
+function claimsIn(token: string): { iss?: unknown; person?: unknown; context?: { user?: { name?: unknown } } } | null {
   try {
     const bytes = Uint8Array.from(atob(token.split('.')[1]!.replace(/-/g, '+').replace(/_/g, '/')), (letter) => letter.charCodeAt(0));
-    const { context } = JSON.parse(new TextDecoder().decode(bytes)) as { context?: { user?: { name?: unknown } } };
-    const name = context?.user?.name;
-    return typeof name === 'string' ? name.trim().slice(0, 80) : '';
+    return JSON.parse(new TextDecoder().decode(bytes)) as object | null;
   } catch {
-    return '';
+    return null;
   }
 }
 

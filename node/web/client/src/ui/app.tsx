@@ -42,7 +42,7 @@ export function App(visit: Visit) {
   const room = roomOfPath(path);
   const binding = readBinding(window.config);
   if (binding?.available === false) return <Unavailable title={roomTitle(room)} binding={binding} />;
-  if (room === '') return <Start />;
+  if (room === '') return <Start token={visit.token} />;
   const unusable = visit.secret === null ? '' : explainUnusable(visit.secret);
   return unusable === '' ? <AtHome room={room} {...visit} /> : <CannotEncrypt title={roomTitle(room)} reason={unusable} host={visit.host} />;
 }

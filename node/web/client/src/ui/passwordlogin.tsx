@@ -1,57 +1,8 @@
-import { useState } from 'preact/hooks';
 import { explainLogin, type Person } from '../meeting/person';
-import { t } from '../settings/language';
 import type { RequestError } from '../xmpp/iq';
+import { PasswordForm } from './passwordform';
 
+/** Logs in over XMPP. */
 export function PasswordLogin({ person, onDone }: { person: Person; onDone(): void }) {
-  const [name, setName] = useState('');
-  const [password, setPassword] = useState('');
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (busy) return;
-    setBusy(true);
-    setProblem('');
-    try {
-      await person.logIn(name, password);
-      onDone();
-    } catch (error) {
-      setProblem(explainLogin(error as RequestError));
-    } finally {
-      setBusy(false);
-    }
-  };
-  return (
-    <form onSubmit={(event) => void submit(event)}>
-      <label for="log-in-name">{t('Username')}</label>
-      <input
-        id="log-in-name"
-        data-testid="log-in-name"
-        value={name}
-        onInput={({ currentTarget }) => setName(currentTarget.value)}
-        autocomplete="username"
-        autocapitalize="none"
-        required
-      />
-      <label for="log-in-password">{t('Password')}</label>
-      <input
-        id="log-in-password"
-        data-testid="log-in-password"
-        type="password"
-        value={password}
-        onInput={({ currentTarget }) => setPassword(currentTarget.value)}
-        autocomplete="current-password"
-        required
-      />
-      {problem !== '' && (
-        <p role="alert" class="problem">
-          {problem}
-        </p>
-      )}
-      <button type="submit" class="primary" data-testid="log-in-send" aria-busy={busy}>
-        {t('Log in')}
-      </button>
-    </form>
-  );
+  return <PasswordForm logIn={(name, password) => person.logIn(name, password)} explain={(error) => explainLogin(error as RequestError)} onDone={onDone} />;
 }

@@ -1,0 +1,20 @@
+/** Dates and sizes in the user's locale. */
+
+/** Returns '' for a date that is invalid or not set. */
+export function dateAndTime(time: Date): string {
+  return time.getTime() > 0 ? time.toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' }) : '';
+}
+
+export function megabytes(bytes: number): string {
+  return Math.max(bytes / 1e6, 0.1).toLocaleString([], { style: 'unit', unit: 'megabyte', maximumFractionDigits: 1 });
+}
+
+/** Returns '' for a date that is invalid or not set. */
+export function date(time: Date): string {
+  return time.getTime() > 0 ? time.toLocaleDateString([], { dateStyle: 'medium' }) : '';
+}
+
+/** Joins the parts of a line of details that are there. */
+export function details(...parts: readonly (string | false)[]): string {
+  return parts.filter(Boolean).join(' · ');
+}

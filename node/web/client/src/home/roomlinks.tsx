@@ -1,0 +1,83 @@
+/** A room's links and keys, and their replacement. */
+import { useState } from 'preact/hooks';
+import { hold, replaceKeys } from '../rooms/mine';
+import type { KeyKind } from '../rooms/model';
+import { t } from '../settings/language';
+import { CopyLink } from '../ui/copylink';
+import { forSharing } from './addresses';
+import { Check, RequestDialog } from './fields';
+import type { RoomView } from './roompage';
+import { Section } from './section';
+
+type Link = 'guest' | KeyKind;
+
+function replacement(link: Link): { title: string; text: string } {
+  switch (link) {
+    case 'guest':
+      return { title: t('Replace the link for guests'), text: t('The room gets a new generated name. This changes all of its links, and invitations that you have sent no longer lead to it.') };
+    case 'host':
+      return { title: t('Replace the host link'), text: t('Whoever has the old link is no longer a host, and is removed from a running meeting.') };
+    case 'viewer':
+      return { title: t('Replace the link for viewers'), text: t('The old link no longer lets viewers skip the lobby or a password.') };
+    case 'stream':
+      return { title: t('Replace the stream key'), text: t('Encoders with the old key are disconnected.') };
+  }
+}
+
+export function RoomLinks({ held, onChange }: RoomView) {
+  const { links, keys, role, owner } = held.item;
+  const [replacing, setReplacing] = useState<Link | null>(null);
+  const replace = (link: Link) =>
+    role === 'owner' && (
+      <button type="button" class="secondary" data-testid={`replace-${link}`} aria-label={replacement(link).title} onClick={() => setReplacing(link)}>
+        {t('Replace')}
+      </button>
+    );
+  return (
+    <Section name="room-links" title={t('Links to this room')}>
+      <CopyLink name="guest" label={t('Link for guests')} url={forSharing(links.guest)}>
+        {replace('guest')}
+      </CopyLink>
+      {links.host !== '' && (
+        <CopyLink name="host" label={t('Host link. Whoever has it hosts the meetings.')} url={forSharing(links.host)} secret quiet>
+          {replace('host')}
+        </CopyLink>
+      )}
+      {links.host !== '' && owner === '' && (
+        <p class="note" data-testid="only-key">
+          {t('Without a login, the host link is the only key to the room. Keep a copy of it in a safe place.')}
+        </p>
+      )}
+      {links.viewer !== '' && (
+        <CopyLink name="watch" label={t('Link for viewers. It needs no password and skips the lobby.')} url={forSharing(links.viewer)} quiet>
+          {replace('viewer')}
+        </CopyLink>
+      )}
+      {links.whip !== '' && (
+        <>
+          <h3>{t('Send from an encoder, such as OBS')}</h3>
+          <CopyLink name="whip" label={t('WHIP address')} url={forSharing(links.whip)} quiet />
+          <CopyLink name="stream-key" label={t('Stream key (bearer token)')} url={keys.stream} action={t('Copy key')} secret quiet>
+            {replace('stream')}
+          </CopyLink>
+        </>
+      )}
+      {replacing && <Replace link={replacing} held={held} onChange={onChange} onClose={() => setReplacing(null)} />}
+    </Section>
+  );
+}
+
+function Replace({ link, held, onChange, onClose }: RoomView & { link: Link; onClose(): void }) {
+  const { item: room, api } = held;
+  const [all, setAll] = useState(true);
+  const replace = async (): Promise<void> => {
+    if (link === 'guest') onChange(hold(api, await api.changeRoom(room.id, { name: '' })));
+    else onChange(await replaceKeys(held, link === 'host' && all ? ['host', 'viewer', 'stream'] : [link]));
+  };
+  return (
+    <RequestDialog {...replacement(link)} action={t('Replace')} onSubmit={replace} onClose={onClose}>
+      {link === 'host' && <Check name="replace-all" label={t('Also replace the link for viewers and the stream key, which hosts can see')} on={all} onChange={setAll} />}
+      {room.owner === '' && (link === 'host' || link === 'guest') && <p class="note">{t('Your copy of the host link stops working. Keep a copy of the new one.')}</p>}
+    </RequestDialog>
+  );
+}
