@@ -96,8 +96,10 @@ describe('my rooms', () => {
     const rooms = myRooms(guest.as('ann'), () => undefined);
     await rooms.load();
     expect([rooms.state.value, rooms.all.value.length]).toEqual(['partial', MAX_REQUESTS]);
+    expect([0, 20, 50].map((n) => rooms.lacks(idOf(n)))).toEqual([false, false, true]);
     await rooms.load();
     expect([rooms.state.value, rooms.all.value.length]).toEqual(['complete', MAX_REQUESTS + 2]);
+    expect(rooms.lacks(idOf(0))).toBe(true);
     expect(rooms.all.value.slice(0, 4).map(({ item, api }) => [Number(item.id), api.bearer])).toEqual([[99, 'ann'], [98, 'ann'], [20, 'ann'], [19, keyOf('K', idOf(19))]]);
   });
 

@@ -32,7 +32,7 @@ interface Recordings {
 export function Recordings({ name, title, listing, login, kept = false, empty }: Recordings) {
   const [, redraw] = useState({});
   const owned = listing.all.value;
-  const links = kept ? keptLinks().filter(({ id }) => !owned.some(({ item }) => item.id === id)) : [];
+  const links = kept ? keptLinks().filter(({ id }) => listing.lacks(id)) : [];
   const remove = (id: string): void => {
     forgetLink(id);
     listing.remove(id);
@@ -40,18 +40,15 @@ export function Recordings({ name, title, listing, login, kept = false, empty }:
     // After the dialog has closed.
     setTimeout(() => focusSection(name));
   };
+  const entries = [
+    ...owned.map((held) => <Owned key={held.item.id} held={held} login={login} onChange={(item) => listing.replace(item)} onGone={() => remove(held.item.id)} />),
+    ...links.map((link) => <Kept key={link.id} link={link} onGone={() => remove(link.id)} />),
+  ];
   return (
     <Section name={name} title={title}>
-      <ul class="entries">
-        {owned.map((held) => (
-          <Owned key={held.item.id} held={held} login={login} onChange={(item) => listing.replace(item)} onGone={() => remove(held.item.id)} />
-        ))}
-        {links.map((link) => (
-          <Kept key={link.id} link={link} onGone={() => remove(link.id)} />
-        ))}
-      </ul>
+      <ul class="entries">{entries.sort((a, b) => (a.key < b.key ? 1 : -1))}</ul>
       <ListEnd name="recordings" listing={listing} empty={links.length > 0 ? '' : empty} />
-      {links.length > 0 && <small>{t('A recording that is marked as the only copy has no owner, and only this browser remembers its link. Copy the link or download the video.')}</small>}
+      {links.length > 0 && <small>{t('Only this browser remembers your link to a recording that is marked as the only copy. Copy the link or download the video.')}</small>}
     </Section>
   );
 }
@@ -71,12 +68,13 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
   // The token in the list may have expired since.
   const withToken = (use: (token: string) => void): void => run(async () => use((await api.recording(id)).token));
   const owns = item.role === 'owner';
-  const actions: (Action | false)[] = [
+  const offered: (Action | false)[] = [
     state === 'ready' && { name: 'download', label: t('Download'), act: () => withToken(save) },
-    { name: 'share', label: t('Share'), act: () => setDialog('share') },
+    owns && { name: 'share', label: t('Share'), act: () => setDialog('share') },
     owns && (login || locked) && { name: locked ? 'allow-guests' : 'require-login', label: locked ? t('Do not require a login') : t('Require a login'), act: () => run(async () => onChange(await api.requireLogin(id, !locked))) },
-    owns && { name: 'delete', label: t('Delete'), danger: true, act: () => setDialog('delete') },
+    owns && state !== 'recording' && { name: 'delete', label: t('Delete'), danger: true, act: () => setDialog('delete') },
   ];
+  const actions = offered.filter((action) => action !== false);
   const unfinished = { recording: t('Being recorded'), storing: t('Being saved'), unavailable: t('Not reachable now'), ready: '' }[state];
   return (
     <li data-testid="recording" data-of={id} data-state={state}>
@@ -95,7 +93,7 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
           )}
         </small>
       </div>
-      <Menu name="recording-menu" label={t('Actions for {name}', { name: both })} actions={actions.filter((action) => action !== false)} />
+      {actions.length > 0 && <Menu name="recording-menu" label={t('Actions for {name}', { name: both })} actions={actions} />}
       <Problem text={problem} />
       {dialog === 'share' && <ShareDialog held={held} onClose={close} />}
       {dialog === 'delete' && (

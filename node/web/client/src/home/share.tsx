@@ -23,7 +23,7 @@ export function ShareDialog({ held: { item, api }, onClose }: { held: Held<Owned
       onSubmit={async () => (made.current = await api.shareRecording(item.id, revoke))}
       onClose={() => (made.current ? setLink(made.current) : onClose())}
     >
-      {item.role === 'owner' && <Check name="share-revoke" label={t('End all earlier links to this recording')} on={revoke} onChange={setRevoke} />}
+      <Check name="share-revoke" label={t('End all earlier links to this recording')} on={revoke} onChange={setRevoke} />
     </RequestDialog>
   );
 }

@@ -51,6 +51,13 @@ export class Listing<T extends { id: string; role: Role }> {
     });
   }
 
+  /** Whether an ID is not in the list, and no page that is yet to come would have it. */
+  lacks(id: string): boolean {
+    const ids = this.all.value.map(({ item }) => item.id);
+    const mayCome = ['loading', 'partial'].includes(this.state.value) && ids.every((other) => other > id);
+    return !mayCome && !ids.includes(id);
+  }
+
   replace(item: T): void {
     this.all.value = this.all.peek().map((held) => (held.item.id === item.id ? { ...held, item } : held));
   }
