@@ -36,6 +36,7 @@ test('a host records, everybody is told, and the link plays the recording', asyn
   await ann.shows('present', '1');
   await ann.click('leave');
   await ann.shows('recording-open');
+  await ann.shows('recording-place', 'the only copy');
   await inspect(ann, 'recording-link');
 
   await ann.page.goto((await ann.page.getByTestId('recording-open').getAttribute('href'))!);

@@ -1,5 +1,6 @@
 import { options, render } from 'preact';
 import { connectToHost } from './embed/host';
+import { takeLinkedHostKey } from './rooms/hostlink';
 import { loadLanguage, wantedLanguages } from './settings/language';
 import { base } from './settings/basepath';
 import { followLoginLink } from './settings/login';
@@ -22,8 +23,9 @@ declare global {
 options.requestAnimationFrame = (flush) => queueMicrotask(flush);
 
 const token = takeToken();
+const hostKey = takeLinkedHostKey(window.config);
 const secret = takeSecret();
-if (followLoginLink(window.config, secret)) await new Promise(() => undefined);
+if (followLoginLink(window.config, secret, hostKey)) await new Promise(() => undefined);
 // A link that differs only in its fragment does not load the page again, and the secret cannot change during a meeting.
 addEventListener('hashchange', () => {
   const linked = secretIn(location.hash);
@@ -34,4 +36,4 @@ const unsupported = explainUnsupported();
 const host = connectToHost(unsupported === '');
 if (unsupported === '') applyBranding(window.config, base());
 document.getElementById('no-script')?.remove();
-render(unsupported === '' ? <App token={token} secret={secret} host={host} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);
+render(unsupported === '' ? <App token={token} secret={secret} hostKey={hostKey} host={host} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);

@@ -28,7 +28,7 @@ test.each(['Ann-Marie', 'a = b', 'ann@example.org', 'yes; no', '1+1'])('%j stays
 test('poll results have a row for each answer', () => {
   const votes = new Map([['a', { name: 'Ann', choices: [true, false] }], ['b0b0b0b0', { name: '', choices: [true, false] }]]);
   const poll = { id: 'p', author: 'a', authorName: 'Ann', question: 'Lunch?', answers: ['Soup', 'Fish'], single: true, closed: false, votes };
-  expect(pollResults([poll])).toEqual([['Question', 'Answer', 'Votes', 'Voters'], ['Lunch?', 'Soup', 2, 'Ann, Guest b0b0'], ['Lunch?', 'Fish', 0, '']]);
+  expect(pollResults([poll])).toEqual([['Question', 'Answer', 'Votes', 'Voters'], ['Lunch?', 'Soup', 2, 'Ann\nGuest b0b0'], ['Lunch?', 'Fish', 0, '']]);
 });
 
 test('attendance is in the order of arrival, whatever the node sends', () => {

@@ -11,6 +11,7 @@ export const MESSAGES: Readonly<Record<string, string>> = {
   'encryption-mismatch': 'This meeting is encrypted with another key than the one in your link. Ask for the current link.',
   'encryption-required': 'This meeting is encrypted; ask for the whole link.',
   forbidden: 'You are not allowed to join this meeting.',
+  'host-link-replaced': 'The host link was replaced. Ask the owner of the room for the new one.',
   kicked: 'You were removed from the meeting.',
   'lobby-full': 'Too many people are waiting in the lobby. Please try again later.',
   'locked-out': 'This meeting is locked. You joined while the lock was temporarily not in effect.',
@@ -31,6 +32,8 @@ export const MESSAGES: Readonly<Record<string, string>> = {
 export const NO_HOST = 'the host is not here yet';
 /** The node's reason for a guest when only logged-in users may join. */
 const NO_GUESTS = 'log in to enter';
+/** The node's reason for a host whose key has been revoked. */
+const KEY_REVOKED = 'the host link was replaced';
 /** The node's reason when a moderator has ended the meeting, which adds nothing to our own message. */
 const TERMINATED = 'The meeting has been terminated';
 
@@ -46,5 +49,6 @@ export function explain(condition: string, reason = ''): string {
   const known = MESSAGES[condition];
   const message = known === undefined ? t('The meeting could not be joined ({condition}).', { condition }) : t(known);
   if (reason === NO_GUESTS) return `${message} ${t('Log in to join this meeting.')}`;
+  if (reason === KEY_REVOKED) return `${message} ${explain('host-link-replaced')}`;
   return reason === '' || reason === TERMINATED ? message : `${message} (${reason})`;
 }

@@ -10,11 +10,12 @@
  * new one, and again if none is offered). A node that shuts down ends the stream; `ticket.ts` then restores roles and
  * room.
  */
-import { effect } from '@preact/signals';
+import { computed, effect } from '@preact/signals';
 import { receivable, supportedCodecs } from '../jingle/codecs';
 import { LocalMedia } from '../media/local';
 import { Modules } from '../modules/modules';
 import { Notices } from '../notices/notices';
+import { roomTitle } from '../settings/address';
 import type { Config } from '../settings/config';
 import { t } from '../settings/language';
 import { mediaTypeOf } from '../xmpp/avmoderation';
@@ -46,6 +47,7 @@ import { Self } from './self';
 import { Stage } from './stage';
 import { startMuted } from './startmuted';
 import { State } from './state';
+import { MeetingRoom } from './storedroom';
 
 /** A stream that was opened on the prejoin screen is closed after this time. */
 const PREPARED_TIMEOUT = 300_000;
@@ -65,6 +67,8 @@ export class Meeting {
   readonly modules: Modules;
   readonly person: Person;
   readonly self: Self;
+  readonly stored: MeetingRoom;
+  readonly title = computed(() => this.state.localSubject.value || this.state.subject.value || this.stored.invitation.value?.title || this.config.title || roomTitle(this.roomNode));
   /** JID of the main room */
   readonly room: string;
   readonly #connection: Connection;
@@ -80,6 +84,8 @@ export class Meeting {
     token = '',
     /** the link's secret, null for a meeting in clear */
     secret: string | null = null,
+    /** the room's storedName, and the link's host key */
+    { name, hostKey } = { name: roomTitle(roomNode), hostKey: '' },
   ) {
     const { state, notices, alerts } = this;
     const room = `${roomNode}@${config.hosts.muc}`;
@@ -118,8 +124,15 @@ export class Meeting {
       changed: () => {
         if (!state.inside.value) state.displayName.value ||= this.person.name.value;
         if (state.phase.value !== 'ready') this.#enter();
+        if (this.stored.invitation.peek()?.access === 'login') void this.stored.readInvitation();
+      },
+      interrupted: () => state.reconnecting.value,
+      loggedOut: () => {
+        this.#membership.loggedOut();
+        this.stored.loggedOut();
       },
     });
+    this.stored = new MeetingRoom(name, hostKey, this.person, { ticket: () => this.#membership.ticket, changed: () => this.#membership.presentHostKey() });
     this.local = new LocalMedia({ height: config.resolution, stereo: config.audioQuality.stereo }, notices);
     if (config.startWithAudioMuted) this.local.devices.microphoneOn.value = false;
     if (config.startWithVideoMuted) this.local.devices.cameraOn.value = false;
@@ -142,6 +155,7 @@ export class Meeting {
         this.modules.takeRoomMessage(stanza);
         (this.#sealedChat ?? this.conversation).take(stanza);
       },
+      hostKey: () => this.stored.hostKey,
       notify: (text) => this.#notify(text),
       ended: (reason) => this.#end(reason),
     });

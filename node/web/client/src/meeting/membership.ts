@@ -32,6 +32,8 @@ export interface MembershipEvents {
   recording(status: RecordingStatus): void;
   /** A message from our room. */
   message(stanza: Element): void;
+  /** Returns the host key to present, '' for none. */
+  hostKey(): string;
   notify(text: string): void;
   /** We cannot stay in the meeting. */
   ended(reason: string): void;
@@ -56,7 +58,7 @@ export class Membership {
     private readonly events: MembershipEvents,
   ) {
     state.room.value = main;
-    this.#ticket = new Ticket(main);
+    this.#ticket = new Ticket(main, person);
     this.#returning = this.#ticket.value !== '';
     this.joinFlow = new JoinFlow(state, person, {
       request: (iq) => connection.request(iq),
@@ -91,6 +93,11 @@ export class Membership {
     });
   }
 
+  /** '' for none */
+  get ticket(): string {
+    return this.#ticket.value;
+  }
+
   /** A new stream is bound. */
   online(): void {
     const phase = this.state.phase.value;
@@ -102,7 +109,7 @@ export class Membership {
 
   sendJoin(): void {
     const { password, informed } = this.joinFlow;
-    this.self.join(this.#inBreakoutRoom() ? {} : { password, ticket: this.#ticket.value, ask: !informed });
+    this.self.join(this.#inBreakoutRoom() ? {} : { password, ticket: this.#ticket.value, seat: this.#ticket.seat, hostKey: this.events.hostKey(), ask: !informed });
   }
 
   /** Leaves for good, and resolves when the room has confirmed it. */
@@ -125,6 +132,27 @@ export class Membership {
 
   forgetTicket(): void {
     this.#ticket.forget();
+  }
+
+  /** Whoever stays in the meeting as a guest keeps their place, until the page is closed. */
+  loggedOut(): void {
+    if (this.state.phase.value === 'joined') this.#ticket.unstore();
+    else this.#ticket.forget();
+  }
+
+  /** Presents a new host key. In a breakout room it waits for the return. */
+  presentHostKey(): void {
+    if (!this.connection.bound || this.#inBreakoutRoom() || this.transfer.leaving) return;
+    const phase = this.state.phase.value;
+    if (phase === 'joined') {
+      this.sendJoin();
+    } else if (phase === 'lobby') {
+      this.#lobbyWait.leave();
+      this.state.phase.value = 'joining';
+      void this.joinFlow.enter();
+    } else if (phase === 'joining' || phase === 'waiting') {
+      void this.joinFlow.enter();
+    }
   }
 
   stop(): void {
@@ -208,7 +236,7 @@ export class Membership {
     if (presence.shutdown) {
       this.rejoinLater(explain('restart'));
     } else if (presence.lockedOut) {
-      this.#ticket.forget();
+      this.#ticket.forgetSeat();
       this.joinFlow.lockedOut();
       this.rejoinLater(explain('locked-out'));
     } else if (this.transfer.leaving && !kicked && (!presence.destroyed || presence.venue !== '')) {
@@ -216,6 +244,7 @@ export class Membership {
     } else if (presence.venue !== '' && this.#inBreakoutRoom()) {
       this.transfer.fallBack();
     } else {
+      this.#ticket.forgetSeat();
       this.state.removed.value = presence.kicked;
       this.events.ended(explain(presence.destroyed ? 'destroyed' : kicked ? 'kicked' : 'removed', presence.reason));
     }

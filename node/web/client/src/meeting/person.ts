@@ -4,11 +4,15 @@
  * meetings.
  */
 import { signal } from '@preact/signals';
+import { framed } from '../embed/trust';
+import { Api } from '../rooms/api';
+import { forgetTraces } from '../rooms/traces';
+import { base } from '../settings/basepath';
 import type { Config } from '../settings/config';
 import { t } from '../settings/language';
 import { remember, remembered } from '../settings/storage';
 import { randomHex } from '../settings/random';
-import { keepToken, nameIn } from '../settings/token';
+import { identityIn, keepToken, nameIn } from '../settings/token';
 import { conferenceIq, logoutIq, readConferenceIq, type ConferenceResponse } from '../xmpp/conference';
 import { errorText, type RequestError } from '../xmpp/iq';
 import { logIn } from '../xmpp/login';
@@ -18,6 +22,10 @@ export interface PersonHost {
   request(iq: Element): Promise<Element>;
   /** The identity has changed, so the conference request must be repeated. */
   changed(): void;
+  /** Whether a request would have to wait for the stream. */
+  interrupted?(): boolean;
+  /** The user has logged out. `changed` follows. */
+  loggedOut?(): void;
 }
 
 export class Person {
@@ -46,6 +54,17 @@ export class Person {
   /** The link's token takes precedence over an earlier login. */
   get session(): string {
     return this.#token === '' ? remembered('session') : '';
+  }
+
+  /** The credential for the node's HTTP API, '' for a guest. */
+  get bearer(): string {
+    return this.#token || this.session;
+  }
+
+  /** Whose seat is ours, see identityIn: our own, and that of the guest who has logged in. A site's frame may show another user than that guest. */
+  get identities(): readonly string[] {
+    const own = identityIn(this.bearer);
+    return own === '' || (this.#token !== '' && framed()) ? [own] : [own, ''];
   }
 
   /** Builds the conference request for this identity. */
@@ -85,22 +104,35 @@ export class Person {
     this.host.changed();
   }
 
+  /** Forgets the login at once, and then ends its session at every node. */
   async logOut(): Promise<void> {
-    await this.#leave();
+    const [bearer, session] = [this.bearer, remembered('session')];
+    const sent = this.#leave();
     this.forget();
+    forgetTraces();
+    this.host.loggedOut?.();
     this.host.changed();
+    // The stream knows nothing of an earlier login that the link's token has hidden.
+    const hidden = session === bearer ? '' : session;
+    await Promise.all([endSession(hidden), this.host.interrupted?.() || !(await sent) ? endSession(bearer) : undefined]);
   }
 
-  async #leave(): Promise<void> {
+  /** @returns whether the node has confirmed it */
+  #leave(): Promise<boolean> {
     const iq = logoutIq(this.config.hosts.focus, this.session);
     this.#drop();
-    await this.host.request(iq).catch(() => undefined);
+    return this.host.request(iq).then(() => true, () => false);
   }
 
   #drop(): void {
     this.#token = '';
     keepToken('');
   }
+}
+
+/** If this fails too, the session lasts until it expires, but this browser no longer has its token. */
+async function endSession(token: string): Promise<void> {
+  if (token !== '') await new Api(base(), token).logOut().catch(() => undefined);
 }
 
 /** Returns the message for a failed login. */

@@ -5,7 +5,7 @@ import { leavePresence, ownPresence, type OwnPresence, type SourceInfo } from '.
 import type { Link } from './link';
 import type { State } from './state';
 
-type Credentials = Pick<OwnPresence, 'password' | 'ticket' | 'ask'>;
+type Credentials = Pick<OwnPresence, 'password' | 'ticket' | 'seat' | 'hostKey' | 'ask'>;
 
 export class Self {
   /** our sources, name and avatar as last announced */

@@ -110,6 +110,8 @@ export class State {
   /** whether we are an occupant of that room */
   readonly inside = signal(false);
   readonly metadata = signal(NO_METADATA);
+  /** ID of the stored room that the meeting is held in, '' for none; known only in the main room */
+  readonly storedRoom = signal('');
   /** whether the room lets messages be edited and removed */
   readonly corrections = signal(false);
   readonly subject = signal('');

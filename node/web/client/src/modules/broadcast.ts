@@ -1,24 +1,32 @@
 /** The size of the audience, and what moderators need for viewers and encoders. Recording knows whether a broadcast is on. */
 import { signal } from '@preact/signals';
-import { amount, string, type Json } from '../xmpp/json';
+import { amount, list, string, type Json } from '../xmpp/json';
 import { NS } from '../xmpp/names';
 import { x } from '../xmpp/xml';
 import type { Components } from './components';
 
 export type BroadcastAction = 'start' | 'stop' | 'create-keys' | 'replace-stream-key' | 'replace-viewer-key';
 
+export interface BroadcastKey {
+  /** '' if it is withheld */
+  readonly text: string;
+  /** It is the stored room's, and so valid in later meetings. */
+  readonly lasts: boolean;
+}
+
 export class Broadcast {
   readonly viewers = signal(0);
-  /** null until a moderator has asked for them; only moderators get them */
-  readonly keys = signal<{ readonly stream: string; readonly viewer: string } | null>(null);
+  /** null until a moderator has asked for them; only moderators get them, and a stand-in only those that it has made */
+  readonly keys = signal<{ readonly stream: BroadcastKey; readonly viewer: BroadcastKey } | null>(null);
 
   constructor(private readonly components: Components) {}
 
   take(notice: Json): void {
     this.viewers.value = amount(notice['viewers']);
     if (!('streamKey' in notice)) return;
-    const [stream, viewer] = [string(notice['streamKey']), string(notice['viewerKey'])];
-    this.keys.value = stream === '' || viewer === '' ? null : { stream, viewer };
+    const key = (name: string): BroadcastKey => ({ text: string(notice[name]), lasts: list(notice['lasting']).includes(name) });
+    const [stream, viewer] = [key('streamKey'), key('viewerKey')];
+    this.keys.value = notice['withheld'] !== true && (stream.text === '' || viewer.text === '') ? null : { stream, viewer };
   }
 
   request(action: BroadcastAction): Promise<boolean> {

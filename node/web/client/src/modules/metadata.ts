@@ -1,5 +1,5 @@
 /** The room's rules that moderators set: who starts muted, and who may chat and create polls. */
-import { record, type Json } from '../xmpp/json';
+import { record, string, type Json } from '../xmpp/json';
 import { metadataRequest, NO_METADATA, readMetadata, type Metadata } from '../xmpp/metadata';
 import type { Components } from './components';
 import type { Context } from './context';
@@ -18,12 +18,14 @@ export class RoomMetadata {
   take(notice: Json): void {
     this.#received = record(notice['metadata']);
     this.context.state.metadata.value = readMetadata(notice);
+    this.context.state.storedRoom.value = string(record(this.#received['storedRoom'])['id']);
   }
 
   reset(): void {
     this.#received = {};
     this.#pending.clear();
     this.context.state.metadata.value = NO_METADATA;
+    this.context.state.storedRoom.value = '';
   }
 
   async set<Key extends keyof Metadata>(key: Key, flag: keyof Metadata[Key], on: boolean): Promise<boolean> {

@@ -1,4 +1,5 @@
 /** The room's modules. This routes their messages, and resets them when we leave a room. */
+import type { RoomSettings } from '../rooms/model';
 import { infoIq, isReconfigured, readRoomInfo } from '../xmpp/discovery';
 import { readPresence } from '../xmpp/muc';
 import { bare } from '../xmpp/names';
@@ -90,6 +91,31 @@ export class Modules {
   /** Moderators get everybody who has attended, and others those who have spoken. */
   async attendees(): Promise<Attendee[]> {
     return readAttendees(await this.components.query('speakerstats', statsQuery()));
+  }
+
+  /** Stops the recording, the live stream and the broadcast. @returns whether the node has accepted all of it */
+  async stopOutputs(): Promise<boolean> {
+    const stops = this.recording.active.peek().map((mode) => (mode === 'broadcast' ? this.broadcast.request('stop') : this.recording.stop(mode)));
+    return (await Promise.all(stops)).every(Boolean);
+  }
+
+  /** Returns the lobby and the host controls as the settings of a stored room. */
+  rules(): Pick<RoomSettings, 'access' | 'controls'> {
+    const { startMuted, permissions } = this.context.state.metadata.peek();
+    const moderated = this.avModeration.moderated.peek();
+    return {
+      access: this.lobby.jid.peek() === '' ? 'open' : 'lobby',
+      controls: {
+        start_audio_muted: startMuted.audio,
+        start_video_muted: startMuted.video,
+        moderate_audio: moderated.includes('audio'),
+        moderate_video: moderated.includes('video'),
+        moderate_screen: moderated.includes('desktop'),
+        restrict_chat: permissions.groupChatRestricted,
+        restrict_private_chat: permissions.privateChatRestricted,
+        restrict_polls: permissions.pollCreationRestricted,
+      },
+    };
   }
 
   endForAll(): void {

@@ -92,8 +92,9 @@ export class Recording {
     if (error !== '') this.change.value = { mode, on: false, error };
   }
 
-  async stop(mode: Mode): Promise<void> {
-    await this.#request('stop', mode);
+  /** @returns whether the node has accepted it */
+  async stop(mode: Mode): Promise<boolean> {
+    return (await this.#request('stop', mode)) === '';
   }
 
   take({ mode, status, id, initiator, failure }: RecordingStatus): void {

@@ -1,4 +1,4 @@
-/** The links to the meeting's recordings. They survive a reload of the tab, but not leaving. */
+/** The links to the meeting's recordings. They survive a reload of the tab. After leaving, the start page has them (meeting/visit.ts). */
 import { signal } from '@preact/signals';
 import { meetingLink } from '../settings/address';
 import { base } from '../settings/basepath';
@@ -54,7 +54,7 @@ export class RecordingLinks {
     });
   }
 
-  /** The tab's next user must not find the links. This page still shows them. */
+  /** The tab's next meeting must not show the links. This page still does. */
   forget(): void {
     remember('recordings', '');
   }

@@ -7,7 +7,7 @@ import type { Attendee } from '../xmpp/speakerstats';
 import type { Cell } from './csv';
 
 export function pollResults(polls: readonly Poll[]): Cell[][] {
-  const rows = polls.flatMap((poll) => tally(poll).map((voters, index) => [poll.question, poll.answers[index]!, voters.length, voters.join(', ')]));
+  const rows = polls.flatMap((poll) => tally(poll).map((voters, index) => [poll.question, poll.answers[index]!, voters.length, lines(voters)]));
   return [[t('Question'), t('Answer'), t('Votes'), t('Voters')], ...rows];
 }
 
@@ -16,6 +16,11 @@ export function attendance(attendees: readonly Attendee[]): Cell[][] {
     .toSorted((a, b) => a.joined - b.joined)
     .map(({ id, name, joined, left, attended, spoken }) => [nameOrDefault(name, id), utc(joined), utc(left), seconds(attended), seconds(spoken)]);
   return [[t('Name'), t('Joined (UTC)'), t('Left (UTC)'), t('Attended (seconds)'), t('Spoke (seconds)')], ...rows];
+}
+
+/** Names contain commas and semicolons, so each gets a line of the cell. */
+function lines(names: readonly string[]): string {
+  return names.map((name) => name.replace(/[\r\n]+/g, ' ')).join('\n');
 }
 
 /** Returns a form that spreadsheets recognise as a time, or '' for none. */

@@ -20,21 +20,27 @@ export function backTo(url: string, room: string, { app = false, encrypted = fal
 }
 
 /**
- * Returns a link to an encrypted meeting that goes on to a provider at once. A login ends at the cluster's domain and,
- * from a frame, in another tab. Only a page that is loaded there can keep the secret for the way back.
+ * Returns a link to a meeting that goes on to a provider at once. A login ends at the cluster's domain and, from a
+ * frame, in another tab. Only a page that is loaded there can keep the secret and the host key for the way back.
  */
-export function loginLink(page: Location | URL, folder: URL, config: Config, secret: string, provider: number): string {
-  return withSecret(`${meetingLink(page, folder, config)}#${PROVIDER}=${provider}`, secret);
+export function loginLink(page: Location | URL, folder: URL, config: Config, secret: string | null, provider: number, hostKey = ''): string {
+  const link = `${meetingLink(page, folder, config)}#${PROVIDER}=${provider}${hostKey === '' ? '' : `&host=${hostKey}`}`;
+  return secret === null ? link : withSecret(link, secret);
 }
 
-/** Goes on to the provider if the page's address is a loginLink. @param config window.config @returns whether it does */
-export function followLoginLink(config: unknown, secret: string | null): boolean {
+/**
+ * Goes on to the provider if the page's address is a loginLink.
+ * @param config window.config
+ * @param hostKey of the link, which the caller has kept
+ * @returns whether it does
+ */
+export function followLoginLink(config: unknown, secret: string | null, hostKey = ''): boolean {
   const index = hashParameters(location.hash).get(PROVIDER);
   const provider = typeof index === 'number' ? readConfig(config, new Map(), location, base()).login.openid[index] : undefined;
-  if (!provider || secret === null) return false;
-  keepSecret(secret);
+  if (!provider || (secret === null && hostKey === '')) return false;
+  if (secret !== null) keepSecret(secret);
   // The secret is then not even in the referrer before the browser strips it.
   history.replaceState(history.state, '', location.pathname);
-  location.replace(backTo(provider.url, roomOfPath(location.pathname), { encrypted: true }));
+  location.replace(backTo(provider.url, roomOfPath(location.pathname), { encrypted: secret !== null }));
   return true;
 }

@@ -2,6 +2,8 @@
  * The token in a link, which identifies the user: Jitsi's `?jwt=`, `?token=` and `#jwt="..."`. It is removed from the
  * address bar immediately, so that nobody shares it with the link, and is stored per tab to survive a reload.
  */
+import { record, string, type Json } from '../xmpp/json';
+import { sha1 } from '../xmpp/sha1';
 import { hashParameters } from './address';
 
 const KEY = 'atoll.token';
@@ -39,22 +41,34 @@ export function keepToken(token: string): void {
 
 /** Returns the display name in a token, or ''. Only the node can verify the token. */
 export function nameIn(token: string): string {
-  const name = claimsIn(token)?.context?.user?.name;
-  return typeof name === 'string' ? name.trim().slice(0, 80) : '';
+  return string(userIn(claimsIn(token))['name']).trim().slice(0, 80);
 }
 
 /** Whether a token claims to be a node's own, as after an OpenID login, and not one that a site has put in a link. */
 export function isSessionToken(token: string): boolean {
-  const claims = claimsIn(token);
-  return claims?.iss === 'atoll' && claims.person !== undefined;
+  const { iss, person } = claimsIn(token);
+  return iss === 'atoll' && person !== undefined;
 }
 
-function claimsIn(token: string): { iss?: unknown; person?: unknown; context?: { user?: { name?: unknown } } } | null {
+/** Returns a digest that is the same for all tokens of one user, and '' for no token. A token that names nobody is a user of its own. */
+export function identityIn(token: string): string {
+  if (token === '') return '';
+  const claims = claimsIn(token);
+  const { id, email, name } = userIn(claims);
+  const user = id ? [id] : email || name ? [email, name] : [token];
+  return btoa(String.fromCharCode(...sha1(JSON.stringify([claims['iss'], ...user]))));
+}
+
+function userIn(claims: Json): Json {
+  return record(record(claims['context'])['user']);
+}
+
+function claimsIn(token: string): Json {
   try {
     const bytes = Uint8Array.from(atob(token.split('.')[1]!.replace(/-/g, '+').replace(/_/g, '/')), (letter) => letter.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes)) as object | null;
+    return record(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
-    return null;
+    return {};
   }
 }
 

@@ -2,12 +2,15 @@
 import { effect } from '@preact/signals';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Host } from '../embed/host';
-import { framedByNamedSite } from '../embed/trust';
+import { framed, framedByNamedSite } from '../embed/trust';
 import { readBinding } from '../homing/binding';
 import { findHome, type Home } from '../homing/home';
 import { Meeting } from '../meeting/meeting';
 import { joinedInOtherTab } from '../meeting/othertabs';
+import { rememberVisit } from '../meeting/visit';
 import { DECISION_TIME } from '../notices/notices';
+import { takeLinkedHostKey } from '../rooms/hostlink';
+import { storedName } from '../rooms/name';
 import { displayName, hashParameters, isOneRoom, roomOfPath, roomTitle } from '../settings/address';
 import { atNode, readConfig } from '../settings/config';
 import { remembered } from '../settings/storage';
@@ -32,6 +35,8 @@ interface Visit {
   token: string;
   /** of the link, null for a meeting in clear */
   secret: string | null;
+  /** of the link, '' for none */
+  hostKey: string;
   /** the site that controls the page through the iframe API */
   host: Host | null;
 }
@@ -48,11 +53,11 @@ export function App(visit: Visit) {
 }
 
 /** Chooses the node before starting the meeting, which connects to it at once. */
-function AtHome({ room, token, secret, host }: Visit & { room: string }) {
+function AtHome({ room, ...visit }: Visit & { room: string }) {
   const found = useMemo(() => findHome(window.config), []);
   const [home, setHome] = useState<Home | null>(found instanceof Promise ? null : found);
   useEffect(() => void Promise.resolve(found).then(setHome), [found]);
-  if (home !== null) return <InRoom room={room} token={token} secret={secret} host={host} home={home} />;
+  if (home !== null) return <InRoom room={room} {...visit} home={home} />;
   return (
     <main class="card">
       <h1>{roomTitle(room)}</h1>
@@ -63,22 +68,36 @@ function AtHome({ room, token, secret, host }: Visit & { room: string }) {
   );
 }
 
-function InRoom({ room, token, secret, host, home }: Visit & { room: string; home: Home }) {
+function InRoom({ room, token, secret, hostKey, host, home }: Visit & { room: string; home: Home }) {
   const { meeting, name, prejoin } = useMemo(() => {
     const hash = hashParameters(location.hash);
     const config = readConfig(window.config, hash, location, base(), framedByNamedSite(window.config));
     return {
-      meeting: new Meeting(home.node ? atNode(config, home.node) : config, room, token, secret),
+      meeting: new Meeting(home.node ? atNode(config, home.node) : config, room, token, secret, { name: storedName(room, window.config), hostKey }),
       name: displayName(hash) || remembered('displayName'),
       prejoin: config.prejoin,
     };
-  }, [room, token, secret, home]);
+  }, [room, token, secret, hostKey, home]);
   // A rejected user returns to the prejoin screen, even if the link skipped it.
   const [asked, setAsked] = useState(prejoin);
-  const { phase, subject, localSubject, displayName: called } = meeting.state;
-  const title = localSubject.value || subject.value || meeting.config.title || roomTitle(room);
+  const { phase, displayName: called } = meeting.state;
+  const title = meeting.title.value;
 
   useEffect(() => host?.attach(meeting, name), [host, meeting, name]);
+  // The users of an embedding site may share a browser, and have no start page.
+  useEffect(() => (framed() ? undefined : rememberVisit(meeting)), [meeting]);
+  useEffect(() => {
+    const { stored, state, notices } = meeting;
+    void stored.look();
+    // A link that differs only in its fragment does not load the page again.
+    addEventListener('hashchange', () => {
+      const key = takeLinkedHostKey(window.config);
+      if (key !== '') stored.follow(key);
+    });
+    return stored.problem.subscribe((text) => {
+      if (text !== '' && ['joining', 'joined'].includes(state.phase.peek())) notices.show({ topic: 'host-link', text, duration: DECISION_TIME });
+    });
+  }, [meeting]);
   useEffect(() => {
     const { unread, participants } = meeting.state;
     // Somebody who is in another tab sees what they are missing.

@@ -1,7 +1,7 @@
 /** The moderator's dialog for viewers (WHEP) and encoders (WHIP). */
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
-import type { BroadcastAction } from '../modules/broadcast';
+import type { BroadcastAction, BroadcastKey } from '../modules/broadcast';
 import { linkBase, roomInUrl } from '../settings/address';
 import { base } from '../settings/basepath';
 import { t } from '../settings/language';
@@ -26,6 +26,8 @@ export function BroadcastDialog({ meeting: { config, roomNode, modules, state },
       {t('Replace')}
     </button>
   );
+  const replaceViewerKey = replace('replace-viewer-key', t('Replace the link for viewers'), t('While the meeting has a password or a lobby, viewers with the old link are disconnected.'));
+  const replaceStreamKey = replace('replace-stream-key', t('Replace the stream key'), t('Encoders with the old key are disconnected.'));
   return (
     <Dialog title={t('Broadcast')} name="broadcast" onClose={onClose}>
       <Problem text={failed ? t('That was not possible.') : ''} />
@@ -38,19 +40,47 @@ export function BroadcastDialog({ meeting: { config, roomNode, modules, state },
       </button>
       {keys && (
         <>
-          <CopyLink name="watch" label={t('Link for viewers. It needs no password and skips the lobby.')} url={`${root}static/watch.html?room=${room}#viewer=${keys.viewer}`}>
-            {replace('replace-viewer-key', t('Replace the link for viewers'), t('While the meeting has a password or a lobby, viewers with the old link are disconnected.'))}
-          </CopyLink>
+          {keys.viewer.text === '' ? (
+            <>
+              <p data-testid="watch-withheld">{t('You stand in for the host, so you do not get the link for viewers. You can replace it until the host returns.')}</p>
+              {replaceViewerKey}
+            </>
+          ) : (
+            <>
+              <CopyLink name="watch" label={t('Link for viewers. It needs no password and skips the lobby.')} url={`${root}static/watch.html?room=${room}#viewer=${keys.viewer.text}`}>
+                {replaceViewerKey}
+              </CopyLink>
+              <Validity name="watch" of={keys.viewer} />
+            </>
+          )}
           <h3>{t('Send from an encoder, such as OBS')}</h3>
           <CopyLink name="whip" label={t('WHIP address')} url={`${root}whip/${room}`} />
-          <CopyLink name="stream-key" label={t('Stream key (bearer token)')} url={keys.stream} action={t('Copy key')} secret>
-            {replace('replace-stream-key', t('Replace the stream key'), t('Encoders with the old key are disconnected.'))}
-          </CopyLink>
+          {keys.stream.text === '' ? (
+            <>
+              <p data-testid="stream-key-withheld">{t('You stand in for the host, so you do not get the stream key. You can replace it until the host returns.')}</p>
+              {replaceStreamKey}
+            </>
+          ) : (
+            <>
+              <CopyLink name="stream-key" label={t('Stream key (bearer token)')} url={keys.stream.text} action={t('Copy key')} secret>
+                {replaceStreamKey}
+              </CopyLink>
+              <Validity name="stream-key" of={keys.stream} />
+            </>
+          )}
         </>
       )}
       <button type="button" class="secondary" data-testid="broadcast-done" onClick={onClose}>
         {t('Close')}
       </button>
     </Dialog>
+  );
+}
+
+function Validity({ name, of }: { name: string; of: BroadcastKey }) {
+  return (
+    <p class="validity" data-testid={`${name}-validity`}>
+      {of.lasts ? t('Also valid in later meetings of this room, until it is replaced.') : t('Valid in this meeting only.')}
+    </p>
   );
 }

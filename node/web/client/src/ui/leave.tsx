@@ -1,13 +1,23 @@
 /** The button that leaves. A moderator who leaves others behind may end the meeting instead. */
+import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { t } from '../settings/language';
 import { confirm } from './confirm';
 import { Icon } from './icons';
 import { Menu, type Action } from './menu';
+import { LeaveRunning, leavesRunning } from './running';
 
 export function LeaveButton({ meeting }: { meeting: Meeting }) {
-  const { state, modules } = meeting;
-  const leave = (): void => void meeting.leave();
+  const [asking, setAsking] = useState(false);
+  return (
+    <>
+      <LeaveControl meeting={meeting} leave={() => (leavesRunning(meeting) ? setAsking(true) : void meeting.leave())} />
+      {asking && <LeaveRunning meeting={meeting} onClose={() => setAsking(false)} />}
+    </>
+  );
+}
+
+function LeaveControl({ meeting: { state, modules }, leave }: { meeting: Meeting; leave(): void }) {
   const others = state.participants.value.length + modules.lobby.guests.value.length + modules.breakout.rooms.value.length > 0;
   if (!state.moderator.value || !others || !modules.components.has('end_conference')) {
     return (

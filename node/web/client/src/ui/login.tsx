@@ -43,14 +43,15 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   );
 }
 
-function Provider({ meeting: { config, roomNode, encryption }, index }: { meeting: Meeting; index: number }) {
+function Provider({ meeting: { config, roomNode, encryption, stored: { hostKey } }, index }: { meeting: Meeting; index: number }) {
   const { name, url } = config.login.openid[index]!;
   const app = inDesktopApp();
   const returnsElsewhere = !app && (framed() || config.inviteUrl !== '');
-  const href = encryption && returnsElsewhere ? loginLink(location, base(), config, encryption.secret, index) : backTo(url, roomNode, { app, encrypted: encryption !== undefined });
+  const href = backTo(url, roomNode, { app, encrypted: encryption !== undefined });
+  const detour = returnsElsewhere && (encryption || hostKey !== '') ? loginLink(location, base(), config, encryption?.secret ?? null, index, hostKey) : '';
   // Providers do not let their pages be framed.
   return (
-    <a class="secondary" data-testid="log-in-at" href={href} target={framed() ? '_blank' : undefined} onClick={() => encryption && !framed() && keepSecret(encryption.secret)}>
+    <a class="secondary" data-testid="log-in-at" href={detour || href} target={framed() ? '_blank' : undefined} onClick={() => encryption && !framed() && keepSecret(encryption.secret)}>
       {t('Log in with {name}', { name })}
     </a>
   );

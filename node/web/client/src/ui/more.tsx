@@ -1,10 +1,12 @@
 /** The overflow menu for rarely used functions. */
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { framed } from '../embed/trust';
 import type { Meeting } from '../meeting/meeting';
 import type { PanelName } from '../meeting/state';
 import type { Feature } from '../settings/features';
 import { BroadcastDialog } from './broadcast';
 import { Icon, type IconName } from './icons';
+import { KeepRoom } from './keeproom';
 import { Lock } from './lock';
 import { canLogIn, LoggedIn, LogIn } from './login';
 import { Menu, type Action } from './menu';
@@ -14,6 +16,7 @@ import { recordingActions, StreamPrompt } from './recording';
 import { Rename } from './rename';
 import { Settings } from './settings';
 import { SpeakerStats } from './speakerstats';
+import { openStartPage } from './startlink';
 import { t } from '../settings/language';
 
 export function More({ meeting, measured }: { meeting: Meeting; measured: string }) {
@@ -25,6 +28,14 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
   const panel = (name: PanelName & IconName, label: string): Action => ({ name, label, sign: <Icon name={name} />, act: () => (state.panel.value = name) });
   const mayBroadcast = moderator && components.has('broadcast') && !state.encrypted.value && !breakout.away.value;
   const who = meeting.person.name.value;
+  const storedRoom = state.storedRoom.value;
+  const hosting = moderator && state.inside.value && !breakout.away.value;
+  useEffect(() => {
+    // An embedding site manages its own rooms.
+    if (hosting && !framed()) void meeting.stored.findOffer(storedRoom);
+  }, [meeting, hosting, storedRoom, who]);
+  const offer = hosting ? meeting.stored.offer.value : '';
+  const roomSettings: Action = { name: 'room-settings', label: t('Room settings'), sign: <Icon name="star" />, act: () => openStartPage(meeting, storedRoom, '_blank') };
   const floating = usePictureInPicture(meeting);
   const float: Action = meeting.gallery.pictureInPicture.value
     ? { name: 'picture-in-picture', label: t('Close picture-in-picture'), act: () => floating.close() }
@@ -38,6 +49,8 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
     ...item('toggle-pip', { ...float, sign: <Icon name="floating" /> }, PictureInPicture.supported),
     ...item('security', panel('host', t('Host controls')), moderator && components.has('room_metadata')),
     ...item('security', opening('lock', t('Password'), 'lock'), moderator),
+    ...item('security', opening('keep', t('Keep this room'), 'star'), offer === 'keep'),
+    ...item('security', roomSettings, offer === 'settings'),
     ...item('participants-pane', panel('breakout', t('Breakout rooms')), components.has('breakout_rooms') && ((moderator && features.addBreakoutRooms) || breakout.rooms.value.length > 0)),
     ...item('polls', panel('polls', t('Polls')), components.has('polls')),
     ...recordingActions(recording, () => setOpen('stream')).filter(({ feature = 'recording' }) => features[feature]),
@@ -52,6 +65,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
       {open === 'devices' && <Settings meeting={meeting} onClose={close} />}
       {open === 'rename' && <Rename meeting={meeting} onClose={close} />}
       {open === 'lock' && <Lock meeting={meeting} onClose={close} />}
+      {open === 'keep' && <KeepRoom meeting={meeting} onClose={close} />}
       {open === 'log-in' && <LogIn meeting={meeting} onClose={close} />}
       {open === 'logged-in' && <LoggedIn meeting={meeting} onClose={close} />}
       {open === 'speaker-stats' && <SpeakerStats meeting={meeting} onClose={close} />}

@@ -6,6 +6,7 @@ import { Preview } from './preview';
 import { Legal, Logo } from './branding';
 import { EncryptionNote } from './encryption';
 import { useAutofocus } from './focus';
+import { HostLinkProblem } from './hostlink';
 import { LogInButton } from './login';
 import { t } from '../settings/language';
 
@@ -36,6 +37,7 @@ export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; t
             {t('The login in this link is not valid: {why}.', { why: refused })}
           </p>
         )}
+        <HostLinkProblem meeting={meeting} />
         <form onSubmit={join}>
           <label for="name">{t('Your name')}</label>
           <input

@@ -15,6 +15,7 @@ import { RoomNotices } from './notices';
 import { closePanel, OpenPanel, PanelButtons } from './panels';
 import { ReactionAnnouncement } from './reactions';
 import { LinkDialog, RecordingMarks } from './recording';
+import { LeaveRunning, leavesRunning, useUnloadQuestion } from './running';
 import { Tiles } from './tiles';
 import { useWakeLock } from './wakelock';
 import { Weak } from './weak';
@@ -24,10 +25,11 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
   const { state, stage, gallery } = meeting;
   const panel = state.panel.value;
   const heading = useAutofocus<HTMLHeadingElement>();
-  const [leaving, setLeaving] = useState(false);
+  const [leaving, setLeaving] = useState<'' | 'plain' | 'running'>('');
   useKeys(meeting.local.devices, { toggle: () => stage.toggle(), pinAt: (position) => gallery.pinAt(position) });
   useWakeLock();
-  useBack(!leaving, () => setLeaving(true));
+  useUnloadQuestion(meeting);
+  useBack(leaving === '', () => setLeaving(leavesRunning(meeting) ? 'running' : 'plain'));
   useBack(panel !== '', () => closePanel(meeting));
   const demoted = panel === 'host' && !state.moderator.value;
   useEffect(() => {
@@ -62,7 +64,8 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
       </footer>
       <Confirmation />
       <LinkDialog links={meeting.modules.recording.links} />
-      {leaving && <Confirm title={t('Leave the meeting?')} label={t('Leave')} onConfirm={() => void meeting.leave()} onClose={() => setLeaving(false)} backCloses={false} />}
+      {leaving === 'running' && <LeaveRunning meeting={meeting} onClose={() => setLeaving('')} backCloses={false} />}
+      {leaving === 'plain' && <Confirm title={t('Leave the meeting?')} label={t('Leave')} onConfirm={() => void meeting.leave()} onClose={() => setLeaving('')} backCloses={false} />}
     </div>
   );
 }

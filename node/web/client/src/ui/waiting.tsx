@@ -5,15 +5,17 @@ import type { Meeting } from '../meeting/meeting';
 import { Preview } from './preview';
 import { Logo } from './branding';
 import { useAutofocus } from './focus';
+import { HostLinkProblem } from './hostlink';
 import { LogInButton } from './login';
 import { t } from '../settings/language';
 
 export function Waiting({ meeting, title }: { meeting: Meeting; title: string }) {
-  const { state, person } = meeting;
+  const { state, person, stored } = meeting;
   const name = person.name.value;
   const why = state.waiting.value;
   return (
     <WaitingScreen meeting={meeting} title={title} name="waiting" text={explainWait(why)}>
+      {why === NO_HOST && stored.invitation.value && stored.problem.value === '' && <p data-testid="host-link-hint">{t('If you have a host link, open it to start the meeting.')}</p>}
       <LogInButton meeting={meeting} label={why === NO_HOST ? t('I am the host: log in') : t('Log in')} />
       {name !== '' && (
         <>
@@ -50,6 +52,7 @@ export function WaitingScreen({ meeting, title, name, text, urgent = false, chil
         <p role={urgent ? 'alert' : 'status'} data-testid={name}>
           {meeting.state.reconnecting.value && !urgent ? t('The connection is interrupted. Reconnecting …') : text}
         </p>
+        <HostLinkProblem meeting={meeting} />
         {children}
       </section>
     </Preview>

@@ -31,6 +31,10 @@ export interface OwnPresence {
   password?: string;
   /** the last room ticket, '' to ask for the first */
   ticket?: string;
+  /** the token of the browser's seat, which goes with the ticket */
+  seat?: string;
+  /** of a stored room */
+  hostKey?: string;
   /** asks the room to refuse the join while it is recorded or streamed */
   ask?: boolean;
   /** when the hand was raised, in ms since 1970; 0 when it was lowered, null when it never was up */
@@ -40,12 +44,13 @@ export interface OwnPresence {
 /** The whole presence; rooms broadcast each one in full, so every update repeats everything. */
 export function ownPresence(own: OwnPresence): Element {
   const password = own.password ? x('password', {}, own.password) : undefined;
-  const ticket = own.ticket === undefined ? undefined : x('ticket', { xmlns: NS.ticket }, own.ticket);
+  const ticket = own.ticket === undefined ? undefined : x('ticket', { xmlns: NS.ticket, seat: own.seat || undefined }, own.ticket);
+  const host = own.hostKey ? x('host', { xmlns: NS.storedRoom }, own.hostKey) : undefined;
   const ask = own.ask ? x('ask', { xmlns: NS.recording }) : undefined;
   return x(
     'presence',
     { xmlns: 'jabber:client', to: `${own.room}/${own.nick}` },
-    own.join ? x('x', { xmlns: NS.muc }, password, ticket, ask) : undefined,
+    own.join ? x('x', { xmlns: NS.muc }, password, ticket, host, ask) : undefined,
     capsElement(),
     x('SourceInfo', {}, JSON.stringify(own.sources)),
     x('jitsi_participant_codecList', {}, own.codecs.join()),

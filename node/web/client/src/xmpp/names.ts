@@ -44,6 +44,7 @@ export const NS = {
   sources: 'urn:xmpp:jingle:apps:rtp:ssma:0',
   stanzas: 'urn:ietf:params:xml:ns:xmpp-stanzas',
   startMuted: 'http://jitsi.org/jitmeet/start-muted',
+  storedRoom: 'urn:atoll:room',
   ticket: 'urn:atoll:ticket',
 } as const;
 
