@@ -193,6 +193,16 @@ func broadcastStatus(r Room, to Occupant) *stanza.Element {
 		if stream != StreamKey(r.State) || viewer != ViewerKey(r.State) {
 			status["withheld"] = true
 		}
+		var lasting []string
+		if stream != "" && r.isRoomsKey(fieldStreamKey) {
+			lasting = append(lasting, "streamKey")
+		}
+		if viewer != "" && r.isRoomsKey(fieldViewerKey) {
+			lasting = append(lasting, "viewerKey")
+		}
+		if lasting != nil {
+			status["lasting"] = lasting
+		}
 	}
 	return jsonMessage(broadcastIdentity, status)
 }

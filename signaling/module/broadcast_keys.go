@@ -82,6 +82,11 @@ func (r Room) needsKey(field room.Field[key]) bool {
 	return !r.Stored.Kept
 }
 
+// isRoomsKey reports whether the meeting's key is the stored room's, and so outlasts the meeting.
+func (r Room) isRoomsKey(field room.Field[key]) bool {
+	return r.Stored != nil && field.Get(r.State).Room == r.Stored.ID
+}
+
 func (r Room) lacksLastingKeys() bool {
 	return r.needsKey(fieldStreamKey) || r.needsKey(fieldViewerKey)
 }

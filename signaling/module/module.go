@@ -43,7 +43,8 @@
 // The node tells a meeting which stored room it is a use of ([Room].Stored). storedroom.go copies the room's title and
 // controls once, and announces {"storedRoom":{"id"}} in the metadata. The stream key and the viewer key are the room's.
 // Whichever of the two has the later generation of a key passes it to the other, so a key that is replaced in a meeting
-// stays replaced.
+// stays replaced. A moderator's broadcast status lists as "lasting" those keys that are the room's: a kept meeting and a
+// stand-in have others.
 //
 // # Without the host
 //

@@ -1,7 +1,9 @@
 package module
 
 import (
+	"html"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -79,6 +81,9 @@ func TestKeptMeetingKeepsItsKeysAndControls(t *testing.T) {
 	}
 	f.commit(ReplaceStreamKey(f.now, f.room)...)
 	f.wantKeys("stream1800000000000", "secret2")
+	if status := string(broadcastStatus(f.room, Occupant{Moderator: true}).Bytes()); !strings.Contains(html.UnescapeString(status), `"lasting":["streamKey"]`) {
+		t.Errorf("only the replaced key is the room's: %s", status)
+	}
 }
 
 func TestOlderNodesAreRefused(t *testing.T) {
