@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { inspect } from './access';
+import { inspect, PHONE } from './access';
 import { Guest, newRoom, SILENT, useBrowser } from './guest';
 
 useBrowser();
 
 test('a moderator keeps a meeting, and the next one waits for the holder of its host link', async () => {
   const room = newRoom();
-  const ann = await Guest.in(room, 'Ann', { hash: SILENT });
+  const ann = await Guest.in(room, 'Ann', { hash: SILENT, viewport: PHONE });
   await ann.more('keep');
   await ann.page.getByTestId('keep-title').fill('Reef <b>Survey</b>');
   await inspect(ann, 'keep-room');
@@ -26,7 +26,7 @@ test('a moderator keeps a meeting, and the next one waits for the holder of its 
   await bob.shows('host-link-hint');
   await bob.lacks('log-in');
 
-  const cy = await Guest.in(room, 'Cy', { hash: `${SILENT}&${link.hash.slice(1)}` });
+  const cy = await Guest.in(room, 'Cy', { hash: `${SILENT}&${link.hash.slice(1)}`, viewport: PHONE });
   expect([cy.page.url(), await cy.page.content()].join()).not.toContain('host=');
   await bob.joined();
   await cy.more('broadcast');
