@@ -15,7 +15,7 @@ beforeEach(() => {
   vi.stubGlobal('window', Object.assign(top, { parent: top }));
 });
 
-const jwt = (user: object, iat = 1, iss = 'school'): string => `x.${btoa(JSON.stringify({ iss, iat, context: { user } }))}.z`;
+const jwt = (user: object, iat = 1, iss = 'atoll'): string => `x.${btoa(JSON.stringify({ iss, iat, person: {}, context: { user } }))}.z`;
 const [ANN, BOB] = [jwt({ id: 'ann' }), jwt({ id: 'bob' })];
 const give = (seat: string): void => say(`<message from="${ROOM}"><ticket xmlns="urn:atoll:ticket" seat="${seat}">ticket of ${seat}</ticket></message>`);
 const closeTab = (): void => sessionStorage.removeItem('atoll.ticket');

@@ -12,7 +12,7 @@ import type { Config } from '../settings/config';
 import { t } from '../settings/language';
 import { remember, remembered } from '../settings/storage';
 import { randomHex } from '../settings/random';
-import { identityIn, keepToken, nameIn } from '../settings/token';
+import { identityIn, isSessionToken, keepToken, nameIn } from '../settings/token';
 import { conferenceIq, logoutIq, readConferenceIq, type ConferenceResponse } from '../xmpp/conference';
 import { errorText, type RequestError } from '../xmpp/iq';
 import { logIn } from '../xmpp/login';
@@ -132,7 +132,7 @@ export class Person {
 
 /** If this fails too, the session lasts until it expires, but this browser no longer has its token. */
 async function endSession(token: string): Promise<void> {
-  if (token !== '') await new Api(base(), token).logOut().catch(() => undefined);
+  if (isSessionToken(token)) await new Api(base(), token).logOut().catch(() => undefined);
 }
 
 /** Returns the message for a failed login. */

@@ -2,14 +2,16 @@
 import { useId, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { ApiError } from '../rooms/api';
+import { explainFailure } from '../rooms/failures';
 import { MAX_TITLE_LENGTH, type StoredRoom } from '../rooms/model';
+import { underBase } from '../settings/basepath';
 import { t } from '../settings/language';
 import { withSecret } from '../settings/secret';
 import { CopyLink } from './copylink';
 import { Dialog } from './dialog';
 import { useAutofocus } from './focus';
 import { Problem } from './problem';
-import { StartLink } from './startlink';
+import { StartLink, startPage } from './startlink';
 
 export function KeepRoom({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
   const [room, setRoom] = useState<StoredRoom | null>(null);
@@ -33,7 +35,7 @@ function KeepForm({ meeting, onKept, onClose }: { meeting: Meeting; onKept(room:
     try {
       onKept(await meeting.stored.keep({ title: title.trim(), ...meeting.modules.rules() }));
     } catch (error) {
-      setProblem(explainFailure(error));
+      setProblem(error instanceof ApiError && error.code === 'name_taken' ? t('Somebody has already kept this room.') : explainFailure(error));
       setBusy(false);
     }
   };
@@ -62,7 +64,10 @@ function KeepForm({ meeting, onKept, onClose }: { meeting: Meeting; onKept(room:
 export function KeptRoom({ meeting, room, onClose }: { meeting: Meeting; room: StoredRoom; onClose(): void }) {
   const { encryption } = meeting;
   const first = useAutofocus<HTMLParagraphElement>();
-  const whole = (link: string): string => (encryption ? withSecret(link, encryption.secret) : link);
+  const whole = (given: string): string => {
+    const link = underBase(new URL(startPage(meeting.config)), given);
+    return encryption ? withSecret(link, encryption.secret) : link;
+  };
   return (
     <>
       <p ref={first} tabIndex={-1}>
@@ -82,9 +87,4 @@ export function KeptRoom({ meeting, room, onClose }: { meeting: Meeting; room: S
       </div>
     </>
   );
-}
-
-function explainFailure(error: unknown): string {
-  if (!(error instanceof ApiError) || error.code === '') return t('The server is not responding. Try again.');
-  return error.code === 'name_taken' ? t('Somebody has already kept this room.') : `${t('That was not possible.')} (${error.message})`;
 }
