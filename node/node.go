@@ -63,6 +63,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
@@ -142,7 +143,8 @@ type Node struct {
 
 	// Recordings.
 	recordings *archive.Archive // those of the cluster, also if this node has no store
-	ffmpeg     *ffmpeg.Tool     // nil without --ffmpeg
+	owners     *recordings.Owners
+	ffmpeg     *ffmpeg.Tool // nil without --ffmpeg
 	recorder   record.Service
 
 	// Operation.
@@ -203,7 +205,7 @@ func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
 	n.webhooks.Start()
 	tasks := []func(context.Context){
-		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
+		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run, n.owners.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
 		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshStoredRooms) },

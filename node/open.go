@@ -39,6 +39,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
@@ -126,7 +127,8 @@ func (n *Node) openTable() (err error) {
 	if n.table, err = table.Open(cfg); err == nil {
 		n.accounts = accountsync.NewRecords(n.table)
 		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: n.isAlone, Log: n.log})
-		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, HasOutdatedNodes: n.cluster.HasOutdatedNodes, Log: n.log})
+		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, Outdated: n.outdatedNodes, Log: n.log})
+		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}
 	return err
 }

@@ -38,7 +38,7 @@ func (n *Node) openRecordings() (err error) {
 	cfg := archive.Config{
 		Settings: archiveSettings(n.cfg.Recordings), Spool: filepath.Join(n.cfg.Data, spoolFolder),
 		Site: linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port()),
-		Self: n.name, Keyring: n.keyring, Cluster: n.cluster.Route(cluster.PathRecordings), Network: n.network, Log: n.log,
+		Self: n.name, Keyring: n.keyring, Cluster: n.cluster.Route(cluster.PathRecordings), Network: n.network, Guard: n.owners, Log: n.log,
 		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
 	}
 	if n.cfg.FFmpeg != "" {
@@ -46,7 +46,10 @@ func (n *Node) openRecordings() (err error) {
 		cfg.Export = n.ffmpeg
 	}
 	cfg.OnStored = func(e archive.Entry) { n.webhooks.RecordingStored(e, n.recordings.Link(time.Now(), e.ID)) }
-	cfg.OnDeleted = n.webhooks.RecordingDeleted
+	cfg.OnDeleted = func(e archive.Entry) {
+		n.owners.Forget(e.ID)
+		n.webhooks.RecordingDeleted(e)
+	}
 	n.recordings, err = archive.Open(cfg)
 	return errors.Join(flagError("--recordings", err), CheckFFmpeg(context.Background(), n.cfg))
 }

@@ -6,21 +6,27 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// newAPI returns the HTTP API of stored rooms.
+// newAPI returns the HTTP API of stored rooms and of the recordings that have an owner.
 func (n *Node) newAPI() *api.Server {
 	route := n.cluster.Route(api.ClaimsPath)
 	claims := api.Claims{Cluster: route, Local: n.checkClaim}
 	route.Serve(cancellable(claims.Handle))
-	return api.New(api.Config{
+	server := api.New(api.Config{
 		Registry: n.registry, Login: n.login, Settings: func() config.StoredRooms { return n.current().StoredRooms }, Log: n.log,
-		CheckClaim: claims.Check, Outdated: func() []string { return registry.Outdated(n.cluster.Members()) },
+		CheckClaim: claims.Check, Outdated: n.outdatedNodes,
 	})
+	recordings.Routes{Owners: n.owners, Archive: archive.LibraryOf(n.recordings), HasLogin: n.login.Active, Outdated: n.outdatedNodes}.AddTo(server)
+	return server
 }
+
+func (n *Node) outdatedNodes() []string { return registry.Outdated(n.cluster.Members()) }
 
 func (n *Node) checkClaim(ctx context.Context, name, ticket string) (string, error) {
 	meeting, err := n.rooms.CheckClaim(ctx, name+"@"+mapper.Mapper{Domain: n.cfg.Domain}.Rooms(), ticket)

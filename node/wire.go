@@ -71,7 +71,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
-	rooms.Observe = n.webhooks.Observe
+	rooms.Observe, rooms.OnRecording = n.webhooks.Observe, n.owners.Note
 	n.rooms = conference.NewRooms(rooms)
 	_ = n.applyRegions(&n.cfg) // it never fails
 	n.keyring.Watch(n.rooms.RenewTickets)

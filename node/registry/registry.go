@@ -58,6 +58,8 @@ type Registry struct {
 	writing sync.Mutex // makes a change and its checks one step at this node
 	changed chan struct{}
 	usage   usage
+
+	beforeDelete func(...stored.Room) error
 }
 
 // The terms of the index. All but the last are prefixes.
@@ -85,10 +87,14 @@ func terms(r stored.Room) []string {
 // Open returns the registry in a table, which must not have met a peer yet.
 func Open(cfg Config) *Registry {
 	g := &Registry{cfg: cfg, rooms: table.NewMergedKind(cfg.Table, "room", stored.Merge), changed: make(chan struct{}, 1)}
+	g.beforeDelete = func(...stored.Room) error { return nil }
 	g.index, g.usage.due = table.NewIndex(g.rooms, terms), make(chan struct{}, 1)
 	g.rooms.Watch(func() { signal(g.changed) })
 	return g
 }
+
+// BeforeDelete has f called before this node deletes rooms. If it fails, they stay. It must be set before the registry is in use.
+func (g *Registry) BeforeDelete(f func(...stored.Room) error) { g.beforeDelete = f }
 
 // IsComplete reports whether a room that the registry lacks is known not to exist.
 func (g *Registry) IsComplete() bool { return !g.cfg.Table.Partial() || g.cfg.IsAlone() }
@@ -189,7 +195,12 @@ func (g *Registry) Update(now time.Time, id string, change func(stored.Room) (st
 
 // Delete deletes a room, unless allow returns an error for it.
 func (g *Registry) Delete(now time.Time, id string, allow func(stored.Room) error) error {
-	_, err := g.Update(now, id, func(r stored.Room) (stored.Room, error) { return stored.Room{ID: id, Deleted: true}, allow(r) })
+	_, err := g.Update(now, id, func(r stored.Room) (stored.Room, error) {
+		if err := allow(r); err != nil {
+			return r, err
+		}
+		return stored.Room{ID: id, Deleted: true}, g.beforeDelete(r)
+	})
 	return err
 }
 

@@ -78,16 +78,22 @@ func (g *Registry) sweep(previous, now time.Time) {
 	if !g.cfg.Table.Synced() && !g.cfg.IsAlone() {
 		return
 	}
+	var rooms []stored.Room
 	obsolete := make(map[string]stored.Room)
 	for id, r := range g.rooms.All() {
 		if r.IsObsolete(previous) && r.IsObsolete(now) {
-			obsolete[id] = stored.Room{Deleted: true}
+			r.ID = id
+			rooms, obsolete[id] = append(rooms, r), stored.Room{Deleted: true}
 		}
 	}
 	if len(obsolete) == 0 {
 		return
 	}
-	if err := g.rooms.PutAll(obsolete); err != nil {
+	err := g.beforeDelete(rooms...)
+	if err == nil {
+		err = g.rooms.PutAll(obsolete)
+	}
+	if err != nil {
 		g.cfg.Log.Warn("cannot delete obsolete stored rooms", "error", err)
 		return
 	}

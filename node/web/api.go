@@ -10,7 +10,10 @@ import (
 )
 
 // apiPaths are served by [Services].API.
-var apiPaths = []string{"/api/v1/stored-rooms", "/api/v1/stored-rooms/", "/api/v1/invitation", "/api/v1/owned-recordings", "/api/v1/owned-recordings/"}
+var apiPaths = []string{
+	"/api/v1/stored-rooms", "/api/v1/stored-rooms/", "/api/v1/invitation",
+	"/api/v1/owned-recordings", "/api/v1/owned-recordings/", "/api/v1/recordings/{token}/session",
+}
 
 // Site says where a request to [Services].API was made.
 type Site struct {

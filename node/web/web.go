@@ -20,7 +20,7 @@
 //	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room= or ?home: node/login/openid
 //	GET  /api/v1/session                  the bearer's user; POST logs in, DELETE logs out: node/login/access
 //	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/record/archive
-//	     /api/v1/stored-rooms/...         with /api/v1/invitation and /api/v1/owned-recordings/...: node/registry/api
+//	     /api/v1/stored-rooms/...         with /api/v1/invitation and /api/v1/owned-recordings/...: node/registry/api, node/registry/recordings
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
 // Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is

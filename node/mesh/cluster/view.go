@@ -16,7 +16,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
@@ -67,13 +66,6 @@ func (v *View) Members() []member.Member {
 // Alive returns the live members, including this node.
 func (v *View) Alive() []member.Member {
 	return slices.DeleteFunc(v.Members(), func(m member.Member) bool { return m.State != member.Alive })
-}
-
-// HasOutdatedNodes reports whether a running member knows nothing of stored rooms, logouts, and logins for recordings.
-func (v *View) HasOutdatedNodes() bool {
-	return slices.ContainsFunc(v.Members(), func(m member.Member) bool {
-		return !m.Self && m.State != member.Left && m.State != member.Dead && m.Newest < wire.StoredRoomsVersion
-	})
 }
 
 // Peers returns the other members, including those that died or left, but not those in state [member.LoginMismatch].

@@ -44,6 +44,7 @@ type Config struct {
 	// asked to delete one, or that found it over a limit. Either may be nil.
 	OnStored, OnDeleted func(Entry)
 	Export              Exporter // nil for no MP4
+	Guard               Guard    // nil if every valid link opens
 
 	Self    identity.Name
 	Keyring *identity.Keyring
@@ -66,6 +67,15 @@ type S3 = storage.S3
 // Exporter converts a recording.
 type Exporter interface {
 	MP4(ctx context.Context, webm io.Reader, dst string) error
+}
+
+// Guard applies the rules that owners have set for the links to their recordings. Its methods must not block.
+type Guard interface {
+	// Generation returns the [link.Grant].Generation of new links.
+	Generation(id string) int64
+	// Check returns an error of package link if a link does not open, and any other if that cannot be decided now. room is the local part of the
+	// JID that was recorded, or "" while that is unknown.
+	Check(g link.Grant, room string) error
 }
 
 // Cluster is this node's view of the cluster.
@@ -98,10 +108,11 @@ type Archive struct {
 	revocationDue  chan struct{}
 	slowUntil      atomic.Int64 // Unix nanoseconds; see slowPeriod
 
-	surveys, lookups, finishes, uploads, joins, timelines semaphore
+	surveys, lookups, finishes, uploads, joins, timelines, describes semaphore
 
-	locator locator
-	sweeps  sweeps
+	descriptions descriptions
+	locator      locator
+	sweeps       sweeps
 
 	mu        sync.Mutex
 	jobs      map[string]*job
@@ -120,6 +131,7 @@ func Open(cfg Config) (*Archive, error) {
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
 		timelines: make(semaphore, 2), revocationDue: make(chan struct{}, 1), hasSpool: make(chan struct{}),
+		describes: make(semaphore, describeWorkers), descriptions: descriptions{ready: make(map[string]description)},
 	}
 	a.locator = locator{find: a.findFor, found: make(map[query]*finding)}
 	a.state.Store(new(state))
@@ -282,9 +294,17 @@ type Link struct {
 func (a *Archive) Link(now time.Time, id string) Link { return a.link(now, id, "") }
 
 func (a *Archive) link(now time.Time, id, holder string) Link {
-	expires := now.Add(cmp.Or(a.state.Load().LinkLifetime, defaultLinkLifetime)).Truncate(time.Second).UTC()
-	token := link.Key(a.links()[0]).Sign(link.Grant{ID: id, Holder: holder, Expires: expires})
-	return Link{Token: token, URL: a.cfg.Site + "/static/recording.html#" + token, Expires: expires}
+	g := link.Grant{ID: id, Holder: holder, Expires: now.Add(cmp.Or(a.state.Load().LinkLifetime, defaultLinkLifetime))}
+	if a.cfg.Guard != nil {
+		g.Generation = a.cfg.Guard.Generation(id)
+	}
+	return a.sign(g)
+}
+
+func (a *Archive) sign(g link.Grant) Link {
+	g.Expires = g.Expires.Truncate(time.Second).UTC()
+	token := link.Key(a.links()[0]).Sign(g)
+	return Link{Token: token, URL: a.cfg.Site + "/static/recording.html#" + token, Expires: g.Expires}
 }
 
 // Stats are the figures of this node.

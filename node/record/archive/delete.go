@@ -66,6 +66,7 @@ func (a *Archive) delete(ctx context.Context, id string, s survey) (Deletion, er
 // purge deletes what this node has of a recording, except a part that is being written.
 func (a *Archive) purge(ctx context.Context, id string) error {
 	defer a.locator.forget(id)
+	defer a.descriptions.forget(id)
 	if a.store() == nil {
 		return nil
 	}

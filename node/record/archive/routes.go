@@ -60,16 +60,44 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	token, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, routePrefix), "/")
-	switch g, err := link.Verify(a.links(), time.Now(), token); {
-	case errors.Is(err, link.ErrExpired):
-		http.Error(w, err.Error(), http.StatusGone)
+	g, err := link.Verify(a.links(), time.Now(), token)
+	q := request{id: g.ID, name: name, token: token, grant: g}
+	if err == nil {
+		err = q.check(a.cfg.Guard, "")
+	}
+	switch {
 	case err != nil:
-		http.Error(w, err.Error(), http.StatusForbidden)
+		refuseLink(w, err)
 	case !a.admit(g.ID):
 		retryLater(w, http.StatusServiceUnavailable, "too many downloads at this node")
 	default:
 		defer a.dismiss(g.ID)
-		a.serve(w, r, request{id: g.ID, name: name, token: token, holder: g.Holder, expires: g.Expires})
+		a.serve(w, r, q)
+	}
+}
+
+// check lets the operator pass.
+func (q request) check(guard Guard, jid string) error {
+	if guard == nil || q.token == "" {
+		return nil
+	}
+	room, _, _ := strings.Cut(jid, "@")
+	return guard.Check(q.grant, room)
+}
+
+func refuseLink(w http.ResponseWriter, err error) {
+	switch {
+	case errors.Is(err, link.ErrNeedsLogin):
+		w.Header().Set("WWW-Authenticate", "Bearer")
+		http.Error(w, err.Error(), http.StatusUnauthorized)
+	case errors.Is(err, link.ErrInvalid), errors.Is(err, link.ErrRevoked):
+		http.Error(w, err.Error(), http.StatusForbidden)
+	case errors.Is(err, link.ErrDeleted):
+		http.Error(w, err.Error(), http.StatusNotFound)
+	case errors.Is(err, link.ErrExpired):
+		http.Error(w, err.Error(), http.StatusGone)
+	default:
+		retryLater(w, http.StatusServiceUnavailable, err.Error())
 	}
 }
 
@@ -101,8 +129,7 @@ func (a *Archive) ServeFile(w http.ResponseWriter, r *http.Request, id, name str
 type request struct {
 	id, name string
 	token    string // empty for the operator
-	holder   string
-	expires  time.Time
+	grant    link.Grant
 }
 
 func (a *Archive) serve(w http.ResponseWriter, r *http.Request, q request) {
@@ -133,12 +160,12 @@ func retryLater(w http.ResponseWriter, status int, text string) {
 
 // respond has written nothing if it fails.
 func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) error {
-	s, err := a.locator.locate(r.Context(), query{q.id, q.holder})
+	s, err := a.locator.locate(r.Context(), query{q.id, q.grant.Holder})
 	switch {
 	case err != nil:
 		return err
 	case s.revoked:
-		http.Error(w, "the link was revoked", http.StatusForbidden)
+		refuseLink(w, link.ErrRevoked)
 		return nil
 	case s.deleted[q.id], len(s.copies)+len(s.withheld)+len(s.absent) == 0:
 		http.Error(w, ErrNotFound.Error(), http.StatusNotFound)
@@ -152,6 +179,10 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 	}
 	if area := a.cfg.Cluster.Policy().Area(s.copies[0].Room); !area.Has(a.cfg.Self) {
 		a.redirect(w, r, q, a.namesIn(area))
+		return nil
+	}
+	if err := q.check(a.cfg.Guard, s.copies[0].Room); err != nil {
+		refuseLink(w, err)
 		return nil
 	}
 	e := a.describe(s.copies)
@@ -216,7 +247,7 @@ func (a *Archive) serveInfo(w http.ResponseWriter, q request, e Entry, s survey)
 		Bytes   int64     `json:"bytes"`
 		Expires time.Time `json:"expires,omitzero"`
 		MP4     bool      `json:"mp4"`
-	}{e.ID, e.Room, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(), e.Bytes, q.expires, a.canExport()})
+	}{e.ID, e.Room, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(), e.Bytes, q.grant.Expires, a.canExport()})
 }
 
 // redirect sends the client to a live node inside the room's regions, if possible to one that has a name.

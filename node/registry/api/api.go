@@ -101,9 +101,9 @@ func (s *Server) addRoomRoutes(to routes) {
 	to.handle("GET "+RoomsPath, s.list)
 	to.handle("POST "+RoomsPath, s.create)
 	to.handle("GET "+RoomsPath+"/{id}", s.show)
-	to.handle("PATCH "+RoomsPath+"/{id}", s.limitChanges(s.change))
-	to.handle("DELETE "+RoomsPath+"/{id}", s.limitChanges(s.delete))
-	to.handle("POST "+RoomsPath+"/{id}/revoke", s.limitChanges(s.revoke))
+	to.handle("PATCH "+RoomsPath+"/{id}", s.LimitChanges(s.change))
+	to.handle("DELETE "+RoomsPath+"/{id}", s.LimitChanges(s.delete))
+	to.handle("POST "+RoomsPath+"/{id}/revoke", s.LimitChanges(s.revoke))
 	to.handle("GET "+RoomsPath+"/{id}/invitation.ics", s.serveCalendar)
 }
 

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -70,7 +72,9 @@ func (s *Server) Identify(r *http.Request) (Caller, error) {
 		c.HostKey = token
 		return c, nil
 	}
-	if c.person, err = s.cfg.Login.Identify(r.Context(), token); err != nil {
+	if c.person, err = s.cfg.Login.Identify(r.Context(), token); errors.Is(err, login.ErrIncomplete) {
+		return Caller{}, Unavailable.Errorf("%v", err)
+	} else if err != nil {
 		return Caller{}, errBadCredential
 	}
 	if c.User = s.cfg.Login.User(c.person); c.User == nil { // also while login is off

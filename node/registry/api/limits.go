@@ -72,8 +72,8 @@ func (l limits) takeRoom(r *http.Request, c Caller) error {
 	return l.guestRoomsAtNode.take(c.Now, r)
 }
 
-// limitChanges guards a handler that writes to the disk of every node.
-func (s *Server) limitChanges(next Handler) Handler {
+// LimitChanges guards a handler that writes to the disk of every node.
+func (s *Server) LimitChanges(next Handler) Handler {
 	return func(w http.ResponseWriter, r *http.Request, c Caller) error {
 		if !c.Operator {
 			if err := s.limits.changes.take(c.Now, r); err != nil {

@@ -71,6 +71,9 @@ func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error 
 	if err != nil {
 		return err
 	}
+	if warning := s.warning(c); warning != "" && edited.RecordingsNeedLogin && !seen.RecordingsNeedLogin {
+		return OutdatedNodes.Errorf("recordings cannot need a login yet: %s", warning)
+	}
 	// The check for a meeting waits for other nodes, so it cannot run inside the update.
 	isClaim := takesName(c, seen, edited)
 	if isClaim {

@@ -97,6 +97,13 @@ func (r Record) Size(kind Kind) int64 {
 // ValidID reports whether id has the form 20261227T004100Z-3fa94c01be27.
 func ValidID(id string) bool { return matches(id, "99999999T999999Z-ffffffffffff") }
 
+// Began returns the time in a recording's ID, or the zero time if that is malformed.
+func Began(id string) time.Time {
+	stamp, _, _ := strings.Cut(id, "-")
+	began, _ := time.Parse("20060102T150405Z", stamp)
+	return began
+}
+
 // ValidTag reports whether tag is eight hex digits.
 func ValidTag(tag string) bool { return matches(tag, "ffffffff") }
 

@@ -2,13 +2,13 @@
 //
 // A token is
 //
-//	<id>.<expiry>.<signature>
-//	<id>.<expiry>-<holder>.<signature>
+//	<id>.<expiry>[-<holder>][~<generation>[~<host key>]].<signature>
 //
 // The expiry is in Unix seconds. The signature is the first 16 bytes of HMAC-SHA-256 over what precedes its dot, in unpadded base64url. Every node
 // derives the key from the cluster secret, so any of them verifies a link, and removing a secret ends its links.
 //
-// The holder stands for the participant who was given the link, and is what a revocation names.
+// The holder stands for the participant who was given the link, and is what a revocation names. The generation is left out while it is 0,
+// so that earlier releases open the link. A token with the last field is a pass.
 package link
 
 import (
@@ -29,14 +29,27 @@ var (
 	ErrExpired = errors.New("the link has expired")
 )
 
+// The reasons why a valid token does not open its recording.
+var (
+	ErrRevoked    = errors.New("the link was revoked")
+	ErrNeedsLogin = errors.New("log in to watch this recording")
+	ErrDeleted    = errors.New("there is no such recording")
+)
+
 // Key signs tokens.
 type Key []byte
 
 // Grant is what a token says.
 type Grant struct {
 	ID      string    // of the recording
-	Holder  string    // "" for a link that cannot be revoked
+	Holder  string    // "" for a link that is nobody's in particular
 	Expires time.Time // in whole seconds
+	// Generation is that of the recording's links. Its owner revokes them all by raising it.
+	Generation int64
+	// IsPass says that the token needs no login, because it was made for a caller who had a credential.
+	IsPass bool
+	// HostKey stands for the room's host key with which a pass ends. It is 0 for none.
+	HostKey int64
 }
 
 // Sign returns a token.
@@ -44,6 +57,12 @@ func (k Key) Sign(g Grant) string {
 	claim := g.ID + "." + strconv.FormatInt(g.Expires.Unix(), 10)
 	if g.Holder != "" {
 		claim += "-" + g.Holder
+	}
+	if g.Generation != 0 || g.IsPass {
+		claim += "~" + strconv.FormatInt(g.Generation, 10)
+	}
+	if g.IsPass {
+		claim += "~" + strconv.FormatInt(g.HostKey, 10)
 	}
 	mac := hmac.New(sha256.New, k)
 	mac.Write([]byte(claim))
@@ -54,9 +73,13 @@ func (k Key) Sign(g Grant) string {
 func (k Key) Verify(now time.Time, token string) (Grant, error) {
 	id, rest, _ := strings.Cut(token, ".")
 	terms, _, _ := strings.Cut(rest, ".")
+	terms, limits, _ := strings.Cut(terms, "~")
+	generation, hostKey, isPass := strings.Cut(limits, "~")
 	digits, holder, _ := strings.Cut(terms, "-")
 	seconds, err := strconv.ParseInt(digits, 10, 64)
-	g := Grant{ID: id, Holder: holder, Expires: time.Unix(seconds, 0).UTC()}
+	g := Grant{ID: id, Holder: holder, Expires: time.Unix(seconds, 0).UTC(), IsPass: isPass}
+	g.Generation, _ = strconv.ParseInt(generation, 10, 64) // a malformed number is not what Sign writes
+	g.HostKey, _ = strconv.ParseInt(hostKey, 10, 64)
 	switch {
 	case err != nil || !catalog.ValidID(id) || !hmac.Equal([]byte(token), []byte(k.Sign(g))):
 		return Grant{}, ErrInvalid

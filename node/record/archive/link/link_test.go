@@ -59,3 +59,19 @@ func FuzzVerify(f *testing.F) {
 		}
 	})
 }
+
+func TestLimitsAreSigned(t *testing.T) {
+	for _, want := range []Grant{{Generation: 7}, {IsPass: true}, {Holder: "0123456789abcdef", Generation: 7, IsPass: true, HostKey: 9}} {
+		want.ID, want.Expires = id, expiry.UTC()
+		token := key.Sign(want)
+		if got, err := key.Verify(time.Unix(0, 0), token); got != want || err != nil {
+			t.Errorf("verified %+v: %v", got, err)
+		}
+		terms, signature := token[:strings.LastIndex(token, ".")], token[strings.LastIndex(token, "."):]
+		for _, other := range []string{terms + "~0", terms + "1", terms[:strings.LastIndex(terms, "~")]} {
+			if _, err := key.Verify(time.Unix(0, 0), other+signature); !errors.Is(err, ErrInvalid) {
+				t.Errorf("%s: %v", other, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+)
+
+// Library is an archive for callers who know the IDs of their recordings: node/registry/recordings.
+type Library struct{ archive *Archive }
+
+// LibraryOf returns the library of an archive.
+func LibraryOf(a *Archive) Library { return Library{a} }
+
+// Link is [Archive.Link].
+func (l Library) Link(now time.Time, id string) Link { return l.archive.Link(now, id) }
+
+// Sign returns the link that grants g.
+func (l Library) Sign(g link.Grant) Link { return l.archive.sign(g) }
+
+// Verify returns what a link's token grants. It does not ask the guard, or whether the holder's links are revoked.
+func (l Library) Verify(now time.Time, token string) (link.Grant, error) {
+	return link.Verify(l.archive.links(), now, token)
+}
+
+// Erase is [Archive.Delete], but it leaves the tombstones even if no node has the recording, for a node that the cluster has forgotten.
+func (l Library) Erase(ctx context.Context, id string) (Deletion, error) {
+	a := l.archive
+	deletion, err := a.Delete(ctx, id)
+	if errors.Is(err, ErrNotFound) {
+		return Deletion{Absent: a.askAll(context.WithoutCancel(ctx), a.cfg.Cluster.Members(), task{Op: opDelete, ID: id}, nil).absent}, nil
+	}
+	return deletion, err
+}

@@ -1,0 +1,69 @@
+package owned
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+)
+
+var (
+	now    = time.Unix(1_800_000_000, 0)
+	open   = &stored.Room{}
+	closed = &stored.Room{Settings: stored.Settings{RecordingsNeedLogin: true}}
+)
+
+func TestCheck(t *testing.T) {
+	revoked, rekeyed := Recording{}.RevokeLinks(now), new(open.Revoke(now, stored.HostKey))
+	for name, c := range map[string]struct {
+		r    Recording
+		room *stored.Room
+		g    link.Grant
+		want error
+	}{
+		"without a record":            {},
+		"by its own rule":             {r: Recording{}.RequireLogin(now, open, true), room: open, want: link.ErrNeedsLogin},
+		"by its room's":               {room: closed, want: link.ErrNeedsLogin},
+		"by its deleted room's":       {r: Recording{Heir: HeirOf(*closed)}, want: link.ErrNeedsLogin},
+		"the room has changed":        {r: Recording{Heir: HeirOf(*closed)}, room: open},
+		"by a later release's":        {r: Recording{Login: "co-hosts"}, want: link.ErrNeedsLogin},
+		"exempt":                      {r: Recording{}.RequireLogin(now, closed, false), room: closed},
+		"not exempt from a later one": {r: Recording{}.RequireLogin(now, open, false), room: closed, want: link.ErrNeedsLogin},
+		"a pass":                      {room: closed, g: link.Grant{IsPass: true}},
+		"a revoked link":              {r: revoked, want: link.ErrRevoked},
+		"a revoked pass":              {r: revoked, g: link.Grant{IsPass: true}, want: link.ErrRevoked},
+		"revoked twice at once":       {r: revoked.RevokeLinks(now), g: link.Grant{Generation: revoked.Generation}, want: link.ErrRevoked},
+		"a link ahead of the record":  {g: link.Grant{Generation: revoked.Generation}},
+		"a host key's pass":           {room: open, g: link.Grant{IsPass: true, HostKey: HostKeyOf(*open)}},
+		"a revoked host key's":        {room: rekeyed, g: link.Grant{IsPass: true, HostKey: HostKeyOf(*open)}, want: link.ErrRevoked},
+		"a deleted room's host key's": {g: link.Grant{IsPass: true, HostKey: HostKeyOf(*open)}, want: link.ErrRevoked},
+		"deleted":                     {r: Recording{Deleted: true}, g: link.Grant{IsPass: true}, want: link.ErrDeleted},
+	} {
+		if got := c.r.Check(c.room, c.g); !errors.Is(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestMergeLosesNoChange(t *testing.T) {
+	hosts := Recording{Heir: Heir{User: "account:bob"}}
+	rooms := Recording{Room: "01", Heir: Heir{User: "account:ann", Edited: 1}}
+	bequeathed := Recording{Room: "01", Heir: Heir{User: "account:cem", NeedsLogin: true, Edited: 2}}
+	want := bequeathed.RequireLogin(now, nil, true).RevokeLinks(now)
+	copies := []Recording{hosts.RequireLogin(now, nil, true), rooms.RevokeLinks(now), bequeathed, {Room: "02", Heir: Heir{Edited: 3}}}
+	for first := range copies {
+		var forward, backward Recording
+		for i := range copies {
+			next := copies[(first+i)%len(copies)]
+			forward, backward = Merge(forward, next), Merge(next, backward)
+		}
+		if forward != want || backward != want {
+			t.Errorf("got %+v and %+v, want %+v", forward, backward, want)
+		}
+	}
+	if gone := (Recording{Deleted: true}); Merge(gone, want) != gone || Merge(want, gone) != gone {
+		t.Error("a deleted recording has returned")
+	}
+}

@@ -1,0 +1,194 @@
+package recordings
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+var signingKey = link.Key("key")
+
+// site is one node's registry and API. It plays the archive, in which every recording is two hours long, and the login, whose tokens are names or
+// name@room.
+type site struct {
+	*Owners
+	t      *testing.T
+	server *api.Server
+
+	loginOff  bool
+	outdated  []string
+	states    map[string]archive.State // if not ready
+	described int
+	recorded  int
+}
+
+func atSite(t *testing.T, test func(t *testing.T, s *site)) { atSiteWith(t, "", test) }
+
+// atSiteWith begins with a file of the table.
+func atSiteWith(t *testing.T, file string, test func(t *testing.T, s *site)) {
+	synctest.Test(t, func(t *testing.T) {
+		log := slog.New(slog.DiscardHandler)
+		folder, err := data.Open(t.TempDir())
+		must(t, err)
+		defer func() { _ = folder.Close() }()
+		if file != "" {
+			must(t, folder.Write(table.File, []byte(file)))
+		}
+		records, err := table.Open(table.Config{Folder: folder, Log: log})
+		must(t, err)
+		defer records.Close()
+		rooms := registry.Open(registry.Config{Table: records, IsAlone: func() bool { return file == "" }, Log: log})
+		s := &site{Owners: Open(records, rooms, log), t: t, states: map[string]archive.State{}}
+		outdated := func() []string { return s.outdated }
+		s.server = api.New(api.Config{Registry: rooms, Login: s, Settings: func() config.StoredRooms { return config.StoredRooms{} }, Outdated: outdated, Log: log})
+		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Outdated: outdated}.AddTo(s.server)
+
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+		running.Go(func() { s.Run(ctx) })
+		running.Go(func() { rooms.Run(ctx, func() {}) })
+		test(t, s)
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *site) Active() bool { return !s.loginOff }
+
+func (s *site) Identify(_ context.Context, token string) (string, error) { return token, nil }
+
+func (s *site) User(person string) *rights.Person {
+	if s.loginOff || person == "" {
+		return nil
+	}
+	name, room, isLimited := strings.Cut(person, "@")
+	p := &rights.Person{Method: "account", ID: name}
+	if isLimited {
+		p.Scope = &rights.Scope{Room: room}
+	}
+	return p
+}
+
+func (s *site) Rights(person, room string) muc.Rights {
+	return muc.Rights{Enter: strings.HasSuffix(person, "@"+room)}
+}
+
+func (s *site) Describe(_ context.Context, ids ...string) map[string]archive.Entry {
+	s.described += len(ids)
+	entries := make(map[string]archive.Entry)
+	for _, id := range ids {
+		entries[id] = archive.Entry{ID: id, JID: "[team]caf%c3%a9@conference.example.org", State: cmp.Or(s.states[id], archive.Ready), Duration: 2 * time.Hour}
+	}
+	return entries
+}
+
+func (s *site) Erase(_ context.Context, id string) (archive.Deletion, error) {
+	switch s.states[id] {
+	case archive.Recording:
+		return archive.Deletion{}, archive.ErrRecording
+	case archive.Unavailable:
+		return archive.Deletion{Absent: make([]archive.Absentee, 1)}, nil
+	}
+	return archive.Deletion{Found: true}, nil
+}
+
+func (s *site) Link(now time.Time, id string) archive.Link {
+	return s.Sign(link.Grant{ID: id, Expires: now.Add(1000 * time.Hour), Generation: s.Generation(id)})
+}
+
+func (s *site) Sign(g link.Grant) archive.Link { return archive.Link{Token: signingKey.Sign(g)} }
+
+func (s *site) Verify(now time.Time, token string) (link.Grant, error) {
+	return signingKey.Verify(now, token)
+}
+
+func (s *site) store(settings stored.Settings) stored.Room {
+	s.t.Helper()
+	settings.Access = stored.Open
+	room, err := s.rooms.Create(time.Now(), settings, "", registry.Limits{Total: 100, PerOwner: 100})
+	must(s.t, err)
+	return room
+}
+
+// record returns the ID of a new recording, which ends in its number.
+func (s *site) record(roomID, host string) string {
+	s.recorded++
+	id := fmt.Sprintf("%s-%012d", time.Now().UTC().Format("20060102T150405Z"), s.recorded)
+	s.Note(id, roomID, s.User(host))
+	synctest.Wait()
+	return id
+}
+
+type answer struct {
+	Recording
+	List
+}
+
+// call sends a request such as "GET /x" with a path below /api/v1, and checks the status.
+func (s *site) call(status int, bearer, request, body string) (a answer) {
+	s.t.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	r, w := httptest.NewRequest(method, "/api/v1"+path, strings.NewReader(body)), httptest.NewRecorder()
+	if bearer != "" {
+		r.Header.Set("Authorization", "Bearer "+bearer)
+	}
+	if s.server.ServeHTTP(w, r); w.Code != status {
+		s.t.Errorf("%s by %q: %d %s, want %d", request, bearer, w.Code, w.Body, status)
+	}
+	_ = json.Unmarshal(w.Body.Bytes(), &a)
+	return a
+}
+
+// wantList checks the numbers and roles in a list, and returns the start of its next page.
+func (s *site) wantList(want, bearer, query string) (next string) {
+	s.t.Helper()
+	var got []string
+	list := s.call(200, bearer, "GET /owned-recordings"+query, "")
+	for _, r := range list.Recordings {
+		got = append(got, strings.TrimLeft(r.ID[17:], "0")+" "+r.Role)
+	}
+	if got := strings.Join(got, ", "); got != want {
+		s.t.Errorf("%q lists %q, want %q", bearer, got, want)
+	}
+	return list.Next
+}
+
+func (s *site) wantOpens(want error, tokens ...string) {
+	s.t.Helper()
+	for _, token := range tokens {
+		g, err := s.Verify(time.Now(), token)
+		if err == nil {
+			err = s.Check(g, "maths")
+		}
+		if !errors.Is(err, want) {
+			s.t.Errorf("%s: got %v, want %v", token, err, want)
+		}
+	}
+}

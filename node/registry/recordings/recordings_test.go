@@ -1,0 +1,224 @@
+package recordings
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/owned"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+)
+
+const (
+	needLogin = `{"need_login":true}`
+	revoke    = `{"revoke_others":true}`
+)
+
+var maths = stored.Settings{Name: "maths", Title: "Maths 7b", Owner: "account:ann", CoHosts: []string{"bob"}}
+
+func TestRoles(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		room := s.store(maths)
+		lesson, own := "/owned-recordings/"+s.record(room.ID, "bob"), "/owned-recordings/"+s.record("", "bob")
+		nobodys := "/owned-recordings/" + s.record("", "")
+		s.wantList("1 owner", "ann", "")
+		s.wantList("2 owner, 1 co_host", "bob", "")
+		s.wantList("1 co_host", "bob", "?room="+room.ID)
+		s.wantList("1 co_host", "bob@maths", "")
+		s.wantList("1 co_host", room.Key(stored.HostKey), "")
+		for _, stranger := range []string{"", "cem", "ann@other"} {
+			s.wantList("", stranger, "")
+			for _, request := range []string{"GET " + lesson, "PATCH " + own, "DELETE " + lesson, "POST " + own + "/links", "GET " + nobodys, "GET /owned-recordings?room=" + room.ID} {
+				s.call(404, stranger, request, "")
+			}
+		}
+		for _, request := range []string{"PATCH " + lesson, "DELETE " + lesson, "POST " + lesson + "/links"} {
+			s.call(403, "bob", request, "")
+		}
+		for _, query := range []string{"?room=", "?rooms=" + room.ID, "?limit=201"} {
+			s.call(400, "ann", "GET /owned-recordings"+query, "")
+		}
+		if r := s.call(200, "bob", "GET "+lesson, ""); r.RoomID != room.ID || r.Room != "maths" || r.Title != "Maths 7b" || r.Seconds != 7200 {
+			t.Errorf("got %+v", r)
+		}
+		if r := s.call(200, "bob", "GET "+own, ""); r.RoomID != "" || r.Room != "team/café" || !r.Started.Equal(time.Now()) {
+			t.Errorf("got %+v", r)
+		}
+		s.call(200, "ann", "PATCH /stored-rooms/"+room.ID, `{"co_hosts":[]}`)
+		s.wantList("2 owner", "bob", "")
+	})
+}
+
+func TestFirstHostKeepsARecordingUnlessTheRoomIsStored(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		id := s.record("", "cem")
+		s.Note(id, "", s.User("ann"))
+		synctest.Wait()
+		s.wantList("1 owner", "cem", "")
+		s.Note(id, s.store(maths).ID, nil)
+		s.Note(id, "", s.User("cem"))
+		synctest.Wait()
+		s.wantList("", "cem", "")
+		s.wantList("1 owner", "ann", "")
+	})
+}
+
+func TestRecordingsOutliveTheirRoom(t *testing.T) {
+	for name, end := range map[string]func(*site, stored.Room){
+		"deleted": func(s *site, room stored.Room) { s.call(204, "cem", "DELETE /stored-rooms/"+room.ID, "") },
+		"expired": func(s *site, _ stored.Room) {
+			time.Sleep(2 * time.Hour)
+			s.wantList("1 co_host", "bob", "")
+			time.Sleep(48 * time.Hour)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atSite(t, func(t *testing.T, s *site) {
+				room := s.store(maths)
+				id := s.record(room.ID, "")
+				_, err := s.rooms.Update(time.Now(), room.ID, func(r stored.Room) (stored.Room, error) {
+					edit := r.Settings
+					edit.Owner, edit.RecordingsNeedLogin, edit.Expires = "account:cem", true, time.Now().Add(time.Hour).Unix()
+					return r.Edit(time.Now(), edit), nil
+				})
+				must(t, err)
+				s.wantList("", "ann", "")
+				end(s, room)
+				s.store(maths)
+				s.wantList("1 owner", "cem", "")
+				s.wantList("", "ann", "")
+				s.wantList("", "bob", "")
+				s.wantOpens(link.ErrNeedsLogin, s.Link(time.Now(), id).Token)
+			})
+		})
+	}
+}
+
+func TestPagesCoverAllRoomsAndCostTheirLength(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		rooms := []string{"", s.store(maths).ID, s.store(stored.Settings{Name: "art", Owner: "account:bob"}).ID, s.store(stored.Settings{Name: "x"}).ID}
+		for i := range 9 {
+			s.record(rooms[i%len(rooms)], "bob")
+		}
+		next := s.wantList("9 owner, 7 owner, 6 co_host", "bob", "?limit=3")
+		if s.described != 3 {
+			t.Errorf("the archive was asked for %d", s.described)
+		}
+		next = s.wantList("5 owner, 3 owner, 2 co_host", "bob", "?limit=3&after="+next)
+		if next = s.wantList("1 owner", "bob", "?limit=3&after="+next); next != "" {
+			t.Errorf("the last page leads to %s", next)
+		}
+	})
+}
+
+func TestLinksThatNeedALogin(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		id := s.record(s.store(maths).ID, "")
+		path, shared := "/owned-recordings/"+id, s.Link(time.Now(), id).Token
+		unlock := "POST /recordings/" + shared + "/session"
+		s.wantOpens(nil, shared)
+		own := s.call(200, "ann", "PATCH "+path, needLogin).Token
+		s.wantOpens(link.ErrNeedsLogin, shared)
+		s.call(401, "", unlock, "")
+		s.call(403, "cem@other", unlock, "")
+		s.call(403, "cem", "POST /recordings/"+shared+"x/session", "")
+		viewers := s.call(200, "cem", unlock, "").Token
+		time.Sleep(PassLifetime + 2*time.Hour - time.Second)
+		s.wantOpens(nil, own, viewers)
+		extended := s.call(200, "cem", "POST /recordings/"+viewers+"/session", "").Token
+		time.Sleep(time.Second)
+		s.wantOpens(link.ErrExpired, own, viewers, extended)
+
+		s.loginOff = true
+		s.wantOpens(link.ErrNeedsLogin, shared)
+		s.call(401, "cem", unlock, "")
+		s.loginOff = false
+
+		viewers = s.call(200, "cem", unlock, "").Token
+		s.call(200, "ann", "PATCH "+path, `{"need_login":false}`)
+		renewed := s.call(200, "ann", "POST "+path+"/links", revoke).Token
+		s.wantOpens(link.ErrRevoked, shared, viewers)
+		s.call(403, "cem", unlock, "")
+		s.wantOpens(nil, renewed, s.call(200, "ann", "POST "+path+"/links", "").Token, s.call(200, "ann", "GET "+path, "").Token)
+	})
+}
+
+func TestRoomCoversRecordingsWithoutARecord(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		before := s.record("", "")
+		time.Sleep(time.Second)
+		s.store(stored.Settings{Name: "maths", RecordingsNeedLogin: true})
+		s.wantOpens(nil, s.Link(time.Now(), before).Token)
+		s.wantOpens(link.ErrNeedsLogin, s.Link(time.Now(), s.record("", "")).Token)
+	})
+}
+
+func TestPassEndsWithItsHostKey(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		s.loginOff = true
+		room := s.store(stored.Settings{Name: "maths"})
+		key, path := room.Key(stored.HostKey), "/owned-recordings/"+s.record(room.ID, "")
+		s.wantList("1 owner", key, "")
+		s.call(400, key, "PATCH "+path, needLogin)
+		pass := s.call(200, key, "GET "+path, "").Token
+		s.wantOpens(nil, pass)
+		s.call(200, key, "POST /stored-rooms/"+room.ID+"/revoke", `{"keys":["host"]}`)
+		s.wantOpens(link.ErrRevoked, pass)
+		s.call(401, key, "GET "+path, "")
+	})
+}
+
+func TestOutdatedNodes(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		room := s.store(maths)
+		path := "/owned-recordings/" + s.record(room.ID, "")
+		s.outdated = []string{"old"}
+		s.call(409, "ann", "PATCH "+path, needLogin)
+		s.call(409, "ann", "POST "+path+"/links", revoke)
+		s.call(409, "ann", "PATCH /stored-rooms/"+room.ID, `{"recordings_need_login":true}`)
+		for _, request := range []string{"GET " + path, "POST " + path + "/links"} {
+			if token := s.call(200, "ann", request, "").Token; strings.Contains(token, "~") {
+				t.Errorf("an outdated node would refuse %s", token)
+			}
+		}
+	})
+}
+
+func TestIncompleteTableOpensNothing(t *testing.T) {
+	atSiteWith(t, strings.Repeat("corrupt", 100), func(_ *testing.T, s *site) {
+		id := s.record("", "")
+		shared := s.Link(time.Now(), id).Token
+		s.wantOpens(registry.ErrIncomplete, shared)
+		for _, request := range []string{"GET /owned-recordings", "GET /owned-recordings/" + id, "POST /recordings/" + shared + "/session"} {
+			s.call(503, "ann", request, "")
+		}
+	})
+}
+
+func TestDeletion(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		id, elsewhere := s.record("", "ann"), s.record("", "ann")
+		shared := s.Link(time.Now(), id).Token
+		s.states[elsewhere] = archive.Deleted
+		for state, status := range map[archive.State]int{archive.Recording: 400, archive.Unavailable: 503} {
+			s.states[id] = state
+			s.call(status, "ann", "DELETE /owned-recordings/"+id, "")
+			s.wantList("1 owner", "ann", "")
+		}
+		delete(s.states, id)
+		s.call(204, "ann", "DELETE /owned-recordings/"+id, "")
+		s.Note(id, s.store(maths).ID, nil)
+		synctest.Wait()
+		s.wantList("", "ann", "")
+		s.wantOpens(link.ErrDeleted, shared)
+		for key, r := range s.records.All() {
+			if r != (owned.Recording{Deleted: true}) {
+				t.Errorf("%s is still %+v", key, r)
+			}
+		}
+	})
+}

@@ -1,0 +1,192 @@
+package recordings
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/owned"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+)
+
+const routePath = "/api/v1/owned-recordings"
+
+var errNotFound = api.NotFound.Errorf("%v", archive.ErrNotFound)
+
+// Archive has the files: node/record/archive.
+type Archive interface {
+	Describe(ctx context.Context, ids ...string) map[string]archive.Entry
+	Erase(ctx context.Context, id string) (archive.Deletion, error)
+	Link(now time.Time, id string) archive.Link
+	Sign(link.Grant) archive.Link
+	Verify(now time.Time, token string) (link.Grant, error)
+}
+
+// Routes serves the recordings to their owners and co-hosts.
+type Routes struct {
+	Owners   *Owners
+	Archive  Archive
+	HasLogin func() bool
+	// Outdated returns the members whose release knows nothing of the rules.
+	Outdated func() []string
+}
+
+// AddTo adds the routes to the API.
+func (s Routes) AddTo(server *api.Server) {
+	server.Handle("GET "+routePath, s.list)
+	server.Handle("GET "+routePath+"/{id}", s.show)
+	server.Handle("PATCH "+routePath+"/{id}", server.LimitChanges(s.change))
+	server.Handle("DELETE "+routePath+"/{id}", server.LimitChanges(s.delete))
+	server.Handle("POST "+routePath+"/{id}/links", server.LimitChanges(s.share))
+	server.Handle("POST /api/v1/recordings/{token}/session", s.unlock)
+}
+
+// open returns the recording in a request's path, if the caller has at least a role.
+func (s Routes) open(r *http.Request, c api.Caller, least stored.Role) (view, error) {
+	if !s.Owners.rooms.IsComplete() {
+		return view{}, registry.ErrIncomplete
+	}
+	var found []view
+	if record, ok := s.Owners.get(r.PathValue("id")); ok {
+		found = s.views(r.Context(), c, record)
+	}
+	switch {
+	case len(found) == 0:
+		return view{}, errNotFound
+	case found[0].role < least:
+		return view{}, api.Forbidden.Errorf("only the recording's owner may do this")
+	}
+	return found[0], nil
+}
+
+func (s Routes) show(w http.ResponseWriter, r *http.Request, c api.Caller) error {
+	v, err := s.open(r, c, stored.CoHost)
+	if err == nil {
+		api.WriteJSON(w, http.StatusOK, s.describe(c, v))
+	}
+	return err
+}
+
+func (s Routes) change(w http.ResponseWriter, r *http.Request, c api.Caller) error {
+	var edit struct {
+		NeedLogin *bool `json:"need_login"`
+	}
+	if err := api.ReadJSON(r, &edit); err != nil {
+		return err
+	}
+	v, err := s.open(r, c, stored.Owner)
+	if err == nil && edit.NeedLogin != nil {
+		v.record, err = s.requireLogin(c.Now, v, *edit.NeedLogin)
+	}
+	if err == nil {
+		api.WriteJSON(w, http.StatusOK, s.describe(c, v))
+	}
+	return err
+}
+
+func (s Routes) requireLogin(now time.Time, v view, needed bool) (owned.Recording, error) {
+	if needed && !v.record.NeedsLogin(v.room) && !s.HasLogin() {
+		return v.record, api.Invalid.Errorf("need_login: this site has no login")
+	}
+	if err := s.refuseOutdated(); needed && err != nil {
+		return v.record, err
+	}
+	return s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RequireLogin(now, v.room, needed) })
+}
+
+// update reads the record anew, because the archive may have taken seconds.
+func (s Routes) update(id string, change func(owned.Recording) owned.Recording) (owned.Recording, error) {
+	r, ok := s.Owners.get(id)
+	if !ok {
+		return r, errNotFound
+	}
+	r = change(r)
+	return r, s.Owners.put(map[string]owned.Recording{id: r})
+}
+
+func (s Routes) refuseOutdated() error {
+	if len(s.Outdated()) > 0 {
+		return api.OutdatedNodes.Errorf("some servers of this site are not upgraded yet, and would still open the links")
+	}
+	return nil
+}
+
+func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) error {
+	var request struct {
+		RevokeOthers bool `json:"revoke_others"`
+	}
+	if err := api.ReadJSON(r, &request); err != nil {
+		return err
+	}
+	v, err := s.open(r, c, stored.Owner)
+	if err == nil && request.RevokeOthers {
+		if err = s.refuseOutdated(); err == nil {
+			_, err = s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RevokeLinks(c.Now) })
+		}
+	}
+	if err != nil {
+		return err
+	}
+	shared := s.Archive.Link(c.Now, v.record.ID)
+	api.WriteJSON(w, http.StatusOK, Link{URL: shared.URL, Token: shared.Token, Expires: shared.Expires})
+	return nil
+}
+
+func (s Routes) delete(w http.ResponseWriter, r *http.Request, c api.Caller) error {
+	v, err := s.open(r, c, stored.Owner)
+	if err != nil {
+		return err
+	}
+	switch deletion, err := s.Archive.Erase(r.Context(), v.record.ID); {
+	case errors.Is(err, archive.ErrRecording):
+		return api.Invalid.Errorf("%v; stop it first", err)
+	case err != nil:
+		return err
+	case !deletion.Found && len(deletion.Absent) > 0:
+		return api.Unavailable.Errorf("a server that may have the recording does not answer")
+	}
+	s.Owners.Forget(v.record.ID)
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// unlock exchanges a link for a pass, which keeps all its other limits.
+func (s Routes) unlock(w http.ResponseWriter, r *http.Request, c api.Caller) error {
+	if c.User == nil && !c.Operator {
+		return api.Unauthorized.Errorf("%v", link.ErrNeedsLogin)
+	}
+	g, err := s.Archive.Verify(c.Now, r.PathValue("token"))
+	if err != nil {
+		return api.Forbidden.Errorf("%v", err)
+	}
+	g.IsPass = true
+	switch err := s.Owners.Check(g, ""); {
+	case errors.Is(err, link.ErrDeleted):
+		return errNotFound
+	case errors.Is(err, link.ErrRevoked):
+		return api.Forbidden.Errorf("%v", err)
+	case err != nil:
+		return err
+	}
+	record, _ := s.Owners.get(g.ID)
+	v := view{record: record, room: s.Owners.roomOf(record), entry: s.Archive.Describe(r.Context(), g.ID)[g.ID]}
+	if !c.Covers(v.name()) {
+		return api.Forbidden.Errorf("your login is for other rooms")
+	}
+	if expires := v.passExpiry(c.Now); expires.Before(g.Expires) {
+		g.Expires = expires
+	}
+	api.WriteJSON(w, http.StatusOK, map[string]string{"token": s.Archive.Sign(g).Token})
+	return nil
+}
+
+func localPart(jid string) string {
+	local, _, _ := strings.Cut(jid, "@")
+	return local
+}
