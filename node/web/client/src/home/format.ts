@@ -1,4 +1,4 @@
-/** Dates and sizes in the user's locale. */
+/** Dates, lengths and sizes in the user's locale. */
 
 /** Returns '' for a date that is invalid or not set. */
 export function dateAndTime(time: Date): string {
@@ -12,6 +12,12 @@ export function megabytes(bytes: number): string {
 /** Returns '' for a date that is invalid or not set. */
 export function date(time: Date): string {
   return time.getTime() > 0 ? time.toLocaleDateString([], { dateStyle: 'medium' }) : '';
+}
+
+/** Returns a length with its unit. Beside a time of day, 11:31 would read as another. */
+export function length(seconds: number): string {
+  const [value, unit] = seconds < 60 ? [seconds, 'second'] : [seconds / 60, 'minute'];
+  return value.toLocaleString([], { style: 'unit', unit, maximumFractionDigits: 0 });
 }
 
 /** Joins the parts of a line of details that are there. */

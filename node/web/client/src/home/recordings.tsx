@@ -4,14 +4,13 @@ import { forgetLink, keptLinks, type KeptLink } from '../rooms/links';
 import type { Held, Listing } from '../rooms/listing';
 import type { OwnedRecording } from '../rooms/model';
 import { t } from '../settings/language';
-import { duration } from '../ui/duration';
 import { Icon } from '../ui/icons';
 import { Menu, type Action } from '../ui/menu';
 import { Problem } from '../ui/problem';
 import { startOf } from '../xmpp/recording';
 import { playerOf, videoOf } from './addresses';
 import { RequestDialog } from './fields';
-import { dateAndTime, details, megabytes } from './format';
+import { dateAndTime, details, length, megabytes } from './format';
 import { useRequest } from './request';
 import { titleOf } from './roomsummary';
 import { focusSection, ListEnd, Section } from './section';
@@ -84,7 +83,7 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
       <div class="entry-text">
         <strong dir="auto">{title}</strong>
         <small>
-          {details(dateAndTime(item.started), state === 'ready' && duration(Math.round(item.seconds)), state === 'ready' && megabytes(item.bytes))}
+          {details(dateAndTime(item.started), state === 'ready' && length(item.seconds), state === 'ready' && megabytes(item.bytes))}
           {unfinished !== '' && <span class="tag urgent">{unfinished}</span>}
           {locked && (
             <span class="tag" data-testid="recording-locked">

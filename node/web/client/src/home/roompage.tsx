@@ -126,7 +126,7 @@ export function Room({ home, held, onChange }: RoomView & { home: HomeState }) {
       {dialog === 'delete' && (
         <RequestDialog
           title={t('Delete {title}?', { title: titleOf(room) })}
-          text={t('Its settings and keys are lost, and anybody can take its name. Download the recordings that you want to keep first.')}
+          text={`${t('Its settings and keys are lost, and anybody can take its name.')} ${room.owner === '' ? t('You can then no longer list or delete its recordings, so download or delete them first.') : t('You keep its recordings.')}`}
           action={t('Delete room')}
           danger
           onSubmit={remove}

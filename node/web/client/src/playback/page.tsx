@@ -1,12 +1,11 @@
 /** Shows a recording, or why it cannot be shown. */
 import { useEffect, useState } from 'preact/hooks';
-import { dateAndTime, megabytes } from '../home/format';
+import { dateAndTime, details, length, megabytes } from '../home/format';
 import { LoginForm } from '../home/loginform';
 import type { Login } from '../rooms/openid';
 import { roomTitle } from '../settings/address';
 import { t } from '../settings/language';
 import { branding, Legal, Logo } from '../ui/branding';
-import { duration } from '../ui/duration';
 import { Problem } from '../ui/problem';
 import type { Info, Obstacle, RecordingFiles } from './api';
 import { Video } from './video';
@@ -32,7 +31,7 @@ export function Playback({ viewing, login }: { viewing: Viewing; login: Login })
       <Logo />
       <h1>{title}</h1>
       <p role="status" data-testid="playback-status">
-        {found === null ? t('Loading …') : typeof found === 'string' ? t(OBSTACLES[found]) : [dateAndTime(found.started), duration(Math.round(found.seconds))].join(' · ')}
+        {found === null ? t('Loading …') : typeof found === 'string' ? t(OBSTACLES[found]) : details(dateAndTime(found.started), length(found.seconds))}
       </p>
       {found === 'login' && (
         <>
