@@ -59,12 +59,16 @@ type Config struct {
 // so it answers under any host name.
 func NewMetricsHandler(cfg Config) *http.ServeMux {
 	mux := http.NewServeMux()
+	cfg.handleMonitoring(mux)
+	return mux
+}
+
+func (cfg Config) handleMonitoring(mux Mux) {
 	mux.Handle("GET /about/health", cfg.Health)
 	// Compression would allocate more than a megabyte per scrape to save a few kilobytes.
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
 		ErrorLog: metricsLogger{cfg.Log}, DisableCompression: true,
 	}))
-	return mux
 }
 
 // NewHandler returns the handler of the admin listener.
@@ -99,7 +103,29 @@ func NewMetricsHandler(cfg Config) *http.ServeMux {
 // A request must name a loopback host, the configured host, or the address that it arrived on, and must not come from
 // another origin. Otherwise the response is 403.
 func NewHandler(cfg Config) http.Handler {
-	mux := NewMetricsHandler(cfg)
+	mux := http.NewServeMux()
+	cfg.AddRoutes(mux)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Content-Security-Policy", "frame-ancestors 'none'")
+		w.Header().Set("Cache-Control", "no-store")
+		if err := checkHostAndOrigin(r, cfg.Host); err != nil {
+			http.Error(w, err.Error(), http.StatusForbidden)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// Mux takes routes, as [http.ServeMux] does.
+type Mux interface {
+	Handle(pattern string, handler http.Handler)
+	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
+}
+
+// AddRoutes adds the routes of [NewHandler], without its checks. deploy/docs/reference/openapi.yaml must describe each.
+func (cfg Config) AddRoutes(mux Mux) {
+	cfg.handleMonitoring(mux)
 	mux.Handle("GET /colibri/stats", jsonHandler(func() any { return colibriStats(cfg) }))
 	mux.Handle("GET /api/v1/cluster", jsonHandler(func() any {
 		c := cfg.Cluster()
@@ -124,16 +150,6 @@ func NewHandler(cfg Config) http.Handler {
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("X-Content-Type-Options", "nosniff")
-		w.Header().Set("Content-Security-Policy", "frame-ancestors 'none'")
-		w.Header().Set("Cache-Control", "no-store")
-		if err := checkHostAndOrigin(r, cfg.Host); err != nil {
-			http.Error(w, err.Error(), http.StatusForbidden)
-			return
-		}
-		mux.ServeHTTP(w, r)
-	})
 }
 
 // serveCmdline replaces [pprof.Cmdline], which would reveal --secret.

@@ -58,7 +58,7 @@ func CheckRecordingID(id string) error {
 	return nil
 }
 
-func (cfg Config) handleRecordings(mux *http.ServeMux) {
+func (cfg Config) handleRecordings(mux Mux) {
 	mux.HandleFunc("GET /api/v1/recordings", func(w http.ResponseWriter, r *http.Request) {
 		// An empty variable in a script that deletes what it lists must not select every room.
 		if query := r.URL.Query(); query.Has("room") && query.Get("room") == "" {

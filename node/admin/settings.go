@@ -30,7 +30,7 @@ type SettingsHistory struct {
 	Versions []settings.Entry `json:"versions"`
 }
 
-func (cfg Config) handleSettings(mux *http.ServeMux) {
+func (cfg Config) handleSettings(mux Mux) {
 	// A mistyped parameter must not turn a conditional change into an unconditional one.
 	handle := func(pattern string, parameters []string, serve func(*http.Request) (any, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {

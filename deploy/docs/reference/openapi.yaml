@@ -1,0 +1,970 @@
+# node/openapi_test.go compares this file with the routes and the responses of running nodes.
+openapi: 3.0.3
+info:
+  title: Atoll
+  version: "1"
+  license: {name: Apache-2.0}
+  description: |
+    The rooms API on a node's public port, and the admin API. Later releases may add fields.
+
+    The public routes also exist below `/<tenant>`, where a name without a tenant means that tenant's room. A request has at most one credential. A
+    bad one gets 401, and a room or recording in which the caller has no role gets 404. A body is a JSON object of at most 64 KiB. An origin that
+    `--origins` does not allow gets 403 in plain text.
+
+    The admin port has no authentication. Its errors are plain text, except for stored rooms.
+
+    The manual has the details, in configure/rooms.md, configure/recordings.md and reference/admin-api.md.
+servers:
+  - &public {url: "https://{domain}", description: public port, variables: {domain: {default: meet.example.org}}}
+security: [{bearer: []}]
+tags:
+  - {name: stored rooms, description: "On the admin port too, where the caller is the operator and needs no credential."}
+  - {name: session}
+  - {name: owned recordings}
+  - {name: admin}
+
+paths:
+  /api/v1/stored-rooms:
+    servers: &both
+      - *public
+      - &adminPort {url: "http://localhost:9090", description: admin port}
+    get:
+      operationId: listStoredRooms
+      tags: [stored rooms]
+      summary: List the caller's rooms, the newest first
+      description: A user gets own and co-hosted rooms, a host key its room, a guest none and the operator all. Only one filter may be given.
+      security: &optional [{}, {bearer: []}]
+      parameters:
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/After"
+        - {name: name, in: query, description: Only the room that holds this name., schema: {type: string, minLength: 1}}
+        - {name: owner, in: query, description: Only this owner's rooms. For the operator., schema: {type: string, minLength: 1}}
+      responses:
+        "200":
+          description: A page.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [rooms, may_create]
+                properties:
+                  rooms: {type: array, items: {$ref: "#/components/schemas/StoredRoom"}}
+                  next: {$ref: "#/components/schemas/Next"}
+                  may_create: {type: boolean, description: The operator's rules let the caller store a room with a generated name.}
+        default: &refusal {$ref: "#/components/responses/Refusal"}
+    post:
+      operationId: createStoredRoom
+      tags: [stored rooms]
+      summary: Store a room
+      description: Without a body it gets a generated name and a lobby. A user who calls becomes its owner.
+      security: *optional
+      requestBody: {$ref: "#/components/requestBodies/RoomEdit"}
+      responses:
+        "201":
+          description: The new room.
+          headers:
+            ETag: {$ref: "#/components/headers/ETag"}
+            Location: {required: true, schema: {type: string}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/StoredRoom"}}}
+        default: *refusal
+
+  /api/v1/stored-rooms/{id}:
+    servers: *both
+    parameters: [{$ref: "#/components/parameters/RoomID"}]
+    get:
+      operationId: getStoredRoom
+      tags: [stored rooms]
+      summary: Read a room
+      responses:
+        "200": {$ref: "#/components/responses/StoredRoom"}
+        default: *refusal
+    patch:
+      operationId: changeStoredRoom
+      tags: [stored rooms]
+      summary: Change a room, as its owner
+      description: Absent fields and controls stay as they are. A new name replaces the guest link.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
+      requestBody: {$ref: "#/components/requestBodies/RoomEdit"}
+      responses:
+        "200": {$ref: "#/components/responses/StoredRoom"}
+        default: *refusal
+    delete:
+      operationId: deleteStoredRoom
+      tags: [stored rooms]
+      summary: Delete a room, as its owner
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
+      responses:
+        "204": {description: The room is deleted.}
+        default: *refusal
+
+  /api/v1/stored-rooms/{id}/revoke:
+    servers: *both
+    parameters: [{$ref: "#/components/parameters/RoomID"}]
+    post:
+      operationId: revokeKeys
+      tags: [stored rooms]
+      summary: Replace keys, as the owner
+      description: The response has the new keys, also for a caller whose own host key is replaced.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [keys]
+              additionalProperties: false
+              properties:
+                keys: {type: array, minItems: 1, items: {type: string, enum: [host, viewer, stream]}}
+      responses:
+        "200": {$ref: "#/components/responses/StoredRoom"}
+        default: *refusal
+
+  /api/v1/stored-rooms/{id}/invitation.ics:
+    servers: *both
+    parameters: [{$ref: "#/components/parameters/RoomID"}]
+    get:
+      operationId: getCalendarFile
+      tags: [stored rooms]
+      summary: Download an invitation with the guest link
+      description: The same room and start give the same UID. A series ends when the room expires.
+      parameters:
+        - {name: start, in: query, required: true, description: Local time., schema: {type: string, pattern: '^\d{4}-\d\d-\d\dT\d\d:\d\d$'}, example: "2030-03-25T09:00"}
+        - {name: zone, in: query, required: true, description: IANA time zone., schema: {type: string}, example: Europe/Berlin}
+        - {name: minutes, in: query, schema: {type: integer, minimum: 1, maximum: 1440, default: 60}}
+        - {name: weekly, in: query, schema: {type: boolean, default: false}}
+        - {name: count, in: query, description: Meetings of a weekly series., schema: {type: integer, minimum: 1, maximum: 520}}
+      responses:
+        "200":
+          description: An iCalendar file (RFC 5545).
+          headers: {Content-Disposition: {required: true, schema: {type: string}}}
+          content: {text/calendar: {}}
+        default: *refusal
+
+  /api/v1/invitation:
+    get:
+      operationId: getInvitation
+      tags: [stored rooms]
+      summary: Find out what a guest link leads to
+      security: *optional
+      parameters:
+        - {name: room, in: query, required: true, description: "`name` or `tenant/name`, as in the link.", schema: {type: string}}
+      responses:
+        "200":
+          description: What a guest may know.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [stored]
+                properties:
+                  stored: {type: boolean}
+                  title: {type: string, description: "Absent if there is none, or if the caller may not enter."}
+                  access: {$ref: "#/components/schemas/Access"}
+        default: *refusal
+
+  /api/v1/session:
+    get:
+      operationId: getSession
+      tags: [session]
+      summary: Read the bearer's user
+      security: *optional
+      responses:
+        "200":
+          description: The user is null without a credential.
+          content: {application/json: {schema: {type: object, required: [user], properties: {user: {$ref: "#/components/schemas/User"}}}}}
+        default: *refusal
+    post:
+      operationId: logIn
+      tags: [session]
+      summary: Log in with a password
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [name, password], properties: {name: {type: string}, password: {type: string, format: password}}}
+      responses:
+        "200":
+          description: A session token, which every node accepts for a day.
+          content:
+            application/json:
+              schema: {type: object, required: [token, user], properties: {token: {type: string}, user: {$ref: "#/components/schemas/User"}}}
+        default: *refusal
+    delete:
+      operationId: logOut
+      tags: [session]
+      summary: End the bearer's session at every node
+      responses:
+        "204": {description: The session has ended.}
+        default: *refusal
+
+  /api/v1/owned-recordings:
+    get:
+      operationId: listOwnedRecordings
+      tags: [owned recordings]
+      summary: List the caller's recordings, the newest first
+      description: A user gets own ones and those of own and co-hosted rooms, a host key those of its room, and the operator all that have an owner.
+      security: *optional
+      parameters:
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/After"
+        - {name: room, in: query, description: Only those of the stored room with this ID., schema: {type: string, minLength: 1}}
+      responses:
+        "200":
+          description: A page.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [recordings]
+                properties:
+                  recordings: {type: array, items: {$ref: "#/components/schemas/OwnedRecording"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        default: *refusal
+
+  /api/v1/owned-recordings/{id}:
+    parameters: [{$ref: "#/components/parameters/RecordingID"}]
+    get:
+      operationId: getOwnedRecording
+      tags: [owned recordings]
+      summary: Read a recording
+      responses:
+        "200": {$ref: "#/components/responses/OwnedRecording"}
+        default: *refusal
+    patch:
+      operationId: changeOwnedRecording
+      tags: [owned recordings]
+      summary: Say whether its links need a login, as its owner
+      requestBody:
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {need_login: {type: boolean}}}}}
+      responses:
+        "200": {$ref: "#/components/responses/OwnedRecording"}
+        default: *refusal
+    delete:
+      operationId: deleteOwnedRecording
+      tags: [owned recordings]
+      summary: Delete a recording, as its owner
+      responses:
+        "204": {description: The recording is deleted.}
+        default: *refusal
+
+  /api/v1/owned-recordings/{id}/links:
+    parameters: [{$ref: "#/components/parameters/RecordingID"}]
+    post:
+      operationId: shareOwnedRecording
+      tags: [owned recordings]
+      summary: Make a link for sharing, as the owner
+      requestBody:
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {revoke_others: {type: boolean, default: false}}}}}
+      responses:
+        "200": {$ref: "#/components/responses/RecordingLink"}
+        default: *refusal
+
+  /api/v1/recordings/{token}/session:
+    post:
+      operationId: unlockRecording
+      tags: [owned recordings]
+      summary: Open a link that needs a login, as a user
+      parameters: [{name: token, in: path, required: true, description: The link's token., schema: {type: string}}]
+      responses:
+        "200":
+          description: A short-lived token that opens the files without a login.
+          content: {application/json: {schema: {type: object, required: [token], properties: {token: {type: string}}}}}
+        default: *refusal
+
+  /about/health:
+    servers: *both
+    get:
+      operationId: getHealth
+      tags: [admin]
+      summary: Find out whether the node serves
+      security: []
+      responses:
+        "200": &text {$ref: "#/components/responses/Text"}
+        "503": &failure {$ref: "#/components/responses/Failure"}
+
+  /metrics:
+    servers: &admin [*adminPort]
+    get:
+      operationId: getMetrics
+      tags: [admin]
+      summary: Read the Prometheus metrics
+      security: []
+      responses: {"200": *text, default: *failure}
+
+  /colibri/stats:
+    servers: *admin
+    get:
+      operationId: getColibriStats
+      tags: [admin]
+      summary: Read this node's counters under the Videobridge's names
+      security: []
+      responses:
+        "200":
+          description: The counters.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [conferences, participants, largest_conference, endpoints_sending_audio, endpoints_sending_video, version]
+                properties:
+                  conferences: {type: integer}
+                  participants: {type: integer}
+                  largest_conference: {type: integer}
+                  endpoints_sending_audio: {type: integer}
+                  endpoints_sending_video: {type: integer}
+                  version: {type: string}
+        default: *failure
+
+  /debug/pprof/{profile}:
+    servers: *admin
+    get:
+      operationId: getProfile
+      tags: [admin]
+      summary: Read a profile of Go's net/http/pprof
+      description: "`/debug/pprof/` lists them."
+      security: []
+      parameters:
+        - {name: profile, in: path, required: true, schema: {type: string}, example: heap}
+        - {name: seconds, in: query, schema: {type: integer}}
+        - {name: debug, in: query, schema: {type: integer}}
+      responses:
+        "200": {description: The profile., content: {application/octet-stream: {}, text/plain: {}}}
+        default: *failure
+
+  /api/v1/cluster:
+    servers: *admin
+    get:
+      operationId: getCluster
+      tags: [admin]
+      summary: Read the nodes, and this node's links
+      security: []
+      responses:
+        "200":
+          description: The cluster as this node sees it.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [self, members, links, here]
+                properties:
+                  self: {type: string}
+                  members: {type: array, items: {$ref: "#/components/schemas/Member"}}
+                  links: {type: array, items: {$ref: "#/components/schemas/Link"}}
+                  here:
+                    type: object
+                    required: [participants, without_media]
+                    properties:
+                      participants: {type: integer}
+                      without_media: {type: integer}
+                      secret_file: {type: string}
+                      secret_error: {type: string}
+                  settings_version: {type: string}
+        default: *failure
+
+  /api/v1/rooms:
+    servers: *admin
+    get:
+      operationId: listLocalMeetings
+      tags: [admin]
+      summary: List the rooms that have a participant at this node, with their media paths
+      security: []
+      responses:
+        "200":
+          description: The rooms.
+          content:
+            application/json:
+              schema: {type: object, required: [rooms], properties: {rooms: {type: array, items: {$ref: "#/components/schemas/LocalMeeting"}}}}
+        default: *failure
+
+  /api/v1/cluster/rooms:
+    servers: *admin
+    get:
+      operationId: listMeetings
+      tags: [admin]
+      summary: List the occupied rooms of all nodes, by name
+      security: []
+      parameters:
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+        - $ref: "#/components/parameters/After"
+      responses:
+        "200":
+          description: A page.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [rooms, complete, nodes]
+                properties:
+                  rooms: {type: array, items: {$ref: "#/components/schemas/Meeting"}}
+                  next: {$ref: "#/components/schemas/Next"}
+                  complete: {type: boolean, description: Every node has answered and withholds nothing.}
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, status, withheld]
+                      properties:
+                        name: {type: string}
+                        status: {type: string, enum: [ok, partial, failed, unsupported, dead, apart]}
+                        withheld: {type: integer, description: Its rooms that are bound to other regions.}
+        default: *failure
+
+  /api/v1/cluster/rooms/end:
+    servers: *admin
+    post:
+      operationId: endMeeting
+      tags: [admin]
+      summary: End a meeting
+      description: The parameters may also be sent as a form.
+      security: []
+      parameters: [{$ref: "#/components/parameters/Meeting"}, {$ref: "#/components/parameters/Reason"}]
+      responses:
+        "200": {$ref: "#/components/responses/Removal"}
+        default: *failure
+
+  /api/v1/cluster/rooms/remove:
+    servers: *admin
+    post:
+      operationId: removeParticipant
+      tags: [admin]
+      summary: Remove a participant
+      description: The parameters may also be sent as a form.
+      security: []
+      parameters:
+        - $ref: "#/components/parameters/Meeting"
+        - {name: participant, in: query, required: true, description: The endpoint ID., schema: {type: string}, example: 7cccd052}
+        - $ref: "#/components/parameters/Reason"
+      responses:
+        "200": {$ref: "#/components/responses/Removal"}
+        default: *failure
+
+  /api/v1/settings:
+    servers: *admin
+    get:
+      operationId: getSettings
+      tags: [admin]
+      summary: Read the cluster's settings, without secrets
+      security: []
+      parameters:
+        - {name: version, in: query, description: An earlier version., schema: {type: string}}
+        - {name: paths, in: query, description: The settings as a file for a rollback needs them., schema: {type: boolean}}
+      responses:
+        "200":
+          description: One version.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version, settings]
+                properties:
+                  version: {type: string}
+                  settings: {type: object, additionalProperties: true, description: As in a settings file.}
+                  local: {type: object, additionalProperties: true, description: This node's overrides.}
+                  nodes: {type: object, additionalProperties: {$ref: "#/components/schemas/Departure"}}
+        default: *failure
+
+  /api/v1/settings/history:
+    servers: *admin
+    get:
+      operationId: listSettingsVersions
+      tags: [admin]
+      summary: List the versions, the one in force first
+      security: []
+      responses:
+        "200":
+          description: The versions.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [versions]
+                properties:
+                  versions:
+                    type: array
+                    items:
+                      type: object
+                      required: [version, time, node, cause, changes]
+                      properties:
+                        version: {type: string}
+                        time: {type: string, format: date-time}
+                        node: {type: string}
+                        cause: {type: string}
+                        changes: {type: object, additionalProperties: {type: string}}
+        default: *failure
+
+  /api/v1/settings/diff:
+    servers: *admin
+    post:
+      operationId: diffSettings
+      tags: [admin]
+      summary: Find out what settings would change
+      security: []
+      parameters: [{$ref: "#/components/parameters/IfVersion"}]
+      requestBody: {$ref: "#/components/requestBodies/Settings"}
+      responses:
+        "200": {$ref: "#/components/responses/SettingsResult"}
+        default: *failure
+
+  /api/v1/settings/apply:
+    servers: *admin
+    post:
+      operationId: applySettings
+      tags: [admin]
+      summary: Publish settings to the cluster
+      security: []
+      parameters: [{$ref: "#/components/parameters/IfVersion"}]
+      requestBody: {$ref: "#/components/requestBodies/Settings"}
+      responses:
+        "200": {$ref: "#/components/responses/SettingsResult"}
+        default: *failure
+
+  /api/v1/settings/rollback:
+    servers: *admin
+    post:
+      operationId: rollBackSettings
+      tags: [admin]
+      summary: Publish the values of an earlier version
+      security: []
+      parameters:
+        - {name: version, in: query, description: By default the previous one., schema: {type: string}}
+        - $ref: "#/components/parameters/IfVersion"
+      responses:
+        "200": {$ref: "#/components/responses/SettingsResult"}
+        default: *failure
+
+  /api/v1/recordings:
+    servers: *admin
+    get:
+      operationId: listRecordings
+      tags: [admin]
+      summary: List the recordings of all nodes, the newest first
+      security: []
+      parameters: [{name: room, in: query, description: "`name`, `tenant/name` or a JID.", schema: {type: string, minLength: 1}}]
+      responses:
+        "200":
+          description: The recordings.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [recordings, complete, withheld, unreachable]
+                properties:
+                  recordings: {type: array, items: {$ref: "#/components/schemas/Recording"}}
+                  complete: {type: boolean}
+                  withheld: {type: integer, description: Recordings that are bound to other regions.}
+                  unreachable: {$ref: "#/components/schemas/Strings"}
+        default: *failure
+
+  /api/v1/recordings/{id}:
+    servers: *admin
+    delete:
+      operationId: deleteRecording
+      tags: [admin]
+      summary: Delete a recording at every node
+      security: []
+      parameters: [{$ref: "#/components/parameters/RecordingID"}]
+      responses:
+        "200":
+          description: Unreachable nodes delete their copies when they return.
+          content:
+            application/json:
+              schema: {type: object, required: [id, unreachable], properties: {id: {type: string}, unreachable: {$ref: "#/components/schemas/Strings"}}}
+        default: *failure
+
+  /api/v1/recordings/{id}/link:
+    servers: *admin
+    post:
+      operationId: linkRecording
+      tags: [admin]
+      summary: Make a link to a recording
+      security: []
+      parameters: [{$ref: "#/components/parameters/RecordingID"}]
+      responses:
+        "200": {$ref: "#/components/responses/RecordingLink"}
+        default: *failure
+
+  /api/v1/recordings/{id}/{file}:
+    servers: *admin
+    get:
+      operationId: getRecordingFile
+      tags: [admin]
+      summary: Download a file of a recording
+      description: The public port has the same files, with a link's token in place of the ID.
+      security: []
+      parameters:
+        - $ref: "#/components/parameters/RecordingID"
+        - {name: file, in: path, required: true, schema: {type: string, enum: [info.json, video.webm, video.mp4, speakers.vtt, timeline.jsonl]}}
+      responses:
+        "200": &file
+          description: The file, or the range that was asked for.
+          content: {application/json: {}, video/webm: {}, video/mp4: {}, text/vtt: {}, application/jsonl: {}}
+        "206": *file
+        "202": {description: The MP4 is being made., headers: {Retry-After: {schema: {type: integer}}}}
+        default: *failure
+
+  /api/v1/backup:
+    servers: *admin
+    get:
+      operationId: getBackup
+      tags: [admin]
+      summary: Download the encrypted state for atoll backup
+      security: []
+      responses:
+        "200":
+          description: The state, under a key that derives from the cluster secret.
+          headers: {Atoll-Secret-File: {description: The percent-encoded path of the node's secret., schema: {type: string}}}
+          content: {application/octet-stream: {}}
+        default: *failure
+
+  /api/v1/doctor:
+    servers: *admin
+    get:
+      operationId: runDoctor
+      tags: [admin]
+      summary: Run the diagnostics, which takes up to 10 s
+      security: []
+      responses:
+        "200":
+          description: The findings, also if checks fail.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [status, checks]
+                properties:
+                  status: {$ref: "#/components/schemas/CheckStatus"}
+                  checks:
+                    type: array
+                    items:
+                      type: object
+                      required: [area, status, text]
+                      properties:
+                        area: {type: string}
+                        status: {$ref: "#/components/schemas/CheckStatus"}
+                        text: {type: string}
+                        do: {type: string, description: The remedy.}
+        default: *failure
+
+  /api/v1/drain:
+    servers: *admin
+    post:
+      operationId: drain
+      tags: [admin]
+      summary: Move all participants away, and stop the node
+      security: []
+      parameters: [{name: deadline, in: query, description: A Go duration., schema: {type: string, default: 60s}}]
+      responses:
+        "200":
+          description: What has become of the participants.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [moved, invited, without, left, seconds]
+                properties: {moved: {type: integer}, invited: {type: integer}, without: {type: integer}, left: {type: integer}, seconds: {type: number}}
+        default: *failure
+
+components:
+  securitySchemes:
+    bearer:
+      type: http
+      scheme: bearer
+      description: An API key of the operator, a user's session token or JWT, or a room's host key.
+
+  parameters:
+    RoomID: {name: id, in: path, required: true, schema: {type: string}, example: 006b34056b3fa94c01be27d1}
+    RecordingID: {name: id, in: path, required: true, schema: {type: string}, example: 20260304T100000Z-3fa94c01be27}
+    Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 200, default: 50}}
+    After: {name: after, in: query, description: "`next` of the previous page.", schema: {type: string}}
+    IfMatch: {name: If-Match, in: header, description: "The room's ETag. If the room has changed, the code is `changed`.", schema: {type: string}}
+    IfVersion: {name: if_version, in: query, description: The status is 409 unless this version is in force., schema: {type: string, minLength: 1}}
+    Meeting: {name: room, in: query, required: true, description: "`name`, `tenant/name` or a JID.", schema: {type: string}}
+    Reason: {name: reason, in: query, description: One line for the clients., schema: {type: string, maxLength: 1024}}
+
+  headers:
+    ETag: {required: true, description: "Changes with the settings and the keys, not with a meeting.", schema: {type: string}}
+
+  requestBodies:
+    RoomEdit:
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            properties:
+              name: {type: string, description: "`name` or `tenant/name`, each of at most 100 characters. An empty name is generated."}
+              title: {type: string, maxLength: 200}
+              owner: {type: string, description: For the operator. Replacing an owner also replaces the host key.}
+              co_hosts: {type: array, maxItems: 50, items: {type: string, maxLength: 254}}
+              access: {$ref: "#/components/schemas/Access"}
+              controls: {$ref: "#/components/schemas/Controls"}
+              recordings_need_login: {type: boolean}
+              expires: {type: string, format: date-time, nullable: true}
+              ticket: {type: string, description: "A moderator's room ticket, to take the name of that moderator's running meeting."}
+    Settings:
+      required: true
+      content:
+        application/yaml: {}
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            properties:
+              name: {type: string, description: "Of the settings file, for errors."}
+              settings: {type: string, description: The text of a settings file.}
+              files: {type: object, description: "The files that it names, by path.", additionalProperties: {type: string, format: byte}}
+              unset: {$ref: "#/components/schemas/Strings"}
+              if_version: {type: string}
+
+  responses:
+    Refusal:
+      description: |
+        | status | code |
+        |---|---|
+        | 400, 405 | `invalid` |
+        | 401 | `unauthorized` |
+        | 403 | `forbidden`, `quota`, `insecure` |
+        | 404 | `not_found` |
+        | 409 | `name_taken`, `name_in_use`, `outdated_nodes` |
+        | 412 | `changed` |
+        | 413 | `too_large` |
+        | 429 | `rate_limited` |
+        | 503 | `unavailable` |
+        | 507 | `full` |
+      headers: {Retry-After: {description: "Seconds, with `rate_limited`.", schema: {type: integer}}}
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error]
+            properties:
+              error:
+                type: object
+                required: [code, message]
+                properties:
+                  code:
+                    type: string
+                    enum: [invalid, unauthorized, forbidden, quota, insecure, not_found, name_taken, name_in_use, outdated_nodes, changed, too_large,
+                      rate_limited, unavailable, full]
+                  message: {type: string, description: For people. Its wording may change.}
+    Failure: {description: The reason., content: {text/plain: {}}}
+    Text: {description: Text., content: {text/plain: {}}}
+    StoredRoom:
+      description: The room.
+      headers: {ETag: {$ref: "#/components/headers/ETag"}}
+      content: {application/json: {schema: {$ref: "#/components/schemas/StoredRoom"}}}
+    OwnedRecording:
+      description: The recording.
+      content: {application/json: {schema: {$ref: "#/components/schemas/OwnedRecording"}}}
+    RecordingLink:
+      description: A new link.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [url, token, expires]
+            properties:
+              url: {type: string, description: Of the player.}
+              token: {type: string}
+              expires: {type: string, format: date-time}
+    Removal:
+      description: How many participants were removed.
+      content: {application/json: {schema: {type: object, required: [room, removed], properties: {room: {type: string}, removed: {type: integer}}}}}
+    SettingsResult:
+      description: The changes. An empty value is the default.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [version, changes]
+            properties:
+              version: {type: string}
+              changes:
+                type: array
+                items: {type: object, required: [key, from, to], properties: {key: {type: string}, from: {type: string}, to: {type: string}}}
+              ignored: {$ref: "#/components/schemas/Strings"}
+              kept: {$ref: "#/components/schemas/Strings"}
+
+  schemas:
+    Strings: {type: array, items: {type: string}}
+    Next: {type: string, description: Present if more may follow. Pass it as `after`.}
+    Role: {type: string, enum: [owner, co_host], description: The caller's.}
+    Access: {type: string, enum: [open, lobby, login], description: Who may enter once a host is in.}
+    CheckStatus: {type: string, enum: [ok, warn, fail]}
+
+    Controls:
+      type: object
+      description: The host controls that a meeting starts with.
+      properties:
+        start_audio_muted: {type: boolean}
+        start_video_muted: {type: boolean}
+        moderate_audio: {type: boolean}
+        moderate_video: {type: boolean}
+        moderate_screen: {type: boolean}
+        restrict_chat: {type: boolean}
+        restrict_private_chat: {type: boolean}
+        restrict_polls: {type: boolean}
+
+    StoredRoom:
+      type: object
+      required: [id, name, title, owner, co_hosts, access, controls, recordings_need_login, expires, created, last_used, state, role, links, keys]
+      properties:
+        id: {type: string, pattern: "^[0-9a-f]{24}$"}
+        name: {type: string, description: "`name` or `tenant/name`, not percent-encoded.", example: maths-7b}
+        title: {type: string}
+        owner: {type: string, description: "A user's key. If it is empty, the host key is the ownership.", example: "account:ann"}
+        co_hosts: {type: array, items: {type: string}, description: "User names and email addresses, in lower case."}
+        access: {$ref: "#/components/schemas/Access"}
+        controls: {$ref: "#/components/schemas/Controls"}
+        recordings_need_login: {type: boolean}
+        expires: {type: string, format: date-time, nullable: true}
+        created: {type: string, format: date-time}
+        last_used: {type: string, format: date, nullable: true}
+        state: {type: string, enum: [active, displaced, expired], description: A displaced room has lost its name to another in a partition.}
+        role: {$ref: "#/components/schemas/Role"}
+        warning: {type: string, description: Present while nodes of an older release do not enforce the room.}
+        links:
+          type: object
+          description: Empty while another room holds the name.
+          properties:
+            guest: {type: string}
+            host: {type: string, description: For owners.}
+            viewer: {type: string}
+            whip: {type: string}
+        keys:
+          type: object
+          required: [viewer, stream]
+          properties:
+            host: {type: string, description: For owners.}
+            viewer: {type: string}
+            stream: {type: string, description: The bearer token of WHIP.}
+
+    User:
+      type: object
+      nullable: true
+      required: [name, handle]
+      properties:
+        name: {type: string}
+        handle: {type: string, description: What others type to make the user a co-host.}
+
+    OwnedRecording:
+      type: object
+      required: [id, room_id, room, title, state, started, seconds, bytes, need_login, role, token, url]
+      properties:
+        id: {type: string}
+        room_id: {type: string, description: "Empty outside a stored room, and after that is deleted."}
+        room: {type: string}
+        title: {type: string}
+        state: {type: string, enum: [recording, storing, ready, unavailable]}
+        started: {type: string, format: date-time}
+        seconds: {type: number}
+        bytes: {type: integer, format: int64}
+        need_login: {type: boolean}
+        role: {$ref: "#/components/schemas/Role"}
+        token: {type: string, description: "A short-lived link token for the caller itself, which needs no login."}
+        url: {type: string, description: The player with that token.}
+
+    Recording:
+      type: object
+      required: [id, room, state, started, seconds, bytes, node]
+      properties:
+        id: {type: string}
+        room: {type: string, description: A bare JID.}
+        state: {type: string, enum: [recording, storing, ready]}
+        started: {type: string, format: date-time}
+        seconds: {type: number}
+        bytes: {type: integer, format: int64}
+        node: {type: string}
+
+    Member:
+      type: object
+      required: [name, region, state, address, self, version, drain]
+      properties:
+        name: {type: string}
+        region: {type: string}
+        state: {type: string, enum: [alive, dead, left, apart]}
+        address: {type: string}
+        self: {type: boolean}
+        version: {type: string}
+        drain: {type: boolean}
+        secrets: {$ref: "#/components/schemas/Strings"}
+        settings: {$ref: "#/components/schemas/Departure"}
+
+    Departure:
+      type: object
+      description: How a node departs from the cluster's settings.
+      properties:
+        access: {$ref: "#/components/schemas/Strings"}
+        overrides: {$ref: "#/components/schemas/Strings"}
+        problem: {type: string}
+        waiting: {type: string}
+        seeds_answer: {type: boolean}
+        rank: {type: integer}
+
+    Link:
+      type: object
+      required: [to, up, control, media, rtt_ms, loss, outages, sent_packets, sent_bytes, received_packets, received_bytes, dropped]
+      properties:
+        to: {type: string}
+        up: {type: boolean}
+        control: {type: boolean}
+        media: {type: boolean}
+        rtt_ms: {type: number}
+        loss: {type: number}
+        outages: &counter {type: integer, format: int64}
+        sent_packets: *counter
+        sent_bytes: *counter
+        received_packets: *counter
+        received_bytes: *counter
+        dropped:
+          type: object
+          required: [audio, speaker, video, discardable]
+          properties: {audio: *counter, speaker: *counter, video: *counter, discardable: *counter}
+        carrier:
+          type: object
+          required: [estimate_bps, loss_before_repair, loss_after_repair, shed_layers, shed_sources, shed_bps]
+          properties:
+            estimate_bps: *counter
+            loss_before_repair: {type: number}
+            loss_after_repair: {type: number}
+            shed_layers: {type: integer}
+            shed_sources: {type: integer}
+            shed_bps: *counter
+
+    Meeting:
+      type: object
+      required: [name, participants]
+      properties:
+        name: {type: string, description: A bare JID.}
+        encrypted: {type: boolean}
+        participants:
+          type: array
+          items: {type: object, required: [id, node, moderator], properties: {id: {type: string}, node: {type: string}, moderator: {type: boolean}}}
+
+    LocalMeeting:
+      type: object
+      required: [name, nodes, sequencer, participants, sources]
+      properties:
+        name: {type: string, description: A bare JID.}
+        nodes: {$ref: "#/components/schemas/Strings"}
+        sequencer: {type: string}
+        encrypted: {type: boolean}
+        participants: {type: array, items: {type: object, required: [id, node], properties: {id: {type: string}, node: {type: string}}}}
+        sources:
+          type: array
+          items:
+            type: object
+            required: [name, kind, node, from, upstream, path, height, relayed_to, layers]
+            properties:
+              name: {type: string}
+              kind: {type: string, enum: [audio, video]}
+              video_type: {type: string}
+              node: {type: string}
+              from: {type: string}
+              upstream: {type: string}
+              path: {$ref: "#/components/schemas/Strings"}
+              height: {type: integer}
+              relayed_to: {$ref: "#/components/schemas/Strings"}
+              layers: {type: array, items: {type: integer}}
