@@ -151,10 +151,23 @@ func (f jsonFlags) printRoom(s streams, r api.Room) error {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, row := range [][2]string{
-		{"id", r.ID}, {"name", r.Name}, {"title", r.Title}, {"state", r.State}, {"owner", r.Owner}, {"co-hosts", strings.Join(r.CoHosts, ", ")},
-		{"access", string(r.Access)}, {"controls", strings.Join(controls, ", ")}, {"recordings need login", strconv.FormatBool(r.RecordingsNeedLogin)},
-		{"expires", expires}, {"created", r.Created.UTC().Format(time.RFC3339)}, {"last used", lastUsed(r)},
-		{"guest link", r.Links.Guest}, {"host link", r.Links.Host}, {"viewers' link", r.Links.Viewer}, {"WHIP address", r.Links.WHIP}, {"stream key", r.Keys.Stream},
+		{"id", r.ID},
+		{"name", r.Name},
+		{"title", r.Title},
+		{"state", r.State},
+		{"owner", r.Owner},
+		{"co-hosts", strings.Join(r.CoHosts, ", ")},
+		{"access", string(r.Access)},
+		{"controls", strings.Join(controls, ", ")},
+		{"recordings need login", strconv.FormatBool(r.RecordingsNeedLogin)},
+		{"expires", expires},
+		{"created", r.Created.UTC().Format(time.RFC3339)},
+		{"last used", lastUsed(r)},
+		{"guest link", r.Links.Guest},
+		{"host link", r.Links.Host},
+		{"viewers' link", r.Links.Viewer},
+		{"WHIP address", r.Links.WHIP},
+		{"stream key", r.Keys.Stream},
 	} {
 		printRow(table, row[0], or(row[1], "-"))
 	}
