@@ -113,7 +113,7 @@ export class Person {
     this.host.loggedOut?.();
     this.host.changed();
     // The stream knows nothing of an earlier login that the link's token has hidden.
-    const hidden = session === bearer ? '' : session;
+    const hidden = identityIn(session) === identityIn(bearer) ? '' : session;
     await Promise.all([endSession(hidden), this.host.interrupted?.() || !(await sent) ? endSession(bearer) : undefined]);
   }
 
