@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Api } from '../src/rooms/api';
-import { currentHostKey, hostKeyFor, hostKeys, keepHostKey, MAX_HOST_KEYS, openByKey, PARTITION_TIME, SPREAD_TIME, takeHostKey } from '../src/rooms/hostkeys';
+import { currentHostKey, hostKeyFor, hostKeys, keepHostKey, MAX_HOST_KEYS, openByKey, takeHostKey } from '../src/rooms/hostkeys';
 import { forgetLink, keepLink, keptLinks, MAX_KEPT_LINKS } from '../src/rooms/links';
 import { readRoom } from '../src/rooms/model';
 import { generateName, storedName } from '../src/rooms/name';
 import { MAX_RECENT, noteVisit, recentRooms } from '../src/rooms/recent';
 import { forgetTraces } from '../src/rooms/traces';
-import { FOLDER, ID, keyOf, refusal, stubBrowser, stubNode, type Asked } from './fakeapi';
+import { FOLDER, ID, keyOf, refusal, stubBrowser, stubNode } from './fakeapi';
 
 const api = new Api(FOLDER);
 const room = { id: ID, name: 'maths' };
@@ -58,21 +58,16 @@ test('a full list drops the keys that no node has accepted', () => {
   expect([hostKeys().length, hostKeyFor('maths'), hostKeyFor('other')]).toEqual([MAX_HOST_KEYS, keyOf('REAL'), keyOf(`X${MAX_HOST_KEYS}`)]);
 });
 
-const refusing = (stored: boolean) => ({ path }: Asked) => (path === 'invitation?room=maths' ? Response.json({ stored }) : refusal(401, 'unauthorized'));
-
 test.each([
-  ['revoked', refusing(true), SPREAD_TIME + 1, 0],
-  ['too new for this node', refusing(true), SPREAD_TIME, 1],
-  ['from the other side of a partition', refusing(false), PARTITION_TIME, 1],
-  ['of a deleted room', refusing(false), PARTITION_TIME + 1, 0],
-  ['at a node that is not ready', () => refusal(503, 'unavailable'), PARTITION_TIME + 1, 1],
-  ['at an older node', () => new Response('not found', { status: 404 }), PARTITION_TIME + 1, 1],
-  ['without a network', () => Promise.reject(new TypeError('failed')), PARTITION_TIME + 1, 1],
-])('a key that is %s', async (_, answer, age, left) => {
-  keepHostKey(room, keyOf('A'), 1_000);
+  ['refused', () => refusal(401, 'unauthorized'), false],
+  ['at a node that is not ready', () => refusal(503, 'unavailable'), true],
+  ['at an older node', () => new Response('not found', { status: 404 }), true],
+  ['without a network', () => Promise.reject(new TypeError('failed')), true],
+])('a key is kept that is %s', async (_, answer, confirmed) => {
+  keepHostKey(room, keyOf('A'));
   stubNode(answer);
-  await openByKey(api, hostKeys()[0]!, 1_000 + age).catch(() => null);
-  expect(hostKeys()).toHaveLength(left);
+  await openByKey(api, hostKeys()[0]!).catch(() => null);
+  expect(hostKeys()).toMatchObject([{ key: keyOf('A'), confirmed }]);
 });
 
 test('a key follows its room to a new name', async () => {

@@ -1,19 +1,15 @@
 /**
  * The host keys that this browser holds. Without a login a key is the only way to its room, and anybody can write a link.
- * So a link's key never replaces another: only the node's answer does.
+ * So a link's key never replaces another. Nor does a refusal drop one: a node that is cut off refuses valid keys too.
  */
 import { hashParameters } from '../settings/address';
 import { remember, rememberedJson } from '../settings/storage';
 import { without } from '../settings/token';
-import { amount, list, record, string } from '../xmpp/json';
+import { list, record, string } from '../xmpp/json';
 import { isRefusal, type Api } from './api';
 import type { StoredRoom } from './model';
 
 export const MAX_HOST_KEYS = 200;
-/** For so many ms after a key has come here, a node that refuses it may just not have heard of it. */
-export const SPREAD_TIME = 5 * 60_000;
-/** The same for a node that knows no room of the name: it may be cut off from the one that has made it. */
-export const PARTITION_TIME = 7 * 24 * 3_600_000;
 
 export interface HostKey {
   readonly key: string;
@@ -21,9 +17,7 @@ export interface HostKey {
   readonly id: string;
   /** see storedName */
   readonly name: string;
-  /** in ms since 1970 */
-  readonly added: number;
-  /** whether a node has accepted it */
+  /** whether the last node that was asked has accepted it; the others make way first */
   readonly confirmed: boolean;
 }
 
@@ -35,9 +29,9 @@ export function roomOfKey(key: string): string {
 /** Returns the keys, the latest first. */
 export function hostKeys(): HostKey[] {
   return list(rememberedJson('hostKeys')).flatMap((json) => {
-    const { key, name, added, confirmed } = record(json);
+    const { key, name, confirmed } = record(json);
     const id = roomOfKey(string(key));
-    return id === '' ? [] : [{ key: string(key), id, name: string(name), added: amount(added), confirmed: confirmed === true }];
+    return id === '' ? [] : [{ key: string(key), id, name: string(name), confirmed: confirmed === true }];
   });
 }
 
@@ -59,7 +53,7 @@ export async function currentHostKey(api: Api, name: string): Promise<string> {
  * @param name see storedName
  * @returns the key, also if storage is blocked, or ''
  */
-export function takeHostKey(name: string, now = Date.now()): string {
+export function takeHostKey(name: string): string {
   const { pathname, search, hash } = location;
   const rest = without(hash, ['host']);
   if (rest === hash) return '';
@@ -68,16 +62,16 @@ export function takeHostKey(name: string, now = Date.now()): string {
   const id = roomOfKey(key);
   if (id === '') return '';
   const all = hostKeys();
-  store([{ added: now, confirmed: false, ...all.find((held) => held.key === key), key, id, name }, ...all.filter((held) => held.key !== key)]);
+  store([{ confirmed: false, ...all.find((held) => held.key === key), key, id, name }, ...all.filter((held) => held.key !== key)]);
   return key;
 }
 
 /** Keeps a key that a node has just given or accepted, under the room's present name. */
-export function keepHostKey({ id, name }: Pick<StoredRoom, 'id' | 'name'>, key: string, now = Date.now()): void {
+export function keepHostKey({ id, name }: Pick<StoredRoom, 'id' | 'name'>, key: string): void {
   if (roomOfKey(key) !== id) return;
   const all = hostKeys();
   const at = all.findIndex((held) => held.key === key);
-  const kept = { key, id, name, added: all[at]?.added ?? now, confirmed: true };
+  const kept = { key, id, name, confirmed: true };
   store(at < 0 ? [kept, ...all] : all.with(at, kept));
 }
 
@@ -85,16 +79,15 @@ export function forgetHostKey(key: string): void {
   store(hostKeys().filter((held) => held.key !== key));
 }
 
-/** Returns a key's room, or null if the node refuses the key, which is then dropped unless it is new. Rejects if the node cannot tell. */
-export async function openByKey(api: Api, { key, id, name, added }: HostKey, now = Date.now()): Promise<StoredRoom | null> {
+/** Returns a key's room, or null if the node refuses the key. Rejects if the node cannot tell. */
+export async function openByKey(api: Api, { key, id }: HostKey): Promise<StoredRoom | null> {
   try {
     const room = await api.as(key).room(id);
-    keepHostKey(room, key, now);
+    keepHostKey(room, key);
     return room;
   } catch (error) {
     if (!isRefusal(error, 401, 404)) throw error;
-    const age = now - added;
-    if (age > PARTITION_TIME || (age > SPREAD_TIME && (await api.as('').invitation(name)) !== null)) forgetHostKey(key);
+    store(hostKeys().map((held) => (held.key === key ? { ...held, confirmed: false } : held)));
     return null;
   }
 }
