@@ -58,7 +58,7 @@ var (
 	enginePackages = []string{
 		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
-		"node/address.", "node/policy/binding.", "node/media/jitter.", "node/media/mix.", "node/media/opus.",
+		"node/address.", "node/policy/binding.", "node/policy/rights.", "node/registry/stored.", "node/media/jitter.", "node/media/mix.", "node/media/opus.",
 		"node/record/compose.", "node/record/assign.", "node/record/timeline.",
 		"node/record/compose/video.", "node/record/compose/vp8.", "node/record/webm.",
 		"node/mesh/exchange/replay.", "node/part.", "node/media/colibri.", "node/mesh/replication.", "node/webhook/observer.", "node/sfu/shed.", "node/media/stage.", "node/conference/ticket.",
