@@ -81,7 +81,8 @@ func (p player) holderSources() string {
 	}
 	for _, node := range p.nodes.URLs() {
 		origin := originOf(node)
-		if origin != "" && !slices.ContainsFunc(p.origins, func(o config.Origin) bool { return o.Matches(origin) }) {
+		isValidSource := origin != "" && !strings.Contains(origin, "[") // CSP has no syntax for IPv6 addresses
+		if isValidSource && !slices.ContainsFunc(p.origins, func(o config.Origin) bool { return o.Matches(origin) }) {
 			all.WriteString(" " + origin)
 		}
 	}

@@ -57,7 +57,7 @@ func (knownNodes) Nearest(netip.Addr, string) Nearest {
 
 func TestPlayerMayFollowRedirectsToOtherNodes(t *testing.T) {
 	clustered := services
-	clustered.Homing = knownNodes{urls: []string{"https://n1.meet.example.org", "https://edge.example.net:8443/"}}
+	clustered.Homing = knownNodes{urls: []string{"https://n1.meet.example.org", "https://edge.example.net:8443/", "http://[fd00::2]:8080"}}
 	h := Public(Config{Domain: "meet.example.org", Log: discardLog}, clustered)
 	policy := request(h, "GET", "/static/recording.html", nil).Header().Get("Content-Security-Policy")
 	for _, directive := range []string{"connect-src", "media-src"} {
