@@ -114,7 +114,8 @@
 // holds tickets ([Room.Redeem]) has a stable identity, its seat: the bare JID of its first occupancy, which travels in
 // its presence as the occupant id of XEP-0421. The affiliations, grants and kicks of a seat apply to its occupants, and
 // an occupant who returns to a seat keeps its place in the join order. So a return writes nothing, and what a moderator
-// decided in the meantime still applies. A kick ends the seat and its rights.
+// decided in the meantime still applies. A kick ends the seat's rights. A claim that names only the seat, as a
+// browser's seat token does, gets the seat's rights and a new place in the join order.
 //
 // # Places
 //
