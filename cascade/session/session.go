@@ -104,7 +104,7 @@ type Occupancy struct {
 	Absent []Absentee
 	// Lobby holds a moderator's nick in the room's lobby, followed by the nicks of the guests that it was shown.
 	Lobby []room.EndpointID
-	// HostKey is what the client has presented as the key of a stored room.
+	// HostKey is the key by which the client hosts a stored room.
 	HostKey string
 }
 

@@ -143,10 +143,13 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	if err := as.meeting.prepareArrival(now, state.Occupancy); err != nil {
 		return err
 	}
-	as.access.followStoredRoom(now)
-	as.roster.importHostKey(a.Session.JID(), state.Occupancy)
+	if key := state.Occupancy.HostKey; key != "" {
+		as.roster.hostKeys[a.Session.JID()] = hostKey{text: key, wasValid: true}
+	}
 	var presence *stanza.Element
-	for _, e := range as.MUC.Admit(now, a.Session.JID(), state.Occupancy) {
+	var admission []muc.Effect
+	as.access.admitReturning(now, func() { admission = as.MUC.Admit(now, a.Session.JID(), state.Occupancy) })
+	for _, e := range admission {
 		switch e := e.(type) {
 		case muc.Write:
 			as.Effects.ApplyMUC(now, []muc.Effect{e})

@@ -86,7 +86,8 @@
 // A client shows its host key with <host xmlns="urn:atoll:room">key</host> in the MUC element of its join, or of a repeated
 // join. The key moves with its session. An occupant who hosts by a key is removed when that is revoked.
 //
-// While the node may lack stored rooms, nobody opens a room that it does not know as one.
+// While the node may lack stored rooms, nobody opens a room that it does not know as one. Nobody enters or
+// hosts a meeting at a node that lacks its room.
 //
 // # Breakout rooms
 //

@@ -3,7 +3,6 @@ package conference
 import (
 	"strings"
 
-	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -17,37 +16,27 @@ const (
 // this node may not have heard of it yet.
 type hostKey struct {
 	text     string
-	validFor string // the ID of the room in which the client has hosted by a key
+	wasValid bool
 }
 
-func (k *hostKey) export() string {
-	if k == nil {
+// export returns a key by which the client has hosted, or "".
+func (k hostKey) export() string {
+	if !k.wasValid {
 		return ""
 	}
 	return k.text
 }
 
-// importHostKey continues the key of a session from another node.
-func (r *roster) importHostKey(jid string, o session.Occupancy) {
-	if o.HostKey == "" {
-		return
-	}
-	r.hostKeys[jid] = &hostKey{text: o.HostKey}
-	if o.Affiliation == "owner" {
-		r.hostKeys[jid].validFor = stored.HostKeyRoom(o.HostKey)
-	}
-}
+// isOf reports whether the client has hosted a room by the key.
+func (k hostKey) isOf(roomID string) bool { return stored.HostKeyRoom(k.export()) == roomID }
 
-// noteHostKey takes the key in a caller's join, and reports whether it is a new one.
-func (r *roster) noteHostKey(jid string, join *stanza.Element) bool {
-	e, known := join.Child(nsMUC, "x").Child(nsStoredRoom, "host"), r.hostKeys[jid]
-	if e == nil || len(e.Text) > maxHostKeyLength || e.Text == known.export() {
+// noteHostKey takes the key in a caller's join, and reports whether it is a new one. Only a valid key replaces one by
+// which the client hosts.
+func (s *storedRoom) noteHostKey(jid string, join *stanza.Element) bool {
+	e, known := join.Child(nsMUC, "x").Child(nsStoredRoom, "host"), s.roster.hostKeys[jid]
+	if e == nil || len(e.Text) > maxHostKeyLength || e.Text == known.text || known.wasValid && !s.room.IsHostKey(e.Text) {
 		return false
 	}
-	if known == nil {
-		known = new(hostKey)
-		r.hostKeys[jid] = known
-	}
-	known.text = strings.Clone(e.Text)
+	s.roster.hostKeys[jid] = hostKey{text: strings.Clone(e.Text)}
 	return true
 }

@@ -55,9 +55,11 @@ type access struct {
 func (a *access) rights(jid string) (muc.Rights, bool) {
 	granted, isActive := a.loginRights(jid)
 	if s := a.roster.session(jid); s != nil {
-		granted = a.stored.restrict(granted, s.Person(), a.roster.hostKeys[jid])
+		mayStay := granted.Enter && a.stored.isMissing && a.roster.byJID[jid] != nil
+		granted = a.stored.restrict(granted, s.Person(), jid)
+		granted.Enter = granted.Enter || mayStay
 	}
-	return granted, isActive || a.stored.exists()
+	return granted, isActive || a.stored.exists() || a.stored.isMissing
 }
 
 // loginRights returns what the login's rules let a client do in the room, and whether login is enabled.
@@ -118,6 +120,14 @@ func (a *access) followStoredRoom(now time.Time) {
 		a.refreshAll(now)
 		a.viewers.RefreshRights()
 	}
+}
+
+// admitReturning runs the admission of somebody who has been in this meeting, under the stored room that the meeting had.
+func (a *access) admitReturning(now time.Time, admit func()) {
+	a.stored.isReturn = true
+	a.followStoredRoom(now)
+	admit()
+	a.stored.isReturn = false
 }
 
 func (a *access) Tick(now time.Time) {

@@ -20,6 +20,7 @@ func newMeetingID() string { return randomHex(16) }
 type meeting struct {
 	*core
 	part.Base
+	access       *access
 	closing      *closing
 	history      *replication.History
 	standby      *standby
@@ -148,7 +149,11 @@ func (m *meeting) changed(now time.Time, e room.MeetingChanged) {
 	}
 	before := len(m.roster.local)
 	m.updateSequencer()
+	isOtherRoom := m.access.stored.update(now)
 	m.Effects.ApplyMUC(now, m.MUC.SetMeeting(now, m.Replica.Values(), e.Founded))
+	if isOtherRoom {
+		m.access.viewers.RefreshRights()
+	}
 	for _, o := range m.MUC.Occupants() {
 		m.admit(now, room.EndpointID(o.Nick))
 	}

@@ -86,7 +86,7 @@ func (c *Conference) buildParts() {
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.viewers = broadcast.New(&c.Room, broadcast.Config{
 		Counters: &c.rooms.media.audiences,
-		Rights:   func(person string) muc.Rights { return c.stored.restrict(cfg.rightsOf(person, c.JID), person, nil) },
+		Rights:   func(person string) muc.Rights { return c.stored.restrict(cfg.rightsOf(person, c.JID), person, "") },
 		Throttle: func(now time.Time, from netip.Prefix) muc.Throttle { return c.rooms.guesses.at(now, c.JID, from) },
 	})
 
@@ -109,7 +109,7 @@ func (c *Conference) buildParts() {
 	c.observer = observer.New(&c.Room, c.lobby.Waiting, observe)
 
 	c.closing = &closing{core: k, lobby: c.lobby, absentees: c.absentees}
-	c.meeting = &meeting{core: k, closing: c.closing, history: c.history, standby: c.standby, registration: c.registration}
+	c.meeting = &meeting{core: k, access: c.access, closing: c.closing, history: c.history, standby: c.standby, registration: c.registration}
 	c.opening = &opening{
 		core: k, meeting: c.meeting, deadline: time.Now().Add(mesh.LookupTimeout),
 		skipped: make(map[identity.Name]bool), digests: make(map[identity.Name]room.Digest),

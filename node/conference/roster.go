@@ -28,7 +28,7 @@ type roster struct {
 	away    map[string]*participant // those of byJID who are in a breakout room or on their way
 	isEmpty bool                    // the MUC has no local occupant
 	// hostKeys are those that the participants and the callers have presented, by full JID.
-	hostKeys map[string]*hostKey
+	hostKeys map[string]hostKey
 
 	// [connectivity] maintains the rest.
 	lost             map[room.EndpointID]bool // as last sent to the local clients
@@ -46,7 +46,7 @@ func newRoster(self identity.Name) *roster {
 		byJID:            make(map[string]*participant),
 		remote:           make(map[room.EndpointID]*remote),
 		callers:          make(map[string]Session),
-		hostKeys:         make(map[string]*hostKey),
+		hostKeys:         make(map[string]hostKey),
 	}
 }
 

@@ -29,7 +29,7 @@ type sessions struct {
 func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element) {
 	jid := from.JID()
 	s.roster.withCaller(from, func() {
-		hasNewKey := isJoin(st) && s.roster.noteHostKey(jid, st)
+		hasNewKey := isJoin(st) && s.access.stored.noteHostKey(jid, st)
 		if s.roster.byJID[jid] == nil && isJoin(st) {
 			s.join(now, jid, st)
 		} else {
@@ -53,7 +53,9 @@ func (s *sessions) join(now time.Time, jid string, st *stanza.Element) {
 		}
 	}
 	switch {
-	case !isReturning && !s.meeting.prepareJoin(now, jid, st):
+	case isReturning:
+		s.access.admitReturning(now, func() { s.Effects.ApplyMUC(now, s.MUC.Redeem(now, jid, st, claim)) })
+	case !s.meeting.prepareJoin(now, jid, st):
 	case holdsTickets:
 		s.Effects.ApplyMUC(now, s.MUC.Redeem(now, jid, st, claim))
 	default:

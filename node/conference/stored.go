@@ -17,6 +17,8 @@ type Registry interface {
 	// Named returns the room that holds a name, which is the local part of a JID.
 	Named(now time.Time, name string) (stored.Room, bool)
 	Get(id string) (stored.Room, bool)
+	// Knows reports whether the registry has a room, or its deletion.
+	Knows(id string) bool
 	// IsComplete reports whether a room that the registry lacks is known not to exist.
 	IsComplete() bool
 	// NoteUse records that a meeting is using a room, with keys of at least these generations.
@@ -31,8 +33,11 @@ type storedRoom struct {
 	room       stored.Room // the zero value if there is none
 	isKept     bool        // the meeting was running when its moderator stored the room
 	incomplete bool        // there may be a room that this node lacks
+	isMissing  bool        // the meeting names a room that this node lacks
 	seen       meetingView // as of the last update
 
+	// isReturn is set while somebody is admitted who has been in this meeting, which is therefore not vacant.
+	isReturn bool
 	// begun is the room that had the name while the meeting had no participant, until the sequencer has written it.
 	begun struct{ meeting, id string }
 
@@ -47,7 +52,9 @@ type meetingView struct {
 
 func (s *storedRoom) exists() bool { return s.room.ID != "" }
 
-func (s *storedRoom) view() meetingView { return meetingView{s.weightyVersion + 1, !s.MUC.HasMedia()} }
+func (s *storedRoom) view() meetingView {
+	return meetingView{s.weightyVersion + 1, !s.isReturn && !s.MUC.HasMedia()}
+}
 
 func (s *storedRoom) isOutdated() bool { return s.seen != s.view() }
 
@@ -60,6 +67,8 @@ func (s *storedRoom) update(now time.Time) bool {
 	s.room = s.find(now)
 	s.isKept = s.room.Kept != "" && !s.seen.vacant && s.room.Kept == room.FieldMeeting.Get(s.Replica)
 	s.incomplete = !s.exists() && !s.cfg.Registry.IsComplete()
+	named := module.FieldStoredRoom.Get(s.Replica)
+	s.isMissing = named != "" && !s.exists() && !s.seen.vacant && !s.cfg.Registry.Knows(named)
 	if s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations && s.isKept == wasKept {
 		return false
 	}
@@ -74,13 +83,13 @@ func (s *storedRoom) find(now time.Time) stored.Room {
 		s.begun.meeting, s.begun.id = meeting, ""
 	}
 	if id := cmp.Or(module.FieldStoredRoom.Get(s.Replica), s.begun.id); id != "" && !s.seen.vacant {
-		if r, ok := s.cfg.Registry.Get(id); ok {
+		if r, ok := s.cfg.Registry.Get(id); ok || !s.cfg.Registry.Knows(id) {
 			return r
 		}
 	}
 	r, _ := s.cfg.Registry.Named(now, localPart(s.JID))
 	switch began := room.FieldBegan.Get(s.Replica); {
-	case room.FieldIdle.Get(s.Replica):
+	case s.seen.vacant && s.gate.IsOpen():
 		s.begun.id = r.ID
 	case !s.seen.vacant && r.Kept != meeting && began != 0 && began.Clock().UnixMilli() < r.Claimed:
 		return stored.Room{} // or a claim behind a partition would take over the meeting
@@ -102,18 +111,22 @@ func (s *storedRoom) forModules() *module.StoredRoom {
 	}
 }
 
-// restrict returns what the stored room leaves of the rights that the login's rules give a user. key may be nil.
-func (s *storedRoom) restrict(granted muc.Rights, person string, key *hostKey) muc.Rights {
+// restrict returns what the stored room leaves of the rights that the login's rules give a user. jid is "" for a
+// viewer.
+func (s *storedRoom) restrict(granted muc.Rights, person, jid string) muc.Rights {
+	if s.isMissing {
+		return muc.Rights{Follower: true, ChatOnly: granted.ChatOnly, Identity: granted.Identity, User: granted.User, Why: "this server does not know the room yet"}
+	}
 	if !s.exists() {
 		granted.Open = granted.Open && !s.incomplete
 		return granted
 	}
-	user := s.cfg.Login.User(person)
-	left := s.room.Restrict(granted, user, key.export())
+	key := s.roster.hostKeys[jid]
+	left := s.room.Restrict(granted, s.cfg.Login.User(person), key.text)
 	switch {
-	case key != nil && s.room.IsHostKey(key.text):
-		key.validFor = s.room.ID
-	case key != nil && key.validFor == s.room.ID && !left.Host:
+	case s.room.IsHostKey(key.text):
+		s.roster.hostKeys[jid] = hostKey{text: key.text, wasValid: true}
+	case key.isOf(s.room.ID) && !left.Host:
 		return muc.Rights{Follower: true, Why: "the host link was replaced"}
 	}
 	if s.isKept && left.Enter && !left.Host {

@@ -93,6 +93,10 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 	if _, owns := ts.MUC.Admission().MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.IsHolding() || !ts.meeting.isFree(now) {
 		return false
 	}
+	values := t.Header.Read(ts.cfg.Modules.Schema)
+	if stored := ts.access.stored; stored.exists() && stored.room.ID != module.FieldStoredRoom.Get(values) {
+		return false // the name was stored since
+	}
 	isClosed := last.Phase == wire.Closed
 	corrections := func(state room.Reader) (writes []room.Write) {
 		if t.Joined > t.Seniority || module.OutputSum(state) != last.Sum || !isClosed && ts.opening.isProvisional() {
@@ -104,7 +108,6 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 		reopened := room.Restoration{Term: ts.Replica.Stamp(now), Seniority: t.Seniority, Meeting: room.FieldMeeting.Get(state)}
 		return append(writes, room.FieldRestored.Set(reopened))
 	}
-	values := t.Header.Read(ts.cfg.Modules.Schema)
 	if !isClosed || now.Sub(last.At.Clock()) >= maxReloadTime {
 		ts.Effects.ApplyReplica(now, ts.Replica.Found(now, values.With(corrections(values)...).With(room.FieldBegan.Set(0))))
 		return true

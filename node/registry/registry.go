@@ -56,6 +56,7 @@ type Registry struct {
 	index *table.Index[stored.Room]
 
 	writing sync.Mutex // makes a change and its checks one step at this node
+	warning sync.Once
 	changed chan struct{}
 	usage   usage
 
@@ -97,7 +98,13 @@ func Open(cfg Config) *Registry {
 func (g *Registry) BeforeDelete(f func(...stored.Room) error) { g.beforeDelete = f }
 
 // IsComplete reports whether a room that the registry lacks is known not to exist.
-func (g *Registry) IsComplete() bool { return !g.cfg.Table.Partial() || g.cfg.IsAlone() }
+func (g *Registry) IsComplete() bool {
+	if !g.cfg.Table.Partial() || g.cfg.IsAlone() {
+		return true
+	}
+	g.warning.Do(func() { g.cfg.Log.Warn("no meeting can begin at this node until it has the stored rooms of a peer") })
+	return false
+}
 
 // Len returns the number of rooms.
 func (g *Registry) Len() int { return g.index.Count(termAll, MaxRecords) }
@@ -110,6 +117,12 @@ func (g *Registry) Get(id string) (stored.Room, bool) {
 	}
 	r.ID = id
 	return r, true
+}
+
+// Knows reports whether this node has heard of a room, which may have been deleted since.
+func (g *Registry) Knows(id string) bool {
+	_, ok := g.rooms.Get(id)
+	return ok
 }
 
 // Named returns the room that holds a name, which is the local part of a JID.

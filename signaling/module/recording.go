@@ -48,6 +48,8 @@ type Recording struct {
 	Began   bool   `json:"began,omitempty"`
 	// StreamID is the destination of a stream. It is a secret that no client is told.
 	StreamID string `json:"streamId,omitempty"`
+	// ByRight says that it was started by the right of a login, without the moderator's role.
+	ByRight bool `json:"byRight,omitempty"`
 	// StandIn is the Person of the stand-in who started it.
 	StandIn string `json:"standIn,omitempty"`
 }
@@ -204,7 +206,9 @@ func beginRecording(now time.Time, r Room, mode RecordingMode, by Occupant, stre
 	field := FieldRecording.Of(string(mode))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s %s %d", r.JID, room.FieldMeeting.Get(r.State), mode, field.Get(r.State).ID, now.UnixNano()))
 	id := fmt.Sprintf("%s-%x", now.UTC().Format("20060102T150405Z"), sum[:6])
-	return field.Set(Recording{ID: id, Status: RecordingPending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID, StandIn: by.standingIn()})
+	return field.Set(Recording{
+		ID: id, Status: RecordingPending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID, ByRight: by.Nick != "" && !by.Moderator, StandIn: by.standingIn(),
+	})
 }
 
 // forgetRecordings returns the writes for a state that may be outdated: no recording goes on or is offered as a link, and

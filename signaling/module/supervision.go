@@ -43,30 +43,25 @@ var supervision = Module{
 	},
 }
 
+// needsSupervision leaves a recording to its starter, whom a login may allow that without the role.
 func (r Room) needsSupervision(mode RecordingMode, rec Recording) bool {
-	return rec.IsActive() && (mode == Stream || !r.mustRecord() && (rec.By != "" || !r.isListed(SettingRecord)))
+	if !rec.IsActive() || mode == File && (r.mustRecord() || rec.By == "" && r.isListed(SettingRecord)) {
+		return false
+	}
+	for o := range r.Roles {
+		if rec.ByRight && (o.Nick == rec.By || o.ID == rec.By) {
+			return false
+		}
+	}
+	return true
 }
 
-// isUnsupervised also counts who has started a recording, which a login may allow without the role.
 func (r Room) isUnsupervised() bool {
 	for o := range r.Roles {
 		if o.Moderator {
 			return false
 		}
 	}
-	var starters []string
-	for _, mode := range RecordingModes {
-		if current := CurrentRecording(r.State, mode); r.needsSupervision(mode, current) {
-			starters = append(starters, current.By)
-		}
-	}
-	if len(starters) == 0 {
-		return CurrentBroadcast(r.State).On
-	}
-	for o := range r.Roles {
-		if slices.Contains(starters, o.Nick) || slices.Contains(starters, o.ID) {
-			return false
-		}
-	}
-	return true
+	return CurrentBroadcast(r.State).On ||
+		slices.ContainsFunc(RecordingModes[:], func(mode RecordingMode) bool { return r.needsSupervision(mode, CurrentRecording(r.State, mode)) })
 }

@@ -52,4 +52,13 @@ func TestStarterSupervisesWithoutTheRole(t *testing.T) {
 	if !supervision.Next(f.room).IsZero() {
 		t.Error("the timer runs")
 	}
+
+	demoted := bob
+	demoted.Moderator = true
+	f.commit(beginRecording(f.now, f.room, Stream, demoted, "key"), FieldBroadcast.Set(Broadcast{On: true, Since: 1}))
+	f.tick()
+	f.tick()
+	if !CurrentRecording(f.room.State, File).IsActive() || CurrentRecording(f.room.State, Stream).IsActive() || CurrentBroadcast(f.room.State).On {
+		t.Error(f.room.State)
+	}
 }

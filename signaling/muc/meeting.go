@@ -39,9 +39,18 @@ func (r *Room) SetMeeting(now time.Time, values room.Values, founded bool) []Eff
 			r.occupancy.drop(now, o, departure{cause: Failed})
 		}
 	}
+	var changed []*occupant
 	for _, o := range slices.Clone(r.roster.local) {
-		if d, out := r.admission.checkAsLatecomer(o); out {
+		rights := r.logins.rights(o.jid) // the other meeting may be one of another stored room
+		hasNewRights := o.applyRights(rights)
+		d, out := r.admission.checkAsLatecomer(o)
+		if !out {
+			d, out = kickFor(r.admission.checkRights(rights))
+		}
+		if out {
 			r.occupancy.drop(now, o, d)
+		} else if hasNewRights {
+			changed = append(changed, o)
 		}
 	}
 	r.state.isSequencer, r.entrance.createdHere, r.sequencer.encoderKickedAt = wasSequencer, founded, time.Time{}
@@ -53,6 +62,11 @@ func (r *Room) SetMeeting(now time.Time, values room.Values, founded bool) []Eff
 		r.roles.await(now.Add(failoverWait))
 	}
 	r.announceState(now, before)
+	for _, o := range changed {
+		if r.roster.nicks[o.nick] == o {
+			r.announceRights(o)
+		}
+	}
 	if hadLocal && !r.roster.hasLocal() { // the other meeting goes on, so the room is not reset
 		r.out.emit(Empty{})
 	}

@@ -100,7 +100,7 @@ func (oc *occupancy) drop(now time.Time, o *occupant, d departure) {
 	oc.forget(now, o)
 	oc.announceDeparture(now, o, d)
 	if oc.state.isSequencer && d.cause != Gone && d.cause != Failed { // the moderators of a dead node may return
-		oc.state.releaseRights(o)
+		oc.state.releaseRights(o, d.cause)
 	}
 }
 

@@ -170,9 +170,13 @@ func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 		return nil
 	}
 	r.announcer.updateRoles(now)
+	r.announceRights(o)
+	return r.finish()
+}
+
+func (r *Room) announceRights(o *occupant) {
 	r.announcer.announce(o, "")
 	r.out.emit(Updated{Occupant: r.roles.snapshot(o), Presence: parsePresence(&r.cfg, o.jid, o.nick, o.presence)})
-	return r.finish()
 }
 
 // encoderHost is the label below the domain at which encoders have their JIDs. No client can bind a JID there.

@@ -50,9 +50,9 @@ func (o *occupant) applyClaim(c *Claim, password string) {
 }
 
 // releaseRights revokes the rights that end when o leaves. A seat keeps its rights unless its holder was kicked or
-// banned.
-func (s *state) releaseRights(o *occupant) {
-	if _, out := s.expulsion(o); o.seat == "" || out {
+// banned. A stored room also removes the holders of a revoked key, without writing a kick.
+func (s *state) releaseRights(o *occupant, cause Cause) {
+	if _, out := s.expulsion(o); o.seat == "" || out || cause == Kicked && module.FieldStoredRoom.Get(s.values) != "" {
 		s.demote(o)
 		if s.affiliation(o.seat) == affOwner {
 			s.putAffiliation(o.seat, affNone)

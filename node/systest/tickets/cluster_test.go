@@ -295,3 +295,9 @@ func (cl *client) broadcast(action string) {
 	cl.Send(`<iq id="b" type="set" to="broadcast.localhost" xmlns="jabber:client"><broadcast xmlns="urn:atoll:broadcast" action="` + action + `"/></iq>`)
 	time.Sleep(500 * time.Millisecond)
 }
+
+// present repeats the join, with a host key.
+func (cl *client) present(hostKey string) {
+	cl.Send(fmt.Sprintf(`<presence to="%s/%s" xmlns="jabber:client"><x xmlns="%s"><host xmlns="urn:atoll:room">%s</host></x></presence>`, cl.c.room, cl.nick(), nsMUC, hostKey))
+	time.Sleep(500 * time.Millisecond)
+}

@@ -240,3 +240,73 @@ func TestOnlyStoredRoomsReachTheDisk(t *testing.T) {
 		}
 	})
 }
+
+func TestYieldingMeetingGetsNothingOfTheOtherRoom(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		c.cutOff(10 * time.Second)
+		first, second := c.store(0, "", ""), c.store(2, "", "")
+		winner, loser := c.holder(first), c.holder(second)
+		for at, cl := range []*client{winner, loser} {
+			cl.knock(2 * at)
+			time.Sleep(6 * time.Second)
+		}
+		c.want("moderator", loser)
+		c.Network.Heal()
+		c.wait(time.Minute, winner, loser)
+		c.want("moderator, status 307", winner, loser)
+		if told := loser.Transcript(); strings.Contains(told, first.Keys.Stream) || strings.Contains(told, first.Keys.Viewer) {
+			t.Error("the other room's host was told this room's keys")
+		}
+	})
+}
+
+func TestTicketReopensNoMeetingFromBeforeTheRoom(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		host := c.client("").join(0)
+		host.leave()
+		host.hostKey = c.store(0, "", "").Keys.Host
+		c.want("moderator, registration-required", host.join(0), c.client("").join(1))
+	})
+}
+
+func TestRenamedRoomKeepsItsMeeting(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		host := c.client("").join(0)
+		host.broadcast("create-keys")
+		key := host.streamKey
+		room := c.store(0, "", `,"ticket":"`+host.ticket+`"`)
+		coHost := c.holder(room).join(1)
+		c.rooms(0, http.MethodPatch, "/"+room.ID, room.Keys.Host, `{"name":""}`)
+		time.Sleep(2 * time.Second)
+		c.want("moderator, moderator", host, coHost)
+		if host.streamKey != key {
+			t.Error("the meeting has lost its stream key")
+		}
+		c.restart()
+		c.want("moderator, moderator", coHost.join(0), host.join(1))
+	})
+}
+
+func TestRevocationEndsTheRoleOfTheFounder(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		other, founder := c.client(""), c.client("").join(0)
+		other.join(1)
+		room := c.store(0, "", `,"access":"open","ticket":"`+founder.ticket+`"`)
+		owner := c.holder(room).join(1)
+		founder.present(room.Keys.Host)
+		owner.present(room.Keys.Host[:len(room.Keys.Host)-1]) // a damaged link changes nothing
+		c.want("moderator, moderator", founder, owner)
+
+		fresh := c.rooms(1, http.MethodPost, "/"+room.ID+"/revoke", room.Keys.Host, `{"keys":["host"]}`)
+		next := c.holder(fresh).join(1)
+		time.Sleep(time.Second)
+		c.want("status 307, status 307, moderator, participant", founder, owner, next, founder.newTab().join(0))
+
+		// The old link is no reason to remove somebody who has never hosted by it.
+		guest := c.holder(room).join(0)
+		next.set(guest, "affiliation", "owner")
+		c.kill(c.Machines[0])
+		guest.resume(1)
+		c.want("moderator", guest)
+	})
+}
