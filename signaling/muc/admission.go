@@ -124,6 +124,10 @@ func (a *Admission) applicant(o *occupant, showsTicket bool) module.Applicant {
 	if applicant.Affiliation == affOwner && (o.joined != 0 || o.isReturning()) || o.host && showsTicket && o.joined != 0 {
 		applicant.Knows = func(string) bool { return true }
 	}
+	// A guest who has left asks again: the next patient may be in the room by now.
+	if applicant.Affiliation == affMember && o.joined == 0 && a.state.affiliation(bareJID(o.jid)) == affNone && !a.state.appointed(o) && len(a.roster.bares[o.bare]) == 0 {
+		applicant.Affiliation = affNone
+	}
 	if a.cfg.isEncoder(o.jid) { // its stream key is a moderator's invitation
 		applicant.Affiliation, applicant.Knows = affMember, func(string) bool { return true }
 	}

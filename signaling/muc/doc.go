@@ -115,7 +115,8 @@
 // its presence as the occupant id of XEP-0421. The affiliations, grants and kicks of a seat apply to its occupants, and
 // an occupant who returns to a seat keeps its place in the join order. So a return writes nothing, and what a moderator
 // decided in the meantime still applies. A kick ends the seat's rights. A claim that names only the seat, as a
-// browser's seat token does, gets the seat's rights and a new place in the join order.
+// browser's seat token does, gets the seat's roles and a new place in the join order. It passes the lobby only for
+// a moderator, or while the seat has an occupant.
 //
 // # Places
 //

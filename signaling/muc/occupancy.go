@@ -59,6 +59,7 @@ func (oc *occupancy) add(now time.Time, o *occupant) {
 	oc.roster.add(o)
 	oc.roster.version++
 	oc.attendance.enter(now, o)
+	oc.state.enrollSeat(o)
 	oc.roles.assign(now)
 }
 

@@ -66,6 +66,13 @@ func (s *state) releaseRights(o *occupant, cause Cause) {
 	}
 }
 
+// enrollSeat extends the invitation that has led o past the lobby to its seat, so that it can reload.
+func (s *state) enrollSeat(o *occupant) {
+	if s.isSequencer && o.isReturning() && s.affiliation(bareJID(o.jid)) == affMember && s.affiliation(o.seat) == affNone {
+		s.putAffiliation(o.seat, affMember)
+	}
+}
+
 // person returns the bare JID that identifies o in the room state.
 func (o *occupant) person() string { return cmp.Or(o.seat, bareJID(o.jid)) }
 

@@ -160,6 +160,10 @@ func (cl *client) knock(at int) {
 	cl.dial(at, "&token="+cl.jwt)
 	cl.Send(xmpptest.Bind, xmpptest.Enable)
 	time.Sleep(100 * time.Millisecond)
+	cl.sendJoin()
+}
+
+func (cl *client) sendJoin() {
 	nick := cl.nick()
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

@@ -59,3 +59,25 @@ func TestSeatEndsWithItsMeeting(t *testing.T) {
 		c.want("participant", forged.join(0))
 	})
 }
+
+func TestGuestWhoHasLeftKnocksAgain(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		host, early, enrolled := c.client("").join(0), c.client("").join(1), c.client("").join(1)
+		early.leave()
+		host.configure("membersonly", "1")
+		enrolled.leave()
+		for _, former := range []*client{early, enrolled} {
+			guest := former.newTab().join(1)
+			c.want("registration-required", guest)
+			host.Send(`<message to="` + roomJID + `" xmlns="jabber:client"><x xmlns="` + nsMUC + `#user"><invite to="` + guest.Session().JID + `"/></x></message>`)
+			time.Sleep(500 * time.Millisecond)
+			guest.sendJoin()
+			time.Sleep(time.Second)
+			c.want("participant", guest)
+			if guest.person != former.person {
+				t.Errorf("the guest was %q and is %q", former.person, guest.person)
+			}
+			c.want("participant", guest.join(0)) // a reload
+		}
+	})
+}

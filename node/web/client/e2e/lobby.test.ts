@@ -49,18 +49,12 @@ test('guests wait in the lobby until the host admits them, denies them or ends t
   await press(ann, 'lobby-admit-all');
   await Promise.all([bob.joined(), cid.joined(), ann.lacks('lobby-guest')]);
 
-  // An admitted guest passes the lobby after a reload, and also after leaving, because the browser has the seat.
+  // An admitted guest passes the lobby after a reload, but not after leaving.
   await bob.page.reload();
   await bob.click('join');
   await bob.joined();
   await cid.click('leave');
   await cid.shows('ending');
-  await cid.page.reload();
-  await cid.click('join');
-  await cid.joined();
-  await cid.click('leave');
-  await cid.shows('ending');
-  await cid.page.evaluate(() => localStorage.clear());
   await knockAgain(cid);
   await ann.shows('lobby-guest', 'Cid');
 
