@@ -1,9 +1,11 @@
 package table
 
 import (
+	"bytes"
 	"hash/maphash"
 	"iter"
 	"slices"
+	"sync"
 
 	"github.com/google/btree"
 
@@ -14,26 +16,35 @@ const (
 	indexDegree = 32
 	// indexBatch is how many entries a search takes under the lock at a time.
 	indexBatch = 32
+	// pivotSlot stands for [Index].pivot.
+	pivotSlot = -1
 )
 
 // Index finds the records of a kind by terms that their values yield. It is in memory only, and changes together with the records.
 type Index[T any] struct {
-	kind    *Kind[T]
-	terms   func(T) []string
-	seed    maphash.Seed
-	entries *btree.BTreeG[indexEntry] // guarded by the table's mu
+	kind  string
+	terms func(T) []string
+	seed  maphash.Seed
+
+	mu      sync.Mutex // guards the fields below; taken after the table's locks
+	entries *btree.BTreeG[indexEntry]
+	slots   []*replica.Record
+	free    []int32
+	pivot   []byte // the key that is searched for
 }
 
-// indexEntry holds a hash of the term, so that it takes 16 bytes whatever the term's length.
+// indexEntry has a fixed size and no pointer, so that the garbage collector skips the tree.
 type indexEntry struct {
-	term   uint64
-	record *replica.Record
+	term uint64 // its hash
+	slot int32
 }
 
 // NewIndex indexes the records of a kind. The function must be deterministic, and not use the table.
 func NewIndex[T any](k *Kind[T], terms func(T) []string) *Index[T] {
-	less := func(a, b indexEntry) bool { return a.term < b.term || a.term == b.term && a.record.Key < b.record.Key }
-	x := &Index[T]{kind: k, terms: terms, seed: maphash.MakeSeed(), entries: btree.NewG(indexDegree, less)}
+	x := &Index[T]{kind: k.name, terms: terms, seed: maphash.MakeSeed()}
+	x.entries = btree.NewG(indexDegree, func(a, b indexEntry) bool {
+		return a.term < b.term || a.term == b.term && bytes.Compare(x.key(a), x.key(b)) < 0
+	})
 	k.table.mu.Lock()
 	defer k.table.mu.Unlock()
 	for _, r := range k.table.replica.Kind(k.name) {
@@ -43,19 +54,54 @@ func NewIndex[T any](k *Kind[T], terms func(T) []string) *Index[T] {
 	return x
 }
 
-func (x *Index[T]) update(c replica.Change) {
-	x.each(c.Old, x.entries.Delete)
-	x.each(c.New, x.entries.ReplaceOrInsert)
+func (x *Index[T]) key(e indexEntry) []byte {
+	if e.slot == pivotSlot {
+		return x.pivot
+	}
+	return x.slots[e.slot].Key()
 }
 
-func (x *Index[T]) each(r *replica.Record, apply func(indexEntry) (indexEntry, bool)) {
-	if !r.Live() || r.Kind != x.kind.name {
-		return
+func (x *Index[T]) update(c replica.Change) {
+	before, after := x.termsOf(c.Old), x.termsOf(c.New)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if len(before) > 0 {
+		x.remove(c.Old, before)
+	}
+	if len(after) > 0 {
+		x.add(c.New, after)
+	}
+}
+
+func (x *Index[T]) termsOf(r *replica.Record) []string {
+	if !r.Live() || r.Kind() != x.kind {
+		return nil
 	}
 	if value, ok := decode[T](r); ok {
-		for _, term := range x.terms(value) {
-			apply(indexEntry{maphash.String(x.seed, term), r})
+		return x.terms(value)
+	}
+	return nil
+}
+
+func (x *Index[T]) remove(r *replica.Record, terms []string) {
+	x.pivot = r.Key()
+	var slot int32
+	for _, term := range terms {
+		if e, found := x.entries.Delete(indexEntry{maphash.String(x.seed, term), pivotSlot}); found { // a term may be repeated
+			slot = e.slot
 		}
+	}
+	x.slots[slot], x.free, x.pivot = nil, append(x.free, slot), nil
+}
+
+func (x *Index[T]) add(r *replica.Record, terms []string) {
+	if len(x.free) == 0 {
+		x.free, x.slots = append(x.free, int32(len(x.slots))), append(x.slots, nil)
+	}
+	slot := x.free[len(x.free)-1]
+	x.slots[slot], x.free = r, x.free[:len(x.free)-1]
+	for _, term := range terms {
+		x.entries.ReplaceOrInsert(indexEntry{maphash.String(x.seed, term), slot})
 	}
 }
 
@@ -63,29 +109,30 @@ func (x *Index[T]) each(r *replica.Record, apply func(indexEntry) (indexEntry, b
 // of records that the loop takes, not with the size of the table. The loop may write to the table.
 func (x *Index[T]) Find(term, before string) iter.Seq2[string, T] {
 	return func(yield func(string, T) bool) {
-		for next, more := before, true; more; {
+		next := []byte(before)
+		if before == "" {
+			next = []byte{0xff} // above all UTF-8
+		}
+		for more := true; more; {
 			records := x.batch(maphash.String(x.seed, term), next)
 			for _, r := range records {
-				if value, ok := decode[T](r); ok && slices.Contains(x.terms(value), term) && !yield(r.Key, value) {
+				next = r.Key()
+				if value, ok := decode[T](r); ok && slices.Contains(x.terms(value), term) && !yield(string(next), value) {
 					return
 				}
-				next = r.Key
 			}
-			more = len(records) == indexBatch && next != ""
+			more = len(records) == indexBatch
 		}
 	}
 }
 
-func (x *Index[T]) batch(term uint64, before string) (records []*replica.Record) {
-	pivot := &replica.Record{Key: before}
-	if before == "" {
-		pivot.Key = "\xff" // above all UTF-8
-	}
-	x.kind.table.mu.RLock()
-	defer x.kind.table.mu.RUnlock()
-	x.entries.DescendLessOrEqual(indexEntry{term, pivot}, func(e indexEntry) bool {
-		if e.term == term && e.record.Key != pivot.Key {
-			records = append(records, e.record)
+func (x *Index[T]) batch(term uint64, before []byte) (records []*replica.Record) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.pivot = before
+	x.entries.DescendLessOrEqual(indexEntry{term, pivotSlot}, func(e indexEntry) bool {
+		if e.term == term && !bytes.Equal(x.key(e), before) {
+			records = append(records, x.slots[e.slot])
 		}
 		return e.term == term && len(records) < indexBatch
 	})
@@ -95,9 +142,10 @@ func (x *Index[T]) batch(term uint64, before string) (records []*replica.Record)
 // Count returns the number of records that have a term, up to limit. It decodes none of them.
 func (x *Index[T]) Count(term string, limit int) (n int) {
 	hash := maphash.String(x.seed, term)
-	x.kind.table.mu.RLock()
-	defer x.kind.table.mu.RUnlock()
-	x.entries.AscendGreaterOrEqual(indexEntry{hash, &replica.Record{}}, func(e indexEntry) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.pivot = nil
+	x.entries.AscendGreaterOrEqual(indexEntry{hash, pivotSlot}, func(e indexEntry) bool {
 		if e.term == hash && n < limit {
 			n++
 		}

@@ -1,12 +1,12 @@
 package table
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
@@ -51,7 +51,7 @@ func (k *Kind[T]) Get(key string) (T, bool) {
 
 func decode[T any](r *replica.Record) (T, bool) {
 	var value, zero T
-	if !r.Live() || json.Unmarshal(r.Value, &value) != nil {
+	if !r.Live() || json.Unmarshal(r.Value(), &value) != nil {
 		return zero, false
 	}
 	return value, true
@@ -61,7 +61,7 @@ func decode[T any](r *replica.Record) (T, bool) {
 func (k *Kind[T]) All() iter.Seq2[string, T] {
 	return func(yield func(string, T) bool) {
 		for _, r := range k.records() {
-			if value, ok := decode[T](r); ok && !yield(r.Key, value) {
+			if value, ok := decode[T](r); ok && !yield(string(r.Key()), value) {
 				return
 			}
 		}
@@ -78,7 +78,7 @@ func (k *Kind[T]) Len() int {
 // Keys returns the keys in order.
 func (k *Kind[T]) Keys() (keys []string) {
 	for _, r := range k.records() {
-		keys = append(keys, r.Key)
+		keys = append(keys, string(r.Key()))
 	}
 	return keys
 }
@@ -87,7 +87,7 @@ func (k *Kind[T]) records() []*replica.Record {
 	k.table.mu.RLock()
 	records := k.table.replica.Kind(k.name)
 	k.table.mu.RUnlock()
-	slices.SortFunc(records, func(a, b *replica.Record) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortFunc(records, func(a, b *replica.Record) int { return bytes.Compare(a.Key(), b.Key()) })
 	return records
 }
 

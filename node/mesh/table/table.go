@@ -178,7 +178,7 @@ func (t *Table) commit(edit func() ([]replica.Change, error)) error {
 			named = c.Old
 		}
 		if named.Live() {
-			keys[named.Kind] = append(keys[named.Kind], named.Key)
+			keys[named.Kind()] = append(keys[named.Kind()], string(named.Key()))
 		}
 	}
 	if saveErr := t.save(); err == nil {

@@ -22,6 +22,8 @@ const (
 // hostKeyPrefix tells a host key from other bearer tokens. The room's ID and a hyphen follow.
 const hostKeyPrefix = "host-"
 
+var keyEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
+
 // Generations number the keys. A generation is the time of the last revocation in Unix milliseconds, so that revocations on both sides of a
 // partition do not give the same key.
 type Generations struct {
@@ -60,7 +62,7 @@ func (r Room) Key(kind KeyKind) string { return r.KeyAt(kind, *r.of(kind)) }
 func (r Room) KeyAt(kind KeyKind, generation int64) string {
 	mac := hmac.New(sha256.New, r.Seed)
 	mac.Write(fmt.Appendf(nil, "%s %s %d", kind, r.ID, generation))
-	key := base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(mac.Sum(nil)[:16])
+	key := keyEncoding.EncodeToString(mac.Sum(nil)[:16])
 	if kind == HostKey {
 		return hostKeyPrefix + r.ID + "-" + key
 	}

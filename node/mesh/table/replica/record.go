@@ -35,34 +35,54 @@ func hashOf(b []byte) hash {
 	return hash(sum[:])
 }
 
-// Record is one immutable version of a value. A tombstone has only ID and Version.
+// Record is one immutable version of a value. A tombstone has only ID and Version. A record has a single pointer, because the garbage collector
+// follows those of the whole table in every cycle.
 type Record struct {
-	ID        ID
-	Version   uint64
-	Kind, Key string
-	Value     []byte
-
-	hash hash // of the encoding
+	encoded []byte
+	ID      ID
+	Version uint64
+	hash    hash // of the encoding
 }
 
+// newRecord makes the encoding: ID, version, the lengths of kind and key, kind, key, value.
 func newRecord(kind, key string, version uint64, value []byte) *Record {
-	r := &Record{ID: IDOf(kind, key), Version: version}
-	if len(value) > 0 {
-		r.Kind, r.Key, r.Value = kind, key, value
+	id := IDOf(kind, key)
+	if len(value) == 0 {
+		kind, key = "", ""
 	}
-	r.hash = hashOf(r.Append(make([]byte, 0, r.Size())))
-	return r
+	b := append(make([]byte, 0, headerSize+len(kind)+len(key)+len(value)), id[:]...)
+	b = binary.BigEndian.AppendUint64(b, version)
+	b = binary.BigEndian.AppendUint16(b, uint16(len(kind)))
+	b = binary.BigEndian.AppendUint16(b, uint16(len(key)))
+	b = append(append(append(b, kind...), key...), value...)
+	return &Record{encoded: b, ID: id, Version: version, hash: hashOf(b)}
 }
+
+func (r *Record) kindEnd() int {
+	return headerSize + int(binary.BigEndian.Uint16(r.encoded[headerSize-4:]))
+}
+func (r *Record) keyEnd() int {
+	return r.kindEnd() + int(binary.BigEndian.Uint16(r.encoded[headerSize-2:]))
+}
+
+// Kind returns the name of the record's kind.
+func (r *Record) Kind() string { return string(r.encoded[headerSize:r.kindEnd()]) }
+
+// Key returns the record's key, which the caller must not change.
+func (r *Record) Key() []byte { return r.encoded[r.kindEnd():r.keyEnd()] }
+
+// Value returns the record's value, which the caller must not change.
+func (r *Record) Value() []byte { return r.encoded[r.keyEnd():] }
 
 // Live reports whether r is neither nil nor a tombstone.
-func (r *Record) Live() bool { return r != nil && len(r.Value) > 0 }
+func (r *Record) Live() bool { return r.Size() > headerSize }
 
 // Size returns the length of the encoding, or 0 for nil.
 func (r *Record) Size() int {
 	if r == nil {
 		return 0
 	}
-	return headerSize + len(r.Kind) + len(r.Key) + len(r.Value)
+	return len(r.encoded)
 }
 
 func (r *Record) supersedes(o *Record) bool {
@@ -72,29 +92,16 @@ func (r *Record) supersedes(o *Record) bool {
 	return cmp.Or(cmp.Compare(r.Version, o.Version), bytes.Compare(r.hash[:], o.hash[:])) > 0
 }
 
-// Append appends the encoding: ID, version, the lengths of kind and key, kind, key, value.
-func (r *Record) Append(b []byte) []byte {
-	b = binary.BigEndian.AppendUint64(append(b, r.ID[:]...), r.Version)
-	b = binary.BigEndian.AppendUint16(b, uint16(len(r.Kind)))
-	b = binary.BigEndian.AppendUint16(b, uint16(len(r.Key)))
-	return append(append(append(b, r.Kind...), r.Key...), r.Value...)
-}
+// Append appends the encoding.
+func (r *Record) Append(b []byte) []byte { return append(b, r.encoded...) }
 
 // Parse decodes a record, which keeps a reference to b.
 func Parse(b []byte) (*Record, error) {
 	if len(b) < headerSize {
 		return nil, errMalformed
 	}
-	r := &Record{ID: ID(b), Version: binary.BigEndian.Uint64(b[hashSize:]), hash: hashOf(b)}
-	kind, key, rest := int(binary.BigEndian.Uint16(b[headerSize-4:])), int(binary.BigEndian.Uint16(b[headerSize-2:])), b[headerSize:]
-	if kind+key > len(rest) || r.Version >= 1<<63 {
-		return nil, errMalformed
-	}
-	if len(rest) == 0 {
-		return r, nil
-	}
-	r.Kind, r.Key, r.Value = string(rest[:kind]), string(rest[kind:kind+key]), rest[kind+key:]
-	if !r.Live() || r.ID != IDOf(r.Kind, r.Key) {
+	r := &Record{encoded: b, ID: ID(b), Version: binary.BigEndian.Uint64(b[hashSize:]), hash: hashOf(b)}
+	if r.keyEnd() > len(b) || r.Version >= 1<<63 || r.Live() && (len(r.Value()) == 0 || r.ID != IDOf(r.Kind(), string(r.Key()))) {
 		return nil, errMalformed
 	}
 	return r, nil

@@ -82,7 +82,7 @@ func (r *Replica) Write(now time.Time, kind, key string, value []byte) (Change, 
 		version = max(version, old.Version+1)
 	}
 	if merge := r.merges[kind]; merge != nil && old.Live() && len(value) > 0 {
-		if value = merge(old.Value, value); bytes.Equal(value, old.Value) {
+		if value = merge(old.Value(), value); bytes.Equal(value, old.Value()) {
 			return Change{}, nil
 		}
 	}
@@ -99,9 +99,9 @@ func (r *Replica) Merge(remote *Record) (Change, error) {
 	if old != nil && !remote.supersedes(old) {
 		winner, loser = old, remote
 	}
-	if merge := r.merges[winner.Kind]; merge != nil && winner.Live() && loser.Live() && winner.hash != loser.hash {
-		if value := merge(loser.Value, winner.Value); !bytes.Equal(value, winner.Value) && len(value) <= MaxValue {
-			winner = newRecord(winner.Kind, winner.Key, winner.Version+1, value)
+	if merge := r.merges[winner.Kind()]; merge != nil && winner.Live() && loser.Live() && winner.hash != loser.hash {
+		if value := merge(loser.Value(), winner.Value()); !bytes.Equal(value, winner.Value()) && len(value) <= MaxValue {
+			winner = newRecord(winner.Kind(), string(winner.Key()), winner.Version+1, value)
 		}
 	}
 	if winner == old {
@@ -118,13 +118,13 @@ func (r *Replica) replace(old, next *Record, limitFactor int) (Change, error) {
 	r.size += growth
 	r.tree.replace(old, next, 0)
 	if old.Live() {
-		delete(r.live[old.Kind], old)
+		delete(r.live[old.Kind()], old)
 	}
-	switch {
-	case next.Live() && r.live[next.Kind] == nil:
-		r.live[next.Kind] = map[*Record]struct{}{next: {}}
+	switch kind := next.Kind(); {
+	case next.Live() && r.live[kind] == nil:
+		r.live[kind] = map[*Record]struct{}{next: {}}
 	case next.Live():
-		r.live[next.Kind][next] = struct{}{}
+		r.live[kind][next] = struct{}{}
 	}
 	return Change{old, next}, nil
 }

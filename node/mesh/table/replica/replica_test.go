@@ -74,7 +74,7 @@ func TestReplicasConverge(t *testing.T) {
 		reconcile(t, replicas[0], replicas[1])
 		reconcile(t, replicas[0], replicas[2])
 		for _, r := range replicas[0].All() {
-			if replaced[r.hash] || r.Kind == "set" && r.Value[0] != set {
+			if replaced[r.hash] || r.Kind() == "set" && r.Value()[0] != set {
 				t.Fatalf("the final record is %+v", r)
 			}
 		}
