@@ -1,6 +1,6 @@
 import { options, render } from 'preact';
 import { connectToHost } from './embed/host';
-import { takeLinkedHostKey } from './rooms/hostlink';
+import { repairedHostLink, takeLinkedHostKey } from './rooms/hostlink';
 import { loadLanguage, wantedLanguages } from './settings/language';
 import { base } from './settings/basepath';
 import { followLoginLink } from './settings/login';
@@ -22,6 +22,8 @@ declare global {
 // Preact defers effects until after the next paint. On a slow device they would then undo what the user has chosen or focused since.
 options.requestAnimationFrame = (flush) => queueMicrotask(flush);
 
+const repaired = repairedHostLink(location);
+if (repaired !== '') await new Promise(() => location.replace(repaired));
 const token = takeToken();
 const hostKey = takeLinkedHostKey(window.config);
 const secret = takeSecret();

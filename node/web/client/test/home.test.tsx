@@ -38,9 +38,13 @@ afterEach(() => {
 });
 
 describe('the login', () => {
-  test.each([[SESSION, SESSION], [jwt({ iss: 'school' }), '']])('outlasts the tab only if the token is the node’s own', async (token, kept) => {
+  test.each([
+    [SESSION, true, SESSION],
+    [SESSION, false, ''],
+    [jwt({ iss: 'school' }), true, ''],
+  ])('outlasts the tab only if it began here and the token is the node’s own', async (token, begunHere, kept) => {
     stubNode(() => Response.json({ user: ANN }));
-    const account = new Account(guest, token);
+    const account = new Account(guest, token, begunHere);
     await account.check();
     expect([account.user.value, account.api.value.bearer, remembered('session')]).toEqual([ANN, token, kept]);
   });

@@ -1,12 +1,13 @@
 import { renderToString } from 'preact-render-to-string';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Meeting } from '../src/meeting/meeting';
-import { rememberVisit } from '../src/meeting/visit';
+import { OWNER_DELAY, rememberVisit } from '../src/meeting/visit';
 import { hostKeyFor, keepHostKey } from '../src/rooms/hostkeys';
-import { takeLinkedHostKey } from '../src/rooms/hostlink';
+import { repairedHostLink, takeLinkedHostKey } from '../src/rooms/hostlink';
 import { keptLinks } from '../src/rooms/links';
 import { readRoom } from '../src/rooms/model';
 import { recentRooms } from '../src/rooms/recent';
+import { splitSecret } from '../src/settings/address';
 import { readConfig } from '../src/settings/config';
 import { followLoginLink, loginLink } from '../src/settings/login';
 import { remember } from '../src/settings/storage';
@@ -190,4 +191,20 @@ test('only a moderator leaves something running, and learns if any of it does no
   expect(await stopped).toBe(false);
   admit('participant');
   expect(leavesRunning(meeting)).toBe(false);
+});
+
+test.each([[true, 0], [false, 1]])('the browser keeps the link to a recording unless it is owned (%s)', async (owned, kept) => {
+  const meeting = await entered('moderator');
+  vi.spyOn(meeting.stored, 'owns').mockResolvedValue(owned);
+  const stop = rememberVisit(meeting);
+  tell('system_chat_message', { recording: { id: 'r', token: 't', expires: 0 } }, ROOM);
+  await vi.advanceTimersByTimeAsync(OWNER_DELAY);
+  stop();
+  expect(keptLinks()).toHaveLength(kept);
+});
+
+test('a host key becomes no part of a name', () => {
+  const repaired = ['/a/reef%23host=', '/a/reef%23HOST%3d', '/a/reef%23hosts'].map((path) => repairedHostLink(new URL(`https://meet.example${path}${KEY}?lang=de`)));
+  expect(repaired).toEqual([`https://meet.example/a/reef?lang=de#host=${KEY}`, `https://meet.example/a/reef?lang=de#host=${KEY}`, '']);
+  expect(splitSecret(`reef#host=${KEY}`)).toEqual(['reef', `#host=${KEY}`]);
 });

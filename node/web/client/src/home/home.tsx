@@ -14,8 +14,8 @@ import { HomeState } from './state';
 export async function openHome(token: string): Promise<Parts | null> {
   const login = readLogin();
   if (followLoginHop(login)) return null;
-  const account = new Account(new Api(login.folder), token);
   const wayBack = takeWayBack(login.folder);
+  const account = new Account(new Api(login.folder), token, wayBack !== '');
   await account.check();
   if (token !== '' && wayBack !== '') {
     if (new URL(wayBack).pathname !== location.pathname) {

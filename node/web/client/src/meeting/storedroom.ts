@@ -142,7 +142,7 @@ export class MeetingRoom {
   #held(): HostKey[] {
     const stored = hostKeys().filter(({ name }) => name === this.name);
     if (this.#key === '') return stored;
-    const linked = stored.find(({ key }) => key === this.#key) ?? { key: this.#key, id: roomOfKey(this.#key), name: this.name, added: Date.now(), confirmed: false };
+    const linked = stored.find(({ key }) => key === this.#key) ?? { key: this.#key, id: roomOfKey(this.#key), name: this.name, confirmed: false };
     return [linked, ...stored.filter((other) => other !== linked)];
   }
 }

@@ -15,10 +15,14 @@ export class Account {
   /** what the user must know about the last login or logout */
   readonly problem = signal('');
 
-  /** @param token of the link, '' for none */
+  /**
+   * @param token of the link, '' for none
+   * @param begunHere the token ends a login that this tab has begun. Any other link's stays in the tab, or its sender could log the browser in as themselves
+   */
   constructor(
     private readonly guest: Api,
     private token: string,
+    private readonly begunHere = false,
   ) {
     this.api = signal(guest);
     this.#become(token || remembered('session'));
@@ -32,7 +36,7 @@ export class Account {
       const user = await api.user();
       if (api !== this.api.peek()) return;
       this.user.value = user;
-      if (isSessionToken(this.token)) this.#keep(this.token);
+      if (this.begunHere && isSessionToken(this.token)) this.#keep(this.token);
     } catch (error) {
       if (api !== this.api.peek() || !isRefusal(error, 401)) return;
       this.problem.value = this.token === '' ? t('Your login has ended. Log in again.') : t('The login in this link is not valid.');

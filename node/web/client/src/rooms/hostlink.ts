@@ -10,3 +10,9 @@ export function takeLinkedHostKey(config: unknown): string {
   const room = isOneRoom(path) ? roomOfPath(path) : '';
   return room === '' ? '' : takeHostKey(storedName(room, config));
 }
+
+/** Returns the link that a mail program has made this address of by encoding the hash sign, or ''. The key must not become a room's name. */
+export function repairedHostLink({ origin, pathname, search }: Pick<Location, 'origin' | 'pathname' | 'search'>): string {
+  const [, path, key] = /^(.*?)%23host(?:=|%3D)([\w-]*)/i.exec(pathname) ?? [];
+  return key === undefined ? '' : `${origin}${path}${search}#host=${key}`;
+}

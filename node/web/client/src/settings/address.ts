@@ -60,9 +60,9 @@ export function resolveInput(typed: string, folder: URL): string | null {
   return node.length > MAX_ROOM_BYTES ? null : new URL(`./${node}${fragment}`, folder).href;
 }
 
-/** Splits `room#key=…` before the hash sign. As a part of the room's name, the secret would be sent to the node. */
+/** Splits `room#key=…` or `room#host=…` before the hash sign. As a part of the room's name, the secret would be sent to the node. */
 export function splitSecret(name: string): [room: string, fragment: string] {
-  const at = name.search(/#(.*&)?key=/i);
+  const at = name.search(/#(.*&)?(key|host)=/i);
   return at < 0 ? [name, ''] : [name.slice(0, at), name.slice(at)];
 }
 
