@@ -127,7 +127,8 @@ func (n *Node) openTable() (err error) {
 	if n.table, err = table.Open(cfg); err == nil {
 		n.accounts = accountsync.NewRecords(n.table)
 		wasAlone := n.isAlone() // it reads the disk, which a room's loop must not
-		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: func() bool { return wasAlone }, Log: n.log})
+		isAlone := func() bool { return wasAlone && len(n.cluster.Gossiped()) <= 1 }
+		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: isAlone, Log: n.log})
 		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, Outdated: n.outdatedNodes, Log: n.log})
 		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}

@@ -63,14 +63,14 @@ func (s *storedRoom) update(now time.Time) bool {
 	if s.seen = s.view(); s.cfg.Registry == nil || s.IsBreakout {
 		return false
 	}
-	before, wasKept := s.room, s.isKept
+	before, wasKept, wasMissing := s.room, s.isKept, s.isMissing
 	s.room = s.find(now)
 	s.isKept = s.room.Kept != "" && !s.seen.vacant && s.room.Kept == room.FieldMeeting.Get(s.Replica)
 	s.incomplete = !s.exists() && !s.cfg.Registry.IsComplete()
 	named := module.FieldStoredRoom.Get(s.Replica)
 	s.isMissing = named != "" && !s.exists() && !s.seen.vacant && !s.cfg.Registry.Knows(named)
 	if s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations && s.isKept == wasKept {
-		return false
+		return wasMissing && !s.isMissing // a room that was stored a moment ago must not cost the occupants their roles
 	}
 	s.reported = meetingView{}
 	s.MUC.SetStored(s.forModules())

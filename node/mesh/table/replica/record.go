@@ -61,6 +61,7 @@ func newRecord(kind, key string, version uint64, value []byte) *Record {
 func (r *Record) kindEnd() int {
 	return headerSize + int(binary.BigEndian.Uint16(r.encoded[headerSize-4:]))
 }
+
 func (r *Record) keyEnd() int {
 	return r.kindEnd() + int(binary.BigEndian.Uint16(r.encoded[headerSize-2:]))
 }
