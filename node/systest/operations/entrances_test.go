@@ -96,7 +96,7 @@ func (c *caller) latest(pattern string) string {
 
 // was returns the last value that the caller was told for a JSON key.
 func (c *caller) was(key string) string { return c.latest(`"` + key + `":"([^"]+)"`) }
-func (c *caller) ticket() string        { return c.latest(`urn:atoll:ticket">([^<]+)`) }
+func (c *caller) ticket() string        { return c.latest(`urn:atoll:ticket"[^>]*>([^<]+)`) }
 
 func (c *caller) join(password, ticket, payload string) string {
 	return c.try(fmt.Sprintf(`<presence xmlns="jabber:client" to="%s/%s"><x xmlns="http://jabber.org/protocol/muc"><password>%s</password>`+
