@@ -63,7 +63,11 @@ type Search struct {
 
 // NewSearch returns a search by the node self for a token's session.
 func NewSearch(self identity.Name, t session.Token) *Search {
-	return &Search{token: t, self: self, location: identity.Name(t.Node), queried: make(map[identity.Name]int)}
+	s := &Search{token: t, self: self, queried: make(map[identity.Name]int)}
+	if issuer, err := identity.ParseName(t.Node); err == nil { // peers drop a query that excludes a malformed name
+		s.location = issuer
+	}
+	return s
 }
 
 // NewLocator returns a search for the holder of a session. If the likely nodes do not know it, the search asks all others: the session

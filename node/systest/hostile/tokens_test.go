@@ -105,6 +105,7 @@ func TestTokens(t *testing.T) {
 		"with more behind it":           a.Session().Token + "0",
 		"of a session made up":          node + "-" + stranger,
 		"of a node made up":             "zzzzzzzzzz-" + rest,
+		"of a malformed node":           node + "--" + rest,
 		"of no node":                    rest,
 		"that is empty":                 "",
 		"that is long":                  node + "-" + strings.Repeat(rest, 200),
