@@ -33,6 +33,7 @@ func TestHostKeyIsTheOwnershipWithoutLogin(t *testing.T) {
 			s.do(bad, "POST ~", Unauthorized)
 		}
 		s.do(guest, "POST ~", Unauthorized, "Authorization: Bearer ")
+		s.do("a.links.jwt", "GET ~", success)
 		s.do(revoked.Keys.Host, "DELETE "+at, success)
 		s.do(revoked.Keys.Host, "GET "+at, Unauthorized)
 	})

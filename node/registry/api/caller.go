@@ -77,7 +77,10 @@ func (s *Server) Identify(r *http.Request) (Caller, error) {
 	} else if err != nil {
 		return Caller{}, errBadCredential
 	}
-	if c.User = s.cfg.Login.User(c.person); c.User == nil { // also while login is off
+	if !s.cfg.Login.Active() && strings.Count(token, ".") == 2 {
+		return c, nil // meetings ignore a link's JWT too. Anything else may be a mistyped API key
+	}
+	if c.User = s.cfg.Login.User(c.person); c.User == nil {
 		return Caller{}, errBadCredential
 	}
 	return c, nil
