@@ -99,7 +99,9 @@ test('a named site joins, mutes, gets events and hangs up with the React SDK', a
   await bob.write('hi');
   await ann.gets('incomingMessage', { nick: 'Bob', message: 'hi', privateMessage: false });
 
-  expect(await ann.frame.locator('footer > div > button').evaluateAll((all) => all.map(({ dataset }) => dataset['testid']))).toEqual(['mute', 'leave', 'chat']);
+  // In a frame that has been reloaded, Playwright's evaluateAll sometimes never returns.
+  const buttons = await ann.frame.locator('footer > div > button').all();
+  expect(await Promise.all(buttons.map((button) => button.getAttribute('data-testid')))).toEqual(['mute', 'leave', 'chat']);
   expect(await ann.frame.getByTestId('leave').getAttribute('aria-label')).toBe('Verlassen');
   await ann.frame.getByTestId('chat').click();
   await ann.gets('toolbarButtonClicked', { key: 'chat', preventExecution: true });
