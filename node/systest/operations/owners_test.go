@@ -126,3 +126,27 @@ func TestHostsRecordingOfABoundRoom(t *testing.T) {
 		}
 	}, "--recordings", t.TempDir(), "--recordings-max-age", "1min", "--login", staffLogin(t))
 }
+
+func TestDisplacedRoomKeepsItsRecordings(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *cluster) {
+		ann, bob := (&visit{w: w}).logIn("ann"), (&visit{w: w}).logIn("bob")
+		w.Network.Partition([]simnet.Site{w.a.Host}, []simnet.Site{w.b.Host, w.c.Host})
+		time.Sleep(10 * time.Second)
+		var first, second struct{ ID, State string }
+		w.call(w.a, ann, "POST /api/v1/stored-rooms", `{"name":"maths"}`, &first)
+		time.Sleep(time.Second)
+		w.call(w.b, bob, "POST /api/v1/stored-rooms", `{"name":"maths"}`, &second)
+		w.recordMeeting("maths", bob)
+		w.Network.Heal()
+		time.Sleep(time.Minute)
+		for _, at := range []*server{w.a, w.b, w.c} {
+			w.call(at, ann, "GET /api/v1/stored-rooms/"+first.ID, "", &first)
+			w.call(at, bob, "GET /api/v1/stored-rooms/"+second.ID, "", &second)
+			ofAnn, ofBob := w.owned(at, ann), w.owned(at, bob)
+			if first.State != "active" || second.State != "displaced" || len(ofAnn) != 0 || len(ofBob) != 1 {
+				t.Fatalf("ann's room is %s with %+v, and bob's %s with %+v", first.State, ofAnn, second.State, ofBob)
+			}
+			w.wantVideo("200 200 200", ofBob[0].Token)
+		}
+	}, "--recordings", t.TempDir(), "--login", staffLogin(t))
+}
