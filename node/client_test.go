@@ -126,11 +126,15 @@ func join(ctx context.Context, t *testing.T, url, name string, ssrc uint32, more
 }
 
 func (g *client) publish(ctx context.Context, t *testing.T) {
-	select {
-	case <-g.Connected():
-	case <-ctx.Done():
-		t.Fatalf("connect: %v, %v", ctx.Err(), g.Err())
-	}
+	// A session may be replaced before it connects, as when its client declines SCTP.
+	eventually(ctx, t, "connected media", func() bool {
+		select {
+		case <-g.Connected():
+			return true
+		default:
+			return false
+		}
+	})
 	g.transport = g.Transport()
 	ctx, g.stop = context.WithCancel(ctx)
 	g.done.Go(func() { _ = load.Publish(ctx, g.source, g.transport, nil, func(time.Time) {}) })
