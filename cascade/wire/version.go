@@ -6,7 +6,7 @@ import (
 
 // This build supports the protocol versions from OldestVersion to Version.
 const (
-	Version       = 14
+	Version       = 15
 	OldestVersion = 1
 )
 
@@ -33,6 +33,9 @@ const AdoptionVersion = 13
 
 // StoredRoomsVersion is the first version whose nodes enforce stored rooms and logouts.
 const StoredRoomsVersion = 14
+
+// FailoverVersion is the first version whose nodes search for a record at a near standby, and keep warm paths.
+const FailoverVersion = 15
 
 // Negotiate returns the newest version that both nodes support. The result is the same at both.
 func Negotiate(ours, theirs Hello) (uint16, error) {
