@@ -39,6 +39,7 @@ type offer struct {
 	webSocket     string
 	sctp          bool
 	socket        string                    // of the node that a restart goes to
+	standby       string                    // URL
 	restart       string                    // ice-generation; "" unless it is a restart
 	payloads      map[string]map[int]string // content name -> payload type -> codec name
 }
@@ -72,6 +73,9 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 		o.restart = t.Attr("ice-generation")
 		if s := t.Child("urn:atoll:move:0", "socket"); s != nil {
 			o.socket = s.Attr("url")
+		}
+		if s := t.Child("urn:atoll:standby", "standby"); s != nil {
+			o.standby = s.Attr("url")
 		}
 		f := t.Child(nsDTLS, "fingerprint")
 		if f == nil && o.restart != "" {

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -49,6 +50,11 @@ type Config struct {
 	Muted bool
 	// NoICERestart ignores the server's ICE restarts, as all clients before August 2026 do.
 	NoICERestart bool
+	// Firefox chooses the uplink as Firefox does: it ignores the NOMINATION attribute, follows a later nomination only to a pair of
+	// higher priority, and closes an ICE generation as soon as the next has connected.
+	Firefox bool
+	// ReceiverReports sends one every second. They carry the highest sequence numbers, and admit no loss.
+	ReceiverReports bool
 	// IgnoreStaleAcks tolerates a decreasing XEP-0198 counter, as the web client does. That happens after a resumption
 	// across a partition, and after a join at release e9af3c33.
 	IgnoreStaleAcks bool
@@ -59,6 +65,9 @@ type Config struct {
 	// OnChannel is called whenever the bridge channel has opened. With it, the participant sends nothing there by itself, and reopens
 	// the channel as the page does: when it ends, and when an offer names another URL.
 	OnChannel func()
+
+	// OnProtected is called with every SRTP and SRTCP packet as it arrives, also with copies. Calls may overlap. It needs a Network.
+	OnProtected func(from netip.AddrPort, packet []byte)
 
 	OnRTP    func(header *rtp.Header, packet []byte, arrived time.Time)
 	OnRTCP   func(compound []byte)

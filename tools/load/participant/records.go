@@ -4,26 +4,25 @@ import (
 	"net"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
 // recordPipe is the net.PacketConn that DTLS uses. It reads the records that the transport has demultiplexed, and
 // writes to ICE. Once muted it discards writes, so that a participant can vanish without an alert.
 type recordPipe struct {
-	net.Conn
-	in    chan []byte
-	ended chan struct{}
-	once  sync.Once
-	muted *atomic.Bool
+	t             *Transport
+	local, remote net.Addr // of the first pair
+	in            chan []byte
+	ended         chan struct{}
+	once          sync.Once
 
 	mu      sync.Mutex
 	expired chan struct{} // closed when the read deadline passes; DTLS interrupts its reads with it
 	timer   *time.Timer
 }
 
-func newRecordPipe(conn net.Conn, muted *atomic.Bool) *recordPipe {
-	return &recordPipe{Conn: conn, in: make(chan []byte, 32), ended: make(chan struct{}), muted: muted, expired: make(chan struct{})}
+func newRecordPipe(t *Transport) *recordPipe {
+	return &recordPipe{t: t, in: make(chan []byte, 32), ended: make(chan struct{}), expired: make(chan struct{})}
 }
 
 // push queues a record for DTLS, or drops it if 32 are queued.
@@ -49,18 +48,20 @@ func (p *recordPipe) ReadFrom(b []byte) (int, net.Addr, error) {
 	case <-expired:
 		return 0, nil, os.ErrDeadlineExceeded
 	case r := <-p.in:
-		return copy(b, r), p.RemoteAddr(), nil
+		return copy(b, r), p.remote, nil
 	case <-p.ended:
 		return 0, nil, net.ErrClosed
 	}
 }
 
 func (p *recordPipe) WriteTo(b []byte, _ net.Addr) (int, error) {
-	if p.muted.Load() {
+	if p.t.muted.Load() {
 		return len(b), nil
 	}
-	return p.Write(b)
+	return p.t.uplink.Load().write(b)
 }
+
+func (p *recordPipe) LocalAddr() net.Addr { return p.local }
 
 // Close closes only the DTLS side, and leaves ICE running.
 func (p *recordPipe) Close() error {

@@ -74,7 +74,7 @@ func (p *Participant) endSession() {
 
 func (p *Participant) accept(o offer) error {
 	p.endSession()
-	transport, err := NewTransportOn(p.cfg.Network, p.cfg.OnRTP, p.cfg.OnRTCP)
+	transport, err := newTransport(p.cfg)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (p *Participant) restart(o offer) error {
 	if t == nil {
 		return errors.New("transport-info without a session")
 	}
-	ufrag, pwd, err := t.Restart(o.remote, p.fail)
+	ufrag, pwd, err := t.Restart(o.remote)
 	if err != nil {
 		return err
 	}
@@ -169,6 +169,16 @@ func (p *Participant) Destination() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.lastOffer.socket
+}
+
+// Standby returns the URL of the standby that the last offer names, "" when it names none.
+func (p *Participant) Standby() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.transport == nil {
+		return ""
+	}
+	return p.lastOffer.standby
 }
 
 // Follow waits until the old node has closed the stream's socket, and resumes at url, or at the node that the last

@@ -8,17 +8,18 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/big"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/pion/dtls/v3"
-	"github.com/pion/ice/v4"
 	"github.com/pion/rtp"
 	"github.com/pion/srtp/v3"
 )
@@ -31,22 +32,31 @@ type Remote struct {
 	Controlled  bool     // the peer answers our offer, so this side controls ICE
 }
 
-// Transport is the client's end of ICE, DTLS and SRTP: a controlled agent, a DTLS client, and an SRTP context per
-// direction. Its only goroutine reads, and ends with Close.
+// Transport is the client's end of ICE, DTLS and SRTP: a controlled agent per ICE generation, a DTLS client, and an SRTP context per
+// direction. Its goroutines end with Close.
+//
+// It receives on every pair of every generation, and sends on one, which it chooses as Chromium does: the pair with the highest
+// NOMINATION, the newest among equals, and another when that has fallen silent. See [Config.Firefox] for the other rule.
 type Transport struct {
-	agent       *ice.Agent
-	network     Network              // nil for the host's network
-	sockets     []*ice.UDPMuxDefault // on that network, one per ICE generation
+	first       *generation
+	generations atomic.Int32
+	network     Network // nil for the host's network
+	firefox     bool
 	certificate tls.Certificate
 	fingerprint string
 
-	ctx        context.Context
+	ctx        context.Context // of ICE
 	cancel     context.CancelFunc
-	connecting sync.Mutex               // held by Connect, which owns the fields below until it returns
-	current    atomic.Pointer[ice.Conn] // the connection to send on
+	open       context.Context // ends first, while ICE can still carry a close_notify
+	interrupt  context.CancelFunc
+	connecting sync.Mutex // held by Connect, which owns the fields below until it returns
 	dtls       *dtls.Conn
 	records    *recordPipe
 	muted      atomic.Bool
+
+	pathsMu sync.Mutex
+	paths   []*path // that the peer has checked
+	uplink  atomic.Pointer[path]
 
 	sendMu   sync.Mutex
 	send     *srtp.Context
@@ -54,13 +64,22 @@ type Transport struct {
 	sendBuf  []byte
 	recv     atomic.Pointer[srtp.Context]
 
-	onRTP  func(header *rtp.Header, packet []byte, arrived time.Time)
-	onRTCP func(compound []byte)
+	onRTP       func(header *rtp.Header, packet []byte, arrived time.Time)
+	onRTCP      func(compound []byte)
+	onProtected func(from netip.AddrPort, packet []byte)
 
 	decryptMu       sync.Mutex // serializes packets across ICE generations
-	restarted       sync.WaitGroup
+	recent          [256]receipt
+	received        uint8     // the next index in recent
+	reception       reception // nil without receiver reports
 	decryptFailures atomic.Int64
 	done            sync.WaitGroup
+}
+
+// receipt identifies a decrypted packet by its last bytes, which hold its authentication tag.
+type receipt struct {
+	tag        uint64
+	generation int
 }
 
 // sharedCertificate is shared by all participants of a process, because generating one costs more than a join.
@@ -78,7 +97,7 @@ var sharedCertificate = sync.OnceValues(func() (tls.Certificate, error) {
 })
 
 // NewTransport gathers local candidates. onRTP gets the parsed header and the whole decrypted packet, and onRTCP a
-// decrypted compound packet. The buffers are valid only during the call, and one goroutine makes all calls. Either may
+// decrypted compound packet. The buffers are valid only during the call, and no two calls overlap. Either may
 // be nil.
 func NewTransport(onRTP func(*rtp.Header, []byte, time.Time), onRTCP func([]byte)) (*Transport, error) {
 	return NewTransportOn(nil, onRTP, onRTCP)
@@ -86,74 +105,41 @@ func NewTransport(onRTP func(*rtp.Header, []byte, time.Time), onRTCP func([]byte
 
 // NewTransportOn is NewTransport on a [Network]; nil means the host's.
 func NewTransportOn(network Network, onRTP func(*rtp.Header, []byte, time.Time), onRTCP func([]byte)) (*Transport, error) {
+	return newTransport(Config{Network: network, OnRTP: onRTP, OnRTCP: onRTCP})
+}
+
+func newTransport(cfg Config) (*Transport, error) {
 	certificate, err := sharedCertificate()
 	if err != nil {
 		return nil, fmt.Errorf("make certificate: %w", err)
 	}
 	sum := sha256.Sum256(certificate.Certificate[0])
-	t := &Transport{certificate: certificate, fingerprint: formatFingerprint(sum[:]), network: network, onRTP: onRTP, onRTCP: onRTCP}
+	t := &Transport{
+		certificate: certificate, fingerprint: formatFingerprint(sum[:]), network: cfg.Network, firefox: cfg.Firefox,
+		onRTP: cfg.OnRTP, onRTCP: cfg.OnRTCP, onProtected: cfg.OnProtected,
+	}
+	t.records = newRecordPipe(t)
+	if cfg.ReceiverReports {
+		t.reception = reception{}
+	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	if t.agent, err = t.gather(); err != nil {
+	t.open, t.interrupt = context.WithCancel(t.ctx)
+	if t.first, err = t.gather(); err != nil {
 		t.Close(false)
 		return nil, err
 	}
 	return t, nil
 }
 
-// gather makes an agent and waits for its candidates.
-func (t *Transport) gather() (*ice.Agent, error) {
-	options := []ice.AgentOption{
-		ice.WithNetworkTypes([]ice.NetworkType{ice.NetworkTypeUDP4}),
-		ice.WithCandidateTypes([]ice.CandidateType{ice.CandidateTypeHost}),
-		ice.WithMulticastDNSMode(ice.MulticastDNSModeDisabled),
-		ice.WithIncludeLoopback(),
-		ice.WithCheckInterval(20 * time.Millisecond),
-		ice.WithMaxBindingRequests(500), // the default of 7 would give up after 140 ms at a busy node
-		ice.WithHostAcceptanceMinWait(0),
-		ice.WithPrflxAcceptanceMinWait(0),
-	}
-	if t.network != nil {
-		// As in a browser, generations share no socket: the older one's keepalives would claim the packets of a node that both reach.
-		socket, err := t.network.ListenPacket(netip.AddrPortFrom(t.network.Addr(), 0).String())
-		if err != nil {
-			return nil, fmt.Errorf("open media socket: %w", err)
-		}
-		if d, ok := socket.(diverter); ok {
-			d.Divert(t.onDiverted)
-		}
-		mux := ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: socket})
-		t.sockets, options = append(t.sockets, mux), append(options, ice.WithUDPMux(mux))
-	}
-	agent, err := ice.NewAgentWithOptions(options...)
-	if err != nil {
-		return nil, fmt.Errorf("make ice agent: %w", err)
-	}
-	gathered := make(chan struct{})
-	err = agent.OnCandidate(func(c ice.Candidate) {
-		if c == nil {
-			close(gathered)
-		}
-	})
-	if err == nil {
-		err = agent.GatherCandidates()
-	}
-	if err != nil {
-		_ = agent.Close()
-		return nil, fmt.Errorf("gather candidates: %w", err)
-	}
-	<-gathered
-	return agent, nil
-}
-
 // Local returns the credentials to signal.
 func (t *Transport) Local() (ufrag, pwd, fingerprint string, err error) {
-	ufrag, pwd, err = t.agent.GetLocalUserCredentials()
+	ufrag, pwd, err = t.first.agent.GetLocalUserCredentials()
 	return ufrag, pwd, t.fingerprint, err
 }
 
 // LocalCandidates returns the candidates to signal to a peer that, unlike a node, wants them.
 func (t *Transport) LocalCandidates() ([]string, error) {
-	candidates, err := t.agent.GetLocalCandidates()
+	candidates, err := t.first.agent.GetLocalCandidates()
 	if err != nil {
 		return nil, err
 	}
@@ -170,15 +156,17 @@ func (t *Transport) Connect(ctx context.Context, remote Remote) error {
 	defer t.connecting.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(t.ctx, cancel)()
-	conn, err := accept(ctx, t.agent, remote)
+	defer context.AfterFunc(t.open, cancel)()
+	err := t.start(t.first, remote)
 	if err != nil {
 		return err
 	}
-	t.current.Store(conn)
-	t.records = newRecordPipe(currentPath{t}, &t.muted)
-	t.done.Go(func() { t.read(conn) })
-	t.dtls, err = dtls.ClientWithOptions(t.records, conn.RemoteAddr(),
+	if err := t.first.agent.AwaitConnect(ctx); err != nil {
+		return fmt.Errorf("connect ice: %w", err)
+	}
+	t.onConnected(t.first)
+	t.records.local, t.records.remote = t.first.conn.LocalAddr(), t.first.conn.RemoteAddr()
+	t.dtls, err = dtls.ClientWithOptions(t.records, t.records.remote,
 		dtls.WithCertificates(t.certificate),
 		dtls.WithInsecureSkipVerify(true),
 		dtls.WithExtendedMasterSecret(dtls.RequireExtendedMasterSecret),
@@ -228,72 +216,72 @@ func (t *Transport) deriveKeys() error {
 	t.sendMu.Lock()
 	defer t.sendMu.Unlock()
 	t.send, t.sendRTCP = send, sendRTCP
+	if t.reception != nil {
+		t.done.Go(t.sendReports)
+	}
 	return nil
 }
 
-// read demultiplexes DTLS and SRTP (RFC 7983) until ICE ends. SRTP that arrives before the keys is dropped.
-func (t *Transport) read(conn *ice.Conn) {
-	defer func() {
-		if t.current.Load() == conn {
-			t.records.close()
-		}
-	}()
+// read demultiplexes DTLS and SRTP (RFC 7983) until the generation ends.
+func (t *Transport) read(g *generation) {
 	buf := make([]byte, 2048)
 	decrypted := make([]byte, 0, 2048)
 	for {
-		n, err := conn.Read(buf)
+		n, err := g.conn.Read(buf)
 		if err != nil {
 			return
 		}
-		arrived := time.Now()
-		switch b := buf[:n]; {
-		case n < 12:
-		case b[0] >= 20 && b[0] <= 63:
+		if b := buf[:n]; n >= 12 && b[0] >= 20 && b[0] <= 63 {
 			t.records.push(b)
-		case b[0] >= 128 && b[0] <= 191:
-			if recv := t.recv.Load(); recv != nil && t.current.Load() == conn {
-				t.decryptMu.Lock()
-				t.decrypt(recv, decrypted, b, arrived)
-				t.decryptMu.Unlock()
-			}
+		} else {
+			t.receive(g, decrypted, b, time.Now())
 		}
 	}
 }
 
-// diverter is a socket that delivers media directly, bypassing the ICE agent.
-type diverter interface {
-	Divert(func(packet []byte, arrived time.Time))
-}
+func isMedia(b []byte) bool { return len(b) >= 12 && b[0] >= 128 && b[0] <= 191 }
 
-// onDiverted runs on the diverter's goroutine.
-func (t *Transport) onDiverted(packet []byte, arrived time.Time) {
-	if recv := t.recv.Load(); recv != nil && len(packet) >= 12 {
-		t.decryptMu.Lock()
-		t.decrypt(recv, packet[:0], packet, arrived)
-		t.decryptMu.Unlock()
+// receive decrypts a packet into dst. One that arrives before the keys is dropped.
+func (t *Transport) receive(g *generation, dst, b []byte, arrived time.Time) {
+	recv := t.recv.Load()
+	if recv == nil || !isMedia(b) {
+		return
+	}
+	t.decryptMu.Lock()
+	defer t.decryptMu.Unlock()
+	tag := binary.BigEndian.Uint64(b[len(b)-8:])
+	if t.decrypt(recv, dst, b, arrived) {
+		t.recent[t.received] = receipt{tag, g.number}
+		t.received++
+	} else if !slices.ContainsFunc(t.recent[:], func(r receipt) bool { return r.tag == tag && r.generation != g.number }) {
+		t.decryptFailures.Add(1)
 	}
 }
 
-func (t *Transport) decrypt(recv *srtp.Context, dst, b []byte, arrived time.Time) {
+func (t *Transport) decrypt(recv *srtp.Context, dst, b []byte, arrived time.Time) bool {
 	if b[1] >= 192 && b[1] <= 223 {
 		out, err := recv.DecryptRTCP(dst, b, nil)
-		if err != nil {
-			t.decryptFailures.Add(1)
-		} else if t.onRTCP != nil {
+		if err == nil && t.onRTCP != nil {
 			t.onRTCP(out)
 		}
-		return
+		return err == nil
 	}
 	var h rtp.Header
 	out, err := recv.DecryptRTP(dst, b, &h)
 	if err != nil {
-		t.decryptFailures.Add(1)
-	} else if t.onRTP != nil {
+		return false
+	}
+	if t.reception != nil {
+		t.reception.note(h.SSRC, h.SequenceNumber)
+	}
+	if t.onRTP != nil {
 		t.onRTP(&h, out, arrived)
 	}
+	return true
 }
 
-// DecryptFailures returns the number of packets that were forged, replayed or encrypted with other keys.
+// DecryptFailures returns the number of packets that were forged, replayed or encrypted with other keys. The copy that a node sends
+// over another generation during an ICE restart does not count.
 func (t *Transport) DecryptFailures() int64 { return t.decryptFailures.Load() }
 
 // WriteRTP encrypts and sends an RTP packet.
@@ -323,7 +311,7 @@ func (t *Transport) write(encrypted []byte, err error) error {
 		return fmt.Errorf("encrypt: %w", err)
 	}
 	t.sendBuf = encrypted
-	_, err = t.current.Load().Write(encrypted)
+	_, err = t.uplink.Load().write(encrypted)
 	return err
 }
 
@@ -335,19 +323,13 @@ func (t *Transport) Close(graceful bool) {
 	if !graceful {
 		t.SuppressDTLS()
 	}
-	t.cancel()
+	t.interrupt()
 	t.connecting.Lock()
 	defer t.connecting.Unlock()
 	if t.dtls != nil {
 		_ = t.dtls.Close()
 	}
-	if t.agent != nil {
-		_ = t.agent.GracefulClose()
-	}
-	t.restarted.Wait()
-	for _, socket := range t.sockets {
-		_ = socket.Close()
-	}
+	t.cancel()
 	t.done.Wait()
 }
 
