@@ -46,6 +46,7 @@
 //	30 Subscribe      31 Update          32 Unsubscribe       33 Subscribed     34 Backup         35 Routed
 //	40 Prepare        41 Prepared        42 ClientCredentials 43 PathState      44 Transfer       45 TransferReply 46 CancelMove
 //	50 SessionQuery   51 SessionReply    52 StandbyRecord     53 StandbyDelete  54 StandbyDelta   55 StandbyAck     56 SessionAdopted
+//	59 SessionProbe
 //	60 ChannelOpen    61 ChannelOpened   62 ChannelText       63 ChannelClosed
 //	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
 //	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
@@ -105,7 +106,7 @@
 //	version 13 SessionAdopted, SessionBusy
 //	           stripes of media connections, and the GMAC tag and padding of their repair packets (cascade/link)
 //	version 14 The node enforces stored rooms and logouts
-//	version 15 The node searches for a record at a near standby (cascade/standby), and keeps warm paths
+//	version 15 SessionProbe. The node searches for a record at a near standby (cascade/standby), and keeps warm paths
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.
@@ -134,7 +135,7 @@
 //	Claim                                     one ClaimAnswer with the same ID
 //	Command                                   Deliver, or one CommandDone or CommandRefused with the same ID
 //	Subscribe                                 one Subscribed with the same Sub
-//	SessionQuery                              the parts of one SessionReply with the same ID
+//	SessionQuery, SessionProbe                the parts of one SessionReply with the same ID
 //	ChannelOpen                               one ChannelOpened with the same ID
 //	StandbyDelta, last part of StandbyRecord  one StandbyAck with the same token
 //	ReplayRequest                             one ReplayReply for each message to deliver
@@ -158,7 +159,7 @@
 // start, which prevents replays. It then handles the inner frame as if it had come directly from Origin. Frame is
 // encoded in Relayed.Version, which Origin chooses from the versions in Target's gossip metadata. Hello, LinkState,
 // Transfer and Relayed are rejected as inner frames. node/mesh also rejects the other hand-over frames and the session
-// frames (types 50 to 55) when they arrive relayed.
+// frames (types 50 to 59) when they arrive relayed.
 //
 // # Hand-over
 //

@@ -49,6 +49,7 @@ const (
 	typeStandbyDelta   = 54
 	typeStandbyAck     = 55
 	typeSessionAdopted = 56
+	typeSessionProbe   = 59
 
 	typeChannelOpen       = 60
 	typeChannelOpened     = 61
@@ -113,6 +114,7 @@ var frameTypes = func() map[uint64]Frame {
 		StandbyDelta{},
 		StandbyAck{},
 		SessionAdopted{},
+		SessionProbe{},
 		ChannelOpen{},
 		ChannelOpened{},
 		ChannelText{},
@@ -327,6 +329,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case StandbyRecord:
+		f.fields(c)
+		return f
+	case SessionProbe:
 		f.fields(c)
 		return f
 	case SessionAdopted:

@@ -304,6 +304,9 @@ func constrain(t *rapid.T, f Frame) Frame {
 		f.Token += "t"
 		f.Part, f.Parts = drawValuePart(t)
 		return f
+	case SessionProbe:
+		f.Token += "t"
+		return f
 	case SessionAdopted:
 		f.Token += "t"
 		return f

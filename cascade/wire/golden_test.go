@@ -70,7 +70,13 @@ func samplesOf(version uint16) []Frame {
 	if version < AdoptionVersion {
 		return all
 	}
-	return append(all, SessionAdopted{Token: "aaaaaaaaaa-0123456789abcdefsecret"})
+	all = append(all, SessionAdopted{Token: "aaaaaaaaaa-0123456789abcdefsecret"})
+	if version < FailoverVersion {
+		return all
+	}
+	return append(all,
+		SessionProbe{ID: 7, Token: "aaaaaaaaaa-0123456789abcdefsecret"},
+	)
 }
 
 func firstSamples() []Frame {

@@ -4,8 +4,22 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
+// SessionProbe asks where to send a SessionQuery, and changes nothing. The reply is SessionReply: SessionRedirect names the receiver if it has
+// the session or its record, or else the node that the session has left it for. From FailoverVersion on.
+type SessionProbe struct {
+	ID    uint64 // echoed in the reply
+	Token string
+}
+
+func (SessionProbe) frame() uint64 { return typeSessionProbe }
+
+func (f *SessionProbe) fields(c *coder) {
+	number(c, &f.ID, 0, maxUint64)
+	token(c, &f.Token)
+}
+
 // SessionQuery asks for the session of a client that wants to resume at the sender. The token authorises the client, and is sent only to
-// nodes that hold the session or its record. The reply is SessionReply.
+// nodes that may hold the session or its record. The reply is SessionReply.
 type SessionQuery struct {
 	ID    uint64 // echoed in the reply
 	Token string

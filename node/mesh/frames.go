@@ -108,7 +108,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 		return errors.New("link state must not be relayed")
 	}
 	switch f := f.(type) {
-	case wire.SessionQuery, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.SessionAdopted,
+	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.SessionAdopted,
 		wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.handleSessionFrame(from, f, relayed)
 	case wire.Checkpoints:
