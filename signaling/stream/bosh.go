@@ -162,7 +162,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, header bosh.He
 				return
 			}
 			charged = true
-			err = s.search(func(ctx context.Context) error { return holders.Locate(ctx, sid) })
+			err = s.search(s.life, func(ctx context.Context) error { return holders.Locate(ctx, sid) })
 			if isInconclusive(err) {
 				retryLater(w, "the session has not been found yet")
 				return
@@ -186,7 +186,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, header bosh.He
 				sleep(r.Context(), s.limits.Hold) // the client has few attempts, and needs one for when this server is gone
 				break
 			}
-			_, _ = s.fetch(sid) // the next turn looks for the session
+			_, _ = s.fetch(s.life, sid) // the next turn looks for the session
 		}
 	}
 	switch {

@@ -26,6 +26,8 @@ type Config struct {
 	Address func(*http.Request) netip.Addr
 	// Elsewhere finds the sessions of tokens that this server does not know. Nil: there is no other server.
 	Elsewhere Elsewhere
+	// Standby knows for which sessions clients may keep an idle socket here. Nil: for none.
+	Standby Standby
 	// Holders passes on the BOSH requests of sessions that are not here. Nil: there is no other server.
 	Holders Holders
 	// Coming reports whether a session may be on its way here from another server: a client that is quicker waits for it.
@@ -54,7 +56,7 @@ type Elsewhere interface {
 
 // Limits bounds what clients can take. A field that is zero stands for its default.
 type Limits struct {
-	Sessions int // sessions, and separately sockets and BOSH sessions: 20000
+	Sessions int // sessions, and separately sockets, idle sockets and BOSH sessions: 20000
 
 	FirstMessage int           // bytes of a message before authentication: 10 KiB
 	Message      int           // bytes of a message after it: 256 KiB
@@ -63,7 +65,7 @@ type Limits struct {
 	StanzaRate, StanzaBurst int // stanzas and other elements of a stream, per second: 20, 200
 	ByteRate, ByteBurst     int // bytes, per second: 64 KiB, 512 KiB, which is also the most that one BOSH request may have
 
-	// Connects from one IPv4 address or IPv6 /64 per second: 20, 400. Loopback is exempt.
+	// Connects from one IPv4 address or IPv6 /64 per second: 20, 400. Loopback is exempt, and idle sockets count separately.
 	ConnectRate, ConnectBurst int
 
 	// Waiting for the socket, and separately for acknowledgement: 2048 stanzas, 2 MiB. That is the burst of ten clients in

@@ -50,7 +50,7 @@
 // # Several servers
 //
 // If the server does not know a token, whether in the URL or in <resume/>, it fetches the session from the other
-// servers ([Elsewhere]). The socket waits for at most Limits.Fetch and is not read meanwhile. After that either the
+// servers ([Elsewhere]). The socket waits for at most Limits.Fetch, and closing it ends the search. After that either the
 // session has moved to this server or the client gets item-not-found, the same answer as for a forged token. If the
 // search times out or cannot start, the socket is cut without an answer, so that the client tries again. The token
 // does not change when its session moves.
@@ -65,6 +65,20 @@
 // possible, the client's stanzas are acknowledged only up to the latest snapshot for as long as snapshots are kept
 // ([Session.Guard]), because clients break when a counter decreases. A resumption waits for the next snapshot, for at
 // most 1.5 s.
+//
+// # Idle sockets
+//
+// A client may keep a socket at its session's standby, with ?previd=TOKEN&standby=1. It is never passed on to another server and starts
+// no search. Unless [Config].Standby knows the token, the server closes it without a message; it also does so when it is no longer the
+// standby. An idle socket is pinged like any other, has no deadline, and carries three empty elements in urn:atoll:standby:
+//
+//	<ready/>    server: it stands by. This is the first message, and the answer to <lost/>.
+//	<lost/>     client: its socket at the holder is gone.
+//	<claimed/>  server: the holder has failed. The client has Limits.Negotiation to begin a stream.
+//
+// Any other message from the client begins an ordinary stream, which can resume a session but not bind one. That needs no <claimed/>,
+// except at a server that refuses new streams. A login token in the URL is ignored, because it may be outdated by then: the client stays
+// who it was in its session.
 //
 // # BOSH
 //

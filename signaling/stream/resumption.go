@@ -62,8 +62,11 @@ func (s *Server) keeps(token string) bool {
 func (s *Server) resume(k *socket, st step) step {
 	wasHere := s.find(st.token) != nil
 	if k.previd == st.token && !wasHere {
+		// A client that has closed this socket may have resumed at its standby, and the search would take the session from there.
+		ctx, cancel := k.untilClosed()
+		defer cancel()
 		var err error
-		if wasHere, err = s.fetch(st.token); isInconclusive(err) && s.find(st.token) == nil {
+		if wasHere, err = s.fetch(ctx, st.token); ctx.Err() != nil || isInconclusive(err) && s.find(st.token) == nil {
 			return askAgain(k)
 		}
 	}
@@ -94,8 +97,8 @@ func askAgain(k *socket) step {
 	return step{kind: failed, condition: "remote-connection-failed"}
 }
 
-// fetch has the session of a token brought here when another server has it. The socket waits for it and reads nothing.
-func (s *Server) fetch(text string) (found bool, err error) {
+// fetch has the session of a token brought here when another server has it. The socket waits for it.
+func (s *Server) fetch(ctx context.Context, text string) (found bool, err error) {
 	t, ok := session.ParseToken(text)
 	if !ok || s.config.Elsewhere == nil {
 		return false, nil
@@ -106,7 +109,7 @@ func (s *Server) fetch(text string) (found bool, err error) {
 	if known { // and the secret is wrong
 		return false, nil
 	}
-	if err := s.search(func(ctx context.Context) error { return s.config.Elsewhere.Fetch(ctx, text) }); err != nil {
+	if err := s.search(ctx, func(ctx context.Context) error { return s.config.Elsewhere.Fetch(ctx, text) }); err != nil {
 		s.log.Debug("session not found", "error", err)
 		return false, err
 	}
@@ -120,7 +123,7 @@ func isInconclusive(err error) bool {
 }
 
 // search runs a search at other servers within Limits.Fetch and Limits.Fetches.
-func (s *Server) search(find func(context.Context) error) error {
+func (s *Server) search(ctx context.Context, find func(context.Context) error) error {
 	select {
 	case s.fetches <- struct{}{}:
 	default:
@@ -128,7 +131,7 @@ func (s *Server) search(find func(context.Context) error) error {
 		return errBusy
 	}
 	defer func() { <-s.fetches }()
-	ctx, cancel := context.WithTimeout(s.life, s.limits.Fetch)
+	ctx, cancel := context.WithTimeout(ctx, s.limits.Fetch)
 	defer cancel()
 	return find(ctx)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -26,19 +27,22 @@ type Server struct {
 	limits   Limits
 	log      *slog.Logger
 	connects *ratelimit.Limiter
-	stats    counters
-	reserve  *reserve
-	running  sync.WaitGroup // readers, and what spawn started
-	fetches  chan struct{}  // an element for each search under way
-	life     context.Context
-	end      context.CancelFunc
+	// idleConnects is apart, so that the idle sockets of a class behind one address do not keep its other members out.
+	idleConnects *ratelimit.Limiter
+	stats        counters
+	reserve      *reserve
+	running      sync.WaitGroup // readers, and what spawn started
+	fetches      chan struct{}  // an element for each search under way
+	life         context.Context
+	end          context.CancelFunc
 
 	mu       sync.Mutex
 	closing  bool
 	refuses  bool
 	sockets  map[*socket]struct{}
-	sessions map[string]*Session // by address of the resume token
-	jids     map[string]*Session // by full JID
+	idle     map[*socket]struct{} // at the standby, until their stream begins
+	sessions map[string]*Session  // by address of the resume token
+	jids     map[string]*Session  // by full JID
 	ids      map[room.EndpointID]*Session
 	polled   map[string]*Session // BOSH sessions, also before they are bound, by address of the session id
 }
@@ -48,13 +52,15 @@ func NewServer(c Config) *Server {
 	limits := c.Limits.orDefault()
 	s := &Server{
 		config: c, limits: limits, log: c.Log, reserve: newReserve(limits.ReserveBytes),
-		connects: ratelimit.New(limits.ConnectRate, limits.ConnectBurst, maxAddresses),
-		sockets:  make(map[*socket]struct{}),
-		sessions: make(map[string]*Session),
-		jids:     make(map[string]*Session),
-		ids:      make(map[room.EndpointID]*Session),
-		polled:   make(map[string]*Session),
-		fetches:  make(chan struct{}, limits.Fetches),
+		connects:     ratelimit.New(limits.ConnectRate, limits.ConnectBurst, maxAddresses),
+		idleConnects: ratelimit.New(limits.ConnectRate, limits.ConnectBurst, maxAddresses),
+		sockets:      make(map[*socket]struct{}),
+		idle:         make(map[*socket]struct{}),
+		sessions:     make(map[string]*Session),
+		jids:         make(map[string]*Session),
+		ids:          make(map[room.EndpointID]*Session),
+		polled:       make(map[string]*Session),
+		fetches:      make(chan struct{}, limits.Fetches),
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	if s.log == nil {
@@ -82,11 +88,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !allowed:
 		s.stats.refused.Add(1)
 		http.Error(w, "pages of this origin may not connect", http.StatusForbidden)
-	case s.refusing() && !s.keeps(r.URL.Query().Get("previd")): // also for who went elsewhere: it would come back
+	case !wantsStandby(r) && s.refusing() && !s.keeps(r.URL.Query().Get("previd")): // also for who went elsewhere: it would come back
 		s.turnAway(w, r)
 	case !slices.Contains(subprotocols(r), "xmpp"):
 		s.stats.refused.Add(1)
 		http.Error(w, "the subprotocol xmpp is required (RFC 7395)", http.StatusBadRequest)
+	case wantsStandby(r):
+		s.standBy(w, r)
 	case !s.mayConnect(s.address(r)):
 		s.tooOften(w)
 	case !s.divert(w, r, r.URL.Query().Get("previd")):
@@ -180,44 +188,64 @@ func (s *Server) address(r *http.Request) netip.Addr {
 }
 
 func (s *Server) accept(w http.ResponseWriter, r *http.Request) {
+	if k := s.upgrade(w, r, s.sockets); k != nil {
+		k.token, k.secure = tokenOf(r), s.Visitor(r).Secure
+		s.beginStream(k)
+		s.stats.opened.Add(1)
+		s.run(k, s.sockets)
+	}
+}
+
+// upgrade returns a socket if there is room for it in a set, and [Server.run] must follow. Otherwise it answers the request.
+func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, set map[*socket]struct{}) *socket {
 	if !s.enter() {
 		http.Error(w, "shutting down", http.StatusServiceUnavailable)
-		return
+		return nil
 	}
 	s.mu.Lock()
-	full := len(s.sockets) >= s.limits.Sessions
+	full := len(set) >= s.limits.Sessions
 	s.mu.Unlock()
 	if full {
 		s.running.Done()
 		s.stats.refused.Add(1)
 		http.Error(w, "too many connections", http.StatusServiceUnavailable)
-		return
+		return nil
 	}
 	h := &hijacker{ResponseWriter: w}
 	conn, err := websocket.Accept(h, r, &websocket.AcceptOptions{Subprotocols: []string{"xmpp"}, InsecureSkipVerify: true})
 	if err != nil {
 		s.running.Done()
 		s.stats.refused.Add(1)
-		return // the library has answered
+		return nil // the library has answered
 	}
-	k := newSocket(s, conn, h.conduit, newEngine(time.Now(), s.config.Domain, uuid.NewString(), s.limits))
+	k := newSocket(s, conn, h.conduit)
 	k.previd = r.URL.Query().Get("previd")
 	k.origin = s.originOf(r)
-	s.prepareLogin(k, r)
+	return k
+}
+
+// beginStream gives a WebSocket its engine.
+func (s *Server) beginStream(k *socket) {
+	k.engine = newEngine(time.Now(), s.config.Domain, uuid.NewString(), s.limits)
+	s.offerLogin(k)
+}
+
+// run adds a socket to a set and starts its reader.
+func (s *Server) run(k *socket, set map[*socket]struct{}) {
 	s.mu.Lock()
 	closing := s.closing
-	s.sockets[k] = struct{}{}
+	set[k] = struct{}{}
 	s.mu.Unlock()
 	if closing {
 		k.kill()
 	}
-	s.stats.opened.Add(1)
 	// The request's goroutine with its buffers is not kept for the life of the stream.
 	go func() {
 		defer s.running.Done()
 		k.serve()
 		s.mu.Lock()
 		delete(s.sockets, k)
+		delete(s.idle, k)
 		s.mu.Unlock()
 	}()
 }
@@ -234,9 +262,12 @@ func (s *Server) originOf(r *http.Request) origin {
 
 // prepareLogin takes what the log-in needs from the request that opens a stream.
 func (s *Server) prepareLogin(k *socket, r *http.Request) {
+	k.token, k.secure = tokenOf(r), s.Visitor(r).Secure
+	s.offerLogin(k)
+}
+
+func (s *Server) offerLogin(k *socket) {
 	if s.config.Login != nil {
-		k.token = tokenOf(r)
-		k.secure = s.Visitor(r).Secure
 		k.engine.asks, k.engine.mechanisms = true, s.config.Login.Mechanisms(k.visitor())
 	}
 }
@@ -270,6 +301,8 @@ func (s *Server) refuseBind(k *socket) (_ step, refused bool) {
 	switch {
 	case k.late:
 		return k.engine.failLate(), true
+	case k.resumesOnly:
+		return k.engine.fail("not-authorized", "a socket at the standby can only resume its session", nil), true
 	case s.config.Exhausted != nil && s.config.Exhausted():
 		s.stats.refused.Add(1)
 		return k.engine.fail("resource-constraint", "the server is overloaded; try again later", nil), true
@@ -425,10 +458,7 @@ func (s *Server) Close() {
 	for _, t := range s.jids {
 		sessions = append(sessions, t)
 	}
-	sockets := make([]*socket, 0, len(s.sockets))
-	for k := range s.sockets {
-		sockets = append(sockets, k)
-	}
+	sockets := slices.AppendSeq(slices.Collect(maps.Keys(s.sockets)), maps.Keys(s.idle))
 	s.mu.Unlock()
 	s.EndBOSH()
 	for _, t := range sessions {

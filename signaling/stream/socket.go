@@ -17,27 +17,30 @@ import (
 type socket struct {
 	origin
 
-	server   *Server
-	conn     *websocket.Conn
-	conduit  *conduit
-	queue    *queue
-	engine   *engine                 // of the reader
-	session  *Session                // of the reader; nil until bound or resumed
-	previd   string                  // resume token in the URL: the log-in takes its owner's identity over
-	secure   bool                    // nobody on the way reads what it says
-	token    string                  // for the log-in, in the URL or as bearer
-	person   string                  // that the log-in found
-	late     bool                    // see [Verdict]
-	exchange Exchange                // of the log-in, nil: none is under way
-	owner    atomic.Pointer[Session] // session, for everybody else
-	heard    atomic.Bool             // something came since the last ping
-	dead     chan struct{}
-	kill     func() // closes dead and the connection, once
+	server      *Server
+	conn        *websocket.Conn
+	conduit     *conduit
+	queue       *queue
+	engine      *engine                 // of the reader
+	idle        *idle                   // nil unless it was opened at the standby
+	ahead       chan incoming           // of the reader: the next message, if it has been read or is being read by another goroutine
+	session     *Session                // of the reader; nil until bound or resumed
+	previd      string                  // resume token in the URL: the log-in takes its owner's identity over
+	secure      bool                    // nobody on the way reads what it says
+	token       string                  // for the log-in, in the URL or as bearer
+	person      string                  // that the log-in found
+	late        bool                    // see [Verdict]
+	resumesOnly bool                    // it was let in as an idle socket, without the checks for new clients
+	exchange    Exchange                // of the log-in, nil: none is under way
+	owner       atomic.Pointer[Session] // session, for everybody else
+	heard       atomic.Bool             // something came since the last ping
+	dead        chan struct{}
+	kill        func() // closes dead and the connection, once
 }
 
-func newSocket(s *Server, conn *websocket.Conn, c *conduit, e *engine) *socket {
+func newSocket(s *Server, conn *websocket.Conn, c *conduit) *socket {
 	k := &socket{
-		server: s, conn: conn, conduit: c, engine: e,
+		server: s, conn: conn, conduit: c,
 		dead: make(chan struct{}),
 	}
 	k.queue = newQueue(s.limits, s.reserve, k.write)
@@ -101,10 +104,47 @@ func (k *socket) read(limit int) ([]byte, error) {
 	return message, err
 }
 
+// incoming is the result of a read.
+type incoming struct {
+	message []byte
+	err     error
+}
+
+// next returns the next message of the stream.
+func (k *socket) next() ([]byte, error) {
+	if k.ahead == nil {
+		return k.read(k.engine.maxBytes())
+	}
+	in := <-k.ahead
+	k.ahead = nil
+	return in.message, in.err
+}
+
+// untilClosed returns a context that ends if the client closes the socket before it sends anything else.
+func (k *socket) untilClosed() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(k.server.life)
+	if k.conn == nil || !k.server.enter() {
+		return ctx, cancel
+	}
+	ahead, limit := make(chan incoming, 1), k.engine.maxBytes()
+	k.ahead = ahead
+	go func() {
+		defer k.server.running.Done()
+		message, err := k.read(limit)
+		if err != nil {
+			cancel()
+		}
+		ahead <- incoming{message, err}
+	}()
+	return ctx, cancel
+}
+
 // serve is the reader. It returns when the socket is gone and the session knows.
 func (k *socket) serve() {
 	ping := k.keepAlive()
-	k.readAll()
+	if k.idle == nil || k.idle.wait() {
+		k.readAll()
+	}
 	k.kill()
 	ping.Stop()
 	if k.session != nil {
@@ -158,7 +198,7 @@ func (k *socket) readAll() {
 			deadline = k.engine.deadline
 			_ = k.conduit.SetReadDeadline(deadline)
 		}
-		message, err := k.read(k.engine.maxBytes())
+		message, err := k.next()
 		now := time.Now()
 		var s step
 		switch {

@@ -2,9 +2,10 @@ package stream
 
 import "sync/atomic"
 
-// Stats is what a server has counted since it started. The first three are as of now.
+// Stats is what a server has counted since it started. The first four are as of now.
 type Stats struct {
 	Sockets, Sessions, Suspended int
+	Idle                         int // sockets at the standby, which are not among Sockets
 
 	Opened       uint64 // sockets that were accepted
 	Refused      uint64 // connects and binds over a limit or against a rule
@@ -55,7 +56,7 @@ func (s *Server) Stats() Stats {
 	for _, t := range s.jids {
 		sessions = append(sessions, t)
 	}
-	out.Sockets = len(s.sockets)
+	out.Sockets, out.Idle = len(s.sockets), len(s.idle)
 	s.mu.Unlock()
 	out.Sessions = len(sessions)
 	for _, t := range sessions {

@@ -98,6 +98,7 @@ func registerMedia(r registry, s Sources) {
 
 func registerSignalling(r registry, s Sources) {
 	r.gauge("atoll_sockets", "Open XMPP WebSockets.", func() int { return s.Streams().Sockets })
+	r.gauge("atoll_sockets_idle", "Idle WebSockets of web clients whose standby is this node.", func() int { return s.Streams().Idle })
 	r.gauge("atoll_streams", "XMPP sessions, including suspended ones.", func() int { return s.Streams().Sessions })
 	r.gauge("atoll_xmpp_tcp_sessions", "Clients that are logged in at the port of --xmpp.", s.TCPSessions)
 	r.gauge("atoll_streams_suspended", "XMPP sessions that have lost their WebSocket and can be resumed.", func() int { return s.Streams().Suspended })

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	maxPublicConns = 20_000 // per listener; a client holds two
+	maxPublicConns = 30_000 // per listener; a client holds two, and a third at its standby
 	maxAdminConns  = 100
 	// shutdownGrace is how long requests in progress may continue when the node stops. They are then cut off, so that a slow client cannot delay
 	// the shutdown.
