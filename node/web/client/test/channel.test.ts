@@ -103,8 +103,9 @@ test('gives up a socket that neither opens nor fails', () => {
 test('leaves an open socket at once when nothing comes from there', () => {
   Socket.all[0]!.open();
   channel.move('wss://other.example/colibri-ws/m/c/e?pwd=p', true);
-  vi.advanceTimersByTime(100);
   expect(Socket.all.map(({ readyState }) => readyState)).toEqual([3, 0]);
+  vi.advanceTimersByTime(1_000);
+  expect(Socket.all).toHaveLength(2);
 });
 
 test('does not wait for a node that is gone when it goes to another URL', () => {

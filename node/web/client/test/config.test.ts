@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { hashParameters } from '../src/settings/address';
-import { atNode, readConfig } from '../src/settings/config';
+import { atNode, readConfig, socketsOf } from '../src/settings/config';
 import { ALL_FEATURES } from '../src/settings/features';
 
 const here = new URL('https://meet.example/demo');
@@ -10,6 +10,7 @@ test('without config.js everything is derived from the address', () => {
     hosts: { domain: 'meet.example', muc: 'conference.meet.example', focus: 'focus.meet.example' },
     websocket: 'wss://meet.example/xmpp-websocket',
     elsewhere: [],
+    nodes: new Map(),
     codecs: ['VP8', 'VP9', 'H264', 'AV1'],
     prejoin: true,
     startWithAudioMuted: false,
@@ -93,6 +94,15 @@ test('nodes that have no names are tried by their addresses, and the own one is 
   const candidates = [{ node: 'a', url: '', address: 'http://192.0.2.1:8080' }, { node: 'b', url: '', address: 'http://192.0.2.2:8080' }, { node: 'c', url: '' }];
   const config = readConfig({ nearest: { node: 'a', candidates } }, new Map(), new URL('http://192.0.2.1:8080/room'));
   expect(config.elsewhere).toEqual(['ws://192.0.2.2:8080/xmpp-websocket']);
+});
+
+test('a standby is reached by the URL that the server gives, then by the one in config.js', () => {
+  const nearest = { node: 'a', candidates: [{ node: 'a', url: 'https://example.org' }, { node: 'b', address: 'https://192.0.2.2' }] };
+  const folder = new URL('https://example.org/meet/team/');
+  const config = readConfig({ tenant: 'team', nearest }, new Map(), new URL('demo', folder), folder);
+  expect(socketsOf(config, 'b', 'wss://b.example')).toEqual(['wss://b.example/team/xmpp-websocket', 'wss://192.0.2.2/team/xmpp-websocket']);
+  expect(socketsOf(config, 'a', 'wss://example.org')).toEqual(['wss://example.org/meet/team/xmpp-websocket']);
+  for (const url of ['', 'no url', 'data:,x']) expect(socketsOf(config, 'c', url)).toEqual([]);
 });
 
 test("a proxy's path prefix is no part of the way to another node, and a tenant is", () => {

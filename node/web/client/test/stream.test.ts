@@ -376,3 +376,121 @@ test('when media fell silent one unanswered ping is enough, and any answer saves
   await vi.advanceTimersByTimeAsync(5_000);
   expect(events).toEqual([`online ${JID}`, 'offline']);
 });
+
+const [READY, CLAIMED] = ['<ready xmlns="urn:atoll:standby"/>', '<claimed xmlns="urn:atoll:standby"/>'];
+const CONFLICT = '<stream:error xmlns:stream="http://etherx.jabber.org/streams"><conflict xmlns="urn:ietf:params:xml:ns:xmpp-streams"/></stream:error>';
+const CLOSE = '<close xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>';
+const sentNames = (socket: Socket) => socket.sent.splice(0).map((sent) => parseXml(sent).nodeName);
+
+/** The session is at one, and three stands by. */
+function armed(): [main: Socket, idle: Socket] {
+  const main = clustered();
+  stream.standBy(['ws://three/xmpp-websocket']);
+  const idle = Socket.all.pop()!;
+  idle.say(READY);
+  return [main, idle];
+}
+
+test("resumes on the idle socket at the standby's report, without any timer", () => {
+  const [main, idle] = armed();
+  expect([idle.url, idle.sent]).toEqual(['ws://three/xmpp-websocket?room=r&previd=node-token&standby=1', []]);
+  idle.say('<claimed xmlns="urn:other"/>', OPEN);
+  expect(events).toEqual([]);
+  idle.say(CLAIMED);
+  expect([sentNames(idle), main.readyState]).toEqual([['open', 'auth', 'open', 'resume'], Socket.CLOSED]);
+  idle.say(RESUMED);
+  vi.advanceTimersByTime(9_000);
+  expect([events, hosts(), idle.readyState]).toEqual([['offline', 'moved'], [], Socket.OPEN]);
+});
+
+test('tells the standby at once of a closed socket, and stays at its node if that lives', () => {
+  const [main, idle] = armed();
+  main.cut();
+  expect(sentNames(idle)).toEqual(['lost']);
+  idle.say(READY);
+  vi.advanceTimersByTime(100);
+  authenticate(at('one'));
+  at('one').say(RESUMED);
+  expect(events).toEqual(['offline', 'resumed']);
+  idle.say(CLAIMED, RESUMED);
+  expect(events.at(-1)).toBe('moved');
+});
+
+test.each([0, 100])('the report ends the reconnection that began %i ms before', (time) => {
+  const [main, idle] = armed();
+  main.cut();
+  vi.advanceTimersByTime(time);
+  idle.say(CLAIMED);
+  vi.advanceTimersByTime(1_000);
+  expect(Socket.all.map(({ readyState }) => readyState)).toEqual(time === 0 ? [] : [Socket.CLOSED]);
+  idle.say(RESUMED);
+  expect(events).toEqual(['offline', 'moved']);
+});
+
+test('the report overtakes a resumption under way, and survives one conflict with it', () => {
+  const [main, idle] = armed();
+  main.cut();
+  vi.advanceTimersByTime(100);
+  const slow = at('one');
+  authenticate(slow);
+  idle.say(CLAIMED);
+  slow.say(RESUMED);
+  expect([slow.readyState, events]).toEqual([Socket.CLOSED, ['offline']]);
+  idle.say(RESUMED, CONFLICT, CLOSE);
+  vi.advanceTimersByTime(100);
+  authenticate(at('three'));
+  at('three').say(RESUMED, CONFLICT);
+  expect(events).toEqual(['offline', 'moved', 'offline', 'resumed', 'lost conflict']);
+});
+
+test.each([true, false])('a session whose node refuses goes to the standby only if that answers: %s', (answers) => {
+  const [main, idle] = armed();
+  main.cut();
+  vi.advanceTimersByTime(100);
+  if (answers) idle.say(READY);
+  at('one').cut();
+  at('two').onopen?.();
+  const [used, unused] = answers ? [idle, at('two')] : [at('two'), idle];
+  expect(sentNames(used)).toContain('resume');
+  used.say(RESUMED);
+  expect([events, sentNames(unused).includes('resume'), unused.readyState]).toEqual([['offline', 'moved'], false, Socket.CLOSED]);
+});
+
+test('the idle socket is closed when the standby is replaced or withdrawn, and with the stream', () => {
+  for (const end of [() => stream.standBy(['ws://two/x']), () => stream.standBy([]), () => stream.close()]) {
+    const [, idle] = armed();
+    end();
+    idle.say(CLAIMED);
+    expect([idle.readyState, events]).toEqual([Socket.CLOSED, []]);
+    stream.close();
+    Socket.all = [];
+    vi.advanceTimersByTime(60_000);
+    expect(hosts()).toEqual([]);
+  }
+});
+
+test('the idle socket tries each URL, backs off, and returns to the URL that worked', () => {
+  clustered();
+  stream.standBy(['ws://name/x', 'ws://address/x']);
+  vi.advanceTimersByTime(5_500); // no answer
+  at('address').cut();
+  vi.advanceTimersByTime(499);
+  expect(hosts()).toEqual(['name', 'address']);
+  vi.advanceTimersByTime(501);
+  at('name').cut();
+  vi.advanceTimersByTime(1_000);
+  at('address').say(READY);
+  at('address').cut();
+  vi.advanceTimersByTime(500);
+  expect(hosts()).toEqual(['name', 'address', 'name', 'address', 'address']);
+});
+
+test('a new media path makes the node suspect only without an idle socket', () => {
+  const [main, idle] = armed();
+  main.take();
+  stream.pathChanged();
+  expect(main.take()).toBe('');
+  idle.cut();
+  stream.pathChanged();
+  expect(main.take()).toContain('ping');
+});

@@ -45,15 +45,19 @@ export class Channel {
 
   /**
    * Moves the channel to another node. An open socket stays briefly, until the old node closes it.
-   * @param gone the old node is down, so nothing more will arrive from it
+   * @param gone the session has left the old node, so nothing more will arrive from it and the new one is ready
    */
   move(url: string, gone = false): void {
     if (url === this.url || this.#closed) return;
     this.url = url;
     this.#delay = MOVE_DELAY;
     const socket = this.#socket;
-    if (!gone && socket?.readyState === WebSocket.OPEN) this.#dropAfter(socket, OLD_SOCKET_GRACE);
-    else this.#drop(socket);
+    if (!gone && socket?.readyState === WebSocket.OPEN) {
+      this.#dropAfter(socket, OLD_SOCKET_GRACE);
+      return;
+    }
+    this.#drop(socket);
+    if (gone) this.#dial();
   }
 
   close(): void {
@@ -64,6 +68,7 @@ export class Channel {
   }
 
   #dial(): void {
+    clearTimeout(this.#retry);
     const socket = new WebSocket(this.url);
     this.#socket = socket;
     this.#dropAfter(socket, ATTEMPT_TIMEOUT);

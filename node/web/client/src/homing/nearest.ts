@@ -45,14 +45,14 @@ export function readNearest(value: unknown): Nearest | null {
 
 /** Returns the origins of the other nodes, by name or else by address. A session that is lost here can resume there. */
 export function failoverOrigins(value: unknown): readonly string[] {
-  const { node, candidates } = object(value);
-  if (!Array.isArray(candidates)) return [];
-  return candidates
-    .slice(0, MAX_CANDIDATES)
-    .map(object)
-    .filter((one) => one['node'] !== node)
-    .map((one) => origin(one['url']) || origin(one['address']))
-    .filter((url) => url !== '');
+  return [...nodeOrigins(value)].filter(([node]) => node !== object(value)['node']).map(([, url]) => url);
+}
+
+/** Returns the origins of all candidates by their names, the node that served the page included. */
+export function nodeOrigins(value: unknown): ReadonlyMap<string, string> {
+  const { candidates } = object(value);
+  const listed = (Array.isArray(candidates) ? candidates : []).slice(0, MAX_CANDIDATES).map(object);
+  return new Map(listed.map((one) => [String(one['node']), origin(one['url']) || origin(one['address'])] as const).filter(([, url]) => url !== ''));
 }
 
 /**

@@ -43,6 +43,11 @@ export interface Candidate {
   tcpType: string;
 }
 
+export interface NamedStandby {
+  node: string;
+  url: string;
+}
+
 export interface Transport {
   ufrag: string;
   pwd: string;
@@ -52,6 +57,8 @@ export interface Transport {
   channel: string;
   /** scheme and host of the WebSockets of the transport's node, '' if it is our current node */
   socket: string;
+  /** the node that takes over if the transport's node fails; `url` is like `socket`, '' if unknown */
+  standby?: NamedStandby | undefined;
   /** counts in-place ICE restarts; 0 in an offer */
   generation: number;
 }
@@ -126,6 +133,7 @@ export function readTransport(transport: Element): Transport {
   const fingerprint = child(transport, 'fingerprint', NS.dtls);
   const channel = child(transport, 'web-socket', NS.colibri);
   const socket = child(transport, 'socket', NS.move);
+  const standby = child(transport, 'standby', NS.standby);
   return {
     ufrag: attribute(transport, 'ufrag'),
     pwd: attribute(transport, 'pwd'),
@@ -148,6 +156,7 @@ export function readTransport(transport: Element): Transport {
     })),
     channel: channel ? attribute(channel, 'url') : '',
     socket: socket ? attribute(socket, 'url') : '',
+    standby: standby && { node: attribute(standby, 'node'), url: attribute(standby, 'url') },
     generation: Number(attribute(transport, 'ice-generation') || '0'),
   };
 }

@@ -171,13 +171,15 @@ export class Session {
 
   /**
    * Moves to the node's new ICE credentials (`transport-info` with an ice-generation) under the same DTLS association.
+   * @param iceServers for the candidates that are gathered now
    * @returns the jingle element with ours; undefined when a newer generation was applied before
    */
-  restartIce(transport: Transport): Promise<Element | undefined> {
+  restartIce(transport: Transport, iceServers: RTCIceServer[]): Promise<Element | undefined> {
     return this.#run(async () => {
       if (transport.generation <= this.#transport.generation) return undefined;
       const fingerprint = transport.fingerprint.value === '' ? this.#transport.fingerprint : transport.fingerprint;
       this.#transport = { ...transport, fingerprint };
+      this.#useIceServers(iceServers);
       const slots = this.#slots;
       await this.#offer(slots, false);
       const sdp = await this.#answer();
@@ -193,9 +195,12 @@ export class Session {
   /** Returns receive counters from one sender's statistics. Those of the whole connection are slow in a large meeting. */
   async received(): Promise<Received> {
     const stats = await this.#sender(AUDIO)?.getStats();
-    const all = { bytes: 0, checks: 0 };
-    stats?.forEach((one: { type: string; bytesReceived?: number; requestsReceived?: number; responsesReceived?: number }) => {
+    const all = { bytes: 0, checks: 0, path: '' };
+    stats?.forEach((one: Partial<RTCIceCandidatePairStats & RTCTransportStats & { selected: boolean }>) => {
       if (one.type !== 'transport' && one.type !== 'candidate-pair') return;
+      // Firefox marks the pair instead.
+      const { address, port } = stats.get(stats.get(one.selectedCandidatePairId ?? (one.selected ? one.id! : ''))?.remoteCandidateId) ?? {};
+      if (port !== undefined) all.path = `${address} ${port}`;
       all.bytes += one.bytesReceived ?? 0;
       all.checks += (one.requestsReceived ?? 0) + (one.responsesReceived ?? 0);
     });
@@ -221,6 +226,14 @@ export class Session {
     this.#connection.onconnectionstatechange = null;
     this.#connection.close();
     for (const receiver of this.#receivers.values()) this.#encryption?.assign(receiver, '', '');
+  }
+
+  #useIceServers(iceServers: RTCIceServer[]): void {
+    try {
+      this.#connection.setConfiguration({ ...this.#connection.getConfiguration(), iceServers });
+    } catch (error) {
+      console.warn('TURN servers not changed', error);
+    }
   }
 
   #assign(index: number): void {

@@ -9,6 +9,8 @@ export interface Received {
   bytes: number;
   /** ICE checks and responses to our own, 0 if the browser does not count them */
   checks: number;
+  /** the node's end of the selected candidate pair, if it is known */
+  path?: string;
 }
 
 /** In milliseconds. */
@@ -45,13 +47,19 @@ export class FlowWatch {
 
 /**
  * @param received returns the cumulative counters
+ * @param rerouted the node's end of the path has changed
  * @returns a function that stops watching
  */
-export function watchFlow(received: () => Promise<Received>, changed: (flows: boolean) => void): () => void {
+export function watchFlow(received: () => Promise<Received>, changed: (flows: boolean) => void, rerouted: () => void): () => void {
   const watch = new FlowWatch();
+  let path = '';
   const poll = async (): Promise<void> => {
-    const flow = watch.poll(await received());
-    if (flow !== undefined && timer !== undefined) changed(flow === 'flows');
+    const now = await received();
+    if (timer === undefined) return;
+    const flow = watch.poll(now);
+    if (flow !== undefined) changed(flow === 'flows');
+    if (path !== '' && now.path && now.path !== path) rerouted();
+    path = now.path || path;
   };
   let timer: ReturnType<typeof setInterval> | undefined = setInterval(() => void poll().catch(() => undefined), POLL_INTERVAL);
   return () => {

@@ -10,7 +10,7 @@ import { applyMap } from '../bridge/slots';
 import { topologyRequest } from '../bridge/topology';
 import { iceRestart, sessionTerminate } from '../jingle/accept';
 import { encryptable } from '../jingle/encryptable';
-import { readOffer, readTransport, type Offer, type Transport } from '../jingle/offer';
+import { readOffer, readTransport, type NamedStandby, type Offer, type Transport } from '../jingle/offer';
 import { Closed, Session, type FrameEncryption, type LocalTracks } from '../jingle/session';
 import { watchFlow } from '../media/flow';
 import type { LocalMedia } from '../media/local';
@@ -18,6 +18,7 @@ import { base, underBase } from '../settings/basepath';
 import type { Config } from '../settings/config';
 import { NS } from '../xmpp/names';
 import { answer, refuse } from '../xmpp/iq';
+import { readServices, servicesIq } from '../xmpp/services';
 import { attribute, child, x } from '../xmpp/xml';
 import { SendCodecs } from './codecs';
 import type { MeetingEncryption } from './encryption';
@@ -57,6 +58,10 @@ export interface MediaHost {
   screenRefused(): void;
   /** Our session moves to the node with these WebSockets. */
   moves(base: string): void;
+  /** The session has a new standby, or none. */
+  standby(standby: NamedStandby | undefined): void;
+  /** Media arrives from another address, which may be the standby's. */
+  rerouted(): void;
   /** Incoming media has stopped or resumed. */
   flows(flowing: boolean): void;
   /** A participant asks us to lower our hand. */
@@ -66,12 +71,12 @@ export interface MediaHost {
 }
 
 export class MediaRoom {
-  iceServers: RTCIceServer[] = [];
   readonly codecs: SendCodecs;
   readonly reactions: Reactions;
   readonly sizes = new Sizes((message) => this.#channel?.send(message));
   readonly #quality: ConnectionQuality;
   readonly #localQuality: LocalQuality;
+  #iceServers: RTCIceServer[] = [];
   #session: Session | undefined;
   #channel: Channel | undefined;
   #context: Context | undefined;
@@ -83,11 +88,14 @@ export class MediaRoom {
   #connected: Session | undefined;
   #watching = false;
   #silent = false;
+  #resumedAt = -Infinity;
+  /** whether the latest transport names a standby */
+  #armed = false;
 
   constructor(
     private readonly state: State,
     private readonly local: LocalMedia,
-    private readonly config: Pick<Config, 'codecs' | 'audioQuality' | 'recording'>,
+    private readonly config: Pick<Config, 'codecs' | 'audioQuality' | 'recording' | 'hosts'>,
     private readonly host: MediaHost,
   ) {
     this.codecs = new SendCodecs(config.codecs);
@@ -114,6 +122,11 @@ export class MediaRoom {
     }
     // All other actions concern sources, which we learn from source maps instead.
     return answer(iq);
+  }
+
+  /** Asks for the TURN servers. They depend on the node, and their credentials expire. If that fails, the previous ones stay. */
+  async fetchIceServers(): Promise<void> {
+    this.#iceServers = await this.host.request(servicesIq(this.config.hosts.domain)).then(readServices, () => this.#iceServers);
   }
 
   /** Subscribes to the node's topology messages. @returns a function that unsubscribes */
@@ -155,6 +168,8 @@ export class MediaRoom {
   /** The XMPP stream has resumed. If media is still silent, our address has probably changed. @param moved it resumed at another node */
   resumed(moved: boolean): void {
     const session = this.#session;
+    this.#resumedAt = performance.now();
+    if (moved) void this.fetchIceServers();
     if (!session || !this.#silent) return;
     clearTimeout(this.#restart);
     if (moved) this.#restart = setTimeout(() => this.#restartNow(session, 'connectivity-error'), ICE_RESTART_TIMEOUT);
@@ -177,6 +192,7 @@ export class MediaRoom {
     clearTimeout(this.#restart);
     this.sizes.end();
     this.#quality.end();
+    this.#setStandby(undefined);
     this.#channel?.close();
     this.host.encryption?.setBridge(false);
     this.#session?.close();
@@ -218,10 +234,10 @@ export class MediaRoom {
           if (session === this.#session) this.#connectionState(session, state);
         },
       },
-      { iceServers: this.iceServers, codecs: this.codecs.order.peek(), recordable: this.config.recording.file || this.config.recording.stream, audioQuality: this.config.audioQuality, encryption },
+      { iceServers: this.#iceServers, codecs: this.codecs.order.peek(), recordable: this.config.recording.file || this.config.recording.stream, audioQuality: this.config.audioQuality, encryption },
     );
     this.#session = session;
-    this.#stop.push(watchFlow(() => session.received(), (flowing) => this.#flows(flowing)));
+    this.#stop.push(watchFlow(() => session.received(), (flowing) => this.#flows(flowing), () => this.#armed && this.host.rerouted()));
     this.state.session.value = 'begun';
     this.#openChannel(session, context);
     void this.#accept(session, context);
@@ -364,11 +380,23 @@ export class MediaRoom {
     const context = this.#context;
     if (!transport || !context || transport.generation <= 0 || transport.ufrag === '') return;
     if (transport.socket !== '') this.host.moves(transport.socket);
-    if (transport.channel !== '') this.#channel?.move(channelURL(transport), this.#silent);
-    session
-      .restartIce(transport)
+    this.#setStandby(transport.standby);
+    // A restart that follows a resumption comes from the node that has taken the session over.
+    const takenOver = performance.now() - this.#resumedAt < ICE_RESTART_TIMEOUT;
+    if (transport.channel !== '') this.#channel?.move(channelURL(transport), this.#silent || takenOver);
+    // Only a restart that arms a standby has time for the TURN servers, and it needs one that outlives this node.
+    const prepared = transport.standby ? this.fetchIceServers() : Promise.resolve();
+    prepared
+      .then(() => session.restartIce(transport, this.#iceServers))
       .then((info) => info && this.#request(context, info))
-      .catch((error: unknown) => console.error('ice restart', error));
+      .catch((error: unknown) => {
+        if (session === this.#session) console.error('ice restart', error);
+      });
+  }
+
+  #setStandby(standby: NamedStandby | undefined): void {
+    if (standby || this.#armed) this.host.standby(standby);
+    this.#armed = standby !== undefined;
   }
 
   #flows(flowing: boolean): void {
@@ -388,7 +416,7 @@ export class MediaRoom {
     }
     if (state !== 'failed') return;
     if (this.#connected !== session) {
-      this.state.unreachable.value = explainUnreachable(this.iceServers.length > 0, session.relayed());
+      this.state.unreachable.value = explainUnreachable(this.#iceServers.length > 0, session.relayed());
     }
     this.#scheduleRestart(session, 'connectivity-error');
   }

@@ -16,7 +16,7 @@ import { LocalMedia } from '../media/local';
 import { Modules } from '../modules/modules';
 import { Notices } from '../notices/notices';
 import { roomTitle } from '../settings/address';
-import type { Config } from '../settings/config';
+import { socketsOf, type Config } from '../settings/config';
 import { t } from '../settings/language';
 import { mediaTypeOf } from '../xmpp/avmoderation';
 import { refuse } from '../xmpp/iq';
@@ -24,7 +24,6 @@ import { configurationIq, passwordIq, readPassword } from '../xmpp/lock';
 import type { Muted } from '../xmpp/moderation';
 import type { RoomPresence } from '../xmpp/muc';
 import { domainOf, endpointOf, resource } from '../xmpp/names';
-import { readServices, servicesIq } from '../xmpp/services';
 import type { StreamEvents } from '../xmpp/stream';
 import { attribute } from '../xmpp/xml';
 import { Alerts } from './alerts';
@@ -168,6 +167,8 @@ export class Meeting {
       lowerHand: (by) => this.#handLowered(by),
       request: (iq) => link.request(iq),
       moves: (base) => link.stream?.move(base),
+      standby: (standby) => link.stream?.standBy(standby ? socketsOf(config, standby.node, standby.url) : []),
+      rerouted: () => link.stream?.pathChanged(),
       // A machine that is down or hangs closes no socket.
       flows: (flowing) => (flowing ? link.stream?.trust() : link.stream?.suspect()),
       screenRefused: () => {
@@ -301,10 +302,7 @@ export class Meeting {
   #online(jid: string): void {
     const { domain } = this.config.hosts;
     this.state.endpoint.value = endpointOf(jid);
-    this.#connection
-      .request(servicesIq(domain))
-      .then((services) => (this.media.iceServers = readServices(services)))
-      .catch(() => undefined);
+    void this.media.fetchIceServers();
     this.modules.components.discover(domain);
     this.#membership.online();
   }

@@ -3,7 +3,7 @@
  * Links never override where the page connects to.
  */
 import { readBinding } from '../homing/binding';
-import { failoverOrigins } from '../homing/nearest';
+import { failoverOrigins, nodeOrigins } from '../homing/nearest';
 import { underBase } from './basepath';
 import { readFeatures, type Features } from './features';
 import { flag, inConfig, inLink, number, overridden, text, type Lookup } from './values';
@@ -17,6 +17,8 @@ export interface Config {
   websocket: string;
   /** The XMPP WebSocket URLs of other nodes. */
   elsewhere: readonly string[];
+  /** the origins of the nodes in config.js, by name */
+  nodes: ReadonlyMap<string, string>;
   /** video codecs, the preferred first */
   codecs: readonly string[];
   prejoin: boolean;
@@ -127,6 +129,15 @@ export function atNode(config: Config, origin: string): Config {
   return { ...config, websocket, elsewhere: [...new Set([config.websocket, ...config.elsewhere])].filter((url) => url !== websocket) };
 }
 
+/** Returns the WebSocket URLs of a node, the likeliest first. @param url its origin according to the server, '' for none */
+export function socketsOf(config: Config, node: string, url: string): string[] {
+  const origins = [url, config.nodes.get(node) ?? ''].filter((origin) => /^(http|ws)s?:/.test(origin) && URL.canParse(origin));
+  const known = [config.websocket, ...config.elsewhere];
+  const sockets = origins.map((origin) => absolute(pathAtNode(config.websocket, config.tenant), new URL(origin)));
+  // A known URL at the same host has the prefix of a proxy.
+  return [...new Set(sockets.map((socket) => known.find((one) => new URL(one).origin === new URL(socket).origin) ?? socket))];
+}
+
 /**
  * @param base window.config, whatever it is
  * @param hash the values of the link's hash, by their dotted name (see hashParameters)
@@ -154,6 +165,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     },
     websocket,
     elsewhere: elsewhere(websocket, domain, location, config),
+    nodes: nodeOrigins(config['nearest']),
     codecs: codecs(either('config.videoQuality.codecPreferenceOrder')),
     prejoin,
     startWithAudioMuted: startsMuted('config.startWithAudioMuted'),

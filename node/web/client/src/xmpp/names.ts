@@ -42,6 +42,7 @@ export const NS = {
   rtpExtensions: 'urn:xmpp:jingle:apps:rtp:rtp-hdrext:0',
   sasl: 'urn:ietf:params:xml:ns:xmpp-sasl',
   sources: 'urn:xmpp:jingle:apps:rtp:ssma:0',
+  standby: 'urn:atoll:standby',
   stanzas: 'urn:ietf:params:xml:ns:xmpp-stanzas',
   startMuted: 'http://jitsi.org/jitmeet/start-muted',
   storedRoom: 'urn:atoll:room',

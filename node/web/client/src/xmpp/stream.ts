@@ -7,12 +7,14 @@
  * `lost` is called once, and the caller needs a new Stream.
  *
  * A session can be resumed at any node. The known nodes are tried in parallel, even while the socket is only suspected
- * to be dead. That socket is kept until another one is open.
+ * to be dead. That socket is kept until another one is open. If the session has a standby, its report ends all that, and
+ * the session resumes on the idle socket there.
  */
 import { errorText, type RequestError, Requests } from './iq';
 import { StreamManagement } from './management';
 import { NS } from './names';
 import { Race } from './race';
+import { Standby, type Opened } from './standby';
 import { attribute, child, errorCondition, parse, serialize, text, x } from './xml';
 
 export interface StreamEvents {
@@ -64,6 +66,9 @@ export class Stream {
   readonly #requests: Requests;
   #waiting: Element[] = [];
   #race: Race | undefined;
+  #standby: Standby | undefined;
+  /** A resumption was abandoned for the standby. If it had reached the same node, it may still displace the later one. */
+  #overtaken = false;
   #suspicion: ReturnType<typeof setTimeout> | undefined;
   #attempts = 0;
   #offlineSince = 0;
@@ -148,6 +153,20 @@ export class Stream {
     this.#home = home.href;
   }
 
+  /** Keeps an idle socket at the session's standby. @param nodes its URLs, none if there is no standby */
+  standBy(nodes: readonly string[]): void {
+    this.#standby?.close();
+    this.#standby = undefined;
+    const previd = this.#management.token;
+    if (nodes.length === 0 || previd === '' || this.#phase === 'over') return;
+    this.#standby = new Standby(nodes, { room: this.config.room, previd }, (opened) => this.#claimed(opened));
+  }
+
+  /** Media arrives by another path. If that is the standby's and it cannot say so, nothing else shows that the node is gone. */
+  pathChanged(): void {
+    if (!this.#standby?.ready) this.suspect();
+  }
+
   /** Closes for good; `lost` is not called. */
   close(): void {
     if (this.#phase === 'online') this.#write(x('close', { xmlns: NS.framing }));
@@ -172,9 +191,10 @@ export class Stream {
 
   #dial(): void {
     const nodes = new Map(this.#nodes().map((node) => [this.#url(node), node]));
+    this.#standby?.suspect();
     this.#race?.end();
     this.#race = new Race([...nodes.keys()], this.#attemptTimeout(), {
-      won: (socket, url) => this.#opened(socket, nodes.get(url)!),
+      won: (socket, url) => this.#won({ socket, node: nodes.get(url)! }),
       lost: () => {
         this.#race = undefined;
         if (this.#phase !== 'online') this.#drop();
@@ -182,7 +202,22 @@ export class Stream {
     });
   }
 
-  #opened(socket: WebSocket, node: string): void {
+  /** A session that has to leave its node goes to the standby, which has its state and may have its media already. */
+  #won(opened: Opened): void {
+    const standby = opened.node === this.#home ? undefined : this.#standby?.take();
+    if (standby) opened.socket.close();
+    this.#opened(standby ?? opened);
+  }
+
+  #claimed(opened: Opened): void {
+    this.#overtaken = this.#phase === 'offline' && this.#socket !== undefined;
+    this.#race?.end();
+    clearTimeout(this.#retry);
+    this.#retry = undefined;
+    this.#opened(opened);
+  }
+
+  #opened({ socket, node }: Opened): void {
     this.#race = undefined;
     if (this.#phase === 'online') this.#suspend();
     const before = this.#socket;
@@ -250,13 +285,19 @@ export class Stream {
         this.#lose(errorCondition(element) || 'not-authorized', errorText(element));
         return;
       case 'stream:error':
-        if (errorCondition(element) === 'conflict') this.#lose('conflict');
-        else if (errorCondition(element) === 'resource-constraint' && this.#phase === 'connecting') this.#lose('overloaded');
+        this.#error(errorCondition(element));
         return;
       case 'close':
         this.#drop();
         return;
     }
+  }
+
+  /** The server closes the stream next. Unless it is lost here, it then resumes. */
+  #error(condition: string): void {
+    if (condition === 'conflict' && !this.#overtaken) this.#lose('conflict');
+    else if (condition === 'resource-constraint' && this.#phase === 'connecting') this.#lose('overloaded');
+    this.#overtaken = false;
   }
 
   #online(): void {
@@ -272,6 +313,7 @@ export class Stream {
     clearTimeout(this.#attempt);
     this.#phase = 'online';
     const moved = this.#at !== this.#home;
+    if (moved) this.standBy([]);
     this.#home = this.#at;
     this.#attempts = this.#denials = 0;
     this.#denied.clear();
@@ -310,6 +352,7 @@ export class Stream {
       this.#lose('connection-lost');
       return;
     }
+    this.#standby?.suspect();
     this.#redial(RESUME_DELAYS[Math.min(this.#attempts++, RESUME_DELAYS.length - 1)]!);
   }
 
@@ -335,6 +378,7 @@ export class Stream {
     clearTimeout(this.#suspicion);
     this.#race?.end();
     this.#race = undefined;
+    this.standBy([]);
     this.#waiting = [];
     const socket = this.#socket;
     this.#socket = undefined;
