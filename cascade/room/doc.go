@@ -65,6 +65,15 @@
 // local shard that is newer than the actual one, this node has restarted with a slower clock. It then raises its
 // incarnation above that version and resends its shard.
 //
+// # Followers
+//
+// A [Follower] is a read-only copy at a node that may have to take the room over. It is no peer: it has no shard, is never
+// the sequencer, confirms no write and sends no state, so nothing that it has missed can come back with it. It sends
+// [Follow] to each holder on contact, when it notices a gap, and every 20 s. The holder sends what is missing and a
+// [Summary], and then its operations and commits for 90 s. It repeats the summary 200 ms after its room state or its peers
+// have changed, from which the follower learns of other holders. A follower's meeting yields to any other once no
+// reachable holder has occupants in it. [Replica.Inherit] starts a replica with the copy.
+//
 // # The merged view
 //
 // Of all records of one endpoint in all shards, the one with the highest epoch is visible; other participants do not

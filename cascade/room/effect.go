@@ -11,6 +11,18 @@ type Send struct {
 	Message Message
 }
 
+// SendFollow asks the caller of a [Follower] to send a request to a holder, for [Replica.HandleFollow].
+type SendFollow struct {
+	To identity.Name
+	Follow
+}
+
+// SendSummary asks the caller to send a summary to a follower, for [Follower.HandleSummary].
+type SendSummary struct {
+	To identity.Name
+	Summary
+}
+
 // Appeared reports that an occupant is now in the room.
 type Appeared Member
 
@@ -69,6 +81,8 @@ type Member struct {
 }
 
 func (Send) effect()             {}
+func (SendFollow) effect()       {}
+func (SendSummary) effect()      {}
 func (Appeared) effect()         {}
 func (Changed) effect()          {}
 func (Vanished) effect()         {}

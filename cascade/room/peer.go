@@ -112,6 +112,24 @@ func (r *Replica) HasShard(name identity.Name) bool {
 
 // addPeer registers a new peer and sends it a digest.
 func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
+	p := r.insertPeer(now, name)
+	r.sender.sendDigest(p)
+	return p
+}
+
+// expire drops the shard of a peer that has been away for too long, and reports whether it has removed the peer too.
+func (r *Replica) expire(now time.Time, p *peer) (removed bool) {
+	removed = !p.listed && now.Sub(p.lastContact) >= peerExpiry
+	if due := p.shardExpiry(); removed || !due.IsZero() && !now.Before(due) {
+		r.view.dropShard(p)
+	}
+	if removed {
+		r.peers.remove(p.name)
+	}
+	return removed
+}
+
+func (r *Replica) insertPeer(now time.Time, name identity.Name) *peer {
 	p := &peer{name: name, lastContact: now, lastReceived: now, shard: newShard(ShardVersion{})}
 	if !r.reachable[name] {
 		p.unreachableSince = now
@@ -122,7 +140,6 @@ func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
 	if r.digestAt.IsZero() {
 		r.digestAt = now.Add(digestInterval)
 	}
-	r.sender.sendDigest(p)
 	return p
 }
 
@@ -209,11 +226,18 @@ type sender struct {
 	peers  *peerSet
 	out    *outbox
 	log    *opLog
+
+	followers *followerSet
 }
 
 func (s *sender) broadcast(m Message) {
 	for _, name := range s.peers.order {
 		if !s.peers.byName[name].ended {
+			s.out.emit(Send{name, m})
+		}
+	}
+	if len(s.followers.heardAt) > 0 {
+		for _, name := range s.followers.names() {
 			s.out.emit(Send{name, m})
 		}
 	}

@@ -25,11 +25,13 @@ type Config struct {
 type Replica struct {
 	config Config
 	left   bool
+	isCopy bool // of a [Follower]: it never becomes the sequencer
 
 	local      shard
 	log        opLog
 	admissions map[EndpointID]*admission
 	peers      peerSet
+	followers  followerSet
 	reachable  map[identity.Name]bool
 	digestAt   time.Time
 	raisedAt   time.Time
@@ -59,7 +61,7 @@ func NewReplica(c Config) *Replica {
 		peers:      peerSet{byName: make(map[identity.Name]*peer), knownVersions: make(Vector)},
 	}
 	r.view = view{&r.config, &r.store, &r.local, &r.peers, &r.out, r.admissions, make(map[EndpointID]*viewEntry), nil}
-	r.sender = sender{&r.config, &r.store, &r.local, &r.peers, &r.out, &r.log}
+	r.sender = sender{&r.config, &r.store, &r.local, &r.peers, &r.out, &r.log, &r.followers}
 	r.readmitter = readmitter{&r.config, &r.store, &r.local, &r.peers, &r.out, r.admissions, &r.view}
 	return r
 }
@@ -71,7 +73,10 @@ func (o *outbox) emit(e Effect) { *o = append(*o, e) }
 
 // flush ends a call: it re-evaluates the sequencer and returns the queued effects.
 func (r *Replica) flush(now time.Time) []Effect {
-	r.updateSequencer(now)
+	if !r.isCopy {
+		r.updateSequencer(now)
+	}
+	r.sender.scheduleSummary(now)
 	out := r.out
 	r.out = nil
 	return out
@@ -145,18 +150,14 @@ func (r *Replica) Tick(now time.Time) []Effect {
 	r.settleOpening(now)
 	for _, name := range slices.Clone(r.peers.order) {
 		p := r.peers.byName[name]
-		if !p.listed && now.Sub(p.lastContact) >= peerExpiry {
-			r.view.dropShard(p)
-			r.peers.remove(name)
+		if r.expire(now, p) {
 			continue
 		}
 		p.silent = p.unreachableSince.IsZero() && now.Sub(p.lastReceived) >= silenceTimeout
 		p.timedOut = !p.unreachableSince.IsZero() && now.Sub(p.unreachableSince) >= sequencerTimeout
-		if due := p.shardExpiry(); !due.IsZero() && !now.Before(due) {
-			r.view.dropShard(p)
-		}
 		r.sender.reply(now, p)
 	}
+	r.sender.tickFollowers(now)
 	if !now.Before(r.digestAt) {
 		r.digestAt = now.Add(digestInterval)
 		r.compactTerms(now)
@@ -212,6 +213,7 @@ func (r *Replica) Next() time.Time {
 		}
 	}
 	at(r.nextKickExpiry)
+	at(r.followers.summaryAt)
 	return next
 }
 

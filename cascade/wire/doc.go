@@ -50,6 +50,7 @@
 //	60 ChannelOpen    61 ChannelOpened   62 ChannelText       63 ChannelClosed
 //	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
 //	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
+//	82 Follow         83 Summary
 //
 // These encodings differ from the plain order of their struct:
 //

@@ -75,6 +75,8 @@ const (
 	typeRecordReply    = 79
 	typeAudience       = 80
 	typeCheckpoints    = 81
+	typeFollow         = 82
+	typeSummary        = 83
 )
 
 // frameTypes maps each type number to a zero frame of that type.
@@ -131,6 +133,8 @@ var frameTypes = func() map[uint64]Frame {
 		ConnectionLost{},
 		Speaking{},
 		Departed{},
+		Follow{},
+		Summary{},
 		CommandDone{},
 		Lobby{},
 		Attendance{},
@@ -275,6 +279,12 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Speaking:
+		f.fields(c)
+		return f
+	case Follow:
+		f.fields(c)
+		return f
+	case Summary:
 		f.fields(c)
 		return f
 	case Departed:

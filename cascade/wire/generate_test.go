@@ -224,6 +224,13 @@ func constrain(t *rapid.T, f Frame) Frame {
 	case Speaking:
 		f.Room += "r"
 		return f
+	case Follow:
+		f.Room += "r"
+		return f
+	case Summary:
+		f.Summary.Holders = ascending(f.Summary.Holders)
+		f.Room += "r"
+		return f
 	case Departed:
 		f.Room += "r"
 		return f

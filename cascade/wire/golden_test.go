@@ -74,7 +74,10 @@ func samplesOf(version uint16) []Frame {
 	if version < FailoverVersion {
 		return all
 	}
+	context, shard := room.Context{{Since: 1 << 50, Node: "aaaaaaaaaa"}: 7}, room.ShardVersion{Incarnation: 1, Seq: 2}
 	return append(all,
+		Follow{Room: "r", Follow: room.Follow{Have: shard, Context: context, Stop: true}},
+		Summary{Room: "r", Summary: room.Summary{Version: shard, Context: context, Holders: []identity.Name{"bbbbbbbbbb"}}},
 		SessionProbe{ID: 7, Token: "aaaaaaaaaa-0123456789abcdefsecret"},
 	)
 }

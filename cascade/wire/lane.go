@@ -65,6 +65,10 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Speaking:
 		return f.Room
+	case Follow:
+		return f.Room
+	case Summary:
+		return f.Room
 	case Departed:
 		return f.Room
 	case CommandDone:

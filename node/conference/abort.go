@@ -156,7 +156,7 @@ func (c *Conference) abandon(streams map[string]Session) {
 		defer c.Contain() // encrypting a ticket may have been what panicked
 		c.tickets.issueFinal(time.Now())
 	}()
-	c.cfg.Mesh.Leave(c.JID, meshRoom{c})
+	c.rooms.left(c)
 
 	maps.Copy(streams, c.roster.callers)
 	for jid, p := range c.roster.byJID {

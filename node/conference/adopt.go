@@ -44,6 +44,8 @@ func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error
 			if dead := identity.Name(a.Participant.Occupancy.Node); a.AfterCrash {
 				c.opening.skip(dead)
 				c.loop.main.opening.skip(dead)
+				c.loop.main.inherit(now)
+				c.inherit(now)
 				c.main.mailbox.Wake()
 			}
 		}

@@ -56,4 +56,7 @@ func (r *Router) refuseRequest(s Session, st *stanza.Element) bool {
 // EnforceBindings ends the rooms that this node may no longer hold.
 func (r *Rooms) EnforceBindings() {
 	r.postToAll(func(c *Conference, _ time.Time) { c.sessions.enforceBinding() })
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.updateShadows()
 }

@@ -165,5 +165,5 @@ func (c *Conference) withdraw(now time.Time) {
 	c.exchange.Close(now)
 	c.lobby.withdraw()
 	c.ApplyReplica(now, c.Replica.Leave(now))
-	c.cfg.Mesh.Leave(c.JID, meshRoom{c})
+	c.rooms.left(c)
 }

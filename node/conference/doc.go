@@ -43,6 +43,13 @@
 // listing the other occupants of its crashed node until they resume or their minute is over, and nobody stands in for
 // an owner among them for three seconds.
 //
+// # Standing by
+//
+// The standby of a participant ([Rooms.StandBy]) follows a room that it does not hold: it keeps a read-only copy of the
+// replica and the history (follow.go). That is no conference and has no lease, so it takes no part in the meeting and
+// nothing counts it. An adoption after a crash opens the room with the copy at once. It waits only for live holders of an
+// older release, which cannot be followed. Every other entrance discards the copy and asks the cluster.
+//
 // # Meetings
 //
 // A meeting without a participant is vacant, whichever bots, encoders or nodes have stayed. It is over if a node has seen

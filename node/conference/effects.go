@@ -123,6 +123,8 @@ func (c *Conference) ApplyReplica(now time.Time, effects []room.Effect) {
 		switch e := e.(type) {
 		case room.Send:
 			c.Peers.Send(e.To, wire.Replica{Room: c.JID, Message: e.Message})
+		case room.SendSummary:
+			c.Peers.Send(e.To, wire.Summary{Room: c.JID, Summary: e.Summary})
 		case room.Appeared:
 			c.RemoteVersion++
 			c.remotes.add(now, room.Member(e))

@@ -42,6 +42,7 @@ func (m meshRoom) Frame(from identity.Name, f wire.Frame) {
 }
 
 func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
+	nodes = c.opening.withPresumed(nodes)
 	c.Peers.Holders = nodes
 	c.history.Request(now)
 	c.connectivity.holdersChanged()
@@ -80,6 +81,11 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	switch f := f.(type) {
 	case wire.Replica:
 		return c.handleReplica(now, from, f.Message)
+	case wire.Follow:
+		effects, err := c.Replica.HandleFollow(now, from, f.Follow)
+		c.ApplyReplica(now, effects)
+		return err
+	case wire.Summary: // for the room's former shadow
 	case wire.Command:
 		return c.commands.handleCommand(now, from, f)
 	case wire.CommandDone:

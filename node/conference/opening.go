@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/part"
 )
 
@@ -22,6 +23,11 @@ type opening struct {
 	deadline time.Time
 	skipped  map[identity.Name]bool        // holders that are no longer awaited
 	digests  map[identity.Name]room.Digest // the room state that each holder has
+
+	shadow *shadow // that followed the room until now, or nil
+	// presumed are the holders that the shadow knew. They count until the directory has had time to list them.
+	listed, presumed []identity.Name
+	presumedUntil    time.Time
 }
 
 // isProvisional reports whether the room's meeting may run at nodes that this one does not reach.
@@ -31,7 +37,9 @@ func (o *opening) isProvisional() bool {
 
 // claimed takes what the directory has found, which may come long after the room has opened.
 func (o *opening) claimed(now time.Time, answer directory.Answer, header []byte) {
-	o.answer = answer
+	if answer != directory.Unknown { // a presumed answer stays
+		o.answer = answer
+	}
 	if states, err := wire.ParseRoomState(header); err == nil {
 		o.meeting.learn(now, states)
 	}
@@ -50,6 +58,20 @@ func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
 		o.skip(from)
 	}
 	o.Tick(now)
+}
+
+// presume stands in for the directory's answer.
+func (o *opening) presume(now time.Time, holders []identity.Name) {
+	o.answer, o.presumed, o.presumedUntil = directory.Exists, holders, now.Add(mesh.LookupTimeout)
+}
+
+// withPresumed notes the holders that the directory lists, and returns all.
+func (o *opening) withPresumed(listed []identity.Name) []identity.Name {
+	o.listed = listed
+	if len(o.presumed) == 0 {
+		return listed
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(listed, o.presumed))))
 }
 
 // hurry opens the room at the next tick, with what is known.
@@ -82,7 +104,7 @@ func (o *opening) Tick(now time.Time) {
 		o.Effects.ApplyReplica(now, o.Replica.Create(now, newMeetingID()))
 	}
 	held := o.gate.held
-	o.gate.open, o.gate.held, o.skipped, o.digests = true, nil, nil, nil
+	o.gate.open, o.gate.held, o.skipped, o.digests, o.shadow = true, nil, nil, nil, nil
 	o.meeting.opened(now)
 	for _, t := range held {
 		t(now)

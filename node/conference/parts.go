@@ -148,7 +148,7 @@ func (c *Conference) buildParts() {
 // listParts returns the parts that the loop calls. Clients see their order in the order of stanzas.
 func (c *Conference) listParts() []part.Part {
 	return []part.Part{
-		c.opening, c.gate, c.access, c.jingle, c.connectivity, c.health, c.channels, c.modules,
+		c.opening, part.Timer(func() time.Time { return c.opening.presumedUntil }, c.endPresumption), c.gate, c.access, c.jingle, c.connectivity, c.health, c.channels, c.modules,
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
 		c.encoders,
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),

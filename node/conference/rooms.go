@@ -36,6 +36,8 @@ type Rooms struct {
 	streams    map[string]map[*Conference]int
 	openedFrom map[netip.Prefix]int   // the number of rooms opened from each address
 	tombstones map[string]*tombstones // of recently closed rooms, by ID
+	wards      map[string][]ward      // those whose standby this node is, by room
+	shadows    map[string]*shadow     // of the rooms of wards that are not open here
 	refusals   *refusals
 	changed    changedRooms
 	closing    bool
@@ -56,6 +58,8 @@ func NewRooms(cfg Config) *Rooms {
 		streams:    make(map[string]map[*Conference]int),
 		tombstones: make(map[string]*tombstones),
 		openedFrom: make(map[netip.Prefix]int),
+		wards:      make(map[string][]ward),
+		shadows:    make(map[string]*shadow),
 		refusals:   newRefusals(),
 	}
 }
@@ -198,6 +202,8 @@ func (r *Rooms) open(jid string, main *Conference) *Conference {
 	r.restoreTombstones(c)
 	r.rooms[jid] = c
 	r.byID[c.id] = c
+	c.opening.shadow, c.history.FollowsCopy = r.shadows[jid], r.shadows[jid] != nil
+	r.updateShadow(jid)
 	r.cfg.Mesh.Enter(jid, meshRoom{c}) // from here on, the loop of a breakout room may run it
 	c.mailbox.Wake()
 	if main == nil {
@@ -228,6 +234,14 @@ func (r *Rooms) close(c *Conference) bool {
 	return true
 }
 
+// left is called when the other nodes have been told that a room has closed here.
+func (r *Rooms) left(c *Conference) {
+	r.cfg.Mesh.Leave(c.JID, meshRoom{c})
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.updateShadow(c.JID)
+}
+
 func (r *Rooms) remove(c *Conference) {
 	delete(r.rooms, c.JID)
 	delete(r.byID, c.id)
@@ -254,6 +268,7 @@ func (r *Rooms) Counts() Counts {
 func (r *Rooms) Close(ctx context.Context) error {
 	r.mu.Lock()
 	r.closing = true
+	r.updateShadows()
 	for _, c := range r.rooms {
 		if !c.IsBreakout {
 			c.loop.stop()

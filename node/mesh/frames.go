@@ -135,7 +135,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 	return fmt.Errorf("unexpected frame %T", f)
 }
 
-// deliver passes a frame to its room. A digest for a room that this node does not hold is answered with End.
+// deliver passes a frame to its room. A digest or a follower's request for a room that this node does not hold is answered with End.
 func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -143,10 +143,8 @@ func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 		e.room.Frame(from, f)
 		return
 	}
-	if f, ok := f.(wire.Replica); ok {
-		if _, asks := f.Message.(room.Digest); asks {
-			m.send(from, wire.Replica{Room: name, Message: room.End{}})
-		}
+	if wire.AsksHolder(f) {
+		m.send(from, wire.Replica{Room: name, Message: room.End{}})
 	}
 }
 

@@ -21,6 +21,8 @@ const (
 // History fetches the chat messages and the attendance from before this node entered the meeting.
 type History struct {
 	*part.Room
+	// FollowsCopy says that this node had a [Copy] of the room until it entered.
+	FollowsCopy bool
 
 	until time.Time
 	asked []identity.Name // since the meeting last changed
@@ -69,7 +71,7 @@ func (h *History) HandleRequest(now time.Time, from identity.Name) {
 // HandleAttendance and HandleReply take the answers to a request.
 func (h *History) HandleAttendance(now time.Time, from identity.Name, f wire.Attendance) error {
 	if h.replies[from] == nil {
-		return fmt.Errorf("%s sent unrequested attendance", from)
+		return h.unrequested(now, from, "attendance")
 	}
 	h.replies[from].attendees = f.Attendees
 	h.Release(now, from)
@@ -78,11 +80,19 @@ func (h *History) HandleAttendance(now time.Time, from identity.Name, f wire.Att
 
 func (h *History) HandleReply(now time.Time, from identity.Name, f wire.HistoryReply) error {
 	if h.replies[from] == nil {
-		return fmt.Errorf("%s sent unrequested chat history", from)
+		return h.unrequested(now, from, "chat history")
 	}
 	h.replies[from].past = f.Past
 	h.Release(now, from)
 	return nil
+}
+
+// unrequested is no error at first: the room's [Copy] may have asked.
+func (h *History) unrequested(now time.Time, from identity.Name, what string) error {
+	if h.FollowsCopy && now.Before(h.until) {
+		return nil
+	}
+	return fmt.Errorf("%s sent unrequested %s", from, what)
 }
 
 // Release merges a node's reply once it is known to be of this meeting, and drops that of another.

@@ -1,0 +1,178 @@
+package replication
+
+import (
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
+)
+
+const (
+	// historyDelay is how long after a message the history is fetched again.
+	historyDelay = 2 * time.Second
+	// maxRecent and maxRecentBytes bound the messages that are kept until then.
+	maxRecent      = 64
+	maxRecentBytes = 128 << 10
+)
+
+// Copy is what a standby has of a room that it does not hold: a [room.Follower], and the history as a holder reports it.
+// What a message does to the history depends on roles and restrictions, so the messages since the last report are kept
+// as they are, for the MUC that inherits them.
+type Copy struct {
+	follower *room.Follower
+	jid      string
+	links    part.Links
+	stopped  bool
+
+	meeting    string // of the history
+	history    historyReply
+	reportedAt time.Time // of the attendees
+	recent     []recentMessage
+	asked      identity.Name
+	askedAt    time.Time
+	fetchAt    time.Time // zero if the history is up to date
+}
+
+type recentMessage struct {
+	room.Groupchat
+	at time.Time
+}
+
+// NewCopy returns an empty copy.
+func NewCopy(now time.Time, self identity.Name, jid string, schema *room.Schema, links part.Links) *Copy {
+	return &Copy{follower: room.NewFollower(now, self, jid, schema), jid: jid, links: links}
+}
+
+// AddHolders, SetReachable and LinkUp take what the mesh reports.
+func (c *Copy) AddHolders(now time.Time, nodes []identity.Name) {
+	c.apply(now, c.follower.AddHolders(now, nodes))
+}
+
+func (c *Copy) SetReachable(now time.Time, nodes []identity.Name) {
+	c.apply(now, c.follower.SetReachable(now, nodes))
+}
+
+func (c *Copy) LinkUp(now time.Time, node identity.Name) { c.apply(now, c.follower.LinkUp(now, node)) }
+
+// Holders returns the nodes that hold the room.
+func (c *Copy) Holders() []identity.Name { return c.follower.Holders() }
+
+// IsUsable reports whether a room can open with the copy.
+func (c *Copy) IsUsable() bool { return c.follower.IsUsable() }
+
+// HandleFrame takes a frame about the room. An error means that its sender broke the protocol.
+func (c *Copy) HandleFrame(now time.Time, from identity.Name, f wire.Frame) (err error) {
+	if wire.AsksHolder(f) {
+		c.send(from, wire.Replica{Room: c.jid, Message: room.End{}})
+	}
+	var effects []room.Effect
+	switch f := f.(type) {
+	case wire.Replica:
+		effects, err = c.follower.Receive(now, from, f.Message)
+	case wire.Summary:
+		effects, err = c.follower.HandleSummary(now, from, f.Summary)
+	case wire.Departed:
+		c.follower.ApplyTombstone(now, room.Tombstone{Endpoint: f.Endpoint, Epoch: f.Epoch, Joined: f.Joined, Expires: f.Expires.Clock()})
+	case wire.HistoryReply:
+		if from == c.asked {
+			c.setHistory(f.Past)
+		}
+	case wire.Attendance:
+		if from == c.asked {
+			c.history.attendees, c.reportedAt = f.Attendees, now
+		}
+	}
+	c.apply(now, effects)
+	return err
+}
+
+// setHistory keeps the recent messages that the holder cannot have had yet.
+func (c *Copy) setHistory(past []room.Past) {
+	c.history.past = past
+	c.recent = slices.DeleteFunc(c.recent, func(m recentMessage) bool {
+		return m.Node == c.asked || m.at.Before(c.askedAt) ||
+			m.ID != "" && slices.ContainsFunc(past, func(p room.Past) bool { return p.Say.From == m.From && p.Say.ID == m.ID })
+	})
+	if len(c.recent) == 0 {
+		c.recent = nil
+	}
+}
+
+func (c *Copy) send(to identity.Name, f wire.Frame) bool { return !c.stopped && c.links.Send(to, f) }
+
+func (c *Copy) apply(now time.Time, effects []room.Effect) {
+	if meeting := c.follower.Meeting(); meeting != c.meeting {
+		c.meeting, c.history, c.recent, c.asked = meeting, historyReply{}, nil, ""
+	}
+	for _, e := range effects {
+		switch e := e.(type) {
+		case room.SendFollow:
+			c.send(e.To, wire.Follow{Room: c.jid, Follow: e.Follow})
+		case room.Groupchat:
+			c.remember(now, e)
+		}
+	}
+	if c.asked == "" {
+		c.fetch(now)
+	}
+}
+
+func (c *Copy) remember(now time.Time, m room.Groupchat) {
+	c.recent, c.fetchAt = append(c.recent, recentMessage{m, now}), part.Earliest(c.fetchAt, now.Add(historyDelay))
+	size := 0
+	for i, m := range slices.Backward(c.recent) {
+		if size += len(m.Inner); size > maxRecentBytes || len(c.recent)-i > maxRecent {
+			c.recent = slices.Delete(c.recent, 0, i+1)
+			break
+		}
+	}
+}
+
+func (c *Copy) fetch(now time.Time) {
+	c.fetchAt = time.Time{}
+	if sources := c.follower.Sources(); len(sources) > 0 && c.send(sources[0], wire.HistoryRequest{Room: c.jid}) {
+		c.asked, c.askedAt = sources[0], now
+	}
+}
+
+// Next returns when Tick is due.
+func (c *Copy) Next() time.Time { return part.Earliest(c.follower.Next(), c.fetchAt) }
+
+// Tick does what is due. It reports at long intervals whether the copy has no holder to follow.
+func (c *Copy) Tick(now time.Time) (isLost bool) {
+	effects, renewed := c.follower.Tick(now)
+	c.apply(now, effects)
+	if renewed || part.IsDue(c.fetchAt, now) { // the speaking times grow without a message
+		c.fetch(now)
+	}
+	return renewed && len(c.follower.Sources()) == 0
+}
+
+// Stop tells the holders that the copy needs no more, and sends nothing from then on.
+func (c *Copy) Stop() {
+	for _, node := range c.Holders() {
+		c.send(node, wire.Follow{Room: c.jid, Follow: room.Follow{Stop: true}})
+	}
+	c.stopped = true
+}
+
+// Bequeath gives everything to a room that has no occupant at this node yet. The copy must not be used afterwards.
+func (c *Copy) Bequeath(now time.Time, r *part.Room) {
+	r.Effects.ApplyReplica(now, r.Replica.Inherit(now, c.follower))
+	if room.FieldMeeting.Get(r.Replica) != c.meeting {
+		return
+	}
+	r.Effects.ApplyMUC(now, r.MUC.MergeHistory(now, c.history.past))
+	for _, m := range c.recent {
+		r.Effects.ApplyMUC(now, r.MUC.DeliverGroupchat(m.at, m.Utterance))
+	}
+	for i, a := range c.history.attendees {
+		if a.Left == 0 {
+			c.history.attendees[i].Attended += now.Sub(c.reportedAt)
+		}
+	}
+	r.MUC.MergeAttendees(now, c.history.attendees)
+}
