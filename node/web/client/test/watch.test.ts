@@ -36,7 +36,7 @@ class FakeConnection {
   }
 }
 
-type Reply = { status: number; headers?: Record<string, string>; via?: string } | 'down';
+type Reply = { status: number; headers?: Record<string, string>; via?: string; after?: number } | 'down';
 let reply: (url: string, bearer: string) => Reply;
 let requests: string[];
 const connection = (): FakeConnection => FakeConnection.all.at(-1)!;
@@ -53,6 +53,7 @@ beforeEach(() => {
     requests.push(`${method} ${url} ${bearer}`.trim());
     const answer = reply(url, bearer);
     if (answer === 'down') throw new TypeError('Failed to fetch');
+    if (answer.after) await new Promise((resolve) => setTimeout(resolve, answer.after));
     return { status: answer.status, url: answer.via ?? url, redirected: 'via' in answer, headers: new Map(Object.entries(answer.headers ?? {})), text: async () => 'answer' };
   });
 });
@@ -62,10 +63,10 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-async function watch(key = '', login = { token: '', session: '' }): Promise<Viewer> {
+async function watch(key = '', login = { token: '', session: '' }, nodes: readonly string[] = NODES): Promise<Viewer> {
   const person = Object.assign(login, { refuse: () => void (login.token = ''), forget: () => void (login.session = '') });
   const viewer = new Viewer(key, person);
-  void viewer.watch(NODES);
+  void viewer.watch(nodes);
   await pass(20);
   return viewer;
 }
@@ -104,11 +105,40 @@ test('a node that falls silent is left for the next one', async () => {
   const first = viewer.tracks.value;
   connection().silent = true;
   await pass(3_000);
-  expect(requests).toEqual([`POST ${A} KEY`, `DELETE ${A}/id`, `POST ${B} KEY`]);
+  expect(requests).toEqual([`POST ${A} KEY`, `POST ${B} KEY`, `DELETE ${A}/id`]);
   expect([viewer.phase.value, viewer.tracks.value === first]).toEqual(['playing', false]);
   viewer.stop();
   await pass(60_000);
   expect(requests.slice(3)).toEqual([`DELETE ${B}/id`]);
+});
+
+test('a silent node is left within half a second if another answers, past one that is down', async () => {
+  const C = 'https://c.example/whep/reef';
+  reply = () => CREATED;
+  const viewer = await watch('', undefined, [A, B, C]);
+  await pass(1_000);
+  reply = (url) => (url === C ? CREATED : 'down');
+  connection().silent = true;
+  await pass(500);
+  expect([viewer.phase.value, requests]).toEqual(['playing', [`POST ${A}`, `POST ${B}`, `POST ${C}`, `DELETE ${A}/id`]]);
+  await pass(1_000);
+  connection().silent = true;
+  await pass(500);
+  expect(requests.slice(4)).toEqual([`POST ${A}`, `POST ${B}`]);
+});
+
+test.each(['down', 'late'] as const)('a short outage keeps the session if the other node is %s', async (other) => {
+  reply = () => CREATED;
+  const viewer = await watch();
+  await pass(1_000);
+  const [first, tracks] = [connection(), viewer.tracks.value];
+  reply = () => (other === 'down' ? other : { ...CREATED, after: 700 });
+  first.silent = true;
+  await pass(800);
+  first.silent = false;
+  await pass(5_000);
+  expect(viewer.tracks.value).toBe(tracks);
+  expect([requests.slice(1), connection().connectionState]).toEqual([other === 'down' ? [`POST ${B}`] : [`POST ${B}`, `DELETE ${B}/id`], 'closed']);
 });
 
 test.each([

@@ -1,6 +1,7 @@
 /** Keeps a viewer connected: waits for the broadcast, asks for what the node wants, and moves on when a node is gone. */
 import { signal } from '@preact/signals';
 import type { Person } from '../meeting/person';
+import { Spare } from './spare';
 import { WhepSession, type Refusal } from './whep';
 
 export type Phase = 'connecting' | 'waiting' | 'playing' | 'reconnecting' | 'ended' | 'busy' | 'blocked' | 'locked' | 'login' | 'forbidden';
@@ -50,12 +51,14 @@ export class Viewer {
     const nodes = [...endpoints];
     const moveOn = (): void => void nodes.push(nodes.shift()!);
     let [failures, polls] = [0, 0];
+    let answered = false;
     while (!this.#stopped) {
       // A browser allows only so many peer connections, so a refused offer is used again.
       const session = (this.#session ??= new WhepSession());
       const token = this.person.token || this.person.session;
       const offer = (endpoint: string): Promise<Refusal | null> => session.offer(endpoint, bearer(token, this.secret));
-      let refusal = await offer(nodes[0]!);
+      let refusal = answered ? null : await offer(nodes[0]!);
+      answered = false;
       if (refusal?.wantsLogin && token !== '') {
         // An expired login must not keep a viewer from a broadcast that guests may watch.
         if (token === this.person.token) this.person.refuse('');
@@ -67,8 +70,13 @@ export class Viewer {
         if ((await offer(other)) === null) refusal = null;
         nodes.splice(refusal ? nodes.length : 0, 0, other);
       }
-      const outcome = refusal ? this.#explain(refusal) : await this.#play(session);
-      if (outcome === 'unreachable' || outcome === 'busy' || outcome === 'blocked') {
+      const spare = new Spare(nodes.slice(1), () => bearer(this.person.token || this.person.session, this.secret));
+      const outcome = refusal ? this.#explain(refusal) : await this.#play(session, spare);
+      const next = spare.take();
+      if (next) {
+        while (nodes[0] !== next.endpoint) moveOn();
+        [this.#session, answered, failures, polls] = [next.session, true, 0, 0];
+      } else if (outcome === 'unreachable' || outcome === 'busy' || outcome === 'blocked') {
         moveOn();
         if (++failures % nodes.length !== 0) continue;
         this.phase.value = outcome === 'unreachable' ? 'reconnecting' : outcome;
@@ -86,12 +94,12 @@ export class Viewer {
     this.#session?.close();
   }
 
-  async #play(session: WhepSession): Promise<'closed' | 'lost' | 'blocked'> {
+  async #play(session: WhepSession, spare: Spare): Promise<'closed' | 'lost' | 'blocked'> {
     const ending = await session.run(() => {
       this.#hasPlayed = true;
       this.tracks.value = session.tracks;
       this.phase.value = 'playing';
-    });
+    }, spare);
     session.close();
     this.#session = this.tracks.value = null;
     if (this.phase.peek() === 'playing') this.phase.value = 'reconnecting';

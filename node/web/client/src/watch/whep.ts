@@ -4,7 +4,11 @@ const REQUEST_TIMEOUT = 5_000;
 const CONNECT_TIMEOUT = 10_000;
 /** A node sends audio without pause, so this much silence means that it or the path is gone. */
 const SILENCE_TIMEOUT = 2_500;
-const STATS_INTERVAL = 500;
+/** After this much silence, plus up to half of it so that an audience does not move all at once, another node is asked in parallel. */
+const DOUBT_TIMEOUT = 300;
+const STATS_INTERVAL = 100;
+/** Bytes in fewer polls than this may be those of the handshake, and the silence after them means nothing. */
+const FLOWING_POLLS = 5;
 
 export interface Refusal {
   /** 0 if there was no response */
@@ -17,6 +21,16 @@ export interface Refusal {
 
 /** `closed` by the node or by us, `lost` after it had connected, or `failed` to connect. */
 export type Ending = 'closed' | 'lost' | 'failed';
+
+/** A session at another node, which is prepared while this one is silent. */
+export interface Successor {
+  /** Begins, unless it has begun. */
+  prepare(): void;
+  /** Media has come back. */
+  discard(): void;
+  /** Another node has answered. */
+  readonly ready: boolean;
+}
 
 export class WhepSession {
   readonly #connection = new RTCPeerConnection({ bundlePolicy: 'max-bundle' });
@@ -31,11 +45,11 @@ export class WhepSession {
   }
 
   /** @returns null if the endpoint has answered */
-  async offer(endpoint: string, bearer: string): Promise<Refusal | null> {
+  async offer(endpoint: string, bearer: string, timeout = REQUEST_TIMEOUT): Promise<Refusal | null> {
     try {
       const body = (await this.#offer).sdp!;
       const headers = { 'Content-Type': 'application/sdp', ...(bearer !== '' && { Authorization: `Bearer ${bearer}` }) };
-      const post = (url: string): Promise<Response> => fetch(url, { method: 'POST', headers, body, signal: AbortSignal.timeout(REQUEST_TIMEOUT) });
+      const post = (url: string): Promise<Response> => fetch(url, { method: 'POST', headers, body, signal: AbortSignal.timeout(timeout) });
       let response = await post(endpoint);
       // Browsers drop the Authorization header at a redirect to another node.
       if (response.redirected && response.status === 401 && bearer !== '') response = await post(response.url);
@@ -54,7 +68,7 @@ export class WhepSession {
   }
 
   /** Connects after an answer, and resolves when the session has ended. The node learns our addresses from the ICE checks. */
-  async run(onConnected: () => void): Promise<Ending> {
+  async run(onConnected: () => void, successor: Successor): Promise<Ending> {
     const connection = this.#connection;
     try {
       await connection.setLocalDescription(await this.#offer);
@@ -66,6 +80,9 @@ export class WhepSession {
     let connected = false;
     let received = 0;
     let deadline = performance.now() + CONNECT_TIMEOUT;
+    let flowed = 0;
+    let doubt = Infinity;
+    const patience = DOUBT_TIMEOUT * (1 + Math.random() / 2);
     connection.onconnectionstatechange = () => {
       if (connected || connection.connectionState !== 'connected') return;
       connected = true;
@@ -76,8 +93,13 @@ export class WhepSession {
       if (connection.connectionState === 'closed' || this.#audio.transport?.state === 'closed') return 'closed';
       const now = performance.now();
       const bytes = connected ? await this.#bytesReceived() : 0;
-      if (bytes !== received) [received, deadline] = [bytes, now + SILENCE_TIMEOUT];
-      if (now >= deadline || connection.connectionState === 'failed') return connected ? 'lost' : 'failed';
+      if (bytes !== received) {
+        if (++flowed >= FLOWING_POLLS) doubt = now + patience;
+        [received, deadline] = [bytes, now + SILENCE_TIMEOUT];
+        successor.discard();
+      }
+      if (now >= doubt) successor.prepare();
+      if (successor.ready || now >= deadline || connection.connectionState === 'failed') return connected ? 'lost' : 'failed';
     }
   }
 
