@@ -30,6 +30,8 @@ type Nearest struct {
 	Draining   bool        `json:"draining"`       // the node accepts no new clients
 	Full       bool        `json:"full,omitempty"` // the node sheds video, so new clients should go elsewhere
 	Candidates []Candidate `json:"candidates"`     // for this client, best first, at most three
+	// Further are the next best nodes. The page does not measure them, but needs their origins if one becomes its standby.
+	Further []Candidate `json:"further,omitempty"`
 	// Ports holds, by node, the port of an HTTPS listener that is not 443 although the node's URL names no port.
 	Ports map[string]uint16 `json:"-"`
 }
@@ -121,12 +123,22 @@ func (n Nearest) withPorts(r *http.Request) Nearest {
 	if port := (&url.URL{Host: r.Host}).Port(); r.URL.Scheme != "https" || port == "" || port == "443" {
 		return n
 	}
-	for i, c := range n.Candidates {
+	for _, c := range n.all() {
 		if port := n.Ports[c.Node]; c.URL != "" && port != 0 {
-			n.Candidates[i].URL += ":" + strconv.Itoa(int(port))
+			c.URL += ":" + strconv.Itoa(int(port))
 		}
 	}
 	return n
+}
+
+// all returns the candidates and the further nodes.
+func (n Nearest) all() (nodes []*Candidate) {
+	for _, list := range [][]Candidate{n.Candidates, n.Further} {
+		for i := range list {
+			nodes = append(nodes, &list[i])
+		}
+	}
+	return nodes
 }
 
 // FirstOrigin returns the origin of the best candidate that the request's client can reach, or "".
@@ -139,8 +151,8 @@ func (n Nearest) FirstOrigin(r *http.Request) (origin string) {
 
 func (n Nearest) sanitized() Nearest {
 	n.Candidates = nonNil(n.Candidates)
-	for i, c := range n.Candidates {
-		n.Candidates[i].URL, n.Candidates[i].Address = originOf(c.URL), originOf(c.Address)
+	for _, c := range n.all() {
+		c.URL, c.Address = originOf(c.URL), originOf(c.Address)
 	}
 	return n
 }

@@ -89,6 +89,25 @@ func TestCSPAllowsCandidateNodes(t *testing.T) {
 	}
 }
 
+type largeHoming struct{ fakeHoming }
+
+func (*largeHoming) Nearest(netip.Addr, string) Nearest {
+	return Nearest{Node: "a", Candidates: []Candidate{{Node: "b", URL: "https://b.example.org"}}, Ports: map[string]uint16{"d": 8444}, Further: []Candidate{
+		{Node: "d", URL: "https://d.example.org"}, {Node: "e", URL: "https://evil';script-src", Address: "https://192.0.2.5"},
+	}}
+}
+
+func TestPageMayOpenSocketsAtFurtherNodes(t *testing.T) {
+	h := homingHandler(&largeHoming{})
+	policy := request(h, "GET", "https://a.example.org:8443/demo", nil, "Host: a.example.org:8443").Header().Get("Content-Security-Policy")
+	if want := " wss://b.example.org wss://d.example.org:8444 wss://192.0.2.5;"; !strings.Contains(policy, want) {
+		t.Errorf("%s\nwant %s", policy, want)
+	}
+	if config := request(h, "GET", "/config.js", nil).Body.String(); !strings.Contains(config, "https://192.0.2.5") || strings.Contains(config, "evil") {
+		t.Errorf("config.js: %s", config)
+	}
+}
+
 func TestHealthCORS(t *testing.T) {
 	h := homingHandler(&fakeHoming{})
 	for origin, allowed := range map[string]bool{

@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -146,7 +147,7 @@ func (p *page) homingSources(r *http.Request) string {
 	return nearestFor(p.homing, r).connectSources()
 }
 
-// connectSources returns the candidates as Content-Security-Policy sources, each preceded by a space.
+// connectSources returns the nodes as Content-Security-Policy sources, each preceded by a space.
 func (n Nearest) connectSources() string {
 	var all strings.Builder
 	for _, c := range n.Candidates {
@@ -155,6 +156,11 @@ func (n Nearest) connectSources() string {
 		}
 		if c.Address != "" {
 			all.WriteString(" ws" + strings.TrimPrefix(c.Address, "http"))
+		}
+	}
+	for _, c := range n.Further {
+		if origin := cmp.Or(c.URL, c.Address); origin != "" {
+			all.WriteString(" ws" + strings.TrimPrefix(origin, "http"))
 		}
 	}
 	return all.String()

@@ -24,6 +24,9 @@ import (
 // maxCandidates is how many nodes a client is offered.
 const maxCandidates = 3
 
+// maxListed also counts the further nodes, among which a page finds its standby. Each one lengthens a header.
+const maxListed = 16
+
 // Cluster is this node's view of the cluster.
 type Cluster interface {
 	Alive() []member.Member
@@ -94,7 +97,7 @@ func (s *Service) Describe(m member.Member) place.Node {
 
 // Nearest implements [web.Homing].
 func (s *Service) Nearest(client netip.Addr, scheme string) web.Nearest {
-	return s.offer(s.homing.Nearest(client, maxCandidates), scheme)
+	return s.offer(s.homing.Nearest(client, maxListed), scheme)
 }
 
 // NearestAllowed returns the nearest few of the allowed nodes, best first.
@@ -116,7 +119,8 @@ func (s *Service) Place(room string, client netip.Addr, scheme string) *web.Plac
 	if !area.Bound() {
 		return nil
 	}
-	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: s.offer(s.NearestAllowed(client, area.Has), scheme)}
+	nodes := s.homing.NearestAllowed(client, maxListed, func(node place.Node) bool { return area.Has(identity.Name(node.Name)) })
+	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: s.offer(nodes, scheme)}
 }
 
 // Redirect reports whether this node takes new clients for a room. If not, origin is the nearest node that does, or "".
@@ -146,7 +150,11 @@ func (s *Service) offer(nodes []place.Node, scheme string) web.Nearest {
 		if i := slices.IndexFunc(alive, func(m member.Member) bool { return string(m.Name) == node.Name }); i >= 0 && node.URL == "" {
 			candidate.Address = fallbackOrigin(node, alive[i].Meta, scheme)
 		}
-		offer.Candidates = append(offer.Candidates, candidate)
+		if len(offer.Candidates) < maxCandidates {
+			offer.Candidates = append(offer.Candidates, candidate)
+		} else {
+			offer.Further = append(offer.Further, candidate)
+		}
 	}
 	for _, m := range alive {
 		if port := nonDefaultPort(m); port != 0 {

@@ -97,7 +97,7 @@ test('nodes that have no names are tried by their addresses, and the own one is 
 });
 
 test('a standby is reached by the URL that the server gives, then by the one in config.js', () => {
-  const nearest = { node: 'a', candidates: [{ node: 'a', url: 'https://example.org' }, { node: 'b', address: 'https://192.0.2.2' }] };
+  const nearest = { node: 'a', candidates: [{ node: 'a', url: 'https://example.org' }], further: [{ node: 'b', address: 'https://192.0.2.2' }] };
   const folder = new URL('https://example.org/meet/team/');
   const config = readConfig({ tenant: 'team', nearest }, new Map(), new URL('demo', folder), folder);
   expect(socketsOf(config, 'b', 'wss://b.example')).toEqual(['wss://b.example/team/xmpp-websocket', 'wss://192.0.2.2/team/xmpp-websocket']);

@@ -28,6 +28,7 @@ const GAIN_MS = 10;
 const GAIN_RATIO = 0.2;
 
 const MAX_CANDIDATES = 3;
+const MAX_FURTHER = 13;
 
 /** @returns null when there is nothing to choose from */
 export function readNearest(value: unknown): Nearest | null {
@@ -45,14 +46,19 @@ export function readNearest(value: unknown): Nearest | null {
 
 /** Returns the origins of the other nodes, by name or else by address. A session that is lost here can resume there. */
 export function failoverOrigins(value: unknown): readonly string[] {
-  return [...nodeOrigins(value)].filter(([node]) => node !== object(value)['node']).map(([, url]) => url);
+  const { node, candidates } = object(value);
+  return origins(candidates, MAX_CANDIDATES).filter(([name]) => name !== node).map(([, url]) => url);
 }
 
-/** Returns the origins of all candidates by their names, the node that served the page included. */
+/** Returns the origins of all listed nodes by their names. Any of them may become the standby. */
 export function nodeOrigins(value: unknown): ReadonlyMap<string, string> {
-  const { candidates } = object(value);
-  const listed = (Array.isArray(candidates) ? candidates : []).slice(0, MAX_CANDIDATES).map(object);
-  return new Map(listed.map((one) => [String(one['node']), origin(one['url']) || origin(one['address'])] as const).filter(([, url]) => url !== ''));
+  const { candidates, further } = object(value);
+  return new Map([...origins(candidates, MAX_CANDIDATES), ...origins(further, MAX_FURTHER)]);
+}
+
+function origins(list: unknown, limit: number): (readonly [name: string, origin: string])[] {
+  const nodes = (Array.isArray(list) ? list : []).slice(0, limit).map(object);
+  return nodes.map((one) => [String(one['node']), origin(one['url']) || origin(one['address'])] as const).filter(([, url]) => url !== '');
 }
 
 /**
