@@ -233,6 +233,9 @@ func (t *Table) up() []identity.Name {
 	return names
 }
 
+// Own returns this node's link to a peer.
+func (t *Table) Own(peer identity.Name) Link { return t.link(t.self, peer) }
+
 // Up reports whether this node's link to a peer is up.
 func (t *Table) Up(peer identity.Name) bool {
 	o := t.own[peer]

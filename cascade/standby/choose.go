@@ -2,13 +2,133 @@ package standby
 
 import (
 	"slices"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Choose ranks the members that may store a session's record, omitting those in exclude. The first is the standby.
+const (
+	fullLoad  = 255
+	lightLoad = 204 // 80 %
+
+	// rttMargin is a difference between round trips that nobody hears.
+	rttMargin = 10 * time.Millisecond
+	// The round trips that are assumed until they are measured.
+	regionRTT  = 30 * time.Millisecond
+	distantRTT = time.Second
+
+	// settleTime is how long a member must have been alive before it replaces a standby that works.
+	settleTime = 5 * time.Second
+)
+
+// Choose ranks members by the rendezvous hash of a token's address, omitting those in exclude.
 func Choose(address string, members, exclude []identity.Name) []identity.Name {
 	others := slices.DeleteFunc(slices.Clone(members), func(n identity.Name) bool { return slices.Contains(exclude, n) })
 	return directory.Rank(address, others)
+}
+
+// Placement chooses the standbys of a holder's sessions, from one view of the cluster.
+type Placement struct {
+	candidates []Member
+	region     string // of the holder
+	byHash     bool   // some member searches only where the hash points
+}
+
+// NewPlacement returns the placement of a holder. Members includes the holder.
+func NewPlacement(holder identity.Name, members []Member) Placement {
+	var p Placement
+	for _, m := range members {
+		if m.Name == holder {
+			p.region = m.Region
+			continue
+		}
+		p.byHash = p.byHash || m.Version < wire.FailoverVersion
+		if m.Present() && !m.Draining {
+			p.candidates = append(p.candidates, m)
+		}
+	}
+	return p
+}
+
+// Empty reports whether no node could store a record.
+func (p Placement) Empty() bool { return len(p.candidates) == 0 }
+
+// Candidate returns a member, and whether it could store a record.
+func (p Placement) Candidate(name identity.Name) (Member, bool) {
+	if i := slices.IndexFunc(p.candidates, func(m Member) bool { return m.Name == name }); i >= 0 {
+		return p.candidates[i], true
+	}
+	return Member{}, false
+}
+
+// Standby returns a session's standby among the allowed nodes, or "". It is the current one, which may be empty, for as long as that can serve.
+func (p Placement) Standby(address string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
+	if _, ok := p.Candidate(current); ok && allowed(current) && !p.byHash {
+		return current
+	}
+	return p.best(address, func(m Member) bool { return (m.Alive || m.Name == current) && allowed(m.Name) })
+}
+
+// Better returns a node that is worth the change from a standby that can serve, or "".
+func (p Placement) Better(address string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
+	standby, ok := p.Candidate(current)
+	if !ok || p.byHash {
+		return ""
+	}
+	eligible := func(m Member) bool { return m.Alive && m.Since >= settleTime && m.Load <= lightLoad && allowed(m.Name) }
+	muchNearer := func(m Member) bool { return standby.RTT > 2*(p.rtt(m)+rttMargin) && eligible(m) }
+	if standby.Load < fullLoad && !slices.ContainsFunc(p.candidates, muchNearer) {
+		return ""
+	}
+	return p.best(address, eligible)
+}
+
+func (p Placement) best(address string, eligible func(Member) bool) identity.Name {
+	members := filter(p.candidates, eligible)
+	if len(members) == 0 {
+		return ""
+	}
+	if !p.byHash {
+		members = prefer(members, func(m Member) bool { return m.Load < fullLoad })
+		nearest := p.rtt(members[0])
+		for _, m := range members {
+			nearest = min(nearest, p.rtt(m))
+		}
+		members = filter(members, func(m Member) bool { return p.rtt(m) <= nearest*3/2+rttMargin })
+		members = prefer(members, func(m Member) bool { return m.Load <= lightLoad })
+	}
+	names := make([]identity.Name, len(members))
+	for i, m := range members {
+		names[i] = m.Name
+	}
+	return directory.Rank(address, names)[0]
+}
+
+func (p Placement) rtt(m Member) time.Duration {
+	switch {
+	case m.RTT > 0:
+		return m.RTT
+	case m.Region == p.region:
+		return regionRTT
+	}
+	return distantRTT
+}
+
+func filter(members []Member, keep func(Member) bool) (kept []Member) {
+	for _, m := range members {
+		if keep(m) {
+			kept = append(kept, m)
+		}
+	}
+	return kept
+}
+
+// prefer is filter, unless that would leave nobody.
+func prefer(members []Member, keep func(Member) bool) []Member {
+	if kept := filter(members, keep); len(kept) > 0 {
+		return kept
+	}
+	return members
 }

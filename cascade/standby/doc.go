@@ -6,9 +6,23 @@
 //
 // A resume token begins with the name of the node that issued it. The token's address, which is everything before its
 // secret, stays the same for the life of the session, wherever the session moves. The node that serves the session, its
-// holder, pushes a record to one standby. The standby is the first node by rendezvous hashing of the address over the
-// members that are alive and not draining, excluding the holder ([Choose]). Every node can therefore compute where to
-// look. When a session moves, its previous holder remembers the destination ([Redirects]).
+// holder, pushes a record to one standby. When a session moves, its previous holder remembers the destination ([Redirects]).
+//
+// The holder chooses ([Placement]) among the members that are alive, do not drain and may carry the room. It takes, in
+// this order:
+//
+//  1. those that are not full, if there are any;
+//  2. those whose round trip is at most 1.5 times the shortest plus 10 ms;
+//  3. those with a load of at most 80 %, if there are any;
+//  4. the first by rendezvous hashing of the address, so that a dead node's clients spread over its neighbours.
+//
+// Every change costs the client an ICE restart, so a standby stays until it drains, may no longer carry the room, or
+// has counted as dead for 500 ms ([Member.Present]). It is worth replacing ([Placement.Better]) if it is full, or if
+// its round trip exceeds twice that of another node plus 20 ms. That node must have been alive for 5 s, and have a load of
+// at most 80 %.
+//
+// A node older than wire.FailoverVersion searches only where the hash points. While one is a member, the standby is
+// therefore the first by the hash alone ([Choose]).
 //
 // # Records
 //
@@ -24,7 +38,7 @@
 // A record is deleted
 //
 //   - when its holder asks for that;
-//   - when the node that it was lent to confirms the adoption;
+//   - when the node that it was lent to confirms the adoption, or another node has adopted the session of its dead holder;
 //   - when its holder is alive but has not refreshed it for twice [RefreshInterval];
 //   - 90 s after its last refresh, by which time the client has given up.
 //
@@ -34,8 +48,13 @@
 // # Search
 //
 // A node at which a client wants to resume queries these nodes, one at a time ([Search]): itself; the node named in the
-// token; each node that a response redirects to; and, when the last of those is dead or does not have the session, the
-// first two standbys.
+// token; and each node that a response redirects to. A query takes the session or the record that it finds.
+//
+// When the last of those is dead or does not have the session, and the searching node has no record itself, it probes
+// many nodes at once, which takes nothing: first those in its own region and the issuer's, and all others when those
+// have no lead or 200 ms have passed. It queries the nodes that have the session or its record. A node that only
+// remembers where the session went comes last. Older nodes answer no probes; they are queried if they are among the
+// first two by the hash.
 //
 // Each query lists the nodes that are known to be dead or not to have the session. A node is queried again only if that
 // list has grown, since its response may then differ: a standby whose record has a live holder redirects to that
@@ -44,6 +63,6 @@
 //
 // A node that is slow, or has only just missed its heartbeats, is waited for, because its silence does not mean that it lacks the session.
 //
-// A token does not name its room. If a room is bound to regions, the standby is the highest-ranked node of its own
-// region, so the search also queries the first two nodes of each such region ([View].Regions).
+// A token does not name its room. If a room is bound to regions, the hash points to the highest-ranked node of the
+// standby's own region, so the search also considers the first two nodes of each such region ([View].Regions).
 package standby

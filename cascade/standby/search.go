@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,18 +15,6 @@ const (
 	maxQueries      = 8
 	standbysQueried = 2
 )
-
-// View is the cluster's membership as a search sees it.
-type View struct {
-	// Alive are the members that can be queried, including this node.
-	Alive []identity.Name
-	// Standbys are the live members that may store records, because they are not draining.
-	Standbys []identity.Name
-	// Doubtful are the members that were alive moments ago. A starved node misses heartbeats, and then returns.
-	Doubtful []identity.Name
-	// Regions are the standbys of each region that the session's room may be bound to, the likeliest region first.
-	Regions [][]identity.Name
-}
 
 // State is the progress of a search.
 type State uint8
@@ -57,6 +46,9 @@ type Search struct {
 	// graceUntil is the deadline for a node that seemed to die after it was queried. Its record may be on the way.
 	graceUntil time.Time
 	queries    int
+	survey     survey
+	// selfKnows is set if this node has redirected the search, as it does for a record whose holder is alive.
+	selfKnows bool
 	// locates is set if the search only looks for the holder.
 	locates bool
 }
@@ -104,13 +96,16 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 		s.unanswered, s.missed = append(s.unanswered, s.pending), append(s.missed, s.pending)
 		s.pending, s.graceUntil = "", s.deadline
 	}
-	if target = s.candidate(v); s.queries >= maxQueries+standbysQueried*len(v.Regions) {
+	if target = s.candidate(now, v); s.queries >= maxQueries+standbysQueried*(len(v.Regions)+len(s.survey.leads)) {
 		target = ""
 	}
 	if target == "" && s.locates {
 		target = s.unqueried(v)
 	}
 	if target == "" {
+		if s.survey.incomplete(v, s.excluded) {
+			return "", now.Add(widenAfter)
+		}
 		if now.Before(s.graceUntil) {
 			return "", s.graceUntil
 		}
@@ -137,7 +132,7 @@ func (s *Search) mayStillAnswer(v View) bool {
 }
 
 // candidate returns the next node to query, or "".
-func (s *Search) candidate(v View) identity.Name {
+func (s *Search) candidate(now time.Time, v View) identity.Name {
 	if s.queries == 0 {
 		return s.self
 	}
@@ -154,10 +149,35 @@ func (s *Search) candidate(v View) identity.Name {
 		s.formerHolders = append(s.formerHolders, s.location)
 		s.location = ""
 	}
+	if s.selfKnows && s.worthQuerying(s.self) {
+		return s.self
+	}
+	s.survey.advance(now, v, s.excluded)
+	next := cmp.Or(s.first(s.survey.leads, v), s.hashed(v))
+	// A hint may be long out of date, so it is the last resort.
+	if next == "" && (!s.survey.incomplete(v, s.excluded) || now.Sub(s.survey.began) >= queryTimeout) {
+		next = s.first(s.survey.hints, v)
+	}
+	return next
+}
+
+// first returns the first of the nodes that is alive and worth querying, or "".
+func (s *Search) first(nodes []identity.Name, v View) identity.Name {
+	for _, n := range nodes {
+		if slices.Contains(v.Alive, n) && s.worthQuerying(n) {
+			return n
+		}
+	}
+	return ""
+}
+
+// hashed returns the next node that the hash points to and that cannot be probed, or "".
+func (s *Search) hashed(v View) identity.Name {
 	groups := slices.Insert(slices.Clone(v.Regions), min(1, len(v.Regions)), v.Standbys)
 	for rank := range standbysQueried {
 		for _, group := range groups {
-			if likely := Choose(s.token.Address, group, s.formerHolders); rank < len(likely) && s.worthQuerying(likely[rank]) {
+			likely := Choose(s.token.Address, group, s.formerHolders)
+			if rank < len(likely) && !v.answersProbes(likely[rank]) && s.worthQuerying(likely[rank]) {
 				return likely[rank]
 			}
 		}
@@ -165,10 +185,10 @@ func (s *Search) candidate(v View) identity.Name {
 	return ""
 }
 
-// unqueried returns a node that has not been queried yet, or "".
+// unqueried returns a node that cannot be probed and has not been queried yet, or "".
 func (s *Search) unqueried(v View) identity.Name {
 	for _, n := range Choose(s.token.Address, v.Alive, nil) {
-		if _, asked := s.queried[n]; !asked {
+		if _, asked := s.queried[n]; !asked && !v.answersProbes(n) {
 			return n
 		}
 	}
@@ -207,6 +227,7 @@ func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at ident
 			s.state = Local
 			return
 		}
+		s.selfKnows = s.selfKnows || from == s.self
 		if s.location = at; at == from && s.locates {
 			s.state = Located
 		}

@@ -11,9 +11,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// recordTTL is the lifetime of a record that is not refreshed. A holder refreshes it every [RefreshInterval], and a client resumes within a
+// RecordTTL is the lifetime of a record that is not refreshed. A holder refreshes it every [RefreshInterval], and a client resumes within a
 // minute or not at all.
-const recordTTL = 90 * time.Second
+const RecordTTL = 90 * time.Second
 
 // maxRecordAge is the maximum age of a record whose holder is alive. In that time, a stream of 800 packets a second uses fewer sequence
 // numbers than session.JumpRTP.
@@ -248,7 +248,7 @@ func (k *Store) Settle(t session.Token, borrower identity.Name) {
 // than a jump.
 func (k *Store) Tick(now time.Time, alive func(holder identity.Name) bool) {
 	for _, r := range k.records {
-		if age := now.Sub(r.updatedAt); age >= recordTTL || age >= maxRecordAge && alive(r.holder) {
+		if age := now.Sub(r.updatedAt); age >= RecordTTL || age >= maxRecordAge && alive(r.holder) {
 			k.drop(r)
 		}
 	}

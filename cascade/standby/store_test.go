@@ -122,7 +122,7 @@ func TestRecordEnds(t *testing.T) {
 	}
 	k.Delete(nodeA, wire.StandbyDelete{Token: tokenOf(nodeA, 0).String()})
 	_ = put(k, start.Add(RefreshInterval), nodeA, singlePart(tokenOf(nodeA, 1), "w"))
-	k.Tick(start.Add(recordTTL), nobody)
+	k.Tick(start.Add(RecordTTL), nobody)
 	if n, _ := k.Len(); n != 1 {
 		t.Errorf("%d records are left, want the refreshed one", n)
 	}

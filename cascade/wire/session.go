@@ -78,7 +78,7 @@ type StandbyAck struct {
 type StandbyDelete struct{ Token string }
 
 // SessionAdopted tells a standby that the sender has finished with the record that it was lent. From AdoptionVersion on, the standby keeps
-// the record until then.
+// the record until then. From FailoverVersion on, other nodes are told too, and delete a dead holder's record of the session.
 type SessionAdopted struct{ Token string }
 
 func (SessionAdopted) frame() uint64 { return typeSessionAdopted }

@@ -122,6 +122,7 @@ func (m *Mesh) updateLiveness(now time.Time) {
 	slices.Sort(names)
 	if !slices.Equal(names, m.alive) {
 		m.alive = names
+		m.liveness.set(now, names, silent)
 		m.applyEffects(m.service.SetLive(now, names))
 		for _, e := range m.rooms { // an opening room has no lease yet, so the directory would not notify it
 			m.setHolders(e, slices.DeleteFunc(slices.Clone(e.holders), func(n identity.Name) bool { return !slices.Contains(names, n) }))

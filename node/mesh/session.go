@@ -58,8 +58,11 @@ func (m *Mesh) Suspect(peer identity.Name) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, member := m.members[peer]; member {
+		_, suspected := m.suspects[peer]
 		m.suspects[peer] = now.Add(suspectDuration)
-		m.propagate(now)
+		if !suspected { // all clients of a dead node come at once
+			m.propagate(now)
+		}
 	}
 }
 

@@ -14,13 +14,15 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// transferGrace is how long to wait for a session to leave after a failed transfer, and how often a transfer checks
-// that its target is alive.
+// transferGrace is how long to wait for a session to leave after a failed transfer.
 const transferGrace = 300 * time.Millisecond
 
 // lookup returns what this node knows of a session that it does not hold.
 func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQuery) (wire.SessionCode, identity.Name, []byte) {
-	alive, _ := s.cfg.Mesh.Alive()
+	members := s.members()
+	if ask.Locate {
+		overlookPauses(members)
+	}
 	confirms := asker == s.cfg.Self || s.cfg.Mesh.PeerVersion(asker) >= wire.AdoptionVersion
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -37,8 +39,10 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 		return wire.SessionRefused, "", nil
 	case holder == asker && ask.Locate: // it has just handed the session over
 		return wire.SessionUnknown, "", nil
-	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(ask.Exclude, holder):
+	case holder != asker && isAlive(members, holder) && !slices.Contains(ask.Exclude, holder):
 		return wire.SessionRedirect, holder, nil
+	case asker != s.cfg.Self && confirms && s.keeper.IsLentTo(t, s.cfg.Self) && s.isSought(t): // this node is adopting it
+		return wire.SessionBusy, "", nil
 	case !s.mayRestore(asker, s.keeper.Peek(t)):
 		return wire.SessionFailed, "", nil
 	}
@@ -84,7 +88,7 @@ func (s *Service) handleSeek(from identity.Name, f wire.SessionQuery) {
 	case proven != nil && f.Locate: // it has just arrived
 		s.handleSeek(from, f)
 		return
-	case proven != nil && (s.cfg.PinSessions || len(s.allowedNodes(proven.JID(), from)) == 0):
+	case proven != nil && (s.cfg.PinSessions || !s.areasOf(proven.JID()).have(from)):
 		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionFailed, Parts: 1})
 		return
 	case proven != nil || inProgress != nil:
@@ -269,16 +273,16 @@ func (s *Service) NoteDeparture(jid string, to identity.Name) {
 	s.SessionEnded(jid)
 }
 
-// cancelIfDead cancels a transfer as soon as its target is unreachable, since the client is trying other nodes by then.
+// cancelIfDead cancels a transfer as soon as its target is gone, since the client is trying other nodes by then.
 func (s *Service) cancelIfDead(ctx context.Context, cancel context.CancelFunc, to identity.Name) {
-	ticker := time.NewTicker(transferGrace)
+	ticker := time.NewTicker(retryInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			if alive, _ := s.cfg.Mesh.Alive(); !slices.Contains(alive, to) {
+			if !s.Reachable(to) {
 				cancel()
 			}
 		}

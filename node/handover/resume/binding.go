@@ -1,21 +1,29 @@
 package resume
 
 import (
+	"slices"
+
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// allowedNodes filters nodes to those that may carry every room that a client is in.
-func (s *Service) allowedNodes(jid string, nodes ...identity.Name) []identity.Name {
-	policy := s.cfg.Mesh.Policy()
-	if policy == nil {
-		return nodes
+// areas are where the rooms of a client may be.
+type areas []binding.Area
+
+func (s *Service) areasOf(jid string) (all areas) {
+	if policy := s.cfg.Mesh.Policy(); policy != nil {
+		for _, room := range s.cfg.Rooms.RoomsOf(jid) {
+			all = append(all, policy.Area(room))
+		}
 	}
-	for _, room := range s.cfg.Rooms.RoomsOf(jid) {
-		nodes = policy.Area(room).Filter(nodes)
-	}
-	return nodes
+	return all
+}
+
+// have reports whether a node may carry all the rooms.
+func (all areas) have(node identity.Name) bool {
+	return !slices.ContainsFunc(all, func(a binding.Area) bool { return !a.Has(node) })
 }
 
 // mayRestore reports whether a node may be given a standby record.

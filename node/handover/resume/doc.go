@@ -33,7 +33,22 @@
 // themselves when somebody joins ([Service.Pusher]). Changes are pushed to the participant's standby ([standby.Replicator]),
 // usually a few hundred bytes; unchanged records are refreshed every 10 s. The client's stanzas are acknowledged only
 // as far as the record that the standby has confirmed ([stream.Session.Guard]). The standby is told when the session
-// ends or gets another standby; if it misses that, the record expires there.
+// ends; if it misses that, the record expires there.
+//
+// Each round also checks the standbys against the cluster ([standby.Placement]). One that can no longer serve is replaced
+// at once, and one whose link or process is new gets the whole record. At most 100 sessions a round change to a better
+// standby, each at most once in 30 s.
+//
+// An outdated record must not be revived after a newer one, because the same jump would repeat SRTP indices. A holder
+// therefore tells a standby that it has left as soon as that node is reachable again. It may die before, so a node that
+// revives a session tells all members that may carry the room (wire.SessionAdopted).
+//
+// # Pauses
+//
+// With fast heartbeats a node counts as dead after 80 ms. For another 500 ms it stays a standby and is sent its records,
+// its channels stay open, transfers to it continue, and a BOSH session is not revived. Only a client that asks to resume
+// does not wait: it has left its holder, so it gets the record at once. If the holder was only pausing, it gives way to
+// the higher epoch.
 //
 // Records must not overflow the link that all rooms share. While its send queue is long, a record is postponed: its
 // standby keeps the previous one, and a later round pushes the participant's state as it is by then.
@@ -54,6 +69,6 @@
 //
 // # Limits
 //
-// There are at most 256 searches, 64 outgoing transfers and 4096 channels in each direction. cascade/standby limits the
-// records.
+// There are at most 64 outgoing transfers and 4096 channels in each direction. The callers of [Service.Fetch] limit the
+// searches, and cascade/standby limits the records.
 package resume

@@ -2,7 +2,6 @@ package resume
 
 import (
 	"context"
-	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
@@ -14,10 +13,9 @@ func (s *Service) Locate(ctx context.Context, sid string) (identity.Name, error)
 	return s.join(ctx, flightKey{token: sid, locates: true})
 }
 
-// Reachable reports whether a node is alive.
+// Reachable reports whether a node is alive, or only pauses.
 func (s *Service) Reachable(node identity.Name) bool {
-	alive, _ := s.cfg.Mesh.Alive()
-	return slices.Contains(alive, node)
+	return isPresent(s.members(), node)
 }
 
 // claim answers a node that locates a session of this one, and reports whether it did. A session that is being
@@ -30,7 +28,7 @@ func (s *Service) claim(from identity.Name, f wire.SessionQuery) bool {
 			return false
 		}
 	}
-	if !here || len(s.allowedNodes(jid, from)) == 0 {
+	if !here || !s.areasOf(jid).have(from) {
 		answer.Code, answer.At = wire.SessionFailed, ""
 	}
 	s.cfg.Mesh.SendDirect(from, answer)

@@ -1,7 +1,6 @@
 package resume
 
 import (
-	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -23,8 +22,13 @@ const (
 // standbyRecord tracks what the standby has of a local session.
 type standbyRecord struct {
 	jid, token string
+	address    string // of the token
+	areas      areas
 	session    *stream.Session
 	standby    identity.Name // empty if no node has the record
+	started    uint64        // the standby's process; 0 until known
+	better     identity.Name // the node to change to
+	improvedAt time.Time     // of the last such change
 	copy       *standby.Replicator
 	received   uint32 // stanzas received, according to the copy
 	postponed  bool   // the copy is outdated, and must not be refreshed
@@ -32,9 +36,9 @@ type standbyRecord struct {
 
 // pushAll sends the changes of one round to the standbys. Idle rooms are not snapshotted; their records are only
 // refreshed before they would expire.
-func (s *Service) pushAll(now time.Time) {
-	_, open := s.cfg.Mesh.Alive()
-	alone := s.alone(open)
+func (s *Service) pushAll(now time.Time, placement standby.Placement) {
+	alone := placement.Empty()
+	r := &review{now: now, placement: placement, wanted: make(map[identity.Name]bool)}
 	stored := false // another node has a record of ours
 	var stale, unchanged []*standbyRecord
 	retries := 0
@@ -42,7 +46,7 @@ func (s *Service) pushAll(now time.Time) {
 	for _, p := range s.records {
 		stored = stored || p.standby != ""
 		switch {
-		case alone || p.session.Owes():
+		case alone || p.standby != "" && s.needsNewStandby(r, p) || p.session.Owes():
 			stale = append(stale, p)
 		case p.standby == "" || p.postponed:
 			retries++
@@ -56,41 +60,47 @@ func (s *Service) pushAll(now time.Time) {
 	if alone && !stored { // no node could store a record
 		clear(s.records)
 		clear(s.recordsByToken)
-		s.open = nil
+		s.placed = false
 		s.mu.Unlock()
 		return
 	}
 	policy := s.cfg.Mesh.Policy()
-	all := !slices.Equal(open, s.open) || policy != s.policy // the standbys may have changed
-	s.open, s.policy = open, policy
+	all := !s.placed || policy != s.policy
+	s.placed, s.policy = !alone, policy
 	s.mu.Unlock()
+	for node := range r.wanted {
+		s.cfg.Mesh.RequestLink(node)
+	}
 	var also []string
 	for _, p := range stale {
 		if !s.dropIfRoomless(p) {
 			also = append(also, p.jid)
 		}
 	}
-	linked := make(map[identity.Name]bool)
+	renewed := make(map[identity.Name]bool)
 	for _, p := range unchanged {
 		if !s.dropIfRoomless(p) && !all {
-			s.refresh(now, p, linked)
+			s.refresh(now, p, renewed)
 		}
 	}
-	s.cfg.Rooms.Snapshot(all, also, s.pusher(open))
+	s.cfg.Rooms.Snapshot(all, also, s.pusher(placement))
 }
 
 // Pusher returns a function that sends a participant's record to its standby and wipes the value. It returns nil if no
 // other node could store the record.
 func (s *Service) Pusher() func(*session.Participant) {
-	_, open := s.cfg.Mesh.Alive()
-	if !s.cfg.Standby || s.alone(open) {
+	if !s.cfg.Standby {
 		return nil
 	}
-	return s.pusher(open)
+	placement := standby.NewPlacement(s.cfg.Self, s.members())
+	if placement.Empty() {
+		return nil
+	}
+	return s.pusher(placement)
 }
 
-func (s *Service) pusher(open []identity.Name) func(*session.Participant) {
-	round := &pushRound{open: open, prefixes: make(map[listKey]*standby.Prefix)}
+func (s *Service) pusher(placement standby.Placement) func(*session.Participant) {
+	round := &pushRound{placement: placement, prefixes: make(map[listKey]*standby.Prefix)}
 	return func(p *session.Participant) {
 		defer p.Wipe()
 		s.push(time.Now(), p, round)
@@ -99,9 +109,9 @@ func (s *Service) pusher(open []identity.Name) func(*session.Participant) {
 
 // pushRound is what the pushes of one round share. It is guarded by the service's lock.
 type pushRound struct {
-	open     []identity.Name
-	buffer   []byte
-	prefixes map[listKey]*standby.Prefix
+	placement standby.Placement
+	buffer    []byte
+	prefixes  map[listKey]*standby.Prefix
 }
 
 // listKey identifies a list of occupants by its address, because the records of a room share one list.
@@ -125,10 +135,6 @@ func (r *pushRound) prefix(p *session.Participant) *standby.Prefix {
 	return r.prefixes[key]
 }
 
-func (s *Service) alone(open []identity.Name) bool {
-	return !slices.ContainsFunc(open, func(n identity.Name) bool { return n != s.cfg.Self })
-}
-
 // dropIfRoomless drops the record of a client that is no longer in any room, and reports whether it did.
 func (s *Service) dropIfRoomless(p *standbyRecord) bool {
 	if len(s.cfg.Rooms.RoomsOf(p.jid)) > 0 {
@@ -147,11 +153,8 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	if !ok || sess == nil {
 		return
 	}
-	var to identity.Name
-	if likely := standby.Choose(t.Address, s.allowedNodes(value.Stream.JID, round.open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
-		to = likely[0]
-	}
-	linked := to != "" && s.cfg.Mesh.RequestLink(to)
+	areas := s.areasOf(value.Stream.JID)
+	to, linked := s.chooseStandby(value.Stream.JID, t.Address, areas, round.placement)
 	congested := linked && s.isCongested(to)
 	value.Minimize()
 	s.mu.Lock()
@@ -162,21 +165,19 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		p = nil
 	}
 	if p == nil {
-		p = &standbyRecord{jid: value.Stream.JID, token: token, session: sess, copy: standby.NewReplicator(token)}
+		p = &standbyRecord{jid: value.Stream.JID, token: token, address: t.Address, session: sess, copy: standby.NewReplicator(token)}
 		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
 	before := p.standby
 	linked = linked && (before == to || !congested) // a later round finds a standby for it
-	p.postponed = congested
-	if before != to || !linked {
-		p.copy.Wipe()
+	p.areas, p.postponed = areas, congested
+	if linked {
+		s.setStandby(now, p, to, round.placement)
+	} else {
+		s.dropStandby(now, p)
 	}
-	p.standby = ""
 	var frames []wire.Frame
 	full := false
-	if linked {
-		p.standby = to
-	}
 	if linked && !congested {
 		round.buffer = session.AppendRest(round.buffer[:0], value)
 		frames = p.copy.Push(now, round.prefix(value), round.buffer)
@@ -198,32 +199,27 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 
 func (s *Service) isCongested(to identity.Name) bool { return s.cfg.Mesh.Backlog(to) >= maxBacklog }
 
-// refresh tells a participant's standby that nothing has changed. It caches link states in known.
-func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Name]bool) {
+// refresh tells a participant's standby that nothing has changed. It renews the request for each link once.
+func (s *Service) refresh(now time.Time, p *standbyRecord, renewed map[identity.Name]bool) {
 	s.mu.Lock()
 	to := p.standby
 	s.mu.Unlock()
-	linked, asked := known[to]
-	if !asked {
-		linked = s.cfg.Mesh.RequestLink(to)
-		known[to] = linked
+	if !renewed[to] {
+		renewed[to] = true
+		s.cfg.Mesh.RequestLink(to)
 	}
 	congested := s.isCongested(to)
 	s.mu.Lock()
-	if p.standby != to || p.postponed { // it has changed meanwhile
+	if to == "" || p.standby != to || p.postponed { // it has changed meanwhile
 		s.mu.Unlock()
 		return
 	}
 	var frames []wire.Frame
-	switch {
-	case !linked:
-		p.copy.Wipe()
-		p.standby = ""
-	case !congested: // an unconfirmed record is sent whole
+	if !congested { // an unconfirmed record is sent whole
 		frames = p.copy.Refresh(now)
 	}
 	s.mu.Unlock()
-	s.deliver(now, p, to, linked, frames)
+	s.deliver(now, p, to, true, frames)
 }
 
 // deliver sends the frames of a record. If the standby is unreachable or overdue, the client's stanzas are acknowledged
@@ -242,8 +238,7 @@ func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, lin
 	s.mu.Lock()
 	overdue := p.copy.Overdue(now)
 	if !sent {
-		p.copy.Wipe()
-		p.standby = ""
+		s.dropStandby(now, p)
 	}
 	gone := s.records[p.jid] != p
 	s.mu.Unlock()

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -36,6 +37,8 @@ type cluster struct {
 	lose func(wire.Frame) bool
 	rate int // of each link and direction, in bytes per second; 0 is unlimited
 
+	livenessChanged chan struct{}
+
 	policy atomic.Pointer[binding.Policy]
 }
 
@@ -47,7 +50,14 @@ type node struct {
 	channels     *bridge.Server
 	inbox        chan func()
 	dead         bool
-	vanished     bool // dead, but not detected yet
+	vanished     bool      // dead, but not detected yet
+	silent       bool      // it misses its heartbeats, but its links stay
+	since        time.Time // of the last change of dead or silent
+	started      uint64
+	region       string
+	distance     time.Duration // added to the round trips that are reported, not to the delay
+	load         uint8
+	unlinked     bool
 	drains       bool
 	old          bool // it confirms no adoption
 	restoreDelay time.Duration
@@ -96,7 +106,7 @@ func (n *node) Backlog(peer identity.Name) int {
 // inCluster runs a test with nodes in virtual time.
 func inCluster(t *testing.T, n int, test func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t, sent: make(map[string]int)}
+		c := &cluster{t: t, sent: make(map[string]int), livenessChanged: make(chan struct{})}
 		for i := range n {
 			c.start(identity.Name(strings.Repeat(string(rune('a'+i)), 10)))
 		}
@@ -135,6 +145,8 @@ func (c *cluster) start(name identity.Name) *node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.nodes = append(c.nodes, n)
+	n.started = uint64(len(c.nodes))
+	n.noteLiveness()
 	return n
 }
 
@@ -150,8 +162,49 @@ func (c *cluster) node(name identity.Name) *node {
 // kill stops a node without notice.
 func (n *node) kill() {
 	n.c.mu.Lock()
-	n.dead = true
+	if !n.dead {
+		n.dead = true
+		n.noteLiveness()
+	}
 	n.c.mu.Unlock()
+}
+
+func (n *node) setSilent(silent bool) {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	n.silent = silent
+	n.noteLiveness()
+}
+
+// noteLiveness must be called with the cluster's lock held.
+func (n *node) noteLiveness() {
+	n.since = time.Now()
+	close(n.c.livenessChanged)
+	n.c.livenessChanged = make(chan struct{})
+}
+
+// StandbyMembers implements Mesh.
+func (n *node) StandbyMembers() (all []standby.Member, changed <-chan struct{}) {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	for _, one := range n.c.nodes {
+		if one.name != "" {
+			all = append(all, standby.Member{
+				Name: one.name, Region: one.region, Version: one.version(), Load: one.load, Draining: one.drains,
+				RTT: 2*delay + one.distance, Alive: n.hears(one), Since: time.Since(one.since), Started: one.started,
+			})
+		}
+	}
+	return all, n.c.livenessChanged
+}
+
+func (n *node) hears(peer *node) bool { return !peer.dead && (peer == n || !peer.silent) }
+
+func (n *node) version() uint16 {
+	if n.old {
+		return wire.AdoptionVersion - 1
+	}
+	return wire.Version
 }
 
 // restart starts a dead node again, with no state.
@@ -167,8 +220,8 @@ func (c *cluster) restart(dead *node) *node {
 func (n *node) PeerVersion(peer identity.Name) int {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
-	if p := n.c.node(peer); p != nil && p.old {
-		return wire.AdoptionVersion - 1
+	if p := n.c.node(peer); p != nil {
+		return int(p.version())
 	}
 	return wire.Version
 }
@@ -185,7 +238,7 @@ func (n *node) SendDirect(to identity.Name, f wire.Frame) bool {
 	defer n.c.mu.Unlock()
 	n.c.sent[strings.TrimPrefix(fmt.Sprintf("%T", f), "wire.")]++
 	peer := n.c.node(to)
-	if peer == nil || peer.dead || n.dead || to == n.name {
+	if peer == nil || peer.dead || peer.unlinked || n.dead || to == n.name {
 		return false
 	}
 	if peer.vanished || n.c.lose != nil && n.c.lose(f) {
@@ -228,7 +281,7 @@ func (n *node) RequestLink(peer identity.Name) bool {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	p := n.c.node(peer)
-	return p != nil && !p.dead
+	return p != nil && n.hears(p) && !p.unlinked
 }
 
 // detectionDelay is how long it takes to detect that a vanished node is dead, once it is probed.
@@ -243,20 +296,6 @@ func (n *node) Suspect(peer identity.Name) {
 			p.kill()
 		})
 	}
-}
-
-func (n *node) Alive() (alive, open []identity.Name) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	for _, one := range n.c.nodes {
-		if !one.dead {
-			alive = append(alive, one.name)
-			if !one.drains {
-				open = append(open, one.name)
-			}
-		}
-	}
-	return alive, open
 }
 
 // Snapshot implements Rooms.

@@ -20,15 +20,17 @@ type flightKey struct {
 
 // flight is one search in progress, shared by all WebSockets or requests that presented its token.
 type flight struct {
-	key    flightKey
-	token  session.Token
-	search *standby.Search
-	answer chan struct{} // signalled when an answer arrives
-	done   chan struct{} // closed when the search ends
-	holder identity.Name // when it has ended without an error
-	err    error
+	key     flightKey
+	token   session.Token
+	search  *standby.Search
+	probeID uint64
+	answer  chan struct{} // signalled when an answer arrives
+	done    chan struct{} // closed when the search ends
+	holder  identity.Name // when it has ended without an error
+	err     error
 
 	// The service's lock guards these fields and search.
+	asked   []uint64            // request IDs
 	parts   map[uint64][][]byte // of multi-part answers, by request ID
 	value   [][]byte            // of the answer that ended the search
 	code    wire.SessionCode
@@ -83,7 +85,7 @@ func (s *Service) join(ctx context.Context, key flightKey) (identity.Name, error
 			key: key, token: t, search: newSearch(s.cfg.Self, t), holder: s.cfg.Self,
 			answer: make(chan struct{}, 1), done: make(chan struct{}), parts: make(map[uint64][][]byte),
 		}
-		s.flights[key] = f
+		s.flights[key], f.probeID = f, s.newRequest(f)
 	}
 	f.waiters++
 	s.mu.Unlock()
@@ -106,6 +108,13 @@ func (s *Service) join(ctx context.Context, key flightKey) (identity.Name, error
 	}
 }
 
+// newRequest returns the ID under which answers reach a search. The caller holds s.mu.
+func (s *Service) newRequest(f *flight) uint64 {
+	s.lastID++
+	s.requests[s.lastID], f.asked = f, append(f.asked, s.lastID)
+	return s.lastID
+}
+
 func (s *Service) runSearch(f *flight) {
 	ctx, cancel := context.WithTimeout(s.ctx, searchTimeout)
 	defer cancel()
@@ -113,10 +122,8 @@ func (s *Service) runSearch(f *flight) {
 	f.err = s.find(ctx, f)
 	s.mu.Lock()
 	delete(s.flights, f.key)
-	for id, other := range s.requests {
-		if other == f {
-			delete(s.requests, id)
-		}
+	for _, id := range f.asked {
+		delete(s.requests, id)
 	}
 	if f.err == nil {
 		s.stats.Found++
@@ -152,6 +159,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 	var ask wire.SessionQuery
 	var to identity.Name // the node that has not been reached yet
 	var arrivalDeadline time.Time
+	probes := prober{s: s, flight: f}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -159,12 +167,15 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			return nil
 		}
 		now := time.Now()
-		var view standby.View
-		view.Alive, view.Standbys = s.cfg.Mesh.Alive()
+		members, livenessChanged := s.cfg.Mesh.StandbyMembers()
+		if f.key.locates {
+			overlookPauses(members)
+		}
+		view := standby.NewView(s.cfg.Self, f.token, members)
 		view.Regions = s.cfg.Mesh.Policy().Groups(s.cfg.Self, view.Standbys)
 		s.mu.Lock()
 		if s.cfg.Standby {
-			view.Doubtful = s.noteAlive(now, view.Alive)
+			view.Doubtful = s.noteAlive(now, members)
 		}
 		// A client that no longer waits may have resumed elsewhere, and a query would take its session from there.
 		next, until := identity.Name(""), now.Add(retryInterval)
@@ -173,14 +184,12 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		} else {
 			to = ""
 		}
-		state, without := f.search.State(), f.search.Excluded()
+		state, without, due := f.search.State(), f.search.Excluded(), f.search.Probes()
 		if state == standby.Located {
 			f.holder = f.search.Holder()
 		}
 		if next != "" {
-			s.lastID++
-			ask, to = wire.SessionQuery{ID: s.lastID, Token: f.token.String(), Exclude: without, Locate: f.key.locates}, next
-			s.requests[ask.ID] = f
+			ask, to = wire.SessionQuery{ID: s.newRequest(f), Token: f.token.String(), Exclude: without, Locate: f.key.locates}, next
 		}
 		s.mu.Unlock()
 		if next != "" && next != s.cfg.Self {
@@ -205,6 +214,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		case standby.Busy:
 			return errBusy
 		case standby.Searching:
+			probes.send(now, due)
 		}
 		switch {
 		case next == s.cfg.Self:
@@ -219,11 +229,12 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			}
 		}
 		if soon := now.Add(retryInterval); soon.Before(until) {
-			until = soon // the awaited node may be known to be dead by then
+			until = soon // a link may be up by then, or the session here
 		}
 		timer.Reset(time.Until(until))
 		select {
 		case <-f.answer:
+		case <-livenessChanged:
 		case <-timer.C:
 		case <-ctx.Done():
 			return fmt.Errorf("find session: %w", ctx.Err())
@@ -231,20 +242,9 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 	}
 }
 
-// noteAlive takes the nodes that are alive, and returns the others that were within doubtTime. The caller holds s.mu.
-func (s *Service) noteAlive(now time.Time, alive []identity.Name) (doubtful []identity.Name) {
-	for _, n := range alive {
-		s.aliveAt[n] = now
-	}
-	for n, at := range s.aliveAt {
-		switch {
-		case now.Sub(at) > doubtTime:
-			delete(s.aliveAt, n)
-		case !slices.Contains(alive, n):
-			doubtful = append(doubtful, n)
-		}
-	}
-	return doubtful
+// isSought reports whether this node is searching for a session, or adopting it. The caller holds s.mu.
+func (s *Service) isSought(t session.Token) bool {
+	return s.flights[flightKey{token: t.String()}] != nil || s.flights[flightKey{token: t.String(), locates: true}] != nil
 }
 
 func (s *Service) isLocal(t session.Token) bool {
@@ -263,7 +263,7 @@ func (s *Service) answerSelf(f *flight, ask wire.SessionQuery) {
 	f.search.HandleReply(s.cfg.Self, code, at)
 }
 
-// handleSessionReply handles the answer to a SessionQuery.
+// handleSessionReply handles the answer to a SessionQuery or a SessionProbe.
 func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -271,6 +271,12 @@ func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 	if flight == nil {
 		clear(f.Value)
 		return // too late
+	}
+	if f.ID == flight.probeID {
+		clear(f.Value)
+		flight.search.HandleProbeReply(from, f.Code, f.At)
+		flight.wake()
+		return
 	}
 	if f.Code == wire.SessionRecord || f.Code == wire.SessionReleased {
 		if int(f.Part) != len(flight.parts[f.ID]) {
@@ -287,8 +293,12 @@ func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 	}
 	flight.search.HandleReply(from, f.Code, f.At)
 	delete(s.requests, f.ID)
+	flight.wake()
+}
+
+func (f *flight) wake() {
 	select {
-	case flight.answer <- struct{}{}:
+	case f.answer <- struct{}{}:
 	default:
 	}
 }
@@ -315,6 +325,9 @@ func (s *Service) adopt(f *flight) error {
 	s.mu.Unlock()
 	if isRecord && lender != s.cfg.Self {
 		s.cfg.Mesh.SendDirect(lender, wire.SessionAdopted{Token: f.token.String()})
+	}
+	if isRecord {
+		s.announceAdoption(f.token, lender)
 	}
 	return err
 }

@@ -27,8 +27,8 @@ type Mesh interface {
 	RequestLink(peer identity.Name) bool
 	// Suspect probes a node, so that its death is noticed quickly.
 	Suspect(peer identity.Name)
-	// Alive returns the reachable nodes, and those of them that accept new participants.
-	Alive() (alive, open []identity.Name)
+	// StandbyMembers returns this node and all members, and a channel that is closed when one next dies or comes alive.
+	StandbyMembers() (all []standby.Member, changed <-chan struct{})
 	// PeerVersion returns the newest wire version of a node.
 	PeerVersion(peer identity.Name) int
 	// Policy returns the bindings of rooms to regions.
@@ -104,15 +104,16 @@ type Service struct {
 	trail          *standby.Redirects // by the address part of the token
 	moved          *standby.Redirects // by endpoint
 	flights        map[flightKey]*flight
-	requests       map[uint64]*flight // by ID of the SessionQuery
+	requests       map[uint64]*flight // by ID of the SessionQuery or SessionProbe
 	lastID         uint64
 	aliveAt        map[identity.Name]time.Time
 	transfers      int
 	transferring   map[string]chan struct{}  // by token; closed when the transfer has ended
 	records        map[string]*standbyRecord // by full JID
 	recordsByToken map[string]*standbyRecord // the same records, by token
-	open           []identity.Name           // the nodes that the standbys were chosen from
-	policy         *binding.Policy           // the policy that the standbys were chosen by
+	placed         bool                      // all participants have had a snapshot since this node was last alone
+	notices        map[identity.Name][]notice
+	policy         *binding.Policy // the policy that the standbys were chosen by
 	outbound       map[uint64]*outboundChannel
 	inbound        map[inboundKey]*inboundChannel
 	stats          Stats
@@ -135,7 +136,7 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, keeper: standby.NewStore(cfg.Limits), trail: standby.NewRedirects(), moved: standby.NewRedirects(),
 		flights: make(map[flightKey]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
-		transferring: make(map[string]chan struct{}), aliveAt: make(map[identity.Name]time.Time),
+		transferring: make(map[string]chan struct{}), aliveAt: make(map[identity.Name]time.Time), notices: make(map[identity.Name][]notice),
 		outbound: make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
@@ -184,19 +185,16 @@ func (s *Service) run() {
 }
 
 func (s *Service) tick(now time.Time) {
-	alive, _ := s.cfg.Mesh.Alive()
-	reachable := make(map[identity.Name]bool, len(alive))
-	for _, n := range alive {
-		reachable[n] = true
-	}
+	members := s.members()
 	s.mu.Lock()
-	s.noteAlive(now, alive)
-	s.keeper.Tick(now, func(holder identity.Name) bool { return reachable[holder] })
+	s.noteAlive(now, members)
+	s.keeper.Tick(now, func(holder identity.Name) bool { return isAlive(members, holder) })
 	s.mu.Unlock()
-	s.closeChannels(func(n identity.Name) bool { return !reachable[n] })
+	s.closeChannels(func(n identity.Name) bool { return !isPresent(members, n) })
 	s.closeForbiddenChannels()
+	s.sendNotices(now, members)
 	if s.cfg.Standby {
-		s.pushAll(now)
+		s.pushAll(now, standby.NewPlacement(s.cfg.Self, members))
 	}
 }
 
@@ -216,6 +214,8 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 	switch f := f.(type) {
 	case wire.SessionQuery:
 		s.handleSeek(from, f)
+	case wire.SessionProbe:
+		s.handleProbe(from, f)
 	case wire.SessionReply:
 		s.handleSessionReply(from, f)
 	case wire.StandbyRecord:
@@ -240,11 +240,7 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		s.keeper.Delete(from, f)
 		s.mu.Unlock()
 	case wire.SessionAdopted:
-		if t, ok := session.ParseToken(f.Token); ok {
-			s.mu.Lock()
-			s.keeper.Settle(t, from)
-			s.mu.Unlock()
-		}
+		s.handleAdopted(from, f)
 	case wire.ChannelOpen:
 		s.handleChannelOpen(from, f)
 	case wire.ChannelOpened:

@@ -1,0 +1,26 @@
+package standby
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+)
+
+// maxPause is how long a member may count as dead and still be expected back. Fast heartbeats report a death after 80 ms.
+const maxPause = 500 * time.Millisecond
+
+// Member is a node of the cluster, as this node sees it.
+type Member struct {
+	Name     identity.Name
+	Region   string
+	Version  uint16 // the newest wire version
+	Load     uint8  // 255 is full
+	Draining bool
+	RTT      time.Duration // the recent minimum; 0 if unknown
+	Alive    bool
+	Since    time.Duration // how long Alive has been what it is
+	Started  uint64        // identifies the process at the other end of the link; 0 without a link
+}
+
+// Present reports whether the member is alive, or has been silent for no longer than a pause.
+func (m Member) Present() bool { return m.Alive || m.Since < maxPause }

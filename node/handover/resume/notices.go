@@ -1,0 +1,111 @@
+package resume
+
+import (
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/standby"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+const (
+	maxNotices         = 20_000 // per node: one for every session that this node can have
+	maxNoticesPerRound = 500    // per node
+)
+
+// notice tells a node to delete an outdated record that it may have. A search could otherwise find that record, and repeat the SRTP indices
+// of a node that has continued from a newer one.
+type notice struct {
+	token   string
+	adopted bool // the record is a dead holder's, not this node's
+	expires time.Time
+}
+
+// queueNotice keeps a notice until the node is reachable. The caller holds s.mu.
+func (s *Service) queueNotice(now time.Time, to identity.Name, token string, adopted bool) {
+	if len(s.notices[to]) < maxNotices {
+		s.notices[to] = append(s.notices[to], notice{token, adopted, now.Add(standby.RecordTTL)})
+	}
+}
+
+// announceAdoption tells the nodes that a dead holder could not tell when it left them for another standby.
+func (s *Service) announceAdoption(t session.Token, lender identity.Name) {
+	sess, _ := s.cfg.Streams.Prove(t.String())
+	if sess == nil {
+		return
+	}
+	now, token, members, areas := time.Now(), t.String(), s.members(), s.areasOf(sess.JID())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, m := range members {
+		if m.Name != s.cfg.Self && m.Name != lender && m.Version >= wire.FailoverVersion && areas.have(m.Name) {
+			s.queueNotice(now, m.Name, token, true)
+		}
+	}
+}
+
+// handleAdopted deletes the record that the sender has continued from, or one that it has made obsolete.
+func (s *Service) handleAdopted(from identity.Name, f wire.SessionAdopted) {
+	t, ok := session.ParseToken(f.Token)
+	if !ok {
+		return
+	}
+	members := s.members()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.keeper.Settle(t, from)
+	// A live holder may have taken the session over since the notice was sent.
+	if holder, known, _ := s.keeper.Find(t); known && holder != from && !isAlive(members, holder) {
+		s.keeper.Delete(holder, wire.StandbyDelete(f))
+	}
+}
+
+// sendNotices sends what is queued for the nodes that are alive.
+func (s *Service) sendNotices(now time.Time, members []standby.Member) {
+	s.mu.Lock()
+	for to, queue := range s.notices {
+		if s.notices[to] = slices.DeleteFunc(queue, func(n notice) bool { return now.After(n.expires) }); len(s.notices[to]) == 0 {
+			delete(s.notices, to)
+		}
+	}
+	waiting := slices.DeleteFunc(slices.Clone(members), func(m standby.Member) bool { return !m.Alive || s.notices[m.Name] == nil })
+	s.mu.Unlock()
+	for _, m := range waiting {
+		if !s.cfg.Mesh.RequestLink(m.Name) || s.isCongested(m.Name) {
+			continue
+		}
+		s.mu.Lock()
+		queue := s.notices[m.Name]
+		count := min(len(queue), maxNoticesPerRound)
+		s.notices[m.Name] = queue[count:]
+		s.mu.Unlock()
+		for _, n := range queue[:count] {
+			s.sendNotice(m.Name, n)
+		}
+	}
+}
+
+func (s *Service) sendNotice(to identity.Name, n notice) {
+	if n.adopted {
+		if sess, _ := s.cfg.Streams.Prove(n.token); sess != nil {
+			s.cfg.Mesh.SendDirect(to, wire.SessionAdopted{Token: n.token})
+		}
+		return
+	}
+	s.mu.Lock()
+	p := s.recordsByToken[n.token]
+	chosenAgain := p != nil && p.standby == to
+	s.mu.Unlock()
+	if chosenAgain {
+		return
+	}
+	s.cfg.Mesh.SendDirect(to, wire.StandbyDelete{Token: n.token})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.recordsByToken[n.token]; p != nil && p.standby == to { // a push may have overtaken the notice
+		p.copy.Wipe()
+		p.postponed = true
+	}
+}
