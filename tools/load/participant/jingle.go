@@ -74,7 +74,7 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 		if s := t.Child("urn:atoll:move:0", "socket"); s != nil {
 			o.socket = s.Attr("url")
 		}
-		if s := t.Child("urn:atoll:standby", "standby"); s != nil {
+		if s := t.Child(nsStandby, "standby"); s != nil {
 			o.standby = s.Attr("url")
 		}
 		f := t.Child(nsDTLS, "fingerprint")

@@ -65,6 +65,9 @@ type Config struct {
 	// OnChannel is called whenever the bridge channel has opened. With it, the participant sends nothing there by itself, and reopens
 	// the channel as the page does: when it ends, and when an offer names another URL.
 	OnChannel func()
+	// OnClaimed is called with the standby's URL when that has claimed the session. With it, the participant keeps an idle socket
+	// there, as the page does.
+	OnClaimed func(url string)
 
 	// OnProtected is called with every SRTP and SRTCP packet as it arrives, also with copies. Calls may overlap. It needs a Network.
 	OnProtected func(from netip.AddrPort, packet []byte)
@@ -89,6 +92,7 @@ type Participant struct {
 	done   sync.WaitGroup
 
 	transport *Transport
+	standsBy  atomic.Bool
 
 	mu          sync.Mutex
 	channel     *websocket.Conn
@@ -137,6 +141,9 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	if err := p.enter(ctx); err != nil {
 		p.Abort()
 		return nil, err
+	}
+	if cfg.OnClaimed != nil {
+		p.done.Go(p.keepIdleSocket)
 	}
 	return p, nil
 }

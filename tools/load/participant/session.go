@@ -171,16 +171,6 @@ func (p *Participant) Destination() string {
 	return p.lastOffer.socket
 }
 
-// Standby returns the URL of the standby that the last offer names, "" when it names none.
-func (p *Participant) Standby() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.transport == nil {
-		return ""
-	}
-	return p.lastOffer.standby
-}
-
 // Follow waits until the old node has closed the stream's socket, and resumes at url, or at the node that the last
 // restart named. It then opens the bridge channel there.
 func (p *Participant) Follow(ctx context.Context, url string) error {
