@@ -75,7 +75,7 @@ func (w *world) newClient(home *machine) *client {
 	w.joined++
 	c := &client{
 		w: w, name: fmt.Sprint("c", w.joined), room: "large", host: w.Network.Host(fmt.Sprintf("127.0.2.%d", w.joined)),
-		home: socket(home), intent: intent{view: view{lastN: -1, height: 180}},
+		firefox: w.joined%3 == 0, home: socket(home), intent: intent{view: view{lastN: -1, height: 180}},
 	}
 	w.clients = append(w.clients, c)
 	return c

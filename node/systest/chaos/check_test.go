@@ -75,6 +75,13 @@ func (s *session) undecrypted() int64 {
 	return 0
 }
 
+// checkOneSender checks that the session never had two owners for longer than a round trip.
+func (s *session) checkOneSender() {
+	if o := s.downlink.LongestOverlap(); o.Length > s.c.w.roundTrip {
+		s.errorf("gets packets from both of %v for %v, from %.3f on", o.Nodes, o.Length, o.Began.Sub(s.c.w.began).Seconds())
+	}
+}
+
 func (s *session) checkRoster(all []*session) {
 	listed, presences := s.State().Occupants, s.presences()
 	delete(listed, "focus")

@@ -30,6 +30,7 @@ type client struct {
 	name, room string
 	host       *simnet.Host
 	plain      bool                    // without SSRC rewriting
+	firefox    bool                    // else Chromium
 	stranger   bool                    // does not know the password, and no moderator admits it
 	password   string                  // typed when the room asks for it; belongs to run
 	home       string                  // the node to try first; belongs to run

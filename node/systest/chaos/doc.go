@@ -6,7 +6,8 @@
 // at a time (faults_test.go). In one run out of five, all nodes restart at once.
 //
 // Two invariants hold throughout the run (roster_test.go): no participant is seen to leave and rejoin, and none is
-// still listed 5 s after leaving.
+// still listed 5 s after leaving. A third is judged at each client, also in partitions: two nodes never send to it for longer
+// than the cluster's longest round trip. A packet that its owner sends over two paths during a move counts for neither node.
 //
 // After a quiet period of 15 s, the test checks (check_test.go) that:
 //
@@ -35,8 +36,7 @@
 // partitions between nodes and outages of a node together with its clients, and a fault lasts up to 70 s. Two strangers
 // try one node after the other. They, and guests who stand in for the host, use every moderator's role that they get. An
 // oracle checks each stanza, bridge message and RTP packet against its receiver's right to it (oracle_test.go). In the
-// end the host alone moderates, all members hear each other, and the lock holds. The package uses nothing that release
-// e9af3c33 lacks, so a copy of it shows which faults it finds there.
+// end the host alone moderates, all members hear each other, and the lock holds.
 //
 // Where a check accepts a lost session, a lingering participant or an early entry, it names an excuse. Excuses are
 // counted, and have a budget for each run and for a series of seeds (excuses_test.go).

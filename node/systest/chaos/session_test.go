@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
 // The page's timeouts: xmpp/stream.ts, meeting/media.ts, media/flow.ts.
@@ -44,6 +44,8 @@ type session struct {
 	began      time.Time
 	ticketless bool
 	readmitted sync.Once
+	downlink   testcluster.Downlink
+	claimedBy  atomic.Pointer[string] // the standby, until the session has resumed
 
 	channelOpened, thrownOut atomic.Bool
 	endpointMessages         atomic.Int32
@@ -78,7 +80,8 @@ func (c *client) enter(at string) (*session, error) {
 	cfg := participant.Config{
 		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
 		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: networkOf(c.host), SSRCs: ownSSRCs,
-		OnStanza: s.onStanza, OnRaw: s.onRaw,
+		Firefox: c.firefox, ReceiverReports: true, OnStanza: s.onStanza, OnRaw: s.onRaw, OnProtected: s.downlink.Observe,
+		OnClaimed: func(url string) { s.c.w.logf("%s is claimed by %s", c.name, url); s.claimedBy.Store(&url) },
 		OnRTP: func(h *rtp.Header, packet []byte, at time.Time) {
 			s.audit("media", packet)
 			s.onRTP(h, packet, at)
@@ -103,11 +106,7 @@ func (c *client) enter(at string) (*session, error) {
 	timeout := resumeTimeout
 	if c.w.access != nil {
 		timeout = joinTimeout
-		// The standby beyond a partition has an old counter, which the page ignores. The field is set by name so that the
-		// package also builds in releases without it.
-		if field := reflect.ValueOf(&cfg).Elem().FieldByName("IgnoreStaleAcks"); field.IsValid() {
-			field.SetBool(true)
-		}
+		cfg.IgnoreStaleAcks = true // the standby beyond a partition has an old counter, which the page ignores
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -207,6 +206,7 @@ func (s *session) attend() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var media sync.WaitGroup
 	media.Go(func() { s.runMedia(ctx) })
+	defer s.checkOneSender()
 	defer media.Wait()
 	defer cancel()
 	s.told = s.c.wants()
@@ -290,6 +290,10 @@ func (s *session) online() bool {
 		s.c.home, s.arrived = resumeAt, time.Now() // the session may move although no answer reaches the client
 		return false
 	}
+	if standby := s.claimedBy.Load(); standby != nil {
+		s.c.home = *standby
+		return false
+	}
 	select {
 	case <-s.Stream().Failed():
 		return false
@@ -320,6 +324,7 @@ func (s *session) resume() bool {
 		cancel()
 		if err == nil {
 			s.c.logf("has resumed at %s", at)
+			s.claimedBy.Store(nil)
 			s.c.machine.Store(s.c.w.machineAt(at))
 			if s.silent() {
 				s.reinvite = time.Now().Add(restartTimeout)

@@ -17,7 +17,10 @@ import (
 	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
 
-const nodeCount = 3
+const (
+	nodeCount   = 3
+	clientDelay = 15 * time.Millisecond
+)
 
 // topology is the size of a cluster and the range of the round trips between its nodes.
 type topology struct {
@@ -48,6 +51,7 @@ type world struct {
 	running    sync.WaitGroup
 	faultsOver chan struct{}
 	began      time.Time
+	roundTrip  time.Duration // the longest, between nodes or to a client
 
 	mu       sync.Mutex
 	log      bytes.Buffer
@@ -64,15 +68,18 @@ type machine = testcluster.Machine[*node.Node]
 
 func newWorld(t *testing.T, seed uint64, cluster topology, flags []string) *world {
 	w := &world{
-		Cluster: testcluster.New(t, seed, 15*time.Millisecond, node.StartOn), random: rand.New(rand.NewPCG(seed, 0)),
+		Cluster: testcluster.New(t, seed, clientDelay, node.StartOn), random: rand.New(rand.NewPCG(seed, 0)),
 		actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
 	}
+	w.roundTrip = 2 * clientDelay
 	for k := range cluster.nodes {
 		m := w.Add("--domain", "localhost", "--region", fmt.Sprint("r", (k+1)%10))
 		m.Flags, m.Log = slices.Concat(m.Flags, []string{"--recordings", filepath.Join(m.Data, "recordings")}, flags), logWriter{w, m.Name}
 		m.WriteSecrets(w.Secret)
 		for _, other := range w.Machines[:k] {
-			w.Network.Connect(m.Host, other.Host, simnet.Link{Delay: cluster.delay(w.random)})
+			delay := cluster.delay(w.random)
+			w.Network.Connect(m.Host, other.Host, simnet.Link{Delay: delay})
+			w.roundTrip = max(w.roundTrip, 2*delay)
 		}
 	}
 	for _, m := range w.Machines {
