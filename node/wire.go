@@ -77,7 +77,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	n.keyring.Watch(n.rooms.RenewTickets)
 
 	n.offers = &turnserver.Offers{
-		Name: n.name, Keyring: n.keyring, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,
+		Name: n.name, Region: n.cfg.Region, Keyring: n.keyring, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses,
 		SocketURL: func(client string) string {
 			if s := n.streams.Session(client); s != nil {
@@ -140,6 +140,9 @@ func (n *Node) wireHandover() {
 		Self: n.name, Standby: n.cfg.Handover == config.HandoverStandby, PinSessions: pinSessions,
 		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, Log: n.log,
 	})
+	if n.cfg.Handover == config.HandoverStandby {
+		n.offers.Standby = n.resume.StandbyOf
+	}
 	n.drainer = drain.New(drain.Config{
 		Rooms: n.rooms, RefuseStreams: n.refuseStreams, Log: n.log,
 		Cluster: n.cluster, Mover: n.mover, Announce: n.mesh.SetDraining, PinSessions: pinSessions,

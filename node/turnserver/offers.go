@@ -39,6 +39,7 @@ func CredentialKey(secret identity.Secret) credential.Key {
 // Offers lists the TURN and STUN servers for clients.
 type Offers struct {
 	Name      identity.Name
+	Region    string
 	Keyring   *identity.Keyring
 	Ports     Ports // of this node's server; zero without one
 	Addresses Addresses
@@ -48,12 +49,14 @@ type Offers struct {
 	Candidates func() []netip.AddrPort
 	// SocketURL returns the URL to which a client, given by its full JID, has connected. It is empty for an unknown client.
 	SocketURL func(client string) string
+	// Standby returns a client's present or likely standby, or "". It is nil if sessions do not fail over.
+	Standby func(client string) identity.Name
 }
 
 // Services returns the servers for a client, given by its full JID, in the order of preference that turn/offer defines.
 func (o *Offers) Services(client string) (services []domain.Service) {
 	username, password := CredentialKey(o.Keyring.Primary()).Issue(time.Now(), o.userID(client))
-	for _, s := range offer.Servers(append(o.localNode(client), o.peerNodes()...)) {
+	for _, s := range offer.Servers(append(o.localNode(client), o.peerNodes(client)...), o.Standby != nil) {
 		service := domain.Service{Type: s.Type, Host: s.Host, Port: int(s.Port), Transport: s.Transport}
 		if s.Type != "stun" {
 			service.Username, service.Password = username, password
@@ -75,7 +78,11 @@ func (o *Offers) localNode(client string) []offer.Node {
 	return []offer.Node{self}
 }
 
-func (o *Offers) peerNodes() (nodes []offer.Node) {
+func (o *Offers) peerNodes(client string) (nodes []offer.Node) {
+	var standby identity.Name
+	if o.Standby != nil {
+		standby = o.Standby(client)
+	}
 	own := address.IPs(o.Candidates())
 	rtt := make(map[identity.Name]time.Duration)
 	for _, l := range o.Cluster.Links() {
@@ -88,7 +95,8 @@ func (o *Offers) peerNodes() (nodes []offer.Node) {
 		// Clients ask before they name a room, so a peer must be allowed to relay every room that this node may carry.
 		if m.State == member.Alive && !m.Self && !address.Internal(media, own) && o.Cluster.Policy().MayRelay(m.Name, o.Name) {
 			nodes = append(nodes, offer.Node{
-				Name: string(m.Name), RTT: rtt[m.Name], Draining: m.Drain, Addresses: address.ForTURN(media),
+				Name: string(m.Name), Standby: m.Name == standby, SameRegion: m.Region == o.Region,
+				RTT: rtt[m.Name], Draining: m.Drain, Addresses: address.ForTURN(media),
 				TURN: m.TURN, TURNS: m.TURNS, Names: o.tlsNames(o.Sites.Site(m), m.TURNS),
 			})
 		}

@@ -110,7 +110,7 @@ func (m *mesh) checkRelayed(v *visitor, protocol, scheme string) {
 	if way.Type != "relay" || way.Protocol != protocol || !strings.HasPrefix(way.URL, scheme) {
 		m.Errorf("%v sends its media by %+v, want a relay over %s", v, way, protocol)
 	}
-	// It is offered the nearest other node and its own, whose relay is ready sooner.
+	// It is offered its own node and the nearest other.
 	if way.Address != m.lab.Node("us").Addr().String() && way.Address != m.lab.Node("eu").Addr().String() {
 		m.Errorf("%v has its relay at %s", v, way.Address)
 	}

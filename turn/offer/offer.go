@@ -2,15 +2,15 @@
 //
 // # Order
 //
-// Nodes are sorted by the RTT of their link from the client's own node, the one that serves its media. The own node,
-// however, comes after the nearest other node. Browsers keep only the candidate pairs of the first relay, so if one
-// node is both relay and media node and it fails, the client has no pair to fail over to. If they are two nodes, one of
-// them survives.
+// The client's own node, the one that serves its media, comes first, and the others follow by the RTT of their link from it.
 //
-// This applies only if the other node is within [MaxPreferredRTT]. Every packet of a relayed client travels between the relay and
-// the media node, so a relay on another continent would add delay to the whole call to avoid a single interruption. In
-// that case the own node comes first, and the other node is a fallback for a client that cannot reach the own node's
-// TURN server.
+// If sessions fail over, a near node comes before the own. Chromium keeps only the candidate pairs of the first relay, so
+// if one node is both relay and media node and it fails, the client has no path to its standby. The client's standby is
+// preferred: its failure is the one that the own node notices at once, and repairs with an ICE restart.
+//
+// A node is near within 10 ms, or within 30 ms in the same region. Every packet of a relayed client travels between the
+// relay and the media node, so a farther relay would add delay to the whole call to avoid a single interruption. It is
+// only a fallback for a client that cannot reach the own node's TURN server.
 //
 // The order is only a preference. Media uses the relay whose candidate pair is checked and nominated first, and a relay
 // that is 80 ms farther away is ready a quarter of a second later. So the order decides only between nodes that are
@@ -39,22 +39,25 @@ import (
 )
 
 const (
-	// MaxPreferredRTT is the RTT up to which another node is listed before the client's own.
-	MaxPreferredRTT = 100 * time.Millisecond
-	maxNodes        = 2
+	nearRTT = 10 * time.Millisecond
+	// nearRegionRTT is needed because a region is by default a country, which may span a continent.
+	nearRegionRTT = 30 * time.Millisecond
+	maxNodes      = 2
 )
 
 // Node is a node that may serve TURN.
 type Node struct {
-	Name      string
-	Self      bool
-	RTT       time.Duration // of the link to it; 0 if unknown
-	Draining  bool
-	Addresses []netip.Addr // best first; each costs a client allocations
-	Dialed    netip.Addr   // the address that the client connected to, if it is not among Addresses
-	TURN      uint16       // port on UDP and TCP, 0: none
-	TURNS     uint16       // port over TLS, 0: none
-	Names     []Name       // for TURN over TLS; if empty, Addresses are used
+	Name       string
+	Self       bool
+	Standby    bool          // of the client
+	SameRegion bool          // as the client's own node
+	RTT        time.Duration // of the link to it; 0 if unknown
+	Draining   bool
+	Addresses  []netip.Addr // best first; each costs a client allocations
+	Dialed     netip.Addr   // the address that the client connected to, if it is not among Addresses
+	TURN       uint16       // port on UDP and TCP, 0: none
+	TURNS      uint16       // port over TLS, 0: none
+	Names      []Name       // for TURN over TLS; if empty, Addresses are used
 }
 
 // Name is a host that a certificate covers, with a port.
@@ -72,8 +75,9 @@ type Server struct {
 }
 
 // Servers returns the servers to advertise, best first. STUN servers come last and need no credential.
-func Servers(all []Node) []Server {
-	chosen := choose(all)
+// failover says whether the own node's sessions have standbys.
+func Servers(all []Node, failover bool) []Server {
+	chosen := choose(all, failover)
 	var servers []Server
 	for _, n := range chosen {
 		hosts := n.ipHosts()
@@ -108,7 +112,7 @@ func Servers(all []Node) []Server {
 	return servers
 }
 
-func choose(all []Node) []Node {
+func choose(all []Node, failover bool) []Node {
 	var others, own []Node
 	for _, n := range all {
 		switch {
@@ -120,12 +124,18 @@ func choose(all []Node) []Node {
 		}
 	}
 	slices.SortFunc(others, func(a, b Node) int { return cmp.Or(cmp.Compare(a.RTT, b.RTT), cmp.Compare(a.Name, b.Name)) })
-	order := append(own, others...)
-	if len(own) > 0 && len(others) > 0 && others[0].RTT <= MaxPreferredRTT {
-		order[0], order[1] = order[1], order[0]
+	first := slices.IndexFunc(others, func(n Node) bool { return n.Standby && n.near() })
+	if first < 0 {
+		first = slices.IndexFunc(others, Node.near)
+	}
+	order := slices.Concat(own, others)
+	if failover && first >= 0 {
+		order = slices.Concat(others[first:first+1], own, others[:first], others[first+1:])
 	}
 	return order[:min(len(order), maxNodes)]
 }
+
+func (n Node) near() bool { return n.RTT <= nearRTT || n.SameRegion && n.RTT <= nearRegionRTT }
 
 func (n Node) ipHosts() (hosts []string) {
 	for _, ip := range n.Addresses {

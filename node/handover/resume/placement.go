@@ -85,3 +85,20 @@ func (s *Service) dropStandby(now time.Time, p *standbyRecord) {
 	p.copy.Wipe()
 	p.standby, p.better = "", ""
 }
+
+// StandbyOf returns the standby of a local client, given by its full JID. Before the client is in a room, that is the node that would be
+// chosen now. It is "" if there is none.
+func (s *Service) StandbyOf(jid string) identity.Name {
+	sess := s.cfg.Streams.Session(jid)
+	if sess == nil {
+		return ""
+	}
+	var current identity.Name
+	s.mu.Lock()
+	if p := s.records[jid]; p != nil {
+		current = p.standby
+	}
+	s.mu.Unlock()
+	members, _ := s.cfg.Mesh.StandbyMembers()
+	return standby.NewPlacement(s.cfg.Self, members).Standby(sess.TokenAddress(), current, s.areasOf(jid).have)
+}
