@@ -85,6 +85,22 @@ func (r remoteSessions) Fetch(ctx context.Context, token string) error {
 	return r.n.resume.Fetch(ctx, token)
 }
 
+// HasRecord implements [failover.Records]. Only frames from peers lead to it.
+func (r remoteSessions) HasRecord(token string, holder identity.Name) bool {
+	return r.n.resume.HasRecord(token, holder)
+}
+
+// Watch implements [stream.Standby].
+func (r remoteSessions) Watch(token string, done func(claimed bool)) (cancel func(), ok bool) {
+	if r.n.failover == nil {
+		return nil, false
+	}
+	return r.n.failover.Watch(token, done)
+}
+
+// Suspect implements [stream.Standby]. It is called only for a token that is watched.
+func (r remoteSessions) Suspect(token string) { r.n.failover.Suspect(token) }
+
 // Locate implements [streamproxy.Sessions].
 func (r remoteSessions) Locate(ctx context.Context, sid string) (identity.Name, error) {
 	if r.n.resume == nil {

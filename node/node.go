@@ -47,6 +47,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
+	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/load"
@@ -138,8 +139,9 @@ type Node struct {
 	media       transports.Transports
 	offers      *turnserver.Offers
 	sdp         *rtc.Server
-	mover       *handover.Mover // nil when the mesh is off
-	resume      *resume.Service // nil when the mesh is off
+	mover       *handover.Mover   // nil when the mesh is off
+	failover    *failover.Service // nil when the mesh is off
+	resume      *resume.Service   // nil when the mesh is off
 
 	// Recordings.
 	recordings *archive.Archive // those of the cluster, also if this node has no store
@@ -263,6 +265,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		if n.mesh != nil {
 			n.resume.Close()
 			n.mover.Close()
+			n.failover.Close()
 		}
 		err = errors.Join(err, n.rooms.Close(ctx))
 		var sockets sync.WaitGroup // each waits a few seconds for clients that do not respond

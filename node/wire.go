@@ -22,10 +22,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/diagnosis"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
+	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
 	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
+	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
@@ -102,6 +104,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Handler:   streamHandler{n, router},
 		Log:       n.log,
 		Elsewhere: remoteSessions{n},
+		Standby:   remoteSessions{n},
 		Holders:   n.boshProxy,
 		Origins:   []string{"*"}, // node/web has already checked the origin
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
@@ -118,7 +121,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
 }
 
-// wireHandover creates the parts that move sessions between nodes: the mover, the resume service and the drainer.
+// wireHandover creates the parts that move sessions between nodes: the mover, the failover and resume services and the drainer.
 func (n *Node) wireHandover() {
 	if n.mesh == nil {
 		n.drainer = drain.New(drain.Config{Rooms: n.rooms, RefuseStreams: n.refuseStreams, Log: n.log})
@@ -134,11 +137,15 @@ func (n *Node) wireHandover() {
 			}
 			return s, nil
 		},
-		IsExpected: func(token string) bool { return n.resume != nil && n.resume.IsExpected(token) },
+		IsExpected:   func(token string) bool { return n.resume != nil && n.resume.IsExpected(token) },
+		TakeWarmPath: func(token string) (*edge.ICESession, edge.Credentials) { return n.failover.Take(token) },
+	})
+	n.failover = failover.New(failover.Config{
+		Mesh: n.mesh, Edge: n.edge, Mover: n.mover, Records: remoteSessions{n}, Rooms: n.rooms, SocketURL: n.sites.SocketURL, Log: n.log,
 	})
 	n.resume = resume.New(resume.Config{
 		Self: n.name, Standby: n.cfg.Handover == config.HandoverStandby, PinSessions: pinSessions,
-		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, Log: n.log,
+		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, WarmPaths: n.failover, Log: n.log,
 	})
 	if n.cfg.Handover == config.HandoverStandby {
 		n.offers.Standby = n.resume.StandbyOf
@@ -240,6 +247,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	if n.mesh != nil {
 		reporter.Mesh, sources.Mesh, sources.Resume, facts.Mesh = n.mesh, n.mesh, n.resume.Stats, n.mesh
+		sources.Failover = n.failover.Stats
 	}
 	if n.relay != nil {
 		sources.Relay = n.relay

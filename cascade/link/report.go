@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+	"github.com/atoll-mesh/atoll/cascade/link/liveness"
 )
 
 // Report describes one peer and the link to it. Counters start when the peer becomes a member.
@@ -41,6 +42,16 @@ type CarrierReport struct {
 	Repairing bool
 	Estimate  int // bits per second; 0 while the path has shown no limit
 	repair.Loss
+}
+
+// Contact returns the last signs of life between this node and a peer, or the zero value for a node that is no member.
+func (e *Endpoint) Contact(peer identity.Name) liveness.Contact {
+	e.heartbeats.mu.Lock()
+	defer e.heartbeats.mu.Unlock()
+	if w := e.heartbeats.byName[peer]; w != nil {
+		return w.detector.Contact()
+	}
+	return liveness.Contact{}
 }
 
 // Peers returns a report for every peer, sorted by name.

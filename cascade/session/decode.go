@@ -329,6 +329,8 @@ func (m *Media) field(tag uint64, v []byte) error {
 		return text(&m.RemotePwd, v)
 	case tagMediaFingerprint:
 		return text(&m.RemoteFingerprint, v)
+	case tagMediaNomination:
+		return number(&m.Nomination, v)
 	}
 	return m.counter(tag, v)
 }

@@ -137,6 +137,7 @@ const (
 	tagMediaReceived
 	tagMediaSentRTCP
 	tagMediaReceivedRTCP
+	tagMediaNomination
 )
 
 const (
@@ -345,6 +346,7 @@ func (w *writer) media(m *Media) {
 	w.text(tagMediaRemoteUfrag, m.RemoteUfrag)
 	w.text(tagMediaRemotePwd, m.RemotePwd)
 	w.text(tagMediaFingerprint, m.RemoteFingerprint)
+	w.number(tagMediaNomination, uint64(m.Nomination))
 	for _, c := range m.Sent {
 		w.counter(tagMediaSent, c.SSRC, c.Index, c.Window[:])
 	}

@@ -17,6 +17,8 @@ const (
 	jumpTL0     = 1 << 6
 	jumpFrame   = 1 << 12
 	jumpReports = 1 << 6
+	// jumpICE covers the ICE restarts and nominations since the record. A client ignores those that are not newer.
+	jumpICE = 16
 )
 
 // Jump advances the counters after a crash, so that no SRTP index repeats: the holder kept sending with the same keys after it took the
@@ -48,6 +50,10 @@ func (p *Participant) Jump() {
 		if !slices.ContainsFunc(m.SentRTCP, func(c SentRTCP) bool { return c.SSRC == s.SSRC }) {
 			m.SentRTCP = append(m.SentRTCP, SentRTCP{SSRC: s.SSRC, Next: JumpRTCP})
 		}
+	}
+	if len(m.LocalKey) > 0 {
+		m.Nomination += jumpICE
+		p.Jingle.ICEGeneration += jumpICE
 	}
 	f.NextTransportSeq = 0
 	f.SentTransportSeq += JumpRTP

@@ -143,6 +143,8 @@ type Media struct {
 	LocalUfrag, LocalPwd   string
 	RemoteUfrag, RemotePwd string
 	RemoteFingerprint      string // "sha-256 AB:CD:..."
+	// Nomination is the highest number that an ICE nomination has carried, and 0 while no two nodes have contested the client.
+	Nomination uint32
 
 	Sent         []SentRTP
 	Received     []ReceivedRTP

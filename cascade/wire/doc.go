@@ -46,7 +46,7 @@
 //	30 Subscribe      31 Update          32 Unsubscribe       33 Subscribed     34 Backup         35 Routed
 //	40 Prepare        41 Prepared        42 ClientCredentials 43 PathState      44 Transfer       45 TransferReply 46 CancelMove
 //	50 SessionQuery   51 SessionReply    52 StandbyRecord     53 StandbyDelete  54 StandbyDelta   55 StandbyAck     56 SessionAdopted
-//	59 SessionProbe
+//	57 WarmPath       58 WarmPathState   59 SessionProbe
 //	60 ChannelOpen    61 ChannelOpened   62 ChannelText       63 ChannelClosed
 //	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
 //	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
@@ -107,7 +107,7 @@
 //	version 13 SessionAdopted, SessionBusy
 //	           stripes of media connections, and the GMAC tag and padding of their repair packets (cascade/link)
 //	version 14 The node enforces stored rooms and logouts
-//	version 15 SessionProbe. The node searches for a record at a near standby (cascade/standby), and keeps warm paths
+//	version 15 SessionProbe, WarmPath, WarmPathState. The node searches for a record at a near standby (cascade/standby), and keeps warm paths
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -49,6 +49,8 @@ const (
 	typeStandbyDelta   = 54
 	typeStandbyAck     = 55
 	typeSessionAdopted = 56
+	typeWarmPath       = 57
+	typeWarmPathState  = 58
 	typeSessionProbe   = 59
 
 	typeChannelOpen       = 60
@@ -116,6 +118,8 @@ var frameTypes = func() map[uint64]Frame {
 		StandbyDelta{},
 		StandbyAck{},
 		SessionAdopted{},
+		WarmPath{},
+		WarmPathState{},
 		SessionProbe{},
 		ChannelOpen{},
 		ChannelOpened{},
@@ -342,6 +346,12 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case SessionProbe:
+		f.fields(c)
+		return f
+	case WarmPath:
+		f.fields(c)
+		return f
+	case WarmPathState:
 		f.fields(c)
 		return f
 	case SessionAdopted:

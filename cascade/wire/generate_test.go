@@ -314,6 +314,13 @@ func constrain(t *rapid.T, f Frame) Frame {
 	case SessionProbe:
 		f.Token += "t"
 		return f
+	case WarmPath:
+		f.Token += "t"
+		return f
+	case WarmPathState:
+		f.Token += "t"
+		f.State = max(f.State, 1)
+		return f
 	case SessionAdopted:
 		f.Token += "t"
 		return f

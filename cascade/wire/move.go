@@ -12,10 +12,9 @@ type Prepare struct {
 	Room     string
 	Endpoint room.EndpointID
 	Move     uint32 // chosen by the sender, unique among its moves to the receiver, below FirstTunnel
-	// Ufrag and Pwd are the credentials that the client already has. If they are empty, the receiver generates new ones.
+	// Ufrag, Pwd and Standby are reserved: no node sets or reads them.
 	Ufrag, Pwd string
-	// Standby marks a path that may stay unused for long. It answers and sends checks, but neither nominates nor sends before Transfer.
-	Standby bool
+	Standby    bool
 	// Sources are those that the client receives. The receiver subscribes to them in advance, so that they continue after the move.
 	Sources []SourceDemand
 }
@@ -67,6 +66,8 @@ const (
 	PathChecked State = iota + 1 // the client's first authenticated check has arrived
 	PathValid                    // the client has answered a check
 	PathLost                     // the client has stopped answering, and the path is closed
+	PathOpen                     // a warm path exists
+	PathYielded                  // the standby has closed a warm path on which it had claimed the client
 )
 
 // Transfer makes the receiver the owner of a participant and its path. It carries keys and is never relayed. The reply is TransferReply.
@@ -133,11 +134,7 @@ func (f *Prepared) fields(c *coder) {
 	text(c, &f.Ufrag, maxICE)
 	text(c, &f.Pwd, maxICE)
 	text(c, &f.Fingerprint, maxText)
-	list(c, &f.Candidates, maxCandidates, func(c *coder, x *Candidate) {
-		c.addr(&x.Addr)
-		number(c, &x.Priority, 0, 1<<32-1)
-		text(c, &x.Foundation, maxLabel)
-	})
+	list(c, &f.Candidates, maxCandidates, candidate)
 	text(c, &f.Socket, maxText)
 	if c.reading && len(c.buf) > 0 || !c.reading && f.SCTP { // older nodes omit and skip it
 		c.flag(&f.SCTP)
@@ -145,6 +142,12 @@ func (f *Prepared) fields(c *coder) {
 	if f.Code == CodeOK && (f.Ufrag == "" || f.Pwd == "") {
 		c.fail("prepared transport has no ICE credentials")
 	}
+}
+
+func candidate(c *coder, x *Candidate) {
+	c.addr(&x.Addr)
+	number(c, &x.Priority, 0, 1<<32-1)
+	text(c, &x.Foundation, maxLabel)
 }
 
 func (f *ClientCredentials) fields(c *coder) {

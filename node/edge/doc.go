@@ -15,6 +15,14 @@
 // ([ICESession.Send], [Transport.SetPipe], [Transport.Deliver]). A standby has an ICE session without a transport
 // ([Edge.NewICESession]), with the same credentials as the owner's session.
 //
+// # Contested clients
+//
+// When a holder and its standby lose each other, the client decides between them by the number of their nominations:
+// [ICESession.Claim] outranks the holder's pair, [Transport.Fence] outranks the claim, and a transport that is imported
+// from a record outranks both. A fence can come too late. The transport then ends without close_notify as soon as the
+// client reports a sequence number that was not sent here, or has left 10 s of downlink unanswered. That is long before
+// it reaches the indices at which the standby continued.
+//
 // # Shards
 //
 // The edge has one shard per processor ([Config].Shards), at most 256, and only one where sockets cannot share a port.
@@ -23,7 +31,7 @@
 //
 // A transport belongs to one shard for life. Up to 16 transports of a room ([Member]) share a shard, so that the copies
 // of a packet leave in one system call; the next goes to the shard with the fewest transports, where every room counts
-// as at least 8. An ICE session that is made without a transport belongs to the first shard.
+// as at least 8. An ICE session that is made for no transport belongs to the first shard.
 //
 // The kernel steers a client's datagrams to the socket of its shard, by source address. The edge updates that table at
 // most every 100 ms. Steering only saves work: any reader handles any datagram, so a client that changes its address

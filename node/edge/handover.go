@@ -94,6 +94,7 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 		s.setSink(nil)
 		s.SetRemote(t.remote)
 		s.SetMode(ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
+		t.outrank(s)
 	}
 	return t, nil
 }
@@ -110,6 +111,13 @@ func (t *Transport) Resume() {
 // remote, and the transport now sends on it alone. Packets that arrive on the previous session, if any, are still
 // delivered until the caller closes that session.
 func (t *Transport) ReplaceICESession(s *ICESession, remote Credentials) (previous *ICESession, err error) {
+	if previous, err = t.replaceICESession(s, remote); err == nil {
+		t.outrank(s)
+	}
+	return previous, err
+}
+
+func (t *Transport) replaceICESession(s *ICESession, remote Credentials) (previous *ICESession, err error) {
 	s.in.Lock() // a packet from s may be on its way to Deliver, which would lock s.in again if it found s installed
 	defer s.in.Unlock()
 	previous = t.session.Load()
@@ -177,6 +185,7 @@ func (e *Edge) restore(m session.Media, r Receiver) (*Transport, error) {
 	t.lastReceived.Store(e.instant(time.Now()))
 	t.local = ice.Credentials{Ufrag: m.LocalUfrag, Pwd: m.LocalPwd}
 	t.remote = ice.Credentials{Ufrag: m.RemoteUfrag, Pwd: m.RemotePwd}
+	t.nomination = m.Nomination
 	var err error
 	if t.remoteFingerprint, err = parseFingerprint(m.RemoteFingerprint); err != nil {
 		return nil, err

@@ -84,10 +84,19 @@ func (e *Edge) newSession(home *shard, local ice.Credentials, mode ice.Mode) (*I
 // to the transport that is imported with the same credentials.
 func (e *Edge) NewICESession(local Credentials, standby bool) (*ICESession, error) {
 	if local.Ufrag == "" {
-		local = Credentials{Ufrag: e.randomICEString(12), Pwd: e.randomICEString(32)}
+		local = Credentials(e.newCredentials())
 	}
-	mode := ice.Mode{Answer: true, Check: true, Nominate: !standby, Send: !standby, SendEarly: !standby}
+	mode := ice.Mode{Answer: true, Check: true, Nominate: !standby, Send: !standby, SendEarly: !standby, Slow: standby}
 	return e.newSession(e.shards[0], ice.Credentials(local), mode)
+}
+
+// NewICESession creates a session in the transport's shard, for an ICE restart ([Transport.ReplaceICESession]).
+func (t *Transport) NewICESession(mode ice.Mode) (*ICESession, error) {
+	return t.edge.newSession(t.shard, t.edge.newCredentials(), mode)
+}
+
+func (e *Edge) newCredentials() ice.Credentials {
+	return ice.Credentials{Ufrag: e.randomICEString(12), Pwd: e.randomICEString(32)}
 }
 
 // ICEEvent is a state change of an ICE session.
@@ -98,6 +107,7 @@ const (
 	ICECheckReceived  ICEEvent = iota + 1 // an authenticated check arrived on a new pair
 	ICEPairValid                          // the client answered a check on a new pair
 	ICEConsentExpired                     // the client has not answered for 30 s
+	ICEPairSelected                       // the client answered a nomination
 )
 
 // OnEvent sets the handler for later events. It is called from the edge's goroutines and must not block.
@@ -291,7 +301,7 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 	}
 	err := f(now)
 	datagrams, events := s.agent.Drain()
-	var checked, valid, expired bool
+	var checked, valid, selected, expired bool
 	for _, ev := range events {
 		switch ev.Kind {
 		case ice.PairAdded:
@@ -301,6 +311,8 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 			s.removePair(ev.Pair)
 		case ice.PairValid:
 			valid = true
+		case ice.PairSelected:
+			selected = true
 		case ice.ConsentExpired:
 			expired = true
 		}
@@ -330,7 +342,7 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 		for _, e := range []struct {
 			happened bool
 			event    ICEEvent
-		}{{checked, ICECheckReceived}, {valid, ICEPairValid}, {expired, ICEConsentExpired}} {
+		}{{checked, ICECheckReceived}, {valid, ICEPairValid}, {selected, ICEPairSelected}, {expired, ICEConsentExpired}} {
 			if e.happened {
 				(*f)(e.event)
 			}

@@ -50,7 +50,8 @@ type Transport struct {
 	lastIdleCheck atomic.Int64               // instant of the last idle check of the association
 	delivering    atomic.Bool                // packets may be delivered
 	mediaStarted  atomic.Bool
-	hasCopies     atomic.Bool // out.copies is not empty
+	hasCopies     atomic.Bool             // out.copies is not empty
+	contest       atomic.Pointer[contest] // nil unless a standby may have taken the client over
 
 	queue      sendQueue
 	receiverMu sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
@@ -78,6 +79,7 @@ type Transport struct {
 	mu                sync.Mutex // guards the fields below
 	phase             phase
 	remote            ice.Credentials
+	nomination        uint32 // see session.Media
 	remoteFingerprint fingerprint
 	remoteCertificate []byte // set once the handshake is complete
 	config            srtp.Config
@@ -85,7 +87,7 @@ type Transport struct {
 
 // NewTransport creates a transport with its own ICE session, which waits for a client.
 func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
-	local := ice.Credentials{Ufrag: e.randomICEString(12), Pwd: e.randomICEString(32)}
+	local := e.newCredentials()
 	t := e.newTransport(r)
 	s, err := e.newSession(t.shard, local, ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	if err != nil {
@@ -295,6 +297,9 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 		}
 	}()
 	if rtcp {
+		if c := t.contest.Load(); c != nil {
+			t.checkReports(c, plain)
+		}
 		t.receiver.RTCP(plain, now)
 	} else {
 		more := t.receiver.RTP(plain, now)
@@ -334,10 +339,11 @@ func (t *Transport) tick(now time.Time) {
 		}
 	}
 	if last := t.lastReceived.Load(); last != 0 && now.Sub(t.edge.timeOf(last)) > silenceTimeout {
-		if t.end(ended) {
-			t.teardownSilently() // this node may have hung, and the client moved to another
-			t.receiver.Closed(errSilenceTimeout)
-		}
+		t.giveWay(errSilenceTimeout) // this node may have hung, and the client moved to another
+		return
+	}
+	if c := t.contest.Load(); c != nil && t.hasLost(c, now) {
+		t.giveWay(errSuperseded)
 		return
 	}
 	if delivering {
@@ -360,6 +366,14 @@ func (t *Transport) tick(now time.Time) {
 func (t *Transport) fail(reason error) {
 	if t.end(ended) {
 		t.teardown()
+		t.receiver.Closed(reason)
+	}
+}
+
+// giveWay is fail without close_notify.
+func (t *Transport) giveWay(reason error) {
+	if t.end(ended) {
+		t.teardownSilently()
 		t.receiver.Closed(reason)
 	}
 }

@@ -23,7 +23,6 @@ type arrival struct {
 	jid      string
 	endpoint room.EndpointID
 	move     uint32
-	standby  bool
 	session  *edge.ICESession
 	timer    *time.Timer
 
@@ -53,26 +52,20 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 		m.cfg.Mesh.SendDirect(from, refuse)
 		return
 	}
-	p, err := m.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, f.Standby)
+	p, err := m.cfg.Edge.NewICESession(edge.Credentials{}, false)
 	if err != nil {
 		m.cfg.Log.Warn("cannot prepare an ICE session for a participant of another node", "peer", string(from), "error", err)
 		m.cfg.Mesh.SendDirect(from, refuse)
 		return
 	}
-	a := &arrival{m: m, from: from, jid: f.Room, endpoint: f.Endpoint, move: f.Move, standby: f.Standby, session: p}
+	a := &arrival{m: m, from: from, jid: f.Room, endpoint: f.Endpoint, move: f.Move, session: p}
 	m.mu.Lock()
 	m.arrivals[key] = a
-	if !f.Standby {
-		a.timer = time.AfterFunc(preparedTimeout, func() { m.spawn(func() { m.expire(key, a) }) })
-	}
+	a.timer = time.AfterFunc(preparedTimeout, func() { m.spawn(func() { m.expire(key, a) }) })
 	m.mu.Unlock()
 	p.Redirect(a.forwardUplink)
 	p.OnEvent(a.reportICEEvent)
 	m.cfg.Tunnels.OpenTunnel(from, f.Move, true, a.handleTunneled)
-	if f.Standby {
-		a.offer()
-		return
-	}
 	if err := m.cfg.Rooms.Expect(f.Room, f.Endpoint, f.Sources, time.Now().Add(preparedTimeout), a.offer); err != nil {
 		m.forget(key)
 		m.cfg.Mesh.SendDirect(from, refuse)
@@ -84,12 +77,10 @@ func (a *arrival) offer() {
 	e, local := a.m.cfg.Edge, a.session.LocalCredentials()
 	answer := wire.Prepared{
 		Room: a.jid, Move: a.move, Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: e.Fingerprint(), SCTP: true,
+		Candidates: Candidates(e),
 	}
 	if socket := a.m.cfg.SocketURL; socket != nil {
 		answer.Socket = socket()
-	}
-	for _, c := range e.Candidates() {
-		answer.Candidates = append(answer.Candidates, wire.Candidate{Addr: c.Addr, Priority: c.Priority, Foundation: c.Foundation})
 	}
 	a.m.cfg.Mesh.SendDirect(a.from, answer)
 }
@@ -111,7 +102,9 @@ func (a *arrival) forwardUplink(protected []byte) {
 
 func (a *arrival) reportICEEvent(e edge.ICEEvent) {
 	state := map[edge.ICEEvent]wire.State{edge.ICECheckReceived: wire.PathChecked, edge.ICEPairValid: wire.PathValid, edge.ICEConsentExpired: wire.PathLost}[e]
-	a.m.cfg.Mesh.SendDirect(a.from, wire.PathState{Room: a.jid, Move: a.move, State: state})
+	if state != 0 {
+		a.m.cfg.Mesh.SendDirect(a.from, wire.PathState{Room: a.jid, Move: a.move, State: state})
+	}
 }
 
 func (a *arrival) handleAnswered(f wire.ClientCredentials) {
@@ -226,7 +219,7 @@ func (a *arrival) openTransport(media session.Media, r conference.TransportRecei
 func (a *arrival) imminent() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return !a.standby && !a.closed && !a.inRoom
+	return !a.closed && !a.inRoom
 }
 
 // startDelivery delivers the client's packets to the transport, starting with the buffered ones.
@@ -252,14 +245,10 @@ func (a *arrival) close() {
 	mustClose := !a.taken
 	a.closed, a.buffered = true, nil
 	a.mu.Unlock()
-	if a.timer != nil {
-		a.timer.Stop()
-	}
+	a.timer.Stop()
 	a.m.cfg.Tunnels.CloseTunnel(a.from, a.move, true)
 	if mustClose {
 		a.session.Close()
 	}
-	if !a.standby {
-		a.m.cfg.Rooms.Unexpect(a.jid, a.endpoint)
-	}
+	a.m.cfg.Rooms.Unexpect(a.jid, a.endpoint)
 }

@@ -36,6 +36,11 @@ type departure struct {
 // Move moves a participant to another node. It returns the outcome and, if anything went wrong, the reason. It may take
 // about 12 s.
 func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, method plan.Method) (plan.Outcome, error) {
+	pending, err := m.beginOffer(ctx, endpoint)
+	if err != nil {
+		return plan.Stayed, fmt.Errorf("move %s: %w", endpoint, err)
+	}
+	defer pending.settle()
 	transport, wants, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
 		return plan.Stayed, fmt.Errorf("move %s: %w", endpoint, err)
@@ -124,13 +129,13 @@ func (d *departure) apply(ctx context.Context, p *plan.Move, e plan.Effect) (pla
 	answered := func(a conference.Answer) { d.post(a) }
 	switch e {
 	case plan.SendICERestart:
-		if err := rooms.Restart(ctx, d.jid, d.endpoint, d.to, jingleTransport(d.offered), answered); err != nil {
+		if err := rooms.Restart(ctx, d.jid, d.endpoint, d.to, jingleTransport(d.offered, d.transport.Load().Nomination()), answered); err != nil {
 			return plan.SignalingFailed, err
 		}
 	case plan.SendInvite:
 		d.duplicate(false)
 		d.transport.Store(nil)
-		if err := rooms.Reinvite(ctx, d.jid, d.endpoint, d.to, jingleTransport(d.offered), answered); err != nil {
+		if err := rooms.Reinvite(ctx, d.jid, d.endpoint, d.to, jingleTransport(d.offered, 0), answered); err != nil {
 			return plan.SignalingFailed, err
 		}
 	case plan.ForwardAnswer:

@@ -14,8 +14,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 )
 
-// guest is a participant that followed its client to this node and has no ICE session here yet: the session is at the
-// previous node, or died with it. ICE is restarted as soon as the client's WebSocket is here.
+// guest is a participant that followed its client to this node and has no ICE session here yet, or only a warm path: the
+// session is at the previous node, or died with it. ICE is restarted as soon as the client's WebSocket is here.
 type guest struct {
 	m         *Mover
 	from      identity.Name // the node with the ICE session; empty if there is none
@@ -32,8 +32,8 @@ type guest struct {
 	closed       bool
 }
 
-// maxGuests bounds the participants that have no ICE session here yet.
-const maxGuests = 1024
+// maxGuests bounds the participants that wait for an ICE restart. A standby may take over all its records at once.
+const maxGuests = 16384
 
 // handleGuestTransfer adopts a participant whose client has reconnected to this node, and answers with TransferReply.
 func (m *Mover) handleGuestTransfer(from identity.Name, f wire.Transfer) {
@@ -78,6 +78,12 @@ func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pu
 	}
 	defer stream.Settle()
 	g.clientJID = stream.JID()
+	path := g.takeWarmPath(v, dead)
+	defer func() {
+		if transport := g.opened(); path != nil && (transport == nil || !transport.Connected()) {
+			path.Close()
+		}
+	}()
 	arrival := conference.Arrival{Participant: v, Session: stream, From: g.from, Subscriptions: pulls, AfterCrash: dead}
 	if len(v.Media.LocalKey) > 0 {
 		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return g.openTransport(v.Media, r) }
@@ -92,8 +98,36 @@ func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pu
 		stream.Close("")
 		return err
 	}
+	if transport := g.opened(); transport != nil {
+		transport.Resume()
+	}
 	g.startDelivery()
 	return nil
+}
+
+// takeWarmPath returns the warm path on which a dead node's participant continues, or nil. It gives v the path's
+// credentials, which may be newer than the record.
+func (g *guest) takeWarmPath(v *session.Participant, dead bool) *edge.ICESession {
+	if g.m.cfg.TakeWarmPath == nil {
+		return nil
+	}
+	path, remote := g.m.cfg.TakeWarmPath(v.Stream.ResumeToken)
+	if path == nil {
+		return nil
+	}
+	if !dead || len(v.Media.LocalKey) == 0 || !path.Ready() {
+		path.Close()
+		return nil
+	}
+	local := path.LocalCredentials()
+	v.Media.LocalUfrag, v.Media.LocalPwd, v.Media.RemoteUfrag, v.Media.RemotePwd = local.Ufrag, local.Pwd, remote.Ufrag, remote.Pwd
+	return path
+}
+
+func (g *guest) opened() *edge.Transport {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.transport
 }
 
 // addGuest tracks a guest until it has an ICE session here. It reports false if the limit is reached.
@@ -219,15 +253,13 @@ func (m *Mover) ClientClosed(fullJID string) {
 
 // restartICE moves the client to a new ICE session at this node, or reinvites it if that fails.
 func (g *guest) restartICE() {
-	g.mu.Lock()
-	transport := g.transport
-	g.mu.Unlock()
-	_, err := g.m.restart(g.roomJID, g.endpoint, transport)
+	transport := g.opened()
+	err := g.m.Restart(g.roomJID, g.endpoint, transport, nil)
 	switch {
 	case err == nil, errors.Is(err, conference.ErrMediaEnded):
 		g.close(true)
 		return
-	case errors.Is(err, errClientUnreachable):
+	case errors.Is(err, ErrNotOffered):
 		g.mu.Lock()
 		retry := g.resumedAgain
 		g.resumedAgain, g.restarting = false, retry // retry when the client resumes

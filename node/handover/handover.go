@@ -26,7 +26,8 @@
 // A client that loses its WebSocket may reconnect to another node, which requests its session (node/handover/resume).
 // The participant then moves first and its media follows: [Mover.Transfer] sends the Transfer frame without a prepared ICE session,
 // the old session relays from then on, and the new node restarts ICE as soon as the client has resumed
-// ([Mover.ClientResumed]). A participant whose node died ([Mover.Restore]) is handled in the same way, without a relay.
+// ([Mover.ClientResumed]). A participant whose node died ([Mover.Restore]) is handled in the same way, without a relay. If
+// this node has a warm path to its client (node/handover/failover), media flows there until the restart.
 // A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited.
 //
 // # SCTP
@@ -51,14 +52,13 @@
 //
 // # Limits
 //
-// At most 256 ICE sessions are prepared per peer, and 1024 in total. One that is not taken is closed after 20 s, unless
-// it was requested as a standby. Each move and each Transfer has one goroutine.
+// At most 256 ICE sessions are prepared per peer, and 1024 in total. One that is not taken is closed after 20 s. Each
+// move and each Transfer has one goroutine. A client has one offer at a time: moves and ICE restarts wait for each other.
 package handover
 
 import (
 	"context"
 	"log/slog"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -118,7 +118,10 @@ type Config struct {
 	// that none does.
 	IsExpected func(token string) bool
 	SocketURL  func() string // scheme and host of this node's WebSockets, for clients that move here; may be nil
-	Log        *slog.Logger
+	// TakeWarmPath returns the standby's ICE session for a resume token, which the caller then owns, and the client's
+	// credentials on it. It returns nil if there is none, and may be nil.
+	TakeWarmPath func(token string) (*edge.ICESession, edge.Credentials)
+	Log          *slog.Logger
 	// PinSessions keeps all keys on this node: a moved participant has no media, or starts a new media session at its
 	// destination.
 	PinSessions bool
@@ -149,6 +152,7 @@ type Mover struct {
 	arrivals   map[arrivalKey]*arrival
 	guests     map[string]*guest // by full JID
 	restarting map[room.EndpointID]bool
+	offers     map[room.EndpointID]*pendingOffer
 }
 
 type departureKey struct {
@@ -165,7 +169,7 @@ type arrivalKey struct {
 func New(cfg Config) *Mover {
 	m := &Mover{
 		cfg: cfg, departures: make(map[departureKey]*departure), arrivals: make(map[arrivalKey]*arrival),
-		guests: make(map[string]*guest), restarting: make(map[room.EndpointID]bool),
+		guests: make(map[string]*guest), restarting: make(map[room.EndpointID]bool), offers: make(map[room.EndpointID]*pendingOffer),
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
@@ -279,7 +283,7 @@ func (m *Mover) Unlinked(peer identity.Name) {
 		}
 	}
 	for key, a := range m.arrivals {
-		if key.from == peer && !a.standby {
+		if key.from == peer {
 			delete(m.arrivals, key)
 			m.running.Go(a.close) // must not call back into the mesh from here
 		}
@@ -321,15 +325,4 @@ func linkClass(protected []byte) link.Class {
 		return link.Audio
 	}
 	return link.Video
-}
-
-// jingleTransport returns the transport to signal to a client for an ICE session at another node.
-func jingleTransport(f wire.Prepared) focus.Transport {
-	t := focus.Transport{Ufrag: f.Ufrag, Pwd: f.Pwd, Fingerprint: f.Fingerprint, Socket: f.Socket, SCTP: f.SCTP}
-	for _, c := range f.Candidates {
-		t.Candidates = append(t.Candidates, focus.Candidate{
-			Foundation: c.Foundation, Protocol: "udp", Priority: c.Priority, Addr: netip.AddrPort(c.Addr), Type: "host",
-		})
-	}
-	return t
 }

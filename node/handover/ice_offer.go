@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/ice"
@@ -14,62 +15,172 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-var errClientUnreachable = errors.New("the offer could not be sent to the client")
+// ErrNotOffered means that an ICE restart did not begin or was withdrawn, so that a later one may succeed.
+var ErrNotOffered = errors.New("the offer could not be sent to the client")
 
-// restart offers the client a new ICE session at this node within its existing media session. It returns the
-// transport's previous ICE session, which the caller must close.
-func (m *Mover) restart(jid string, endpoint room.EndpointID, transport *edge.Transport) (previous *edge.ICESession, err error) {
-	p, err := m.cfg.Edge.NewICESession(edge.Credentials{}, false)
+// WarmPath is an ICE session at a participant's standby, which a restart offers beside this node's.
+type WarmPath interface {
+	// Open creates the session. nomination is the transport's.
+	Open(ctx context.Context, local edge.Credentials, nomination uint32) (focus.Standby, []wire.Candidate, error)
+	SetRemote(remote edge.Credentials)
+	// Valid is closed once the client has answered the standby's checks.
+	Valid() <-chan struct{}
+}
+
+// Restart offers the client a new ICE session at this node within its existing media session, together with a warm path
+// unless that is nil. The previous session keeps receiving for 3 s.
+func (m *Mover) Restart(jid string, endpoint room.EndpointID, transport *edge.Transport, path WarmPath) (err error) {
+	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
+	defer cancel()
+	pending, err := m.beginOffer(ctx, endpoint)
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("%w: %w", ErrNotOffered, err)
+	}
+	defer pending.settle()
+	if path != nil && m.refusing.Load() { // the participant is about to move
+		return ErrNotOffered
+	}
+	r := &restart{transport: transport, path: path, selected: make(chan struct{}, 1), answers: make(chan conference.Answer, 1)}
+	if r.session, err = transport.NewICESession(ice.Mode{Answer: true, Check: true, Send: true, SendEarly: true}); err != nil {
+		return err
 	}
 	defer func() {
 		transport.DuplicateTo(nil)
 		if err != nil {
-			p.Close()
+			r.session.Close()
 		}
 	}()
-	valid, answers := make(chan struct{}, 1), make(chan conference.Answer, 1)
-	p.OnEvent(func(e edge.ICEEvent) {
-		if e == edge.ICEPairValid {
-			select {
-			case valid <- struct{}{}:
-			default:
-			}
+	offer, err := r.prepare(ctx, Candidates(m.cfg.Edge))
+	if err == nil {
+		err = m.cfg.Rooms.Restart(ctx, jid, endpoint, m.cfg.Self, offer, func(a conference.Answer) { signal(r.answers, a) })
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrNotOffered, err)
+	}
+	previous, err := r.complete(m.ctx, pending)
+	if previous != nil {
+		m.spawn(func() {
+			m.sleep(relayDuration)
+			previous.Close()
+		})
+	}
+	return err
+}
+
+// pendingOffer is the one offer that a client may have to answer at a time.
+type pendingOffer struct {
+	contended context.Context // ends when another offer waits
+	contend   context.CancelFunc
+	settled   chan struct{}
+	settle    func()
+}
+
+// beginOffer waits until no other offer to a client is pending. The caller must settle the result.
+func (m *Mover) beginOffer(ctx context.Context, endpoint room.EndpointID) (*pendingOffer, error) {
+	m.mu.Lock()
+	for earlier := m.offers[endpoint]; earlier != nil; earlier = m.offers[endpoint] {
+		m.mu.Unlock()
+		earlier.contend()
+		select {
+		case <-earlier.settled:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("wait for an earlier offer: %w", ctx.Err())
+		}
+		m.mu.Lock()
+	}
+	defer m.mu.Unlock()
+	o := &pendingOffer{settled: make(chan struct{})}
+	o.contended, o.contend = context.WithCancel(m.ctx)
+	o.settle = func() {
+		m.mu.Lock()
+		delete(m.offers, endpoint)
+		m.mu.Unlock()
+		o.contend()
+		close(o.settled)
+	}
+	m.offers[endpoint] = o
+	return o, nil
+}
+
+// restart is an ICE restart in place.
+type restart struct {
+	transport *edge.Transport
+	session   *edge.ICESession
+	path      WarmPath // may be nil
+	selected  chan struct{}
+	answers   chan conference.Answer
+}
+
+// prepare connects the new session to the transport, and returns the offer.
+func (r *restart) prepare(ctx context.Context, candidates []wire.Candidate) (focus.Transport, error) {
+	transport, selected := r.transport, r.selected // the session outlives r
+	r.session.Redirect(func(protected []byte) { transport.Deliver(protected) })
+	r.session.OnEvent(func(e edge.ICEEvent) {
+		if e == edge.ICEPairSelected {
+			signal(selected, struct{}{})
 		}
 	})
-	p.Redirect(func(protected []byte) { transport.Deliver(protected) })
-	local := p.LocalCredentials()
-	t := focus.Transport{Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: m.cfg.Edge.Fingerprint()}
-	for _, c := range m.cfg.Edge.Candidates() {
-		t.Candidates = append(t.Candidates, focus.Candidate{Foundation: c.Foundation, Protocol: "udp", Priority: c.Priority, Addr: c.Addr, Type: "host"})
+	local, rank := r.session.LocalCredentials(), transport.Nomination()
+	offer := focus.Transport{Ufrag: local.Ufrag, Pwd: local.Pwd, Candidates: jingleCandidates(candidates, rank)}
+	if r.path == nil {
+		r.nominate()
+		return offer, nil
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
-	defer cancel()
-	answered := func(a conference.Answer) {
-		select {
-		case answers <- a:
-		default:
-		}
+	standby, theirs, err := r.path.Open(ctx, local, rank)
+	offer.Standby = standby
+	for _, c := range jingleCandidates(theirs, rank+1) {
+		c.Foundation = "10" + c.Foundation // pairs with one foundation wait for each other (RFC 8445 6.1.2.6)
+		offer.Candidates = append(offer.Candidates, c)
 	}
-	transport.DuplicateTo(p)
-	if err := m.cfg.Rooms.Restart(ctx, jid, endpoint, m.cfg.Self, t, answered); err != nil {
-		return nil, fmt.Errorf("%w: %w", errClientUnreachable, err)
+	return offer, err
+}
+
+// nominate lets the client switch to the new session.
+func (r *restart) nominate() {
+	r.transport.DuplicateTo(r.session)
+	r.session.SetMode(ice.Mode{Answer: true, Check: true, Nominate: true, Send: true, SendEarly: true})
+}
+
+// complete waits for the client, and gives the new session to the transport. It returns the previous one, if any.
+func (r *restart) complete(ctx context.Context, pending *pendingOffer) (*edge.ICESession, error) {
+	answerCtx, timeout := ctx, plan.AnswerTimeout
+	if r.path != nil { // a busy client may take its time, unless a more urgent offer waits
+		answerCtx, timeout = pending.contended, operationTimeout
 	}
-	var answer conference.Answer
-	timer := time.NewTimer(plan.AnswerTimeout)
+	answer, err := await(answerCtx, r.answers, timeout)
+	if err != nil {
+		return nil, fmt.Errorf("wait for the answer to an ICE restart: %w", err)
+	}
+	remote := edge.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd}
+	r.session.SetRemote(ice.Credentials(remote))
+	if r.path != nil {
+		r.path.SetRemote(remote)
+		// Firefox starts no check after a nomination. Without a valid pair the standby still tells the page of a failure.
+		_, _ = await(ctx, r.path.Valid(), plan.WarmPathTimeout)
+		r.nominate()
+	}
+	if _, err := await(ctx, r.selected, plan.CheckTimeout); err != nil {
+		return nil, fmt.Errorf("wait for the nomination of a candidate pair: %w", err)
+	}
+	return r.transport.ReplaceICESession(r.session, remote)
+}
+
+func await[T any](ctx context.Context, c <-chan T, timeout time.Duration) (value T, err error) {
+	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	for {
-		select {
-		case answer = <-answers:
-			p.SetRemote(ice.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
-			timer.Reset(plan.CheckTimeout)
-		case <-valid:
-			return transport.ReplaceICESession(p, edge.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
-		case <-timer.C:
-			return nil, errors.New("the client did not answer the ICE restart, or no candidate pair became valid")
-		case <-m.ctx.Done():
-			return nil, errClientUnreachable
-		}
+	select {
+	case value = <-c:
+		return value, nil
+	case <-timer.C:
+		return value, context.DeadlineExceeded
+	case <-ctx.Done():
+		return value, ErrNotOffered
+	}
+}
+
+func signal[T any](c chan<- T, value T) {
+	select {
+	case c <- value:
+	default:
 	}
 }

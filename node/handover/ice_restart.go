@@ -40,18 +40,14 @@ func (m *Mover) RestartICE(jid string, endpoint room.EndpointID) {
 func (m *Mover) restartOrReinvite(jid string, endpoint room.EndpointID) {
 	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
 	defer cancel()
-	transport := m.transport(ctx, jid, endpoint)
+	transport := m.Transport(ctx, jid, endpoint)
 	if transport == nil {
 		return
 	}
-	previous, err := m.restart(jid, endpoint, transport)
-	switch {
+	switch err := m.Restart(jid, endpoint, transport, nil); {
 	case err == nil:
-		if previous != nil {
-			m.sleep(relayDuration)
-			previous.Close()
-		}
-	case errors.Is(err, errClientUnreachable) || time.Since(transport.LastReceived()) < silenceThreshold:
+		m.sleep(relayDuration) // a client gets no more ICE sessions than are closed
+	case errors.Is(err, ErrNotOffered) || time.Since(transport.LastReceived()) < silenceThreshold:
 		m.cfg.Log.Debug("ICE was not restarted", "participant", endpoint, "reason", err)
 	default:
 		m.cfg.Log.Info("reinviting a participant whose ICE restart failed", "participant", endpoint, "reason", err)
@@ -61,8 +57,8 @@ func (m *Mover) restartOrReinvite(jid string, endpoint room.EndpointID) {
 	}
 }
 
-// transport returns a participant's connected transport, or nil.
-func (m *Mover) transport(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Transport {
+// Transport returns a participant's connected transport, or nil.
+func (m *Mover) Transport(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Transport {
 	found, _, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
 		return nil
@@ -78,12 +74,12 @@ func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
 		reconnected := time.Now()
 		ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
 		defer cancel()
-		transport := m.transport(ctx, jid, endpoint)
+		transport := m.Transport(ctx, jid, endpoint)
 		if transport == nil {
 			return
 		}
 		m.sleep(time.Until(transport.LastReceived().Add(silenceThreshold)))
-		if transport.LastReceived().Before(reconnected) && m.transport(ctx, jid, endpoint) == transport {
+		if transport.LastReceived().Before(reconnected) && m.Transport(ctx, jid, endpoint) == transport {
 			m.RestartICE(jid, endpoint)
 		}
 	})

@@ -20,7 +20,8 @@ func (m *Mesh) SetSessions(to Sessions) { m.sessions.Store(&to) }
 // handleSessionFrame passes a frame to Sessions. Frames with a token or keys must not be relayed.
 func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f.(type) {
-	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.SessionAdopted:
+	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.SessionAdopted,
+		wire.WarmPath, wire.WarmPathState:
 		if relayed {
 			return fmt.Errorf("%T must not be relayed", f)
 		}
@@ -52,7 +53,7 @@ func (m *Mesh) RequestLink(peer identity.Name) bool {
 
 const suspectDuration = 5 * time.Second
 
-// Suspect turns on fast failure detection for a node, because a resuming client may have come from it.
+// Suspect turns on fast failure detection for a node, for 5 s.
 func (m *Mesh) Suspect(peer identity.Name) {
 	now := time.Now()
 	m.mu.Lock()

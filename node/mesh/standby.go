@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/standby"
 )
 
-// liveness records since when each member has been alive or dead.
-type liveness struct {
+// memberStates records since when each member has been alive or dead.
+type memberStates struct {
 	members map[identity.Name]memberState
 	changed chan struct{} // nil while nobody waits
 }
@@ -19,7 +19,7 @@ type memberState struct {
 	since time.Time
 }
 
-func (l *liveness) set(now time.Time, alive, dead []identity.Name) {
+func (l *memberStates) set(now time.Time, alive, dead []identity.Name) {
 	before := l.members
 	l.members = make(map[identity.Name]memberState, len(alive)+len(dead))
 	for i, name := range slices.Concat(alive, dead) {

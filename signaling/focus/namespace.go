@@ -20,6 +20,7 @@ const (
 	nsDTLS        = "urn:xmpp:jingle:apps:dtls:0"
 	nsSCTP        = "urn:xmpp:jingle:transports:dtls-sctp:1"
 	nsMove        = "urn:atoll:move:0"
+	nsStandby     = "urn:atoll:standby"
 )
 
 // Client features that the focus uses.

@@ -26,6 +26,14 @@ type Transport struct {
 	// Socket is the WebSocket scheme and host of the transport's node, if that is not the client's signalling node.
 	// Only Atoll's web client reads it.
 	Socket string
+	// Standby is set if Candidates include those of the participant's standby. Only Atoll's web client reads it.
+	Standby Standby
+}
+
+// Standby names the node that takes a participant over if its own dies.
+type Standby struct {
+	Node   string
+	Socket string // scheme and host of its WebSockets; may be empty
 }
 
 // Candidate is an ICE candidate of the node (RFC 8839 5.1).
@@ -51,6 +59,9 @@ func (t Transport) element(generation uint32) *stanza.Element {
 	}
 	if t.Socket != "" {
 		e.With(stanza.New(nsMove, "socket", "url", t.Socket))
+	}
+	if t.Standby.Node != "" {
+		e.With(stanza.New(nsStandby, "standby", "node", t.Standby.Node, "url", t.Standby.Socket))
 	}
 	if t.Fingerprint != "" { // omitted to keep the DTLS association, which a new fingerprint would end
 		e.With(stanza.New(nsDTLS, "fingerprint", "hash", hash, "setup", "actpass").WithText(digest))

@@ -348,6 +348,26 @@ func (w *Detector) Targets(dst []netip.AddrPort) []netip.AddrPort {
 	return dst
 }
 
+// Contact is the last sign of life in each direction.
+type Contact struct {
+	Alive bool
+	// Heard is when a heartbeat or media last arrived from the peer.
+	Heard time.Time
+	// Confirmed is when this node sent the last heartbeat that the peer has echoed. The peer heard it no earlier.
+	Confirmed time.Time
+	RTT       time.Duration // smoothed; 0 if unknown
+	Started   uint64        // the peer's start time; 0 if unknown
+}
+
+// Contact returns the last signs of life.
+func (w *Detector) Contact() Contact {
+	c := Contact{Alive: w.state == Alive, Heard: w.lastActivity, RTT: w.rtt.smoothed, Started: w.peerStart}
+	if w.lastEcho != 0 {
+		c.Confirmed = w.clock.start.Add(time.Duration(w.lastEcho-w.clock.at(w.clock.start)) * time.Microsecond)
+	}
+	return c
+}
+
 // Path returns the peer's last source address.
 func (w *Detector) Path() netip.AddrPort { return w.path }
 

@@ -164,4 +164,8 @@ func registerFailover(r registry, s Sources) {
 	r.counter("atoll_resume_revived_total", "Participants of dead nodes that were restored at this node.", func() uint64 { return s.Resume().Revived })
 	r.counter("atoll_resume_refused_total", "Requests for a session that had a wrong token.", func() uint64 { return s.Resume().Refused })
 	r.counter("atoll_resume_full_total", "Session records rejected because this node was at its limit.", func() uint64 { return s.Resume().Full })
+	r.gauge("atoll_failover_armed", "Participants of this node whose standby could take their media over by itself.", func() int { return s.Failover().Armed })
+	r.gauge("atoll_failover_paths", "Warm ICE paths that this node keeps for the participants of peers.", func() int { return s.Failover().Paths })
+	r.counter("atoll_failover_fences_total", "Participants that this node kept when it lost their standby.", func() uint64 { return s.Failover().Fences })
+	r.counter("atoll_failover_claims_total", "Participants that this node claimed when their node fell silent.", func() uint64 { return s.Failover().Claims })
 }

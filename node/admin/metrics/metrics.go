@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/media/audience"
@@ -76,6 +77,7 @@ type Sources struct {
 	// Each of the following is nil when the node lacks that part.
 	Mesh     Mesh
 	Resume   func() resume.Stats
+	Failover func() failover.Stats // set with Resume
 	Relay    Relay
 	DNS      func() dns.Stats
 	Webhooks func() webhook.Stats

@@ -24,6 +24,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/media/audience"
@@ -90,6 +91,7 @@ func allSources(t *testing.T) Sources {
 		Node: anyValue, Region: anyValue, Version: anyValue,
 		Rooms: idleNode{}, Listeners: idleNode{}, Mesh: idleNode{}, Relay: idleNode{}, Latencies: NewLatencies(),
 		Edge: zero[edge.Stats], Streams: zero[stream.Stats], Channels: zero[bridge.Stats], Resume: zero[resume.Stats], DNS: zero[dns.Stats], Draining: zero[bool],
+		Failover: zero[failover.Stats],
 		Shards: 1, Load: zero[load.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
 		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },

@@ -128,6 +128,14 @@ func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 	return nil
 }
 
+// Highest returns the highest index of an SSRC, if it has used any.
+func (t *RTP) Highest(ssrc uint32) (index uint64, ok bool) {
+	if w := t.find(ssrc); w != nil && w.Started() {
+		return w.Highest, true
+	}
+	return 0, false
+}
+
 // All yields the window of every stream, in ascending SSRC order.
 func (t *RTP) All() iter.Seq2[uint32, ReplayWindow] {
 	return func(yield func(uint32, ReplayWindow) bool) {

@@ -8,7 +8,7 @@
 // the peer's candidates only from the peer's connectivity checks (peer-reflexive), because clients do not trickle to a
 // server. A [CandidatePair] is one such remote address and the local address that it sent to.
 //
-// The five flags of [Mode] let the same engine serve an owner and a standby:
+// The flags of [Mode] let the same engine serve an owner and a standby:
 //
 //	Answer     binding requests are answered
 //	Check      pairs are checked, and their consent is kept fresh (RFC 7675)
@@ -16,6 +16,7 @@
 //	Send       SendPair returns a pair
 //	SendEarly  SendPair returns a pair before it is valid: the one whose check arrived last. The peer has proved
 //	           that it knows our password, and Firefox stops receiving on the old session once the new one is up
+//	Slow       consent checks are three times as far apart, which still keeps NAT bindings open
 //
 // # Rules
 //
@@ -35,9 +36,10 @@
 //   - The nominated pair becomes suspect when the peer checks from a new address or media arrives on another pair (NAT
 //     rebinding). It is then checked at once, and replaced if it does not respond within 500 ms. It is also replaced if
 //     it has not responded for 5 s and another pair has. Otherwise it stays.
-//   - Every valid pair, nominated or not, gets a consent check about once a second, with a random factor of 0.8 to 1.2;
-//     this is also how a standby keeps NAT bindings open. An unanswered check is followed by another after 500 ms. Each
-//     check is a new transaction.
+//   - Every valid pair, nominated or not, gets a consent check about once a second, with a random factor of 0.8 to 1.2.
+//     An unanswered check is followed by another after 500 ms. Each check is a new transaction.
+//   - After [Agent.Renominate], nominations carry a number (draft-thatcher-ice-renomination). libwebrtc sends on the
+//     working pair with the highest number, and counts a nomination without one as 1. Firefox ignores it.
 //   - Consent expires when no pair has responded for 30 s, counted from the last response or from [Agent.SetRemote].
 //     Nothing is sent after that.
 //   - Role conflicts are resolved as in RFC 8445 7.3.1.1 and 7.2.5.1. If the peer wins, it nominates.
@@ -70,6 +72,7 @@ const (
 	minCheckSpacing = 20 * time.Millisecond
 	retryInterval   = 500 * time.Millisecond
 	consentInterval = time.Second // the page detects an outage by missing checks: node/web/client/src/media/flow.ts
+	slowFactor      = 3           // see Mode; the longest interval stays below aliveTimeout
 	suspectTimeout  = 500 * time.Millisecond
 	aliveTimeout    = 5 * time.Second
 )
@@ -84,7 +87,7 @@ type CandidatePair struct {
 }
 
 // Mode selects what an agent does. With the zero value it is inactive.
-type Mode struct{ Answer, Check, Nominate, Send, SendEarly bool }
+type Mode struct{ Answer, Check, Nominate, Send, SendEarly, Slow bool }
 
 // Config configures an Agent.
 type Config struct {
@@ -137,6 +140,8 @@ type Agent struct {
 	pairs        []*pair
 	selected     *pair
 	nominating   *pair
+	nomination   uint32    // 0 for none
+	renominated  bool      // and no pair has responded since
 	suspectSince time.Time // when the selected pair became suspect; zero if it is not
 
 	consentSince time.Time // start of the consent timeout; zero until the peer's password is known
@@ -202,6 +207,21 @@ func (a *Agent) SetMode(now time.Time, mode Mode) {
 		a.nominating = nil
 	}
 	a.run(now)
+}
+
+// Renominate nominates the best pair again. This nomination and all later ones carry the number n. All pairs are
+// checked at once and the first to respond is preferred, because the best one may lead through a relay that has just died.
+func (a *Agent) Renominate(now time.Time, n uint32) {
+	a.nomination, a.renominated = n, true
+	for _, p := range a.pairs {
+		p.nextCheck = now
+		for i := range p.transactions {
+			p.transactions[i].nominates = false // its response would confirm the former number
+		}
+	}
+	mode := a.mode
+	a.mode.Nominate, mode.Nominate = false, true
+	a.SetMode(now, mode)
 }
 
 // MediaReceived records that media arrived on a pair. Media does not refresh consent.

@@ -110,7 +110,11 @@ func (p *pair) retryDelay(nominating bool) time.Duration {
 func (a *Agent) scheduleConsentCheck(now time.Time, p *pair) {
 	const step = consentInterval / 5
 	p.attempts = 0
-	p.nextCheck = now.Add(step*time.Duration(4+a.random()%3) - time.Duration(now.UnixNano())%step)
+	steps := time.Duration(4 + a.random()%3)
+	if a.mode.Slow {
+		steps *= slowFactor
+	}
+	p.nextCheck = now.Add(step*steps - time.Duration(now.UnixNano())%step)
 }
 
 // Next returns the latest time at which Tick must be called, or the zero time if nothing is due until more input

@@ -28,6 +28,9 @@ const maxMessageSize = 1280
 // preference 110, component 1 (RFC 8445 5.1.2.1).
 const peerReflexivePriority = 110<<24 | 65535<<8 | 255
 
+// attrNomination is the NOMINATION attribute, as libwebrtc and pion/ice number it.
+const attrNomination stun.AttrType = 0xC001
+
 // LocalUfrag returns the username fragment that a binding request is addressed to, without validating the request. The
 // result aliases raw, and is nil if raw is not such a request.
 func LocalUfrag(raw []byte) []byte {
@@ -220,6 +223,10 @@ func (a *Agent) handleResponse(now time.Time, at CandidatePair) error {
 		return nil
 	}
 	p.lastResponse, p.unresponsive, a.consentSince = now, false, now
+	if a.renominated && a.nominating != nil && a.nominating != p {
+		a.nominating.unresponsive = true
+	}
+	a.renominated = false
 	if !p.valid {
 		p.valid = true
 		a.emit(PairValid, p.CandidatePair)
@@ -260,6 +267,9 @@ func (a *Agent) sendRequest(p *pair, t *transaction) {
 	m.Add(stun.AttrPriority, binary.BigEndian.AppendUint32(nil, peerReflexivePriority))
 	if t.nominates {
 		m.Add(stun.AttrUseCandidate, nil)
+		if a.nomination != 0 {
+			m.Add(attrNomination, binary.BigEndian.AppendUint32(nil, a.nomination))
+		}
 	}
 	a.finishMessage(p.CandidatePair, a.remoteIntegrity)
 }

@@ -1,6 +1,6 @@
 // Package plan decides the steps and timeouts of one participant's move from its node to another ([Move]), and the
-// order of moves when a node drains ([DrainScheduler]) or is overloaded ([Relief]). It is an engine package: no sockets,
-// clock or goroutines. Events and time come in; effects go out.
+// order of moves when a node drains ([DrainScheduler]) or is overloaded ([Relief]), and when a holder and its standby give
+// each other up ([Lease]). It is an engine package: no sockets, clock or goroutines. Events and time come in; effects go out.
 //
 //	preparing ─Prepared─▶ restarting ─Answered─▶ checking ─PairValid─▶ releasing ─Released─▶ taking ─Taken─▶ moved
 //	    │                     │ 2 s                 │ 3 s                  ▲
@@ -27,6 +27,7 @@ const (
 	PrepareTimeout  = time.Second     // for the new node to create an ICE session
 	AnswerTimeout   = 2 * time.Second // for the client to answer an ICE restart
 	CheckTimeout    = 3 * time.Second // for a candidate pair to become valid
+	WarmPathTimeout = time.Second     // for a standby's pair to become valid
 	AcceptTimeout   = 5 * time.Second // for the client to accept a new session
 	ReleaseTimeout  = 5 * time.Second // for its streams to stop at this node
 	TransferTimeout = 5 * time.Second // for the new node to confirm Transfer

@@ -195,6 +195,9 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		s.cfg.Mesh.SendDirect(before, wire.StandbyDelete{Token: token})
 	}
 	s.deliver(now, p, to, linked, frames)
+	if s.cfg.WarmPaths != nil {
+		s.cfg.WarmPaths.Protect(value, to)
+	}
 }
 
 func (s *Service) isCongested(to identity.Name) bool { return s.cfg.Mesh.Backlog(to) >= maxBacklog }

@@ -71,6 +71,13 @@ type Mover interface {
 	Restore(ctx context.Context, p *session.Participant, dead bool) error
 }
 
+// WarmPaths let standbys take the media over.
+type WarmPaths interface {
+	// Protect is told of each record that is due, and of its standby or "". It must neither block nor keep the record.
+	Protect(record *session.Participant, standby identity.Name)
+	Session(from identity.Name, f wire.Frame)
+}
+
 // Config configures a Service.
 type Config struct {
 	Self        identity.Name
@@ -82,6 +89,7 @@ type Config struct {
 	Rooms       Rooms
 	Channels    Channels
 	Mover       Mover
+	WarmPaths   WarmPaths // may be nil
 	Log         *slog.Logger
 }
 
@@ -241,6 +249,10 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		s.mu.Unlock()
 	case wire.SessionAdopted:
 		s.handleAdopted(from, f)
+	case wire.WarmPath, wire.WarmPathState:
+		if s.cfg.WarmPaths != nil {
+			s.cfg.WarmPaths.Session(from, f)
+		}
 	case wire.ChannelOpen:
 		s.handleChannelOpen(from, f)
 	case wire.ChannelOpened:
@@ -261,4 +273,13 @@ func (s *Service) confirmRecord(to identity.Name, kept wire.StandbyAck, err erro
 		s.cfg.Log.Debug("record refused", "peer", string(to), "error", err)
 	}
 	s.cfg.Mesh.SendDirect(to, kept)
+}
+
+// HasRecord reports whether this node stores a holder's record of a session, and has lent it to no other node.
+func (s *Service) HasRecord(token string, holder identity.Name) bool {
+	t, _ := session.ParseToken(token)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	stored, _, authentic := s.keeper.Find(t)
+	return authentic && stored == holder && s.trail.Lookup(t.Address) == ""
 }

@@ -1,0 +1,144 @@
+package edge
+
+import (
+	"encoding/binary"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/session"
+)
+
+// The numbers of nominations, above [Transport.Nomination] at the time when a standby's session was offered.
+const (
+	rankRestart = 1 + iota
+	rankClaim
+	rankFence
+)
+
+const (
+	// contestSettled is how long after a fence the uplink may still come here although the standby has won.
+	contestSettled = 2 * time.Second
+	// contestTimeout exceeds the longest interval between a browser's receiver reports, 7.5 s.
+	contestTimeout = 10 * time.Second
+)
+
+var errSuperseded = errors.New("the standby has taken the client over")
+
+// contest is the time after a fence.
+type contest struct {
+	since time.Time
+	sent  uint64 // see sentIndices
+	lost  atomic.Bool
+}
+
+// Nomination returns the highest number that a nomination has carried, or 0 if the client was never contested.
+func (t *Transport) Nomination() uint32 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.nomination
+}
+
+// Claim asks the client of a standby's session to send its uplink here. nomination is the holder's [Transport.Nomination]
+// from before the session was offered.
+func (s *ICESession) Claim(nomination uint32) { s.renominate(nomination + rankClaim) }
+
+// Fence makes the client ignore its standby's claim, past or future. Firefox needs an ICE restart for that.
+func (t *Transport) Fence() {
+	t.mu.Lock()
+	t.nomination += rankFence
+	n := t.nomination
+	t.mu.Unlock()
+	t.contest.Store(&contest{since: time.Now(), sent: t.sentIndices()})
+	if s := t.session.Load(); s != nil {
+		s.renominate(n)
+	}
+}
+
+// outrank moves a client that was once contested to the transport's new session.
+func (t *Transport) outrank(s *ICESession) {
+	t.mu.Lock()
+	if t.nomination > 0 {
+		t.nomination += rankRestart
+	}
+	n := t.nomination
+	t.mu.Unlock()
+	if n > 0 {
+		s.renominate(n)
+	}
+}
+
+func (s *ICESession) renominate(n uint32) {
+	s.withAgent(time.Now(), func(now time.Time) error {
+		s.agent.Renominate(now, n)
+		return nil
+	})
+}
+
+// hasLost reports whether the client has gone to the standby, and ends a contest that is won.
+func (t *Transport) hasLost(c *contest, now time.Time) bool {
+	if c.lost.Load() || now.Sub(c.since) < contestTimeout {
+		return c.lost.Load()
+	}
+	if s := t.session.Load(); s == nil || s.receivedAfter(c.since.Add(contestSettled)) {
+		t.contest.CompareAndSwap(c, nil)
+		return false
+	}
+	if sent := t.sentIndices(); sent-c.sent < unansweredPackets {
+		t.contest.CompareAndSwap(c, &contest{since: now, sent: c.sent}) // the client has had nothing to report on
+		return false
+	}
+	return true
+}
+
+// unansweredPackets is a downlink that every client has reported on: 10 s of audio.
+const unansweredPackets = 450
+
+// receivedAfter reports whether DTLS or SRTP has arrived after a time.
+func (s *ICESession) receivedAfter(at time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, pair := range s.pairs {
+		if pair.lastReceived.Load() > s.edge.instant(at) {
+			return true
+		}
+	}
+	return false
+}
+
+// sentIndices returns a number that grows by at least one with each RTP packet sent.
+func (t *Transport) sentIndices() (sum uint64) {
+	t.out.Lock()
+	defer t.out.Unlock()
+	if p := t.out.protector; p != nil {
+		for _, w := range p.rtp.All() {
+			sum += w.Highest
+		}
+	}
+	return sum
+}
+
+// checkReports looks through a compound packet for a report block (RFC 3550 6.4) on packets that only a standby can have sent.
+func (t *Transport) checkReports(c *contest, compound []byte) {
+	const senderReport, receiverReport, blockSize = 200, 201, 24
+	t.out.Lock()
+	defer t.out.Unlock()
+	for len(compound) >= 4 && t.out.protector != nil {
+		size := min(4+4*int(binary.BigEndian.Uint16(compound[2:])), len(compound))
+		offset := size
+		switch compound[1] {
+		case senderReport:
+			offset = 28
+		case receiverReport:
+			offset = 8
+		}
+		for blocks := compound[0] & 0x1f; blocks > 0 && offset+blockSize <= size; blocks, offset = blocks-1, offset+blockSize {
+			sent, known := t.out.protector.rtp.Highest(binary.BigEndian.Uint32(compound[offset:]))
+			ahead := binary.BigEndian.Uint16(compound[offset+10:]) - uint16(sent)
+			if known && ahead > session.JumpRTP/4 && ahead < session.JumpRTP*3/2 {
+				c.lost.Store(true)
+			}
+		}
+		compound = compound[size:]
+	}
+}

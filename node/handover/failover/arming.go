@@ -1,0 +1,185 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/handover"
+	"github.com/atoll-mesh/atoll/node/handover/plan"
+	"github.com/atoll-mesh/atoll/signaling/focus"
+)
+
+// arming is the holder's side of a warm path. It implements [handover.WarmPath].
+type arming struct {
+	s       *Service
+	standby identity.Name
+	started uint64 // of the standby's process
+	opened  chan wire.WarmPathState
+	valid   chan struct{}
+
+	// The service's lock guards these fields.
+	frame     wire.WarmPath   // as last sent
+	transport *edge.Transport // nil until the restart has ended
+	ufrag     string          // of the transport's ICE session at that time
+	isValid   bool
+}
+
+// Protect arms a warm path at the node that has been sent a participant's record, unless it has one there. standby is
+// empty if no node has the record. Protect does not block, and keeps nothing of the record.
+func (s *Service) Protect(record *session.Participant, standby identity.Name) {
+	token := record.Stream.ResumeToken
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if a := s.armings[token]; a != nil {
+		if a.transport == nil || a.standby == standby && a.transport.Connected() && a.transport.LocalCredentials().Ufrag == a.ufrag {
+			return
+		}
+		s.withdraw(a)
+	}
+	if standby == "" || len(record.Media.LocalKey) == 0 || s.cfg.Mesh.PeerVersion(standby) < wire.FailoverVersion {
+		return
+	}
+	contact := s.cfg.Mesh.Contact(standby)
+	if !contact.Alive {
+		return
+	}
+	a := &arming{
+		s: s, standby: standby, started: contact.Started, opened: make(chan wire.WarmPathState, 1), valid: make(chan struct{}),
+		frame: wire.WarmPath{Token: token, Room: record.Room, Endpoint: record.Endpoint},
+	}
+	s.armings[token] = a
+	s.spawn(a.run)
+}
+
+// run restarts ICE with the warm path.
+func (a *arming) run() {
+	s, err := a.s, handover.ErrNotOffered
+	transport := s.cfg.Mover.Transport(s.ctx, a.frame.Room, a.frame.Endpoint)
+	if transport != nil {
+		err = s.cfg.Mover.Restart(a.frame.Room, a.frame.Endpoint, transport, a)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if errors.Is(err, handover.ErrNotOffered) || s.armings[a.frame.Token] != a { // the next record tries again
+		s.forget(a)
+		return
+	}
+	a.transport, a.ufrag = transport, transport.LocalCredentials().Ufrag
+	if err != nil {
+		s.cfg.Log.Debug("a participant has no warm path", "participant", a.frame.Endpoint, "reason", err)
+		a.sendClose()
+		return
+	}
+	a.frame.Armed = true
+	s.cfg.Mesh.SendDirect(a.standby, a.frame)
+}
+
+// Open implements [handover.WarmPath].
+func (a *arming) Open(ctx context.Context, local edge.Credentials, nomination uint32) (focus.Standby, []wire.Candidate, error) {
+	a.s.mu.Lock()
+	a.frame.Ufrag, a.frame.Pwd, a.frame.Nomination = local.Ufrag, local.Pwd, nomination
+	a.s.monitor(a.standby).armings[local.Ufrag] = a
+	a.s.cfg.Mesh.SendDirect(a.standby, a.frame)
+	a.s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, plan.PrepareTimeout)
+	defer cancel()
+	select {
+	case f := <-a.opened:
+		if f.State != wire.PathOpen {
+			return focus.Standby{}, nil, fmt.Errorf("open a warm path: %s refuses", a.standby)
+		}
+		return focus.Standby{Node: string(a.standby), Socket: f.Socket}, f.Candidates, nil
+	case <-ctx.Done():
+		return focus.Standby{}, nil, fmt.Errorf("open a warm path at %s: %w", a.standby, ctx.Err())
+	}
+}
+
+// SetRemote implements [handover.WarmPath].
+func (a *arming) SetRemote(remote edge.Credentials) {
+	a.s.mu.Lock()
+	defer a.s.mu.Unlock()
+	a.frame.RemoteUfrag, a.frame.RemotePwd = remote.Ufrag, remote.Pwd
+	if a.s.armings[a.frame.Token] == a {
+		a.s.cfg.Mesh.SendDirect(a.standby, a.frame)
+	}
+}
+
+// Valid implements [handover.WarmPath].
+func (a *arming) Valid() <-chan struct{} { return a.valid }
+
+func (a *arming) sendClose() {
+	a.s.cfg.Mesh.SendDirect(a.standby, wire.WarmPath{Token: a.frame.Token, Room: a.frame.Room, Endpoint: a.frame.Endpoint, Ufrag: a.frame.Ufrag})
+}
+
+// handleState handles a standby's report.
+func (s *Service) handleState(from identity.Name, f wire.WarmPathState) {
+	var a *arming
+	if peer := s.peers[from]; peer != nil {
+		a = peer.armings[f.Ufrag]
+	}
+	if a == nil || a.frame.Token != f.Token {
+		return
+	}
+	select {
+	case a.opened <- f: // Open reads the first report
+	default:
+	}
+	switch {
+	case f.State == wire.PathValid && !a.isValid:
+		a.isValid = true
+		close(a.valid)
+	case f.State == wire.PathYielded && a.frame.Armed:
+		s.fence(a)
+	case f.State == wire.PathLost && (a.transport == nil || a.frame.Armed): // a failed arming stays, so that it is not repeated
+		s.forget(a)
+	}
+}
+
+// withdraw asks the standby to close a path. An armed path is fenced unless the standby confirms that in time.
+func (s *Service) withdraw(a *arming) {
+	if !a.frame.Armed {
+		s.forget(a)
+		return
+	}
+	delete(s.armings, a.frame.Token)
+	a.sendClose()
+}
+
+// fence keeps a client at this node although its standby may claim it.
+func (s *Service) fence(a *arming) {
+	s.forget(a)
+	if !a.transport.Connected() {
+		return
+	}
+	s.stats.Fences++
+	a.transport.Fence()
+	s.spawn(func() {
+		if err := s.cfg.Mover.Restart(a.frame.Room, a.frame.Endpoint, a.transport, nil); err != nil {
+			s.cfg.Log.Debug("cannot restart ICE without the standby", "participant", a.frame.Endpoint, "reason", err)
+		}
+	})
+}
+
+func (s *Service) forget(a *arming) {
+	if s.armings[a.frame.Token] == a {
+		delete(s.armings, a.frame.Token)
+	}
+	if peer := s.peers[a.standby]; peer != nil && peer.armings[a.frame.Ufrag] == a {
+		delete(peer.armings, a.frame.Ufrag)
+		a.sendClose()
+	}
+}
+
+// sweepArmings forgets the participants whose media has ended or moved.
+func (s *Service) sweepArmings(peer *peer) {
+	for _, a := range peer.armings {
+		if a.transport != nil && !a.transport.Connected() {
+			s.forget(a)
+		}
+	}
+}

@@ -1,0 +1,168 @@
+package failover
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link/liveness"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
+	"github.com/atoll-mesh/atoll/node/handover"
+	"github.com/atoll-mesh/atoll/node/handover/plan"
+)
+
+const (
+	// claimTimeout exceeds the longest interval between a browser's receiver reports, 7.5 s. Much later, a holder beyond a
+	// partition may have used the SRTP indices at which the record continues.
+	claimTimeout = 10 * time.Second
+	// suspicionTimeout is how long a client's report of a lost socket counts.
+	suspicionTimeout = time.Second
+	adoptionTimeout  = 20 * time.Second
+)
+
+// path is the standby's side of a warm path.
+type path struct {
+	holder  identity.Name
+	started uint64 // of the holder's process
+	session *edge.ICESession
+
+	// The edge's goroutines use these fields.
+	awaitsUplink atomic.Bool
+	wasValid     atomic.Bool
+	expired      atomic.Bool // after it was valid
+
+	// The service's lock guards these fields.
+	frame          wire.WarmPath // as last received
+	watcher        *func(claimed bool)
+	suspectedUntil time.Time
+	claimedAt      time.Time
+	taken          bool // the session belongs to the adopted participant
+}
+
+// handlePath makes a path what its holder says.
+func (s *Service) handlePath(from identity.Name, f wire.WarmPath) {
+	p := s.paths[f.Token]
+	known := p != nil && p.holder == from && p.frame.Ufrag == f.Ufrag
+	switch {
+	case known && f.Pwd == "":
+		s.closePath(p)
+	case known && !p.taken:
+		p.frame = f
+		p.session.SetRemote(ice.Credentials{Ufrag: f.RemoteUfrag, Pwd: f.RemotePwd})
+	case known:
+	case f.Ufrag == "" || f.Pwd == "" || f.RemoteUfrag != "" || !s.cfg.Records.HasRecord(f.Token, from) || !s.openPath(from, f):
+		s.cfg.Mesh.SendDirect(from, wire.WarmPathState{Token: f.Token, Ufrag: f.Ufrag, State: wire.PathLost})
+	}
+}
+
+// openPath creates a path, in place of the client's previous one, and reports whether it could.
+func (s *Service) openPath(from identity.Name, f wire.WarmPath) bool {
+	session, err := s.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, true)
+	if err != nil {
+		s.cfg.Log.Warn("cannot open a warm path", "peer", string(from), "error", err)
+		return false
+	}
+	if previous := s.paths[f.Token]; previous != nil {
+		s.closePath(previous)
+	}
+	p := &path{holder: from, started: s.cfg.Mesh.Contact(from).Started, session: session, frame: f}
+	s.paths[f.Token], s.monitor(from).paths[p] = p, struct{}{}
+	token, ufrag := f.Token, f.Ufrag
+	session.Redirect(func([]byte) {
+		if p.awaitsUplink.CompareAndSwap(true, false) {
+			s.spawn(func() { s.adopt(token) })
+		}
+	})
+	session.OnEvent(func(e edge.ICEEvent) {
+		switch {
+		case e == edge.ICEPairValid && !p.wasValid.Swap(true):
+			s.cfg.Mesh.SendDirect(from, wire.WarmPathState{Token: token, Ufrag: ufrag, State: wire.PathValid})
+		case e == edge.ICEConsentExpired:
+			p.expired.Store(p.wasValid.Load()) // arming again would not help a client that cannot reach this node
+		}
+	})
+	s.cfg.Rooms.StandBy(f.Room, f.Endpoint, true)
+	s.cfg.Mesh.SendDirect(from, wire.WarmPathState{
+		Token: token, Ufrag: ufrag, State: wire.PathOpen, Candidates: handover.Candidates(s.cfg.Edge), Socket: s.cfg.SocketURL(),
+	})
+	return true
+}
+
+// checkPath claims the client of a silent holder, and yields it to one that is back.
+func (s *Service) checkPath(now time.Time, p *path, holder liveness.Contact, v plan.Verdict) {
+	restarted := holder.Started != p.started
+	switch {
+	case p.taken || !p.frame.Armed:
+	case p.claimedAt.IsZero():
+		if restarted || v.Claim || v.ClaimSuspected && now.Before(p.suspectedUntil) {
+			s.claim(now, p)
+		}
+	case !restarted && holder.Heard.After(p.claimedAt) || now.Sub(p.claimedAt) >= claimTimeout:
+		s.closePath(p)
+	}
+}
+
+func (s *Service) claim(now time.Time, p *path) {
+	if !s.cfg.Records.HasRecord(p.frame.Token, p.holder) {
+		s.closePath(p)
+		return
+	}
+	s.stats.Claims++
+	p.claimedAt = now
+	p.awaitsUplink.Store(true)
+	p.session.Claim(p.frame.Nomination)
+	p.notify(true)
+}
+
+// adopt continues a participant whose client has followed the claim.
+func (s *Service) adopt(token string) {
+	ctx, cancel := context.WithTimeout(s.ctx, adoptionTimeout)
+	defer cancel()
+	if err := s.cfg.Records.Fetch(ctx, token); err != nil {
+		s.cfg.Log.Info("cannot take a participant over", "error", err)
+	}
+}
+
+// Take returns the ICE session of a participant that is being adopted, and its client's credentials. The caller owns the
+// session, which is nil if there is none.
+func (s *Service) Take(token string) (*edge.ICESession, edge.Credentials) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.paths[token]
+	if p == nil || p.taken {
+		return nil, edge.Credentials{}
+	}
+	p.taken = true // the path keeps the room's replica until the record is gone
+	p.awaitsUplink.Store(false)
+	p.notify(true)
+	return p.session, edge.Credentials{Ufrag: p.frame.RemoteUfrag, Pwd: p.frame.RemotePwd}
+}
+
+func (s *Service) closePath(p *path) {
+	delete(s.paths, p.frame.Token)
+	delete(s.peers[p.holder].paths, p)
+	s.cfg.Rooms.StandBy(p.frame.Room, p.frame.Endpoint, false)
+	p.notify(false)
+	if p.taken {
+		return
+	}
+	p.awaitsUplink.Store(false)
+	p.session.Close()
+	state := wire.PathLost
+	if !p.claimedAt.IsZero() {
+		state = wire.PathYielded
+	}
+	s.cfg.Mesh.SendDirect(p.holder, wire.WarmPathState{Token: p.frame.Token, Ufrag: p.frame.Ufrag, State: state})
+}
+
+// sweepPaths closes the paths that have lost their client or their record.
+func (s *Service) sweepPaths(peer *peer) {
+	for p := range peer.paths {
+		if p.expired.Load() || !s.cfg.Records.HasRecord(p.frame.Token, p.holder) {
+			s.closePath(p)
+		}
+	}
+}
