@@ -231,6 +231,12 @@ func (k *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLo
 	return append(make([]byte, 0, len(r.value)), r.value...), r.loans - 1
 }
 
+// IsOutdated reports whether a record is so old that its holder, if it is only cut off, may have sent more than a jump covers.
+func (k *Store) IsOutdated(now time.Time, t session.Token) bool {
+	r := k.records[t.Address]
+	return r != nil && now.Sub(r.updatedAt) >= maxRecordAge
+}
+
 // IsLentTo reports whether a node is the last that a record was lent to.
 func (k *Store) IsLentTo(t session.Token, node identity.Name) bool {
 	r := k.records[t.Address]

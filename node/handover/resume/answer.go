@@ -46,11 +46,12 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	case !s.mayRestore(asker, s.keeper.Peek(t)):
 		return wire.SessionFailed, "", nil
 	}
+	outdated := s.keeper.IsOutdated(time.Now(), t)
 	value, earlierLoans := s.keeper.Lend(t, asker)
 	if !confirms {
 		s.keeper.Settle(t, asker)
 	}
-	if earlierLoans > 0 {
+	if earlierLoans > 0 || outdated {
 		if value = withoutKeys(value, earlierLoans); value == nil {
 			return wire.SessionFailed, "", nil
 		}
@@ -61,8 +62,8 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	return wire.SessionRecord, "", value
 }
 
-// withoutKeys wipes a record that has been lent before, and returns a copy with which the client gets a new media session, or nil. An
-// earlier borrower may have sent with the keys, and the same jump would repeat its SRTP indices.
+// withoutKeys wipes a record, and returns a copy with which the client gets a new media session, or nil. An earlier borrower, or a holder
+// that has long been cut off, may have used the SRTP indices that the jump leads to.
 func withoutKeys(record []byte, earlierLoans int) []byte {
 	defer clear(record)
 	p, err := session.Decode(record)

@@ -16,7 +16,7 @@
 //
 // The standby keeps a record until the node that borrowed it confirms the adoption (wire.SessionAdopted). If the reply is lost, or the
 // borrower dies or runs out of time, the record is lent again, but without its keys: the client then keeps its place in the room and gets
-// a new media session.
+// a new media session. So does the client of a record that is 20 s old: its holder may be cut off and still sending.
 //
 // A node that pins its sessions ([Config].PinSessions, --handover off) gives none up: the client is told that there is
 // no such session, and starts a new one.

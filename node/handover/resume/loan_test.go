@@ -116,3 +116,39 @@ func TestLateRecordIsAdopted(t *testing.T) {
 		}
 	})
 }
+
+// A holder that is only cut off goes on sending, and soon passes the indices that the record's jump leads to.
+func TestOldRecordIsLentWithoutKeys(t *testing.T) {
+	for absence, wantKeys := range map[time.Duration]bool{15 * time.Second: true, 20 * time.Second: false} {
+		inCluster(t, 4, func(t *testing.T, c *cluster) {
+			_, others, token := orphan(t, c)
+			wait(absence)
+			if err := others[0].fetch(token); err != nil {
+				t.Fatal(err)
+			}
+			if hasKeys := len(others[0].restored[0].Media.LocalKey) > 0; hasKeys != wantKeys {
+				t.Errorf("after %v the record has keys: %t", absence, hasKeys)
+			}
+		})
+	}
+}
+
+// The warm path has the standby adopt a session while its client resumes at another node.
+func TestRecordIsNotLentWhileItsStandbyAdopts(t *testing.T) {
+	inCluster(t, 4, func(t *testing.T, c *cluster) {
+		standby, others, token := orphan(t, c)
+		standby.restoreDelay = time.Second
+		adopted := make(chan error)
+		go func() { adopted <- standby.fetch(token) }()
+		wait(delay)
+		if err := others[0].fetch(token); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("the other node's search ends with %v, want one that the client repeats", err)
+		}
+		if err := <-adopted; err != nil {
+			t.Fatal(err)
+		}
+		if err := others[0].fetch(token); err != nil || others[0].service.Stats().Revived != 0 {
+			t.Errorf("the second search ends with %v, or with a second revival", err)
+		}
+	})
+}
