@@ -269,7 +269,7 @@ func TestAStandbyChecksButNeverNominates(t *testing.T) {
 	if _, ok := w.server.SendPair(w.now); ok {
 		t.Error("a standby has a route")
 	}
-	w.server.SetMode(w.now, Mode{true, true, true, true, false})
+	w.server.SetMode(w.now, Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	if _, ok := w.server.SendPair(w.now); !ok {
 		t.Error("no route at takeover")
 	}
@@ -286,7 +286,7 @@ func TestReturningOwnerRenominates(t *testing.T) {
 	w.server.SetMode(w.now, Mode{Answer: true, Check: true})
 	w.run(10*time.Second, nil)
 	before := w.nominations
-	w.server.SetMode(w.now, Mode{true, true, true, true, false})
+	w.server.SetMode(w.now, Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	w.run(time.Second, nil)
 	if w.nominations == before {
 		t.Error("the client saw no nomination")

@@ -112,7 +112,7 @@ func (c PeerClient) PingGossip(name identity.Name) bool {
 // LinkUp reports whether heartbeats flow in both directions between this node and a peer.
 func (c PeerClient) LinkUp(name identity.Name) bool {
 	_, ok := c.find(name)
-	return ok && c.View.Mesh().HasHeartbeats(name)
+	return ok && c.View.Mesh().Contact(name).Alive
 }
 
 // Identify returns the name of the node whose gossip port is at an address.
