@@ -96,13 +96,13 @@ test('nodes that have no names are tried by their addresses, and the own one is 
   expect(config.elsewhere).toEqual(['ws://192.0.2.2:8080/xmpp-websocket']);
 });
 
-test('a standby is reached by the URL that the server gives, then by the one in config.js', () => {
+test('a standby is reached by the URL that the server gives, then by the one in config.js, if the CSP allows them', () => {
   const nearest = { node: 'a', candidates: [{ node: 'a', url: 'https://example.org' }], further: [{ node: 'b', address: 'https://192.0.2.2' }] };
   const folder = new URL('https://example.org/meet/team/');
   const config = readConfig({ tenant: 'team', nearest }, new Map(), new URL('demo', folder), folder);
-  expect(socketsOf(config, 'b', 'wss://b.example')).toEqual(['wss://b.example/team/xmpp-websocket', 'wss://192.0.2.2/team/xmpp-websocket']);
+  expect(socketsOf(config, 'b', 'wss://b.example.org')).toEqual(['wss://b.example.org/team/xmpp-websocket', 'wss://192.0.2.2/team/xmpp-websocket']);
   expect(socketsOf(config, 'a', 'wss://example.org')).toEqual(['wss://example.org/meet/team/xmpp-websocket']);
-  for (const url of ['', 'no url', 'data:,x']) expect(socketsOf(config, 'c', url)).toEqual([]);
+  for (const url of ['', 'no url', 'data:,x', 'wss://c.example', 'wss://c.example.org:8443', 'ws://c.example.org']) expect(socketsOf(config, 'c', url)).toEqual([]);
 });
 
 test("a proxy's path prefix is no part of the way to another node, and a tenant is", () => {

@@ -129,13 +129,21 @@ export function atNode(config: Config, origin: string): Config {
   return { ...config, websocket, elsewhere: [...new Set([config.websocket, ...config.elsewhere])].filter((url) => url !== websocket) };
 }
 
-/** Returns the WebSocket URLs of a node, the likeliest first. @param url its origin according to the server, '' for none */
+/**
+ * Returns the WebSocket URLs of a node, the likeliest first. The page's CSP allows only the nodes in config.js and those below the domain.
+ * @param url its origin according to the server, '' for none
+ */
 export function socketsOf(config: Config, node: string, url: string): string[] {
+  const at = (origin: string): string => absolute(pathAtNode(config.websocket, config.tenant), new URL(origin));
+  // The first of these may have the prefix of a proxy.
+  const known = [config.websocket, ...config.elsewhere, ...[...config.nodes.values()].map(at)];
+  const allowed = (socket: string): string[] => {
+    const { origin } = new URL(socket);
+    const belowDomain = origin.startsWith('wss:') && origin.endsWith(`.${config.hosts.domain}`);
+    return [...known.filter((one) => new URL(one).origin === origin), ...(belowDomain ? [socket] : [])].slice(0, 1);
+  };
   const origins = [url, config.nodes.get(node) ?? ''].filter((origin) => /^(http|ws)s?:/.test(origin) && URL.canParse(origin));
-  const known = [config.websocket, ...config.elsewhere];
-  const sockets = origins.map((origin) => absolute(pathAtNode(config.websocket, config.tenant), new URL(origin)));
-  // A known URL at the same host has the prefix of a proxy.
-  return [...new Set(sockets.map((socket) => known.find((one) => new URL(one).origin === new URL(socket).origin) ?? socket))];
+  return [...new Set(origins.map(at).flatMap(allowed))];
 }
 
 /**
