@@ -164,6 +164,9 @@ func (s *sessions) evict(now time.Time, removal room.Removal) {
 	if p == nil {
 		return
 	}
+	if removal.Cause == room.Moved {
+		p.session.Suspend() // a client whose media a standby has taken over may still listen here, and must only resume
+	}
 	s.Effects.ApplyMUC(now, s.MUC.Evict(now, removal))
 	if removal.Cause == room.Moved || removal.Cause == room.Gone {
 		p.session.Close("") // otherwise its client could resume the stale session here
