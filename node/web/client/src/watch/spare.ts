@@ -1,7 +1,7 @@
 /** Asks other nodes while a viewer's own is silent. If the viewer's network is at fault, media is back before they answer, and nothing changes. */
 import { WhepSession, type Successor } from './whep';
 
-/** Short, because the cluster's domain may lead to the silent node, and a machine that is down does not refuse the connection. */
+/** For all nodes but the last. The cluster's domain may lead to the silent node, and a machine that is down does not refuse the connection. */
 const REQUEST_TIMEOUT = 1_000;
 
 export class Spare implements Successor {
@@ -37,7 +37,7 @@ export class Spare implements Successor {
 
   async #ask(session: WhepSession): Promise<void> {
     for (const endpoint of this.endpoints) {
-      const refusal = await session.offer(endpoint, this.bearer(), REQUEST_TIMEOUT);
+      const refusal = await session.offer(endpoint, this.bearer(), endpoint === this.endpoints.at(-1) ? undefined : REQUEST_TIMEOUT);
       if (session !== this.#session) return session.close(); // again, now that it may have a location
       if (refusal) continue;
       this.#answered = { session, endpoint };
