@@ -66,8 +66,7 @@ func TestNearestOfTwo(t *testing.T) {
 	}
 	const berlin, boston = "141.20.1.1", "18.9.22.69"
 	eventually(ctx, t, "both to be alive", func() bool { // polling the API would hit its rate limit
-		alive, _ := eu.mesh.Alive()
-		return len(alive) == 2
+		return eu.countAlive() == 2
 	})
 	eventually(ctx, t, "both are candidates", func() bool { return len(ask(berlin).Candidates) == 2 })
 	first := func(client string) web.Candidate { return ask(client).Candidates[0] }

@@ -153,6 +153,17 @@ func TestResumeAtAnotherNode(t *testing.T) {
 	}
 }
 
+// countAlive counts the node and the members whose heartbeats it has.
+func (n *Node) countAlive() (count int) {
+	members, _ := n.mesh.StandbyMembers()
+	for _, m := range members {
+		if m.Alive {
+			count++
+		}
+	}
+	return count
+}
+
 func countChats(g *client, text string) (n int) {
 	for _, c := range g.State().Chats {
 		if c.Body == text {
@@ -199,10 +210,7 @@ func TestResumeAfterNodeFailure(t *testing.T) {
 	a.Stream().Cut()
 	time.Sleep(1500 * time.Millisecond) // until the client's first attempt
 	// A search has four seconds, and waits one of them for the dead node. A loaded machine needs longer to detect the failure.
-	eventually(ctx, t, "the failure to be detected", func() bool {
-		alive, _ := second.mesh.Alive()
-		return len(alive) == 2
-	})
+	eventually(ctx, t, "the failure to be detected", func() bool { return second.countAlive() == 2 })
 	resumeAt(ctx, t, a, second)
 	resumed := time.Now()
 	t.Logf("resumed %v after the failure", resumed.Sub(began))

@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -65,13 +64,4 @@ func (m *Mesh) Suspect(peer identity.Name) {
 			m.propagate(now)
 		}
 	}
-}
-
-// Alive returns the live nodes, including this one, and those of them that accept new participants.
-func (m *Mesh) Alive() (alive, open []identity.Name) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	alive = slices.Clone(m.alive)
-	open = slices.DeleteFunc(slices.Clone(alive), func(n identity.Name) bool { return n == m.self && m.meta.Drain || m.members[n].Drain })
-	return alive, open
 }
