@@ -173,7 +173,8 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	p.admitted = room.AdmittedUnder(now, state.Occupancy.Passed)
 	p.focus.Import(state.Jingle)
 	p.owner = a.owner
-	p.featuresKnown, p.suspendedAt = len(state.Jingle.Features) > 0, now
+	p.featuresKnown = len(state.Jingle.Features) > 0
+	p.setSuspended(now)
 	p.preferences.Restore(&state.Forwarding)
 	if a.Open == nil {
 		as.Effects.ApplySFU(now, as.SFU.Leave(now, p.endpoint)) // the SFU may have it as a remote participant

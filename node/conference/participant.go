@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -28,6 +29,7 @@ type participant struct {
 	// The XMPP session.
 	session     Session
 	suspendedAt time.Time          // zero while the socket is connected
+	offline     atomic.Bool        // suspendedAt is set; the edge reads it
 	owner       *session.Ownership // shared by its participants in the main room and a breakout room
 
 	// Where it is in the meeting, if it is not in this room.
@@ -95,6 +97,12 @@ func (p *participant) setPlace(now time.Time, place string) {
 	if place == module.InTransit && p.placeDeadline.IsZero() {
 		p.placeDeadline = now.Add(transitTimeout)
 	}
+}
+
+// setSuspended records since when the socket has been lost, or the zero time.
+func (p *participant) setSuspended(at time.Time) {
+	p.suspendedAt = at
+	p.offline.Store(!at.IsZero())
 }
 
 func (p *participant) isSuspended() bool { return !p.suspendedAt.IsZero() }

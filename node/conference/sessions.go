@@ -66,7 +66,7 @@ func (s *sessions) join(now time.Time, jid string, st *stanza.Element) {
 func (s *sessions) suspended(now time.Time, stream Session) {
 	s.lobby.SetSuspended(stream.JID(), true)
 	if p := s.roster.byJID[stream.JID()]; p != nil && p.session == stream {
-		p.suspendedAt = now
+		p.setSuspended(now)
 		s.departures.releaseSuspended(now)
 	}
 }
@@ -78,7 +78,8 @@ func (s *sessions) resumed(now time.Time, stream Session) {
 		return
 	}
 	p.session = stream
-	p.suspendedAt, p.lastReceived = time.Time{}, now
+	p.setSuspended(time.Time{})
+	p.lastReceived = now
 	s.departures.streamResumed(p)
 	s.Effects.ApplyMUC(now, s.MUC.RefreshRights(now, stream.JID())) // it may have resumed with another login
 	s.jingle.recount(now)

@@ -76,6 +76,9 @@ func (r *receiver) SocketURL() string { return r.p.session.SocketURL() }
 // Room implements edge.Member.
 func (r *receiver) Room() string { return r.room }
 
+// IsClientOffline implements edge.Signalled.
+func (r *receiver) IsClientOffline() bool { return r.p.offline.Load() }
+
 func (r *receiver) Closed(reason error) { r.onClosed(reason) }
 
 // Panicked implements edge.Supervisor.

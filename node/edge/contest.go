@@ -21,15 +21,27 @@ const (
 	contestSettled = 2 * time.Second
 	// contestTimeout exceeds the longest interval between a browser's receiver reports, 7.5 s.
 	contestTimeout = 10 * time.Second
+	// contestDuration covers the 20 s for which a standby lends a record with its keys, and one more timeout.
+	contestDuration = 30 * time.Second
 )
 
 var errSuperseded = errors.New("the standby has taken the client over")
 
-// contest is the time after a fence.
+// Signalled is a [Receiver] that knows whether its client's signalling is connected to this node.
+type Signalled interface{ IsClientOffline() bool }
+
+// contest is the time in which a standby that this node cannot reach may take the client over.
 type contest struct {
-	since time.Time
-	sent  uint64 // see sentIndices
+	since time.Time // of the period in which an uplink is expected
+	sent  uint64    // by then; see sentIndices
+	until time.Time
 	lost  atomic.Bool
+}
+
+// Contest makes the transport give way to a standby that it cannot reach.
+func (t *Transport) Contest() {
+	now := time.Now()
+	t.contest.Store(&contest{since: now, sent: t.sentIndices(), until: now.Add(contestDuration)})
 }
 
 // Nomination returns the highest number that a nomination has carried, or 0 if the client was never contested.
@@ -41,15 +53,19 @@ func (t *Transport) Nomination() uint32 {
 
 // Claim asks the client of a standby's session to send its uplink here. nomination is the holder's [Transport.Nomination]
 // from before the session was offered.
-func (s *ICESession) Claim(nomination uint32) { s.renominate(nomination + rankClaim) }
+func (s *ICESession) Claim(nomination uint32) { s.renominate(ClaimNumber(nomination)) }
 
-// Fence makes the client ignore its standby's claim, past or future. Firefox needs an ICE restart for that.
+// ClaimNumber returns the number that [ICESession.Claim] nominates with.
+func ClaimNumber(nomination uint32) uint32 { return nomination + rankClaim }
+
+// Fence makes the client ignore its standby's claim, past or future, and begins a contest. Firefox also needs an ICE
+// restart.
 func (t *Transport) Fence() {
 	t.mu.Lock()
 	t.nomination += rankFence
 	n := t.nomination
 	t.mu.Unlock()
-	t.contest.Store(&contest{since: time.Now(), sent: t.sentIndices()})
+	t.Contest()
 	if s := t.session.Load(); s != nil {
 		s.renominate(n)
 	}
@@ -75,20 +91,27 @@ func (s *ICESession) renominate(n uint32) {
 	})
 }
 
-// hasLost reports whether the client has gone to the standby, and ends a contest that is won.
+// hasLost reports whether the client has gone to the standby. It holds the downlink of a client that may be resuming
+// there, and ends a contest that is won.
 func (t *Transport) hasLost(c *contest, now time.Time) bool {
+	signalled, ok := t.receiver.(Signalled)
+	held := ok && signalled.IsClientOffline()
+	defer func() { t.held.Store(held && t.contest.Load() != nil) }()
 	if c.lost.Load() || now.Sub(c.since) < contestTimeout {
 		return c.lost.Load()
 	}
-	if s := t.session.Load(); s == nil || s.receivedAfter(c.since.Add(contestSettled)) {
-		t.contest.CompareAndSwap(c, nil)
-		return false
+	next := &contest{since: now, sent: t.sentIndices(), until: c.until}
+	switch s := t.session.Load(); {
+	case s != nil && !s.receivedAfter(c.since.Add(contestSettled)):
+		if next.sent-c.sent >= unansweredPackets {
+			return true
+		}
+		next.sent = c.sent // the client has had little to report on
+	case !now.Before(c.until):
+		next = nil
 	}
-	if sent := t.sentIndices(); sent-c.sent < unansweredPackets {
-		t.contest.CompareAndSwap(c, &contest{since: now, sent: c.sent}) // the client has had nothing to report on
-		return false
-	}
-	return true
+	t.contest.CompareAndSwap(c, next)
+	return false
 }
 
 // unansweredPackets is a downlink that every client has reported on: 10 s of audio.

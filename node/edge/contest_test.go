@@ -1,6 +1,8 @@
 package edge
 
 import (
+	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -69,10 +71,13 @@ func TestUnansweredDownlinkEndsAFencedTransport(t *testing.T) {
 func TestFencedTransportSurvives(t *testing.T) {
 	t.Run("with an uplink", func(t *testing.T) {
 		tr, _ := fenced(t, unansweredPackets)
-		tr.ICESession().pairs[0].lastReceived.Store(tr.edge.instant(time.Now().Add(2 * contestSettled)))
-		tr.tick(time.Now().Add(contestTimeout))
-		if !tr.Connected() || tr.contest.Load() != nil {
-			t.Errorf("connected: %v; contested: %v", tr.Connected(), tr.contest.Load() != nil)
+		for after := contestTimeout; after <= contestDuration; after += contestTimeout {
+			now := time.Now().Add(after)
+			tr.ICESession().pairs[0].lastReceived.Store(tr.edge.instant(now))
+			tr.tick(now)
+			if contested := tr.contest.Load() != nil; !tr.Connected() || contested != (after < contestDuration) {
+				t.Errorf("after %v: connected: %v; contested: %v", after, tr.Connected(), contested)
+			}
 		}
 	})
 	t.Run("in a silent room", func(t *testing.T) {
@@ -101,4 +106,23 @@ func TestNominationsAreOrdered(t *testing.T) {
 	if moved := importTransport(t, listen(t), exportEncoded(t, tr), newRecorder(t)); moved.Nomination() != rankFence {
 		t.Errorf("nomination %d after a move, want %d", moved.Nomination(), rankFence)
 	}
+}
+
+type signalled struct {
+	forwarder
+	offline atomic.Bool
+}
+
+func (s *signalled) IsClientOffline() bool { return s.offline.Load() }
+
+func TestContestedClientGetsNothingWhileOffline(t *testing.T) {
+	r := new(signalled)
+	tr, _, _ := connectDirectly(t, listen(t), r)
+	tr.SetPipe(discard{})
+	r.offline.Store(true)
+	eventually(t, "an uncontested client is served", func() bool { tr.tick(time.Now()); return tr.SendRTCP(report(1)) == nil })
+	tr.Contest()
+	eventually(t, "the downlink is held", func() bool { return errors.Is(tr.SendRTCP(report(1)), ErrNoRoute) })
+	r.offline.Store(false)
+	eventually(t, "the downlink continues", func() bool { return tr.SendRTCP(report(1)) == nil })
 }

@@ -19,9 +19,9 @@
 //
 // When a holder and its standby lose each other, the client decides between them by the number of their nominations:
 // [ICESession.Claim] outranks the holder's pair, [Transport.Fence] outranks the claim, and a transport that is imported
-// from a record outranks both. A fence can come too late. The transport then ends without close_notify as soon as the
-// client reports a sequence number that was not sent here, or has left 10 s of downlink unanswered. That is long before
-// it reaches the indices at which the standby continued.
+// from a record outranks both. A fence can come too late, and a client can resume at the standby. For 30 s the
+// transport therefore sends nothing while the client's signalling is not here ([Signalled]). It ends without close_notify
+// as soon as the client reports a sequence number that was not sent here, or has left 10 s of downlink unanswered.
 //
 // # Shards
 //

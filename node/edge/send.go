@@ -85,6 +85,9 @@ func (t *Transport) SendRTCP(compound []byte) error {
 // hasRoute reports whether the client can be reached. A transport restored from a dead node has no route until the
 // client answers here.
 func (t *Transport) hasRoute() bool {
+	if t.held.Load() {
+		return false
+	}
 	if s := t.session.Load(); s != nil && s.route.Load() != nil {
 		return true
 	}
@@ -98,6 +101,8 @@ func (t *Transport) sendSession() (*ICESession, error) {
 	switch s := t.session.Load(); {
 	case t.out.err != nil:
 		return nil, t.out.err
+	case t.held.Load():
+		return nil, ErrNoRoute
 	case t.out.pipe != nil:
 		return nil, nil
 	case s == nil || s.route.Load() == nil:

@@ -52,6 +52,7 @@ type Transport struct {
 	mediaStarted  atomic.Bool
 	hasCopies     atomic.Bool             // out.copies is not empty
 	contest       atomic.Pointer[contest] // nil unless a standby may have taken the client over
+	held          atomic.Bool             // nothing is sent: see hasLost
 
 	queue      sendQueue
 	receiverMu sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver

@@ -78,7 +78,10 @@ func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pu
 	}
 	defer stream.Settle()
 	g.clientJID = stream.JID()
-	path := g.takeWarmPath(v, dead)
+	var path *edge.ICESession
+	if take := g.m.cfg.TakeWarmPath; take != nil {
+		path = take(v, dead)
+	}
 	defer func() {
 		if transport := g.opened(); path != nil && (transport == nil || !transport.Connected()) {
 			path.Close()
@@ -103,25 +106,6 @@ func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pu
 	}
 	g.startDelivery()
 	return nil
-}
-
-// takeWarmPath returns the warm path on which a dead node's participant continues, or nil. It gives v the path's
-// credentials, which may be newer than the record.
-func (g *guest) takeWarmPath(v *session.Participant, dead bool) *edge.ICESession {
-	if g.m.cfg.TakeWarmPath == nil {
-		return nil
-	}
-	path, remote := g.m.cfg.TakeWarmPath(v.Stream.ResumeToken)
-	if path == nil {
-		return nil
-	}
-	if !dead || len(v.Media.LocalKey) == 0 || !path.Ready() {
-		path.Close()
-		return nil
-	}
-	local := path.LocalCredentials()
-	v.Media.LocalUfrag, v.Media.LocalPwd, v.Media.RemoteUfrag, v.Media.RemotePwd = local.Ufrag, local.Pwd, remote.Ufrag, remote.Pwd
-	return path
 }
 
 func (g *guest) opened() *edge.Transport {

@@ -118,9 +118,9 @@ type Config struct {
 	// that none does.
 	IsExpected func(token string) bool
 	SocketURL  func() string // scheme and host of this node's WebSockets, for clients that move here; may be nil
-	// TakeWarmPath returns the standby's ICE session for a resume token, which the caller then owns, and the client's
-	// credentials on it. It returns nil if there is none, and may be nil.
-	TakeWarmPath func(token string) (*edge.ICESession, edge.Credentials)
+	// TakeWarmPath returns the ICE session on which an arriving participant continues, or nil, and makes v name it. The
+	// caller owns the session. TakeWarmPath may be nil.
+	TakeWarmPath func(v *session.Participant, dead bool) *edge.ICESession
 	Log          *slog.Logger
 	// PinSessions keeps all keys on this node: a moved participant has no media, or starts a new media session at its
 	// destination.

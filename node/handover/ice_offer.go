@@ -42,7 +42,7 @@ func (m *Mover) Restart(jid string, endpoint room.EndpointID, transport *edge.Tr
 	}
 	r := &restart{transport: transport, path: path, selected: make(chan struct{}, 1), answers: make(chan conference.Answer, 1)}
 	if r.session, err = transport.NewICESession(ice.Mode{Answer: true, Check: true, Send: true, SendEarly: true}); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrNotOffered, err)
 	}
 	defer func() {
 		transport.DuplicateTo(nil)

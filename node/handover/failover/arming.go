@@ -73,10 +73,15 @@ func (a *arming) run() {
 	if err != nil {
 		s.cfg.Log.Debug("a participant has no warm path", "participant", a.frame.Endpoint, "reason", err)
 		a.sendClose()
+		if a.frame.RemoteUfrag != "" { // the client may have left the previous session
+			s.cfg.Mover.RestartICEIfSilent(a.frame.Room, a.frame.Endpoint)
+		}
 		return
 	}
 	a.frame.Armed = true
-	s.cfg.Mesh.SendDirect(a.standby, a.frame)
+	if !s.cfg.Mesh.SendDirect(a.standby, a.frame) {
+		s.forget(a)
+	}
 }
 
 // Open implements [handover.WarmPath].
@@ -156,11 +161,16 @@ func (s *Service) fence(a *arming) {
 	if !a.transport.Connected() {
 		return
 	}
+	if !a.frame.Armed { // the client may still resume at the standby
+		a.transport.Contest()
+		return
+	}
 	s.stats.Fences++
 	a.transport.Fence()
 	s.spawn(func() {
 		if err := s.cfg.Mover.Restart(a.frame.Room, a.frame.Endpoint, a.transport, nil); err != nil {
 			s.cfg.Log.Debug("cannot restart ICE without the standby", "participant", a.frame.Endpoint, "reason", err)
+			s.cfg.Mover.RestartICEIfSilent(a.frame.Room, a.frame.Endpoint)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link/liveness"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/ice"
@@ -60,7 +61,7 @@ func (s *Service) handlePath(from identity.Name, f wire.WarmPath) {
 
 // openPath creates a path, in place of the client's previous one, and reports whether it could.
 func (s *Service) openPath(from identity.Name, f wire.WarmPath) bool {
-	session, err := s.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, true)
+	opened, err := s.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, true)
 	if err != nil {
 		s.cfg.Log.Warn("cannot open a warm path", "peer", string(from), "error", err)
 		return false
@@ -68,15 +69,15 @@ func (s *Service) openPath(from identity.Name, f wire.WarmPath) bool {
 	if previous := s.paths[f.Token]; previous != nil {
 		s.closePath(previous)
 	}
-	p := &path{holder: from, started: s.cfg.Mesh.Contact(from).Started, session: session, frame: f}
+	p := &path{holder: from, started: s.cfg.Mesh.Contact(from).Started, session: opened, frame: f}
 	s.paths[f.Token], s.monitor(from).paths[p] = p, struct{}{}
 	token, ufrag := f.Token, f.Ufrag
-	session.Redirect(func([]byte) {
+	p.session.Redirect(func([]byte) {
 		if p.awaitsUplink.CompareAndSwap(true, false) {
-			s.spawn(func() { s.adopt(token) })
+			s.spawn(func() { s.adopt(p, token) })
 		}
 	})
-	session.OnEvent(func(e edge.ICEEvent) {
+	p.session.OnEvent(func(e edge.ICEEvent) {
 		switch {
 		case e == edge.ICEPairValid && !p.wasValid.Swap(true):
 			s.cfg.Mesh.SendDirect(from, wire.WarmPathState{Token: token, Ufrag: ufrag, State: wire.PathValid})
@@ -101,7 +102,9 @@ func (s *Service) checkPath(now time.Time, p *path, holder liveness.Contact, v p
 			s.claim(now, p)
 		}
 	case !restarted && holder.Heard.After(p.claimedAt) || now.Sub(p.claimedAt) >= claimTimeout:
-		s.closePath(p)
+		if p.awaitsUplink.CompareAndSwap(true, false) { // otherwise the client has followed, and adopt decides
+			s.closePath(p)
+		}
 	}
 }
 
@@ -118,27 +121,43 @@ func (s *Service) claim(now time.Time, p *path) {
 }
 
 // adopt continues a participant whose client has followed the claim.
-func (s *Service) adopt(token string) {
+func (s *Service) adopt(p *path, token string) {
 	ctx, cancel := context.WithTimeout(s.ctx, adoptionTimeout)
 	defer cancel()
-	if err := s.cfg.Records.Fetch(ctx, token); err != nil {
-		s.cfg.Log.Info("cannot take a participant over", "error", err)
+	if s.cfg.Records.HasRecord(token, p.holder) { // otherwise the client has resumed elsewhere meanwhile
+		if err := s.cfg.Records.Fetch(ctx, token); err != nil {
+			s.cfg.Log.Info("cannot take a participant over", "error", err)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.paths[token] == p && !p.taken {
+		s.closePath(p)
 	}
 }
 
-// Take returns the ICE session of a participant that is being adopted, and its client's credentials. The caller owns the
-// session, which is nil if there is none.
-func (s *Service) Take(token string) (*edge.ICESession, edge.Credentials) {
+// Take returns the ICE session on which an arriving participant continues, or nil. The caller owns it. v gets its
+// credentials, which may be newer than a record. A live holder's client continues there only after a claim.
+func (s *Service) Take(v *session.Participant, dead bool) *edge.ICESession {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p := s.paths[token]
+	p := s.paths[v.Stream.ResumeToken]
 	if p == nil || p.taken {
-		return nil, edge.Credentials{}
+		return nil
 	}
 	p.taken = true // the path keeps the room's replica until the record is gone
 	p.awaitsUplink.Store(false)
 	p.notify(true)
-	return p.session, edge.Credentials{Ufrag: p.frame.RemoteUfrag, Pwd: p.frame.RemotePwd}
+	m, f, claimed := &v.Media, &p.frame, !p.claimedAt.IsZero()
+	if claimed {
+		m.Nomination = max(m.Nomination, edge.ClaimNumber(f.Nomination))
+	}
+	if !dead && !claimed || len(m.LocalKey) == 0 || !p.session.Ready() {
+		p.session.Close()
+		return nil
+	}
+	m.LocalUfrag, m.LocalPwd, m.RemoteUfrag, m.RemotePwd = f.Ufrag, f.Pwd, f.RemoteUfrag, f.RemotePwd
+	return p.session
 }
 
 func (s *Service) closePath(p *path) {

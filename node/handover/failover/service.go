@@ -28,6 +28,7 @@ type Mesh interface {
 type Mover interface {
 	Transport(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Transport
 	Restart(jid string, endpoint room.EndpointID, transport *edge.Transport, path handover.WarmPath) error
+	RestartICEIfSilent(jid string, endpoint room.EndpointID)
 }
 
 // Records are the standby records at this node.
@@ -210,7 +211,7 @@ func (s *Service) check() (next time.Time) {
 		contact, now := s.cfg.Mesh.Contact(name), time.Now()
 		verdict := peer.lease.Check(now, contact, now.Before(peer.suspectedUntil))
 		for _, a := range peer.armings {
-			if a.frame.Armed && (verdict.Fence || a.started != contact.Started) {
+			if a.transport != nil && (verdict.Fence || a.started != contact.Started) {
 				s.fence(a)
 			}
 		}
