@@ -36,7 +36,7 @@ type departure struct {
 // Move moves a participant to another node. It returns the outcome and, if anything went wrong, the reason. It may take
 // about 12 s.
 func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, method plan.Method) (plan.Outcome, error) {
-	pending, err := m.beginOffer(ctx, endpoint)
+	pending, err := m.beginOffer(ctx, endpoint, true)
 	if err != nil {
 		return plan.Stayed, fmt.Errorf("move %s: %w", endpoint, err)
 	}

@@ -240,7 +240,7 @@ func (g *guest) restartICE() {
 	transport := g.opened()
 	err := g.m.Restart(g.roomJID, g.endpoint, transport, nil)
 	switch {
-	case err == nil, errors.Is(err, conference.ErrMediaEnded):
+	case err == nil, errors.Is(err, errWithdrawn), errors.Is(err, conference.ErrMediaEnded):
 		g.close(true)
 		return
 	case errors.Is(err, ErrNotOffered):

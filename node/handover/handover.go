@@ -28,7 +28,8 @@
 // the old session relays from then on, and the new node restarts ICE as soon as the client has resumed
 // ([Mover.ClientResumed]). A participant whose node died ([Mover.Restore]) is handled in the same way, without a relay. If
 // this node has a warm path to its client (node/handover/failover), media flows there until the restart.
-// A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited.
+// A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited. One whose
+// media flows on a warm path gets 10 s more for its answer.
 //
 // # SCTP
 //

@@ -18,6 +18,8 @@ import (
 // ErrNotOffered means that an ICE restart did not begin or was withdrawn, so that a later one may succeed.
 var ErrNotOffered = errors.New("the offer could not be sent to the client")
 
+var errWithdrawn = fmt.Errorf("%w: it was withdrawn", ErrNotOffered)
+
 // WarmPath is an ICE session at a participant's standby, which a restart offers beside this node's.
 type WarmPath interface {
 	// Open creates the session. nomination is the transport's.
@@ -32,7 +34,7 @@ type WarmPath interface {
 func (m *Mover) Restart(jid string, endpoint room.EndpointID, transport *edge.Transport, path WarmPath) (err error) {
 	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
 	defer cancel()
-	pending, err := m.beginOffer(ctx, endpoint)
+	pending, err := m.beginOffer(ctx, endpoint, path == nil)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNotOffered, err)
 	}
@@ -69,18 +71,20 @@ func (m *Mover) Restart(jid string, endpoint room.EndpointID, transport *edge.Tr
 
 // pendingOffer is the one offer that a client may have to answer at a time.
 type pendingOffer struct {
-	contended context.Context // ends when another offer waits
+	contended context.Context // ends when an urgent offer waits
 	contend   context.CancelFunc
 	settled   chan struct{}
 	settle    func()
 }
 
 // beginOffer waits until no other offer to a client is pending. The caller must settle the result.
-func (m *Mover) beginOffer(ctx context.Context, endpoint room.EndpointID) (*pendingOffer, error) {
+func (m *Mover) beginOffer(ctx context.Context, endpoint room.EndpointID, urgent bool) (*pendingOffer, error) {
 	m.mu.Lock()
 	for earlier := m.offers[endpoint]; earlier != nil; earlier = m.offers[endpoint] {
 		m.mu.Unlock()
-		earlier.contend()
+		if urgent {
+			earlier.contend()
+		}
 		select {
 		case <-earlier.settled:
 		case <-ctx.Done():
@@ -143,11 +147,14 @@ func (r *restart) nominate() {
 
 // complete waits for the client, and gives the new session to the transport. It returns the previous one, if any.
 func (r *restart) complete(ctx context.Context, pending *pendingOffer) (*edge.ICESession, error) {
-	answerCtx, timeout := ctx, plan.AnswerTimeout
-	if r.path != nil { // a busy client may take its time, unless a more urgent offer waits
-		answerCtx, timeout = pending.contended, operationTimeout
+	answer, err := conference.Answer{}, context.DeadlineExceeded
+	if r.path == nil {
+		answer, err = await(ctx, r.answers, plan.AnswerTimeout)
 	}
-	answer, err := await(answerCtx, r.answers, timeout)
+	// A busy client whose media flows may take its time, unless an urgent offer waits.
+	if err != nil && (r.path != nil || r.transport.ICESession() != nil && time.Since(r.transport.LastReceived()) < plan.AnswerTimeout) {
+		answer, err = await(pending.contended, r.answers, operationTimeout)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("wait for the answer to an ICE restart: %w", err)
 	}
@@ -174,7 +181,7 @@ func await[T any](ctx context.Context, c <-chan T, timeout time.Duration) (value
 	case <-timer.C:
 		return value, context.DeadlineExceeded
 	case <-ctx.Done():
-		return value, ErrNotOffered
+		return value, errWithdrawn
 	}
 }
 
