@@ -18,6 +18,9 @@ import (
 // ErrNotOffered means that an ICE restart did not begin or was withdrawn, so that a later one may succeed.
 var ErrNotOffered = errors.New("the offer could not be sent to the client")
 
+// ErrUnanswered means that the client has not answered an ICE restart.
+var ErrUnanswered = errors.New("no answer to an ICE restart")
+
 var errWithdrawn = fmt.Errorf("%w: it was withdrawn", ErrNotOffered)
 
 // WarmPath is an ICE session at a participant's standby, which a restart offers beside this node's.
@@ -156,7 +159,7 @@ func (r *restart) complete(ctx context.Context, pending *pendingOffer) (*edge.IC
 		answer, err = await(pending.contended, r.answers, operationTimeout)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("wait for the answer to an ICE restart: %w", err)
+		return nil, fmt.Errorf("%w: %w", ErrUnanswered, err)
 	}
 	remote := edge.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd}
 	r.session.SetRemote(ice.Credentials(remote))

@@ -170,7 +170,10 @@ func (s *Service) fence(a *arming) {
 	s.spawn(func() {
 		if err := s.cfg.Mover.Restart(a.frame.Room, a.frame.Endpoint, a.transport, nil); err != nil {
 			s.cfg.Log.Debug("cannot restart ICE without the standby", "participant", a.frame.Endpoint, "reason", err)
-			s.cfg.Mover.RestartICEIfSilent(a.frame.Room, a.frame.Endpoint)
+			// If the client hears nothing from here, a reinvitation could arrive late, and end the standby's media.
+			if !errors.Is(err, handover.ErrUnanswered) {
+				s.cfg.Mover.RestartICEIfSilent(a.frame.Room, a.frame.Endpoint)
+			}
 		}
 	})
 }
