@@ -84,6 +84,8 @@ func (p *Participant) field(tag uint64, v []byte) error {
 		return number(&p.Epoch, v)
 	case tagContested:
 		return flag(&p.Contested, v)
+	case tagRevived:
+		return flag(&p.Revived, v)
 	case tagMain:
 		p.Main = new(Membership)
 		return fields(v, p.Main.field)

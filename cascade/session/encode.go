@@ -33,6 +33,7 @@ const (
 	tagForwarding
 	tagContested
 	tagMain
+	tagRevived
 )
 
 const (
@@ -224,6 +225,7 @@ func (w *writer) participant(p *Participant) {
 	w.text(tagEndpoint, string(p.Endpoint))
 	w.number(tagEpoch, uint64(p.Epoch))
 	w.flag(tagContested, p.Contested)
+	w.flag(tagRevived, p.Revived)
 	w.record(tagStream, func(w *writer) { w.stream(&p.Stream) })
 	w.record(tagOccupancy, func(w *writer) { w.occupancy(&p.Occupancy) })
 	w.record(tagJingle, func(w *writer) { w.jingle(&p.Jingle) })

@@ -71,14 +71,18 @@ func (o *Ownership) Release() (epoch room.Epoch, isContested bool) {
 	return o.epoch + handOverStep, o.claim == contested || o.claim == revived
 }
 
+// IsRevived returns the value of [Participant].Revived for a hand-over.
+func (o *Ownership) IsRevived() bool { return o.claim == revived }
+
 // WasRevived reports whether a session that has reached an epoch may have been revived from a record.
 func WasRevived(e room.Epoch) bool { return e > JumpEpoch }
 
 // Transfer describes how a session comes to this node.
 type Transfer struct {
-	// Epoch and Contested are those of the [Participant], after [Participant.Jump] if it is a record.
+	// Epoch, Contested and Revived are those of the [Participant], after [Participant.Jump] if it is a record.
 	Epoch     room.Epoch
 	Contested bool
+	Revived   bool
 	From      string // the node that hands it over, "" if that is unknown
 	// Recorder is the dead node that made the record, "" if that is unknown.
 	Recorder   string
@@ -126,6 +130,8 @@ func (t Transfer) Adopt(known room.Epoch) *Ownership {
 		return &Ownership{t.Epoch - handOverStep, contested}
 	case t.AfterCrash && t.Epoch > JumpEpoch:
 		return &Ownership{max(t.Epoch-JumpEpoch, known) + handOverStep, revived}
+	case t.Revived:
+		return &Ownership{t.Epoch, revived}
 	case t.Contested:
 		return &Ownership{t.Epoch, contested}
 	}

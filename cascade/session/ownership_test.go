@@ -10,7 +10,7 @@ import (
 
 func released(o *Ownership) Transfer {
 	epoch, isContested := o.Release()
-	return Transfer{Epoch: epoch, Contested: isContested, From: "a"}
+	return Transfer{Epoch: epoch, Contested: isContested, Revived: o.IsRevived(), From: "a"}
 }
 
 func recorded(o *Ownership) Transfer {
@@ -83,6 +83,7 @@ func TestEpochsOfTheProtocol(t *testing.T) {
 	}{
 		"hand-over":           {Transfer{Epoch: 11}, [3]room.Epoch{11, 11, 11}},
 		"contested":           {Transfer{Epoch: 11, Contested: true}, [3]room.Epoch{11, 13, 13}},
+		"revived, then moved": {Transfer{Epoch: 11, Contested: true, Revived: true}, [3]room.Epoch{11, 11, 267}},
 		"taken back":          {Transfer{Epoch: 11, TakenBack: true}, [3]room.Epoch{10, 12, 12}},
 		"outdated record":     {Transfer{Epoch: 264, AfterCrash: true}, [3]room.Epoch{11, 11, 267}},
 		"visitor":             {Transfer{Epoch: 11}.InMainRoom(visitor), [3]room.Epoch{21, 21, 21}},

@@ -35,6 +35,8 @@ type Participant struct {
 	Epoch    room.Epoch
 	// Contested is set while a third node may serve a copy, and the client has not yet shown which one it uses.
 	Contested bool
+	// Revived is set in a contested copy that stems from a record, as when a standby has taken the media over.
+	Revived bool
 
 	Stream     Stream
 	Occupancy  Occupancy

@@ -40,7 +40,7 @@ func (c *Conference) claim(a Arrival) (*session.Ownership, error) {
 		return nil, errors.New("a breakout room needs the participant's place in the main room")
 	}
 	t := session.Transfer{
-		Epoch: state.Epoch, Contested: state.Contested, From: string(a.From), Recorder: state.Occupancy.Node,
+		Epoch: state.Epoch, Contested: state.Contested, Revived: state.Revived, From: string(a.From), Recorder: state.Occupancy.Node,
 		AfterCrash: a.AfterCrash, TakenBack: a.TakenBack,
 	}
 	known, err := c.checkTransfer(state.Endpoint, t)

@@ -234,6 +234,7 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 func (d *departures) export(p *participant) Released {
 	state := &session.Participant{Room: d.JID, Endpoint: p.endpoint, Jingle: p.focus.Export()}
 	state.Epoch, state.Contested = p.owner.Release()
+	state.Revived = p.owner.IsRevived()
 	state.Occupancy, _ = d.catchUp.exportOccupancy(p, d.catchUp.currentView())
 	state.Main = d.visitors.membership(p)
 	if p.transport != nil {
