@@ -94,6 +94,8 @@ func TestResumeBeforeAdoption(t *testing.T) {
 	}
 	for _, g := range []*client{a, b} {
 		eventually(ctx, t, "media before the move", g.received(2, 1))
+	}
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
 	}
