@@ -9,8 +9,11 @@ import (
 	"time"
 )
 
-// sendingPause is the longest time between two packets of a node that is still sending.
-const sendingPause = 250 * time.Millisecond
+// The longest times between two packets of a node that is still sending.
+const (
+	mediaPause  = 250 * time.Millisecond
+	reportPause = 1500 * time.Millisecond // it has no media for the client
+)
 
 // Downlink judges the SRTP and SRTCP packets that reach one client. The zero value is ready, and safe for concurrent use.
 type Downlink struct {
@@ -97,32 +100,37 @@ type Overlap struct {
 	Length time.Duration
 }
 
-// LongestOverlap returns the longest time in which two nodes were sending packets of their own.
+// LongestOverlap returns the longest time for which packets of one node kept arriving amid another's media.
 //
 // A packet whose very bytes came from two nodes counts for neither: it has one author, who sends it over the old path and the new one
 // while the client moves. Two owners cannot make the same bytes, because the second skips ahead in every index.
 func (d *Downlink) LongestOverlap() (longest Overlap) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	type period struct{ began, last time.Time }
-	sending := map[netip.Addr]period{}
+	type span struct{ first, last time.Time }
+	type flow struct {
+		last   time.Time
+		others map[netip.Addr]span
+	}
+	flows := map[netip.Addr]*flow{}
 	for _, a := range d.arrivals {
 		if a.copied {
 			continue
 		}
-		own := sending[a.from]
-		if a.at.Sub(own.last) > sendingPause {
-			own.began = a.at
+		if f := flows[a.from]; f == nil || a.at.Sub(f.last) > mediaPause {
+			flows[a.from] = &flow{others: map[netip.Addr]span{}}
 		}
-		own.last = a.at
-		sending[a.from] = own
-		for from, other := range sending {
-			began := own.began
-			if other.began.After(began) {
-				began = other.began
+		flows[a.from].last = a.at
+		for other, s := range flows[a.from].others {
+			if length := s.last.Sub(s.first); length > longest.Length {
+				longest = Overlap{[2]netip.Addr{a.from, other}, s.first, length}
 			}
-			if length := other.last.Sub(began); from != a.from && length > longest.Length {
-				longest = Overlap{[2]netip.Addr{from, a.from}, began, length}
+		}
+		for from, f := range flows {
+			if s := f.others[a.from]; from != a.from && a.at.Sub(s.last) > reportPause {
+				f.others[a.from] = span{a.at, a.at}
+			} else if from != a.from {
+				f.others[a.from] = span{s.first, a.at}
 			}
 		}
 	}

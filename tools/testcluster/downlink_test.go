@@ -13,13 +13,14 @@ func TestDownlink(t *testing.T) {
 		overlap time.Duration
 		reused  bool
 	}{
-		"aaabbb":    {},
-		"aa====bb":  {},
-		"aabbbbaa":  {},
-		"aa2bb":     {},
-		"aa222bb":   {overlap: 200 * time.Millisecond},
-		"aabababbb": {overlap: 300 * time.Millisecond},
-		"aa!bb":     {reused: true},
+		"aaabbb":        {},
+		"aa====bb":      {},
+		"aabbbbaa":      {},
+		"aa2bb":         {},
+		"a2aaaaaaaaa2a": {overlap: time.Second},
+		"aa222bb":       {overlap: 100 * time.Millisecond},
+		"aabababbb":     {overlap: 200 * time.Millisecond},
+		"aa!bb":         {reused: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var d Downlink
