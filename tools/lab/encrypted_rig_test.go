@@ -115,13 +115,6 @@ func newDuo(t *testing.T, tapped bool, media lab.Media, flags ...string) *duo {
 	return p
 }
 
-func (p *duo) must(err error) {
-	p.Helper()
-	if err != nil {
-		p.Fatal(err)
-	}
-}
-
 func (p *duo) other(v *visitor) *visitor { return p.people[2-v.number] }
 
 const collectFrames = `(() => {

@@ -253,7 +253,7 @@ func (p *duo) leaveAmongFifty() (problems problemList) {
 	return problems
 }
 
-// TestEncryptedMoves drains a node, kills one, and restarts the cluster. The bars are those of TestDrain and TestNodeVanished.
+// TestEncryptedMoves drains each node, and restarts the cluster. The bars are those of TestDrain. TestFailoverEncrypted kills a node.
 func TestEncryptedMoves(t *testing.T) {
 	p := newDuo(t, false, smallCamera)
 	p.joinBoth("moves", p.secret, p.secret)
@@ -275,18 +275,10 @@ func TestEncryptedMoves(t *testing.T) {
 		restart(node)
 	}
 
-	time.Sleep(3 * time.Second) // they are on record at the other node
-	killed, load := p.follow(func() error { eu.Kill(); return nil })
-	t.Run("killed", func(t *testing.T) {
-		step := *p.mesh
-		step.T = t
-		for _, v := range p.people {
-			step.checkRecovered(v, killed, load, maxOutage, maxOutage)
-		}
-	})
 	p.checkRosterStable(started, p.people...)
 	p.chat("moved", p.people...)
 
+	eu.Kill()
 	fr.Kill()
 	restart(eu, fr)
 	for _, v := range p.people {

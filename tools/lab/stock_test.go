@@ -28,10 +28,6 @@ const stockOrigin = "http://127.0.0.1:9000"
 // and then 3 s more.
 const stockPingTimeout = 13 * time.Second
 
-// stockMediaRestartDelay is how much later it restarts its media, with a break of less than a second, because it does not notice the loss
-// of its bridge channel either.
-const stockMediaRestartDelay = 9 * time.Second
-
 // enterStock joins a visitor with lib-jitsi-meet, using a node's configuration.
 func (m *mesh) enterStock(v *visitor, library, origin, room string) {
 	m.Helper()
@@ -227,40 +223,4 @@ func TestStockClientRestartsICE(t *testing.T) {
 	}
 	m.logStockEvents(a, started)
 	m.checkRosterStable(started, b)
-}
-
-// TestStockClientVanished removes the node of a lib-jitsi-meet client, -lab.kills times.
-func TestStockClientVanished(t *testing.T) {
-	library, n := stock(t), *killsFlag
-	for _, mode := range failureModes {
-		t.Run(mode.name, func(t *testing.T) {
-			limit := maxOutage
-			if mode.name == "cut off" {
-				limit = stockPingTimeout + stockMediaRestartDelay
-			}
-			m := newStockMesh(t)
-			a, b := m.meetStock(library)
-			for range n {
-				home := m.homeOf(a, "stock")
-				started, load := m.follow(func() error {
-					err := mode.vanish(m, home)
-					m.typeChat(b, "meanwhile")
-					return err
-				})
-				time.Sleep(limit - maxOutage)
-				for _, v := range m.people {
-					m.checkRecovered(v, started, load, limit, limit)
-				}
-				m.checkRosterStable(started, b)
-				m.logStockEvents(a, started)
-				if err := mode.back(m, home); err != nil {
-					t.Fatal(err)
-				}
-				if err := m.cluster.Await(t.Context(), 15*time.Second); err != nil {
-					t.Fatal(err)
-				}
-				time.Sleep(3 * time.Second) // the session is replicated again
-			}
-		})
-	}
 }

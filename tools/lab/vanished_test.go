@@ -4,6 +4,7 @@ package lab_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,186 +12,205 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
+// TestNodeVanished kills the node of one of two participants, and then lets its next node vanish. The nodes have no names and are in
+// different regions. The participant must continue at another node within seconds, and nobody may see it leave.
+func TestNodeVanished(t *testing.T) {
+	m := newMesh(t, lab.Mesh(), "eu", "us", "ap")
+	r := &failoverRig{mesh: m}
+	for k, region := range []string{"us", "eu"} {
+		r.join(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region).Origin())
+	}
+	m.awaitVideo(m.people...)
+	for k, mode := range []failureMode{processKilled, machineVanished} {
+		r.awaitArmed()
+		death := r.fail(m.homeOf(m.people[0], failoverRoom), mode)
+		r.awaitResumed(death)
+		if missed := r.missed(death.at)[m.people[0]]; missed.audio+missed.videoLag > maxOutage {
+			t.Errorf("%s: audio is back after %v and video %v later, want %v at most", mode, missed.audio, missed.videoLag, maxOutage)
+		}
+		m.checkRosterStable(death.at, m.people...)
+		if k == 0 {
+			r.repair(death)
+		}
+	}
+	m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
+	m.chat("vanished", m.people...)
+}
+
+const (
+	failoverRoom = "failover"
+	// maxOutage bounds the loss of audio or video, in both directions, for a participant whose node is gone, on a machine that may be busy.
+	maxOutage = 5 * time.Second
+)
+
 // cutOff makes a machine drop all packets silently.
 const cutOff = `nft 'add table inet vanished
 	add chain inet vanished in { type filter hook input priority 0; policy drop; }
 	add chain inet vanished out { type filter hook output priority 0; policy drop; }'`
 
-// failureModes are the failures of a node's process and of its machine, each with its repair.
-var failureModes = []struct {
-	name         string
-	vanish, back func(*mesh, *lab.Member) error
-}{
-	{
-		"killed",
-		func(_ *mesh, node *lab.Member) error { node.Kill(); return nil },
-		func(_ *mesh, node *lab.Member) error { return node.Restart() },
-	},
-	{"cut off", cut(cutOff), cut("nft delete table inet vanished")},
-}
-
-func cut(script string) func(*mesh, *lab.Member) error {
-	return func(m *mesh, node *lab.Member) error {
-		_, err := m.lab.Node(node.Region).Run(m.Context(), "sh", "-c", script)
-		return err
-	}
-}
-
-// TestNodeVanished removes the node of one of two participants, by its process or its machine, -lab.kills times. The
-// nodes have no names unless -lab.names is set. The participant must continue at another node within seconds, and
-// nobody may see it leave.
-func TestNodeVanished(t *testing.T) {
-	for _, mode := range failureModes {
-		t.Run(mode.name, func(t *testing.T) {
-			m := newMesh(t, lab.Mesh())
-			for _, region := range []string{"eu", "us", "ap"} {
-				var flags []string
-				if *namesFlag {
-					flags = []string{"--node-url", lab.Origin(m.lab.Node(region)), "--origins", strings.Join(m.origins, ",")}
-				}
-				if _, err := m.cluster.Start(region, flags...); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if err := m.cluster.Await(t.Context(), 10*time.Second); err != nil {
-				t.Fatal(err)
-			}
-			for k, region := range []string{"us", "eu"} {
-				m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "vanished")
-			}
-			m.awaitVideo(m.people...)
-			for left := *killsFlag; left > 0; left-- {
-				time.Sleep(3 * time.Second) // the session is replicated
-				home := m.homeOf(m.people[0], "vanished")
-				started, load := m.follow(func() error { return mode.vanish(m, home) })
-				for _, v := range m.people {
-					m.checkRecovered(v, started, load, maxOutage, maxOutage)
-				}
-				m.checkRosterStable(started, m.people...)
-				if left == 1 {
-					break
-				}
-				if err := mode.back(m, home); err != nil {
-					t.Fatal(err)
-				}
-				if err := m.cluster.Await(t.Context(), 15*time.Second); err != nil {
-					t.Fatal(err)
-				}
-			}
-			m.measureSome(4*time.Second, m.people, m.checkMeeting(m.people, 10))
-			m.chat("vanished", m.people...)
-		})
-	}
-}
+type failureMode string
 
 const (
-	// maxOutage bounds the loss of audio or video, in both directions, for a participant whose node is gone.
-	maxOutage = 5 * time.Second
-	// outageWindow is the length of the measurement.
-	outageWindow = 12 * time.Second
+	processKilled   failureMode = "killed"
+	machineVanished failureMode = "vanished"
 )
 
-// follow has the pages record when audio and video return after something happens. It returns when that was, and the load meanwhile.
-func (m *mesh) follow(happens func() error) (started time.Time, load lab.Load) {
-	m.Helper()
-	for _, v := range m.people {
-		if err := v.page.Eval(followReturn, nil); err != nil {
-			m.Fatal(err)
-		}
-	}
-	time.Sleep(time.Second)
-	load, err := m.lab.Load(func() {
-		started = time.Now()
-		if err := happens(); err != nil {
-			m.Fatal(err)
-		}
-		time.Sleep(outageWindow)
-	})
-	if err != nil {
-		m.Fatal(err)
-	}
-	return started, load
+// failoverRig is a meeting whose nodes fail one after the other. Its pages run gapsScript.
+type failoverRig struct {
+	*mesh
+	sites     []string
+	stock     *visitor // who uses lib-jitsi-meet, if anybody
+	bystander *witness // or nil
+	muted     bool
 }
 
-// checkRecovered checks that a visitor has audio and video again, and in the long tier how soon.
-func (m *mesh) checkRecovered(v *visitor, started time.Time, load lab.Load, audio, video time.Duration) {
-	m.Helper()
-	back := m.logRecovery(v, started)
-	var problems problemList
-	for kind, limit := range map[string]time.Duration{"sound": audio, "pictures": video} {
-		switch after, ok := back[kind]; {
-		case !ok:
-			problems.add("%v: %s did not stop and return", v, kind)
-		case after > limit:
-			problems.quality("%v has %s again after %v, want %v at most", v, kind, after, limit)
-		}
-	}
-	report(m.T, load, problems)
+// death is the failure of a node.
+type death struct {
+	node    *lab.Member
+	mode    failureMode
+	at      time.Time
+	victims []*visitor
 }
 
-// logRecovery logs a page's events, and returns when audio and video came back.
-func (m *mesh) logRecovery(v *visitor, started time.Time) map[string]time.Duration {
-	m.Helper()
-	var events []struct {
-		At   int64  `json:"at"` // ms
-		What string `json:"what"`
-		Back string `json:"back"` // the kind of media that came back
-	}
-	if err := v.page.Eval("atollLab.returned", &events); err != nil {
-		m.Fatal(err)
-	}
-	var phases strings.Builder
-	back := map[string]time.Duration{}
-	for _, e := range events {
-		after := time.UnixMilli(e.At).Sub(started)
-		fmt.Fprintf(&phases, "\n%6.2f s: %s", after.Seconds(), e.What)
-		if e.Back != "" && after > 0 {
-			back[e.Back] = after
-		}
-	}
-	m.Logf("%v:%s", v, phases.String())
-	return back
+// join is [mesh.enterBy] with gapsScript.
+func (r *failoverRig) join(v *visitor, origin string, parameters ...string) {
+	r.Helper()
+	r.open(v, origin, parameters...)
+	r.clickJoin(v)
 }
 
-// followReturn makes a page record when audio or video resumes after a stop of half a second, and its socket and
-// connection events meanwhile.
-const followReturn = `(() => {
-	const log = atollLab.returned = [];
-	const say = (what, back = '') => log.push({ at: Date.now(), what, back });
-	const Native = WebSocket;
-	window.WebSocket = class extends Native {
-		constructor(url, protocols) {
-			super(url, protocols);
-			const { host, pathname } = new URL(url);
-			const name = pathname.split('/')[1] + ' at ' + host;
-			say('dials ' + name);
-			this.addEventListener('open', () => say('open: ' + name));
-			this.addEventListener('close', () => say('closed: ' + name));
-			this.addEventListener('message', ({ data }) => {
-				const [known] = /^<(resumed|failed)|(session|transport)-(initiate|info)/.exec(data) || [];
-				if (known) say(known.replace('<', '') + ' from ' + name);
-			});
+// clickJoin also consents to a recording.
+func (r *failoverRig) clickJoin(v *visitor) {
+	r.Helper()
+	r.must(v.page.Click("[data-testid=join]"))
+	r.must(v.page.Wait("(document.querySelector('[data-testid=consent-join]')?.click(), document.querySelector('[data-phase=joined]'))", 20*time.Second))
+	r.awaitJoined(v)
+}
+
+func (r *failoverRig) open(v *visitor, origin string, parameters ...string) {
+	r.Helper()
+	link := fmt.Sprintf(`%s/%s#userInfo.displayName=%%22%s%%22`, origin, failoverRoom, name(v.number))
+	var err error
+	v.page, err = v.browser.Open(strings.Join(append([]string{link}, parameters...), "&"))
+	r.must(err)
+	r.must(v.page.Eval(gapsScript, nil))
+}
+
+// awaitArmed waits until everybody has been offered a standby, and its node has had the time to complete that ICE restart.
+func (r *failoverRig) awaitArmed() {
+	r.Helper()
+	for _, v := range r.people {
+		if err := v.page.Wait("atollLab.last.armed > 0 && Date.now() - atollLab.last.armed > 1300", 20*time.Second); err != nil {
+			r.logTimeline(v, time.Now().Add(-30*time.Second))
+			r.Fatalf("%v has no standby: %v", v, err)
 		}
-	};
-	const states = new Map(), last = {};
-	setInterval(async () => {
-		const sums = { sound: 0, pictures: 0 };
-		for (const [k, c] of atollLab.connections.entries()) {
-			if (states.get(k) !== c.connectionState) say('connection ' + k + ' is ' + c.connectionState);
-			states.set(k, c.connectionState);
-			if (c.connectionState === 'closed') continue;
-			for (const s of (await c.getStats()).values()) {
-				if (s.type !== 'inbound-rtp') continue;
-				if (s.kind === 'audio') sums.sound += s.packetsReceived;
-				else sums.pictures += s.framesDecoded || 0;
+	}
+}
+
+func (r *failoverRig) fail(node *lab.Member, mode failureMode) death {
+	r.Helper()
+	d := death{node: node, mode: mode, victims: r.servedBy(node), at: time.Now()}
+	r.Logf("%s: the node of %s is %s, with %v", d.at.Format("15:04:05.000"), node.Region, mode, d.victims)
+	if mode == processKilled {
+		node.Kill()
+		return d
+	}
+	_, err := r.lab.Node(node.Region).Run(r.Context(), "sh", "-c", cutOff)
+	r.must(err)
+	node.Kill() // nothing of this gets out
+	return d
+}
+
+func (r *failoverRig) servedBy(node *lab.Member) (served []*visitor) {
+	status, _ := node.Room(r.Context(), failoverRoom) // without the room it serves nobody
+	for _, p := range status.Participants {
+		if k := slices.IndexFunc(r.people, func(v *visitor) bool { return v.endpoint == p.ID }); k >= 0 && p.Node == node.Name {
+			served = append(served, r.people[k])
+		}
+	}
+	return served
+}
+
+// awaitResumed waits until the victims have their stream, their bridge channel and their audio again, and for an ICE restart or a new
+// session that may follow.
+func (r *failoverRig) awaitResumed(d death) {
+	r.Helper()
+	back := fmt.Sprintf("Math.min(atollLab.last.resumed, atollLab.last.channel) > %d", d.at.UnixMilli())
+	for _, v := range d.victims {
+		if err := v.page.Wait(back, 40*time.Second); err != nil {
+			r.logTimeline(v, d.at)
+			r.Fatalf("%v has not resumed: %v", v, err)
+		}
+	}
+	if !r.muted {
+		r.awaitAudio()
+	}
+	time.Sleep(1500 * ms)
+	for _, v := range r.people {
+		r.logTimeline(v, d.at)
+	}
+}
+
+// awaitAudio waits until every visitor hears every other.
+func (r *failoverRig) awaitAudio() {
+	r.Helper()
+	for _, v := range r.people {
+		for _, other := range r.people {
+			if other == v {
+				continue
+			}
+			if err := v.page.Wait(fmt.Sprintf("atollLab.hears(%q)", other.endpoint), 20*time.Second); err != nil {
+				r.logTimeline(v, time.Now().Add(-25*time.Second))
+				r.Fatalf("%v does not hear %v: %v", v, other, err)
 			}
 		}
-		for (const [kind, n] of Object.entries(sums)) {
-			const before = last[kind] ||= { n, at: Date.now() };
-			if (n < before.n) before.n = n; // a connection was closed
-			if (n === before.n) continue;
-			if (Date.now() - before.at > 500) say(kind + ' after ' + (Date.now() - before.at) + ' ms', kind);
-			last[kind] = { n, at: Date.now() };
+	}
+}
+
+// repair restarts a dead node.
+func (r *failoverRig) repair(deaths ...death) {
+	r.Helper()
+	for _, d := range deaths {
+		if d.mode == machineVanished {
+			_, err := r.lab.Node(d.node.Region).Run(r.Context(), "nft", "delete table inet vanished")
+			r.must(err)
 		}
-	}, 100);
-})()`
+		r.must(d.node.Restart())
+	}
+	r.must(r.cluster.Await(r.Context(), 15*time.Second))
+}
+
+// missed returns for each visitor the worst that it has missed of another, or another of it. What passes between a page and lib-jitsi-meet
+// counts only for the latter, which has the laxer bar.
+func (r *failoverRig) missed(since time.Time) map[*visitor]interruption {
+	r.Helper()
+	worst := map[*visitor]interruption{}
+	var table strings.Builder
+	count := func(receiver any, gaps []gap, sender string, video bool, concerned ...*visitor) {
+		i, ok := interruptionOf(gaps, sender, video)
+		if !ok {
+			r.Fatalf("%v has never had the media of %s: %v", receiver, sender, gaps)
+		}
+		fmt.Fprintf(&table, "\n%v misses %s for %v, video %v longer", receiver, sender, i.audio, i.videoLag)
+		if slices.Contains(concerned, r.stock) {
+			concerned = []*visitor{r.stock}
+		}
+		for _, v := range concerned {
+			worst[v] = worst[v].worst(i)
+		}
+	}
+	for _, v := range r.people {
+		gaps := r.gapsSince(v, since)
+		for _, other := range r.people {
+			if other != v {
+				count(v, gaps, other.endpoint, true, v, other)
+			}
+		}
+		if r.bystander != nil {
+			count(v, gaps, r.bystander.Endpoint(), false, v)
+			count("the witness", r.bystander.gapsSince(since), v.endpoint, false, v)
+		}
+	}
+	r.Log(table.String())
+	return worst
+}

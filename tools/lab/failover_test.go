@@ -1,0 +1,284 @@
+//go:build lab && long && linux
+
+package lab_test
+
+import (
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/lab/picture"
+	"github.com/atoll-mesh/atoll/tools/lab/wan"
+)
+
+const (
+	// One-way delays: between the clients and a node of their region, between such nodes, and to another region.
+	clientDelay, siblingDelay, farDelay = 15 * ms, ms, 50 * ms
+
+	stockBar    = time.Second
+	maxVideoLag = 500 * ms
+	// maxCalmGap bounds the gaps while no node fails, which are the browsers' own.
+	maxCalmGap = 200 * ms
+)
+
+var (
+	failureModes = []failureMode{processKilled, machineVanished}
+	// The bars for the web client's p95.
+	nearBars = map[failureMode]time.Duration{processKilled: 400 * ms, machineVanished: 600 * ms}
+	farBars  = map[failureMode]time.Duration{processKilled: time.Second, machineVanished: 1200 * ms}
+	// tinyCamera leaves two cores idle enough for three browsers to keep time. lib-jitsi-meet refuses a slower one.
+	tinyCamera = picture.Format{Width: 320, Height: 180, FPS: 15}
+)
+
+// TestFailover lets the node of the web client in Chromium, the web client in Firefox and lib-jitsi-meet fail, -lab.kills times in each way.
+// The region has a second node, at which a witness listens.
+func TestFailover(t *testing.T) {
+	library := stock(t)
+	eachMode(t, func(t *testing.T, mode failureMode) {
+		r := newFailoverRig(t, siblingDelay, "a", "b")
+		origins := strings.Join([]string{"https://" + zoneName, stockOrigin}, ",")
+		for _, site := range r.sites {
+			r.start(site, "--region", "eu", "--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
+		}
+		r.must(r.cluster.Await(t.Context(), 10*time.Second))
+		// In the pages' network, DNS would follow their measurements, and might name only one node.
+		pages, other := r.lab.Client(lab.Home("a")), r.lab.Client(lab.Home("b"))
+		r.useRacingResolver(pages)
+		r.useRacingResolver(other)
+		r.launch(pages, "chromium", "firefox")
+		r.launch(other, "chromium")
+		r.stock = r.people[2]
+		r.stock.home = "b"
+		for _, v := range r.people[:2] {
+			r.join(v, "https://"+zoneName)
+		}
+		r.openStockWith(r.stock, library, url.Values{"node": {"https://" + zoneName}, "room": {failoverRoom}, "codec": {"VP8"}, "camera": {"180"}})
+		r.must(r.stock.page.Eval(gapsScript, nil))
+		r.awaitStock(r.stock)
+		r.awaitVideo(r.people...)
+		r.trials(mode, nearBars, r.placeWitness)
+	})
+}
+
+// placeWitness has a witness join at the node that will survive.
+func (r *failoverRig) placeWitness() {
+	r.Helper()
+	if r.bystander != nil {
+		r.bystander.leave()
+	}
+	survivor := r.cluster.Members[1-slices.Index(r.cluster.Members, r.holder())]
+	r.bystander = r.witness(survivor, zoneName, failoverRoom)
+	for _, v := range r.people {
+		r.must(v.page.Wait(fmt.Sprintf("atollLab.hears(%q)", r.bystander.Endpoint()), stepTimeout))
+	}
+}
+
+// TestFailoverToAnotherRegion is TestFailover for the web client if the only other node is 100 ms away, and does not carry the room.
+func TestFailoverToAnotherRegion(t *testing.T) {
+	eachMode(t, func(t *testing.T, mode failureMode) {
+		r := newFailoverRig(t, farDelay, "a", "b")
+		r.startWithURLs()
+		r.meet(r.lab.Client(lab.Home("a")))
+		r.trials(mode, farBars, func() { r.keepNear(r.holder()) }) // the nodes swap places
+	})
+}
+
+func eachMode(t *testing.T, run func(*testing.T, failureMode)) {
+	for _, mode := range failureModes {
+		t.Run(string(mode), func(t *testing.T) { run(t, mode) })
+	}
+}
+
+func delayOf(d time.Duration) func(*wan.Impairment) { return func(i *wan.Impairment) { i.Delay = d } }
+
+// newFailoverRig opens a lab with sites that are apart by a delay. Every home is near every site.
+func newFailoverRig(t *testing.T, apart time.Duration, sites ...string) *failoverRig {
+	t.Helper()
+	var topology lab.Topology
+	for k, site := range sites {
+		topology.Regions = append(topology.Regions, lab.Region{Name: site, NAT: k == 0})
+		for _, other := range sites[:k] {
+			topology.Links = append(topology.Links, lab.Link{A: other, B: site, Impairment: wan.Impairment{Delay: apart}})
+		}
+	}
+	r := &failoverRig{mesh: newMesh(t, topology), sites: sites}
+	for _, site := range sites {
+		for _, home := range sites {
+			r.must(r.lab.ChangeBoth(lab.Home(home), site, delayOf(clientDelay)))
+		}
+	}
+	return r
+}
+
+func (r *failoverRig) start(site string, flags ...string) {
+	r.Helper()
+	_, err := r.cluster.Start(site, append(flags, "--log", "debug")...)
+	r.must(err)
+}
+
+// startWithURLs starts a node at every site. Each site is a region unless the flags name one.
+func (r *failoverRig) startWithURLs(flags ...string) {
+	r.Helper()
+	for _, site := range r.sites {
+		r.start(site, append([]string{"--node-url", lab.Origin(r.lab.Node(site)), "--origins", strings.Join(r.origins, ",")}, flags...)...)
+	}
+	r.must(r.cluster.Await(r.Context(), 10*time.Second))
+}
+
+func (r *failoverRig) launch(machine *lab.Namespace, engines ...string) {
+	r.Helper()
+	for _, engine := range engines {
+		v := &visitor{number: uint8(len(r.people) + 1), home: r.sites[0]}
+		var err error
+		v.browser, err = r.lab.Browser(machine, lab.BrowserOptions{
+			Engine: engine, Media: lab.Media{Participant: v.number, Format: tinyCamera}, Secure: r.origins, Window: lab.Window{Width: 640, Height: 400},
+		})
+		r.must(err)
+		r.people = append(r.people, v)
+	}
+}
+
+// meet joins the web client in Chromium and in Firefox at the first node.
+func (r *failoverRig) meet(machine *lab.Namespace, parameters ...string) {
+	r.Helper()
+	r.launch(machine, "chromium", "firefox")
+	r.joinAtFirst(func(v *visitor, origin string) { r.join(v, origin, parameters...) })
+	r.awaitVideo(r.people...)
+}
+
+// joinAtFirst makes the first node the nearest while everybody joins.
+func (r *failoverRig) joinAtFirst(join func(v *visitor, origin string)) {
+	r.Helper()
+	first := r.cluster.Members[0]
+	r.keepNear(first)
+	for _, v := range r.people {
+		join(v, first.Origin())
+	}
+	r.keepNear(r.cluster.Members...)
+}
+
+// keepNear puts some nodes near the web clients, and the others far.
+func (r *failoverRig) keepNear(near ...*lab.Member) {
+	r.Helper()
+	for _, node := range r.cluster.Members {
+		delay := farDelay
+		if slices.Contains(near, node) {
+			delay = clientDelay
+		}
+		r.must(r.lab.ChangeBoth(lab.Home(r.sites[0]), node.Region, delayOf(delay)))
+	}
+}
+
+func (r *failoverRig) holder() *lab.Member {
+	r.Helper()
+	return r.homeOf(r.people[0], failoverRoom)
+}
+
+// trials lets the first visitor's node fail until everybody has lost theirs -lab.kills times. prepare runs before each trial.
+func (r *failoverRig) trials(mode failureMode, bars map[failureMode]time.Duration, prepare func()) {
+	r.Helper()
+	started := time.Now()
+	r.judgeCells(bars[mode], func(cells cells) {
+		for round := 0; slices.ContainsFunc(r.people, func(v *visitor) bool { return len(cells[v]) < *killsFlag }); round++ {
+			if round > 2**killsFlag {
+				r.Fatal("the visitors do not gather at one node")
+			}
+			prepare()
+			r.awaitArmed()
+			d := r.fail(r.holder(), mode)
+			r.awaitResumed(d)
+			cells.add(d.victims, r.missed(d.at))
+			r.repair(d)
+		}
+	})
+	r.checkNobodyLeft(started)
+}
+
+func (r *failoverRig) checkNobodyLeft(since time.Time) {
+	r.Helper()
+	isVisitor := func(endpoint string) bool { // witnesses come and go
+		return slices.ContainsFunc(r.people, func(v *visitor) bool { return v.endpoint == endpoint })
+	}
+	for _, v := range r.people {
+		if v != r.stock {
+			for _, e := range r.rosterEvents(v, since) {
+				if isVisitor(e.Of) {
+					r.Errorf("%v saw %+v, want no join or leave", v, e)
+				}
+			}
+			continue
+		}
+		var events []string
+		r.must(v.page.Eval(fmt.Sprintf("stock.events.filter(({ at }) => at > %d).map(({ what }) => what)", since.UnixMilli()), &events))
+		for _, e := range events {
+			if what, of, _ := strings.Cut(e, " "); strings.HasPrefix(what, "CONFERENCE_") || strings.HasPrefix(what, "USER_") && isVisitor(of) {
+				r.Errorf("%v saw %s, want no join or leave", v, e)
+			}
+		}
+	}
+}
+
+// cells holds each visitor's trials.
+type cells map[*visitor][]interruption
+
+func (c cells) add(victims []*visitor, missed map[*visitor]interruption) {
+	for _, v := range victims {
+		c[v] = append(c[v], missed[v])
+	}
+}
+
+// judgeCells runs trials, prints each visitor's figures, and compares their p95 with the bars.
+func (r *failoverRig) judgeCells(pageBar time.Duration, run func(cells)) {
+	r.Helper()
+	measure(r.T, r.lab, func() (problems problemList) {
+		all := cells{}
+		run(all)
+		for _, v := range r.people {
+			var audio, video []time.Duration
+			for _, i := range all[v] {
+				audio, video = append(audio, i.audio), append(video, i.videoLag)
+			}
+			if len(audio) == 0 {
+				problems.must("%s was in no trial", r.client(v))
+				continue
+			}
+			bar := pageBar
+			if v == r.stock {
+				bar = stockBar
+			}
+			r.Logf("RESULT %s, %s: audio %s; video later by %s", r.Name(), r.client(v), describeTimes(audio), describeTimes(video))
+			if p95 := percentile(audio, 0.95); p95 > bar {
+				problems.add("%s: the p95 of the gap in audio is %v, want %v at most", r.client(v), p95, bar)
+			}
+			if p95 := percentile(video, 0.95); p95 > maxVideoLag {
+				problems.add("%s: the p95 of video's return is %v after audio's, want %v at most", r.client(v), p95, maxVideoLag)
+			}
+		}
+		return problems
+	})
+}
+
+func (r *failoverRig) client(v *visitor) string {
+	if v == r.stock {
+		return "lib-jitsi-meet"
+	}
+	return "web client in " + v.browser.Version
+}
+
+// percentile uses the nearest rank.
+func percentile(times []time.Duration, share float64) time.Duration {
+	return slices.Sorted(slices.Values(times))[int(math.Ceil(share*float64(len(times))))-1]
+}
+
+func describeTimes(times []time.Duration) string {
+	var all []int64
+	for _, t := range times {
+		all = append(all, t.Milliseconds())
+	}
+	return fmt.Sprintf("%d ms, median %d, p95 %d, max %d", all, percentile(times, 0.5).Milliseconds(), percentile(times, 0.95).Milliseconds(), slices.Max(all))
+}

@@ -1,0 +1,65 @@
+// Records the gaps in what a page receives, and what happens on its sockets. Times are ms since 1970.
+//   atollLab.gaps(from)   every gap that ended after from, or has not ended: { of, kind, from, to }
+//   atollLab.hears(endpoint)
+//   atollLab.events       { at, what }
+//   atollLab.last         when the page was last offered a standby, resumed its stream and opened a bridge channel
+// A receiver tells when it last delivered a frame. A late poll can therefore lengthen a gap, but never hides one.
+(() => {
+  const POLL = 20;
+  const SHORTEST = { audio: 50, video: 150 };
+  const events = (atollLab.events = []);
+  const last = (atollLab.last = { armed: 0, resumed: 0, channel: 0 });
+  const note = (what) => events.push({ at: Date.now(), what });
+
+  function listen(socket) {
+    const { host, pathname } = new URL(socket.url);
+    const name = `${pathname.split('/')[1]} at ${host}`;
+    note(`dials ${name}`);
+    socket.addEventListener('open', () => {
+      note(`open: ${name}`);
+      if (pathname.startsWith('/colibri-ws')) last.channel = Date.now();
+    });
+    socket.addEventListener('close', () => note(`closed: ${name}`));
+    socket.addEventListener('message', ({ data }) => {
+      const [, what] = /^<(resumed|failed)/.exec(data) ?? /action=.(session-initiate|session-terminate|transport-info)/.exec(data) ?? [];
+      if (!what) return;
+      const armed = data.includes('urn:atoll:standby');
+      note(`${what}${armed ? ' with a standby' : ''} from ${name}`);
+      last.armed = armed ? Date.now() : 0;
+      if (what === 'resumed') last.resumed = Date.now();
+    });
+  }
+
+  function findReceivers() {
+    const all = atollLab.connections.filter((c) => c.signalingState !== 'closed').flatMap((c) => c.getReceivers());
+    return [...document.querySelectorAll('audio, video')].flatMap((element) => {
+      const of = element.dataset.of ?? element.closest('[data-endpoint]')?.dataset.endpoint;
+      const tracks = element.srcObject?.getTracks() ?? [];
+      return all.filter(({ track }) => of && tracks.includes(track)).map((receiver) => ({ of, kind: receiver.track.kind, receiver }));
+    });
+  }
+
+  const gaps = [];
+  const latest = new Map(); // by sender and kind, so that a new session continues the old
+  const states = [];
+  let receivers = [];
+  let sockets = 0;
+  let polls = 0;
+  setInterval(() => {
+    while (sockets < atollLab.sockets.length) listen(atollLab.sockets[sockets++]);
+    for (const [k, { connectionState }] of atollLab.connections.entries()) {
+      if (states[k] !== connectionState) note(`connection ${k} is ${(states[k] = connectionState)}`);
+    }
+    if (polls++ % 10 === 0) receivers = findReceivers();
+    for (const { of, kind, receiver } of receivers) {
+      const to = Math.round(Math.max(0, ...receiver.getSynchronizationSources().map(({ timestamp }) => timestamp)));
+      const from = latest.get(of + kind)?.from ?? 0;
+      if (to <= from) continue;
+      if (from > 0 && to - from > SHORTEST[kind]) gaps.push({ of, kind, from, to });
+      latest.set(of + kind, { of, kind, from: to });
+    }
+  }, POLL);
+
+  atollLab.gaps = (from) => [...gaps.filter(({ to }) => to > from), ...[...latest.values()].map((open) => ({ ...open, to: Date.now() }))];
+  atollLab.hears = (endpoint) => Date.now() - latest.get(`${endpoint}audio`)?.from < 300;
+})()
