@@ -223,7 +223,7 @@ func (n *Node) run(ctx context.Context) {
 		tasks = append(tasks, n.zone.Run)
 	}
 	if n.mesh != nil {
-		tasks = append(tasks, n.placement.TrackOrigins, func(ctx context.Context) { n.drainer.Relieve(ctx, n.load.FullSince, n.cluster.IdleNeighbours) })
+		tasks = append(tasks, n.placement.TrackOrigins, n.watchRelays, func(ctx context.Context) { n.drainer.Relieve(ctx, n.load.FullSince, n.cluster.IdleNeighbours) })
 	}
 	// The following use the machine's resolver and sockets, which do not reach a simulated network.
 	if _, isReal := n.network.(member.Sockets); isReal {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"net/http"
+	"net/netip"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -29,6 +31,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
+	"github.com/atoll-mesh/atoll/node/handover/turnwatch"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
@@ -119,6 +122,15 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		})
 	}
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
+}
+
+func (n *Node) watchRelays(ctx context.Context) {
+	turnwatch.Watcher{
+		Mesh: n.mesh, Remotes: n.edge.Remotes,
+		Restart: func(ctx context.Context, relay []netip.Addr, silence time.Duration) {
+			n.mover.RestartICEBehind(ctx, n.rooms.Participants(ctx), relay, silence)
+		},
+	}.Run(ctx)
 }
 
 // wireHandover creates the parts that move sessions between nodes: the mover, the failover and resume services and the drainer.

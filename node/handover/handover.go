@@ -41,7 +41,7 @@
 //
 // ICE is restarted in place ([Mover.RestartICE]) when the client requests it, as Jitsi clients do, and when its
 // WebSocket comes back but its media does not ([Mover.RestartICEIfSilent]): the client may not support restarts, or may
-// take half a minute to request one.
+// take half a minute to request one. node/handover/turnwatch restarts it when a client's relay dies.
 //
 // # Trust
 //

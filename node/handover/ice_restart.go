@@ -3,9 +3,12 @@ package handover
 import (
 	"context"
 	"errors"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/edge"
 )
 
@@ -83,6 +86,23 @@ func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
 			m.RestartICE(jid, endpoint)
 		}
 	})
+}
+
+// RestartICEBehind restarts ICE for the participants whose media goes through a relay that has failed, if they have been silent for a time
+// and have no offer to answer already.
+func (m *Mover) RestartICEBehind(ctx context.Context, participants []conference.ParticipantStatus, relay []netip.Addr, silence time.Duration) {
+	for _, p := range participants {
+		transport := m.Transport(ctx, p.Room, p.Endpoint)
+		if transport == nil || !slices.Contains(relay, transport.Remote()) || time.Since(transport.LastReceived()) < silence {
+			continue
+		}
+		m.mu.Lock()
+		offered := m.offers[p.Endpoint] != nil
+		m.mu.Unlock()
+		if !offered {
+			m.RestartICE(p.Room, p.Endpoint)
+		}
+	}
 }
 
 // sleep waits for d, or until the mover is closed.
