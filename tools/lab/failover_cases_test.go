@@ -48,46 +48,67 @@ func TestFailoverTwice(t *testing.T) {
 // TestFailoverThroughTURN is TestFailoverTwice in a network that blocks UDP. The second failure needs a list of TURN servers from after the first.
 func TestFailoverThroughTURN(t *testing.T) {
 	eachMode(t, func(t *testing.T, mode failureMode) {
-		meetThroughTURN(t).failTwice(mode)
+		r := newRegion(t, threeSites, "--turn", ":3478")
+		r.must(r.lab.BlockUDP(lab.Home("a"), true))
+		r.meet(r.lab.NATClient(lab.Home("a")))
+		r.awaitArmed()
+		for _, v := range r.people {
+			r.relayOf(v)
+		}
+		r.failTwice(mode)
 	})
 }
 
-// TestFailoverOfRelay lets the node of each visitor's relay fail, while the node that serves the visitor lives.
+// viaThirdNode makes a page take another node's TURN server in place of the first that it is offered, as a client with an old list does.
+const viaThirdNode = `((nodes) => {
+	const { setConfiguration } = RTCPeerConnection.prototype;
+	RTCPeerConnection.prototype.setConfiguration = function (config) {
+		const [server] = config.iceServers, named = (url) => nodes.find((ip) => url.includes(ip));
+		const first = named(server.urls[0]), third = nodes.find((ip) => !server.urls.some((url) => named(url) === ip));
+		setConfiguration.call(this, { ...config, iceServers: [{ ...server, urls: server.urls.map((url) => url.replace(first, third)) }] });
+	};
+})(%s)`
+
+// TestFailoverOfRelay lets the node of a visitor's relay vanish, while the node that serves the visitor lives. The other visitor has UDP.
 func TestFailoverOfRelay(t *testing.T) {
 	const bar = 1500 * ms // an ICE restart, with a new allocation over TCP
-	eachMode(t, func(t *testing.T, mode failureMode) {
-		r := meetThroughTURN(t)
-		started := time.Now()
-		r.judgeCells(bar, func(cells cells) {
-			for range *killsFlag {
-				for _, v := range r.people {
-					r.awaitArmed()
-					relay := r.relayOf(v)
-					if relay == r.homeOf(v, failoverRoom) {
-						t.Logf("%v has its relay at its own node", v)
+	for _, engine := range []string{"chromium", "firefox"} {
+		for _, at := range []string{"standby", "third"} {
+			t.Run(engine+"_"+at, func(t *testing.T) {
+				r := newRegion(t, threeSites, "--turn", ":3478")
+				r.must(r.lab.BlockUDP(lab.Home("a"), true))
+				r.launch(r.lab.NATClient(lab.Home("a")), engine)
+				r.launch(r.lab.Client(lab.Home("a")), "chromium")
+				relayed := r.people[0]
+				r.joinAtFirst(func(v *visitor, origin string) {
+					r.open(v, origin)
+					if v == relayed && at == "third" {
+						ips, _ := json.Marshal([]any{r.lab.Node("a").Addr(), r.lab.Node("b").Addr(), r.lab.Node("c").Addr()}) // addresses always marshal
+						r.must(v.page.Eval(fmt.Sprintf(viaThirdNode, ips), nil))
 					}
-					d := r.fail(relay, mode)
-					time.Sleep(2 * bar)
+					r.clickJoin(v)
+				})
+				r.awaitVideo(r.people...)
+				r.awaitArmed()
+				measure(t, r.lab, func() (problems problemList) {
+					relay := r.relayOf(relayed)
+					if relay == r.holder() {
+						t.Fatal("the relay is at the visitor's own node")
+					}
+					d := r.fail(relay, machineVanished)
+					time.Sleep(bar)
 					r.awaitResumed(d)
-					cells.add([]*visitor{v}, r.missed(d.at))
-					r.repair(d)
-				}
-			}
-		})
-		r.checkNobodyLeft(started)
-	})
-}
-
-func meetThroughTURN(t *testing.T) *failoverRig {
-	t.Helper()
-	r := newRegion(t, threeSites, "--turn", ":3478")
-	r.must(r.lab.BlockUDP(lab.Home("a"), true))
-	r.meet(r.lab.NATClient(lab.Home("a")))
-	r.awaitArmed()
-	for _, v := range r.people {
-		r.relayOf(v)
+					missed := r.missed(d.at)[relayed]
+					t.Logf("RESULT %s: audio %v, video later by %v", t.Name(), missed.audio, missed.videoLag)
+					if missed.audio > bar || missed.videoLag > maxVideoLag {
+						problems.add("audio is back after %v and video %v later, want %v and %v at most", missed.audio, missed.videoLag, bar, maxVideoLag)
+					}
+					r.checkNobodyLeft(d.at)
+					return problems
+				})
+			})
+		}
 	}
-	return r
 }
 
 // relayOf returns the node whose TURN server carries a visitor's media.
