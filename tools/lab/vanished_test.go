@@ -191,7 +191,7 @@ func (r *failoverRig) missed(since time.Time) map[*visitor]interruption {
 		if !ok {
 			r.Fatalf("%v has never had the media of %s: %v", receiver, sender, gaps)
 		}
-		fmt.Fprintf(&table, "\n%v misses %s for %v, video %v longer; %d gaps from anybody", receiver, sender, i.audio, i.videoLag, len(gaps))
+		fmt.Fprintf(&table, "\n%v misses %s for %v, video %v longer", receiver, sender, i.audio, i.videoLag)
 		if slices.Contains(concerned, r.stock) {
 			concerned = []*visitor{r.stock}
 		}

@@ -39,6 +39,24 @@
     });
   }
 
+  // Firefox delivers audio in bursts of about 90 ms, which would lengthen every gap. While a stream pauses, its statistics tell when
+  // packets arrived.
+  const BURST = navigator.userAgent.includes('Firefox') ? 100 : Infinity;
+  const arrivals = new Map(); // by receiver
+  const exactGaps = [];
+  async function askArrival(of, receiver) {
+    const before = arrivals.get(receiver) ?? {};
+    if (before.asking) return;
+    arrivals.set(receiver, { asking: true });
+    const stats = await receiver.getStats().catch(() => []);
+    const at = Math.round([...stats.values()].find(({ type }) => type === 'inbound-rtp')?.lastPacketReceivedTimestamp);
+    const watched = Date.now() - before.asked < BURST;
+    if (watched && at - before.at > BURST) exactGaps.push({ of, kind: 'audio', from: before.at, to: at });
+    arrivals.set(receiver, { at, asked: Date.now() });
+  }
+  const isExact = (gap) =>
+    exactGaps.some(({ of, kind, from, to }) => of === gap.of && kind === gap.kind && from < gap.to && gap.from < to && gap.to - to < 4 * BURST);
+
   const gaps = [];
   const latest = new Map(); // by sender and kind, so that a new session continues the old
   const states = [];
@@ -54,12 +72,16 @@
     for (const { of, kind, receiver } of receivers) {
       const to = Math.round(Math.max(0, ...receiver.getSynchronizationSources().map(({ timestamp }) => timestamp)));
       const from = latest.get(of + kind)?.from ?? 0;
+      if (kind === 'audio' && from > 0 && Date.now() - from > BURST) void askArrival(of, receiver);
       if (to <= from) continue;
       if (from > 0 && to - from > SHORTEST[kind]) gaps.push({ of, kind, from, to });
       latest.set(of + kind, { of, kind, from: to });
     }
   }, POLL);
 
-  atollLab.gaps = (from) => [...gaps.filter(({ to }) => to > from), ...[...latest.values()].map((open) => ({ ...open, to: Date.now() }))];
+  atollLab.gaps = (from) => [
+    ...[...exactGaps, ...gaps.filter((gap) => !isExact(gap))].filter(({ to }) => to > from),
+    ...[...latest.values()].map((open) => ({ ...open, to: Date.now() })),
+  ];
   atollLab.hears = (endpoint) => Date.now() - latest.get(`${endpoint}audio`)?.from < 300;
 })()

@@ -384,8 +384,10 @@ export class MediaRoom {
     // A restart that follows a resumption comes from the node that has taken the session over.
     const takenOver = performance.now() - this.#resumedAt < ICE_RESTART_TIMEOUT;
     if (transport.channel !== '') this.#channel?.move(channelURL(transport), this.#silent || takenOver);
-    // Only a restart that arms a standby has time for the TURN servers, and it needs one that outlives this node.
-    const prepared = transport.standby ? this.fetchIceServers() : Promise.resolve();
+    // A standby needs a TURN server that outlives this node. A restart in place may follow the death of the first server, and Chromium
+    // would not use the second for 2.5 s. Other restarts have no time to ask.
+    const inPlace = !takenOver && transport.socket === '';
+    const prepared = transport.standby || (inPlace && session.relayed()) ? this.fetchIceServers() : Promise.resolve();
     prepared
       .then(() => session.restartIce(transport, this.#iceServers))
       .then((info) => info && this.#request(context, info))
