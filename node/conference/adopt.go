@@ -215,7 +215,7 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	egress.transport.Store(&transport)
 	p.transport, p.media = transport, r
 	if a.AfterCrash && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
-		p.channelDeadline = now.Add(channelReconnectTimeout)
+		p.channelDeadline, p.channelCrashed = now.Add(channelReconnectTimeout), true
 	}
 	if len(state.Media.LocalKey) > 0 && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
 		as.awaitWebSocket(p, now.Add(channelReconnectTimeout))

@@ -61,6 +61,7 @@ type participant struct {
 	channel         *bridge.Channel
 	channelPassword string
 	channelDeadline time.Time // when a closed channel must have reconnected
+	channelCrashed  bool      // its channel was at a dead node, and it has not resumed since
 	topologyAt      time.Time // when its next topology update is due
 	preferences     colibri.Preferences
 

@@ -140,6 +140,11 @@ func TestMeetingSurvivesItsOnlyNode(t *testing.T) {
 // TestMissingBridgeChannelRestartsMedia: a dead node's client whose bridge channel does not reconnect is reinvited
 // once, because Jitsi's client does not notice the loss. A client that had no channel needs none.
 func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
+	t.Run("resumed at once", func(t *testing.T) { missBridgeChannel(t, 0) })
+	t.Run("resumed long after the adoption", func(t *testing.T) { missBridgeChannel(t, channelReconnectTimeout+time.Second) })
+}
+
+func missBridgeChannel(t *testing.T, untilResumed time.Duration) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(1)
 		wait(3 * time.Second)
@@ -154,6 +159,7 @@ func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
 				v.Forwarding.Constraints = []byte(`{"colibriClass":"ReceiverVideoConstraints","lastN":-1}`)
 			}
 			r.mustAdopt(Arrival{Participant: v, Session: cl, AfterCrash: true, Open: r.openAdopted})
+			wait(untilResumed)
 			r.router.Resumed(cl)
 		}
 		wait(time.Minute)

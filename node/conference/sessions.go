@@ -79,6 +79,10 @@ func (s *sessions) resumed(now time.Time, stream Session) {
 	}
 	p.session = stream
 	p.setSuspended(time.Time{})
+	if p.channelCrashed && p.channel == nil && p.transport != nil && p.channelDeadline.IsZero() { // it was adopted long before it noticed
+		p.channelDeadline = now.Add(channelReconnectTimeout)
+	}
+	p.channelCrashed = false
 	p.lastReceived = now
 	s.departures.streamResumed(p)
 	s.Effects.ApplyMUC(now, s.MUC.RefreshRights(now, stream.JID())) // it may have resumed with another login
