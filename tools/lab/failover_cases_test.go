@@ -59,9 +59,10 @@ func TestFailoverThroughTURN(t *testing.T) {
 	})
 }
 
-// viaThirdNode makes a page take another node's TURN server in place of the first that it is offered, as a client with an old list does.
+// viaThirdNode makes a page take another node's TURN server in place of the first that it is offered, until atollLab.takeOffered.
 const viaThirdNode = `((nodes) => {
 	const { setConfiguration } = RTCPeerConnection.prototype;
+	atollLab.takeOffered = () => Object.assign(RTCPeerConnection.prototype, { setConfiguration }) && null;
 	RTCPeerConnection.prototype.setConfiguration = function (config) {
 		const [server] = config.iceServers, named = (url) => nodes.find((ip) => url.includes(ip));
 		const first = named(server.urls[0]), third = nodes.find((ip) => !server.urls.some((url) => named(url) === ip));
@@ -90,6 +91,7 @@ func TestFailoverOfRelay(t *testing.T) {
 				})
 				r.awaitVideo(r.people...)
 				r.awaitArmed()
+				r.must(relayed.page.Eval("atollLab.takeOffered?.()", nil))
 				measure(t, r.lab, func() (problems problemList) {
 					relay := r.relayOf(relayed)
 					if relay == r.holder() {

@@ -61,6 +61,9 @@ func TestFailover(t *testing.T) {
 		r.must(r.stock.page.Eval(gapsScript, nil))
 		r.awaitStock(r.stock)
 		r.awaitVideo(r.people...)
+		for _, v := range r.people { // without a GPU, painting costs more than the call
+			r.must(v.page.Eval("void (document.body.style.visibility = 'hidden')", nil))
+		}
 		r.trials(mode, nearBars, r.placeWitness)
 	})
 }
