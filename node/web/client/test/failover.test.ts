@@ -10,7 +10,7 @@ import { PAGE } from './meeting';
 import { OFFER } from './offer';
 import { parseXml } from './xml';
 
-const seen = vi.hoisted(() => ({ restarts: [] as string[], path: 'holder', bytes: 0 }));
+const seen = vi.hoisted(() => ({ restarts: [] as string[], relayed: false, path: 'holder', bytes: 0 }));
 
 vi.mock('../src/settings/basepath', async (original) => ({ ...(await original<object>()), base: () => new URL('https://meet.example/') }));
 vi.mock('../src/jingle/session', () => ({
@@ -20,6 +20,7 @@ vi.mock('../src/jingle/session', () => ({
     accept = () => new Promise(() => undefined);
     received = async () => ({ bytes: ++seen.bytes, checks: 0, path: seen.path });
     statistics = async () => [];
+    relayed = () => seen.relayed;
     restartIce = async ({ generation }: Transport, servers: RTCIceServer[]) => void seen.restarts.push(`${generation} ${servers[0]?.urls ?? ''}`);
     close() {}
   },
@@ -41,7 +42,7 @@ function restart(generation: number, inside = ''): Promise<unknown> {
 
 beforeEach(() => {
   vi.useFakeTimers();
-  [events, channels, seen.restarts, seen.path] = [[], [], [], 'holder'];
+  [events, channels, seen.restarts, seen.path, seen.relayed] = [[], [], [], 'holder', false];
   vi.stubGlobal('WebSocket', class {
     static OPEN = 1;
     readyState = 1;
@@ -92,6 +93,15 @@ test('arming waits for fresh TURN servers, and holds up no other restart', async
   await restart(2, STANDBY);
   await restart(3);
   expect(seen.restarts).toEqual(['1 turn:fresh', '3 turn:fresh']);
+});
+
+test('with a relay, a restart in place waits for TURN servers too, but not one after a resumption', async () => {
+  seen.relayed = true;
+  await restart(1);
+  await answerServices('alive');
+  media.resumed(true);
+  await restart(2);
+  expect(seen.restarts).toEqual(['1 turn:alive', '2 turn:alive']);
 });
 
 test('the bridge channel follows a resumption at once, although media flows and the old socket is open', async () => {
