@@ -70,9 +70,9 @@
 // A [Follower] is a read-only copy at a node that may have to take the room over. It is no peer: it has no shard, is never
 // the sequencer, confirms no write and sends no state, so nothing that it has missed can come back with it. It sends
 // [Follow] to each holder on contact, when it notices a gap, and every 20 s. The holder sends what is missing and a
-// [Summary], and then its operations and commits for 90 s. It repeats the summary 200 ms after its room state or its peers
-// have changed, from which the follower learns of other holders. A follower's meeting yields to any other once no
-// reachable holder has occupants in it. [Replica.Inherit] starts a replica with the copy.
+// [Summary], and then its operations and commits for 90 s. It repeats the summary 200 ms after its room state, its peers
+// or its followers have changed. A follower's meeting yields to any other once no reachable holder has occupants in it.
+// [Replica.Inherit] starts a replica with the copy, and the other followers follow that replica too.
 //
 // # The merged view
 //

@@ -18,11 +18,12 @@ const followInterval = 20 * time.Second
 type Follower struct {
 	r       *Replica
 	renewAt time.Time
+	others  map[identity.Name][]identity.Name // the followers that each holder has named
 }
 
 // NewFollower returns a follower that knows no holder yet.
 func NewFollower(now time.Time, self identity.Name, room string, schema *Schema) *Follower {
-	f := &Follower{renewAt: now.Add(followInterval)}
+	f := &Follower{renewAt: now.Add(followInterval), others: make(map[identity.Name][]identity.Name)}
 	f.r = NewReplica(Config{Self: self, Room: room, Schema: schema, Vacant: f.isAbandoned})
 	f.r.isCopy = true
 	return f
@@ -120,6 +121,9 @@ func (f *Follower) HandleSummary(now time.Time, from identity.Name, s Summary) (
 		f.r.resetShard(now, p, ShardVersion{})
 		p.ended, p.endVersion = false, ShardVersion{}
 	}
+	if delete(f.others, from); len(s.Followers) > 1 {
+		f.others[from] = s.Followers
+	}
 	// A state that was sent and refused is another meeting's, and is not asked for again.
 	lacksState := !f.r.store.context.Covers(s.Context) && !maps.Equal(p.context, s.Context)
 	p.context, p.needsDigest = s.Context, p.needsDigest || lacksState || newer(s.Version, p.shard.version)
@@ -146,7 +150,9 @@ func (f *Follower) Tick(now time.Time) (effects []Effect, renewed bool) {
 		r.view.sweepTombstones(now)
 	}
 	for _, name := range slices.Clone(r.peers.order) {
-		if p := r.peers.byName[name]; !r.expire(now, p) {
+		if p := r.peers.byName[name]; r.view.expire(now, p) {
+			delete(f.others, name)
+		} else {
 			p.needsDigest = p.needsDigest || renewed && !p.ended
 			r.sender.reply(now, p)
 		}
@@ -177,6 +183,16 @@ func (r *Replica) Inherit(now time.Time, f *Follower) []Effect {
 		p.ended, p.endVersion, p.outageStart = theirs.ended, theirs.endVersion, theirs.outageStart
 		if p.shard.version != (ShardVersion{}) {
 			r.peers.advance(p, p.shard.version)
+			if len(p.context) == 0 { // a follower that has just become a holder, and need not be waited for
+				p.context = f.r.store.context
+			}
+		}
+	}
+	for _, names := range f.others {
+		for _, name := range names {
+			if name != r.config.Self {
+				r.followers.add(now, name)
+			}
 		}
 	}
 	r.observeTime(f.r.lastStamp)

@@ -21,16 +21,30 @@ type Summary struct {
 	Version ShardVersion
 	Context Context
 	Holders []identity.Name
+	// Followers may take participants over at the same moment as the receiver, and must hear of each other at once.
+	Followers []identity.Name
 }
 
 // followerSet holds the nodes that follow this replica. They are no peers: they have no shard and no say.
 type followerSet struct {
 	heardAt   map[identity.Name]time.Time
-	announced uint64    // the checksum of the context and the holders in the last summary
+	announced uint64    // the checksum of the context and the nodes in the last summary
 	summaryAt time.Time // zero if no summary is due
 }
 
 func (fs *followerSet) names() []identity.Name { return slices.Sorted(maps.Keys(fs.heardAt)) }
+
+// add reports false if there are too many followers.
+func (fs *followerSet) add(now time.Time, name identity.Name) bool {
+	if _, known := fs.heardAt[name]; !known && len(fs.heardAt) >= maxPeers {
+		return false
+	}
+	if fs.heardAt == nil {
+		fs.heardAt = make(map[identity.Name]time.Time)
+	}
+	fs.heardAt[name] = now
+	return true
+}
 
 // HandleFollow answers a node that follows the room.
 func (r *Replica) HandleFollow(now time.Time, from identity.Name, f Follow) ([]Effect, error) {
@@ -38,13 +52,13 @@ func (r *Replica) HandleFollow(now time.Time, from identity.Name, f Follow) ([]E
 		return nil, fmt.Errorf("follow from %s: %w", from, err)
 	}
 	fs := &r.followers
-	if delete(fs.heardAt, from); r.left || f.Stop || len(fs.heardAt) >= maxPeers {
+	if r.left || f.Stop || !fs.add(now, from) {
+		delete(fs.heardAt, from)
 		return nil, nil
 	}
-	if len(fs.heardAt) == 0 {
-		fs.heardAt, fs.announced = make(map[identity.Name]time.Time), r.sender.summarySum()
+	if len(fs.heardAt) == 1 { // nobody else needs the summary below
+		fs.announced = r.sender.summarySum()
 	}
-	fs.heardAt[from] = now
 	p := &peer{name: from, acked: f.Have}
 	if !f.Context.Covers(r.store.context) {
 		r.sender.sendState(p)
@@ -58,7 +72,7 @@ func (r *Replica) HandleFollow(now time.Time, from identity.Name, f Follow) ([]E
 
 func (s *sender) summary() Summary {
 	holders := slices.DeleteFunc(slices.Clone(s.peers.order), func(name identity.Name) bool { return s.peers.byName[name].ended })
-	return Summary{Version: s.local.version, Context: s.store.context, Holders: holders}
+	return Summary{Version: s.local.version, Context: s.store.context, Holders: holders, Followers: s.followers.names()}
 }
 
 func (s *sender) summarySum() uint64 {
@@ -67,6 +81,9 @@ func (s *sender) summarySum() uint64 {
 		if !p.ended {
 			sum += mix(fnv(string(name)))
 		}
+	}
+	for name := range s.followers.heardAt {
+		sum += fnv(string(name))
 	}
 	return sum
 }

@@ -118,13 +118,13 @@ func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
 }
 
 // expire drops the shard of a peer that has been away for too long, and reports whether it has removed the peer too.
-func (r *Replica) expire(now time.Time, p *peer) (removed bool) {
+func (v *view) expire(now time.Time, p *peer) (removed bool) {
 	removed = !p.listed && now.Sub(p.lastContact) >= peerExpiry
 	if due := p.shardExpiry(); removed || !due.IsZero() && !now.Before(due) {
-		r.view.dropShard(p)
+		v.dropShard(p)
 	}
 	if removed {
-		r.peers.remove(p.name)
+		v.peers.remove(p.name)
 	}
 	return removed
 }
@@ -238,7 +238,9 @@ func (s *sender) broadcast(m Message) {
 	}
 	if len(s.followers.heardAt) > 0 {
 		for _, name := range s.followers.names() {
-			s.out.emit(Send{name, m})
+			if p := s.peers.byName[name]; p == nil || p.ended {
+				s.out.emit(Send{name, m})
+			}
 		}
 	}
 }

@@ -197,6 +197,7 @@ func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
 		p.shard = shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
 		r.peers.advance(p, m.Version)
 	}
+	p.shard.sourcesSeq = m.Version.Seq
 	for _, o := range occupants {
 		r.observeTime(o.Joined)
 		p.shard.put(o, m.Version)

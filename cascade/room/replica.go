@@ -150,7 +150,7 @@ func (r *Replica) Tick(now time.Time) []Effect {
 	r.settleOpening(now)
 	for _, name := range slices.Clone(r.peers.order) {
 		p := r.peers.byName[name]
-		if r.expire(now, p) {
+		if r.view.expire(now, p) {
 			continue
 		}
 		p.silent = p.unreachableSince.IsZero() && now.Sub(p.lastReceived) >= silenceTimeout

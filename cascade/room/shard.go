@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // Bounds of the operation log, from which peers get the operations that they missed.
@@ -20,6 +22,8 @@ type shard struct {
 	// seen elsewhere yet, and those whom a restarted node no longer has. They stay visible until their deadline.
 	moving map[EndpointID]pendingMove
 	bytes  int
+	// sourcesSeq is the last operation that may have changed the streams of an occupant.
+	sourcesSeq uint64
 }
 
 // record is a shard's entry for one occupant.
@@ -48,6 +52,9 @@ func (s *shard) put(o Occupant, v ShardVersion) {
 	c, had := s.occupants[o.Endpoint]
 	if had {
 		s.bytes -= c.size()
+	}
+	if had && !slices.EqualFunc(c.Sources, o.Sources, func(a, b Source) bool { return a.Name == b.Name && slices.Equal(a.Encodings, b.Encodings) }) {
+		s.sourcesSeq = v.Seq
 	}
 	if !had || c.Joined != o.Joined || c.Epoch != o.Epoch {
 		c.since = []ShardVersion{v}
@@ -145,6 +152,25 @@ func (r *Replica) ShardVersions() Vector {
 		}
 	}
 	return v
+}
+
+// SourcesChanged reports whether an occupant may have added, removed or replaced a source since the shards had some versions.
+func (r *Replica) SourcesChanged(since Vector) bool {
+	shards := map[identity.Name]*shard{r.config.Self: &r.local}
+	for name, p := range r.peers.byName {
+		shards[name] = &p.shard
+	}
+	for name, v := range since {
+		if s := shards[name]; s == nil || s.version.Incarnation != v.Incarnation {
+			return true
+		}
+	}
+	for name, s := range shards {
+		if s.sourcesSeq > since[name].Seq {
+			return true
+		}
+	}
+	return len(since) == 0
 }
 
 // admission is the state of a local occupant that is not replicated.

@@ -19,7 +19,7 @@ const (
 type claim int
 
 const (
-	settled   claim = iota // the client has been here; each resumption raises the epoch
+	settled   claim = iota // the client has been here; each resumption and each new media session raises the epoch
 	arrived                // the copy was handed over
 	contested              // another node may have adopted it too; its resumption raises the epoch
 	revived                // from a record; the epoch jumps at the client's first stanza, as <resumed/> may never arrive
@@ -55,6 +55,16 @@ func (o *Ownership) OnResume() bool {
 	case revived:
 	}
 	return false
+}
+
+// OnNewMedia is called when the client has accepted a media session that replaces another. That outranks a standby which
+// has taken the former one over. It reports whether the epoch has changed.
+func (o *Ownership) OnNewMedia() bool {
+	if o.claim == revived {
+		return false
+	}
+	o.epoch, o.claim = o.epoch+resumeStep, settled
+	return true
 }
 
 // OnStanza is called for each stanza of the client. It reports whether the epoch has changed.

@@ -41,4 +41,5 @@ func (f *Summary) fields(c *coder) {
 	c.shardVersion(&f.Summary.Version)
 	c.context(&f.Summary.Context)
 	nodes(c, &f.Summary.Holders)
+	nodes(c, &f.Summary.Followers)
 }

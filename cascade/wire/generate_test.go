@@ -228,7 +228,7 @@ func constrain(t *rapid.T, f Frame) Frame {
 		f.Room += "r"
 		return f
 	case Summary:
-		f.Summary.Holders = ascending(f.Summary.Holders)
+		f.Summary.Holders, f.Summary.Followers = ascending(f.Summary.Holders), ascending(f.Summary.Followers)
 		f.Room += "r"
 		return f
 	case Departed:

@@ -77,7 +77,7 @@ func samplesOf(version uint16) []Frame {
 	context, shard := room.Context{{Since: 1 << 50, Node: "aaaaaaaaaa"}: 7}, room.ShardVersion{Incarnation: 1, Seq: 2}
 	return append(all,
 		Follow{Room: "r", Follow: room.Follow{Have: shard, Context: context, Stop: true}},
-		Summary{Room: "r", Summary: room.Summary{Version: shard, Context: context, Holders: []identity.Name{"bbbbbbbbbb"}}},
+		Summary{Room: "r", Summary: room.Summary{Version: shard, Context: context, Holders: []identity.Name{"bbbbbbbbbb"}, Followers: []identity.Name{"cccccccccc"}}},
 		SessionProbe{ID: 7, Token: "aaaaaaaaaa-0123456789abcdefsecret"},
 		WarmPath{Token: "t", Room: "r", Endpoint: "478dfae7", Ufrag: "ufrag", Pwd: "pwd", RemoteUfrag: "theirs", RemotePwd: "password", Nomination: 3, Armed: true},
 		WarmPathState{Token: "t", Ufrag: "ufrag", State: PathOpen, Socket: "wss://a.example.org", Candidates: []Candidate{

@@ -23,8 +23,8 @@ type Arrival struct {
 	Session       Session
 	From          identity.Name       // its former node, or "" if that is unknown
 	Subscriptions []wire.Subscription // that node's subscriptions to its sources
-	// AfterCrash means that its node is dead, so no packet can reach the client yet. Media starts when the transport
-	// ticks; an earlier keyframe would be lost.
+	// AfterCrash means that its node is taken for dead. Unless the transport has a route to the client, media starts when
+	// the transport ticks; an earlier keyframe would be lost.
 	AfterCrash bool
 	// TakenBack means that this node released it, and the other node has not confirmed the adoption.
 	TakenBack bool
@@ -95,6 +95,9 @@ type arrivals struct {
 func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 	var errs []error
 	for _, a := range all {
+		if a.AfterCrash {
+			as.exchange.AvoidCrashed(now, identity.Name(a.Participant.Occupancy.Node))
+		}
 		as.roster.withCaller(a.Session, func() {
 			if err := as.importParticipant(now, a); err != nil {
 				errs = append(errs, fmt.Errorf("adopt %s: %w", a.Participant.Endpoint, err))
@@ -192,7 +195,7 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	}
 	as.locals.add(p)
 	as.jingle.expectChannel(p)
-	as.importSignalledSources(now, p, a)
+	as.importSignalledSources(p, a)
 	return nil
 }
 
@@ -213,14 +216,15 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 		return err
 	}
 	egress.transport.Store(&transport)
-	p.transport, p.media = transport, r
-	if a.AfterCrash && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
-		p.channelDeadline, p.channelCrashed = now.Add(channelReconnectTimeout), true
+	p.transport, p.media, p.hadMedia = transport, r, true
+	// A contested session may have been revived at the node that hands it over.
+	if (a.AfterCrash || state.Contested) && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
+		p.channelDeadline, p.hangingChannel = now.Add(channelReconnectTimeout), &hangingChannel{until: now.Add(maxChannelDelay)}
 	}
 	if len(state.Media.LocalKey) > 0 && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
 		as.awaitWebSocket(p, now.Add(channelReconnectTimeout))
 	}
-	if len(state.Media.LocalKey) > 0 && !a.AfterCrash {
+	if routed, ok := transport.(interface{ HasRoute() bool }); len(state.Media.LocalKey) > 0 && !a.AfterCrash || ok && routed.HasRoute() {
 		r.Participant.Connected(now)
 		// Chromium sends on the candidate pair on which it last received. This report switches it to the new one.
 		_, ssrc := r.ReportSSRCs()
@@ -231,9 +235,9 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	return nil
 }
 
-// importSignalledSources continues with the SSRCs that were signalled to a client in plain signalling mode. After a
-// crash the record may be older than what the client knows, so they are replaced.
-func (as *arrivals) importSignalledSources(now time.Time, p *participant, a Arrival) {
+// importSignalledSources continues with the SSRCs that were signalled to a client in plain signalling mode. If
+// sources have changed since the record of a crashed node, the client may know others. They are then replaced once it can be told.
+func (as *arrivals) importSignalledSources(p *participant, a Arrival) {
 	if p.focus.Rewriting() {
 		return
 	}
@@ -244,7 +248,5 @@ func (as *arrivals) importSignalledSources(now time.Time, p *participant, a Arri
 		}
 	}
 	p.focus.ImportSignalled(sources)
-	if a.AfterCrash {
-		as.Effects.ApplySFU(now, as.SFU.Reannounce(now, p.endpoint))
-	}
+	p.hasStaleSSRCs = a.AfterCrash && as.Replica.SourcesChanged(seenShards(&a.Participant.Occupancy))
 }

@@ -26,6 +26,7 @@ type browser struct {
 	*client
 	transport *fakeTransport
 	index     byte
+	firstSSRC uint32 // of its camera
 	level     uint8
 	rnd       *rand.Rand
 	seq       [4]uint16
@@ -35,7 +36,8 @@ type browser struct {
 	keyframeDue [3]bool
 	decoders    map[byte]*decoder
 	audioSeq    map[byte]uint16
-	counts      [8]tally // by sender
+	counts      [8]tally     // by sender
+	lastSSRC    [8][2]uint32 // of each sender's video and audio
 }
 
 // tally counts what was received from one sender, by layer.
@@ -66,7 +68,7 @@ type videoPacket struct {
 func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *browser) {
 	var all []*browser
 	for i := range n + 1 {
-		b := &browser{client: c.nodes[i/n].client(), index: byte(i), level: noiseLevel, rnd: rand.New(rand.NewPCG(1, uint64(i)))}
+		b := newBrowser(c.nodes[i/n].client(), i)
 		b.otherRoom = name
 		b.join()
 		wait(time.Second)
@@ -90,16 +92,29 @@ func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *brow
 	return all[:n], all[n]
 }
 
+func newBrowser(c *client, index int) *browser {
+	return &browser{client: c, index: byte(index), firstSSRC: firstVideoSSRC, level: noiseLevel, rnd: rand.New(rand.NewPCG(1, uint64(index)))}
+}
+
 func (b *browser) connect() {
+	b.attach()
+	b.transport.to.Connected()
+}
+
+// attach makes the browser use its client's latest transport.
+func (b *browser) attach() {
 	b.transport, b.decoders, b.audioSeq = b.rig.transport(b.client), map[byte]*decoder{}, map[byte]uint16{}
 	b.transport.mu.Lock()
 	b.transport.browser = b
 	b.transport.mu.Unlock()
-	b.transport.to.Connected()
 }
 
 // stream runs cameras and viewers for a multiple of 100 ms.
 func stream(d time.Duration, cameras []*browser, viewers ...*browser) {
+	streamWith(d, cameras, wait, viewers...)
+}
+
+func streamWith(d time.Duration, cameras []*browser, wait func(time.Duration), viewers ...*browser) {
 	const step = 10 * time.Millisecond
 	for k := range int(d / step) {
 		for i, b := range cameras {
@@ -148,7 +163,7 @@ func (b *browser) sendFrame() {
 		}
 		parts := size/1100 + 1
 		for i, start := 1, byte(1); i <= parts; i, start = i+1, 0 {
-			p := b.header(0x80, byte(i/parts)<<7|100, layer, 3000*uint32(b.frames), uint32(firstVideoSSRC+layer))
+			p := b.header(0x80, byte(i/parts)<<7|100, layer, 3000*uint32(b.frames), b.firstSSRC+uint32(layer))
 			p = append(p, 0x80|start<<4, 0x80, 0x80|byte(b.frames>>8), byte(b.frames), 0x11-key, 0, 0, 0x9d, 0x01, 0x2a)
 			p = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(p, 320<<layer), 180<<layer)
 			b.transport.to.RTP(append(p[:12+size/parts], b.index, byte(layer), start, key), time.Now())
@@ -165,7 +180,7 @@ func (b *browser) feedback(compound []byte) {
 			return
 		}
 		if ssrc, _ := r.MediaSSRC(); r.Type == packet.TypePayload && r.Count == packet.FormatPLI {
-			b.keyframeDue[ssrc-firstVideoSSRC] = true
+			b.keyframeDue[ssrc-b.firstSSRC] = true
 		}
 		compound = rest
 	}
@@ -177,12 +192,16 @@ func (b *browser) receive(p []byte) {
 		b.rig.t.Error(err)
 		return
 	}
+	if h.PaddingOnly() {
+		return
+	}
 	trailer := p[len(p)-trailerSize:]
 	sender, layer := trailer[0], trailer[1]
 	count := &b.counts[sender]
 	if h.PayloadType == 96 { // RTX
 		h.Seq = binary.BigEndian.Uint16(p[h.Payload:])
 	} else {
+		b.lastSSRC[sender][layer/audioLayer] = h.SSRC
 		count.packets[layer]++
 		count.bytes += len(p)
 	}

@@ -104,16 +104,21 @@ func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupa
 	return o, present
 }
 
+func seenShards(o *session.Occupancy) room.Vector {
+	seen := make(room.Vector, len(o.Seen))
+	for _, part := range o.Seen {
+		seen[identity.Name(part.Node)] = part.Version
+	}
+	return seen
+}
+
 // start begins the replay for an arrival.
 func (c *catchUp) start(now time.Time, a Arrival) {
 	p, o := c.roster.local[a.Participant.Endpoint], &a.Participant.Occupancy
 	if p == nil || len(o.Seen) == 0 {
 		return
 	}
-	seen := make(map[identity.Name]room.ShardVersion, len(o.Seen))
-	for _, part := range o.Seen {
-		seen[identity.Name(part.Node)] = part.Version
-	}
+	seen := seenShards(o)
 	for node := range c.Replica.ShardVersions() {
 		if _, ok := seen[node]; !ok {
 			seen[node] = room.ShardVersion{}

@@ -16,6 +16,24 @@ import (
 // Jitsi's clients retry after 1, 3 and 7 s.
 const channelReconnectTimeout = 8 * time.Second
 
+const (
+	// A new session interrupts the audio, so one that only replaces a hanging channel waits for a pause of minSpeechPause,
+	// and at most for maxChannelDelay.
+	minSpeechPause  = time.Second
+	maxChannelDelay = time.Minute
+)
+
+// hangingChannel is a bridge channel to a crashed node. If the machine has vanished, a Jitsi client never notices, and
+// opens another channel only with a new session.
+type hangingChannel struct {
+	until     time.Time // when it is replaced at the latest
+	missedMap bool      // the client does not know of a source
+}
+
+func (h *hangingChannel) mayWait(now, lastVoice time.Time) bool {
+	return !h.missedMap && now.Before(h.until) && now.Sub(lastVoice) < minSpeechPause
+}
+
 // Lookup returns the handler of a bridge channel (bridge.Config.Lookup).
 func (r *Rooms) Lookup(conference, endpoint, password string) (bridge.Handler, bool) {
 	c := r.lookupChannel(conference, endpoint, password)
@@ -78,7 +96,7 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 		ch.Close(bridge.StatusGoingAway, "no session")
 		return
 	}
-	p.channel, p.channelDeadline, p.webSocketDeadline = ch, time.Time{}, time.Time{}
+	p.channel, p.channelDeadline, p.webSocketDeadline, p.hangingChannel = ch, time.Time{}, time.Time{}, nil
 	c.forwarding.resendState(now, p)
 	c.resendLost(p)
 }
@@ -111,7 +129,11 @@ func (c *channels) Tick(now time.Time) {
 			p.channelDeadline = now.Add(reinviteDelay)
 			continue
 		}
-		p.channelDeadline = time.Time{}
+		if h := p.hangingChannel; h != nil && (p.isSuspended() || h.mayWait(now, c.SFU.LastVoice())) {
+			p.channelDeadline = now.Add(part.TickInterval)
+			continue
+		}
+		p.channelDeadline, p.hangingChannel = time.Time{}, nil
 		if p.transport != nil && !p.isSuspended() {
 			c.Log.Info("reinviting a participant whose bridge channel has not reconnected", "participant", p.endpoint)
 			c.jingle.restartMedia(now, p)

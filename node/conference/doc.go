@@ -50,6 +50,14 @@
 // nothing counts it. An adoption after a crash opens the room with the copy at once. It waits only for live holders of an
 // older release, which cannot be followed. Every other entrance discards the copy and asks the cluster.
 //
+// After a takeover, media flows while the stream is suspended, on the SSRCs that the client knows. A client without SSRC
+// rewriting gets new ones when it resumes, and only if sources have changed since its record. A client whose bridge channel
+// has not reopened 8 s after the takeover, and 2 s after it resumed, gets a new session: as soon as it has missed a source
+// map, else when nobody has spoken for a second, and after a minute at the latest.
+//
+// A node that learns that another one has taken a session over cuts its socket and says nothing, so that the client
+// resumes there. A holder whose client has accepted a new media session since outranks the standby ([session.Ownership]).
+//
 // # Meetings
 //
 // A meeting without a participant is vacant, whichever bots, encoders or nodes have stayed. It is over if a node has seen

@@ -210,8 +210,11 @@ func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 	}
 }
 
-// mapped passes on the slots of a receiver that is no participant.
+// mapped passes on the slots of a receiver that is no participant, and notes if a participant cannot be told of its own.
 func (c *Conference) mapped(to room.EndpointID, kind room.Kind, slots []sfu.Mapping) {
+	if p := c.roster.local[to]; p != nil && p.hangingChannel != nil {
+		p.hangingChannel.missedMap = true
+	}
 	if mapped := c.Receivers[to]; mapped != nil {
 		mapped(kind, slots)
 	}

@@ -11,9 +11,15 @@ import (
 func (n *clusterNode) takeOver(c *client, records map[string]*session.Participant) time.Duration {
 	c.rig = n.rig
 	began := time.Now()
-	n.mustAdopt(Arrival{Participant: records[c.jid], Session: c, AfterCrash: true, Open: n.openAdopted})
+	n.mustAdopt(Arrival{Participant: records[c.jid], Session: c, AfterCrash: true, Open: n.openWarm})
 	n.rooms.StandBy(testRoom, c.id, false)
 	return time.Since(began)
+}
+
+func (n *clusterNode) openWarm(to TransportReceiver) (Transport, error) {
+	transport, err := n.openAdopted(to)
+	transport.(*fakeTransport).isWarm = true
+	return transport, err
 }
 
 func (c *client) joinWithPassword(password string) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -98,6 +99,14 @@ func (j *jingle) signalSources(now time.Time, updates sourceUpdates) {
 	}
 }
 
+// replaceStaleSSRCs announces all sources anew, if p's client may know others than this node.
+func (j *jingle) replaceStaleSSRCs(now time.Time, p *participant) {
+	if p.hasStaleSSRCs {
+		p.hasStaleSSRCs = false
+		j.Effects.ApplySFU(now, j.SFU.Reannounce(now, p.endpoint))
+	}
+}
+
 // invite offers p a media session if it is ready for one and has none.
 func (j *jingle) invite(now time.Time, p *participant) {
 	p.inviteAt = time.Time{}
@@ -175,7 +184,7 @@ func (j *jingle) restartMedia(now time.Time, p *participant) {
 // closeMedia closes p's transport and bridge channel and removes its sources, without signalling to p.
 func (j *jingle) closeMedia(now time.Time, p *participant) {
 	p.onAnswer, p.leaveDeadline = nil, time.Time{} // both refer to the session that ends here
-	p.channelDeadline, p.webSocketDeadline = time.Time{}, time.Time{}
+	p.channelDeadline, p.webSocketDeadline, p.hangingChannel, p.hasStaleSSRCs = time.Time{}, time.Time{}, nil, false
 	if p.transport == nil {
 		return
 	}
@@ -290,5 +299,9 @@ func (j *jingle) accepted(now time.Time, p *participant, e focus.Accepted) {
 		p.ended = true
 	default:
 		j.sources.set(now, p, e.Sources)
+		if p.hadMedia {
+			j.mailbox.PutUnbounded(func(c *Conference, now time.Time) { c.confirm(now, p.jid, (*session.Ownership).OnNewMedia) })
+		}
+		p.hadMedia = true
 	}
 }

@@ -42,6 +42,7 @@ type participant struct {
 	transport     Transport
 	media         *receiver
 	featuresKnown bool         // it may be invited
+	hadMedia      bool         // it has accepted a session
 	ended         bool         // the client ended its session for good
 	failed        bool         // its last session failed
 	closedMedia   *receiver    // media that ended by itself: a failure, unless the participant leaves
@@ -60,9 +61,9 @@ type participant struct {
 	// The bridge channel.
 	channel         *bridge.Channel
 	channelPassword string
-	channelDeadline time.Time // when a closed channel must have reconnected
-	channelCrashed  bool      // its channel was at a dead node, and it has not resumed since
-	topologyAt      time.Time // when its next topology update is due
+	channelDeadline time.Time       // when a closed channel must have reconnected
+	hangingChannel  *hangingChannel // nil unless its channel was at a node that has crashed
+	topologyAt      time.Time       // when its next topology update is due
 	preferences     colibri.Preferences
 
 	// The fallback from the WebSocket to SCTP.
@@ -78,6 +79,7 @@ type participant struct {
 	admitted        room.Context                // the restrictions that it passed at its former node; kept until it is published
 	backlog         *backlog                    // nil if it has missed nothing
 	recallDeadlines map[identity.Name]time.Time // until when each node may resend the messages that it missed
+	hasStaleSSRCs   bool                        // see [arrivals.importSignalledSources]
 	recorded        *recordMark                 // of its last standby record; nil if the next round must make one
 	ticket          issuedTicket
 }

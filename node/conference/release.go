@@ -200,6 +200,7 @@ func (d *departures) releaseSuspended(now time.Time) {
 
 func (d *departures) release(now time.Time, leaving []*participant, to identity.Name) []Released {
 	for _, p := range leaving {
+		d.jingle.replaceStaleSSRCs(now, p)
 		if p.transport != nil {
 			p.transport.Hold()
 		}

@@ -129,10 +129,12 @@ type fakeTransport struct {
 	onRTCP       func()                    // called for every compound RTCP packet
 	pli          atomic.Bool               // a keyframe was requested
 	setRemoteErr error
+	isWarm       bool // it reaches the client as soon as it is opened
 }
 
 func (l *fakeTransport) Buffer() []byte  { return make([]byte, 0, 1500) }
 func (l *fakeTransport) Hold()           {}
+func (l *fakeTransport) HasRoute() bool  { return l.isWarm }
 func (l *fakeTransport) Connected() bool { return !l.disconnected.Load() }
 
 func (l *fakeTransport) SetRemote(string, string, string) error {
@@ -230,13 +232,14 @@ type client struct {
 	sctp         bool // it announces SCTP
 	declinesSCTP bool // but leaves the data content out of its answers
 
-	mu        sync.Mutex
-	received  []*stanza.Element
-	sids      []string
-	lastOffer *stanza.Element
-	ended     string // how the stream was closed
-	names     mapper.Names
-	person    string // set before it joins, or by the router
+	mu           sync.Mutex
+	received     []*stanza.Element
+	sids         []string
+	lastOffer    *stanza.Element
+	ended        string // how the stream was closed
+	yieldedAfter int    // how many stanzas it had received when its node gave it up
+	names        mapper.Names
+	person       string // set before it joins, or by the router
 }
 
 var clients = 0

@@ -79,11 +79,11 @@ func (s *sessions) resumed(now time.Time, stream Session) {
 	}
 	p.session = stream
 	p.setSuspended(time.Time{})
-	if p.channelCrashed && p.channel == nil && p.transport != nil && p.channelDeadline.IsZero() { // it was adopted long before it noticed
-		p.channelDeadline = now.Add(channelReconnectTimeout)
-	}
-	p.channelCrashed = false
 	p.lastReceived = now
+	if p.hangingChannel != nil { // the client may reopen it now
+		p.channelDeadline = now.Add(max(p.channelDeadline.Sub(now), reinviteDelay))
+	}
+	s.jingle.replaceStaleSSRCs(now, p)
 	s.departures.streamResumed(p)
 	s.Effects.ApplyMUC(now, s.MUC.RefreshRights(now, stream.JID())) // it may have resumed with another login
 	s.jingle.recount(now)
@@ -170,12 +170,24 @@ func (s *sessions) evict(now time.Time, removal room.Removal) {
 		return
 	}
 	if removal.Cause == room.Moved {
-		p.session.Suspend() // a client whose media a standby has taken over may still listen here, and must only resume
+		s.yield(p)
 	}
 	s.Effects.ApplyMUC(now, s.MUC.Evict(now, removal))
 	if removal.Cause == room.Moved || removal.Cause == room.Gone {
 		p.session.Close("") // otherwise its client could resume the stale session here
 	}
+}
+
+// yield cuts the socket of a client whose session another node has, before it is told anything. It then resumes there.
+func (s *sessions) yield(p *participant) {
+	stream, canYield := p.session.(interface{ Yield() })
+	if !canYield {
+		return
+	}
+	if m, ok := s.Replica.Occupant(p.endpoint); ok && s.cfg.OnHandOver != nil {
+		s.cfg.OnHandOver(p.jid, m.Node)
+	}
+	stream.Yield()
 }
 
 // enforceBinding closes all streams if a new rule binds the room to other regions. The clients reconnect and are told

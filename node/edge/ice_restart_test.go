@@ -73,11 +73,11 @@ func TestImportedTransportHasNoRouteUntilPipeIsSet(t *testing.T) {
 	session := transport.ICESession()
 	rb := newRecorder(t)
 	moved := importTransport(t, b, exportEncoded(t, transport), rb)
-	if moved.hasRoute() {
+	if moved.HasRoute() {
 		t.Error("a transport without an ICE session has a route")
 	}
 	moved.SetPipe(session)
-	if !moved.hasRoute() {
+	if !moved.HasRoute() {
 		t.Error("a transport with a pipe has no route")
 	}
 }

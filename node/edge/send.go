@@ -82,9 +82,9 @@ func (t *Transport) SendRTCP(compound []byte) error {
 	return t.protectAndSend(session, append(newBuffer(), compound...), (*protector).protectRTCP)
 }
 
-// hasRoute reports whether the client can be reached. A transport restored from a dead node has no route until the
+// HasRoute reports whether the client can be reached. A transport restored from a dead node has no route until the
 // client answers here.
-func (t *Transport) hasRoute() bool {
+func (t *Transport) HasRoute() bool {
 	if t.held.Load() {
 		return false
 	}

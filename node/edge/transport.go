@@ -352,7 +352,7 @@ func (t *Transport) tick(now time.Time) {
 			t.lastIdleCheck.Store(at)
 			t.dtls.suspendIfIdle(now, t.mediaStarted.Load())
 		}
-		if t.hasRoute() {
+		if t.HasRoute() {
 			if t.hasCopies.Load() {
 				t.tickCopies(now)
 			}

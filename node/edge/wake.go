@@ -99,7 +99,7 @@ func (w *waker) takeDue(batch []*Transport, now time.Duration) []*Transport {
 }
 
 func (t *Transport) pace(now time.Time) {
-	if t.delivering.Load() && t.hasRoute() {
+	if t.delivering.Load() && t.HasRoute() {
 		t.callReceiver(func() { t.receiver.Pace(now) })
 	}
 }

@@ -297,7 +297,7 @@
 // The bandwidth estimate travels with them.
 //
 // After a crash the numbers jump, and every stream sends one padding packet so that its receiver follows
-// ([Participant.MarkJumped]). A receiver in plain mode then gets new SSRCs for all sources ([Room.Reannounce]). SSRCs
+// ([Participant.MarkJumped]). A receiver in plain mode whose record may be outdated gets new SSRCs for all sources ([Room.Reannounce]). SSRCs
 // that were announced to it after the last record remain with it, unused, because no node knows them.
 //
 // Other participants notice nothing. At the old node, [Room.Depart] turns the participant into a Remote in place; at the

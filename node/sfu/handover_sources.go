@@ -85,6 +85,7 @@ func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bo
 			}
 		}
 		s.forgetIdleAudio(now)
+		s.forgetPLIs()
 	}
 	p.up.ingest = newLocalIngest(&p.up)
 	p.remote.Store(false)

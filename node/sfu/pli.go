@@ -3,6 +3,7 @@ package sfu
 import (
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -33,6 +34,23 @@ func (u *uplink) writePLI(enc *encodingState, now time.Time) {
 	u.rtcp = packet.AppendRR(u.rtcp[:0], u.p.ssrc, nil)
 	u.rtcp = packet.AppendPLI(u.rtcp, u.p.ssrc, enc.ssrc)
 	u.sendFeedback(enc)
+}
+
+// forgetPLIs lifts the rate limit after requests that went to a node which no longer has the source. The caller holds
+// the owner's up.mu.
+func (s *source) forgetPLIs() {
+	for _, enc := range s.encodings {
+		enc.lastPLI = time.Time{}
+	}
+}
+
+// OriginChanged is called when a source begins to arrive from its participant's new node.
+func (m *Remote) OriginChanged(name room.SourceName) {
+	m.p.up.mu.Lock()
+	defer m.p.up.mu.Unlock()
+	if s := m.p.up.byName[name]; s != nil {
+		s.forgetPLIs()
+	}
 }
 
 // handlePLI passes a receiver's keyframe request, PLI or FIR, on to the sender behind the outgoing SSRC.

@@ -41,6 +41,14 @@ func (r *Room) SetSpeaking(now time.Time, names []room.SourceName) []Effect {
 	return r.flushEffects(now, r.assign(now, nil))
 }
 
+// LastVoice returns when anybody last spoke, as far as this node receives the microphones.
+func (r *Room) LastVoice() (last time.Time) {
+	for _, s := range r.audioSources {
+		last = later(last, s.lastVoice)
+	}
+	return last
+}
+
 // Monitor sets whether a remote microphone stays subscribed to for its audio level even when it has no slot. This is
 // for nodes that do not send [Speaking]. It takes effect at the next Tick.
 func (r *Room) Monitor(name room.SourceName, on bool) {

@@ -95,7 +95,7 @@
 //	Bound or (after Import) nothing, { Stanza }, { Suspended, Resumed, { Stanza } }, [ Suspended ], Closed
 //
 // A resumption waits for a Stanza call that is still running for the old socket. Nothing else waits for the handler:
-// Send, Close, Suspend and Export may be called from any goroutine, including from within a handler call.
+// Send, Close, Suspend, Export and Yield may be called from any goroutine, including from within a handler call.
 //
 // # Limits
 //

@@ -53,6 +53,19 @@ func (s *Session) Export() session.Stream {
 	return value
 }
 
+// Yield ends the session because another server has gone on with it. The client is told nothing, as after Export, but Closed follows.
+func (s *Session) Yield() {
+	if s.Export().JID == "" {
+		return
+	}
+	s.server.spawn(func() {
+		s.turn <- struct{}{}
+		defer func() { <-s.turn }()
+		s.server.stats.closed(Dropped)
+		s.server.config.Handler.Closed(s, Dropped)
+	})
+}
+
 // Snapshot returns what another server needs to go on with the session when this one is gone, and changes nothing. What it has
 // received is what the handler has had. ok is false when there is nothing that the client could resume.
 func (s *Session) Snapshot() (value session.Stream, ok bool) {

@@ -201,3 +201,20 @@ func TestTheAddressesOfRoomsMove(t *testing.T) {
 		c.cut()
 	})
 }
+
+func TestYieldTellsTheClientNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(t, nil)
+		defer n.close()
+		c := n.dial("").bind()
+		c.enable()
+		s := n.recorder.last()
+		s.Yield()
+		s.Send(toClient("too late"))
+		s.Close("conflict")
+		s.Yield()
+		synctest.Wait()
+		c.expectBreak()
+		n.recorder.expect(t, "bound", "closed: "+Dropped.String())
+	})
+}

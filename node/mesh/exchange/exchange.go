@@ -35,6 +35,7 @@ type Exchange struct {
 	serving       *route.Serving
 	routing       routing
 	wanted        map[room.SourceName][]int // the heights in which remote sources are wanted
+	moved         map[room.SourceName]bool  // sources that have not arrived from their new origin yet
 	inbound       map[uint32]*hop           // this node's subscriptions
 	// upstream maps a source to the hops that its feedback goes to. The goroutines of links and transports read it.
 	upstream  sync.Map
@@ -51,6 +52,7 @@ func New(r *part.Room, mesh Mesh, datagrams Datagrams) *Exchange {
 		room: r, self: self, mesh: mesh, datagrams: datagrams,
 		subscriptions: route.NewSubscriptions(serving, datagrams.NextSub), serving: serving,
 		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
+		moved:   make(map[room.SourceName]bool),
 		wanted:  make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
 }
@@ -162,6 +164,7 @@ func (x *Exchange) SetWanted(now time.Time, source room.SourceName, heights []in
 	}
 	if len(heights) == 0 {
 		delete(x.wanted, source)
+		delete(x.moved, source)
 	} else {
 		x.wanted[source] = heights
 	}
@@ -172,6 +175,7 @@ func (x *Exchange) SetWanted(now time.Time, source room.SourceName, heights []in
 func (x *Exchange) ParticipantMoved(now time.Time, endpoint room.EndpointID, node identity.Name) {
 	for source, heights := range x.wanted {
 		if source.Endpoint() == endpoint {
+			x.moved[source] = true
 			x.applySubscriptions(x.subscriptions.SetDemand(now, source, node, heights))
 		}
 	}
@@ -197,6 +201,7 @@ func (x *Exchange) RetainSources(endpoint room.EndpointID, sources []room.Source
 }
 
 func (x *Exchange) unsubscribe(source room.SourceName) {
+	delete(x.moved, source)
 	x.applySubscriptions(x.subscriptions.Remove(source))
 }
 

@@ -16,6 +16,8 @@ const (
 	// rerouteInterval is how often routes are adapted to link quality and the holders. A link failure is handled at
 	// once.
 	rerouteInterval = 500 * time.Millisecond
+	// crashMemory exceeds the time in which slow heartbeats show a death.
+	crashMemory = 5 * time.Second
 	// HandOffTimeout is how long a room without participants keeps relaying while its subscribers find other routes.
 	HandOffTimeout = 5 * time.Second
 )
@@ -27,9 +29,24 @@ type routing struct {
 	nextReroute time.Time
 	speaker     room.EndpointID
 	emptySince  time.Time // since when this node has had no participants
+	crashed     identity.Name
+	crashedAt   time.Time
 }
 
 func (r *routing) invalidate() { r.nextReroute = time.Time{} }
+
+// AvoidCrashed keeps routes from passing a node that is taken for dead, until the links know better.
+func (x *Exchange) AvoidCrashed(now time.Time, node identity.Name) {
+	x.routing.crashed, x.routing.crashedAt = node, now
+	x.Reroute(now)
+}
+
+// holders returns the nodes that can pass the room's media on.
+func (x *Exchange) holders(now time.Time) []identity.Name {
+	return slices.DeleteFunc(x.room.Roster.OccupiedNodes(), func(node identity.Name) bool {
+		return node == x.routing.crashed && now.Sub(x.routing.crashedAt) < crashMemory
+	})
+}
 
 // routes returns the routes from an origin, the preferred one first.
 func (x *Exchange) routes(origin identity.Name) []route.Route {
@@ -38,7 +55,7 @@ func (x *Exchange) routes(origin identity.Name) []route.Route {
 	}
 	routes, planned := x.routing.plans[origin]
 	if !planned {
-		holders := x.room.Roster.OccupiedNodes()
+		holders := x.holders(time.Now())
 		x.mesh.Plan(x.room.JID, func(n route.Network) {
 			n.Holders = holders
 			routes = x.routing.planner.Routes(time.Now(), n, origin)
@@ -50,7 +67,7 @@ func (x *Exchange) routes(origin identity.Name) []route.Route {
 
 // Reroute adapts the subscriptions and their backups to the links.
 func (x *Exchange) Reroute(now time.Time) {
-	holders := x.room.Roster.OccupiedNodes()
+	holders := x.holders(now)
 	clear(x.routing.plans)
 	x.routing.planner.Retain(holders)
 	x.watchLinks(now)

@@ -49,13 +49,22 @@ func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
 		return
 	}
 	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
-		s.x.room.Post(func(time.Time) { s.x.subscriptions.OnFirstPacket(arrived, s.sub) })
+		s.x.room.Post(func(time.Time) { s.started(arrived) })
 	}
 	switch more := s.media.BatchRTP(string(s.peer), s.source, encoding, packet, arrived); {
 	case more && s.waiting.CompareAndSwap(false, true):
 		s.timer.Reset(maxFrameWait)
 	case !more && s.waiting.CompareAndSwap(true, false):
 		s.timer.Stop()
+	}
+}
+
+// started runs on the loop after the first packet.
+func (s *mediaSink) started(arrived time.Time) {
+	s.x.subscriptions.OnFirstPacket(arrived, s.sub)
+	if s.x.moved[s.source] {
+		delete(s.x.moved, s.source)
+		s.media.OriginChanged(s.source)
 	}
 }
 
