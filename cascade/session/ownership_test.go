@@ -66,6 +66,18 @@ func TestEpochFollowsTheClient(t *testing.T) {
 				fork(handOver(takenBack, 3), adopted)
 			},
 			"the holder stalls": func(*rapid.T) { fork(recorded(used).Adopt(used.Epoch()), handOver(used, JumpEpoch)) },
+			"the holder stalls, and the client resumes beside its standby": func(*rapid.T) {
+				standby := recorded(used).Adopt(used.Epoch())
+				transfer := released(standby)
+				transfer.Revived = true
+				fork(transfer.Adopt(standby.Epoch()), handOver(used, JumpEpoch))
+			},
+			"the holder wins the client back": func(t *rapid.T) {
+				standby := recorded(used).Adopt(used.Epoch())
+				if used.OnNewMedia(); used.Epoch() <= standby.Epoch() {
+					t.Fatalf("the standby's copy %+v outranks %+v", standby, used)
+				}
+			},
 			"a revival misses the client": func(*rapid.T) {
 				holder, standby := *used, recorded(used).Adopt(used.Epoch())
 				standby.OnResume()

@@ -217,8 +217,7 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	}
 	egress.transport.Store(&transport)
 	p.transport, p.media, p.hadMedia = transport, r, true
-	// A contested session may have been revived at the node that hands it over.
-	if (a.AfterCrash || state.Contested) && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
+	if (a.AfterCrash || state.Revived) && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
 		p.channelDeadline, p.hangingChannel = now.Add(channelReconnectTimeout), &hangingChannel{until: now.Add(maxChannelDelay)}
 	}
 	if len(state.Media.LocalKey) > 0 && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
