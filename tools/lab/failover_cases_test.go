@@ -253,7 +253,8 @@ func TestFailoverKeepsMeeting(t *testing.T) {
 		r.checkNobodyLeft(started)
 		lasted := time.Since(started)
 		r.leave(r.people[1])
-		r.leave(r.people[0])
+		r.must(hangUp(r.people[0].page))
+		r.must(r.people[0].page.Click("text=Stop it and leave"))
 		r.checkRecording(store, lasted)
 	})
 }
