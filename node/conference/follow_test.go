@@ -146,3 +146,19 @@ func TestStandbyDoesNotKeepAMeeting(t *testing.T) {
 		}
 	})
 }
+
+func TestStandbyDropsARoomThatIsBoundElsewhere(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+		a, standby := c.at(0), c.nodes[1]
+		standby.rooms.StandBy(testRoom, a.id, true)
+		wait(time.Second)
+		if err := standby.mesh.SetBindings(nil, bindToEU("test")); err != nil {
+			t.Fatal(err)
+		}
+		standby.rooms.EnforceBindings()
+		standby.rooms.StandBy(testRoom, a.id, true)
+		if len(standby.rooms.shadows) != 0 {
+			t.Error("the standby keeps its copy")
+		}
+	})
+}

@@ -46,7 +46,7 @@ func NewCopy(now time.Time, self identity.Name, jid string, schema *room.Schema,
 	return &Copy{follower: room.NewFollower(now, self, jid, schema), jid: jid, links: links}
 }
 
-// AddHolders, SetReachable and LinkUp take what the mesh reports.
+// AddHolders takes what the mesh reports, as do SetReachable and LinkUp.
 func (c *Copy) AddHolders(now time.Time, nodes []identity.Name) {
 	c.apply(now, c.follower.AddHolders(now, nodes))
 }
