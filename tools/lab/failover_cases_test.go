@@ -45,18 +45,31 @@ func TestFailoverTwice(t *testing.T) {
 	})
 }
 
-// TestFailoverThroughTURN is TestFailoverTwice in a network that blocks UDP. The second failure needs a list of TURN servers from after the first.
+// TestFailoverThroughTURN is TestFailoverTwice with the first visitor in a network that blocks UDP. The second failure needs a list of TURN
+// servers from after the first. The other visitor has UDP, or it might lose its relay in the same failure, as in TestFailoverOfRelay.
 func TestFailoverThroughTURN(t *testing.T) {
-	eachMode(t, func(t *testing.T, mode failureMode) {
-		r := newRegion(t, threeSites, "--turn", ":3478")
-		r.must(r.lab.BlockUDP(lab.Home("a"), true))
-		r.meet(r.lab.NATClient(lab.Home("a")))
-		r.awaitArmed()
-		for _, v := range r.people {
-			r.relayOf(v)
-		}
-		r.failTwice(mode)
-	})
+	for _, engine := range []string{"chromium", "firefox"} {
+		t.Run(engine, func(t *testing.T) {
+			eachMode(t, func(t *testing.T, mode failureMode) {
+				r := newRelayedRegion(t, engine)
+				r.joinAtFirst(func(v *visitor, origin string) { r.join(v, origin) })
+				r.awaitVideo(r.people...)
+				r.awaitArmed()
+				r.relayOf(r.people[0])
+				r.failTwice(mode)
+			})
+		})
+	}
+}
+
+// newRelayedRegion starts three nodes with TURN, a browser without UDP, and Chromium with UDP.
+func newRelayedRegion(t *testing.T, engine string) *failoverRig {
+	t.Helper()
+	r := newRegion(t, threeSites, "--turn", ":3478")
+	r.must(r.lab.BlockUDP(lab.Home("a"), true))
+	r.launch(r.lab.NATClient(lab.Home("a")), engine)
+	r.launch(r.lab.Client(lab.Home("a")), "chromium")
+	return r
 }
 
 // viaThirdNode makes a page take another node's TURN server in place of the first that it is offered, until atollLab.takeOffered.
@@ -76,10 +89,7 @@ func TestFailoverOfRelay(t *testing.T) {
 	for _, engine := range []string{"chromium", "firefox"} {
 		for _, at := range []string{"standby", "third"} {
 			t.Run(engine+"_"+at, func(t *testing.T) {
-				r := newRegion(t, threeSites, "--turn", ":3478")
-				r.must(r.lab.BlockUDP(lab.Home("a"), true))
-				r.launch(r.lab.NATClient(lab.Home("a")), engine)
-				r.launch(r.lab.Client(lab.Home("a")), "chromium")
+				r := newRelayedRegion(t, engine)
 				relayed := r.people[0]
 				r.joinAtFirst(func(v *visitor, origin string) {
 					r.open(v, origin)
