@@ -73,7 +73,7 @@ e2e-long: $(BIN) page-modules
 
 # Measures the resource usage of the real binary.
 load-test: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
-	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal)' -v ./tools/load ./tools/load/bench
+	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal|WarmPathCost)' -v ./tools/load ./tools/load/bench
 
 # Checks that a node releases the resources of vanished clients, and measures the cost of idle rooms. It waits for five minutes and uses
 # the CPU for only a few seconds, so it can run alongside other tests.

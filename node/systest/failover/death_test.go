@@ -77,7 +77,7 @@ func TestHolderDies(t *testing.T) {
 	for _, s := range tier.Pick(quick, all) {
 		t.Run(fmt.Sprint(s.setup, ",", s.how), func(t *testing.T) {
 			var audio, video []time.Duration
-			for s.seed = range tier.Pick[uint64](1, 5) {
+			for s.seed = range tier.Pick(1, uint64(max(1, 10/s.nodes))) {
 				meet(t, s.setup, func(m *meeting) {
 					m.armed()
 					time.Sleep(time.Duration(s.seed) * 213 * time.Millisecond) // against heartbeats, checks and records

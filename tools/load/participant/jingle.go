@@ -39,6 +39,7 @@ type offer struct {
 	webSocket     string
 	sctp          bool
 	socket        string                    // of the node that a restart goes to
+	armed         bool                      // it names a standby
 	standby       string                    // URL
 	restart       string                    // ice-generation; "" unless it is a restart
 	payloads      map[string]map[int]string // content name -> payload type -> codec name
@@ -75,7 +76,7 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 			o.socket = s.Attr("url")
 		}
 		if s := t.Child(nsStandby, "standby"); s != nil {
-			o.standby = s.Attr("url")
+			o.armed, o.standby = true, s.Attr("url")
 		}
 		f := t.Child(nsDTLS, "fingerprint")
 		if f == nil && o.restart != "" {

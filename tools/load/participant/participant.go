@@ -68,6 +68,8 @@ type Config struct {
 	// OnClaimed is called with the standby's URL when that has claimed the session. With it, the participant keeps an idle socket
 	// there, as the page does.
 	OnClaimed func(url string)
+	// StandbyURL is the scheme and host of a standby that knows no URL of its own.
+	StandbyURL string
 
 	// OnProtected is called with every SRTP and SRTCP packet as it arrives, also with copies. Calls may overlap. It needs a Network.
 	OnProtected func(from netip.AddrPort, packet []byte)

@@ -1,6 +1,7 @@
 package participant
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -18,10 +19,10 @@ const (
 func (p *Participant) Standby() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.transport == nil {
+	if p.transport == nil || !p.lastOffer.armed {
 		return ""
 	}
-	return p.lastOffer.standby
+	return cmp.Or(p.lastOffer.standby, p.cfg.StandbyURL)
 }
 
 // StandsBy reports whether the standby has confirmed an idle socket that is still open.
