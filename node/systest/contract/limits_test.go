@@ -69,7 +69,7 @@ var promises = []struct {
 		"signaling/muc", "movedGrace", "60 * time.Second", "=", "60 * time.Second", "Prosody, smacks_hibernation_time", "likewise",
 	},
 	{
-		"cascade/standby", "recordTTL", "90 * time.Second", ">", "60 * time.Second", "Prosody, smacks_hibernation_time", "and its stream and media can go on",
+		"cascade/standby", "RecordTTL", "90 * time.Second", ">", "60 * time.Second", "Prosody, smacks_hibernation_time", "and its stream and media can go on",
 	},
 
 	// Rooms.
