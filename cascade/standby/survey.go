@@ -74,8 +74,6 @@ func (s *Search) HandleProbeReply(from identity.Name, code wire.SessionCode, at 
 	}
 	u.answered = append(u.answered, from)
 	switch {
-	case code == wire.SessionRefused:
-		s.state = Refused
 	case code != wire.SessionRedirect:
 	case at == from:
 		u.leads = append(u.leads, from)

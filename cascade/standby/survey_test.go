@@ -64,12 +64,13 @@ func TestHintComesLast(t *testing.T) {
 	expectStep(t, s, start, v, nodeC)
 }
 
-func TestProbeRefusesAForgedToken(t *testing.T) {
-	s, _ := surveyAt(t)
-	if s.HandleProbeReply("far", wire.SessionRefused, ""); s.State() != Searching {
-		t.Error("an unsolicited reply was accepted")
-	}
-	if s.HandleProbeReply(nodeC, wire.SessionRefused, ""); s.State() != Refused {
+// A probe has no secret, so the query that follows it decides.
+func TestQueryAfterAProbeRefusesAForgedToken(t *testing.T) {
+	s, v := surveyAt(t)
+	s.HandleProbeReply("far", wire.SessionRedirect, "far") // unsolicited
+	s.HandleProbeReply(nodeC, wire.SessionRedirect, nodeC)
+	expectStep(t, s, start, v, nodeC)
+	if s.HandleReply(nodeC, wire.SessionRefused, ""); s.State() != Refused {
 		t.Errorf("state %d", s.State())
 	}
 }

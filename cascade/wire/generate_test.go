@@ -312,7 +312,7 @@ func constrain(t *rapid.T, f Frame) Frame {
 		f.Part, f.Parts = drawValuePart(t)
 		return f
 	case SessionProbe:
-		f.Token += "t"
+		f.Address += "t"
 		return f
 	case WarmPath:
 		f.Token += "t"

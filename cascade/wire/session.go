@@ -7,15 +7,15 @@ import (
 // SessionProbe asks where to send a SessionQuery, and changes nothing. The reply is SessionReply: SessionRedirect names the receiver if it has
 // the session or its record, or else the node that the session has left it for. From FailoverVersion on.
 type SessionProbe struct {
-	ID    uint64 // echoed in the reply
-	Token string
+	ID      uint64 // echoed in the reply
+	Address string // of the token. Its secret is left out, because a probe also reaches nodes outside the room's regions
 }
 
 func (SessionProbe) frame() uint64 { return typeSessionProbe }
 
 func (f *SessionProbe) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)
-	token(c, &f.Token)
+	token(c, &f.Address)
 }
 
 // SessionQuery asks for the session of a client that wants to resume at the sender. The token authorises the client, and is sent only to

@@ -155,3 +155,10 @@ func (s *Server) Prove(text string) (proven *Session, known bool) {
 	}
 	return found, true
 }
+
+// HasAddress reports whether a session here has a token with this address.
+func (s *Server) HasAddress(address string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.sessions[address] != nil || s.polled[address] != nil
+}

@@ -31,7 +31,7 @@ func (p *prober) send(now time.Time, due []identity.Name) {
 	mesh, f := p.s.cfg.Mesh, p.flight
 	for n, since := range p.unsent {
 		switch {
-		case mesh.RequestLink(n) && mesh.SendDirect(n, wire.SessionProbe{ID: f.probeID, Token: f.key.token}):
+		case mesh.RequestLink(n) && mesh.SendDirect(n, wire.SessionProbe{ID: f.probeID, Address: f.token.Address}):
 			delete(p.unsent, n)
 		case now.Sub(since) >= linkTimeout:
 			delete(p.unsent, n)
@@ -44,36 +44,27 @@ func (p *prober) send(now time.Time, due []identity.Name) {
 
 // handleProbe tells a node whether to query this one.
 func (s *Service) handleProbe(from identity.Name, f wire.SessionProbe) {
-	reply := wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, Parts: 1}
-	if t, ok := session.ParseToken(f.Token); ok {
-		reply.Code, reply.At = s.whereabouts(t)
+	reply := wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, At: s.whereabouts(f.Address), Parts: 1}
+	if reply.At != "" {
+		reply.Code = wire.SessionRedirect
 	}
 	s.cfg.Mesh.SendDirect(from, reply)
 }
 
 // whereabouts looks at the record, the session and the redirect in the order in which one becomes the next, so that it misses none.
-func (s *Service) whereabouts(t session.Token) (wire.SessionCode, identity.Name) {
+func (s *Service) whereabouts(address string) identity.Name {
 	s.mu.Lock()
-	_, known, proven := s.keeper.Find(t)
+	_, here, _ := s.keeper.Find(session.Token{Address: address})
 	s.mu.Unlock()
-	token := t.String()
-	if !known {
-		_, proven = s.cfg.Streams.HoldsBOSH(token)
-	}
-	if !known && !proven {
-		sess, exists := s.cfg.Streams.Prove(token)
-		known, proven = exists, sess != nil
-	}
+	here = here || s.cfg.Streams.HasAddress(address)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch to := s.trail.Lookup(t.Address); {
-	case proven || s.transferring[token] != nil:
-		return wire.SessionRedirect, s.cfg.Self
-	case known:
-		s.stats.Refused++
-		return wire.SessionRefused, ""
-	case to != "":
-		return wire.SessionRedirect, to
+	for token := range s.transferring {
+		t, _ := session.ParseToken(token)
+		here = here || t.Address == address
 	}
-	return wire.SessionUnknown, ""
+	if here {
+		return s.cfg.Self
+	}
+	return s.trail.Lookup(address)
 }

@@ -38,6 +38,7 @@ type Mesh interface {
 // Streams are the XMPP streams of this node.
 type Streams interface {
 	Prove(token string) (s *stream.Session, known bool)
+	HasAddress(address string) bool
 	HoldsBOSH(sid string) (jid string, ok bool)
 	Session(jid string) *stream.Session
 	Import(session.Stream) (*stream.Session, error)
