@@ -30,18 +30,25 @@ var errSuperseded = errors.New("the standby has taken the client over")
 // Signalled is a [Receiver] that knows whether its client's signalling is connected to this node.
 type Signalled interface{ IsClientOffline() bool }
 
+// IsClientOffline reports whether the receiver knows that its client's signalling is not connected to this node.
+func (t *Transport) IsClientOffline() bool {
+	signalled, ok := t.receiver.(Signalled)
+	return ok && signalled.IsClientOffline()
+}
+
 // contest is the time in which a standby that this node cannot reach may take the client over.
 type contest struct {
-	since time.Time // of the period in which an uplink is expected
-	sent  uint64    // by then; see sentIndices
-	until time.Time
-	lost  atomic.Bool
+	since      time.Time // of the period in which an uplink is expected
+	sent       uint64    // by then; see sentPackets
+	until      time.Time
+	lost       atomic.Bool
+	lastUplink atomic.Int64 // instant of the last SRTP or SRTCP packet, on whichever ICE session
 }
 
 // Contest makes the transport give way to a standby that it cannot reach.
 func (t *Transport) Contest() {
 	now := time.Now()
-	t.contest.Store(&contest{since: now, sent: t.sentIndices(), until: now.Add(contestDuration)})
+	t.contest.Store(&contest{since: now, sent: t.sentPackets(), until: now.Add(contestDuration)})
 }
 
 // Nomination returns the highest number that a nomination has carried, or 0 if the client was never contested.
@@ -94,15 +101,14 @@ func (s *ICESession) renominate(n uint32) {
 // hasLost reports whether the client has gone to the standby. It holds the downlink of a client that may be resuming
 // there, and ends a contest that is won.
 func (t *Transport) hasLost(c *contest, now time.Time) bool {
-	signalled, ok := t.receiver.(Signalled)
-	held := ok && signalled.IsClientOffline()
+	held := t.IsClientOffline()
 	defer func() { t.held.Store(held && t.contest.Load() != nil) }()
 	if c.lost.Load() || now.Sub(c.since) < contestTimeout {
 		return c.lost.Load()
 	}
-	next := &contest{since: now, sent: t.sentIndices(), until: c.until}
-	switch s := t.session.Load(); {
-	case s != nil && !s.receivedAfter(c.since.Add(contestSettled)):
+	next := &contest{since: now, sent: t.sentPackets(), until: c.until}
+	switch {
+	case c.lastUplink.Load() <= t.edge.instant(c.since.Add(contestSettled)):
 		if next.sent-c.sent >= unansweredPackets {
 			return true
 		}
@@ -117,28 +123,14 @@ func (t *Transport) hasLost(c *contest, now time.Time) bool {
 // unansweredPackets is a downlink that every client has reported on: 10 s of audio.
 const unansweredPackets = 450
 
-// receivedAfter reports whether DTLS or SRTP has arrived after a time.
-func (s *ICESession) receivedAfter(at time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, pair := range s.pairs {
-		if pair.lastReceived.Load() > s.edge.instant(at) {
-			return true
-		}
-	}
-	return false
-}
-
-// sentIndices returns a number that grows by at least one with each RTP packet sent.
-func (t *Transport) sentIndices() (sum uint64) {
+// sentPackets returns how many RTP packets the transport has sent at this node.
+func (t *Transport) sentPackets() uint64 {
 	t.out.Lock()
 	defer t.out.Unlock()
 	if p := t.out.protector; p != nil {
-		for _, w := range p.rtp.All() {
-			sum += w.Highest
-		}
+		return p.reserved
 	}
-	return sum
+	return 0
 }
 
 // checkReports looks through a compound packet for a report block (RFC 3550 6.4) on packets that only a standby can have sent.

@@ -73,7 +73,7 @@ func TestFencedTransportSurvives(t *testing.T) {
 		tr, _ := fenced(t, unansweredPackets)
 		for after := contestTimeout; after <= contestDuration; after += contestTimeout {
 			now := time.Now().Add(after)
-			tr.ICESession().pairs[0].lastReceived.Store(tr.edge.instant(now))
+			tr.contest.Load().lastUplink.Store(tr.edge.instant(now))
 			tr.tick(now)
 			if contested := tr.contest.Load() != nil; !tr.Connected() || contested != (after < contestDuration) {
 				t.Errorf("after %v: connected: %v; contested: %v", after, tr.Connected(), contested)
@@ -82,6 +82,7 @@ func TestFencedTransportSurvives(t *testing.T) {
 	})
 	t.Run("in a silent room", func(t *testing.T) {
 		tr, _ := fenced(t, 10)
+		sendDown(t, tr, 3, 30000) // somebody begins to speak
 		tr.tick(time.Now().Add(contestTimeout))
 		if !tr.Connected() || tr.contest.Load() == nil {
 			t.Errorf("connected: %v; contested: %v", tr.Connected(), tr.contest.Load() != nil)

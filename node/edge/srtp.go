@@ -27,6 +27,7 @@ type protector struct {
 	context    *srtp.Context // for profiles other than AES-GCM; otherwise nil
 	rtp        *counter.RTP
 	rtcp       *counter.SentRTCP
+	reserved   uint64 // RTP indices
 	header     rtp.Header
 	nonce      nonce
 }
@@ -65,6 +66,7 @@ func (p *protector) reserveIndex(b []byte) (uint64, error) {
 		return 0, err
 	}
 	p.rtp.Accept(packet)
+	p.reserved++
 	return packet.Index, nil
 }
 

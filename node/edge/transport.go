@@ -286,6 +286,12 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 	c.received.Add(1)
 	c.receivedBytes.Add(uint64(len(b)))
 	t.lastReceived.Store(t.edge.instant(now))
+	if contest := t.contest.Load(); contest != nil {
+		contest.lastUplink.Store(t.edge.instant(now))
+		if rtcp {
+			t.checkReports(contest, plain)
+		}
+	}
 	t.receiverMu.Lock()
 	defer func() { // unlike recoverPanic, this does not pay for a call of recover per packet
 		t.receiverMu.Unlock()
@@ -298,9 +304,6 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 		}
 	}()
 	if rtcp {
-		if c := t.contest.Load(); c != nil {
-			t.checkReports(c, plain)
-		}
 		t.receiver.RTCP(plain, now)
 	} else {
 		more := t.receiver.RTP(plain, now)

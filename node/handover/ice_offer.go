@@ -42,7 +42,7 @@ func (m *Mover) Restart(jid string, endpoint room.EndpointID, transport *edge.Tr
 		return fmt.Errorf("%w: %w", ErrNotOffered, err)
 	}
 	defer pending.settle()
-	if path != nil && m.refusing.Load() { // the participant is about to move
+	if path != nil && (m.refusing.Load() || transport.IsClientOffline()) { // it is about to move, or could not be told
 		return ErrNotOffered
 	}
 	r := &restart{transport: transport, path: path, selected: make(chan struct{}, 1), answers: make(chan conference.Answer, 1)}

@@ -124,14 +124,16 @@ func (s *Service) claim(now time.Time, p *path) {
 func (s *Service) adopt(p *path, token string) {
 	ctx, cancel := context.WithTimeout(s.ctx, adoptionTimeout)
 	defer cancel()
+	var err error
 	if s.cfg.Records.HasRecord(token, p.holder) { // otherwise the client has resumed elsewhere meanwhile
-		if err := s.cfg.Records.Fetch(ctx, token); err != nil {
+		if err = s.cfg.Records.Fetch(ctx, token); err != nil {
 			s.cfg.Log.Info("cannot take a participant over", "error", err)
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.paths[token] == p && !p.taken {
+	if s.paths[token] == p && (!p.taken || err != nil) {
+		p.taken = false // a holder that lives takes the client back
 		s.closePath(p)
 	}
 }
