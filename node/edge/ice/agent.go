@@ -16,7 +16,7 @@
 //	Send       SendPair returns a pair
 //	SendEarly  SendPair returns a pair before it is valid: the one whose check arrived last. The peer has proved
 //	           that it knows our password, and Firefox stops receiving on the old session once the new one is up
-//	Slow       consent checks are three times as far apart, which still keeps NAT bindings open
+//	Slow       consent checks are ten times as far apart, which still keeps NAT bindings open (RFC 8445 11)
 //
 // # Rules
 //
@@ -72,7 +72,7 @@ const (
 	minCheckSpacing = 20 * time.Millisecond
 	retryInterval   = 500 * time.Millisecond
 	consentInterval = time.Second // the page detects an outage by missing checks: node/web/client/src/media/flow.ts
-	slowFactor      = 3           // see Mode; the longest interval stays below aliveTimeout
+	slowFactor      = 10 // see Mode
 	suspectTimeout  = 500 * time.Millisecond
 	aliveTimeout    = 5 * time.Second
 )

@@ -24,6 +24,7 @@ type pair struct {
 	valid         bool
 	peerNominated bool      // the peer set USE-CANDIDATE (only when it is controlling)
 	unresponsive  bool      // did not respond while it was suspected
+	slow          bool      // its consent checks are far apart
 	lastReceived  time.Time // last authenticated packet
 	lastResponse  time.Time // last response to one of our checks
 
@@ -43,7 +44,11 @@ func (p *pair) reset(now time.Time) {
 
 // alive reports whether the pair has responded recently.
 func (p *pair) alive(now time.Time) bool {
-	return p.valid && !p.unresponsive && now.Sub(p.lastResponse) <= aliveTimeout
+	timeout := aliveTimeout
+	if p.slow {
+		timeout += slowFactor * consentInterval
+	}
+	return p.valid && !p.unresponsive && now.Sub(p.lastResponse) <= timeout
 }
 
 func (a *Agent) findPair(at CandidatePair) *pair {

@@ -58,7 +58,7 @@ func TestSlowChecksKeepAPairAlive(t *testing.T) {
 		responses[w.server.pairs[0].lastResponse] = true
 		return !w.server.HasLivePair(w.now)
 	})
-	if lapsed || len(responses) > 25 {
-		t.Errorf("%d checks in a minute, want about 20; the pair lapsed: %v", len(responses), lapsed)
+	if lapsed || len(responses) > 9 {
+		t.Errorf("%d checks in a minute, want about 6; the pair lapsed: %v", len(responses), lapsed)
 	}
 }
