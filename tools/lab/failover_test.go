@@ -31,13 +31,23 @@ var (
 	// The bars for the web client's p95.
 	nearBars = map[failureMode]time.Duration{processKilled: 400 * ms, machineVanished: 600 * ms}
 	farBars  = map[failureMode]time.Duration{processKilled: time.Second, machineVanished: 1200 * ms}
-	// tinyCamera leaves two cores idle enough for three browsers to keep time. lib-jitsi-meet refuses a slower one.
+	// tinyCamera leaves two cores idle enough for the browsers to keep time. lib-jitsi-meet refuses a slower one.
 	tinyCamera = picture.Format{Width: 320, Height: 180, FPS: 15}
 )
 
-// TestFailover lets the node of the web client in Chromium, the web client in Firefox and lib-jitsi-meet fail, -lab.kills times in each way.
-// The region has a second node, at which a witness listens.
+// TestFailover lets the node of the web client in Chromium and in Firefox fail, -lab.kills times in each way. The region has a second node,
+// at which a witness listens.
 func TestFailover(t *testing.T) {
+	eachMode(t, func(t *testing.T, mode failureMode) {
+		r := newRegion(t, twoSites)
+		r.meet(r.lab.Client(lab.Home("a")))
+		r.hidePages()
+		r.trials(mode, nearBars, func() { r.placeWitness("localhost") })
+	})
+}
+
+// TestFailoverOfStockClient is TestFailover for lib-jitsi-meet, which meets the web client. A third browser would saturate two cores.
+func TestFailoverOfStockClient(t *testing.T) {
 	library := stock(t)
 	eachMode(t, func(t *testing.T, mode failureMode) {
 		r := newFailoverRig(t, siblingDelay, "a", "b")
@@ -50,32 +60,49 @@ func TestFailover(t *testing.T) {
 		pages, other := r.lab.Client(lab.Home("a")), r.lab.Client(lab.Home("b"))
 		r.useRacingResolver(pages)
 		r.useRacingResolver(other)
-		r.launch(pages, "chromium", "firefox")
+		r.launch(pages, "chromium")
 		r.launch(other, "chromium")
-		r.stock = r.people[2]
+		r.stock = r.people[1]
 		r.stock.home = "b"
-		for _, v := range r.people[:2] {
-			r.join(v, "https://"+zoneName)
-		}
+		r.join(r.people[0], "https://"+zoneName)
 		r.openStockWith(r.stock, library, url.Values{"node": {"https://" + zoneName}, "room": {failoverRoom}, "codec": {"VP8"}, "camera": {"180"}})
 		r.must(r.stock.page.Eval(gapsScript, nil))
 		r.awaitStock(r.stock)
 		r.awaitVideo(r.people...)
-		for _, v := range r.people { // without a GPU, painting costs more than the call
-			r.must(v.page.Eval("void (document.body.style.visibility = 'hidden')", nil))
-		}
-		r.trials(mode, nearBars, r.placeWitness)
+		r.hidePages()
+		r.trials(mode, nil, func() { r.placeWitness(zoneName) })
 	})
 }
 
+// hidePages spares the painting, which costs more than the call without a GPU.
+func (r *failoverRig) hidePages() {
+	r.Helper()
+	for _, v := range r.people {
+		r.must(v.page.Eval("void (document.body.style.visibility = 'hidden')", nil))
+	}
+}
+
+// replaceHangingChannel lets a newcomer speak once lib-jitsi-meet has resumed. The node then reinvites it without waiting for a pause in
+// speech, which the lab's tones never make.
+func (r *failoverRig) replaceHangingChannel(d death) {
+	r.Helper()
+	if d.mode != machineVanished || !slices.Contains(d.victims, r.stock) {
+		return
+	}
+	r.must(r.stock.page.Wait(fmt.Sprintf("atollLab.last.resumed > %d", d.at.UnixMilli()), 40*time.Second))
+	newcomer := r.witness(r.cluster.Members[1-slices.Index(r.cluster.Members, d.node)], zoneName, failoverRoom)
+	defer newcomer.leave()
+	r.must(r.stock.page.Wait(fmt.Sprintf("atollLab.hears(%q)", newcomer.Endpoint()), stepTimeout))
+}
+
 // placeWitness has a witness join at the node that will survive.
-func (r *failoverRig) placeWitness() {
+func (r *failoverRig) placeWitness(domain string) {
 	r.Helper()
 	if r.bystander != nil {
 		r.bystander.leave()
 	}
 	survivor := r.cluster.Members[1-slices.Index(r.cluster.Members, r.holder())]
-	r.bystander = r.witness(survivor, zoneName, failoverRoom)
+	r.bystander = r.witness(survivor, domain, failoverRoom)
 	for _, v := range r.people {
 		r.must(v.page.Wait(fmt.Sprintf("atollLab.hears(%q)", r.bystander.Endpoint()), stepTimeout))
 	}
@@ -194,6 +221,7 @@ func (r *failoverRig) trials(mode failureMode, bars map[failureMode]time.Duratio
 			prepare()
 			r.awaitArmed()
 			d := r.fail(r.holder(), mode)
+			r.replaceHangingChannel(d)
 			r.awaitResumed(d)
 			cells.add(d.victims, r.missed(d.at))
 			r.repair(d)
@@ -251,7 +279,7 @@ func (r *failoverRig) judgeCells(pageBar time.Duration, run func(cells)) {
 				continue
 			}
 			bar := pageBar
-			if v == r.stock {
+			if r.stock != nil { // TestFailover judges the web client
 				bar = stockBar
 			}
 			r.Logf("RESULT %s, %s: audio %s; video later by %s", r.Name(), r.client(v), describeTimes(audio), describeTimes(video))
