@@ -54,8 +54,9 @@
     if (watched && at - before.at > BURST) exactGaps.push({ of, kind: 'audio', from: before.at, to: at });
     arrivals.set(receiver, { at, asked: Date.now() });
   }
+  // A gap of packets replaces one of frames only if it spans it, apart from a burst and the jitter buffer.
   const isExact = (gap) =>
-    exactGaps.some(({ of, kind, from, to }) => of === gap.of && kind === gap.kind && from < gap.to && gap.from < to && gap.to - to < 4 * BURST);
+    exactGaps.some(({ of, kind, from, to }) => of === gap.of && kind === gap.kind && from <= gap.from && gap.to - to < 2 * BURST);
 
   const gaps = [];
   const latest = new Map(); // by sender and kind, so that a new session continues the old
