@@ -7,7 +7,7 @@
 //	WarmPath, armed ────────────────────────────────────────────────▶
 //	◀═══════════════════════════ heartbeats every 20 ms ════════════▶
 //	230 ms without an echo: fence ────────────▶ │
-//	                                            │ ◀── claim ────────  370 ms of silence
+//	                                            │ ◀── claim ────────  400 ms of silence
 //	                                            │ ─── uplink ───────▶ adopts the record, and sends
 //
 // # Arming
@@ -24,6 +24,9 @@
 // standby's, and restarts ICE without the standby. A standby that loses its holder waits longer, and then claims the
 // client: it nominates, sends no media, and calls the client's watcher ([Service.Watch]). It adopts the record only if
 // the client's uplink arrives or the client resumes. Otherwise it yields, when it hears the holder again or after 10 s.
+//
+// A client that watches is claimed after 300 ms, and after 100 ms if it has lost the holder too ([Service.Suspect]). One
+// that stops watching during the silence has been fenced, and is not claimed.
 //
 // A holder that was paused, or whose fence came too late, has lost the client. It learns that from the room, or from the
 // client (node/edge, "Contested clients"). The standby continues far beyond the holder's SRTP indices

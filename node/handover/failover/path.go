@@ -38,6 +38,7 @@ type path struct {
 	// The service's lock guards these fields.
 	frame          wire.WarmPath // as last received
 	watcher        *func(claimed bool)
+	unwatchedAt    time.Time
 	suspectedUntil time.Time
 	claimedAt      time.Time
 	taken          bool // the session belongs to the adopted participant
@@ -97,8 +98,10 @@ func (s *Service) checkPath(now time.Time, p *path, holder liveness.Contact, v p
 	restarted := holder.Started != p.started
 	switch {
 	case p.taken || !p.frame.Armed:
+	case p.claimedAt.IsZero() && v.Claim && p.unwatchedAt.After(holder.Heard) && p.watcher == nil && !restarted:
+		s.closePath(p) // the holder has told the client to leave this node, so it lives
 	case p.claimedAt.IsZero():
-		if restarted || v.Claim || v.ClaimSuspected && now.Before(p.suspectedUntil) {
+		if restarted || v.Claim || v.ClaimWatched && p.watcher != nil || v.ClaimSuspected && now.Before(p.suspectedUntil) {
 			s.claim(now, p)
 		}
 	case !restarted && holder.Heard.After(p.claimedAt) || now.Sub(p.claimedAt) >= claimTimeout:

@@ -21,7 +21,7 @@ func (s *Service) Watch(token string, done func(claimed bool)) (cancel func(), o
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if p.watcher == &done {
-			p.watcher = nil
+			p.watcher, p.unwatchedAt = nil, time.Now()
 		}
 	}, true
 }

@@ -9,8 +9,10 @@ import (
 const (
 	// fenceDelay outlasts a pause of 150 ms, the 40 ms between a heartbeat and the next echo, and two lost ones.
 	fenceDelay = 230 * time.Millisecond
-	// claimDelay leaves a live holder 140 ms to fence its clients first.
-	claimDelay = 370 * time.Millisecond
+	// claimDelay leaves a live holder 170 ms to fence its clients first, which takes an ICE restart in Firefox.
+	claimDelay = 400 * time.Millisecond
+	// watchedClaimDelay applies to a client with an idle socket, which it closes one round trip after a fence.
+	watchedClaimDelay = 300 * time.Millisecond
 	// suspectedClaimDelay applies to a client that has lost the holder too.
 	suspectedClaimDelay = 100 * time.Millisecond
 	// maxLateness is how late a check may come before the node counts as having been paused.
@@ -22,6 +24,7 @@ const (
 type Verdict struct {
 	Fence          bool // the peer is no longer the standby of this node's clients
 	Claim          bool // this node claims the peer's clients
+	ClaimWatched   bool // it claims those that have an idle socket here
 	ClaimSuspected bool // it claims those that have lost the peer too
 }
 
@@ -61,6 +64,7 @@ func (l *Lease) Check(now time.Time, c liveness.Contact, suspected bool) Verdict
 	return Verdict{
 		Fence:          expired(later(c.Confirmed, l.awakeAt).Add(fenceDelay + c.RTT)),
 		Claim:          expired(heard.Add(claimDelay + c.RTT/2)),
+		ClaimWatched:   expired(heard.Add(watchedClaimDelay + c.RTT/2)),
 		ClaimSuspected: suspected && expired(heard.Add(suspectedClaimDelay)),
 	}
 }

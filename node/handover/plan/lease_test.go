@@ -46,7 +46,8 @@ func TestLeaseDeadlines(t *testing.T) {
 		got, want time.Duration
 	}{
 		"fence":     {firstVerdict(NewLease(leaseStart), dead, false, fences), 232 * ms},
-		"claim":     {firstVerdict(NewLease(leaseStart), dead, true, claims), 371 * ms},
+		"claim":     {firstVerdict(NewLease(leaseStart), dead, true, claims), 401 * ms},
+		"watched":   {firstVerdict(NewLease(leaseStart), dead, false, func(v Verdict) bool { return v.ClaimWatched }), 301 * ms},
 		"suspected": {firstVerdict(NewLease(leaseStart), dead, true, func(v Verdict) bool { return v.ClaimSuspected }), 100 * ms},
 	} {
 		if c.got < c.want || c.got > c.want+recheckInterval {
