@@ -250,9 +250,9 @@ func (s *ICESession) handleSTUN(now time.Time, at ice.CandidatePair, raw []byte)
 // once.
 const mediaReportInterval = 250 * time.Millisecond
 
-// tick reports received media to the agent and runs its timers.
+// tick reports received media to the agent and runs its timers. It need not be called before s.due.
 func (s *ICESession) tick(now time.Time) {
-	if s.edge.instant(now) < s.due.Load() || s.idle(now) {
+	if s.idle(now) {
 		return
 	}
 	s.withAgent(now, func(now time.Time) error {
@@ -286,7 +286,7 @@ func (s *ICESession) idle(now time.Time) bool {
 // scheduleTick lets tick skip the session until something is due.
 func (s *ICESession) scheduleTick(now time.Time) {
 	due := now.Add(mediaReportInterval)
-	if !s.next.IsZero() && s.next.Before(due) {
+	if !s.next.IsZero() && (s.next.Before(due) || s.route.Load() == nil) { // a standby has no pair in use
 		due = s.next
 	}
 	s.due.Store(s.edge.instant(due))

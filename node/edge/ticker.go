@@ -37,9 +37,11 @@ func (k *ticker) run(now time.Time) {
 	k.shard.egress.beginBatch()
 	defer k.shard.egress.endBatch()
 	if k.transports == nil {
-		m := k.shard.members.Load()
+		m, at := k.shard.members.Load(), k.shard.edge.instant(now)
 		for _, s := range m.sessions {
-			s.tick(now)
+			if at >= s.due.Load() {
+				s.tick(now)
+			}
 		}
 		k.since, k.transports, k.next, k.counted = now, m.transports, 0, 0
 	}
