@@ -316,6 +316,7 @@ func constrain(t *rapid.T, f Frame) Frame {
 		return f
 	case WarmPath:
 		f.Token += "t"
+		f.RoomJID += "r"
 		return f
 	case WarmPathState:
 		f.Token += "t"

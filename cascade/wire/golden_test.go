@@ -79,7 +79,7 @@ func samplesOf(version uint16) []Frame {
 		Follow{Room: "r", Follow: room.Follow{Have: shard, Context: context, Stop: true}},
 		Summary{Room: "r", Summary: room.Summary{Version: shard, Context: context, Holders: []identity.Name{"bbbbbbbbbb"}, Followers: []identity.Name{"cccccccccc"}}},
 		SessionProbe{ID: 7, Address: "aaaaaaaaaa-0123456789abcdef"},
-		WarmPath{Token: "t", Room: "r", Endpoint: "478dfae7", Ufrag: "ufrag", Pwd: "pwd", RemoteUfrag: "theirs", RemotePwd: "password", Nomination: 3, Armed: true},
+		WarmPath{Token: "t", RoomJID: "r", Endpoint: "478dfae7", Ufrag: "ufrag", Pwd: "pwd", RemoteUfrag: "theirs", RemotePwd: "password", Nomination: 3, Armed: true},
 		WarmPathState{Token: "t", Ufrag: "ufrag", State: PathOpen, Socket: "wss://a.example.org", Candidates: []Candidate{
 			{Addr: netip.MustParseAddrPort("192.0.2.1:10000"), Priority: 7, Foundation: "1"},
 		}},

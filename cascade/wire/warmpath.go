@@ -6,7 +6,7 @@ import "github.com/atoll-mesh/atoll/cascade/room"
 // session, with all that is known by then. Another Ufrag replaces the session, and an empty Pwd closes it. From FailoverVersion on.
 type WarmPath struct {
 	Token                  string // of the client's standby record
-	Room                   string
+	RoomJID                string // not a Room in the sense of RoomOf, because the frame must follow the record on its lane
 	Endpoint               room.EndpointID
 	Ufrag, Pwd             string
 	RemoteUfrag, RemotePwd string // empty until the client has answered
@@ -28,7 +28,7 @@ func (WarmPathState) frame() uint64 { return typeWarmPathState }
 
 func (f *WarmPath) fields(c *coder) {
 	token(c, &f.Token)
-	c.room(&f.Room)
+	c.room(&f.RoomJID)
 	endpoint(c, &f.Endpoint)
 	for _, credential := range []*string{&f.Ufrag, &f.Pwd, &f.RemoteUfrag, &f.RemotePwd} {
 		text(c, credential, maxICE)

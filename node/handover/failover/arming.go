@@ -50,7 +50,7 @@ func (s *Service) Protect(record *session.Participant, standby identity.Name) {
 	}
 	a := &arming{
 		s: s, standby: standby, started: contact.Started, opened: make(chan wire.WarmPathState, 1), valid: make(chan struct{}),
-		frame: wire.WarmPath{Token: token, Room: record.Room, Endpoint: record.Endpoint},
+		frame: wire.WarmPath{Token: token, RoomJID: record.Room, Endpoint: record.Endpoint},
 	}
 	s.armings[token] = a
 	s.spawn(a.run)
@@ -59,9 +59,9 @@ func (s *Service) Protect(record *session.Participant, standby identity.Name) {
 // run restarts ICE with the warm path.
 func (a *arming) run() {
 	s, err := a.s, handover.ErrNotOffered
-	transport := s.cfg.Mover.Transport(s.ctx, a.frame.Room, a.frame.Endpoint)
+	transport := s.cfg.Mover.Transport(s.ctx, a.frame.RoomJID, a.frame.Endpoint)
 	if transport != nil {
-		err = s.cfg.Mover.Restart(a.frame.Room, a.frame.Endpoint, transport, a)
+		err = s.cfg.Mover.Restart(a.frame.RoomJID, a.frame.Endpoint, transport, a)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,7 +74,7 @@ func (a *arming) run() {
 		s.cfg.Log.Debug("a participant has no warm path", "participant", a.frame.Endpoint, "reason", err)
 		a.sendClose()
 		if a.frame.RemoteUfrag != "" { // the client may have left the previous session
-			s.cfg.Mover.RestartICEIfSilent(a.frame.Room, a.frame.Endpoint)
+			s.cfg.Mover.RestartICEIfSilent(a.frame.RoomJID, a.frame.Endpoint)
 		}
 		return
 	}
@@ -118,7 +118,7 @@ func (a *arming) SetRemote(remote edge.Credentials) {
 func (a *arming) Valid() <-chan struct{} { return a.valid }
 
 func (a *arming) sendClose() {
-	a.s.cfg.Mesh.SendDirect(a.standby, wire.WarmPath{Token: a.frame.Token, Room: a.frame.Room, Endpoint: a.frame.Endpoint, Ufrag: a.frame.Ufrag})
+	a.s.cfg.Mesh.SendDirect(a.standby, wire.WarmPath{Token: a.frame.Token, RoomJID: a.frame.RoomJID, Endpoint: a.frame.Endpoint, Ufrag: a.frame.Ufrag})
 }
 
 // handleState handles a standby's report.
@@ -168,11 +168,11 @@ func (s *Service) fence(a *arming) {
 	s.stats.Fences++
 	a.transport.Fence()
 	s.spawn(func() {
-		if err := s.cfg.Mover.Restart(a.frame.Room, a.frame.Endpoint, a.transport, nil); err != nil {
+		if err := s.cfg.Mover.Restart(a.frame.RoomJID, a.frame.Endpoint, a.transport, nil); err != nil {
 			s.cfg.Log.Debug("cannot restart ICE without the standby", "participant", a.frame.Endpoint, "reason", err)
 			// If the client hears nothing from here, a reinvitation could arrive late, and end the standby's media.
 			if !errors.Is(err, handover.ErrUnanswered) {
-				s.cfg.Mover.RestartICEIfSilent(a.frame.Room, a.frame.Endpoint)
+				s.cfg.Mover.RestartICEIfSilent(a.frame.RoomJID, a.frame.Endpoint)
 			}
 		}
 	})

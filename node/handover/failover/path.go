@@ -86,7 +86,7 @@ func (s *Service) openPath(from identity.Name, f wire.WarmPath) bool {
 			p.expired.Store(p.wasValid.Load()) // arming again would not help a client that cannot reach this node
 		}
 	})
-	s.cfg.Rooms.StandBy(f.Room, f.Endpoint, true)
+	s.cfg.Rooms.StandBy(f.RoomJID, f.Endpoint, true)
 	s.cfg.Mesh.SendDirect(from, wire.WarmPathState{
 		Token: token, Ufrag: ufrag, State: wire.PathOpen, Candidates: handover.Candidates(s.cfg.Edge), Socket: s.cfg.SocketURL(),
 	})
@@ -168,7 +168,7 @@ func (s *Service) Take(v *session.Participant, dead bool) *edge.ICESession {
 func (s *Service) closePath(p *path) {
 	delete(s.paths, p.frame.Token)
 	delete(s.peers[p.holder].paths, p)
-	s.cfg.Rooms.StandBy(p.frame.Room, p.frame.Endpoint, false)
+	s.cfg.Rooms.StandBy(p.frame.RoomJID, p.frame.Endpoint, false)
 	p.notify(false)
 	if p.taken {
 		return
