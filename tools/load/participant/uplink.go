@@ -41,8 +41,10 @@ func (p *path) remote() net.Addr {
 	return &net.UDPAddr{IP: net.ParseIP(p.pair.Remote.Address()), Port: p.pair.Remote.Port()}
 }
 
+// silent also looks at p.checked, because pion counts a check only after onCheck has seen it.
 func (p *path) silent(now time.Time) bool {
-	return p.ctx.Err() != nil || p.pair != nil && now.Sub(p.pair.Remote.LastReceived()) > receivingTimeout+switchingDelay
+	const timeout = receivingTimeout + switchingDelay
+	return p.ctx.Err() != nil || p.pair != nil && now.Sub(p.checked) > timeout && now.Sub(p.pair.Remote.LastReceived()) > timeout
 }
 
 func (p *path) steady(now time.Time) bool {
