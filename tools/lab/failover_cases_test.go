@@ -27,6 +27,14 @@ func newRegion(t *testing.T, sites []string, flags ...string) *failoverRig {
 
 var twoSites, threeSites = []string{"a", "b"}, []string{"a", "b", "c"}
 
+// TestFailoverAfterIdling leaves the warm paths unused for longer than ICE consent lasts.
+func TestFailoverAfterIdling(t *testing.T) {
+	r := newRegion(t, twoSites)
+	r.meet(r.lab.Client(lab.Home("a")))
+	r.hidePages()
+	r.trials(machineVanished, nearBars, func() { time.Sleep(38 * time.Second) })
+}
+
 func TestFailoverEncrypted(t *testing.T) {
 	eachMode(t, func(t *testing.T, mode failureMode) {
 		r := newRegion(t, twoSites)
