@@ -72,7 +72,7 @@ const (
 	minCheckSpacing = 20 * time.Millisecond
 	retryInterval   = 500 * time.Millisecond
 	consentInterval = time.Second // the page detects an outage by missing checks: node/web/client/src/media/flow.ts
-	slowFactor      = 10 // see Mode
+	slowFactor      = 10          // see Mode
 	suspectTimeout  = 500 * time.Millisecond
 	aliveTimeout    = 5 * time.Second
 )
