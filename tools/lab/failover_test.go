@@ -56,10 +56,10 @@ func TestFailoverOfStockClient(t *testing.T) {
 			r.start(site, "--region", "eu", "--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
 		}
 		r.must(r.cluster.Await(t.Context(), 10*time.Second))
-		// In the pages' network, DNS would follow their measurements, and might name only one node.
+		// The nodes' DNS leaves a dead node out. A browser caches that answer for longer than a trial, in which the other node dies.
 		pages, other := r.lab.Client(lab.Home("a")), r.lab.Client(lab.Home("b"))
 		r.useRacingResolver(pages)
-		r.useRacingResolver(other)
+		r.useRacingResolver(other, r.lab.Node("a").Addr(), r.lab.Node("b").Addr())
 		r.launch(pages, "chromium")
 		r.launch(other, "chromium")
 		r.stock = r.people[1]

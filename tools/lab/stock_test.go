@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/miekg/dns"
+
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
@@ -88,8 +90,8 @@ func (m *mesh) openStockWith(v *visitor, library string, query url.Values) {
 }
 
 // useRacingResolver gives a host a resolver that queries all nodes and takes the first answer, like a resolver that knows which
-// name servers are dead.
-func (m *mesh) useRacingResolver(host *lab.Namespace) {
+// name servers are dead. The cluster's own name has the fixed addresses apex instead, if there are any.
+func (m *mesh) useRacingResolver(host *lab.Namespace, apex ...netip.Addr) {
 	m.Helper()
 	resolve(m.T, host, host)
 	const at = "127.0.0.1" // valid in any network
@@ -102,6 +104,10 @@ func (m *mesh) useRacingResolver(host *lab.Namespace) {
 	}
 	m.Cleanup(func() { _ = socket.Close() })
 	ask := func(question []byte, from net.Addr) {
+		if answer := answerApex(question, apex); answer != nil {
+			_, _ = socket.WriteTo(answer, from)
+			return
+		}
 		for _, node := range m.cluster.Members {
 			go func() {
 				conn, err := host.Dial(m.Context(), "udp", netip.AddrPortFrom(m.lab.Node(node.Region).Addr(), 53).String())
@@ -129,6 +135,24 @@ func (m *mesh) useRacingResolver(host *lab.Namespace) {
 			ask(question[:n], from)
 		}
 	}()
+}
+
+// answerApex returns nil unless a query asks for the cluster's IPv4 addresses and there are some.
+func answerApex(packed []byte, addrs []netip.Addr) []byte {
+	var query, answer dns.Msg
+	if len(addrs) == 0 || query.Unpack(packed) != nil || len(query.Question) != 1 {
+		return nil
+	}
+	q := query.Question[0]
+	if q.Qtype != dns.TypeA || !strings.EqualFold(q.Name, zoneName+".") {
+		return nil
+	}
+	answer.SetReply(&query)
+	for _, addr := range addrs {
+		answer.Answer = append(answer.Answer, &dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 30}, A: addr.AsSlice()})
+	}
+	packed, _ = answer.Pack() // nil on an error
+	return packed
 }
 
 // stock returns the path of a lib-jitsi-meet build, which is not in this repository, or skips the test.

@@ -52,7 +52,6 @@ func (m *mesh) witness(node *lab.Member, domain, room string) *witness {
 }
 
 func (w *witness) speak(ctx context.Context) {
-	time.Sleep(500 * ms) // lib-jitsi-meet drops a source map that overtakes its owner's presence, which comes on another socket
 	voice := load.NewPublisher(1, 0, 1)
 	ticker := time.NewTicker(time.Second / load.OpusPerSecond)
 	defer ticker.Stop()
