@@ -113,6 +113,7 @@ var engines = map[string]string{
 	"node/media/jitter":         "order and time of capture follow from the packets alone",
 	"node/media/mix":            "the mix runs by its caller's clock",
 	"node/media/opus":           "a packet is bytes",
+	"node/media/resample":       "a filter is arithmetic",
 	"node/record/compose/video": "how long a packet is waited for is tested in virtual time",
 	"node/record/hearing":       "which of two copies heard more follows from their notes",
 	"node/record/vp8":           "a frame is bytes",

@@ -1,4 +1,4 @@
-// Package mix turns the microphones of a room into one Opus stream. It is an engine.
+// Package mix turns the microphones of a room into one stream of Opus or PCM. It is an engine.
 //
 // The mix runs by its caller's clock, 20 ms at a time, and a microphone that sends nothing is silent. Packets are
 // placed by their time of capture. Within a talkspurt they follow each other without a seam: a sample is dropped or
@@ -57,6 +57,13 @@ func (m *Mixer) Next() []byte {
 		}
 	}
 	return []byte(opus.Silence)
+}
+
+// NextPCM is [Mixer.Next] for callers that want the samples, and reports whether anybody is heard in them. They are
+// valid until the next call.
+func (m *Mixer) NextPCM() (pcm []float32, isAudible bool) {
+	isAudible = m.mix()
+	return m.sum[:], isAudible
 }
 
 // mix fills m.sum with the next frame, and reports whether anybody is heard in it.

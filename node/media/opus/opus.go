@@ -1,4 +1,4 @@
-// Package opus decodes and encodes mono Opus at 48 kHz. It is an engine, and the only user of gopus. That library is
+// Package opus decodes and encodes mono Opus. It is an engine, and the only user of gopus. That library is
 // young and reads what strangers send, so a panic in it becomes an error here, and its output is checked.
 //
 // The library's assembly stays on: the tag purego would have to be given to every build, and makes encoding about a
@@ -22,9 +22,7 @@ const (
 	// Silence is a packet with one silent frame of 20 ms.
 	Silence = "\xf8\xff\xfe"
 
-	bitrate    = 64000
-	complexity = 5
-	maxPacket  = 1276
+	maxPacket = 1276
 )
 
 // ErrBroken is returned when the library panicked or put out nonsense. The next call starts with a fresh state.
@@ -91,8 +89,11 @@ type encoder interface {
 	Encode(pcm []float32, packet []byte) (int, error)
 }
 
-// Encoder encodes frames of 20 ms at 64 kbit/s, with a delay of 312 samples. The zero value is ready for use.
+// Encoder encodes frames of 20 ms, with a delay of 6.5 ms. The zero value takes [Rate] and makes 64 kbit/s.
 type Encoder struct {
+	// TelephoneRate is 8,000 or 16,000 for audio at that rate, which is encoded at 32 kbit/s and with less effort.
+	TelephoneRate int
+
 	state  encoder
 	packet [maxPacket]byte
 }
@@ -105,7 +106,7 @@ func (e *Encoder) Encode(pcm []float32) (packet []byte, err error) {
 		}
 	}()
 	if e.state == nil {
-		if e.state, err = newEncoder(); err != nil {
+		if e.state, err = e.newState(); err != nil {
 			return nil, fmt.Errorf("create opus encoder: %w", err)
 		}
 	}
@@ -116,14 +117,18 @@ func (e *Encoder) Encode(pcm []float32) (packet []byte, err error) {
 	return e.packet[:n], nil
 }
 
-func newEncoder() (encoder, error) {
-	e, err := gopus.NewEncoder(gopus.EncoderConfig{SampleRate: Rate, Channels: 1, Application: gopus.ApplicationAudio})
+func (e *Encoder) newState() (encoder, error) {
+	rate, bitrate, complexity := Rate, 64000, 5
+	if e.TelephoneRate != 0 {
+		rate, bitrate, complexity = e.TelephoneRate, 32000, 2
+	}
+	state, err := gopus.NewEncoder(gopus.EncoderConfig{SampleRate: rate, Channels: 1, Application: gopus.ApplicationAudio})
 	if err != nil {
 		return nil, err
 	}
-	// CELT is the cheapest mode, and the best at this bitrate.
-	if err := errors.Join(e.SetBitrate(bitrate), e.SetComplexity(complexity), e.SetMode(gopus.EncoderModeCELT)); err != nil {
+	// CELT is the cheapest mode, and the best at these bitrates.
+	if err := errors.Join(state.SetBitrate(bitrate), state.SetComplexity(complexity), state.SetMode(gopus.EncoderModeCELT)); err != nil {
 		return nil, err
 	}
-	return e, nil
+	return state, nil
 }

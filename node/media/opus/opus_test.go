@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"math"
+	"math/cmplx"
 	"slices"
 	"testing"
 
@@ -49,6 +50,32 @@ func TestFaultsOfTheLibrary(t *testing.T) {
 	d := Decoder{state: faulty(func(pcm []float32) { pcm[0], pcm[1] = 9, float32(math.Inf(-1)) })}
 	if _, err := d.Decode(packet, pcm); err != nil || pcm[0] != 1 || pcm[1] != -1 {
 		t.Errorf("%v, %v", pcm[:2], err)
+	}
+}
+
+func TestTelephoneRates(t *testing.T) {
+	for _, rate := range []int{8000, 16000} {
+		e, d := Encoder{TelephoneRate: rate}, Decoder{}
+		in, out := make([]float32, rate/50), make([]float32, MaxSamples)
+		for n := range 10 {
+			for i := range in {
+				in[i] = float32(0.3 * math.Sin(2*math.Pi*1000*float64(n*len(in)+i)/float64(rate)))
+			}
+			packet, err := e.Encode(in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if n, err := d.Decode(packet, out); n != 960 || err != nil {
+				t.Fatalf("rate %d: %d samples, %v", rate, n, err)
+			}
+		}
+		var correlation complex128
+		for i, x := range out[:960] {
+			correlation += cmplx.Rect(float64(x), 2*math.Pi*1000*float64(i)/Rate)
+		}
+		if amplitude := cmplx.Abs(correlation) / 480; math.Abs(amplitude-0.3) > 0.03 {
+			t.Errorf("rate %d: a tone of 0.3 comes back with %.3f", rate, amplitude)
+		}
 	}
 }
 
