@@ -64,6 +64,7 @@ var engines = map[string]string{
 	"node/policy/rights":         "authorization depends only on the user and the rules",
 	"node/login/token":           "a token is bytes, a key and a time",
 	"node/gateway/c2s/translate": "which nick a client sees follows from the stanzas alone",
+	"node/gateway/phone/pin":     "every node derives the same PIN",
 	"node/mesh/exchange/replay":  "what a backup path replays follows from the send times alone",
 	"node/sfu/shed":              "what a congested link sheds follows from budget and demand alone",
 	"node/conference/ticket":     "a ticket is bytes, a key and a time",
