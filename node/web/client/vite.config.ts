@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { build, type Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
+import { textId } from './src/settings/textid.ts';
 
 /** The node behind `npm run dev`. */
 const NODE = 'http://localhost:8080';
@@ -47,6 +48,20 @@ const english: Plugin = {
   },
 };
 
+/** The English keys are half of a catalogue, and the scripts have them already. */
+const shortKeys: Plugin = {
+  name: 'short-keys',
+  generateBundle(_, bundle) {
+    for (const file of Object.values(bundle)) {
+      if (file.type !== 'asset' || !file.originalFileNames.some((name) => name.startsWith('src/languages/'))) continue;
+      const entries = Object.entries(JSON.parse(Buffer.from(file.source).toString()) as Record<string, string>);
+      const catalogue = Object.fromEntries(entries.map(([english, text]) => [textId(english), text]));
+      if (Object.keys(catalogue).length < entries.length) throw new Error('two texts have one ID: reword the newer one');
+      file.source = JSON.stringify(catalogue);
+    }
+  },
+};
+
 const PAGES = ['index', 'recording', 'watch'];
 
 /**
@@ -64,7 +79,7 @@ function initialChunk(id: string, graph: { getModuleInfo(id: string): { importer
 
 export default defineConfig({
   base: './',
-  plugins: [english, externalApi, notices],
+  plugins: [english, shortKeys, externalApi, notices],
   build: {
     target: 'es2022',
     assetsInlineLimit: 0,

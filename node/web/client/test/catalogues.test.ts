@@ -7,6 +7,7 @@ import { REASONS } from '../src/modules/omissions';
 import { MESSAGES as recording } from '../src/modules/recording';
 import { OBSTACLES } from '../src/playback/page';
 import { formatMessage } from '../src/settings/messageformat';
+import { textId } from '../src/settings/textid';
 import { LABELS } from '../src/ui/pickers';
 import { REACTION_LABELS } from '../src/ui/reactions';
 import { PHASES } from '../src/watch/page';
@@ -50,6 +51,13 @@ test('the English catalogue lists the texts of the sources', async () => {
   const english = read('en');
   const listed = Object.fromEntries(keys().map((key) => [key, english[key] ?? key]));
   await expect(`${JSON.stringify(listed, null, 2)}\n`).toMatchFileSnapshot('../src/languages/en.json');
+});
+
+test('a built catalogue has every text under its ID', () => {
+  const file = readdirSync('dist/assets').find((name) => name.startsWith('fr-'))!;
+  const built: Catalogue = JSON.parse(readFileSync(join('dist/assets', file), 'utf8'));
+  const source = read('fr');
+  expect(Object.keys(source).map((english) => built[textId(english)])).toEqual(Object.values(source));
 });
 
 test('at least twelve translations are shipped', () => {

@@ -8,6 +8,7 @@ import { fetchAsset } from './assets';
 import { record } from '../xmpp/json';
 import { isRightToLeft, matchLanguage } from './locale';
 import { formatMessage, type Values } from './messageformat';
+import { textId } from './textid';
 
 /** URLs of catalogues by language tag. */
 export type Catalogues = ReadonlyMap<string, string>;
@@ -60,7 +61,7 @@ export async function loadLanguage(wanted: readonly string[], added: Catalogues 
 export function t(english: string, values: Values = {}): string {
   const { language, rightToLeft, tables } = loaded.value;
   for (const table of tables) {
-    const message = table[english];
+    const message = table[english] ?? table[textId(english)];
     try {
       if (typeof message === 'string') return formatMessage(message, values, language, rightToLeft);
     } catch (error) {
