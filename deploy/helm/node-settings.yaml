@@ -30,6 +30,9 @@ restart:
 - data
 - web
 - ffmpeg
+- sip
+- sip-tls
+- sip-media
 cluster:
 - acme
 - acme-email
@@ -69,6 +72,7 @@ cluster:
 - max-rooms-per-owner
 - api-keys-file
 - api-keys
+- telephone
 - audit
 - audit-retention
 - audit-max-size
@@ -110,6 +114,9 @@ defaults:
   recordings-max-size: "off"
   shards: "0"
   shedding: "on"
+  sip: :5060
+  sip-media: 20000-20199
+  sip-tls: "off"
   store-rooms: everybody
   turn: :3478
   xmpp: "off"

@@ -178,7 +178,7 @@ func sectionSchema(doc sectionDoc) schema {
 			keys[name] = reference(path)
 		case name == "colours", name == "colors":
 			keys[name] = closed(schema{"accent": true, "background": true}, "object")
-		case name == "require", name == "languages":
+		case name == "require", name == "languages", name == "numbers":
 			keys[name] = schema{"type": []string{"object", "null"}}
 		case name == "accounts", name == "logo", strings.HasSuffix(name, "-file"):
 			keys[name] = schema{"type": []string{"string", "null"}}

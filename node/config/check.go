@@ -52,6 +52,7 @@ func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	c.checkWeb(report)
 	c.checkWebhook(bad, report)
 	c.checkAPIKeys(report)
+	c.checkTelephone(report)
 	c.checkRecordings(bad, report)
 	c.readable("geoip", c.GeoIP, report)
 	c.readable("records", c.Records, report)
@@ -90,6 +91,9 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 	}
 	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}, {"xmpp", c.XMPP}, {"metrics", c.Metrics}}
 	udp := []listener{{"media", c.Media}, {"mesh", c.Mesh}, {"turn", c.TURN}}
+	if len(c.Telephone.Trunks) > 0 {
+		tcp, udp = append(tcp, listener{"sip", c.SIP.Listen}, listener{"sip-tls", c.SIP.TLS}), append(udp, listener{"sip", c.SIP.Listen})
+	}
 	for _, a := range c.DNS {
 		tcp, udp = append(tcp, listener{"dns", a}), append(udp, listener{"dns", a})
 	}
@@ -120,7 +124,7 @@ func (c *Config) checkTLS(report report) {
 	c.readable("tls-cert", c.TLSCert, report)
 	c.readable("tls-key", c.TLSKey, report)
 	c.warnIfWorldReadable(c.where("tls-key"), c.TLSKey)
-	if c.TLSCert != "" && c.HTTPS.Off && c.XMPP.Off {
+	if c.TLSCert != "" && c.HTTPS.Off && c.XMPP.Off && c.SIP.TLS.Off {
 		c.Warnings = append(c.Warnings, c.where("tls-cert")+": not used, --https is off")
 	}
 }

@@ -102,6 +102,8 @@ type Config struct {
 	MaxViewers  int
 	StoredRooms StoredRooms
 	Audit       Audit
+	Telephone   Telephone
+	SIP         SIP
 
 	// Warnings are problems that do not prevent the start.
 	Warnings []string

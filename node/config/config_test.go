@@ -102,6 +102,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--store-rooms", "staff", "--max-stored-rooms", "9", "--max-rooms-per-owner", "3", "--api-keys-file", write(t, "keys", strings.Repeat("k", 32), 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--audit", "on", "--audit-retention", "1y", "--audit-max-size", "1GB",
+		"--telephone", `{"trunks": {"name": "pbx", "networks": "192.0.2.1"}}`, "--sip", ":5070", "--sip-tls", ":5071", "--sip-media", "4000-4009",
 		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),
 		"--login", `{"accounts": "`+geo+`"}`,
 	), nil, false)

@@ -151,6 +151,8 @@ func sectionDocs() []sectionDoc {
 	_, ruleKeys := parseEmpty(readRule)
 	_, regionsKeys := parseEmpty(readBindings)
 	_, bindingKeys := parseEmpty(func(s *section) []string { return append(readPatterns(s), readRegions(s)...) })
+	_, telephoneKeys := parseEmpty(readTelephone)
+	_, trunkKeys := parseEmpty(func(s *section) Trunk { return readTrunk(s, "en") })
 	return []sectionDoc{
 		{"login", "At least one login method is required. Changes to the accounts file and to key, secret and CA files apply without a\n" +
 			"restart. [login.md](../configure/login.md) has examples.", loginKeys, []keyDoc{
@@ -211,6 +213,23 @@ func sectionDocs() []sectionDoc {
 			{"name", none, "rooms as ´room´ or ´tenant/room´, with ´*´ as a wildcard"},
 			{"tenant", none, "tenants whose rooms the rule matches, with ´*´ as a wildcard"},
 			{"region", required, "regions whose nodes may host these rooms"},
+		}},
+		{"telephone", "Dial-in is off without a trunk. [telephone.md](../configure/telephone.md) has examples.", telephoneKeys, []keyDoc{
+			{"numbers", none, "the numbers that people are shown: one or a list for each country, such as ´DE: \"+49 30 1234567\"´"},
+			{"language", code("en"), "language of the spoken prompts"},
+			{"trunks", none, "one trunk or a list of them: [telephone.trunks](#telephonetrunks)"},
+		}},
+		{"telephone.trunks", "Each trunk needs ´networks´, an ´account´, or both.", trunkKeys, []keyDoc{
+			{"name", required, "name in logs, metrics and findings"},
+			{"networks", "the addresses of ´server´", "further addresses and networks from which the trunk sends SIP and audio"},
+			{"account", none, "SIP address that one node registers, as ´USER@DOMAIN´"},
+			{"password-file", "required with ´account´", "file with the account's password"},
+			{"auth-user", "the account's user", "user name for authentication"},
+			{"server", "the account's domain", "registrar or outbound proxy, as ´host´ or ´host:port´; without a port, SRV records apply"},
+			{"transport", code("udp"), "´udp´, ´tcp´ or ´tls´, for the registration"},
+			{"ca-file", systemCAs, "CA certificates of the server"},
+			{"require-srtp", code("false"), "refuse calls whose audio would not be encrypted"},
+			{"language", "that of the section", "language of the spoken prompts"},
 		}},
 		{"client", "Any other key is copied into ´config.js´; see [branding.md](../configure/branding.md). The node sets the following keys itself and\n" +
 			"refuses them here: " + codeList(reservedClientKeys) + ".\n" +

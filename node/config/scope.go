@@ -25,11 +25,13 @@ func IsAccessRule(key string) bool {
 }
 
 // isSplit reports whether each key of the section is a cluster setting of its own.
-func (s setting) isSplit() bool { return s.name == "login" || s.name == "client" }
+func (s setting) isSplit() bool {
+	return s.name == "login" || s.name == "client" || s.name == "telephone"
+}
 
 // isCleared reports whether values turn off a cluster setting that has no word of its own for that.
 func (s setting) isCleared(values []string) bool {
-	takesOff := slices.Contains([]string{"login", "regions", "embed", "origins"}, s.name)
+	takesOff := slices.Contains([]string{"login", "regions", "embed", "origins", "telephone"}, s.name)
 	return len(values) == 0 || takesOff && len(values) == 1 && values[0] == "off"
 }
 
@@ -41,6 +43,7 @@ func (c *Config) Inherit(o *Config) Config {
 	next.Client, next.Webhook, next.Recordings, next.StreamHosts, next.MaxViewers = o.Client, o.Webhook, o.Recordings, o.StreamHosts, o.MaxViewers
 	next.StoredRooms, next.PublicURL = o.StoredRooms, o.PublicURL
 	next.Audit = o.Audit
+	next.Telephone = o.Telephone
 	if c.TLSCert == "" {
 		next.ACME, next.ACMEOptions = o.ACME, o.ACMEOptions
 	}

@@ -406,6 +406,22 @@ var settings = append([]setting{
 		help:     "the API keys themselves, with commas; as a flag they are visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.StoredRooms.keysText }, parseText),
 	}, {
+		name: "telephone", placeholder: "JSON", defaultHelp: "no dial-in", isSection: true, scope: scopeCluster,
+		help:     "SIP trunks and dial-in numbers (see deploy/docs/configure/telephone.md)",
+		accessor: telephoneSetting,
+	}, {
+		name: "sip", placeholder: addrPlaceholder, defaultValue: ":5060",
+		help:     "SIP listener on UDP and TCP, open only while --telephone has a trunk",
+		accessor: single(func(c *Config) *Addr { return &c.SIP.Listen }, ParseAddr),
+	}, {
+		name: "sip-tls", placeholder: addrPlaceholder, defaultValue: "off",
+		help:     "listener for SIP over TLS with the node's certificate, such as :5061",
+		accessor: single(func(c *Config) *Addr { return &c.SIP.TLS }, ParseAddr),
+	}, {
+		name: "sip-media", placeholder: "PORT-PORT", defaultValue: "20000-20199",
+		help:     "UDP ports for the audio of telephone calls; a call takes two, so they limit the calls",
+		accessor: single(func(c *Config) *PortRange { return &c.SIP.Media }, parsePortRange),
+	}, {
 		name: "audit", placeholder: "on|off", defaultValue: "off", scope: scopeAccess, stricter: eitherOn,
 		help:     "whether nodes record who did what, with names (see deploy/docs/operate/audit.md)",
 		accessor: single(func(c *Config) *Switch { return &c.Audit.On }, parseSwitch),

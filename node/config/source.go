@@ -146,6 +146,11 @@ func (e *extractor) add(values portable.Values, s setting, texts []string) (errs
 			values[key] = v
 		}
 		return nil
+	case cleared && s.name == "telephone":
+		for _, key := range telephoneKeys {
+			values[key] = v
+		}
+		return nil
 	case cleared:
 	case s.isSection:
 		return e.addSection(values, s, texts[len(texts)-1])
@@ -275,7 +280,7 @@ func mapFiles(key string, field any, replace func(string) string) any {
 			}
 		}
 	}
-	if slices.Contains(portable.LoginMethods, key) {
+	if slices.Contains(portable.LoginMethods, key) || key == "telephone.trunks" {
 		for _, method := range portable.Sections(field) {
 			for name, value := range method {
 				if text, isText := value.(string); isText && strings.HasSuffix(name, "-file") {

@@ -1,6 +1,6 @@
 // Package portable holds cluster settings in the form in which nodes exchange and store them. It is an engine.
 //
-// A key is the name of a setting. The sections login and client have one key for each of their own, such as
+// A key is the name of a setting. The sections login, client and telephone have one key for each of their own, such as
 // "login.rooms". A value is canonical text, JSON for sections, so equal settings have equal text. Where a setting names
 // a file, the text has a reference in place of the path, and the value carries the contents.
 package portable
