@@ -20,18 +20,18 @@ const module = "github.com/atoll-mesh/atoll/"
 
 // layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
 var layers = [][]string{
-	{"data", "policy", "edge", "sfu"},     // the disk, the operator's rules, and packets
-	{"audit"},                             // who did what
-	{"config", "load", "part"},            // settings; overload; what the parts of a conference have in common
-	{"address", "calls", "cert", "media"}, // how clients find and trust a node; past calls; the stage and the mix
-	{"mesh", "turnserver", "web"},         // the ports for nodes and clients
-	{"dns", "homing", "login", "record"},  // services of the whole cluster
-	{"registry", "webhook"},               // stored rooms; reports of meetings and recordings
-	{"conference"},                        // meetings
-	{"gateway", "handover"},               // other ways into a meeting
-	{"doctor"},                            // reads all of the above
-	{"admin"},                             // shows it to the operator
-	{"."},                                 // package node wires everything
+	{"data", "policy", "edge", "sfu"},        // the disk, the operator's rules, and packets
+	{"audit"},                                // who did what
+	{"config", "load", "part"},               // settings; overload; what the parts of a conference have in common
+	{"address", "calls", "cert", "media"},    // how clients find and trust a node; past calls; the stage and the mix
+	{"caption", "mesh", "turnserver", "web"}, // speech as text; the ports for nodes and clients
+	{"dns", "homing", "login", "record"},     // services of the whole cluster
+	{"registry", "webhook"},                  // stored rooms; reports of meetings and recordings
+	{"conference"},                           // meetings
+	{"gateway", "handover"},                  // other ways into a meeting
+	{"doctor"},                               // reads all of the above
+	{"admin"},                                // shows it to the operator
+	{"."},                                    // package node wires everything
 	{"cmd", "systest"},
 }
 
@@ -101,6 +101,8 @@ var engines = map[string]string{
 	"node/record/assign":   "who is replaced when is tested with the time as an argument",
 	"node/record/omission": "what a recording leaves out follows from the occupants",
 	"node/media/stage":     "what a recording shows follows from the occupants and the speaker",
+
+	"node/caption": "a caption is a value, and its feed runs on the loop of its conference",
 
 	"node/calls/verdict": "a recorded summary gives the same verdict again",
 	"node/calls/summary": "hours of a call are summed up with the time as an argument",

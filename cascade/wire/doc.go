@@ -31,7 +31,7 @@
 //	bytes     a number, then that many bytes
 //	string    bytes that are valid UTF-8. Node names, endpoint IDs and source names must be well-formed, or empty where
 //	          the field allows it
-//	duration  a number: microseconds in a LinkRow, milliseconds in a Lease
+//	duration  a number: microseconds in a LinkRow, milliseconds elsewhere
 //	fixed     bytes without a length: Relayed.Key (32), Relayed.Signature (64)
 //	list      a number, then that many items. Struct items are records; names are plain strings
 //	record    a number, then that many bytes of fields
@@ -51,7 +51,7 @@
 //	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
 //	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
 //	82 Follow         83 Summary         84 ViewerInput       88 SpeakingTimes
-//	90 Drawing        91 DrawingSums
+//	90 Drawing        91 DrawingSums     92 Caption         93 SpeechServer
 //
 // These encodings differ from the plain order of their struct:
 //
@@ -118,6 +118,7 @@
 //	           SpeakingTimes, Attendee.User. Breakout rooms inherit the rules and can be closed
 //	           ViewerInput. The node honours invitations on stage
 //	           Drawing, DrawingSums
+//	version 18 Caption, SpeechServer. The node tells its clients of captions
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -84,6 +84,9 @@ const (
 
 	typeDrawing     = 90
 	typeDrawingSums = 91
+
+	typeCaption      = 92
+	typeSpeechServer = 93
 )
 
 // frameTypes maps each type number to a zero frame of that type.
@@ -154,6 +157,8 @@ var frameTypes = func() map[uint64]Frame {
 		ViewerInput{},
 		Drawing{},
 		DrawingSums{},
+		Caption{},
+		SpeechServer{},
 		Checkpoints{},
 	} {
 		all[f.frame()] = f
@@ -331,6 +336,12 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case DrawingSums:
+		f.fields(c)
+		return f
+	case Caption:
+		f.fields(c)
+		return f
+	case SpeechServer:
 		f.fields(c)
 		return f
 	case Attendance:

@@ -273,6 +273,12 @@ func constrain(t *rapid.T, f Frame) Frame {
 	case DrawingSums:
 		f.Room += "r"
 		return f
+	case Caption:
+		f.Room += "r"
+		return f
+	case SpeechServer:
+		f.Room += "r"
+		return f
 	case Attendance:
 		f.Room += "r"
 		return f

@@ -87,7 +87,7 @@ func samplesOf(version uint16) []Frame {
 	if version < GroupsVersion {
 		return all
 	}
-	return append(all,
+	all = append(all,
 		ViewerInput{
 			Room: "r", Ballots: []ViewerBallot{{Poll: "k", Viewer: 1 << 63, Choices: 5, At: 1 << 40}}, Declined: []string{"id"}, Sum: 7,
 			Questions: []ViewerQuestion{{Viewer: 1 << 63, Ref: "ref", User: "u", Name: "Ada", Text: "Why?"}},
@@ -99,6 +99,16 @@ func samplesOf(version uint16) []Frame {
 			Gestures: []room.Gesture{{Surface: "S", From: "478dfae7", Data: "AAAA"}},
 		},
 		DrawingSums{Room: "r", Sums: []uint32{0, 1<<32 - 1}},
+	)
+	if version < CaptionsVersion {
+		return all
+	}
+	return append(all,
+		Caption{
+			Room: "r", ID: "id", Speaker: "478dfae7", Name: "Ada", Language: "en-US", Text: "Hello", StartAge: 2 * time.Second, EndAge: time.Second,
+			Interim: true, Typed: true, Gap: true, Sealed: true,
+		},
+		SpeechServer{Room: "r", Named: true, Failing: true},
 	)
 }
 

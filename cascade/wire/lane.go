@@ -89,6 +89,10 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case DrawingSums:
 		return f.Room
+	case Caption:
+		return f.Room
+	case SpeechServer:
+		return f.Room
 	case Attendance:
 		return f.Room
 	case ConnectionLost:

@@ -6,7 +6,7 @@ import (
 
 // This build supports the protocol versions from OldestVersion to Version.
 const (
-	Version       = 17
+	Version       = 18
 	OldestVersion = 1
 )
 
@@ -66,6 +66,9 @@ const ChatVersion = 17
 
 // DrawingVersion is the first version whose nodes keep drawings.
 const DrawingVersion = 17
+
+// CaptionsVersion is the first version whose nodes carry captions, and tell their clients of them.
+const CaptionsVersion = 18
 
 // Negotiate returns the newest version that both nodes support. The result is the same at both.
 func Negotiate(ours, theirs Hello) (uint16, error) {

@@ -58,7 +58,7 @@ var (
 	enginePackages = []string{
 		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/standby.", "cascade/wire.", "geo/ratelimit.",
-		"node/address.", "node/audit.", "node/policy/binding.", "node/policy/rights.", "node/registry/stored.", "node/media/jitter.", "node/media/mix.", "node/media/opus.",
+		"node/address.", "node/caption.", "node/audit.", "node/policy/binding.", "node/policy/rights.", "node/registry/stored.", "node/media/jitter.", "node/media/mix.", "node/media/opus.",
 		"node/record/compose.", "node/record/assign.", "node/record/hearing.", "node/record/timeline.",
 		"node/record/compose/video.", "node/record/vp8.", "node/record/codec.", "node/record/tracks.", "node/record/webm.",
 		"node/mesh/exchange/replay.", "node/part.", "node/media/colibri.", "node/mesh/replication.", "node/webhook/observer.", "node/sfu/shed.", "node/media/stage.", "node/record/omission.", "node/conference/ticket.",

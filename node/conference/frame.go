@@ -142,6 +142,9 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		c.viewers.HandleReport(now, from, f)
 	case wire.ViewerInput:
 		c.viewerText.HandleInput(now, from, f)
+	case wire.Caption:
+		c.captions.HandleFrame(now, from, f)
+	case wire.SpeechServer:
 	case wire.ConnectionLost:
 		c.connectivity.handleReport(from, f.Endpoints)
 	default:
@@ -154,7 +157,7 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 func speaksForOccupants(f wire.Frame) bool {
 	switch f.(type) {
 	case wire.SpeakingTimes, wire.Command, wire.DirectedStanza, wire.MuteRequest, wire.EndpointMessage, wire.Speaking, wire.DominantSpeaker,
-		wire.Audience, wire.ViewerInput, wire.DrawingSums:
+		wire.Audience, wire.ViewerInput, wire.DrawingSums, wire.Caption, wire.SpeechServer:
 		return true
 	}
 	return false

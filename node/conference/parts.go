@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh"
@@ -31,6 +32,7 @@ type parts struct {
 	exchange   *exchange.Exchange
 	recordings *capture.Recordings
 	omissions  *omission.Omissions
+	captions   *caption.Feed
 	viewerText *backchannel.Relay
 	viewers    *broadcast.Viewers
 
@@ -95,6 +97,7 @@ func (c *Conference) buildParts() {
 	c.exchange = exchange.New(&c.Room, cfg.Mesh, cfg.Datagrams)
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.omissions = omission.New(&c.Room, cfg.Recorder.CanConvert)
+	c.captions = caption.NewFeed(&c.Room, c.roster.sendCaption)
 	c.viewerText = backchannel.NewRelay(&c.Room)
 	c.viewers = broadcast.New(&c.Room, broadcast.Config{
 		Counters: &c.rooms.media.audiences,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -173,6 +174,10 @@ func (r *roster) broadcast(except *participant, m bridge.Message) {
 			p.channel.SendEncoded(frame)
 		}
 	}
+}
+
+func (r *roster) sendCaption(c caption.Caption) {
+	r.broadcast(nil, bridge.EndpointMessage{From: caption.Sender, Payload: c.Payload()})
 }
 
 // earliestOf returns the earliest of a deadline that each local participant has.

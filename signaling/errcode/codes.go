@@ -48,6 +48,12 @@ var (
 	StreamHostNotAllowed = Code{Name: "stream_host_not_allowed", Param: "host"}
 )
 
+// Why automatic captions cannot start.
+var (
+	CaptionsNotOffered = Code{Name: "captions_not_offered"}
+	CaptionsEncrypted  = Code{Name: "captions_encrypted"}
+)
+
 // Why a request about a stored room or an owned recording is refused.
 var (
 	StoreNeedsLogin  = Code{Name: "store_needs_login"}

@@ -31,6 +31,7 @@ var All = NewList(
 	obligation,
 	broadcasts,
 	viewers,
+	captions,
 	standIns,
 	supervision,
 	omissions,

@@ -31,23 +31,20 @@ var serverKeys = []string{
 // startMuted is "everyone starts muted", which Jitsi's clients obey only if it precedes their own presence.
 var metadata = Module{
 	Fields:  []room.Rule{fieldMetadata.Rule()},
-	Reads:   []room.Rule{audioModeration.field.Rule(), videoModeration.field.Rule()},
+	Reads:   []room.Rule{audioModeration.field.Rule(), videoModeration.field.Rule(), FieldCaptions.Rule()},
 	Address: "metadata", Identity: metadataIdentity,
 
 	Inherited: []string{fieldMetadata.Of("permissions").Key, fieldMetadata.Of("startMuted").Key},
 	Inherit:   inheritMembers,
 
+	Check: checkCaptionMetadata,
 	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
 		if !req.From.Moderator {
 			return nil, moderatorsOnly()
 		}
-		var request struct {
-			Key  string
-			Data json.RawMessage
-		}
 		var value bytes.Buffer
-		e := req.Stanza.Child(nsJitmeet, metadataIdentity)
-		if e == nil || json.Unmarshal([]byte(e.Text), &request) != nil || request.Key == "" || json.Compact(&value, request.Data) != nil {
+		request, ok := parseMetadataRequest(req.Stanza)
+		if !ok || json.Compact(&value, request.Data) != nil {
 			return nil, badRequest("want a JSON object with a key and data")
 		}
 		field := fieldMetadata.Of(request.Key)
@@ -59,16 +56,19 @@ var metadata = Module{
 		case field.Get(r.State) == "" && len(fieldMetadata.Subjects(r.State)) >= maxMetadataKeys:
 			return nil, OverLimit("the metadata has at most %d keys", maxMetadataKeys)
 		}
-		return []room.Write{field.Set(value.String())}, nil
+		writes := []room.Write{field.Set(value.String())}
+		if request.Key == recordingMetadata {
+			switched, refusal := switchCaptionsByMetadata(r, req, request.Data)
+			return append(writes, switched...), refusal
+		}
+		return writes, nil
 	},
 
-	Changed: func(r Room, _ room.Values, _ []string) []Notice {
-		return []Notice{notice(nil, jsonMessage(metadataIdentity, object{"metadata": currentMetadata(r.State)}))}
-	},
+	Changed: func(r Room, _ room.Values, _ []string) []Notice { return []Notice{metadataNotice(r)} },
 
 	GreetsEarly: true,
 	Greet: func(r Room, _ Occupant, g Greeting) []*stanza.Element {
-		all := currentMetadata(r.State)
+		all := currentMetadata(r)
 		if len(all) == 0 || g.Occasion == Promoted {
 			return nil
 		}
@@ -76,9 +76,24 @@ var metadata = Module{
 	},
 }
 
+type metadataRequest struct {
+	Key  string
+	Data json.RawMessage
+}
+
+func parseMetadataRequest(st *stanza.Element) (request metadataRequest, ok bool) {
+	e := st.Child(nsJitmeet, metadataIdentity)
+	ok = e != nil && json.Unmarshal([]byte(e.Text), &request) == nil && request.Key != ""
+	return request, ok
+}
+
+func metadataNotice(r Room) Notice {
+	return notice(nil, jsonMessage(metadataIdentity, object{"metadata": currentMetadata(r)}))
+}
+
 // currentMetadata returns the metadata as clients get it. Whoever joins a moderated room starts muted.
-func currentMetadata(state room.Values) object {
-	all := make(object)
+func currentMetadata(r Room) object {
+	all, state := make(object), r.State
 	for _, key := range fieldMetadata.Subjects(state) {
 		if value := json.RawMessage(fieldMetadata.Of(key).Get(state)); json.Valid(value) {
 			all[key] = value
@@ -88,6 +103,7 @@ func currentMetadata(state room.Values) object {
 		chosen := readMetadata[struct{ Audio, Video bool }](state, "startMuted")
 		all["startMuted"] = object{"audio": chosen.Audio || audioModeration.isOn(state), "video": chosen.Video || videoModeration.isOn(state)}
 	}
+	addCaptionMetadata(r, all)
 	return all
 }
 

@@ -93,6 +93,11 @@
 // An invited viewer joins with <invitation xmlns="urn:atoll:broadcast">grant</invitation> in its MUC element
 // (stage_invitations.go). That replaces the lobby and the password once, and nothing else.
 //
+// # Captions
+//
+// captions.go holds the switch for automatic captions, and captions_typed.go the typists and the captioner's key. Package
+// node/caption specifies what clients send and get.
+//
 // # Drawings
 //
 // drawing.go lists the surfaces and says who may draw; signaling/drawing has the strokes. Its requests are
@@ -283,6 +288,8 @@ type Room struct {
 	LinkGiven func(id, holder, nick string)
 	// Omissions is what recordings leave out, as this node has last found.
 	Omissions []Omission
+	// Captioning is what the nodes can caption, as this node has last found.
+	Captioning Captioning
 	// NodeVersion returns the newest protocol version of a node, or 0 if that is unknown. It may be nil.
 	NodeVersion func(node string) int
 	// RecordRight returns what the login of a local client says about recording, nil if nothing. It may be nil.

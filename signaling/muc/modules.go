@@ -227,6 +227,17 @@ func (r *Room) SetOmissions(all []module.Omission) []Effect {
 	return r.out.take()
 }
 
+// SetCaptioning sets what the nodes can caption, and tells the local occupants if that has changed.
+func (r *Room) SetCaptioning(c module.Captioning) []Effect {
+	if before := r.modules.base.Captioning; !before.Equal(c) {
+		r.modules.base.Captioning = c
+		for m, n := range module.CaptioningNotices(r.modules.room(), before) {
+			r.modules.notify(m, n)
+		}
+	}
+	return r.out.take()
+}
+
 // SetMainLobby tells a breakout room whether the main room's lobby is on.
 func (r *Room) SetMainLobby(on bool) []Effect {
 	if on != r.modules.base.Lobby {
