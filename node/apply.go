@@ -26,7 +26,7 @@ func liveParts() []livePart {
 	return []livePart{
 		{"login", func(c *config.Config) any { return c.Login }, (*Node).applyLogin},
 		{"regions", func(c *config.Config) any { return c.Regions }, (*Node).applyRegions},
-		{"page", func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL} }, (*Node).applyPage},
+		{"page", func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL, c.Telephone} }, (*Node).applyPage},
 		{"webhooks", func(c *config.Config) any { return c.Webhook }, (*Node).applyWebhooks},
 		{"recordings", func(c *config.Config) any { return []any{c.Recordings, c.PublicURL} }, (*Node).applyRecordings},
 		{"calls", func(c *config.Config) any { return c.Calls }, (*Node).applyCalls},
@@ -107,6 +107,7 @@ func (n *Node) applyRegions(next *config.Config) error {
 func (n *Node) applyPage(next *config.Config) error {
 	n.public.update(func(cfg *web.Config) {
 		cfg.Origins, cfg.Embed, cfg.Client, cfg.PublicURL = next.Origins, next.Embed, next.Client, next.PublicURL
+		cfg.DialIn = n.dialIn(next)
 	})
 	return nil
 }

@@ -236,6 +236,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
+		DialIn: n.dialIn(&n.cfg),
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
 		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),

@@ -63,6 +63,8 @@ type (
 		Embed                 []config.Origin `json:"embed,omitempty"`
 		InviteURL             string          `json:"inviteUrl,omitempty"`
 		TokenAuthURL          string          `json:"tokenAuthUrl,omitempty"`
+		DialInNumbersURL      string          `json:"dialInNumbersUrl,omitempty"`
+		DialInConfCodeURL     string          `json:"dialInConfCodeUrl,omitempty"`
 	}
 	hostNames struct {
 		Domain string `json:"domain"`
@@ -140,6 +142,9 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if near := nearestFor(c.homing, r); near.hasAlternative() {
 			js.Nearest = &near
 		}
+	}
+	if len(c.cfg.DialIn.Numbers) > 0 {
+		js.DialInNumbersURL, js.DialInConfCodeURL = base+dialInNumbersPath, base+dialInPINPath
 	}
 	js.applyBinding(c.bindings, r)
 	js.Branding = c.brand

@@ -22,6 +22,7 @@
 //	GET  /api/v1/session                  the bearer's user; POST logs in, DELETE logs out: node/login/access
 //	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/record/archive
 //	     /api/v1/stored-rooms/...         with /api/v1/invitation and /api/v1/owned-recordings/...: node/registry/api, node/registry/recordings
+//	GET  /api/v1/dial-in/numbers, /pin    telephone numbers, and the PIN of ?conference=, as Jitsi Meet asks for them; only with [DialIn]
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
 // Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is
@@ -80,6 +81,7 @@ type Config struct {
 	Folder           string          // served in place of the built-in page, unless it is "": node/config/webroot
 	Login            *Login          // nil if login is off
 	Recorder         module.Recorder // what clients are offered
+	DialIn           DialIn
 	Proxies          forwarded.Trusted
 	ClientHeaderKeys identity.Keys          // verify the Atoll-Client header of other nodes; if nil, that header is ignored
 	HTTPPort         uint16                 // port of the plain HTTP listener
@@ -159,6 +161,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	if services.ConnectionTest != nil {
 		mux.Handle("/api/v1/connection-test", cors.enforce("POST", limitConnectionTests(services.ConnectionTest)))
 	}
+	mountDialIn(mux, cfg, cors)
 	apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: services.API}.mount(mux)
 	if services.Homing != nil {
 		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors, limiter: newClientLimiter(clientRate, clientBurst)})

@@ -1127,6 +1127,21 @@ components:
             host: {type: string, description: For owners.}
             viewer: {type: string}
             stream: {type: string, description: The bearer token of WHIP.}
+        dial_in:
+          type: object
+          description: Present if the cluster has telephone numbers, while the room holds its name.
+          required: [pin, numbers]
+          properties:
+            pin: {type: string, description: "Callers end it with `#`.", example: "1690806903"}
+            numbers:
+              type: array
+              items:
+                type: object
+                required: [country, number, dial]
+                properties:
+                  country: {type: string, description: ISO 3166-1 alpha-2., example: DE}
+                  number: {type: string, example: "+49 30 1234567"}
+                  dial: {type: string, description: "The number, a pause and the PIN, which a mobile phone dials in one go.", example: "+49301234567,,1690806903#"}
 
     User:
       type: object

@@ -53,6 +53,8 @@ type Config struct {
 	CheckClaim func(ctx context.Context, name, ticket string) (meeting string, err error)
 	// Outdated returns the members whose release does not enforce stored rooms.
 	Outdated func() []string
+	// DialIn returns what is in force.
+	DialIn func() web.DialIn
 	// Audit gets every change before its response.
 	Audit audit.Func
 	Log   *slog.Logger

@@ -27,7 +27,7 @@ const (
 	calendarContentType = "text/calendar; charset=utf-8"
 )
 
-// serveCalendar gives only the guest link, because an invitation is passed on.
+// serveCalendar gives only the guest link and the PIN, because an invitation is passed on.
 func (s *Server) serveCalendar(w http.ResponseWriter, r *http.Request, c Caller) error {
 	found, err := s.Room(c, r.PathValue("id"), stored.CoHost)
 	if err != nil {
@@ -47,6 +47,7 @@ func (s *Server) serveCalendar(w http.ResponseWriter, r *http.Request, c Caller)
 		event.Until = room.Expires.Add(-time.Second)
 	}
 	event.RoomID, event.Title, event.Link = room.ID, cmp.Or(room.Title, room.Name), room.Links.Guest
+	event.DialIn = room.DialIn.lines()
 	event.Revision = max(0, int(time.UnixMilli(found.Edited).Sub(room.Created).Seconds()))
 	header := w.Header()
 	header.Set("Content-Type", calendarContentType)

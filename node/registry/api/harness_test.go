@@ -48,6 +48,7 @@ type site struct {
 	settings config.StoredRooms
 	meetings map[string]string // the moderator's ticket, by name
 	outdated []string
+	dialIn   web.DialIn
 }
 
 func atSite(t *testing.T, hasLogin bool, test func(*site)) {
@@ -67,7 +68,7 @@ func atSite(t *testing.T, hasLogin bool, test func(*site)) {
 		defer s.table.Close()
 		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return true }, Log: log})
 		s.handler = web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{API: New(Config{
-			Registry: s.registry, Login: s, CheckClaim: s.checkClaim, Log: log,
+			Registry: s.registry, Login: s, CheckClaim: s.checkClaim, Log: log, DialIn: func() web.DialIn { return s.dialIn },
 			Settings: func() config.StoredRooms { return s.settings }, Outdated: func() []string { return s.outdated },
 		})})
 		test(s)

@@ -32,6 +32,7 @@ type Room struct {
 	Warning             string          `json:"warning,omitempty"`
 	Links               Links           `json:"links"`
 	Keys                Keys            `json:"keys"`
+	DialIn              *DialIn         `json:"dial_in,omitempty"`
 }
 
 // The values of [Room].State.
@@ -98,6 +99,9 @@ func (s *Server) describe(c Caller, r stored.Room, role stored.Role, warning str
 	isOthers := isHeld && holder.ID != r.ID
 	if !isOthers {
 		room.Links = links(c.Site.URL, r.Name, room.Keys)
+	}
+	if isHeld && !isOthers {
+		room.DialIn = s.dialIn(r.Name)
 	}
 	if r.IsExpired(c.Now) {
 		room.State = Expired

@@ -7,6 +7,7 @@ package calendar
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	ics "github.com/arran4/golang-ical"
@@ -24,6 +25,7 @@ type Event struct {
 	Revision int // a calendar replaces an event by the same one of a higher revision
 	Title    string
 	Link     string
+	DialIn   string    // lines that follow the link in the description
 	Start    time.Time // in a zone of [LoadZone]
 	Length   time.Duration
 	Weekly   bool
@@ -46,7 +48,7 @@ func (e Event) File(now time.Time) string {
 	}
 	event.SetSummary(e.Title)
 	event.SetLocation(e.Link)
-	event.SetDescription(e.Link)
+	event.SetDescription(strings.TrimSpace(e.Link + "\n\n" + e.DialIn))
 	event.SetURL(e.Link)
 	return file.Serialize(ics.WithNewLineWindows)
 }

@@ -4,6 +4,7 @@ import { hold, replaceKeys } from '../rooms/mine';
 import type { KeyKind } from '../rooms/model';
 import { t } from '../settings/language';
 import { CopyLink } from '../ui/copylink';
+import { CopyDialIn } from '../ui/dialin';
 import { forSharing } from './addresses';
 import { Check, RequestDialog } from './fields';
 import type { RoomView } from './roomview';
@@ -25,7 +26,7 @@ function replacement(link: Link): { title: string; text: string } {
 }
 
 export function RoomLinks({ held, onChange }: RoomView) {
-  const { links, keys, role, owner } = held.item;
+  const { links, keys, role, owner, dial_in: dialIn } = held.item;
   const [replacing, setReplacing] = useState<Link | null>(null);
   const replace = (link: Link) =>
     role === 'owner' && (
@@ -38,6 +39,7 @@ export function RoomLinks({ held, onChange }: RoomView) {
       <CopyLink name="guest" label={t('Link for guests')} url={forSharing(links.guest)}>
         {replace('guest')}
       </CopyLink>
+      {dialIn && <CopyDialIn dialIn={dialIn} />}
       {links.host !== '' && (
         <CopyLink name="host" label={t('Host link. Whoever has it hosts the meetings.')} url={forSharing(links.host)} secret quiet>
           {replace('host')}

@@ -36,8 +36,14 @@ export interface StoredRoom extends RoomSettings {
   /** '' for those that the caller may not see */
   readonly links: Readonly<Record<'guest' | 'host' | 'viewer' | 'whip', string>>;
   readonly keys: Readonly<Record<KeyKind, string>>;
+  readonly dial_in: DialIn | null;
   /** '' in a list */
   readonly etag: string;
+}
+
+export interface DialIn {
+  readonly pin: string;
+  readonly numbers: readonly { readonly country: string; readonly number: string }[];
 }
 
 export interface OwnedRecording {
@@ -81,8 +87,18 @@ export function readRoom(json: unknown, etag = ''): StoredRoom {
     warning: string(room['warning']),
     links: { guest: webLink(links['guest']), host: webLink(links['host']), viewer: webLink(links['viewer']), whip: webLink(links['whip']) },
     keys: { host: string(keys['host']), viewer: string(keys['viewer']), stream: string(keys['stream']) },
+    dial_in: readDialIn(room['dial_in']),
     etag,
   };
+}
+
+/** @returns null if there is nothing to dial */
+export function readDialIn(json: unknown): DialIn | null {
+  const pin = string(record(json)['pin']);
+  const numbers = list(record(json)['numbers'])
+    .map((one) => ({ country: string(record(one)['country']), number: string(record(one)['number']) }))
+    .filter(({ country, number }) => /^[A-Z]{2}$/.test(country) && number !== '');
+  return /^\d+$/.test(pin) && numbers.length > 0 ? { pin, numbers } : null;
 }
 
 export function readRecording(json: unknown): OwnedRecording {

@@ -46,6 +46,8 @@ export interface Config {
   features: Features;
   /** whether the node can record to a file, and stream */
   recording: { file: boolean; stream: boolean };
+  /** whether people can call in by telephone */
+  dialIn: boolean;
   /** Occupants whose real JID is at this domain are recorders. */
   hiddenDomain: string;
   /** Whether the page is below a tenant's path. A tenant has its own rooms. */
@@ -193,6 +195,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     lastN: Math.floor(number(either('config.channelLastN'), Infinity, 1, Infinity)),
     features: readFeatures(either),
     recording: { file: flag(own('config.recordingService.enabled')), stream: flag(own('config.liveStreaming.enabled')) },
+    dialIn: string(config['dialInConfCodeUrl'], '').endsWith('/api/v1/dial-in/pin'),
     // A page can outlive the restart that turns recordings on.
     hiddenDomain: string(config['hiddenDomain'], `recorder.${domain}`),
     tenant: string(config['tenant'], '') !== '',

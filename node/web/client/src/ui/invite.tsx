@@ -6,6 +6,7 @@ import { t } from '../settings/language';
 import { withSecret } from '../settings/secret';
 import { IconButton } from './button';
 import { CopyLink } from './copylink';
+import { DialInOffer } from './dialinoffer';
 
 /** Shown while the user is alone. */
 export function Invite({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
@@ -25,7 +26,13 @@ export function Invite({ meeting, onClose }: { meeting: Meeting; onClose(): void
   );
 }
 
-export function InviteLink({ meeting: { config, encryption } }: { meeting: Meeting }) {
+export function InviteLink({ meeting }: { meeting: Meeting }) {
+  const { config, encryption } = meeting;
   const link = meetingLink(location, base(), config);
-  return <CopyLink name="invite" feature="invite" label={t('Share this link to invite others:')} url={encryption ? withSecret(link, encryption.secret) : link} />;
+  return (
+    <>
+      <CopyLink name="invite" feature="invite" label={t('Share this link to invite others:')} url={encryption ? withSecret(link, encryption.secret) : link} />
+      <DialInOffer meeting={meeting} />
+    </>
+  );
 }

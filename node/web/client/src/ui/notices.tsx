@@ -5,6 +5,7 @@ import type { Notice, NoticeAction, Notices } from '../notices/notices';
 import { t } from '../settings/language';
 import { autoplayBlocked, playRefused } from './autoplay';
 import { Badges } from './badges';
+import { DialInOffer } from './dialinoffer';
 import { Icon } from './icons';
 
 export function NoticeList({ notices, children }: { notices: Notices; children?: ComponentChildren }) {
@@ -55,7 +56,8 @@ function Item({ notice, notices }: { notice: Notice; notices: Notices }) {
 }
 
 /** Adds the conditions of the meeting, which are shown for as long as they last. */
-export function RoomNotices({ meeting: { state, notices, local: { devices } } }: { meeting: Meeting }) {
+export function RoomNotices({ meeting }: { meeting: Meeting }) {
+  const { state, notices, local: { devices } } = meeting;
   const reconnecting = state.reconnecting.value;
   const unreadable = new Set(state.unreadable.value.values());
   const conditions = [
@@ -79,6 +81,7 @@ export function RoomNotices({ meeting: { state, notices, local: { devices } } }:
           {condition}
         </p>
       ))}
+      {(state.unreachable.value !== '' || state.channelBlocked.value) && <DialInOffer meeting={meeting} instead />}
       {devices.problems.value.map((problem) => (
         <p key={problem} class="problem">
           {problem}
