@@ -30,11 +30,12 @@ function useNumber(dialIn: DialIn) {
 /** For those who invite others. */
 export function CopyDialIn({ dialIn }: { dialIn: DialIn }) {
   const { number, picker } = useNumber(dialIn);
+  const pin = `PIN ${groupedPin(dialIn.pin)}`; // also in the label, because a narrow field cuts it off
   return (
     <CopyLink
       name="dial-in"
-      label={t('By telephone:')}
-      url={`${number}, PIN ${groupedPin(dialIn.pin)}`}
+      label={`${t('By telephone:')} \u2066${pin}\u2069`}
+      url={`${number}, ${pin}`}
       action={t('Copy')}
       quiet
     >
