@@ -40,7 +40,7 @@ func newEvacuation(cfg Config) *evacuation {
 // run returns when no participant is left and the old ICE sessions have had their grace period.
 func (e *evacuation) run(ctx context.Context) Result {
 	for {
-		e.moveAll(ctx, e.cfg.Cluster.HandoverTargets, func(conference.ParticipantStatus) bool { return true })
+		e.moveAll(ctx, ctx, e.cfg.Cluster.HandoverTargets, func(conference.ParticipantStatus) bool { return true })
 		e.cfg.Mover.WaitForDepartures(ctx)
 		e.cfg.Rooms.AwaitHandOff(ctx)
 		// A client whose WebSocket was already open may have joined meanwhile.
@@ -50,12 +50,13 @@ func (e *evacuation) run(ctx context.Context) Result {
 	}
 }
 
-// moveAll moves the participants that leave, until none of them is left.
-func (e *evacuation) moveAll(ctx context.Context, targets func() []identity.Name, leaves func(conference.ParticipantStatus) bool) {
+// moveAll moves the participants that leave, until none of them is left or the round ends. Only ctx cancels a move that has begun, because that costs
+// its participant the media session.
+func (e *evacuation) moveAll(ctx, round context.Context, targets func() []identity.Name, leaves func(conference.ParticipantStatus) bool) {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
-	for ctx.Err() == nil && len(e.cfg.Cluster.ServingPeers()) > 0 {
-		remaining := slices.DeleteFunc(e.cfg.Rooms.Participants(ctx), func(p conference.ParticipantStatus) bool { return !leaves(p) })
+	for round.Err() == nil && len(e.cfg.Cluster.ServingPeers()) > 0 {
+		remaining := slices.DeleteFunc(e.cfg.Rooms.Participants(round), func(p conference.ParticipantStatus) bool { return !leaves(p) })
 		if len(remaining) == 0 {
 			break
 		}
@@ -65,7 +66,7 @@ func (e *evacuation) moveAll(ctx context.Context, targets func() []identity.Name
 		select {
 		case <-ticker.C:
 		case <-e.finished:
-		case <-ctx.Done():
+		case <-round.Done():
 		}
 	}
 	e.moves.Wait()

@@ -42,10 +42,10 @@ func (d *Drainer) relieveOnce(ctx context.Context, targets []identity.Name) {
 	if len(targets) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, reliefInterval)
+	round, cancel := context.WithTimeout(ctx, reliefInterval)
 	defer cancel()
 	var movable []plan.Participant[participantID]
-	for _, p := range d.cfg.Rooms.Participants(ctx) {
+	for _, p := range d.cfg.Rooms.Participants(round) {
 		if p.Media && !p.Suspended && !p.Immovable && len(d.cfg.Cluster.Policy().Area(p.Room).Filter(targets)) > 0 {
 			movable = append(movable, plan.Participant[participantID]{ID: participantID{p.Room, p.Endpoint}, Room: p.Room})
 		}
@@ -55,9 +55,9 @@ func (d *Drainer) relieveOnce(ctx context.Context, targets []identity.Name) {
 		return
 	}
 	e := newEvacuation(d.cfg)
-	for len(chosen) > 0 && ctx.Err() == nil { // room by room, because a move costs CPU time too
+	for len(chosen) > 0 && round.Err() == nil { // room by room, because a move costs CPU time too
 		room := chosen[0].room
-		e.moveAll(ctx, func() []identity.Name { return targets }, func(p conference.ParticipantStatus) bool {
+		e.moveAll(ctx, round, func() []identity.Name { return targets }, func(p conference.ParticipantStatus) bool {
 			return p.Room == room && p.Media && !p.Suspended && slices.Contains(chosen, participantID{p.Room, p.Endpoint})
 		})
 		chosen = slices.DeleteFunc(chosen, func(id participantID) bool { return id.room == room })
