@@ -1,19 +1,8 @@
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { build } from 'vite';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { embed, serveSite } from './embedder';
 import { Guest, LOOKS, newRoom, SILENT, SOON, useBrowser } from './guest';
 import { freePort, startNode } from './node';
-
-declare global {
-  interface Window {
-    /** These three are set by site/app.js. */
-    api: Record<string, (...args: unknown[]) => unknown>;
-    events: { name: string; id?: string }[];
-    messages: { method: string }[];
-  }
-}
+import type { Served } from './server';
 
 useBrowser();
 
@@ -21,53 +10,25 @@ let node: Awaited<ReturnType<typeof startNode>>;
 let domain: string;
 let named: string;
 let unnamed: string;
-const servers: Server[] = [];
-
-async function serveSite(script: string): Promise<string> {
-  const server = createServer(({ url }, response) => {
-    response.setHeader('Content-Type', url === '/app.js' ? 'text/javascript' : 'text/html');
-    response.end(url === '/app.js' ? script : '<!doctype html><main></main><script src="/app.js"></script>');
-  }).listen(0, '127.0.0.1');
-  servers.push(server);
-  await once(server, 'listening');
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
+let sites: [Served, Served];
 
 beforeAll(async () => {
-  const lib = { entry: 'e2e/site/app.js', formats: ['iife' as const], name: 'site' };
-  const [bundle] = [await build({ configFile: false, logLevel: 'error', define: { 'process.env.NODE_ENV': '"production"' }, build: { write: false, minify: false, lib } })].flat();
-  if (!bundle || !('output' in bundle)) throw new Error('the site was not built');
-  named = await serveSite(bundle.output[0].code);
-  unnamed = await serveSite(bundle.output[0].code);
+  sites = [await serveSite(), await serveSite()];
+  [named, unnamed] = [sites[0].origin, sites[1].origin];
   const port = await freePort();
   domain = `localhost:${port}`;
   node = await startNode('--https', `127.0.0.1:${port}`, '--embed', `${named},${unnamed.replace('127.0.0.1', '*.localhost')}`);
 });
 
 afterAll(async () => {
-  for (const server of servers) server.close().closeAllConnections();
+  for (const site of sites) site.stop();
   await node.stop();
 });
-
-async function embed(site: string, name: string, props: object) {
-  const all = { domain, userInfo: { displayName: name }, configOverwrite: { prejoinConfig: { enabled: false } }, ...props };
-  const guest = await Guest.at('', { site, room: `?props=${encodeURIComponent(JSON.stringify(all))}`, options: { ignoreHTTPSErrors: true } });
-  const { page } = guest;
-  await page.waitForFunction(() => 'api' in window);
-  const call = (method: string, ...args: unknown[]) => page.evaluate(([of, values]) => window.api[of]!(...values), [method, args] as const);
-  return {
-    guest,
-    call,
-    frame: page.frameLocator('iframe'),
-    command: (...args: unknown[]) => call('executeCommand', ...args),
-    gets: (event: string, fields: object = {}) => expect.poll(() => page.evaluate(() => window.events), SOON).toContainEqual(expect.objectContaining({ name: event, ...fields })),
-  };
-}
 
 test('a named site joins, mutes, gets events and hangs up with the React SDK', async () => {
   const room = `team/${newRoom()}`;
   const configOverwrite = { prejoinConfig: { enabled: 0 }, disablePolls: 1, toolbarButtons: ['microphone', 'chat', 'hangup'], buttonsWithNotifyClick: ['chat'] };
-  const ann = await embed(named, 'Ann', { roomName: room, lang: 'de', configOverwrite });
+  const ann = await embed(named, 'Ann', { domain, roomName: room, lang: 'de', configOverwrite });
   await ann.gets('participantRoleChanged', { role: 'moderator' });
   await ann.gets('videoConferenceJoined', { displayName: 'Ann', breakoutRoom: false });
   expect(ann.guest.requests.map((request) => request.url())).toContain(`https://${domain}/team/external_api.js`);
@@ -116,14 +77,14 @@ test('a named site joins, mutes, gets events and hangs up with the React SDK', a
 test('a site that is not named cannot frame the page, and cannot command it where the browser lets it', async () => {
   const room = newRoom();
   const bob = await Guest.in(room, 'Bob', { site: node.origin, hash: SILENT });
-  const { guest: blocked } = await embed(unnamed, 'Eve', { roomName: room });
+  const { guest: blocked } = await embed(unnamed, 'Eve', { domain, roomName: room });
   await expect.poll(() => blocked.complaints, SOON).toContainEqual(expect.stringContaining('frame-ancestors'));
   expect(await blocked.page.evaluate(() => window.messages)).toEqual([]);
   await blocked.page.close();
   blocked.complaints.length = 0;
 
   // For browsers the wildcard stands for any number of labels. Like any link, the frame joins with microphone and camera off.
-  const { guest: { page }, frame } = await embed(unnamed.replace('127.0.0.1', 'two.labels.localhost'), 'Mallory', { roomName: room });
+  const { guest: { page }, frame } = await embed(unnamed.replace('127.0.0.1', 'two.labels.localhost'), 'Mallory', { domain, roomName: room });
   await frame.locator('[data-phase=joined]').waitFor();
   const inner = page.frames()[1]!;
   await inner.evaluate(() => addEventListener('message', ({ data }) => data === 'last' && (document.body.dataset['received'] = '')));

@@ -21,7 +21,7 @@ test('without config.js everything is derived from the address', () => {
     inviteUrl: '',
     resolution: 720,
     subject: '',
-    localSubject: '',
+    localSubject: '', spokenLanguage: '',
     title: '',
     audioOnly: false,
     lastN: Infinity,

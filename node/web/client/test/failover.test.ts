@@ -66,7 +66,7 @@ beforeEach(() => {
     rerouted: () => events.push('rerouted'),
     flows: vi.fn(),
     moves: vi.fn(),
-    lowerHand: vi.fn(),
+    transcribed: vi.fn(), lowerHand: vi.fn(),
     unsent: vi.fn(),
     screenRefused: vi.fn(),
     dataSaver: signal(false),

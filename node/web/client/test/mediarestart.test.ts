@@ -79,6 +79,7 @@ beforeEach(async () => {
     rerouted: ignore,
     flows: ignore,
     moves: ignore,
+    transcribed: vi.fn(),
     lowerHand: ignore,
     unsent: ignore,
     screenRefused: ignore,

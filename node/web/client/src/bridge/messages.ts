@@ -23,12 +23,17 @@ export type BridgeMessage =
   | { class: 'text'; endpoint: string; text: string }
   /** a key message of an encrypted meeting */
   | { class: 'keys'; endpoint: string; payload: unknown }
+  /** a caption or a refusal from the node */
+  | { class: 'transcriber'; payload: unknown }
   /** the start of the session's ID, in groups that can be read aloud */
   | { class: 'session'; id: string }
   | { class: 'topology'; topology: Topology };
 
 /** The node answers an empty report with the session's ID. */
 export const SESSION_REQUEST = { colibriClass: 'AtollReport' };
+
+/** Whom captions come from. The node writes the sender of every message, and no participant has this id. */
+export const TRANSCRIBER = 'transcriber';
 
 /** Jitsi Meet's names for these endpoint messages. */
 const LOWER_HAND = 'lower-hand-message';
@@ -78,6 +83,7 @@ export function readMessage(data: unknown): BridgeMessage | undefined {
     case 'EndpointMessage': {
       const { from, msgPayload } = message;
       const { type, values, name, text } = (msgPayload ?? {}) as Record<string, unknown>;
+      if (from === TRANSCRIBER) return { class: 'transcriber', payload: msgPayload };
       if (type === 'stats') return lossOf(from, values);
       if (type === 'atoll-e2ee' && typeof from === 'string') return { class: 'keys', endpoint: from, payload: msgPayload };
       if (name === LOWER_HAND && typeof from === 'string') return { class: 'lower-hand', endpoint: from };

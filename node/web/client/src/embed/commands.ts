@@ -9,6 +9,7 @@ import { MEDIA_TYPES, type MediaType } from '../xmpp/avmoderation';
 import { MAX_ROOM_NAME_LENGTH } from '../xmpp/breakout';
 import { list, record, string, type Json } from '../xmpp/json';
 import { MODES } from '../xmpp/recording';
+import { captionCommands } from './captions';
 import type { CommandName, Emit } from './protocol';
 import { findParticipant, findRoom } from './rooms';
 
@@ -40,7 +41,7 @@ export class Commands {
     host: CommandHost,
   ) {
     const immediate = { ...ownCommands(meeting, host), ...viewCommands(meeting, host.emit), password: (password: unknown) => this.#setPassword(text(password, Infinity)) };
-    const inRoom = { ...participantCommands(meeting), ...moderatorCommands(meeting), ...breakoutCommands(meeting), ...recordingCommands(meeting) };
+    const inRoom = { ...participantCommands(meeting), ...moderatorCommands(meeting), ...breakoutCommands(meeting), ...recordingCommands(meeting), ...captionCommands(meeting) };
     void ({ ...immediate, ...inRoom } satisfies Record<CommandName, Handler>);
     this.#immediate = new Map(Object.entries(immediate));
     this.#inRoom = new Map(Object.entries(inRoom));
@@ -181,21 +182,25 @@ function moderatorCommands({ state, local, moderation, modules }: Meeting) {
   } satisfies Record<string, Handler>;
 }
 
-function recordingCommands({ modules: { recording } }: Meeting) {
+function recordingCommands({ modules: { recording, captions } }: Meeting) {
   return {
     'start-recording': (options) => {
-      const { mode, dropboxToken, youtubeStreamKey, rtmpStreamKey } = record(options);
+      const { mode, dropboxToken, youtubeStreamKey, rtmpStreamKey, transcription } = record(options);
       const destination = string(youtubeStreamKey || rtmpStreamKey, MAX_URL_LENGTH);
+      if (flag(transcription)) void captions.request('start');
       if (mode === 'file' && !dropboxToken) void recording.start(mode);
       else if (mode === 'stream' && destination !== '') void recording.start(mode, destination);
-      else console.warn('startRecording needs the mode file without Dropbox, or stream with a key');
+      else if (mode || !flag(transcription)) console.warn('startRecording needs the mode file without Dropbox, or stream with a key');
     },
     'pause-recording': () => recording.pause(true),
     'resume-recording': () => recording.pause(false),
-    'stop-recording': (given) => {
+    'stop-recording': (given, transcription) => {
       const mode = MODES.find((known) => known === given);
+      if (flag(transcription)) void captions.request('stop');
+      // A site that stops only the captions has to name a mode as well.
+      if (mode && flag(transcription) && !recording.active.value.includes(mode)) return;
       if (mode) void recording.stop(mode);
-      else console.warn('stopRecording needs the mode file or stream');
+      else if (!flag(transcription)) console.warn('stopRecording needs the mode file or stream');
     },
   } satisfies Record<string, Handler>;
 }

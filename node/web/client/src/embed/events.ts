@@ -5,6 +5,7 @@ import { isRefusal, type Captured } from '../media/problems';
 import type { Meeting } from '../meeting/meeting';
 import { lastKey } from '../state/state';
 import { MEDIA_TYPES } from '../xmpp/avmoderation';
+import { reportCaptions } from './captions';
 import { fatalError } from './fatalerror';
 import { availableDevices } from './devices';
 import type { Emit, EventName } from './protocol';
@@ -15,7 +16,7 @@ type Stop = () => void;
 
 /** @returns the functions that stop the reports */
 export function reportEvents(meeting: Meeting, emit: Emit): Stop[] {
-  return [...reportStatus(meeting, emit), ...reportModules(meeting, emit), ...reportMessages(meeting, emit), reportPresence(meeting, emit), ...reportRecording(meeting, emit)];
+  return [...reportStatus(meeting, emit), ...reportModules(meeting, emit), ...reportMessages(meeting, emit), reportPresence(meeting, emit), ...reportRecording(meeting, emit), reportCaptions(meeting, emit)];
 }
 
 export function sharingParticipants({ state, local }: Meeting): string[] {
@@ -77,8 +78,9 @@ function watchIds(ids: () => readonly string[], added: (id: string) => void, rem
 }
 
 function reportModules(meeting: Meeting, emit: Emit): Stop[] {
-  const { avModeration, lobby } = meeting.modules;
+  const { avModeration, lobby, captions } = meeting.modules;
   return [
+    watch(emit, 'transcribing-status-changed', () => ({ on: captions.running.value })),
     watch(emit, 'breakout-rooms-updated', () => ({ rooms: breakoutRooms(meeting) })),
     watchIds(
       () => lobby.guests.value.map(({ id }) => id),
@@ -95,11 +97,11 @@ function reportModules(meeting: Meeting, emit: Emit): Stop[] {
   ];
 }
 
-function reportRecording({ state, modules: { recording } }: Meeting, emit: Emit): Stop[] {
+function reportRecording({ state, modules: { recording, captions } }: Meeting, emit: Emit): Stop[] {
   const { change, links } = recording;
   return [
     watch(emit, 'recording-consent-dialog-open', () => ({ open: state.phase.value === 'consent' })),
-    change.subscribe((changed) => changed && emit('recording-status-changed', { ...changed, transcription: false })),
+    change.subscribe((changed) => changed && emit('recording-status-changed', { ...changed, transcription: captions.automatic.peek() })),
     watch(emit, 'recording-pause-changed', () => ({ paused: recording.paused.value })),
     links.added.subscribe((link) => link && emit('recording-link-available', { link: links.url(link), ttl: Math.max(0, link.expires * 1_000 - Date.now()) })),
   ];

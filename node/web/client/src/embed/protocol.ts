@@ -10,10 +10,10 @@ export const COMMANDS = [
   'local-subject', 'mute-everyone', 'mute-remote-participant', 'overwrite-config', 'password', 'pause-recording', 'pin-participant', 'reject-participant', 'remove-breakout-room',
   'resume-recording',
   'send-chat-message', 'send-endpoint-text-message', 'send-participant-to-room', 'set-audio-only', 'set-blurred-background', 'set-large-video-participant',
-  'set-low-bandwidth-mode', 'set-noise-suppression-enabled', 'set-tile-view', 'set-video-quality', 'show-notification', 'start-recording', 'stop-recording',
+  'set-low-bandwidth-mode', 'set-noise-suppression-enabled', 'set-subtitles', 'set-tile-view', 'set-video-quality', 'show-notification', 'start-recording', 'stop-recording',
   'subject', 'toggle-audio', 'toggle-camera',
   'toggle-chat', 'toggle-film-strip', 'toggle-lobby', 'toggle-moderation', 'toggle-noise-suppression', 'toggle-participants-pane', 'toggle-raise-hand',
-  'toggle-share-screen', 'toggle-tile-view', 'toggle-video', 'video-hangup',
+  'toggle-share-screen', 'toggle-subtitles', 'toggle-tile-view', 'toggle-video', 'video-hangup',
 ] as const;
 
 export const EVENTS = [
@@ -24,7 +24,8 @@ export const EVENTS = [
   'on-stage-participant-changed', 'outgoing-message', 'participant-joined', 'participant-kicked-out', 'participant-left', 'participant-muted',
   'participant-role-changed', 'participants-pane-toggled', 'password-required', 'prejoin-screen-loaded', 'raise-hand-updated', 'ready',
   'recording-consent-dialog-open', 'recording-link-available', 'recording-pause-changed', 'recording-status-changed',
-  'screen-sharing-status-changed', 'subject-change', 'tile-view-changed', 'toolbar-button-clicked', 'video-availability-changed', 'video-conference-joined',
+  'screen-sharing-status-changed', 'subject-change', 'tile-view-changed', 'toolbar-button-clicked',
+  'transcribing-status-changed', 'transcription-chunk-received', 'video-availability-changed', 'video-conference-joined',
   'video-conference-left', 'video-mute-status-changed', 'video-quality-changed', 'video-ready-to-close',
 ] as const;
 

@@ -69,6 +69,8 @@ export interface MediaHost {
   flows(flowing: boolean): void;
   /** A participant asks us to lower our hand. */
   lowerHand(by: string): void;
+  /** The node has sent a caption, or refused one. */
+  transcribed(payload: unknown): void;
   /** A request of the user was dropped, because the bridge channel is not open. */
   unsent(): void;
   readonly dataSaver: ReadonlySignal<boolean>;
@@ -165,8 +167,9 @@ export class MediaRoom {
     else send(text);
   }
 
-  sendKeys(endpoint: string, payload: object): void {
-    this.#channel?.send(endpointMessage(endpoint, payload));
+  /** @returns whether the bridge channel is open */
+  sendTo(endpoint: string, payload: object): boolean {
+    return this.#channel?.send(endpointMessage(endpoint, payload)) ?? false;
   }
 
   /** Frees the slots of a participant who has left. */
@@ -364,6 +367,9 @@ export class MediaRoom {
         return;
       case 'keys':
         this.host.encryption?.takeFromBridge(message.endpoint, message.payload);
+        return;
+      case 'transcriber':
+        this.host.transcribed(message.payload);
         return;
       case 'session':
         record('session-id', message.id);

@@ -100,7 +100,7 @@ export class Meeting {
       state.encrypted.value = true;
       this.encryption = new MeetingEncryption(secret, state, {
         send: (stanza) => link.send(stanza),
-        sendByBridge: (to, payload) => this.media.sendKeys(to, payload),
+        sendByBridge: (to, payload) => this.media.sendTo(to, payload),
         failed: () => this.#end(explain('encryption-failed')),
       });
       this.#sealedChat = new SealedChat(this.encryption, {
@@ -176,7 +176,7 @@ export class Meeting {
       notify: (text) => this.#notify(text),
       ended: (reason) => this.#end(reason),
     });
-    this.modules = new Modules({ state, config, room, secret: secret ?? '', link, notices, alerts, local: this.local, self: this.self, messageArrived: (id) => this.conversation.outbox.remove(id), transfer: this.#membership.transfer });
+    this.modules = new Modules({ state, config, room, secret: secret ?? '', link, notices, alerts, local: this.local, self: this.self, encryption: this.encryption, sendTo: (endpoint, payload) => this.media.sendTo(endpoint, payload), messageArrived: (id) => this.conversation.outbox.remove(id), transfer: this.#membership.transfer });
     void this.#loadSealedPins();
     this.conversation = new Conversation(state, room, config.subject, (stanza) => (this.#sealedChat ? this.#sealedChat.send(stanza) : this.#sendChat(stanza)), alerts);
     this.moderation = new Moderation(state, this.modules.avModeration, (iq) => void this.modules.components.attempt(iq));
@@ -184,6 +184,7 @@ export class Meeting {
       dataSaver: this.gallery.dataSaver,
       encryption: this.encryption,
       unsent: () => this.#notify(t('The server is not responding. Try again.')),
+      transcribed: (payload) => this.modules.captions.take(payload),
       lowerHand: (by) => this.#handLowered(by),
       request: (iq) => link.request(iq),
       moves: (base) => link.stream?.move(base),

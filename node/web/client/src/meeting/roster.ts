@@ -14,7 +14,7 @@ export function updateRoster(state: State, alerts: Alerts, presence: RoomPresenc
   else if (before.hand === 0 && participant.hand > 0) alerts.handRaised(participant);
 }
 
-export function participantOf({ nick: id, displayName: name, moderator, person, loggedIn, jid, sources, hand }: RoomPresence): Participant {
+export function participantOf({ nick: id, displayName: name, moderator, person, loggedIn, jid, sources, asksForCaptions, hand }: RoomPresence): Participant {
   // A Jitsi client numbers its videos in the order in which they start, so its screen can be the first.
   const [camera, screen] = sources[cameraOf(id)]?.videoType === 'desktop' ? [screenOf(id), cameraOf(id)] : [cameraOf(id), screenOf(id)];
   return {
@@ -30,5 +30,6 @@ export function participantOf({ nick: id, displayName: name, moderator, person, 
     camera,
     screen,
     hand,
+    ...(asksForCaptions && { asksForCaptions }),
   };
 }

@@ -51,8 +51,9 @@ export class Self {
     this.link.send(ownPresence({ room: room.peek(), nick: endpoint.peek(), ...profile, codecs: this.codecs, join, hand: hand.peek(), ...credentials }));
   }
 
-  #profile(): Pick<OwnPresence, 'displayName' | 'avatar' | 'sources'> {
-    return { displayName: this.state.displayName.value, avatar: this.state.avatar.value, sources: this.#sources() };
+  #profile(): Pick<OwnPresence, 'displayName' | 'avatar' | 'spokenLanguage' | 'asksForCaptions' | 'sources'> {
+    const { displayName, avatar, spokenLanguage, asksForCaptions } = this.state;
+    return { displayName: displayName.value, avatar: avatar.value, spokenLanguage: spokenLanguage.value, asksForCaptions: asksForCaptions.value, sources: this.#sources() };
   }
 
   #sources(): SourceInfo {

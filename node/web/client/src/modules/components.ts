@@ -1,11 +1,13 @@
 /** The server's components: finds them, sends them requests and tells the user about refusals. */
 import { signal } from '@preact/signals';
 import { record } from '../diagnostics/log';
+import { translate, type Texts } from '../errors/texts';
 import { t } from '../settings/language';
 import { infoIq, readComponents, type Component } from '../xmpp/discovery';
 import { RequestError } from '../xmpp/iq';
 import { readJsonMessage, type Json } from '../xmpp/json';
 import { explainUnanswered } from '../notices/unanswered';
+import { errorReason } from '../xmpp/reason';
 import { attribute, x } from '../xmpp/xml';
 import type { Context } from './context';
 
@@ -56,24 +58,26 @@ export class Components {
   }
 
   /** Like `attempt`, for a request to a component. */
-  command(component: Component, payload: Element, limit = ''): Promise<boolean> {
-    return this.attempt(this.#iq(component, 'set', payload), limit);
+  command(component: Component, payload: Element, limit = '', texts: Texts = {}): Promise<boolean> {
+    return this.attempt(this.#iq(component, 'set', payload), limit, '', texts);
   }
 
   /**
    * Sends an IQ and shows a notice if it fails.
    * @param limit the message for a request that exceeds a limit
    * @param gone the message for a request about something that the node does not have
+   * @param texts the messages for the node's error codes
    * @returns whether it succeeded
    */
-  async attempt(iq: Element, limit = '', gone = ''): Promise<boolean> {
+  async attempt(iq: Element, limit = '', gone = '', texts: Texts = {}): Promise<boolean> {
     this.context.notices.dismiss(TOPIC);
     try {
       await this.context.link.request(iq);
       return true;
     } catch (error) {
       record('request-failed', error);
-      return this.refuse(explainUnanswered(error) || explainRefusal(error instanceof RequestError ? error.condition : '', limit, gone));
+      const { condition, stanza } = error instanceof RequestError ? error : new RequestError('');
+      return this.refuse(explainUnanswered(error) || translate(errorReason(stanza), texts) || explainRefusal(condition, limit, gone));
     }
   }
 

@@ -1,4 +1,5 @@
 /** What the modules need of the meeting. */
+import type { SessionHost } from '../captions/session';
 import type { LocalMedia } from '../media/local';
 import type { Tone } from '../media/tones';
 import type { Link } from '../xmpp/link';
@@ -18,6 +19,10 @@ export interface Context {
   readonly alerts: { sound(tone: Tone): void; broadcast(name: string, text: string): void };
   readonly local: LocalMedia;
   readonly self: { raiseHand(up: boolean): void };
+  /** undefined for a meeting in clear */
+  readonly encryption: SessionHost['encryption'];
+  /** Sends by the bridge channel. @returns whether it is open */
+  readonly sendTo: (endpoint: string, payload: object) => boolean;
   /** The room has a chat message with this id, which may be one of ours that it had not confirmed. */
   readonly messageArrived: (id: string) => void;
   readonly transfer: { go(room: string): void; resume(listed: readonly string[]): void };

@@ -10,6 +10,7 @@ import { Attendance } from './attendance';
 import { AvModeration } from './avmoderation';
 import { BreakoutRooms } from './breakout';
 import { Broadcast } from './broadcast';
+import { Captions } from './captions';
 import { ChatHistory } from './chathistory';
 import { Components } from './components';
 import type { Context } from './context';
@@ -35,6 +36,7 @@ export class Modules {
   readonly attendance: Attendance;
   readonly recording: Recording;
   readonly broadcast: Broadcast;
+  readonly captions: Captions;
   readonly viewers: Viewers;
   readonly spotlight: Spotlight;
   readonly drawing: Drawing;
@@ -54,6 +56,7 @@ export class Modules {
     this.attendance = this.#add(new Attendance(this.components));
     this.recording = this.#add(new Recording(context, this.components));
     this.broadcast = this.#add(new Broadcast(this.components));
+    this.captions = this.#add(new Captions(context, this.components));
     this.viewers = this.#add(new Viewers(context, this.components));
     this.drawing = this.#add(new Drawing(context, this.components));
     this.spotlight = this.#add(new Spotlight(context, this.components));

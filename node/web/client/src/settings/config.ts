@@ -43,6 +43,8 @@ export interface Config {
   audioOnly: boolean;
   /** the most videos of others that are shown at once */
   lastN: number;
+  /** the language that captions expect of the user, '' for that of the page */
+  spokenLanguage: string;
   features: Features;
   /** whether the node can record to a file, and stream */
   recording: { file: boolean; stream: boolean };
@@ -193,6 +195,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     title: text(either('config.callDisplayName'), MAX_SUBJECT_LENGTH),
     audioOnly,
     lastN: Math.floor(number(either('config.channelLastN'), Infinity, 1, Infinity)),
+    spokenLanguage: flag(either('config.transcription.useAppLanguage'), true) ? '' : text(either('config.transcription.preferredLanguage'), 20) || 'en-US',
     features: readFeatures(either),
     recording: { file: flag(own('config.recordingService.enabled')), stream: flag(own('config.liveStreaming.enabled')) },
     dialIn: string(config['dialInConfCodeUrl'], '').endsWith('/api/v1/dial-in/pin'),

@@ -28,6 +28,7 @@ export function readFeatures(lookup: Lookup) {
     profile: listed('profile') && allowed('disableProfile'),
     security: listed('security'),
     whiteboard: listed('whiteboard'),
+    closedcaptions: listed('closedcaptions'),
     stats: listed('stats'),
     recording: listed('recording'),
     livestreaming: listed('livestreaming'),

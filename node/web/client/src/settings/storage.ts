@@ -1,8 +1,8 @@
 /** Settings that persist between meetings. If storage is blocked, nothing is kept. */
 import { signal, type Signal } from '@preact/signals';
 
-type Switch = 'blur' | 'noiseSuppression' | 'sounds' | 'dataSaver';
-export type Remembered = Switch | 'background' | 'displayName' | 'language' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'breakoutOrder' | 'recordings' | 'secret' | 'viewerKey' | 'viewer' | 'stageGrant' | 'afterLogin' | 'typedName' | Kept;
+type Switch = 'blur' | 'noiseSuppression' | 'sounds' | 'dataSaver' | 'captions';
+export type Remembered = Switch | 'background' | 'captionSize' | 'spokenLanguage' | 'displayName' | 'language' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'breakoutOrder' | 'recordings' | 'secret' | 'viewerKey' | 'viewer' | 'stageGrant' | 'afterLogin' | 'typedName' | Kept;
 /** These hold JSON. */
 type Kept = 'viewerVotes' | 'hostKeys' | 'recent' | 'recordingLinks' | 'seats';
 

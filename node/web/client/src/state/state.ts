@@ -11,7 +11,7 @@ import { badgeOf, bearersOf, type Badge, type Bearers, type Named } from './mark
 import { NO_REASON } from '../xmpp/reason';
 import { nextPhase, type Phase, type PhaseEvent } from './phase';
 
-export type PanelName = 'chat' | 'people' | 'polls' | 'questions' | 'breakout' | 'host';
+export type PanelName = 'chat' | 'people' | 'polls' | 'questions' | 'captions' | 'breakout' | 'host';
 
 export interface Participant {
   /** endpoint id */
@@ -32,6 +32,7 @@ export interface Participant {
   readonly screen: string;
   /** when the hand was raised, in ms since 1970; 0 when it is not up */
   readonly hand: number;
+  readonly asksForCaptions?: boolean;
 }
 
 /** Why a participant's audio and video cannot be played. */
@@ -129,6 +130,9 @@ export class State {
   readonly displayName = signal('');
   /** URL of our avatar, which only Jitsi clients show */
   readonly avatar = signal('');
+  /** the language that we speak, as the room is told; '' for none */
+  readonly spokenLanguage = signal('');
+  readonly asksForCaptions = signal(false);
   /** own role */
   readonly moderator = signal(false);
   /** what the room allows us, by Jitsi's names */

@@ -3,6 +3,7 @@ import type { Host } from '../embed/host';
 import type { Meeting } from '../meeting/meeting';
 import { AttendanceButton } from './attendance';
 import { Legal } from './branding';
+import { LastTranscript } from './captions';
 import { DiagnosticsButton } from './crash';
 import { ChatDownload } from './chatdownload';
 import { useAutofocus } from './focus';
@@ -28,6 +29,7 @@ export function Ended({ meeting, title, host }: { meeting: Meeting; title: strin
       {!host && <Whereabouts meeting={meeting} />}
       {meeting.modules.attendance.last.value && <AttendanceButton meeting={meeting} />}
       <ChatDownload meeting={meeting} />
+      <LastTranscript meeting={meeting} />
       {!removed && (
         <button type="button" class="primary" data-testid="rejoin" ref={first} onClick={() => location.reload()}>
           {t('Join again')}

@@ -52,6 +52,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
   const diagnose = (): void => void downloadDiagnostics().catch(() => meeting.notices.show({ topic: 'meeting', text: t('This part of the page could not be loaded.') }));
   const personal = [
     ...item('settings', opening('devices', t('Settings'), 'devices')),
+    ...item('closedcaptions', panel('captions', t('Captions')), components.has('captions')),
     ...item('profile', opening('rename', t('Change your name'), 'edit')),
     ...item('toggle-pip', { ...float, sign: <Icon name="floating" /> }, PictureInPicture.supported),
     ...item('settings', opening('network', t('Network'), 'network')),

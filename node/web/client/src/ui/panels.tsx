@@ -5,13 +5,14 @@ import { Icon } from './icons';
 import { lazy } from './lazy';
 
 const BreakoutPanel = lazy(async () => (await import('./breakout')).BreakoutPanel);
+const CaptionsPanel = lazy(async () => (await import('./captionpanel')).CaptionsPanel);
 const Chat = lazy(async () => (await import('./chat')).Chat);
 const Participants = lazy(async () => (await import('./participants')).Participants);
 const HostControls = lazy(async () => (await import('./hostcontrols')).HostControls);
 const PollsPanel = lazy(async () => (await import('./polls')).PollsPanel);
 const QuestionsPanel = lazy(async () => (await import('./questions')).QuestionsPanel);
 
-const PANELS = { questions: QuestionsPanel, people: Participants, chat: Chat, polls: PollsPanel, breakout: BreakoutPanel, host: HostControls };
+const PANELS = { captions: CaptionsPanel, questions: QuestionsPanel, people: Participants, chat: Chat, polls: PollsPanel, breakout: BreakoutPanel, host: HostControls };
 
 export function OpenPanel({ meeting }: { meeting: Meeting }) {
   const name = meeting.state.panel.value;

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { useBack } from './back';
+import { CaptionBand, CaptionsMark } from './captions';
 import { Clock } from './clock';
 import { Confirm, Confirmation } from './confirm';
 import { Controls } from './controls';
@@ -49,6 +50,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         </h1>
         <EncryptionMark meeting={meeting} />
         <RecordingMarks modules={meeting.modules} />
+        <CaptionsMark meeting={meeting} />
         <Clock />
       </header>
       <RoomNotices meeting={meeting} />
@@ -59,6 +61,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         <Tiles meeting={meeting} />
         <OpenPanel meeting={meeting} />
       </main>
+      <CaptionBand meeting={meeting} />
       <footer>
         <Controls meeting={meeting} measured={measured} />
         <div class="panels">

@@ -9,6 +9,8 @@ export interface Stage {
   readonly title: string;
   readonly speaker: string;
   readonly video: boolean;
+  /** whether captions run */
+  readonly captions: boolean;
 }
 
 /** A channel that is silent for this long is at a node of an older release. */
@@ -52,7 +54,7 @@ export class Channel {
     if (message['type'] === 'stage') {
       clearTimeout(this.#silence);
       const [title, speaker] = [label(message['title'], 200), label(message['speaker'])];
-      this.stage.value = { title, speaker, video: message['video'] === true };
+      this.stage.value = { title, speaker, video: message['video'] === true, captions: message['captions'] === true };
     }
     for (const handler of this.#handlers) handler(message);
   }

@@ -119,6 +119,7 @@ function Player({ viewer, room, token, title, status }: { viewer: Viewer; room: 
       <p role="status" class="watch-status" data-testid="watch-status">
         {status}
       </p>
+      {part && <part.Lines viewer={viewer} />}
       <div class="row">
         {phase === 'playing' && (
           <span class="recording-mark" data-testid="watch-live">
@@ -138,7 +139,7 @@ function Player({ viewer, room, token, title, status }: { viewer: Viewer; room: 
         {(phase === 'blocked' || phase === 'reconnecting') && <DiagnosticsButton />}
         <Legal />
       </div>
-      {part && <part.OpenPanel viewer={viewer} />}
+      {part && <part.OpenPanel viewer={viewer} title={title} />}
     </main>
   );
 }

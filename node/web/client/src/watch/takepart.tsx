@@ -7,12 +7,15 @@ import { t } from '../settings/language';
 import { remember } from '../settings/storage';
 import { Button } from '../ui/button';
 import { Panel } from '../ui/panel';
+import { CaptionsPanel } from './captionviews';
 import { PollList } from './polllist';
 import type { ViewerPoll } from './polls';
 import { QuestionList } from './questionlist';
 import type { Viewer } from './viewer';
 
-type PanelName = 'questions' | 'polls';
+export { Lines } from './captionviews';
+
+type PanelName = 'questions' | 'polls' | 'captions';
 
 const open = signal<PanelName | ''>('');
 /** ids of the polls that need no offer any more */
@@ -23,7 +26,7 @@ function close(): void {
   open.value = '';
 }
 
-export function Buttons({ viewer: { questions, polls } }: { viewer: Viewer }) {
+export function Buttons({ viewer: { questions, polls, captions } }: { viewer: Viewer }) {
   const hasQuestions = questions.asking.value || questions.published.value.length + questions.mine.value.length > 0;
   const button = (name: PanelName, text: string) => (
     <button
@@ -39,18 +42,21 @@ export function Buttons({ viewer: { questions, polls } }: { viewer: Viewer }) {
   );
   return (
     <>
+      {captions.log.value && button('captions', t('Captions'))}
       {hasQuestions && button('questions', t('Questions'))}
       {polls.all.value.length > 0 && button('polls', t('Polls'))}
     </>
   );
 }
 
-export function OpenPanel({ viewer: { questions, polls } }: { viewer: Viewer }) {
+export function OpenPanel({ viewer, title }: { viewer: Viewer; title: string }) {
+  const { questions, polls } = viewer;
   const [name, all] = [open.value, polls.all.value];
   useEffect(() => {
     if (name === 'polls') markSeen(all);
   }, [name, all]);
   if (name === '') return null;
+  if (name === 'captions') return <CaptionsPanel viewer={viewer} title={title} onClose={close} />;
   return (
     <Panel key={name} title={name === 'polls' ? t('Polls') : t('Questions')} name={name} onClose={close}>
       <div class="panel-body">

@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import type { Person } from '../meeting/person';
 import { NO_REASON } from '../xmpp/reason';
+import { ViewerCaptions } from './captions';
 import { Channel } from './channel';
 import { ViewerPolls } from './polls';
 import { Questions } from './questions';
@@ -23,6 +24,7 @@ export class Viewer {
   readonly channel = new Channel();
   readonly questions = new Questions(this.channel);
   readonly polls = new ViewerPolls(this.channel);
+  readonly captions = new ViewerCaptions(this.channel);
   /** whether the secret was typed and not taken from the link */
   typed = false;
   #session: WhepSession | null = null;

@@ -24,6 +24,9 @@ export interface OwnPresence {
   displayName: string;
   /** URL */
   avatar?: string;
+  /** a language tag, '' for none */
+  spokenLanguage?: string;
+  asksForCaptions?: boolean;
   sources: SourceInfo;
   /** video codecs that we accept, preferred first */
   codecs: readonly string[];
@@ -44,6 +47,8 @@ export interface OwnPresence {
   hand: number | null;
 }
 
+const ASKS_FOR_CAPTIONS = 'jitsi_participant_requestingTranscription';
+
 /** The whole presence; rooms broadcast each one in full, so every update repeats everything. */
 export function ownPresence(own: OwnPresence): Element {
   const password = own.password ? x('password', {}, own.password) : undefined;
@@ -60,6 +65,8 @@ export function ownPresence(own: OwnPresence): Element {
     x('jitsi_participant_codecList', {}, own.codecs.join()),
     own.hand === null ? undefined : x('jitsi_participant_raisedHand', {}, String(own.hand)),
     own.displayName === '' ? undefined : x('nick', { xmlns: NS.nick }, own.displayName),
+    own.spokenLanguage ? x('jitsi_participant_transcription_language', {}, own.spokenLanguage) : undefined,
+    own.asksForCaptions ? x(ASKS_FOR_CAPTIONS, {}, 'true') : undefined,
     own.avatar ? x('avatar-url', {}, own.avatar) : undefined,
   );
 }
@@ -114,6 +121,7 @@ export interface RoomPresence {
   recorded: readonly Output[];
   /** when the hand was raised, in ms since 1970; 0 when it is not up */
   hand: number;
+  asksForCaptions: boolean;
   /** the error condition; '' unless type is error */
   condition: string;
   /** The join can succeed later, once a host is present or the user has logged in. */
@@ -163,6 +171,7 @@ export function readPresence(stanza: Element): RoomPresence {
     recording: readRecordingStatus(stanza),
     recorded: readRecorded(error && child(error, 'recorded', NS.recording)),
     hand: Math.max(0, parseInt(text(child(stanza, 'jitsi_participant_raisedHand')), 10) || 0),
+    asksForCaptions: text(child(stanza, ASKS_FOR_CAPTIONS)) === 'true',
     condition: type === 'error' ? errorCondition(stanza) || 'undefined-condition' : '',
     waits: error !== undefined && ['room-does-not-exist', 'authentication-required'].some((name) => child(error, name, NS.jitmeet)),
     lobby: text(error && child(error, 'lobbyroom', NS.jitmeet)),

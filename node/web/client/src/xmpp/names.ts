@@ -1,6 +1,7 @@
 /** Namespaces, and the parts of a JID. */
 export const NS = {
   bind: 'urn:ietf:params:xml:ns:xmpp-bind',
+  captions: 'urn:atoll:captions',
   broadcast: 'urn:atoll:broadcast',
   caps: 'http://jabber.org/protocol/caps',
   chat: 'urn:atoll:chat',
