@@ -104,7 +104,7 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 		if a.AfterCrash {
 			as.exchange.AvoidCrashed(now, identity.Name(a.Participant.Occupancy.Node))
 		}
-		as.roster.withCaller(a.Session, func() {
+		as.roster.withAsker(a.Session, func() {
 			if err := as.importParticipant(now, a); err != nil {
 				errs = append(errs, fmt.Errorf("adopt %s: %w", a.Participant.Endpoint, err))
 			}

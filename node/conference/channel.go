@@ -166,6 +166,7 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 		c.relay(p, "", m)
 	case bridge.EndpointMessage:
 		m.From = string(p.endpoint)
+		c.lowerHands(m)
 		to := room.EndpointID(m.To)
 		if to == "" {
 			c.roster.broadcast(p, m)
@@ -204,6 +205,7 @@ func (c *channels) handleRemoteMessage(from identity.Name, f wire.EndpointMessag
 		c.roster.broadcast(nil, m)
 	case bridge.EndpointMessage:
 		m.From, m.To = string(f.From), string(f.To)
+		c.lowerHands(m)
 		if f.To != "" {
 			c.roster.send(f.To, m)
 		} else {

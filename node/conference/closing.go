@@ -36,7 +36,7 @@ func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
 
 // departed must be called while the roster has the occupant.
 func (c *closing) departed(id room.EndpointID, cause room.Cause) {
-	if c.roster.has(id) && !c.roster.isChatOnly(id) {
+	if c.roster.has(id) && !c.roster.isChatOnly(id) && !c.roster.isCaller(c.cfg.Domain, id) {
 		lost := cause == room.Gone || cause == room.Failed
 		c.left = cause != room.Moved && !c.stopping && (!lost || c.roster.local[id] != nil)
 	}

@@ -125,6 +125,13 @@
 // replaced. It receives nothing, has no standby and cannot be handed over. It is removed if it stays silent after
 // another encoder with its name has joined at any node, because that is its restart.
 //
+// # Callers
+//
+// A telephone caller ([Switchboard]) is like an encoder that also listens, but it enters as a guest does. Where a guest would need
+// the lobby, a password or a login, the caller waits in the lobby, even if that is off, until a moderator admits this one call.
+// It leaves as soon as the meeting is encrypted or has no participant, so it keeps none open. A moderator can mute it and ask
+// it to speak, but only the caller unmutes. It stays in the main room.
+//
 // # Operators
 //
 // The sequencer ends a meeting or removes a participant for the operator ([Rooms.Intervene]), and every node reports

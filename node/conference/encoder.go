@@ -1,7 +1,6 @@
 package conference
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,9 +9,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -75,7 +72,7 @@ func (r *Rooms) JoinEncoder(ctx context.Context, cfg EncoderConfig) (*Encoder, e
 	}
 	nick := randomHex(4)
 	e := &Encoder{rooms: r, cfg: cfg, endpoint: room.EndpointID(nick), jid: muc.EncoderJID(r.cfg.Domain, cfg.StreamKey, nick), result: make(chan error, 1)}
-	err := r.postJoin(encoderSession{e}, cfg.Room, func(c *Conference, now time.Time) {
+	err := r.postJoin(encoderSession{Encoder: e}, cfg.Room, func(c *Conference, now time.Time) {
 		e.conference = c
 		e.answer(c.encoders.join(now, e))
 	})
@@ -100,7 +97,7 @@ func (e *Encoder) IsPublished() bool { return e.published.Load() }
 // Leave takes the encoder out of the room, if it is still there.
 func (e *Encoder) Leave() {
 	e.left.Store(true)
-	s := encoderSession{e}
+	s := encoderSession{Encoder: e}
 	e.rooms.postToRoomsOf(e.jid, streamEvent(s, func(c *Conference, now time.Time) { c.sessions.closed(now, s, true) }))
 }
 
@@ -111,19 +108,14 @@ func (e *Encoder) answer(err error) {
 	}
 }
 
-// encoderSession is the XMPP stream that an encoder does not have. It cannot be resumed or moved.
-type encoderSession struct{ *Encoder }
+type encoderSession struct {
+	gatewaySession
+	*Encoder
+}
 
-func (s encoderSession) JID() string                    { return s.jid }
-func (s encoderSession) Endpoint() room.EndpointID      { return s.endpoint }
-func (s encoderSession) Network() netip.Prefix          { return s.cfg.Network }
-func (encoderSession) SocketURL() string                { return "" }
-func (encoderSession) Call(mapper.Room)                 {}
-func (encoderSession) Person() string                   { return "" }
-func (encoderSession) SetPerson(string)                 {}
-func (encoderSession) Suspend()                         {}
-func (encoderSession) Export() session.Stream           { return session.Stream{} }
-func (encoderSession) Snapshot() (session.Stream, bool) { return session.Stream{}, false }
+func (s encoderSession) JID() string               { return s.jid }
+func (s encoderSession) Endpoint() room.EndpointID { return s.endpoint }
+func (s encoderSession) Network() netip.Prefix     { return s.cfg.Network }
 
 func (s encoderSession) Close(string) {
 	s.answer(errAborted)
@@ -132,17 +124,12 @@ func (s encoderSession) Close(string) {
 
 // Send notes the refusal of the join and declines the IQs of other occupants. It is called on the loop.
 func (s encoderSession) Send(raw []byte) {
-	if s.Receiver != nil && !bytes.HasPrefix(raw, []byte("<iq")) {
+	s.conference.declineIQ(s, raw)
+	if s.Receiver != nil {
 		return
 	}
-	st, err := stanza.Parse(raw, stanza.Limits{Bytes: len(raw)})
-	switch {
-	case err != nil:
-	case st.Local == "presence" && st.Attr("type") == "error":
+	if st, err := stanza.Parse(raw, stanza.Limits{Bytes: len(raw)}); err == nil && st.Local == "presence" && st.Attr("type") == "error" {
 		s.refusal = encoderRefusal(st.Child("*", "error"))
-	case st.Local == "iq" && isRequest(st):
-		reply := stanza.ErrorReply(st, "cancel", "service-unavailable", "")
-		s.conference.Post(func(now time.Time) { s.conference.sessions.handleStanza(now, s, reply) })
 	}
 }
 

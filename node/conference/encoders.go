@@ -58,7 +58,7 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 	former := es.formerSessions(now, e)
 	enter := func() *participant {
 		e.announced = e.sourceInfo(nil)
-		es.sessions.handleStanza(now, encoderSession{e}, es.presence(e).With(stanza.New(nsMUC, "x")))
+		es.sessions.handleStanza(now, encoderSession{Encoder: e}, es.presence(e).With(stanza.New(nsMUC, "x")))
 		return es.roster.byJID[e.jid]
 	}
 	p := enter() // first, because a room without an occupant would end

@@ -71,7 +71,7 @@ func (j *jingle) endLoneSession(now time.Time) {
 	j.aloneSince, j.loneEnded = time.Time{}, true
 	alone := j.count() < 2
 	for id, p := range j.roster.local {
-		if p.encoder() == nil && (alone || !j.roster.lost[id]) { // an encoder cannot be invited again
+		if !p.isGateway() && (alone || !j.roster.lost[id]) {
 			j.terminate(now, p, "expired")
 		}
 	}

@@ -30,7 +30,7 @@ func (k hostKey) export() string {
 // isOf reports whether the client has hosted a room by the key.
 func (k hostKey) isOf(roomID string) bool { return stored.HostKeyRoom(k.export()) == roomID }
 
-// noteHostKey takes the key in a caller's join, and reports whether it is a new one. Only a valid key replaces one by
+// noteHostKey takes the key in a client's join, and reports whether it is a new one. Only a valid key replaces one by
 // which the client hosts.
 func (s *storedRoom) noteHostKey(jid string, join *stanza.Element) bool {
 	e, known := join.Child(nsMUC, "x").Child(nsStoredRoom, "host"), s.roster.hostKeys[jid]

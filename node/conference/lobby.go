@@ -48,7 +48,7 @@ func (w *waitingRoom) isLoggedIn(jid string) bool {
 
 // handleStanza applies a stanza that a client sent to the lobby.
 func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Element) {
-	w.roster.withCaller(from, func() {
+	w.roster.withAsker(from, func() {
 		if isJoin(st) && !w.access.mayEnter(from.JID()) {
 			refuse(from, st, "auth", "forbidden")
 			return
@@ -84,6 +84,7 @@ func (w *waitingRoom) Tick(now time.Time) {
 		}
 	}
 	w.apply(w.Lobby.Tick(now))
+	w.Effects.ApplyMUC(now, w.MUC.Admission().SetCallersWait(w.HasCallers()))
 }
 
 // withdraw tells the other nodes that the last guest has gone, which the conference may not stay open for.
@@ -110,7 +111,7 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 			if w.guests == nil {
 				w.guests, w.users = make(map[string]Session), make(map[string]string)
 			}
-			w.guests[e.JID] = w.roster.callers[e.JID]
+			w.guests[e.JID] = w.roster.askers[e.JID]
 			w.users[e.JID] = w.MUC.Admission().UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.JID))
 			w.streams.add(e.JID)
 			w.Register()

@@ -82,6 +82,7 @@ type parts struct {
 	arrivals   *arrivals
 	sessions   *sessions
 	encoders   *encoders
+	callers    *callers
 	breakouts  *breakouts
 }
 
@@ -119,6 +120,7 @@ func (c *Conference) buildParts() {
 	c.lobby = &waitingRoom{core: k, access: c.access, auditor: c.auditor}
 	c.lobby.Lobby = lobby.New(lobby.Config{
 		JID: c.names().Lobby(c.JID), Room: c.JID, Venue: c.names().Public(c.JID), Meeting: c.lobby, LoggedIn: c.lobby.isLoggedIn, Stamp: c.Replica.Stamp,
+		IsCaller: func(jid string) bool { return muc.IsCaller(cfg.Domain, jid) },
 	})
 	c.visitors = &visitors{core: k}
 	c.locals = &locals{core: k, commands: c.commands}
@@ -166,6 +168,7 @@ func (c *Conference) buildParts() {
 	c.encoders = &encoders{
 		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, recordings: c.recordings, stored: c.stored,
 	}
+	c.callers = &callers{core: k, access: c.access, sessions: c.sessions, jingle: c.jingle, sources: c.sources, lobby: c.lobby}
 	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, arrivals: c.arrivals, jingle: c.jingle, wakeRooms: c.loop.wakeBreakouts}
 }
 
@@ -174,7 +177,7 @@ func (c *Conference) listParts() []part.Part {
 	return []part.Part{
 		c.opening, part.Timer(func() time.Time { return c.opening.presumedUntil }, c.endPresumption), c.gate, c.access, c.visitors, c.jingle, c.connectivity, c.health, c.channels, c.modules,
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
-		c.encoders,
+		c.encoders, c.callers,
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
 		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,

@@ -141,7 +141,7 @@ type ParticipantStatus struct {
 	Endpoint  room.EndpointID
 	Media     bool // it has a connected media session
 	Suspended bool // its socket is lost
-	Immovable bool // an encoder or a chat client, which a drain disconnects
+	Immovable bool // an encoder, a caller or a chat client, which a drain disconnects
 }
 
 // Participants returns the local participants of the rooms that answer before ctx ends.
@@ -156,7 +156,7 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var local []ParticipantStatus
 			for _, p := range c.roster.local {
-				if isChatOnly(p.session) || p.encoder() != nil {
+				if isChatOnly(p.session) || p.isGateway() {
 					local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Immovable: true})
 					continue
 				}

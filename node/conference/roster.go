@@ -14,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // roster indexes everybody in the room. All parts read it. Only [locals] adds and removes local participants, and
@@ -23,12 +24,12 @@ type roster struct {
 	local  map[room.EndpointID]*participant
 	byJID  map[string]*participant // the local participants by full JID
 	remote map[room.EndpointID]*remote
-	// callers are the streams for which the MUC is being called, by full JID. They need not be occupants, and the MUC
+	// askers are the streams for which the MUC is being called, by full JID. They need not be occupants, and the MUC
 	// refers to them by JID alone: in replies, and when it asks for their rights.
-	callers map[string]Session
+	askers  map[string]Session
 	away    map[string]*participant // those of byJID who are in a breakout room or on their way
 	isEmpty bool                    // the MUC has no local occupant
-	// hostKeys are those that the participants and the callers have presented, by full JID.
+	// hostKeys are those that the participants and the askers have presented, by full JID.
 	hostKeys map[string]hostKey
 
 	// [connectivity] maintains the rest.
@@ -46,7 +47,7 @@ func newRoster(self identity.Name) *roster {
 		local:            make(map[room.EndpointID]*participant),
 		byJID:            make(map[string]*participant),
 		remote:           make(map[room.EndpointID]*remote),
-		callers:          make(map[string]Session),
+		askers:           make(map[string]Session),
 		hostKeys:         make(map[string]hostKey),
 	}
 }
@@ -97,6 +98,11 @@ func (r *roster) isChatOnly(id room.EndpointID) bool {
 	return r.local[id] != nil && isChatOnly(r.local[id].session) || r.remote[id] != nil && r.remote[id].chatOnly
 }
 
+// isCaller reports whether a participant is a telephone caller.
+func (r *roster) isCaller(domain string, id room.EndpointID) bool {
+	return r.local[id] != nil && r.local[id].caller() != nil || r.remote[id] != nil && muc.IsCaller(domain, r.remote[id].occupant.JID)
+}
+
 // present returns the number of participants that are not away and can have media.
 func (r *roster) present() (n int) {
 	for _, p := range r.local {
@@ -133,19 +139,19 @@ func (r *roster) hasLocalMedia() bool {
 
 func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }
 
-// session returns the stream of a local participant or a caller, or nil.
+// session returns the stream of a local participant or an asker, or nil.
 func (r *roster) session(jid string) Session {
 	if p := r.byJID[jid]; p != nil {
 		return p.session
 	}
-	return r.callers[jid]
+	return r.askers[jid]
 }
 
-// withCaller lists s as a caller while f runs. After a panic s stays listed, so that the teardown closes it.
-func (r *roster) withCaller(s Session, f func()) {
-	r.callers[s.JID()] = s
+// withAsker lists s as an asker while f runs. After a panic s stays listed, so that the teardown closes it.
+func (r *roster) withAsker(s Session, f func()) {
+	r.askers[s.JID()] = s
 	f()
-	delete(r.callers, s.JID())
+	delete(r.askers, s.JID())
 	if r.byJID[s.JID()] == nil {
 		delete(r.hostKeys, s.JID())
 	}

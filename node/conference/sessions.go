@@ -29,7 +29,7 @@ type sessions struct {
 // handleStanza applies a stanza that a client sent to the room or to an occupant.
 func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element) {
 	jid := from.JID()
-	s.roster.withCaller(from, func() {
+	s.roster.withAsker(from, func() {
 		hasNewKey := isJoin(st) && s.access.stored.noteHostKey(jid, st)
 		if s.roster.byJID[jid] == nil && isJoin(st) {
 			s.join(now, jid, st)
@@ -117,7 +117,7 @@ func (s *sessions) stop(now time.Time) {
 }
 
 func (s *sessions) joined(now time.Time, e muc.Joined) {
-	stream := s.roster.callers[e.Occupant.JID]
+	stream := s.roster.askers[e.Occupant.JID]
 	if stream == nil {
 		return
 	}
@@ -153,6 +153,9 @@ func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
 func (s *sessions) leaving(now time.Time, p *participant, e muc.Left) {
 	if e.Cause == muc.Moved && p.transport != nil {
 		p.transport.Abandon()
+	}
+	if cl := p.caller(); cl != nil {
+		cl.left(e.Cause)
 	}
 	s.jingle.terminate(now, p, "gone")
 	s.tickets.spend(now, p, e.Cause)

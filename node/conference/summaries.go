@@ -123,9 +123,12 @@ func (s *summaries) finish(now time.Time, p *participant, reason string) *summar
 	sum := p.meter.Summary(now)
 	p.meter.ID = "" // it has had its summary
 	sum.Room, sum.Meeting, sum.Participant, sum.Reason = s.JID, s.observer.Meeting(), string(p.endpoint), reason
-	if p.encoder() != nil {
+	switch {
+	case p.encoder() != nil:
 		sum.Kind = "encoder"
-	} else if isChatOnly(p.session) {
+	case p.caller() != nil:
+		sum.Kind = "caller"
+	case isChatOnly(p.session):
 		sum.Kind = "chat"
 	}
 	return s.cfg.conclude(s.Log, sum, p.session.Person())

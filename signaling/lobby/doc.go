@@ -20,6 +20,8 @@
 // has logged in. Messages are refused. At most [MaxGuests] wait in one lobby; knocks at different nodes within one round trip
 // can exceed that.
 //
+// A telephone caller waits whether or not the lobby is on, and moderators may join the lobby for as long as one does.
+//
 // # Hosts
 //
 // A moderator who joins the lobby gets the presence of every guest whose socket is connected. The lobby remembers which

@@ -69,7 +69,7 @@ func (l *Lobby) serveGuest(effects []Effect, now time.Time, g *guest, status Sta
 		return l.dismiss(effects, g, destroy("The meeting has ended", ""))
 	case standing.Banned:
 		return l.dismiss(effects, g, kicked())
-	case !status.Occupied:
+	case !status.Occupied, l.isCaller(g.JID): // its node asks the room again by itself
 	case !status.On:
 		return l.dismiss(effects, g, destroy("The lobby is off", l.cfg.Venue))
 	case standing.Member && !g.invited && g.needsAdmission:

@@ -54,7 +54,7 @@ func (l *Lobby) serveHosts(effects []Effect, status Status) []Effect {
 		switch standing := l.cfg.Meeting.Standing(jid); {
 		case !standing.Occupant:
 			delete(l.hosts, jid)
-		case !standing.Moderator || !status.On:
+		case !standing.Moderator || !status.On && !l.HasCallers():
 			delete(l.hosts, jid)
 			effects = append(effects, l.ownDeparture(jid, h.nick, destroy("The lobby is off", l.cfg.Venue)))
 		case h.version != l.version:

@@ -1,6 +1,7 @@
 package lobby
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -44,6 +45,8 @@ type Config struct {
 	Meeting     Meeting
 	// LoggedIn reports whether a client that knocks has logged in. Nil: none has.
 	LoggedIn func(jid string) bool
+	// IsCaller reports whether a JID is that of a telephone caller. Nil: none is.
+	IsCaller func(jid string) bool
 	// Stamp returns the timestamp of an event, after every time seen from other nodes.
 	Stamp func(now time.Time) room.Time
 }
@@ -107,6 +110,23 @@ func (l *Lobby) HasGuests() bool {
 	}
 	return len(l.guests) > 0
 }
+
+// HasCallers reports whether a telephone caller waits at any node.
+func (l *Lobby) HasCallers() bool {
+	for _, list := range l.remote {
+		if slices.ContainsFunc(list.guests, func(g room.Guest) bool { return l.isCaller(g.JID) }) {
+			return true
+		}
+	}
+	for jid := range l.guests {
+		if l.isCaller(jid) {
+			return true
+		}
+	}
+	return false
+}
+
+func (l *Lobby) isCaller(jid string) bool { return l.cfg.IsCaller != nil && l.cfg.IsCaller(jid) }
 
 // Next returns when [Lobby.Tick] is due, or the zero time for never. The caller also calls it whenever the room may
 // have changed.

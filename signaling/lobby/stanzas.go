@@ -44,7 +44,7 @@ func (l *Lobby) handlePresence(now time.Time, from string, st *stanza.Element) [
 		return nil
 	case err != nil:
 		return refuse(from, st, "modify", "not-acceptable", "a nick has eight hexadecimal digits")
-	case joins && !l.cfg.Meeting.Status().On:
+	case joins && !l.cfg.Meeting.Status().On && !l.isCaller(from) && (!standing.Moderator || !l.HasCallers()):
 		return refuse(from, st, "cancel", "not-allowed", "the room has no lobby", stanza.New(nsJitmeet, "room-does-not-exist"))
 	case standing.Moderator:
 		l.hosts = put(l.hosts, strings.Clone(from), &host{nick: nick})

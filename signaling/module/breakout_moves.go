@@ -93,6 +93,9 @@ func moveOne(now time.Time, r Room, jid, address string) ([]room.Write, *Refusal
 	_, resource, _ := strings.Cut(jid, "/")
 	for _, o := range r.Occupants() {
 		if o.JID == jid || o.Nick == resource {
+			if o.Caller {
+				return nil, notAllowed("a caller stays in the main room")
+			}
 			return append(writeMoves(now, r.State, map[string][]string{place: {o.Nick}}), writeAssignments(now, r, map[string]string{o.assignee(): place})...), nil
 		}
 	}
@@ -108,7 +111,7 @@ func assign(now time.Time, r Room) ([]room.Write, *Refusal) {
 	sizes, unassigned := make(map[string]int), []Occupant(nil)
 	for _, o := range r.Occupants() {
 		switch {
-		case o.Moderator:
+		case o.Moderator, o.Caller:
 		case o.Place == "":
 			unassigned = append(unassigned, o)
 		default:

@@ -31,9 +31,14 @@ var lobby = Module{
 	// Nodes pass no messages between a waiting guest and the moderators.
 	ClientConfig: map[string]any{"lobby": object{"enableChat": false}},
 
-	Features: func(r Room) []string { return lobbyFeatures(HasLobby(r)) },
-	Info:     func(r Room) []FormField { return lobbyInfo(r, HasLobby(r)) },
-	Form:     func(r Room) []FormField { return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))} },
+	Features: func(r Room) []string {
+		if r.CallersWait && !HasLobby(r) { // Jitsi's clients watch only the lobby of a members-only room
+			return append(lobbyFeatures(true), featureOnlyCallers)
+		}
+		return lobbyFeatures(HasLobby(r))
+	},
+	Info: func(r Room) []FormField { return lobbyInfo(r, HasLobby(r) || r.CallersWait) },
+	Form: func(r Room) []FormField { return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))} },
 
 	Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
 		before := FieldMembersOnly.Get(r.State)

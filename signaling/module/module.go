@@ -272,6 +272,8 @@ type Room struct {
 	SharesScreen func(nick string) bool
 	// OnlyChat says that there are occupants, and that none of them has media: bots have stayed after a meeting.
 	OnlyChat bool
+	// CallersWait says that a telephone caller waits to be admitted.
+	CallersWait bool
 	// Attendees returns who is or was in the room, in the order of joining.
 	Attendees func(now time.Time) []room.Attendee
 
@@ -315,6 +317,8 @@ type Occupant struct {
 	Host, Follower bool
 	// ChatOnly says that it has no media.
 	ChatOnly bool
+	// Caller says that it takes part by telephone, and so cannot go to a breakout room.
+	Caller bool
 	// Encrypts says that its media is encrypted end to end.
 	Encrypts bool
 	// Check is the check value in its presence ([CheckOf]).

@@ -155,8 +155,8 @@ func (a *admin) parseItem(o *occupant, item *stanza.Element, earlier []adminItem
 	switch {
 	case c.target == nil && (c.bare == "" || c.role != ""):
 		return c, refuse("cancel", "item-not-found", "")
-	case (c.role == roleModerator || c.affiliation == affOwner || c.affiliation == affAdmin) && a.cfg.isEncoder(c.bare):
-		return c, refuse("cancel", "not-allowed", "an encoder cannot moderate")
+	case (c.role == roleModerator || c.affiliation == affOwner || c.affiliation == affAdmin) && a.cfg.isGateway(c.bare):
+		return c, refuse("cancel", "not-allowed", "an encoder or a caller cannot moderate")
 	case c.interim && a.affectsOwner(c):
 		return c, refuse("cancel", "not-allowed", "a stand-in cannot demote or remove the host")
 	case c.bare != o.bare && c.role != roleModerator && a.affectsAdmin(c) && (c.interim || a.roles.affiliation(o) != affOwner):

@@ -23,7 +23,7 @@ type Meeting struct {
 }
 
 // Decide returns why an applicant may not enter a meeting, or nil. Every entrance asks it: the conference request, joins
-// over all transports with or without a ticket, the lobby, encoders and viewers.
+// over all transports with or without a ticket, the lobby, encoders, callers and viewers.
 func Decide(rights Rights, m Meeting) *module.Refusal {
 	switch {
 	case m.Banned:
@@ -136,7 +136,8 @@ func (a *Admission) applicant(o *occupant, showsTicket bool) module.Applicant {
 	if applicant.Affiliation == affMember && o.joined == 0 && a.state.affiliation(bareJID(o.jid)) == affNone && !a.state.appointed(o) && len(a.roster.bares[o.bare]) == 0 {
 		applicant.Affiliation = affNone
 	}
-	if a.cfg.isEncoder(o.jid) { // its stream key is a moderator's invitation
+	// A stream key is a moderator's invitation, and a caller has no way to give a password.
+	if a.cfg.isEncoder(o.jid) || a.cfg.isCaller(o.jid) && applicant.Affiliation == affMember {
 		applicant.Affiliation, applicant.Knows = affMember, func(string) bool { return true }
 	}
 	return applicant

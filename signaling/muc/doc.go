@@ -75,6 +75,9 @@
 // An encoder ([EncoderJID]) passes login, password and lobby, because its node has checked the stream key. It cannot open
 // a room or moderate one. Its kick replaces the stream key.
 //
+// A caller ([CallerJID]) is a guest who cannot open a room or moderate one either. A moderator's invitation, which needs no lobby
+// for a caller, takes the place of its login and password.
+//
 // Rooms are non-anonymous: items carry the real full JID. Owners are affiliations in the room state, by bare JID, and
 // survive a rejoin. A grant of the moderator role alone is a field by nick; it ends when the occupant leaves or is
 // removed, but not when its connection is lost. An admin is stored as a member with such a grant for its bare JID, so

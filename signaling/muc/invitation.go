@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 const (
@@ -20,6 +21,8 @@ const (
 // invite makes the invitees members, which is how a moderator admits guests from the lobby. Their nodes tell them
 // (signaling/lobby).
 func (a *admin) invite(req request) *module.Refusal {
+	hasLobby := module.HasLobby(a.modules.room())
+	isCaller := func(invite *stanza.Element) bool { return a.cfg.isCaller(invite.Attr("to")) }
 	switch {
 	case !a.roles.isModerator(req.sender):
 		return forbidden("only moderators admit guests")
@@ -28,9 +31,9 @@ func (a *admin) invite(req request) *module.Refusal {
 	case !a.state.isSequencer:
 		a.out.emit(Command{From: a.roles.snapshot(req.sender), Stanza: req.Element})
 		return nil
-	case !module.HasLobby(a.modules.room()) && req.sender.chatOnly:
+	case !hasLobby && req.sender.chatOnly:
 		return refuse("cancel", "service-unavailable", "an invitation reaches only those who wait in the lobby")
-	case !module.HasLobby(a.modules.room()):
+	case !hasLobby && !slices.ContainsFunc(req.Child(nsUser, "x").Children, isCaller):
 		return nil // the guests are coming in already
 	}
 	var writes []room.Write
@@ -38,7 +41,7 @@ func (a *admin) invite(req request) *module.Refusal {
 	for _, e := range req.Child(nsUser, "x").Children {
 		bare := bareJID(e.Attr("to"))
 		switch {
-		case !e.Is(nsUser, "invite"):
+		case !e.Is(nsUser, "invite"), !hasLobby && !isCaller(e):
 			continue
 		case !strings.Contains(bare, "@") || len(bare) > maxJID:
 			return refuse("modify", "jid-malformed", "")

@@ -34,7 +34,7 @@ func (ms *modules) occupant(o *occupant) module.Occupant {
 		Nick: o.nick, Person: o.bare, Affiliation: ms.state.lastingAffiliationOf(o), Moderator: ms.roles.isModerator(o), Host: o.host, Follower: o.follower,
 		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
 		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly, User: o.user, StandIn: ms.roles.standsIn(o),
-		RaisedHand: hasRaisedHand(o.presence),
+		RaisedHand: hasRaisedHand(o.presence), Caller: ms.cfg.isCaller(o.jid),
 	}
 }
 
@@ -48,7 +48,7 @@ func (ms *modules) occupants() []module.Occupant {
 
 func (ms *modules) keyHolders(yield func(module.KeyHolder) bool) {
 	for _, o := range ms.roster.order {
-		if !yield(module.KeyHolder{Nick: o.nick, Joined: o.joined, Check: o.check, Away: o.isAway()}) {
+		if !ms.cfg.isCaller(o.jid) && !yield(module.KeyHolder{Nick: o.nick, Joined: o.joined, Check: o.check, Away: o.isAway()}) {
 			return
 		}
 	}

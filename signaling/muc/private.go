@@ -47,8 +47,8 @@ func (d *doubts) setLost(now time.Time, lost bool) {
 
 // checkPrivate returns why a private message may not pass, or nil.
 func (c *chat) checkPrivate(from, to *occupant, children []*stanza.Element) *module.Refusal {
-	if c.cfg.isEncoder(to.jid) && hasBody(children) {
-		return refuse("cancel", "service-unavailable", "an encoder reads no messages")
+	if c.cfg.isGateway(to.jid) && hasBody(children) {
+		return refuse("cancel", "service-unavailable", "an encoder or a caller reads no messages")
 	}
 	return c.checkRestrictions(from, to, children)
 }

@@ -75,10 +75,13 @@ func (l *logins) rights(jid string) Rights {
 	if l.cfg.isEncoder(jid) {
 		return Rights{Enter: true, Follower: true}
 	}
-	if l.cfg.Rights == nil {
-		return Rights{Open: true, Enter: true}
+	rights := Rights{Open: true, Enter: true}
+	if l.cfg.Rights != nil {
+		rights, _ = l.cfg.Rights(jid)
 	}
-	rights, _ := l.cfg.Rights(jid)
+	if l.cfg.isCaller(jid) {
+		return l.callerRights(jid, rights)
+	}
 	rights.User = l.userOf(rights)
 	return rights
 }
@@ -199,8 +202,10 @@ func EncoderJID(domain, streamKey, nick string) string {
 // IsEncoder reports whether a JID is that of an encoder.
 func (r *Room) IsEncoder(jid string) bool { return r.cfg.isEncoder(jid) }
 
-func (c *Config) isEncoder(jid string) bool {
+func (c *Config) isEncoder(jid string) bool { return isAt(jid, encoderHost, c.Domain) }
+
+func isAt(jid, label, domain string) bool {
 	_, host, _ := strings.Cut(bareJID(jid), "@")
-	domain, ok := strings.CutPrefix(host, encoderHost)
-	return ok && domain == c.Domain
+	rest, ok := strings.CutPrefix(host, label)
+	return ok && rest == domain
 }

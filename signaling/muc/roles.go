@@ -81,8 +81,8 @@ func (r *roles) snapshot(o *occupant) Occupant {
 	}
 }
 
-// isParticipant reports whether o is somebody whose presence keeps a meeting going, unlike a bot or an encoder.
-func (r *roles) isParticipant(o *occupant) bool { return !o.chatOnly && !r.cfg.isEncoder(o.jid) }
+// isParticipant reports whether o is somebody whose presence keeps a meeting going, unlike a bot, an encoder or a caller.
+func (r *roles) isParticipant(o *occupant) bool { return !o.chatOnly && !r.cfg.isGateway(o.jid) }
 
 func (r *roles) isVacant() bool { return r.roster.first(r.isParticipant) == nil }
 

@@ -170,7 +170,7 @@ func (r *Room) Occupants() []Occupant {
 // VisibleNicks returns the nicks that local occupants see, without the focus.
 func (r *Room) VisibleNicks() []string { return r.roster.visibleNicks() }
 
-// IsVacant reports whether the room has no occupants other than encoders and those who only chat.
+// IsVacant reports whether the room has no occupants other than encoders, callers and those who only chat.
 func (r *Room) IsVacant() bool { return r.roles.isVacant() }
 
 // HasMedia reports whether the room has a participant or an encoder.

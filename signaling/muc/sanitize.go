@@ -99,7 +99,10 @@ func parseRemotePresence(cfg *Config, x Remote) ([]byte, credentials) {
 	b.setChatOnly(st.Child(nsLogin, chatOnlyElement) != nil)
 	b.seat, b.place = seatOf(st), placeOf(st)
 	b.elements = appendSeat(b.elements, b.seat)
-	b.follower = b.follower || cfg.isEncoder(x.JID)
+	b.follower = b.follower || cfg.isGateway(x.JID)
+	if cfg.isCaller(x.JID) {
+		b.user = callerUser(x.JID)
+	}
 	return append(serialize(sanitize(st)), b.elements...), b
 }
 

@@ -20,7 +20,7 @@ type Summary struct {
 	Meeting     string    `json:"meeting,omitempty"`
 	Participant string    `json:"participant"`    // endpoint ID
 	User        string    `json:"user,omitempty"` // only in kept calls
-	Kind        string    `json:"kind,omitempty"` // "encoder" or "chat"; empty for a client with media
+	Kind        string    `json:"kind,omitempty"` // "encoder", "caller" or "chat"; empty for a client with media
 	Start       time.Time `json:"start"`
 	End         time.Time `json:"end"`
 	Reason      string    `json:"reason"` // as in the webhook participant.left

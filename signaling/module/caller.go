@@ -1,0 +1,20 @@
+package module
+
+import "github.com/atoll-mesh/atoll/cascade/room"
+
+// featureOnlyCallers says that the room shows a lobby only because telephone callers wait in it.
+const featureOnlyCallers = "urn:atoll:lobby:callers"
+
+// YieldsToAdmission reports whether a join was refused for the lobby, the password or a login, none of which a caller can pass by itself.
+func YieldsToAdmission(r *Refusal) bool {
+	return r.Condition == "registration-required" || r.Condition == "not-authorized" || r.Detail != nil && r.Detail.Local == "authentication-required"
+}
+
+// NeedsKey reports whether the meeting is encrypted end to end, in the way of the web client or of Jitsi's clients.
+func (r Room) NeedsKey() bool { return refuseEncrypted(r) != nil }
+
+// IsCaptioned reports whether speech may be written down: automatically, by a typist or by a captioner's software.
+func IsCaptioned(state room.Values) bool { return CurrentCaptions(state).On || hadTypedCaptions(state) }
+
+// StartsMuted reports whether newcomers are asked to join with their microphone off.
+func StartsMuted(state room.Values) bool { return silencesGroups(state) }
