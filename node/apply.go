@@ -32,6 +32,7 @@ func liveParts() []livePart {
 		{"calls", func(c *config.Config) any { return c.Calls }, (*Node).applyCalls},
 		{"stream-hosts", func(c *config.Config) any { return c.StreamHosts }, (*Node).applyStreamHosts},
 		{"rooms", func(c *config.Config) any { return c.Modules }, (*Node).applyRooms}, // a rule to record needs the store first
+		{"telephone", func(c *config.Config) any { return c.Telephone.Trunks }, (*Node).applyTelephone},
 		{"acme", func(c *config.Config) any { return acmeOptions(c) }, (*Node).applyACME},
 	}
 }

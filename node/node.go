@@ -46,7 +46,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
@@ -142,6 +145,9 @@ type Node struct {
 	media       transports.Transports
 	offers      *turnserver.Offers
 	sdp         *rtc.Server
+	sip         *sip.Server
+	phone       *phone.Service
+	prompts     *prompt.Library
 	mover       *handover.Mover   // nil when the mesh is off
 	failover    *failover.Service // nil when the mesh is off
 	resume      *resume.Service   // nil when the mesh is off
@@ -197,6 +203,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 	n.wireHandover()
 	n.wireDiscovery(hasPeers)
 	n.wireSDP()
+	n.wireTelephone()
 	n.wireHTTP(latencies)
 	n.run(ctx)
 	log.Info("node is up", "node", string(n.name), "domain", n.cfg.Domain, "version", Version, "media", n.edge.Addr().String())
@@ -263,6 +270,8 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.cancel()
 		n.settings.Stop()
 		n.streams.EndBOSH()
+		n.sip.Drain(true)
+		n.phone.Dismiss()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()
 		n.sdp.Close()
@@ -277,6 +286,8 @@ func (n *Node) Stop(ctx context.Context) error {
 		sockets.Go(n.streams.Close)
 		n.closeRecordings(ctx)
 		n.webhooks.Close(ctx)
+		n.phone.Wait(ctx)
+		err = errors.Join(err, n.sip.Close())
 		sockets.Wait()
 		n.tasks.Wait()
 		err = errors.Join(err, n.close())

@@ -71,7 +71,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 		hasPeers, err = n.bootstrap()
 		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
-	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS())
+	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS(), n.openPrompts())
 	if err != nil {
 		return false, err
 	}

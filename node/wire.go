@@ -182,9 +182,10 @@ func (n *Node) wireHandover() {
 	n.mesh.SetRecorder(n.rooms)
 }
 
-// refuseStreams turns new XMPP clients away, and ends the streams that cannot move to another node.
+// refuseStreams turns new XMPP clients and calls away, and ends the streams that cannot move to another node.
 func (n *Node) refuseStreams() {
 	n.streams.Refuse()
+	n.sip.Drain(true)
 	if n.chat != nil {
 		n.chat.Drain()
 	}

@@ -33,6 +33,7 @@ restart:
 - sip
 - sip-tls
 - sip-media
+- sip-prompts
 cluster:
 - acme
 - acme-email

@@ -422,6 +422,10 @@ var settings = append([]setting{
 		help:     "UDP ports for the audio of telephone calls; a call takes two, so they limit the calls",
 		accessor: single(func(c *Config) *PortRange { return &c.SIP.Media }, parsePortRange),
 	}, {
+		name: "sip-prompts", placeholder: "FOLDER", defaultHelp: "the built-in prompts",
+		help:     "folder with recordings that replace what callers are told (see deploy/docs/use/telephone.md)",
+		accessor: pathValue(func(c *Config) *string { return &c.SIP.Prompts }),
+	}, {
 		name: "audit", placeholder: "on|off", defaultValue: "off", scope: scopeAccess, stricter: eitherOn,
 		help:     "whether nodes record who did what, with names (see deploy/docs/operate/audit.md)",
 		accessor: single(func(c *Config) *Switch { return &c.Audit.On }, parseSwitch),

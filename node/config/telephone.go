@@ -69,6 +69,8 @@ type SIP struct {
 	Listen Addr // UDP and TCP
 	TLS    Addr
 	Media  PortRange
+	// Prompts is the folder with the operator's spoken prompts, or "".
+	Prompts string
 }
 
 // PortRange is a range of ports with both its ends.

@@ -68,6 +68,9 @@ func (c checkCommand) Run(s streams) error {
 	if err := node.CheckFFmpeg(context.Background(), cfg, slog.New(slog.DiscardHandler)); err != nil {
 		return err
 	}
+	if err := node.CheckPrompts(cfg); err != nil {
+		return err
+	}
 	if cfg.GeoIP != "" {
 		if _, err := country.Open(cfg.GeoIP, slog.New(slog.DiscardHandler)); err != nil {
 			return fmt.Errorf("--geoip: %w", err)
