@@ -70,6 +70,9 @@ const DrawingVersion = 17
 // CaptionsVersion is the first version whose nodes carry captions, and tell their clients of them.
 const CaptionsVersion = 18
 
+// InterpretationVersion is the first version whose nodes keep interpreters out of the floor.
+const InterpretationVersion = 18
+
 // Negotiate returns the newest version that both nodes support. The result is the same at both.
 func Negotiate(ours, theirs Hello) (uint16, error) {
 	version := min(ours.Newest, theirs.Newest)

@@ -67,6 +67,7 @@ type parts struct {
 	// Media.
 	sources      *localSources
 	forwarding   *forwarding
+	interpreters *interpreters
 	jingle       *jingle
 	topology     *topology
 	channels     *channels
@@ -143,6 +144,7 @@ func (c *Conference) buildParts() {
 
 	c.sources = &localSources{core: k}
 	c.forwarding = &forwarding{core: k}
+	c.interpreters = &interpreters{core: k}
 	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding, sampler: c.sampler}
 	c.topology = &topology{core: k, exchange: c.exchange}
 	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries}
@@ -179,6 +181,7 @@ func (c *Conference) listParts() []part.Part {
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
 		c.encoders, c.callers,
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
+		c.interpreters, // before all that receive audio
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
 		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick

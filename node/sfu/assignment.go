@@ -56,6 +56,14 @@ func (r *Room) sortSources() {
 	if len(r.audioSources) > maxSlots {
 		slices.SortStableFunc(r.audioSources, func(a, b *source) int { return b.lastVoice.Compare(a.lastVoice) })
 	}
+	r.asideMicrophones = 0
+	for i, s := range r.audioSources {
+		if s.isAside() { // whoever asks for it has a slot for it
+			copy(r.audioSources[1:], r.audioSources[:i])
+			r.audioSources[0] = s
+			r.asideMicrophones++
+		}
+	}
 }
 
 func (r *Room) assignVideo(fx []Effect, p *Participant) []Effect {
@@ -91,7 +99,7 @@ func (r *Room) assignVideo(fx []Effect, p *Participant) []Effect {
 func (r *Room) assignAudio(fx []Effect, p *Participant) []Effect {
 	names := r.names[:0]
 	for _, s := range r.audioSources {
-		if s.owner != p && len(names) < maxSlots && p.audioSubscription.wants(s.name) {
+		if s.owner != p && len(names) < maxSlots && p.audioSubscription.wants(s) {
 			names = append(names, s.name)
 		}
 	}

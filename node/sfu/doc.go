@@ -151,6 +151,10 @@
 // everyone. Each node ranks the microphones that reach it. A downlink that cannot carry them all gets the loudest that
 // fit, at least one, by the same rules.
 //
+// A microphone that is set aside ([Room.SetAside]), such as an interpreter's, goes only to the receivers and nodes that ask
+// for it by name. It is not ranked, does not count towards the 10, and takes no part in speaker detection. Whoever asks for
+// it has a slot for it in a room of any size, and keeps it longest on a congested downlink.
+//
 // An unbroken run of forwarded packets is a talkspurt. Receivers see no gap in the sequence numbers between two
 // talkspurts, while timestamps advance in real time. Their jitter buffers treat this like discontinuous transmission,
 // and only packets that were really lost leave a gap. Sender reports to a receiver pause with the audio. Between nodes

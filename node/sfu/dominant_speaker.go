@@ -83,6 +83,9 @@ func (r *Room) detectSpeaker(now time.Time) []Effect {
 	for _, p := range r.list {
 		u := &p.up
 		withLock(&u.mu, func() {
+			if p.aside.Load() {
+				u.levels = u.levels[:0]
+			}
 			for _, l := range u.levels {
 				r.levels = append(r.levels, participantLevel{l, p})
 				unmutes := u.lastLevel == 0 && l.level > 0 // speech is likely to follow, and should find a slot

@@ -133,7 +133,7 @@ func (s *source) addPrefetchers(n int) {
 	s.prefetchers += n
 }
 
-// Subscription names a source and the wanted height, which is 1 for audio.
+// Subscription names a source and the wanted height, which for audio is as in [Room.Subscribe].
 type Subscription struct {
 	Source room.SourceName
 	Height int
@@ -153,7 +153,11 @@ func (r *Room) Subscriptions(id room.EndpointID) []Subscription {
 	}
 	for _, s := range r.audioSources {
 		if sl := p.slot(s.name); sl != nil && sl.enabled {
-			all = append(all, Subscription{s.name, 1})
+			height := 1
+			if s.isAside() {
+				height = explicitAudioHeight
+			}
+			all = append(all, Subscription{s.name, height})
 		}
 	}
 	return all

@@ -78,7 +78,7 @@ func (r *Room) rankSpeakers(now time.Time) {
 			g.loudness.Store(loudness)
 			g.slotless = len(r.audioSources) > maxSlots
 		})
-		s.ranked = len(r.audioSources) > maxUnrankedMicrophones && !unmeasured && !s.exemptFromRanking()
+		s.ranked = len(r.audioSources)-r.asideMicrophones > maxUnrankedMicrophones && !unmeasured && !s.exemptFromRanking()
 		if s.ranked && audible {
 			all = append(all, contender{source: s, loudness: loudness, incumbent: flowing})
 		}
@@ -105,7 +105,7 @@ func (r *Room) rankSpeakers(now time.Time) {
 // exemptFromRanking reports whether a microphone is forwarded however many others are louder. Clients mix the audio of
 // a shared screen into the microphone.
 func (s *source) exemptFromRanking() bool {
-	return s.explicit || s.owner.dominant.Load() || slices.ContainsFunc(s.owner.sources, func(v *source) bool {
+	return s.explicit || s.isAside() || s.owner.dominant.Load() || slices.ContainsFunc(s.owner.sources, func(v *source) bool {
 		return v.desc.VideoType == room.Desktop && !v.muted
 	})
 }
@@ -119,7 +119,7 @@ func (r *Room) findExplicitAudio() {
 	}
 	for _, p := range r.list {
 		for _, name := range p.audioSubscription.Include {
-			if s := r.sources[name]; s != nil && !p.isRemote() && p.audioSubscription.wants(name) {
+			if s := r.sources[name]; s != nil && !p.isRemote() && p.audioSubscription.wants(s) {
 				s.explicit = true
 			}
 		}
@@ -137,7 +137,11 @@ func (d *downlink) fitAudio(budget bwe.Bitrate) (used bwe.Bitrate) {
 			continue
 		}
 		if s.open && s.source.measuredBitrate(0) > 0 {
-			all = append(all, contender{s.source, s, s.source.gate.loudness.Load(), s.entryLevel == 0})
+			loudness := s.source.gate.loudness.Load()
+			if s.source.isAside() { // the receiver has chosen it over the others
+				loudness = unmeasuredLevel
+			}
+			all = append(all, contender{s.source, s, loudness, s.entryLevel == 0})
 		}
 		s.entryLevel = 0
 	}

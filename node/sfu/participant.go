@@ -69,6 +69,7 @@ type Participant struct {
 	dominantAt        time.Time       // when it last became the dominant speaker
 	spokeAt           time.Time       // of its last packet with speech
 	dominant          atomic.Bool     // read by the packet side
+	aside             atomic.Bool     // likewise
 	importedAt        time.Time       // set while slots may wait for their sources
 	importedLayers    []session.Layer // positions of its encodings at the previous node, until its sources are set
 }

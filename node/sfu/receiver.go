@@ -19,14 +19,15 @@ func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) 
 	return r.flushEffects(now, r.assign(now, p))
 }
 
-// AudioSubscription selects the audio sources that a receiver gets. The zero value selects all.
+// AudioSubscription selects the audio sources that a receiver gets. The zero value selects all that are not aside
+// ([Room.SetAside]).
 type AudioSubscription struct {
 	IncludeOnly      bool // only the sources in Include
 	Include, Exclude []room.SourceName
 }
 
-func (s *AudioSubscription) wants(name room.SourceName) bool {
-	return !slices.Contains(s.Exclude, name) && (!s.IncludeOnly || slices.Contains(s.Include, name))
+func (s *AudioSubscription) wants(src *source) bool {
+	return !slices.Contains(s.Exclude, src.name) && (!s.IncludeOnly && !src.isAside() || slices.Contains(s.Include, src.name))
 }
 
 // SetAudioSubscription replaces a receiver's audio subscription.

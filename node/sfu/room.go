@@ -23,11 +23,13 @@ type Room struct {
 	sources            map[room.SourceName]*source
 	videoCandidates    []allocate.Source // parallel to videoSources; latest dominant speaker first
 	videoSources       []*source
-	audioSources       []*source // by voice activity if there are more than maxSlots
+	audioSources       []*source // by voice activity if there are more than maxSlots; those that are aside come first
 	unpublished        []*source // sources whose forwarding table is out of date
 	opening            []opening
 	relays             map[string]*Relay
 	relayList          []*Relay // the values of relays, in join order
+	aside              []room.EndpointID
+	asideMicrophones   int
 	detector           speaker.Detector[room.EndpointID]
 	detectedSpeaker    room.EndpointID
 	sequencerSpeaker   room.EndpointID // set by SetDominant
@@ -123,6 +125,7 @@ func (r *Room) register(now time.Time, id room.EndpointID) *Participant {
 	}
 	p := &Participant{id: id, settings: r.settings, usedSSRCs: map[uint32]bool{}}
 	p.ssrc = p.newSSRC()
+	p.aside.Store(r.IsAside(id))
 	if id == r.sequencerSpeaker {
 		r.dominant, p.dominantAt = id, now
 		p.dominant.Store(true)

@@ -290,6 +290,6 @@ func (s *source) publish() {
 		shards, t.shard = shardIndex(shards, shardOf(to.down.p.out))
 		list = append(list, t)
 	}
-	s.table.Store(&forwardingTable{list, shards, slices.Clone(s.subscriptions)})
+	s.table.Store(&forwardingTable{list, shards, slices.DeleteFunc(slices.Clone(s.subscriptions), (*subscription).isWithheld)})
 	s.published, s.publishedTargets = true, len(list)
 }

@@ -74,6 +74,8 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 		if s := r.sources[name]; s != nil {
 			r.attach(sub, s)
 		}
+	case sub.source != nil && sub.source.isAside():
+		r.republish(sub.source)
 	case sub.source != nil:
 		sub.source.steady = false
 	}
@@ -82,7 +84,7 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 		sub.heights = append(sub.heights, min(max(h, 0), allocate.Unlimited))
 	}
 	fx := r.updateWantedHeights(nil, now)
-	if isNew {
+	if isNew && !sub.isWithheld() {
 		sub.replayAudio(now)
 	}
 	r.publish()

@@ -84,7 +84,7 @@ var avModeration = Module{
 	MaySend: func(r Room, o Occupant, source room.Source) bool {
 		switch {
 		case source.Name.Kind() == room.Audio:
-			return audioModeration.allows(r.State, o)
+			return audioModeration.allows(r.State, o) || Interpreters(r.State).IsInterpreting(o.ID)
 		case source.VideoType == room.Desktop:
 			return screenModeration.allows(r.State, o)
 		case strings.HasSuffix(string(source.Name), "-v0"):

@@ -76,7 +76,7 @@ func TestApprovalsFollowIntoABreakoutRoomAndGroupsMayTalk(t *testing.T) {
 	wantAllowed(true, false)
 	f.inherit(main.With(fieldGroupsTalk.Set(true)))
 	wantAllowed(true, true)
-	if got := encodeJSON(currentMetadata(f.room.State)); got != `{"startMuted":{"audio":false,"video":true}}` {
+	if got := encodeJSON(currentMetadata(f.room)); got != `{"startMuted":{"audio":false,"video":true}}` {
 		t.Errorf("metadata %s", got)
 	}
 	f.inherit(main.With(fieldGroupsTalk.Set(false)))

@@ -22,6 +22,7 @@ var All = NewList(
 	avModeration,
 	polls,
 	drawings,
+	interpretation,
 	speakerStats,
 	breakoutRooms,
 	breakoutInfo,

@@ -104,6 +104,14 @@
 // <open owner="nick"/> for a screen share and without an owner for the whiteboard, <clear surface="id"/>,
 // <close surface="id"/> for the whiteboard, and <allow who="everyone|moderators"/>, all in urn:atoll:drawing.
 //
+// # Interpreters
+//
+// A moderator sends the component interpretation <assign id="person" language="es"/> or <unassign id="person"/>, and an
+// interpreter <floor on="true|false"/> to speak to everybody for a while, all in urn:atoll:interpretation. A person is an
+// [Occupant].ID. Everybody gets {"interpreters": [{"id", "language", "floor"}]}. A listener asks for the microphones of a
+// language by name, with ReceiverAudioSubscription on the bridge channel; nobody else gets them. Audio moderation does not
+// apply to a language's channel. A kick or a ban ends the assignment. Each breakout room has its own interpreters.
+//
 // # Stored rooms
 //
 // The node tells a meeting which stored room it is a use of ([Room].Stored). storedroom.go copies the room's title and

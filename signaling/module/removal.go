@@ -70,9 +70,9 @@ func IsBanned(state room.Reader, user string) bool {
 }
 
 // Withdraw returns the writes that go with the removal of o: new keys if o has been sent them, the revocation of its
-// links, and a mark on its user. outcast is the banned JID, or "" for a kick.
+// links, the end of its assignment as an interpreter, and a mark on its user. outcast is the banned JID, or "" for a kick.
 func Withdraw(now time.Time, r Room, o Occupant, outcast string) []room.Write {
-	writes := forgetOldRemovals(r.State)
+	writes := append(forgetOldRemovals(r.State), unassignInterpreter(r.State, o.ID)...)
 	if o.User != "" {
 		writes = append(writes, markRemoval(now, r, o.User, outcast))
 	}

@@ -33,7 +33,7 @@ func TestRemoteJoinsAndLeaves(t *testing.T) {
 	f.want(alice, "presence bbbbbbbb none/participant stats-id=B")
 	f.want(bob)
 	f.wantNoEffects()
-	want := Occupant{Nick: "bbbbbbbb", JID: bob, Role: "participant", Affiliation: "none", Joined: joined, Presence: []byte("<stats-id>B</stats-id>")}
+	want := Occupant{Nick: "bbbbbbbb", ID: "bbbbbbbb", JID: bob, Role: "participant", Affiliation: "none", Joined: joined, Presence: []byte("<stats-id>B</stats-id>")}
 	if o, _ := f.room.Occupant("bbbbbbbb"); !cmp.Equal(o, want) {
 		t.Errorf("occupant %+v", o)
 	}

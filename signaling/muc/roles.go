@@ -76,7 +76,7 @@ func (r *roles) privileges(o *occupant) privileges {
 func (r *roles) snapshot(o *occupant) Occupant {
 	p := r.privileges(o)
 	return Occupant{
-		Nick: o.nick, JID: o.jid, Role: p.role, Affiliation: p.affiliation,
+		Nick: o.nick, ID: o.id(), JID: o.jid, Role: p.role, Affiliation: p.affiliation,
 		Joined: o.joined, Local: o.local, Place: o.place, ChatOnly: o.chatOnly, Presence: o.presence, LoggedIn: o.loggedIn, Tag: o.tag,
 	}
 }

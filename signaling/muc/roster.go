@@ -32,6 +32,7 @@ const FocusNick = "focus"
 // Occupant is a snapshot of one occupant.
 type Occupant struct {
 	Nick              string
+	ID                string // see [module.Occupant].ID
 	JID               string // real full JID
 	Role, Affiliation string
 	Joined            room.Time

@@ -17,6 +17,7 @@ const updateInterval = part.TickInterval / 2
 
 // Listener is the place of a recording or an audience in a room's SFU. It gets the microphones, and ranks the videos. It
 // leaves out whose node is too old to tell them, and whose media is encrypted end to end, which would be loud noise.
+// An interpreter is never heard, and is seen only as a moderator's choice.
 type Listener struct {
 	// Media receives nothing before the first Follow.
 	Media *sfu.Participant
@@ -89,12 +90,14 @@ func (l *Listener) SpeakerName() string {
 // survey lists who may be shown and their videos, and returns the sources that are left out.
 func (l *Listener) survey() (excluded []room.SourceName) {
 	l.included, l.videos = nil, nil
+	chosen := module.ChosenStage(l.room.Replica).Source
 	for _, m := range l.room.Replica.Occupants() {
 		switch isTold := l.room.Roster.IsLocal(m.Endpoint) || l.room.Peers.PeerVersion(m.Node) >= l.minVersion; {
 		case !isTold || muc.Encrypts(m.Presence):
 			for _, s := range m.Sources {
 				excluded = append(excluded, s.Name)
 			}
+		case l.room.SFU.IsAside(m.Endpoint) && !slices.ContainsFunc(m.Sources, func(s room.Source) bool { return s.Name == chosen }):
 		case !l.room.Roster.IsAway(m.Endpoint):
 			l.included = append(l.included, m.Occupant)
 			l.videos = AppendVideos(l.videos, l.room.MUC, m.Occupant)

@@ -1,0 +1,49 @@
+package conference
+
+import (
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+// interpreters sets the microphones of interpreters aside in the SFU. That keeps them from every receiver that does not ask
+// for them by name, so recordings, broadcasts and gateways need not know of them.
+type interpreters struct {
+	*core
+	part.Base
+
+	seen  interpreterInputs
+	aside []room.EndpointID
+}
+
+type interpreterInputs struct {
+	assigned string
+	local    room.ShardVersion
+	remote   uint64
+}
+
+// StateChanged does not wait for the tick, because the interpreter is being told and may start to speak.
+func (is *interpreters) StateChanged(now time.Time, _ []string) { is.Tick(now) }
+
+// Tick also follows the occupants, because an interpreter who reloads the page gets another endpoint.
+func (is *interpreters) Tick(now time.Time) {
+	current := interpreterInputs{module.FieldInterpreters.Get(is.Replica), is.Replica.Version(), is.RemoteVersion}
+	if current == is.seen || current.assigned == "" && is.seen.assigned == "" {
+		return
+	}
+	is.seen = current
+	assigned := module.Interpreters(is.Replica)
+	var aside []room.EndpointID
+	for _, o := range is.MUC.Occupants() {
+		if assigned.IsInterpreting(o.ID) {
+			aside = append(aside, room.EndpointID(o.Nick))
+		}
+	}
+	if !slices.Equal(aside, is.aside) {
+		is.aside = aside
+		is.Effects.ApplySFU(now, is.SFU.SetAside(now, aside))
+	}
+}
