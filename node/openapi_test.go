@@ -297,7 +297,7 @@ func (d *description) manageRecordings() {
 	d.call(publicPort, http.StatusNoContent, "DELETE "+owned+"/{id}")
 
 	d.values["id"] = newest()
-	for _, d.values["file"] = range []string{"info.json", "video.webm", "speakers.vtt", "timeline.jsonl"} {
+	for _, d.values["file"] = range []string{"info.json", "video.webm", "speakers.vtt", "captions.vtt", "timeline.jsonl"} {
 		d.call(adminPort, http.StatusOK, "GET /api/v1/recordings/{id}/{file}")
 	}
 	d.call(adminPort, http.StatusOK, "POST /api/v1/recordings/{id}/link")

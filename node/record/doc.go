@@ -19,7 +19,8 @@
 //	tracks    the second file: encoders' video, and the cameras beside the stage
 //	codec     frames, their formats, and the size and rate that prevail
 //	vp8       checks frames, and makes those that fill a pause
-//	timeline  who came, spoke and was shown
+//	timeline  who came, spoke and was shown, and the captions
+//	tx3g      captions as a track of an MP4 file
 //	hearing   which media reached the recorder of a copy
 //	archive   keeps, stores and serves the files
 //	render    paints MP4 files and live streams, and adds an encoder's video to a WebM file

@@ -55,6 +55,14 @@ func (r *Recorder) Note(e timeline.Event) {
 	r.call(func(c *compose.Composer, at time.Time) { c.Note(at, e) })
 }
 
+// Say adds a caption to the timeline: see [compose.Composer.Say].
+func (r *Recorder) Say(e timeline.Event, isFinal bool) {
+	r.call(func(c *compose.Composer, _ time.Time) { c.Say(e, isFinal) })
+}
+
+// EndMedia ends the audio and the video. The recorder takes the captions of its last words until it is stopped.
+func (r *Recorder) EndMedia() { r.call((*compose.Composer).End) }
+
 func (r *Recorder) call(f func(*compose.Composer, time.Time)) { r.put(entry{at: time.Now(), call: f}) }
 
 // Stop has the recorder write what it has, and end. With ended, the recording is over at all nodes.

@@ -698,7 +698,7 @@ paths:
       security: []
       parameters:
         - $ref: "#/components/parameters/RecordingID"
-        - {name: file, in: path, required: true, schema: {type: string, enum: [info.json, video.webm, video.mp4, speakers.vtt, timeline.jsonl]}}
+        - {name: file, in: path, required: true, schema: {type: string, enum: [info.json, video.webm, video.mp4, speakers.vtt, captions.vtt, timeline.jsonl]}}
         - {name: copy, in: query, schema: {type: string}, description: One of the recording's copies.}
         - {name: layout, in: query, description: What video.mp4 shows., schema: {type: string, enum: [speaker, grid], default: speaker}}
       responses:

@@ -141,7 +141,7 @@ func (c recordingsDelete) Run(s streams) error {
 type recordingsGet struct {
 	Flags  recordingsFlags `embed:""`
 	ID     recordingID     `arg:"" help:"ID of the recording."`
-	File   string          `default:"video.webm" enum:"video.webm,video.mp4,speakers.vtt,timeline.jsonl" help:"Which file: ${enum}."`
+	File   string          `default:"video.webm" enum:"video.webm,video.mp4,speakers.vtt,captions.vtt,timeline.jsonl" help:"Which file: ${enum}."`
 	Layout string          `default:"speaker" enum:"speaker,grid" help:"What video.mp4 shows: the speaker and slides, or a grid of the cameras: ${enum}."`
 	Copy   *string         `placeholder:"TAG" help:"Which of several copies, as the list names them."`
 	Output string          `short:"o" placeholder:"FILE" help:"File to create, or - for standard output. The default is the ID with the file's extension."`

@@ -13,6 +13,7 @@
 //	GET /api/v1/recordings/<token>/video.webm       like the MP4 if an encoder's video must be added (package render)
 //	GET /api/v1/recordings/<token>/video.mp4        202 with Retry-After while this node exports it; 501 if it cannot; ?layout=grid
 //	GET /api/v1/recordings/<token>/speakers.vtt
+//	GET /api/v1/recordings/<token>/captions.vtt     without a cue if there were no captions
 //	GET /api/v1/recordings/<token>/timeline.jsonl
 //
 // If the recording is kept in several copies, info.json lists them as "copies":[{"copy","seconds","bytes"}], and ?copy= chooses one for any file.

@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/codec"
 	"github.com/atoll-mesh/atoll/node/record/render"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
 
 const (
@@ -185,6 +186,13 @@ func (x *exports) convert(ctx context.Context, kind render.Kind, name string, co
 		return 0, err
 	}
 	defer closeFiles()
+	if kind != render.WebM {
+		events, err := a.events(ctx, copies, r)
+		if err != nil {
+			return 0, err
+		}
+		src.Captions = timeline.Cues(events, r.Duration())
+	}
 	if kind == render.WebM && r.Tracks.Only(codec.AV1) {
 		err = render.CopyAV1(ctx, src, name)
 	} else {

@@ -37,6 +37,7 @@ const (
 	fileWebM     = "video.webm"
 	fileMP4      = "video.mp4"
 	fileChapters = "speakers.vtt"
+	fileCaptions = "captions.vtt"
 	fileTimeline = "timeline.jsonl"
 )
 
@@ -138,7 +139,7 @@ func (a *Archive) serve(w http.ResponseWriter, r *http.Request, q request) {
 	header.Set("Cache-Control", "no-store")
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("X-Robots-Tag", "noindex")
-	if !catalog.ValidID(q.id) || !slices.Contains([]string{fileInfo, fileWebM, fileMP4, fileChapters, fileTimeline}, q.name) {
+	if !catalog.ValidID(q.id) || !slices.Contains([]string{fileInfo, fileWebM, fileMP4, fileChapters, fileCaptions, fileTimeline}, q.name) {
 		http.Error(w, "there is no such file", http.StatusNotFound)
 		return
 	}
@@ -217,8 +218,8 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 	case q.name == fileWebM && a.exports.converts(best.Record) && !a.exports.hasFailed(best.Record):
 		f.contentType = catalog.Video.ContentType()
 		return a.exports.serveExport(w, r, f, s.copies, best.Record, render.WebM)
-	case q.name == fileChapters:
-		text, err := a.chapters(r.Context(), s.copies, best.Record)
+	case q.name == fileChapters, q.name == fileCaptions:
+		text, err := a.webVTT(r.Context(), s.copies, best.Record, q.name)
 		if err != nil {
 			return err
 		}
@@ -244,11 +245,15 @@ func keptCopy(copies []reconcile.Copy, main reconcile.Copy, tag string) (reconci
 	return reconcile.Copy{}, false
 }
 
-// chapters takes turns, because it holds a whole timeline in memory, whose length the participants decide.
-func (a *Archive) chapters(ctx context.Context, copies []reconcile.Copy, r catalog.Record) (text []byte, err error) {
+// webVTT takes turns, because it holds a whole timeline in memory, whose length the participants decide.
+func (a *Archive) webVTT(ctx context.Context, copies []reconcile.Copy, r catalog.Record, name string) (text []byte, err error) {
 	err = a.timelines.do(ctx, func() error {
 		events, err := a.events(ctx, copies, r)
-		text = timeline.Chapters(events, r.Duration())
+		if name == fileCaptions {
+			text = timeline.Captions(events, r.Duration())
+		} else {
+			text = timeline.Chapters(events, r.Duration())
+		}
 		return err
 	})
 	return text, err
@@ -310,5 +315,9 @@ func attachmentName(e Entry, file string) string {
 	room, _ := url.PathUnescape(e.Room) // empty if it is malformed
 	words := strings.FieldsFunc(room, func(c rune) bool { return !unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark) })
 	name := []rune(strings.Join(words, "-"))
-	return strings.TrimPrefix(string(name[:min(len(name), 48)])+e.Started.UTC().Format("-2006-01-02-1504"), "-") + path.Ext(file)
+	ending := path.Ext(file)
+	if file == fileCaptions { // the chapters have the same extension
+		ending = "-" + file
+	}
+	return strings.TrimPrefix(string(name[:min(len(name), 48)])+e.Started.UTC().Format("-2006-01-02-1504"), "-") + ending
 }

@@ -105,7 +105,9 @@ type Composer struct {
 	events  []timeline.Event // that wait for their turn
 	speaker room.EndpointID  // at the position
 	header  packet.Header
-	closed  bool
+	ended   bool // its media
+
+	captions captions
 
 	position time.Duration // up to which audio is written
 	sink     sink
@@ -249,8 +251,8 @@ func (c *Composer) Note(now time.Time, e timeline.Event) {
 
 // Tick returns what has become ready. It should be called about every 100 ms.
 func (c *Composer) Tick(now time.Time) Output {
-	if c.closed {
-		return Output{}
+	if c.ended {
+		return c.take()
 	}
 	t := now.Sub(c.start)
 	for _, p := range c.videos {
@@ -262,10 +264,20 @@ func (c *Composer) Tick(now time.Time) Output {
 	return out
 }
 
-// Close returns the rest of the recording, up to now. Nothing is returned after it.
+// Close returns the rest of the recording, up to now.
 func (c *Composer) Close(now time.Time) Output {
-	if c.closed {
-		return Output{}
+	c.End(now)
+	for _, e := range c.captions.interim {
+		c.writeCaption(e)
+	}
+	c.captions.interim = nil
+	return c.take()
+}
+
+// End ends the audio and the video. Only captions are added afterwards.
+func (c *Composer) End(now time.Time) {
+	if c.ended {
+		return
 	}
 	t := now.Sub(c.start)
 	for _, p := range c.videos {
@@ -274,8 +286,7 @@ func (c *Composer) Close(now time.Time) Output {
 	c.writeUntil(max(t, webm.AudioFrame))
 	c.writeEvents(t)
 	c.sink.close()
-	c.closed = true
-	return c.take()
+	c.ended = true
 }
 
 func (c *Composer) writeUntil(end time.Duration) {

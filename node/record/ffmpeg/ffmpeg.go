@@ -77,43 +77,63 @@ const (
 
 	codecOptions  = "-c:v libx264 -preset veryfast -pix_fmt yuv420p -threads 2 -c:a aac -ar 48000"
 	exportOptions = "-b:a 96k -f mp4 -movflags +faststart -protocol_whitelist file -y"
-	copyOptions   = "-protocol_whitelist pipe -f matroska -max_pixels 16777216 -i pipe:0 -c:v copy -c:a aac -ar 48000 -af aresample=async=1:first_pts=0 "
+
+	copyInput       = "-protocol_whitelist pipe -f matroska -max_pixels 16777216 -i pipe:0"
+	copyOptions     = " -c:v copy -c:a aac -ar 48000 -af aresample=async=1:first_pts=0 "
+	subtitleOptions = " -protocol_whitelist pipe -f mp4 -i pipe:3 -map 0:v -map 0:a -map 1:s -c:s copy"
 )
 
-func convert(outputOptions string, last ...string) []string {
+func convert(inputs, outputOptions string, last ...string) []string {
 	filters := []string{"-vf", videoFilter, "-af", "aresample=async=1:first_pts=0"}
-	return slices.Concat(strings.Fields(inputOptions), filters, strings.Fields(codecOptions), strings.Fields(outputOptions), last)
+	return slices.Concat(strings.Fields(inputs), filters, strings.Fields(codecOptions), strings.Fields(outputOptions), last)
 }
 
 // MP4 encodes Matroska and writes it to the file dst, which is removed if that fails. It waits for earlier exports.
-func (t *Tool) MP4(ctx context.Context, matroska io.Reader, dst string) error {
-	return t.writeMP4(ctx, convert("-g 150 "+exportOptions), matroska, dst)
+// subtitles is nil, or an MP4 file whose track of text is added.
+func (t *Tool) MP4(ctx context.Context, matroska io.Reader, subtitles []byte, dst string) error {
+	return t.writeMP4(ctx, convert(withSubtitles(inputOptions, subtitles), "-g 150 "+exportOptions), matroska, subtitles, dst)
 }
 
 // CopyToMP4 is MP4 for H.264 that stays as it is.
-func (t *Tool) CopyToMP4(ctx context.Context, matroska io.Reader, dst string) error {
-	return t.writeMP4(ctx, strings.Fields(copyOptions+exportOptions), matroska, dst)
+func (t *Tool) CopyToMP4(ctx context.Context, matroska io.Reader, subtitles []byte, dst string) error {
+	return t.writeMP4(ctx, strings.Fields(withSubtitles(copyInput, subtitles)+copyOptions+exportOptions), matroska, subtitles, dst)
 }
 
-func (t *Tool) writeMP4(ctx context.Context, args []string, matroska io.Reader, dst string) error {
+func withSubtitles(input string, subtitles []byte) string {
+	if subtitles == nil {
+		return input
+	}
+	return input + subtitleOptions
+}
+
+func (t *Tool) writeMP4(ctx context.Context, args []string, matroska io.Reader, subtitles []byte, dst string) error {
 	select {
 	case t.exports <- struct{}{}:
 		defer func() { <-t.exports }()
 	case <-ctx.Done():
 		return fmt.Errorf("wait for other exports: %w", ctx.Err())
 	}
-	if err := t.exportTo(ctx, args, matroska, dst); err != nil {
+	if err := t.exportTo(ctx, args, matroska, subtitles, dst); err != nil {
 		_ = os.Remove(dst)
 		return fmt.Errorf("export MP4: %w", err)
 	}
 	return nil
 }
 
-func (t *Tool) exportTo(ctx context.Context, args []string, matroska io.Reader, dst string) error {
+func (t *Tool) exportTo(ctx context.Context, args []string, matroska io.Reader, subtitles []byte, dst string) error {
 	if err := os.WriteFile(dst, nil, 0o600); err != nil { // ffmpeg would let everybody read it
 		return err
 	}
-	p, err := start(ctx, job{path: t.path, args: append(args, "file:"+dst), timeouts: t.export})
+	text, feed, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	go func() {
+		_, _ = feed.Write(subtitles) // fails when ffmpeg has ended, which reports why
+		_ = feed.Close()
+	}()
+	p, err := start(ctx, job{path: t.path, args: append(args, "file:"+dst), timeouts: t.export, extra: text})
+	_ = text.Close()
 	if err != nil {
 		return err
 	}

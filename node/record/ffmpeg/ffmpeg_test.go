@@ -188,7 +188,7 @@ func TestMP4(t *testing.T) {
 	} {
 		tool, folder := fake(t, c.script)
 		dst := filepath.Join(folder, "a b.mp4")
-		err := tool.MP4(t.Context(), c.input, dst)
+		err := tool.MP4(t.Context(), c.input, nil, dst)
 		info, missing := os.Stat(dst)
 		if (err != nil) != (c.want == "") || (missing != nil) != (c.want == "") {
 			t.Errorf("%s: %v; the file: %v", name, err, missing)
@@ -202,11 +202,11 @@ func TestExportsTakeTurns(t *testing.T) {
 	tool, folder := fake(t, "cat >/dev/null")
 	input, feed := io.Pipe()
 	first := make(chan error)
-	go func() { first <- tool.MP4(t.Context(), input, filepath.Join(folder, "first")) }()
+	go func() { first <- tool.MP4(t.Context(), input, nil, filepath.Join(folder, "first")) }()
 	_, _ = io.WriteString(feed, "webm") // returns when the first export runs
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if err := tool.MP4(ctx, strings.NewReader(""), filepath.Join(folder, "second")); err == nil || !strings.Contains(err.Error(), "wait for other exports") {
+	if err := tool.MP4(ctx, strings.NewReader(""), nil, filepath.Join(folder, "second")); err == nil || !strings.Contains(err.Error(), "wait for other exports") {
 		t.Errorf("the second export: %v", err)
 	}
 	if err := errors.Join(feed.Close(), <-first); err != nil {

@@ -114,14 +114,14 @@ func inspect(t *testing.T, file string) (keyframes []int) {
 
 func TestRealMP4(t *testing.T) {
 	webm, tool, dst := sample(t), New(Config{Path: "ffmpeg"}), filepath.Join(t.TempDir(), "out")
-	if err := errors.Join(tool.Check(t.Context()), tool.MP4(t.Context(), bytes.NewReader(webm), dst)); err != nil {
+	if err := errors.Join(tool.Check(t.Context()), tool.MP4(t.Context(), bytes.NewReader(webm), nil, dst)); err != nil {
 		t.Fatal(err)
 	}
 	inspect(t, dst)
 	if mp4 := contents(t, dst); strings.Index(mp4, "moov") > strings.Index(mp4, "mdat") {
 		t.Error("the index follows the media")
 	}
-	if err := tool.MP4(t.Context(), strings.NewReader("#EXTM3U\n"), dst); err == nil {
+	if err := tool.MP4(t.Context(), strings.NewReader("#EXTM3U\n"), nil, dst); err == nil {
 		t.Error("a playlist was exported")
 	}
 }

@@ -47,7 +47,7 @@ func (t *Tool) Stream(ctx context.Context, url string, opts rtmp.Options) (io.Wr
 	publisher := rtmp.New(url, opts)
 	ctx, cancel := context.WithCancelCause(ctx)
 	encoder, err := start(ctx, job{
-		path: t.path, args: convert(streamOptions, "-af", streamAudioFilter, "pipe:1"), stdout: publisher, timeouts: t.stream,
+		path: t.path, args: convert(inputOptions, streamOptions, "-af", streamAudioFilter, "pipe:1"), stdout: publisher, timeouts: t.stream,
 		release: func() {
 			publisher.End()
 			<-t.streams

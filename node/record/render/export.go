@@ -13,6 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/codec"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/node/record/tx3g"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -51,21 +52,25 @@ func (e Exporter) Export(ctx context.Context, kind Kind, src Source, dst string)
 			e.Log.Warn("an export lacks video that ffmpeg cannot decode", "started", r.webm.Info().Start, "error", r.undecodable)
 		}
 	}()
+	var subtitles []byte
+	if len(src.Captions) > 0 {
+		subtitles = tx3g.File(src.Captions, r.duration())
+	}
 	switch {
 	case kind == WebM:
 		format := codec.Format{Codec: codec.VP8, Size: r.encoder.census.Size(), Rate: r.encoder.census.Rate()}
 		return r.writeWebM(ctx, format, r.asVP8(ctx, e.Tool, format), dst)
 	case kind == Grid:
-		return pipe(ctx, e.Tool.MP4, dst, func(w io.Writer) error { return r.paint(ctx, e.Tool, r.gridScenes(), w) })
+		return pipe(ctx, e.Tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, e.Tool, r.gridScenes(), w) })
 	case r.fitsMP4():
-		return pipe(ctx, e.Tool.CopyToMP4, dst, func(w io.Writer) error {
+		return pipe(ctx, e.Tool.CopyToMP4, subtitles, dst, func(w io.Writer) error {
 			format := r.encoder.format
 			format.Rate = r.encoder.census.Rate()
 			m := webm.NewMuxer(w, r.webm.Info().Start, format)
 			return cmp.Or(r.mux(ctx, m, r.copied(time.Second/time.Duration(format.Rate))), m.Flush())
 		})
 	}
-	return pipe(ctx, e.Tool.MP4, dst, func(w io.Writer) error { return r.paint(ctx, e.Tool, r.stageScenes(), w) })
+	return pipe(ctx, e.Tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, e.Tool, r.stageScenes(), w) })
 }
 
 // CopyAV1 writes the WebM file of a recording that had only AV1 on stage. It needs no ffmpeg.
@@ -88,14 +93,14 @@ func (r *recording) fitsMP4() bool {
 }
 
 // pipe passes what produce writes to an encoder.
-func pipe(ctx context.Context, encode func(context.Context, io.Reader, string) error, dst string, produce func(io.Writer) error) error {
+func pipe(ctx context.Context, encode func(context.Context, io.Reader, []byte, string) error, subtitles []byte, dst string, produce func(io.Writer) error) error {
 	in, out := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		out.CloseWithError(produce(out))
 	}()
-	err := encode(ctx, in, dst)
+	err := encode(ctx, in, subtitles, dst)
 	_ = in.Close()
 	<-done
 	return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -18,6 +19,8 @@ import (
 type Source struct {
 	Video  *io.SectionReader
 	Tracks *io.SectionReader // nil if it has none
+	// Captions become a subtitle track of an MP4 file.
+	Captions []timeline.Cue
 }
 
 type interval struct{ from, to time.Duration }

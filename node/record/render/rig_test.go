@@ -53,5 +53,5 @@ func (s script) record(length time.Duration) Source {
 	}
 	file.Flush()
 	section := func(b []byte) *io.SectionReader { return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b))) }
-	return Source{section(file.Take()), section(others.Take())}
+	return Source{Video: section(file.Take()), Tracks: section(others.Take())}
 }

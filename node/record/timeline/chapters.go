@@ -32,7 +32,7 @@ func Chapters(events []Event, length time.Duration) []byte {
 		case e.Kind == Left && e.Participant == speaker:
 			endTurn(e.At, "")
 		}
-		if e.Kind == Joined || e.Kind == Renamed || e.Name != "" {
+		if e.Kind == Joined || e.Kind == Renamed || e.Name != "" && e.Kind != Said {
 			names[e.Participant] = e.Name
 		}
 	}
@@ -45,8 +45,18 @@ func timestamp(d time.Duration) string {
 	return fmt.Sprintf("%02d:%02d:%02d.%03d", ms/3_600_000, ms/60_000%60, ms/1000%60, ms%1000)
 }
 
-// cueText returns s as one line without markup. With ">" escaped, it cannot hold the arrow of a cue either.
-func cueText(s string) string {
-	words := strings.FieldsFunc(clip(s), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
-	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(strings.Join(words, " "))
+// markup escapes the text of a cue. With ">" escaped, that cannot hold the arrow of a cue either.
+var markup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+func cueText(name string) string { return markup.Replace(oneLine(clip(name))) }
+
+// oneLine also removes the characters by which a name could turn the text after it around.
+func oneLine(s string) string {
+	s = strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Bidi_Control, r) {
+			return -1
+		}
+		return r
+	}, s)
+	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
 }

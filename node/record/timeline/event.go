@@ -1,6 +1,6 @@
-// Package timeline says who was in a recording, who spoke and who was shown. It is an engine.
+// Package timeline says who was in a recording, who spoke, what they said and who was shown. It is an engine.
 //
-// A timeline is a kept format. Each line is a JSON object, and the lines are in the order of their times:
+// A timeline is a kept format. Each line is a JSON object, and all lines but captions are in the order of their times:
 //
 //	{"at":12.34,"kind":"joined","participant":"478dfae7","name":"Ada"}
 //
@@ -12,12 +12,19 @@
 //	spoke    the participant is the dominant speaker from here on; without a participant, nobody is
 //	shown    the video shows the participant's camera or, with "screen":true, screen; without a participant, nobody
 //
-// Two more are notes for package hearing, which a joined timeline leaves out:
+// A caption is written when its text is known, which is seconds after the speech:
+//
+//	{"at":14.2,"kind":"said","participant":"478dfae7","name":"Ada","id":"…","text":"Good morning.","language":"en","time":1798332074200,"seconds":1.1}
+//
+// "at" is where the speech begins, "time" is that moment in Unix milliseconds, and "seconds" is its length. With "typed":true, these are the times of
+// the typing, and the participant is the typist, if there is one. Of two lines with one "id", the longer counts.
+//
+// Two more kinds are notes for package hearing, which a joined timeline leaves out:
 //
 //	receiving  the participant's audio reaches the recorder; without a participant, a camera's or, with "screen":true, a screen's video
 //	idle       it no longer does
 //
-// Readers skip kinds and fields that they do not know. Names are what users typed, cut to 256 bytes.
+// Readers skip kinds and fields that they do not know. Names are what users typed, cut to 256 bytes, and a caption is cut to 4 KB.
 package timeline
 
 import (
@@ -33,7 +40,8 @@ import (
 
 const (
 	maxText    = 256
-	maxLine    = 16 << 10
+	maxCaption = 4 << 10
+	maxLine    = 32 << 10 // JSON takes up to six bytes for one
 	maxSeconds = 1e9
 )
 
@@ -47,6 +55,7 @@ const (
 	Renamed Kind = "renamed"
 	Spoke   Kind = "spoke"
 	Shown   Kind = "shown"
+	Said    Kind = "said"
 
 	Receiving Kind = "receiving"
 	Idle      Kind = "idle"
@@ -59,6 +68,7 @@ type Event struct {
 	Participant string
 	Name        string
 	Screen      bool
+	Speech      Speech
 }
 
 type line struct {
@@ -67,15 +77,42 @@ type line struct {
 	Participant string  `json:"participant,omitempty"`
 	Name        string  `json:"name,omitempty"`
 	Screen      bool    `json:"screen,omitempty"`
+
+	ID       string  `json:"id,omitempty"`
+	Text     string  `json:"text,omitempty"`
+	Language string  `json:"language,omitempty"`
+	Typed    bool    `json:"typed,omitempty"`
+	Time     int64   `json:"time,omitempty"`
+	Seconds  float64 `json:"seconds,omitempty"`
 }
 
 // Append appends the line for e to b.
 func Append(b []byte, e Event) []byte {
-	text, _ := json.Marshal(line{float64(e.At.Milliseconds()) / 1000, e.Kind, clip(e.Participant), clip(e.Name), e.Screen}) // cannot fail
+	l := line{At: seconds(e.At), Kind: e.Kind, Participant: clip(e.Participant), Name: clip(e.Name), Screen: e.Screen}
+	if s := e.Speech; e.Kind == Said {
+		l.ID, l.Text, l.Language, l.Typed = clip(s.ID), cut(s.Text, maxCaption), clip(s.Language), s.Typed
+		l.Time, l.Seconds = s.Start.UnixMilli(), seconds(s.Length)
+	}
+	text, _ := json.Marshal(l) // cannot fail
 	return append(append(b, text...), '\n')
 }
 
-func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxText)], "") }
+func clip(s string) string          { return cut(s, maxText) }
+func cut(s string, size int) string { return strings.ToValidUTF8(s[:min(len(s), size)], "") }
+
+func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
+func duration(seconds float64) time.Duration {
+	return time.Duration(math.Round(seconds*1000)) * time.Millisecond
+}
+
+// event reports false for a line that means nothing, such as a caption whose text an earlier release has dropped in a join.
+func (l line) event() (Event, bool) {
+	e := Event{At: duration(l.At), Kind: l.Kind, Participant: l.Participant, Name: l.Name, Screen: l.Screen}
+	if l.Kind == Said {
+		e.Speech = Speech{ID: l.ID, Text: l.Text, Language: l.Language, Typed: l.Typed, Start: time.UnixMilli(l.Time), Length: duration(l.Seconds)}
+	}
+	return e, l.Kind != "" && min(l.At, l.Seconds) >= 0 && max(l.At, l.Seconds) < maxSeconds && (l.Kind != Said || l.Text != "")
+}
 
 // Parse reads a timeline. It skips damaged lines, such as a crash leaves at the end, and fails only if r does.
 func Parse(r io.Reader) ([]Event, error) {
@@ -83,9 +120,10 @@ func Parse(r io.Reader) ([]Event, error) {
 	for lines := bufio.NewReaderSize(r, maxLine); ; {
 		text, err := lines.ReadSlice('\n')
 		var l line
-		if json.Unmarshal(text, &l) == nil && l.Kind != "" && l.At >= 0 && l.At < maxSeconds {
-			at := time.Duration(math.Round(l.At*1000)) * time.Millisecond
-			events = append(events, Event{at, l.Kind, l.Participant, l.Name, l.Screen})
+		if json.Unmarshal(text, &l) == nil {
+			if e, ok := l.event(); ok {
+				events = append(events, e)
+			}
 		}
 		switch {
 		case errors.Is(err, io.EOF):

@@ -39,7 +39,7 @@ func (s *scene) apply(e Event) bool {
 		news, s.speaker = s.speaker != bare, bare
 	case Shown:
 		news, s.shown = s.shown != bare, bare
-	case Receiving, Idle:
+	case Receiving, Idle, Said:
 		news = false
 	}
 	return news
@@ -87,5 +87,7 @@ func Join(parts [][]Event, spans []webm.Span) []Event {
 			}
 		}
 	}
+	joined = append(joined, joinCaptions(parts, spans)...)
+	slices.SortStableFunc(joined, byTime)
 	return joined
 }

@@ -19,7 +19,7 @@ func TestFormat(t *testing.T) {
 	const text = `{"at":12.34,"kind":"joined","participant":"a","name":"\u003cb\u003e\"\n"}
 {"at":3600.001,"kind":"shown","participant":"a","screen":true}
 `
-	events := []Event{{12340 * time.Millisecond, Joined, "a", "<b>\"\n", false}, {time.Hour + time.Millisecond, Shown, "a", "", true}}
+	events := []Event{{12340 * time.Millisecond, Joined, "a", "<b>\"\n", false, Speech{}}, {time.Hour + time.Millisecond, Shown, "a", "", true, Speech{}}}
 	if got := Append(Append(nil, events[0]), events[1]); string(got) != text {
 		t.Errorf("got %s", got)
 	}
@@ -67,21 +67,21 @@ c
 func TestJoin(t *testing.T) {
 	const late = 30 * time.Millisecond
 	parts := [][]Event{{
-		{0, Joined, "a", "Ada", false},
-		{0, Joined, "b", "Bo", false},
-		{2 * second, Spoke, "a", "", false},
-		{2 * second, Shown, "a", "", false},
-		{11 * second, Spoke, "b", "", false},
+		{0, Joined, "a", "Ada", false, Speech{}},
+		{0, Joined, "b", "Bo", false, Speech{}},
+		{2 * second, Spoke, "a", "", false, Speech{}},
+		{2 * second, Shown, "a", "", false, Speech{}},
+		{11 * second, Spoke, "b", "", false, Speech{}},
 	}, { // overlaps the first from its fifth second on
-		{late, Joined, "a", "Ada", false},
-		{late, Joined, "b", "Bo", false},
-		{late, Spoke, "a", "", false},
-		{second, Shown, "a", "", false},
-		{6 * second, Spoke, "b", "", false},
+		{late, Joined, "a", "Ada", false, Speech{}},
+		{late, Joined, "b", "Bo", false, Speech{}},
+		{late, Spoke, "a", "", false, Speech{}},
+		{second, Shown, "a", "", false, Speech{}},
+		{6 * second, Spoke, "b", "", false, Speech{}},
 	}, { // follows a gap
-		{late, Joined, "a", "Ada L.", false},
-		{late, Joined, "c", "Cy", false},
-		{second, Shown, "c", "", true},
+		{late, Joined, "a", "Ada L.", false, Speech{}},
+		{late, Joined, "c", "Cy", false, Speech{}},
+		{second, Shown, "c", "", true, Speech{}},
 	}, nil}
 	got := Join(parts, []webm.Span{
 		{Part: 0, To: 10 * second},
@@ -90,11 +90,11 @@ func TestJoin(t *testing.T) {
 		{Part: 3, To: 5 * second, At: 25 * second},
 	})
 	want := append(parts[0][:5:5], []Event{
-		{20 * second, Left, "b", "", false},
-		{20 * second, Renamed, "a", "Ada L.", false},
-		{20 * second, Joined, "c", "Cy", false},
-		{20 * second, Shown, "", "", false},
-		{21 * second, Shown, "c", "", true},
+		{20 * second, Left, "b", "", false, Speech{}},
+		{20 * second, Renamed, "a", "Ada L.", false, Speech{}},
+		{20 * second, Joined, "c", "Cy", false, Speech{}},
+		{20 * second, Shown, "", "", false, Speech{}},
+		{21 * second, Shown, "c", "", true, Speech{}},
 	}...)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

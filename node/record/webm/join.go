@@ -13,6 +13,7 @@ import (
 type Span struct {
 	Part         int
 	From, To, At time.Duration
+	Start        time.Time // the wall-clock time of From
 }
 
 // piece is a run of a part, or the stretch of one that is used.
@@ -57,7 +58,7 @@ func Join(dst File, parts []*io.SectionReader, avoid ...[]Interval) (Info, []Spa
 	j.open(growingFormat.Size)
 	var spans []Span
 	for _, p := range pieces {
-		span := Span{Part: p.part, From: p.at, To: p.at + p.length, At: j.Duration()}
+		span := Span{Part: p.part, From: p.at, To: p.at + p.length, At: j.Duration(), Start: p.start}
 		if err := j.copySpan(parts[p.part], p.index, span); err != nil {
 			return Info{}, nil, fmt.Errorf("copy part %d: %w", p.part, err)
 		}

@@ -346,7 +346,11 @@ func TestJoin(t *testing.T) {
 	checkCoverage(t, after, 30*second, 35*second)
 
 	joined, spans := join(t, after, b, nil, within, a)
-	want := []Span{{4, 0, 9060 * milli, 0}, {1, 5040 * milli, 10 * second, 9060 * milli}, {0, 0, 5 * second, 14020 * milli}}
+	want := []Span{
+		{4, 0, 9060 * milli, 0, epoch},
+		{1, 5040 * milli, 10 * second, 9060 * milli, epoch.Add(9047 * milli)},
+		{0, 0, 5 * second, 14020 * milli, epoch.Add(30 * second)},
+	}
 	if diff := cmp.Diff(want, spans); diff != "" {
 		t.Error(diff)
 	}

@@ -22,7 +22,7 @@ export interface Info {
 
 export type Obstacle = 'recording' | 'storing' | 'unreachable' | 'invalid' | 'expired' | 'deleted' | 'login';
 export type VideoFile = 'video.webm' | 'video.mp4' | 'video.mp4?layout=grid';
-export type File = 'info.json' | VideoFile | 'speakers.vtt';
+export type File = 'info.json' | VideoFile | 'speakers.vtt' | 'captions.vtt';
 
 const REFUSALS = new Map<number, Obstacle>([[401, 'login'], [403, 'invalid'], [404, 'deleted'], [410, 'expired']]);
 /** The obstacles that pass, and the time in ms after which the node is asked again. */
@@ -92,9 +92,13 @@ export class RecordingFiles {
   /** A browser would save the text of a 202 as the video. @returns whether the download has begun */
   async download(file: VideoFile, onWait: () => void): Promise<boolean> {
     if (!(await this.prepare(file, onWait))) return false;
+    this.save(file);
+    return true;
+  }
+
+  save(file: File): void {
     const url = this.url(file);
     Object.assign(document.createElement('a'), { href: `${url}${url.includes('?') ? '&' : '?'}download`, download: '' }).click();
-    return true;
   }
 
   #get(file: File, headers: HeadersInit = {}): Promise<Response> {

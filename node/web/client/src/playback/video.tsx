@@ -1,11 +1,13 @@
-/** The video, and its chapters: who spoke from when. */
+/** The video, its chapters, which say who spoke from when, and its captions. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../settings/language';
 import { duration } from '../ui/duration';
 import { label } from '../xmpp/json';
 import type { RecordingFiles } from './api';
 import { usePoster } from './poster';
+import type { Line } from './search';
 import type { Source } from './source';
+import { readLines, Transcript } from './transcript';
 
 interface Chapter {
   /** in seconds */
@@ -32,8 +34,15 @@ export function Video({ files, source }: { files: RecordingFiles; source: Source
   const track = useRef<HTMLTrackElement>(null);
   const [chapters, setChapters] = useState<readonly Chapter[]>([]);
   const [current, setCurrent] = useState(-1);
+  const captions = useRef<HTMLTrackElement>(null);
+  /** null until the captions are loaded */
+  const [lines, setLines] = useState<readonly Line[] | null>(null);
+  const [spoken, setSpoken] = useState(-1);
   // A browser loads no track that is disabled.
-  useLayoutEffect(() => void (track.current!.track.mode = 'hidden'), []);
+  useLayoutEffect(() => {
+    track.current!.track.mode = 'hidden';
+    captions.current!.track.mode = 'showing';
+  }, []);
   const file = source.file.value;
   // Setting src loads it, even if it is the same as before.
   useLayoutEffect(() => void (file !== null && (video.current!.src = files.url(file))), [files, file]);
@@ -42,7 +51,11 @@ export function Video({ files, source }: { files: RecordingFiles; source: Source
     const cues = Array.from(track.current!.track.cues ?? []) as VTTCue[];
     setChapters(cues.map((cue) => ({ start: cue.startTime, end: cue.endTime, name: label(cue.getCueAsHTML().textContent) })));
   };
-  const moved = (): void => setCurrent(chapters.findLastIndex(({ start, end }) => start <= video.current!.currentTime && video.current!.currentTime < end));
+  const moved = (): void => {
+    const isNow = ({ start, end }: Chapter): boolean => start <= video.current!.currentTime && video.current!.currentTime < end;
+    setCurrent(chapters.findLastIndex(isNow));
+    setSpoken(lines?.findLastIndex(isNow) ?? -1);
+  };
   const skip = useRef<Skip | null>(null);
   /** where the next file goes on */
   const resume = useRef({ at: 0, playing: false });
@@ -71,8 +84,8 @@ export function Video({ files, source }: { files: RecordingFiles; source: Source
     Object.assign(element, { currentTime: to, playbackRate });
     element.play().catch(() => undefined);
   };
-  const jump = ({ start }: Chapter): void => {
-    video.current!.currentTime = start;
+  const jump = (time: number): void => {
+    video.current!.currentTime = time;
     video.current!.play().catch(() => undefined);
   };
   return (
@@ -80,6 +93,9 @@ export function Video({ files, source }: { files: RecordingFiles; source: Source
       {/* A node outside the room's regions redirects to another origin. */}
       <video ref={video} crossOrigin="anonymous" controls playsInline poster={poster} preload="metadata" aria-label={t('Recording')} onLoadedMetadata={opened} onLoadedData={decoded} onError={failed} onTimeUpdate={moved}>
         <track ref={track} kind="chapters" label={t('Speakers')} src={files.url('speakers.vtt')} onLoad={loaded} />
+        {lines?.length !== 0 && (
+          <track ref={captions} kind="captions" default label={t('Captions')} src={files.url('captions.vtt')} onLoad={() => setLines(readLines(captions.current!.track))} onError={() => setLines([])} />
+        )}
         <track kind="subtitles" label={t('Speakers')} srclang="und" src={files.url('speakers.vtt')} />
       </video>
       <section hidden={chapters.length === 0}>
@@ -87,7 +103,7 @@ export function Video({ files, source }: { files: RecordingFiles; source: Source
         <ul class="chapters" aria-labelledby="chapters">
           {chapters.map((chapter, index) => (
             <li key={index}>
-              <button type="button" data-testid="chapter" aria-current={index === current} onClick={() => jump(chapter)}>
+              <button type="button" data-testid="chapter" aria-current={index === current} onClick={() => jump(chapter.start)}>
                 <time>{duration(Math.floor(chapter.start))}</time>
                 <bdi>{chapter.name}</bdi>
               </button>
@@ -95,6 +111,7 @@ export function Video({ files, source }: { files: RecordingFiles; source: Source
           ))}
         </ul>
       </section>
+      {lines !== null && lines.length > 0 && <Transcript lines={lines} current={spoken} onJump={jump} onDownload={() => files.save('captions.vtt')} />}
     </div>
   );
 }
