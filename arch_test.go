@@ -126,6 +126,8 @@ var engines = map[string]string{
 	"node/record/codec":         "a frame is bytes",
 	"node/record/tracks":        "tracks are joined without a disk",
 	"node/record/timeline":      "a timeline is bytes",
+	"node/caption/typed":        "where a line ends is tested with the time as an argument",
+	"node/record/tx3g":          "a track of text is bytes",
 	"node/record/webm":          "a file is repaired after a cut at any byte, without a disk",
 
 	"node/record/archive/catalog":   "which recordings exceed a limit follows from their records and the time",

@@ -23,6 +23,8 @@ type Caption struct {
 	// StartAge and EndAge say how long ago it was spoken, so that the nodes' clocks need not agree.
 	StartAge, EndAge            time.Duration
 	Interim, Typed, Gap, Sealed bool
+	// Receipt identifies the post of a captioner's software, so that any node knows a retry.
+	Receipt string
 }
 
 func (Caption) frame() uint64 { return typeCaption }
@@ -40,6 +42,7 @@ func (f *Caption) fields(c *coder) {
 	c.flag(&f.Typed)
 	c.flag(&f.Gap)
 	c.flag(&f.Sealed)
+	text(c, &f.Receipt, MaxCaptionLabel)
 }
 
 // SpeechServer says whether the sender can caption its speakers in a room. It is repeated.

@@ -106,7 +106,7 @@ func samplesOf(version uint16) []Frame {
 	return append(all,
 		Caption{
 			Room: "r", ID: "id", Speaker: "478dfae7", Name: "Ada", Language: "en-US", Text: "Hello", StartAge: 2 * time.Second, EndAge: time.Second,
-			Interim: true, Typed: true, Gap: true, Sealed: true,
+			Interim: true, Typed: true, Gap: true, Sealed: true, Receipt: "7 1c291ca3",
 		},
 		SpeechServer{Room: "r", Named: true, Failing: true},
 	)

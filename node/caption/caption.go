@@ -35,6 +35,8 @@ type Caption struct {
 	Gap bool
 	// Sealed says that Text is encrypted end to end.
 	Sealed bool
+	// Receipt tells the other nodes which post of a captioner's software it includes.
+	Receipt string
 }
 
 // Payload returns the caption as participants get it.

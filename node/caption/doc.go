@@ -53,7 +53,8 @@
 // others in more. The reasons are no-server (their node has no speech server), server-failing, old-node, and encryption.
 //
 // The captioner's URL is <base>/closedcaption?id=<room>&signature=<key>, where <base>/<room> is the meeting's link. It
-// feeds the main room.
+// feeds the main room, and breakout rooms refuse the actions for its key. Below a tenant, id is <tenant>/<room>, because some
+// programs replace the path. node/gateway/captioner serves it.
 //
 // # Captions
 //

@@ -38,7 +38,7 @@ func (f *Feed) Publish(now time.Time, c Caption) {
 	age := func(t time.Time) time.Duration { return min(max(now.Sub(t), 0), wire.MaxCaptionAge) }
 	f.room.Peers.Broadcast(wire.CaptionsVersion, wire.Caption{
 		Room: f.room.JID, ID: c.ID, Speaker: c.Speaker, Name: c.Name, Language: c.Language, Text: c.Text,
-		StartAge: age(c.Start), EndAge: age(c.End), Interim: c.Interim, Typed: c.Typed, Gap: c.Gap, Sealed: c.Sealed,
+		StartAge: age(c.Start), EndAge: age(c.End), Interim: c.Interim, Typed: c.Typed, Gap: c.Gap, Sealed: c.Sealed, Receipt: c.Receipt,
 	})
 }
 
@@ -47,7 +47,7 @@ func (f *Feed) HandleFrame(now time.Time, from identity.Name, w wire.Caption) {
 	sent := now.Add(-f.room.Peers.RTT(from) / 2)
 	f.accept(now, Caption{
 		ID: w.ID, Speaker: w.Speaker, Name: w.Name, Language: w.Language, Text: w.Text,
-		Start: sent.Add(-w.StartAge), End: sent.Add(-w.EndAge), Interim: w.Interim, Typed: w.Typed, Gap: w.Gap, Sealed: w.Sealed,
+		Start: sent.Add(-w.StartAge), End: sent.Add(-w.EndAge), Interim: w.Interim, Typed: w.Typed, Gap: w.Gap, Sealed: w.Sealed, Receipt: w.Receipt,
 	}.cleaned())
 }
 

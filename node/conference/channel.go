@@ -7,6 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/caption"
+	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -89,6 +91,7 @@ type channels struct {
 	jingle     *jingle
 	topology   *topology
 	summaries  *summaries
+	typists    *typed.Typists
 }
 
 func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel) {
@@ -165,6 +168,12 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 		c.roster.broadcast(p, m)
 		c.relay(p, "", m)
 	case bridge.EndpointMessage:
+		if m.To == caption.Sender {
+			if refusal := c.typists.Handle(now, p.endpoint, m.Payload); refusal != nil {
+				c.roster.send(p.endpoint, bridge.EndpointMessage{From: caption.Sender, Payload: refusal})
+			}
+			return
+		}
 		m.From = string(p.endpoint)
 		c.lowerHands(m)
 		to := room.EndpointID(m.To)

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/caption"
+	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh"
@@ -33,6 +34,8 @@ type parts struct {
 	recordings *capture.Recordings
 	omissions  *omission.Omissions
 	captions   *caption.Feed
+	typists    *typed.Typists
+	captioner  *typed.Captioner
 	viewerText *backchannel.Relay
 	viewers    *broadcast.Viewers
 
@@ -100,7 +103,10 @@ func (c *Conference) buildParts() {
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.omissions = omission.New(&c.Room, cfg.Recorder.CanConvert)
 	c.captions = caption.NewFeed(&c.Room, c.roster.sendCaption)
+	c.typists, c.captioner = typed.NewTypists(&c.Room, c.captions), typed.NewCaptioner(&c.Room, c.captions)
 	c.viewerText = backchannel.NewRelay(&c.Room)
+	c.captions.Subscribe(c.recordings.Caption)
+	c.captions.Subscribe(captionViewers(c.viewerText))
 	c.viewers = broadcast.New(&c.Room, broadcast.Config{
 		Counters: &c.rooms.media.audiences,
 		Relay:    c.viewerText,
@@ -147,7 +153,7 @@ func (c *Conference) buildParts() {
 	c.interpreters = &interpreters{core: k}
 	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding, sampler: c.sampler}
 	c.topology = &topology{core: k, exchange: c.exchange}
-	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries}
+	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries, typists: c.typists}
 	c.connectivity = &connectivity{core: k, jingle: c.jingle, reported: make(map[identity.Name][]room.EndpointID)}
 	c.health = &mediaHealth{core: k, jingle: c.jingle}
 	c.modules = &modules{core: k, sources: c.sources, jingle: c.jingle}
@@ -183,7 +189,7 @@ func (c *Conference) listParts() []part.Part {
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
 		c.interpreters, // before all that receive audio
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
-		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,
+		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
 		c.drawings, c.observer, c.summaries, c.stored, c.recordingOwner,

@@ -14,10 +14,11 @@ import (
 // also served below one leading path segment. That segment is a tenant, as in Jitsi, or the prefix of another site
 // whose proxy forwards paths unchanged. The page therefore uses only relative URLs.
 type router struct {
-	mux   *http.ServeMux // the endpoints, without the page
-	sdp   sdpRoutes
-	files *page
-	page  http.Handler
+	mux       *http.ServeMux // the endpoints, without the page
+	sdp       sdpRoutes
+	captioner captionerRoutes
+	files     *page
+	page      http.Handler
 }
 
 func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -26,7 +27,7 @@ func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case rt.matches(r):
 		rt.serve(w, r)
 	case len(parts) > 1 && rt.serveTenant(w, r, parts[0]):
-	case rt.sdp.serve(w, r, parts):
+	case rt.sdp.serve(w, r, parts), rt.captioner.serve(w, r, parts):
 	case strings.Contains(strings.TrimRight(r.URL.EscapedPath(), "/"), "//"):
 		redirectToCleanPath(w, r, parts)
 	case isReservedPath(parts, r.URL.Path), len(parts) > 1 && isReservedPath(parts[1:], r.URL.Path):

@@ -120,6 +120,7 @@ type Services struct {
 	API        http.Handler // stored rooms, invitations and owned recordings; may be nil
 	WHIP       http.Handler // /whip/<room>: an endpoint of node/gateway/rtc; may be nil
 	WHEP       http.Handler // /whep/<room>, likewise
+	Captioner  http.Handler // /closedcaption, with a signature; may be nil
 
 	ConnectionTest http.Handler // POST /api/v1/connection-test; may be nil
 }
@@ -178,7 +179,8 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	sdp := sdpRoutes{
 		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: newClientLimiter(sdpRate, sdpBurst),
 	}
-	routes := withFolder(cfg, router{mux: mux, sdp: sdp, files: page, page: readOnly(pages)}, pages)
+	captioner := captionerRoutes{services.Captioner, newClientLimiter(captionerRate, captionerBurst)}
+	routes := withFolder(cfg, router{mux: mux, sdp: sdp, captioner: captioner, files: page, page: readOnly(pages)}, pages)
 	return forwarded.Middleware{Trusted: cfg.Proxies, Keys: cfg.ClientHeaderKeys, Diagnostics: cfg.Diagnostics, Next: asGuest(routes)}
 }
 

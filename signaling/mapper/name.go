@@ -99,3 +99,16 @@ func drop(text, characters string) string {
 
 // isSpace reports whether JavaScript trims a character.
 func isSpace(r rune) bool { return unicode.IsSpace(r) && r != '\u0085' || r == '\ufeff' }
+
+// OfLink returns the bare JID of the room whose link has these segments, as the page spells it. tenant may be "".
+func (m Mapper) OfLink(tenant, name string) (jid string, ok bool) {
+	local := InLink(name)
+	if local != "" && tenant != "" {
+		local = "[" + Tenant(tenant) + "]" + local
+	}
+	found, _, err := m.Find(local + "@" + m.Rooms())
+	if err != nil {
+		return "", false
+	}
+	return found.JID.Bare().String(), true
+}

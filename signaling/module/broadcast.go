@@ -155,7 +155,7 @@ func stopBroadcast(state room.Reader, by string) []room.Write {
 // forgetBroadcast returns the writes for a state that may be outdated: the broadcast is off and no key is valid.
 func forgetBroadcast(state room.Reader) []room.Write {
 	writes := stopBroadcast(state, "")
-	for _, field := range keyFields {
+	for _, field := range allKeyFields {
 		if field.Get(state).Secret != "" {
 			writes = append(writes, field.Set(key{}))
 		}

@@ -26,6 +26,8 @@ var (
 	fieldViewerKey = room.Field[key]{Key: "viewerkey", Codec: jsonCodec[key](), Merge: room.FirstWins, MinVersion: BroadcastVersion}
 
 	keyFields = [...]room.Field[key]{fieldStreamKey, fieldViewerKey}
+	// allKeyFields has the captioner's key too, which is made by itself.
+	allKeyFields = [...]room.Field[key]{fieldStreamKey, fieldViewerKey, fieldCaptionKey}
 )
 
 // StreamKey returns the key that admits an encoder, "" until a moderator has asked for one.

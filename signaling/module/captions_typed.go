@@ -11,51 +11,118 @@ import (
 // MaxTypists is how many occupants may type captions.
 const MaxTypists = 8
 
+// typist is an appointed occupant. The nick changes with a reload, and its change tells everybody.
+type typist struct {
+	ID   string `json:"id"`
+	Nick string `json:"nick"`
+}
+
 var (
-	// fieldTypist lets the occupant with an ID type captions.
-	fieldTypist = room.Field[bool]{Key: "typist/", Codec: room.Bool, Merge: room.LastWins, MinVersion: CaptionsVersion}
+	// fieldTypist lists who may type captions, in JSON.
+	fieldTypist = room.Field[string]{Key: "typists", Codec: room.String, Merge: room.LastWins, MinVersion: CaptionsVersion}
 	// fieldCaptionKey admits a captioner's software.
 	fieldCaptionKey = room.Field[key]{Key: "captionkey", Codec: jsonCodec[key](), Merge: room.LastWins, MinVersion: CaptionsVersion}
 )
 
+func readTypists(state room.Reader) (all []typist) {
+	if text := fieldTypist.Get(state); text != "" {
+		all, _ = jsonCodec[[]typist]().Decode(text)
+	}
+	return all
+}
+
+func writeTypists(all []typist) room.Write { return fieldTypist.Set(encodeJSON(all)) }
+
 // CaptionKey returns the key of the captioner's URL, "" if there is none.
 func CaptionKey(state room.Reader) string { return currentKey(state, fieldCaptionKey) }
 
-func hadTypedCaptions(state room.Values) bool {
-	return state[fieldCaptionKey.Key] != "" || len(fieldTypist.Subjects(state)) > 0
+// IsCaptionKey reports, in constant time, whether a token is the key of the captioner's URL. An encrypted meeting has none.
+func IsCaptionKey(state room.Reader, token string) bool {
+	return matches(CaptionKey(state), token) && StoredCheck(state) == ""
 }
 
-// typists returns the nicks of the appointed occupants.
-func typists(r Room) []string {
-	nicks := []string{}
+// IsTypist reports whether the occupant with a nick may type captions.
+func IsTypist(state room.Reader, nick string) bool {
+	return slices.ContainsFunc(readTypists(state), func(t typist) bool { return t.Nick == nick })
+}
+
+// HasCaptions reports whether automatic captions run, or somebody may type any.
+func HasCaptions(state room.Reader) bool {
+	return CurrentCaptions(state).On || CaptionKey(state) != "" || len(readTypists(state)) > 0
+}
+
+func hadTypedCaptions(state room.Values) bool {
+	return state[fieldCaptionKey.Key] != "" || state[fieldTypist.Key] != ""
+}
+
+// presentTypists returns the appointed occupants, with the nicks that they have now.
+func presentTypists(r Room) (present []typist) {
+	all := readTypists(r.State)
+	if len(all) == 0 {
+		return nil
+	}
 	for o := range r.Roles {
-		if fieldTypist.Of(o.ID).Get(r.State) {
-			nicks = append(nicks, o.Nick)
+		if slices.ContainsFunc(all, func(t typist) bool { return t.ID == o.ID }) {
+			present = append(present, typist{o.ID, o.Nick})
 		}
 	}
-	return nicks
+	return present
 }
 
-// appointTypist also forgets the typists who have left.
-func appointTypist(r Room, nick string, appointed bool) (writes []room.Write, _ *Refusal) {
-	all := r.Occupants()
-	i := slices.IndexFunc(all, func(o Occupant) bool { return o.Nick == nick })
+// typists notes the new nick of a typist who has reloaded the page.
+var typists = Module{
+	Next: func(r Room) time.Time { return dueIf(renamedTypists(r) != nil) },
+	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
+		if all := renamedTypists(r); all != nil {
+			return []room.Write{writeTypists(all)}, nil
+		}
+		return nil, nil
+	},
+}
+
+// renamedTypists returns nil if no nick has changed.
+func renamedTypists(r Room) []typist {
+	before := readTypists(r.State)
+	after := slices.Clone(before)
+	for _, t := range presentTypists(r) {
+		after[slices.IndexFunc(after, func(old typist) bool { return old.ID == t.ID })] = t
+	}
+	if slices.Equal(before, after) {
+		return nil
+	}
+	return after
+}
+
+// appointTypist forgets the typists who have left only to make room, because they may be reloading.
+func appointTypist(r Room, nick string, appointed bool) ([]room.Write, *Refusal) {
+	occupants := r.Occupants()
+	i := slices.IndexFunc(occupants, func(o Occupant) bool { return o.Nick == nick })
 	if i < 0 {
 		return nil, notFound("nobody has that id")
 	}
-	if present := typists(r); appointed && len(present) >= MaxTypists && !slices.Contains(present, nick) {
+	all := typistsWithout(r.State, occupants[i].ID)
+	if appointed && len(all) >= MaxTypists {
+		all = slices.DeleteFunc(all, func(t typist) bool {
+			return !slices.ContainsFunc(occupants, func(o Occupant) bool { return o.ID == t.ID })
+		})
+	}
+	if appointed {
+		all = append(all, typist{occupants[i].ID, nick})
+	}
+	if len(all) > MaxTypists {
 		return nil, OverLimit("a room has at most %d typists", MaxTypists)
 	}
-	for _, id := range fieldTypist.Subjects(r.State) {
-		if !slices.ContainsFunc(all, func(o Occupant) bool { return o.ID == id }) {
-			writes = append(writes, fieldTypist.Of(id).Set(false))
-		}
-	}
-	return append(writes, fieldTypist.Of(all[i].ID).Set(appointed)), nil
+	return []room.Write{writeTypists(all)}, nil
+}
+
+func typistsWithout(state room.Reader, id string) []typist {
+	return slices.DeleteFunc(slices.Clone(readTypists(state)), func(t typist) bool { return t.ID == id })
 }
 
 func writeCaptionKey(r Room, req *Request, action string) ([]room.Write, *Refusal) {
-	switch {
+	switch _, place := r.Names.Main(r.JID); {
+	case place != "":
+		return nil, notAllowed("only the main room has a URL for a captioner")
 	case action == "revoke-key":
 		return []room.Write{fieldCaptionKey.Set(key{})}, nil
 	case r.IsEncrypted():
@@ -71,7 +138,11 @@ func newCaptionKey(now time.Time, r Room, standIn string) key {
 }
 
 func addTypedStatus(r Room, to Occupant, status object) {
-	status["typists"], status["captioner"] = typists(r), CaptionKey(r.State) != ""
+	nicks := []string{}
+	for _, t := range presentTypists(r) {
+		nicks = append(nicks, t.Nick)
+	}
+	status["typists"], status["captioner"] = nicks, CaptionKey(r.State) != ""
 	if to.Moderator {
 		status["key"] = keyFor(r.State, fieldCaptionKey, to)
 	}

@@ -33,6 +33,7 @@ var All = NewList(
 	broadcasts,
 	viewers,
 	captions,
+	typists,
 	standIns,
 	supervision,
 	omissions,

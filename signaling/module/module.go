@@ -129,7 +129,7 @@
 // # Removals
 //
 // removal.go remembers who was kicked or banned. A ban holds for the logged-in user, and a kicked user's login no longer
-// leads past the lobby. Both keys are replaced if the person has moderated since they were made. Links to recordings
+// leads past the lobby. All keys are replaced if the person has moderated since they were made. Links to recordings
 // name their holder, and the removal revokes that name; whoever returns gets another.
 //
 // # Encrypted meetings

@@ -79,10 +79,23 @@ func Withdraw(now time.Time, r Room, o Occupant, outcast string) []room.Write {
 	if CurrentRecording(r.State, File).ID != "" {
 		writes = append(writes, markRemoval(now, r, o.Person, ""))
 	}
-	if StreamKey(r.State) != "" && holdsKeys(r.State, o) {
-		writes = append(append(writes, ensureKeys(now, r, "", fieldStreamKey.Key, fieldViewerKey.Key)...), fieldKeyHolders.Set(""))
+	if others := typistsWithout(r.State, o.ID); len(others) < len(readTypists(r.State)) {
+		writes = append(writes, writeTypists(others))
 	}
-	return writes
+	if !hasKeys(r.State) || !holdsKeys(r.State, o) {
+		return writes
+	}
+	if StreamKey(r.State) != "" {
+		writes = append(writes, ensureKeys(now, r, "", fieldStreamKey.Key, fieldViewerKey.Key)...)
+	}
+	if CaptionKey(r.State) != "" {
+		writes = append(writes, fieldCaptionKey.Set(newCaptionKey(now, r, "")))
+	}
+	return append(writes, fieldKeyHolders.Set(""))
+}
+
+func hasKeys(state room.Reader) bool {
+	return StreamKey(state) != "" || CaptionKey(state) != ""
 }
 
 // markRemoval also revokes the links that were given to the name.
@@ -123,12 +136,14 @@ func RevokedHolder(state room.Reader, key string) string {
 }
 
 // KeysVersion changes when the keys are made or withdrawn. It is "" until then.
-func KeysVersion(state room.Values) string { return state[fieldStreamKey.Key] }
+func KeysVersion(state room.Values) string {
+	return state[fieldStreamKey.Key] + state[fieldCaptionKey.Key]
+}
 
 // NoteKeyHolders returns the write that adds the present moderators to those who know the keys, if any is missing.
 func NoteKeyHolders(r Room) []room.Write {
 	before := fieldKeyHolders.Get(r.State)
-	if before == anyHolder || StreamKey(r.State) == "" {
+	if before == anyHolder || !hasKeys(r.State) {
 		return nil
 	}
 	all := strings.Fields(before)
@@ -152,7 +167,7 @@ func joinKeyHolders(all []string) string {
 }
 
 func knowsKeys(state room.Reader, o Occupant) bool {
-	return o.Moderator && keyFor(state, fieldStreamKey, o)+keyFor(state, fieldViewerKey, o) != ""
+	return o.Moderator && keyFor(state, fieldStreamKey, o)+keyFor(state, fieldViewerKey, o)+keyFor(state, fieldCaptionKey, o) != ""
 }
 
 func holdsKeys(state room.Reader, o Occupant) bool {

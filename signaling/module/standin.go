@@ -18,9 +18,12 @@ var standIns = Module{
 	Tick: func(now time.Time, r Room) (writes []room.Write, _ []Expulsion) {
 		for _, field := range standInKeys(r.State) {
 			k := field.Get(r.State)
-			if r.moderates(k.StandIn) { // it has been given the role for good
+			switch {
+			case r.moderates(k.StandIn): // it has been given the role for good
 				k.StandIn = ""
-			} else {
+			case field.Key == fieldCaptionKey.Key:
+				k = newCaptionKey(now, r, "")
+			default:
 				k = r.nextKey(now, field, "", false)
 			}
 			writes = append(writes, field.Set(k))
@@ -45,7 +48,7 @@ func (o Occupant) standingIn() string {
 }
 
 func standInKeys(state room.Reader) (fields []room.Field[key]) {
-	for _, field := range keyFields {
+	for _, field := range allKeyFields {
 		if field.Get(state).StandIn != "" {
 			fields = append(fields, field)
 		}

@@ -26,7 +26,7 @@ func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
 		}
 	}
 	if hasEncoder {
-		keep(fieldStreamKey.Key, fieldViewerKey.Key, fieldKeyHolders.Key)
+		keep(fieldStreamKey.Key, fieldViewerKey.Key, fieldCaptionKey.Key, fieldKeyHolders.Key)
 		if CurrentBroadcast(r.State).On { // the field outlasts an end for all, of which the next meeting knows nothing
 			keep(FieldBroadcast.Key)
 		}
@@ -48,7 +48,7 @@ func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
 // with every start, pause, stop and replacement, and is 0 if there is none of them.
 func OutputSum(state room.Reader) uint64 {
 	file, stream := CurrentRecording(state, File), CurrentRecording(state, Stream)
-	if file.ID == "" && stream.ID == "" && StreamKey(state) == "" && ViewerKey(state) == "" {
+	if file.ID == "" && stream.ID == "" && StreamKey(state) == "" && ViewerKey(state) == "" && CaptionKey(state) == "" {
 		return 0
 	}
 	text := fmt.Appendln(nil, room.FieldMeeting.Get(state), file.ID, file.IsActive(), stream.ID, stream.IsActive(),
@@ -56,6 +56,7 @@ func OutputSum(state room.Reader) uint64 {
 	if IsPaused(state) { // otherwise the sum is that of earlier releases
 		text = append(text, "paused"...)
 	}
+	text = append(text, CaptionKey(state)...)
 	sum := sha256.Sum256(text)
 	return max(binary.BigEndian.Uint64(sum[:]), 1)
 }

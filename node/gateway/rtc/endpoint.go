@@ -96,9 +96,9 @@ func (e *Endpoint) serve(w http.ResponseWriter, r *http.Request) error {
 
 func (e *Endpoint) create(w http.ResponseWriter, r *http.Request) error {
 	cfg := &e.server.cfg
-	room, err := roomJID(cfg.Domain, r.PathValue("tenant"), r.PathValue("room"))
-	if err != nil {
-		return err
+	room, isRoom := mapper.Mapper{Domain: cfg.Domain}.OfLink(r.PathValue("tenant"), r.PathValue("room"))
+	if !isRoom {
+		return Refuse(http.StatusNotFound, "this is not the name of a room")
 	}
 	body, err := readBody(w, r, sdpType)
 	if err != nil {
@@ -183,20 +183,6 @@ func (e *Endpoint) open(ctx context.Context, s *Session) (answer string, err err
 		e.server.cfg.Log.Debug("cannot open a WHIP or WHEP session", "error", err)
 	}
 	return answer, err
-}
-
-// roomJID returns the room of a link, as the page spells it.
-func roomJID(xmppDomain, tenant, name string) (string, error) {
-	m := mapper.Mapper{Domain: xmppDomain}
-	local := mapper.InLink(name)
-	if local != "" && tenant != "" {
-		local = "[" + mapper.Tenant(tenant) + "]" + local
-	}
-	found, _, err := m.Find(local + "@" + m.Rooms())
-	if err != nil {
-		return "", Refuse(http.StatusNotFound, "this is not the name of a room")
-	}
-	return found.JID.Bare().String(), nil
 }
 
 func readBody(w http.ResponseWriter, r *http.Request, contentType string) (string, error) {

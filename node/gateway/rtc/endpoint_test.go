@@ -12,6 +12,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 func TestAnswer(t *testing.T) {
@@ -256,8 +257,8 @@ func TestRoomIsSpelledAsInThePage(t *testing.T) {
 		"B%C3%9CRO":         "b%c3%bcro",
 		"100%2528":          "100%2528",
 	} {
-		if got, err := roomJID("example.org", "", path); err != nil || got != want+"@conference.example.org" {
-			t.Errorf("%s is the room %s, %v; want %s", path, got, err, want)
+		if got, ok := (mapper.Mapper{Domain: "example.org"}).OfLink("", path); !ok || got != want+"@conference.example.org" {
+			t.Errorf("%s is the room %s, %v; want %s", path, got, ok, want)
 		}
 	}
 }

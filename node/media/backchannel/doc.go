@@ -1,5 +1,5 @@
 // Package backchannel carries text between the viewers of a broadcast and their node: the stage's title and speaker,
-// questions, polls and invitations on stage.
+// captions, questions, polls and invitations on stage.
 //
 // A [Hub] serves the viewers of one room at one node, each on goroutines of its own. The room's loop never hears from
 // a single viewer. A [Relay], which is a part of the conference, takes what the hub has gathered every 500 ms, and gives

@@ -33,9 +33,10 @@ type Relay struct {
 
 	polls     []module.ViewerPoll
 	stage     Stage
+	captions  []recentCaption
 	isWatched bool
 	viewedAt  time.Time
-	viewDue   time.Time // zero while the view is current
+	viewDue   time.Time // zero while the view is current and has no captions
 
 	questions []question // of viewers here, and not in the room state yet
 	resendAt  time.Time
@@ -127,8 +128,11 @@ func (r *Relay) refresh(now time.Time) {
 	if r.isWatched {
 		version := r.Peers.PeerVersion(sequencer) // 0 for a dead node, which is about to be replaced
 		isOlder := sequencer != r.Self && version > 0 && version < wire.ViewersVersion
-		r.hub.publish(newView(now, state, r.polls, r.stage, module.TakesQuestions(state) && !isOlder))
+		v := newView(now, state, r.polls, r.stage, module.TakesQuestions(state) && !isOlder)
+		r.addCaptions(now, v)
+		r.hub.publish(v)
 	} else {
+		r.captions = nil
 		r.hub.forget()
 	}
 	r.settleQuestions(now, state)

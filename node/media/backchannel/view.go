@@ -53,7 +53,7 @@ func newView(now time.Time, state room.Values, polls []module.ViewerPoll, stage 
 	add := func(kind, id string, content object) {
 		v.public = append(v.public, item{topic: kind + " " + id, message: encode(kind, content)})
 	}
-	add("stage", "", object{"title": room.FieldSubject.Get(state).Text, "speaker": stage.Speaker, "video": stage.HasVideo})
+	add("stage", "", object{"title": room.FieldSubject.Get(state).Text, "speaker": stage.Speaker, "video": stage.HasVideo, "captions": module.HasCaptions(state)})
 	questionIDs, pollIDs, asked := []string{}, []string{}, map[uint64][]module.Question{}
 	for _, q := range module.Questions(state) {
 		asked[q.Viewer] = append(asked[q.Viewer], q)
@@ -125,7 +125,7 @@ func (v *view) succeed(old *view) (differs bool) {
 	for viewer, message := range v.personal {
 		differs = differs || !bytes.Equal(message, old.personal[viewer])
 	}
-	return differs || len(v.personal) != len(old.personal)
+	return differs || len(v.public) != len(old.public) || len(v.personal) != len(old.personal)
 }
 
 func (v *view) personalFor(viewer uint64) []byte {

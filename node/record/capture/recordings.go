@@ -9,6 +9,9 @@
 // says whether the server has ever taken the stream, which a successor needs to know, and since when it is interrupted.
 //
 // A pause ends the parts of a file, and their receivers. Empty parts keep it open meanwhile, and the archive joins the rest at the end.
+//
+// Each recording node notes the captions of the whole room. While automatic captions run, a part stays open for 15 s after a pause or a stop, without
+// media, because the text of its last words is still to come.
 package capture
 
 import (
@@ -43,6 +46,9 @@ type Recordings struct {
 	modes          [len(module.RecordingModes)]recording
 	candidateUntil time.Time
 	stopping       bool
+
+	waiting       []lastWords
+	captionsUntil time.Time // until when automatic captions may arrive
 }
 
 // New returns the recordings of a room.
@@ -80,7 +86,7 @@ func (rs *Recordings) IsCapturing() bool {
 // keep a meeting open.
 func (rs *Recordings) IsHolding() bool {
 	assigned := slices.ContainsFunc(rs.modes[:], func(r recording) bool { return slices.Contains(r.members, rs.Self) })
-	return !rs.stopping && (!rs.candidateUntil.IsZero() || assigned && rs.MUC.HasMedia())
+	return !rs.stopping && (!rs.candidateUntil.IsZero() || (assigned || len(rs.waiting) > 0) && rs.MUC.HasMedia())
 }
 
 func (rs *Recordings) StateChanged(time.Time, []string) {
@@ -112,6 +118,9 @@ func (rs *Recordings) Next(now time.Time) time.Time {
 func (rs *Recordings) Tick(now time.Time) {
 	if part.IsDue(rs.candidateUntil, now) {
 		rs.candidateUntil = time.Time{}
+	}
+	if rs.IsActive() || rs.IsCapturing() || len(rs.waiting) > 0 {
+		rs.closeWaiting(now)
 	}
 	for i := range rs.modes {
 		r := &rs.modes[i]
@@ -160,7 +169,7 @@ func (rs *Recordings) followAssignment(now time.Time, r *recording) {
 	rs.followPause(now, r, wanted)
 	wanted = wanted && !r.paused
 	if r.capture != nil && (!wanted || r.capture.id != r.ID) {
-		r.stopCapture(now, r.capture.id != r.ID || !r.IsActive() || !rs.MUC.HasMedia())
+		rs.endCapture(now, r, r.capture.id != r.ID || !r.IsActive() || !rs.MUC.HasMedia())
 	}
 	if !slices.Contains(r.members, rs.Self) {
 		r.delivery = delivery{}
@@ -203,6 +212,7 @@ func (rs *Recordings) reachesParticipants(now time.Time) bool {
 // Stop ends the captures because the node stops. The recording may go on at other nodes, or after a restart.
 func (rs *Recordings) Stop(now time.Time) {
 	rs.stopping = true
+	rs.closeWaiting(now)
 	for i := range rs.modes {
 		rs.modes[i].release(false)
 		if r := &rs.modes[i]; r.capture != nil {
@@ -213,6 +223,9 @@ func (rs *Recordings) Stop(now time.Time) {
 
 // Abandon is Stop after a panic. It calls none of the engines.
 func (rs *Recordings) Abandon() {
+	for _, w := range rs.waiting {
+		w.recorder.Stop(false)
+	}
 	for _, r := range rs.modes {
 		r.release(false)
 		if r.capture != nil {
