@@ -105,7 +105,9 @@ var engines = map[string]string{
 	"node/record/omission": "what a recording leaves out follows from the occupants",
 	"node/media/stage":     "what a recording shows follows from the occupants and the speaker",
 
-	"node/caption": "a caption is a value, and its feed runs on the loop of its conference",
+	"node/caption/segment": "where speech is cut follows from the samples alone",
+	"node/caption/queue":   "what is posted when is tested with the time as an argument",
+	"node/caption":         "a caption is a value, and its feed runs on the loop of its conference",
 
 	"node/calls/verdict": "a recorded summary gives the same verdict again",
 	"node/calls/summary": "hours of a call are summed up with the time as an argument",

@@ -29,6 +29,7 @@ func liveParts() []livePart {
 		{"page", func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL, c.Telephone} }, (*Node).applyPage},
 		{"webhooks", func(c *config.Config) any { return c.Webhook }, (*Node).applyWebhooks},
 		{"recordings", func(c *config.Config) any { return []any{c.Recordings, c.PublicURL} }, (*Node).applyRecordings},
+		{"speech", func(c *config.Config) any { return c.Speech }, (*Node).applySpeech},
 		{"calls", func(c *config.Config) any { return c.Calls }, (*Node).applyCalls},
 		{"stream-hosts", func(c *config.Config) any { return c.StreamHosts }, (*Node).applyStreamHosts},
 		{"rooms", func(c *config.Config) any { return c.Modules }, (*Node).applyRooms}, // a rule to record needs the store first

@@ -30,6 +30,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/metrics"
 	"github.com/atoll-mesh/atoll/node/audit/trail"
+	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -164,6 +165,7 @@ type Node struct {
 	machine  *machine.Monitor
 	admin    admin.Config
 	webhooks *webhook.Service
+	speech   *speech.Service
 	trail    *trail.Trail
 
 	tasks    sync.WaitGroup
@@ -284,6 +286,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		var sockets sync.WaitGroup // each waits a few seconds for clients that do not respond
 		sockets.Go(n.channels.Close)
 		sockets.Go(n.streams.Close)
+		n.speech.Close()
 		n.closeRecordings(ctx)
 		n.webhooks.Close(ctx)
 		n.phone.Wait(ctx)

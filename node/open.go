@@ -85,6 +85,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.settings.Ready() == nil },
 	}
 	n.openCalls()
+	n.openSpeech()
 	hook := n.cfg.Webhook
 	n.webhooks = webhook.New(webhook.Config{
 		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster.Route(cluster.PathLeases), Log: n.log,

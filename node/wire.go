@@ -68,6 +68,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Registry: n.registry,
 		Policy:   n.cluster.Policy,
 		Recorder: n.wireRecorder(),
+		Speech:   n.speech,
 		Serving:  n.cluster.ServingSince,
 		Standby:  remoteSessions{n}.pusher,
 		Judge:    verdict.Of,
@@ -237,7 +238,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
-		DialIn: n.dialIn(&n.cfg),
+		Transcription: len(n.cfg.Speech.Servers) > 0,
+		DialIn:        n.dialIn(&n.cfg),
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
 		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),
@@ -283,6 +285,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		sources.Relay = n.relay
 	}
 	sources.Histories, facts.Histories = n.histories(), n.histories()
+	sources.Speech, facts.Speech = n.speech, n.speechFacts
 	sources.Webhooks = n.webhooks.Stats
 	sources.HasWebhooks, sources.HasRecordings = n.webhooks.Enabled, n.recordings.Enabled
 	sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }

@@ -73,6 +73,12 @@ cluster:
 - max-rooms-per-owner
 - api-keys-file
 - api-keys
+- speech-url
+- speech-model
+- speech-key-file
+- speech-key
+- speech-requests
+- speech-interim
 - telephone
 - audit
 - audit-retention
@@ -88,6 +94,7 @@ secret:
 - recordings-s3-secret-key
 - recordings-s3-session-token
 - api-keys
+- speech-key
 urlToken: "^(?:(\\w+://[^?]*?/)[^/?]{20,}|([^?]*\\?)).*"
 defaults:
   admin: 127.0.0.1:9090
@@ -118,6 +125,9 @@ defaults:
   sip: :5060
   sip-media: 20000-20199
   sip-tls: "off"
+  speech-interim: "on"
+  speech-model: whisper-1
+  speech-requests: "4"
   store-rooms: everybody
   turn: :3478
   xmpp: "off"

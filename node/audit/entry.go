@@ -63,6 +63,8 @@ const (
 	StopStream     Action = "stream.stop"
 	StartBroadcast Action = "broadcast.start"
 	StopBroadcast  Action = "broadcast.stop"
+	StartCaptions  Action = "captions.start"
+	StopCaptions   Action = "captions.stop"
 
 	Backup        Action = "node.backup"
 	Drain         Action = "node.drain"
@@ -80,7 +82,7 @@ func Actions() []Action {
 		AddAccount, RemoveAccount, SetPassword, SetGroups, SetName, ApplySettings, RollBackSettings, ReloadSettings,
 		CreateRoom, ChangeRoom, DeleteRoom, ExpireRoom, ReplaceKeys,
 		StartRecording, PauseRecording, ResumeRecording, StopRecording, StoreRecording, LinkRecording, ChangeRecording, PlayRecording,
-		DownloadRecording, DeleteRecording, ExpireRecording, StartStream, StopStream, StartBroadcast, StopBroadcast,
+		DownloadRecording, DeleteRecording, ExpireRecording, StartStream, StopStream, StartBroadcast, StopBroadcast, StartCaptions, StopCaptions,
 		Backup, Drain, ChangeSecrets, TurnOn, TurnOff, Gap,
 	}
 }

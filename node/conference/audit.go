@@ -21,9 +21,11 @@ var auditActions = map[muc.Deed]audit.Action{
 	muc.StartRecording: audit.StartRecording, muc.PauseRecording: audit.PauseRecording, muc.ResumeRecording: audit.ResumeRecording,
 	muc.StopRecording: audit.StopRecording, muc.GiveLink: audit.LinkRecording,
 	muc.StartStream: audit.StartStream, muc.StopStream: audit.StopStream, muc.StartBroadcast: audit.StartBroadcast, muc.StopBroadcast: audit.StopBroadcast,
+	muc.StartCaptions: audit.StartCaptions, muc.StopCaptions: audit.StopCaptions,
 }
 
-// auditor turns the decisions of the main room and its lobby into entries of the audit trail.
+// auditor turns the decisions of the main room and its lobby into entries of the audit trail. Of a breakout room it takes
+// only the switching of captions, which sends audio elsewhere.
 type auditor struct {
 	*core
 	// operator is whose intervention is being applied.
@@ -31,11 +33,19 @@ type auditor struct {
 	session  func(muc.Occupant) string
 }
 
-func (a *auditor) isOn() bool { return a.cfg.Trail != nil && !a.IsBreakout && a.cfg.Trail.IsOn() }
+func (a *auditor) hasTrail() bool { return a.cfg.Trail != nil && a.cfg.Trail.IsOn() }
+
+func (a *auditor) isOn() bool { return !a.IsBreakout && a.hasTrail() }
 
 // record takes the lobby for those whom an act names by their JIDs.
 func (a *auditor) record(act muc.Act, waiting *lobby.Lobby) {
-	e := audit.Entry{Actor: audit.BySystem, Action: auditActions[act.Deed], Room: a.JID, Detail: act.Detail}
+	e := audit.Entry{Actor: audit.BySystem, Action: auditActions[act.Deed], Room: a.main.JID, Detail: act.Detail}
+	if a.IsBreakout {
+		if act.By.Nick == "" || act.Deed != muc.StartCaptions && act.Deed != muc.StopCaptions {
+			return
+		}
+		e.Detail = "in a breakout room"
+	}
 	switch {
 	case act.By.Nick != "":
 		e.Actor = a.partyOf(act.By)
@@ -76,7 +86,7 @@ func (a *auditor) partyOf(o muc.Occupant) audit.Party {
 		p = audit.Party{Kind: audit.User}
 	}
 	if o.Tag != "" && a.cfg.ReadTag != nil {
-		p = a.cfg.ReadTag(o.Tag, localPart(a.JID))
+		p = a.cfg.ReadTag(o.Tag, localPart(a.main.JID))
 	}
 	p.Session, p.DisplayName = a.session(o), o.Name()
 	return p

@@ -103,6 +103,10 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 	p.channel, p.channelDeadline, p.webSocketDeadline, p.hangingChannel = ch, time.Time{}, time.Time{}, nil
 	c.forwarding.resendState(now, p)
 	c.resendLost(p)
+	for _, m := range p.missedCaptions {
+		ch.Send(m)
+	}
+	p.missedCaptions = nil
 }
 
 func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel) {

@@ -88,7 +88,7 @@ func (c *Conference) newMUC() *muc.Room {
 		Stamp:      c.Replica.Stamp,
 		Incomplete: c.Replica.IsIncomplete,
 		MayAssign:  c.state.mayAssign,
-		Audited:    c.auditor.isOn,
+		Audited:    c.auditor.hasTrail,
 		Lost:       func(nick string) bool { return c.roster.lost[room.EndpointID(nick)] },
 	}
 	config.NodeVersion = func(node string) int {

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
+	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
@@ -122,6 +123,8 @@ type Config struct {
 	ReadTag func(tag, room string) audit.Party
 	// Recorder runs this node's recordings. Nil means that it has neither a store nor streams.
 	Recorder *record.Service
+	// Speech has the node's speech server. It may be nil.
+	Speech *speech.Service
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 }

@@ -145,6 +145,7 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	case wire.Caption:
 		c.captions.HandleFrame(now, from, f)
 	case wire.SpeechServer:
+		c.transcriber.HandleServer(now, from, f)
 	case wire.ConnectionLost:
 		c.connectivity.handleReport(from, f.Endpoints)
 	default:

@@ -13,7 +13,7 @@ const loneSessionTimeout = 20 * time.Second
 
 // headcount starts and ends media sessions according to the number of participants: nobody needs media alone.
 type headcount struct {
-	hasAudience bool // the room is recorded or broadcast, which counts as one participant
+	hasAudience bool // the room is recorded, broadcast or captioned, which counts as one participant
 	aloneSince  time.Time
 	loneEnded   bool // media has ended because nobody was left to talk to
 }
@@ -32,6 +32,7 @@ func (j *jingle) count() int {
 func (j *jingle) StateChanged(now time.Time, _ []string) {
 	isRecorded := func(mode module.RecordingMode) bool { return module.CurrentRecording(j.Replica, mode).IsActive() }
 	has := module.CurrentBroadcast(j.Replica).On || !j.IsBreakout && slices.ContainsFunc(module.RecordingModes[:], isRecorded)
+	has = has || module.CurrentCaptions(j.Replica).On
 	if has != j.hasAudience {
 		j.hasAudience = has
 		j.recount(now)

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/caption"
+	"github.com/atoll-mesh/atoll/node/caption/transcriber"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
@@ -30,14 +31,15 @@ type parts struct {
 	auditor        *auditor
 
 	// Features in the packages of their subjects.
-	exchange   *exchange.Exchange
-	recordings *capture.Recordings
-	omissions  *omission.Omissions
-	captions   *caption.Feed
-	typists    *typed.Typists
-	captioner  *typed.Captioner
-	viewerText *backchannel.Relay
-	viewers    *broadcast.Viewers
+	exchange    *exchange.Exchange
+	recordings  *capture.Recordings
+	omissions   *omission.Omissions
+	captions    *caption.Feed
+	transcriber *transcriber.Transcriber
+	typists     *typed.Typists
+	captioner   *typed.Captioner
+	viewerText  *backchannel.Relay
+	viewers     *broadcast.Viewers
 
 	// The room state at other nodes.
 	commands      *commands
@@ -103,6 +105,10 @@ func (c *Conference) buildParts() {
 	c.recordings = capture.New(&c.Room, cfg.Recorder)
 	c.omissions = omission.New(&c.Room, cfg.Recorder.CanConvert)
 	c.captions = caption.NewFeed(&c.Room, c.roster.sendCaption)
+	c.transcriber = transcriber.New(&c.Room, transcriber.Config{
+		Domain: cfg.Domain, Feed: c.captions, Speech: cfg.Speech, SuspendedAt: c.roster.suspendedAt,
+		IsBound: func() bool { return cfg.Policy().Area(c.main.JID).Bound() },
+	})
 	c.typists, c.captioner = typed.NewTypists(&c.Room, c.captions), typed.NewCaptioner(&c.Room, c.captions)
 	c.viewerText = backchannel.NewRelay(&c.Room)
 	c.captions.Subscribe(c.recordings.Caption)
@@ -189,7 +195,7 @@ func (c *Conference) listParts() []part.Part {
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
 		c.interpreters, // before all that receive audio
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
-		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,
+		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.transcriber, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
 		c.drawings, c.observer, c.summaries, c.stored, c.recordingOwner,

@@ -17,6 +17,9 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
+// maxMissedCaptions covers the time in which a bridge channel reconnects.
+const maxMissedCaptions = 16
+
 // roster indexes everybody in the room. All parts read it. Only [locals] adds and removes local participants, and
 // only [remotes] remote ones.
 type roster struct {
@@ -182,8 +185,23 @@ func (r *roster) broadcast(except *participant, m bridge.Message) {
 	}
 }
 
+// sendCaption keeps a final caption for those whose bridge channel is opening.
 func (r *roster) sendCaption(c caption.Caption) {
-	r.broadcast(nil, bridge.EndpointMessage{From: caption.Sender, Payload: c.Payload()})
+	m := bridge.EndpointMessage{From: caption.Sender, Payload: c.Payload()}
+	r.broadcast(nil, m)
+	for _, p := range r.local {
+		if p.channel == nil && p.transport != nil && !c.Interim {
+			p.missedCaptions = append(p.missedCaptions[max(len(p.missedCaptions)+1-maxMissedCaptions, 0):], m)
+		}
+	}
+}
+
+// suspendedAt returns the zero time unless the socket of a local participant is lost.
+func (r *roster) suspendedAt(id room.EndpointID) time.Time {
+	if p := r.local[id]; p != nil {
+		return p.suspendedAt
+	}
+	return time.Time{}
 }
 
 // earliestOf returns the earliest of a deadline that each local participant has.

@@ -52,6 +52,7 @@ func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	c.checkWeb(report)
 	c.checkWebhook(bad, report)
 	c.checkAPIKeys(report)
+	c.checkSpeech(report)
 	c.checkTelephone(report)
 	c.checkRecordings(bad, report)
 	c.readable("geoip", c.GeoIP, report)

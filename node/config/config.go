@@ -102,6 +102,7 @@ type Config struct {
 	MaxViewers  int
 	StoredRooms StoredRooms
 	Audit       Audit
+	Speech      Speech
 	Telephone   Telephone
 	SIP         SIP
 

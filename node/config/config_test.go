@@ -101,6 +101,8 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--recordings-s3-role", "off", "--recordings-s3-session-token-file", write(t, "token", "t", 0o600), "--recordings-adopt", "old.example",
 		"--store-rooms", "staff", "--max-stored-rooms", "9", "--max-rooms-per-owner", "3", "--api-keys-file", write(t, "keys", strings.Repeat("k", 32), 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
+		"--speech-url", "eu=https://a.example/v1/audio/transcriptions", "--speech-model", "base", "--speech-requests", "1", "--speech-interim", "off",
+		"--speech-key-file", write(t, "speech", "sk-1", 0o600),
 		"--audit", "on", "--audit-retention", "1y", "--audit-max-size", "1GB",
 		"--telephone", `{"trunks": {"name": "pbx", "networks": "192.0.2.1"}}`, "--sip", ":5070", "--sip-tls", ":5071", "--sip-media", "4000-4009",
 		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),

@@ -12,7 +12,7 @@ import (
 // Hidden stands for a value that is a secret.
 const Hidden = "(hidden)"
 
-// urlToken matches a URL in which a receiver of webhooks may expect a token: a long segment of the path, or the query.
+// urlToken matches a URL in which a server may expect a token: a long segment of the path, or the query.
 var urlToken = regexp.MustCompile(`^(?:(\w+://[^?]*?/)[^/?]{20,}|([^?]*\?)).*`)
 
 // Document returns cluster settings with the structure of a settings file. It has no secrets, because files appear only
@@ -25,7 +25,7 @@ func Document(values portable.Values, path PathFunc) map[string]any {
 		case value == nil:
 		case s.isSecret:
 			document[s.name] = Hidden
-		case s.name == "webhook-url":
+		case s.name == "webhook-url", s.name == "speech-url":
 			document[s.name] = urlToken.ReplaceAllString(text, "$1$2"+Hidden)
 		default:
 			document[s.name] = value

@@ -34,6 +34,7 @@ func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c 
 	c.checkACMEOptions(nil, report)
 	c.checkWebhook(nil, report)
 	c.checkAPIKeys(report)
+	c.checkSpeech(report)
 	c.checkS3(nil, report)
 	c.checkRecordRules(nil, report)
 	if c.ACME != "" && c.Domain == localhost {

@@ -31,7 +31,7 @@ func (s setting) isSplit() bool {
 
 // isCleared reports whether values turn off a cluster setting that has no word of its own for that.
 func (s setting) isCleared(values []string) bool {
-	takesOff := slices.Contains([]string{"login", "regions", "embed", "origins", "telephone"}, s.name)
+	takesOff := slices.Contains([]string{"login", "regions", "embed", "origins", "telephone", "speech-url"}, s.name)
 	return len(values) == 0 || takesOff && len(values) == 1 && values[0] == "off"
 }
 
@@ -43,7 +43,7 @@ func (c *Config) Inherit(o *Config) Config {
 	next.Client, next.Webhook, next.Recordings, next.StreamHosts, next.MaxViewers = o.Client, o.Webhook, o.Recordings, o.StreamHosts, o.MaxViewers
 	next.StoredRooms, next.PublicURL = o.StoredRooms, o.PublicURL
 	next.Audit = o.Audit
-	next.Telephone = o.Telephone
+	next.Telephone, next.Speech = o.Telephone, o.Speech
 	if c.TLSCert == "" {
 		next.ACME, next.ACMEOptions = o.ACME, o.ACMEOptions
 	}

@@ -406,6 +406,30 @@ var settings = append([]setting{
 		help:     "the API keys themselves, with commas; as a flag they are visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.StoredRooms.keysText }, parseText),
 	}, {
+		name: "speech-url", placeholder: "[REGION=]URL", defaultHelp: "off", isList: true, scope: scopeCluster,
+		help:     "speech server for automatic captions, of one region or of all others (see deploy/docs/configure/captions.md)",
+		accessor: list(func(c *Config) *[]SpeechServer { return &c.Speech.Servers }, parseSpeechServer),
+	}, {
+		name: "speech-model", placeholder: "NAME", defaultValue: "whisper-1", scope: scopeCluster,
+		help:     "model that the speech server is asked for",
+		accessor: single(func(c *Config) *string { return &c.Speech.Model }, parseText),
+	}, {
+		name: "speech-key-file", placeholder: filePlaceholder, scope: scopeCluster,
+		help:     "file with the API key of the speech server",
+		accessor: pathValue(func(c *Config) *string { return &c.Speech.keyFile }),
+	}, {
+		name: "speech-key", placeholder: "SECRET", isSecret: true, scope: scopeCluster,
+		help:     "the API key itself; as a flag it is visible in the process list",
+		accessor: single(func(c *Config) *string { return &c.Speech.keyText }, parseText),
+	}, {
+		name: "speech-requests", placeholder: "NUMBER", defaultValue: "4", scope: scopeCluster,
+		help:     "requests that one node sends to the speech server at once",
+		accessor: single(func(c *Config) *int { return &c.Speech.Requests }, parseSpeechRequests),
+	}, {
+		name: "speech-interim", placeholder: "on|off", defaultValue: "on", scope: scopeCluster,
+		help:     "whether an idle speech server is also sent unfinished sentences",
+		accessor: single(func(c *Config) *Switch { return &c.Speech.Interim }, parseSwitch),
+	}, {
 		name: "telephone", placeholder: "JSON", defaultHelp: "no dial-in", isSection: true, scope: scopeCluster,
 		help:     "SIP trunks and dial-in numbers (see deploy/docs/configure/telephone.md)",
 		accessor: telephoneSetting,

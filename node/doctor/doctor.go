@@ -17,6 +17,7 @@
 //	             (node/doctor/httpprobe); silent if there is none
 //	login        whether directories, providers and key servers work, and what is doubtful in settings and accounts
 //	recordings   whether the store, the spool and ffmpeg work, and what is unreadable, foreign or not deleted; silent if they are off
+//	captions     whether the speech server answers a sample; silent if none is named
 //	history      whether kept calls and the audit trail lose records; silent if they are empty
 //	dns          whether the domain resolves to the cluster, through the nodes' DNS servers or external records
 package doctor
@@ -86,6 +87,7 @@ type Facts struct {
 	Secrets     Secrets
 	Settings    Settings
 	Recordings  Recordings
+	Speech      Speech
 	Histories   []History
 
 	IgnoredSettings []IgnoredSetting
@@ -146,6 +148,7 @@ func Examine(now time.Time, f Facts) Report {
 		{"proxy", checkProxy},
 		{"login", checkLogin},
 		{"recordings", checkRecordings},
+		{"captions", checkSpeech},
 		{"history", checkHistories},
 		{"dns", checkDNS},
 	} {

@@ -54,6 +54,7 @@ type (
 		UseTurnUDP            bool            `json:"useTurnUdp"`
 		DeploymentInfo        deploymentInfo  `json:"deploymentInfo"`
 		RecordingService      enabled         `json:"recordingService,omitzero"`
+		Transcription         enabled         `json:"transcription,omitzero"`
 		LiveStreaming         enabled         `json:"liveStreaming,omitzero"`
 		Tenant                string          `json:"tenant,omitempty"`
 		Nearest               *Nearest        `json:"nearest,omitempty"`
@@ -134,6 +135,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		DeploymentInfo:        deploymentInfo{Region: c.cfg.Region},
 		RecordingService:      enabled{c.cfg.Recorder.Offers(module.File)},
 		LiveStreaming:         enabled{c.cfg.Recorder.Offers(module.Stream)},
+		Transcription:         enabled{c.cfg.Transcription},
 		Tenant:                label,
 		Embed:                 c.cfg.Embed,
 		InviteURL:             inviteURL(r, c.cfg, c.homing),

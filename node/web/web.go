@@ -81,6 +81,7 @@ type Config struct {
 	Folder           string          // served in place of the built-in page, unless it is "": node/config/webroot
 	Login            *Login          // nil if login is off
 	Recorder         module.Recorder // what clients are offered
+	Transcription    bool            // a speech server is named
 	DialIn           DialIn
 	Proxies          forwarded.Trusted
 	ClientHeaderKeys identity.Keys          // verify the Atoll-Client header of other nodes; if nil, that header is ignored

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -44,17 +45,21 @@ func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
 	return values
 }
 
-// OutputSum returns a hash of what lets a meeting be seen outside its room: its recordings, broadcast and keys. It changes
-// with every start, pause, stop and replacement, and is 0 if there is none of them.
+// OutputSum returns a hash of what lets a meeting be seen outside its room: its recordings, broadcast, captions and keys.
+// It changes with every start, pause, stop and replacement, and is 0 if there is none of them.
 func OutputSum(state room.Reader) uint64 {
 	file, stream := CurrentRecording(state, File), CurrentRecording(state, Stream)
-	if file.ID == "" && stream.ID == "" && StreamKey(state) == "" && ViewerKey(state) == "" && CaptionKey(state) == "" {
+	isCaptioned := CurrentCaptions(state).On
+	if !isCaptioned && file.ID == "" && stream.ID == "" && StreamKey(state) == "" && ViewerKey(state) == "" && CaptionKey(state) == "" {
 		return 0
 	}
 	text := fmt.Appendln(nil, room.FieldMeeting.Get(state), file.ID, file.IsActive(), stream.ID, stream.IsActive(),
 		CurrentBroadcast(state).On, StreamKey(state), ViewerKey(state))
 	if IsPaused(state) { // otherwise the sum is that of earlier releases
 		text = append(text, "paused"...)
+	}
+	if isCaptioned {
+		text = append(text, "captioned"...)
 	}
 	text = append(text, CaptionKey(state)...)
 	sum := sha256.Sum256(text)
@@ -63,5 +68,5 @@ func OutputSum(state room.Reader) uint64 {
 
 // ForgetOutputs returns the writes for a state whose [OutputSum] may be outdated.
 func ForgetOutputs(now time.Time, state room.Reader) []room.Write {
-	return append(forgetRecordings(now, state), forgetBroadcast(state)...)
+	return slices.Concat(forgetRecordings(now, state), forgetBroadcast(state), StopCaptions(state, ""))
 }

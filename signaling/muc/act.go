@@ -28,6 +28,8 @@ const (
 	GiveLink   // its holder
 	StartBroadcast
 	StopBroadcast
+	StartCaptions
+	StopCaptions
 	ReplaceKey // of a stored room: stream or viewer
 )
 
@@ -180,6 +182,12 @@ func (a *acts) committed(before room.Values, stored *module.StoredRoom) {
 		report(StartBroadcast, "", "")
 	case was && !is:
 		report(StopBroadcast, "", "")
+	}
+	switch was, is := module.CurrentCaptions(before).On, module.CurrentCaptions(after).On; {
+	case is && !was:
+		report(StartCaptions, "", "")
+	case was && !is:
+		report(StopCaptions, "", "")
 	}
 	if stored != nil { // a meeting that only follows its room has no later generation than that
 		streamWas, viewerWas := module.KeyGenerations(before, stored.ID)

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/atoll-mesh/atoll/geo/dns"
+	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
@@ -83,6 +84,7 @@ type Sources struct {
 	Relay    Relay
 	DNS      func() dns.Stats
 	Webhooks func() webhook.Stats
+	Speech   *speech.Service
 
 	Recordings  func() archive.Stats
 	CanRecord   func() bool // set with Recordings
@@ -117,6 +119,7 @@ var groups = []group{
 	{"TURN", "Not with `--turn off`.", registerTURN},
 	{"DNS", "Only with `--dns`.", registerDNS},
 	{"Kept calls and audit trail", "`log` says which of the two. The values stay at 0 while it is off.", registerHistories},
+	{"Captions", "Only while `--speech-url` names a server for the node.", registerCaptions},
 	{"Webhooks", "Only with `--webhook-url`.", registerWebhooks},
 	{"Recordings", "Only with `--recordings`, and `atoll_live_streams` only with `--ffmpeg`. A part is what one node records without a break.", registerRecordings},
 }

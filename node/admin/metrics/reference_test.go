@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns"
+	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
@@ -95,6 +96,7 @@ func allSources(t *testing.T) Sources {
 		Failover: zero[failover.Stats],
 		Shards:   1, Load: zero[load.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
+		Speech:      namedSpeechServer(),
 		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
 		Viewers: zero[int], StoredRooms: zero[int], Audiences: new(audience.Counters),
 		Settings:      func() *settings.Status { return &settings.Status{Report: settings.Report{Access: []string{anyValue}}} },
@@ -168,4 +170,10 @@ func TestAllMetricsFollowPrometheusConventions(t *testing.T) {
 	if problems, err := promlint.NewWithMetricFamilies(families).Lint(); err != nil || len(problems) > 0 {
 		t.Errorf("promlint: %v, %v", problems, err)
 	}
+}
+
+func namedSpeechServer() *speech.Service {
+	s := speech.New(speech.Config{})
+	s.Set(speech.Server{URL: "http://127.0.0.1/"})
+	return s
 }

@@ -1,5 +1,6 @@
 // Package diagnosis collects the facts about a running node that node/doctor evaluates. It reads the state of the node's parts, and runs the
-// probes that need the network in parallel: ports, clocks, DNS, login servers, the store of recordings and reverse proxies.
+// probes that need the network in parallel: ports, clocks, DNS, login servers, the store of recordings, the speech server and
+// reverse proxies.
 package diagnosis
 
 import (
@@ -108,6 +109,7 @@ type Collector struct {
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
 	Login          func(context.Context) []login.Probe
 	Recordings     func(context.Context) doctor.Recordings
+	Speech         func(context.Context) doctor.Speech
 	Histories      map[string]func() seglog.Stats
 	Secrets        func() doctor.Secrets
 	Machine        func() machine.State
@@ -141,6 +143,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 		}
 	})
 	probes.Go(func() { f.Recordings = c.Recordings(ctx) })
+	probes.Go(func() { f.Speech = c.Speech(ctx) })
 	probes.Go(func() { f.Proxy.Probes = c.probeSites(ctx) })
 	f.Proxy.RedirectLoop = incident(c.Proxy.RedirectLoop())
 	f.Proxy.UntrustedForwarder = incident(c.Proxy.UntrustedProxy())

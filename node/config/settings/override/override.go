@@ -126,10 +126,10 @@ func (s State) Reread(source portable.Source, cluster portable.Values, o Occasio
 	return next.Follow(cluster.With(changes)), changes
 }
 
-// servesOverride reports whether a key is an option of a store, a receiver or a CA that is the node's own.
+// servesOverride reports whether a key is an option of a store, a receiver, a speech server or a CA that is the node's own.
 func (s State) servesOverride(key string) bool {
 	family, _, _ := strings.Cut(key, "-")
-	_, isOwn := s.Own[map[string]string{"recordings": "recordings", "webhook": "webhook-url", "acme": "acme"}[family]]
+	_, isOwn := s.Own[map[string]string{"recordings": "recordings", "webhook": "webhook-url", "speech": "speech-url", "acme": "acme"}[family]]
 	return isOwn
 }
 
