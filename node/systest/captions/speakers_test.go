@@ -1,0 +1,111 @@
+package captions
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/pion/ice/v4"
+	"github.com/pion/logging"
+	"github.com/pion/rtp"
+	"github.com/pion/transport/v4/stdnet"
+	"github.com/pion/webrtc/v4"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
+)
+
+// encoder publishes audio by WHIP, without levels.
+func (w *cluster) encoder(at int, key string) (_ *voice, stop func()) {
+	host := w.Network.Host("127.0.4.1")
+	conn, err := host.ListenPacket("udp", host.Addr().String()+":0")
+	w.must(err)
+	var settings webrtc.SettingEngine
+	settings.LoggerFactory = &logging.DefaultLoggerFactory{Writer: io.Discard}
+	settings.SetNet(new(stdnet.Net))
+	settings.SetIncludeLoopbackCandidate(true)
+	settings.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
+	settings.SetICEUDPMux(webrtc.NewICEUDPMux(settings.LoggerFactory.NewLogger(""), conn))
+	pc, err := webrtc.NewAPI(webrtc.WithSettingEngine(settings)).NewPeerConnection(webrtc.Configuration{})
+	w.must(err)
+	track, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeOpus}, "audio", "studio")
+	w.must(err)
+	_, err = pc.AddTransceiverFromTrack(track, webrtc.RTPTransceiverInit{Direction: webrtc.RTPTransceiverDirectionSendonly})
+	w.must(err)
+	offer, err := pc.CreateOffer(nil)
+	w.must(err)
+	w.must(pc.SetLocalDescription(offer))
+	_, sdp := w.Fetch(http.MethodPost, w.Machines[at].URL("/whip/hall?name=Studio"), offer.SDP, "Content-Type", "application/sdp", "Authorization", "Bearer "+key)
+	w.must(pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: sdp}))
+	v := &voice{background: quiet()}
+	ctx, cancel := context.WithCancel(w.T.Context())
+	go v.send(ctx, func(p *rtp.Packet, _ sound) { _ = track.WriteRTP(p) })
+	time.Sleep(2 * time.Second)
+	return v, func() {
+		cancel()
+		_ = pc.GracefulClose()
+		host.Close()
+		time.Sleep(frame)
+	}
+}
+
+func TestEncoderIsCaptionedInTheRoomsLanguage(t *testing.T) {
+	withServer(t, 2, func(t *testing.T, w *cluster) {
+		ann := w.join(0, "Ann")
+		ann.request("broadcast.localhost", `<broadcast xmlns="urn:atoll:broadcast" action="create-keys"/>`)
+		ann.do("start", `language="fr-CA"`)
+		var key string
+		ann.seen(func() { key = regexp.MustCompile(`"streamKey":"([^"]+)"`).FindStringSubmatch(ann.broadcast)[1] })
+		studio, stop := w.encoder(1, key)
+		defer stop()
+		studio.say("6 7 8")
+		time.Sleep(settle)
+		if all := ann.wantRead("Studio", "6 7 8"); len(all) == 0 || all[0].Language != "fr-CA" || w.server.got()[0].language != "fr" {
+			t.Errorf("Ann reads %+v", all)
+		}
+	})
+}
+
+// TestOpenMicrophones has more microphones than the SFU forwards. Captions must not lift that limit.
+func TestOpenMicrophones(t *testing.T) {
+	withServer(t, 2, func(t *testing.T, w *cluster) {
+		for n := range tier.Pick(12, 30) {
+			w.join(n%2, fmt.Sprint("P", n)).setBackground(nil)
+		}
+		ann := w.people[0]
+		for _, p := range w.people[1:] {
+			murmur := slices.Clone(hiss())
+			for i := range murmur {
+				murmur[i].level = 50
+			}
+			p.setBackground(murmur)
+		}
+		forwarded := func() (packets float64) {
+			sent := func() (sum float64) {
+				for _, m := range w.Machines {
+					sum += w.metric(m, `atoll_link_sent_packets_total{class="audio"`) + w.metric(m, `atoll_link_sent_packets_total{class="speaker"`)
+				}
+				for _, p := range w.people {
+					p.seen(func() { sum += float64(p.packets) })
+				}
+				return sum
+			}
+			ann.say("1 2 3")
+			before := sent()
+			ann.say("4 5 6 7 8")
+			return sent() - before
+		}
+		forwarded()
+		without := forwarded()
+		ann.do("start")
+		with := forwarded()
+		t.Logf("%v packets without captions, %v with", without, with)
+		tier.AtMost("packets forwarded with captions, against without", with/without, 1.01, 1.01).Report(t)
+		time.Sleep(settle)
+		w.people[1].wantRead("P0", "1 2 3 4 5 6 7 8")
+	})
+}
