@@ -1,0 +1,398 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
+	"github.com/atoll-mesh/atoll/node/gateway/sip"
+	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/testtoken"
+	"github.com/atoll-mesh/atoll/tools/tier"
+)
+
+func TestCallerTalksWithAParticipantAtAnotherNode(t *testing.T) {
+	for _, rate := range []int{8000, 16000} {
+		t.Run(strconv.Itoa(rate), func(t *testing.T) {
+			dialIn(t, func(w *dialWorld) {
+				h := w.host()
+				p := w.call(func(l *line) { l.SampleRate, l.Name = rate, "<b>Bo\u202e</b>\n&" })
+				start := time.Now()
+				p.press(w.pin()).expect(menu.Welcome, menu.Joined)
+				h.expectAudio(p, true, true)
+				in, out := h.since(start), p.since(start)
+				first := max(in[slices.IndexFunc(in, hasCaller)].at.Sub(start), out[slices.IndexFunc(out, hasHost)].at.Sub(start))
+				var own, other float64
+				for _, f := range out[len(out)-50:] {
+					own, other = own+f.caller*f.caller, other+f.host*f.host
+				}
+				margin := 10 * math.Log10(other/own)
+				if w.T.Logf("audio both ways %v after #; own tone %.0f dB down", first, margin); first > 2*time.Second || margin < 35 {
+					w.T.Error("want at most 2 s, and at least 35 dB")
+				}
+				seen := h.sees("conference")
+				if name := h.State().Occupants[seen.nick]; !strings.Contains(seen.presence, ">☎ &lt;b&gt;Bo &lt;/b&gt; &amp; …1234</nick>") {
+					w.T.Errorf("the caller is %q in %s", name, seen.presence)
+				}
+				grant := `<query xmlns="http://jabber.org/protocol/muc#admin"><item role="moderator" nick="` + seen.nick + `"/></query>`
+				if _, err := h.Stream().Request(w.ctx, h.RoomJID(), "set", grant); err == nil {
+					w.T.Error("a caller was made a moderator")
+				}
+				p.hangUp()
+				time.Sleep(time.Second)
+				if seen := h.sees("conference"); !strings.Contains(seen.presence, "unavailable") {
+					w.T.Errorf("after hanging up: %s", seen.presence)
+				}
+			})
+		})
+	}
+}
+
+// delays returns how long each of a speaker's pulses took until a listener had it, without the two links between them.
+func delays(speaker *ear, heard []heardFrame, tone func(heardFrame) float64) (all []time.Duration) {
+	speaker.mu.Lock()
+	defer speaker.mu.Unlock()
+	for i := 1; i < len(heard); i++ {
+		if isLoud := func(f heardFrame) bool { return tone(f) > 0.15 }; !isLoud(heard[i]) || slices.ContainsFunc(heard[max(i-6, 0):i], isLoud) || i < 6 {
+			continue
+		}
+		n, _ := slices.BinarySearchFunc(speaker.pulses, heard[i].at, time.Time.Compare)
+		all = append(all, heard[i].at.Sub(speaker.pulses[n-1])-2*dialDelay)
+	}
+	return all
+}
+
+// The clocks of the telephone and the browser are ten times as wrong as real ones, so that a short run shows as much as a long one.
+func TestCallerDelayDoesNotGrow(t *testing.T) {
+	length := tier.Pick(20*time.Second, 10*time.Minute)
+	for _, ppm := range []time.Duration{-900, 900} {
+		t.Run(fmt.Sprint(int(ppm), "ppm"), func(t *testing.T) {
+			dialIn(t, func(w *dialWorld) {
+				skew, random := sip.FrameDuration*ppm/1e6, rand.New(rand.NewPCG(1, 2))
+				h := w.join(sip.FrameDuration + skew)
+				p := w.enter(func(l *line) {
+					l.frameTime, l.isLost = sip.FrameDuration-skew, func() bool { return random.IntN(50) == 0 }
+				})
+				start := time.Now()
+				time.Sleep(length)
+				in := delays(&p.ear, h.since(start), func(f heardFrame) float64 { return f.caller })
+				out := delays(&h.ear, p.since(start), func(f heardFrame) float64 { return f.host })
+				gaps := len(slices.DeleteFunc(p.since(start), hasHost))
+				w.T.Logf("in %v: inbound %v to %v, outbound %v to %v, %d frames without the host", length, slices.Min(in), slices.Max(in), slices.Min(out), slices.Max(out), gaps)
+				if min(len(in), len(out)) < int(length.Seconds())*9/10 || gaps > 0 {
+					w.T.Errorf("%d and %d pulses have arrived", len(in), len(out))
+				}
+				slices.Sort(in) // a lost frame makes its pulse late
+				if in[len(in)*9/10] > 40*time.Millisecond || slices.Max(out) > 120*time.Millisecond {
+					w.T.Error("want at most 40 ms inbound and 120 ms outbound")
+				}
+				p.hangUp()
+				time.Sleep(time.Second)
+				loss := regexp.MustCompile(`"session ended".* uplink_loss=(\S+)`).FindStringSubmatch(w.logged())
+				if got, _ := strconv.ParseFloat(loss[1], 64); got < 0.01 || got > 0.03 {
+					w.T.Errorf("the call's summary has a loss of %v, want 2 %%", got)
+				}
+			})
+		})
+	}
+}
+
+func TestCallerIsModeratedLikeEverybody(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		h := w.host()
+		p := w.enter()
+		nick := h.sees("conference").nick
+		shows := func(text string) {
+			w.T.Helper()
+			if presence := h.sees("conference").presence; !regexp.MustCompile(text).MatchString(presence) {
+				w.T.Fatalf("no %s in %s", text, presence)
+			}
+		}
+		p.press("*6").expect(menu.Muted)
+		shows(`muted\S+:true`)
+		h.expectAudio(p, true, false)
+		p.press("6*6").expect(menu.Unmuted)
+		h.expectAudio(p, true, true)
+
+		h.request(h.RoomJID()+"/focus", "set", `<mute xmlns="http://jitsi.org/jitmeet/audio" jid="`+h.RoomJID()+"/"+nick+`">true</mute>`)
+		p.expect(menu.Muted)
+		h.expectAudio(p, true, false)
+		p.press("*6").expect(menu.Unmuted)
+
+		h.message("avmoderation.localhost", `<av_moderation mediaType="audio" enable="true"/>`)
+		p.expect(menu.Muted)
+		p.press("*6").expect(menu.CannotUnmute)
+		p.press("*9").expect(menu.HandRaised)
+		shows(`raisedHand[^>]*>[1-9]`)
+		h.message("avmoderation.localhost", `<av_moderation mediaType="audio" jidToWhitelist="`+h.RoomJID()+"/"+nick+`"/>`)
+		p.expect(menu.AskedToUnmute)
+		h.expectAudio(p, true, false)
+		p.press("*6").expect(menu.Unmuted)
+		h.expectAudio(p, true, true)
+		if err := h.Bridge(map[string]any{"colibriClass": "EndpointMessage", "to": "", "msgPayload": map[string]string{"name": "lower-hand-message"}}); err != nil {
+			w.T.Fatal(err)
+		}
+		p.expect(menu.HandLowered)
+		shows(`raisedHand[^>]*>0`)
+
+		h.administer(`<item role="none" nick="` + nick + `"/>`)
+		p.expectEnd(menu.Removed)
+		p = w.call().press(w.pin())
+		p.expect(menu.Welcome, menu.Joined, menu.Muted)
+		h.administer(`<item affiliation="outcast" jid="` + h.sees("conference").jid + `"/>`)
+		p.expectEnd(menu.Removed)
+		w.call().press(w.pin()).expectEnd(menu.Welcome, menu.Denied)
+		p = w.call(func(l *line) { l.Number = "" }).press(w.pin())
+		p.expect(menu.Welcome, menu.Joined, menu.Muted)
+		h.request(h.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><destroy/></query>`)
+		p.expectEnd(menu.Ended)
+	})
+}
+
+func TestCallerWaitsForAModerator(t *testing.T) {
+	const secret = "0123456789abcdef0123456789abcdef"
+	withToken := func(cfg *participant.Config) {
+		cfg.URL += "?token=" + testtoken.Sign(t, testtoken.HS256(secret), map[string]any{"iss": "app", "room": cfg.Room, "exp": time.Now().Add(time.Hour).Unix()})
+	}
+	for name, c := range map[string]struct {
+		field, value string
+		flags        []string
+		options      []func(*participant.Config)
+	}{
+		"lobby":    {field: "membersonly", value: "true"},
+		"password": {field: "roomsecret", value: "sesame"},
+		"tokens": {
+			flags:   []string{"--login", fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q}}`, testfile.Temp(t, "secret", secret))},
+			options: []func(*participant.Config){withToken},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dialIn(t, func(w *dialWorld) {
+				h := w.host(c.options...)
+				if c.field != "" {
+					h.configure(c.field, c.value)
+				}
+				showsLobby := func() bool {
+					return strings.Contains(h.request(h.RoomJID(), "get", `<query xmlns="http://jabber.org/protocol/disco#info"/>`), "muc#roominfo_lobbyroom")
+				}
+				knock := func() (*telephone, seenCaller) {
+					changes := len(h.received(`104`))
+					p := w.call().press(w.pin())
+					p.expect(menu.Welcome, menu.Lobby)
+					if !showsLobby() || name != "lobby" && len(h.received(`104`)) == changes {
+						w.T.Fatal("the moderator is not led to the lobby")
+					}
+					h.JoinLobby("standup@lobby.localhost")
+					time.Sleep(time.Second)
+					return p, h.sees("lobby")
+				}
+				p, waiting := knock()
+				h.request("standup@lobby.localhost", "set", `<query xmlns="http://jabber.org/protocol/muc#admin"><item role="none" nick="`+waiting.nick+`"/></query>`)
+				p.expectEnd(menu.Denied)
+				h.expectNoAudioEver(p)
+
+				p, waiting = knock()
+				h.expectNoAudioEver(p)
+				h.message(h.RoomJID(), `<x xmlns="http://jabber.org/protocol/muc#user"><invite to="`+waiting.jid+`"/></x>`)
+				p.expect(menu.Joined)
+				h.expectAudio(p, true, true)
+				if showsLobby() != (name == "lobby") {
+					w.T.Error("the lobby is not as it was before the call")
+				}
+
+				forger, _ := knock() // with the number of the caller who was admitted
+				if slices.ContainsFunc(forger.since(time.Time{}), hasHost) {
+					w.T.Error("a waiting caller hears the meeting")
+				}
+			}, c.flags...)
+		})
+	}
+}
+
+func TestEncryptedMeetingsRefuseCallers(t *testing.T) {
+	announce := func(h *host, children string) {
+		h.Stream().Send(`<presence xmlns="jabber:client" to="` + h.RoomJID() + "/" + h.Endpoint() + `">` + children + `</presence>`)
+		time.Sleep(time.Second / 2)
+	}
+	t.Run("link", func(t *testing.T) {
+		dialIn(t, func(w *dialWorld) {
+			w.room = "other"
+			h := w.host()
+			w.room = "standup"
+			h.Stream().Send(`<presence xmlns="jabber:client" to="standup@conference.localhost/` + h.Endpoint() + `">` +
+				`<x xmlns="http://jabber.org/protocol/muc"/><e2ee xmlns="urn:atoll:e2ee" check="AAAAAAAAAAAAAAAAAAAAAA"/></presence>`)
+			w.call().press(w.pin()).expectEnd(menu.Welcome, menu.Encrypted)
+			if seen := h.received("@caller.localhost"); len(seen) > 0 {
+				w.T.Errorf("the caller was in the room: %q", seen)
+			}
+		})
+	})
+	t.Run("later", func(t *testing.T) {
+		dialIn(t, func(w *dialWorld) {
+			const encrypts = `<jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled>`
+			moderator, guest := w.host(func(cfg *participant.Config) { cfg.SignallingOnly = true }), w.host()
+			p := w.enter()
+			guest.expectAudio(p, true, true)
+			announce(guest, encrypts)
+			guest.expectAudio(p, false, true)
+			announce(moderator, encrypts)
+			guest.expectAudio(p, false, false)
+			p.expectEnd(menu.Encrypted)
+			w.call().press(w.pin()).expectEnd(menu.Welcome, menu.Encrypted)
+		})
+	})
+}
+
+func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		h := w.host()
+		record := func(action string) {
+			h.request(h.RoomJID()+"/focus", "set", `<jibri xmlns="http://jitsi.org/protocol/jibri" recording_mode="file" action="`+action+`"/>`)
+		}
+		record("start")
+		p := w.call()
+		p.hold(true) // it hears no prompt then
+		p.press(w.pin()).expect(menu.Welcome)
+		if slices.ContainsFunc(h.since(time.Time{}), hasCaller) {
+			w.T.Fatal("the caller was heard before it was told")
+		}
+		p.hold(false)
+		p.expect(menu.Recording, menu.Joined)
+		h.expectAudio(p, true, true)
+
+		record("pause")
+		p.expect()
+		for _, c := range []struct {
+			begin func()
+			menu.Prompt
+		}{
+			{func() { record("resume") }, menu.Recording},
+			{func() { h.message("broadcast.localhost", `<broadcast xmlns="urn:atoll:broadcast" action="start"/>`) }, menu.Broadcast},
+			{func() {
+				h.request("captions.localhost", "set", `<captions xmlns="urn:atoll:captions" action="appoint" id="`+h.Endpoint()+`"/>`)
+			}, menu.Captions},
+		} {
+			p.hold(true)
+			c.begin()
+			time.Sleep(time.Second / 5)
+			h.expectAudio(p, true, false)
+			p.hold(false)
+			p.press("5#").expect(c.Prompt)
+			h.expectAudio(p, true, true)
+		}
+	}, "--recordings", t.TempDir())
+}
+
+func TestCallerWaitsForTheMeetingAndKeepsNoneOpen(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		p := w.call().press(w.pin())
+		p.expect(menu.Welcome, menu.NotFound)
+		h := w.host()
+		time.Sleep(2 * time.Second)
+		p.expect(menu.Joined)
+		h.expectAudio(p, true, true)
+
+		wrong := w.call().press("1111111111#")
+		wrong.expect(menu.Welcome, menu.NotFound)
+		if slices.ContainsFunc(wrong.since(time.Time{}), hasHost) {
+			w.T.Error("a wrong PIN lets a caller hear the meeting")
+		}
+		wrong.hangUp()
+
+		p.press("*6").expect(menu.Muted)
+		h.Leave()
+		p.expect(menu.Alone)
+		h = w.host()
+		time.Sleep(2 * time.Second)
+		p.expect(menu.Joined, menu.Muted)
+		h.expectAudio(p, true, false)
+
+		h.Leave()
+		p.expect(menu.Alone)
+		for _, m := range w.Machines {
+			if counts := m.Node.rooms.Counts(); counts.Participants > 0 {
+				w.T.Errorf("node %s still has %+v", m.Name, counts)
+			}
+		}
+		time.Sleep(time.Minute)
+		p.expectEnd(menu.Ended)
+	})
+}
+
+func TestSilentNodeIsNoWrongPIN(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		h := w.host()
+		w.Network.Partition([]simnet.Site{w.Machines[0].Host}, []simnet.Site{w.Machines[1].Host})
+		p := w.call().press(w.pin())
+		time.Sleep(2 * time.Second)
+		p.expect(menu.Welcome, menu.Unreachable)
+		w.Network.Heal()
+		time.Sleep(8 * time.Second)
+		p.expect(menu.Joined)
+		h.expectAudio(p, true, true)
+	})
+}
+
+func TestTrunkNamesTheRoom(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		w.room = "[school]maths"
+		named := func(header string) *telephone { return w.call(func(l *line) { l.Room = header }) }
+		p := named("School/Maths")
+		p.expect(menu.NotBegun)
+		h := w.host()
+		time.Sleep(2 * time.Second)
+		p.expect(menu.Joined)
+		h.expectAudio(p, true, true)
+		named("maths@conference.school.localhost").expect(menu.Joined)
+		named("maths").expect(menu.NotBegun)
+		named("maths@conference.example.org").expect(menu.Welcome)
+	})
+}
+
+func TestCallersStayOutOfRoomsBoundElsewhere(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		h := w.host()
+		p := w.call().press(w.pin())
+		p.expectEnd(menu.Welcome, menu.Unavailable)
+		h.expectNoAudioEver(p)
+		p = w.call(func(l *line) { l.Room = w.room })
+		p.expectEnd(menu.Unavailable)
+		h.expectNoAudioEver(p)
+	}, "--regions", `{"rooms": {"name": "standup", "region": "eu"}}`)
+}
+
+func TestCallersOfANodeThatLeavesAreAskedToRedial(t *testing.T) {
+	for name, leave := range map[string]func(*dialWorld){
+		"drain": func(w *dialWorld) {
+			ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
+			defer cancel()
+			if result := w.Machines[1].Node.Drain(ctx); result.Left > 0 || result.Seconds > 10 {
+				w.T.Errorf("the drain: %+v", result)
+			}
+		},
+		"stop": func(w *dialWorld) { w.Machines[1].Stop() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			dialIn(t, func(w *dialWorld) {
+				h := w.host()
+				inside, dialling := w.enter(), w.call()
+				leave(w)
+				inside.expectEnd(menu.Redial)
+				dialling.expectEnd(menu.Welcome, menu.Redial)
+				if seen := h.sees("conference"); !strings.Contains(seen.presence, "unavailable") {
+					w.T.Errorf("the caller's tile stays: %s", seen.presence)
+				}
+			})
+		})
+	}
+}
