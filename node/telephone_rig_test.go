@@ -416,6 +416,9 @@ func (h *host) request(to, kind, payload string) string {
 	if err != nil {
 		h.w.T.Fatalf("%s: %v", payload, err)
 	}
+	if reply.Attr("type") == "error" {
+		h.w.T.Fatalf("%s: %s", payload, reply.Bytes())
+	}
 	return string(reply.Bytes())
 }
 

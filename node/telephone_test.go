@@ -45,7 +45,7 @@ func TestCallerTalksWithAParticipantAtAnotherNode(t *testing.T) {
 					w.T.Errorf("the caller is %q in %s", name, seen.presence)
 				}
 				grant := `<query xmlns="http://jabber.org/protocol/muc#admin"><item role="moderator" nick="` + seen.nick + `"/></query>`
-				if _, err := h.Stream().Request(w.ctx, h.RoomJID(), "set", grant); err == nil {
+				if reply, err := h.Stream().Request(w.ctx, h.RoomJID(), "set", grant); err != nil || reply.Attr("type") != "error" {
 					w.T.Error("a caller was made a moderator")
 				}
 				p.hangUp()

@@ -42,7 +42,7 @@ func decode(data []byte) ([]float32, error) {
 }
 
 func unsupported(format string) error {
-	return fmt.Errorf("it is %s; want WAV or Ogg Opus, as made by ffmpeg -i FILE NAME.wav", format)
+	return fmt.Errorf("it is %s; convert it to WAV, as by ffmpeg -i FILE NAME.wav", format)
 }
 
 // decodeOpus reads RFC 7845.
@@ -70,7 +70,7 @@ func decodeOpus(data []byte) (pcm []float32, err error) {
 			if packets++; packets > 2 && len(packet) > 0 { // the first two are headers
 				n, err := decoder.Decode(packet, buffer[:])
 				if err != nil {
-					return nil, fmt.Errorf("it is damaged, or has more than two channels: %w", err)
+					return nil, unsupported("Opus that is damaged, or has more than two channels or very long packets")
 				}
 				if pcm = append(pcm, buffer[:n]...); len(pcm) > maxSeconds*opus.Rate {
 					return nil, errTooLong

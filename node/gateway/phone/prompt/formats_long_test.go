@@ -16,7 +16,7 @@ func TestFilesOfFFmpeg(t *testing.T) {
 	for options, refusal := range map[string]string{
 		"-f wav -c:a pcm_u8 -ar 11025": "", "-f wav -c:a pcm_s24le -ar 96000": "", "-f wav -c:a pcm_s32le -rf64 always": "",
 		"-f wav -c:a pcm_f32le -ar 44100": "", "-f wav -c:a pcm_f64le -write_bext 1": "", "-f wav -c:a pcm_alaw -ar 8000 -ac 1": "",
-		"-f wav -c:a pcm_mulaw -ar 8000 -ac 1": "", "-f opus -b:a 256k": "", "-f opus -ac 1 -frame_duration 120": "",
+		"-f wav -c:a pcm_mulaw -ar 8000 -ac 1": "", "-f opus -b:a 256k": "", "-f opus -ac 1 -b:a 32k -frame_duration 120": "",
 
 		"-f mp3": "MP3", "-f ipod": "M4A", "-f flac": "FLAC", "-f ogg -c:a libvorbis": "Vorbis", "-f aiff": "AIFF", "-f webm": "WebM",
 		"-f wav -c:a adpcm_ms": "compressed WAV", "-f s16le": "not audio in a known format",

@@ -6,16 +6,21 @@ import { freePort, startNode, type Node } from './node';
 export const NODE_GONE = /^Failed to load resource|WebSocket connection/;
 
 /** Starts two nodes for one test, and waits until each lists the other in config.js. @param flags of both */
-export async function startCluster(...flags: string[]): Promise<[Node, Node]> {
+export function startCluster(...flags: string[]): Promise<[Node, Node]> {
+  return startPair(flags, flags);
+}
+
+/** Is startCluster for nodes that differ. */
+export async function startPair(firstFlags: string[], secondFlags: string[]): Promise<[Node, Node]> {
   const secret = execFileSync(process.env['ATOLL_BIN']!, ['secret'], { encoding: 'utf8' }).trim();
   const start = async (...own: string[]): Promise<Node> => {
-    const node = await startNode('--secret', secret, '--region', 'eu', '--node-url', '{origin}', ...flags, ...own);
+    const node = await startNode('--secret', secret, '--region', 'eu', '--node-url', '{origin}', ...own);
     onTestFinished(node.stop);
     return node;
   };
   const mesh = `127.0.0.1:${await freePort()}`;
-  const first = await start('--mesh', mesh);
-  const second = await start('--mesh', '127.0.0.1:0', '--join', mesh);
+  const first = await start(...firstFlags, '--mesh', mesh);
+  const second = await start(...secondFlags, '--mesh', '127.0.0.1:0', '--join', mesh);
   const config = async ({ origin }: Node): Promise<string> => (await fetch(`${origin}/config.js`)).text();
   await expect.poll(() => config(first), { timeout: 30_000 }).toContain(second.origin);
   await expect.poll(() => config(second), { timeout: 30_000 }).toContain(first.origin);

@@ -23,8 +23,11 @@ export interface WaitingGuest {
 }
 
 export class Lobby implements Module {
-  /** '' while the lobby is off */
+  /** '' while the lobby is off and no telephone caller waits in it */
   readonly jid = signal('');
+  readonly onlyCallers = signal(false);
+  /** whether guests have to wait */
+  readonly on = computed(() => this.jid.value !== '' && !this.onlyCallers.value);
   /** in the order of arrival */
   readonly guests = signal<readonly WaitingGuest[]>([]);
   /** the lobby that we should be in, '' for none */

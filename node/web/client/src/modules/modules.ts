@@ -126,7 +126,7 @@ export class Modules {
     const { startMuted, permissions } = this.context.state.metadata.peek();
     const moderated = this.avModeration.moderated.peek();
     return {
-      access: this.lobby.jid.peek() === '' ? 'open' : 'lobby',
+      access: this.lobby.on.peek() ? 'lobby' : 'open',
       controls: {
         start_audio_muted: startMuted.audio,
         start_video_muted: startMuted.video,
@@ -155,7 +155,8 @@ export class Modules {
     link.request(infoIq(state.room.peek())).then(
       (iq) => {
         if (mine !== this.#latest) return;
-        const { lobby, corrections, longChat, logins } = readRoomInfo(iq);
+        const { lobby, onlyCallers, corrections, longChat, logins } = readRoomInfo(iq);
+        this.lobby.onlyCallers.value = onlyCallers;
         this.lobby.jid.value = lobby;
         state.corrections.value = corrections;
         state.longChat.value = longChat;

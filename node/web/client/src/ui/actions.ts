@@ -8,12 +8,17 @@ import type { Action } from './menu';
 import { spotlighting } from './spotlight';
 import { t } from '../settings/language';
 
+/** Whether somebody takes part by telephone. */
+function isCaller({ jid }: Participant): boolean {
+  return /^[^/]*@caller\./.test(jid);
+}
+
 export function actionsFor(meeting: Meeting, participant: Participant): Action[] {
   const { id, name, camera, audioMuted, videoMuted, sharing, moderator, hand } = participant;
   const { moderation, state } = meeting;
   const features = state.features.value;
   const actions: Action[] = [];
-  if (features.privateChat) actions.push({ name: 'write', label: t('Send a private message'), act: () => meeting.conversation.open(id) });
+  if (features.privateChat && !isCaller(participant)) actions.push({ name: 'write', label: t('Send a private message'), act: () => meeting.conversation.open(id) });
   actions.push(pinning(meeting, camera));
   if (!state.moderator.value) return actions;
   if (!videoMuted || meeting.modules.spotlight.source.value === camera) actions.push(...spotlighting(meeting, camera));
@@ -22,11 +27,11 @@ export function actionsFor(meeting: Meeting, participant: Participant): Action[]
   if (features.muteOthers && !videoMuted) actions.push({ name: 'camera-off', label: t('Turn camera off'), act: () => moderation.mute(id, 'video') });
   if (features.muteOthers && sharing) actions.push({ name: 'screen-off', label: t('End screen share'), act: () => moderation.mute(id, 'screen') });
   actions.push(...approvals(meeting, participant));
-  if (features.grantModerator && !moderator) actions.push({ name: 'grant', label: t('Make moderator'), act: () => moderation.grant(id) });
+  if (features.grantModerator && !moderator && !isCaller(participant)) actions.push({ name: 'grant', label: t('Make moderator'), act: () => moderation.grant(id) });
   const kick = (): void =>
     confirm({
       title: t('Remove {name}?', { name: nameOrDefault(name, id) }),
-      text: meeting.modules.lobby.jid.peek() === '' ? t('They can come back with the link, unless you set or change the password.') : t('They can come back only through the lobby.'),
+      text: !meeting.modules.lobby.on.peek() ? t('They can come back with the link, unless you set or change the password.') : t('They can come back only through the lobby.'),
       label: t('Remove from the meeting'),
       onConfirm: () => moderation.kick(id),
     });
@@ -35,7 +40,8 @@ export function actionsFor(meeting: Meeting, participant: Participant): Action[]
 }
 
 /** Under moderation, allows or revokes each media type. Otherwise, asks for the microphone or the camera. */
-function approvals({ modules: { components, avModeration } }: Meeting, { id, moderator, audioMuted, videoMuted }: Participant): Action[] {
+function approvals({ modules: { components, avModeration } }: Meeting, participant: Participant): Action[] {
+  const { id, moderator, audioMuted, videoMuted } = participant;
   if (!components.has('av_moderation')) return [];
   const of = (type: MediaType, allow: string, revoke: string, ask: string): Action[] => {
     const action = (verb: string, label: string, on: boolean): Action[] => [{ name: `${verb}-${type}`, label, act: () => avModeration.approve(id, type, on) }];
@@ -43,8 +49,10 @@ function approvals({ modules: { components, avModeration } }: Meeting, { id, mod
     if (moderator) return [];
     return avModeration.isApproved(id, type) ? action('revoke', revoke, false) : action('allow', allow, true);
   };
+  const audio = of('audio', t('Allow to unmute'), t('Do not allow to unmute'), audioMuted ? t('Ask to unmute') : '');
+  if (isCaller(participant)) return audio;
   return [
-    ...of('audio', t('Allow to unmute'), t('Do not allow to unmute'), audioMuted ? t('Ask to unmute') : ''),
+    ...audio,
     ...of('video', t('Allow the camera'), t('Do not allow the camera'), videoMuted ? t('Ask to turn on the camera') : ''),
     ...of('desktop', t('Allow screen sharing'), t('Do not allow screen sharing'), ''),
   ];

@@ -13,6 +13,7 @@ export function Avatar({ name, endpoint }: { name: string; endpoint: string }) {
 
 /** Remarks in brackets are skipped, as in "Ann Ray (7b)". A name without letters or digits gives its first character. */
 export function initials(name: string): string {
+  if (name.startsWith('☎')) return '☎\ufe0e'; // a telephone caller, and not as an emoji
   const named = name.replace(/[([{（].*?[)\]}）]/g, ' ').split(/\s+/).flatMap((word) => /[\p{L}\p{N}].*/u.exec(word) ?? []);
   const words = named.length > 0 ? named : (/[\p{L}\p{N}]/u.exec(name) ?? /\S/u.exec(name) ?? []);
   const letters = words.length > 1 ? [words[0]!, words.at(-1)!] : words;

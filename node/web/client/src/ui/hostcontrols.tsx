@@ -27,7 +27,7 @@ export function HostControls({ meeting, onClose }: { meeting: Meeting; onClose()
         {breakout.away.value && <p class="hint">{t('The lobby applies to the whole meeting, and the other rules to this room.')}</p>}
         {!breakout.away.value && breakout.rooms.value.length > 0 && <p class="hint">{t('These rules also apply in the breakout rooms.')}</p>}
         <Group title={t('Joining')}>
-          {components.has('lobbyrooms') && <Rule name="lobby" label={t('Guests wait in a lobby until they are admitted')} on={lobby.jid.value !== ''} set={(on) => lobby.enable(on)} />}
+          {components.has('lobbyrooms') && <Rule name="lobby" label={t('Guests wait in a lobby until they are admitted')} on={lobby.on.value} set={(on) => lobby.enable(on)} />}
           {components.has('room_metadata') && starting('audio', t('Everyone starts muted'))}
           {components.has('room_metadata') && starting('video', t('Everyone starts with the camera off'))}
         </Group>

@@ -10,6 +10,8 @@ export type Component = (typeof COMPONENTS)[number];
 export interface RoomInfo {
   /** JID of the lobby, '' while it is off */
   readonly lobby: string;
+  /** whether the lobby is shown only because telephone callers wait in it */
+  readonly onlyCallers: boolean;
   /** whether messages can be edited, retracted and moderated */
   readonly corrections: boolean;
   /** whether the room has a long history and pinned messages */
@@ -41,6 +43,7 @@ export function readRoomInfo(iq: Element): RoomInfo {
     longChat: has(NS.chat),
     logins: has(NS.login),
     lobby: has('muc_membersonly') ? readField(query, 'muc#roominfo_lobbyroom') : '',
+    onlyCallers: has('urn:atoll:lobby:callers'),
     corrections: ['1', 'true'].includes(readField(query, 'muc#roominfo_messageModerationEnabled')),
   };
 }
