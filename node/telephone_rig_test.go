@@ -433,6 +433,11 @@ func (h *host) configure(field, value string) {
 		`<field var="muc#roomconfig_`+field+`"><value>`+value+`</value></field></x></query>`)
 }
 
+func (h *host) record(action string) {
+	h.w.T.Helper()
+	h.request(h.RoomJID()+"/focus", "set", `<jibri xmlns="http://jitsi.org/protocol/jibri" recording_mode="file" action="`+action+`"/>`)
+}
+
 func (h *host) message(to, payload string) {
 	h.Stream().Send(`<message xmlns="jabber:client" to="` + to + `">` + payload + `</message>`)
 }

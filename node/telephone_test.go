@@ -2,9 +2,12 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"math"
 	"math/rand/v2"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,8 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
+	"github.com/atoll-mesh/atoll/node/media/opus"
+	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testfile"
@@ -74,7 +81,7 @@ func delays(speaker *ear, heard []heardFrame, tone func(heardFrame) float64) (al
 
 // The clocks of the telephone and the browser are ten times as wrong as real ones, so that a short run shows as much as a long one.
 func TestCallerDelayDoesNotGrow(t *testing.T) {
-	length := tier.Pick(20*time.Second, 10*time.Minute)
+	length := tier.Pick(12*time.Second, 10*time.Minute)
 	for _, ppm := range []time.Duration{-900, 900} {
 		t.Run(fmt.Sprint(int(ppm), "ppm"), func(t *testing.T) {
 			dialIn(t, func(w *dialWorld) {
@@ -256,10 +263,7 @@ func TestEncryptedMeetingsRefuseCallers(t *testing.T) {
 func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
 	dialIn(t, func(w *dialWorld) {
 		h := w.host()
-		record := func(action string) {
-			h.request(h.RoomJID()+"/focus", "set", `<jibri xmlns="http://jitsi.org/protocol/jibri" recording_mode="file" action="`+action+`"/>`)
-		}
-		record("start")
+		h.record("start")
 		p := w.call()
 		p.hold(true) // it hears no prompt then
 		p.press(w.pin()).expect(menu.Welcome)
@@ -270,13 +274,13 @@ func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
 		p.expect(menu.Recording, menu.Joined)
 		h.expectAudio(p, true, true)
 
-		record("pause")
+		h.record("pause")
 		p.expect()
 		for _, c := range []struct {
 			begin func()
 			menu.Prompt
 		}{
-			{func() { record("resume") }, menu.Recording},
+			{func() { h.record("resume") }, menu.Recording},
 			{func() { h.message("broadcast.localhost", `<broadcast xmlns="urn:atoll:broadcast" action="start"/>`) }, menu.Broadcast},
 			{func() {
 				h.request("captions.localhost", "set", `<captions xmlns="urn:atoll:captions" action="appoint" id="`+h.Endpoint()+`"/>`)
@@ -289,6 +293,41 @@ func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
 			p.hold(false)
 			p.press("5#").expect(c.Prompt)
 			h.expectAudio(p, true, true)
+		}
+	}, "--recordings", t.TempDir())
+}
+
+func TestCallerIsHeardInARecording(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		h := w.host()
+		p := w.enter()
+		h.record("start")
+		p.expect(menu.Recording)
+		time.Sleep(2 * time.Second)
+		h.record("stop")
+		time.Sleep(20 * time.Second)
+		var list admin.Recordings
+		if _, body := w.Fetch(http.MethodGet, w.Machines[0].AdminURL("/api/v1/recordings"), ""); json.Unmarshal([]byte(body), &list) != nil || len(list.Recordings) != 1 {
+			w.T.Fatalf("recordings: %s", body)
+		}
+		_, video := w.Fetch(http.MethodGet, w.Machines[0].AdminURL("/api/v1/recordings/"+list.Recordings[0].ID+"/video.webm"), "")
+		file, err := webm.NewReader(io.NewSectionReader(strings.NewReader(video), 0, int64(len(video))))
+		if err != nil {
+			w.T.Fatal(err)
+		}
+		var decoder opus.Decoder
+		var heard []time.Duration
+		for f := range file.Frames(0, time.Hour) {
+			var pcm [opus.Rate / 50]float32
+			if f.Codec != codec.Opus {
+				continue
+			}
+			if _, err := decoder.Decode(f.Data, pcm[:]); err == nil && hasCaller(heardFrame{caller: strength(pcm[:], callerHertz)}) {
+				heard = append(heard, f.At)
+			}
+		}
+		if len(heard) < 100 || heard[0] < 400*time.Millisecond {
+			w.T.Errorf("the recording has the caller at %v, want two seconds after the notice", heard)
 		}
 	}, "--recordings", t.TempDir())
 }

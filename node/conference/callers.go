@@ -27,22 +27,28 @@ type callers struct {
 	sources  *localSources
 	lobby    *waitingRoom
 
-	all         []*Caller
+	all []*Caller
+
+	// The rest is kept up to date while there are callers.
 	seen        roomVersion
-	isCaptioned bool // kept up to date while there are callers
+	verdict     muc.CallerVerdict
+	encrypted   []room.SourceName // which would be loud noise
+	isCaptioned bool
 }
 
 // roomVersion changes with the occupants and with the room state.
 type roomVersion struct {
-	local         room.ShardVersion
-	remote, state uint64
+	local  room.ShardVersion
+	remote uint64
+	state  uint64 // plus one
 }
 
 func (cs *callers) add(now time.Time, cl *Caller) {
 	cs.access.followStoredRoom(now)
 	cs.all = append(cs.all, cl)
+	cs.seen = roomVersion{}
 	cs.StateChanged(now, nil)
-	cs.follow(now, cl)
+	cs.Tick(now)
 }
 
 // StateChanged tells of a recording before any part can start it.
@@ -57,13 +63,29 @@ func (cs *callers) Tick(now time.Time) {
 	if len(cs.all) == 0 {
 		return
 	}
-	version := roomVersion{cs.Replica.Version(), cs.RemoteVersion, cs.StateVersion}
+	version := roomVersion{cs.Replica.Version(), cs.RemoteVersion, cs.StateVersion + 1}
+	hasChanged := version != cs.seen
+	if hasChanged {
+		cs.seen = version
+		cs.survey()
+	}
 	for _, cl := range cs.all {
-		if cl.outdated || version != cs.seen || cl.next.Place == caller.Lobby {
+		if hasChanged || cl.outdated || cl.next.Place == caller.Lobby {
 			cs.follow(now, cl)
 		}
 	}
-	cs.all, cs.seen = slices.DeleteFunc(cs.all, (*Caller).hasEnded), version
+	cs.all = slices.DeleteFunc(cs.all, (*Caller).hasEnded)
+}
+
+func (cs *callers) survey() {
+	cs.verdict, cs.encrypted = cs.MUC.Admission().JudgeCallers(), nil
+	for _, o := range cs.Replica.Occupants() {
+		if muc.Encrypts(o.Presence) {
+			for _, s := range o.Sources {
+				cs.encrypted = append(cs.encrypted, s.Name)
+			}
+		}
+	}
 }
 
 // follow takes a caller to where the room wants it.
@@ -71,10 +93,11 @@ func (cs *callers) follow(now time.Time, cl *Caller) {
 	if cl.hasEnded() {
 		return
 	}
-	s, verdict := callerSession{Caller: cl}, muc.CallerFindsNoPlace
-	join := cs.presence(cl, cs.JID).With(stanza.New(nsMUC, "x"))
-	if !cs.stopping && !cs.IsForbidden() {
-		cs.roster.withAsker(s, func() { verdict = cs.MUC.Admission().JudgeCaller(now, cl.jid, join) })
+	s, verdict := callerSession{Caller: cl}, cs.verdict
+	if cs.stopping || cs.IsForbidden() {
+		verdict = muc.CallerFindsNoPlace
+	} else if verdict == muc.CallerMayEnter && cl.next.Place != caller.Inside {
+		cs.roster.withAsker(s, func() { verdict = cs.MUC.Admission().JudgeCaller(now, cl.jid, cs.join(cl, cs.JID)) })
 	}
 	switch {
 	case verdict == muc.CallerIsEarly:
@@ -105,7 +128,7 @@ func (cs *callers) knock(now time.Time, cl *Caller) {
 	}
 	cl.next.Place = caller.Lobby
 	cs.roster.withAsker(callerSession{Caller: cl}, func() {
-		cs.lobby.apply(cs.lobby.Handle(now, cl.jid, cs.presence(cl, cs.names().Lobby(cs.JID)).With(stanza.New(nsMUC, "x"))))
+		cs.lobby.apply(cs.lobby.Handle(now, cl.jid, cs.join(cl, cs.names().Lobby(cs.JID))))
 	})
 	if cs.lobby.guests[cl.jid] == nil { // it is full
 		cl.endAt(caller.Unavailable)
@@ -115,7 +138,7 @@ func (cs *callers) knock(now time.Time, cl *Caller) {
 func (cs *callers) enter(now time.Time, cl *Caller) {
 	s := callerSession{Caller: cl}
 	cl.next.Muted = cl.cfg.Muted || module.StartsMuted(cs.Replica.Values())
-	cs.sessions.handleStanza(now, s, cs.presence(cl, cs.JID).With(stanza.New(nsMUC, "x")))
+	cs.sessions.handleStanza(now, s, cs.join(cl, cs.JID))
 	cs.lobby.closed(s)
 	p := cs.roster.byJID[cl.jid]
 	if p == nil {
@@ -131,19 +154,11 @@ func (cs *callers) enter(now time.Time, cl *Caller) {
 	cl.next.Place, cl.approval, cl.announced = caller.Inside, module.Approval(cs.Replica, cl.source()), string(cs.presence(cl, cs.JID).Bytes())
 }
 
-// update publishes the caller's presence and source, and keeps from it the microphones that are encrypted, which would be loud noise.
+// update publishes the caller's presence and source, and chooses what it hears.
 func (cs *callers) update(now time.Time, p *participant, cl *Caller) {
-	var encrypted []room.SourceName
-	for _, o := range cs.Replica.Occupants() {
-		if muc.Encrypts(o.Presence) {
-			for _, s := range o.Sources {
-				encrypted = append(encrypted, s.Name)
-			}
-		}
-	}
-	if !slices.Equal(encrypted, cl.excluded) {
-		cl.excluded = encrypted
-		cs.Effects.ApplySFU(now, cs.SFU.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{Exclude: encrypted}))
+	if !slices.Equal(cs.encrypted, cl.excluded) {
+		cl.excluded = cs.encrypted
+		cs.Effects.ApplySFU(now, cs.SFU.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{Exclude: cs.encrypted}))
 	}
 	cl.next.Muted = cl.next.Muted || !cs.maySpeak(cl)
 	if approval := module.Approval(cs.Replica, cl.source()); approval != cl.approval {
@@ -208,6 +223,10 @@ func (cs *callers) publishStatus(cl *Caller) {
 func (cl *Caller) source() room.Source {
 	name := string(cl.cfg.Endpoint) + "-a0"
 	return room.Source{Name: room.SourceName(name), MSID: name + " " + name + "-track", Encodings: []room.Encoding{{SSRC: cl.cfg.SSRC}}}
+}
+
+func (cs *callers) join(cl *Caller, to string) *stanza.Element {
+	return cs.presence(cl, to).With(stanza.New(nsMUC, "x"))
 }
 
 // presence returns the caller's presence for the room or its lobby. Jitsi's clients show a telephone for Jigasi's feature.

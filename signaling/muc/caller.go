@@ -50,16 +50,19 @@ const (
 	CallerFindsNoPlace
 )
 
-// JudgeCaller says what would become of a caller's join. Of a caller who is in the room, it says whether it may stay.
-func (a *Admission) JudgeCaller(now time.Time, jid string, join *stanza.Element) CallerVerdict {
+// JudgeCallers says whether any caller may be in the meeting.
+func (a *Admission) JudgeCallers() CallerVerdict {
 	switch {
 	case a.roles.isVacant():
 		return CallerIsEarly
 	case a.modules.room().NeedsKey():
 		return CallerLacksKey
-	case a.roster.jids[jid] != nil:
-		return CallerMayEnter
 	}
+	return CallerMayEnter
+}
+
+// JudgeCaller says what would become of one caller's join, if [Admission.JudgeCallers] allows it.
+func (a *Admission) JudgeCaller(now time.Time, jid string, join *stanza.Element) CallerVerdict {
 	_, refusal := a.consider(request{Element: join, now: now, from: jid, nick: resource(join.Attr("to"))}, serialize(sanitize(join)))
 	switch {
 	case refusal == nil:

@@ -1002,7 +1002,7 @@ components:
         room: {type: string}
         meeting: {type: string}
         participant: {type: string}
-        kind: {type: string, description: "`encoder` or `chat`; absent for a client with media."}
+        kind: {type: string, description: "`encoder`, `caller` or `chat`; absent for a client with media."}
         user: {type: string, description: Absent for a guest.}
         start: {type: string, format: date-time}
         end: {type: string, format: date-time}

@@ -11,7 +11,7 @@ import { freePort } from './node';
 
 export const NUMBER = '+493055501234';
 /** what a caller plays, in Hz */
-export const CALLER_TONE = 1000;
+export const CALLER_TONE = 900;
 const WAV_HEADER = 44;
 
 export function temporaryFolder(): string {
