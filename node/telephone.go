@@ -33,7 +33,7 @@ func (n *Node) wireTelephone() {
 		Draining: n.drainer.Begun(), Log: n.log,
 	})
 	n.sip = sip.NewServer(sip.Options{
-		Ports: n.cfg.SIP, Handle: n.phone.Answer, Log: n.log,
+		Ports: n.cfg.SIP, Handle: n.phone.Answer, Network: n.network, Log: n.log,
 		Public: func() (public []netip.Addr) {
 			for _, candidate := range n.media.CandidateAddresses() {
 				public = append(public, candidate.Addr())

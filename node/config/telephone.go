@@ -78,6 +78,9 @@ type PortRange struct{ First, Last uint16 }
 
 func (r PortRange) String() string { return fmt.Sprintf("%d-%d", r.First, r.Last) }
 
+// Calls returns how many calls the range has ports for: its even ones.
+func (r PortRange) Calls() int { return int(r.Last)/2 - (int(r.First)+1)/2 + 1 }
+
 func parsePortRange(text string) (PortRange, error) {
 	from, to, _ := strings.Cut(text, "-")
 	first, errFirst := strconv.ParseUint(strings.TrimSpace(from), 10, 16)

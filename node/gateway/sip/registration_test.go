@@ -1,0 +1,184 @@
+package sip
+
+import (
+	"crypto/md5"
+	"crypto/tls"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/siptest"
+)
+
+const challenge = `WWW-Authenticate: Digest realm="example.net", nonce="n"`
+
+func (r *rig) write(name, contents string) string {
+	path := filepath.Join(r.TempDir(), name)
+	if err := os.WriteFile(path, []byte(contents), 0o600); err != nil {
+		r.Fatal(err)
+	}
+	return path
+}
+
+func (r *rig) account(server, transport string) config.Trunk {
+	return config.Trunk{Name: "provider", Account: config.Account{
+		User: "4930", AuthUser: "id", Domain: "example.net", Server: server, Transport: transport, PasswordFile: r.write("password", "\ufeffsecret\r\n"),
+	}}
+}
+
+func (r *rig) registrar(node netip.AddrPort) *siptest.Peer {
+	return siptest.NewPeer(r, simnet.Sockets{Host: r.trunk}, "192.0.2.1:5060", node)
+}
+
+// admit challenges the next REGISTER, checks the proof in the one that follows, and returns that.
+func (r *rig) admit(registrar *siptest.Peer, limit time.Duration, headers ...string) siptest.Message {
+	r.Helper()
+	first := receive(r, registrar.Inbox, limit, "REGISTER")
+	registrar.Send(first.Reply(401, `WWW-Authenticate: Digest realm="x", nonce="n", algorithm=AKAv1-MD5`, challenge))
+	second := receive(r, registrar.Inbox, time.Second, "REGISTER with credentials")
+	sum := func(text string) string { return fmt.Sprintf("%x", md5.Sum([]byte(text))) }
+	r.want(second, 0, "REGISTER sip:example.net ", "From: <sip:4930@example.net>;tag=", `response="`+sum(sum("id:example.net:secret")+":n:"+sum("REGISTER:sip:example.net")))
+	registrar.Send(second.Reply(200, headers...))
+	synctest.Wait()
+	return second
+}
+
+func (r *rig) wantRegistration(state Registration, failure string) {
+	r.Helper()
+	if status := r.trunkStatus(); status.Registration != state || !strings.Contains(status.RegistrationError, failure) {
+		r.Fatalf("want %s with %q: %+v", state, failure, status)
+	}
+}
+
+func TestRegistersBehindNATAndStaysReachable(t *testing.T) {
+	run(t, func(r *rig) {
+		nat := r.network.NAT("198.51.100.7", simnet.NATConfig{Timeout: 30 * time.Second})
+		registrar := r.registrar(nodeAddress)
+		r.server = r.start(nat.Host("192.168.1.2"), nil, r.account("example.net", "udp"))
+		register := r.admit(registrar, 9*time.Second) // the first server of the SRV records is dead
+		r.want(register, 0, fmt.Sprintf("Contact: <sip:4930@%s>", register.Source), "Expires: 120")
+		r.wantRegistration(Registered, "")
+		r.admit(registrar, 11*time.Second)
+
+		time.Sleep(55 * time.Second)
+		call := registrar.NewCall(siptest.Invite{Called: "4930"})
+		invite := call.NewRequest("INVITE", call.SDP())
+		invite.Source = register.Source
+		r.want(call.Do(invite), 200, "c=IN IP4 198.51.100.7", fmt.Sprintf("Contact: <sip:4930@%s>", register.Source))
+		ack := call.NewRequest("ACK", "")
+		ack.Source = register.Source
+		registrar.Send(ack)
+		r.answered()
+
+		r.admit(registrar, 6*time.Second, "Contact: <sip:4930@203.0.113.1>;expires=5", "Contact: "+register.Header("Contact")+";expires=40")
+		start := time.Now()
+		if r.admit(registrar, time.Minute); time.Since(start) != 20*time.Second {
+			r.Errorf("a lease of 40 s was renewed after %v", time.Since(start))
+		}
+	})
+}
+
+func TestOnlyTheChosenNodeRegisters(t *testing.T) {
+	run(t, func(r *rig) {
+		var chosen atomic.Bool
+		registrar := r.registrar(nodeAddress)
+		r.restart(func(o *Options) { o.Registers = func(string) bool { return chosen.Load() } }, r.account("192.0.2.1", "udp"))
+		time.Sleep(time.Minute)
+		if r.wantRegistration(Standby, ""); len(registrar.Inbox) > 0 {
+			r.Fatal(<-registrar.Inbox)
+		}
+		for _, c := range []struct{ leave, resume func() }{
+			{func() { chosen.Store(false) }, func() { chosen.Store(true) }},
+			{func() { r.server.Drain(true) }, func() { r.server.Drain(false) }},
+			{func() { go r.server.Close() }, func() {}}, //nolint:errcheck // it never fails
+		} {
+			chosen.Store(true)
+			r.want(r.admit(registrar, 3*time.Second), 0, "Expires: 120")
+			c.leave()
+			r.want(r.admit(registrar, 2*time.Second), 0, "Expires: 0", "Contact: <sip:4930@198.51.100.1:5060>")
+			c.resume()
+		}
+	})
+}
+
+func TestFailedRegistrationsAreReported(t *testing.T) {
+	run(t, func(r *rig) {
+		r.restart(nil, r.account("nowhere.example.net", "udp"))
+		r.wantRegistration(Failed, "no such host")
+		r.restart(nil, r.account("192.0.2.99", "udp"))
+		time.Sleep(9 * time.Second)
+		r.wantRegistration(Failed, "192.0.2.99:5060 over udp: no response")
+
+		registrar := r.registrar(nodeAddress)
+		r.restart(nil, r.account("192.0.2.1", "udp"))
+		for range 2 {
+			registrar.Send(receive(r, registrar.Inbox, time.Second, "REGISTER").Reply(401, challenge))
+		}
+		r.wantRegistration(Failed, "refuses the account or its password: 401")
+		time.Sleep(refusedRetry - time.Second)
+		if len(registrar.Inbox) > 0 {
+			r.Error("the node insists on a wrong password")
+		}
+		registrar.Send(receive(r, registrar.Inbox, 3*time.Second, "REGISTER").Reply(423, "Min-Expires: 600"))
+		r.want(r.admit(registrar, time.Second), 0, "Expires: 600")
+		r.wantRegistration(Registered, "")
+	})
+}
+
+func TestChangedMappingReplacesTheContact(t *testing.T) {
+	run(t, func(r *rig) {
+		registrar := r.registrar(nodeAddress)
+		r.restart(nil, r.account("192.0.2.1", "udp"))
+		r.admit(registrar, time.Second)
+		for _, want := range []string{"!expires=0", "Contact: <sip:4930@198.51.100.1:7777>\r\nContact: <sip:4930@198.51.100.1:5060>;expires=0"} {
+			register := receive(r, registrar.Inbox, 11*time.Second, "REGISTER")
+			r.want(register, 0, want)
+			reply := register.Reply(200)
+			reply.Headers[0] = regexp.MustCompile(`rport=\d+`).ReplaceAllString(reply.Headers[0], "rport=7777")
+			registrar.Send(reply)
+		}
+		r.wantRegistration(Registered, "")
+	})
+}
+
+func TestRegistersOverTLSAndReconnects(t *testing.T) {
+	run(t, func(r *rig) {
+		certificate := newCertificate("live.example.net")
+		plain, _ := r.trunk.Listen("tcp", ":5061")
+		listener := tls.NewListener(plain, &tls.Config{Certificates: []tls.Certificate{certificate.TLS()}})
+		accept := func() *tls.Conn {
+			conn, _ := listener.Accept()
+			_ = conn.(*tls.Conn).Handshake()
+			return conn.(*tls.Conn)
+		}
+		trusted, _ := certificate.PEM()
+		stranger, _ := newCertificate("live.example.net").PEM()
+		trunk := r.account("live.example.net.", "tls")
+		trunk.Account.CAFile = r.write("ca", string(stranger))
+		r.restart(nil, trunk)
+		accept()
+		r.wantRegistration(Failed, "certificate")
+
+		trunk.Account.CAFile = r.write("ca", string(trusted))
+		r.restart(nil, trunk)
+		for range 2 {
+			start, conn := time.Now(), accept()
+			registrar := siptest.NewStreamPeer(r, simnet.Sockets{Host: r.trunk}, conn, "TLS")
+			r.want(r.admit(registrar, time.Second), 0, fmt.Sprintf("Contact: <sip:4930@%s;transport=tls>", conn.RemoteAddr()))
+			if time.Since(start) > 4*time.Second {
+				r.Errorf("connecting took %v", time.Since(start))
+			}
+			r.wantAudio(r.dial(registrar, siptest.Invite{}))
+			_ = conn.Close()
+		}
+	})
+}

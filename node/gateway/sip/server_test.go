@@ -1,0 +1,205 @@
+package sip
+
+import (
+	"io"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/gateway/sip/transport"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/siptest"
+)
+
+func TestUnlistedSourceGetsNothing(t *testing.T) {
+	run(t, func(r *rig) {
+		stranger := r.network.Host("203.0.113.9")
+		call := r.peerAt(stranger).NewCall(siptest.Invite{})
+		r.want(call.Request("INVITE", call.SDP()), 0)
+		if packets := r.network.Stats(r.host, stranger); packets != (simnet.Stats{}) {
+			r.Errorf("the node sent %+v", packets)
+		}
+		if n, _ := io.Copy(io.Discard, r.dialTCP(stranger, "5060")); n != 0 {
+			r.Errorf("%d bytes over TCP", n)
+		}
+		if status := r.server.Status(); status.Unlisted < 2 || status.LastUnlisted != stranger.Addr() || len(r.calls) > 0 {
+			r.Errorf("%+v", status)
+		}
+	})
+}
+
+func TestAnotherTrunkCannotTouchACall(t *testing.T) {
+	run(t, func(r *rig) {
+		r.restart(nil, byAddress, config.Trunk{Name: "other", Networks: []netip.Prefix{netip.MustParsePrefix("203.0.113.9/32")}})
+		call, a := r.dial(r.peer(), siptest.Invite{})
+		other := r.peerAt(r.network.Host("203.0.113.9"))
+		other.Send(call.NewRequest("BYE", ""))
+		r.want(receive(r, other.Inbox, time.Second, "a response"), 481)
+		r.wantAudio(call, a)
+	})
+}
+
+func TestPortsAreOpenOnlyWithATrunk(t *testing.T) {
+	run(t, func(r *rig) {
+		isOpen := func() bool {
+			socket, err := r.host.ListenPacket("udp", ":5060")
+			if err == nil {
+				_ = socket.Close()
+			}
+			return err != nil
+		}
+		configure := func(trunks ...config.Trunk) {
+			if err := r.server.Configure(trunks); err != nil || isOpen() != (trunks != nil) || (r.server.Status() != nil) != (trunks != nil) {
+				r.Fatalf("with %d trunks: open: %v, %v", len(trunks), isOpen(), err)
+			}
+		}
+		call, a := r.dial(r.peer(), siptest.Invite{})
+		edited := byAddress
+		edited.Language = "de"
+		configure(edited)
+		r.wantAudio(call, a)
+		configure()
+		receive(r, call.Ended(), time.Second, "BYE")
+
+		taken, _ := r.host.Listen("tcp", ":5061")
+		if err := r.server.Configure([]config.Trunk{byAddress}); err == nil || r.server.Status().Error == "" || isOpen() {
+			r.Errorf("with a port in use: %v, %+v", err, r.server.Status())
+		}
+		_ = taken.Close()
+		configure(byAddress)
+		r.wantAudio(r.dial(r.peer(), siptest.Invite{}))
+	})
+}
+
+func TestFullOrDrainingNodeAnswers503(t *testing.T) {
+	run(t, func(r *rig) {
+		peer := r.peer()
+		var call *siptest.Call
+		var a *answered
+		for range 4 {
+			call, a = r.dial(peer, siptest.Invite{})
+		}
+		fifth := peer.NewCall(siptest.Invite{})
+		r.want(fifth.Invite(fifth.SDP()), 503)
+		call.HangUp()
+		synctest.Wait()
+		r.server.Drain(true)
+		r.want(fifth.Invite(fifth.SDP()), 503)
+		r.want(fifth.Request("OPTIONS", ""), 503)
+		r.server.Drain(false)
+		call, a = r.dial(peer, siptest.Invite{})
+		r.server.Drain(true)
+		r.wantAudio(call, a)
+		if status := r.trunkStatus(); status.Busy != 1 || status.Calls != 4 {
+			r.Errorf("%+v", status)
+		}
+	})
+}
+
+func TestBadInputEndsNoOtherCall(t *testing.T) {
+	run(t, func(r *rig) {
+		for _, peer := range []*siptest.Peer{r.peer(), r.streamPeer()} {
+			call, a := r.dial(peer, siptest.Invite{})
+			before := r.server.Status().Malformed
+			other := peer.NewCall(siptest.Invite{})
+			r.want(other.Request("INVITE", other.SDP(), "Max-Forwards: many"), 400)
+			peer.Send(other.NewRequest("INVITE", other.SDP(), "Subject: "+strings.Repeat("x", transport.MaxMessage)))
+			peer.Send(other.NewRequest("INVITE", other.SDP()+strings.Repeat("a=x\r\n", transport.MaxMessage/5)))
+			peer.SendText("INVITE sip:100@node SIP/2.0\r\nVia: SIP/2.0/UDP x\r\n\r\n")
+			peer.SendText("\x00\xff nonsense\r\n\r\n")
+			planted := peer.Dial(siptest.Invite{Headers: []string{"X-Panic: 1"}})
+			receive(r, planted.Ended(), time.Second, "BYE after the panic")
+			r.wantAudio(call, a)
+			r.want(call.HangUp(), 200)
+			if dropped := r.server.Status().Malformed - before; dropped != 5 || len(r.calls) > 0 {
+				r.Errorf("%d messages counted as malformed, %d calls", dropped, len(r.calls))
+			}
+		}
+	})
+}
+
+func TestConnectionsAreLimited(t *testing.T) {
+	run(t, func(r *rig) {
+		for range transport.MaxConnections / 4 {
+			r.dialTCP(r.trunk, "5060")
+		}
+		synctest.Wait()
+		_, _ = io.Copy(io.Discard, r.dialTCP(r.trunk, "5060")) // returns when the node closes it
+		if status := r.server.Status(); status.Overload != 1 {
+			r.Errorf("%+v", status)
+		}
+		neighbour, pong := r.dialTCP(r.network.Host("192.0.2.2"), "5060"), make([]byte, 4)
+		_, _ = neighbour.Write([]byte("\r\n\r\nINVITE sip:"))
+		if n, _ := neighbour.Read(pong); string(pong[:n]) != "\r\n" {
+			r.Errorf("the pong is %q", pong[:n])
+		}
+		start := time.Now()
+		if _, _ = io.Copy(io.Discard, neighbour); time.Since(start) != 10*time.Second {
+			r.Errorf("half a message held its connection for %v", time.Since(start))
+		}
+	})
+}
+
+func TestByeOpensANewConnection(t *testing.T) {
+	run(t, func(r *rig) {
+		conn := r.dialTCP(r.trunk, "5060")
+		_, a := r.dial(siptest.NewStreamPeer(r, simnet.Sockets{Host: r.trunk}, conn, "TCP"), siptest.Invite{})
+		_ = conn.Close()
+		time.Sleep(5 * time.Minute)
+		listener, err := r.trunk.Listen("tcp", conn.LocalAddr().String())
+		if err != nil || a.Err() != nil {
+			r.Fatal(err, a.Err())
+		}
+		a.HangUp()
+		back, _ := listener.Accept()
+		peer := siptest.NewStreamPeer(r, simnet.Sockets{Host: r.trunk}, back, "TCP")
+		r.want(receive(r, peer.Inbox, time.Second, "BYE"), 0, "BYE sip:caller@")
+	})
+}
+
+func TestThousandCallsLeaveNothing(t *testing.T) {
+	run(t, func(r *rig) {
+		peer := r.peer()
+		for i := range 1000 {
+			call, a := r.dial(peer, siptest.Invite{})
+			if time.Sleep(2 * FrameDuration); i%2 == 0 {
+				call.HangUp()
+			} else {
+				a.HangUp()
+			}
+			synctest.Wait()
+		}
+		if status := r.trunkStatus(); status.Calls != 0 || status.Answered != 1000 || len(r.server.dialogs) > 0 {
+			r.Errorf("%d dialogs; %+v", len(r.server.dialogs), status)
+		}
+	})
+}
+
+func TestAdvertisedAddress(t *testing.T) {
+	run(t, func(r *rig) {
+		private, public := r.network.Host("10.0.0.1"), netip.MustParseAddr("198.51.100.77")
+		trunk := config.Trunk{Name: "both", Networks: append(byAddress.Networks, netip.MustParsePrefix("10.0.0.0/8"))}
+		r.start(private, func(o *Options) {
+			o.Public = func() []netip.Addr { return []netip.Addr{netip.MustParseAddr("2001:db8::1"), public} }
+		}, trunk)
+		lan := r.network.Host("10.0.0.2")
+		for _, c := range []struct {
+			from          *simnet.Host
+			dialled, want string
+		}{
+			{r.trunk, "meet.example.org", "198.51.100.77:5060"},
+			{r.trunk, "203.0.113.1:7000", "198.51.100.77:5060"},
+			{lan, "meet.example.org", "10.0.0.1:5060"},
+			{lan, "198.51.100.77:5080", "198.51.100.77:5080"},
+		} {
+			call := siptest.NewPeer(r, simnet.Sockets{Host: c.from}, c.from.Addr().String()+":0", netip.AddrPortFrom(private.Addr(), 5060)).NewCall(siptest.Invite{})
+			invite := call.NewRequest("INVITE", call.SDP())
+			invite.Start = "INVITE sip:100@" + c.dialled + " SIP/2.0"
+			host, _, _ := strings.Cut(c.want, ":")
+			r.want(call.Do(invite), 200, "Contact: <sip:"+c.want+">", "c=IN IP4 "+host+"\r")
+		}
+	})
+}
