@@ -100,8 +100,8 @@ export async function entered(role = 'participant'): Promise<Meeting> {
 }
 
 /** Loses the stream and binds the next one. */
-export async function reconnect(): Promise<void> {
+export async function reconnect(components = COMPONENTS): Promise<void> {
   stream().events.lost('connection-lost', NO_REASON);
   vi.advanceTimersByTime(500);
-  await online();
+  await online(components);
 }

@@ -10,6 +10,8 @@ import { wave, type Tone } from './tones';
 export class Speaker {
   /** id of the device, '' for the browser's choice */
   readonly chosen = signal(remembered('speaker'));
+  /** gives the volume of a participant, from 0 to 1; the function may read signals */
+  readonly volumeOf = signal<(endpoint: string) => number>(() => 1);
   readonly #players: HTMLAudioElement[] = [];
   readonly #spare: HTMLAudioElement[] = [];
   #tonePlayer: HTMLAudioElement | undefined;
@@ -46,6 +48,7 @@ export class Speaker {
 
   giveBack(player: HTMLAudioElement): void {
     player.remove();
+    setVolume(player, 1);
     this.#spare.push(player);
   }
 
@@ -69,4 +72,10 @@ export class Speaker {
     const id = this.chosen.peek();
     if (Speaker.selectable && player.sinkId !== id) player.setSinkId(id).catch((error: unknown) => console.warn('speaker not used', error));
   }
+}
+
+export function setVolume(player: HTMLAudioElement, volume: number): void {
+  player.volume = volume;
+  // iOS keeps the volume at 1. Silence is the better choice there than two voices that are equally loud.
+  player.muted = volume < 1 && player.volume === 1;
 }

@@ -313,6 +313,10 @@ export class MediaRoom {
     const announceScreen = (): void => {
       if (this.local.screen.video.value) channel.send(sourceVideoType(screen, 'desktop'));
     };
+    const subscribeAudio = (): void => {
+      const include = this.state.namedAudio.value;
+      if (include) channel.send({ colibriClass: 'ReceiverAudioSubscription', all: true, include });
+    };
     const channel: Channel = new Channel(url, {
       blocked: () => (this.state.channelBlocked.value = true),
       open: () => {
@@ -322,6 +326,7 @@ export class MediaRoom {
         this.sizes.begin();
         announceCamera();
         announceScreen();
+        subscribeAudio();
         channel.send(SESSION_REQUEST);
         if (this.#watching) channel.send(topologyRequest(true));
       },
@@ -334,7 +339,7 @@ export class MediaRoom {
       },
     });
     this.#channel = channel;
-    this.#stop.push(effect(announceCamera), effect(announceScreen));
+    this.#stop.push(effect(announceCamera), effect(announceScreen), effect(subscribeAudio));
     this.#stop.push(this.#localQuality.measure(() => session.statistics(), (message) => channel.send(message)));
   }
 

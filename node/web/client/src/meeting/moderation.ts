@@ -20,9 +20,9 @@ export class Moderation {
     if (this.avModeration.isApproved(endpoint, type)) this.avModeration.approve(endpoint, type, false);
   }
 
-  /** Mutes everybody but us. */
+  /** Mutes everybody but us and the interpreters. */
   muteOthers(): void {
-    for (const { id, audioMuted } of this.state.participants.value) if (!audioMuted) this.mute(id, 'audio');
+    for (const { id, audioMuted } of this.state.participants.value) if (!audioMuted && !this.state.channels.value.has(id)) this.mute(id, 'audio');
   }
 
   kick(endpoint: string): void {

@@ -1,5 +1,5 @@
 /** Audio and video moderation. It turns off and locks what we may not send. Turning it on again is left to the user. */
-import { batch, effect, signal, untracked } from '@preact/signals';
+import { batch, computed, effect, signal, untracked } from '@preact/signals';
 import { DECISION_TIME } from '../notices/notices';
 import { t } from '../settings/language';
 import { approveRequest, enableRequest, MEDIA_TYPES, readAvNotice, type Approved, type MediaType } from '../xmpp/avmoderation';
@@ -25,9 +25,11 @@ export class AvModeration implements Module {
     private readonly components: Components,
   ) {
     const { state, local } = context;
+    const interpreting = computed(() => state.channels.value.has(state.endpoint.value));
     local.locks.onRefused = (type) => this.#explain(type);
     effect(() => {
-      const locked = state.moderator.value ? [] : this.moderated.value.filter((type) => !this.#granted.value.includes(type));
+      const isFree = (type: MediaType): boolean => this.#granted.value.includes(type) || (type === 'audio' && interpreting.value);
+      const locked = state.moderator.value ? [] : this.moderated.value.filter((type) => !isFree(type));
       untracked(() => this.#lock(locked));
     });
     for (const type of MEDIA_TYPES) {

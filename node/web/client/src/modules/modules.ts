@@ -15,6 +15,7 @@ import { ChatHistory } from './chathistory';
 import { Components } from './components';
 import type { Context } from './context';
 import { Drawing } from './drawing';
+import { Interpretation } from './interpretation';
 import { Lobby } from './lobby';
 import { RoomMetadata } from './metadata';
 import type { Module } from './module';
@@ -31,6 +32,7 @@ export class Modules {
   readonly polls: Polls;
   readonly chatHistory: ChatHistory;
   readonly pins: Pins;
+  readonly interpretation: Interpretation;
   readonly lobby: Lobby;
   readonly breakout: BreakoutRooms;
   readonly attendance: Attendance;
@@ -51,6 +53,7 @@ export class Modules {
     this.polls = this.#add(new Polls(context, this.components));
     this.chatHistory = this.#add(new ChatHistory(context));
     this.pins = this.#add(new Pins(context, this.components));
+    this.interpretation = this.#add(new Interpretation(context, this.components));
     this.lobby = this.#add(new Lobby(context, this.components, () => this.#askRoomInfo()));
     this.breakout = this.#add(new BreakoutRooms(context, this.components));
     this.attendance = this.#add(new Attendance(this.components));

@@ -2,12 +2,12 @@
 import { signal, type Signal } from '@preact/signals';
 
 type Switch = 'blur' | 'noiseSuppression' | 'sounds' | 'dataSaver' | 'captions';
-export type Remembered = Switch | 'background' | 'captionSize' | 'spokenLanguage' | 'displayName' | 'language' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'breakoutOrder' | 'recordings' | 'secret' | 'viewerKey' | 'viewer' | 'stageGrant' | 'afterLogin' | 'typedName' | Kept;
+export type Remembered = Switch | 'background' | 'captionSize' | 'spokenLanguage' | 'displayName' | 'interpretation' | 'muteFloor' | 'language' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'breakoutOrder' | 'recordings' | 'secret' | 'viewerKey' | 'viewer' | 'stageGrant' | 'afterLogin' | 'typedName' | Kept;
 /** These hold JSON. */
 type Kept = 'viewerVotes' | 'hostKeys' | 'recent' | 'recordingLinks' | 'seats';
 
 /** These survive a reload, but not the tab. */
-const PER_TAB: readonly Remembered[] = ['microphoneOff', 'cameraOff', 'breakoutRoom', 'breakoutOrder', 'recordings', 'secret', 'viewerKey', 'viewerVotes', 'stageGrant', 'afterLogin', 'typedName'];
+const PER_TAB: readonly Remembered[] = ['interpretation', 'muteFloor', 'microphoneOff', 'cameraOff', 'breakoutRoom', 'breakoutOrder', 'recordings', 'secret', 'viewerKey', 'viewerVotes', 'stageGrant', 'afterLogin', 'typedName'];
 
 function storageOf(what: Remembered): Storage {
   return PER_TAB.includes(what) ? sessionStorage : localStorage;

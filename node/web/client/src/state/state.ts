@@ -35,6 +35,14 @@ export interface Participant {
   readonly asksForCaptions?: boolean;
 }
 
+export interface Interpreter {
+  /** see Mark */
+  readonly person: string;
+  readonly language: string;
+  /** They speak to everybody for now. */
+  readonly floor: boolean;
+}
+
 /** Why a participant's audio and video cannot be played. */
 export type Unreadable =
   /** They use the end-to-end encryption of Jitsi's clients. */
@@ -156,6 +164,10 @@ export class State {
   readonly nodeOverloaded = signal(false);
   /** by endpoint id; their audio is not played, and their video is not requested */
   readonly unreadable = signal<ReadonlyMap<string, Unreadable>>(new Map());
+  /** present or not */
+  readonly interpreters = signal<readonly Interpreter[]>([]);
+  /** the microphones that we ask the node for by name; null until there has been one */
+  readonly namedAudio = signal<readonly string[] | null>(null);
   readonly slots = signal<readonly Slot[]>([]);
   /** index of a slot to its track */
   readonly tracks = signal<ReadonlyMap<number, MediaStreamTrack>>(new Map());
@@ -190,6 +202,17 @@ export class State {
       .sort((a, b) => a.hand - b.hand || (a.id < b.id ? -1 : 1))
       .map(({ id }) => id),
   );
+
+  /** By endpoint id, the language of each interpreter who is here and not on the floor, including us. */
+  readonly channels = computed(() => {
+    const found = new Map<string, string>();
+    for (const { person, language, floor } of this.interpreters.value) {
+      for (const other of [...this.participants.value, { id: this.endpoint.value, person: this.person.value }]) {
+        if (!floor && (other.person || other.id) === person) found.set(other.id, language);
+      }
+    }
+    return found;
+  });
 
   advance(event: PhaseEvent): void {
     this.#phase.value = nextPhase(this.#phase.peek(), event);

@@ -18,7 +18,7 @@ export function CrashedCall({ meeting, retry }: { meeting: Meeting; retry: () =>
     <>
       {state.participants.value.map(({ id }) => {
         const track = state.trackOf(id, 'audio');
-        return track && <Audio key={id} track={track} speaker={local.speaker} />;
+        return track && <Audio key={id} owner={id} track={track} speaker={local.speaker} />;
       })}
       {inside && (
         <>

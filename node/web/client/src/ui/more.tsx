@@ -69,6 +69,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
   ];
   const forHosts = [
     ...item('security', panel('host', t('Host controls')), moderator && components.has('room_metadata')),
+    ...item('security', { name: 'interpretation', label: t('Interpretation'), sign: <Icon name="globe" />, act: () => meeting.modules.interpretation.show(true) }, moderator && components.has('interpretation')),
     ...item('security', opening('lock', t('Password'), 'lock'), moderator),
     ...item('security', opening('retitle', t('Change the title'), 'edit'), hosting && state.localSubject.value === ''),
     ...item('security', opening('keep', t('Keep this room'), 'star'), offer === 'keep'),

@@ -2,7 +2,9 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
-import { namedOf, type Participant } from '../state/state';
+import { languageName } from '../settings/languagenames';
+import type { Named } from '../state/marks';
+import { namedOf, type Participant, type State } from '../state/state';
 import { actionsFor } from './actions';
 import { Avatar } from './avatar';
 import { BadgesOf } from './badges';
@@ -73,7 +75,7 @@ function Own({ meeting: { state, local }, hand }: { meeting: Meeting; hand: numb
     <Person
       id={id}
       name={nameOrDefault(state.displayName.value, id)}
-      badges={<BadgesOf state={state} {...state.named(id)} />}
+      badges={<Marks state={state} id={id} named={state.named(id)} />}
       audioMuted={local.muted.value}
       videoMuted={local.camera.value === null}
       hand={hand}
@@ -87,7 +89,21 @@ function Own({ meeting: { state, local }, hand }: { meeting: Meeting; hand: numb
 function Other({ meeting, participant, hand, speaking }: { meeting: Meeting; participant: Participant; hand: number; speaking: boolean }) {
   const name = nameOrDefault(participant.name, participant.id);
   const menu = <Menu label={t('Actions for {name}', { name })} actions={actionsFor(meeting, participant)} />;
-  return <Person {...participant} name={name} hand={hand} speaking={speaking} badges={<BadgesOf state={meeting.state} {...namedOf(participant)} />} menu={menu} />;
+  return <Person {...participant} name={name} hand={hand} speaking={speaking} badges={<Marks state={meeting.state} id={participant.id} named={namedOf(participant)} />} menu={menu} />;
+}
+
+function Marks({ state, id, named }: { state: State; id: string; named: Named }) {
+  const language = state.channels.value.get(id);
+  return (
+    <>
+      <BadgesOf state={state} {...named} />
+      {language && (
+        <span class="vouched" data-testid="mark-interpreter">
+          {t('Interpreting: {language}', { language: languageName(language) })}
+        </span>
+      )}
+    </>
+  );
 }
 
 function Person({ id, name, badges, audioMuted, videoMuted, hand, speaking, local = false, menu }: Row) {

@@ -1,7 +1,8 @@
 /** Plays one audio or video track. */
+import { effect } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Speaker } from '../media/speaker';
+import { setVolume, type Speaker } from '../media/speaker';
 import { play } from './autoplay';
 
 interface Video {
@@ -38,16 +39,18 @@ export function Video({ track, mirrored = false, label, children }: Video) {
   );
 }
 
-export function Audio({ track, speaker }: { track: MediaStreamTrack; speaker: Speaker }) {
+export function Audio({ owner, track, speaker }: { owner: string; track: MediaStreamTrack; speaker: Speaker }) {
   const holder = useRef<HTMLSpanElement>(null);
   useEffect(() => {
     const player = speaker.borrow();
     holder.current?.append(player);
+    const unfollow = effect(() => setVolume(player, speaker.volumeOf.value(owner)));
     const stop = play(player, track);
     return () => {
+      unfollow();
       stop();
       speaker.giveBack(player);
     };
-  }, [track, speaker]);
+  }, [owner, track, speaker]);
   return <span ref={holder} hidden />;
 }

@@ -24,6 +24,7 @@ import { Weak } from './weak';
 import { t } from '../settings/language';
 
 const BreakoutBar = lazy(async () => (await import('./breakoutbar')).BreakoutBar);
+const Interpretation = lazy(async () => (await import('./interpretation')).Interpretation);
 
 export function Room({ meeting, title, measured }: { meeting: Meeting; title: string; measured: string }) {
   const { state, stage, gallery } = meeting;
@@ -51,6 +52,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         <EncryptionMark meeting={meeting} />
         <RecordingMarks modules={meeting.modules} />
         <CaptionsMark meeting={meeting} />
+        {(state.interpreters.value.length > 0 || meeting.modules.interpretation.open.value) && <Interpretation meeting={meeting} />}
         <Clock />
       </header>
       <RoomNotices meeting={meeting} />

@@ -127,7 +127,7 @@ function Remote({ meeting, screen, owner, large, place }: Remote) {
   const { id } = owner;
   const name = nameOrDefault(owner.name, id);
   const track = screen ? null : state.trackOf(id, 'audio');
-  const audio = track && <Audio track={track} speaker={local.speaker} />;
+  const audio = track && <Audio owner={id} track={track} speaker={local.speaker} />;
   if (!place) return <Tile endpoint={id} name={name} screen={screen} place={undefined} video={null} audio={audio} />;
   const source = screen ? owner.screen : owner.camera;
   const common = {

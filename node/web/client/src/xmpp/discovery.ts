@@ -3,7 +3,7 @@ import { readField } from './forms';
 import { NS } from './names';
 import { attribute, child, children, x } from './xml';
 
-const COMPONENTS = ['room_metadata', 'av_moderation', 'polls', 'breakout_rooms', 'speakerstats', 'end_conference', 'lobbyrooms', 'broadcast', 'captions', 'viewers', 'drawing'] as const;
+const COMPONENTS = ['room_metadata', 'av_moderation', 'polls', 'breakout_rooms', 'speakerstats', 'end_conference', 'interpretation', 'lobbyrooms', 'broadcast', 'captions', 'viewers', 'drawing'] as const;
 
 export type Component = (typeof COMPONENTS)[number];
 
