@@ -32,8 +32,9 @@ func (n *Node) wireTelephone() {
 		Domain: n.cfg.Domain, Rooms: rooms, Finder: finder, NumberKeys: n.keyring.Keys(phone.KeyPurpose), Prompts: n.prompts,
 		Draining: n.drainer.Begun(), Log: n.log,
 	})
+	accounts := n.cluster.Route(sip.ElectionPath)
 	n.sip = sip.NewServer(sip.Options{
-		Ports: n.cfg.SIP, Handle: n.phone.Answer, Network: n.network, Log: n.log,
+		Ports: n.cfg.SIP, Handle: n.phone.Answer, Network: n.network, Cluster: accounts, Log: n.log,
 		Public: func() (public []netip.Addr) {
 			for _, candidate := range n.media.CandidateAddresses() {
 				public = append(public, candidate.Addr())
@@ -47,6 +48,7 @@ func (n *Node) wireTelephone() {
 			return n.certs.STARTTLS().GetCertificate(hello)
 		},
 	})
+	accounts.Serve(immediate(n.sip.HandleElection))
 	_ = n.applyTelephone(&n.cfg) // it never fails
 }
 

@@ -18,6 +18,7 @@
 //	login        whether directories, providers and key servers work, and what is doubtful in settings and accounts
 //	recordings   whether the store, the spool and ffmpeg work, and what is unreadable, foreign or not deleted; silent if they are off
 //	captions     whether the speech server answers a sample; silent if none is named
+//	telephone    whether accounts are registered and calls have audio; silent without a trunk
 //	history      whether kept calls and the audit trail lose records; silent if they are empty
 //	dns          whether the domain resolves to the cluster, through the nodes' DNS servers or external records
 package doctor
@@ -88,6 +89,7 @@ type Facts struct {
 	Settings    Settings
 	Recordings  Recordings
 	Speech      Speech
+	Telephone   Telephone
 	Histories   []History
 
 	IgnoredSettings []IgnoredSetting
@@ -149,6 +151,7 @@ func Examine(now time.Time, f Facts) Report {
 		{"login", checkLogin},
 		{"recordings", checkRecordings},
 		{"captions", checkSpeech},
+		{"telephone", checkTelephone},
 		{"history", checkHistories},
 		{"dns", checkDNS},
 	} {

@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/load"
@@ -85,6 +86,7 @@ type Sources struct {
 	DNS      func() dns.Stats
 	Webhooks func() webhook.Stats
 	Speech   *speech.Service
+	SIP      func() *sip.Status
 
 	Recordings  func() archive.Stats
 	CanRecord   func() bool // set with Recordings
@@ -120,6 +122,7 @@ var groups = []group{
 	{"DNS", "Only with `--dns`.", registerDNS},
 	{"Kept calls and audit trail", "`log` says which of the two. The values stay at 0 while it is off.", registerHistories},
 	{"Captions", "Only while `--speech-url` names a server for the node.", registerCaptions},
+	{"Telephone", "Only while the node has a [trunk](../configure/telephone.md). `trunk` is its name.", registerTelephone},
 	{"Webhooks", "Only with `--webhook-url`.", registerWebhooks},
 	{"Recordings", "Only with `--recordings`, and `atoll_live_streams` only with `--ffmpeg`. A part is what one node records without a break.", registerRecordings},
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/load"
@@ -96,7 +97,10 @@ func allSources(t *testing.T) Sources {
 		Failover: zero[failover.Stats],
 		Shards:   1, Load: zero[load.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
-		Speech:      namedSpeechServer(),
+		Speech: namedSpeechServer(),
+		SIP: func() *sip.Status {
+			return &sip.Status{Trunks: []sip.TrunkStatus{{Name: anyValue, Registration: sip.Standby}}}
+		},
 		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
 		Viewers: zero[int], StoredRooms: zero[int], Audiences: new(audience.Counters),
 		Settings:      func() *settings.Status { return &settings.Status{Report: settings.Report{Access: []string{anyValue}}} },

@@ -24,6 +24,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
+	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -104,6 +105,7 @@ type Collector struct {
 
 	ClusterSettings ClusterSettings
 	Registry        *registry.Registry // may be nil
+	SIP             *sip.Server        // may be nil
 
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
@@ -151,7 +153,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.RefusedFrame = incident(c.Proxy.RejectedFrame())
 	f.Proxy.LastTLS = c.Proxy.LastTLS()
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
-	f.Histories = c.histories()
+	f.Histories, f.Telephone = c.histories(), c.telephone()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
 	f.IgnoredSettings = ignoredSettings(c.Settings().Modules, c.Cluster.Members())
 	if c.Registry != nil && !c.Registry.IsEmpty() {

@@ -49,10 +49,12 @@ type registration struct {
 	stopped chan struct{}
 
 	// The server's lock guards these.
-	state   Registration
-	failure string
+	state    Registration
+	failure  error
+	isCutOff bool // the last attempt has failed, and not by a refusal
 
 	// The registration's goroutine owns the rest.
+	election election
 	endpoint *transport.Endpoint
 	callID   sipgo.CallIDHeader
 	tag      string
@@ -68,13 +70,13 @@ func (s *Server) register(t *trunk) *registration {
 	ctx, stop := context.WithCancel(life)
 	r := &registration{
 		server: s, trunk: t, name: t.settings.Name, account: t.settings.Account, stop: stop, stopped: make(chan struct{}), state: Standby,
-		endpoint: s.endpoint, callID: sipgo.CallIDHeader(rand.Text()), tag: rand.Text(), lease: lease,
+		election: election{cluster: s.opts.Cluster, trunk: t.settings.Name}, endpoint: s.endpoint, callID: sipgo.CallIDHeader(rand.Text()), tag: rand.Text(), lease: lease,
 	}
 	s.running.Go(func() {
 		defer close(r.stopped)
 		defer func() { r.flow.Close() }()
 		for ctx.Err() == nil {
-			if r.isOurs() {
+			if r.isOurs(ctx) {
 				r.keep(ctx)
 				r.leave(life)
 			}
@@ -91,9 +93,8 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-func (r *registration) isOurs() bool {
-	registers := r.server.opts.Registers
-	return !r.server.isDraining() && (registers == nil || registers(r.name))
+func (r *registration) isOurs(ctx context.Context) bool {
+	return !r.server.isDraining() && r.election.isWon(ctx)
 }
 
 // keep renews the registration until it is another node's turn.
@@ -101,7 +102,7 @@ func (r *registration) keep(ctx context.Context) {
 	r.report(Registering, nil)
 	var renewAt, pingAt time.Time
 	var broken <-chan struct{}
-	for retry := minRetry; ctx.Err() == nil && r.isOurs(); sleep(ctx, time.Second) {
+	for retry := minRetry; ctx.Err() == nil && r.isOurs(ctx); sleep(ctx, time.Second) {
 		select {
 		case <-broken:
 			broken, renewAt = nil, time.Now().Add(minRetry)
@@ -148,17 +149,13 @@ func (r *registration) leave(life context.Context) {
 }
 
 func (r *registration) report(state Registration, err error) {
-	failure := ""
-	if err != nil {
-		failure = strings.Join(strings.Fields(err.Error()), " ")
-	}
 	r.server.mu.Lock()
 	changed := r.state != state
-	r.state, r.failure = state, failure
+	r.state, r.failure, r.isCutOff = state, err, err != nil && !errors.Is(err, errRefused)
 	r.server.mu.Unlock()
 	switch log := r.server.opts.Log; {
 	case changed && state == Failed:
-		log.Warn("cannot register the account of a trunk", "trunk", r.name, "error", failure)
+		log.Warn("cannot register the account of a trunk", "trunk", r.name, "error", err)
 	case changed && state == Registered:
 		log.Info("registered the account of a trunk", "trunk", r.name)
 	}

@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"context"
 	"crypto/md5"
 	"crypto/tls"
 	"fmt"
@@ -8,12 +9,16 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/siptest"
@@ -87,26 +92,79 @@ func TestRegistersBehindNATAndStaysReachable(t *testing.T) {
 	})
 }
 
-func TestOnlyTheChosenNodeRegisters(t *testing.T) {
+// cluster is the view of one of several servers.
+type cluster struct {
+	self    identity.Name
+	servers *sync.Map // of the live nodes, by name; nil for an older release
+}
+
+func (c cluster) Alive() (all []member.Member) {
+	for name := range c.servers.Range {
+		all = append(all, member.Member{Name: name.(identity.Name), Self: name == c.self, Meta: member.Meta{RPC: true}})
+	}
+	return all
+}
+
+func (c cluster) Ask(_ context.Context, peer member.Member, request []byte) (response []byte, err error) {
+	if s, _ := c.servers.Load(peer.Name); s != nil {
+		response, _ = s.(*Server).HandleElection(request)
+	}
+	return response, nil
+}
+
+func TestOneNodeRegistersAndTheNextTakesOver(t *testing.T) {
 	run(t, func(r *rig) {
-		var chosen atomic.Bool
-		registrar := r.registrar(nodeAddress)
-		r.restart(func(o *Options) { o.Registers = func(string) bool { return chosen.Load() } }, r.account("192.0.2.1", "udp"))
-		time.Sleep(time.Minute)
-		if r.wantRegistration(Standby, ""); len(registrar.Inbox) > 0 {
-			r.Fatal(<-registrar.Inbox)
+		registrar, account := r.registrar(nodeAddress), r.account("192.0.2.1", "udp")
+		var mu sync.Mutex
+		contacts := map[netip.Addr]bool{}
+		go func() {
+			for {
+				select {
+				case m := <-registrar.Inbox:
+					mu.Lock()
+					if contacts[m.Source.Addr()] = true; m.Header("Expires") == "0" {
+						delete(contacts, m.Source.Addr())
+					}
+					mu.Unlock()
+					registrar.Send(m.Reply(200))
+				case <-r.Context().Done():
+					return
+				}
+			}
+		}()
+		// By rank: an older release, a node without the trunk, and eight with it.
+		names := directory.Rank("trunk provider", []identity.Name{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"})
+		alive, hosts, servers := new(sync.Map), map[int]*simnet.Host{}, map[int]*Server{}
+		alive.Store(names[0], nil)
+		for i := 1; i < len(names); i++ {
+			hosts[i] = r.network.Host(fmt.Sprint("203.0.113.", i))
+			servers[i] = r.start(hosts[i], func(o *Options) { o.Cluster = cluster{names[i], alive} })
+			alive.Store(names[i], servers[i])
 		}
-		for _, c := range []struct{ leave, resume func() }{
-			{func() { chosen.Store(false) }, func() { chosen.Store(true) }},
-			{func() { r.server.Drain(true) }, func() { r.server.Drain(false) }},
-			{func() { go r.server.Close() }, func() {}}, //nolint:errcheck // it never fails
-		} {
-			chosen.Store(true)
-			r.want(r.admit(registrar, 3*time.Second), 0, "Expires: 120")
-			c.leave()
-			r.want(r.admit(registrar, 2*time.Second), 0, "Expires: 0", "Contact: <sip:4930@198.51.100.1:5060>")
-			c.resume()
+		for i := 2; i < len(names); i++ {
+			_ = servers[i].Configure([]config.Trunk{account})
 		}
+		want := func(after time.Duration, nodes ...int) {
+			r.Helper()
+			time.Sleep(after)
+			mu.Lock()
+			defer mu.Unlock()
+			if len(contacts) != len(nodes) || slices.ContainsFunc(nodes, func(i int) bool { return !contacts[hosts[i].Addr()] }) {
+				r.Fatalf("the registrar has %v, want the nodes %v", contacts, nodes)
+			}
+		}
+		want(time.Minute, 2)
+		servers[2].Drain(true)
+		want(7*time.Second, 3)
+		_ = servers[3].Close()
+		want(7*time.Second, 4)
+		hosts[4].Close()
+		alive.Delete(names[4])
+		want(2*time.Second, 4, 5) // a dead node's contact has to expire
+		r.network.Cut(hosts[5], r.trunk)
+		want(30*time.Second, 4, 5, 6)
+		r.network.Mend(hosts[5], r.trunk)
+		want(time.Minute, 4, 5)
 	})
 }
 

@@ -11,6 +11,9 @@
 // A trunk's sources are its networks, and the addresses of the server at which this node has registered its account.
 // All others are dropped before anything is parsed. Calls are not challenged, since providers have no password for them.
 //
+// Only one node registers an account, because a provider may keep one contact or ring them all: the first by
+// rendezvous hashing that is alive, has the account, does not drain and reaches the registrar. In a partition, each side has one.
+//
 // # Calls
 //
 // An INVITE is answered at once, and the handler starts with the ACK. A node that drains or has no free port answers 503,
@@ -54,9 +57,8 @@ type Options struct {
 	Ports config.SIP
 	// Handle runs in a goroutine of its own for each established call. The call is hung up when it returns.
 	Handle func(*Call)
-	// Registers reports whether this node is the one that registers a trunk's account now. It is asked every second.
-	// Nil: it always is.
-	Registers func(trunk string) bool
+	// Cluster has the nodes among which one registers each account. Nil: this one does.
+	Cluster Cluster
 	// Public returns the addresses that the node advertises, best first.
 	Public      func() []netip.Addr
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)

@@ -4,11 +4,13 @@ import (
 	"math/bits"
 	"net/netip"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/config"
 )
 
 const (
-	// RecentCalls is how many calls [TrunkStatus.RecentWithoutAudio] covers.
-	RecentCalls = 10
+	// recentCalls is how many calls [TrunkStatus.Recent] covers.
+	recentCalls = 10
 	// minJudged is the length from which a call without a packet counts as one without audio.
 	minJudged = 3 * time.Second
 )
@@ -26,36 +28,36 @@ const (
 
 // Status describes a server. Counters run from the start of the node, or from when the trunk was added.
 type Status struct {
-	Error        string        `json:"error,omitempty"` // why the ports are not open
-	MediaPorts   string        `json:"media_ports"`
-	MaxCalls     int           `json:"max_calls"`
-	Trunks       []TrunkStatus `json:"trunks"`
-	Unlisted     uint64        `json:"unlisted"`
-	LastUnlisted netip.Addr    `json:"last_unlisted,omitzero"`
-	Malformed    uint64        `json:"malformed"`
-	Overload     uint64        `json:"overload"`
+	Error        string // why the ports are not open
+	MediaPorts   config.PortRange
+	Trunks       []TrunkStatus
+	Unlisted     uint64
+	LastUnlisted netip.Addr
+	Malformed    uint64
+	Overload     uint64
 }
 
 // TrunkStatus describes a trunk at this node.
 type TrunkStatus struct {
-	Name              string       `json:"name"`
-	Registration      Registration `json:"registration,omitempty"`
-	RegistrationError string       `json:"registration_error,omitempty"`
+	Name              string
+	Registration      Registration
+	RegistrationError string
+	IsRefused         bool // the registrar answers, and refuses the account
 
-	Calls        int    `json:"calls"`
-	Answered     uint64 `json:"answered"`
-	Busy         uint64 `json:"busy"`         // calls that found no free port
-	Incompatible uint64 `json:"incompatible"` // calls that were refused for their codecs, keys or extensions
+	Calls        int
+	Answered     uint64
+	Busy         uint64 // calls that found no free port
+	Incompatible uint64 // calls that were refused for their codecs, keys or extensions
 	// Incompatibility is why the latest call was refused, and "" once another has been answered.
-	Incompatibility string `json:"incompatibility,omitempty"`
+	Incompatibility string
 
 	// The following count calls that have ended.
-	WithoutAudio       uint64     `json:"without_audio"` // they received no RTP, or no ACK
-	RecentWithoutAudio int        `json:"recent_without_audio"`
-	RefusedAudioFrom   netip.Addr `json:"refused_audio_from,omitzero"` // in the latest call without audio
-	PacketsReceived    uint64     `json:"packets_received"`
-	PacketsLost        uint64     `json:"packets_lost"`
-	PacketsSent        uint64     `json:"packets_sent"`
+	WithoutAudio               uint64 // they received no RTP, or no ACK
+	Recent, RecentWithoutAudio int
+	RefusedAudioFrom           netip.Addr // in the latest call without audio
+	PacketsReceived            uint64
+	PacketsLost                uint64
+	PacketsSent                uint64
 }
 
 // Status returns nil at a node that is not meant to answer calls, as does a nil server.
@@ -69,7 +71,7 @@ func (s *Server) Status() *Status {
 		return nil
 	}
 	status := &Status{
-		MediaPorts: s.opts.Ports.Media.String(), MaxCalls: s.opts.Ports.Media.Calls(), Trunks: []TrunkStatus{}, LastUnlisted: s.unlisted,
+		MediaPorts: s.opts.Ports.Media, LastUnlisted: s.unlisted,
 		Unlisted: s.dropped.Unlisted.Load(), Malformed: s.dropped.Malformed.Load(), Overload: s.dropped.Overload.Load(),
 	}
 	if s.failure != nil {
@@ -77,9 +79,11 @@ func (s *Server) Status() *Status {
 	}
 	for _, t := range s.trunks {
 		one := t.counts
-		one.Name, one.RecentWithoutAudio = t.settings.Name, bits.OnesCount16(t.silence&(1<<RecentCalls-1))
+		one.Name, one.RecentWithoutAudio = t.settings.Name, bits.OnesCount16(t.silence&(1<<recentCalls-1))
 		if r := t.registration; r != nil {
-			one.Registration, one.RegistrationError = r.state, r.failure
+			if one.Registration = r.state; r.failure != nil {
+				one.RegistrationError, one.IsRefused = r.failure.Error(), !r.isCutOff
+			}
 		}
 		status.Trunks = append(status.Trunks, one)
 	}
@@ -103,11 +107,12 @@ func (s *Server) countEnd(d *dialog) {
 	t.counts.PacketsReceived += stats.Received
 	t.counts.PacketsLost += stats.Lost
 	t.counts.PacketsSent += stats.Sent
-	switch {
-	case !silent:
-		t.silence <<= 1
-	case time.Since(d.began) >= minJudged:
-		t.silence = t.silence<<1 | 1
+	if silent && time.Since(d.began) < minJudged {
+		return
+	}
+	t.silence, t.counts.Recent = t.silence<<1, min(t.counts.Recent+1, recentCalls)
+	if silent {
+		t.silence |= 1
 		t.counts.WithoutAudio++
 		t.counts.RefusedAudioFrom = stats.Refused
 	}

@@ -53,7 +53,7 @@ func TestCallWithoutAudioEndsAndIsReported(t *testing.T) {
 		call.Play(nil)
 		r.want(call.Invite(call.SDP()), 200)
 		r.wantEnd(r.answered(), ErrNoAudio, time.Minute, 61*time.Second)
-		for i := range RecentCalls {
+		for i := range recentCalls {
 			if status := r.trunkStatus(); status.RecentWithoutAudio != 1 {
 				r.Fatalf("after %d good calls: %+v", i, status)
 			}

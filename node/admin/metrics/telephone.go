@@ -1,0 +1,49 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/atoll-mesh/atoll/node/gateway/sip"
+)
+
+func registerTelephone(r registry, s Sources) {
+	if s.SIP != nil {
+		r.MustRegister(telephone(s.SIP))
+	}
+}
+
+// telephone collects series that come and go with the trunks, so it describes none beforehand.
+type telephone func() *sip.Status
+
+func (telephone) Describe(chan<- *prometheus.Desc) {}
+
+func (read telephone) Collect(metrics chan<- prometheus.Metric) {
+	status := read()
+	if status == nil {
+		return
+	}
+	gauge := func(name, help string, value int, labels prometheus.Labels) {
+		metrics <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.GaugeValue, float64(value))
+	}
+	counter := func(name, help string, value uint64, labels prometheus.Labels) {
+		metrics <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.CounterValue, float64(value))
+	}
+	gauge("atoll_sip_max_calls", "Calls for which --sip-media has ports; 0 if the SIP port cannot be opened.", status.MediaPorts.Calls()*boolToInt(status.Error == ""), nil)
+	for reason, n := range map[string]uint64{"unlisted": status.Unlisted, "malformed": status.Malformed, "overload": status.Overload} {
+		counter("atoll_sip_dropped_total", "SIP messages and connections that were dropped.", n, prometheus.Labels{"reason": reason})
+	}
+	for _, t := range status.Trunks {
+		trunk := prometheus.Labels{"trunk": t.Name}
+		gauge("atoll_sip_active_calls", "Calls in progress, in a meeting or not.", t.Calls, trunk)
+		for outcome, n := range map[string]uint64{"answered": t.Answered, "busy": t.Busy, "incompatible": t.Incompatible} {
+			counter("atoll_sip_calls_total", "Calls that the trunk has offered.", n, prometheus.Labels{"trunk": t.Name, "outcome": outcome})
+		}
+		counter("atoll_sip_calls_without_audio_total", "Ended calls of at least 3 s that received no RTP or no ACK.", t.WithoutAudio, trunk)
+		for kind, n := range map[string]uint64{"received": t.PacketsReceived, "lost": t.PacketsLost, "sent": t.PacketsSent} {
+			counter("atoll_sip_rtp_packets_total", "RTP packets of ended calls.", n, prometheus.Labels{"trunk": t.Name, "kind": kind})
+		}
+		if t.Registration != "" {
+			gauge("atoll_sip_registered", "1 at the node that has registered the trunk's account.", boolToInt(t.Registration == sip.Registered), trunk)
+		}
+	}
+}
