@@ -83,7 +83,8 @@ export default defineConfig({
   build: {
     target: 'es2022',
     assetsInlineLimit: 0,
-    modulePreload: { polyfill: false },
+    // Lazy chunks are fetched ahead anyway, so the scripts need no list of each chunk's imports.
+    modulePreload: { polyfill: false, resolveDependencies: (_, imports, { hostType }) => (hostType === 'html' ? imports : []) },
     license: { fileName: LICENCES },
     rolldownOptions: {
       input: PAGES.map((page) => `${page}.html`),

@@ -3,8 +3,9 @@ import { expect, test, vi } from 'vitest';
 import type { Meeting } from '../src/meeting/meeting';
 import { BroadcastDialog } from '../src/ui/broadcast';
 import { Confirmation } from '../src/ui/confirm';
-import { recordingActions, StreamPrompt } from '../src/ui/recording';
-import { spotlighting } from '../src/ui/spotlight';
+import { recordingActions } from '../src/ui/recording';
+import { StreamPrompt } from '../src/ui/streamprompt';
+import { spotlighting } from '../src/ui/spotlightaction';
 import { Tiles } from '../src/ui/tiles';
 import { admit, asked, entered, info, ME, notices, presence, ROOM, tell, useNode } from './node';
 

@@ -5,7 +5,7 @@ import type { Participant } from '../state/state';
 import type { MediaType } from '../xmpp/avmoderation';
 import { confirm } from './confirm';
 import type { Action } from './menu';
-import { spotlighting } from './spotlight';
+import { spotlighting } from './spotlightaction';
 import { t } from '../settings/language';
 
 /** Whether somebody takes part by telephone. */

@@ -12,7 +12,7 @@ import { lazy } from './lazy';
 import { canLogIn, LoggedIn, LogIn } from './login';
 import { Menu, type Action } from './menu';
 import { PictureInPicture, usePictureInPicture } from './pictureinpicture';
-import { recordingActions, StreamPrompt } from './recording';
+import { recordingActions } from './recording';
 import { openStartPage } from './startlink';
 import { t } from '../settings/language';
 
@@ -23,6 +23,7 @@ const Network = lazy(async () => (await import('./network')).Network);
 const Rename = lazy(async () => (await import('./rename')).Rename);
 const Settings = lazy(async () => (await import('./settings')).Settings);
 const Retitle = lazy(async () => (await import('./retitle')).Retitle);
+const StreamPrompt = lazy(async () => (await import('./streamprompt')).StreamPrompt);
 const SpeakerStats = lazy(async () => (await import('./speakerstats')).SpeakerStats);
 
 export function More({ meeting, measured }: { meeting: Meeting; measured: string }) {

@@ -12,7 +12,6 @@ import { Dialog } from './dialog';
 import { ElapsedTime } from './elapsed';
 import { Icon } from './icons';
 import type { Action } from './menu';
-import { Prompt } from './prompt';
 import { WaitingScreen } from './waiting';
 
 const MARKS = { file: 'REC', stream: 'LIVE' } as const;
@@ -73,26 +72,7 @@ export function recordingActions(recording: Recording, askForDestination: () => 
   return all.value.length === 0 ? actions : [...actions, { name: 'recordings', label: t('Recordings'), sign: <Icon name="link" />, act: () => (shown.value = true) }];
 }
 
-/** A refused address can be corrected without typing it again. It holds a secret, so it is not stored. */
-let destination = '';
-
-export function StreamPrompt({ recording, onClose }: { recording: Recording; onClose(): void }) {
-  return (
-    <Prompt
-      title={t('Start live stream')}
-      text={t('Everybody is told. Enter the RTMP address with its key, or the key alone for YouTube.')}
-      detail={<LeftOut recording={recording} mode="stream" />}
-      label={t('RTMP address or stream key')}
-      action={t('Start live stream')}
-      initial={destination}
-      explain={(typed) => (/^(rtmps?:\/\/\S+|[^\s:/]+)$/i.test(typed) ? '' : t('An address begins with rtmp:// or rtmps://, and has no spaces.'))}
-      onSubmit={(typed) => recording.start('stream', (destination = typed))}
-      onClose={onClose}
-    />
-  );
-}
-
-function LeftOut({ recording, mode }: { recording: Recording; mode: Mode }) {
+export function LeftOut({ recording, mode }: { recording: Recording; mode: Mode }) {
   const text = recording.omissions.texts(mode).join(' ');
   return text === '' ? null : (
     <p role="alert" class="problem" data-testid="omissions">

@@ -1,21 +1,12 @@
-/** How moderators choose the video for viewers and recordings: a list, and an item in the menus of the tiles. */
+/** The list from which moderators choose the video for viewers and recordings. */
 import { useId } from 'preact/hooks';
 import { cameraOf, screenOf } from '../bridge/messages';
 import type { Meeting } from '../meeting/meeting';
 import { nameOrDefault } from '../state/names';
 import { t } from '../settings/language';
-import type { Action } from './menu';
 
 /** stands for a chosen encoder that is not connected */
 const ABSENT = '-';
-
-/** Returns the menu's item for a video, while anything shows the stage or a video is chosen. */
-export function spotlighting({ modules: { spotlight, recording } }: Meeting, source: string): Action[] {
-  const chosen = spotlight.source.value;
-  if (!spotlight.mayChoose || (chosen === '' && recording.active.value.length === 0)) return [];
-  if (chosen === source) return [{ name: 'unspotlight', label: t('Choose automatically for viewers'), act: () => void spotlight.choose('') }];
-  return [{ name: 'spotlight', label: t('Show to viewers'), act: () => void spotlight.choose(source) }];
-}
 
 export function SpotlightPicker({ meeting }: { meeting: Meeting }) {
   const id = useId();

@@ -16,7 +16,7 @@ import { Invite } from './invite';
 import { Menu, type Action } from './menu';
 import { Pager } from './pager';
 import { Audio } from './player';
-import { spotlighting } from './spotlight';
+import { spotlighting } from './spotlightaction';
 import { Tile } from './tile';
 
 /** A window whose shorter side has fewer CSS pixels than this is treated as a phone. */
