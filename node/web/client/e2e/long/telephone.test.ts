@@ -3,9 +3,10 @@ import { join as joinPath } from 'node:path';
 import { expect, test } from 'vitest';
 import { inspect, open, PHONE } from '../access';
 import { startPair } from '../cluster';
-import { type Guest, newRoom, SOON, useBrowser, type Visit } from '../guest';
+import { Guest, newRoom, SILENT, SOON, useBrowser, type Visit } from '../guest';
 import { freePort } from '../node';
-import { arrive, join } from '../story';
+import { startSpeechServer } from '../speech';
+import { arrive, join, panel } from '../story';
 import { amplitudes, CALLER_TONE, callOnBadLine, callWithBaresip, type Line, temporaryFolder, toneFile } from '../telephone';
 
 useBrowser();
@@ -18,11 +19,11 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 const median = (values: number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]!;
 
 /** Has a host open a room at one node, while another takes calls. Its first prompts are short, so that they hide no tone. */
-async function meet(visit: Visit = {}): Promise<{ host: Guest; room: string; pin: string; sip: number; tls: number }> {
+async function meet(visit: Visit = {}, flags: string[] = []): Promise<{ host: Guest; room: string; pin: string; sip: number; tls: number }> {
   const [sip, tls, prompts, room] = [await freePort(), await freePort(), temporaryFolder(), newRoom()];
   for (const name of ['welcome', 'joined']) writeFileSync(joinPath(prompts, `${name}.wav`), toneFile(2500, 8000, 0.1));
   const own = ['--sip', `127.0.0.1:${sip}`, '--sip-tls', `127.0.0.1:${tls}`, '--sip-media', '19000-19099', '--sip-prompts', prompts];
-  const [first] = await startPair(['--telephone', JSON.stringify(TELEPHONE), '--sip', `127.0.0.1:${await freePort()}`], own);
+  const [first] = await startPair([...flags, '--telephone', JSON.stringify(TELEPHONE), '--sip', `127.0.0.1:${await freePort()}`], own);
   const host = await join(await arrive(first, 'Ann', { room, hash: 'config.startWithVideoMuted=true', look: { hue: 0, tone: HOST_TONE }, ...visit }));
   const pin = (await host.page.getByTestId('dial-in-link').first().inputValue()).replace(/.*PIN| /g, '');
   await host.page.evaluate(noteOnsets);
@@ -147,4 +148,21 @@ test('a caller on a bad line and a browser talk for ten minutes with a steady de
   const packets = line.heard.filter(({ at }) => at >= start && at < start + 600_000).length;
   console.log(`${packets} packets to the caller`);
   expect(Math.abs(packets - 30_000)).toBeLessThan(30);
+});
+
+test('a caller is captioned, and viewers hear it', async () => {
+  const speech = await startSpeechServer();
+  const { host, room, sip } = await meet({ hash: SILENT }, speech.flags);
+  await callOnBadLine(sip, room, HOST_TONE);
+  await panel(host, 'captions');
+  await host.click('captions-start');
+  await host.click('confirm');
+  await host.shows('transcript-entry', /…1234.*880/);
+
+  await host.more('broadcast');
+  const link = new URL(await host.page.getByTestId('watch-link').inputValue());
+  await host.click('broadcast-switch');
+  const viewer = await Guest.at('', { site: link.origin, room: link.pathname.slice(1) + link.search + link.hash });
+  viewer.expected = /^Failed to load resource/;
+  await viewer.hearsIn('.watch', CALLER_TONE);
 });
