@@ -75,7 +75,7 @@ func dialIn(t *testing.T, test func(*dialWorld), flags ...string) {
 		for _, own := range [][]string{{"--region", "eu"}, {"--region", "us", "--sip-prompts", prompts}} {
 			m := w.Add(slices.Concat([]string{"--domain", "localhost", "--join", "127.0.1.1:7946"}, own, flags)...)
 			m.Log = w
-			m.Start()
+			m.Start("--sip", m.Addr()+":5060")
 		}
 		time.Sleep(3 * time.Second)
 		test(w)

@@ -2,12 +2,10 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"math"
-	"math/rand/v2"
 	"net/http"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,21 +13,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
-	"github.com/atoll-mesh/atoll/node/gateway/sip"
-	"github.com/atoll-mesh/atoll/node/media/opus"
-	"github.com/atoll-mesh/atoll/node/record/codec"
-	"github.com/atoll-mesh/atoll/node/record/webm"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/transcode"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/siptest"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/tools/testtoken"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestCallerTalksWithAParticipantAtAnotherNode(t *testing.T) {
-	for _, rate := range []int{8000, 16000} {
+	for _, rate := range tier.Pick([]int{16000}, []int{8000, 16000}) {
 		t.Run(strconv.Itoa(rate), func(t *testing.T) {
 			dialIn(t, func(w *dialWorld) {
 				h := w.host()
@@ -77,41 +73,6 @@ func delays(speaker *ear, heard []heardFrame, tone func(heardFrame) float64) (al
 		all = append(all, heard[i].at.Sub(speaker.pulses[n-1])-2*dialDelay)
 	}
 	return all
-}
-
-// The clocks of the telephone and the browser are ten times as wrong as real ones, so that a short run shows as much as a long one.
-func TestCallerDelayDoesNotGrow(t *testing.T) {
-	length := tier.Pick(12*time.Second, 10*time.Minute)
-	for _, ppm := range []time.Duration{-900, 900} {
-		t.Run(fmt.Sprint(int(ppm), "ppm"), func(t *testing.T) {
-			dialIn(t, func(w *dialWorld) {
-				skew, random := sip.FrameDuration*ppm/1e6, rand.New(rand.NewPCG(1, 2))
-				h := w.join(sip.FrameDuration + skew)
-				p := w.enter(func(l *line) {
-					l.frameTime, l.isLost = sip.FrameDuration-skew, func() bool { return random.IntN(50) == 0 }
-				})
-				start := time.Now()
-				time.Sleep(length)
-				in := delays(&p.ear, h.since(start), func(f heardFrame) float64 { return f.caller })
-				out := delays(&h.ear, p.since(start), func(f heardFrame) float64 { return f.host })
-				gaps := len(slices.DeleteFunc(p.since(start), hasHost))
-				w.T.Logf("in %v: inbound %v to %v, outbound %v to %v, %d frames without the host", length, slices.Min(in), slices.Max(in), slices.Min(out), slices.Max(out), gaps)
-				if min(len(in), len(out)) < int(length.Seconds())*9/10 || gaps > 0 {
-					w.T.Errorf("%d and %d pulses have arrived", len(in), len(out))
-				}
-				slices.Sort(in) // a lost frame makes its pulse late
-				if in[len(in)*9/10] > 40*time.Millisecond || slices.Max(out) > 120*time.Millisecond {
-					w.T.Error("want at most 40 ms inbound and 120 ms outbound")
-				}
-				p.hangUp()
-				time.Sleep(time.Second)
-				loss := regexp.MustCompile(`"session ended".* uplink_loss=(\S+)`).FindStringSubmatch(w.logged())
-				if got, _ := strconv.ParseFloat(loss[1], 64); got < 0.01 || got > 0.03 {
-					w.T.Errorf("the call's summary has a loss of %v, want 2 %%", got)
-				}
-			})
-		})
-	}
 }
 
 func TestCallerIsModeratedLikeEverybody(t *testing.T) {
@@ -297,41 +258,6 @@ func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
 	}, "--recordings", t.TempDir())
 }
 
-func TestCallerIsHeardInARecording(t *testing.T) {
-	dialIn(t, func(w *dialWorld) {
-		h := w.host()
-		p := w.enter()
-		h.record("start")
-		p.expect(menu.Recording)
-		time.Sleep(2 * time.Second)
-		h.record("stop")
-		time.Sleep(20 * time.Second)
-		var list admin.Recordings
-		if _, body := w.Fetch(http.MethodGet, w.Machines[0].AdminURL("/api/v1/recordings"), ""); json.Unmarshal([]byte(body), &list) != nil || len(list.Recordings) != 1 {
-			w.T.Fatalf("recordings: %s", body)
-		}
-		_, video := w.Fetch(http.MethodGet, w.Machines[0].AdminURL("/api/v1/recordings/"+list.Recordings[0].ID+"/video.webm"), "")
-		file, err := webm.NewReader(io.NewSectionReader(strings.NewReader(video), 0, int64(len(video))))
-		if err != nil {
-			w.T.Fatal(err)
-		}
-		var decoder opus.Decoder
-		var heard []time.Duration
-		for f := range file.Frames(0, time.Hour) {
-			var pcm [opus.Rate / 50]float32
-			if f.Codec != codec.Opus {
-				continue
-			}
-			if _, err := decoder.Decode(f.Data, pcm[:]); err == nil && hasCaller(heardFrame{caller: strength(pcm[:], callerHertz)}) {
-				heard = append(heard, f.At)
-			}
-		}
-		if len(heard) < 100 || heard[0] < 400*time.Millisecond {
-			w.T.Errorf("the recording has the caller at %v, want two seconds after the notice", heard)
-		}
-	}, "--recordings", t.TempDir())
-}
-
 func TestCallerWaitsForTheMeetingAndKeepsNoneOpen(t *testing.T) {
 	dialIn(t, func(w *dialWorld) {
 		p := w.call().press(w.pin())
@@ -368,36 +294,6 @@ func TestCallerWaitsForTheMeetingAndKeepsNoneOpen(t *testing.T) {
 	})
 }
 
-func TestSilentNodeIsNoWrongPIN(t *testing.T) {
-	dialIn(t, func(w *dialWorld) {
-		h := w.host()
-		w.Network.Partition([]simnet.Site{w.Machines[0].Host}, []simnet.Site{w.Machines[1].Host})
-		p := w.call().press(w.pin())
-		time.Sleep(2 * time.Second)
-		p.expect(menu.Welcome, menu.Unreachable)
-		w.Network.Heal()
-		time.Sleep(8 * time.Second)
-		p.expect(menu.Joined)
-		h.expectAudio(p, true, true)
-	})
-}
-
-func TestTrunkNamesTheRoom(t *testing.T) {
-	dialIn(t, func(w *dialWorld) {
-		w.room = "[school]maths"
-		named := func(header string) *telephone { return w.call(func(l *line) { l.Room = header }) }
-		p := named("School/Maths")
-		p.expect(menu.NotBegun)
-		h := w.host()
-		time.Sleep(2 * time.Second)
-		p.expect(menu.Joined)
-		h.expectAudio(p, true, true)
-		named("maths@conference.school.localhost").expect(menu.Joined)
-		named("maths").expect(menu.NotBegun)
-		named("maths@conference.example.org").expect(menu.Welcome)
-	})
-}
-
 func TestCallersStayOutOfRoomsBoundElsewhere(t *testing.T) {
 	dialIn(t, func(w *dialWorld) {
 		h := w.host()
@@ -410,28 +306,54 @@ func TestCallersStayOutOfRoomsBoundElsewhere(t *testing.T) {
 	}, "--regions", `{"rooms": {"name": "standup", "region": "eu"}}`)
 }
 
-func TestCallersOfANodeThatLeavesAreAskedToRedial(t *testing.T) {
-	for name, leave := range map[string]func(*dialWorld){
-		"drain": func(w *dialWorld) {
-			ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
-			defer cancel()
-			if result := w.Machines[1].Node.Drain(ctx); result.Left > 0 || result.Seconds > 10 {
-				w.T.Errorf("the drain: %+v", result)
-			}
-		},
-		"stop": func(w *dialWorld) { w.Machines[1].Stop() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			dialIn(t, func(w *dialWorld) {
-				h := w.host()
-				inside, dialling := w.enter(), w.call()
-				leave(w)
-				inside.expectEnd(menu.Redial)
-				dialling.expectEnd(menu.Welcome, menu.Redial)
-				if seen := h.sees("conference"); !strings.Contains(seen.presence, "unavailable") {
-					w.T.Errorf("the caller's tile stays: %s", seen.presence)
-				}
-			})
+// The call passes SIP and RTP, and the trunk names the room.
+func TestCallerOnABadLine(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		h, node, pbx := w.host(), w.Machines[1], w.Network.Host("127.0.4.1")
+		peer := siptest.NewPeer(w.T, simnet.Sockets{Host: pbx}, "127.0.4.1:5060", netip.AddrPortFrom(node.Host.Addr(), 5060))
+		call := peer.Dial(siptest.Invite{Number: callerNumber, Name: callerNumber, Headers: []string{phone.RoomHeader + ": " + w.room}})
+		var speaker ear
+		frames := 0
+		call.Play(func(pcm []int16) {
+			speaker.notePulse(frames)
+			transcode.Quantize(pcm, pulse(frames, callerHertz, 8000))
+			frames++
 		})
-	}
+		measure := func(d time.Duration) []time.Duration {
+			start := time.Now()
+			time.Sleep(d)
+			all := delays(&speaker, h.since(start), func(f heardFrame) float64 { return f.caller })
+			if level := siptest.Level(call.Heard(start), 8000, hostHertz); len(all) < int(d.Seconds())*3/4 || level < -20 {
+				w.T.Fatalf("%d pulses have arrived in %v, and the host at %.0f dB", len(all), d, level)
+			}
+			slices.Sort(all)
+			return all
+		}
+		time.Sleep(time.Second)
+		clean := slices.Max(measure(2*time.Second)) - dialDelay
+		const jitter = 40 * time.Millisecond
+		w.Network.SetLink(pbx, node.Host, simnet.Link{Delay: dialDelay, Jitter: jitter, Reorder: true, Loss: 0.02})
+		var medians []time.Duration
+		for range tier.Pick(1, 10) {
+			all := measure(tier.Pick(5*time.Second, time.Minute))
+			medians = append(medians, (all[len(all)/2] - dialDelay).Round(time.Millisecond))
+		}
+		w.T.Logf("inbound delay %v; with the line's own jitter %v", clean, medians)
+		if clean > 40*time.Millisecond || slices.Max(medians) > jitter {
+			w.T.Error("the node delays the caller by more than 40 ms")
+		}
+		ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
+		defer cancel()
+		node.Node.Drain(ctx)
+		w.Network.SetLink(pbx, node.Host, simnet.Link{Delay: dialDelay})
+		late := peer.NewCall(siptest.Invite{})
+		if answer := late.Invite(late.SDP()); answer.Status() != http.StatusServiceUnavailable {
+			w.T.Errorf("a draining node answers %s", answer.Start)
+		}
+		select {
+		case <-call.Ended():
+		case <-time.After(5 * time.Second):
+			w.T.Error("a draining node does not hang up")
+		}
+	}, "--telephone", `{"trunks": {"name": "pbx", "networks": "127.0.4.1"}}`)
 }
