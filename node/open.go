@@ -257,7 +257,7 @@ func (n *Node) openListeners() error {
 	if !n.cfg.TURN.Off {
 		n.relay, turnErr = turnserver.Listen(n.cfg.TURN.Host, n.cfg.TURN.Port, n.listeners.Addr(listeners.HTTPS).Port())
 	}
-	if (!n.cfg.HTTPS.Off || !n.cfg.XMPP.Off) && n.certs != nil {
+	if needsCertificate(&n.cfg) && n.certs != nil {
 		var ips []netip.Addr
 		for _, a := range n.cfg.Advertise {
 			ips = append(ips, a.Addr())

@@ -22,10 +22,14 @@ func CheckData(cfg config.Config) error {
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}
-	if (!cfg.HTTPS.Off || !cfg.XMPP.Off) && cfg.TLSCert == "" {
+	if needsCertificate(&cfg) && cfg.TLSCert == "" {
 		needed = append(needed, "selfsigned.pem")
 	}
 	return data.Check(cfg.Data, needed...)
+}
+
+func needsCertificate(cfg *config.Config) bool {
+	return !cfg.HTTPS.Off || !cfg.XMPP.Off || !cfg.SIP.TLS.Off
 }
 
 // hasPublicDomain reports whether the node has a domain that others can resolve.

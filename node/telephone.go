@@ -2,7 +2,6 @@ package node
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net/netip"
 
@@ -42,9 +41,6 @@ func (n *Node) wireTelephone() {
 			return public
 		},
 		Certificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if n.certs.Current() == nil {
-				return nil, errors.New("the node has no certificate")
-			}
 			return n.certs.STARTTLS().GetCertificate(hello)
 		},
 	})
