@@ -33,7 +33,7 @@ race: ## run the Go tests with the race detector and shortened simulations
 # CI runs the race detector on every package of the product that has a goroutine or a lock, except as listed here. `make race` has no exceptions.
 CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
 # Simulations of whole clusters, which take minutes with the race detector.
-RACE_EXCLUDED := cascade/member node/cert/acme node/systest/chaos node/systest/failover node/systest/hostile node/systest/summaries node/systest/tickets
+RACE_EXCLUDED := cascade/member node/cert/acme node/systest/chaos node/systest/failover node/systest/hostile node/systest/interpreters node/systest/summaries node/systest/tickets
 # An engine with long property tests, and the command, whose tests start the nodes that package node covers.
 RACE_EXCLUDED += cascade/room node/cmd/atoll
 # Its own tests start no goroutine; those of package node run it in whole clusters.
