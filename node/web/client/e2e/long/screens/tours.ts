@@ -349,6 +349,17 @@ async function questions(ann: Viewer, { open, direct }: Sites): Promise<void> {
   await ann.overlay('question-menu', ['[data-testid=question] [data-testid=menu]']);
 }
 
+async function captions(ann: Viewer, { open, direct }: Sites): Promise<void> {
+  const bob = await guest(direct, await host(ann, open), LONG_NAME);
+  await bob.joined();
+  await ann.more('captions');
+  await ann.scene('captions-off', 'captions-typed');
+  await ann.click('captions-typed', 'typist-appoint', 'captioner-create');
+  await ann.scene('caption-settings', 'captioner-link');
+  await ann.click('caption-settings-done');
+  await ann.scene('caption-input', 'caption-input');
+}
+
 async function encrypted(ann: Viewer, { open }: Sites): Promise<void> {
   await ann.open(link(open, newRoom(), 'key=damaged'));
   await ann.scene('damaged-key', 'cannot-encrypt');
@@ -379,5 +390,6 @@ export const TOURS = {
   recording,
   watch,
   questions,
+  captions,
   encrypted,
 };
