@@ -108,6 +108,10 @@ async function converse(speech: SpeechServer, speakers: Guest[], listeners: Gues
     await expect.poll(async () => (await finals(id)).length, { timeout: 60_000 }).toBeGreaterThan(2);
   await speakers[0]!.picture('captions-laptop.png');
   for (const guest of speakers) await guest.click('mute');
+  // The last pieces follow the mute.
+  const quiet = { interval: 3_000, ...SOON };
+  let seen = -1;
+  await expect.poll(() => seen === (seen = speech.answers.length), quiet).toBe(true);
   for (const [index, id] of ids.entries()) {
     const answered = () =>
       speech.answers.map(({ text }) => text).filter((text) => text.startsWith(`${LOOKS[index]!.tone} `));

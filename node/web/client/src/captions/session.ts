@@ -47,7 +47,7 @@ export class CaptionSession {
   ) {
     this.typist = new Typist(host, room.language);
     this.appointed.subscribe((appointed) => {
-      if (appointed) this.#offerPanel('typist', t('You have been appointed to type captions.'));
+      if (appointed) this.#offerPanel('typist', t('You have been appointed to type captions.'), Infinity);
       else host.notices.dismiss('typist');
     });
     effect(() => this.#announceAskers());
@@ -128,9 +128,9 @@ export class CaptionSession {
     });
   }
 
-  #offerPanel(topic: string, text: string): void {
+  #offerPanel(topic: string, text: string, duration = DECISION_TIME): void {
     const action = { label: t('Captions'), run: () => this.showPanel(true) };
-    this.host.notices.show({ topic, text, action, duration: DECISION_TIME });
+    this.host.notices.show({ topic, text, action, duration });
   }
 }
 
