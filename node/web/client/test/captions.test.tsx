@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { readMessage } from '../src/bridge/messages';
 import { captionsFile } from '../src/reports/captions';
 import { CaptionLog, LINGER_TIME, MAX_CAPTIONS, type Caption } from '../src/captions/log';
-import { CaptionSession } from '../src/captions/session';
+import { CaptionSession, TYPING_PAUSE } from '../src/captions/session';
 import { MAX_LINE_LENGTH, SEND_INTERVAL, Typist, WRAP_LENGTH } from '../src/captions/typist';
 import { Commands } from '../src/embed/commands';
 import { reportEvents } from '../src/embed/events';
@@ -14,7 +14,22 @@ import { CaptionLines } from '../src/ui/captionlines';
 import { Transcript } from '../src/ui/captiontranscript';
 import { RequestError } from '../src/xmpp/iq';
 import { parse } from '../src/xmpp/xml';
-import { admit, answer, asked, load, ME, notices, online, presence, ROOM, sent, tell, useNode } from './node';
+import {
+  admit,
+  answer,
+  asked,
+  info,
+  load,
+  ME,
+  notices,
+  online,
+  presence,
+  ROOM,
+  sent,
+  stream,
+  tell,
+  useNode,
+} from './node';
 
 vi.mock('../src/xmpp/stream', () => import('./fakestream'));
 useNode();
@@ -76,6 +91,34 @@ test('everybody is told of the start and the stop once, and only by the componen
   expect(notices(meeting)).toEqual([]);
   status({ on: false });
   expect(notices(meeting)).toEqual(['Automatic captions have stopped.']);
+});
+
+test('a page that has moved from a node without captions is told, and one that moves to such a node forgets', async () => {
+  const meeting = load();
+  await online([]);
+  admit('moderator');
+  expect(sent().join()).toContain('<captions xmlns="urn:atoll:captions"/>');
+  stream().events.resumed(false);
+  status({ on: true });
+  expect(notices(meeting)).toEqual([`Automatic captions are on. ${SENT_AWAY}`]);
+  void meeting.modules.captions.request('stop');
+  expect(asked('"stop"')).toEqual([expect.stringContaining('to="captions.meet.example"')]);
+  stream().events.resumed(false);
+  await info('');
+  expect(meeting.modules.captions.automatic.value).toBe(false);
+});
+
+test("a captioner's URL that nobody uses leaves room to ask for captions", async () => {
+  const { meeting, events, command } = await embedded('moderator');
+  const session = meeting.modules.captions.session.value!;
+  status({ captioner: true });
+  bob(ASKS);
+  command('set-subtitles', true);
+  expect([events, notices(meeting), asked('"start"').length]).toEqual([[], ['Asking for captions: Bob.'], 1]);
+  session.take(result('1', 'hello', { typed: true }));
+  expect([session.live.value, session.askers.value]).toEqual([true, []]);
+  vi.advanceTimersByTime(TYPING_PAUSE);
+  expect([session.live.value, session.askers.value.length]).toEqual([false, 1]);
 });
 
 test('the spoken language is told only where there is a speech server', async () => {

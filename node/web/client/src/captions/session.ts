@@ -1,5 +1,5 @@
 /** The captions of a meeting: what has been said, who types, who asks for captions, and whose speech has none. */
-import { computed, effect, untracked, type ReadonlySignal } from '@preact/signals';
+import { computed, effect, signal, untracked, type ReadonlySignal } from '@preact/signals';
 import { DECISION_TIME, type Notices } from '../notices/notices';
 import { t } from '../settings/language';
 import { nameOrDefault } from '../state/names';
@@ -21,12 +21,15 @@ export interface SessionHost extends TypistHost {
 /** What the node's component has said. */
 interface Room {
   readonly status: ReadonlySignal<Json>;
+  readonly automatic: ReadonlySignal<boolean>;
   readonly running: ReadonlySignal<boolean>;
   readonly language: ReadonlySignal<string>;
 }
 
 /** A notice names this many people. */
 const MAX_NAMED = 3;
+/** After this long without typed text, a typist or a captioner's URL counts as unused. */
+export const TYPING_PAUSE = 300_000;
 
 export class CaptionSession {
   readonly log = new CaptionLog();
@@ -34,9 +37,15 @@ export class CaptionSession {
   /** endpoint ids */
   readonly typists = computed(() => list(this.room.status.value['typists']).map((id) => string(id)));
   readonly appointed = computed(() => this.typists.value.includes(this.host.state.endpoint.value));
+  readonly #typedLately = signal(false);
+  #pause: ReturnType<typeof setTimeout> | undefined;
+  /** whether speech gets captions now, so that nobody needs to ask */
+  readonly served = computed(() => this.room.automatic.value || (this.room.running.value && this.#typedLately.value));
+  /** whether captions are to be expected. A captioner's URL may be made long before anybody uses it */
+  readonly live = computed(() => this.served.value || this.typists.value.length > 0);
   /** those who ask for captions while there are none */
   readonly askers = computed(() =>
-    this.room.running.value ? [] : this.host.state.participants.value.filter((other) => other.asksForCaptions),
+    this.served.value ? [] : this.host.state.participants.value.filter((other) => other.asksForCaptions),
   );
   /** the people whose request the user has been told of */
   readonly #told = new Set<string>();
@@ -62,6 +71,7 @@ export class CaptionSession {
     // In an encrypted meeting, a text in clear is the node's own.
     if ((message['sealed'] === true) !== (encryption !== undefined)) return;
     const caption = this.#read(message);
+    if (caption.typed) this.#noteTyping();
     if (!encryption) {
       this.log.add(caption);
       return;
@@ -96,6 +106,12 @@ export class CaptionSession {
     });
   }
 
+  #noteTyping(): void {
+    this.#typedLately.value = true;
+    clearTimeout(this.#pause);
+    this.#pause = setTimeout(() => (this.#typedLately.value = false), TYPING_PAUSE);
+  }
+
   #read(result: Json): Caption {
     const participant = record(result['participant']);
     const from = string(participant['id']);
@@ -118,7 +134,7 @@ export class CaptionSession {
   /** Nobody can raise the notice again by withdrawing a request and repeating it. */
   #announceAskers(): void {
     const { state, notices } = this.host;
-    if (this.room.running.value) this.#told.clear();
+    if (this.served.value) this.#told.clear();
     const people = state.moderator.value ? this.askers.value.map(({ id, person }) => person || id) : [];
     const isNews = people.some((person) => !this.#told.has(person));
     for (const person of people) this.#told.add(person);
@@ -146,6 +162,8 @@ function explainOmission(reason: unknown, names: string): string {
       return t('No captions for {names}: their server has no speech recognition.', { names });
     case 'old-node':
       return t('No captions for {names}: their server is too old.', { names });
+    case 'old-page':
+      return t('No captions for {names}: they need to reload the page.', { names });
     case 'encryption':
       return t('No captions for {names}: their audio is encrypted.', { names });
     default:

@@ -5,7 +5,7 @@ import { isRefusal, type Captured } from '../media/problems';
 import type { Meeting } from '../meeting/meeting';
 import { lastKey } from '../state/state';
 import { MEDIA_TYPES } from '../xmpp/avmoderation';
-import { reportCaptions } from './captions';
+import { areCaptionsLive, reportCaptions } from './captions';
 import { fatalError } from './fatalerror';
 import { availableDevices } from './devices';
 import type { Emit, EventName } from './protocol';
@@ -78,9 +78,9 @@ function watchIds(ids: () => readonly string[], added: (id: string) => void, rem
 }
 
 function reportModules(meeting: Meeting, emit: Emit): Stop[] {
-  const { avModeration, lobby, captions } = meeting.modules;
+  const { avModeration, lobby } = meeting.modules;
   return [
-    watch(emit, 'transcribing-status-changed', () => ({ on: captions.running.value })),
+    watch(emit, 'transcribing-status-changed', () => ({ on: areCaptionsLive(meeting) })),
     watch(emit, 'breakout-rooms-updated', () => ({ rooms: breakoutRooms(meeting) })),
     watchIds(
       () => lobby.guests.value.map(({ id }) => id),

@@ -121,6 +121,8 @@ export class Meeting {
         record('stream-resumed', moved ? 'moved' : 'same-node');
         state.reconnecting.value = false;
         this.media.resumed(moved);
+        // A planned hand-over does not count as `moved`, and the node may be of another release.
+        this.modules.components.discover();
         if (moved) this.modules.moved();
       },
       lost: (reason, why) => this.#lost(reason, why),

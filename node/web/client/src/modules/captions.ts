@@ -52,6 +52,9 @@ export class Captions implements Module {
       if (this.status.value['available'] === true) context.state.spokenLanguage.value = this.language.value;
     });
     effect(() => {
+      if (!components.has('captions')) this.status.value = {};
+    });
+    effect(() => {
       const loaded = code.loaded.value;
       if (loaded) untracked(() => this.#begin(new loaded.CaptionSession(context, this)));
       else if (this.running.value) code.load().catch(() => undefined);

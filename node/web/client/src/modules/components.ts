@@ -13,14 +13,18 @@ import type { Context } from './context';
 
 const TOPIC = 'refused';
 const REFUSAL_TIME = 10_000;
+/** An older node lacks these. After a move from one, their first messages precede any answer to a discovery. */
+const NEWER: readonly Component[] = ['captions', 'interpretation'];
 
 export class Components {
   readonly #jids = signal<ReadonlyMap<Component, string>>(new Map());
+  #domain = '';
 
   constructor(private readonly context: Pick<Context, 'link' | 'notices'>) {}
 
   /** Call this before the join, so that the answer precedes the components' first messages. */
-  discover(domain: string): void {
+  discover(domain = this.#domain): void {
+    this.#domain = domain;
     this.context.link.request(infoIq(domain)).then(
       (iq) => (this.#jids.value = readComponents(iq)),
       () => undefined,
@@ -41,7 +45,11 @@ export class Components {
     if (attribute(message, 'type') === 'error') return undefined;
     const notice = readJsonMessage(message);
     const component = notice['type'] as Component;
-    return this.#jids.peek().get(component) === attribute(message, 'from') ? { component, notice } : undefined;
+    const from = attribute(message, 'from');
+    if (NEWER.includes(component) && this.jid(component) === '' && from === `${component}.${this.#domain}`) {
+      this.#jids.value = new Map(this.#jids.peek()).set(component, from);
+    }
+    return this.#jids.peek().get(component) === from ? { component, notice } : undefined;
   }
 
   query(component: Component, payload: Element): Promise<Element> {

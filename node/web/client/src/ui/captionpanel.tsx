@@ -20,9 +20,7 @@ import { Panel } from './panel';
 
 export function Band({ meeting: { state, modules } }: { meeting: Meeting }) {
   const session = modules.captions.session.value;
-  if (!session || !linesShown.value) return null;
-  // A captioner's URL may have been made long before anybody uses it.
-  if (!modules.captions.automatic.value && session.typists.value.length === 0 && !session.log.latest.value) return null;
+  if (!session?.live.value || !linesShown.value) return null;
   const open = state.panel.value === 'captions';
   return (
     <>
@@ -103,15 +101,15 @@ function mayStart({ state, modules }: Meeting): boolean {
 
 function describe(meeting: Meeting, session: CaptionSession): string[] {
   const { state, modules } = meeting;
-  const { automatic, running } = modules.captions;
+  const { automatic } = modules.captions;
   const alone = state.session.value === 'none' && state.participants.value.length === 0;
   const explainTypedOnly = state.encrypted.value ? CAPTIONS.captions_encrypted : CAPTIONS.captions_not_offered;
   return [
     automatic.value && t('Automatic captions are on.'),
-    !running.value && t('Captions are off.'),
+    !session.live.value && t('Captions are off.'),
     !automatic.value && (state.encrypted.value || (state.moderator.value && !mayStart(meeting))) && explainTypedOnly(),
-    running.value && alone && t('Captions begin when somebody else has joined.'),
-    !running.value && state.asksForCaptions.value && t('You have asked the moderators for captions.'),
+    session.live.value && !automatic.value && alone && t('Captions begin when somebody else has joined.'),
+    !session.served.value && state.asksForCaptions.value && t('You have asked the moderators for captions.'),
     state.moderator.value && session.describeAskers(),
     ...session.omissions(),
   ].filter((text): text is string => Boolean(text));
@@ -130,7 +128,7 @@ function Switches({
   const { captions } = modules;
   if (!state.moderator.value) {
     const asks = state.asksForCaptions;
-    return captions.running.value ? null : (
+    return session.served.value ? null : (
       <Button name="captions-ask" primary={!asks.value} onClick={() => session.ask(!asks.value)}>
         {asks.value ? t('Withdraw the request') : t('Ask for captions')}
       </Button>
@@ -155,7 +153,7 @@ function Switches({
           {on ? t('Stop automatic captions') : t('Start automatic captions')}
         </Button>
       )}
-      {!captions.running.value && (
+      {!session.live.value && (
         <Button name="captions-typed" onClick={configure}>
           {t('Typed captions')}
         </Button>

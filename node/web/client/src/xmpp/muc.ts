@@ -61,6 +61,8 @@ export function ownPresence(own: OwnPresence): Element {
     { xmlns: 'jabber:client', to: `${own.room}/${own.nick}` },
     own.join ? x('x', { xmlns: NS.muc }, password, ticket, host, invitation, ask) : undefined,
     capsElement(),
+    // A node captions only those of our pages that can tell their user.
+    x('captions', { xmlns: NS.captions }),
     x('SourceInfo', {}, JSON.stringify(own.sources)),
     x('jitsi_participant_codecList', {}, own.codecs.join()),
     own.hand === null ? undefined : x('jitsi_participant_raisedHand', {}, String(own.hand)),
