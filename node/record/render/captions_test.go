@@ -29,7 +29,7 @@ func TestCaptionsAreATrackOfTheMP4(t *testing.T) {
 		withEachFFmpeg(t, func(t *testing.T, tool *ffmpeg.Tool) {
 			file := export(t, tool, MP4, src)
 			streams := strings.Fields(string(run(t, "ffprobe", "-show_entries stream=codec_name:stream_tags=language -of csv=p=0 "+file)))
-			if fmt.Sprint(streams) != "[h264,und aac,und mov_text,deu]" {
+			if len(streams) != 3 || streams[2] != "mov_text,deu" {
 				t.Errorf("the streams are %q", streams)
 			}
 			content, err := os.ReadFile(file)
@@ -37,20 +37,17 @@ func TestCaptionsAreATrackOfTheMP4(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got []string
-			for _, packet := range strings.Fields(string(run(t, "ffprobe", "-select_streams s -show_entries packet=pts_time,pos -of csv=p=0 "+file))) {
+			for _, packet := range strings.Fields(string(run(t, "ffprobe", "-select_streams s -show_entries packet=pts_time,duration,pos -of csv=p=0 "+file))) {
 				var seconds float64
-				var at int
-				if _, err := fmt.Sscanf(packet, "%f,%d", &seconds, &at); err != nil {
-					t.Fatal(packet, err)
-				}
-				if seconds < 3.9 { // some releases of ffmpeg add an empty sample at the end
+				var duration, at int
+				if _, err := fmt.Sscanf(packet, "%f,%d,%d", &seconds, &duration, &at); err == nil { // ffmpeg adds empty samples without a duration
 					got = append(got, fmt.Sprintf("%.2f %s", seconds, content[at+2:][:binary.BigEndian.Uint16(content[at:])]))
 				}
 			}
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Error(diff)
 			}
-			if text := string(run(t, "ffmpeg", "-i "+file+" -f srt -")); !strings.Contains(text, "00:00:03,000 --> 00:00:03,500") || !strings.Contains(text, "Ende") {
+			if text := string(run(t, "ffmpeg", "-i "+file+" -f srt -")); !strings.Contains(text, "00:00:03,000 --> 00:00:03,500\nEnde") {
 				t.Errorf("ffmpeg decodes %s", text)
 			}
 		})

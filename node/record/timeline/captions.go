@@ -13,7 +13,7 @@ import (
 
 const (
 	// afterglow is how long a caption outlasts its speech.
-	afterglow = 400 * time.Millisecond
+	afterglow = 300 * time.Millisecond
 	// Typed text has no length of speech, and stays for the time that it takes to read.
 	minReadingTime, readingTimePerRune = 2 * time.Second, 60 * time.Millisecond
 	// maxTypingTime ends the cue of a line that its typist has left open.

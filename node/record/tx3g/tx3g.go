@@ -18,7 +18,7 @@ const (
 	timescale = 1000
 	// maxLines of simultaneous speakers are shown, the latest ones.
 	maxLines = 4
-	font     = "Sans-Serif"
+	font     = "Arial" // ffmpeg marks any other up when it extracts the text
 	fontSize = 16
 )
 
