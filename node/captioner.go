@@ -7,7 +7,7 @@ import (
 )
 
 // newCaptioner creates the endpoint for captioners' software.
-func (n *Node) newCaptioner() *captioner.Service {
+func newCaptioner(n *Node) *captioner.Service {
 	route := n.cluster.Route(captioner.Path)
 	s := &captioner.Service{
 		Self: n.name, Domain: n.cfg.Domain, Rooms: conference.Captioners{Rooms: n.rooms}, Cluster: route, Place: n.placement.Redirect,

@@ -250,7 +250,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Login:      n.login,
 		Session:    access.SessionHandler{Login: n.login, Visitor: n.streams.Visitor},
 		WHIP:       n.newWHIP(),
-		Captioner:  n.newCaptioner(),
+		Captioner:  newCaptioner(n),
 		Challenge:  n.acme,
 		Recordings: n.recordings,
 		API:        roomsAPI,
