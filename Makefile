@@ -50,7 +50,7 @@ test: ## run the tests that need only Go and Node.js
 ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
 
-PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test recording-test kubernetes-test e2e-long lab-test dist-test fresh-test bench
+PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test recording-test captions-test kubernetes-test e2e-long lab-test dist-test fresh-test bench
 
 long: ## run all other tests, or a selection with PARTS="fuzz lab-test"; needs root and an idle machine
 	+@sh tools/steps.sh --no-skips $(PARTS)

@@ -4,7 +4,7 @@
 export RAPID_SEED ?= 1
 
 .PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-long fuzz
-.PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour kubernetes-test lab lab-short lab-test lab-clean
+.PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour captions-test kubernetes-test lab lab-short lab-test lab-clean
 
 # The linter is built and run at the lowest priority, so that in `make ci` it uses only the CPU time that the tests leave idle.
 lint: $(LINTER) $(ACTIONLINT) page-modules ## run the linters, and check the formatting and the workflows
@@ -97,6 +97,10 @@ recording-test: $(BIN) bin/atoll-$(RELEASE)
 # Records one meeting for an hour, and checks lip sync and memory.
 recording-hour: $(BIN)
 	$(GO) test -tags load -count=1 -timeout 90m -run '^TestLongRecording' -v ./tools/load/recording -recording.length 1h
+
+# Captions real speech with pocketsphinx, and tries whisper.cpp and the last release.
+captions-test: $(BIN) bin/atoll-$(RELEASE)
+	$(GO) test -tags load -count=1 -timeout 30m -run '^Test(WordErrors|Cost|LastRelease|WhisperServer)$$' -v ./node/systest/captions
 
 # Installs and upgrades the Helm chart under real kubelets. It needs root.
 kubernetes-test: $(BIN) bin/atoll-$(RELEASE)

@@ -18,6 +18,10 @@ needed='
 if [ "${1-}" = long ]; then
 	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite ffmpeg:ffmpeg mkfs.ext4:e2fsprogs"
 	needed="$needed go-sendxmpp:go-sendxmpp sendxmpp:sendxmpp profanity:profanity tmux:tmux openssl:openssl fish:fish mmdebstrap:mmdebstrap janus:janus"
+	# A speech recogniser, and recorded speech with its text.
+	needed="$needed /usr/lib/python3/dist-packages/pocketsphinx/__init__.py:python3-pocketsphinx /usr/share/pocketsphinx/model/en-us/en-us.lm.bin:pocketsphinx-en-us"
+	needed="$needed /usr/share/pocketsphinx/test/data/librivox/transcription:pocketsphinx-testdata /usr/share/asterisk/sounds/en_US_f_Allison/tt-allbusy.g722:asterisk-core-sounds-en-g722"
+	needed="$needed /usr/share/doc/asterisk-core-sounds-en/core-sounds-en.txt.gz:asterisk-core-sounds-en"
 	# The screens are measured in Arabic, and with emoji.
 	needed="$needed /usr/share/fonts/truetype/dejavu/DejaVuSans.ttf:fonts-dejavu-core /usr/share/fonts/truetype/noto/NotoColorEmoji.ttf:fonts-noto-color-emoji"
 	# Other people's programs, which open recordings.
@@ -107,6 +111,12 @@ whip=/opt/atoll-lab/ffmpeg
 if [ "${1-}" = long ] && [ -z "${ATOLL_WHIP_FFMPEG-}" ] && ! [ -x $whip/bin/ffmpeg ]; then
 	command -v micromamba >/dev/null || fail "ffmpeg 9 is missing: install micromamba, or name one with libx264 and WHIP in ATOLL_WHIP_FFMPEG"
 	micromamba create -y -q -p $whip -c conda-forge 'ffmpeg=9.*=gpl*' >/dev/null || fail "installing ffmpeg from conda-forge failed"
+fi
+
+whisper=/opt/atoll-lab/whisper
+if [ "${1-}" = long ] && [ -z "${ATOLL_WHISPER_SERVER-}" ] && ! [ -x $whisper/bin/whisper-server ]; then
+	command -v micromamba >/dev/null || fail "whisper.cpp is missing: install micromamba, or name its whisper-server in ATOLL_WHISPER_SERVER"
+	micromamba create -y -q -p $whisper -c conda-forge whisper.cpp=1.8.3 >/dev/null || fail "installing whisper.cpp from conda-forge failed"
 fi
 
 # Kubernetes and its runtime stay in folders of their own: installed as a package, containerd would start a service, or replace Docker's.

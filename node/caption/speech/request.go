@@ -107,7 +107,7 @@ func (c *Client) messageOf(answer []byte) string {
 
 // encodeForm ignores the errors of its writers, which end in a buffer. It sends no prompt, which Whisper would repeat.
 func encodeForm(samples []int16, model, language string) (_ *bytes.Buffer, contentType string) {
-	body := bytes.NewBuffer(make([]byte, 0, 2*len(samples)+1024))
+	body := new(bytes.Buffer)
 	form := multipart.NewWriter(body)
 	_ = form.WriteField("model", model)
 	_ = form.WriteField("language", whisperLanguage(language))
@@ -119,10 +119,16 @@ func encodeForm(samples []int16, model, language string) (_ *bytes.Buffer, conte
 	for _, field := range []any{
 		[]byte("RIFF"), 36 + size, []byte("WAVEfmt "), uint32(16),
 		uint16(1), uint16(1), uint32(segment.Rate), uint32(2 * segment.Rate), uint16(2), uint16(16), // PCM, mono, 16 bits
-		[]byte("data"), size, samples,
+		[]byte("data"), size,
 	} {
 		_ = binary.Write(file, binary.LittleEndian, field)
 	}
+	body.Grow(int(size) + 128) // with the last boundary
+	pcm := body.AvailableBuffer()[:size] // in place, which is several times as fast as binary.Write
+	for i, x := range samples {
+		binary.LittleEndian.PutUint16(pcm[2*i:], uint16(x))
+	}
+	_, _ = file.Write(pcm)
 	_ = form.Close()
 	return body, form.FormDataContentType()
 }

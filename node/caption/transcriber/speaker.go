@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	tickInterval = 60 * time.Millisecond
+	tickInterval = 100 * time.Millisecond
 	// jitterDelay is how long a late packet is waited for.
 	jitterDelay = 200 * time.Millisecond
 	// maxBurst is how much of a talkspurt the SFU replays at once to a slot that has opened late.
@@ -73,20 +73,23 @@ func (s *speaker) run(ctx context.Context) {
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	for finish, isTicking := s.finish, true; ; {
+		packets := s.packets
+		if isTicking { // the tick takes them, which saves most wake-ups
+			packets = nil
+		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-finish:
-			finish = nil
+			s.takePackets()
 			s.stopPlayout(time.Now())
-		case p := <-s.packets:
-			if finish != nil {
-				s.push(p)
-			}
-			recycle(p.bytes)
+			finish = nil
+		case p := <-packets:
+			s.push(p)
 		case a := <-s.answers:
 			s.emit(func() []caption.Caption { return s.queue.Done(time.Now(), a.outcome, a.text) })
 		case <-ticker.C:
+			s.takePackets()
 			s.tick(ctx, time.Now())
 		}
 		switch isIdle := s.playout == nil && s.queue.IsEmpty(); {
@@ -102,7 +105,14 @@ func (s *speaker) run(ctx context.Context) {
 	}
 }
 
+func (s *speaker) takePackets() {
+	for range len(s.packets) {
+		s.push(<-s.packets)
+	}
+}
+
 func (s *speaker) push(p arrival) {
+	defer recycle(p.bytes)
 	var h packet.Header
 	if packet.Parse(p.bytes, sfu.DefaultExtensions, &h) != nil {
 		return

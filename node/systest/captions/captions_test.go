@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -225,4 +226,17 @@ func TestBreakoutRoomsHaveTheirOwnCaptions(t *testing.T) {
 		eve.wantTold(true, "")
 		w.wantAudit("captions.start ", "captions.stop ", "captions.start in a breakout room")
 	}, "--audit", "on")
+}
+
+func TestCaptionsWaitForABridgeChannel(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, w *cluster) {
+		ann, bob := w.join(0, "Ann"), w.join(0, "Bob")
+		ann.do("start")
+		ann.say("1 2")
+		time.Sleep(600 * time.Millisecond)
+		w.Network.Connect(w.Outside, w.Machines[0].Host, simnet.Link{Delay: 100 * time.Millisecond})
+		bob.RestartSession()
+		time.Sleep(3 * time.Second)
+		bob.wantRead("Ann", "1 2")
+	})
 }

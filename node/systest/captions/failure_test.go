@@ -35,17 +35,18 @@ func lecture(p *person, d time.Duration) string {
 }
 
 func TestServerFails(t *testing.T) {
-	for name, failure := range map[string]http.HandlerFunc{
+	failures := map[string]http.HandlerFunc{
 		"it hangs":          hang,
 		"status 500":        answer(http.StatusInternalServerError, "it was 1 2 3"),
 		"an error with 200": answer(http.StatusOK, `{"error": "it was 1 2 3"}`),
-	} {
+	}
+	for _, name := range []string{"it hangs", "status 500", "an error with 200"}[:tier.Pick(1, 3)] {
 		t.Run(name, func(t *testing.T) {
 			withServer(t, 2, func(t *testing.T, w *cluster) {
 				ann, bob := w.join(0, "Ann"), w.join(1, "Bob")
 				ann.do("start")
 				outage := tier.Pick(28*time.Second, 10*time.Minute)
-				w.server.answerWith(failure)
+				w.server.answerWith(failures[name])
 				began := time.Now()
 				said := lecture(ann, outage+12*time.Second)
 				notice := w.await("the notice", time.Minute, func() bool { return bob.told().omitted() == "server-failing Ann" })
@@ -125,7 +126,7 @@ func TestSlowServerGetsMergedRequestsInTurn(t *testing.T) {
 }
 
 func TestSpeakersNodeGoes(t *testing.T) {
-	for _, how := range []string{"drained", "killed", "powered off"} {
+	for _, how := range []string{"killed", "drained", "powered off"}[:tier.Pick(1, 3)] {
 		t.Run(how, func(t *testing.T) {
 			withServer(t, 2, func(t *testing.T, w *cluster) {
 				bob, ann := w.join(1, "Bob"), w.join(0, "Ann")

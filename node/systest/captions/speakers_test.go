@@ -109,3 +109,44 @@ func TestOpenMicrophones(t *testing.T) {
 		w.people[1].wantRead("P0", "1 2 3 4 5 6 7 8")
 	})
 }
+
+func TestInterpreterIsLeftOut(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, w *cluster) {
+		ann, ida := w.join(0, "Ann"), w.join(0, "Ida")
+		ann.request("interpretation.localhost", `<assign xmlns="urn:atoll:interpretation" id="`+ida.Endpoint()+`" language="es"/>`)
+		ann.do("start")
+		ida.say("1 2")
+		time.Sleep(settle)
+		w.wantNoRequest("while Ida interprets")
+		ann.wantTold(true, "")
+
+		ida.request("interpretation.localhost", `<floor xmlns="urn:atoll:interpretation" on="true"/>`)
+		time.Sleep(time.Second)
+		ida.say("3 4")
+		time.Sleep(settle)
+		ann.wantRead("Ida", "3 4")
+	})
+}
+
+func TestNoCaptionSpansThePauseOfARecording(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, w *cluster) {
+		ann := w.join(0, "Ann")
+		jibri := func(action string) {
+			if refusal := ann.request(ann.RoomJID()+"/focus", `<jibri xmlns="http://jitsi.org/protocol/jibri" action="`+action+`" recording_mode="file"/>`); refusal != "" {
+				t.Fatal(refusal)
+			}
+		}
+		jibri("start")
+		ann.do("start")
+		time.Sleep(time.Second)
+		for _, step := range [][2]string{{"1 2", "pause"}, {"3 4", "resume"}, {"5 6", "stop"}} {
+			ann.say(step[0])
+			time.Sleep(3 * frame)
+			jibri(step[1])
+		}
+		time.Sleep(settle)
+		if all := finals(ann.wantRead("Ann", "1 2 3 4 5 6")); len(all) != 3 || all[1].text() != "3 4" {
+			t.Errorf("Ann reads %+v", all)
+		}
+	}, "--recordings", t.TempDir())
+}
