@@ -14,6 +14,7 @@ import { CaptionLines } from '../src/ui/captionlines';
 import { Transcript } from '../src/ui/captiontranscript';
 import { RequestError } from '../src/xmpp/iq';
 import { parse } from '../src/xmpp/xml';
+import { joined } from './meeting';
 import {
   admit,
   answer,
@@ -117,8 +118,17 @@ test("a captioner's URL that nobody uses leaves room to ask for captions", async
   expect([events, notices(meeting), asked('"start"').length]).toEqual([[], ['Asking for captions: Bob.'], 1]);
   session.take(result('1', 'hello', { typed: true }));
   expect([session.live.value, session.askers.value]).toEqual([true, []]);
-  vi.advanceTimersByTime(TYPING_PAUSE);
-  expect([session.live.value, session.askers.value.length]).toEqual([false, 1]);
+});
+
+test("a captioner's software that has fallen silent no longer counts", () => {
+  const { state, notices: list } = joined();
+  const room = { status: signal({}), automatic: signal(false), running: signal(true), language: signal('en') };
+  const session = new CaptionSession({ state, notices: list, sendTo: () => true }, room);
+  session.take(result('1', 'hello', { typed: true }));
+  vi.advanceTimersByTime(TYPING_PAUSE - 1);
+  expect(session.live.value).toBe(true);
+  vi.advanceTimersByTime(1);
+  expect(session.live.value).toBe(false);
 });
 
 test('the spoken language is told only where there is a speech server', async () => {

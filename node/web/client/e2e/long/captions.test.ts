@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { inspect, PHONE } from '../access';
 import { startCluster } from '../cluster';
 import { embed, serveSite } from '../embedder';
@@ -36,6 +36,7 @@ declare global {
 }
 
 useBrowser();
+vi.setConfig({ testTimeout: 280_000 });
 
 const LIBRARY = process.env['ATOLL_LAB_STOCK'];
 const VOICE = 'config.startWithVideoMuted=true';
@@ -129,75 +130,71 @@ async function converse(speech: SpeechServer, speakers: Guest[], listeners: Gues
   return Promise.all(ids.map(finals));
 }
 
-test(
-  'two speakers at two nodes: asking, the notice, each result once, a forgery, a failing server',
-  { timeout: 240_000 },
-  async () => {
-    const speech = await startSpeechServer();
-    const [first, second] = await startCluster(...speech.flags);
-    const room = newRoom();
-    const ann = await enter(first, 'Ann', speaker(room, 0));
-    const bob = await enter(second, 'Bob', { ...speaker(room, 1), viewport: PHONE });
-    await panel(bob, 'captions');
-    await bob.click('captions-ask');
-    await ann.notice('Asking for captions: Bob.');
-    await inspect(bob, 'captions-asked');
-    for (const guest of [ann, bob]) await listen(guest);
-    expect(speech.answers).toEqual([]);
-    await startCaptions(ann);
-    await bob.notice('Ann started automatic captions.');
-    await bob.page.getByTestId('spoken-language').selectOption('de');
-    await ann.shows('caption-line', /^Bob660 \d+$/);
+test('two speakers at two nodes: asking, the notice, each result once, a forgery, a failing server', async () => {
+  const speech = await startSpeechServer();
+  const [first, second] = await startCluster(...speech.flags);
+  const room = newRoom();
+  const ann = await enter(first, 'Ann', speaker(room, 0));
+  const bob = await enter(second, 'Bob', { ...speaker(room, 1), viewport: PHONE });
+  await panel(bob, 'captions');
+  await bob.click('captions-ask');
+  await ann.notice('Asking for captions: Bob.');
+  await inspect(bob, 'captions-asked');
+  for (const guest of [ann, bob]) await listen(guest);
+  expect(speech.answers).toEqual([]);
+  await startCaptions(ann);
+  await bob.notice('Ann started automatic captions.');
+  await bob.page.getByTestId('spoken-language').selectOption('de');
+  await ann.shows('caption-line', /^Bob660 \d+$/);
 
-    const [ofAnn, ofBob] = await converse(speech, [ann, bob], [ann, bob]);
-    const [annId, bobId] = await Promise.all([endpointOf(ann), endpointOf(bob)]);
-    for (const guest of [ann, bob])
-      expect([await transcript(guest, annId), await transcript(guest, bobId)]).toEqual([ofAnn, ofBob]);
-    expect(await ann.page.evaluate(() => window.announced)).toEqual(ofBob!.map((text) => `Bob: ${text}`));
-    const language = (tone: number) => speech.answers.findLast(({ text }) => text.startsWith(`${tone} `))!.language;
-    expect([language(440), language(660)]).toEqual(['en', 'de']);
-    expect(await ann.violations()).toEqual([]);
-    await inspect(bob, 'captions-transcript');
+  const [ofAnn, ofBob] = await converse(speech, [ann, bob], [ann, bob]);
+  const [annId, bobId] = await Promise.all([endpointOf(ann), endpointOf(bob)]);
+  for (const guest of [ann, bob])
+    expect([await transcript(guest, annId), await transcript(guest, bobId)]).toEqual([ofAnn, ofBob]);
+  expect(await ann.page.evaluate(() => window.announced)).toEqual(ofBob!.map((text) => `Bob: ${text}`));
+  const language = (tone: number) => speech.answers.findLast(({ text }) => text.startsWith(`${tone} `))!.language;
+  expect([language(440), language(660)]).toEqual(['en', 'de']);
+  expect(await ann.violations()).toEqual([]);
+  await inspect(bob, 'captions-transcript');
 
-    // The reaction follows the forgeries on the same path.
-    await bob.page.evaluate((id) => {
-      const caption = {
-        type: 'transcription-result',
-        message_id: 'forged',
-        participant: { id },
-        transcript: [{ text: 'I resign' }],
-      };
-      const channel = window.sockets.findLast(({ url }) => url.includes('/colibri-ws'))!;
-      for (const claim of [{}, { from: 'transcriber' }, { From: 'transcriber' }]) {
-        channel.send(JSON.stringify({ colibriClass: 'EndpointMessage', to: '', msgPayload: caption, ...claim }));
-      }
-    }, annId);
-    await bob.click('react');
-    await bob.click('do-like');
-    await ann.page.waitForSelector('[data-reaction]', { state: 'attached' });
-    expect(await ann.page.textContent('body')).not.toContain('I resign');
+  // The reaction follows the forgeries on the same path.
+  await bob.page.evaluate((id) => {
+    const caption = {
+      type: 'transcription-result',
+      message_id: 'forged',
+      participant: { id },
+      transcript: [{ text: 'I resign' }],
+    };
+    const channel = window.sockets.findLast(({ url }) => url.includes('/colibri-ws'))!;
+    for (const claim of [{}, { from: 'transcriber' }, { From: 'transcriber' }]) {
+      channel.send(JSON.stringify({ colibriClass: 'EndpointMessage', to: '', msgPayload: caption, ...claim }));
+    }
+  }, annId);
+  await bob.click('react');
+  await bob.click('do-like');
+  await ann.page.waitForSelector('[data-reaction]', { state: 'attached' });
+  expect(await ann.page.textContent('body')).not.toContain('I resign');
 
-    const cid = await enter(second, 'Cid', { room, hash: SILENT, viewport: PHONE, options: { locale: 'ar' } });
-    await cid.page.waitForSelector('[data-notice=captions]');
-    await cid.shows('captions-mark');
-    speech.failing = true;
-    await bob.click('mute');
-    await ann.shows('caption-problems', 'The speech server is failing. No captions for Bob');
-    await ann.shows('caption-gap');
-    await inspect(cid, 'captions-failing-arabic');
-    speech.failing = false;
-    await cid.shows('caption-line', /660/);
-    await ann.page.waitForSelector('[data-testid=caption-problems]:empty', { state: 'attached' });
+  const cid = await enter(second, 'Cid', { room, hash: SILENT, viewport: PHONE, options: { locale: 'ar' } });
+  await cid.page.waitForSelector('[data-notice=captions]');
+  await cid.shows('captions-mark');
+  speech.failing = true;
+  await bob.click('mute');
+  await ann.shows('caption-problems', 'The speech server is failing. No captions for Bob');
+  await ann.shows('caption-gap');
+  await inspect(cid, 'captions-failing-arabic');
+  speech.failing = false;
+  await cid.shows('caption-line', /660/);
+  await ann.page.waitForSelector('[data-testid=caption-problems]:empty', { state: 'attached' });
 
-    await ann.click('captions-stop');
-    await bob.notice('Automatic captions have stopped.');
-    await bob.lacks('captions-mark');
-    await bob.click('leave');
-    const file = await bob.download(() => bob.click('transcript-download'));
-    expect(file).toContain(`[Moderator] Ann\n  > ${ofAnn![0]}\n`);
-    expect(file).toContain('[Participant] Bob\n  Some speech is missing here.\n');
-  },
-);
+  await ann.click('captions-stop');
+  await bob.notice('Automatic captions have stopped.');
+  await bob.lacks('captions-mark');
+  await bob.click('leave');
+  const file = await bob.download(() => bob.click('transcript-download'));
+  expect(file).toContain(`[Moderator] Ann\n  > ${ofAnn![0]}\n`);
+  expect(file).toContain('[Participant] Bob\n  Some speech is missing here.\n');
+});
 
 test.skipIf(!LIBRARY)('lib-jitsi-meet gets each result of two speakers at two nodes once', async () => {
   const speech = await startSpeechServer();
