@@ -91,6 +91,10 @@ func (c *Conference) newMUC() *muc.Room {
 		Audited:    c.auditor.hasTrail,
 		Lost:       func(nick string) bool { return c.roster.lost[room.EndpointID(nick)] },
 	}
+	config.NodeOf = func(nick string) string {
+		m, _ := c.Replica.Occupant(room.EndpointID(nick))
+		return string(m.Node)
+	}
 	config.NodeVersion = func(node string) int {
 		if identity.Name(node) == c.Self {
 			return wire.Version

@@ -112,12 +112,15 @@ func handleInterpretation(r Room, req *Request) ([]room.Write, *Refusal) {
 
 func assignInterpreter(r Room, assigned Interpreter) ([]room.Write, *Refusal) {
 	all := Interpreters(r.State)
+	present := slices.DeleteFunc(slices.Clone(r.Occupants()), func(o Occupant) bool { return o.ID != assigned.ID || o.ChatOnly })
 	switch at := all.index(assigned.ID); {
 	case !channelLanguage.MatchString(assigned.Language):
 		return nil, NotAcceptable("want a language tag, such as es or pt-BR")
+	case slices.ContainsFunc(present, r.cannotInterpret):
+		return nil, notAllowed("the participant's node is too old to keep an interpreter out of the floor")
 	case at >= 0:
 		all[at] = assigned
-	case !slices.ContainsFunc(r.Occupants(), func(o Occupant) bool { return o.ID == assigned.ID && !o.ChatOnly }):
+	case len(present) == 0:
 		return nil, notFound("no such participant")
 	case len(all) >= maxInterpreters:
 		return nil, OverLimit("a meeting has at most %d interpreters", maxInterpreters)
@@ -125,6 +128,14 @@ func assignInterpreter(r Room, assigned Interpreter) ([]room.Write, *Refusal) {
 		all = append(all, assigned)
 	}
 	return all.writes(), nil
+}
+
+func (r Room) cannotInterpret(o Occupant) bool {
+	if r.NodeOf == nil {
+		return false
+	}
+	version := r.NodeVersion(r.NodeOf(o.Nick))
+	return version > 0 && version < InterpretationVersion
 }
 
 func unassignInterpreter(state room.Reader, id string) []room.Write {

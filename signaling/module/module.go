@@ -302,6 +302,8 @@ type Room struct {
 	Captioning Captioning
 	// NodeVersion returns the newest protocol version of a node, or 0 if that is unknown. It may be nil.
 	NodeVersion func(node string) int
+	// NodeOf returns the node that serves an occupant. It is nil if NodeVersion is.
+	NodeOf func(nick string) string
 	// RecordRight returns what the login of a local client says about recording, nil if nothing. It may be nil.
 	RecordRight func(jid string, mode RecordingMode) *bool
 }

@@ -1,9 +1,11 @@
 /** The language that the user listens to, the volume of the floor, and the requests of hosts and interpreters. */
 import { computed, effect, signal, untracked, type Signal } from '@preact/signals';
 import { DECISION_TIME } from '../notices/notices';
+import { explainUnanswered } from '../notices/unanswered';
 import { t } from '../settings/language';
 import { languageName } from '../settings/languagenames';
 import { remember, remembered } from '../settings/storage';
+import { RequestError } from '../xmpp/iq';
 import { x } from '../xmpp/xml';
 import type { Components } from './components';
 import type { Context } from './context';
@@ -71,16 +73,18 @@ export class Listening {
     remember('interpretation', language);
   }
 
-  assign(person: string, language: string): Promise<boolean> {
-    return this.#request('assign', { id: person, language });
+  /** @returns why the node has refused, '' if it has not */
+  assign(person: string, language: string): Promise<string> {
+    const request = x('assign', { xmlns: NAMESPACE, id: person, language });
+    return this.components.request('interpretation', request).then(() => '', explainRefusal);
   }
 
   unassign(person: string): Promise<boolean> {
-    return this.#request('unassign', { id: person });
+    return this.components.command('interpretation', x('unassign', { xmlns: NAMESPACE, id: person }));
   }
 
   takeFloor(on: boolean): Promise<boolean> {
-    return this.#request('floor', { on: String(on) });
+    return this.components.command('interpretation', x('floor', { xmlns: NAMESPACE, on: String(on) }));
   }
 
   /** We have left the room, which ends no assignment. */
@@ -119,9 +123,12 @@ export class Listening {
       notices.dismiss(TOPIC);
     }
   }
+}
 
-  #request(name: string, attributes: Record<string, string>): Promise<boolean> {
-    const limit = t('A meeting can have at most {max} interpreters.', { max: MAX_INTERPRETERS });
-    return this.components.command('interpretation', x(name, { xmlns: NAMESPACE, ...attributes }), limit);
-  }
+function explainRefusal(error: unknown): string {
+  const condition = error instanceof RequestError ? error.condition : '';
+  if (condition === 'resource-constraint')
+    return t('A meeting can have at most {max} interpreters.', { max: MAX_INTERPRETERS });
+  if (condition === 'not-allowed') return t('This participant cannot interpret until their server has been upgraded.');
+  return explainUnanswered(error) || t('That was not possible.');
 }

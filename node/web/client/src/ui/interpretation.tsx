@@ -12,6 +12,7 @@ import { Checkbox } from './checkbox';
 import { Dialog } from './dialog';
 import { Rule } from './hostcontrols';
 import { Icon } from './icons';
+import { Problem } from './problem';
 
 export function Interpretation({ meeting: { state, modules } }: { meeting: Meeting }) {
   const { interpretation } = modules;
@@ -103,11 +104,14 @@ function BothNames({ tag }: { tag: string }) {
 function Assignments({ state, listening }: { state: State; listening: Listening }) {
   const languages = useMemo(namedLanguages, []);
   const [[person, language], select] = useState(['', '']);
+  const [problem, setProblem] = useState('');
   const endpoints = [state.endpoint.value, ...state.participants.value.map(({ id }) => id)];
   const names = new Map(endpoints.map((id) => [state.named(id).mark?.person ?? id, label(state, id)]));
   const assign = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (await listening.assign(person, language)) select(['', language]);
+    const refusal = await listening.assign(person, language);
+    setProblem(refusal);
+    if (refusal === '') select(['', language]);
   };
   return (
     <form onSubmit={(event) => void assign(event)}>
@@ -150,6 +154,7 @@ function Assignments({ state, listening }: { state: State; listening: Listening 
           />
           <Button name="assign">{t('Add')}</Button>
         </div>
+        <Problem text={problem} />
       </fieldset>
     </form>
   );
