@@ -11,7 +11,7 @@ import (
 // MaxTypists is how many occupants may type captions.
 const MaxTypists = 8
 
-// typist is an appointed occupant. The nick changes with a reload, and its change tells everybody.
+// typist is an appointed occupant. The nick is kept only so that a reload changes the state, which tells everybody.
 type typist struct {
 	ID   string `json:"id"`
 	Nick string `json:"nick"`
@@ -41,9 +41,9 @@ func IsCaptionKey(state room.Reader, token string) bool {
 	return matches(CaptionKey(state), token) && StoredCheck(state) == ""
 }
 
-// IsTypist reports whether the occupant with a nick may type captions.
-func IsTypist(state room.Reader, nick string) bool {
-	return slices.ContainsFunc(readTypists(state), func(t typist) bool { return t.Nick == nick })
+// IsTypist reports whether the occupant with an [Occupant].ID may type captions.
+func IsTypist(state room.Reader, id string) bool {
+	return slices.ContainsFunc(readTypists(state), func(t typist) bool { return t.ID == id })
 }
 
 // HasCaptions reports whether automatic captions run, or somebody may type any.

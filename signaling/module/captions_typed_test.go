@@ -18,7 +18,7 @@ func TestTypistStaysAfterAReloadAndNotAfterARemoval(t *testing.T) {
 	f.request(alice, typedRequest("appoint", bob.Nick), accepted)
 	f.occupants, f.module = []Occupant{alice, reloaded}, typists
 	f.tick()
-	if state := f.room.State; !IsTypist(state, reloaded.Nick) || IsTypist(state, bob.Nick) || IsTypist(state, alice.Nick) || !typists.Next(f.room).IsZero() {
+	if state := f.room.State; !IsTypist(state, "seat") || readTypists(state)[0].Nick != reloaded.Nick || IsTypist(state, alice.ID) || !typists.Next(f.room).IsZero() {
 		t.Errorf("after the reload: %v", readTypists(state))
 	}
 	f.commit(Withdraw(f.now, f.room, reloaded, "")...)

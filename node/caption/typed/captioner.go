@@ -121,6 +121,9 @@ func (c *Captioner) Take(now time.Time, key string, p *Post) (seq uint64, _ Refu
 }
 
 func (c *Captioner) add(now time.Time, p Post) {
+	if c.line.ID == "" && !c.window.isRolling { // a new line may begin like the last one
+		c.window = window{}
+	}
 	changes := c.continueLine(now, p.Language, c.window.news(lineBreaks.Replace(p.Text)))
 	for i, line := range changes {
 		if i == len(changes)-1 {

@@ -18,6 +18,7 @@ func TestPostsBecomeLines(t *testing.T) {
 		"word by word":     {[]string{"no", "no", ",", " a", "and", "?", "then"}, []string{"no no, a and?", "then…"}},
 		"line breaks":      {[]string{"one\r\ntwo\u2029", "", "\n", "three", "\n"}, []string{"one", "two", "three"}},
 		"a line twice":     {[]string{"Yes\n", "Yes\nindeed"}, []string{"Yes", "Yes", "indeed…"}},
+		"a phrase again":   {[]string{"Thank you.", "Thank you. Next.", "No", "No, never."}, []string{"Thank you.", "Thank you. Next.", "No No, never."}},
 		"a full line":      {[]string{long, "more"}, []string{long, "more…"}},
 		"without spaces":   {[]string{"会議を", "始めます。", "Zoom", "で"}, []string{"会議を始めます。", "Zoom で…"}},
 		"controls":         {[]string{"\x1b[31m\u202e<b>\x00"}, []string{"[31m<b>…"}},

@@ -40,10 +40,10 @@ func (w *window) news(text string) string {
 	for tail := last.text; strings.TrimSpace(tail) != ""; _, tail, _ = strings.Cut(tail, "\n") {
 		rest, repeats := strings.CutPrefix(text, tail)
 		next, _ := utf8.DecodeRuneInString(rest)
-		switch {
+		switch isAtSpace := strings.HasSuffix(tail, " ") || unicode.IsSpace(next); {
 		case !repeats, strings.HasSuffix(tail, "\n"):
-		case rest == "" && !last.isRolling: // somebody has said it twice
-		case !strings.HasSuffix(tail, " ") && unicode.In(next, unicode.Letter, unicode.Digit): // "a", and then "and"
+		case !last.isRolling && (rest == "" || !isAtSpace): // "no", and then "no" or "no, never"
+		case !isAtSpace && unicode.In(next, unicode.Letter, unicode.Digit): // "a", and then "and"
 		default:
 			w.isRolling = true
 			return rest

@@ -111,7 +111,7 @@ func (ts *Typists) Handle(now time.Time, from room.EndpointID, payload json.RawM
 
 func (ts *Typists) publish(now time.Time, from room.EndpointID, m message) Refusal {
 	o, isPresent := ts.room.MUC.Occupant(string(from))
-	if !isPresent || !module.IsTypist(ts.room.Replica, o.Nick) {
+	if !isPresent || !module.IsTypist(ts.room.Replica, o.ID) {
 		return NotAppointed
 	}
 	t := ts.typist(from)
