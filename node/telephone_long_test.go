@@ -150,3 +150,22 @@ func TestCallersOfANodeThatLeavesAreAskedToRedial(t *testing.T) {
 		})
 	}
 }
+
+func TestCallerWhoGuessesHasToWait(t *testing.T) {
+	dialIn(t, func(w *dialWorld) {
+		w.host()
+		for call := range 5 {
+			p := w.call().press(fmt.Sprintf("111111111%d#222222222%[1]d#", call))
+			p.expect(menu.Welcome, menu.NotFound)
+			p.hangUp()
+		}
+		guesser := w.call().press(w.pin())
+		guesser.expect(menu.Welcome, menu.Unreachable)
+		w.enter(func(l *line) { l.Number = "+4940555" })
+		time.Sleep(time.Minute)
+		guesser.expect(menu.Unreachable, menu.Joined)
+		if got := w.Machines[1].Node.phone.PINs("pbx"); got.Right != 2 || got.Wrong != 10 || got.Postponed == 0 {
+			w.T.Errorf("PINs: %+v", got)
+		}
+	})
+}

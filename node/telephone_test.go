@@ -255,6 +255,8 @@ func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
 			p.press("5#").expect(c.Prompt)
 			h.expectAudio(p, true, true)
 		}
+		h.request("captions.localhost", "set", `<captions xmlns="urn:atoll:captions" action="dismiss" id="`+h.Endpoint()+`"/>`)
+		w.call().press(w.pin()).expect(menu.Welcome, menu.Recording, menu.Broadcast, menu.Joined)
 	}, "--recordings", t.TempDir())
 }
 

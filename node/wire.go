@@ -286,7 +286,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	sources.Histories, facts.Histories = n.histories(), n.histories()
 	sources.Speech, facts.Speech = n.speech, n.speechFacts
-	sources.SIP, facts.SIP = n.sip.Status, n.sip
+	sources.SIP, sources.PINs, facts.SIP = n.sip.Status, n.phone.PINs, n.sip
 	sources.Webhooks = n.webhooks.Stats
 	sources.HasWebhooks, sources.HasRecordings = n.webhooks.Enabled, n.recordings.Enabled
 	sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }

@@ -30,10 +30,9 @@ type callers struct {
 	all []*Caller
 
 	// The rest is kept up to date while there are callers.
-	seen        roomVersion
-	verdict     muc.CallerVerdict
-	encrypted   []room.SourceName // which would be loud noise
-	isCaptioned bool
+	seen      roomVersion
+	verdict   muc.CallerVerdict
+	encrypted []room.SourceName // which would be loud noise
 }
 
 // roomVersion changes with the occupants and with the room state.
@@ -47,13 +46,11 @@ func (cs *callers) add(now time.Time, cl *Caller) {
 	cs.access.followStoredRoom(now)
 	cs.all = append(cs.all, cl)
 	cs.seen = roomVersion{}
-	cs.StateChanged(now, nil)
 	cs.Tick(now)
 }
 
 // StateChanged tells of a recording before any part can start it.
 func (cs *callers) StateChanged(time.Time, []string) {
-	cs.isCaptioned = len(cs.all) > 0 && module.IsCaptioned(cs.Replica.Values())
 	for _, cl := range cs.all {
 		cs.publishStatus(cl)
 	}
@@ -212,8 +209,11 @@ func (cs *callers) publishStatus(cl *Caller) {
 	if module.CurrentRecording(cs.Replica, module.Stream).IsActive() || module.CurrentBroadcast(cs.Replica).On {
 		cl.next.Outputs |= caller.Broadcast
 	}
-	if cs.isCaptioned {
+	if module.HasCaptions(cs.Replica) {
 		cl.next.Outputs |= caller.Captions
+	}
+	if module.CurrentCaptions(cs.Replica).On {
+		cl.next.Outputs |= caller.Recognition
 	}
 	if *cl.status.Load() != cl.next {
 		cl.status.Store(new(cl.next))

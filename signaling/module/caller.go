@@ -13,8 +13,5 @@ func YieldsToAdmission(r *Refusal) bool {
 // NeedsKey reports whether the meeting is encrypted end to end, in the way of the web client or of Jitsi's clients.
 func (r Room) NeedsKey() bool { return refuseEncrypted(r) != nil }
 
-// IsCaptioned reports whether speech may be written down: automatically, by a typist or by a captioner's software.
-func IsCaptioned(state room.Values) bool { return CurrentCaptions(state).On || hadTypedCaptions(state) }
-
 // StartsMuted reports whether newcomers are asked to join with their microphone off.
 func StartsMuted(state room.Values) bool { return silencesGroups(state) }

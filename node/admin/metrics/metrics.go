@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
@@ -87,6 +88,7 @@ type Sources struct {
 	Webhooks func() webhook.Stats
 	Speech   *speech.Service
 	SIP      func() *sip.Status
+	PINs     func(trunk string) phone.PINCounts // set with SIP
 
 	Recordings  func() archive.Stats
 	CanRecord   func() bool // set with Recordings

@@ -26,6 +26,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
@@ -98,6 +99,7 @@ func allSources(t *testing.T) Sources {
 		Shards:   1, Load: zero[load.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
 		Speech: namedSpeechServer(),
+		PINs:   func(string) phone.PINCounts { return phone.PINCounts{} },
 		SIP: func() *sip.Status {
 			return &sip.Status{Trunks: []sip.TrunkStatus{{Name: anyValue, Registration: sip.Standby}}}
 		},

@@ -3,22 +3,26 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 )
 
 func registerTelephone(r registry, s Sources) {
 	if s.SIP != nil {
-		r.MustRegister(telephone(s.SIP))
+		r.MustRegister(telephone{s.SIP, s.PINs})
 	}
 }
 
 // telephone collects series that come and go with the trunks, so it describes none beforehand.
-type telephone func() *sip.Status
+type telephone struct {
+	status func() *sip.Status
+	pins   func(trunk string) phone.PINCounts
+}
 
 func (telephone) Describe(chan<- *prometheus.Desc) {}
 
 func (read telephone) Collect(metrics chan<- prometheus.Metric) {
-	status := read()
+	status := read.status()
 	if status == nil {
 		return
 	}
@@ -41,6 +45,11 @@ func (read telephone) Collect(metrics chan<- prometheus.Metric) {
 		counter("atoll_sip_calls_without_audio_total", "Ended calls of at least 3 s that received no RTP or no ACK.", t.WithoutAudio, trunk)
 		for kind, n := range map[string]uint64{"received": t.PacketsReceived, "lost": t.PacketsLost, "sent": t.PacketsSent} {
 			counter("atoll_sip_rtp_packets_total", "RTP packets of ended calls.", n, prometheus.Labels{"trunk": t.Name, "kind": kind})
+		}
+		pins := read.pins(t.Name)
+		for outcome, n := range map[string]uint64{"right": pins.Right, "wrong": pins.Wrong, "postponed": pins.Postponed} {
+			counter("atoll_sip_pins_total", "PINs that callers have entered, and lookups that the limit on guesses has postponed.", n,
+				prometheus.Labels{"trunk": t.Name, "outcome": outcome})
 		}
 		if t.Registration != "" {
 			gauge("atoll_sip_registered", "1 at the node that has registered the trunk's account.", boolToInt(t.Registration == sip.Registered), trunk)

@@ -22,9 +22,10 @@ type Outputs uint8
 
 // The outputs.
 const (
-	Recording Outputs = 1 << iota
-	Broadcast         // to viewers, or as a live stream
-	Captions
+	Recording   Outputs = 1 << iota
+	Broadcast           // to viewers, or as a live stream
+	Captions            // of any kind, also if a typist is only appointed
+	Recognition         // by a speech server, for automatic captions
 )
 
 // Status describes a caller. All but Place holds only inside the meeting.

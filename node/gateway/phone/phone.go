@@ -82,11 +82,14 @@ type Service struct {
 	calls    int
 	idle     chan struct{} // closed when the last call ends; nil unless Wait runs
 	guesses  pin.Guesses
-	warnedAt time.Time // of too many guesses
+	pins     map[string]PINCounts // by trunk
+	warnedAt time.Time            // of too many guesses
 }
 
 // New returns a service without calls.
-func New(cfg Config) *Service { return &Service{cfg: cfg, closing: make(chan struct{})} }
+func New(cfg Config) *Service {
+	return &Service{cfg: cfg, closing: make(chan struct{}), pins: make(map[string]PINCounts)}
+}
 
 // Answer is [sip.Options].Handle.
 func (s *Service) Answer(c *sip.Call) {
@@ -125,21 +128,4 @@ func (s *Service) Wait(ctx context.Context) {
 	case <-idle:
 	case <-ctx.Done():
 	}
-}
-
-func (s *Service) takeGuess(now time.Time, c Call) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ok := s.guesses.Take(now, c.Trunk, c.Number)
-	if !ok && now.Sub(s.warnedAt) >= time.Minute {
-		s.warnedAt = now
-		s.cfg.Log.Warn("too many wrong PINs; callers have to wait", "trunk", c.Trunk)
-	}
-	return ok
-}
-
-func (s *Service) returnGuess(c Call) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.guesses.Return(c.Trunk, c.Number)
 }

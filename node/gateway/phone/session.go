@@ -34,7 +34,7 @@ type session struct {
 	next    int64  // the index of the frame that is expected
 
 	guess      string       // the PIN that has been counted as a guess
-	isRight    bool         // and has been taken back
+	isOpen     bool         // it is not known yet whether it is right
 	findings   chan finding // nil unless a search runs
 	endSearch  context.CancelFunc
 	attempt    *attempt // nil unless the call has asked a room
@@ -65,6 +65,7 @@ func newSession(s *Service, c Call) *session {
 }
 
 func (s *session) run() {
+	defer s.settleGuess(false)
 	defer s.leave()
 	ticker := time.NewTicker(sip.FrameDuration)
 	defer ticker.Stop()
@@ -159,9 +160,8 @@ func (s *session) follow(now time.Time) {
 	}
 	status := s.attempt.Status()
 	s.menu.Follow(now, status)
-	if status.Place != caller.Joining && status.Place != caller.Early && s.guess != "" && !s.isRight {
-		s.isRight = true
-		s.service.returnGuess(s.Call)
+	if status.Place != caller.Joining && status.Place != caller.Early {
+		s.settleGuess(true)
 	}
 	if status.Place == caller.Inside {
 		s.lastInside = status
@@ -179,7 +179,8 @@ func (s *session) search(now time.Time) {
 		return
 	case digits == s.guess:
 	case s.service.takeGuess(now, s.Call):
-		s.guess, s.isRight = digits, false
+		s.settleGuess(false)
+		s.guess, s.isOpen = digits, true
 	default:
 		s.menu.Postpone(now)
 		return
@@ -188,6 +189,13 @@ func (s *session) search(now time.Time) {
 	findings := make(chan finding, 1)
 	s.findings, s.endSearch = findings, cancel
 	go func() { findings <- s.service.cfg.Finder.find(ctx, digits) }()
+}
+
+func (s *session) settleGuess(isRight bool) {
+	if s.isOpen {
+		s.isOpen = false
+		s.service.settleGuess(s.Call, isRight)
+	}
 }
 
 func (s *session) found(now time.Time, f finding) {

@@ -123,6 +123,18 @@ func TestNoKeyCutsANoticeShort(t *testing.T) {
 	}
 }
 
+func TestAutomaticCaptionsAreAnnouncedAfterTypedOnes(t *testing.T) {
+	c := newCall(caller.Inside).press("1234567890#").wait(5 * time.Second)
+	for _, outputs := range []caller.Outputs{caller.Captions, caller.Captions | caller.Recognition, 0, caller.Captions | caller.Recognition} {
+		c.status.Outputs = outputs
+		c.Follow(c.now, c.status)
+		c.wait(5 * time.Second)
+	}
+	if !slices.Equal(c.heard, []Prompt{Joined, Captions, Captions, Captions}) {
+		t.Errorf("heard %q", c.heard)
+	}
+}
+
 func TestCommandsNeedAStarJustBefore(t *testing.T) {
 	c := newCall(caller.Inside).press("1234567890#69*").wait(5 * time.Second).press("6*16**6*9")
 	if !slices.Equal(c.toggles, []Action{ToggleMute, ToggleHand}) {

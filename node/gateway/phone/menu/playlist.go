@@ -39,7 +39,7 @@ var Prompts = []Prompt{
 	HandRaised, HandLowered, Alone, Encrypted, Denied, Removed, Ended, Unavailable, Redial, Goodbye,
 }
 
-var notices = map[caller.Outputs]Prompt{caller.Recording: Recording, caller.Broadcast: Broadcast, caller.Captions: Captions}
+var notices = map[caller.Outputs]Prompt{caller.Recording: Recording, caller.Broadcast: Broadcast, caller.Captions: Captions, caller.Recognition: Captions}
 
 // Silences, in frames. Telephone networks lose the first moments of a call, and the last.
 const (
@@ -89,8 +89,13 @@ func (l *playlist) Play() (p Prompt, frame int) {
 	frame = l.played
 	if l.played++; l.played >= l.frames(p) {
 		l.playing, l.pause = "", gap
-		if l.untold &^= output; output == 0 {
+		if output == 0 {
 			l.queue = l.queue[1:]
+		}
+		for told, notice := range notices {
+			if notice == p {
+				l.untold &^= told
+			}
 		}
 	}
 	return p, frame
