@@ -31,6 +31,7 @@ type Trunk struct {
 	// WithoutAudio counts among the latest calls, of which there are at most Recent.
 	WithoutAudio, Recent int
 	RefusedAudioFrom     netip.Addr
+	LacksKeys            bool // in the latest call
 }
 
 func checkTelephone(_ time.Time, f Facts) (all []Check) {
@@ -85,6 +86,12 @@ func (t Trunk) problems(phone Telephone) (all []Check) {
 		all = append(all, Check{
 			Status: Warn, Text: fmt.Sprintf("the last call of trunk %s was refused: %s", t.Name, t.Incompatibility),
 			Remedy: "at the provider, allow PCMA, PCMU or G.722, turn on SRTP with SDES if the trunk has require-srtp, and require no extension",
+		})
+	}
+	if t.LacksKeys {
+		all = append(all, Check{
+			Status: Warn, Text: fmt.Sprintf("the last call of trunk %s offered no DTMF events and sent no key by INFO, so callers may be unable to enter a PIN", t.Name),
+			Remedy: "at the provider, set DTMF to RFC 4733 (also called RFC 2833) or SIP INFO, not in-band",
 		})
 	}
 	if t.Busy > 0 {

@@ -25,6 +25,7 @@ func TestTelephone(t *testing.T) {
 		"fail no audio arrived in 2 of the last 2 calls":       with(Trunk{WithoutAudio: 2, Recent: 2}),
 		"audio from 203.0.113.9 was dropped":                   with(Trunk{WithoutAudio: 1, Recent: 2, RefusedAudioFrom: stranger}),
 		"warn the last call of trunk pbx was refused: no key":  with(Trunk{Incompatibility: "no key"}),
+		"warn the last call of trunk pbx offered no DTMF":      with(Trunk{LacksKeys: true}),
 		"warn 3 calls of trunk pbx found no free port":         with(Trunk{Busy: 3}),
 	} {
 		if got := fmt.Sprint(checkTelephone(time.Time{}, Facts{Telephone: phone})); !strings.Contains(got, want) {

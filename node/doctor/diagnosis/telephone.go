@@ -15,7 +15,7 @@ func (c *Collector) telephone() doctor.Telephone {
 		f.Trunks = append(f.Trunks, doctor.Trunk{
 			Name: t.Name, Registration: string(t.Registration), RegistrationErr: t.RegistrationError, IsRefused: t.IsRefused,
 			Calls: t.Calls, Answered: t.Answered, Busy: t.Busy, Incompatibility: t.Incompatibility,
-			WithoutAudio: t.RecentWithoutAudio, Recent: t.Recent, RefusedAudioFrom: t.RefusedAudioFrom,
+			WithoutAudio: t.RecentWithoutAudio, Recent: t.Recent, RefusedAudioFrom: t.RefusedAudioFrom, LacksKeys: t.LacksKeys,
 		})
 	}
 	return f

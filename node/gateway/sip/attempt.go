@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -42,16 +43,23 @@ func (d *dialog) newRequest(method sipgo.RequestMethod) *sipgo.Request {
 	return request
 }
 
-// nextHop leaves out a proxy that has not asked to stay on the path, if the trunk also has the address behind it.
+// nextHop returns the way for a request. It leaves out a proxy that has not asked to stay on the path, if the trunk also
+// has the address behind it. In place of a connection that has closed, it takes that of the account.
 func (d *dialog) nextHop() transport.Flow {
-	flow, next := d.flow, addressOf(d.target)
+	flow, uri := d.flow, d.target
 	if len(d.routes) > 0 {
-		next = addressOf(d.routes[0])
+		uri = d.routes[0]
 	}
-	if flow.Transport == transport.UDP && next.Addr() != flow.Remote.Addr() && d.server.isOfTrunk(d.trunk, next.Addr()) {
-		if flow.Remote = next; next.Port() == 0 {
-			flow.Remote = netip.AddrPortFrom(next.Addr(), uint16(sipgo.DefaultUdpPort))
-		}
+	d.server.mu.Lock()
+	defer d.server.mu.Unlock()
+	switch next, account := addressOf(uri), d.trunk.flow; {
+	case flow.Transport == transport.UDP && next.Addr() != flow.Remote.Addr() && d.trunk.has(next.Addr()):
+		flow.Remote = netip.AddrPortFrom(next.Addr(), cmp.Or(next.Port(), uint16(sipgo.DefaultUdpPort)))
+	case flow.IsOpen():
+	case account.Transport == flow.Transport && account.Remote.Addr() == flow.Remote.Addr():
+		return account
+	case !next.Addr().IsValid():
+		flow.ServerName = uri.Host
 	}
 	return flow
 }
@@ -82,9 +90,12 @@ func (d *dialog) refresh() {
 		method, offer = sipgo.INVITE, d.session.Repeat()
 	}
 	request := d.newRequest(method)
-	timer := lifetime.Session{Interval: d.interval, ByClient: true}
+	timer := lifetime.Session{Interval: max(d.interval, d.minInterval), ByClient: true}
 	for _, h := range append(capabilities(), d.contactHeader(), sipgo.NewHeader("Session-Expires", timer.String())) {
 		request.AppendHeader(h)
+	}
+	if d.minInterval > 0 {
+		request.AppendHeader(minSE(d.minInterval))
 	}
 	setDescription(request, offer)
 	d.begin(request)
@@ -103,8 +114,9 @@ func (d *dialog) conclude() {
 	gone := errors.Is(a.err, transport.ErrTimeout) || status == sipgo.StatusRequestTimeout || status == sipgo.StatusCallTransactionDoesNotExists
 	switch {
 	case a.request.Method == sipgo.OPTIONS:
-		// A proxy says with 477 or 503 that it cannot reach the peer. Audio that has come back outweighs all.
-		if (gone || a.err != nil || status == 477 || status == sipgo.StatusServiceUnavailable) && now.Sub(d.call.stream.Stats().LastPacket) > 5*time.Second {
+		// A peer that cannot be reached, as a proxy says with 477 or 503, may still resume a call on hold.
+		unreachable := a.err != nil || status == 477 || status == sipgo.StatusServiceUnavailable
+		if (gone || unreachable && !d.call.OnHold()) && now.Sub(d.call.stream.Stats().LastPacket) > 5*time.Second {
 			d.call.end(ErrNoAudio)
 		}
 	case gone:
@@ -113,7 +125,7 @@ func (d *dialog) conclude() {
 		d.refreshed(now, a)
 	default:
 		if status == 422 {
-			d.interval = max(d.interval, lifetime.ParseSession(header(a.response, "Min-SE"), true).Interval)
+			d.follow(a.response, nil)
 		}
 		d.takesUpdate = d.takesUpdate && status != sipgo.StatusMethodNotAllowed && status != sipgo.StatusNotImplemented
 		d.timers.RefreshFailed(now)
@@ -126,7 +138,7 @@ func (d *dialog) refreshed(now time.Time, a *attempt) {
 	if timer.Interval == 0 { // the peer lacks the extension, and a proxy may still count
 		timer = lifetime.Session{Interval: d.interval, ByClient: true}
 	}
-	d.interval = max(timer.Interval, lifetime.MinInterval)
+	d.interval = max(timer.Interval, d.minInterval, lifetime.MinInterval)
 	d.timers.Refreshed(now, d.interval, timer.ByClient)
 	if a.offers() {
 		d.ack = d.newRequest(sipgo.ACK)

@@ -166,6 +166,36 @@ func TestAudioFollowsANewPortAndCodec(t *testing.T) {
 	}
 }
 
+func TestAudioStaysAtTheNewPortWhileTheOldOneSends(t *testing.T) {
+	run(t, func(r *rig) {
+		call, a := r.dial(r.peer(), siptest.Invite{})
+		r.wantAudio(call, a)
+		for _, port := range []string{"9000", "9002"} {
+			r.want(call.Invite(regexp.MustCompile(`audio \d+`).ReplaceAllString(call.SDP(), "audio "+port)), 200)
+			time.Sleep(2 * time.Second)
+			if atOldPort, atNode := r.levels(call, a); atOldPort > -120 || atNode < -1 {
+				r.Errorf("%.0f dB at the old port, %.0f dB at the node", atOldPort, atNode)
+			}
+		}
+	})
+}
+
+func TestTrunkWithoutKeysIsReported(t *testing.T) {
+	run(t, func(r *rig) {
+		peer := r.peer()
+		for _, byInfo := range []bool{false, true} {
+			call := peer.NewCall(siptest.Invite{})
+			r.want(call.Invite(strings.Replace(call.SDP(), "AVP 8 101", "AVP 8", 1)), 200, "!telephone-event")
+			if time.Sleep(minJudged); byInfo {
+				r.want(call.Request("INFO", "1", "Content-Type: application/dtmf"), 200)
+			}
+			if call.HangUp(); r.trunkStatus().LacksKeys == byInfo {
+				r.Errorf("with INFO: %v; %+v", byInfo, r.trunkStatus())
+			}
+		}
+	})
+}
+
 func TestInviteWithoutOffer(t *testing.T) {
 	run(t, func(r *rig) {
 		peer := r.peer()
@@ -292,6 +322,15 @@ func TestCallerBehindNAT(t *testing.T) {
 		nat := r.network.NAT("192.0.2.7", simnet.NATConfig{})
 		call, a := r.dial(r.peerAt(nat.Host("192.168.1.2")), siptest.Invite{})
 		r.wantAudio(call, a)
+		for _, inside := range []string{"192.168.1.2", "192.0.2.7"} { // without and with STUN
+			offer := func(attributes ...string) string {
+				return strings.ReplaceAll(call.SDP(attributes...), "192.168.1.2", inside)
+			}
+			r.want(call.Invite(regexp.MustCompile(`audio \d+`).ReplaceAllString(offer("sendonly"), "audio 9000")), 200)
+			time.Sleep(time.Second)
+			r.want(call.Invite(offer()), 200)
+			r.wantAudio(call, a)
+		}
 		a.HangUp()
 		receive(r, call.Ended(), time.Second, "BYE through the NAT")
 	})
@@ -320,10 +359,10 @@ func TestStrangersCannotTakeTheAudio(t *testing.T) {
 	})
 }
 
-func TestAudioIsNotSentToTheNodeItself(t *testing.T) {
+func TestAudioIsNotSentIntoTheNodesNetwork(t *testing.T) {
 	run(t, func(r *rig) {
 		peer := r.peer()
-		for _, address := range []string{"127.0.0.1", "224.0.0.1", "169.254.1.1"} {
+		for _, address := range []string{"127.0.0.1", "224.0.0.1", "192.168.1.10", "198.51.100.1"} {
 			call := peer.NewCall(siptest.Invite{})
 			call.Play(nil)
 			r.want(call.Invite(strings.Replace(call.SDP(), "c=IN IP4 192.0.2.1", "c=IN IP4 "+address, 1)), 200)
@@ -334,6 +373,7 @@ func TestAudioIsNotSentToTheNodeItself(t *testing.T) {
 				r.Errorf("%d packets to %s", sent, address)
 			}
 			r.wantAudio(call, a)
+			call.HangUp()
 		}
 	})
 }

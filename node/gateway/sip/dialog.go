@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -47,21 +46,22 @@ type dialog struct {
 	deaf     bool
 
 	// The dialog's goroutine owns the rest.
-	contact             netip.AddrPort
-	flow                transport.Flow
-	parties             []sipgo.Header // From, To and Call-ID of this side's requests
-	routes              []sipgo.Uri
-	target              sipgo.Uri
-	sequence, remoteSeq uint32
-	session             sdp.Session
-	timers              lifetime.Timers
-	interval            time.Duration // of the session timer
-	takesUpdate         bool
-	established         bool
-	unacknowledged      *sipgo.Response
-	answerInACK         bool
-	pending             *attempt
-	ack                 *sipgo.Request // the last that this side sent
+	contact               netip.AddrPort
+	flow                  transport.Flow
+	parties               []sipgo.Header // From, To and Call-ID of this side's requests
+	routes                []sipgo.Uri
+	target                sipgo.Uri
+	sequence, remoteSeq   uint32
+	session               sdp.Session
+	timers                lifetime.Timers
+	interval, minInterval time.Duration // of the session timer; the second is the largest Min-SE
+	gotKey                bool          // by INFO
+	takesUpdate           bool
+	established           bool
+	unacknowledged        *sipgo.Response
+	answerInACK           bool
+	pending               *attempt
+	ack                   *sipgo.Request // the last that this side sent
 }
 
 func (d *dialog) trunkSent(r *transport.Request) bool {
@@ -149,6 +149,8 @@ func (d *dialog) serve() {
 	})
 	ticker := time.NewTicker(resolution)
 	defer ticker.Stop()
+	keepalives := time.NewTicker(keepAlive)
+	defer keepalives.Stop()
 	for {
 		select {
 		case <-d.call.Done():
@@ -160,6 +162,10 @@ func (d *dialog) serve() {
 		case sequence := <-d.repeated:
 			if d.ack != nil && d.ack.CSeq().SeqNo == sequence {
 				_ = d.nextHop().Send(d.ack) // the peer repeats its response again
+			}
+		case <-keepalives.C:
+			if d.flow.Transport != transport.UDP { // proxies close idle connections
+				d.flow.KeepAlive()
 			}
 		case <-ticker.C:
 			d.tick(time.Now())
@@ -231,6 +237,7 @@ func (d *dialog) handle(r *transport.Request) {
 // info accepts any body, because gateways end calls over a refused one.
 func (d *dialog) info(r *transport.Request) {
 	if key, ok := dtmf.ParseInfo(r.Body()); ok && strings.HasPrefix(strings.ToLower(header(r.Request, "Content-Type")), "application/dtmf") {
+		d.gotKey = true
 		d.call.stream.Info(key)
 	}
 	r.Reply(sipgo.StatusOK, "OK")
@@ -249,7 +256,7 @@ func (d *dialog) negotiate(r *transport.Request) error {
 		replyLater(r)
 		return errRetry
 	case !longEnough:
-		r.Reply(422, "Session Interval Too Small", sipgo.NewHeader("Min-SE", strconv.Itoa(int(lifetime.MinInterval/time.Second))))
+		r.Reply(422, "Session Interval Too Small", minSE(lifetime.MinInterval))
 		return errRetry
 	case r.IsInvite() && d.unacknowledged != nil: // the peer has the answer, and its ACK is lost
 		d.acknowledged(nil)
@@ -288,11 +295,12 @@ func (d *dialog) negotiate(r *transport.Request) error {
 	return nil
 }
 
-// follow notes where the peer wants requests, and which.
+// follow notes where the peer wants requests, which, and how rarely.
 func (d *dialog) follow(m sipgo.Message, contact *sipgo.ContactHeader) {
 	if contact != nil {
 		d.target = contact.Address
 	}
+	d.minInterval = max(d.minInterval, lifetime.ParseSession(header(m, "Min-SE"), true).Interval)
 	if allowed := tokens(m, "Allow"); allowed != nil {
 		d.takesUpdate = slices.Contains(allowed, "update")
 	}
@@ -336,12 +344,20 @@ func (d *dialog) accept(answer []byte) error {
 
 func (d *dialog) applyMedia() error {
 	agreed := d.session.Stream()
-	if to := agreed.Remote.Addr(); !to.IsGlobalUnicast() && to != d.flow.Remote.Addr() && !d.server.isOfTrunk(d.trunk, to) {
-		agreed.Remote = netip.AddrPort{} // a trunk must not aim audio at this machine's own services, or at a group
-	}
-	sampleRate, err := d.call.stream.Apply(agreed)
+	sampleRate, err := d.call.stream.Apply(agreed, d.mayReach(agreed.Remote.Addr()))
 	if !d.established {
 		d.call.SampleRate = sampleRate
 	}
 	return err
+}
+
+// mayReach reports whether audio may go to an address that the peer names. A provider passes on what a telephone behind
+// some NAT says, which must not aim audio at this machine, at its private network or at a group.
+func (d *dialog) mayReach(address netip.Addr) bool {
+	peer := d.flow.Remote.Addr()
+	if address == peer || d.server.isOfTrunk(d.trunk, address) {
+		return true
+	}
+	isOwn := address == d.contact.Addr() || address == d.flow.Local().Addr() || slices.Contains(d.server.opts.Public(), address)
+	return address.IsGlobalUnicast() && !isOwn && (!isInternal(address) || isInternal(peer))
 }

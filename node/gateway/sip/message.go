@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	sipgo "github.com/emiago/sipgo/sip"
@@ -50,6 +51,10 @@ func tokens(m sipgo.Message, names ...string) (all []string) {
 
 func capabilities() []sipgo.Header {
 	return []sipgo.Header{sipgo.NewHeader("Allow", methods), sipgo.NewHeader("Supported", "timer")}
+}
+
+func minSE(interval time.Duration) sipgo.Header {
+	return sipgo.NewHeader("Min-SE", fmt.Sprint(int(interval/time.Second)))
 }
 
 func warning(err error) sipgo.Header {

@@ -310,7 +310,7 @@ func (r *registration) registered(flow transport.Flow, contact netip.AddrPort) {
 	r.flow, r.contact = flow, contact
 	r.server.mu.Lock()
 	defer r.server.mu.Unlock()
-	r.trunk.seenAs = contact
+	r.trunk.seenAs, r.trunk.flow = contact, flow
 }
 
 func (r *registration) newRequest(flow transport.Flow, contact netip.AddrPort, leaving bool) *sipgo.Request {

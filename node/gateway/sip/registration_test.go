@@ -228,6 +228,7 @@ func TestRegistersOverTLSAndReconnects(t *testing.T) {
 
 		trunk.Account.CAFile = r.write("ca", string(trusted))
 		r.restart(nil, trunk)
+		var earlier *answered
 		for range 2 {
 			start, conn := time.Now(), accept()
 			registrar := siptest.NewStreamPeer(r, simnet.Sockets{Host: r.trunk}, conn, "TLS")
@@ -235,7 +236,13 @@ func TestRegistersOverTLSAndReconnects(t *testing.T) {
 			if time.Since(start) > 4*time.Second {
 				r.Errorf("connecting took %v", time.Since(start))
 			}
-			r.wantAudio(r.dial(registrar, siptest.Invite{}))
+			if earlier != nil {
+				earlier.HangUp()
+				r.want(receive(r, registrar.Inbox, time.Second, "BYE on the new connection"), 0, "BYE sip:")
+			}
+			var call *siptest.Call
+			call, earlier = r.dial(registrar, siptest.Invite{})
+			r.wantAudio(call, earlier)
 			_ = conn.Close()
 		}
 	})

@@ -171,7 +171,7 @@ func (s *Server) replace(next []config.Trunk) {
 			t = old[i]
 		}
 		if settings.Account.Server != t.settings.Account.Server {
-			t.servers, t.seenAs = nil, netip.AddrPort{}
+			t.servers, t.seenAs, t.flow = nil, netip.AddrPort{}, transport.Flow{}
 		}
 		t.settings = settings
 		if settings.Account.User != "" && t.registration == nil {

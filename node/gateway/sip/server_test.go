@@ -146,9 +146,16 @@ func TestConnectionsAreLimited(t *testing.T) {
 func TestByeOpensANewConnection(t *testing.T) {
 	run(t, func(r *rig) {
 		conn := r.dialTCP(r.trunk, "5060")
-		_, a := r.dial(siptest.NewStreamPeer(r, simnet.Sockets{Host: r.trunk}, conn, "TCP"), siptest.Invite{})
+		call, a := r.dial(siptest.NewStreamPeer(r, simnet.Sockets{Host: r.trunk}, conn, "TCP"), siptest.Invite{})
+		r.want(call.Invite(call.SDP("inactive")), 200)
+		call.Play(nil)
+		time.Sleep(time.Second)
+		before := r.network.Stats(r.host, r.trunk).Bytes
+		if time.Sleep(time.Minute); r.network.Stats(r.host, r.trunk).Bytes == before {
+			r.Error("the connection has been idle for a minute")
+		}
 		_ = conn.Close()
-		time.Sleep(5 * time.Minute)
+		time.Sleep(6 * time.Minute) // a call on hold outlasts the probe that cannot be sent
 		listener, err := r.trunk.Listen("tcp", conn.LocalAddr().String())
 		if err != nil || a.Err() != nil {
 			r.Fatal(err, a.Err())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/gateway/sip/sdp"
 )
 
 const (
@@ -54,6 +55,7 @@ type TrunkStatus struct {
 	// The following count calls that have ended.
 	WithoutAudio               uint64 // they received no RTP, or no ACK
 	Recent, RecentWithoutAudio int
+	LacksKeys                  bool       // the latest call had neither telephone-event nor a key by INFO
 	RefusedAudioFrom           netip.Addr // in the latest call without audio
 	PacketsReceived            uint64
 	PacketsLost                uint64
@@ -107,6 +109,9 @@ func (s *Server) countEnd(d *dialog) {
 	t.counts.PacketsReceived += stats.Received
 	t.counts.PacketsLost += stats.Lost
 	t.counts.PacketsSent += stats.Sent
+	if !silent && time.Since(d.began) >= minJudged {
+		t.counts.LacksKeys = !d.gotKey && d.session.Stream().Events[0] == sdp.NoEvents
+	}
 	if silent && time.Since(d.began) < minJudged {
 		return
 	}

@@ -101,7 +101,7 @@ func TestNodeRefreshesTheSession(t *testing.T) {
 
 		call.AnswerWith(func(siptest.Message) siptest.Message { return siptest.Message{} })
 		peer.Send(next(46*time.Second, "UPDATE").Reply(422, "Min-SE: 120"))
-		peer.Send(next(3*time.Second, "UPDATE", "Session-Expires: 120").Reply(405))
+		peer.Send(next(3*time.Second, "UPDATE", "Session-Expires: 120", "Min-SE: 120").Reply(405))
 		invite := next(5*time.Second, "INVITE", first.Body)
 		peer.Send(invite.Reply(100))
 		r.want(call.Invite(call.SDP()), 491)

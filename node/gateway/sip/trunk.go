@@ -18,6 +18,7 @@ type trunk struct {
 	registration *registration  // nil without an account
 	servers      []netip.Addr   // the latest last
 	seenAs       netip.AddrPort // by the registrar
+	flow         transport.Flow // of the registration
 	counts       TrunkStatus
 	silence      uint16 // a bit for each of the latest calls: it had no audio
 }

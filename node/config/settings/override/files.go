@@ -65,7 +65,7 @@ func usersOf(own map[string]any, key string, cluster []map[string]any, before po
 		ref, hasFile := entry[key].(string)
 		differs := func(key string) bool { return portable.Encode(entry[key]) != portable.Encode(own[key]) }
 		switch {
-		case !hasFile || !portable.ShareIssuer(own, entry):
+		case !hasFile || !portable.ShareIssuer(own, entry) || differs("account"): // a trunk has an account in place of an issuer
 		case !differs(key):
 			same = append(same, i)
 		case before.Files[ref] == nil && !slices.ContainsFunc(accountKeys, differs):

@@ -5,7 +5,7 @@
 // A packet counts if it passes SRTP's authentication, or without SRTP if it comes from the IP address in the peer's
 // description or from the trunk. Audio goes to the address in the description until such a packet arrives, and then to
 // where that came from, which is how it passes a NAT. While one source sends, only the very address of the description
-// can replace it.
+// can replace it. An address that an earlier description named gets no audio, even if it goes on sending.
 package media
 
 import (
@@ -74,7 +74,9 @@ type Stream struct {
 	agreed sdp.Stream
 	stats  Stats
 
+	described      netip.AddrPort // the address in the description, if it is usable
 	source, former netip.AddrPort // former sent before the description named another address
+	isAbandoned    bool           // former was itself in a description, so it is no NAT's
 	decrypter      *srtp.Context
 	receiver       *receiver.Receiver
 	keys           dtmf.Detector
@@ -100,8 +102,9 @@ func New(conn Conn, secret [sdp.KeyBytes]byte, ofTrunk func(netip.Addr) bool) *S
 	}
 }
 
-// Apply follows an exchange of offer and answer. The first one sets the sample rate.
-func (s *Stream) Apply(next sdp.Stream) (sampleRate int, err error) {
+// Apply follows an exchange of offer and answer. The first one sets the sample rate. Unless the peer's address is usable,
+// nothing is sent there or accepted from there for its sake.
+func (s *Stream) Apply(next sdp.Stream, usable bool) (sampleRate int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.applyKeys(next); err != nil {
@@ -115,7 +118,11 @@ func (s *Stream) Apply(next sdp.Stream) (sampleRate int, err error) {
 		next.Remote = s.agreed.Remote
 	}
 	if next.Remote != s.agreed.Remote {
-		s.target, s.source, s.former = next.Remote, netip.AddrPort{}, s.source
+		s.isAbandoned = s.source == s.agreed.Remote || s.source == s.former && s.isAbandoned
+		s.source, s.former, s.described = netip.AddrPort{}, s.source, netip.AddrPort{}
+		if usable {
+			s.target, s.described = next.Remote, next.Remote
+		}
 	}
 	s.agreed = next
 	s.stats.Codec, s.stats.SRTP = next.Codec, s.encrypter != nil
@@ -186,7 +193,7 @@ func (s *Stream) open(now time.Time, from netip.AddrPort, datagram []byte) bool 
 	if len(datagram) < headerBytes || datagram[0]>>6 != 2 || isRTCP(datagram) {
 		return false
 	}
-	yields := !s.source.IsValid() || s.source == s.former || from == s.agreed.Remote || now.Sub(s.stats.LastPacket) > sourceTimeout
+	yields := !s.source.IsValid() || s.source == s.former || from == s.described || now.Sub(s.stats.LastPacket) > sourceTimeout
 	var err error
 	switch {
 	case s.decrypter != nil:
@@ -194,7 +201,7 @@ func (s *Stream) open(now time.Time, from netip.AddrPort, datagram []byte) bool 
 			return false
 		}
 	case from == s.source:
-	case from.Addr() != s.agreed.Remote.Addr() && !s.ofTrunk(from.Addr()):
+	case from.Addr() != s.described.Addr() && !s.ofTrunk(from.Addr()):
 		s.stats.Refused = from.Addr()
 		return false
 	case !yields:
@@ -205,7 +212,7 @@ func (s *Stream) open(now time.Time, from netip.AddrPort, datagram []byte) bool 
 	}
 	if yields {
 		s.source = from
-		if from != s.former {
+		if from != s.former || !s.isAbandoned {
 			s.target = from
 		}
 	}

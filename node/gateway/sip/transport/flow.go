@@ -53,7 +53,7 @@ func (f Flow) Connect(ctx context.Context) (Flow, error) {
 	switch {
 	case f.Transport == UDP && f.endpoint.udp == nil:
 		return f, errNoUDP
-	case f.Transport == UDP, f.stream != nil && f.stream.life.Err() == nil:
+	case f.IsOpen():
 		return f, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
@@ -76,6 +76,11 @@ func (f Flow) Connect(ctx context.Context) (Flow, error) {
 	}
 	f.stream = s
 	return f, nil
+}
+
+// IsOpen reports whether the flow has a connection or needs none.
+func (f Flow) IsOpen() bool {
+	return f.Transport == UDP || f.stream != nil && f.stream.life.Err() == nil
 }
 
 // Broken is closed when the flow's connection is. It is nil for UDP.
