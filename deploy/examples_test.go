@@ -186,6 +186,8 @@ func exampleRoot(t *testing.T, settings string) string {
 		"etc/atoll/openid-secret":      "x",
 		"etc/atoll/s3-secret-key":      "x",
 		"etc/atoll/secret":             identity.NewSecret().Reveal(),
+		"etc/atoll/sip-password":       "x",
+		"run/secrets/sip/password":     "x",
 		"etc/atoll/token-secret":       strings.Repeat("x", 32),
 		"etc/atoll/webhook-secret":     webhookSecret,
 		"usr/bin/ffmpeg":               "",

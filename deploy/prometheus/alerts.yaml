@@ -214,3 +214,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost records of its log {{ $labels.log }}"
           description: The disk of its data folder is nearly full, slow or broken. atoll doctor on the node gives the error.
+      - alert: AtollTrunkNotRegistered
+        expr: max by (trunk) (atoll_sip_registered{job="atoll"}) == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "No node has registered the account of trunk {{ $labels.trunk }}"
+          description: Its numbers cannot be called. atoll doctor at the node that tries has the server's answer.
+      - alert: AtollCallsWithoutAudio
+        expr: increase(atoll_sip_calls_without_audio_total{job="atoll"}[30m]) > 2
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} receives no audio in calls of trunk {{ $labels.trunk }}"
+          description: A firewall or a NAT probably blocks the ports of --sip-media. Run atoll doctor at that node.

@@ -366,3 +366,25 @@ tests:
             exp_annotations:
               summary: eu has lost records of its log audit
               description: The disk of its data folder is nearly full, slow or broken. atoll doctor on the node gives the error.
+  - name: a trunk that no node registers, and calls without audio
+    interval: 1m
+    input_series:
+      - {series: 'atoll_sip_registered{job="atoll",instance="eu",trunk="good"}', values: 0x10}
+      - {series: 'atoll_sip_registered{job="atoll",instance="us",trunk="good"}', values: 1x10}
+      - {series: 'atoll_sip_registered{job="atoll",instance="eu",trunk="bad"}', values: 0x10}
+      - {series: 'atoll_sip_calls_without_audio_total{job="atoll",instance="eu",trunk="pbx"}', values: 0+1x10}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: AtollTrunkNotRegistered
+        exp_alerts:
+          - exp_labels: {severity: page, trunk: bad}
+            exp_annotations:
+              summary: No node has registered the account of trunk bad
+              description: Its numbers cannot be called. atoll doctor at the node that tries has the server's answer.
+      - eval_time: 8m
+        alertname: AtollCallsWithoutAudio
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu, trunk: pbx}
+            exp_annotations:
+              summary: eu receives no audio in calls of trunk pbx
+              description: A firewall or a NAT probably blocks the ports of --sip-media. Run atoll doctor at that node.

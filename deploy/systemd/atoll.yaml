@@ -20,6 +20,9 @@
 #recordings: /var/lib/atoll/recordings
 #recordings-max-age: 90d
 
+# Telephone dial-in. It opens port 5060, and UDP ports 20000 to 20199 for the audio.
+#telephone: {numbers: {DE: '+49 30 1234567'}, trunks: {name: pbx, networks: 192.0.2.0/24}}
+
 # The admin API has no password. Every user of this machine can reach the default, 127.0.0.1:9090, but only root a socket.
 #admin: /var/lib/atoll/admin.sock
 # Metrics and health alone, for Prometheus on another machine.

@@ -80,7 +80,7 @@ func codeBlocks(t *testing.T, page, language string) (all []string) {
 
 // The manual's nftables rules are valid.
 func TestFirewallOfTheManual(t *testing.T) {
-	runTool(t, ".", codeBlocks(t, "configure/network.md", "nft")[0], "nft", "--check", "--file", "-")
+	runTool(t, ".", codeBlocks(t, "configure/network.md", "nft")[0]+codeBlocks(t, "configure/telephone.md", "nft")[0], "nft", "--check", "--file", "-")
 }
 
 // The manual's nginx configuration is valid.

@@ -18,6 +18,7 @@ needed='
 if [ "${1-}" = long ]; then
 	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite ffmpeg:ffmpeg mkfs.ext4:e2fsprogs"
 	needed="$needed go-sendxmpp:go-sendxmpp sendxmpp:sendxmpp profanity:profanity tmux:tmux openssl:openssl fish:fish mmdebstrap:mmdebstrap janus:janus"
+	needed="$needed baresip:baresip-core sipp:sip-tester"
 	# A speech recogniser, and recorded speech with its text.
 	needed="$needed /usr/lib/python3/dist-packages/pocketsphinx/__init__.py:python3-pocketsphinx /usr/share/pocketsphinx/model/en-us/en-us.lm.bin:pocketsphinx-en-us"
 	needed="$needed /usr/share/pocketsphinx/test/data/librivox/transcription:pocketsphinx-testdata /usr/share/asterisk/sounds/en_US_f_Allison/tt-allbusy.g722:asterisk-core-sounds-en-g722"
@@ -131,6 +132,15 @@ if [ "${1-}" = long ] && ! [ -x $runtime/usr/sbin/runc ]; then
 	folder=$(mktemp -d)
 	(cd "$folder" && apt-get update -qq && apt-get download -qq -o APT::Sandbox::User=root catatonit containerd runc &&
 		for package in ./*.deb; do dpkg-deb -x "$package" $runtime || exit; done) || fail "unpacking containerd, runc and catatonit failed"
+	rm -rf "$folder"
+fi
+
+# So does Kamailio, whose service would take port 5060.
+kamailio=/opt/atoll-lab/kamailio
+if [ "${1-}" = long ] && ! [ -x $kamailio/usr/sbin/kamailio ]; then
+	folder=$(mktemp -d)
+	(cd "$folder" && mkdir -p $kamailio && apt-get update -qq && apt-get download -qq -o APT::Sandbox::User=root kamailio kamailio-tls-modules &&
+		for package in ./*.deb; do dpkg-deb -x "$package" $kamailio || exit; done) || fail "unpacking Kamailio failed"
 	rm -rf "$folder"
 fi
 

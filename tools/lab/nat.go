@@ -76,3 +76,13 @@ func nft(n *Namespace, rules string) error {
 	}
 	return nil
 }
+
+// Firewall makes a region's NAT drop the UDP that is addressed to itself, as a router does. Otherwise such a packet
+// takes its port, and the client's packets from that port get another.
+func (l *Lab) Firewall(region string) error {
+	b := l.regions[region]
+	if b == nil || b.nat == nil {
+		return fmt.Errorf("firewall: region %q has no NAT", region)
+	}
+	return nft(b.nat, "table inet lab { chain own { type filter hook input priority 0; iifname \"eth0\" meta l4proto udp drop; }; }\n")
+}

@@ -6,6 +6,8 @@
 {{/* Returns the listener addresses from the settings, with the defaults for those that are not set. The brackets suit both IP versions. */}}
 {{- define "atoll.listeners" -}}
 {{- $all := pick (.Files.Get "node-settings.yaml" | fromYaml).defaults "http" "https" "media" "turn" "xmpp" "mesh" "admin" -}}
+{{- /* Listing the default SIP port only with a trunk would restart the pods for a cluster setting. */ -}}
+{{- $_ := merge $all (dict "sip" "off" "sip-tls" "off") -}}
 {{- $_ := set $all "metrics" "[$(NODE_IP)]:9464" -}}
 {{- if .Values.settings.domain }}{{ $_ := set $all "https" ":443" }}{{ end -}}
 {{- range $name, $value := .Values.settings }}{{ if and (hasKey $all $name) (not (kindIs "invalid" $value)) }}{{ $_ := set $all $name $value }}{{ end }}{{ end -}}
@@ -24,6 +26,7 @@ DNS is omitted: it listens on a single address, and NodeLocal DNSCache claims po
 {{- range list
   (list "http" $at.http "TCP") (list "https" $at.https "TCP") (list "media" $at.media "UDP")
   (list "turn" $at.turn "TCP") (list "turn-udp" $at.turn "UDP") (list "xmpp" $at.xmpp "TCP") (list "metrics" $at.metrics "TCP")
+  (list "sip" $at.sip "TCP") (list "sip-udp" $at.sip "UDP") (list "sip-tls" (get $at "sip-tls") "TCP")
   (list "gossip" $at.mesh "TCP") (list "gossip-udp" $at.mesh "UDP") (list "links" (printf ":%d" (add1 $mesh)) "UDP") }}
 {{- $port := include "atoll.port" (index . 1) }}
 {{- if $port }}
