@@ -4,6 +4,7 @@ package deploy
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -20,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
 // metric is what a node shows under one name.
@@ -62,7 +64,9 @@ func pair(t *testing.T) (admin string) {
 	t.Cleanup(receiver.Close)
 	settings := filepath.Join(t.TempDir(), "atoll.yaml")
 	must(t, os.WriteFile(settings, []byte("local: {lobby: board}\n"), 0o600))
+	trunk := fmt.Sprintf(`{"trunks": {"name": "provider", "account": "user@%s", "password-file": %q}}`, testconn.ListenUDP(t).LocalAddr(), settings)
 	admin = start(t, "--config", settings, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
+		"--telephone", trunk, "--sip", "127.0.0.1:0",
 		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret, "--recordings", t.TempDir(), "--ffmpeg", "/bin/true")
 	var cluster struct {
 		Members []struct{ Address string }
@@ -70,7 +74,7 @@ func pair(t *testing.T) (admin string) {
 	if err := json.Unmarshal(get(t, "http://"+admin+"/api/v1/cluster"), &cluster); err != nil || len(cluster.Members) != 1 {
 		t.Fatalf("%+v, %v", cluster, err)
 	}
-	start(t, "--secret-file", secret, "--https", "127.0.0.1:0", "--region", "us", "--join", cluster.Members[0].Address)
+	start(t, "--secret-file", secret, "--https", "127.0.0.1:0", "--sip", "off", "--region", "us", "--join", cluster.Members[0].Address)
 	for end := time.Now().Add(20 * time.Second); !strings.Contains(string(get(t, "http://"+admin+"/metrics")), "\natoll_link_up{"); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the nodes do not find each other")

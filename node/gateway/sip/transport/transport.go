@@ -21,6 +21,7 @@ import (
 	"net"
 	"net/netip"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -91,7 +92,16 @@ type Endpoint struct {
 var silent = slog.New(slog.DiscardHandler)
 
 // Open opens the ports.
-func Open(cfg Config) (*Endpoint, error) {
+func Open(cfg Config) (e *Endpoint, err error) {
+	for range 5 { // the port that the system chooses for TCP may be taken for UDP
+		if e, err = open(cfg); err == nil || !strings.HasSuffix(cfg.Listen, ":0") {
+			break
+		}
+	}
+	return e, err
+}
+
+func open(cfg Config) (*Endpoint, error) {
 	e := &Endpoint{
 		cfg: cfg, listeners: map[string]net.Listener{},
 		streams: map[*stream]bool{}, servers: map[string]*Request{}, clients: map[string]*sip.ClientTx{},
