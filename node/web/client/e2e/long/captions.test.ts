@@ -44,6 +44,8 @@ const MARKUP = '<img src=x onerror=alert(1)> &amp; <b>bold</b>';
 
 const enter = async (node: Node, name: string, visit: Visit): Promise<Guest> => join(await arrive(node, name, visit));
 const speaker = (room: string, index: number): Visit => ({ room, hash: VOICE, look: LOOKS[index]! });
+/** Pages load faster while nobody speaks. */
+const muted = (room: string, index: number): Visit => ({ ...speaker(room, index), hash: SILENT });
 const endpointOf = async ({ page }: Guest): Promise<string> =>
   (await page.getAttribute('.tile[data-local]', 'data-endpoint'))!;
 
@@ -198,13 +200,13 @@ test('two speakers at two nodes: asking, the notice, each result once, a forgery
 
 test.skipIf(!LIBRARY)('lib-jitsi-meet gets each result of two speakers at two nodes once', async () => {
   const speech = await startSpeechServer();
-  const [first, second] = await startCluster(...speech.flags);
   const site = await serve(({ url }, response) => {
     response.end(readFileSync(url === '/lib-jitsi-meet.js' ? LIBRARY! : '../../../tools/lab/testdata/stock.html'));
   });
   onTestFinished(site.stop);
+  const [first, second] = await startCluster('--origins', site.origin, ...speech.flags);
   const room = newRoom();
-  const speakers = [await enter(first, 'Ann', speaker(room, 0)), await enter(second, 'Bob', speaker(room, 1))];
+  const speakers = [await enter(first, 'Ann', muted(room, 0)), await enter(second, 'Bob', muted(room, 1))];
   const sam = await Guest.at('', { site: site.origin, room: `?node=${second.origin}&room=${room}&name=Sam&watch=180` });
   sam.expected = /./;
   await sam.page.waitForFunction(() => window.stock.events.some(({ what }) => what === 'channel open'));
@@ -214,6 +216,7 @@ test.skipIf(!LIBRARY)('lib-jitsi-meet gets each result of two speakers at two no
     window.stock.conference.on(event, (from, result) => from === 'transcriber' && window.results.push(result));
   });
   await startCaptions(speakers[0]!);
+  for (const guest of speakers) await guest.click('mute');
   const finals = await converse(speech, speakers, [sam]);
   for (const [index, guest] of speakers.entries())
     expect(await transcript(speakers[0]!, await endpointOf(guest))).toEqual(finals[index]);
@@ -355,10 +358,11 @@ test('the page names those at a node of the last release, and at one without a s
     await expect.poll(async () => (await fetch(`${origin}/config.js`)).text(), SOON).toContain(first.origin);
   }
   const room = newRoom();
-  const ann = await enter(first, 'Ann', speaker(room, 0));
-  const bob = await enter(old, 'Bob', speaker(room, 1));
-  const cid = await enter(deaf, 'Cid', speaker(room, 2));
+  const ann = await enter(first, 'Ann', muted(room, 0));
+  const bob = await enter(old, 'Bob', muted(room, 1));
+  const cid = await enter(deaf, 'Cid', muted(room, 2));
   await startCaptions(ann);
+  for (const guest of [ann, bob, cid]) await guest.click('mute');
   for (const guest of [ann, cid]) {
     await guest.shows('caption-problems', 'No captions for Bob: their server is too old.');
     await guest.shows('caption-problems', 'No captions for Cid: their server has no speech recognition.');
