@@ -15,7 +15,8 @@ export interface SpeechServer {
 const SAMPLE_RATE = 16_000;
 const WAV_HEADER = 44;
 
-export async function startSpeechServer(): Promise<SpeechServer> {
+/** @param region the only one whose nodes use the server, '' for all */
+export async function startSpeechServer(region = ''): Promise<SpeechServer> {
   const recognise = async (body: Buffer, type = ''): Promise<string> => {
     const form = await new Response(new Uint8Array(body), { headers: { 'Content-Type': type } }).formData();
     const tone = toneOf(new Int16Array((await (form.get('file') as Blob).arrayBuffer()).slice(WAV_HEADER)));
@@ -31,7 +32,7 @@ export async function startSpeechServer(): Promise<SpeechServer> {
   });
   onTestFinished(stop);
   const speech: SpeechServer = {
-    flags: ['--speech-url', `${origin}/v1/audio/transcriptions`],
+    flags: ['--speech-url', `${region && `${region}=`}${origin}/v1/audio/transcriptions`],
     answers: [],
     failing: false,
   };

@@ -339,7 +339,7 @@ test('a site starts, hides and stops captions, and gets their text', async () =>
 });
 
 test('the page names those at a node of the last release, and at one without a speech server', async () => {
-  const speech = await startSpeechServer();
+  const speech = await startSpeechServer('eu');
   const binary = process.env['ATOLL_BIN']!;
   const secret = execFileSync(binary, ['secret'], { encoding: 'utf8' }).trim();
   const mesh = `127.0.0.1:${await freePort()}`;
@@ -352,7 +352,7 @@ test('the page names those at a node of the last release, and at one without a s
   const first = await start(binary, '--mesh', mesh, ...speech.flags);
   const [old, deaf] = [
     await start(resolve('../../../bin/atoll-e9af3c33'), ...joining),
-    await start(binary, ...joining),
+    await start(binary, ...joining, '--region', 'us'),
   ];
   for (const { origin } of [old, deaf]) {
     await expect.poll(async () => (await fetch(`${origin}/config.js`)).text(), SOON).toContain(first.origin);
