@@ -27,6 +27,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/login"
@@ -71,7 +72,9 @@ func (n *Node) open() (hasPeers bool, err error) {
 		hasPeers, err = n.bootstrap()
 		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
-	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS(), n.openPrompts())
+	var promptsErr error
+	n.prompts, promptsErr = prompt.Load(n.cfg.SIP.Prompts)
+	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS(), flagError("--sip-prompts", promptsErr))
 	if err != nil {
 		return false, err
 	}

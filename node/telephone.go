@@ -2,7 +2,6 @@ package node
 
 import (
 	"crypto/tls"
-	"fmt"
 	"net/netip"
 
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -13,13 +12,9 @@ import (
 )
 
 // CheckPrompts returns why a node would refuse to start with its folder of prompts, or nil.
-func CheckPrompts(cfg config.Config) error { return (&Node{cfg: cfg}).openPrompts() }
-
-func (n *Node) openPrompts() (err error) {
-	if n.prompts, err = prompt.Load(n.cfg.SIP.Prompts); err != nil {
-		return fmt.Errorf("--sip-prompts: %w", err)
-	}
-	return nil
+func CheckPrompts(cfg config.Config) error {
+	_, err := prompt.Load(cfg.SIP.Prompts)
+	return flagError("--sip-prompts", err)
 }
 
 // wireTelephone creates the SIP server and what its calls lead to. A node without a trunk still tells its peers which of its rooms has a PIN.
