@@ -50,7 +50,8 @@
 //	 "key": "..."}               moderators only; "" if there is none, or if it is withheld from a stand-in
 //
 // omissions says whose speech is not captioned while automatic captions run. It names ten for each reason, and counts the
-// others in more. The reasons are no-server (their node has no speech server), server-failing, old-node, and encryption.
+// others in more. The reasons are no-server (their node has no speech server), server-failing, old-node, encryption, and
+// old-page: the built-in page has <captions xmlns="urn:atoll:captions"/> in its presence if it shows the notice.
 //
 // The captioner's URL is <base>/closedcaption?id=<room>&signature=<key>, where <base>/<room> is the meeting's link. It
 // feeds the main room, and breakout rooms refuse the actions for its key. Below a tenant, id is <tenant>/<room>, because some

@@ -60,6 +60,7 @@ func CurrentCaptions(state room.Reader) Captions {
 const (
 	OmittedNoServer      OmissionReason = "no-server"
 	OmittedServerFailing OmissionReason = "server-failing"
+	OmittedOldPage       OmissionReason = "old-page"
 )
 
 // Captioning is what the nodes of a room can caption.

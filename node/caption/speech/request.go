@@ -123,7 +123,7 @@ func encodeForm(samples []int16, model, language string) (_ *bytes.Buffer, conte
 	} {
 		_ = binary.Write(file, binary.LittleEndian, field)
 	}
-	body.Grow(int(size) + 128) // with the last boundary
+	body.Grow(int(size) + 128)           // with the last boundary
 	pcm := body.AvailableBuffer()[:size] // in place, which is several times as fast as binary.Write
 	for i, x := range samples {
 		binary.LittleEndian.PutUint16(pcm[2*i:], uint16(x))

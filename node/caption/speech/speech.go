@@ -6,7 +6,8 @@
 //
 // All rooms of a node share one limit of concurrent requests. The server counts as failing after a timeout or two failures
 // in a row, and until the next success. Meanwhile the rooms that need it have a tone posted, so that they learn of its
-// recovery also while nobody speaks. Neither audio nor text is logged.
+// recovery also while nobody speaks. A rejection may be due to one speaker's language, so it counts only if the tone is
+// rejected too. Neither audio nor text is logged.
 package speech
 
 import (
@@ -16,6 +17,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,8 +31,8 @@ const Timeout = 8 * time.Second
 const (
 	maxFailures   = 2
 	probeInterval = time.Second
-	// contention is for how long a refused reservation shows that somebody waits. It exceeds the time between two attempts.
-	contention = 200 * time.Millisecond
+	// placeTimeout is how long a caller keeps its place in the line without asking again.
+	placeTimeout = 350 * time.Millisecond
 )
 
 // Server is a speech server. The zero value is none.
@@ -101,9 +103,15 @@ type Client struct {
 
 	mu        sync.Mutex
 	reserved  int
-	refusedAt time.Time
+	line      []place
 	failures  int       // in a row
+	isSuspect bool      // it has rejected a speaker's request
 	probeAt   time.Time // when the next is due
+}
+
+type place struct {
+	caller  any
+	askedAt time.Time
 }
 
 func newClient(s *Service, server Server) *Client {
@@ -128,23 +136,38 @@ func (c *Client) IsFailing() bool {
 	return c.failures >= maxFailures
 }
 
-// Reserve reports whether the caller may send a request now. If so, it must call Transcribe or Release.
-func (c *Client) Reserve(now time.Time) bool {
+// Reserve reports whether the caller, which is any comparable value, may send a request now. If so, it must call Transcribe
+// or Release. Callers who keep asking are served in turn.
+func (c *Client) Reserve(now time.Time, caller any) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.reserved >= c.server.Requests {
-		c.refusedAt = now
+	c.pruneLine(now)
+	i := slices.IndexFunc(c.line, func(p place) bool { return p.caller == caller })
+	if i < 0 {
+		i, c.line = len(c.line), append(c.line, place{caller: caller})
+	}
+	if c.line[i].askedAt = now; c.reserved+i >= c.server.Requests {
 		return false
 	}
+	c.line = slices.Delete(c.line, i, i+1)
 	c.reserved++
 	return true
+}
+
+func (c *Client) pruneLine(now time.Time) {
+	c.line = slices.DeleteFunc(c.line, func(p place) bool { return now.Sub(p.askedAt) >= placeTimeout })
+}
+
+func (c *Client) isIdle(now time.Time) bool {
+	c.pruneLine(now)
+	return c.reserved == 0 && len(c.line) == 0
 }
 
 // ReserveInterim is Reserve for a request that only an idle server gets.
 func (c *Client) ReserveInterim(now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.server.Interim || c.reserved > 0 || c.failures >= maxFailures || now.Sub(c.refusedAt) < contention {
+	if !c.server.Interim || c.failures >= maxFailures || !c.isIdle(now) {
 		return false
 	}
 	c.reserved++
@@ -160,6 +183,10 @@ func (c *Client) Release() {
 
 // Transcribe returns what is said in some samples, which may be nothing. It ends the caller's reservation.
 func (c *Client) Transcribe(ctx context.Context, samples []int16, language string) (string, error) {
+	return c.transcribe(ctx, samples, language, false)
+}
+
+func (c *Client) transcribe(ctx context.Context, samples []int16, language string, isProbe bool) (string, error) {
 	defer c.Release()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -176,18 +203,19 @@ func (c *Client) Transcribe(ctx context.Context, samples []int16, language strin
 		counters.Audio.Add(int64(segment.Duration(samples)))
 		counters.Waited.Add(int64(time.Since(began)))
 	}
-	c.note(err)
+	c.note(err, isProbe)
 	return spoken(text, samples), err
 }
 
-func (c *Client) note(err error) {
+func (c *Client) note(err error, isProbe bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wasFailing := c.failures >= maxFailures
-	switch {
+	switch c.isSuspect = IsRejection(err) && !isProbe; {
+	case c.isSuspect:
 	case err == nil:
 		c.failures = 0
-	case errors.Is(err, context.DeadlineExceeded):
+	case IsRejection(err), errors.Is(err, context.DeadlineExceeded):
 		c.failures = maxFailures
 	default:
 		c.failures = min(c.failures+1, maxFailures)
@@ -201,13 +229,13 @@ func (c *Client) note(err error) {
 	}
 }
 
-// Probe asks a failing server whether it has recovered, unless somebody else does. It does not wait.
+// Probe asks a failing or suspect server whether it works, unless somebody else does. It does not wait.
 func (c *Client) Probe(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.failures >= maxFailures && c.reserved == 0 && !now.Before(c.probeAt) {
+	if (c.isSuspect || c.failures >= maxFailures) && c.isIdle(now) && !now.Before(c.probeAt) {
 		c.reserved++
-		go func() { _, _ = c.Transcribe(c.ctx, tone(), "en") }() // it notes the outcome
+		go func() { _, _ = c.transcribe(c.ctx, tone(), "en", true) }() // it notes the outcome
 	}
 }
 

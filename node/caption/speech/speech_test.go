@@ -53,21 +53,24 @@ func TestOnlyAnIdleServerGetsInterimRequests(t *testing.T) {
 	defer s.Close()
 	s.Set(Server{URL: "http://127.0.0.1/", Requests: 2, Interim: true})
 	c := s.Client()
-	if !c.ReserveInterim(now) || c.ReserveInterim(now) || !c.Reserve(now) || c.Reserve(now) {
+	if !c.ReserveInterim(now) || c.ReserveInterim(now) || !c.Reserve(now, "a") || c.Reserve(now, "b") {
 		t.Fatal("the limits do not hold")
 	}
+	if c.Release(); c.Reserve(now, "a") || !c.Reserve(now, "b") {
+		t.Fatal("the callers are not served in turn")
+	}
 	c.Release()
-	if c.Release(); c.ReserveInterim(now.Add(contention / 2)) {
+	if c.Release(); c.ReserveInterim(now.Add(placeTimeout / 2)) {
 		t.Error("an interim request passes a final one that waits")
 	}
-	now = now.Add(contention)
-	if c.note(io.EOF); c.IsFailing() {
+	now = now.Add(placeTimeout)
+	if c.note(io.EOF, false); c.IsFailing() {
 		t.Error("one failure is enough")
 	}
-	if c.note(io.EOF); !c.IsFailing() || c.ReserveInterim(now) {
+	if c.note(io.EOF, false); !c.IsFailing() || c.ReserveInterim(now) {
 		t.Error("a failing server counts as idle")
 	}
-	if c.note(nil); !c.ReserveInterim(now) {
+	if c.note(nil, false); !c.ReserveInterim(now) {
 		t.Error("a server that has recovered does not count as idle")
 	}
 	if s.Set(Server{URL: "http://127.0.0.1/", Requests: 2}); s.Client().ReserveInterim(now) {

@@ -2,6 +2,7 @@ package transcriber
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,34 +43,46 @@ type listener struct {
 	egress   egress
 	excluded []room.SourceName
 	slots    []sfu.Mapping
-	isMapped bool // the slots have changed
 
+	client      *speech.Client
+	voices      map[room.SourceName]voice
 	microphones []*microphone // also those that caption the rest of their speech
 }
 
 // follow listens to some voices, and not to the other sources of the room.
 func (l *listener) follow(now time.Time, client *speech.Client, voices map[room.SourceName]voice, others []room.SourceName) {
+	// A new voice is bound after its slot has opened, because what the SFU replays then may be from before the notice.
+	maps.DeleteFunc(l.voices, func(name room.SourceName, _ voice) bool { return voices[name] == voice{} })
 	if len(voices) == 0 {
 		l.leave(now)
 	} else {
 		l.subscribe(now, others)
 	}
-	l.isMapped = false
+	l.client, l.voices = client, voices
+	l.bind()
+	for _, m := range l.microphones {
+		if v, isWanted := voices[m.source]; isWanted {
+			if m.Context != v.Context {
+				m.changed.Store(&change{v.Context, now})
+			}
+			m.voice = v
+		}
+	}
+}
+
+// bind gives each slot with a voice its speaker, and lets the other speakers finish.
+func (l *listener) bind() {
 	bySSRC := make(map[uint32]chan<- arrival, len(l.slots))
 	for _, slot := range l.slots {
-		v, isWanted := voices[slot.Source]
+		v, isWanted := l.voices[slot.Source]
 		if !isWanted {
 			continue
 		}
 		i := slices.IndexFunc(l.microphones, func(m *microphone) bool { return m.ssrc == slot.SSRC && m.source == slot.Source })
 		if i < 0 {
-			i, l.microphones = len(l.microphones), append(l.microphones, l.start(client, slot, v))
+			i, l.microphones = len(l.microphones), append(l.microphones, l.start(slot, v))
 		}
-		m := l.microphones[i]
-		if m.Context != v.Context {
-			m.changed.Store(&change{v.Context, now})
-		}
-		m.voice, bySSRC[slot.SSRC] = v, m.packets
+		bySSRC[slot.SSRC] = l.microphones[i].packets
 	}
 	l.egress.bySSRC.Store(&bySSRC)
 	for _, m := range l.microphones {
@@ -85,7 +98,8 @@ func (l *listener) subscribe(now time.Time, others []room.SourceName) {
 	if l.media == nil {
 		l.room.Receivers[endpoint] = func(kind room.Kind, slots []sfu.Mapping) {
 			if kind == room.Audio {
-				l.slots, l.isMapped = slices.Clone(slots), true
+				l.slots = slices.Clone(slots)
+				l.bind() // before the SFU opens the slots
 			}
 		}
 		l.media = l.room.SFU.JoinLocal(now, endpoint, &l.egress)
@@ -104,11 +118,11 @@ func (l *listener) leave(now time.Time) {
 	}
 }
 
-func (l *listener) start(client *speech.Client, slot sfu.Mapping, v voice) *microphone {
+func (l *listener) start(slot sfu.Mapping, v voice) *microphone {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &microphone{voice: v, source: slot.Source, ssrc: slot.SSRC, cancel: cancel}
 	m.speaker = &speaker{
-		client: client, counters: l.counters, context: v.Context,
+		client: l.client, counters: l.counters, context: v.Context,
 		packets: make(chan arrival, maxQueuedPackets), finish: make(chan struct{}), answers: make(chan answer, 1),
 		publish: func(c caption.Caption) { l.room.Post(func(now time.Time) { l.publish(now, m, c) }) },
 	}
@@ -148,6 +162,7 @@ func (l *listener) discard(now time.Time, isChosen func(*microphone) bool) {
 
 // stop leaves nothing running.
 func (l *listener) stop(now time.Time) {
+	l.voices = nil
 	l.leave(now)
 	l.egress.bySSRC.Store(nil)
 	l.discard(now, func(*microphone) bool { return true })

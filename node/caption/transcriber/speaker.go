@@ -134,7 +134,7 @@ func (s *speaker) tick(ctx context.Context, now time.Time) {
 	s.emit(func() []caption.Caption { return s.queue.Expire(now) })
 	openSince, isOpen := s.segmenter.OpenSince()
 	switch {
-	case s.queue.IsReady(now) && s.client.Reserve(now):
+	case s.queue.IsReady(now) && s.client.Reserve(now, s):
 		go s.post(ctx, s.queue.Take())
 	case isOpen && s.queue.WantsInterim(now, openSince) && s.client.ReserveInterim(now):
 		r := queue.Request{Piece: s.segmenter.Peek(), Context: s.context}

@@ -5,9 +5,9 @@
 // (node/caption/speech). No node is elected, and the death of one costs only what it had not captioned yet. A node finishes
 // the speech of whoever leaves it or moves on. It discards everything when the switch is turned off.
 //
-// A microphone is left out if it is an interpreter's, if its media is encrypted end to end, and while its participant's XMPP
-// connection has been down since before the notice. In a large room the SFU forwards only the loudest. A room that is
-// bound to regions uses only a server that is known to be in the node's region.
+// A microphone is left out if it is an interpreter's, if its media is encrypted end to end, if its page is too old to show
+// the notice, and while its participant's XMPP connection has been down since before the notice. In a large room the SFU
+// forwards only the loudest. A room that is bound to regions uses only a server that is known to be in the node's region.
 //
 // The nodes of a room tell each other whether they have a server and whether it fails, from which each derives what its
 // clients are told: whether captions are available, and whose speech is not captioned.
@@ -43,6 +43,9 @@ const (
 )
 
 var (
+	// webClient is in the capabilities of the built-in page. Its earlier releases show no notice.
+	webClient = []byte(`node="https://github.com/atoll-mesh/atoll"`)
+
 	languageProperty = regexp.MustCompile(`^<jitsi_participant_transcription_language[^>]*>([^<]*)<`)
 	languageElement  = []byte("<jitsi_participant_transcription_language")
 )
@@ -69,6 +72,9 @@ type Transcriber struct {
 	captions   module.Captions
 	isRecorded bool
 	section    int
+	// The notice was sent to those who were here when this node learnt of the start.
+	noticeAt time.Time
+	notified []room.EndpointID
 
 	client     *speech.Client // nil if the room may use no server here
 	inputs     inputs
@@ -111,7 +117,11 @@ func (t *Transcriber) StateChanged(now time.Time, _ []string) {
 		t.section++
 	}
 	if before.On && (!t.captions.On || t.captions.Since != before.Since) { // ahead of the answers that wait in the mailbox
+		t.listener.voices = nil
 		t.listener.discard(now, func(*microphone) bool { return true })
+	}
+	if t.captions.On && (!before.On || t.captions.Since != before.Since) {
+		t.noticeAt, t.notified = now, slices.Collect(t.Roster.Locals())
 	}
 	if t.captions != before || t.section != section {
 		t.isOutdated, t.surveyedAt = true, time.Time{}
@@ -137,7 +147,7 @@ func (t *Transcriber) Tick(now time.Time) {
 		t.client, t.isOutdated = client, true
 	}
 	own := wire.SpeechServer{Room: t.JID, Named: t.client != nil, Failing: t.client != nil && t.captions.On && t.client.IsFailing()}
-	t.isOutdated = t.isOutdated || own != t.servers.own || t.listener.isMapped
+	t.isOutdated = t.isOutdated || own != t.servers.own
 	t.servers.tick(now, own, own.Named || t.captions.On)
 	if !t.captions.On || t.isStopped {
 		t.listener.stop(now)
@@ -227,6 +237,8 @@ func (t *Transcriber) omissionOf(m room.Member) module.OmissionReason {
 		if version := t.Peers.PeerVersion(m.Node); version > 0 && version < wire.CaptionsVersion {
 			return module.OmittedOldNode
 		}
+	case bytes.Contains(m.Presence, webClient) && !bytes.Contains(m.Presence, []byte(module.NSCaptions)):
+		return module.OmittedOldPage
 	case !server.Named:
 		return module.OmittedNoServer
 	case server.Failing:
@@ -235,9 +247,13 @@ func (t *Transcriber) omissionOf(m room.Member) module.OmissionReason {
 	return ""
 }
 
+// isTold goes by the start itself for whoever has come later, such as from a dead node that had told it.
 func (t *Transcriber) isTold(id room.EndpointID) bool {
-	suspendedAt := t.cfg.SuspendedAt(id)
-	return suspendedAt.IsZero() || suspendedAt.Sub(time.UnixMilli(t.captions.Since)) > noticeTime
+	suspendedAt, sentAt := t.cfg.SuspendedAt(id), time.UnixMilli(t.captions.Since)
+	if !suspendedAt.IsZero() && slices.Contains(t.notified, id) {
+		sentAt = t.noticeAt
+	}
+	return suspendedAt.IsZero() || suspendedAt.Sub(sentAt) > noticeTime
 }
 
 func (t *Transcriber) languageOf(m room.Member) string {

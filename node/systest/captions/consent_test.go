@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
 const jitsiEncryption = `<jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled>`
@@ -192,5 +193,39 @@ func TestBoundRoomUsesOnlyItsRegionsServer(t *testing.T) {
 		if got := w.findings(w.Machines[0]); len(got) != 2 || got[0].Status != doctor.OK || !strings.Contains(got[1].Text, "bound to regions") {
 			t.Errorf("the doctor finds %+v", got)
 		}
+	})
+}
+
+// TestOldPageIsNotCaptioned has a tab that has stayed open during an upgrade, and would show no notice.
+func TestOldPageIsNotCaptioned(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, w *cluster) {
+		const page = `<c xmlns="http://jabber.org/protocol/caps" hash="sha-1" node="https://github.com/atoll-mesh/atoll" ver="v"/>`
+		ann, olga := w.join(0, "Ann"), w.join(0, "Olga")
+		ann.announce(page + `<captions xmlns="urn:atoll:captions"/>`)
+		olga.announce(page)
+		ann.do("start")
+		olga.utter(sentence("3 4"))
+		ann.say("1 2")
+		time.Sleep(settle)
+		ann.wantRead("Ann", "1 2", "Olga", "")
+		ann.wantTold(true, "old-page Olga")
+	})
+}
+
+func TestNoticeAfterAPartition(t *testing.T) {
+	withServer(t, 2, func(t *testing.T, w *cluster) {
+		ann, olga := w.join(0, "Ann"), w.join(1, "Olga")
+		w.Network.Partition([]simnet.Site{w.Machines[0].Host}, []simnet.Site{w.Machines[1].Host})
+		ann.do("start")
+		time.Sleep(3 * time.Second)
+		olga.Stream().Cut()
+		time.Sleep(time.Second)
+		w.Network.Heal()
+		bob := w.join(1, "Bob")
+		w.await("the merge", 20*time.Second, func() bool { return bob.told().On })
+		olga.utter(sentence("1 2"))
+		bob.say("3 4")
+		time.Sleep(settle)
+		bob.wantRead("Bob", "3 4", "Olga", "")
 	})
 }

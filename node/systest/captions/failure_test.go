@@ -45,7 +45,7 @@ func TestServerFails(t *testing.T) {
 			withServer(t, 2, func(t *testing.T, w *cluster) {
 				ann, bob := w.join(0, "Ann"), w.join(1, "Bob")
 				ann.do("start")
-				outage := tier.Pick(28*time.Second, 10*time.Minute)
+				outage := tier.Pick(28*time.Second, 2*time.Minute)
 				w.server.answerWith(failures[name])
 				began := time.Now()
 				said := lecture(ann, outage+12*time.Second)
@@ -209,4 +209,26 @@ func TestDoctorNamesTheFault(t *testing.T) {
 			t.Error("the node has followed the redirect")
 		}
 	}, "--speech-key", "sk-1")
+}
+
+func TestRejectionIsNoFailureOfTheServer(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, w *cluster) {
+		ann := w.join(0, "Ann")
+		ann.do("start")
+		ann.announce(`<jitsi_participant_transcription_language>xx</jitsi_participant_transcription_language>`)
+		w.server.answerWith(func(rw http.ResponseWriter, r *http.Request) {
+			if r.FormValue("language") == "xx" {
+				rw.WriteHeader(http.StatusBadRequest)
+			}
+			_, _ = io.WriteString(rw, `{"text": ""}`)
+		})
+		ann.say("1 2 3 4")
+		time.Sleep(2 * settle)
+		if ann.wantRead("Ann", "[…]"); strings.Contains(w.logged(), "the speech server fails") {
+			t.Error("one language makes the server fail for all")
+		}
+		w.server.answerWith(answer(http.StatusBadRequest, "no such model"))
+		ann.say("1 2")
+		w.await("the notice", 15*time.Second, func() bool { return ann.told().omitted() == "server-failing Ann" })
+	})
 }

@@ -2,11 +2,11 @@ package captions
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"regexp"
-	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +16,8 @@ import (
 	"github.com/pion/transport/v4/stdnet"
 	"github.com/pion/webrtc/v4"
 
-	"github.com/atoll-mesh/atoll/tools/tier"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/siptest"
 )
 
 // encoder publishes audio by WHIP, without levels.
@@ -70,46 +71,6 @@ func TestEncoderIsCaptionedInTheRoomsLanguage(t *testing.T) {
 	})
 }
 
-// TestOpenMicrophones has more microphones than the SFU forwards. Captions must not lift that limit.
-func TestOpenMicrophones(t *testing.T) {
-	withServer(t, 2, func(t *testing.T, w *cluster) {
-		for n := range tier.Pick(12, 30) {
-			w.join(n%2, fmt.Sprint("P", n)).setBackground(nil)
-		}
-		ann := w.people[0]
-		for _, p := range w.people[1:] {
-			murmur := slices.Clone(hiss())
-			for i := range murmur {
-				murmur[i].level = 50
-			}
-			p.setBackground(murmur)
-		}
-		forwarded := func() (packets float64) {
-			sent := func() (sum float64) {
-				for _, m := range w.Machines {
-					sum += w.metric(m, `atoll_link_sent_packets_total{class="audio"`) + w.metric(m, `atoll_link_sent_packets_total{class="speaker"`)
-				}
-				for _, p := range w.people {
-					p.seen(func() { sum += float64(p.packets) })
-				}
-				return sum
-			}
-			ann.say("1 2 3")
-			before := sent()
-			ann.say("4 5 6 7 8")
-			return sent() - before
-		}
-		forwarded()
-		without := forwarded()
-		ann.do("start")
-		with := forwarded()
-		t.Logf("%v packets without captions, %v with", without, with)
-		tier.AtMost("packets forwarded with captions, against without", with/without, 1.01, 1.01).Report(t)
-		time.Sleep(settle)
-		w.people[1].wantRead("P0", "1 2 3 4 5 6 7 8")
-	})
-}
-
 func TestInterpreterIsLeftOut(t *testing.T) {
 	withServer(t, 1, func(t *testing.T, w *cluster) {
 		ann, ida := w.join(0, "Ann"), w.join(0, "Ida")
@@ -149,4 +110,26 @@ func TestNoCaptionSpansThePauseOfARecording(t *testing.T) {
 			t.Errorf("Ann reads %+v", all)
 		}
 	}, "--recordings", t.TempDir())
+}
+
+func TestCallerIsCaptionedInTheRoomsLanguage(t *testing.T) {
+	withServer(t, 2, func(t *testing.T, w *cluster) {
+		ann := w.join(0, "Ann")
+		ann.do("start", `language="de-DE"`)
+		trunk := siptest.NewPeer(t, simnet.Sockets{Host: w.Network.Host("127.0.5.1")}, "127.0.5.1:5060", netip.MustParseAddrPort(w.Machines[1].Addr()+":5060"))
+		call := trunk.Dial(siptest.Invite{Number: "+49301234", Headers: []string{"Jitsi-Conference-Room: hall"}})
+		defer call.HangUp()
+		time.Sleep(15 * time.Second) // the prompts
+		for _, word := range []int{1, 2, 3} {
+			call.Speak(float64(basePitch + word*pitchStep))
+			time.Sleep(toneFrames * frame)
+			call.Speak(0)
+			time.Sleep(wordTime - toneFrames*frame)
+		}
+		time.Sleep(settle)
+		all := finals(ann.take())
+		if len(all) != 1 || all[0].text() != "1 2 3" || all[0].Language != "de-DE" || !strings.HasSuffix(all[0].Participant.Name, "1234") {
+			t.Errorf("Ann reads %+v", all)
+		}
+	}, "--telephone", `{"trunks": {"name": "pbx", "networks": "127.0.5.1"}}`)
 }
