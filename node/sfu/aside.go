@@ -17,7 +17,8 @@ func (r *Room) SetAside(now time.Time, ids []room.EndpointID) []Effect {
 			continue
 		}
 		for _, s := range p.sources {
-			r.republish(s)
+			s.published = false
+			r.markUnpublished(s)
 		}
 		if aside {
 			r.detector.Remove(p.id)
@@ -39,9 +40,4 @@ func (s *source) isAside() bool { return s.kind == room.Audio && s.owner.aside.L
 // older release does that, and would play it to everybody.
 func (sub *subscription) isWithheld() bool {
 	return sub.source != nil && sub.source.isAside() && !slices.Contains(sub.heights, explicitAudioHeight)
-}
-
-func (r *Room) republish(s *source) {
-	s.published = false
-	r.markUnpublished(s)
 }

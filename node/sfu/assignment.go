@@ -170,7 +170,7 @@ func (r *Room) setSlotSource(p *Participant, s *slot, src *source) {
 	}
 	s.enabled = false
 	if s.restored != nil {
-		r.resumeSlot(p, s, src, false)
+		p.resumeSlot(s, src, false)
 		return
 	}
 	p.down.setSlotSource(s, src)

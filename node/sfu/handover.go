@@ -111,7 +111,7 @@ func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool,
 		p.restoreSlot(&f.Slots[i])
 	}
 	for _, s := range r.sources {
-		r.bindRestoredSlot(p, s)
+		p.bindRestoredSlot(s)
 	}
 	r.pending = append(r.pending, r.assign(now, p)...)
 	return p
@@ -217,19 +217,19 @@ func (p *Participant) restoreSlot(in *session.Slot) {
 // bindRestoredSlots attaches a new source to the restored slots that wait for it.
 func (r *Room) bindRestoredSlots(src *source) {
 	for _, p := range r.list {
-		r.bindRestoredSlot(p, src)
+		p.bindRestoredSlot(src)
 	}
 }
 
-func (r *Room) bindRestoredSlot(p *Participant, src *source) {
+func (p *Participant) bindRestoredSlot(src *source) {
 	if s := p.slot(src.name); s != nil && s.restored != nil {
-		r.resumeSlot(p, s, src, true)
+		p.resumeSlot(s, src, true)
 	}
 }
 
 // resumeSlot attaches src to the restored slot s. The slot continues its segment if src is the same source as before
 // and still has the encoding. Otherwise it waits for a packet that can start a segment.
-func (r *Room) resumeSlot(p *Participant, s *slot, src *source, same bool) {
+func (p *Participant) resumeSlot(s *slot, src *source, same bool) {
 	st := s.restored
 	s.restored = nil
 	var from origin

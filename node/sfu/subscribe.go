@@ -75,7 +75,8 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 			r.attach(sub, s)
 		}
 	case sub.source != nil && sub.source.isAside():
-		r.republish(sub.source)
+		sub.source.published = false
+		r.markUnpublished(sub.source)
 	case sub.source != nil:
 		sub.source.steady = false
 	}
