@@ -21,7 +21,7 @@ test('without config.js everything is derived from the address', () => {
     inviteUrl: '',
     resolution: 720,
     subject: '',
-    localSubject: '', spokenLanguage: '',
+    localSubject: '', spokenLanguage: '', dialIn: false,
     title: '',
     audioOnly: false,
     lastN: Infinity,
