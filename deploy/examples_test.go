@@ -186,6 +186,7 @@ func exampleRoot(t *testing.T, settings string) string {
 		"etc/atoll/openid-secret":      "x",
 		"etc/atoll/s3-secret-key":      "x",
 		"etc/atoll/secret":             identity.NewSecret().Reveal(),
+		"etc/atoll/speech-key":         "x",
 		"etc/atoll/sip-password":       "x",
 		"run/secrets/sip/password":     "x",
 		"etc/atoll/token-secret":       strings.Repeat("x", 32),

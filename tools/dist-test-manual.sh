@@ -274,6 +274,7 @@ without_package
 three_regions
 
 elsewhere configure/login.md 'make run' 'it needs a clone'
+elsewhere configure/captions.md whisper-server "it needs Whisper's weights"
 elsewhere develop/links.md 'go test' 'these are tests'
 elsewhere install/containers.md 'podman load' 'the part "containers" loads the image; building one needs a registry'
 elsewhere install/containers.md 'podman run' 'the part "containers" runs it'
