@@ -33,7 +33,7 @@ func liveParts() []livePart {
 		{"calls", func(c *config.Config) any { return c.Calls }, (*Node).applyCalls},
 		{"stream-hosts", func(c *config.Config) any { return c.StreamHosts }, (*Node).applyStreamHosts},
 		{"rooms", func(c *config.Config) any { return c.Modules }, (*Node).applyRooms}, // a rule to record needs the store first
-		{"telephone", func(c *config.Config) any { return c.Telephone.Trunks }, (*Node).applyTelephone},
+		{"telephone", func(c *config.Config) any { return c.Telephone.Trunks }, func(n *Node, c *config.Config) error { n.telephone.apply(c); return nil }},
 		{"acme", func(c *config.Config) any { return acmeOptions(c) }, (*Node).applyACME},
 	}
 }
@@ -109,7 +109,7 @@ func (n *Node) applyRegions(next *config.Config) error {
 func (n *Node) applyPage(next *config.Config) error {
 	n.public.update(func(cfg *web.Config) {
 		cfg.Origins, cfg.Embed, cfg.Client, cfg.PublicURL = next.Origins, next.Embed, next.Client, next.PublicURL
-		cfg.DialIn = n.dialIn(next)
+		cfg.DialIn = n.telephone.dialIn(next)
 	})
 	return nil
 }

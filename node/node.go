@@ -47,10 +47,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
-	"github.com/atoll-mesh/atoll/node/gateway/phone"
-	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
-	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
@@ -146,9 +143,7 @@ type Node struct {
 	media       transports.Transports
 	offers      *turnserver.Offers
 	sdp         *rtc.Server
-	sip         *sip.Server
-	phone       *phone.Service
-	prompts     *prompt.Library
+	telephone   telephony
 	mover       *handover.Mover   // nil when the mesh is off
 	failover    *failover.Service // nil when the mesh is off
 	resume      *resume.Service   // nil when the mesh is off
@@ -272,8 +267,8 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.cancel()
 		n.settings.Stop()
 		n.streams.EndBOSH()
-		n.sip.Drain(true)
-		n.phone.Dismiss()
+		n.telephone.sip.Drain(true)
+		n.telephone.phone.Dismiss()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()
 		n.sdp.Close()
@@ -289,8 +284,8 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.speech.Close()
 		n.closeRecordings(ctx)
 		n.webhooks.Close(ctx)
-		n.phone.Wait(ctx)
-		err = errors.Join(err, n.sip.Close())
+		n.telephone.phone.Wait(ctx)
+		err = errors.Join(err, n.telephone.sip.Close())
 		sockets.Wait()
 		n.tasks.Wait()
 		err = errors.Join(err, n.close())

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/discovery"
+	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
@@ -73,7 +74,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
 	var promptsErr error
-	n.prompts, promptsErr = prompt.Load(n.cfg.SIP.Prompts)
+	n.telephone.prompts, promptsErr = prompt.Load(n.cfg.SIP.Prompts)
 	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS(), flagError("--sip-prompts", promptsErr))
 	if err != nil {
 		return false, err
@@ -88,7 +89,8 @@ func (n *Node) open() (hasPeers bool, err error) {
 		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.settings.Ready() == nil },
 	}
 	n.openCalls()
-	n.openSpeech()
+	n.speech = speech.New(speech.Config{Version: Version, Dial: n.network.DialContext, Log: n.log})
+	n.speech.Set(speechServer(&n.cfg.Speech, n.cfg.Region))
 	hook := n.cfg.Webhook
 	n.webhooks = webhook.New(webhook.Config{
 		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster.Route(cluster.PathLeases), Log: n.log,

@@ -10,14 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-func (n *Node) openSpeech() {
-	n.speech = speech.New(speech.Config{Version: Version, Dial: n.network.DialContext, Log: n.log})
-	n.speech.Set(n.speechServer(&n.cfg))
-}
-
-func (n *Node) speechServer(c *config.Config) speech.Server {
-	s := &c.Speech
-	server, isNamed := s.ServerOf(n.cfg.Region)
+func speechServer(s *config.Speech, region string) speech.Server {
+	server, isNamed := s.ServerOf(region)
 	if !isNamed {
 		return speech.Server{}
 	}
@@ -26,7 +20,7 @@ func (n *Node) speechServer(c *config.Config) speech.Server {
 
 // applySpeech offers captions in the page also if only other regions have a server.
 func (n *Node) applySpeech(next *config.Config) error {
-	n.speech.Set(n.speechServer(next))
+	n.speech.Set(speechServer(&next.Speech, n.cfg.Region))
 	n.public.update(func(cfg *web.Config) { cfg.Transcription = len(next.Speech.Servers) > 0 })
 	return n.applyRooms(next)
 }

@@ -21,7 +21,7 @@ func (n *Node) newAPI() *api.Server {
 	route.Serve(cancellable(claims.Handle))
 	server := api.New(api.Config{
 		Registry: n.registry, Login: n.login, Settings: func() config.StoredRooms { return n.current().StoredRooms }, Log: n.log,
-		CheckClaim: claims.Check, Outdated: n.outdatedNodes, Audit: n.trail.Record, DialIn: func() web.DialIn { return n.dialIn(n.current()) },
+		CheckClaim: claims.Check, Outdated: n.outdatedNodes, Audit: n.trail.Record, DialIn: func() web.DialIn { return n.telephone.dialIn(n.current()) },
 	})
 	recordings.Routes{
 		Owners: n.owners, Archive: archive.LibraryOf(n.recordings), HasLogin: n.login.Active, Outdated: n.outdatedNodes, Trail: n.trail,

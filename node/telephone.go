@@ -2,14 +2,27 @@ package node
 
 import (
 	"crypto/tls"
+	"log/slog"
 	"net/netip"
+	"time"
 
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
+	"github.com/atoll-mesh/atoll/node/web"
 )
+
+// telephony holds the parts of dial-in.
+type telephony struct {
+	prompts *prompt.Library
+	pins    pin.Book
+	sip     *sip.Server
+	phone   *phone.Service
+	log     *slog.Logger
+}
 
 // CheckPrompts returns why a node would refuse to start with its folder of prompts, or nil.
 func CheckPrompts(cfg config.Config) error {
@@ -19,16 +32,18 @@ func CheckPrompts(cfg config.Config) error {
 
 // wireTelephone creates the SIP server and what its calls lead to. A node without a trunk still tells its peers which of its rooms has a PIN.
 func (n *Node) wireTelephone() {
+	t := &n.telephone
+	t.pins, t.log = pin.Book{Keys: n.keyring.Keys(pin.KeyPurpose), Stored: n.registry.Named}, n.log
 	rooms, route := conference.Switchboard{Rooms: n.rooms}, n.cluster.Route(phone.FinderPath)
-	finder := phone.Finder{Self: n.name, Cluster: route, Book: n.pins(), Names: rooms.Names}
+	finder := phone.Finder{Self: n.name, Cluster: route, Book: t.pins, Names: rooms.Names}
 	route.Serve(immediate(finder.Handle))
-	n.phone = phone.New(phone.Config{
-		Domain: n.cfg.Domain, Rooms: rooms, Finder: finder, NumberKeys: n.keyring.Keys(phone.KeyPurpose), Prompts: n.prompts,
+	t.phone = phone.New(phone.Config{
+		Domain: n.cfg.Domain, Rooms: rooms, Finder: finder, NumberKeys: n.keyring.Keys(phone.KeyPurpose), Prompts: t.prompts,
 		Draining: n.drainer.Begun(), Log: n.log,
 	})
 	accounts := n.cluster.Route(sip.ElectionPath)
-	n.sip = sip.NewServer(sip.Options{
-		Ports: n.cfg.SIP, Handle: n.phone.Answer, Network: n.network, Cluster: accounts, Log: n.log,
+	t.sip = sip.NewServer(sip.Options{
+		Ports: n.cfg.SIP, Handle: t.phone.Answer, Network: n.network, Cluster: accounts, Log: n.log,
 		Public: func() (public []netip.Addr) {
 			for _, candidate := range n.media.CandidateAddresses() {
 				public = append(public, candidate.Addr())
@@ -39,19 +54,26 @@ func (n *Node) wireTelephone() {
 			return n.certs.STARTTLS().GetCertificate(hello)
 		},
 	})
-	accounts.Serve(immediate(n.sip.HandleElection))
-	_ = n.applyTelephone(&n.cfg) // it never fails
+	accounts.Serve(immediate(t.sip.HandleElection))
+	t.apply(&n.cfg)
 }
 
-// applyTelephone leaves it to the doctor to keep reporting a trunk that cannot work.
-func (n *Node) applyTelephone(next *config.Config) error {
+// apply leaves it to the doctor to keep reporting a trunk that cannot work.
+func (t *telephony) apply(next *config.Config) {
 	for _, trunk := range next.Telephone.Trunks {
-		if !n.prompts.Speaks(trunk.Language) {
-			n.log.Warn("there are no prompts in a trunk's language, so callers hear English; see --sip-prompts", "trunk", trunk.Name, "language", trunk.Language)
+		if !t.prompts.Speaks(trunk.Language) {
+			t.log.Warn("there are no prompts in a trunk's language, so callers hear English; see --sip-prompts", "trunk", trunk.Name, "language", trunk.Language)
 		}
 	}
-	if err := n.sip.Configure(next.Telephone.Trunks); err != nil {
-		n.log.Error("cannot take telephone calls", "error", err)
+	if err := t.sip.Configure(next.Telephone.Trunks); err != nil {
+		t.log.Error("cannot take telephone calls", "error", err)
 	}
-	return nil
+}
+
+// dialIn returns what people are told about calling a room.
+func (t *telephony) dialIn(cfg *config.Config) web.DialIn {
+	if len(cfg.Telephone.Trunks) == 0 {
+		return web.DialIn{}
+	}
+	return web.DialIn{Numbers: cfg.Telephone.Numbers, PIN: func(name string) string { return t.pins.Of(time.Now(), name) }}
 }

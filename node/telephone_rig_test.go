@@ -101,7 +101,9 @@ func (w *dialWorld) logged() string {
 	return w.log.String()
 }
 
-func (w *dialWorld) pin() string { return w.Machines[0].Node.pins().Of(time.Now(), w.room) + "#" }
+func (w *dialWorld) pin() string {
+	return w.Machines[0].Node.telephone.pins.Of(time.Now(), w.room) + "#"
+}
 
 // every calls f at an interval, with the number of the call, until it returns false or the test ends.
 func (w *dialWorld) every(interval time.Duration, f func(n int) bool) {
@@ -202,7 +204,7 @@ func (w *dialWorld) call(options ...func(*line)) *telephone {
 	context.AfterFunc(w.ctx, p.hangUp)
 	w.running.Go(func() {
 		defer p.hangUp()
-		w.Machines[1].Node.phone.Serve(l.Call)
+		w.Machines[1].Node.telephone.phone.Serve(l.Call)
 	})
 	w.every(l.frameTime, func(n int) bool {
 		p.notePulse(n)

@@ -186,7 +186,7 @@ func (n *Node) wireHandover() {
 // refuseStreams turns new XMPP clients and calls away, and ends the streams that cannot move to another node.
 func (n *Node) refuseStreams() {
 	n.streams.Refuse()
-	n.sip.Drain(true)
+	n.telephone.sip.Drain(true)
 	if n.chat != nil {
 		n.chat.Drain()
 	}
@@ -239,7 +239,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
 		Transcription: len(n.cfg.Speech.Servers) > 0,
-		DialIn:        n.dialIn(&n.cfg),
+		DialIn:        n.telephone.dialIn(&n.cfg),
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
 		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),
@@ -286,7 +286,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	sources.Histories, facts.Histories = n.histories(), n.histories()
 	sources.Speech, facts.Speech = n.speech, n.speechFacts
-	sources.SIP, sources.PINs, facts.SIP = n.sip.Status, n.phone.PINs, n.sip
+	sources.SIP, sources.PINs, facts.SIP = n.telephone.sip.Status, n.telephone.phone.PINs, n.telephone.sip
 	sources.Webhooks = n.webhooks.Stats
 	sources.HasWebhooks, sources.HasRecordings = n.webhooks.Enabled, n.recordings.Enabled
 	sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }
