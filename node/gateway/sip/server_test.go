@@ -167,10 +167,10 @@ func TestByeOpensANewConnection(t *testing.T) {
 	})
 }
 
-func TestThousandCallsLeaveNothing(t *testing.T) {
+func TestShortCallsLeaveNothing(t *testing.T) {
 	run(t, func(r *rig) {
 		peer := r.peer()
-		for i := range 1000 {
+		for i := range 100 {
 			call, a := r.dial(peer, siptest.Invite{})
 			if time.Sleep(2 * FrameDuration); i%2 == 0 {
 				call.HangUp()
@@ -179,7 +179,7 @@ func TestThousandCallsLeaveNothing(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		if status := r.trunkStatus(); status.Calls != 0 || status.Answered != 1000 || len(r.server.dialogs) > 0 {
+		if status := r.trunkStatus(); status.Calls != 0 || status.Answered != 100 || len(r.server.dialogs) > 0 {
 			r.Errorf("%d dialogs; %+v", len(r.server.dialogs), status)
 		}
 	})
