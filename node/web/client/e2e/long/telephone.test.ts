@@ -172,6 +172,8 @@ test(
     const start = Date.now();
     await pause(600_000);
     const { sent, received } = await host.page.evaluate(() => window.onsets);
+    const seconds = sent.filter((at) => at >= start).length;
+    expect.soft(seconds, 'the browser’s audio clock has run slow: the machine is too busy').toBeGreaterThan(595);
     const isLoud = ({ amplitude }: { amplitude: number }): boolean => amplitude > 0.1;
     const heard = line.heard
       .filter((packet, n) => isLoud(packet) && !line.heard.slice(Math.max(n - 15, 0), n).some(isLoud))
