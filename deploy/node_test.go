@@ -66,7 +66,7 @@ func pair(t *testing.T) (admin string) {
 	must(t, os.WriteFile(settings, []byte("local: {lobby: board}\n"), 0o600))
 	trunk := fmt.Sprintf(`{"trunks": {"name": "provider", "account": "user@%s", "password-file": %q}}`, testconn.ListenUDP(t).LocalAddr(), settings)
 	admin = start(t, "--config", settings, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
-		"--telephone", trunk, "--sip", "127.0.0.1:0", "--speech-url", receiver.URL + "/speech",
+		"--telephone", trunk, "--sip", "127.0.0.1:0", "--speech-url", receiver.URL+"/speech",
 		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret, "--recordings", t.TempDir(), "--ffmpeg", "/bin/true")
 	var cluster struct {
 		Members []struct{ Address string }
