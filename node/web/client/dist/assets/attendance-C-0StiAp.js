@@ -1,1 +1,0 @@
-import{ct as e}from"./common-CLKepSAP.js";import{dt as t}from"./index-De-mu7-g.js";import{n}from"./download-B0TPERyi.js";import{t as r}from"./tables-Qqdok76y.js";async function i(i){let a=i.attendance.last.peek(),o=a?t(a):await i.attendees().catch(()=>void 0);o?n(`attendance`,r(o)):i.components.refuse(e(`The statistics could not be loaded.`))}export{i as saveAttendance};

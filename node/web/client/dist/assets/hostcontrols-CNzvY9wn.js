@@ -1,0 +1,1 @@
+export{t as HostControls}from"./hostcontrols-Ql0l_X2W.js";

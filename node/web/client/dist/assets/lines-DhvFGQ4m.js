@@ -1,0 +1,1 @@
+var e=/\r\n|[\n\v\f\r\x1C-\x1E\x85\u2028\u2029]/,t=/[^\P{Cc}\t]|\p{Bidi_Control}/gu;function n(n){return n.split(e).map(e=>e.replace(t,``))}function r(e){return n(e).join(` `)}export{n,r as t};
