@@ -8,7 +8,7 @@ export interface SpeechServer {
   /** a node's flags */
   readonly flags: string[];
   /** each answer is the tone and a count, such as `440 3` */
-  readonly answers: { text: string; language: string }[];
+  readonly answers: { text: string; language: string; bytes: number }[];
   failing: boolean;
 }
 
@@ -21,7 +21,7 @@ export async function startSpeechServer(region = ''): Promise<SpeechServer> {
     const form = await new Response(new Uint8Array(body), { headers: { 'Content-Type': type } }).formData();
     const tone = toneOf(new Int16Array((await (form.get('file') as Blob).arrayBuffer()).slice(WAV_HEADER)));
     const text = `${tone} ${speech.answers.length}`;
-    speech.answers.push({ text, language: form.get('language') as string });
+    speech.answers.push({ text, language: form.get('language') as string, bytes: body.length });
     return JSON.stringify({ text });
   };
   const { origin, stop } = await serve((request, response) => {

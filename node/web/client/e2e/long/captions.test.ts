@@ -124,7 +124,7 @@ async function converse(speech: SpeechServer, speakers: Guest[], listeners: Gues
           const results = await resultsOf(listener, id);
           return results.at(-1)?.final && results.map(({ text }) => text).join() === answered().join()
             ? 'all'
-            : { results, answered: answered() };
+            : JSON.stringify({ results: await listener.page.evaluate(() => window.results), answers: speech.answers });
         }, SOON)
         .toBe('all');
     }
