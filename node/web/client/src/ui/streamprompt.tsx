@@ -6,7 +6,7 @@ import { LeftOut } from './recording';
 /** A refused address can be corrected without typing it again. It holds a secret, so it is not stored. */
 let destination = '';
 
-export function StreamPrompt({ recording, onClose }: { recording: Recording; onClose(): void }) {
+export function StreamPrompt({ recording, onClose }: { recording: Recording; onClose: () => void }) {
   return (
     <Prompt
       title={t('Start live stream')}
