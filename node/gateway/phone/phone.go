@@ -80,7 +80,8 @@ type Service struct {
 
 	mu       sync.Mutex
 	calls    int
-	idle     chan struct{} // closed when the last call ends; nil unless Wait runs
+	idle     chan struct{}         // closed when the last call ends; nil unless Wait runs
+	waiting  map[origin][]*session // the oldest first
 	guesses  pin.Guesses
 	pins     map[string]PINCounts // by trunk
 	warnedAt time.Time            // of too many guesses
@@ -88,7 +89,7 @@ type Service struct {
 
 // New returns a service without calls.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, closing: make(chan struct{}), pins: make(map[string]PINCounts)}
+	return &Service{cfg: cfg, closing: make(chan struct{}), waiting: make(map[origin][]*session), pins: make(map[string]PINCounts)}
 }
 
 // Answer is [sip.Options].Handle.

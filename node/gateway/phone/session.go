@@ -28,6 +28,9 @@ type session struct {
 	endpoint room.EndpointID
 	named    string // the room that the trunk has named
 
+	displaced chan struct{} // closed if its number has too many newer calls that wait
+	isKnown   bool          // to a room, so it no longer counts as waiting
+
 	frameAt time.Time // when the next frame is due
 	frame   []int16
 	lost    uint64 // packets, as of the last gap
@@ -56,6 +59,7 @@ func newSession(s *Service, c Call) *session {
 	x := &session{
 		Call: c, service: s, prompts: s.cfg.Prompts.Voice(c.Language, c.SampleRate), named: roomOf(s.cfg.Domain, c.Room),
 		endpoint: room.EndpointID(fmt.Sprintf("%08x", rand.Uint32())), frameAt: now, frame: make([]int16, c.SampleRate/50), endSearch: func() {},
+		displaced: make(chan struct{}),
 	}
 	if c.Room != "" && x.named == "" {
 		s.cfg.Log.Warn("a trunk has sent a header that names no room of this cluster", "trunk", c.Trunk, "header", RoomHeader)
@@ -65,6 +69,8 @@ func newSession(s *Service, c Call) *session {
 }
 
 func (s *session) run() {
+	s.service.beginWaiting(s)
+	defer s.service.endWaiting(s)
 	defer s.settleGuess(false)
 	defer s.leave()
 	ticker := time.NewTicker(sip.FrameDuration)
@@ -153,6 +159,8 @@ func (s *session) follow(now time.Time) {
 		s.menu.Dismiss(now)
 	case <-s.service.closing:
 		s.menu.Dismiss(now)
+	case <-s.displaced:
+		s.menu.Dismiss(now)
 	default:
 	}
 	if s.attempt == nil {
@@ -162,6 +170,10 @@ func (s *session) follow(now time.Time) {
 	s.menu.Follow(now, status)
 	if status.Place != caller.Joining && status.Place != caller.Early {
 		s.settleGuess(true)
+		if !s.isKnown {
+			s.isKnown = true
+			s.service.endWaiting(s)
+		}
 	}
 	if status.Place == caller.Inside {
 		s.lastInside = status

@@ -250,7 +250,7 @@ func (m *Menu) wait(now time.Time, why Prompt) {
 	m.searchAt = now.Add(searchInterval)
 }
 
-// Dismiss asks the caller to call again, because the node goes out of service.
+// Dismiss asks the caller to call again, because the node goes out of service or needs the port.
 func (m *Menu) Dismiss(now time.Time) {
 	if m.phase != parting {
 		m.part(now, Redial)

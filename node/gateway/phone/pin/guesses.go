@@ -10,6 +10,7 @@ import (
 var (
 	perTrunk  = limit{100, 2 * time.Second}
 	perNumber = limit{10, time.Minute}
+	withheld  = limit{50, 4 * time.Second} // for all such calls together
 )
 
 type limit struct {
@@ -23,12 +24,17 @@ type Guesses struct {
 	paidUntil map[guesser]time.Time
 }
 
-type guesser struct{ trunk, number string }
+type guesser struct {
+	trunk, number string
+	isTrunk       bool
+}
 
 func limits(trunk, number string) map[guesser]limit {
-	all := map[guesser]limit{{trunk, number}: perNumber}
-	all[guesser{trunk, ""}] = perTrunk // the only limit of a withheld number
-	return all
+	own := perNumber
+	if number == "" {
+		own = withheld
+	}
+	return map[guesser]limit{{trunk: trunk, number: number}: own, {trunk: trunk, isTrunk: true}: perTrunk}
 }
 
 // Take reports whether a PIN may be tried, and counts it as wrong if so.

@@ -25,14 +25,20 @@ func TestGuessesAreLimitedByNumberAndByTrunk(t *testing.T) {
 		g.Return("a", "1")
 	}
 	one, forged, withheld := allowed("a", same("+49")), allowed("a", strconv.Itoa), allowed("b", same(""))
-	if one != 10 || forged != 90 || withheld != 100 {
+	if one != 10 || forged != 90 || withheld != 50 {
 		t.Errorf("one number has %d guesses, forged numbers %d more, and withheld ones at another trunk %d", one, forged, withheld)
 	}
-	now = now.Add(time.Minute)
+	for range 60 {
+		now = now.Add(time.Second)
+		allowed("b", same(""))
+	}
+	if others := allowed("b", strconv.Itoa); others < 50 {
+		t.Errorf("a withheld number leaves %d guesses to the other callers of its trunk", others)
+	}
 	if one, forged := allowed("a", same("+49")), allowed("a", strconv.Itoa); one != 1 || forged != 29 {
 		t.Errorf("a minute later: %d and %d", one, forged)
 	}
-	if g.Take(now.Add(time.Hour), "a", ""); len(g.paidUntil) != 1 {
+	if g.Take(now.Add(time.Hour), "a", ""); len(g.paidUntil) != 2 {
 		t.Errorf("%d guessers are remembered", len(g.paidUntil))
 	}
 }
