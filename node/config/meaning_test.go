@@ -10,7 +10,7 @@ import (
 
 func TestNoSettingTakesASwitchForAName(t *testing.T) {
 	// These turn nothing on or off, and any word may be their value: no is a region.
-	names := []string{"data", "machine", "region", "acme-profile", "recordings-s3-region", "recordings-s3-secret-key-file", "recordings-s3-session-token-file"}
+	names := []string{"data", "machine", "region", "acme-profile", "speech-model", "recordings-s3-region", "recordings-s3-secret-key-file", "recordings-s3-session-token-file"}
 	for _, s := range settings {
 		for _, word := range []string{"true", "Yes", "on", "all", "1", "everybody", "enabled", "false", "no", "none", "0", "disabled"} {
 			if slices.Contains(names, s.name) || s.placeholder == "NUMBER" && len(word) == 1 || s.placeholder == "on|off" && word == "on" {

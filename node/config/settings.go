@@ -407,7 +407,7 @@ var settings = append([]setting{
 		accessor: single(func(c *Config) *string { return &c.StoredRooms.keysText }, parseText),
 	}, {
 		name: "speech-url", placeholder: "[REGION=]URL", defaultHelp: "off", isList: true, scope: scopeCluster,
-		help:     "speech server for automatic captions, of one region or of all others (see deploy/docs/configure/captions.md)",
+		help:     "speech server for captions, also by region (see deploy/docs/configure/captions.md)",
 		accessor: list(func(c *Config) *[]SpeechServer { return &c.Speech.Servers }, parseSpeechServer),
 	}, {
 		name: "speech-model", placeholder: "NAME", defaultValue: "whisper-1", scope: scopeCluster,

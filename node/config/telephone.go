@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -226,6 +227,11 @@ func readAccount(s *section) Account {
 }
 
 func (c *Config) checkTelephone(report report) {
+	if c.SIP.Prompts != "" {
+		if _, err := os.ReadDir(c.SIP.Prompts); err != nil {
+			report("sip-prompts", err.Error(), "a readable folder")
+		}
+	}
 	for _, trunk := range c.Telephone.Trunks {
 		c.readable("telephone", trunk.Account.PasswordFile, report)
 		c.readable("telephone", trunk.Account.CAFile, report)

@@ -78,9 +78,8 @@ func TestFullOrDrainingNodeAnswers503(t *testing.T) {
 	run(t, func(r *rig) {
 		peer := r.peer()
 		var call *siptest.Call
-		var a *answered
 		for range 4 {
-			call, a = r.dial(peer, siptest.Invite{})
+			call, _ = r.dial(peer, siptest.Invite{})
 		}
 		fifth := peer.NewCall(siptest.Invite{})
 		r.want(fifth.Invite(fifth.SDP()), 503)
@@ -90,7 +89,7 @@ func TestFullOrDrainingNodeAnswers503(t *testing.T) {
 		r.want(fifth.Invite(fifth.SDP()), 503)
 		r.want(fifth.Request("OPTIONS", ""), 503)
 		r.server.Drain(false)
-		call, a = r.dial(peer, siptest.Invite{})
+		call, a := r.dial(peer, siptest.Invite{})
 		r.server.Drain(true)
 		r.wantAudio(call, a)
 		if status := r.trunkStatus(); status.Busy != 1 || status.Calls != 4 {

@@ -57,7 +57,7 @@ func TestEndOfARoundCancelsNoMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := new(slowNode)
 		for i := range 100 {
-			n.participants = append(n.participants, conference.ParticipantStatus{Room: fmt.Sprint(i), Endpoint: room.EndpointID(i + 1), Media: true})
+			n.participants = append(n.participants, conference.ParticipantStatus{Room: fmt.Sprint(i), Endpoint: room.EndpointID(fmt.Sprintf("%08x", i)), Media: true})
 		}
 		New(Config{Rooms: n, Cluster: n, Mover: n, Log: slog.New(slog.DiscardHandler)}).relieveOnce(t.Context(), n.ServingPeers())
 		if n.moved != 2 || n.cancelled != 0 {

@@ -23,7 +23,8 @@ var offers = map[string]struct {
 	"c= after t=, no newline": {"v=0\r\nt=0 0\r\nc=IN IP4 192.0.2.2/127\r\nm=audio 4000/2 RTP/AVP 9", "192.0.2.2:4000", []string{"a=rtpmap:9 G722/8000"}, nil},
 	"fax and video": {
 		head + "m=image 5000 udptl t38\nc=IN IP4 192.0.2.9\nm=audio 4000 RTP/AVP 8\nm=video 6000 RTP/AVP 96 97\na=inactive\n", "192.0.2.1:4000",
-		[]string{"t=0 0\r\nm=image 0 udptl t38\r\nm=audio 20000 ", "a=sendrecv\r\nm=video 0 RTP/AVP 96\r\n"}, nil,
+		[]string{"t=0 0\r\nm=image 0 udptl t38\r\nm=audio 20000 ", "a=sendrecv\r\nm=video 0 RTP/AVP 96\r\n"},
+		nil,
 	},
 	"dynamic types": {
 		head + "m=audio 4000 RTP/AVP 95 96 97 98 99\nc=IN IP6 2001:db8::1\na=rtpmap:95 PCMA/16000\na=rtpmap:96 PCMA/8000/2\na=rtpmap: 97 pcma/8000/1\n" +
@@ -34,7 +35,9 @@ var offers = map[string]struct {
 	"a name":               {"c=IN IP4 pbx.example.net\nm=audio 4000 RTP/AVP 8\n", "invalid AddrPort", []string{"a=sendrecv"}, nil},
 	"the longer tag": {
 		head + "m=audio 4000 RTP/SAVP 8\na=crypto:1 AEAD_AES_256_GCM" + inline + "\na=crypto:2 " + string(SHA32) + inline + "\na=crypto:3 " + string(SHA80) + inline + "|2^31|1:4\n",
-		"192.0.2.1:4000", []string{"RTP/SAVP", "a=crypto:3 " + string(SHA80) + " inline:AAAA"}, nil,
+		"192.0.2.1:4000",
+		[]string{"RTP/SAVP", "a=crypto:3 " + string(SHA80) + " inline:AAAA"},
+		nil,
 	},
 	"SRTP as an alternative": {
 		head + "m=audio 4000 RTP/AVP 8\nm=audio 4002 RTP/SAVP 8\na=crypto:1 " + string(SHA32) + inline, "192.0.2.1:4002", []string{"m=audio 0 RTP/AVP 8", "a=crypto:1"}, nil,
