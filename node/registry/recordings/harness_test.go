@@ -23,6 +23,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -61,7 +62,10 @@ func atSiteWith(t *testing.T, file string, test func(t *testing.T, s *site)) {
 		rooms := registry.Open(registry.Config{Table: records, IsAlone: func() bool { return file == "" }, Log: log})
 		s := &site{Owners: Open(records, rooms, log), t: t, origins: OpenOrigins(records, rooms), states: map[string]archive.State{}}
 		outdated := func() []string { return s.outdated }
-		s.server = api.New(api.Config{Registry: rooms, Login: s, Settings: func() config.StoredRooms { return config.StoredRooms{} }, Outdated: outdated, Log: log})
+		s.server = api.New(api.Config{
+			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return config.StoredRooms{} }, Outdated: outdated, Log: log,
+			DialIn: func() web.DialIn { return web.DialIn{} },
+		})
 		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Outdated: outdated}.AddTo(s.server)
 
 		ctx, cancel := context.WithCancel(t.Context())
