@@ -241,6 +241,7 @@ func TestS3Away(t *testing.T) {
 				bucket, store := c.addBucket()
 				a, b, third := c.add(in(store)), c.add(in(store)), c.add(in(store))
 				bucket.set(outage)
+				pass(sweepInterval / 4) // a sweep at the instant of the stop may still find the part being written
 				recordFor(time.Minute, testID, a, b)
 				stopped := time.Now()
 				pass(0)
