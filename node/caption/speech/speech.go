@@ -31,8 +31,8 @@ const Timeout = 8 * time.Second
 const (
 	maxFailures   = 2
 	probeInterval = time.Second
-	// placeTimeout is how long a caller keeps its place in the line without asking again.
-	placeTimeout = 350 * time.Millisecond
+	// waiterTimeout is how long a caller keeps its place in the line without asking again.
+	waiterTimeout = 350 * time.Millisecond
 )
 
 // Server is a speech server. The zero value is none.
@@ -103,13 +103,13 @@ type Client struct {
 
 	mu        sync.Mutex
 	reserved  int
-	line      []place
+	waiters   []waiter
 	failures  int       // in a row
 	isSuspect bool      // it has rejected a speaker's request
 	probeAt   time.Time // when the next is due
 }
 
-type place struct {
+type waiter struct {
 	caller  any
 	askedAt time.Time
 }
@@ -141,26 +141,26 @@ func (c *Client) IsFailing() bool {
 func (c *Client) Reserve(now time.Time, caller any) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pruneLine(now)
-	i := slices.IndexFunc(c.line, func(p place) bool { return p.caller == caller })
+	c.pruneWaiters(now)
+	i := slices.IndexFunc(c.waiters, func(w waiter) bool { return w.caller == caller })
 	if i < 0 {
-		i, c.line = len(c.line), append(c.line, place{caller: caller})
+		i, c.waiters = len(c.waiters), append(c.waiters, waiter{caller: caller})
 	}
-	if c.line[i].askedAt = now; c.reserved+i >= c.server.Requests {
+	if c.waiters[i].askedAt = now; c.reserved+i >= c.server.Requests {
 		return false
 	}
-	c.line = slices.Delete(c.line, i, i+1)
+	c.waiters = slices.Delete(c.waiters, i, i+1)
 	c.reserved++
 	return true
 }
 
-func (c *Client) pruneLine(now time.Time) {
-	c.line = slices.DeleteFunc(c.line, func(p place) bool { return now.Sub(p.askedAt) >= placeTimeout })
+func (c *Client) pruneWaiters(now time.Time) {
+	c.waiters = slices.DeleteFunc(c.waiters, func(w waiter) bool { return now.Sub(w.askedAt) >= waiterTimeout })
 }
 
 func (c *Client) isIdle(now time.Time) bool {
-	c.pruneLine(now)
-	return c.reserved == 0 && len(c.line) == 0
+	c.pruneWaiters(now)
+	return c.reserved == 0 && len(c.waiters) == 0
 }
 
 // ReserveInterim is Reserve for a request that only an idle server gets.

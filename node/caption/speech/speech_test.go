@@ -60,10 +60,10 @@ func TestOnlyAnIdleServerGetsInterimRequests(t *testing.T) {
 		t.Fatal("the callers are not served in turn")
 	}
 	c.Release()
-	if c.Release(); c.ReserveInterim(now.Add(placeTimeout / 2)) {
+	if c.Release(); c.ReserveInterim(now.Add(waiterTimeout / 2)) {
 		t.Error("an interim request passes a final one that waits")
 	}
-	now = now.Add(placeTimeout)
+	now = now.Add(waiterTimeout)
 	if c.note(io.EOF, false); c.IsFailing() {
 		t.Error("one failure is enough")
 	}
