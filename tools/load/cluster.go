@@ -144,6 +144,9 @@ func freePair() (string, error) {
 			return "", fmt.Errorf("find free ports: %w", err)
 		}
 		address.Port++
+		if !reserve(address.String()) {
+			continue
+		}
 		next, err := net.ListenUDP("udp4", address)
 		if err != nil {
 			continue

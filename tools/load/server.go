@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -151,6 +152,15 @@ func StartControl(ctx context.Context, argv []string) (*Process, string, error) 
 	}
 }
 
+// givenPorts holds the addresses that this process has handed out. The kernel offers a port again until its node has bound it.
+var givenPorts sync.Map
+
+// reserve reports whether an address had not been handed out yet.
+func reserve(address string) bool {
+	_, given := givenPorts.LoadOrStore(address, true)
+	return !given
+}
+
 // freePorts returns n loopback addresses whose ports are currently free for TCP and UDP.
 func freePorts(n int) ([]string, error) {
 	var out []string
@@ -166,7 +176,9 @@ func freePorts(n int) ([]string, error) {
 			continue
 		}
 		_ = udp.Close()
-		out = append(out, address)
+		if reserve(address) {
+			out = append(out, address)
+		}
 	}
 	return out, nil
 }
