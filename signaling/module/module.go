@@ -228,7 +228,7 @@ type Module struct {
 	MaySend func(r Room, o Occupant, source room.Source) bool
 
 	// Next returns when Tick is due, the zero time for never. A Tick that leaves the time in the past is repeated after
-	// a second.
+	// a second. The room keeps the result until it changes, so Next must not depend on other nodes' versions or on logins.
 	Next func(r Room) time.Time
 	// Tick returns writes, and the occupants who are kicked after them, whichever node serves them.
 	Tick func(now time.Time, r Room) ([]room.Write, []Expulsion)

@@ -80,7 +80,7 @@ func (a *Admission) SetCallersWait(wait bool) []Effect {
 	if wait == a.modules.base.CallersWait {
 		return nil
 	}
-	if a.modules.base.CallersWait = wait; !a.HasLobby() {
+	if a.modules.change().CallersWait = wait; !a.HasLobby() {
 		a.modules.announceConfigChange()
 	}
 	return a.modules.out.take()

@@ -93,6 +93,9 @@ func (f *fixture) parse(from, text string) *stanza.Element {
 
 func (f *fixture) take(effects []Effect) {
 	f.t.Helper()
+	if s := &f.room.sequencer; !s.next().Equal(earlier(s.encoderKickedAt, s.earliestDeadline())) {
+		f.t.Errorf("the room is due at %v, but its modules at %v", s.next(), s.earliestDeadline())
+	}
 	for _, e := range effects {
 		d, ok := e.(Deliver)
 		if !ok {

@@ -19,6 +19,15 @@ type modules struct {
 	out    *outbox
 	roles  *roles
 	base   module.Room // the part of the modules' view that is not derived for each call
+
+	// version changes whenever that view may have changed.
+	version uint64
+}
+
+// change returns base for writing.
+func (ms *modules) change() *module.Room {
+	ms.version++
+	return &ms.base
 }
 
 // room returns the room as hooks see it.
@@ -197,10 +206,10 @@ func (r *Room) RequiredVersion() int { return r.cfg.Modules.RequiredVersion(r.mo
 func (r *Room) IsEncrypted() bool { return r.modules.room().IsEncrypted() }
 
 // SetStored says which stored room the meeting is a use of, nil for none.
-func (r *Room) SetStored(stored *module.StoredRoom) { r.modules.base.Stored = stored }
+func (r *Room) SetStored(stored *module.StoredRoom) { r.modules.change().Stored = stored }
 
 // SetViewers sets the size of the audience at all nodes, which joiners are told.
-func (r *Room) SetViewers(n int) { r.modules.base.Viewers = n }
+func (r *Room) SetViewers(n int) { r.modules.change().Viewers = n }
 
 // AnnounceViewers tells the local occupants the size of the audience, if the room is being broadcast.
 func (r *Room) AnnounceViewers() []Effect {
@@ -220,7 +229,7 @@ func (r *Room) MayBeRecorded() bool {
 // SetOmissions sets what recordings leave out, and tells the local occupants who may record if that has changed.
 func (r *Room) SetOmissions(all []module.Omission) []Effect {
 	if before := r.modules.base.Omissions; !slices.EqualFunc(before, all, module.Omission.Equal) {
-		r.modules.base.Omissions = all
+		r.modules.change().Omissions = all
 		m, notices := module.OmissionNotices(r.modules.room(), before)
 		r.modules.notify(m, notices...)
 	}
@@ -230,7 +239,7 @@ func (r *Room) SetOmissions(all []module.Omission) []Effect {
 // SetCaptioning sets what the nodes can caption, and tells the local occupants if that has changed.
 func (r *Room) SetCaptioning(c module.Captioning) []Effect {
 	if before := r.modules.base.Captioning; !before.Equal(c) {
-		r.modules.base.Captioning = c
+		r.modules.change().Captioning = c
 		for m, n := range module.CaptioningNotices(r.modules.room(), before) {
 			r.modules.notify(m, n)
 		}
@@ -241,7 +250,7 @@ func (r *Room) SetCaptioning(c module.Captioning) []Effect {
 // SetMainLobby tells a breakout room whether the main room's lobby is on.
 func (r *Room) SetMainLobby(on bool) []Effect {
 	if on != r.modules.base.Lobby {
-		r.modules.base.Lobby = on
+		r.modules.change().Lobby = on
 		r.modules.announceConfigChange()
 	}
 	return r.out.take()

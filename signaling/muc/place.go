@@ -85,6 +85,7 @@ func (r *Room) Relocate(now time.Time, jid, place string, presence []byte) []Eff
 	if place != module.InTransit {
 		r.modules.greet(o, module.Greeting{Occasion: module.Entered, Now: now, Since: since}, nil)
 	}
+	r.modules.version++
 	return r.out.take()
 }
 
@@ -107,6 +108,6 @@ func (r *Room) RulesForGroups() room.Values { return r.cfg.Modules.RulesForGroup
 
 // Inherit tells a breakout room the rules of the main room, and applies their changes if this node is the sequencer.
 func (r *Room) Inherit(now time.Time, rules room.Values) []Effect {
-	r.modules.base.MainRules = rules
+	r.modules.change().MainRules = rules
 	return r.Write(now, r.cfg.Modules.Inherit(r.modules.room())...)
 }

@@ -98,6 +98,7 @@ func (r *Room) finish() []Effect {
 		r.reset()
 	}
 	r.sequencer.noteKeyHolders()
+	r.modules.version++
 	if len(r.state.writes) > 0 {
 		r.out.prepend(Write{Fields: r.state.writes})
 		r.state.writes = nil

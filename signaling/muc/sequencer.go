@@ -30,6 +30,8 @@ type sequencer struct {
 	ticked          map[*module.Module]time.Time // when the timer of each module last ran
 	encoderKickedAt time.Time                    // zero unless the stream key is due to be replaced
 	noted           notedKeys
+	due             time.Time // of the earliest timer, while the modules' view has dueVersion
+	dueVersion      uint64
 }
 
 // notedKeys says for which stream key and which version of the roster the key holders were last written.
@@ -177,8 +179,18 @@ func (s *sequencer) deadline(m *module.Module) time.Time {
 	return due
 }
 
+// next asks the modules only after a change: a room is ticked ten times a second, and some modules read the whole roster.
 func (s *sequencer) next() time.Time {
-	next := s.encoderKickedAt
+	if !s.state.isSequencer {
+		return s.encoderKickedAt
+	}
+	if s.dueVersion != s.modules.version {
+		s.due, s.dueVersion = s.earliestDeadline(), s.modules.version
+	}
+	return earlier(s.encoderKickedAt, s.due)
+}
+
+func (s *sequencer) earliestDeadline() (next time.Time) {
 	for m := range s.cfg.Modules.Each {
 		next = earlier(next, s.deadline(m))
 	}
