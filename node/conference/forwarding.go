@@ -20,7 +20,7 @@ type forwarding struct {
 func (f *forwarding) Next(now time.Time) time.Time {
 	for _, p := range f.roster.local {
 		if p.transport != nil {
-			return now.Add(part.TickInterval)
+			return part.NextTick(now)
 		}
 	}
 	return time.Time{}

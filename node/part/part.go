@@ -9,6 +9,15 @@ import "time"
 // TickInterval is how often the parts run while media flows.
 const TickInterval = 100 * time.Millisecond
 
+// tickPhases is how many groups of rooms tick together. A wake-up costs a node more than the tick of a quiet room, but all rooms at once
+// would delay the media.
+const tickPhases = 5
+
+// NextTick returns the time of the next regular tick: at most TickInterval later, and together with other rooms.
+func NextTick(now time.Time) time.Time {
+	return now.Add(TickInterval - time.Duration(now.UnixNano())%(TickInterval/tickPhases))
+}
+
 // Part is what a conference calls.
 type Part interface {
 	// Next returns when Tick has work to do, or the zero time if it needs no wake-up.
