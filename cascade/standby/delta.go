@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // A delta is a sequence of steps. Each has three unsigned varints (encoding/binary): the bytes to copy from the old value, the bytes to
@@ -105,8 +106,10 @@ func matchesAt(prev, next []byte, l, p int) bool {
 
 var errDelta = errors.New("amend record: the delta does not match the stored value")
 
-// applyDelta applies a delta to prev. The result, of at most limit bytes, is the first kept bytes of prev followed by tail.
-func applyDelta(prev, delta []byte, limit int) (kept int, tail []byte, err error) {
+// applyDelta applies a delta to prev. The result, of at most limit bytes, is the first kept bytes of prev followed by tail. The tail
+// is built in buffer if that is large enough.
+func applyDelta(prev, delta []byte, limit int, buffer []byte) (kept int, tail []byte, err error) {
+	started := false
 	for len(delta) > 0 {
 		var step [3]uint64
 		for i := range step {
@@ -123,9 +126,10 @@ func applyDelta(prev, delta []byte, limit int) (kept int, tail []byte, err error
 		if uint64(kept+len(tail))+copied+inserted > uint64(limit) {
 			return 0, nil, fmt.Errorf("amend record: more than %d bytes", limit)
 		}
-		if tail == nil {
+		if !started {
 			kept = int(copied)
-			tail = make([]byte, 0, min(len(prev)+len(delta), limit)-kept)
+			tail = slices.Grow(buffer[:0], min(len(prev)+len(delta), limit)-kept)
+			started = true
 		} else {
 			tail = append(tail, prev[:copied]...)
 		}

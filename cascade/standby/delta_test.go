@@ -114,7 +114,7 @@ func FuzzApplyDelta(f *testing.F) {
 
 // applied returns the result of applying a delta to prev.
 func applied(prev, delta []byte, limit int) ([]byte, error) {
-	kept, tail, err := applyDelta(prev, delta, limit)
+	kept, tail, err := applyDelta(prev, delta, limit, make([]byte, 64))
 	if err != nil {
 		return nil, err
 	}

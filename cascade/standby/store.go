@@ -80,6 +80,7 @@ type Store struct {
 	records   map[string]*record // by address
 	perHolder map[identity.Name]usage
 	total     usage
+	scratch   [16 << 10]byte // for the changed part of a value; wiped after each use
 }
 
 // NewStore returns an empty Store.
@@ -156,7 +157,7 @@ func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelt
 	if !ok || r == nil || r.holder != from || !r.token.Equal(t) || r.value == nil || r.sum != f.Base {
 		return ack, nil
 	}
-	kept, tail, err := applyDelta(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts)
+	kept, tail, err := applyDelta(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts, k.scratch[:])
 	growth := kept + len(tail) - len(r.value)
 	switch {
 	case err != nil:
@@ -165,6 +166,7 @@ func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelt
 		err = ErrFull
 	}
 	if err != nil {
+		clear(k.scratch[:])
 		k.drop(r)
 		return ack, err
 	}

@@ -49,6 +49,24 @@ func forged(t session.Token) session.Token {
 	return t
 }
 
+func TestDeltaLeavesNoCopy(t *testing.T) {
+	before, after := []byte("one key and its counters"), []byte("two keys and their counters")
+	valid := appendDelta(nil, before, after)
+	for name, delta := range map[string][]byte{"valid": valid, "truncated": append(bytes.Clone(valid), 0x80)} {
+		k, token := NewStore(Limits{}), tokenOf(nodeA, 1).String()
+		ack, _, err := k.Put(start, nodeA, wire.StandbyRecord{Token: token, Parts: 1, Value: bytes.Clone(before)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := k.ApplyDelta(start, nodeA, wire.StandbyDelta{Token: token, Base: ack.Sum, Delta: delta}); (err == nil) != (name == "valid") {
+			t.Errorf("%s delta: %v", name, err)
+		}
+		if k.scratch != [len(k.scratch)]byte{} {
+			t.Errorf("a %s delta leaves a part of the value behind", name)
+		}
+	}
+}
+
 func TestRecordIsFoundAndTakenOnce(t *testing.T) {
 	k := NewStore(Limits{})
 	token := tokenOf(nodeA, 1)
