@@ -148,10 +148,8 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	signalling := markSignalling(p, &stream)
 	// A room with media is looked at every second, so a record that is put off now is made when it is due.
 	settled := p.hasMedia() && !s.catchUp.hasOwnView(p)
-	if settled && p.recorded.covers(now, signalling, view.seen) {
-		if forwarding := p.forwardingState(); p.recorded.forwarding.Covers(&forwarding) {
-			return nil
-		}
+	if settled && p.recorded.covers(now, signalling, view.seen) && p.isForwardingRecorded() {
+		return nil
 	}
 	p.recorded = nil
 	occupancy, present := s.catchUp.exportOccupancy(p, view)
@@ -165,7 +163,7 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	if p.transport != nil && p.focus.Active() {
 		// The slots are read after the transport, so that no slot is behind the last index that its stream has used.
 		if m, err := p.transport.Snapshot(); err == nil { // otherwise it is not connected yet, or carries SCTP
-			record.Media, record.Forwarding = m, p.forwardingState()
+			record.Media, record.Forwarding = m, p.forwardingState(nil)
 		}
 	}
 	if record.Media.Profile == 0 {
@@ -180,8 +178,20 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	return record
 }
 
-func (p *participant) forwardingState() session.Forwarding {
-	f := p.media.Snapshot()
+// comparedSlots is scratch space. Without it, the comparison of every second would be most of the garbage of a quiet node.
+var comparedSlots = sync.Pool{New: func() any { return new([]session.Slot) }}
+
+// isForwardingRecorded reports whether p's last record still covers its forwarding state.
+func (p *participant) isForwardingRecorded() bool {
+	slots := comparedSlots.Get().(*[]session.Slot)
+	defer comparedSlots.Put(slots)
+	forwarding := p.forwardingState(*slots)
+	*slots = forwarding.Slots
+	return p.recorded.forwarding.Covers(&forwarding)
+}
+
+func (p *participant) forwardingState(slots []session.Slot) session.Forwarding {
+	f := p.media.SnapshotInto(slots)
 	f.AudioSubscription = p.preferences.EncodeAudio()
 	return f
 }

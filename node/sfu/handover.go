@@ -22,8 +22,11 @@ func (p *Participant) Export() session.Forwarding {
 }
 
 // Snapshot returns the forwarding state without stopping anything. It belongs to the control side.
-func (p *Participant) Snapshot() session.Forwarding {
-	f := session.Forwarding{Constraints: slices.Clone(p.constraints.Raw)}
+func (p *Participant) Snapshot() session.Forwarding { return p.SnapshotInto(nil) }
+
+// SnapshotInto is Snapshot with storage for the slots.
+func (p *Participant) SnapshotInto(slots []session.Slot) session.Forwarding {
+	f := session.Forwarding{Constraints: slices.Clone(p.constraints.Raw), Slots: slots[:0]}
 	var st twcc.State
 	withLock(&p.up.mu, func() {
 		if local, ok := p.up.ingest.(*localIngest); ok {
