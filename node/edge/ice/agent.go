@@ -150,18 +150,31 @@ type Agent struct {
 	unknownBudget   int
 	unknownBudgetAt time.Time
 
-	in, out   *stun.Message
+	scratch *Scratch
+}
+
+// Scratch holds the messages that an agent is reading and writing, and its output until [Agent.Drain]. The zero value is ready.
+type Scratch struct {
+	in, out   stun.Message
 	datagrams []Datagram
 	events    []Event
 	arena     []byte
 }
 
+// SetScratch lends the agent a Scratch, which many agents can use in turn. Nil takes it back, with any output that was not drained. An
+// agent that needs one and has none makes its own.
+func (a *Agent) SetScratch(s *Scratch) { a.scratch = s }
+
+func (a *Agent) buffers() *Scratch {
+	if a.scratch == nil {
+		a.scratch = new(Scratch)
+	}
+	return a.scratch
+}
+
 // NewAgent returns an agent that waits for the peer's checks.
 func NewAgent(c Config) *Agent {
-	return &Agent{
-		local: c.Local, localIntegrity: stun.NewShortTermIntegrity(c.Local.Pwd), mode: c.Mode, random: c.Random, tieBreaker: c.Random(),
-		in: stun.New(), out: stun.New(),
-	}
+	return &Agent{local: c.Local, localIntegrity: stun.NewShortTermIntegrity(c.Local.Pwd), mode: c.Mode, random: c.Random, tieBreaker: c.Random()}
 }
 
 // LocalCredentials returns the credentials to signal to the peer.
@@ -277,9 +290,13 @@ func (a *Agent) Tick(now time.Time) { a.run(now) }
 // Drain returns the datagrams to send and the events since the last call. Both are valid until the next call of any
 // method.
 func (a *Agent) Drain() ([]Datagram, []Event) {
-	d, e := a.datagrams, a.events
-	a.datagrams, a.events, a.arena = a.datagrams[:0], a.events[:0], a.arena[:0]
+	s := a.buffers()
+	d, e := s.datagrams, s.events
+	s.datagrams, s.events, s.arena = d[:0], e[:0], s.arena[:0]
 	return d, e
 }
 
-func (a *Agent) emit(k EventKind, at CandidatePair) { a.events = append(a.events, Event{k, at}) }
+func (a *Agent) emit(k EventKind, at CandidatePair) {
+	s := a.buffers()
+	s.events = append(s.events, Event{k, at})
+}

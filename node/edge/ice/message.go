@@ -75,14 +75,14 @@ func (a *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 		return ErrMalformed
 	}
 	// The message is copied, because the integrity check writes past its end.
-	if _, err := a.in.Write(raw); err != nil {
+	if _, err := a.buffers().in.Write(raw); err != nil {
 		return ErrMalformed
 	}
-	if a.in.Type.Method != stun.MethodBinding {
+	if a.scratch.in.Type.Method != stun.MethodBinding {
 		return ErrIgnored
 	}
 	var err error
-	switch a.in.Type.Class {
+	switch a.scratch.in.Type.Class {
 	case stun.ClassRequest:
 		err = a.handleRequest(now, at)
 	case stun.ClassSuccessResponse, stun.ClassErrorResponse:
@@ -99,16 +99,16 @@ func (a *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 
 // authenticate verifies MESSAGE-INTEGRITY and FINGERPRINT, which must be the last attribute.
 func (a *Agent) authenticate(key stun.MessageIntegrity) bool {
-	attrs := a.in.Attributes
+	attrs := a.scratch.in.Attributes
 	return len(key) > 0 && len(attrs) > 0 && attrs[len(attrs)-1].Type == stun.AttrFingerprint &&
-		stun.Fingerprint.Check(a.in) == nil && key.Check(a.in) == nil
+		stun.Fingerprint.Check(&a.scratch.in) == nil && key.Check(&a.scratch.in) == nil
 }
 
 func (a *Agent) handleRequest(now time.Time, at CandidatePair) error {
 	if !a.mode.Answer {
 		return ErrInactive
 	}
-	user, err := a.in.Get(stun.AttrUsername)
+	user, err := a.scratch.in.Get(stun.AttrUsername)
 	if err != nil {
 		return ErrMalformed
 	}
@@ -123,7 +123,7 @@ func (a *Agent) handleRequest(now time.Time, at CandidatePair) error {
 	if !a.authenticate(a.localIntegrity) {
 		return ErrIntegrity
 	}
-	priority, err := a.in.Get(stun.AttrPriority)
+	priority, err := a.scratch.in.Get(stun.AttrPriority)
 	if err != nil || len(priority) != 4 {
 		return ErrMalformed
 	}
@@ -138,7 +138,7 @@ func (a *Agent) handleRequest(now time.Time, at CandidatePair) error {
 	}
 	p.priority = binary.BigEndian.Uint32(priority)
 	p.lastReceived = now
-	if a.controlled && a.in.Contains(stun.AttrUseCandidate) {
+	if a.controlled && a.scratch.in.Contains(stun.AttrUseCandidate) {
 		p.peerNominated = true
 		if p.valid {
 			a.selectPair(p)
@@ -173,7 +173,7 @@ func (a *Agent) resolveRoleConflict() (bool, error) {
 	if a.controlled {
 		claim = stun.AttrICEControlled
 	}
-	v, err := a.in.Get(claim)
+	v, err := a.scratch.in.Get(claim)
 	if err != nil {
 		return false, nil
 	}
@@ -201,7 +201,7 @@ func (a *Agent) handleResponse(now time.Time, at CandidatePair) error {
 	}
 	var t *transaction
 	for i := range p.transactions {
-		if p.transactions[i].id == a.in.TransactionID && p.transactions[i].id != [stun.TransactionIDSize]byte{} {
+		if p.transactions[i].id == a.scratch.in.TransactionID && p.transactions[i].id != [stun.TransactionIDSize]byte{} {
 			t = &p.transactions[i]
 		}
 	}
@@ -214,9 +214,9 @@ func (a *Agent) handleResponse(now time.Time, at CandidatePair) error {
 	done := *t
 	*t = transaction{}
 	p.lastReceived = now
-	if a.in.Type.Class == stun.ClassErrorResponse {
+	if a.scratch.in.Type.Class == stun.ClassErrorResponse {
 		var code stun.ErrorCodeAttribute
-		if code.GetFrom(a.in) == nil && code.Code == stun.CodeRoleConflict && done.controlling != a.controlled {
+		if code.GetFrom(&a.scratch.in) == nil && code.Code == stun.CodeRoleConflict && done.controlling != a.controlled {
 			a.switchRole()
 			p.nextCheck = now
 		}
@@ -275,7 +275,7 @@ func (a *Agent) sendRequest(p *pair, t *transaction) {
 }
 
 func (a *Agent) sendResponse(at CandidatePair) {
-	m := a.beginMessage(stun.ClassSuccessResponse, a.in.TransactionID)
+	m := a.beginMessage(stun.ClassSuccessResponse, a.scratch.in.TransactionID)
 	mapped := stun.XORMappedAddress{IP: ip(at.Remote), Port: int(at.Remote.Port())}
 	if mapped.AddTo(m) != nil {
 		return // unreachable: a datagram's address is IPv4 or IPv6
@@ -284,7 +284,7 @@ func (a *Agent) sendResponse(at CandidatePair) {
 }
 
 func (a *Agent) sendConflict(at CandidatePair) {
-	m := a.beginMessage(stun.ClassErrorResponse, a.in.TransactionID)
+	m := a.beginMessage(stun.ClassErrorResponse, a.scratch.in.TransactionID)
 	if stun.CodeRoleConflict.AddTo(m) != nil {
 		return
 	}
@@ -292,7 +292,7 @@ func (a *Agent) sendConflict(at CandidatePair) {
 }
 
 func (a *Agent) beginMessage(class stun.MessageClass, id [stun.TransactionIDSize]byte) *stun.Message {
-	m := a.out
+	m := &a.buffers().out
 	m.Reset()
 	m.SetType(stun.NewType(stun.MethodBinding, class))
 	m.TransactionID = id
@@ -301,12 +301,13 @@ func (a *Agent) beginMessage(class stun.MessageClass, id [stun.TransactionIDSize
 }
 
 func (a *Agent) finishMessage(at CandidatePair, key stun.MessageIntegrity) {
-	if key.AddTo(a.out) != nil || stun.Fingerprint.AddTo(a.out) != nil {
+	s := a.scratch
+	if key.AddTo(&s.out) != nil || stun.Fingerprint.AddTo(&s.out) != nil {
 		return
 	}
-	start := len(a.arena)
-	a.arena = append(a.arena, a.out.Raw...)
-	a.datagrams = append(a.datagrams, Datagram{at, a.arena[start:len(a.arena):len(a.arena)]})
+	start := len(s.arena)
+	s.arena = append(s.arena, s.out.Raw...)
+	s.datagrams = append(s.datagrams, Datagram{at, s.arena[start:len(s.arena):len(s.arena)]})
 }
 
 func ip(a netip.AddrPort) []byte { return a.Addr().Unmap().AsSlice() }
