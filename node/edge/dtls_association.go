@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -201,7 +202,9 @@ func marshalState(conn *dtls.Conn) ([]byte, error) {
 	if !ok {
 		return nil, errors.New("no handshake yet")
 	}
-	return state.MarshalBinary()
+	encoded, err := state.MarshalBinary()
+	defer clear(encoded)
+	return slices.Clone(encoded), err // it is kept, and the encoder's buffer is much larger
 }
 
 // startHandshake starts the handshake unless the association has been started.

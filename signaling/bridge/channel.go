@@ -192,15 +192,28 @@ func (c *Channel) read() error {
 			return c.reason
 		}
 		c.heard.Store(true)
-		m, err := Decode(frame)
-		if c.raw != nil {
-			c.raw(frame)
-		} else if _, unknown := m.(Unknown); err == nil && !unknown {
-			c.deliver(m)
-		}
+		var m Message
+		onOwnStack(func() { m = c.handle(frame) })
 		now := time.Now()
 		c.pause(max(messages.take(now, price(m)), octets.take(now, len(frame)))) // nonsense counts too
 	}
+}
+
+func (c *Channel) handle(frame []byte) Message {
+	m, err := Decode(frame)
+	if c.raw != nil {
+		c.raw(frame)
+	} else if _, unknown := m.(Unknown); err == nil && !unknown {
+		c.deliver(m)
+	}
+	return m
+}
+
+// onOwnStack runs f on another goroutine and waits for it. JSON would double the reader's stack for as long as the channel lives.
+func onOwnStack(f func()) {
+	var running sync.WaitGroup
+	running.Go(f)
+	running.Wait()
 }
 
 // pause waits before more is read: a client that sends too fast finds its socket full.

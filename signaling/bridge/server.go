@@ -153,7 +153,7 @@ func (s *Server) LastBlocked() time.Time {
 // run is the life of a channel.
 func (s *Server) run(ep endpoint, c *Channel) {
 	if c.raw == nil { // else the other node says it
-		c.Send(ServerHello{Version: s.cfg.Version})
+		onOwnStack(func() { c.Send(ServerHello{Version: s.cfg.Version}) })
 	}
 	if !s.add(ep, c) {
 		c.Close(StatusGoingAway, "shutting down")
@@ -163,7 +163,7 @@ func (s *Server) run(ep endpoint, c *Channel) {
 		}
 		return
 	}
-	c.open()
+	onOwnStack(c.open)
 	c.run()
 	s.remove(ep, c)
 }

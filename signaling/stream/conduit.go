@@ -19,7 +19,7 @@ type conduit struct {
 const (
 	conduitBuffer = 16 << 10
 	frameBuffer   = 256 // of the WebSocket above: headers and control frames
-	readBuffer    = 512 // likewise: longer messages are read past it, and the HTTP server's has 4 KiB
+	readBuffer    = 256 // likewise: longer messages are read past it, and the HTTP server's has 4 KiB
 )
 
 var corkBuffers = sync.Pool{New: func() any { b := make([]byte, 0, conduitBuffer); return &b }}

@@ -18,11 +18,11 @@ var (
 	ErrExhausted = errors.New("packet indices are exhausted")
 )
 
-// inlineStreams is how many streams are stored inside an RTP rather than in its map.
+// inlineStreams is how many streams are listed inside an RTP rather than in its map.
 const inlineStreams = 16
 
 // RTP holds the replay windows of one direction of an SRTP session. The first streams, which are the busy ones, are
-// stored inline, so it must not be copied.
+// found without a map.
 type RTP struct {
 	cachedSSRC   uint32 // the last lookup: packets of a stream come in bursts
 	cachedWindow *ReplayWindow
@@ -30,7 +30,7 @@ type RTP struct {
 	limit        int
 	overflow     map[uint32]*ReplayWindow
 	ssrcs        [inlineStreams]uint32
-	windows      [inlineStreams]ReplayWindow
+	windows      [inlineStreams]*ReplayWindow
 }
 
 // NewRTP returns counters for at most limit SSRCs.
@@ -47,7 +47,7 @@ func (t *RTP) find(ssrc uint32) *ReplayWindow {
 func (t *RTP) lookup(ssrc uint32) *ReplayWindow {
 	for i := range t.count {
 		if t.ssrcs[i] == ssrc {
-			return &t.windows[i]
+			return t.windows[i]
 		}
 	}
 	return t.overflow[ssrc]
@@ -57,15 +57,15 @@ func (t *RTP) size() int { return t.count + len(t.overflow) }
 
 // add creates the window of an unknown stream.
 func (t *RTP) add(ssrc uint32) *ReplayWindow {
+	w := &ReplayWindow{}
 	if t.count < inlineStreams {
+		t.ssrcs[t.count], t.windows[t.count] = ssrc, w
 		t.count++
-		t.ssrcs[t.count-1] = ssrc
-		return &t.windows[t.count-1]
+		return w
 	}
 	if t.overflow == nil {
 		t.overflow = make(map[uint32]*ReplayWindow)
 	}
-	w := &ReplayWindow{}
 	t.overflow[ssrc] = w
 	return w
 }
