@@ -19,8 +19,10 @@ func (n *Node) Drain(ctx context.Context) drain.Result {
 	return n.drainer.Drain(ctx)
 }
 
-// Crowded reports whether many clients are joining at once.
-func (n *Node) Crowded() bool { return n.edge.InJoinBurst() }
+// JoinBursts returns a channel that is signalled when many clients begin to join at once, and a function that reports whether they still do.
+func (n *Node) JoinBursts() (began <-chan struct{}, lasts func() bool) {
+	return n.edge.JoinBursts(), n.edge.InJoinBurst
+}
 
 // Config returns the configuration that the node has started with, the cluster's settings included.
 func (n *Node) Config() config.Config { return n.cfg }

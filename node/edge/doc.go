@@ -38,7 +38,8 @@
 // loses nothing, and neither do those for which the table has no room ([socket.Socket]).
 //
 // A shard other than the first is dormant while it owns nothing and nothing is steered to it. Its reader then neither
-// reads nor ticks, so an idle node wakes no more often for having many processors.
+// reads nor ticks, so an idle node wakes no more often for having many processors. While the edge has no transports,
+// the first shard ticks only when an ICE session is due, and at least once a second.
 //
 // # Receiving
 //

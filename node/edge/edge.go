@@ -80,6 +80,7 @@ type Edge struct {
 	sheds       bool
 	audioType   uint8
 	joinBurst   joinBurst
+	idleUntil   atomic.Int64 // instant at which the first reader ends an idle wait; 0 while it does not wait
 	candidates  atomic.Pointer[[]Candidate]
 	shared      atomic.Pointer[SharedConn] // nil until Share
 	fingerprint string
@@ -111,6 +112,7 @@ func Listen(c Config) (*Edge, error) {
 		pairs:     make(map[ice.CandidatePair]*knownPair),
 		resteer:   make(chan struct{}, 1),
 		overloads: make(chan struct{}, 1),
+		joinBurst: joinBurst{began: make(chan struct{}, 1)},
 		audioType: c.AudioPayloadType,
 		sheds:     !c.NoShedding,
 		stop:      make(chan struct{}),

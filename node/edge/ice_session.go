@@ -289,8 +289,12 @@ func (s *ICESession) scheduleTick(now time.Time) {
 	if !s.next.IsZero() && (s.next.Before(due) || s.route.Load() == nil) { // a standby has no pair in use
 		due = s.next
 	}
-	s.due.Store(s.edge.instant(due))
+	at := s.edge.instant(due)
+	s.due.Store(at)
+	s.edge.wakeBy(at)
 }
+
+var agentScratch = sync.Pool{New: func() any { return new(ice.Scratch) }}
 
 // withAgent calls f under the session's lock, then sends the agent's datagrams and handles its events.
 func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error {
@@ -299,6 +303,8 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 		s.mu.Unlock()
 		return ice.ErrInactive
 	}
+	scratch := agentScratch.Get().(*ice.Scratch)
+	s.agent.SetScratch(scratch)
 	err := f(now)
 	datagrams, events := s.agent.Drain()
 	var checked, valid, selected, expired bool
@@ -320,6 +326,8 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 	for _, d := range datagrams {
 		s.shard.egress.queueControl(s.routeTo(d.Pair), append(newBuffer(), d.Data...))
 	}
+	s.agent.SetScratch(nil)
+	agentScratch.Put(scratch)
 	var to *socket.Route
 	if at, ok := s.agent.SendPair(now); ok {
 		to = s.routeTo(at)

@@ -20,6 +20,7 @@ const (
 type joinBurst struct {
 	lastSeen time.Time
 	active   atomic.Bool
+	began    chan struct{}
 }
 
 func (t *Transport) isConnecting(now time.Time) bool {
@@ -33,8 +34,14 @@ func (b *joinBurst) update(connecting int, now time.Time) {
 	}
 	if active := now.Sub(b.lastSeen) < joinBurstHold; active != b.active.Load() {
 		b.active.Store(active)
+		if active {
+			signal(b.began)
+		}
 	}
 }
 
 // InJoinBurst reports whether many clients are joining at once.
 func (e *Edge) InJoinBurst() bool { return e.joinBurst.active.Load() }
+
+// JoinBursts is signalled when a burst begins.
+func (e *Edge) JoinBursts() <-chan struct{} { return e.joinBurst.began }

@@ -57,7 +57,7 @@ func TestMediaFlowsDuringJoinBurst(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "the join burst begins", e.InJoinBurst)
+	eventually(t, "the join burst begins", func() bool { return len(e.JoinBursts()) > 0 && e.InJoinBurst() })
 	_, r, c := join(t, e)
 	c.sendRTP(1, 1)
 	r.wait("media", func() bool { return len(r.rtp[1]) > 0 })

@@ -74,6 +74,9 @@ func (r *reader) run() {
 			if !r.sleep(now) {
 				return
 			}
+		case n == 0 && r.shard.index == 0:
+			r.waitWhileIdle(now)
+			now = time.Now()
 		case n > 0 && n < socket.BatchSize && e.overloaded.Load():
 			r.awakeAt = now.Add(overloadPause)
 			time.Sleep(overloadPause)

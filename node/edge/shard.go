@@ -159,6 +159,7 @@ func (s *shard) changeMembers(change func(*members)) {
 	s.members.Store(&next)
 	signal(s.needed)
 	signal(s.edge.resteer)
+	s.edge.wakeBy(0)
 }
 
 func without[T comparable](list []T, gone T) []T {

@@ -23,23 +23,23 @@ const (
 // tunesGC reports whether the operator has left GOGC to the program.
 func tunesGC() bool { return os.Getenv("GOGC") == "" }
 
-// tuneGC lowers the GC frequency while crowded reports a burst of joins, until ctx ends.
-func tuneGC(ctx context.Context, crowded func() bool) {
+// tuneGC lowers the GC frequency during each burst of joins, until ctx ends.
+func tuneGC(ctx context.Context, bursts <-chan struct{}, inBurst func() bool) {
 	if !tunesGC() {
 		return
 	}
-	ticker := time.NewTicker(gcTuneInterval)
-	defer ticker.Stop()
+	var recheck <-chan time.Time
 	set := gcPercent
 	for {
 		select {
-		case <-ticker.C:
+		case <-bursts:
+		case <-recheck:
 		case <-ctx.Done():
 			return
 		}
 		want := gcPercent
-		if crowded() {
-			want = joinBurstPercent(readHeapStats().live)
+		if recheck = nil; inBurst() {
+			want, recheck = joinBurstPercent(readHeapStats().live), time.After(gcTuneInterval)
 		}
 		if want != set {
 			set = want

@@ -23,12 +23,15 @@ func TestJoinBurstRaisesGCPercent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var crowded atomic.Bool
-		go tuneGC(ctx, crowded.Load)
+		bursts := make(chan struct{})
+		go tuneGC(ctx, bursts, crowded.Load)
 		for _, s := range []struct {
 			crowded bool
 			want    int
-		}{{false, gcPercent}, {true, joinBurstGCPercent}, {true, joinBurstGCPercent}, {false, gcPercent}} {
-			crowded.Store(s.crowded)
+		}{{false, gcPercent}, {true, joinBurstGCPercent}, {true, joinBurstGCPercent}, {false, gcPercent}, {true, joinBurstGCPercent}} {
+			if was := crowded.Swap(s.crowded); s.crowded && !was {
+				bursts <- struct{}{}
+			}
 			time.Sleep(gcTuneInterval)
 			synctest.Wait()
 			if got := currentGCPercent(); got != s.want {
@@ -50,7 +53,7 @@ func TestJoinBurstGarbageIsBounded(t *testing.T) {
 func TestGOGCIsNotOverridden(t *testing.T) {
 	t.Setenv("GOGC", "70")
 	defer debug.SetGCPercent(debug.SetGCPercent(70))
-	tuneGC(t.Context(), func() bool { return true }) // returns at once
+	tuneGC(t.Context(), nil, func() bool { return true }) // returns at once
 	if got := currentGCPercent(); got != 70 {
 		t.Errorf("%d %%", got)
 	}

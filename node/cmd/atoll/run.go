@@ -65,7 +65,8 @@ func runNode(s streams, cfg config.Config, hangup <-chan os.Signal) error {
 	background, stopBackground := context.WithCancel(context.Background())
 	defer stopBackground()
 	go scavenge(background)
-	go tuneGC(background, n.Crowded)
+	joinBursts, inJoinBurst := n.JoinBursts()
+	go tuneGC(background, joinBursts, inJoinBurst)
 	n.FollowLogLevel(level)
 	go reloadOn(background, hangup, n, log)
 	for _, url := range urls(n.Config()) {

@@ -62,6 +62,10 @@ func (s *basicSocket) Receive(timeout time.Duration) (n int, err error) {
 
 func (s *basicSocket) Media() RecvBatch { return s }
 
+func (s *basicSocket) Wait(time.Duration) {}
+
+func (s *basicSocket) Interrupt() {}
+
 func (s *basicSocket) ReceiveRTCP() int { return 0 }
 
 func (s *basicSocket) RTCP() RecvBatch { return nil }

@@ -29,6 +29,11 @@ type Socket interface {
 	// Receive waits for datagrams for about the given time and returns how many Media holds.
 	Receive(timeout time.Duration) (int, error)
 	Media() RecvBatch
+	// Wait returns when any datagram can be read, RTCP included, after the given time, or after Interrupt. It may return early, and does so
+	// at once where a socket cannot wait without reading.
+	Wait(timeout time.Duration)
+	// Interrupt ends the current or next Wait, or else a Receive. Any goroutine may call it.
+	Interrupt()
 	// ReceiveRTCP reads without waiting and returns how many datagrams RTCP holds. It is always 0 where RTCP arrives
 	// with the media.
 	ReceiveRTCP() int

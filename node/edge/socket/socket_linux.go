@@ -183,7 +183,7 @@ func (s *batchSocket) Close() error {
 // Receive waits for datagrams for about the given time and returns how many arrived.
 func (s *batchSocket) Receive(timeout time.Duration) (int, error) {
 	s.deadline = time.Now().Add(timeout)
-	if err := s.raw.Read(s.call); err != nil {
+	if err := s.await(s.call); err != nil {
 		if s.stopped.Load() {
 			return 0, net.ErrClosed
 		}
@@ -196,6 +196,16 @@ func (s *batchSocket) Receive(timeout time.Duration) (int, error) {
 		return 0, nil
 	}
 	return 0, fmt.Errorf("receive media: %w", s.err)
+}
+
+// await runs call whenever the epoll set has an event, until it returns true or is interrupted.
+func (s *batchSocket) await(call func(uintptr) bool) error {
+	err := s.raw.Read(call)
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		return err
+	}
+	s.armed, s.err = false, unix.EAGAIN // so that the next Receive sets the timer
+	return s.file.SetReadDeadline(time.Time{})
 }
 
 func (s *batchSocket) receiveCall(uintptr) bool {
@@ -239,9 +249,15 @@ func (s *batchSocket) setTimer(d time.Duration) syscall.Errno {
 
 // arm sets the socket events that the epoll set waits for; 0 disarms it.
 func (s *batchSocket) arm(events uint32) syscall.Errno {
-	ev := unix.EpollEvent{Events: events}
-	_, _, err := unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(s.epollFD), unix.EPOLL_CTL_MOD, uintptr(s.fd), uintptr(unsafe.Pointer(&ev)), 0, 0)
+	err := s.control(unix.EPOLL_CTL_MOD, s.fd, events)
 	s.armed = err == 0 && events != 0
+	return err
+}
+
+// control is epoll_ctl(2).
+func (s *batchSocket) control(op, fd int, events uint32) syscall.Errno {
+	ev := unix.EpollEvent{Events: events}
+	_, _, err := unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(s.epollFD), uintptr(op), uintptr(fd), uintptr(unsafe.Pointer(&ev)), 0, 0)
 	return err
 }
 
