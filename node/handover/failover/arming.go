@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover"
@@ -30,9 +30,9 @@ type arming struct {
 }
 
 // Protect arms a warm path at the node that has been sent a participant's record, unless it has one there. standby is
-// empty if no node has the record. Protect does not block, and keeps nothing of the record.
-func (s *Service) Protect(record *session.Participant, standby identity.Name) {
-	token := record.Stream.ResumeToken
+// empty if no node has a record with keys. Protect does not block. It is called every second, and so repeats an arming
+// that was postponed, lost or outdated by an ICE restart.
+func (s *Service) Protect(token, roomJID string, endpoint room.EndpointID, standby identity.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if a := s.armings[token]; a != nil {
@@ -41,7 +41,7 @@ func (s *Service) Protect(record *session.Participant, standby identity.Name) {
 		}
 		s.withdraw(a)
 	}
-	if standby == "" || len(record.Media.LocalKey) == 0 || s.cfg.Mesh.PeerVersion(standby) < wire.FailoverVersion {
+	if standby == "" || s.cfg.Mesh.PeerVersion(standby) < wire.FailoverVersion {
 		return
 	}
 	contact := s.cfg.Mesh.Contact(standby)
@@ -50,7 +50,7 @@ func (s *Service) Protect(record *session.Participant, standby identity.Name) {
 	}
 	a := &arming{
 		s: s, standby: standby, started: contact.Started, opened: make(chan wire.WarmPathState, 1), valid: make(chan struct{}),
-		frame: wire.WarmPath{Token: token, RoomJID: record.Room, Endpoint: record.Endpoint},
+		frame: wire.WarmPath{Token: token, RoomJID: roomJID, Endpoint: endpoint},
 	}
 	s.armings[token] = a
 	s.spawn(a.run)
@@ -65,7 +65,8 @@ func (a *arming) run() {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if errors.Is(err, handover.ErrNotOffered) || s.armings[a.frame.Token] != a { // the next record tries again
+	if errors.Is(err, handover.ErrNotOffered) || s.armings[a.frame.Token] != a { // the next Protect tries again
+		s.cfg.Log.Debug("a warm path is postponed", "participant", a.frame.Endpoint, "standby", string(a.standby), "reason", err)
 		s.forget(a)
 		return
 	}

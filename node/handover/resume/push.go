@@ -32,6 +32,20 @@ type standbyRecord struct {
 	copy       *standby.Replicator
 	received   uint32 // stanzas received, according to the copy
 	postponed  bool   // the copy is outdated, and must not be refreshed
+	media      media
+}
+
+// media says whose media a standby can continue.
+type media struct {
+	token, roomJID string
+	endpoint       room.EndpointID
+	standby        identity.Name // empty if the record has no keys
+}
+
+func (s *Service) protect(m media) {
+	if s.cfg.WarmPaths != nil {
+		s.cfg.WarmPaths.Protect(m.token, m.roomJID, m.endpoint, m.standby)
+	}
 }
 
 // pushAll sends the changes of one round to the standbys. Idle rooms are not snapshotted; their records are only
@@ -42,9 +56,13 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 	stored := false // another node has a record of ours
 	var stale, unchanged []*standbyRecord
 	retries := 0
+	s.protected = s.protected[:0]
 	s.mu.Lock()
 	for _, p := range s.records {
 		stored = stored || p.standby != ""
+		if p.standby != "" && p.standby == p.media.standby {
+			s.protected = append(s.protected, p.media)
+		}
 		switch {
 		case alone || p.standby != "" && s.needsNewStandby(r, p) || p.session.Owes():
 			stale = append(stale, p)
@@ -68,6 +86,10 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 	all := !s.placed || policy != s.policy
 	s.placed, s.policy = !alone, policy
 	s.mu.Unlock()
+	for _, m := range s.protected { // the next record may be seconds away
+		s.protect(m)
+	}
+	clear(s.protected)
 	for node := range r.wanted {
 		s.cfg.Mesh.RequestLink(node)
 	}
@@ -170,7 +192,11 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	}
 	before := p.standby
 	linked = linked && (before == to || !congested) // a later round finds a standby for it
-	p.areas, p.postponed = areas, congested
+	current := media{token: p.token, roomJID: value.Room, endpoint: value.Endpoint}
+	if len(value.Media.LocalKey) > 0 {
+		current.standby = to
+	}
+	p.areas, p.postponed, p.media = areas, congested, current
 	if linked {
 		s.setStandby(now, p, to, round.placement)
 	} else {
@@ -195,9 +221,7 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		s.cfg.Mesh.SendDirect(before, wire.StandbyDelete{Token: token})
 	}
 	s.deliver(now, p, to, linked, frames)
-	if s.cfg.WarmPaths != nil {
-		s.cfg.WarmPaths.Protect(value, to)
-	}
+	s.protect(current)
 }
 
 func (s *Service) isCongested(to identity.Name) bool { return s.cfg.Mesh.Backlog(to) >= maxBacklog }

@@ -74,8 +74,8 @@ type Mover interface {
 
 // WarmPaths let standbys take the media over.
 type WarmPaths interface {
-	// Protect is told of each record that is due, and of its standby or "". It must neither block nor keep the record.
-	Protect(record *session.Participant, standby identity.Name)
+	// Protect is told which node has a session's keys, or "": with each record, and in every round while one has. It must not block.
+	Protect(token, roomJID string, endpoint room.EndpointID, standby identity.Name)
 	Session(from identity.Name, f wire.Frame)
 }
 
@@ -108,6 +108,8 @@ type Service struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
+
+	protected []media // scratch space of pushAll
 
 	mu             sync.Mutex
 	closed         bool

@@ -102,3 +102,19 @@ func TestLeaveClearsTheStandby(t *testing.T) {
 		}
 	})
 }
+
+// An ICE restart may end just after the participant's record was made, and the next one is seconds away.
+func TestArmsAgainSoonAfterRestart(t *testing.T) {
+	meet(t, setup{nodes: 2, browser: chromium}, func(m *meeting) {
+		m.armed()
+		for phase := 850 * time.Millisecond; phase < time.Second; phase += 15 * time.Millisecond {
+			time.Sleep(5*time.Second - time.Since(m.began)%time.Second + phase)
+			before := m.ann.restarts.Load()
+			m.ann.RequestICERestart()
+			time.Sleep(2 * time.Second)
+			if offers := m.ann.restarts.Load() - before; offers != 2 || m.ann.Standby() == "" {
+				t.Errorf("2 s after a restart at %v, Ann has had %d offers and has the standby %q", phase, offers, m.ann.Standby())
+			}
+		}
+	})
+}
