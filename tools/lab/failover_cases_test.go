@@ -53,6 +53,33 @@ func TestFailoverTwice(t *testing.T) {
 	})
 }
 
+// TestFailoverOfStockClientTwice is TestFailoverTwice for lib-jitsi-meet, which gets its next standby only once it has resumed.
+func TestFailoverOfStockClientTwice(t *testing.T) {
+	library := stock(t)
+	eachMode(t, func(t *testing.T, mode failureMode) {
+		r := meetStockClient(t, library, threeSites)
+		started := time.Now()
+		r.judgeCells(stockBar, func(cells cells) {
+			for range *killsFlag {
+				r.awaitArmed()
+				first := r.fail(r.homeOf(r.stock, failoverRoom), mode)
+				time.Sleep(time.Until(first.at.Add(9700 * ms)))
+				cells.add(first.victims, r.missed(first.at))
+				next := r.successor(r.stock, first)
+				time.Sleep(time.Until(first.at.Add(10 * time.Second)))
+				second := r.fail(next, mode)
+				time.Sleep(3 * stockBar)
+				r.awaitAudio()
+				cells.add(second.victims, r.missed(second.at))
+				r.repair(first, second) // Chromium would wait for minutes at one of two silent addresses
+				r.replaceHangingChannel(second)
+				r.awaitResumed(second)
+			}
+		})
+		r.checkNobodyLeft(started)
+	})
+}
+
 // TestFailoverThroughTURN is TestFailoverTwice with the first visitor in a network that blocks UDP. The second failure needs a list of TURN
 // servers from after the first. The other visitor has UDP, or it might lose its relay in the same failure, as in TestFailoverOfRelay.
 func TestFailoverThroughTURN(t *testing.T) {
@@ -156,7 +183,7 @@ func (r *failoverRig) failTwice(mode failureMode) {
 			r.awaitArmed()
 			first := r.fail(r.holder(), mode)
 			r.awaitResumed(first)
-			next := r.holder()
+			next := r.successor(r.people[0], first)
 			time.Sleep(time.Until(first.at.Add(10 * time.Second)))
 			cells.add(first.victims, r.missed(first.at))
 			second := r.fail(next, mode)

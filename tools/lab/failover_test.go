@@ -5,6 +5,7 @@ package lab_test
 import (
 	"fmt"
 	"math"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -50,28 +51,37 @@ func TestFailover(t *testing.T) {
 func TestFailoverOfStockClient(t *testing.T) {
 	library := stock(t)
 	eachMode(t, func(t *testing.T, mode failureMode) {
-		r := newFailoverRig(t, siblingDelay, "a", "b")
-		origins := strings.Join([]string{"https://" + zoneName, stockOrigin}, ",")
-		for _, site := range r.sites {
-			r.start(site, "--region", "eu", "--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
-		}
-		r.must(r.cluster.Await(t.Context(), 10*time.Second))
-		// The nodes' DNS leaves a dead node out. A browser caches that answer for longer than a trial, in which the other node dies.
-		pages, other := r.lab.Client(lab.Home("a")), r.lab.Client(lab.Home("b"))
-		r.useRacingResolver(pages)
-		r.useRacingResolver(other, r.lab.Node("a").Addr(), r.lab.Node("b").Addr())
-		r.launch(pages, "chromium")
-		r.launch(other, "chromium")
-		r.stock = r.people[1]
-		r.stock.home = "b"
-		r.join(r.people[0], "https://"+zoneName)
-		r.openStockWith(r.stock, library, url.Values{"node": {"https://" + zoneName}, "room": {failoverRoom}, "codec": {"VP8"}, "camera": {"180"}})
-		r.must(r.stock.page.Eval(gapsScript, nil))
-		r.awaitStock(r.stock)
-		r.awaitVideo(r.people...)
-		r.hidePages()
+		r := meetStockClient(t, library, twoSites)
 		r.trials(mode, nil, func() { r.placeWitness(zoneName) })
 	})
+}
+
+// meetStockClient starts a region with a DNS name, in which the web client meets lib-jitsi-meet.
+func meetStockClient(t *testing.T, library string, sites []string) *failoverRig {
+	t.Helper()
+	r := newFailoverRig(t, siblingDelay, sites...)
+	origins := strings.Join([]string{"https://" + zoneName, stockOrigin}, ",")
+	var addresses []netip.Addr
+	for _, site := range r.sites {
+		r.start(site, "--region", "eu", "--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
+		addresses = append(addresses, r.lab.Node(site).Addr())
+	}
+	r.must(r.cluster.Await(t.Context(), 10*time.Second))
+	// The nodes' DNS leaves a dead node out. A browser caches that answer for longer than a trial, in which the other node dies.
+	pages, other := r.lab.Client(lab.Home("a")), r.lab.Client(lab.Home("b"))
+	r.useRacingResolver(pages)
+	r.useRacingResolver(other, addresses...)
+	r.launch(pages, "chromium")
+	r.launch(other, "chromium")
+	r.stock = r.people[1]
+	r.stock.home = "b"
+	r.join(r.people[0], "https://"+zoneName)
+	r.openStockWith(r.stock, library, url.Values{"node": {"https://" + zoneName}, "room": {failoverRoom}, "codec": {"VP8"}, "camera": {"180"}})
+	r.must(r.stock.page.Eval(gapsScript, nil))
+	r.awaitStock(r.stock)
+	r.awaitVideo(r.people...)
+	r.hidePages()
+	return r
 }
 
 // hidePages spares the painting, which costs more than the call without a GPU.
@@ -90,7 +100,7 @@ func (r *failoverRig) replaceHangingChannel(d death) {
 		return
 	}
 	r.must(r.stock.page.Wait(fmt.Sprintf("atollLab.last.resumed > %d", d.at.UnixMilli()), 40*time.Second))
-	newcomer := r.witness(r.cluster.Members[1-slices.Index(r.cluster.Members, d.node)], zoneName, failoverRoom)
+	newcomer := r.witness(r.survivors(d)[0], zoneName, failoverRoom)
 	defer newcomer.leave()
 	r.must(r.stock.page.Wait(fmt.Sprintf("atollLab.hears(%q)", newcomer.Endpoint()), stepTimeout))
 }
@@ -209,6 +219,22 @@ func (r *failoverRig) holder() *lab.Member {
 	return r.homeOf(r.people[0], failoverRoom)
 }
 
+func (r *failoverRig) survivors(d death) []*lab.Member {
+	return slices.DeleteFunc(slices.Clone(r.cluster.Members), func(node *lab.Member) bool { return node == d.node })
+}
+
+// successor returns the node that serves a visitor after a death. It does not ask the dead one, whose silence takes 10 s.
+func (r *failoverRig) successor(v *visitor, d death) *lab.Member {
+	r.Helper()
+	for _, node := range r.survivors(d) {
+		if slices.Contains(r.servedBy(node), v) {
+			return node
+		}
+	}
+	r.Fatalf("%v is at no node", v)
+	return nil
+}
+
 // trials lets the first visitor's node fail until everybody has lost theirs -lab.kills times. prepare runs before each trial.
 func (r *failoverRig) trials(mode failureMode, bars map[failureMode]time.Duration, prepare func()) {
 	r.Helper()
@@ -275,7 +301,9 @@ func (r *failoverRig) judgeCells(pageBar time.Duration, run func(cells)) {
 				audio, video = append(audio, i.audio), append(video, i.videoLag)
 			}
 			if len(audio) == 0 {
-				problems.must("%s was in no trial", r.client(v))
+				if r.stock == nil || v == r.stock {
+					problems.must("%s was in no trial", r.client(v))
+				}
 				continue
 			}
 			bar := pageBar
