@@ -12,7 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -40,8 +39,9 @@ type idleCluster struct {
 	cpu    []time.Duration
 }
 
-// Warm paths are compared with a cluster without them, at the same time because CPU time drifts. There the clients ignore ICE restarts.
-// ATOLL_BASELINE names another binary for it, and ATOLL_PEOPLE another number than 500. It needs an idle machine.
+// Warm paths are compared with a cluster without them, at the same time because CPU time drifts. There the clients ignore ICE restarts,
+// but the nodes still exchange fast heartbeats unless ATOLL_BASELINE names an older binary. Idle sockets use TLS. ATOLL_PEOPLE names another
+// number than 500. The test needs an idle machine.
 func TestWarmPathCost(t *testing.T) {
 	count, err := strconv.Atoi(cmp.Or(os.Getenv("ATOLL_PEOPLE"), "500"))
 	if err != nil || count <= 0 || count%roomSize != 0 {
@@ -87,7 +87,7 @@ func TestWarmPathCost(t *testing.T) {
 
 func (c *idleCluster) start(t *testing.T) {
 	t.Helper()
-	cluster, err := load.StartCluster(t.Context(), c.binary, 2, "--shedding", "off")
+	cluster, err := load.StartCluster(t.Context(), c.binary, 1, "--shedding", "off")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,10 +101,24 @@ func (c *idleCluster) start(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	c.nodes = cluster.Nodes
+	https := freeAddress(t)
+	if _, err := cluster.Add(t.Context(), c.binary, "--shedding", "off", "--https", https); err != nil {
+		t.Fatal(err)
+	}
+	c.nodes, c.client.StandbyURL = cluster.Nodes, "wss://"+https
 	for _, n := range c.nodes {
 		c.empty = append(c.empty, heapAndStacks(t, n))
 	}
+}
+
+func freeAddress(t *testing.T) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	return l.Addr().String()
 }
 
 func (c *idleCluster) fill(ctx context.Context) error {
@@ -114,7 +128,6 @@ func (c *idleCluster) fill(ctx context.Context) error {
 		cfg := c.client
 		cfg.URL, cfg.Domain, cfg.Room, cfg.Name = c.nodes[0].URL, c.nodes[0].Domain, fmt.Sprint("idle-", i/roomSize), "one"
 		cfg.Network, cfg.Muted, cfg.SSRCs = loopback{}, true, participant.SSRCs{Audio: 1, Video: []uint32{2}, RTX: []uint32{3}}
-		cfg.StandbyURL, _, _ = strings.Cut(c.nodes[1].URL, "/xmpp-websocket")
 		p, err := participant.Join(ctx, cfg)
 		if err != nil {
 			return err
