@@ -32,6 +32,7 @@ type client struct {
 	*participant.Participant
 	host   *simnet.Host
 	noTWCC bool // it sends only receiver reports
+	quiet  bool // its audio is too faint to be sent with copies
 
 	keyframeWanted atomic.Bool
 	stop           context.CancelFunc
@@ -88,7 +89,11 @@ func (c *client) send(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		c.write(audioPacket(tick))
+		audio := audioPacket(tick)
+		if c.quiet {
+			must(0, audio.SetExtension(levelID, []byte{75}))
+		}
+		c.write(audio)
 		if tick%ticksPerFrame == 0 {
 			c.write(videoPacket(tick/ticksPerFrame, c.keyframeWanted.Swap(false)))
 		}

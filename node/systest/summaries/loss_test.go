@@ -8,11 +8,11 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// The network's count includes RTCP and STUN, and copies of audio.
+// The network's count includes RTCP and STUN. With copies of audio the node's count would be an estimate, which TestDownlinkLoss checks.
 func TestLostPacketsAreCountedOnce(t *testing.T) {
 	meet(t, 1, func(m *meeting) {
 		a := m.Machines[0]
-		ann, bob := m.join(a), m.join(a)
+		ann, bob := m.join(a, quietly), m.join(a)
 		m.talk()
 		lost := m.impair(ann.host, a.Host, simnet.Link{Loss: 0.16}, 10*time.Second)
 		m.within("the count of lost packets from clients", m.lostPackets(a, "received"), 0.75*lost, lost)

@@ -169,6 +169,7 @@ func (m *meeting) join(at *machine, options ...func(*client, *participant.Config
 	return c
 }
 
+func quietly(c *client, _ *participant.Config)        { c.quiet = true }
 func withoutTWCC(c *client, _ *participant.Config)    { c.noTWCC = true }
 func withoutMedia(_ *client, cfg *participant.Config) { cfg.SignallingOnly = true }
 
