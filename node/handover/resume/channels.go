@@ -2,6 +2,7 @@ package resume
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -10,10 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-const (
-	maxChannels     = 4096 // in each direction
-	maxOpenAttempts = 3    // nodes that are asked for one channel
-)
+const maxChannels = 4096 // in each direction
 
 // outboundChannel is the bridge channel of a client connected here, whose participant is at another node.
 type outboundChannel struct {
@@ -113,28 +111,25 @@ func (s *Service) Open(ctx context.Context, a bridge.Address, client bridge.End)
 	if err != nil {
 		return nil, false
 	}
-	at, ok := s.cfg.Rooms.Serving(a.Conference, a.Endpoint)
+	likely, ok := s.cfg.Rooms.Serving(a.Conference, a.Endpoint)
 	if !ok {
-		if at, err = identity.ParseName(a.Node); err != nil {
+		if likely, err = identity.ParseName(a.Node); err != nil {
 			return nil, false
 		}
 	}
-	asked := make(map[identity.Name]bool)
-	for range maxOpenAttempts {
-		if at == s.cfg.Self {
-			s.mu.Lock()
-			at = s.moved.Lookup(a.Endpoint)
-			s.mu.Unlock()
-		}
-		if at == "" || asked[at] {
-			return nil, false
-		}
-		asked[at] = true
-		p, next := s.openAt(ctx, at, wire.ChannelOpen{Conference: a.Conference, Endpoint: endpoint, Password: a.Password}, client)
-		if p != nil {
+	if likely == s.cfg.Self {
+		s.mu.Lock()
+		likely = s.moved.Lookup(a.Endpoint)
+		s.mu.Unlock()
+	}
+	unasked := nearestFirst(s.members(), s.cfg.Self)
+	for len(unasked) > 0 && ctx.Err() == nil {
+		k := max(slices.Index(unasked, likely), 0)
+		var p *pipe
+		if p, likely = s.openAt(ctx, unasked[k], wire.ChannelOpen{Conference: a.Conference, Endpoint: endpoint, Password: a.Password}, client); p != nil {
 			return p, true
 		}
-		at = next
+		unasked = slices.Delete(unasked, k, k+1)
 	}
 	return nil, false
 }

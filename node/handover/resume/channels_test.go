@@ -104,6 +104,38 @@ func TestChannelIsFound(t *testing.T) {
 	})
 }
 
+// The URL's node has died, and may have restarted. A node without the room still finds the channel, by asking the nearest first.
+func TestChannelIsFoundAfterItsNodeDied(t *testing.T) {
+	inCluster(t, 10, func(t *testing.T, c *cluster) {
+		first, successor := c.nodes[0], c.nodes[7]
+		successor.recorder.endpoint = "00000001"
+		at := bridge.Address{Node: string(first.name), Conference: "c", Endpoint: "00000001", Password: "secret"}
+		c.mu.Lock()
+		for _, n := range c.nodes[1:7] {
+			n.distance = 100 * time.Millisecond
+		}
+		c.mu.Unlock()
+		wantFound := func(from *node, wantAsked int) {
+			t.Helper()
+			c.mu.Lock()
+			clear(c.sent)
+			c.mu.Unlock()
+			_, ok := from.service.Open(t.Context(), at, &page{})
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if asked := c.sent["ChannelOpen"]; !ok || asked != wantAsked {
+				t.Errorf("%s has found the channel: %t, by asking %d nodes; want it found by asking %d", from.name, ok, asked, wantAsked)
+			}
+		}
+		first.kill()
+		wait(time.Second)
+		wantFound(c.nodes[9], 1)
+		restarted := c.restart(first)
+		wantFound(c.nodes[9], 2)
+		wantFound(restarted, 1)
+	})
+}
+
 func TestChannelWithSequenceGapIsClosed(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		p, w := open(t, c)

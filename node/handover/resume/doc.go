@@ -59,8 +59,9 @@
 // # Bridge channels
 //
 // The channel of a participant at another node is opened at the node that the room's replica names, else at the one in
-// the URL, else at the one it is reported to have moved to. Each direction numbers its messages. If one is missing or
-// the node becomes unreachable, the channel is closed, and the client reopens it.
+// the URL, else at the one it is reported to have moved to. A Jitsi client keeps the URL of a node that has died, so the
+// other members are asked next, one at a time and the nearest first. Each direction numbers its messages. If one is
+// missing or the node becomes unreachable, the channel is closed, and the client reopens it.
 //
 // # Regions
 //

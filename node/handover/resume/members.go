@@ -1,6 +1,7 @@
 package resume
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,6 +20,17 @@ func isAlive(members []standby.Member, node identity.Name) bool {
 
 func isPresent(members []standby.Member, node identity.Name) bool {
 	return slices.ContainsFunc(members, func(m standby.Member) bool { return m.Name == node && m.Present() })
+}
+
+// nearestFirst returns the other members that are present. Those without a known round trip come last.
+func nearestFirst(members []standby.Member, self identity.Name) (names []identity.Name) {
+	distance := func(m standby.Member) time.Duration { return cmp.Or(m.RTT, time.Hour) }
+	for _, m := range slices.SortedStableFunc(slices.Values(members), func(a, b standby.Member) int { return cmp.Compare(distance(a), distance(b)) }) {
+		if m.Name != self && m.Present() {
+			names = append(names, m.Name)
+		}
+	}
+	return names
 }
 
 // overlookPauses is for a search that only locates a session: its client has not left the holder, so a pause must not move it.
