@@ -39,9 +39,10 @@
     });
   }
 
-  // Firefox delivers audio in bursts of about 90 ms, which would lengthen every gap. While a stream pauses, its statistics tell when
-  // packets arrived.
+  // Firefox delivers audio in bursts of about 90 ms, and answers late while it negotiates. Both would lengthen a gap. While a stream
+  // pauses, its statistics tell when the last packet arrived, and afterwards how many have arrived since.
   const BURST = navigator.userAgent.includes('Firefox') ? 100 : Infinity;
+  const PACKET_TIME = 20;
   const arrivals = new Map(); // by receiver
   const exactGaps = [];
   async function askArrival(of, receiver) {
@@ -49,14 +50,17 @@
     if (before.asking) return;
     arrivals.set(receiver, { asking: true });
     const stats = await receiver.getStats().catch(() => []);
-    const at = Math.round([...stats.values()].find(({ type }) => type === 'inbound-rtp')?.lastPacketReceivedTimestamp);
-    const watched = Date.now() - before.asked < BURST;
-    if (watched && at - before.at > BURST) exactGaps.push({ of, kind: 'audio', from: before.at, to: at });
-    arrivals.set(receiver, { at, asked: Date.now() });
+    const { timestamp, lastPacketReceivedTimestamp, packetsReceived } = [...stats.values()].find(({ type }) => type === 'inbound-rtp') ?? {};
+    const now = { asked: Math.round(timestamp), at: Math.round(lastPacketReceivedTimestamp), packets: packetsReceived };
+    if (before.asked - before.at > SHORTEST.audio && now.packets > before.packets) {
+      const to = Math.max(before.asked, now.at - (now.packets - before.packets - 1) * PACKET_TIME);
+      exactGaps.push({ of, kind: 'audio', from: before.at, to, seen: now.at });
+    }
+    arrivals.set(receiver, now);
   }
   // A gap of packets replaces one of frames only if it spans it, apart from a burst and the jitter buffer.
   const isExact = (gap) =>
-    exactGaps.some(({ of, kind, from, to }) => of === gap.of && kind === gap.kind && from <= gap.from && gap.to - to < 2 * BURST);
+    exactGaps.some(({ of, kind, from, seen }) => of === gap.of && kind === gap.kind && from <= gap.from && gap.to - seen < 2 * BURST);
 
   const gaps = [];
   const latest = new Map(); // by sender and kind, so that a new session continues the old
