@@ -35,6 +35,8 @@ type Session interface {
 	Network() netip.Prefix
 	// Send queues a complete stanza and never blocks.
 	Send(stanza []byte)
+	// AfterAck calls f once the client has acknowledged the stanzas that match, if any is outstanding. f must not block.
+	AfterAck(matches func(stanza []byte) bool, f func())
 	// Call records the address by which the client knows a room. Stanzas from that room are sent with that address.
 	Call(room mapper.Room)
 	// Person returns the logged-in user, or "" for a guest. SetPerson changes it.

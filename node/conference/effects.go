@@ -176,14 +176,16 @@ func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 	}
 	updates := make(sourceUpdates)
 	var reorders []sfu.Reorder
+	var newSlots []*participant
 	for _, e := range effects {
 		switch e := e.(type) {
 		case sfu.VideoMap:
-			c.mapped(e.To, room.Video, e.Mapped)
-			c.roster.send(e.To, colibri.VideoMap(e))
+			c.sendMap(e.To, room.Video, e.Mapped, colibri.VideoMap(e))
 		case sfu.AudioMap:
-			c.mapped(e.To, room.Audio, e.Mapped)
-			c.roster.send(e.To, colibri.AudioMap(e))
+			c.sendMap(e.To, room.Audio, e.Mapped, colibri.AudioMap(e))
+			if p := c.roster.local[e.To]; p != nil && p.media != nil && len(e.Mapped) > p.media.audioSlots {
+				p.media.audioSlots, newSlots = len(e.Mapped), append(newSlots, p)
+			}
 		case sfu.Forwarded:
 			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})
 		case sfu.DownlinkStatus:
@@ -209,17 +211,8 @@ func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 	}
 	c.jingle.signalSources(now, updates)
 	c.SFU.Open(now)
+	c.standby.pushNewSlots(now, newSlots)
 	for _, e := range reorders {
 		c.sources.reorder(now, e)
-	}
-}
-
-// mapped passes on the slots of a receiver that is no participant, and notes if a participant cannot be told of its own.
-func (c *Conference) mapped(to room.EndpointID, kind room.Kind, slots []sfu.Mapping) {
-	if p := c.roster.local[to]; p != nil && p.hangingChannel != nil {
-		p.hangingChannel.missedMap = true
-	}
-	if mapped := c.Receivers[to]; mapped != nil {
-		mapped(kind, slots)
 	}
 }

@@ -13,14 +13,15 @@ import (
 // gatewaySession is the XMPP stream that encoders and callers do not have. It cannot be resumed or moved.
 type gatewaySession struct{}
 
-func (gatewaySession) Network() netip.Prefix            { return netip.Prefix{} }
-func (gatewaySession) SocketURL() string                { return "" }
-func (gatewaySession) Call(mapper.Room)                 {}
-func (gatewaySession) Person() string                   { return "" }
-func (gatewaySession) SetPerson(string)                 {}
-func (gatewaySession) Suspend()                         {}
-func (gatewaySession) Export() session.Stream           { return session.Stream{} }
-func (gatewaySession) Snapshot() (session.Stream, bool) { return session.Stream{}, false }
+func (gatewaySession) Network() netip.Prefix              { return netip.Prefix{} }
+func (gatewaySession) SocketURL() string                  { return "" }
+func (gatewaySession) Call(mapper.Room)                   {}
+func (gatewaySession) Person() string                     { return "" }
+func (gatewaySession) SetPerson(string)                   {}
+func (gatewaySession) AfterAck(func([]byte) bool, func()) {}
+func (gatewaySession) Suspend()                           {}
+func (gatewaySession) Export() session.Stream             { return session.Stream{} }
+func (gatewaySession) Snapshot() (session.Stream, bool)   { return session.Stream{}, false }
 
 // isGateway reports whether the conference speaks for p, which has no Jingle session and cannot be invited to one.
 func (p *participant) isGateway() bool { return p.encoder() != nil || p.caller() != nil }

@@ -241,6 +241,9 @@ type client struct {
 	yieldedAfter int    // how many stanzas it had received when its node gave it up
 	names        mapper.Names
 	person       string // set before it joins, or by the router
+	withholdsAck bool
+	unacked      [][]byte
+	afterAck     func()
 }
 
 var clients = 0
@@ -279,6 +282,14 @@ func (c *client) Snapshot() (session.Stream, bool) {
 	return session.Stream{JID: c.jid, ResumeToken: "token"}, !c.ignoresSuspend
 }
 
+func (c *client) AfterAck(matches func([]byte) bool, f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if slices.ContainsFunc(c.unacked, matches) {
+		c.afterAck = f
+	}
+}
+
 func (c *client) Suspend() {
 	if !c.ignoresSuspend {
 		go c.rig.router.Suspended(c)
@@ -300,6 +311,9 @@ func (c *client) Call(r mapper.Room) {
 func (c *client) Send(raw []byte) {
 	c.mu.Lock()
 	raw = c.names.Apply(raw)
+	if c.withholdsAck {
+		c.unacked = append(c.unacked, raw)
+	}
 	c.mu.Unlock()
 	if err := stanzatest.CheckNamespaces(raw); err != nil {
 		c.rig.t.Error(err)

@@ -98,10 +98,8 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 		return
 	}
 	selected := s.roster.local
-	cost := time.Duration(len(selected)) * recordBudget
-	switch debt := max(s.debtUntil.Sub(now), 0) + cost; {
-	case debt <= maxRecordBurst:
-		s.debtUntil = now.Add(debt)
+	switch {
+	case s.afford(now, len(selected), maxRecordBurst):
 	case joiner != nil:
 		selected = map[room.EndpointID]*participant{joiner.endpoint: joiner}
 	default:
@@ -110,6 +108,32 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 		}
 		return
 	}
+	s.push(selected)
+}
+
+// pushNewSlots updates the standbys of receivers that have been given an audio slot. After a crash, a slot that the record lacks is silent
+// until the client has a bridge channel again. Joins keep half of the budget.
+func (s *standby) pushNewSlots(now time.Time, receivers []*participant) {
+	if s.cfg.Standby == nil || len(receivers) == 0 || !s.afford(now, len(receivers), maxRecordBurst/2) {
+		return
+	}
+	selected := make(map[room.EndpointID]*participant, len(receivers))
+	for _, p := range receivers {
+		selected[p.endpoint] = p
+	}
+	s.push(selected)
+}
+
+// afford charges for some records, unless that would raise the debt above a limit.
+func (s *standby) afford(now time.Time, records int, maxDebt time.Duration) bool {
+	debt := max(s.debtUntil.Sub(now), 0) + time.Duration(records)*recordBudget
+	if debt <= maxDebt {
+		s.debtUntil = now.Add(debt)
+	}
+	return debt <= maxDebt
+}
+
+func (s *standby) push(selected map[room.EndpointID]*participant) {
 	if push := s.cfg.Standby(); push != nil {
 		s.snapshot(selected, func(*participant) bool { return true }, push)
 	}

@@ -58,6 +58,7 @@ type receiver struct {
 	connectedAt      atomic.Int64 // in Unix milliseconds; 0 until then
 	iceFailureLogged bool
 	sample           sample
+	audioSlots       int // the most that a map has listed
 }
 
 // hasConnected reports whether the transport has ever connected. r may be nil.

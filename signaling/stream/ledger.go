@@ -2,6 +2,7 @@ package stream
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -18,6 +19,7 @@ type ledger struct {
 	weight             weight   // of unacked
 	asked              int      // stanzas sent since the last request for an acknowledgement
 	askedBytes         int
+	awaited            int // somebody waits until this many of unacked are acknowledged
 
 	// guarded says that no more than kept is acknowledged: what another server knows that would go on.
 	guarded bool
@@ -67,6 +69,17 @@ func (l *ledger) rest() bool {
 	return asked > 0
 }
 
+// await extends awaited to the last unacknowledged stanza that matches, and reports whether there is one.
+func (l *ledger) await(matches func(xml []byte) bool) bool {
+	for i, xml := range slices.Backward(l.unacked) {
+		if matches(xml) {
+			l.awaited = max(l.awaited, i+1)
+			return true
+		}
+	}
+	return false
+}
+
 // acknowledge takes the client's counter. It is an error when that counts what was not sent.
 func (l *ledger) acknowledge(h uint32) error {
 	n := h - l.acked // modulo 2^32
@@ -83,7 +96,7 @@ func (l *ledger) acknowledge(h uint32) error {
 		l.unacked[i] = nil
 	}
 	l.weight.add(-gone)
-	l.unacked = l.unacked[n:]
+	l.unacked, l.awaited = l.unacked[n:], max(l.awaited-int(n), 0)
 	if len(l.unacked) == 0 {
 		l.unacked = nil
 	}

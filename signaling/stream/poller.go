@@ -316,7 +316,7 @@ func (p *poller) admit(r request) *bosh.Request {
 		return nil
 	}
 	s.ledger.revived = false
-	_ = s.ledger.acknowledge(s.ledger.acked + uint32(acknowledged)) // the window counts only what the ledger has
+	_ = s.advanceAck(s.ledger.acked + uint32(acknowledged)) // the window counts only what the ledger has
 	p.wake()
 	return &admitted
 }

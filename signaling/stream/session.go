@@ -43,6 +43,8 @@ type Session struct {
 	over    bool          // closed or exported
 	names   mapper.Names
 	person  string // who the client is, as the log-in has it
+
+	afterAck func() // due when the ledger awaits nothing more
 }
 
 func newSession(s *Server, t session.Token) *Session {
@@ -257,7 +259,7 @@ func (s *Session) acknowledge(k *socket, h uint32) *stanza.Element {
 	if s.socket != k || !s.ledger.enabled {
 		return nil
 	}
-	if err := s.ledger.acknowledge(h); err != nil {
+	if err := s.advanceAck(h); err != nil {
 		return s.ledger.tooHigh(h)
 	}
 	return nil
@@ -273,7 +275,7 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 		s.mu.Unlock()
 		return false, nil
 	}
-	if err := s.ledger.acknowledge(h); err != nil {
+	if err := s.advanceAck(h); err != nil {
 		detail = s.ledger.tooHigh(h)
 		s.mu.Unlock()
 		return false, detail

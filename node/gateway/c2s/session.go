@@ -279,6 +279,9 @@ func (*session) SocketURL() string { return "" }
 // Call does nothing, because the gateway restores the addresses of rooms.
 func (*session) Call(mapper.Room) {}
 
+// AfterAck does nothing, because stanzas are not acknowledged.
+func (*session) AfterAck(func([]byte) bool, func()) {}
+
 // Suspend ends the session, which cannot be resumed. For the same reason there is nothing to export.
 func (s *session) Suspend()                        { s.Close("system-shutdown") }
 func (*session) Export() handover.Stream           { return handover.Stream{} }
