@@ -14,6 +14,11 @@ func (t *Transport) RemoteAddr() netip.AddrPort {
 	if s == nil {
 		return netip.AddrPort{}
 	}
+	return s.RemoteAddr()
+}
+
+// RemoteAddr returns the address to which the session sends. It is invalid if there is none.
+func (s *ICESession) RemoteAddr() netip.AddrPort {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	pair, _ := s.agent.SendPair(time.Now())

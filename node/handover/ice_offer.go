@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -45,7 +47,10 @@ func (m *Mover) Restart(jid string, endpoint room.EndpointID, transport *edge.Tr
 	if path != nil && (m.refusing.Load() || transport.IsClientOffline()) { // it is about to move, or could not be told
 		return ErrNotOffered
 	}
-	r := &restart{transport: transport, path: path, selected: make(chan struct{}, 1), answers: make(chan conference.Answer, 1)}
+	r := &restart{
+		transport: transport, path: path,
+		valid: make(chan struct{}, 1), selected: make(chan struct{}, 1), answers: make(chan conference.Answer, 1),
+	}
 	if r.session, err = transport.NewICESession(ice.Mode{Answer: true, Check: true, Send: true, SendEarly: true}); err != nil {
 		return fmt.Errorf("%w: %w", ErrNotOffered, err)
 	}
@@ -113,18 +118,24 @@ func (m *Mover) beginOffer(ctx context.Context, endpoint room.EndpointID, urgent
 type restart struct {
 	transport *edge.Transport
 	session   *edge.ICESession
-	path      WarmPath // may be nil
+	path      WarmPath     // may be nil
+	ownRelays []netip.Addr // from which a client checks that uses this node's TURN server
+	valid     chan struct{}
 	selected  chan struct{}
 	answers   chan conference.Answer
 }
 
 // prepare connects the new session to the transport, and returns the offer.
 func (r *restart) prepare(ctx context.Context, candidates []wire.Candidate) (focus.Transport, error) {
-	transport, selected := r.transport, r.selected // the session outlives r
+	transport, valid, selected := r.transport, r.valid, r.selected // the session outlives r
 	r.session.Redirect(func(protected []byte) { transport.Deliver(protected) })
 	r.session.OnEvent(func(e edge.ICEEvent) {
-		if e == edge.ICEPairSelected {
+		switch e {
+		case edge.ICEPairValid:
+			signal(valid, struct{}{})
+		case edge.ICEPairSelected:
 			signal(selected, struct{}{})
+		default:
 		}
 	})
 	local, rank := r.session.LocalCredentials(), transport.Nomination()
@@ -134,7 +145,7 @@ func (r *restart) prepare(ctx context.Context, candidates []wire.Candidate) (foc
 		return offer, nil
 	}
 	standby, theirs, err := r.path.Open(ctx, local, rank)
-	offer.Standby = standby
+	offer.Standby, r.ownRelays = standby, exclusiveAddrs(candidates, theirs)
 	for _, c := range jingleCandidates(theirs, rank+1) {
 		c.Foundation = "10" + c.Foundation // pairs with one foundation wait for each other (RFC 8445 6.1.2.6)
 		offer.Candidates = append(offer.Candidates, c)
@@ -165,14 +176,38 @@ func (r *restart) complete(ctx context.Context, pending *pendingOffer) (*edge.IC
 	r.session.SetRemote(ice.Credentials(remote))
 	if r.path != nil {
 		r.path.SetRemote(remote)
-		// Firefox starts no check after a nomination. Without a valid pair the standby still tells the page of a failure.
-		_, _ = await(ctx, r.path.Valid(), plan.WarmPathTimeout)
+		r.awaitWarmPath(pending.contended)
 		r.nominate()
 	}
 	if _, err := await(ctx, r.selected, plan.CheckTimeout); err != nil {
 		return nil, fmt.Errorf("wait for the nomination of a candidate pair: %w", err)
 	}
 	return r.transport.ReplaceICESession(r.session, remote)
+}
+
+// awaitWarmPath gives the client time to check the standby's pair, and to check through another relay than this node's, because Firefox
+// starts no check after a nomination. That time counts from this node's first valid pair: with each restart of a session, Firefox waits
+// longer before it allocates its relays. Without a valid pair the standby still tells the page of a failure.
+func (r *restart) awaitWarmPath(ctx context.Context) {
+	if _, err := await(ctx, r.valid, plan.CheckTimeout); err != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, plan.WarmPathTimeout)
+	defer cancel()
+	_, err := await(ctx, r.path.Valid(), plan.WarmPathTimeout)
+	for err == nil && slices.Contains(r.ownRelays, r.session.RemoteAddr().Addr()) {
+		_, err = await(ctx, r.valid, plan.WarmPathTimeout)
+	}
+}
+
+// exclusiveAddrs returns the IP addresses of some candidates that no other candidate has. Nodes on one machine share theirs.
+func exclusiveAddrs(candidates, others []wire.Candidate) (addrs []netip.Addr) {
+	for _, c := range candidates {
+		if !slices.ContainsFunc(others, func(o wire.Candidate) bool { return o.Addr.Addr() == c.Addr.Addr() }) {
+			addrs = append(addrs, c.Addr.Addr())
+		}
+	}
+	return addrs
 }
 
 func await[T any](ctx context.Context, c <-chan T, timeout time.Duration) (value T, err error) {

@@ -71,6 +71,7 @@ func TestFailoverOfStockClientTwice(t *testing.T) {
 				time.Sleep(3 * stockBar)
 				r.awaitAudio()
 				cells.add(second.victims, r.missed(second.at))
+				r.logTimeline(r.stock, first.at)
 				r.repair(first, second) // Chromium would wait for minutes at one of two silent addresses
 				r.replaceHangingChannel(second)
 				r.awaitResumed(second)
@@ -177,10 +178,13 @@ func (r *failoverRig) relayOf(v *visitor) *lab.Member {
 
 func (r *failoverRig) failTwice(mode failureMode) {
 	r.Helper()
+	r.hidePages()
 	started := time.Now()
 	r.judgeCells(nearBars[mode], func(cells cells) {
 		for range *killsFlag {
+			repaired := time.Now()
 			r.awaitArmed()
+			r.logTimeline(r.people[0], repaired.Add(-2*time.Second))
 			first := r.fail(r.holder(), mode)
 			r.awaitResumed(first)
 			next := r.successor(r.people[0], first)

@@ -285,7 +285,9 @@ type cells map[*visitor][]interruption
 
 func (c cells) add(victims []*visitor, missed map[*visitor]interruption) {
 	for _, v := range victims {
-		c[v] = append(c[v], missed[v])
+		if i, measured := missed[v]; measured {
+			c[v] = append(c[v], i)
+		}
 	}
 }
 

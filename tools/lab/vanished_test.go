@@ -3,6 +3,7 @@
 package lab_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/load"
 )
 
 // TestNodeVanished kills the node of one of two participants, and then lets its next node vanish. The nodes have no names and are in
@@ -96,7 +98,7 @@ func (r *failoverRig) open(v *visitor, origin string, parameters ...string) {
 	r.must(v.page.Eval(gapsScript, nil))
 }
 
-// awaitArmed waits until everybody has been offered a standby, and its node has had the time to complete that ICE restart.
+// awaitArmed waits until everybody has been offered a standby and has had the time to connect there, and its node has completed that ICE restart.
 func (r *failoverRig) awaitArmed() {
 	r.Helper()
 	for _, v := range r.people {
@@ -105,6 +107,22 @@ func (r *failoverRig) awaitArmed() {
 			r.Fatalf("%v has no standby: %v", v, err)
 		}
 	}
+	began := time.Now()
+	for _, node := range r.cluster.Members {
+		served := len(r.servedBy(node))
+		r.must(lab.Eventually(r.Context(), 15*time.Second, func(ctx context.Context) error {
+			text, err := r.lab.Node(node.Region).Get(ctx, "http://127.0.0.1:9090/metrics")
+			if err != nil {
+				return err
+			}
+			armed, err := load.Metric(text, "atoll_failover_armed")
+			if err == nil && int(armed) < served {
+				err = fmt.Errorf("the node of %s has armed %v of %d", node.Region, armed, served)
+			}
+			return err
+		}))
+	}
+	r.Logf("all are armed %v later", time.Since(began).Round(ms))
 }
 
 func (r *failoverRig) fail(node *lab.Member, mode failureMode) death {

@@ -27,7 +27,7 @@ const (
 	PrepareTimeout  = time.Second     // for the new node to create an ICE session
 	AnswerTimeout   = 2 * time.Second // for the client to answer an ICE restart
 	CheckTimeout    = 3 * time.Second // for a candidate pair to become valid
-	WarmPathTimeout = time.Second     // for a standby's pair to become valid
+	WarmPathTimeout = time.Second     // for a standby's pair to become valid, once the holder's is
 	AcceptTimeout   = 5 * time.Second // for the client to accept a new session
 	ReleaseTimeout  = 5 * time.Second // for its streams to stop at this node
 	TransferTimeout = 5 * time.Second // for the new node to confirm Transfer

@@ -109,6 +109,23 @@ func TestSecondDeath(t *testing.T) {
 	}
 }
 
+// Ann resumes at the node that Bob is not at, whichever was her standby, and loses that too.
+func TestSecondDeathBesideAnotherParticipant(t *testing.T) {
+	for _, seed := range inTier(1, []uint64{2, 0, 1, 5}) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			meet(t, setup{nodes: 3, browser: chromium, apart: true, seed: seed}, func(m *meeting) {
+				m.armed()
+				time.Sleep(time.Duration(seed) * 213 * time.Millisecond)
+				next, ann := time.Now().Add(10*time.Second), []*client{m.ann}
+				m.outlive(m.Machines[0], killed, ann, func(*machine) *machine { return m.Machines[1] })
+				time.Sleep(time.Until(next))
+				m.take()
+				t.Logf("%v", m.outlive(m.Machines[1], killed, ann, atStandby))
+			})
+		})
+	}
+}
+
 func TestStandbyDies(t *testing.T) {
 	for _, c := range inTier(2, []struct {
 		browser

@@ -55,6 +55,8 @@ type setup struct {
 	seed    uint64
 	flags   []string
 	deaf    bool // the clients ignore ICE restarts
+	// gathering is how long the clients take to gather candidates for an ICE restart; see slowNetwork.
+	gathering time.Duration
 }
 
 func (s setup) String() string {
@@ -137,9 +139,13 @@ func (m *meeting) join(name string, at *machine) *client {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+	var network participant.Network = testcluster.ClientNetwork{Host: c.host}
+	if m.gathering > 0 {
+		network = slowNetwork{network, c}
+	}
 	var err error
 	c.Participant, err = participant.Join(ctx, participant.Config{
-		URL: at.WebSocket(), Domain: "localhost", Room: "talk", Name: name, Network: testcluster.ClientNetwork{Host: c.host},
+		URL: at.WebSocket(), Domain: "localhost", Room: "talk", Name: name, Network: network,
 		SSRCs:   participant.SSRCs{Audio: audioSSRC, Video: []uint32{videoSSRC}, RTX: []uint32{videoSSRC + 1}},
 		Firefox: m.browser == firefox, NoICERestart: m.deaf, ReceiverReports: true,
 		OnStanza: c.onStanza, OnRTP: c.onRTP, OnRTCP: c.onRTCP, OnProtected: c.downlink.Observe,
