@@ -103,10 +103,10 @@ type (
 	}
 )
 
-// defaultPing makes a client leave an unresponsive node after 3 to 4.5 s, or 6 s if a stanza arrived just before and the
-// client skips a ping. It resumes up to 3 s later, and so has a new standby within 10 s. With their own defaults Jitsi
-// clients take 15 to 35 s. A shorter timeout would close connections that merely lose packets.
-var defaultPing = xmppPing{Interval: 1500, Timeout: 3000, Threshold: 1}
+// defaultPing makes a client leave an unresponsive node after 3.2 to 5.4 s. It resumes up to 3 s later, and so has a new
+// standby in about 10 s at most. With their own defaults Jitsi clients take 15 to 35 s. A shorter timeout would close
+// connections that merely lose packets. The interval exceeds that of the stream's keep-alives, which replace the pings.
+var defaultPing = xmppPing{Interval: 1200, Timeout: 3000, Threshold: 1}
 
 // ServeHTTP writes one script that sets the global variable config.
 func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -215,7 +215,7 @@ func TestClientConfig(t *testing.T) {
 		"bosh":                  "http://localhost:8080/http-bind",
 		"testing":               map[string]any{"mobileXmppWsThreshold": 100.},
 		"enableWebsocketResume": true, "enableIceRestart": true,
-		"xmppPing":             map[string]any{"interval": 1500., "timeout": 3000., "threshold": 1.},
+		"xmppPing":             map[string]any{"interval": 1200., "timeout": 3000., "threshold": 1.},
 		"conferenceRequestUrl": "http://localhost:8080/conference-request/v1",
 		"p2p":                  map[string]any{"enabled": false, "stunServers": []any{}},
 		"bridgeChannel":        map[string]any{"preferSctp": false},

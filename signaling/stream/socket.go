@@ -22,6 +22,7 @@ type socket struct {
 	conduit     *conduit
 	queue       *queue
 	engine      *engine                 // of the reader
+	pings       pingWatch               // of the reader
 	idle        *idle                   // nil unless it was opened at the standby
 	ahead       chan incoming           // of the reader: the next message, if it has been read or is being read by another goroutine
 	session     *Session                // of the reader; nil until bound or resumed
@@ -183,11 +184,8 @@ func (k *socket) keepAlive() *time.Timer {
 	return t
 }
 
-// untilPing returns when the next ping is due. Sockets are pinged in step, some four times a second: to wake up for one of thousands
-// costs a node more than the ping.
 func (k *socket) untilPing() time.Duration {
-	now, every := time.Now(), k.server.limits.Ping
-	return now.Add(every).Truncate(every / 128).Sub(now)
+	return inStep(k.server.limits.Ping, k.server.limits.Ping/128)
 }
 
 // readAll reads until the stream has ended or the socket is lost.
@@ -270,6 +268,9 @@ func (k *socket) obey(s step) step {
 	case resume:
 		return k.server.resume(k, s)
 	case routed:
+		if k.conn != nil && k.pings.observe(time.Now(), s.stanza) { // BOSH has no acknowledgements
+			k.scheduleAck()
+		}
 		k.session.route(k, s.stanza)
 	case answered:
 		if k.session.route(k, nil) {

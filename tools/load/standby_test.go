@@ -30,6 +30,7 @@ type idleCluster struct {
 	name   string
 	binary string
 	client participant.Config
+	ping   time.Duration // each client's interval
 	count  int
 
 	nodes  []*load.Node
@@ -47,11 +48,22 @@ func TestWarmPathCost(t *testing.T) {
 	if err != nil || count <= 0 || count%roomSize != 0 {
 		t.Fatalf("ATOLL_PEOPLE must be a multiple of %d", roomSize)
 	}
-	all := []*idleCluster{
-		{name: "unarmed", binary: cmp.Or(os.Getenv("ATOLL_BASELINE"), binary(t)), client: participant.Config{NoICERestart: true}},
-		{name: "armed", binary: binary(t)},
-		{name: "armed, with idle sockets", binary: binary(t), client: participant.Config{OnClaimed: func(string) {}}},
+	unarmed := func(ping time.Duration) *idleCluster {
+		return &idleCluster{
+			name: "unarmed", binary: cmp.Or(os.Getenv("ATOLL_BASELINE"), binary(t)), client: participant.Config{NoICERestart: true}, ping: ping,
+		}
 	}
+	t.Run("web client", func(t *testing.T) {
+		compareCost(t, count, unarmed(10*time.Second),
+			&idleCluster{name: "armed", binary: binary(t), client: participant.Config{OnClaimed: func(string) {}}, ping: 10 * time.Second})
+	})
+	t.Run("Jitsi client", func(t *testing.T) { // with a warm path its interval is shorter, so that it is armed again in time
+		compareCost(t, count, unarmed(5*time.Second), &idleCluster{name: "armed", binary: binary(t), ping: 1200 * time.Millisecond})
+	})
+}
+
+func compareCost(t *testing.T, count int, base, armed *idleCluster) {
+	all := []*idleCluster{base, armed}
 	var nodes []*load.Node
 	var joining sync.WaitGroup
 	for _, c := range all {
@@ -67,6 +79,9 @@ func TestWarmPathCost(t *testing.T) {
 	if joining.Wait(); t.Failed() {
 		return
 	}
+	for _, c := range all {
+		go c.keepPinging(t.Context())
+	}
 	pause(t, 35*time.Second) // until the clients have given the replaced ICE sessions up
 	spent := cpuPerSecond(t, nodes, 30*time.Second)
 	for i, c := range all {
@@ -77,11 +92,22 @@ func TestWarmPathCost(t *testing.T) {
 		}
 		t.Logf("%s: holder and standby take %v a second, and %v bytes per participant", c.name, c.cpu, c.bytes)
 	}
-	base := all[0]
-	for _, c := range all[1:] {
-		bytes, cpu := c.bytes[0]+c.bytes[1]-base.bytes[0]-base.bytes[1], c.cpu[0]+c.cpu[1]-base.cpu[0]-base.cpu[1]
-		tier.AtMost(c.name+": more KB per participant", float64(bytes)/1000, 20, 20).Report(t)
-		tier.AtMost(c.name+": more % of a core", 100*cpu.Seconds(), 2, 2).Report(t)
+	bytes, cpu := armed.bytes[0]+armed.bytes[1]-base.bytes[0]-base.bytes[1], armed.cpu[0]+armed.cpu[1]-base.cpu[0]-base.cpu[1]
+	tier.AtMost("more KB per participant", float64(bytes)/1000, 20, 20).Report(t)
+	tier.AtMost("more % of a core", 100*cpu.Seconds(), 2, 2).Report(t)
+}
+
+// keepPinging has everybody ping in turn.
+func (c *idleCluster) keepPinging(ctx context.Context) {
+	ticker := time.NewTicker(c.ping / time.Duration(len(c.people)))
+	defer ticker.Stop()
+	for i := 0; ; i++ {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		c.people[i%len(c.people)].Stream().Ping()
 	}
 }
 

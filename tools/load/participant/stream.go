@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -37,6 +38,8 @@ type Stream struct {
 
 	ignoreStaleAcks bool
 	user, password  string
+
+	heard atomic.Bool // see Ping
 
 	JID   string
 	token string
@@ -242,7 +245,19 @@ func (s *Stream) start() {
 	})
 }
 
+// Ping pings the domain, unless anything but the answer to a ping has arrived since the last call. So does lib-jitsi-meet at each interval.
+func (s *Stream) Ping() {
+	if !s.heard.Swap(false) {
+		s.Send(`<iq id="` + pingPrefix + s.NewID() + `" to="` + s.domain + `" type="get" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
+	}
+}
+
+const pingPrefix = "ping-"
+
 func (s *Stream) handle(ctx context.Context, raw []byte, st *stanza.Element) {
+	if !strings.HasPrefix(st.Attr("id"), pingPrefix) {
+		s.heard.Store(true)
+	}
 	switch st.Local {
 	case "r":
 		s.mu.Lock()
