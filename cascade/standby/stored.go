@@ -39,7 +39,7 @@ func splice(b []byte, n int, tail []byte) []byte {
 	const headroom = 64 // for counters that get longer
 	clear(b[n:])
 	size := n + len(tail)
-	if b == nil || size > cap(b) || 2*(size+headroom) < cap(b) {
+	if b == nil || size > cap(b) || size+size/4+headroom < cap(b) {
 		moved := append(make([]byte, 0, size+headroom), b[:n]...)
 		clear(b[:n])
 		b = moved
