@@ -14,11 +14,16 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
+// maxAttempts bounds the armings at one standby that a client answers and that still fail. Behind TURN, Chromium sometimes never checks the
+// holder's pair.
+const maxAttempts = 3
+
 // arming is the holder's side of a warm path. It implements [handover.WarmPath].
 type arming struct {
 	s       *Service
 	standby identity.Name
 	started uint64 // of the standby's process
+	attempt int    // counts from 1
 	opened  chan wire.WarmPathState
 	valid   chan struct{}
 
@@ -31,12 +36,19 @@ type arming struct {
 
 // Protect arms a warm path at the node that has been sent a participant's record, unless it has one there. standby is
 // empty if no node has a record with keys. Protect does not block. It is called every second, and so repeats an arming
-// that was postponed, lost or outdated by an ICE restart.
+// that was postponed, lost, outdated by an ICE restart, or answered in vain.
 func (s *Service) Protect(token, roomJID string, endpoint room.EndpointID, standby identity.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	attempt := 1
 	if a := s.armings[token]; a != nil {
-		if a.transport == nil || a.standby == standby && a.transport.Connected() && a.transport.LocalCredentials().Ufrag == a.ufrag {
+		switch {
+		case a.transport == nil:
+			return
+		case a.standby != standby || !a.transport.Connected() || a.transport.LocalCredentials().Ufrag != a.ufrag:
+		case !a.frame.Armed && a.frame.RemoteUfrag != "" && a.attempt < maxAttempts:
+			attempt = a.attempt + 1
+		default:
 			return
 		}
 		s.withdraw(a)
@@ -49,7 +61,7 @@ func (s *Service) Protect(token, roomJID string, endpoint room.EndpointID, stand
 		return
 	}
 	a := &arming{
-		s: s, standby: standby, started: contact.Started, opened: make(chan wire.WarmPathState, 1), valid: make(chan struct{}),
+		s: s, standby: standby, started: contact.Started, attempt: attempt, opened: make(chan wire.WarmPathState, 1), valid: make(chan struct{}),
 		frame: wire.WarmPath{Token: token, RoomJID: roomJID, Endpoint: endpoint},
 	}
 	s.armings[token] = a
@@ -141,7 +153,7 @@ func (s *Service) handleState(from identity.Name, f wire.WarmPathState) {
 		close(a.valid)
 	case f.State == wire.PathYielded && a.frame.Armed:
 		s.fence(a)
-	case f.State == wire.PathLost && (a.transport == nil || a.frame.Armed): // a failed arming stays, so that it is not repeated
+	case f.State == wire.PathLost && (a.transport == nil || a.frame.Armed): // a failed arming stays, so that Protect decides
 		s.forget(a)
 	}
 }

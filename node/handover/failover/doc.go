@@ -16,6 +16,7 @@
 // standby's candidates beside its own, under the same credentials. It arms again after any other ICE restart, and when
 // the standby changes. A join is not slowed down, and the standby never sees a DTLS handshake. A client that ignores
 // ICE restarts is asked once per standby, and stays unarmed. So does one with SCTP, whose keys never leave its node.
+// One that answers but does not connect is asked three times.
 //
 // # One owner
 //

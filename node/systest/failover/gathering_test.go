@@ -59,3 +59,12 @@ func TestSlowGatheringStillArms(t *testing.T) {
 		m.outlive(m.Machines[0], vanished, m.clients, atStandby)
 	})
 }
+
+func TestFailedArmingIsRepeated(t *testing.T) {
+	meet(t, setup{nodes: 2, browser: chromium, gathering: time.Hour}, func(m *meeting) {
+		m.armed()
+		time.Sleep(7 * time.Second)
+		m.wantNoLoss("while the first arming fails")
+		m.outlive(m.Machines[0], vanished, m.clients, atStandby)
+	})
+}
