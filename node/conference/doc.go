@@ -159,7 +159,8 @@
 // # Order and choices
 //
 // Clients can rely on this order: an occupant's presence precedes its sources, a source map precedes the media of its
-// slots, and a participant's Jingle session ends before its unavailable presence.
+// slots, and a participant's Jingle session ends before its unavailable presence. A map travels on another connection than a
+// presence, and is repeated if it may have overtaken that of an owner.
 //
 // These choices are made where the design is silent:
 //
