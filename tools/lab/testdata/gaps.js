@@ -39,9 +39,9 @@
     });
   }
 
-  // Firefox delivers audio in bursts of about 90 ms, and answers late while it negotiates. Both would lengthen a gap. While a stream
+  // A page polls late while it negotiates, and Firefox delivers audio in bursts of about 90 ms. Both would lengthen a gap. While a stream
   // pauses, its statistics tell when the last packet arrived, and afterwards how many have arrived since.
-  const BURST = navigator.userAgent.includes('Firefox') ? 100 : Infinity;
+  const BURST = 100;
   const PACKET_TIME = 20;
   const arrivals = new Map(); // by receiver
   const exactGaps = [];
