@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  timeout: 15m
+  timeout: 30m # in `make ci` it gets the CPU only once the tests have ended
   build-tags: [lab, load, long]
 
 linters:
