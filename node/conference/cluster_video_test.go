@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
@@ -117,5 +120,59 @@ func TestLossyLink(t *testing.T) {
 			t.Errorf("of %d frames %d are missing, %d are duplicated", frames, missing, twice)
 		}
 		t.Logf("%+v", c.nodes[0].mesh.Links())
+	})
+}
+
+// tickCounter is a part that counts how often the timers of its room run.
+type tickCounter struct {
+	part.Base
+	ticks atomic.Int32
+}
+
+func (c *tickCounter) Tick(time.Time) { c.ticks.Add(1) }
+
+// A tick of a room visits every participant, so video from another node must not cause more of them. Its NACKs still leave within 20 ms.
+func TestRemoteVideoIsRepairedBetweenTicks(t *testing.T) {
+	inCluster(t, 6, 2, func(t *testing.T, c *cluster) {
+		a, b := c.at(0), c.at(1)
+		wait(3 * time.Second)
+		for _, x := range []*client{a, b} {
+			x.rig.transport(x).to.Connected()
+			x.watch()
+		}
+		var counter tickCounter
+		var sender *sfu.Remote
+		_ = b.rig.rooms.post(testRoom, false, func(room *Conference, _ time.Time) {
+			room.all, sender = append(room.all, &counter), room.roster.remote[a.id].media
+		})
+		wait(time.Second)
+		from, n := a.rig.transport(a), 1000
+		send := func(frames int) {
+			for range frames {
+				from.to.RTP(a.vp8(n, n == 1000), time.Now())
+				n++
+				wait(33 * time.Millisecond)
+			}
+		}
+		send(30)
+		counter.ticks.Store(0)
+		send(300)
+		if ticks := counter.ticks.Load(); ticks > 150 {
+			t.Errorf("%d ticks in 10 s", ticks)
+		}
+		for range 10 {
+			send(15)
+			n++ // the sender's uplink loses a packet
+			before := sender.Counters()
+			from.to.RTP(a.vp8(n, false), time.Now())
+			n++
+			for i := 0; i < 1000 && sender.Counters().Lost == before.Lost; i++ {
+				wait(time.Millisecond)
+			}
+			if wait(20 * time.Millisecond); sender.Counters().NACKsSent == before.NACKsSent {
+				t.Errorf("no NACK for packet %d within 20 ms", n-2)
+			}
+			from.to.RTP(a.vp8(n-2, false), time.Now())
+		}
 	})
 }

@@ -49,7 +49,7 @@ func (r *Room) Depart(now time.Time, id room.EndpointID, up Upstream) (*Remote, 
 				enc.stats.Rebase(enc.extendedSeq)
 			}
 		}
-		p.up.ingest, p.up.offset = &remoteIngest{p, up}, clockOffset{}
+		p.up.ingest, p.up.offset = &remoteIngest{Remote: Remote{p}, upstream: up}, clockOffset{}
 		p.remote.Store(true)
 	})
 

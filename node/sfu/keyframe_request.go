@@ -69,6 +69,14 @@ func (enc *encodingState) requestKeyframe(since, now time.Time, remember bool) {
 	defer u.mu.Unlock()
 	enc.keyframePending = enc.keyframePending || remember
 	u.requestKeyframe(enc, since, now)
+	u.scheduleRepair(enc, now)
+}
+
+// scheduleRepair asks for a tick if enc has something to request. That ends when its packets do.
+func (u *uplink) scheduleRepair(enc *encodingState, now time.Time) {
+	if enc.missing.HasMissing() || enc.keyframePending && enc.active(now) {
+		u.ingest.scheduleRepair()
+	}
 }
 
 // switchKeyframeDelay is how long a receiver that has video waits before it requests the keyframe for a layer switch,

@@ -32,6 +32,8 @@ func (o *localIngest) sendFeedback(_ *encodingState, compound []byte) error {
 	return o.up.p.out.SendRTCP(compound)
 }
 
+func (o *localIngest) scheduleRepair() { o.up.p.uplinkIdle.wake() }
+
 func (o *localIngest) tick(now time.Time) (waiting bool) {
 	o.sendTWCC(now)
 	if now.Sub(o.reportedAt) >= time.Second {

@@ -14,10 +14,17 @@ type Upstream interface {
 	Feedback(source room.SourceName, encoding int, compound []byte)
 }
 
+// Waker is an [Upstream] whose Remote is ticked only about every 100 ms, and in between on request.
+type Waker interface {
+	// Wake asks for one call of m.Tick within 20 ms. The rules of Upstream apply.
+	Wake(m *Remote)
+}
+
 // remoteIngest is the ingest of a participant that another node serves. NACKs and PLIs go to the upstream node.
 type remoteIngest struct {
-	p        *Participant
+	Remote
 	upstream Upstream
+	woken    bool // a tick is requested
 }
 
 func (o *remoteIngest) observeRelayExtension(enc *encodingState, m packet.RelayExtension, now time.Time) {
@@ -38,7 +45,17 @@ func (o *remoteIngest) sendFeedback(enc *encodingState, compound []byte) error {
 	return nil
 }
 
-func (o *remoteIngest) tick(time.Time) bool { return false }
+func (o *remoteIngest) tick(time.Time) bool {
+	o.woken = false
+	return false
+}
+
+func (o *remoteIngest) scheduleRepair() {
+	if w, ok := o.upstream.(Waker); ok && !o.woken {
+		o.woken = true
+		w.Wake(&o.Remote)
+	}
+}
 
 // Remote is the packet side of a participant that another node serves. Links deliver its sources here.
 type Remote struct{ p *Participant }
@@ -48,7 +65,7 @@ type Remote struct{ p *Participant }
 func (r *Room) JoinRemote(now time.Time, id room.EndpointID, up Upstream) *Remote {
 	p := r.register(now, id)
 	p.remote.Store(true)
-	p.up = uplink{p: p, ingest: &remoteIngest{p, up}}
+	p.up = uplink{p: p, ingest: &remoteIngest{Remote: Remote{p}, upstream: up}}
 	p.down = downlink{p: p}
 	return &Remote{p}
 }
@@ -104,7 +121,7 @@ func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arr
 // SetRTT sets the round-trip time to the upstream node.
 func (m *Remote) SetRTT(d time.Duration) { m.p.rtt.Store(int64(d)) }
 
-// Tick runs the Remote's timers. It is called about every 20 ms.
+// Tick runs the Remote's timers. Any goroutine calls it, about every 20 ms unless the Upstream is a [Waker].
 func (m *Remote) Tick(now time.Time) { m.p.up.tick(now) }
 
 // Counters returns the current statistics. The downlink counters stay 0.
@@ -148,5 +165,7 @@ func (u *uplink) receiveRelayed(name room.SourceName, encoding int, b []byte, no
 		u.counters.Unknown++
 		return false
 	}
-	return u.accept(enc, f.codec, b, now, in, false)
+	forward := u.accept(enc, f.codec, b, now, in, false)
+	u.scheduleRepair(enc, now)
+	return forward
 }

@@ -376,3 +376,49 @@ func TestRelayForwardsBeforeFirstKeyframe(t *testing.T) {
 		t.Errorf("%d retransmissions", len(out.rtp))
 	}
 }
+
+// wakingUpstream is an Upstream that counts the requests for a tick.
+type wakingUpstream struct {
+	upstreamRecorder
+	wakes int
+}
+
+func (u *wakingUpstream) Wake(*Remote) { u.wakes++ }
+
+// A Remote asks for ticks while it has something to request, once per tick, and not for ever.
+func TestRemoteAsksForTicksOnlyToRepair(t *testing.T) {
+	for name, cause := range map[string]func(f *remoteRig){
+		"a lost packet": func(f *remoteRig) { f.deliver(0, 7, false, f.a.frame(0, false)[1:]...) },
+		"a keyframe request within the rate limit": func(f *remoteRig) {
+			for range 2 {
+				f.m.p.sources[1].encodings[0].requestKeyframe(f.now, f.now, true)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, up := newRemoteRig(t, 1), new(wakingUpstream)
+			f.m.p.up.ingest.(*remoteIngest).upstream = up
+			for i := range 30 {
+				f.deliver(0, 7, i == 0, f.a.frame(0, i == 0)...)
+				f.wait(40 * time.Millisecond)
+			}
+			if up.wakes > 0 {
+				t.Fatalf("%d requests without a cause", up.wakes)
+			}
+			cause(f)
+			f.deliver(0, 7, false, f.a.frame(0, false)...)
+			if up.wakes != 1 {
+				t.Fatalf("%d requests before the next tick, want 1", up.wakes)
+			}
+			f.wait(20 * time.Millisecond)
+			if up.wakes != 2 {
+				t.Fatalf("%d requests after it, want 2", up.wakes)
+			}
+			f.wait(10 * time.Second)
+			wakes := up.wakes
+			if f.wait(time.Second); up.wakes > wakes {
+				t.Error("the requests go on after the last packet")
+			}
+		})
+	}
+}

@@ -60,6 +60,8 @@ type ingest interface {
 	pliIntervals() (minInterval, retryInterval time.Duration)
 	// sendFeedback sends a compound RTCP packet about an encoding to where the encoding comes from.
 	sendFeedback(enc *encodingState, compound []byte) error
+	// scheduleRepair makes sure of a tick within 20 ms.
+	scheduleRepair()
 	// tick sends periodic feedback. It reports whether the next tick has work to do.
 	tick(now time.Time) (waiting bool)
 }
@@ -285,6 +287,7 @@ func (u *uplink) tick(now time.Time) bool {
 				enc.releaseCache()
 			}
 			waiting = waiting || enc.keyframePending || enc.repeatPLIAt != 0 || enc.missing.HasMissing()
+			u.scheduleRepair(enc, now)
 		}
 	}
 	return waiting

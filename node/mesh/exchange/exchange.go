@@ -3,7 +3,7 @@
 //
 // Each subscription is a hop, which sends over the direct link, through a transit node, or through its backup once the
 // link has failed. Packets bypass the conference's loop. Those of a frame wait up to 2 ms for its last one, as at the
-// sender's node.
+// sender's node. NACKs and keyframe requests bypass the loop too.
 package exchange
 
 import (
@@ -19,9 +19,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
-
-// inboundTickInterval replaces [part.TickInterval] while media arrives from other nodes: NACKs are sent at these ticks.
-const inboundTickInterval = 20 * time.Millisecond
 
 // Exchange is the part of a conference that trades media with other nodes. The conference's loop calls it.
 type Exchange struct {
@@ -72,7 +69,7 @@ func (x *Exchange) Next(now time.Time) time.Time {
 		next = part.Earliest(next, l.until)
 	}
 	if x.IsReceiving() {
-		return part.Earliest(next, now.Add(inboundTickInterval))
+		return part.Earliest(next, part.NextTick(now))
 	}
 	return next
 }
@@ -278,16 +275,4 @@ func (x *Exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Su
 	sends, err := x.subscriptions.HandleSubscribed(now, from, f)
 	x.applySubscriptions(sends)
 	return err
-}
-
-// Feedback returns the destination of the SFU's RTCP feedback about remote sources.
-func (x *Exchange) Feedback() sfu.Upstream { return feedback{x} }
-
-// feedback sends RTCP feedback to the upstream nodes of a source. Any goroutine may call it.
-type feedback struct{ x *Exchange }
-
-func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte) {
-	for _, h := range f.x.upstreams(source) {
-		h.sendFeedback(encoding, compound)
-	}
 }

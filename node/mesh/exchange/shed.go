@@ -10,7 +10,7 @@ import (
 
 const (
 	// shedInterval is shorter than part.TickInterval, so that no tick skips it.
-	shedInterval = part.TickInterval - inboundTickInterval/2
+	shedInterval = part.TickInterval * 9 / 10
 	// repairVersion is the first wire version whose links retransmit lost packets.
 	repairVersion = 5
 	// talkspurtVersion is the first wire version whose nodes close the gap that omitted audio leaves.
