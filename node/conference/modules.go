@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -41,11 +42,10 @@ func (m *modules) Tick(now time.Time) {
 		m.sendersChanged = false
 		m.applyVetoes(now)
 	}
-	if len(m.Peers.Holders) == 0 {
+	if !m.hasOlderHolder(wire.Version) { // the required version takes a pass over all occupants
 		return
 	}
-	required := m.MUC.RequiredVersion()
-	if slices.ContainsFunc(m.Peers.Holders, func(node identity.Name) bool { return m.isOlder(node, required) }) {
+	if required := m.MUC.RequiredVersion(); m.hasOlderHolder(required) {
 		m.replaceOldSequencer(now, required)
 		m.enforceForOldNodes(now, required)
 	}
@@ -68,6 +68,10 @@ func (m *modules) applyVetoes(now time.Time) {
 			}
 		}
 	}
+}
+
+func (m *modules) hasOlderHolder(version int) bool {
+	return slices.ContainsFunc(m.Peers.Holders, func(node identity.Name) bool { return m.isOlder(node, version) })
 }
 
 // isOlder reports whether a node is known to have a lower protocol version. That of a dead node is not known.
