@@ -38,6 +38,7 @@ func (r *shimReceiver) writeQUIC(packet []byte) {
 	defer r.mu.Unlock()
 	now := time.Now()
 	r.acks.Push(now, packet)
+	r.acks.Tick(now, r.shim.roundTrip(), r.receiver.OldestGap()) // a timer that is due at once would cost a wake-up
 	r.timer.set(now, r.acks.Deadline(r.receiver.OldestGap()))
 }
 
