@@ -30,19 +30,22 @@ func (b Bench) measureLinkedSender(ctx context.Context, v *Verdict) (err error) 
 		}
 		defer func() { err = errors.Join(err, rooms[i].close()) }()
 	}
+	// The machine's speed drifts, so each ratio comes from two short windows in direct succession.
 	var costs [2][]time.Duration
-	for range b.Windows {
-		for i, r := range rooms {
-			w, err := r.measureFor(ctx, b.Window)
+	var ratios []float64
+	for round := range 4 * b.Windows {
+		for _, i := range []int{round % 2, 1 - round%2} {
+			w, err := rooms[i].measureFor(ctx, b.Window/2)
 			if err != nil {
 				return err
 			}
 			costs[i] = append(costs[i], w.Each[1]/time.Duration(max(1, w.Delivered)))
 		}
+		ratios = append(ratios, float64(costs[1][round])/float64(costs[0][round]))
 	}
-	local, linked := rangeOf(costs[0]).Median, rangeOf(costs[1]).Median
 	_, _ = fmt.Fprintf(b.Out, "%-22s the receivers' node takes %.2f us per packet with a local sender, and %.2f us with one behind a link\n",
-		v.Name, micros(local), micros(linked))
-	v.atMost("CPU behind a link / local", float64(linked)/float64(local), 1.6, 1.25)
+		v.Name, micros(rangeOf(costs[0]).Median), micros(rangeOf(costs[1]).Median))
+	low, high := medianInterval(ratios)
+	v.atMost(fmt.Sprintf("CPU behind a link / local (%d pairs, 95 %% interval %.3f to %.3f)", len(ratios), low, high), rangeOf(ratios).Median, 1.6, 1.25)
 	return nil
 }
