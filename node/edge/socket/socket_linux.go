@@ -18,14 +18,16 @@ import (
 const (
 	BatchSize   = 64 // messages per system call
 	controlSize = 96
+	// timerSlack lets one setting of the timer serve all waits for about the same deadline.
+	timerSlack = 100 * time.Microsecond
 )
 
 // batchSocket is a UDP socket that reads batches with recvmmsg without allocating. Only one goroutine may read.
 //
 // It is not registered with the runtime's network poller, where every datagram received or sent would wake an idle
 // thread, whether or not a goroutine waits for the socket. Instead it is the only socket in its own epoll set, which
-// the runtime polls, and it is armed for one event when the reader goes to sleep. A timerfd is in the same set, because
-// a runtime timer would wake a second thread on every tick.
+// the runtime polls. It is armed when the reader goes to sleep, and disarmed while datagrams keep arriving before the
+// reader is back. A timerfd is in the same set, because a runtime timer would wake a second thread on every tick.
 type batchSocket struct {
 	fd        int
 	addr      netip.AddrPort
@@ -36,7 +38,10 @@ type batchSocket struct {
 	armed     bool // the socket is armed for input; the timer always is
 	timerFD   int
 	timerSpec unix.ItimerSpec
+	timerAt   time.Time
 	deadline  time.Time // of the current Receive
+	waited    bool      // in the current Receive
+	backlog   bool      // the last Receive found datagrams without waiting
 	// stopped tells a failed wait from one that Stop ended.
 	stopped atomic.Bool
 
@@ -182,7 +187,7 @@ func (s *batchSocket) Close() error {
 
 // Receive waits for datagrams for about the given time and returns how many arrived.
 func (s *batchSocket) Receive(timeout time.Duration) (int, error) {
-	s.deadline = time.Now().Add(timeout)
+	s.deadline, s.waited = time.Now().Add(timeout), false
 	if err := s.await(s.call); err != nil {
 		if s.stopped.Load() {
 			return 0, net.ErrClosed
@@ -204,44 +209,49 @@ func (s *batchSocket) await(call func(uintptr) bool) error {
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		return err
 	}
-	s.armed, s.err = false, unix.EAGAIN // so that the next Receive sets the timer
+	s.err = unix.EAGAIN
 	return s.file.SetReadDeadline(time.Time{})
 }
 
 func (s *batchSocket) receiveCall(uintptr) bool {
+	left := time.Until(s.deadline)
 	s.err = unix.EAGAIN
-	if s.armed || s.media.n == BatchSize {
+	if s.armed || s.backlog || s.media.n == BatchSize || left <= 0 {
 		s.err = s.media.receive()
 	}
-	if s.err == unix.EAGAIN {
-		left := time.Until(s.deadline)
-		switch {
-		case s.armed && left > 0:
-			return false // spurious wake-up
-		case !s.armed && left > 0:
-			// Read again after arming, because a datagram that arrived earlier causes no wake-up.
-			s.err = s.setTimer(left)
-			if s.err == 0 {
-				s.err = s.arm(unix.EPOLLIN)
-			}
-			if s.err == 0 {
-				s.err = s.media.receive()
-			}
-			if s.err == unix.EAGAIN {
-				return false
-			}
-		case !s.armed:
-			s.err = s.media.receive()
+	if s.err == unix.EAGAIN && left > 0 {
+		if s.err = s.prepareWait(left); s.err == unix.EAGAIN {
+			s.waited = true
+			return false
+		}
+	}
+	backlog := s.err == 0 && !s.waited
+	if s.armed && (backlog || s.backlog) {
+		_ = s.arm(0) // a failure costs only wake-ups
+	}
+	s.backlog = backlog
+	return true
+}
+
+// prepareWait makes the next datagram and the deadline cause an event. It returns EAGAIN, or 0 if it has read datagrams instead.
+func (s *batchSocket) prepareWait(left time.Duration) syscall.Errno {
+	if late := s.timerAt.Sub(s.deadline); late < 0 || late > 2*timerSlack {
+		if err := s.setTimer(left + timerSlack); err != 0 {
+			return err
 		}
 	}
 	if s.armed {
-		_ = s.arm(0) // avoids one spurious wake-up
+		return unix.EAGAIN
 	}
-	return true
+	if err := s.arm(unix.EPOLLIN); err != 0 {
+		return err
+	}
+	return s.media.receive() // a datagram that arrived before the arming causes no event
 }
 
 // setTimer makes the timerfd expire after d.
 func (s *batchSocket) setTimer(d time.Duration) syscall.Errno {
+	s.timerAt = time.Now().Add(d)
 	s.timerSpec.Value = unix.NsecToTimespec(int64(d))
 	_, _, err := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(s.timerFD), 0, uintptr(unsafe.Pointer(&s.timerSpec)), 0, 0, 0)
 	return err
