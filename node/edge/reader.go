@@ -49,7 +49,7 @@ func (r *reader) run() {
 	lastRTCPPoll, lastSweep := now, now
 	r.ticker.since = now
 	for {
-		n, err := r.shard.sock.Receive(r.ticker.due(now))
+		n, err := r.shard.sock.Receive(r.ticker.timeout(now))
 		if errors.Is(err, net.ErrClosed) || err != nil && !r.backOff(err) {
 			return
 		}
@@ -143,6 +143,9 @@ func (r *reader) processBatch(n int, now time.Time) {
 		now = time.Now()
 		r.measure(n, now)
 		r.handleDatagrams(sock.Media(), n, now)
+	}
+	if !r.urgent {
+		r.ticker.mediaAt = now
 	}
 	r.endBatch()
 }

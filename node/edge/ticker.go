@@ -7,6 +7,10 @@ import (
 
 const (
 	tickInterval = 20 * time.Millisecond
+	// A wake-up costs more than a round of ticks. While media arrives, a round therefore begins with a datagram if one comes within these
+	// bounds. The rounds then fall into step with a sender's audio.
+	maxTickAdvance = time.Millisecond
+	maxTickDelay   = 10 * time.Millisecond
 	// minTickBatch is the minimum number of transports that are ticked before the socket is read again.
 	minTickBatch = 64
 )
@@ -15,13 +19,14 @@ const (
 type ticker struct {
 	shard      *shard
 	since      time.Time    // when the round began
+	mediaAt    time.Time    // when the socket last had some
 	transports []*Transport // of the round; nil once it has ended
 	next       int          // index into transports
 	counted    int32
 	connecting atomic.Int32 // transports that were connecting in the last round
 }
 
-// due returns how long the reader may wait.
+// due returns the time until the next tick.
 func (k *ticker) due(now time.Time) time.Duration {
 	if k.transports != nil {
 		return 0
@@ -29,9 +34,17 @@ func (k *ticker) due(now time.Time) time.Duration {
 	return k.since.Add(tickInterval).Sub(now)
 }
 
+// timeout returns how long the reader may wait.
+func (k *ticker) timeout(now time.Time) time.Duration {
+	if k.transports == nil && k.since.Sub(k.mediaAt) < tickInterval {
+		return k.due(now) + maxTickDelay
+	}
+	return k.due(now)
+}
+
 // run continues the round, or begins one if it is time.
 func (k *ticker) run(now time.Time) {
-	if k.due(now) > 0 {
+	if k.due(now) > maxTickAdvance {
 		return
 	}
 	k.shard.egress.beginBatch()
@@ -47,7 +60,8 @@ func (k *ticker) run(now time.Time) {
 	}
 	// The transports are ticked in proportion to the elapsed part of the interval.
 	due := int(int64(len(k.transports)) * int64(now.Sub(k.since)) / int64(tickInterval))
-	for end := min(max(k.next+minTickBatch, due), len(k.transports)); k.next < end; k.next++ {
+	end := min(max(k.next+minTickBatch, due), len(k.transports))
+	for ; k.next < end; k.next++ {
 		t := k.transports[k.next]
 		t.tick(now)
 		if t.isConnecting(now) {
