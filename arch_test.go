@@ -20,6 +20,7 @@ const module = "github.com/atoll-mesh/atoll/"
 
 // layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
 var layers = [][]string{
+	{"prefetch"},                             // the processor's cache
 	{"data", "policy", "edge", "sfu"},        // the disk, the operator's rules, and packets
 	{"audit"},                                // who did what
 	{"config", "load", "part"},               // settings; overload; what the parts of a conference have in common
@@ -78,6 +79,7 @@ var engines = map[string]string{
 	"node/conference/ticket":       "a ticket is bytes, a key and a time",
 	"node/mesh/replication":        "its parts run on the loop of their conference",
 	"node/part":                    "parts run on the loop of their conference",
+	"node/prefetch":                "a hint changes no result",
 	"node/sfu/...":                 "who gets what is decided by arguments alone, so that every decision can be replayed",
 	"signaling/domain":             "answers depend on the question alone",
 	"signaling/drawing":            "stores that merge strokes in any order become equal",
@@ -178,10 +180,10 @@ var engineNever = map[string]string{
 	"sync":     "one loop owns an engine; see engineMay",
 }
 
-// engineMay are exceptions from engineNever: the keyring, the locks of receivers, the one cache of client features that all sessions of a
+// engineMay are exceptions from engineNever: the keyring, the locks and shared hints of receivers, the one cache of client features that all sessions of a
 // node share, and the token buckets that all connections of a user or a network share.
 var engineMay = map[string][]string{
-	"sync": {"cascade/identity", "geo/ratelimit", "node/sfu/...", "signaling/focus", "turn/quota"},
+	"sync": {"cascade/identity", "geo/ratelimit", "node/prefetch", "node/sfu/...", "signaling/focus", "turn/quota"},
 }
 
 // clocks are the functions of package time that read the clock or wait for it.

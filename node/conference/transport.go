@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/prefetch"
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
@@ -141,6 +142,15 @@ func (e *deferredEgress) WakeAt(at time.Time) {
 	if t := e.transport.Load(); t != nil {
 		(*t).WakeAt(at)
 	}
+}
+
+func (e *deferredEgress) SendHints(ssrc uint32) (transport [4]prefetch.Hint, stream prefetch.Hint) {
+	if t := e.transport.Load(); t != nil {
+		if out, ok := (*t).(sfu.Prefetcher); ok {
+			return out.SendHints(ssrc)
+		}
+	}
+	return transport, 0
 }
 
 func (e *deferredEgress) Shard() sfu.Shard {

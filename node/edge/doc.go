@@ -41,6 +41,8 @@
 // reads nor ticks, so an idle node wakes no more often for having many processors. While the edge has no transports,
 // the first shard ticks only when an ICE session is due, and at least once a second.
 //
+// Ticks are 20 ms apart. While media arrives they are 19 to 30 ms apart, so that they need no wake-up of their own.
+//
 // # Receiving
 //
 // The first byte demultiplexes a datagram (RFC 7983). A STUN binding request goes to the ICE session that its USERNAME
@@ -65,12 +67,13 @@
 // # Sending
 //
 // [Transport.SendRTP] reserves the packet's index under the transport's lock and takes ownership of the buffer. Packets
-// are queued per client, in its shard. They wait while that shard has a batch in progress (of received datagrams, ticks,
-// Pace calls or tasks) or is held ([Shard]), and otherwise leave at once. Then they are protected in place (AES-GCM;
-// other profiles are protected in SendRTP) and sent with one system call per 64 clients. Packets of equal size for the
-// same client leave as one datagram that the kernel or the network interface splits (UDP segmentation offload, GSO),
-// where that works. Packets leave from the address that the client sent to. If the machine's addresses change, the
-// sockets receive on all of them, and new clients are offered those of [Edge.SetAdvertised].
+// are copied next to each other and queued per client, in its shard. They wait while that shard has a batch in progress
+// (of received datagrams, ticks, Pace calls or tasks) or is held ([Shard]), and otherwise leave at once. Then they are
+// protected in place (AES-GCM; other profiles are protected in SendRTP) and sent with one system call per 64 clients.
+// Packets of equal size for the same client leave as one datagram that the kernel or the network interface splits (UDP
+// segmentation offload, GSO), where that works. Packets leave from the address that the client sent to. If the
+// machine's addresses change, the sockets receive on all of them, and new clients are offered those of
+// [Edge.SetAdvertised].
 //
 // The goroutine that ends a batch or a hold protects and sends the shard's packets, unless another is already doing so.
 // At 1024 queued packets, or at 32 KB before another client, the caller sends them without waiting for the end. A large

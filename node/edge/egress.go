@@ -10,7 +10,7 @@ import (
 // maxQueuedPackets bounds the packets that wait in a shard for the end of a batch.
 const maxQueuedPackets = 1024
 
-// maxBatchBytes ends a batch before its next client, so that a fan-out reuses buffers that are still in the processor's cache.
+// maxBatchBytes ends a batch before its next client, so that a fan-out reuses memory that is still in the processor's cache.
 const maxBatchBytes = 32 << 10
 
 // egress collects the outgoing packets of one shard and sends them in batches. Packets wait while it is held, and leave at once
@@ -24,12 +24,14 @@ type egress struct {
 	mu            sync.Mutex
 	dirty         []*sendQueue // those with packets
 	queuedBytes   int
+	queuedArena   arena
 	queuedControl []controlDatagram
 	free          [][]outgoing // packet lists for reuse
 
 	sending        sync.Mutex // guards the fields below
 	tx             socket.Sender
 	sendingMedia   []sendQueue
+	sendingArena   arena
 	sendingControl []controlDatagram
 	nonce          nonce
 }
@@ -78,16 +80,18 @@ func (g *egress) queue(q *sendQueue, session *ICESession, packets ...outgoing) {
 		g.flush()
 		g.mu.Lock()
 	}
-	for _, o := range packets {
-		g.queuedBytes += len(o.packet)
-	}
 	if len(q.packets) == 0 {
 		g.dirty = append(g.dirty, q)
 		if n := len(g.free); q.packets == nil && n > 0 {
 			q.packets, g.free = g.free[n-1], g.free[:n-1]
 		}
 	}
-	q.session, q.packets = session, append(q.packets, packets...)
+	q.session = session
+	for _, o := range packets {
+		g.queuedBytes += len(o.packet)
+		q.packets = append(q.packets, outgoing{g.queuedArena.copy(o.packet), o.gcm, o.index})
+		recycle(o.packet)
+	}
 	g.unlockAndFlush(len(packets))
 }
 
@@ -146,6 +150,7 @@ func (g *egress) dequeue() bool {
 		*q, g.dirty[i] = sendQueue{}, nil
 	}
 	g.dirty, g.queuedBytes = g.dirty[:0], 0
+	g.queuedArena, g.sendingArena = g.sendingArena, g.queuedArena
 	g.queued.Store(0)
 	return len(g.sendingMedia)+len(g.sendingControl) > 0
 }
@@ -158,7 +163,8 @@ func (g *egress) send() {
 		packets++
 		octets += uint64(len(o.data))
 	}
-	for _, r := range g.sendingMedia {
+	for n, r := range g.sendingMedia {
+		prefetchSends(g.sendingMedia[n+1:])
 		to := r.session.route.Load()
 		if to == nil {
 			unrouted += uint64(len(r.packets))
@@ -183,11 +189,9 @@ func (g *egress) send() {
 		g.sendingControl[i] = controlDatagram{}
 	}
 	for _, r := range g.sendingMedia {
-		for i := range r.packets {
-			recycle(r.packets[i].packet)
-			r.packets[i] = outgoing{}
-		}
+		clear(r.packets)
 	}
+	g.sendingArena.reset()
 	c := g.stats
 	c.sent.Add(packets - min(packets, failed))
 	c.sentBytes.Add(octets)

@@ -4,6 +4,8 @@ package edge
 // costs as much as several times that many bytes.
 const maxPaddingDivisor = 64
 
+func maxPadding(size int) int { return max(1, size/maxPaddingDivisor) }
+
 // padForGSO adds RTP padding (RFC 3550 5.1) to unprotected packets so that adjacent packets of similar length become
 // equal and leave as one GSO datagram. Encoders split frames into packets that differ by a byte. The last packet of a
 // run may be shorter than the others and is not padded. Headers and payloads are preserved.
@@ -24,7 +26,7 @@ func similarRun(packets []outgoing) (n, longest int) {
 		o := &packets[i]
 		size := len(o.packet)
 		low, high := min(shortest, size), max(longest, size)
-		if o.gcm == nil || i > 0 && high-low > max(1, low/maxPaddingDivisor) {
+		if o.gcm == nil || i > 0 && high-low > maxPadding(low) {
 			if i > 0 && o.gcm != nil && size < shortest {
 				return i + 1, longest // a shorter packet may end a run
 			}

@@ -22,7 +22,7 @@ func (t *Transport) DuplicateTo(p Pipe) {
 // Buffer returns an empty buffer for SendRTP, with room for a packet of 1500 bytes and its tag.
 func (t *Transport) Buffer() []byte { return newBuffer() }
 
-// SendRTP protects RTP packets in place and sends them in order. The edge takes ownership of the buffers, whatever the
+// SendRTP protects RTP packets and sends them in order. The edge takes ownership of the buffers, whatever the
 // result, but not of the slice that lists them. A packet whose SSRC and index were used before is refused with
 // counter.ErrIndexUsed. The error is that of the first packet that fails; the others are still sent.
 func (t *Transport) SendRTP(packets ...[]byte) error {

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/pion/srtp/v3"
+
+	"github.com/atoll-mesh/atoll/node/prefetch"
 )
 
 // tagSize is the length of the authentication tag at the end of a packet.
@@ -21,6 +23,7 @@ var errTruncatedHeader = errors.New("the RTP header is truncated")
 type gcm struct {
 	aead cipher.AEAD
 	salt [12]byte
+	keys prefetch.Hint // of aead
 }
 
 // nonce is scratch space for a nonce and, for RTCP, the additional authenticated data.
@@ -57,6 +60,7 @@ func newGCM(key, salt []byte, profile srtp.ProtectionProfile, label byte) (*gcm,
 	if g.aead, err = cipher.NewGCM(block); err != nil {
 		return nil, fmt.Errorf("session key: %w", err)
 	}
+	g.keys = prefetch.Behind(g.aead)
 	copy(g.salt[:], deriveKey(master, salt, label+2, len(g.salt)))
 	return g, nil
 }
@@ -77,13 +81,9 @@ func deriveKey(master cipher.Block, salt []byte, label byte, n int) []byte {
 
 // rtpNonce computes the nonce of an RTP packet (RFC 7714 8.1).
 func (g *gcm) rtpNonce(n *nonce, b []byte, index uint64) {
-	n.nonce = g.salt
-	for i, v := range b[8:12] { // SSRC
-		n.nonce[2+i] ^= v
-	}
-	for i := range 6 {
-		n.nonce[6+i] ^= byte(index >> (8 * (5 - i)))
-	}
+	ssrc := binary.BigEndian.Uint32(b[8:])
+	binary.BigEndian.PutUint32(n.nonce[:], binary.BigEndian.Uint32(g.salt[:])^ssrc>>16)
+	binary.BigEndian.PutUint64(n.nonce[4:], binary.BigEndian.Uint64(g.salt[4:])^(uint64(ssrc)<<48|index))
 }
 
 // rtcpNonce computes the nonce (RFC 7714 9.1) and the additional authenticated data of a compound RTCP packet. word is

@@ -61,6 +61,7 @@ func (k *ticker) run(now time.Time) {
 	// The transports are ticked in proportion to the elapsed part of the interval.
 	due := int(int64(len(k.transports)) * int64(now.Sub(k.since)) / int64(tickInterval))
 	end := min(max(k.next+minTickBatch, due), len(k.transports))
+	prefetchTicks(k.transports[k.next:end])
 	for ; k.next < end; k.next++ {
 		t := k.transports[k.next]
 		t.tick(now)

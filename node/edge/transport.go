@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/edge/counter"
 	"github.com/atoll-mesh/atoll/node/edge/ice"
+	"github.com/atoll-mesh/atoll/node/prefetch"
 )
 
 // Credentials are an ICE username fragment and password.
@@ -41,23 +42,9 @@ const (
 
 // Transport is one client's media state: SRTP keys, counters and the DTLS association. It is safe for concurrent use.
 type Transport struct {
-	// The fields that tick reads are adjacent, because it runs 50 times a second with a cold cache.
-	edge          *Edge
-	shard         *shard
-	receiver      Receiver
-	session       atomic.Pointer[ICESession] // nil if the session is at another node
-	lastReceived  atomic.Int64               // instant of the last valid packet; 0 while none is expected
-	lastIdleCheck atomic.Int64               // instant of the last idle check of the association
-	delivering    atomic.Bool                // packets may be delivered
-	mediaStarted  atomic.Bool
-	hasCopies     atomic.Bool             // out.copies is not empty
-	contest       atomic.Pointer[contest] // nil unless a standby may have taken the client over
-	held          atomic.Bool             // nothing is sent: see hasLost
-
-	queue      sendQueue
-	receiverMu sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
-
-	out struct {
+	// The fields that sending reads are adjacent, and so are those of a tick, because both run with a cold cache.
+	queue sendQueue
+	out   struct {
 		sync.Mutex
 		protector *protector // nil before the handshake and after the end
 		err       error      // why protector is nil
@@ -66,7 +53,21 @@ type Transport struct {
 
 		copies []redundantCopy
 	}
-	in struct {
+	edge          *Edge
+	shard         *shard
+	session       atomic.Pointer[ICESession] // nil if the session is at another node
+	held          atomic.Bool                // nothing is sent: see hasLost
+	delivering    atomic.Bool                // packets may be delivered
+	mediaStarted  atomic.Bool
+	hasCopies     atomic.Bool // out.copies is not empty
+	receiver      Receiver
+	lastReceived  atomic.Int64            // instant of the last valid packet; 0 while none is expected
+	lastIdleCheck atomic.Int64            // instant of the last idle check of the association
+	contest       atomic.Pointer[contest] // nil unless a standby may have taken the client over
+	hints         receiveHints
+
+	receiverMu sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
+	in         struct {
 		sync.Mutex
 		unprotector *unprotector
 	}
@@ -258,6 +259,9 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 		return false
 	}
 	rtcp := isRTCP(b)
+	if rtcp {
+		prefetch.LoadShared(t.hints.rtcp[:])
+	}
 	var plain []byte
 	var err error
 	t.in.Lock()
@@ -354,6 +358,7 @@ func (t *Transport) tick(now time.Time) {
 		if at := t.edge.instant(now); at-t.lastIdleCheck.Load() >= int64(idleCheckInterval) {
 			t.lastIdleCheck.Store(at)
 			t.dtls.suspendIfIdle(now, t.mediaStarted.Load())
+			t.updateHints()
 		}
 		if t.HasRoute() {
 			if t.hasCopies.Load() {

@@ -17,6 +17,7 @@ import (
 type downlink struct {
 	// The fields that every packet needs come first, so that they share CPU cache lines: they are cold when a packet
 	// arrives.
+	hints       downlinkHints
 	p           *Participant
 	mu          sync.Mutex
 	connected   bool
@@ -27,6 +28,8 @@ type downlink struct {
 	nextTWCCSeq uint16
 	packets     uint64 // forwarded packets
 	octets      uint64 // forwarded bytes
+	redundancy  redundancy
+	audioCache  *audioCache // nil unless the receiver sends NACKs for audio
 	pacer       pacer
 	estimator   bwe.Estimator // BWE
 
@@ -42,8 +45,6 @@ type downlink struct {
 	outages        atomic.Uint32
 	catchUp        catchUp
 	rtxBudget      rtxBudget
-	redundancy     redundancy
-	audioCache     *audioCache // nil unless the receiver sends NACKs for audio
 	counters       Counters
 	twccAt         instant               // of the last TWCC feedback
 	reportMarks    map[uint32]reportMark // by SSRC; nil while TWCC feedback arrives
@@ -73,10 +74,8 @@ func (d *downlink) connect(now time.Time) {
 	}
 }
 
-// forward sends the packets that match mask through s. out is scratch space, which is returned for reuse.
+// forward sends the packets that match mask through s. out is scratch space, which is returned for reuse. The caller holds d.mu.
 func (d *downlink) forward(s *slot, mask layerMask, packets []inbound, out [][]byte) [][]byte {
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	last := &packets[len(packets)-1] // the batch leaves when its last packet has arrived
 	if d.videoHalted() && (s.kind == room.Video || d.state == bwe.NoRTCP && !d.keepAliveDue(last.at)) {
 		return out

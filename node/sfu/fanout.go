@@ -82,12 +82,27 @@ func (t *forwardingTable) forward(shard int, packets []inbound, out [][]byte) []
 	for i := range packets {
 		layers |= packets[i].layers
 	}
+	var ahead lookahead
 	for i := range t.targets {
-		to := &t.targets[i]
-		if mask := to.layerMask(); int(to.shard) == shard && mask&layers != 0 {
-			out = to.down.forward(to.slot, mask, packets, out[:0])
+		if to := &t.targets[i]; int(to.shard) == shard && to.layerMask()&layers != 0 {
+			out = ahead.push(to).forward(packets, out)
 		}
 	}
+	for range ahead {
+		out = ahead.push(nil).forward(packets, out)
+	}
+	return out
+}
+
+// forward does nothing if t is nil.
+func (t *target) forward(packets []inbound, out [][]byte) [][]byte {
+	if t == nil {
+		return out
+	}
+	t.down.mu.Lock()
+	defer t.down.mu.Unlock()
+	out = t.down.forward(t.slot, t.layerMask(), packets, out[:0])
+	t.updateHints()
 	return out
 }
 

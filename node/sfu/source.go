@@ -19,17 +19,20 @@ const newSourceGrace = 3 * time.Second
 type target struct {
 	down *downlink
 	slot *slot
-	// mask is the layerMask forwarded to the slot. It is the only mutable part of a table and is accessed atomically,
-	// because every receiver switches layers several times during a join.
+	// mask is the layerMask forwarded to the slot. It is accessed atomically, because every receiver switches
+	// layers several times during a join.
 	mask  uint32
 	shard uint16 // index into the table's shards
+
+	hintAge uint8 // guarded by down.mu
+	hints   targetHints
 }
 
 func (t *target) setMask(s layerMask) { atomic.StoreUint32(&t.mask, uint32(s)) }
 
 func (t *target) layerMask() layerMask { return layerMask(atomic.LoadUint32(&t.mask)) }
 
-// forwardingTable lists the destinations of a source's packets. It is immutable except for the targets' masks.
+// forwardingTable lists the destinations of a source's packets. It is immutable except for the targets' masks and hints.
 type forwardingTable struct {
 	targets       []target
 	shards        []Shard // of the targets; nil stands for those without one

@@ -8,6 +8,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/discovery"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/sfu"
+)
+
+// The edge and the SFU look for each other's hints at run time, and would only get slower without them.
+var (
+	_ sfu.Prefetcher  = (*edge.Transport)(nil)
+	_ edge.Prefetcher = (*sfu.Participant)(nil)
 )
 
 // The machine has 10.0.0.1 and 10.0.0.2, and advertises the first.

@@ -6,6 +6,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"github.com/atoll-mesh/atoll/node/prefetch"
 )
 
 // Reasons why a packet is rejected.
@@ -148,3 +150,6 @@ func (t *RTP) All() iter.Seq2[uint32, ReplayWindow] {
 		}
 	}
 }
+
+// Hint describes the window of a stream.
+func (t *RTP) Hint(ssrc uint32) prefetch.Hint { return prefetch.Of(t.lookup(ssrc)) }

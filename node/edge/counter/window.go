@@ -98,6 +98,13 @@ func (w *ReplayWindow) shift(n uint64) {
 		w.Seen = [WindowSize / 64]uint64{}
 		return
 	}
+	if n < 64 { // as with almost every packet
+		var carry uint64
+		for i, word := range &w.Seen {
+			w.Seen[i], carry = word<<n|carry, word>>(64-n)
+		}
+		return
+	}
 	words, bits := int(n/64), n%64
 	for i := len(w.Seen) - 1; i >= 0; i-- {
 		var v uint64

@@ -30,16 +30,17 @@ const (
 // sets no pacing rate before the first feedback.
 type Estimator struct {
 	// The fields that every packet needs come first.
-	epoch   time.Time // of the clock that the parts use
-	history history
-	breaker circuitBreaker
-	twcc    *twccState // nil before the first feedback
+	epoch        time.Time // of the clock that the parts use
+	history      history
+	breaker      circuitBreaker
+	twcc         *twccState // nil before the first feedback
+	firstSentAt  time.Duration
+	ignoresAudio bool
 
-	rate        rateController
-	demand      Bitrate
-	remb        Bitrate // the last REMB; 0 while TWCC feedback arrives
-	slowStart   bool
-	firstSentAt time.Duration
+	rate      rateController
+	demand    Bitrate
+	remb      Bitrate // the last REMB; 0 while TWCC feedback arrives
+	slowStart bool
 }
 
 // clock converts t to a positive offset on the monotonic clock, so that 0 can stand for never.
@@ -85,9 +86,7 @@ func (e *Estimator) SetStream(seq uint16, ssrc uint32, isAudio bool) {
 
 // IgnoresAudio reports whether the receiver leaves audio out of its feedback, because it has negotiated TWCC for video
 // only.
-func (e *Estimator) IgnoresAudio() bool {
-	return e.twcc != nil && !e.twcc.audioReceived && e.twcc.audioMissing >= maxAudioMissing
-}
+func (e *Estimator) IgnoresAudio() bool { return e.ignoresAudio }
 
 // OnDuplicatesSent records that the given number of extra copies of packet seq were sent.
 func (e *Estimator) OnDuplicatesSent(seq uint16, copies int) {

@@ -72,6 +72,7 @@ func (e *Estimator) OnFeedback(b []byte, t time.Time) bool {
 	s.lastFeedback, s.rtt = now, now-s.newestSent
 	e.remb, e.breaker.reporting = 0, true
 	e.settleLosses(now)
+	e.ignoresAudio = !s.audioReceived && s.audioMissing >= maxAudioMissing
 	e.applyLossVerdict(now)
 	e.increase(elapsed, now)
 	return ok

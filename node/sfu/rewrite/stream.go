@@ -99,8 +99,8 @@ type history[O comparable] struct {
 	octets   uint32
 	lastAt   time.Time
 	floor    uint64 // lower indices are no longer retransmitted
-	sent     [windowSize / 64]uint64
 	segments [maxSegments]segment[O]
+	sent     [windowSize / 64]uint64
 }
 
 // New returns a stream that starts with the sequence number seq. rate is the RTP clock rate in Hz.
