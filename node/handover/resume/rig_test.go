@@ -342,7 +342,7 @@ func (n *node) Serving(_, endpoint string) (identity.Name, bool) {
 	return at, ok
 }
 
-// Transfer implements Mover: the participant arrives after a round trip.
+// Transfer implements Mover: the participant arrives after a round trip, or stays if no client waits for it.
 func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to identity.Name) error {
 	n.c.mu.Lock()
 	peer := n.c.node(to)
@@ -360,7 +360,12 @@ func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to i
 		return errors.New("the session is gone")
 	}
 	value := s.Export()
-	time.Sleep(2 * delay)
+	time.Sleep(delay)
+	expected := peer.service.IsExpected(value.ResumeToken)
+	time.Sleep(delay)
+	if !expected {
+		return errors.Join(errors.New("the other node did not take the participant"), n.Restore(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false))
+	}
 	return peer.Restore(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false)
 }
 

@@ -30,12 +30,13 @@ type flight struct {
 	err     error
 
 	// The service's lock guards these fields and search.
-	asked   []uint64            // request IDs
-	parts   map[uint64][][]byte // of multi-part answers, by request ID
-	value   [][]byte            // of the answer that ended the search
-	code    wire.SessionCode
-	from    identity.Name
-	waiters int
+	asked    []uint64            // request IDs
+	parts    map[uint64][][]byte // of multi-part answers, by request ID
+	value    [][]byte            // of the answer that ended the search
+	code     wire.SessionCode
+	from     identity.Name
+	waiters  int
+	declined bool // the session was offered while no client waited
 }
 
 var (
@@ -124,6 +125,9 @@ func (s *Service) runSearch(f *flight) {
 	delete(s.flights, f.key)
 	for _, id := range f.asked {
 		delete(s.requests, id)
+	}
+	if f.declined && errors.Is(f.err, ErrUnknown) {
+		f.err = errBusy
 	}
 	if f.err == nil {
 		s.stats.Found++
@@ -303,12 +307,17 @@ func (f *flight) wake() {
 	}
 }
 
-// IsExpected reports whether a client has presented this token here and waits for its session.
+// IsExpected reports whether a client has presented this token here and waits for its session. If not, the caller declines
+// the session. The holder then ends the search with a failure, which a client that has come back must not take for a denial.
 func (s *Service) IsExpected(token string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.flights[flightKey{token: token}]
-	return f != nil && f.waiters > 0
+	if f == nil {
+		return false
+	}
+	f.declined = f.declined || f.waiters == 0
+	return f.waiters > 0
 }
 
 // adopt imports what a search has found. The standby keeps its record only if the time runs out, so that a refusal is final.

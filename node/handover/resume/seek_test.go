@@ -1,6 +1,8 @@
 package resume
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -263,6 +265,30 @@ func TestFetchDuringTransfer(t *testing.T) {
 		first.Wait()
 		wait(time.Second)
 		if got := c.has(jid); len(got) != 1 || got[0] != c.nodes[2].name {
+			t.Errorf("the session is at %v", got)
+		}
+	})
+}
+
+// A slow node makes a client give an attempt up. Its session arrives before the next attempt, and is sent back. That attempt joins the
+// same search, and must not be told that the session is gone.
+func TestSessionArrivesBetweenTwoAttempts(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		jid, token := c.nodes[0].session(1, "room@conference.localhost")
+		wait(2500 * time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), delay)
+		defer cancel()
+		if err := c.nodes[1].service.Fetch(ctx, token); err == nil {
+			t.Fatal("the first attempt was in time")
+		}
+		wait(2 * delay)
+		if err := c.nodes[1].fetch(token); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("the second attempt ends with %v, want an inconclusive search", err)
+		}
+		if err := c.nodes[1].fetch(token); err != nil {
+			t.Error(err)
+		}
+		if got := c.has(jid); len(got) != 1 || got[0] != c.nodes[1].name {
 			t.Errorf("the session is at %v", got)
 		}
 	})
