@@ -76,8 +76,9 @@ type Result struct {
 	JoinVideo  time.Duration        `json:"join_to_video_p50_ns,omitempty"`
 	Trips      int                  `json:"join_round_trips"`
 	Empty      int64                `json:"bytes_at_start"`
-	PerPerson  int64                `json:"bytes_per_client"` // growth of resident memory until the end
-	Ratio      float64              `json:"ratio,omitempty"`  // CPU relative to plain pion
+	PerPerson  int64                `json:"bytes_per_client"`     // growth of resident memory until the end
+	OwnEach    int64                `json:"own_bytes_per_client"` // the same without the program's file
+	Ratio      float64              `json:"ratio,omitempty"`      // CPU relative to plain pion
 	RatioP99   float64              `json:"ratio_p99,omitempty"`
 	Unfinished string               `json:"unfinished,omitempty"` // why there are too few windows
 }
@@ -298,11 +299,12 @@ func (r *Result) sum(of *room) error {
 		r.JoinVideo = quantile(video[:min(len(video), videoJoinSamples)], 0.5)
 	}
 	r.JoinP50, r.JoinP95, r.Trips = quantile(took, 0.5), quantile(took, 0.95), of.trips
-	now, err := memory(of.server)
+	now, own, err := memory(of.server)
 	if err != nil {
 		return err
 	}
-	r.PerPerson = (now - of.empty) / int64(max(1, of.scenario.people()))
+	people := int64(max(1, of.scenario.people()))
+	r.PerPerson, r.OwnEach = (now-of.empty)/people, (own-of.emptyOwn)/people
 	if r.Counted < minWindows && r.Unfinished == "" {
 		r.Unfinished = fmt.Sprintf("%d of %d windows count, at least %d must: %s", r.Counted, len(r.Windows), minWindows, r.Windows[len(r.Windows)-1].Discarded)
 	}

@@ -212,7 +212,7 @@ func (c *broadcast) measureWith(ctx context.Context, viewers int) (w BroadcastWi
 		Cores: (after.cpu - before.cpu) / seconds, Signalling: (after.signalling - before.signalling) / seconds,
 		LinkBytes: (after.linkBytes - before.linkBytes) / seconds, LinkFrames: (after.linkFrames - before.linkFrames) / seconds,
 	}
-	w.Memory, err = memory(c.server)
+	w.Memory, _, err = memory(c.server)
 	return w, err
 }
 

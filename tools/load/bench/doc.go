@@ -38,6 +38,9 @@
 //
 // The kernel's floor is the CPU time of a thread that only sends the same datagrams, at the same times, with sendmmsg and GSO.
 //
+// Memory is the growth of the resident set from the server's start, divided among the participants. It includes fixed costs, and
+// the pages of the program's file, which the kernel maps and drops by the megabyte. The "own" figure leaves that file out.
+//
 // The round trips of a join are those that a client waits for until its first media packet, from the TCP handshake and without TLS.
 //
 // # Other scenarios

@@ -31,8 +31,8 @@ func (o Outcome) print(out io.Writer) {
 		} else {
 			line += "       "
 		}
-		line += fmt.Sprintf("  latency %5.2f/%6.2f ms  join %3.0f/%4.0f ms, %2d trips  %4d KB each, %3.0f MB at start",
-			millis(r.P50), millis(r.P99), millis(r.JoinP50), millis(r.JoinP95), r.Trips, r.PerPerson>>10, float64(r.Empty)/(1<<20))
+		line += fmt.Sprintf("  latency %5.2f/%6.2f ms  join %3.0f/%4.0f ms, %2d trips  %4d KB each (%4d own), %3.0f MB at start",
+			millis(r.P50), millis(r.P99), millis(r.JoinP50), millis(r.JoinP95), r.Trips, r.PerPerson>>10, r.OwnEach>>10, float64(r.Empty)/(1<<20))
 		if o.sized() {
 			line += fmt.Sprintf("  %.1f ms of CPU a second for each participant", 1000*r.Core/float64(o.people()))
 		}

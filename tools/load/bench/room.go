@@ -35,6 +35,7 @@ type room struct {
 	joins         []join
 	trips         int           // round trips from a join to the first packet; 0 if unknown
 	empty         int64         // resident memory at the start
+	emptyOwn      int64         // the same without the program's file
 	idle          time.Duration // CPU time per second of a cluster's first node before any join
 	wakeReceivers bool
 	countAllocs   bool                        // off in the regression check, because reading the metrics makes garbage
@@ -67,7 +68,7 @@ func open(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socke
 	if r.server, err = start(ctx, kind, s, with); err != nil {
 		return nil, err
 	}
-	if r.empty, err = memory(r.server); err == nil && s.Nodes > 1 {
+	if r.empty, r.emptyOwn, err = memory(r.server); err == nil && s.Nodes > 1 {
 		err = r.watch(ctx)
 	}
 	if err != nil {

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -138,13 +139,14 @@ func cpu(s server) (each []time.Duration, err error) {
 	return each, nil
 }
 
-func memory(s server) (sum int64, err error) {
+func memory(s server) (resident, own int64, err error) {
 	for _, pid := range s.pids() {
-		n, err := load.RSS(pid)
-		if err != nil {
-			return 0, err
+		all, errAll := load.RSS(pid)
+		anonymous, errOwn := load.Own(pid)
+		if err := errors.Join(errAll, errOwn); err != nil {
+			return 0, 0, err
 		}
-		sum += n
+		resident, own = resident+all, own+anonymous
 	}
-	return sum, nil
+	return resident, own, nil
 }
