@@ -57,14 +57,14 @@ func (h Hint) Head() Hint { return h&^maxLines | min(h&maxLines, 1) }
 // Load starts loading the hints' memory, and does not wait for it.
 func Load(hints ...Hint) { load(unsafe.Pointer(unsafe.SliceData(hints)), len(hints)) }
 
-// Shared is a hint that one goroutine may set while others load it.
-type Shared struct{ hint atomic.Uintptr }
+// Shared is a hint that one goroutine may set while others load it. Until then it may be copied.
+type Shared struct{ hint uintptr }
 
 // Set replaces as many shared hints as are given.
 func Set(shared []Shared, hints ...Hint) {
 	for i, h := range hints {
-		if s := &shared[i].hint; s.Load() != uintptr(h) { // a store costs more
-			s.Store(uintptr(h))
+		if s := &shared[i].hint; atomic.LoadUintptr(s) != uintptr(h) { // a store costs more
+			atomic.StoreUintptr(s, uintptr(h))
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestStaleHintsAreHarmless(t *testing.T) {
 		t.Errorf("%v allocations", allocs)
 	}
 	for i, want := range []Hint{999, ^Hint(999), 0} {
-		if got := Hint(shared[i].hint.Load()); got != want {
+		if got := Hint(shared[i].hint); got != want {
 			t.Errorf("hint %d is %x, want %x", i, got, want)
 		}
 	}
