@@ -28,7 +28,7 @@ func TestHintCoversExactlyTheLinesOfItsBytes(t *testing.T) {
 type record struct {
 	before [100]byte
 	first  uint64
-	middle [100]byte
+	_      [100]byte
 	last   [3]uint32
 	after  [100]byte
 }
