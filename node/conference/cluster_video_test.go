@@ -22,6 +22,15 @@ func (c *client) watch() {
 	wait(time.Second)
 }
 
+// connectAndWatch lets clients that have just joined settle, and then receive all video.
+func connectAndWatch(clients ...*client) {
+	wait(3 * time.Second)
+	for _, c := range clients {
+		c.rig.transport(c).to.Connected()
+		c.watch()
+	}
+}
+
 // vp8 returns the client's n-th frame, in one packet that ends with the number.
 func (c *client) vp8(n int, key bool) []byte {
 	b := []byte{0x80, 0x80 | 100}
@@ -42,11 +51,7 @@ func TestRepairAfterReroute(t *testing.T) {
 	inCluster(t, 7, 3, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
 		c.at(2)
-		wait(3 * time.Second)
-		for _, x := range []*client{a, b} {
-			x.rig.transport(x).to.Connected()
-			x.watch()
-		}
+		connectAndWatch(a, b)
 		wait(time.Second)
 		from, to := a.rig.transport(a), b.rig.transport(b)
 		n := 1000
@@ -89,11 +94,7 @@ func TestRepairAfterReroute(t *testing.T) {
 func TestLossyLink(t *testing.T) {
 	inCluster(t, 6, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
-		wait(3 * time.Second)
-		for _, x := range []*client{a, b} {
-			x.rig.transport(x).to.Connected()
-			x.watch()
-		}
+		connectAndWatch(a, b)
 		wait(time.Second)
 		c.net.Connect(c.nodes[0].host, c.nodes[1].host, simnet.Link{Delay: 40 * time.Millisecond, Loss: 0.01})
 		const frames = 300
@@ -135,11 +136,7 @@ func (c *tickCounter) Tick(time.Time) { c.ticks.Add(1) }
 func TestRemoteVideoIsRepairedBetweenTicks(t *testing.T) {
 	inCluster(t, 6, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
-		wait(3 * time.Second)
-		for _, x := range []*client{a, b} {
-			x.rig.transport(x).to.Connected()
-			x.watch()
-		}
+		connectAndWatch(a, b)
 		var counter tickCounter
 		var sender *sfu.Remote
 		_ = b.rig.rooms.post(testRoom, false, func(room *Conference, _ time.Time) {
