@@ -151,10 +151,24 @@ func TestCaptionerPostsAtAnyNodeAndOutlivesTheSequencer(t *testing.T) {
 		post(w.c, 3, "We go")
 		w.a.PowerOff()
 		post(w.c, 3, "We go")
+		time.Sleep(3 * time.Second) // B succeeds A before or after the line's timeout, depending on whether C is a standby of A
 		guest.wantLines("We go")
 		post(w.b, 4, "on.")
 		post(w.c, 1, "The program was restarted.")
 		guest.wantLines("on.", "The program was restarted.")
+	})
+}
+
+// Without C, B is the standby of A and notices its death before the line's timeout.
+func TestNextSequencerContinuesTheCaptionersLine(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *cluster) {
+		w.c.Stop()
+		host, guest := w.joinAsReader(w.a, "demo"), w.joinAsReader(w.b, "demo")
+		key := host.command("create-key", "")
+		w.wantPost(captionerURL(w.b, "demo", key, 1), "We go", http.StatusOK, "")
+		w.a.PowerOff()
+		w.wantPost(captionerURL(w.b, "demo", key, 2), "on.", http.StatusOK, "")
+		guest.wantLines("We go on.")
 	})
 }
 
