@@ -159,8 +159,8 @@ func (n *Node) wireHandover() {
 			}
 			return s, nil
 		},
-		IsExpected:   func(token string) bool { return n.resume != nil && n.resume.IsExpected(token) },
-		TakeWarmPath: func(v *session.Participant, dead bool) *edge.ICESession { return n.failover.Take(v, dead) },
+		AcceptTransfer: func(token string) bool { return n.resume != nil && n.resume.AcceptTransfer(token) },
+		TakeWarmPath:   func(v *session.Participant, dead bool) *edge.ICESession { return n.failover.Take(v, dead) },
 	})
 	n.failover = failover.New(failover.Config{
 		Mesh: n.mesh, Edge: n.edge, Mover: n.mover, Records: remoteSessions{n}, Rooms: n.rooms, SocketURL: n.sites.SocketURL, Log: n.log,

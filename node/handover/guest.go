@@ -52,7 +52,7 @@ func (m *Mover) adoptGuest(from identity.Name, f wire.Transfer) error {
 		return err
 	}
 	defer v.Wipe()
-	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.IsExpected == nil || !m.cfg.IsExpected(v.Stream.ResumeToken) {
+	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.AcceptTransfer == nil || !m.cfg.AcceptTransfer(v.Stream.ResumeToken) {
 		return errUnexpectedTransfer
 	}
 	g := &guest{m: m, from: from, move: f.Move, roomJID: f.Room, endpoint: f.Endpoint}

@@ -115,10 +115,9 @@ type Config struct {
 	// Import imports a stream that another node exported or, if dead is set, one from the standby record of a dead
 	// node.
 	Import func(value session.Stream, dead bool) (Stream, error)
-	// IsExpected reports whether a client has presented this resume token here and waits for its session. Nil means
-	// that none does.
-	IsExpected func(token string) bool
-	SocketURL  func() string // scheme and host of this node's WebSockets, for clients that move here; may be nil
+	// AcceptTransfer decides whether this node takes the session with this resume token. Nil declines all.
+	AcceptTransfer func(token string) bool
+	SocketURL      func() string // scheme and host of this node's WebSockets, for clients that move here; may be nil
 	// TakeWarmPath returns the ICE session on which an arriving participant continues, or nil, and makes v name it. The
 	// caller owns the session. TakeWarmPath may be nil.
 	TakeWarmPath func(v *session.Participant, dead bool) *edge.ICESession

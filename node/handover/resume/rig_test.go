@@ -361,9 +361,9 @@ func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to i
 	}
 	value := s.Export()
 	time.Sleep(delay)
-	expected := peer.service.IsExpected(value.ResumeToken)
+	accepted := peer.service.AcceptTransfer(value.ResumeToken)
 	time.Sleep(delay)
-	if !expected {
+	if !accepted {
 		return errors.Join(errors.New("the other node did not take the participant"), n.Restore(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false))
 	}
 	return peer.Restore(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false)

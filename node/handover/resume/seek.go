@@ -307,9 +307,9 @@ func (f *flight) wake() {
 	}
 }
 
-// IsExpected reports whether a client has presented this token here and waits for its session. If not, the caller declines
-// the session. The holder then ends the search with a failure, which a client that has come back must not take for a denial.
-func (s *Service) IsExpected(token string) bool {
+// AcceptTransfer accepts the session of a client that has presented this token here and still waits. After it has declined one,
+// the holder ends the search with a failure, which a client that has come back must not take for a denial.
+func (s *Service) AcceptTransfer(token string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.flights[flightKey{token: token}]
