@@ -148,6 +148,12 @@ func (b Bench) runScenario(ctx context.Context, s Scenario, report *Report) (Ver
 
 // measureMemory measures all client types at once, each at its own node, because the measurement mostly waits.
 func (b Bench) measureMemory(ctx context.Context) ([]MemoryUsage, error) {
+	if len(b.ClientTypes) == 0 {
+		return nil, nil
+	}
+	if err := evict(b.Node); err != nil {
+		return nil, err
+	}
 	usage, errs := make([]MemoryUsage, len(b.ClientTypes)), make([]error, len(b.ClientTypes))
 	var running sync.WaitGroup
 	for i, clients := range b.ClientTypes {

@@ -39,7 +39,8 @@
 // The kernel's floor is the CPU time of a thread that only sends the same datagrams, at the same times, with sendmmsg and GSO.
 //
 // Memory is the growth of the resident set from the server's start, divided among the participants. It includes fixed costs, and
-// the pages of the program's file, which the kernel maps and drops by the megabyte. The "own" figure leaves that file out.
+// the pages of the program's file, which the kernel maps and drops by the megabyte. The "own" figure leaves that file out. The
+// memory-* scenarios start the node from disk, so that their figures do not depend on how the file was written.
 //
 // The round trips of a join are those that a client waits for until its first media packet, from the TCP handshake and without TLS.
 //
