@@ -95,7 +95,8 @@ func TestThinDownlink(t *testing.T) {
 		s := m.summary(bob)
 		m.within("the lowest estimate", s.LowestEstimate.Value, 30, 120)
 		m.within("the lowest bitrate", s.Downlink.Bitrate.Worst.Value, 5, 100)
-		m.within("the time with paused video", s.Paused.Downlink, 6, 15)
+		// The video may stay paused for the 2 s until Bob leaves, and the meter's interval of 2 s in which the pause begins counts in full.
+		m.within("the time with paused video", s.Paused.Downlink, 12-2, 12+2+2)
 		m.within("the pauses for other reasons", s.Paused.Link+s.Paused.Overload+m.summary(ann).Paused.Downlink, 0, 0)
 	})
 }
