@@ -15,7 +15,7 @@ type Transport interface {
 	sfu.Egress
 	// SetRemote returns an error that wraps net.ErrClosed if the transport has ended.
 	SetRemote(ufrag, pwd, fingerprint string) error
-	// Hold buffers what the client sends from now on, for the node that takes the transport over.
+	// Hold flushes the receiver and buffers what the client sends from now on, for the node that takes the transport over.
 	Hold()
 	Export() (session.Media, error)
 	// Snapshot is like Export, but the transport keeps running.

@@ -10,6 +10,8 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 	var f frameTracker
 	a, b := &flushCounter{}, &flushCounter{}
 	ta, tb := &Transport{receiver: a}, &Transport{receiver: b}
+	ta.delivering.Store(true)
+	tb.delivering.Store(true)
 	step := func(what string, do func(), open bool, times ...int) {
 		t.Helper()
 		do()
@@ -47,13 +49,14 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 	step("an empty batch", f.flush, false, 1, 1)
 }
 
-// flushCounter is a Receiver that counts its Flush calls.
+// flushCounter is a Receiver that always expects more packets, and counts its Flush calls.
 type flushCounter struct {
 	forwarder
 	times int
 }
 
-func (f *flushCounter) Flush() { f.times++ }
+func (*flushCounter) RTP([]byte, time.Time) bool { return true }
+func (f *flushCounter) Flush()                   { f.times++ }
 
 // bufferingReceiver is a Receiver that always expects more packets, and forwards them on Flush.
 type bufferingReceiver struct {
@@ -104,5 +107,50 @@ func TestIncompleteFrameIsFlushed(t *testing.T) {
 		if _, err := out.Read(b); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// beginFrame delivers the first packet of a frame as a reader does, which then waits for the rest.
+func beginFrame(t *testing.T, e *Edge) (*Transport, *flushCounter, *frameTracker) {
+	t.Helper()
+	r, frames := &flushCounter{}, &frameTracker{}
+	tr, _, up := connectDirectly(t, e, r)
+	protected, err := up.EncryptRTP(nil, packet(nil, 1, 0), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tr.ICESession().dispatch(protected, time.Now(), frames)
+	if !frames.pending() || r.times != 0 {
+		t.Fatalf("pending %v after %d flushes, want an incomplete frame", frames.pending(), r.times)
+	}
+	return tr, r, frames
+}
+
+// The rest of the frame goes to the next node, and the reader's flush may come after the frame's subscribers have left too.
+func TestHoldFlushesIncompleteFrame(t *testing.T) {
+	tr, r, _ := beginFrame(t, listen(t))
+	tr.Hold()
+	if r.times != 1 {
+		t.Errorf("flushed %d times, want 1", r.times)
+	}
+}
+
+func TestEndedTransportIsNotFlushed(t *testing.T) {
+	for name, end := range map[string]func(*testing.T, *Transport){
+		"closed": func(_ *testing.T, tr *Transport) { tr.Close() },
+		"exported": func(t *testing.T, tr *Transport) {
+			if _, err := tr.Export(); err != nil {
+				t.Fatal(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tr, r, frames := beginFrame(t, listen(t))
+			end(t, tr)
+			frames.flush()
+			if r.times != 0 {
+				t.Errorf("flushed %d times, want 0", r.times)
+			}
+		})
 	}
 }

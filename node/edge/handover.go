@@ -13,13 +13,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// Hold stops delivery to the receiver, while the transport can still send. Up to 128 packets from the client are
-// buffered in the ICE session for whoever continues the transport. Export and [ICESession.Redirect] follow. It must not
-// be called from within a Receiver.
+// Hold stops delivery to the receiver and flushes it, while the transport can still send. Up to 128 packets from the
+// client are buffered in the ICE session for whoever continues the transport. Export and [ICESession.Redirect] follow.
+// It must not be called from within a Receiver.
 func (t *Transport) Hold() {
 	if s := t.session.Load(); s != nil {
 		s.Redirect(nil)
 	}
+	t.flush()
 }
 
 // Export stops a connected transport and returns its state. From then on it protects, unprotects and sends nothing, and

@@ -322,7 +322,9 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 func (t *Transport) flush() {
 	t.receiverMu.Lock()
 	defer t.receiverMu.Unlock()
-	t.callReceiver(t.receiver.Flush)
+	if t.delivering.Load() {
+		t.callReceiver(t.receiver.Flush)
+	}
 }
 
 // Deliver handles a protected packet that arrived on an ICE session at another node. The packet is unprotected in place
