@@ -27,8 +27,14 @@ unit: ## run the Go tests
 unit-long:
 	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 120m -v ./...
 
+# Package node runs clusters in real time, which takes a whole core with the race detector. Beside other packages its nodes miss each other's
+# heartbeats and its links shed video, so it runs alone.
+RACE_ALONE := node
+RACE := CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3
+
 race: ## run the Go tests with the race detector and shortened simulations
-	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
+	$(RACE) -timeout 20m ./$(RACE_ALONE)
+	$(RACE) -timeout 40m $(filter-out $(shell $(GO) list ./$(RACE_ALONE)),$(shell $(GO) list ./...))
 
 # CI runs the race detector on every package of the product that has a goroutine or a lock, except as listed here. `make race` has no exceptions.
 CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
@@ -43,11 +49,11 @@ RACE_SAMPLED := node/conference cascade/link node/sfu node/mesh node/systest/ope
 RACE_SAMPLES := Concurrent.* TablesAreReadWhileTheyGrow TableGrowsWhileThePacketSideWrites PacketDuringCacheReplayIsNotLost
 RACE_SAMPLES += Sockets CutWhileBusy Fallback ThinLink Replaced ThreeNodesOneRoom MoveBetweenNodes LostNode TransitNode TransitBottleneck FiftyNodes
 RACE_SAMPLES += EncoderIsModerated XMPPChatAcrossNodes
-RACE := CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3 -timeout 20m
 
 race-shared:
-	$(RACE) $(addprefix ./,$(filter-out $(RACE_EXCLUDED) $(RACE_SAMPLED),$(CONCURRENT)))
-	$(RACE) -run '^Test($(subst $() ,|,$(RACE_SAMPLES)))$$' $(addprefix ./,$(RACE_SAMPLED))
+	$(RACE) -timeout 20m ./$(RACE_ALONE)
+	$(RACE) -timeout 20m $(addprefix ./,$(filter-out $(RACE_ALONE) $(RACE_EXCLUDED) $(RACE_SAMPLED),$(CONCURRENT)))
+	$(RACE) -timeout 20m -run '^Test($(subst $() ,|,$(RACE_SAMPLES)))$$' $(addprefix ./,$(RACE_SAMPLED))
 
 page-modules: $(PAGE)/node_modules/.package-lock.json
 
