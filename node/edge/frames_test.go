@@ -52,11 +52,18 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 // flushCounter is a Receiver that always expects more packets, and counts its Flush calls.
 type flushCounter struct {
 	forwarder
-	times int
+	times   int
+	onFlush func() // may be nil
 }
 
 func (*flushCounter) RTP([]byte, time.Time) bool { return true }
-func (f *flushCounter) Flush()                   { f.times++ }
+
+func (f *flushCounter) Flush() {
+	f.times++
+	if f.onFlush != nil {
+		f.onFlush()
+	}
+}
 
 // bufferingReceiver is a Receiver that always expects more packets, and forwards them on Flush.
 type bufferingReceiver struct {
@@ -129,6 +136,11 @@ func beginFrame(t *testing.T, e *Edge) (*Transport, *flushCounter, *frameTracker
 // The rest of the frame goes to the next node, and the reader's flush may come after the frame's subscribers have left too.
 func TestHoldFlushesIncompleteFrame(t *testing.T) {
 	tr, r, _ := beginFrame(t, listen(t))
+	r.onFlush = func() {
+		if tr.ICESession().sink != nil {
+			t.Error("flushed while the next packet could still be delivered")
+		}
+	}
 	tr.Hold()
 	if r.times != 1 {
 		t.Errorf("flushed %d times, want 1", r.times)
