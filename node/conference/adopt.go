@@ -40,24 +40,25 @@ type Arrival struct {
 }
 
 // Adopt takes participants into a room as if they had always been here. Nobody is notified. Once it has returned,
-// their transports may be given the clients' packets.
+// their transports may be given the clients' packets, and their state may be wiped. An adoption that the room has begun outlasts ctx.
 func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error {
-	done := make(chan error, 1)
-	return r.wait(ctx, jid, true, done, func(c *Conference, now time.Time) {
-		for _, a := range arrivals {
-			if dead := identity.Name(a.Participant.Occupancy.Node); a.AfterCrash {
-				c.opening.skip(dead)
-				c.loop.main.opening.skip(dead)
-				c.loop.main.inherit(now)
-				c.inherit(now)
-				c.main.mailbox.Wake()
-			}
+	var crashed []identity.Name
+	for _, a := range arrivals {
+		if a.AfterCrash {
+			crashed = append(crashed, identity.Name(a.Participant.Occupancy.Node))
 		}
-		c.gate.whenOpen(now, func(now time.Time) {
-			if ctx.Err() == nil { // otherwise the caller has closed their streams
-				done <- c.adopt(now, arrivals)
-			}
-		})
+	}
+	call := newPendingCall()
+	adopt := whenOpen(call.event(func(c *Conference, now time.Time) error { return c.adopt(now, arrivals) }))
+	return r.wait(ctx, jid, true, call, func(c *Conference, now time.Time) {
+		for _, node := range crashed {
+			c.opening.skip(node)
+			c.loop.main.opening.skip(node)
+			c.loop.main.inherit(now)
+			c.inherit(now)
+			c.main.mailbox.Wake()
+		}
+		adopt(c, now)
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"net/netip"
 	"sync"
 	"time"
@@ -82,34 +81,6 @@ func (r *Rooms) request(jid string, open bool, e event) (aborted <-chan struct{}
 		return nil, ErrFull
 	}
 	return c.supervisor.aborted, nil
-}
-
-// call runs f on the loop of an existing room and returns its result.
-func (r *Rooms) call(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
-	done := make(chan error, 1)
-	return r.wait(ctx, jid, false, done, func(c *Conference, now time.Time) { done <- f(c, now) })
-}
-
-// await is call for an entrance: it creates a missing room, and runs f once the room is open.
-func (r *Rooms) await(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
-	done := make(chan error, 1)
-	return r.wait(ctx, jid, true, done, whenOpen(func(c *Conference, now time.Time) { done <- f(c, now) }))
-}
-
-// wait posts e and returns the result that it sends on done.
-func (r *Rooms) wait(ctx context.Context, jid string, open bool, done <-chan error, e event) error {
-	aborted, err := r.request(jid, open, e)
-	if err != nil {
-		return fmt.Errorf("call room: %w", err)
-	}
-	select {
-	case err := <-done:
-		return err
-	case <-aborted:
-		return fmt.Errorf("call room: %w", errAborted)
-	case <-ctx.Done():
-		return fmt.Errorf("call room: %w", ctx.Err())
-	}
 }
 
 // postToRoom queues an event that must not be lost, if the room exists.

@@ -254,9 +254,7 @@ func (g *guest) restartICE() {
 		return
 	}
 	g.m.cfg.Log.Info("reinviting a participant whose ICE restart failed after it resumed here", "participant", g.endpoint, "reason", err)
-	ctx, cancel := context.WithTimeout(g.m.ctx, operationTimeout)
-	defer cancel()
-	if err := g.m.cfg.Rooms.RestartMedia(ctx, g.roomJID, g.endpoint, transport); err != nil {
+	if err := g.m.cfg.Rooms.RestartMedia(g.m.ctx, g.roomJID, g.endpoint, transport); err != nil {
 		g.m.cfg.Log.Warn("cannot reinvite a participant", "participant", g.endpoint, "error", err)
 	}
 	g.close(true)

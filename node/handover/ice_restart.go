@@ -54,7 +54,7 @@ func (m *Mover) restartOrReinvite(jid string, endpoint room.EndpointID) {
 		m.cfg.Log.Debug("ICE was not restarted", "participant", endpoint, "reason", err)
 	default:
 		m.cfg.Log.Info("reinviting a participant whose ICE restart failed", "participant", endpoint, "reason", err)
-		if err := m.cfg.Rooms.RestartMedia(ctx, jid, endpoint, transport); err != nil {
+		if err := m.cfg.Rooms.RestartMedia(m.ctx, jid, endpoint, transport); err != nil {
 			m.cfg.Log.Warn("cannot reinvite a participant", "participant", endpoint, "error", err)
 		}
 	}
