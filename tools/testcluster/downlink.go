@@ -22,7 +22,8 @@ type Downlink struct {
 	first    map[uint64]int // index in arrivals, by hash
 	nonces   map[nonce]uint64
 	highest  map[uint32]int64
-	reused   error
+	reused   error // the first reuse
+	reuses   int
 }
 
 type arrival struct {
@@ -54,8 +55,11 @@ func (d *Downlink) Observe(from netip.AddrPort, packet []byte) {
 	d.first[sum] = len(d.arrivals)
 	d.arrivals = append(d.arrivals, arrival{from: from.Addr(), at: time.Now()})
 	n := d.nonceOf(packet)
-	if _, used := d.nonces[n]; used && d.reused == nil {
-		d.reused = fmt.Errorf("%s protects another packet with %+v", from.Addr(), n)
+	if _, used := d.nonces[n]; used {
+		d.reuses++
+		if d.reused == nil {
+			d.reused = fmt.Errorf("%s protects another packet with %+v", from.Addr(), n)
+		}
 	}
 	d.nonces[n] = sum
 }
@@ -77,7 +81,10 @@ func (d *Downlink) nonceOf(b []byte) nonce {
 func (d *Downlink) Reused() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.reused
+	if d.reused == nil {
+		return nil
+	}
+	return fmt.Errorf("%d packets repeat a nonce: %w", d.reuses, d.reused)
 }
 
 // Senders returns the nodes from which packets have come, in the order of their first.

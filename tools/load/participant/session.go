@@ -127,6 +127,12 @@ func (p *Participant) restart(o offer) error {
 	if t == nil {
 		return errors.New("transport-info without a session")
 	}
+	p.mu.Lock()
+	sid := p.lastOffer.sid
+	p.mu.Unlock()
+	if o.sid != sid { // from a node that has revived a former session
+		return nil
+	}
 	ufrag, pwd, err := t.Restart(o.remote)
 	if err != nil {
 		return err
