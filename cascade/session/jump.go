@@ -7,7 +7,7 @@ import (
 
 // The amounts by which [Participant.Jump] advances the counters.
 const (
-	// JumpRTP exceeds the packets that a stream sends between a record and its holder's crash. It is less than half the sequence space, so a
+	// JumpRTP is how many packets a holder may send on a stream after a record ([Ceilings]). It is less than half the sequence space, so a
 	// receiver treats the next packet as newer and estimates the rollover counter correctly.
 	JumpRTP = 1 << 14
 	// JumpRTCP can be larger, because SRTCP packets carry their index.
@@ -34,9 +34,7 @@ func (p *Participant) Jump() {
 	for i := range m.SentRTCP {
 		m.SentRTCP[i].Next += JumpRTCP
 	}
-	// If a stream had sent nothing, it is unknown whether the client has received a packet since. After a sequence number wrap, the two sides
-	// could then disagree on the rollover counter.
-	f.Slots = slices.DeleteFunc(f.Slots, func(s Slot) bool { return !sent[s.SSRC] && s.Rewrite.LastSeq >= 1<<16-2-JumpRTP })
+	f.Slots = slices.DeleteFunc(f.Slots, func(s Slot) bool { return !s.survivesJump(sent[s.SSRC]) })
 	for i := range f.Slots {
 		s := &f.Slots[i]
 		s.RTXSeq += JumpRTP
@@ -59,6 +57,12 @@ func (p *Participant) Jump() {
 	f.SentTransportSeq += JumpRTP
 	f.FeedbackCount += jumpReports
 	p.Epoch += JumpEpoch
+}
+
+// survivesJump reports whether a slot continues after a jump. If its stream had sent nothing, it is unknown whether the client has received a
+// packet since. After a sequence number wrap, the two sides could then disagree on the rollover counter.
+func (s *Slot) survivesJump(hasSent bool) bool {
+	return hasSent || s.Rewrite.LastSeq < 1<<16-2-JumpRTP
 }
 
 // Minimize clears the fields that [Participant.Jump] resets, which a standby record therefore does not need. It also rounds the bandwidth

@@ -153,6 +153,16 @@ func (e *deferredEgress) SendHints(ssrc uint32) (transport [4]prefetch.Hint, str
 	return transport, 0
 }
 
+// IsBlocked implements [sfu.Blocker].
+func (e *deferredEgress) IsBlocked(ssrc uint32) bool {
+	t := e.transport.Load()
+	if t == nil {
+		return false
+	}
+	out, ok := (*t).(sfu.Blocker)
+	return ok && out.IsBlocked(ssrc)
+}
+
 func (e *deferredEgress) Shard() sfu.Shard {
 	if t := e.transport.Load(); t != nil {
 		if sharded, ok := (*t).(interface{ Shard() sfu.Shard }); ok {

@@ -38,11 +38,10 @@ func (t *Transport) IsClientOffline() bool {
 
 // contest is the time in which a standby that this node cannot reach may take the client over.
 type contest struct {
-	since      time.Time // of the period in which an uplink is expected
-	sent       uint64    // by then; see sentPackets
-	until      time.Time
-	lost       atomic.Bool
-	lastUplink atomic.Int64 // instant of the last SRTP or SRTCP packet, on whichever ICE session
+	since time.Time // of the period in which an uplink is expected
+	sent  uint64    // by then; see sentPackets
+	until time.Time
+	lost  atomic.Bool
 }
 
 // Contest makes the transport give way to a standby that it cannot reach.
@@ -108,7 +107,7 @@ func (t *Transport) hasLost(c *contest, now time.Time) bool {
 	}
 	next := &contest{since: now, sent: t.sentPackets(), until: c.until}
 	switch {
-	case c.lastUplink.Load() <= t.edge.instant(c.since.Add(contestSettled)):
+	case !t.LastUplink().After(c.since.Add(contestSettled)):
 		if next.sent-c.sent >= unansweredPackets {
 			return true
 		}

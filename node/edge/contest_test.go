@@ -73,7 +73,9 @@ func TestFencedTransportSurvives(t *testing.T) {
 		tr, _ := fenced(t, unansweredPackets)
 		for after := contestTimeout; after <= contestDuration; after += contestTimeout {
 			now := time.Now().Add(after)
-			tr.contest.Load().lastUplink.Store(tr.edge.instant(now))
+			tr.in.Lock()
+			tr.in.lastUplink = now
+			tr.in.Unlock()
 			tr.tick(now)
 			if contested := tr.contest.Load() != nil; !tr.Connected() || contested != (after < contestDuration) {
 				t.Errorf("after %v: connected: %v; contested: %v", after, tr.Connected(), contested)

@@ -83,6 +83,9 @@
 // is reserved, even if the packet is then not sent. For redundant audio, [Transport.Repeat] protects a packet once and
 // sends it several times.
 //
+// A standby may continue with the same keys while this node still sends. The transport therefore refuses every index at
+// or above the ceilings of that standby's record ([Transport.AddCeilings]), for each SSRC alone, in RTP and in RTCP.
+//
 // A receiver that paces its output more finely than the 20 ms tick asks for a call of Pace with [Transport.WakeAt]. One
 // timer serves all transports of a shard, and it runs only while a request is pending.
 //

@@ -9,6 +9,7 @@ import (
 
 // Snapshot returns the state of a connected transport without stopping it. Another node can continue from it if this
 // one dies, after [session.Participant.Jump]. It omits the DTLS state, so that node cannot send close_notify.
+// [Transport.AddCeilings] must succeed before the state leaves this node.
 func (t *Transport) Snapshot() (session.Media, error) {
 	if t.CarriesSCTP() {
 		return session.Media{}, fmt.Errorf("snapshot transport: %w", ErrNotMovable)

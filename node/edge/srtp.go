@@ -8,6 +8,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/srtp/v3"
 
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/edge/counter"
 )
 
@@ -30,6 +31,7 @@ type protector struct {
 	reserved   uint64 // RTP indices
 	header     rtp.Header
 	nonce      nonce
+	ceilings   []session.Ceilings
 }
 
 func newProtector(key, salt []byte, profile srtp.ProtectionProfile) (*protector, error) {
@@ -61,13 +63,12 @@ func (p *protector) reserveIndex(b []byte) (uint64, error) {
 	if headerLength(b) == 0 {
 		return 0, errShortPacket
 	}
-	packet, err := p.rtp.Check(binary.BigEndian.Uint32(b[8:]), binary.BigEndian.Uint16(b[2:]))
+	index, err := p.rtp.Reserve(binary.BigEndian.Uint32(b[8:]), binary.BigEndian.Uint16(b[2:]))
 	if err != nil {
 		return 0, err
 	}
-	p.rtp.Accept(packet)
 	p.reserved++
-	return packet.Index, nil
+	return index, nil
 }
 
 // protectRTP protects a packet, in place if the buffer has room for the tag.

@@ -70,6 +70,7 @@ type Transport struct {
 	in         struct {
 		sync.Mutex
 		unprotector *unprotector
+		lastUplink  time.Time // of the last SRTP or SRTCP packet, on whichever ICE session
 	}
 
 	wake    wakeRequest
@@ -274,6 +275,9 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 	default:
 		plain, err = t.in.unprotector.unprotectRTP(b)
 	}
+	if err == nil {
+		t.in.lastUplink = now
+	}
 	t.in.Unlock()
 	c := &t.shard.stats
 	switch {
@@ -290,11 +294,8 @@ func (t *Transport) deliver(b []byte, now time.Time, frames *frameTracker) (cons
 	c.received.Add(1)
 	c.receivedBytes.Add(uint64(len(b)))
 	t.lastReceived.Store(t.edge.instant(now))
-	if contest := t.contest.Load(); contest != nil {
-		contest.lastUplink.Store(t.edge.instant(now))
-		if rtcp {
-			t.checkReports(contest, plain)
-		}
+	if contest := t.contest.Load(); contest != nil && rtcp {
+		t.checkReports(contest, plain)
 	}
 	t.receiverMu.Lock()
 	defer func() { // unlike recoverPanic, this does not pay for a call of recover per packet

@@ -323,6 +323,9 @@
 // ([Participant.MarkJumped]). A receiver in plain mode whose record may be outdated gets new SSRCs for all sources ([Room.Reannounce]). SSRCs
 // that were announced to it after the last record remain with it, unused, because no node knows them.
 //
+// A stream that reaches the numbers to which a standby would jump stops, and continues at a keyframe once its transport
+// allows that ([Blocker]).
+//
 // Other participants notice nothing. At the old node, [Room.Depart] turns the participant into a Remote in place; at the
 // new node, Import turns the Remote into a participant. The sources keep their caches and receivers, and their 40-bit
 // numbers continue, so each packet is accepted once whichever route it takes, and missing ones are NACKed.

@@ -112,6 +112,9 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 	if !d.connected || d.frozen || !s.open || s.source != in.origin.encoding.source {
 		return nil
 	}
+	if s.blocked {
+		return nil
+	}
 	from, startsSegment, needed := s.classify(in)
 	if needed && s.dropsTemporalLayer(in) {
 		s.skipTemporalLayer(from, in)
@@ -170,7 +173,7 @@ func (d *downlink) send(packets ...[]byte) {
 		return
 	}
 	if err := d.p.out.SendRTP(packets...); err != nil {
-		d.counters.SendErrors++
+		d.handleSendError(err)
 	}
 }
 
@@ -206,7 +209,8 @@ func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyfr
 	d.drainPacer(now)
 	d.pacer.trim(now)
 	for _, s := range d.slots {
-		if !s.open {
+		d.unblock(s, now)
+		if !s.open || s.blocked {
 			continue
 		}
 		if s.kind == room.Video && !d.videoHalted() {

@@ -145,7 +145,7 @@ func (d *downlink) paddingSlot() (found *slot) {
 		return nil
 	}
 	for _, s := range d.slots {
-		if s.kind == room.Video && s.open {
+		if s.kind == room.Video && s.open && !s.rtxBlocked {
 			if _, running := s.stream.LastTimestamp(); running {
 				return s
 			}

@@ -97,6 +97,6 @@ func (d *downlink) sendWithCopies(b []byte, h *packet.Header, copies int, keep *
 	}
 	d.counters.Retransmitted += uint64(copies)
 	if err := d.p.out.Repeat(now, b, d.redundancy.delays[:copies], keep); err != nil {
-		d.counters.SendErrors++
+		d.handleSendError(err)
 	}
 }

@@ -112,7 +112,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 		return
 	}
 	from := place.Origin
-	if from.encoding == nil {
+	if from.encoding == nil || s.rtxBlocked {
 		d.counters.RetransmitsRefused++
 		return
 	}

@@ -31,7 +31,7 @@ type slot struct {
 	rank            atomic.Int32 // lower is more important
 	maxFrameRate    atomic.Int32 // 0 for no limit
 	currentLayer    atomic.Int32 // layer being forwarded, or none
-	lastTarget      int8         // target layer at the last tick; down.mu guards this and the next ten
+	lastTarget      int8         // target layer at the last tick; down.mu guards this and the next twelve
 	sharpRequest    sharpRequest
 	maxTemporal     uint8 // highest temporal layer being forwarded
 	droppedTemporal uint8 // temporal layers dropped for lack of bandwidth
@@ -39,6 +39,8 @@ type slot struct {
 	kind            room.Kind
 	entryLevel      uint8 // audio below this level is withheld for lack of bandwidth
 	open            bool  // packets are forwarded
+	blocked         bool  // its SSRC has reached its ceiling
+	rtxBlocked      bool  // its RTX SSRC has
 	needsKeyframe   bool  // packets arrive that cannot be forwarded without a keyframe
 	needsReplay     bool  // packets arrived during the hand-over
 	mayReplay       bool  // it has opened, and may start at a recent keyframe

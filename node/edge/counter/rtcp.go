@@ -4,50 +4,65 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"math"
 	"slices"
+
+	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
 const maxRTCPIndex = 1<<31 - 1
 
 // SentRTCP holds the outgoing SRTCP indices, one per sender SSRC.
 type SentRTCP struct {
-	next  map[uint32]uint32
-	limit int
+	senders map[uint32]sender
+	limit   int
+	ceiling Ceiling
+}
+
+type sender struct{ next, ceiling uint32 }
+
+func (t *SentRTCP) newSender(ssrc, next uint32) sender {
+	return sender{next: next, ceiling: uint32(min(t.ceiling.of(ssrc), math.MaxUint32))}
 }
 
 // NewSentRTCP returns counters for at most limit sender SSRCs.
-func NewSentRTCP(limit int) *SentRTCP { return &SentRTCP{next: make(map[uint32]uint32), limit: limit} }
+func NewSentRTCP(limit int) *SentRTCP {
+	return &SentRTCP{senders: make(map[uint32]sender), limit: limit}
+}
 
-// Next reserves and returns the next index of a sender SSRC. The first is 1.
+// Next reserves and returns the next index of a sender SSRC. The first is 1. At the ceiling it fails with [session.ErrCeiling].
 func (t *SentRTCP) Next(ssrc uint32) (uint32, error) {
-	index, ok := t.next[ssrc]
+	s, ok := t.senders[ssrc]
 	if !ok {
-		if len(t.next) >= t.limit {
+		if len(t.senders) >= t.limit {
 			return 0, ErrFull
 		}
-		index = 1
+		s = t.newSender(ssrc, 1)
 	}
-	if index > maxRTCPIndex {
+	if s.next > maxRTCPIndex {
 		return 0, ErrExhausted
 	}
-	t.next[ssrc] = index + 1
-	return index, nil
+	if s.next >= s.ceiling {
+		return 0, session.ErrCeiling
+	}
+	t.senders[ssrc] = sender{next: s.next + 1, ceiling: s.ceiling}
+	return s.next, nil
 }
 
 // Restore sets the index that a sender SSRC uses next.
 func (t *SentRTCP) Restore(ssrc, next uint32) error {
-	if _, ok := t.next[ssrc]; !ok && len(t.next) >= t.limit {
+	if _, ok := t.senders[ssrc]; !ok && len(t.senders) >= t.limit {
 		return fmt.Errorf("restore the SRTCP index of ssrc %d: %w", ssrc, ErrFull)
 	}
-	t.next[ssrc] = max(next, 1)
+	t.senders[ssrc] = t.newSender(ssrc, max(next, 1))
 	return nil
 }
 
 // All yields the next index of every sender SSRC, in ascending SSRC order.
 func (t *SentRTCP) All() iter.Seq2[uint32, uint32] {
 	return func(yield func(uint32, uint32) bool) {
-		for _, ssrc := range slices.Sorted(maps.Keys(t.next)) {
-			if !yield(ssrc, t.next[ssrc]) {
+		for _, ssrc := range slices.Sorted(maps.Keys(t.senders)) {
+			if !yield(ssrc, t.senders[ssrc].next) {
 				return
 			}
 		}

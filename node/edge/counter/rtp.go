@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/prefetch"
 )
 
@@ -27,26 +28,33 @@ const inlineStreams = 16
 // found without a map.
 type RTP struct {
 	cachedSSRC   uint32 // the last lookup: packets of a stream come in bursts
-	cachedWindow *ReplayWindow
+	cachedWindow *stream
 	count        int // used entries of ssrcs and windows
 	limit        int
-	overflow     map[uint32]*ReplayWindow
+	overflow     map[uint32]*stream
 	ssrcs        [inlineStreams]uint32
-	windows      [inlineStreams]*ReplayWindow
+	windows      [inlineStreams]*stream
+	ceiling      Ceiling
+}
+
+// stream is the window of one SSRC, with its ceiling at hand.
+type stream struct {
+	ceiling uint64
+	ReplayWindow
 }
 
 // NewRTP returns counters for at most limit SSRCs.
 func NewRTP(limit int) *RTP { return &RTP{limit: limit} }
 
 // find returns the window of a stream, or nil if the stream is unknown.
-func (t *RTP) find(ssrc uint32) *ReplayWindow {
+func (t *RTP) find(ssrc uint32) *stream {
 	if t.cachedWindow == nil || t.cachedSSRC != ssrc {
 		t.cachedSSRC, t.cachedWindow = ssrc, t.lookup(ssrc)
 	}
 	return t.cachedWindow
 }
 
-func (t *RTP) lookup(ssrc uint32) *ReplayWindow {
+func (t *RTP) lookup(ssrc uint32) *stream {
 	for i := range t.count {
 		if t.ssrcs[i] == ssrc {
 			return t.windows[i]
@@ -55,18 +63,28 @@ func (t *RTP) lookup(ssrc uint32) *ReplayWindow {
 	return t.overflow[ssrc]
 }
 
+// streams yields all streams, in no particular order.
+func (t *RTP) streams(yield func(uint32, *stream) bool) {
+	for i := range t.count {
+		if !yield(t.ssrcs[i], t.windows[i]) {
+			return
+		}
+	}
+	maps.All(t.overflow)(yield)
+}
+
 func (t *RTP) size() int { return t.count + len(t.overflow) }
 
 // add creates the window of an unknown stream.
-func (t *RTP) add(ssrc uint32) *ReplayWindow {
-	w := &ReplayWindow{}
+func (t *RTP) add(ssrc uint32) *stream {
+	w := &stream{ceiling: t.ceiling.of(ssrc)}
 	if t.count < inlineStreams {
 		t.ssrcs[t.count], t.windows[t.count] = ssrc, w
 		t.count++
 		return w
 	}
 	if t.overflow == nil {
-		t.overflow = make(map[uint32]*ReplayWindow)
+		t.overflow = make(map[uint32]*stream)
 	}
 	t.overflow[ssrc] = w
 	return w
@@ -77,7 +95,7 @@ type Packet struct {
 	SSRC  uint32
 	Index uint64
 
-	window *ReplayWindow
+	window *stream
 }
 
 // ROC returns the rollover counter of the packet.
@@ -117,6 +135,24 @@ func (t *RTP) Accept(p Packet) {
 	p.window.MarkUsed(p.Index)
 }
 
+// Reserve marks the index of an outgoing packet as used and returns it. It fails with [session.ErrCeiling] at the stream's ceiling. That index
+// is used all the same, so that the next record raises the ceiling above a gap in the sequence numbers.
+func (t *RTP) Reserve(ssrc uint32, seq uint16) (uint64, error) {
+	p, err := t.Check(ssrc, seq)
+	if err != nil {
+		return 0, err
+	}
+	s := p.window
+	if s == nil {
+		s = t.add(ssrc)
+	}
+	s.MarkUsed(p.Index)
+	if p.Index >= s.ceiling {
+		return 0, session.ErrCeiling
+	}
+	return p.Index, nil
+}
+
 // Restore sets the window of a stream, as exported by another node.
 func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 	to := t.find(ssrc)
@@ -126,7 +162,7 @@ func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 		}
 		to = t.add(ssrc)
 	}
-	*to = w
+	to.ReplayWindow = w
 	return nil
 }
 
@@ -144,7 +180,7 @@ func (t *RTP) All() iter.Seq2[uint32, ReplayWindow] {
 		all := append(slices.Collect(maps.Keys(t.overflow)), t.ssrcs[:t.count]...)
 		slices.Sort(all)
 		for _, ssrc := range all {
-			if !yield(ssrc, *t.find(ssrc)) {
+			if !yield(ssrc, t.find(ssrc).ReplayWindow) {
 				return
 			}
 		}

@@ -12,6 +12,8 @@
 // this package must match it bit for bit, in both directions.
 //
 // For RTCP, the index has 31 bits and is explicit in the packet.
+//
+// Outgoing indices stay below a [Ceiling], above which another node may use the same keys.
 package counter
 
 // WindowSize is how many RTP indices a [ReplayWindow] covers, including the highest.
