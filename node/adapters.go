@@ -128,7 +128,7 @@ func (r remoteSessions) Open(ctx context.Context, a bridge.Address, client bridg
 }
 
 // pusher returns the function that sends session records to the standbys, or nil if there are none.
-func (r remoteSessions) pusher() func(*session.Participant) {
+func (r remoteSessions) pusher() session.RecordFunc {
 	if r.n.resume == nil {
 		return nil
 	}

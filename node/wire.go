@@ -160,6 +160,7 @@ func (n *Node) wireHandover() {
 			return s, nil
 		},
 		AcceptTransfer: func(token string) bool { return n.resume != nil && n.resume.AcceptTransfer(token) },
+		KeysArePinned:  func(endpoint room.EndpointID) bool { return n.resume.KeysArePinned(endpoint) },
 		TakeWarmPath:   func(v *session.Participant, dead bool) *edge.ICESession { return n.failover.Take(v, dead) },
 	})
 	n.failover = failover.New(failover.Config{

@@ -27,23 +27,39 @@
 // # Records
 //
 // A [Store] holds the records that other nodes push, in memory only. A record is stored completely or not at all, and
-// a later record from the same holder replaces it. The store acknowledges with a checksum of what it has stored. As
-// long as that checksum matches the value that the holder pushed last ([Replicator]), the holder sends the next value as a
-// delta. If the standby does not confirm the value, because it runs an older release or has lost the record, the holder
-// sends the full value.
+// a later record from the same holder replaces it. The store acknowledges with a checksum of what it has stored. The
+// holder sends each further value as a delta against the last ([Replicator]), without waiting. It sends the full value
+// if the standby refuses a delta, because it has lost or lent the record, or has confirmed nothing for 3 s.
 //
 // Values may begin with a shared [Prefix], which the holder hashes and compares once for all of them. The store
 // rewrites and hashes a value only from its first changed byte on. Neither shows in the frames.
 //
 // A record is deleted
 //
-//   - when its holder asks for that;
+//   - when its holder asks for that, or empties it by a delta;
 //   - when the node that it was lent to confirms the adoption, or another node has adopted the session of its dead holder;
 //   - when its holder is alive but has not refreshed it for twice [RefreshInterval];
 //   - 90 s after its last refresh, by which time the client has given up.
 //
 // In every case its bytes are overwritten. Storage is limited per holder and in total. A record that exceeds a limit is
 // refused, and its session then does not survive a failure of its holder.
+//
+// # Reserved SRTP indices
+//
+// A node that revives a record continues with the same keys, from the record's ceilings on (session.Ceilings). The holder
+// may be alive beyond a partition, so it stays below the ceilings of every record that it has sent ([Reservations]),
+// until one of two things shows that the record is not in use:
+//
+//   - The standby acknowledges a delta that has replaced or emptied it.
+//   - The record has expired, and the client's media and signalling both reach the holder more than 2 s later. A client
+//     that has resumed since the record may have left a revived transport elsewhere, so the holder also waits for the
+//     30 s that such a transport lasts.
+//
+// A record expires when its standby no longer lends its keys: 20 s after it was sent or acknowledged, when that standby
+// has acknowledged a later full value, or when it has left the cluster. Time alone releases nothing.
+//
+// A holder cannot tell when an unacknowledged record arrived. It relies on the erasure that follows on the same link.
+// A transport has at most 256 reservations; further records wait.
 //
 // # Search
 //

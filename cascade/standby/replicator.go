@@ -26,15 +26,16 @@ type Replicator struct {
 	unackedSince time.Time // send time of the oldest unacknowledged value
 	sentDelta    bool
 	acked        bool
+	lost         bool // the standby has refused a delta
 	refused      bool // the standby is full
 }
 
 // NewReplicator returns a replicator for a standby that has no record of the session yet.
 func NewReplicator(token string) *Replicator { return &Replicator{token: token} }
 
-// Push returns the frames that update the standby to prefix followed by value: a delta against an acknowledged value, or else the full
-// value. It returns none if nothing is due or the value is too large. Push copies value. The caller owns the frames' bytes and must wipe
-// them.
+// Push returns the frames that update the standby to prefix followed by value: a delta against the last value, or the full value if
+// the standby lacks that or is overdue. It returns none if nothing is due or the value is too large. Push copies value. The caller owns the
+// frames' bytes and must wipe them.
 func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Frame {
 	sum, size := prefix.state.add(value).sum(), len(prefix.bytes)+len(value)
 	idle := c.value != nil && !c.Due(now)
@@ -45,14 +46,15 @@ func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Fr
 	if idle && c.refused {
 		return nil // the value is kept for the next attempt
 	}
-	useDelta := c.acked
-	if useDelta || c.value == nil {
+	useDelta := c.value != nil && !c.lost && !c.Overdue(now)
+	c.lost = false
+	if c.acked || c.value == nil {
 		c.unackedSince = now
 	}
 	c.sentAt, c.sentDelta, c.acked, c.refused = now, useDelta, false, false
 	if useDelta {
 		delta := appendDelta(append(make([]byte, 0, 512), prefix.deltaFrom(c.prefix)...), c.value, value)
-		if len(delta) < size/2 && len(delta) <= wire.MaxPartSize {
+		if len(delta) <= wire.MaxPartSize {
 			return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: delta}}
 		}
 		clear(delta)
@@ -95,13 +97,30 @@ func (c *Replicator) Refresh(now time.Time) []wire.Frame {
 	return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
 }
 
+// Erase returns a delta that empties the record, or nothing if no value was sent. Unlike a deletion, it is acknowledged. Only
+// [Replicator.LastUpdate] and [Replicator.Wipe] may follow.
+func (c *Replicator) Erase() []wire.Frame {
+	if c.value == nil {
+		return nil
+	}
+	delta := wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: appendStep(nil, 0, len(c.prefix.bytes)+len(c.value), nil)}
+	c.sum = emptyChecksum.sum()
+	c.sentDelta = true
+	return []wire.Frame{delta}
+}
+
+// LastUpdate describes the last value taken, and how the last frames carried it.
+func (c *Replicator) LastUpdate() Update { return Update{Sum: c.sum, IsDelta: c.sentDelta} }
+
 // HandleAck handles the standby's acknowledgement, and reports whether it matches the last value sent.
 func (c *Replicator) HandleAck(sum uint64) bool {
 	c.acked = sum == c.sum
 	switch {
 	case c.acked:
 		c.refused = false // the refusal was for an earlier delta
+		c.lost = false
 	case sum == 0 && c.sentDelta:
+		c.lost = true
 		c.sentAt = time.Time{} // the next push sends the full value
 	case sum == 0:
 		c.refused = true

@@ -150,14 +150,14 @@ func TestRetrySendsLatestValue(t *testing.T) {
 	}
 }
 
-// A standby whose release sends no acknowledgements gets full values, and becomes overdue.
+// A standby that sends no acknowledgements gets deltas until it is overdue, and then full values.
 func TestSilentStandby(t *testing.T) {
 	c := NewReplicator(tokenOf(nodeA, 1).String())
 	for n := range 10 {
 		now := start.Add(time.Duration(n) * time.Second)
 		for _, f := range c.Push(now, NewPrefix(nil), fmt.Appendf(nil, "%0100d", n)) {
-			if _, whole := f.(wire.StandbyRecord); !whole {
-				t.Fatalf("%T", f)
+			if _, whole := f.(wire.StandbyRecord); whole != (n == 0 || n >= 3) {
+				t.Fatalf("after %d s: %T", n, f)
 			}
 		}
 		if c.Overdue(now) != (n >= 3) {
@@ -246,7 +246,7 @@ func TestLateRefusalOfADelta(t *testing.T) {
 	c.HandleAck(answer.Sum)
 	k.Delete(nodeA, wire.StandbyDelete{Token: token.String()})
 	refusal, _ := push(1) // a delta
-	answer, _ = push(2)   // not acknowledged yet, so the full value
+	answer, _ = push(4)   // the acknowledgement is overdue, so the full value
 	if refusal.Sum != 0 || answer.Sum == 0 {
 		t.Fatalf("answers %v, %v", refusal, answer)
 	}
@@ -254,8 +254,8 @@ func TestLateRefusalOfADelta(t *testing.T) {
 	if !c.HandleAck(answer.Sum) {
 		t.Fatal("the store does not have the value")
 	}
-	push(3)
-	if _, want := second(3); string(take(k, token)) != string(want) {
+	push(5)
+	if _, want := second(5); string(take(k, token)) != string(want) {
 		t.Error("a later change was not pushed")
 	}
 }

@@ -15,8 +15,8 @@ import (
 // minute or not at all.
 const RecordTTL = 90 * time.Second
 
-// maxRecordAge is the maximum age of a record whose holder is alive. In that time, a stream of 800 packets a second uses fewer sequence
-// numbers than session.JumpRTP.
+// maxRecordAge is the maximum age of a record whose holder is alive, and of one that is lent with its keys. Holders count on it
+// ([Reservations.Expire]), so it is part of the protocol.
 const maxRecordAge = 2 * RefreshInterval
 
 // Limits bounds a Store. A zero field selects its default.
@@ -47,6 +47,7 @@ type record struct {
 	storedValue
 	borrower identity.Name // the last node that it was lent to
 	loans    int
+	isLent   bool // its present value
 
 	pending [][]byte // the parts of the next value received so far
 	parts   uint16
@@ -144,17 +145,22 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 	r.pending, r.parts = nil, 0
 	k.account(from, 0, -len(r.value)) // the parts are already accounted for
 	r.replace(0, value)
+	r.isLent = false
 	r.updatedAt = now
 	ack.Sum = r.sum
 	return ack, true, nil
 }
 
-// ApplyDelta updates a record. The acknowledgement has the new checksum, or 0 if the stored value is not the delta's base.
+// ApplyDelta updates a record, and deletes one that becomes empty. The acknowledgement has the new checksum, or 0 if the stored value is not
+// the delta's base or has been lent.
 func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
 	ack := wire.StandbyAck{Token: f.Token}
 	t, ok := session.ParseToken(f.Token)
 	r := k.records[t.Address]
 	if !ok || r == nil || r.holder != from || !r.token.Equal(t) || r.value == nil || r.sum != f.Base {
+		return ack, nil
+	}
+	if r.isLent { // the holder would take the borrower's SRTP indices back
 		return ack, nil
 	}
 	kept, tail, err := applyDelta(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts, k.scratch[:])
@@ -174,6 +180,9 @@ func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelt
 	r.replace(kept, tail)
 	r.updatedAt = now
 	ack.Sum = r.sum
+	if len(r.value) == 0 {
+		k.drop(r)
+	}
 	return ack, nil
 }
 
@@ -230,10 +239,11 @@ func (k *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLo
 	}
 	r.borrower = to
 	r.loans++
+	r.isLent = true
 	return append(make([]byte, 0, len(r.value)), r.value...), r.loans - 1
 }
 
-// IsOutdated reports whether a record is so old that its holder, if it is only cut off, may have sent more than a jump covers.
+// IsOutdated reports whether a record is so old that its holder, if it is only cut off, may have taken its SRTP indices back.
 func (k *Store) IsOutdated(now time.Time, t session.Token) bool {
 	r := k.records[t.Address]
 	return r != nil && now.Sub(r.updatedAt) >= maxRecordAge

@@ -88,7 +88,7 @@ type Config struct {
 	Governor sfu.Governor
 	// Standby returns a function that sends a participant's record to its standby, as for [Rooms.Snapshot]. If either
 	// is nil, no node keeps records.
-	Standby func() (push func(*session.Participant))
+	Standby func() (push session.RecordFunc)
 	// Login decides what users may do. Nil disables login.
 	Login Login
 	// Registry has the stored rooms. Nil means that there are none; otherwise Login must be set.

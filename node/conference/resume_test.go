@@ -14,7 +14,7 @@ const afterGracePeriod = 65 * time.Second
 // records returns the records from which a node's clients would resume if it crashed now.
 func (n *clusterNode) records() map[string]*session.Participant {
 	values := make(chan *session.Participant, 9)
-	n.rooms.Snapshot(true, nil, func(p *session.Participant) { values <- p })
+	n.rooms.Snapshot(true, nil, func(p *session.Participant, _ session.Protector) { values <- p })
 	wait(time.Second)
 	close(values)
 	all := make(map[string]*session.Participant)

@@ -14,7 +14,7 @@ import (
 // this one crashed. It covers all participants, or those whose last record is outdated plus the clients in also, given
 // by full JID. The calls come later, from the rooms' loops, so each must not block. It owns the records, which contain
 // keys, except for Meter and the lists Others and Seen: records share those.
-func (r *Rooms) Snapshot(all bool, also []string, each func(*session.Participant)) {
+func (r *Rooms) Snapshot(all bool, also []string, each session.RecordFunc) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	requested := make(map[string]bool, len(also))
@@ -142,7 +142,7 @@ func (s *standby) push(selected map[room.EndpointID]*participant) {
 // snapshot works in two steps. It reads the streams' stanza counts now and the rest in a later event, when all counted
 // stanzas have been applied. A record therefore never counts a stanza that is still in the mailbox. A participant
 // that is not forced gets no record while its last one is good enough.
-func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced func(*participant) bool, each func(*session.Participant)) {
+func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced func(*participant) bool, each session.RecordFunc) {
 	received := make(map[*participant]uint32, len(selected))
 	for _, p := range selected {
 		if stream, ok := p.session.Snapshot(); ok && p.owner.MayRecord() && p.visit == nil {
@@ -156,7 +156,8 @@ func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced fun
 				p.recorded = nil
 			}
 			if record := s.record(now, p, count, view); record != nil {
-				each(record)
+				protector, _ := p.transport.(session.Protector)
+				each(record, protector)
 			}
 		}
 	})

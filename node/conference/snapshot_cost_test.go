@@ -14,7 +14,7 @@ import (
 func (r *rig) snapshotRound(also ...string) (records []*session.Participant) {
 	wait(time.Second)
 	taken := make(chan *session.Participant, 100)
-	r.rooms.Snapshot(false, also, func(p *session.Participant) { taken <- p })
+	r.rooms.Snapshot(false, also, func(p *session.Participant, _ session.Protector) { taken <- p })
 	synctest.Wait()
 	for len(taken) > 0 {
 		records = append(records, <-taken)

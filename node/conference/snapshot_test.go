@@ -16,7 +16,7 @@ func TestSnapshot(t *testing.T) {
 		got := make(map[string]*session.Participant)
 		take := func() {
 			clear(got)
-			r.rooms.Snapshot(true, nil, func(p *session.Participant) { got[p.Stream.JID] = p })
+			r.rooms.Snapshot(true, nil, func(p *session.Participant, _ session.Protector) { got[p.Stream.JID] = p })
 			synctest.Wait()
 		}
 		take()
@@ -44,7 +44,7 @@ func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 		a := r.client()
 		a.join()
 		records := func(all bool, also ...string) (n int) {
-			r.rooms.Snapshot(all, also, func(*session.Participant) { n++ })
+			r.rooms.Snapshot(all, also, func(*session.Participant, session.Protector) { n++ })
 			synctest.Wait()
 			return n
 		}

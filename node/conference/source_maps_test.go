@@ -89,8 +89,8 @@ func TestMapThatMayOvertakeAPresenceIsRepeated(t *testing.T) {
 func TestNewAudioSlotIsRecordedAtOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		var records sync.Map
-		r.rooms.cfg.Standby = func() func(*session.Participant) {
-			return func(p *session.Participant) { records.Store(p.Endpoint, p) }
+		r.rooms.cfg.Standby = func() session.RecordFunc {
+			return func(p *session.Participant, _ session.Protector) { records.Store(p.Endpoint, p) }
 		}
 		ann, bob, newcomer := r.client(), r.client(), r.client()
 		ann.join()

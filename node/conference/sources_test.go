@@ -311,7 +311,7 @@ func TestAnnouncementsAfterAMove(t *testing.T) {
 
 // record returns the record that a standby would have of the client.
 func (c *client) record() (record *session.Participant) {
-	c.rig.rooms.Snapshot(true, nil, func(p *session.Participant) {
+	c.rig.rooms.Snapshot(true, nil, func(p *session.Participant, _ session.Protector) {
 		if p.Endpoint == c.id {
 			record = p
 		}

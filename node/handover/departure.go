@@ -31,6 +31,11 @@ type departure struct {
 	offered  wire.Prepared
 	answer   conference.Answer
 	released conference.Released
+	pinned   bool // the keys of released stay at this node
+}
+
+func (m *Mover) keysArePinned(endpoint room.EndpointID) bool {
+	return m.cfg.PinSessions || m.cfg.KeysArePinned != nil && m.cfg.KeysArePinned(endpoint)
 }
 
 // Move moves a participant to another node. It returns the outcome and, if anything went wrong, the reason. It may take
@@ -48,7 +53,8 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
 	if t, ok := transport.(*edge.Transport); ok && t != nil {
 		d.transport.Store(t)
-		if t.CarriesSCTP() && method == plan.ICERestart {
+		needsNewKeys := t.CarriesSCTP() || m.keysArePinned(endpoint)
+		if needsNewKeys && method == plan.ICERestart {
 			method = plan.Reinvite
 		}
 	} else {
@@ -159,6 +165,7 @@ func (d *departure) apply(ctx context.Context, p *plan.Move, e plan.Effect) (pla
 func (d *departure) release(ctx context.Context) (plan.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, plan.ReleaseTimeout)
 	defer cancel()
+	d.pinned = d.m.keysArePinned(d.endpoint)
 	released, err := d.m.cfg.Rooms.HandOver(ctx, d.jid, d.endpoint, d.to)
 	if released.Participant == nil {
 		return plan.ReleaseFailed, err
@@ -194,7 +201,7 @@ func (d *departure) transfer(method plan.Method) {
 // sendTransfer sends the participant and turns the old ICE session into a relay.
 func (d *departure) sendTransfer() {
 	v := d.released.Participant
-	if d.m.cfg.PinSessions && len(v.Media.LocalKey) > 0 {
+	if d.pinned && len(v.Media.LocalKey) > 0 {
 		v.Media.Wipe()
 	}
 	encoded := session.Encode(v)

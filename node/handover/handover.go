@@ -125,6 +125,8 @@ type Config struct {
 	// PinSessions keeps all keys on this node: a moved participant has no media, or starts a new media session at its
 	// destination.
 	PinSessions bool
+	// KeysArePinned reports whether the same holds for one participant at present. Nil means never.
+	KeysArePinned func(room.EndpointID) bool
 }
 
 // Limits and timeouts.

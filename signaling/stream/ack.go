@@ -1,5 +1,7 @@
 package stream
 
+import "time"
+
 // AfterAck calls f once the client has acknowledged every stanza that matches and was sent before. If the client has already, or does not
 // acknowledge stanzas, f is not called. Calls that overlap share the last f, which then waits for the stanzas of all. Neither function may
 // block or call the session.
@@ -17,6 +19,7 @@ func (s *Session) AfterAck(matches func(xml []byte) bool, f func()) {
 
 // advanceAck takes the client's counter, with mu held.
 func (s *Session) advanceAck(h uint32) error {
+	s.contact.AckedAt = time.Now()
 	err := s.ledger.acknowledge(h)
 	if f := s.afterAck; f != nil && s.ledger.awaited == 0 {
 		s.afterAck = nil

@@ -35,7 +35,7 @@
 //
 // From <enable/> on, iq, message and presence stanzas are counted in both directions. The counters never decrease and
 // last as long as the session. The server requests an acknowledgement about every 16 stanzas or 32 KiB, and for any
-// remainder with the next ping, or at once for [Session.AfterAck]. A client that sends two XMPP pings within 2 s gets an unrequested
+// remainder with the next ping, or at once for [Session.AfterAck] and [Session.Probe]. A client that sends two XMPP pings within 2 s gets an unrequested
 // acknowledgement every second from then on, which Jitsi clients take in place of a ping's answer.
 //
 // If the socket is lost without <close/>, the session is suspended for Limits.Resume, and stanzas for it are queued.

@@ -295,6 +295,7 @@ func (p *poller) resume(from origin) {
 		return
 	}
 	s.leaving.Store(false)
+	s.contact.ResumedAt = time.Now()
 	s.stopExpiry()
 	p.attach(from)
 	p.wake()

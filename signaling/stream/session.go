@@ -43,6 +43,7 @@ type Session struct {
 	over    bool          // closed or exported
 	names   mapper.Names
 	person  string // who the client is, as the log-in has it
+	contact Contact
 
 	afterAck func() // due when the ledger awaits nothing more
 }
@@ -281,6 +282,7 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 		return false, detail
 	}
 	s.leaving.Store(false)
+	s.contact.ResumedAt = time.Now()
 	s.ledger.revived, s.ledger.owed = false, false
 	old := s.socket
 	s.socket, k.session, s.base, s.network = k, s, k.base, k.network

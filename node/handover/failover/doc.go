@@ -30,8 +30,8 @@
 // that stops watching during the silence has been fenced, and is not claimed.
 //
 // A holder that was paused, or whose fence came too late, has lost the client. It learns that from the room, or from the
-// client (node/edge, "Contested clients"). The standby continues far beyond the holder's SRTP indices
-// ([session.Participant.Jump]).
+// client (node/edge, "Contested clients"). The standby continues with SRTP indices that the holder has left to it
+// ([session.Ceilings]).
 //
 // A holder fences a path until the standby has confirmed that it is closed.
 //

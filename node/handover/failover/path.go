@@ -16,8 +16,7 @@ import (
 )
 
 const (
-	// claimTimeout exceeds the longest interval between a browser's receiver reports, 7.5 s. Much later, a holder beyond a
-	// partition may have used the SRTP indices at which the record continues.
+	// claimTimeout exceeds the longest interval between a browser's receiver reports, 7.5 s.
 	claimTimeout = 10 * time.Second
 	// suspicionTimeout is how long a client's report of a lost socket counts.
 	suspicionTimeout = time.Second

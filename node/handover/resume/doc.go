@@ -16,7 +16,7 @@
 //
 // The standby keeps a record until the node that borrowed it confirms the adoption (wire.SessionAdopted). If the reply is lost, or the
 // borrower dies or runs out of time, the record is lent again, but without its keys: the client then keeps its place in the room and gets
-// a new media session. So does the client of a record that is 20 s old: its holder may be cut off and still sending.
+// a new media session. So does the client of a record that is 20 s old: its holder may be cut off, and then takes the SRTP indices back.
 //
 // A node that pins its sessions ([Config].PinSessions, --handover off) gives none up: the client is told that there is
 // no such session, and starts a new one.
@@ -38,6 +38,11 @@
 // Each round also checks the standbys against the cluster ([standby.Placement]). One that can no longer serve is replaced
 // at once, and one whose link or process is new gets the whole record. At most 100 sessions a round change to a better
 // standby, each at most once in 30 s.
+//
+// A record leaves this node only once its transport stays below the record's SRTP ceilings ([standby.Reservations]). A
+// holder that changes its standby erases the record first, because the acknowledgement raises those ceilings. Ceilings
+// do not travel with a session, so a participant moves without its keys while an unreachable standby has a reservation
+// ([Service.KeysArePinned]).
 //
 // An outdated record must not be revived after a newer one, because the same jump would repeat SRTP indices. A holder
 // therefore tells a standby that it has left as soon as that node is reachable again. It may die before, so a node that

@@ -6,12 +6,23 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/standby"
 )
 
 func (s *Service) members() []standby.Member {
 	all, _ := s.cfg.Mesh.StandbyMembers()
 	return all
+}
+
+// departed returns the nodes that have announced their leave.
+func (s *Service) departed() (names []identity.Name) {
+	for _, m := range s.cfg.Mesh.Members() {
+		if m.State == member.Left {
+			names = append(names, m.Name)
+		}
+	}
+	return names
 }
 
 func isAlive(members []standby.Member, node identity.Name) bool {

@@ -185,7 +185,11 @@ func TestAbandonedRecordIsDeleted(t *testing.T) {
 			token := holder.sessions(1)[0]
 			wait(1500 * time.Millisecond)
 			near.setSilent(true)
-			c.loseFrames(func(f wire.Frame) bool { _, ok := f.(wire.StandbyDelete); return ok })
+			c.loseFrames(func(f wire.Frame) bool {
+				_, isDelete := f.(wire.StandbyDelete)
+				_, isDelta := f.(wire.StandbyDelta)
+				return isDelete || isDelta
+			})
 			wait(3 * time.Second)
 			if holderDies {
 				holder.kill()

@@ -33,6 +33,8 @@ type standbyRecord struct {
 	received   uint32 // stanzas received, according to the copy
 	postponed  bool   // the copy is outdated, and must not be refreshed
 	media      media
+	protector  session.Protector // has the copy's keys; may be nil
+	ceilings   session.Ceilings  // of the copy
 }
 
 // media says whose media a standby can continue.
@@ -110,7 +112,7 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 
 // Pusher returns a function that sends a participant's record to its standby and wipes the value. It returns nil if no
 // other node could store the record.
-func (s *Service) Pusher() func(*session.Participant) {
+func (s *Service) Pusher() session.RecordFunc {
 	if !s.cfg.Standby {
 		return nil
 	}
@@ -121,11 +123,11 @@ func (s *Service) Pusher() func(*session.Participant) {
 	return s.pusher(placement)
 }
 
-func (s *Service) pusher(placement standby.Placement) func(*session.Participant) {
+func (s *Service) pusher(placement standby.Placement) session.RecordFunc {
 	round := &pushRound{placement: placement, prefixes: make(map[listKey]*standby.Prefix)}
-	return func(p *session.Participant) {
+	return func(p *session.Participant, protector session.Protector) {
 		defer p.Wipe()
-		s.push(time.Now(), p, round)
+		s.push(time.Now(), p, protector, round)
 	}
 }
 
@@ -168,7 +170,7 @@ func (s *Service) dropIfRoomless(p *standbyRecord) bool {
 }
 
 // push sends a participant's changes to its standby.
-func (s *Service) push(now time.Time, value *session.Participant, round *pushRound) {
+func (s *Service) push(now time.Time, value *session.Participant, protector session.Protector, round *pushRound) {
 	token := value.Stream.ResumeToken
 	t, ok := session.ParseToken(token)
 	sess := s.cfg.Streams.Session(value.Stream.JID)
@@ -191,6 +193,10 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
 	before := p.standby
+	var erasure []wire.Frame
+	if before != "" && before != to {
+		erasure = s.erase(now, p)
+	}
 	linked = linked && (before == to || !congested) // a later round finds a standby for it
 	current := media{token: p.token, roomJID: value.Room, endpoint: value.Endpoint}
 	if len(value.Media.LocalKey) > 0 {
@@ -206,8 +212,14 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	full := false
 	if linked && !congested {
 		round.buffer = session.AppendRest(round.buffer[:0], value)
+		previous := p.copy.LastUpdate().Sum
 		frames = p.copy.Push(now, round.prefix(value), round.buffer)
 		clear(round.buffer)
+		if p.copy.LastUpdate().Sum != previous { // the copy does not take a value that is too large
+			p.protector = protector
+			p.ceilings = value.Ceilings()
+		}
+		frames = s.reserve(now, p, frames)
 		if len(frames) > 0 {
 			p.received = value.Stream.Received
 			_, full = frames[0].(wire.StandbyRecord)
@@ -217,8 +229,8 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	if full && before == "" { // the record is valid on arrival, before the standby's answer gets here
 		sess.Guard(value.Stream.Received)
 	}
-	if before != "" && before != to {
-		s.cfg.Mesh.SendDirect(before, wire.StandbyDelete{Token: token})
+	for _, f := range erasure {
+		s.cfg.Mesh.SendDirect(before, f)
 	}
 	s.deliver(now, p, to, linked, frames)
 	s.protect(current)
@@ -243,7 +255,7 @@ func (s *Service) refresh(now time.Time, p *standbyRecord, renewed map[identity.
 	}
 	var frames []wire.Frame
 	if !congested { // an unconfirmed record is sent whole
-		frames = p.copy.Refresh(now)
+		frames = s.reserve(now, p, p.copy.Refresh(now))
 	}
 	s.mu.Unlock()
 	s.deliver(now, p, to, true, frames)
@@ -255,13 +267,8 @@ func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, lin
 	sent := linked
 	for _, f := range frames {
 		sent = sent && s.cfg.Mesh.SendDirect(to, f)
-		switch f := f.(type) {
-		case wire.StandbyRecord:
-			clear(f.Value)
-		case wire.StandbyDelta:
-			clear(f.Delta)
-		}
 	}
+	wipeFrames(frames)
 	s.mu.Lock()
 	overdue := p.copy.Overdue(now)
 	if !sent {
@@ -277,19 +284,33 @@ func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, lin
 	}
 }
 
+func wipeFrames(frames []wire.Frame) {
+	for _, f := range frames {
+		switch f := f.(type) {
+		case wire.StandbyRecord:
+			clear(f.Value)
+		case wire.StandbyDelta:
+			clear(f.Delta)
+		}
+	}
+}
+
 // handleKept handles a standby's confirmation.
 func (s *Service) handleKept(from identity.Name, f wire.StandbyAck) {
+	sess, _ := s.cfg.Streams.Prove(f.Token)
+	if sess == nil {
+		return
+	}
+	s.shared.handleAck(time.Now(), sess, from, f.Sum)
 	s.mu.Lock()
 	p := s.recordsByToken[f.Token]
 	if p == nil || p.standby != from || !p.copy.HandleAck(f.Sum) {
 		s.mu.Unlock()
 		return
 	}
-	jid, received := p.jid, p.received
+	received := p.received
 	s.mu.Unlock()
-	if sess := s.cfg.Streams.Session(jid); sess != nil {
-		sess.Guard(received)
-	}
+	sess.Guard(received)
 }
 
 // SessionEnded wipes the standby record of a session that has ended or moved.

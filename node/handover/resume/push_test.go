@@ -54,8 +54,7 @@ func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 		tt, _ := session.ParseToken(token)
 		standbys := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
 		holder.service.Session(standbys[1], <-answer)
-		holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
-		wait(time.Second)
+		wait(3 * time.Second) // an unconfirmed record is retransmitted
 		if c.sent["StandbyRecord"] != 2 || c.sent["StandbyDelta"] != 0 {
 			t.Errorf("%d records and %d changes, want the record twice", c.sent["StandbyRecord"], c.sent["StandbyDelta"])
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/standby"
@@ -59,7 +60,9 @@ type node struct {
 	load         uint8
 	unlinked     bool
 	drains       bool
-	old          bool // it confirms no adoption
+	state        member.State
+	transport    fakeTransport // of all its participants
+	old          bool          // it confirms no adoption
 	restoreDelay time.Duration
 	idle         bool              // its rooms do not change
 	snapshots    int               // participants snapshotted
@@ -198,6 +201,16 @@ func (n *node) StandbyMembers() (all []standby.Member, changed <-chan struct{}) 
 	return all, n.c.livenessChanged
 }
 
+// Members implements Mesh.
+func (n *node) Members() (all []member.Member) {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	for _, one := range n.c.nodes {
+		all = append(all, member.Member{Name: one.name, State: one.state})
+	}
+	return all
+}
+
 func (n *node) hears(peer *node) bool { return !peer.dead && (peer == n || !peer.silent) }
 
 func (n *node) version() uint16 {
@@ -299,7 +312,7 @@ func (n *node) Suspect(peer identity.Name) {
 }
 
 // Snapshot implements Rooms.
-func (n *node) Snapshot(every bool, also []string, each func(*session.Participant)) {
+func (n *node) Snapshot(every bool, also []string, each session.RecordFunc) {
 	n.c.mu.Lock()
 	if n.dead {
 		n.c.mu.Unlock()
@@ -315,14 +328,14 @@ func (n *node) Snapshot(every bool, also []string, each func(*session.Participan
 		if s := n.streams.Session(jid); s != nil {
 			if v, ok := s.Snapshot(); ok {
 				all = append(all, &session.Participant{Room: in, Endpoint: s.Endpoint(), Epoch: 1, Stream: v, Occupancy: session.Occupancy{Others: others}, Media: session.Media{
-					LocalKey: []byte("key"), Sent: []session.SentRTP{{SSRC: 1, Index: 2, Window: [8]uint64{3}}},
+					LocalKey: []byte("key"), Sent: []session.SentRTP{{SSRC: 1, Index: 2 + n.transport.sent.Load(), Window: [8]uint64{3}}},
 				}})
 			}
 		}
 	}
 	n.c.mu.Unlock()
 	for _, p := range all {
-		each(p)
+		each(p, &n.transport)
 	}
 }
 

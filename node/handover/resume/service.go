@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/standby"
@@ -29,6 +30,8 @@ type Mesh interface {
 	Suspect(peer identity.Name)
 	// StandbyMembers returns this node and all members, and a channel that is closed when one next dies or comes alive.
 	StandbyMembers() (all []standby.Member, changed <-chan struct{})
+	// Members returns the nodes that gossip knows, also those that have left.
+	Members() []member.Member
 	// PeerVersion returns the newest wire version of a node.
 	PeerVersion(peer identity.Name) int
 	// Policy returns the bindings of rooms to regions.
@@ -48,7 +51,7 @@ type Streams interface {
 type Rooms interface {
 	// Snapshot calls each for the participants of all rooms or, unless all is set, for those whose last record is
 	// outdated and the clients listed in also.
-	Snapshot(all bool, also []string, each func(*session.Participant))
+	Snapshot(all bool, also []string, each session.RecordFunc)
 	// RoomsOf returns the rooms that a client is in.
 	RoomsOf(jid string) []string
 	// RoomOf returns the room of a bridge channel, "" when it is not here.
@@ -109,6 +112,7 @@ type Service struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
+	shared    *sharedTransports
 	protected []media // scratch space of pushAll
 
 	mu             sync.Mutex
@@ -151,6 +155,7 @@ func New(cfg Config) *Service {
 		flights: make(map[flightKey]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
 		transferring: make(map[string]chan struct{}), aliveAt: make(map[identity.Name]time.Time), notices: make(map[identity.Name][]notice),
 		outbound: make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
+		shared: newSharedTransports(),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -208,6 +213,7 @@ func (s *Service) tick(now time.Time) {
 	s.closeForbiddenChannels()
 	s.sendNotices(now, members)
 	if s.cfg.Standby {
+		s.shared.tick(now, s.departed())
 		s.pushAll(now, standby.NewPlacement(s.cfg.Self, members))
 	}
 }

@@ -20,6 +20,7 @@ import (
 const (
 	packetTime    = 20 * time.Millisecond
 	ticksPerFrame = 5
+	frameRate     = int(time.Second / (ticksPerFrame * packetTime))
 
 	payloadOpus, payloadVP8 = 111, 100
 	audioSSRC, videoSSRC    = 1, 2
@@ -36,6 +37,8 @@ type client struct {
 
 	restarts, departures atomic.Int32 // ICE restarts offered, and occupants seen to leave
 	keyframeWanted       atomic.Bool
+	videoRate            atomic.Int32 // packets per second; 0 for one per frame
+	videoPackets         atomic.Int32 // received
 	stop                 context.CancelFunc
 	running              sync.WaitGroup
 
@@ -98,6 +101,7 @@ func (c *client) onRTP(_ *rtp.Header, packet []byte, at time.Time) {
 			c.got.lost-- // it was only late
 		}
 	case payloadVP8:
+		c.videoPackets.Add(1)
 		c.decodable = p.Payload[6]&1 == 0 || c.decodable && p.SequenceNumber == c.videoSequence+1
 		c.videoSequence, c.brokenVideo = p.SequenceNumber, p.SSRC
 		if c.decodable {
@@ -120,6 +124,7 @@ func (c *client) send(ctx context.Context) {
 	ticker := time.NewTicker(packetTime)
 	defer ticker.Stop()
 	c.keyframeWanted.Store(true)
+	var sequence uint16
 	for tick := uint32(1); ; tick++ {
 		select {
 		case <-ticker.C:
@@ -128,10 +133,31 @@ func (c *client) send(ctx context.Context) {
 		}
 		c.write(audioPacket(tick))
 		if tick%ticksPerFrame == 0 {
-			c.write(videoPacket(tick/ticksPerFrame, c.keyframeWanted.Swap(false)))
+			sequence = c.sendFrame(tick/ticksPerFrame, sequence)
 			c.askForKeyframe()
 		}
 	}
+}
+
+// sendFrame sends a video frame after the packet with a sequence number, and returns the number of its last packet.
+func (c *client) sendFrame(frame uint32, sequence uint16) uint16 {
+	const startOfPartition, burst = 0x10, 32
+	count := max(1, int(c.videoRate.Load())/frameRate)
+	key := c.keyframeWanted.Swap(false)
+	for i := range count {
+		p := videoPacket(frame, key && i == 0)
+		sequence++
+		p.SequenceNumber = sequence
+		p.Marker = i == count-1
+		if i > 0 {
+			p.Payload[0] &^= startOfPartition
+		}
+		c.write(p)
+		if (i+1)%burst == 0 { // as a pacer does
+			time.Sleep(time.Millisecond)
+		}
+	}
+	return sequence
 }
 
 func (c *client) write(p *rtp.Packet) {
@@ -139,7 +165,9 @@ func (c *client) write(p *rtp.Packet) {
 	if err != nil {
 		panic(err)
 	}
-	_ = c.session.WriteRTP(raw) // the receiver notices
+	if session := c.Transport(); session != nil {
+		_ = session.WriteRTP(raw) // the receiver notices
+	}
 }
 
 func (c *client) askForKeyframe() {
@@ -172,14 +200,14 @@ func audioPacket(tick uint32) *rtp.Packet {
 	return p
 }
 
-// videoPacket returns a whole VP8 frame of 320 by 180 (RFC 7741).
+// videoPacket returns the first packet of a VP8 frame of 320 by 180 (RFC 7741).
 func videoPacket(frame uint32, key bool) *rtp.Packet {
 	payload := []byte{0x90, 0xe0, 0x80 | byte(frame>>8), byte(frame), byte(frame), 0x20, 1, 0, 0, 0x9d, 0x01, 0x2a, 0x40, 1, 180, 0}
 	if key {
 		payload[6] = 0x10
 	}
 	return &rtp.Packet{
-		Header:  rtp.Header{Version: 2, PayloadType: payloadVP8, SSRC: videoSSRC, SequenceNumber: uint16(frame), Timestamp: frame * 9000, Marker: true},
+		Header:  rtp.Header{Version: 2, PayloadType: payloadVP8, SSRC: videoSSRC, Timestamp: frame * 9000},
 		Payload: payload,
 	}
 }

@@ -48,13 +48,14 @@ var browsers = []browser{chromium, firefox}
 
 // setup describes a meeting. Ann is at the first node.
 type setup struct {
-	nodes   int
-	far     bool // all nodes but the first are in another region
-	apart   bool // Bob is at the last node, and not with Ann
-	browser browser
-	seed    uint64
-	flags   []string
-	deaf    bool // the clients ignore ICE restarts
+	nodes     int
+	far       bool // all nodes but the first are in another region
+	apart     bool // Bob is at the last node, and not with Ann
+	browser   browser
+	seed      uint64
+	flags     []string
+	deaf      bool // the clients ignore ICE restarts
+	staleAcks bool // the clients resume from a record that lacks some of their stanzas, as the web client does
 	// gathering is how long the clients take to gather candidates for an ICE restart; see slowNetwork.
 	gathering time.Duration
 }
@@ -87,6 +88,15 @@ type meeting struct {
 // meet runs f as soon as Ann and Bob have media, and then checks what must hold after every test.
 func meet(t *testing.T, s setup, f func(*meeting)) {
 	t.Helper()
+	runMeeting(t, s, func(m *meeting) {
+		f(m)
+		m.check()
+	})
+}
+
+// runMeeting is meet without the final checks.
+func runMeeting(t *testing.T, s setup, f func(*meeting)) {
+	t.Helper()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // virtual time runs one instant after the other
 	cryptotest.SetGlobalRandom(t, s.seed)
 	synctest.Test(t, func(t *testing.T) {
@@ -105,7 +115,6 @@ func meet(t *testing.T, s setup, f func(*meeting)) {
 		time.Sleep(500 * time.Millisecond)
 		m.take()
 		f(m)
-		m.check()
 	})
 }
 
@@ -147,7 +156,7 @@ func (m *meeting) join(name string, at *machine) *client {
 	c.Participant, err = participant.Join(ctx, participant.Config{
 		URL: at.WebSocket(), Domain: "localhost", Room: "talk", Name: name, Network: network,
 		SSRCs:   participant.SSRCs{Audio: audioSSRC, Video: []uint32{videoSSRC}, RTX: []uint32{videoSSRC + 1}},
-		Firefox: m.browser == firefox, NoICERestart: m.deaf, ReceiverReports: true,
+		Firefox: m.browser == firefox, NoICERestart: m.deaf, ReceiverReports: true, IgnoreStaleAcks: m.staleAcks,
 		OnStanza: c.onStanza, OnRTP: c.onRTP, OnRTCP: c.onRTCP, OnProtected: c.downlink.Observe,
 		OnChannel: func() { _ = c.RequestVideo(180, nil) }, // a channel that fails is opened again
 	})
