@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -24,3 +25,13 @@ type Member struct {
 
 // Present reports whether the member is alive, or has been silent for no longer than a pause.
 func (m Member) Present() bool { return m.Alive || m.Since < maxPause }
+
+// MayHaveUnseenSuccessor reports whether a session may have continued, with its keys, at a node that its standby does not hear. A standby that
+// is cut off cannot tell that from the death of both nodes.
+func MayHaveUnseenSuccessor(holder identity.Name, members []Member) bool {
+	// A holder keeps its standby for as long as a pause may last.
+	if slices.ContainsFunc(members, func(m Member) bool { return m.Name == holder && m.Present() }) {
+		return false
+	}
+	return slices.ContainsFunc(members, func(m Member) bool { return m.Name != holder && !m.Present() })
+}

@@ -31,6 +31,7 @@ type path struct {
 
 	// The edge's goroutines use these fields.
 	awaitsUplink atomic.Bool
+	chosen       atomic.Bool // the client has followed the claim, or was watching for it
 	wasValid     atomic.Bool
 	expired      atomic.Bool // after it was valid
 
@@ -74,6 +75,7 @@ func (s *Service) openPath(from identity.Name, f wire.WarmPath) bool {
 	token, ufrag := f.Token, f.Ufrag
 	p.session.Redirect(func([]byte) {
 		if p.awaitsUplink.CompareAndSwap(true, false) {
+			p.chosen.Store(true)
 			s.spawn(func() { s.adopt(p, token) })
 		}
 	})
@@ -117,9 +119,19 @@ func (s *Service) claim(now time.Time, p *path) {
 	}
 	s.stats.Claims++
 	p.claimedAt = now
+	p.chosen.Store(p.watcher != nil)
 	p.awaitsUplink.Store(true)
 	p.session.Claim(p.frame.Nomination)
 	p.notify(true)
+}
+
+// IsChosen reports whether a client has answered this node's claim with its uplink, or was watching for it. A client whose holder has given it
+// another standby does neither.
+func (s *Service) IsChosen(token string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.paths[token]
+	return p != nil && p.chosen.Load()
 }
 
 // adopt continues a participant whose client has followed the claim.

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -24,6 +25,7 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 		overlookPauses(members)
 	}
 	confirms := asker == s.cfg.Self || s.cfg.Mesh.PeerVersion(asker) >= wire.AdoptionVersion
+	chosen := s.cfg.WarmPaths != nil && s.cfg.WarmPaths.IsChosen(t.String())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// A borrower that asks again has not received the record, or could not adopt it in time.
@@ -47,11 +49,12 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 		return wire.SessionFailed, "", nil
 	}
 	outdated := s.keeper.IsOutdated(time.Now(), t)
+	doubtful := !chosen && standby.MayHaveUnseenSuccessor(holder, members)
 	value, earlierLoans := s.keeper.Lend(t, asker)
 	if !confirms {
 		s.keeper.Settle(t, asker)
 	}
-	if earlierLoans > 0 || outdated {
+	if earlierLoans > 0 || outdated || doubtful {
 		if value = withoutKeys(value, earlierLoans); value == nil {
 			return wire.SessionFailed, "", nil
 		}
@@ -62,8 +65,8 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	return wire.SessionRecord, "", value
 }
 
-// withoutKeys wipes a record, and returns a copy with which the client gets a new media session, or nil. An earlier borrower, or a holder
-// that has long been cut off, may have used the SRTP indices that the jump leads to.
+// withoutKeys wipes a record, and returns a copy with which the client gets a new media session, or nil. An earlier borrower, a holder
+// that has long been cut off, or its successor may have used the SRTP indices that the jump leads to.
 func withoutKeys(record []byte, earlierLoans int) []byte {
 	defer clear(record)
 	p, err := session.Decode(record)

@@ -46,7 +46,9 @@
 //
 // An outdated record must not be revived after a newer one, because the same jump would repeat SRTP indices. A holder
 // therefore tells a standby that it has left as soon as that node is reachable again. It may die before, so a node that
-// revives a session tells all members that may carry the room (wire.SessionAdopted).
+// revives a session tells all members that may carry the room (wire.SessionAdopted). Neither notice reaches a standby
+// that is cut off. One that has lost a further member therefore lends no keys ([standby.MayHaveUnseenSuccessor]), unless
+// the client has chosen its warm path ([WarmPaths]).
 //
 // # Pauses
 //

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
@@ -117,7 +120,32 @@ func TestLateRecordIsAdopted(t *testing.T) {
 	})
 }
 
-// A holder that is only cut off goes on sending, and soon passes the indices that the record's jump leads to.
+// fakePaths are the warm paths of clients that have all chosen this node, or none of which has.
+type fakePaths struct{ chosen atomic.Bool }
+
+func (*fakePaths) Protect(string, string, room.EndpointID, identity.Name) {}
+func (*fakePaths) Session(identity.Name, wire.Frame)                      {}
+func (p *fakePaths) IsChosen(string) bool                                 { return p.chosen.Load() }
+
+// The node that the standby does not hear may have continued from a newer record.
+func TestStandbyThatMayBeCutOffLendsNoKeys(t *testing.T) {
+	for _, chosen := range []bool{false, true} {
+		inCluster(t, 3, func(t *testing.T, c *cluster) {
+			standby, others, token := orphan(t, c)
+			standby.paths.chosen.Store(chosen)
+			others[0].kill()
+			wait(time.Second)
+			if err := standby.fetch(token); err != nil {
+				t.Fatal(err)
+			}
+			if hasKeys := len(standby.restored[0].Media.LocalKey) > 0; hasKeys != chosen {
+				t.Errorf("the client has chosen the standby: %t; the record has keys: %t", chosen, hasKeys)
+			}
+		})
+	}
+}
+
+// A holder that is only cut off takes back the indices that the record's jump leads to.
 func TestOldRecordIsLentWithoutKeys(t *testing.T) {
 	for absence, wantKeys := range map[time.Duration]bool{15 * time.Second: true, 20 * time.Second: false} {
 		inCluster(t, 4, func(t *testing.T, c *cluster) {

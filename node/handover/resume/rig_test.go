@@ -63,6 +63,7 @@ type node struct {
 	state        member.State
 	transport    fakeTransport // of all its participants
 	old          bool          // it confirms no adoption
+	paths        fakePaths
 	restoreDelay time.Duration
 	idle         bool              // its rooms do not change
 	snapshots    int               // participants snapshotted
@@ -138,7 +139,8 @@ func (c *cluster) start(name identity.Name) *node {
 		return n.recorder, endpoint == n.recorder.endpoint && password == "secret"
 	}})
 	n.service = New(Config{
-		Self: name, Standby: true, Mesh: n, Streams: n.streams, Rooms: n, Channels: n.channels, Mover: n, Log: slog.New(slog.DiscardHandler),
+		Self: name, Standby: true, Mesh: n, Streams: n.streams, Rooms: n, Channels: n.channels, Mover: n, WarmPaths: &n.paths,
+		Log: slog.New(slog.DiscardHandler),
 	})
 	c.inFlight.Go(func() {
 		for f := range n.inbox {

@@ -79,6 +79,8 @@ type Mover interface {
 type WarmPaths interface {
 	// Protect is told which node has a session's keys, or "": with each record, and in every round while one has. It must not block.
 	Protect(token, roomJID string, endpoint room.EndpointID, standby identity.Name)
+	// IsChosen reports whether a client has shown that this node is still its standby.
+	IsChosen(token string) bool
 	Session(from identity.Name, f wire.Frame)
 }
 

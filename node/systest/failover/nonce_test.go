@@ -113,6 +113,36 @@ func TestMoveDuringAPartitionRepeatsNoNonce(t *testing.T) {
 	}
 }
 
+// Both standbys would jump from nearly the same indices.
+func TestFormerStandbyRepeatsNoNonce(t *testing.T) {
+	runMeeting(t, setup{nodes: 3, browser: chromium, staleAcks: true}, func(m *meeting) {
+		former := m.armedAtRate(100)
+		m.isolate(former)
+		time.Sleep(5 * time.Second)
+		m.end(m.Machines[0], killed)
+		time.Sleep(idleTime)
+		m.resumeAndHeal(former)
+		m.wantNewKeys()
+	})
+}
+
+// Ann follows the claim late, as does a client that sends only receiver reports. Her uplink still shows that she has no other standby.
+func TestLateFollowerKeepsItsKeysBesideADeadNode(t *testing.T) {
+	meet(t, setup{nodes: 3, browser: chromium}, func(m *meeting) {
+		holder, standby := m.Machines[0], m.armed()
+		m.end(m.another(holder, standby), killed)
+		time.Sleep(6 * time.Second)
+		m.Network.Cut(m.ann.host, standby.Host)
+		m.end(holder, killed)
+		time.Sleep(time.Second)
+		m.Network.Heal()
+		time.Sleep(idleTime)
+		m.ann.resumeAt(standby)
+		m.bob.resumeAt(standby)
+		time.Sleep(2 * settleTime)
+	})
+}
+
 func TestFastStreamIsNotPausedWithoutAFailure(t *testing.T) {
 	meet(t, setup{nodes: 3, browser: chromium}, func(m *meeting) {
 		standby := m.armedAtRate(5000)
