@@ -329,3 +329,17 @@ func TestRecordStaysUntilItsBorrowerSettles(t *testing.T) {
 		t.Errorf("the new holder's record: %q after %d loans", value, loans)
 	}
 }
+
+func TestLentRecordTakesDeltasOnlyAfterAFullValue(t *testing.T) {
+	k, token := NewStore(Limits{}), tokenOf(nodeA, 1)
+	c := NewReplicator(token.String())
+	for n, want := range []bool{true, false, true, true} {
+		answer, _ := deliver(t, k, start, c.Push(start, NewPrefix(nil), []byte{byte(n)}))
+		if got := c.HandleAck(answer.Sum); got != want {
+			t.Errorf("value %d is acknowledged: %t", n, got)
+		}
+		if n == 0 {
+			k.Lend(token, nodeB)
+		}
+	}
+}

@@ -8,7 +8,9 @@ import (
 )
 
 // client opens a stream and enables stream management.
-func (n *node) client() *xmpptest.Client {
+func (n *node) client() *xmpptest.Client { return n.dial("").Bind() }
+
+func (n *node) dial(query string) *xmpptest.Client {
 	t, network := n.c.t, simnet.New(1)
 	t.Helper()
 	host := network.Host("127.0.1.1")
@@ -18,5 +20,5 @@ func (n *node) client() *xmpptest.Client {
 	}
 	go func() { _ = (&http.Server{Handler: n.streams}).Serve(listener) }()
 	t.Cleanup(network.Close)
-	return xmpptest.Dial(t, "ws://127.0.1.1/xmpp-websocket", xmpptest.Options{Dial: host.DialContext}).Authenticate().Bind()
+	return xmpptest.Dial(t, "ws://127.0.1.1/xmpp-websocket"+query, xmpptest.Options{Dial: host.DialContext}).Authenticate()
 }

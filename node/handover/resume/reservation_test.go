@@ -185,3 +185,34 @@ func TestDepartedStandbyPinsNoKeys(t *testing.T) {
 		holder.wantCeiling("5 s after the leave", session.NoCeiling)
 	})
 }
+
+// The client may have tried the standby first.
+func TestResumptionProlongsTheCeiling(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		holder, client := c.nodes[0], c.recordedClient()
+		c.nodes[1].kill()
+		wait(5 * time.Second)
+		client.Abort()
+		holder.dial("?previd=" + client.Session().Token).Resume(client.Session())
+		wait(29 * time.Second)
+		holder.wantCeiling("29 s after the resumption", firstCeiling)
+		wait(3 * time.Second)
+		holder.wantCeiling("32 s after it", session.NoCeiling)
+	})
+}
+
+func TestReservationsAreBounded(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		holder := c.nodes[0]
+		c.recordedClient()
+		for range 300 { // within one round trip
+			holder.transport.sent.Add(1)
+			holder.Snapshot(true, nil, holder.service.Pusher())
+		}
+		if n := len(holder.transport.ceilings); n != 256 {
+			t.Errorf("%d reservations, want 256", n)
+		}
+		wait(6 * time.Second)
+		holder.wantCeiling("after the burst", firstCeiling+300)
+	})
+}
