@@ -191,6 +191,7 @@ func (e *Edge) restore(m session.Media, r Receiver) (*Transport, error) {
 	if t.remoteFingerprint, err = parseFingerprint(m.RemoteFingerprint); err != nil {
 		return nil, err
 	}
+	t.fingerprintText = t.remoteFingerprint.String()
 	t.config = srtp.Config{Profile: srtp.ProtectionProfile(m.Profile), Keys: srtp.SessionKeys{
 		LocalMasterKey: slices.Clone(m.LocalKey), LocalMasterSalt: slices.Clone(m.LocalSalt),
 		RemoteMasterKey: slices.Clone(m.RemoteKey), RemoteMasterSalt: slices.Clone(m.RemoteSalt),

@@ -45,7 +45,7 @@ func (t *Transport) staticState() session.Media {
 		RemoteSalt: slices.Clone(t.config.Keys.RemoteMasterSalt),
 		LocalUfrag: t.local.Ufrag, LocalPwd: t.local.Pwd,
 		RemoteUfrag: t.remote.Ufrag, RemotePwd: t.remote.Pwd,
-		RemoteFingerprint: t.remoteFingerprint.String(), Nomination: t.nomination,
+		RemoteFingerprint: t.fingerprintText, Nomination: t.nomination,
 	}
 }
 

@@ -84,6 +84,7 @@ type Transport struct {
 	remote            ice.Credentials
 	nomination        uint32 // see session.Media
 	remoteFingerprint fingerprint
+	fingerprintText   string // remoteFingerprint, formatted once for all snapshots
 	remoteCertificate []byte // set once the handshake is complete
 	config            srtp.Config
 }
@@ -168,11 +169,12 @@ func (t *Transport) SetRemote(ufrag, pwd, fingerprint string) error {
 	case t.phase == exported || t.phase == ended:
 		t.mu.Unlock()
 		return fmt.Errorf("set the client's credentials: %w", net.ErrClosed)
-	case t.remoteFingerprint.hash != 0 && t.remoteFingerprint.String() != f.String():
+	case t.remoteFingerprint.hash != 0 && t.fingerprintText != f.String():
 		t.mu.Unlock()
 		return errors.New("the client's certificate fingerprint cannot change")
 	}
 	t.remoteFingerprint = f
+	t.fingerprintText = f.String()
 	t.remote = ice.Credentials{Ufrag: ufrag, Pwd: pwd}
 	remote := t.remote
 	t.mu.Unlock()
