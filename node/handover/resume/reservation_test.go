@@ -162,7 +162,10 @@ func TestLostStandbyKeepsItsIndices(t *testing.T) {
 					t.Error("a transport that has ended pins the keys of the next")
 				}
 				wait(pushInterval)
-				if len(holder.service.shared.byEndpoint) > 0 {
+				shared := holder.service.shared
+				shared.mu.Lock()
+				defer shared.mu.Unlock()
+				if len(shared.byEndpoint) > 0 {
 					t.Error("a transport that has ended is still tracked")
 				}
 			})
@@ -209,7 +212,10 @@ func TestReservationsAreBounded(t *testing.T) {
 			holder.transport.sent.Add(1)
 			holder.Snapshot(true, nil, holder.service.Pusher())
 		}
-		if n := len(holder.transport.ceilings); n != 256 {
+		holder.transport.mu.Lock()
+		n := len(holder.transport.ceilings)
+		holder.transport.mu.Unlock()
+		if n != 256 {
 			t.Errorf("%d reservations, want 256", n)
 		}
 		wait(6 * time.Second)
