@@ -7,6 +7,8 @@
 //   - no SRTP index has protected two different packets;
 //   - two nodes have never sent to one client for longer than a round trip.
 //
+// A test that expects new keys checks only the SRTP indices and the video.
+//
 // The long tier runs every combination, and an hour on a bad link. With -v the tests print the gaps, and with -failover.log also what
 // nodes and clients log.
 package failover
