@@ -71,6 +71,10 @@ func TestCallerIsText(t *testing.T) {
 			{siptest.Invite{Number: "+49-30-(12)34;cpc=ordinary", Name: `Ann \"A\" <b>`}, "+49301234", `Ann "A" <b>`},
 			{siptest.Invite{Number: "%2B4930", Name: "a\x1b[2J\u202eb\n\xffc"}, "+4930", "a[2Jb c"},
 			{siptest.Invite{Number: "ann", Name: strings.Repeat("ä", 99)}, "", strings.Repeat("ä", 64)},
+			{siptest.Invite{Number: strings.Repeat("1", 24), Headers: []string{"Privacy: none"}}, strings.Repeat("1", 24), ""},
+			{siptest.Invite{Number: strings.Repeat("1", 25)}, "", ""},
+			{siptest.Invite{Name: "Ann", Headers: []string{"Privacy: user;critical"}}, "", ""},
+			{siptest.Invite{Name: "Ann", Headers: []string{"Privacy: header"}}, "", ""},
 			{siptest.Invite{Number: "Anonymous", Name: "Anonymous"}, "", ""},
 			{siptest.Invite{Number: "4930", Name: "Ann", Headers: []string{"Privacy: critical; ID", "P-Asserted-Identity: <tel:+4930>"}}, "", ""},
 		} {

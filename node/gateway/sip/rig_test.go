@@ -106,6 +106,10 @@ func (r *rig) handle(c *Call) {
 	}
 	a := &answered{Call: c}
 	r.calls <- a
+	if c.Header("x-silent") != "" {
+		<-c.Done()
+		return
+	}
 	tone, pcm := siptest.Tone(nodeHz, c.SampleRate), make([]int16, c.SampleRate/50)
 	ticker := time.NewTicker(FrameDuration)
 	defer ticker.Stop()
@@ -227,4 +231,36 @@ func newCertificate(name string) *testcert.Pair {
 func (r *rig) trunkStatus() TrunkStatus {
 	synctest.Wait()
 	return r.server.Status().Trunks[0]
+}
+
+func equal[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %+v, want %+v", what, got, want)
+	}
+}
+
+// next returns the next message outside a peer's calls, which must come exactly after a time.
+func (r *rig) next(peer *siptest.Peer, after time.Duration, texts ...string) siptest.Message {
+	r.Helper()
+	start := time.Now()
+	m := receive(r, peer.Inbox, after+time.Second, "a message")
+	equal(r, "time until "+m.Start, time.Since(start), after)
+	r.want(m, m.Status(), texts...)
+	return m
+}
+
+// wantKeepAlives checks that the trunk gets nothing but one every 20 s.
+func (r *rig) wantKeepAlives() {
+	r.Helper()
+	sendsIn := func(d time.Duration) bool {
+		synctest.Wait()
+		before := r.network.Stats(r.host, r.trunk).Bytes
+		time.Sleep(d)
+		synctest.Wait()
+		return r.network.Stats(r.host, r.trunk).Bytes > before
+	}
+	for range 2 {
+		equal(r, "sent in 19 s and in the 20th", [2]bool{sendsIn(19 * time.Second), sendsIn(time.Second)}, [2]bool{false, true})
+	}
 }

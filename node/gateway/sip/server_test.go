@@ -2,12 +2,15 @@ package sip
 
 import (
 	"io"
+	"net"
 	"net/netip"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/gateway/sip/transport"
 	"github.com/atoll-mesh/atoll/tools/simnet"
@@ -207,5 +210,96 @@ func TestAdvertisedAddress(t *testing.T) {
 			host, _, _ := strings.Cut(c.want, ":")
 			r.want(call.Do(invite), 200, "Contact: <sip:"+c.want+">", "c=IN IP4 "+host+"\r")
 		}
+	})
+}
+
+func TestMediaPortsAreEvenAndTakenInTurn(t *testing.T) {
+	run(t, func(r *rig) {
+		r.restart(func(o *Options) {
+			o.Ports.Media, o.Handle = config.PortRange{First: 20001, Last: 20006}, func(*Call) {}
+		}, byAddress)
+		_, _ = r.host.ListenPacket("udp", ":20004")
+		for _, port := range []string{"20002", "20006", "20002"} {
+			call := r.peer().NewCall(siptest.Invite{})
+			call.AnswerWith(func(siptest.Message) siptest.Message { return siptest.Message{} })
+			r.want(call.Invite(call.SDP()), 200, "m=audio "+port)
+			receive(r, call.Ended(), time.Second, "BYE when the handler returns")
+		}
+		equal(r, "malformed", r.server.Status().Malformed, 0)
+	})
+}
+
+func TestEachCallHasItsOwnKey(t *testing.T) {
+	run(t, func(r *rig) {
+		key := func() string {
+			call := r.peer().NewCall(siptest.Invite{})
+			_, rest, _ := strings.Cut(call.Invite(call.SDP("crypto:1 AES_CM_128_HMAC_SHA1_80 inline:"+strings.Repeat("A", 40))).Body, "inline:")
+			return rest[:40]
+		}
+		first := key()
+		equal(r, "the keys are the same", key() == first, false)
+	})
+}
+
+func TestCallNeedsAContactAndOneOf4096Dialogs(t *testing.T) {
+	run(t, func(r *rig) {
+		call := r.peer().NewCall(siptest.Invite{})
+		invite := call.NewRequest("INVITE", call.SDP())
+		invite.Headers = invite.Headers[:6]
+		r.want(call.Do(invite), 400, "Missing Contact")
+		filler := &dialog{trunk: &trunk{}, call: &Call{life: r.Context()}}
+		r.server.mu.Lock()
+		for i := range 4095 {
+			r.server.dialogs[strconv.Itoa(i)] = filler
+		}
+		r.server.mu.Unlock()
+		r.dial(r.peer(), siptest.Invite{})
+		r.want(call.Invite(call.SDP()), 503)
+	})
+}
+
+func TestCloseWaitsTwoSecondsForResponsesAndForAllHandlers(t *testing.T) {
+	for _, handler := range []time.Duration{time.Second, 3 * time.Second} {
+		bubble(t, func(r *rig) {
+			r.restart(func(o *Options) { o.Handle = func(*Call) { time.Sleep(handler) } }, byAddress)
+			r.peer().Dial(siptest.Invite{}).Vanish()
+			synctest.Wait()
+			start, peer := time.Now(), r.peer()
+			late := peer.NewCall(siptest.Invite{})
+			time.AfterFunc(time.Second, func() { peer.Send(late.NewRequest("INVITE", late.SDP())) })
+			_ = r.server.Close()
+			equal(r, "time to close", time.Since(start), max(handler, 2*time.Second))
+			r.want(receive(r, late.Responses(), time.Second, "a response"), 503)
+			_, err := r.host.ListenPacket("udp", ":20002")
+			equal(r, "binding the refused call's port", err, nil)
+			_ = r.server.Configure([]config.Trunk{byAddress})
+			equal(r, "port after Close", r.server.Port("udp"), 0)
+		})
+	}
+}
+
+func TestCloseEndsWithTheLastResponse(t *testing.T) {
+	run(t, func(r *rig) {
+		r.dial(r.peer(), siptest.Invite{})
+		start := time.Now()
+		_ = r.server.Close()
+		equal(r, "time to close", time.Since(start), 0)
+	})
+}
+
+func TestServerDefaultsToTheMachinesNetwork(t *testing.T) {
+	opts := NewServer(Options{}).opts
+	equal[any](t, "network", opts.Network, member.Sockets{})
+	equal[any](t, "resolver", opts.Resolver, net.DefaultResolver)
+}
+
+func TestPortsCanBeOff(t *testing.T) {
+	run(t, func(r *rig) {
+		for _, want := range [][2]uint16{{5060, 0}, {0, 5061}, {0, 0}} {
+			r.restart(func(o *Options) { o.Ports.Listen.Off, o.Ports.TLS.Off = want[0] == 0, want[1] == 0 }, byAddress)
+			equal(r, "ports", [2]uint16{r.server.Port("udp"), r.server.Port("tls")}, want)
+		}
+		equal(r, "status without ports", r.server.Status(), nil)
+		equal(r, "status without a server", (*Server)(nil).Status(), nil)
 	})
 }
