@@ -2,6 +2,7 @@ package prompt
 
 import (
 	"encoding/binary"
+	"errors"
 	"math"
 	"os"
 	"path/filepath"
@@ -135,4 +136,39 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%d samples", len(pcm))
 		}
 	})
+}
+
+func TestMostSpecificFolderWins(t *testing.T) {
+	l, err := Load(folder(t, map[string]string{
+		"welcome.wav": wav(8000, 0.01), "pt/welcome.wav": wav(8000, 0.03), "pt-br/welcome.wav": wav(8000, 0.05), "en/muted.wav": wav(8000, 0.01),
+		"README.md": "x", "desktop.ini": "x",
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for language, want := range map[string]int{"it": 1, "pt-PT": 2, "PT-br": 3} {
+		v := l.Voice(language, 8000)
+		if v.Frames(menu.Welcome) != want || v.Frames(menu.Muted) != 1 || !l.Speaks(language) {
+			t.Errorf("%s: got %d and %d frames, spoken: %v; want %d, 1, true", language, v.Frames(menu.Welcome), v.Frames(menu.Muted), l.Speaks(language), want)
+		}
+	}
+	if l, err := Load(""); err != nil || !l.Speaks("DE") {
+		t.Errorf("without a folder: got %v, want the built-in languages", err)
+	}
+}
+
+func TestEveryUnplayableEntryIsNamed(t *testing.T) {
+	dir := folder(t, map[string]string{
+		"alone.wav": riff(1, 1, 48000, 16, "", "\x48\x01"), "denied.wav": riff(1, 1, 48000, 16, "", "\x47\x01"), // around -40 dBFS
+		"ended.wav": wav(8000, 0.01), "goodbye.wav": "", "it/muted/muted.wav": wav(8000, 0.01),
+	})
+	in := func(name string) string { return filepath.Join(dir, name) }
+	if err := errors.Join(os.Truncate(in("ended.wav"), 32<<20), os.Truncate(in("goodbye.wav"), 32<<20+1),
+		os.Symlink("alone.wav", in("joined.wav")), os.Symlink("missing", in("lobby.wav"))); err != nil {
+		t.Fatal(err)
+	}
+	want := []string{`denied.wav": it is silent`, `goodbye.wav": it is larger than 32 MB`, `muted": no prompt has this name`, `lobby.wav": stat`}
+	if _, err := Load(dir); err == nil || !slices.EqualFunc(strings.Split(err.Error(), "\n"), want, strings.Contains) {
+		t.Errorf("got %v, want %q", err, want)
+	}
 }
