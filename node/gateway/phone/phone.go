@@ -76,6 +76,7 @@ type Call struct {
 // Service serves the calls of a node. It is safe for concurrent use.
 type Service struct {
 	cfg     Config
+	join    func(conference.CallerConfig) participant
 	closing chan struct{}
 
 	mu       sync.Mutex
@@ -89,7 +90,8 @@ type Service struct {
 
 // New returns a service without calls.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, closing: make(chan struct{}), waiting: make(map[origin][]*session), pins: make(map[string]PINCounts)}
+	join := func(c conference.CallerConfig) participant { return cfg.Rooms.Connect(c) }
+	return &Service{cfg: cfg, join: join, closing: make(chan struct{}), waiting: make(map[origin][]*session), pins: make(map[string]PINCounts)}
 }
 
 // Answer is [sip.Options].Handle.

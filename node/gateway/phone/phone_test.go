@@ -3,6 +3,7 @@ package phone
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,6 +22,7 @@ func TestDisplayNameHidesTheNumber(t *testing.T) {
 		{"+49 30 5550 1234", "+493055501234", "☎ …1234"},
 		{"０３０５５５０１２３４", "", "☎"},
 		{"Desk", "204", "☎ Desk …4"},
+		{strings.Repeat("ä", 41), "+204", "☎ " + strings.Repeat("ä", 40) + " …4"},
 		{"a\x1b\u202e\u2028\ufffeb\r\n", "", "☎ a b"},
 	} {
 		if got := displayName(c[0], c[1]); got != c[2] {
@@ -43,7 +45,7 @@ func (peers) Policy() *binding.Policy { return nil }
 
 func (p peers) Alive() (all []member.Member) {
 	for _, answer := range p {
-		all = append(all, member.Member{Name: identity.Name(answer)})
+		all = append(all, member.Member{Name: identity.Name(answer), Self: answer == "self"})
 	}
 	return all
 }
@@ -53,6 +55,9 @@ func (peers) Ask(ctx context.Context, peer member.Member, _ []byte) ([]byte, err
 	case "silent":
 		<-ctx.Done()
 		return nil, ctx.Err()
+	case "late":
+		time.Sleep(400 * time.Millisecond)
+		return []byte("{}"), nil
 	case "older":
 		return nil, nil
 	}
@@ -74,6 +79,9 @@ func TestFinder(t *testing.T) {
 		{"c", peers{a, `{"bound":true}`}, "{[a] true false} after 0s"},
 		{"c", peers{none, "silent"}, "{[] false true} after 3s"},
 		{"c", peers{none, "older"}, "{[] false true} after 0s"},
+		{"c", peers{"silent", "late", a}, "{[a] false false} after 500ms"},
+		{"c", peers{"older", `{"bound":true}`, "late"}, "{[] true true} after 400ms"},
+		{"c", peers{"self"}, "{[] false false} after 0s"},
 		{"c", peers{"silent", a}, "{[a] false false} after 500ms"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -83,5 +91,55 @@ func TestFinder(t *testing.T) {
 				t.Errorf("%s and %q: %s, want %s", c.own, c.peers, got, c.want)
 			}
 		})
+	}
+}
+
+// boundCluster is a cluster whose peers are one finder, and in which only the node "inside" may carry the room "a".
+type boundCluster struct {
+	peers
+	finder *Finder
+}
+
+func (boundCluster) Policy() *binding.Policy {
+	return binding.NewRegistry("inside", "eu", binding.Rules{{Pattern: "a", Regions: []string{"eu"}}}).Policy()
+}
+
+func (c boundCluster) Ask(_ context.Context, _ member.Member, request []byte) ([]byte, error) {
+	if response, ok := c.finder.Handle(request); ok {
+		return response, nil
+	}
+	return nil, nil
+}
+
+func TestNameOfABoundRoomStaysInItsRegions(t *testing.T) {
+	holder := Finder{Self: "inside", Cluster: boundCluster{}, Book: pins, Names: func() []string { return []string{"a", "b"} }}
+	for asker, found := range map[identity.Name]finding{"inside": {Rooms: []string{"a"}}, "outside": {Bound: true}} {
+		f := Finder{Self: asker, Cluster: boundCluster{peers{"holder"}, &holder}, Names: func() []string { return nil }}
+		want(t, string(asker), f.find(t.Context(), pins.Of(time.Now(), "a")), found)
+	}
+	_, ok := holder.Handle([]byte("{"))
+	want(t, "a malformed request is answered", ok, false)
+}
+
+func TestHeaderNamesOnlyRoomsOfThisCluster(t *testing.T) {
+	for header, room := range map[string]string{
+		"Maths": "maths", "school/maths": "[school]maths", "maths@conference.school.example.org/ann": "[school]maths",
+		"maths@conference.example.net": "", "@conference.example.org": "", "a/b/c": "",
+	} {
+		want(t, header, roomOf("example.org", header), room)
+	}
+}
+
+func TestInboxHolds64KiBBetweenTwoFrames(t *testing.T) {
+	var in inbox
+	var taken packets
+	for range 3 {
+		for _, size := range []int{65535, 1, 1} {
+			in.put(make([]byte, size))
+		}
+		in.swap(&taken)
+		var sizes []int
+		taken.each(func(_ time.Time, packet []byte) { sizes = append(sizes, len(packet)) })
+		want(t, "sizes", sizes, []int{65535, 1})
 	}
 }

@@ -44,9 +44,19 @@ type session struct {
 	lastInside caller.Status
 }
 
+// participant is a call as a room has it: a [conference.Caller].
+type participant interface {
+	Status() caller.Status
+	Speak(now time.Time, packet []byte)
+	Tick(now time.Time)
+	ToggleMute()
+	ToggleHand()
+	Leave(broken bool)
+}
+
 // attempt is the call's place in one room.
 type attempt struct {
-	*conference.Caller
+	participant
 	encoder *transcode.Encoder
 	mixdown *transcode.Mixdown
 	start   time.Time // when the mixdown's first frame was due
@@ -231,7 +241,7 @@ func (s *session) found(now time.Time, f finding) {
 func (s *session) connect(name string) {
 	cfg, ssrc := &s.service.cfg, 1+rand.Uint32N(1<<31)
 	a := &attempt{encoder: transcode.NewEncoder(s.SampleRate, ssrc), mixdown: transcode.NewMixdown(s.SampleRate), start: s.frameAt}
-	a.Caller = cfg.Rooms.Connect(conference.CallerConfig{
+	a.participant = s.service.join(conference.CallerConfig{
 		Room: name, Endpoint: s.endpoint, User: userOf(cfg.NumberKeys()[0], name, s.Number), Name: displayName(s.Name, s.Number),
 		SSRC: ssrc, Muted: s.lastInside.Muted, Hear: a.inbox.put,
 	})

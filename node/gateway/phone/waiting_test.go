@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/conference/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 )
@@ -53,5 +54,20 @@ func TestOneNumberCannotTakeAllPorts(t *testing.T) {
 		if synctest.Wait(); len(s.waiting) > 0 {
 			t.Errorf("%d numbers are remembered", len(s.waiting))
 		}
+	})
+}
+
+func TestAtMost25CallsOfANumberAreUnknownToRooms(t *testing.T) {
+	run(t, func(r *rig) {
+		known, oldest := r.call("a"), r.call("")
+		r.place(caller.Status{Place: caller.Lobby})
+		for range 24 {
+			r.call("")
+		}
+		r.pass(time.Second)
+		want(r, "hung up among 25", oldest.isHungUp.Load(), false)
+		r.call("")
+		r.pass(time.Second)
+		want(r, "hung up among 26", []bool{known.isHungUp.Load(), oldest.isHungUp.Load()}, []bool{false, true})
 	})
 }
