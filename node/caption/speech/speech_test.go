@@ -37,6 +37,7 @@ func TestInventionsAreDropped(t *testing.T) {
 		" (music) *laughs*\n":            "",
 		"Two (or three) of them":         "Two (or three) of them",
 		"♪ ♪":                            "",
+		"42":                             "42",
 		" ...":                           "",
 		"<b>はい</b>\x1b\u202e":            "<b>はい</b>",
 		strings.Repeat("é", 80):          strings.Repeat("é", 80),
