@@ -35,11 +35,16 @@ type Cluster interface {
 	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
+// Rooms are those that are open at this node.
+type Rooms interface {
+	Post(ctx context.Context, room, key string, p *typed.Post) conference.CaptionerAnswer
+}
+
 // Service serves the captioners who reach one node, and the peers that pass posts on.
 type Service struct {
 	Self    identity.Name
 	Domain  string
-	Rooms   conference.Captioners
+	Rooms   Rooms
 	Cluster Cluster
 	// Holders returns the holders of a room whose directory server this node is.
 	Holders func(room string) []identity.Name
