@@ -94,3 +94,28 @@ func TestEachDeathOfARelayRestartsICEOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestRelaysAreScannedEverySecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mesh := &fakeMesh{dead: true, since: time.Now().Add(-100 * time.Millisecond)}
+		mesh.add("only TLS", "192.0.2.2", 0)
+		mesh.members[0].TURNS = 443
+		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+		defer cancel()
+		var got []string
+		Watcher{
+			Mesh: mesh,
+			Remotes: func() []netip.Addr {
+				got = append(got, fmt.Sprint("scan at ", time.Since(mesh.since)))
+				return []netip.Addr{netip.MustParseAddr("192.0.2.2")}
+			},
+			Restart: func(_ context.Context, relay []netip.Addr, silence time.Duration) {
+				got = append(got, fmt.Sprint("restart ", relay, " if silent for ", silence))
+			},
+		}.Run(ctx)
+		want := []string{"scan at 100ms", "scan at 300ms", "restart [192.0.2.2] if silent for 300ms", "scan at 1.3s", "scan at 2.3s"}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
