@@ -42,6 +42,7 @@ type costed = interface{ Costs() overload.Costs }
 // Monitor is the governor of a node's rooms. It is safe for concurrent use.
 type Monitor struct {
 	queues   Queues
+	cpuTime  func() time.Duration
 	log      *slog.Logger
 	state    atomic.Uint32
 	watching atomic.Bool
@@ -63,7 +64,7 @@ type room struct {
 
 // NewMonitor returns the monitor of a calm node.
 func NewMonitor(queues Queues, log *slog.Logger) *Monitor {
-	return &Monitor{queues: queues, log: log, changed: make(chan struct{}, 1), rooms: make(map[costed]*room)}
+	return &Monitor{queues: queues, cpuTime: processCPUTime, log: log, changed: make(chan struct{}, 1), rooms: make(map[costed]*room)}
 }
 
 // State returns what the node's load means for newcomers.
@@ -250,12 +251,15 @@ type reading struct {
 }
 
 func (m *Monitor) read() reading {
-	r := reading{at: time.Now(), queues: m.queues.Load()}
+	return reading{at: time.Now(), queues: m.queues.Load(), cpu: m.cpuTime()}
+}
+
+func processCPUTime() time.Duration {
 	var usage syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) == nil {
-		r.cpu = time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) != nil {
+		return 0
 	}
-	return r
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func (r reading) busySince(last reading) float64 {
