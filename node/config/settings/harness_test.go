@@ -56,6 +56,7 @@ type machine struct {
 	diskErr error
 	applied config.Config
 	logged  strings.Builder
+	prepare func(*Config, *Bootstrap) // before each start
 }
 
 func (m *machine) Path() string                                      { return m.dir }
@@ -135,13 +136,16 @@ func (m *machine) tryStart() error {
 	if err != nil {
 		return err
 	}
-	m.Service, err = Open(Config{
+	cfg := Config{
 		Self: identity.Name(filepath.Base(m.dir)), Own: own, Folder: m, HasRun: m.hasRun, Edits: m.edits, Reports: records[Report]{}, Cluster: m,
 		Validate:    func(c *config.Config) error { return login.New("", nil, slog.New(slog.DiscardHandler)).Set(c.Login) },
 		Apply:       func(c *config.Config) error { m.applied = *c; return nil },
 		OnReadiness: func() {}, Log: slog.New(slog.NewTextHandler(&m.logged, nil)),
-	})
-	if err == nil {
+	}
+	if m.prepare != nil {
+		m.prepare(&cfg, &bootstrap)
+	}
+	if m.Service, err = Open(cfg); err == nil {
 		m.applied, err = m.Start(m.t.Context(), bootstrap)
 	}
 	return err

@@ -8,6 +8,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/config/settings/history"
 )
 
 func TestShowHidesSecretsAndCanBeApplied(t *testing.T) {
@@ -91,4 +93,80 @@ func TestCommandsSeeInheritedSettings(t *testing.T) {
 	next, _, _ := b.own.Reload()
 	_, err = Preview(next)
 	wantText(t, "a bad edit", err, "need a store")
+}
+
+func TestDiffPublishesNothing(t *testing.T) {
+	n := startNode(t, "lobby: a\nlogin: {accounts: /a, rooms: {enter: staff}}\n")
+	n.receive("lobby", "b")
+	for _, c := range []struct {
+		request Request
+		want    string // the changes, the kept keys and the error
+	}{
+		{Request{}, "[{lobby b a}] [] <nil>"},
+		{Request{Settings: n.own.Source().Text}, "[{lobby b a}] [] <nil>"},
+		{Request{Settings: "lobby: c\n", IfVersion: "2"}, "[{lobby b c}] [] <nil>"},
+		{Request{Unset: []string{"lobby"}}, "[{lobby b }] [] <nil>"},
+		{Request{Settings: "login: {accounts: /a}\n"}, "[] [login.rooms] <nil>"},
+		{Request{Name: "my.yaml"}, "nothing was changed: my.yaml"},
+	} {
+		result, err := n.Diff(c.request)
+		wantText(t, "result", fmt.Sprint(result.Changes, result.Kept, err), c.want)
+	}
+	want(t, "edits", len(n.edits), 2)
+	n.edit("lobyy: a\n")
+	_, err := n.Diff(Request{})
+	wantText(t, "of a refused file", err, "want lobby")
+}
+
+func TestVersionsAreShownByNameOrUnambiguousNumber(t *testing.T) {
+	m := first(t, "lobby: a\nlocal: {max-viewers: 5}\n")
+	oldest := m.Status().Version
+	_, _ = m.Apply(Request{Settings: "lobby: b\n"})
+	entry := m.History()[0]
+	want(t, "entry", fmt.Sprint(entry), fmt.Sprint(Entry{m.Status().Version, entry.Time, string(m.cfg.Self), "apply", map[string]string{"lobby": "b"}}))
+	want(t, "shown", fmt.Sprint(m.Shown()), "map[lobby:{b access false} max-viewers:{5 cluster true}]")
+	other := history.Found(history.Author{Time: entry.Time.AddDate(1, 0, 0)}, "nonce", portable.Values{"lobby": {Text: "other"}})
+	want(t, "put", m.edits.Put(other.ID, other), nil)
+	m.now()
+	for version, shown := range map[string]string{
+		"": "map[lobby:b] map[max-viewers:5] 1", "2": "map[lobby:b] map[] 0", oldest: "map[lobby:a] map[] 0", "1": "ambiguous", "3": `no such version: "3"`,
+	} {
+		d, err := m.Show(version, false)
+		wantText(t, version, fmt.Sprint(d.Settings, d.Local, len(d.Nodes), err), shown)
+	}
+	_, err := m.Rollback(audit.Party{}, "", "")
+	want(t, "the previous version of its own lineage", fmt.Sprint(m.clusterValues(), err), "lobby=a<nil>")
+}
+
+func TestRollbackKeepsTheDomainAndCanTurnLoginOff(t *testing.T) {
+	m := first(t, "lobby: a\n").add("domain: meet.test\n")
+	_, errApply := m.Apply(Request{Settings: Header + "2\nlogin: {accounts: /a}\n...\n"})
+	_, err := m.Rollback(audit.Party{}, "1", "")
+	want(t, "values", fmt.Sprint(m.clusterValues(), errApply, err), "domain=meet.test lobby=a<nil> <nil>")
+	_, err = m.Rollback(audit.Party{}, "", "")
+	want(t, "login and problem after undoing that", fmt.Sprint(m.applied.Login.On, m.Status().Problem, err), "true<nil>")
+}
+
+func TestPreviewSaysWhatARunningNodeWouldDo(t *testing.T) {
+	a := first(t, "domain: meet.test\nlobby: a\n")
+	b := a.add("max-viewers: 5\n...\n")
+	preview := func(text string) string {
+		b.write("atoll.yaml", text)
+		next, _, errLoad := b.own.Reload()
+		c, err := Preview(next)
+		want(t, "errors", errors.Join(errLoad, err), nil)
+		return strings.ReplaceAll(fmt.Sprintf("%s %s%s %q %q", c.Domain, c.Client.Logo.File, c.Login.Accounts, c.Notes, c.Warnings), b.dir, "DIR")
+	}
+	want(t, "before the first start", preview("record: a\n"), "localhost  [] []")
+	b.write(config.StateFile, string(b.stored))
+	want(t, "accounts", InheritedAccounts(b.dir), "")
+	for text, result := range map[string]string{
+		"log: info\n...\n": `meet.test  ["the cluster has other values for domain, lobby; see atoll settings show"] []`,
+		"domain: new.test\nlobby: b\nclient: {logo: DIR/logo}\n...\n": "new.test DIR/logo [] [",
+		"login: {accounts: DIR/own}\n...\n":                           "meet.test DIR/own",
+		"max-viewers: 5\nlobby: b":                                    "a running node would refuse this change",
+		"acme-email: a@meet.test\n...\n":                              `["acme-email: not used, --acme is off"]`,
+	} {
+		wantText(t, text, preview(text), result)
+	}
 }

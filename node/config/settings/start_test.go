@@ -203,3 +203,77 @@ func TestFileForARollbackWidensNoRight(t *testing.T) {
 	wantText(t, "lobby", text, "board,clinic/*,annex")
 	want(t, "rules that apply in addition", strings.Join(config.FormatDocument(d.Local), ""), "login:  rooms: []")
 }
+
+func TestEditIsNotPublishedAgainAfterACrash(t *testing.T) {
+	n := startNode(t, "lobby: a\n")
+	n.diskErr = errFault
+	n.edit("lobby: b\n")
+	n.receive("lobby", "c")
+	_, _ = n.Apply(Request{Settings: "lobby: d\n"})
+	n.diskErr = nil
+	want(t, "values", n.start().clusterValues(), "lobby=d")
+}
+
+func TestDomainChangesOnlyWhileNoPeerAnswers(t *testing.T) {
+	n := startNode(t, "domain: old.test\n")
+	n.write("atoll.yaml", "domain: new.test\n")
+	n.bootstrap.Answer.Domain = "old.test"
+	wantText(t, "beside a running peer", n.tryStart(), "not the cluster's domain")
+	n.bootstrap.Answer.Domain = ""
+	want(t, "alone", n.start().clusterValues(), "domain=new.test")
+	n.receive("domain", "third.test")
+	wantText(t, "with a stale file", n.tryStart(), "not the cluster's domain")
+	n.write("atoll.yaml", "domain: third.test\n")
+	want(t, "versions with a current file", n.start().Status().Number, 3)
+	n.write("atoll.yaml", "log: info\n")
+	want(t, "without the key", n.start().applied.Domain, "third.test")
+}
+
+func TestRefusedEditEndsOnlyTheStartOfASingleServer(t *testing.T) {
+	n := startNode(t, "lobby: a\n")
+	n.write("atoll.yaml", "lobby: b\n")
+	n.table.err, n.table.refuses = errFault, true
+	wantText(t, "alone", n.tryStart(), "a fault")
+	n.bootstrap.KnowsMembers = true
+	wantText(t, "in a cluster", n.start().Status().Problem, "a fault")
+}
+
+func TestMissingFlagEndsNoSettingOfOthers(t *testing.T) {
+	n := startNode(t, "", "--lobby=a", "--max-viewers=5")
+	n.receive("lobby", "b")
+	n.flags = n.flags[1:]
+	want(t, "changed since", n.start().clusterValues(), "lobby=b max-viewers=5")
+	n.flags, n.bootstrap.KnowsMembers = nil, true
+	want(t, "in a cluster", n.start().clusterValues(), "lobby=b max-viewers=5")
+}
+
+func TestEditMustBeValidWithAndWithoutTheOverrides(t *testing.T) {
+	m := first(t, "lobby: a\n").add("")
+	want(t, "valid only here", m.edit("record: a\nlocal: {recordings: DIR/own}\n")+m.ownKeys(), "")
+	want(t, "published and own", m.edit("lobby: b\nlocal: {login: {tokens: {issuer: a, key-file: DIR/logo}}}\n")+m.ownKeys(), "")
+	wantText(t, "problem", m.Status().Problem, "its settings file is not in effect")
+}
+
+func TestFailedFirstStartIsNoUpgrade(t *testing.T) {
+	n := newNode(t, "domain: a.test\nlobby: a\n", joinFlag)
+	n.bootstrap.Answer.Domain = "b.test"
+	wantText(t, "the first start", n.tryStart(), "not the cluster's domain")
+	n.bootstrap, n.hasRun = Bootstrap{}, true
+	want(t, "the second", n.start().Ready(), ErrUnknown)
+}
+
+type unreadableFolder struct{ Folder }
+
+func (unreadableFolder) Read(string) ([]byte, error) { return nil, errFault }
+
+func TestUnreadableStateIsNotTakenForCorrupt(t *testing.T) {
+	m := first(t, "lobby: a\n")
+	m.prepare = func(c *Config, _ *Bootstrap) { c.Folder = unreadableFolder{m} }
+	wantText(t, "error", m.tryStart(), "a fault")
+}
+
+func TestUpgradedNodeFoundsOnlyOnce(t *testing.T) {
+	m := first(t, "").upgrade("")
+	m.write("atoll.yaml", "lobby: a\n")
+	want(t, "version", m.start().Status().Number, 2)
+}

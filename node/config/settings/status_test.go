@@ -1,0 +1,85 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/config"
+)
+
+// backlog is a listener that is closed after its last connection.
+type backlog struct {
+	net.Listener
+	conns []net.Conn
+}
+
+func (b *backlog) Accept() (conn net.Conn, err error) {
+	if len(b.conns) == 0 {
+		return nil, net.ErrClosed
+	}
+	conn, b.conns = b.conns[0], b.conns[1:]
+	return conn, nil
+}
+
+func TestGatesOpenWhenTheNodeIsReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, listener := startNode(t, "", joinFlag), &backlog{}
+		handler, gated := n.Gate(http.NotFoundHandler()), n.GateListener(listener)
+		for _, c := range []struct {
+			response   string
+			accept, io error
+		}{{"503 [5] [no-store] " + ErrUnknown.Error(), net.ErrClosed, io.ErrClosedPipe}, {"404 [] [] 404 page not found", nil, nil}} {
+			w := httptest.NewRecorder()
+			handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
+			want(t, "response", fmt.Sprint(w.Code, w.Header()["Retry-After"], w.Header()["Cache-Control"], w.Body), c.response+"\n")
+			conn, _ := net.Pipe()
+			listener.conns = []net.Conn{conn}
+			_, err := gated.Accept()
+			want(t, "accept", err, c.accept)
+			want(t, "connection", conn.SetDeadline(time.Time{}), c.io)
+			n.runFor(time.Millisecond)
+		}
+	})
+}
+
+func TestReportsNameTheLiveNodesThatDepart(t *testing.T) {
+	n := startNode(t, "local: {lobby: a, client: {title: T}}\n")
+	n.members = []member.Member{livePeer("mismatched"), livePeer("dead"), livePeer("older"), livePeer("self"), livePeer("alive"), livePeer("conforming")}
+	n.members[0].State, n.members[1].State, n.members[2].RPC, n.members[3].Self = member.LoginMismatch, member.Dead, false, true
+	for _, m := range n.members[:5] {
+		want(t, "put", n.reports.Put(string(m.Name), Report{Problem: "p"}), nil)
+	}
+	reports := map[string]Report{"alive": {Problem: "p"}, "mismatched": {Problem: "p"}, "m": {Access: []string{"lobby"}, Overrides: []string{"client.title"}}}
+	want(t, "reports", fmt.Sprint(n.Reports()), fmt.Sprint(reports))
+	n.edit("log: info\n...\n")
+	delete(reports, "m")
+	want(t, "without overrides", fmt.Sprint(n.Reports()), fmt.Sprint(reports))
+	want(t, "its record", string(n.reports["m"]), "")
+}
+
+func TestProblemIsOneBoundedLineAndLoggedOnce(t *testing.T) {
+	m := first(t, "")
+	m.cfg.Apply = func(*config.Config) error { return errors.New("ab\n" + strings.Repeat("ü", 2000)) }
+	m.now()
+	m.now()
+	want(t, "problem", m.Status().Problem, "the cluster's settings are not in effect as a whole: ab; "+strings.Repeat("ü", 972))
+	want(t, "warnings", strings.Count(m.logged.String(), "cannot be applied"), 1)
+	want(t, "a character at the limit", len(oneLine(strings.Repeat("x", 1999)+"ü")), 1999)
+}
+
+func TestFilesOfRefusedSettingsAreWatchedToo(t *testing.T) {
+	m := first(t, "client: {logo: DIR/logo}\n")
+	m.edit("client: {logo: DIR/missing}\n")
+	wantText(t, "while refused", m.NamedFiles(), m.dir+"/missing")
+	m.edit("client: {logo: DIR/logo}\n")
+	want(t, "afterwards", strings.Join(m.NamedFiles(), " "), m.dir+"/logo")
+}
