@@ -2,6 +2,7 @@ package storage
 
 import (
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -74,4 +75,61 @@ func TestPutLinksOrCopies(t *testing.T) {
 			t.Errorf("linkable %v: content %q, same file %v", linkable, content, same)
 		}
 	}
+}
+
+// tree returns the permissions of everything below a folder.
+func tree(t *testing.T, dir string) map[string]os.FileMode {
+	all := make(map[string]os.FileMode)
+	wantError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		all[name] = must(entry.Info()).Mode().Perm()
+		return err
+	}), "")
+	return all
+}
+
+func TestFolderIsPrivateAndKeepsNoLeftovers(t *testing.T) {
+	ctx, dir := t.Context(), filepath.Join(t.TempDir(), "store")
+	s, r := must(OpenFolder(dir)), catalog.Record{ID: id, Tag: tag}
+	wantError(t, s.Put(canceled(t), r, nil, nil, nil, []byte("cues")), "canceled")
+	equal(t, "conditions", must(s.Check(ctx)), Conditions{})
+	equal(t, "after a failure and a check", tree(t, dir), map[string]os.FileMode{".": 0o700})
+	wantError(t, s.Put(ctx, r, nil, nil, nil, []byte("cues")), "")
+	equal(t, "stored", tree(t, dir), map[string]os.FileMode{".": 0o700, id: 0o700, video: 0o600, record: 0o600, stem + ".vtt": 0o600, stem + ".jsonl": 0o600})
+	wantError(t, s.Examine(ctx, new(Conditions)), "")
+	wantError(t, errorOf(s.Open(ctx, id, tag, catalog.Video, -1)), "invalid")
+	wantError(t, errorOf(s.Purge(canceled(t), id)), "canceled")
+	equal(t, "found", []bool{must(s.Purge(ctx, id)), must(s.Purge(ctx, id))}, []bool{true, false})
+
+	wantError(t, os.Remove(dir), "") // as if it were unmounted
+	wantError(t, s.MarkDeleted(ctx, id), "mkdir .*no such file")
+	wantError(t, errorOf(s.Index(ctx, id)), "no such file")
+	testfile.Write(t, dir, "")
+	wantError(t, errorOf(s.Index(ctx, id)), "not a directory")
+	wantError(t, errorOf(s.Revoked(ctx, "aa")), "not a directory")
+}
+
+func TestPutReplacesWhatAnEarlierAttemptLeft(t *testing.T) {
+	dir := t.TempDir()
+	testfile.WriteAll(t, filepath.Join(dir, video), "torn")
+	testfile.WriteAll(t, filepath.Join(dir, video+".partial"), "torn and longer")
+	s := must(OpenFolder(dir))
+	wantError(t, s.Put(t.Context(), catalog.Record{ID: id, Tag: tag, Bytes: 5}, spooled(t, "video"), nil, nil, nil), "")
+	wantError(t, s.Put(t.Context(), catalog.Record{ID: id, Tag: tag, Bytes: 5}, spooled(t, "cut"), nil, nil, nil), "EOF")
+	equal(t, "video", testfile.Text(t, filepath.Join(dir, video)), "video")
+}
+
+func TestFolderReportsWhatItCannotReadOrDelete(t *testing.T) {
+	dir := t.TempDir()
+	s := must(OpenFolder(dir))
+	for _, loop := range []string{otherID, "other"} {
+		wantError(t, os.Symlink(loop, filepath.Join(dir, loop)), "")
+	}
+	equal(t, "unreadable", listing(t, s, ""), []string{": open " + filepath.Join(dir, otherID) + ": too many levels of symbolic links"})
+	for _, name := range []string{record, video + "/inside", missingID} {
+		testfile.WriteAll(t, filepath.Join(dir, name), "")
+	}
+	equal(t, "a file with the name of a recording", listing(t, s, missingID), nil)
+	wantError(t, errorOf(s.Purge(t.Context(), id)), "not empty")
+	testfile.Write(t, filepath.Join(dir, id, "notes.json"), "")
+	equal(t, "remains", must(s.Remains(t.Context(), id)).Len(), 1)
 }

@@ -147,3 +147,58 @@ func TestRenewalOutlastsAnOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestNoRoleFallsBackToAnother(t *testing.T) {
+	setAWS(t, "http://issuer.test")
+	wantError(t, errorOf(S3{Role: "other"}.provider()), "no such role")
+	t.Setenv(relativeURIVariable, "/agent")
+	wantError(t, errorOf(S3{Role: Instance}.provider()), "want container")
+	t.Setenv(tokenFileVariable, "token")
+	wantError(t, errorOf(S3{Role: Container}.provider()), "want web-identity")
+}
+
+func TestSTSIsAmazonsOnlyForABucketThere(t *testing.T) {
+	setAWS(t, "http://issuer.test")
+	for cfg, want := range map[S3]string{
+		{Endpoint: "s3.test", Region: "eu"}:                  "https://s3.test",
+		{Endpoint: "s3.amazonaws.com"}:                       "https://sts.amazonaws.com",
+		{Endpoint: "s3.eu-west-1.amazonaws.com"}:             "https://sts.eu-west-1.amazonaws.com",
+		{Endpoint: "s3.amazonaws.com", Region: "cn-north-1"}: "https://sts.cn-north-1.amazonaws.com.cn",
+	} {
+		equal(t, cfg.Endpoint, cfg.stsEndpoint(), want)
+	}
+	t.Setenv("AWS_ENDPOINT_URL_STS", "https://sts.test")
+	equal(t, "named", testBucket.stsEndpoint(), "https://sts.test")
+}
+
+func TestRenewalIsDueAfterFourFifthsAndThenEvery30Seconds(t *testing.T) {
+	setAWS(t, "http://issuer.test")
+	synctest.Test(t, func(t *testing.T) {
+		mock, start := new(issuer), time.Now()
+		creds := S3{Role: Instance}.credentials(mock)
+		var asked []time.Duration
+		for _, second := range []time.Duration{0, 2879, 2880, 2909, 2910, 3590, 3599, 3600} {
+			time.Sleep(second*time.Second - time.Since(start))
+			mock.asked, mock.broken = 0, second > 0
+			equal(t, "expired", errorOf(creds.GetWithContext(nil)) != nil, second == 3600)
+			if mock.asked > 0 {
+				asked = append(asked, second)
+			}
+		}
+		equal(t, "the seconds of the requests", asked, []time.Duration{0, 2880, 2910, 3590, 3600})
+	})
+}
+
+func TestRoleNeedsBothKeysWithinEightSeconds(t *testing.T) {
+	setAWS(t, "http://issuer.test")
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		for answer, want := range map[string]string{
+			`{"Code":"Success","AccessKeyId":"a"}`: "no keys", `{"Code":"Success","SecretAccessKey":"b"}`: "no keys", hangs: "deadline",
+		} {
+			mock := &service{faults: faults{"(token|/)$": "recorder", "recorder$": answer}}
+			wantError(t, errorOf(S3{Role: Instance}.credentials(mock).GetWithContext(nil)), want)
+		}
+		equal(t, "waited", time.Since(start), 8*time.Second)
+	})
+}
