@@ -2,12 +2,14 @@ package archive
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 )
 
 func TestDescribe(t *testing.T) {
@@ -86,5 +88,56 @@ func TestGuardCoversEveryFile(t *testing.T) {
 				wantStatus(t, getFrom(http.HandlerFunc(operator), "/"), http.StatusOK)
 			}
 		}
+	})
+}
+
+func TestOnlyAStoredRecordingIsDescribedFromMemory(t *testing.T) {
+	withPeer(t, func(t *testing.T, n *solo) {
+		id, stored := []string{testID}, copyIn(reconcile.Stored)
+		for _, test := range []struct {
+			found reply
+			after time.Duration
+			want  string
+		}{
+			{reply{Withheld: id, Writing: true}, 0, "recording  0s"},
+			{reply{Withheld: id}, 0, "ready  0s"},
+			{reply{Withheld: id, Deleted: id}, 0, "deleting  0s"},
+			{reply{Copies: []reconcile.Copy{stored}, Deleted: id}, 0, "deleting team/standup 1m0s"},
+			{having(copyIn(reconcile.Spooled)), 0, "ready team/standup 1m0s"},
+			{having(stored, copyIn(reconcile.Finishing, anotherPart)), 0, "storing team/standup 1m0s"},
+			{having(stored, copyIn(reconcile.Writing, func(c *reconcile.Copy) { c.Started = c.Started.Add(-time.Minute) })), 0, "recording team/standup 3m0s"},
+			{having(stored), 0, "ready team/standup 1m0s"},
+			{reply{}, time.Minute - 1, "ready team/standup 1m0s"},
+			{reply{}, 1, "unavailable  0s"},
+		} {
+			n.answer(opFind, test.found)
+			pass(test.after)
+			e := LibraryOf(n.Archive).Describe(t.Context(), testID)[testID]
+			equal(t, "entry", fmt.Sprintf("%s %s %v", e.State, e.Room, e.Duration), test.want)
+		}
+	})
+}
+
+func TestSettledRecordingInTheOwnStoreIsDescribedWithoutThePeers(t *testing.T) {
+	withPeer(t, func(t *testing.T, n *solo) {
+		for generation, id := range []string{testID, otherID} {
+			n.keep(copyIn(reconcile.Stored, func(c *reconcile.Copy) { c.ID, c.Generation = id, generation }))
+			LibraryOf(n.Archive).Describe(t.Context(), id)
+			n.wantRequests(opFind, 1-generation)
+		}
+	})
+}
+
+func TestListingHasTheNewestFirstAndCountsOnlyWhatNobodyShows(t *testing.T) {
+	withPeer(t, func(t *testing.T, n *solo) {
+		listed := reply{Withheld: []string{numberedID(0), testID}}
+		var want []string
+		for i := range 9 {
+			listed.Copies = append(listed.Copies, copyIn(reconcile.Stored, func(c *reconcile.Copy) { c.ID = numberedID(i) }))
+			want = append(want, numberedID(8-i))
+		}
+		n.answer(opList, listed)
+		equal(t, "recordings", ids(n.listing().Recordings), want)
+		equal(t, "withheld", n.listing().Withheld, 1)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
@@ -62,5 +63,40 @@ func TestLinksOpenAtOlderNodes(t *testing.T) {
 		if got, want := a.PersonalLink(time.Now(), testID, otherHolder), a.Link(time.Now(), testID); got != want {
 			t.Errorf("got %v, want %v", got, want)
 		}
+	})
+}
+
+func TestRevocationIsRepeatedEveryFiveSecondsAndAtTheEnd(t *testing.T) {
+	withPeer(t, func(t *testing.T, n *solo) {
+		n.peer.Newest = wire.RemovalVersion
+		n.answer(opRevoke, refused)
+		for range 2 {
+			n.Revoke(removedHolder)
+			pass(6 * time.Second)
+		}
+		n.answer(opRevoke, reply{})
+		pass(time.Minute)
+		n.wantPauses(opRevoke, 5, 5, 5)
+		wantError(t, os.RemoveAll(n.cfg.Store.Folder), "")
+		n.wantLink(t, removedHolder, http.StatusForbidden)
+
+		n.Revoke(otherHolder)
+		pass(6 * time.Second)
+		n.wantRequests(opRevoke, 1) // only this node's store has missed it
+		n.answer(opRevoke, refused)
+		n.Revoke(removedHolder)
+		pass(time.Second)
+		wantError(t, n.Close(t.Context()), "")
+		n.wantPauses(opRevoke, 1)
+	})
+}
+
+func TestRevocationSkipsAnEarlierRelease(t *testing.T) {
+	withPeer(t, func(t *testing.T, n *solo) {
+		n.peer.Newest = wire.RemovalVersion - 1
+		n.Revoke(removedHolder)
+		n.wantRequests(opRevoke, 0)
+		n.peer.State = member.Dead
+		n.wantLink(t, removedHolder, http.StatusForbidden)
 	})
 }
