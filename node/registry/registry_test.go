@@ -5,11 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
@@ -19,14 +24,16 @@ import (
 
 var ample = Limits{Total: 1000, PerOwner: 1000}
 
-func open(t *testing.T, isAlone bool) *Registry {
-	folder, err := data.Open(t.TempDir())
+func open(t *testing.T, isAlone bool) *Registry { return openIn(t, t.TempDir(), isAlone, nil) }
+
+func openIn(t *testing.T, dir string, isAlone bool, cluster table.Cluster) *Registry {
+	folder, err := data.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = folder.Close() })
 	log := slog.New(slog.DiscardHandler)
-	records, err := table.Open(table.Config{Folder: folder, Log: log})
+	records, err := table.Open(table.Config{Folder: folder, Cluster: cluster, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,6 +48,28 @@ func create(t *testing.T, g *Registry, now time.Time, s stored.Settings) stored.
 		t.Fatal(err)
 	}
 	return r
+}
+
+func edit(g *Registry, id string, s stored.Settings) error {
+	s.Access = stored.Open
+	_, err := g.Update(time.Now(), id, func(r stored.Room) (stored.Room, error) { return r.Edit(time.Now(), s), nil })
+	return err
+}
+
+func allow(stored.Room) error { return nil }
+
+func equal[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+func wantError(t *testing.T, got, want error) {
+	t.Helper()
+	if !errors.Is(got, want) {
+		t.Fatalf("got the error %v, want %v", got, want)
+	}
 }
 
 func TestPagesFollowChanges(t *testing.T) {
@@ -130,4 +159,89 @@ func TestUnusedRoomsGo(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLimitsCountLiveRoomsAndRealOwners(t *testing.T) {
+	g := open(t, true)
+	wantError(t, g.Delete(time.Now(), create(t, g, time.Now(), stored.Settings{Name: "gone", Owner: "ann"}).ID, allow), nil)
+	for i, c := range []struct {
+		owner string
+		quota int
+		want  error
+	}{{"ann", 1, nil}, {"ann", 1, ErrQuota}, {"bob", 1, nil}, {"", 0, nil}, {"eve", 1, ErrFull}} {
+		_, err := g.Create(time.Now(), stored.Settings{Name: fmt.Sprint(i), Owner: c.owner, Access: stored.Open}, "", Limits{Total: 3, PerOwner: c.quota})
+		wantError(t, err, c.want)
+	}
+	equal(t, "rooms of all, ann and nobody", []int{len(g.List("", 9)), len(g.ListOwnedBy("ann", "", 9)), len(g.ListOf(nil, "", 9))}, []int{3, 1, 0})
+}
+
+func TestRefusedChangeLeavesTheRoom(t *testing.T) {
+	g, now, refusal := open(t, true), time.Now(), errors.New("refused")
+	room, err := g.Create(now, stored.Settings{Name: "a", Access: stored.Open}, "meeting", ample)
+	wantError(t, err, nil)
+	equal(t, "kept", room.Kept, "meeting")
+	create(t, g, now, stored.Settings{Name: "b"})
+	renamed := room.Edit(now, stored.Settings{Name: "b", Access: stored.Open})
+	for given, want := range map[error]error{nil: ErrNameTaken, refusal: refusal} {
+		_, err = g.Update(now, room.ID, func(stored.Room) (stored.Room, error) { return renamed, given })
+		wantError(t, err, want)
+	}
+	equal(t, "an empty name is invalid", errors.As(edit(g, room.ID, stored.Settings{}), new(InvalidError)), true)
+	wantError(t, g.Delete(now, room.ID, func(stored.Room) error { return refusal }), refusal)
+	g.BeforeDelete(func(rooms ...stored.Room) error {
+		equal(t, "rooms to delete", rooms, []stored.Room{room})
+		return refusal
+	})
+	wantError(t, g.Delete(now, room.ID, allow), refusal)
+	got, _ := g.Get(room.ID)
+	equal(t, "room", got, room)
+}
+
+func TestDeletedRoomIsKnownButNotFound(t *testing.T) {
+	g := open(t, true)
+	id := create(t, g, time.Now(), stored.Settings{Name: "a"}).ID
+	wantError(t, g.Delete(time.Now(), id, allow), nil)
+	for id, isKnown := range map[string]bool{id: true, "unknown": false} {
+		wantError(t, g.Delete(time.Now(), id, allow), ErrNotFound)
+		equal(t, "knows "+id, g.Knows(id), isKnown)
+	}
+}
+
+func TestEarliestClaimHoldsAName(t *testing.T) {
+	g := open(t, true)
+	for id, claimed := range map[string]int64{"1": 20, "2": 10, "3": 30} {
+		wantError(t, g.rooms.Put(id, stored.Room{Settings: stored.Settings{Name: "a", Claimed: claimed}}), nil)
+	}
+	wantError(t, edit(g, "1", stored.Settings{Name: "a", Title: "displaced"}), nil)
+	holder, _ := g.Named(time.Now(), "a")
+	equal(t, "holder", holder.ID, "2")
+}
+
+func TestKeysOfALaterReleasesRoomCanBeRevoked(t *testing.T) {
+	g := open(t, true)
+	wantError(t, g.rooms.Put("1", stored.Room{Settings: stored.Settings{Name: "a", Access: "unknown"}}), nil)
+	_, err := g.Update(time.Now(), "1", func(r stored.Room) (stored.Room, error) { return r.Revoke(time.Now(), stored.HostKey), nil })
+	wantError(t, err, nil)
+}
+
+func TestIncompleteTableGivesAwayNoName(t *testing.T) {
+	dir := t.TempDir()
+	wantError(t, os.WriteFile(filepath.Join(dir, table.File), []byte("corrupt"), 0o600), nil)
+	g := openIn(t, dir, true, nil)
+	id := create(t, g, time.Now(), stored.Settings{Name: "a"}).ID
+	var log strings.Builder
+	g.cfg.IsAlone, g.cfg.Log = func() bool { return false }, slog.New(slog.NewTextHandler(&log, nil))
+	wantError(t, edit(g, id, stored.Settings{Name: "a", Title: "T"}), nil)
+	wantError(t, edit(g, id, stored.Settings{Name: "b"}), ErrIncomplete)
+	equal(t, "complete", g.IsComplete(), false)
+	equal(t, "warnings", strings.Count(log.String(), "WARN"), 1)
+}
+
+func TestChangeCountsOnceItIsInEffect(t *testing.T) {
+	dir := t.TempDir()
+	g := openIn(t, dir, true, nil)
+	wantError(t, os.Mkdir(filepath.Join(dir, table.File), 0o700), nil) // nothing can be saved
+	id := create(t, g, time.Now(), stored.Settings{Name: "a"}).ID
+	g.cfg.Table.Close()
+	equal(t, "a closed table refuses", g.Delete(time.Now(), id, allow) != nil, true)
 }
