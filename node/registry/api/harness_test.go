@@ -13,8 +13,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -29,15 +33,17 @@ const (
 )
 
 var users = map[string]*rights.Person{
-	"ann":     {Method: "account", ID: "ann", Groups: []string{"teachers"}},
-	"bob":     {Method: "account", ID: "bob"},
-	"eve":     {Method: "account", ID: "eve"},
-	"ann-art": {Method: "account", ID: "ann", Scope: &rights.Scope{Room: "art"}},
+	"ann":      {Method: "account", ID: "ann", Groups: []string{"teachers"}},
+	"bob":      {Method: "account", ID: "bob"},
+	"eve":      {Method: "account", ID: "eve"},
+	"ann-art":  {Method: "account", ID: "ann", Scope: &rights.Scope{Room: "art"}},
+	"nameless": {Method: "token"},
 }
 
 // site is the public port of a node, in virtual time.
 type site struct {
 	t        *testing.T
+	server   *Server
 	handler  http.Handler
 	table    *table.Table
 	registry *registry.Registry
@@ -49,15 +55,26 @@ type site struct {
 	meetings map[string]string // the moderator's ticket, by name
 	outdated []string
 	dialIn   web.DialIn
+	hasPeers bool
+
+	duringEdit  func() // once, between reading a room and updating it
+	duringClaim func(context.Context)
+	trail       []audit.Entry
 }
 
-func atSite(t *testing.T, hasLogin bool, test func(*site)) {
+func atSite(t *testing.T, hasLogin bool, test func(*site)) { atSiteWith(t, hasLogin, "", test) }
+
+// atSiteWith begins with a file of the table.
+func atSiteWith(t *testing.T, hasLogin bool, file string, test func(*site)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
 		s := &site{t: t, hasLogin: hasLogin, settings: config.Default().StoredRooms, client: "198.51.100.7"}
 		s.settings.Keys = config.APIKeys{sha256.Sum256([]byte(operator))}
 		folder, err := data.Open(t.TempDir())
+		if err == nil && file != "" {
+			err = folder.Write(table.File, []byte(file))
+		}
 		if err == nil {
 			s.table, err = table.Open(table.Config{Folder: folder, Log: log})
 		}
@@ -66,11 +83,13 @@ func atSite(t *testing.T, hasLogin bool, test func(*site)) {
 		}
 		defer func() { _ = folder.Close() }()
 		defer s.table.Close()
-		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return true }, Log: log})
-		s.handler = web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{API: New(Config{
+		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return !s.hasPeers }, Log: log})
+		s.server = New(Config{
 			Registry: s.registry, Login: s, CheckClaim: s.checkClaim, Log: log, DialIn: func() web.DialIn { return s.dialIn },
-			Settings: func() config.StoredRooms { return s.settings }, Outdated: func() []string { return s.outdated },
-		})})
+			Settings: func() config.StoredRooms { return s.settings }, Outdated: s.outdatedNodes,
+			Audit: func(entries ...audit.Entry) { s.trail = append(s.trail, entries...) },
+		})
+		s.handler = web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{API: s.server})
 		test(s)
 	})
 }
@@ -81,6 +100,10 @@ func (*site) User(person string) *rights.Person { return users[person] }
 func (s *site) Identify(_ context.Context, token string) (string, error) {
 	switch {
 	case !s.hasLogin:
+		return "", nil
+	case token == "not-synced":
+		return "", login.ErrIncomplete
+	case token == "without.a.user":
 		return "", nil
 	case users[token] == nil:
 		return "", errors.New("bad token")
@@ -96,7 +119,18 @@ func (s *site) Rights(person, room string) muc.Rights {
 	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower}
 }
 
-func (s *site) checkClaim(_ context.Context, name, ticket string) (string, error) {
+func (s *site) outdatedNodes() []string {
+	if during := s.duringEdit; during != nil {
+		s.duringEdit = nil
+		during()
+	}
+	return s.outdated
+}
+
+func (s *site) checkClaim(ctx context.Context, name, ticket string) (string, error) {
+	if s.duringClaim != nil {
+		s.duringClaim(ctx)
+	}
 	switch moderators, isRunning := s.meetings[name]; {
 	case name == "silent":
 		return "", errors.New("node abcdefghij does not answer")
@@ -114,6 +148,7 @@ type response struct {
 	Rooms
 	ErrorBody
 
+	status int
 	header http.Header
 	text   string
 }
@@ -135,7 +170,7 @@ func (s *site) do(token, request string, want Code, headers ...string) response 
 	}
 	w := httptest.NewRecorder()
 	s.handler.ServeHTTP(w, r)
-	got := response{header: w.Header(), text: w.Body.String()}
+	got := response{status: w.Code, header: w.Header(), text: w.Body.String()}
 	_ = json.Unmarshal(w.Body.Bytes(), &got) // a calendar is no JSON
 	if want == success && w.Code/100 != 2 || want != success && (got.Error == nil || got.Error.Code != want || w.Code != statuses[want]) {
 		s.t.Fatalf("%.200s as %q: %d %s, want %q", request, token, w.Code, got.text, want)
@@ -149,6 +184,13 @@ func (s *site) want(what string, got, want any) {
 	s.t.Helper()
 	if got != want {
 		s.t.Errorf("%s: %v, want %v", what, got, want)
+	}
+}
+
+func equal[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
 }
 
