@@ -176,3 +176,39 @@ func TestOnlyNamedZonesLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestFileOfAnEndlessSeries(t *testing.T) {
+	e := lesson("Europe/Dublin")
+	e.Weekly, e.Revision, e.DialIn = true, 7, "PIN:1#"
+	want := strings.Fields(`BEGIN:VCALENDAR VERSION:2.0 PRODID:-//Atoll//Atoll//EN BEGIN:VTIMEZONE TZID:Europe/Dublin
+		BEGIN:DAYLIGHT DTSTART:20260329T010000 TZOFFSETFROM:+0000 TZOFFSETTO:+0100 TZNAME:IST RRULE:FREQ=YEARLY;BYMONTH=3;BYDAY=-1SU END:DAYLIGHT
+		BEGIN:STANDARD DTSTART:20261025T020000 TZOFFSETFROM:+0100 TZOFFSETTO:+0000 TZNAME:GMT RRULE:FREQ=YEARLY;BYMONTH=10;BYDAY=-1SU END:STANDARD
+		END:VTIMEZONE BEGIN:VEVENT UID:r-20270315T090000Z@atoll DTSTAMP:19700101T000100Z SEQUENCE:7 DTSTART;TZID=Europe/Dublin:20270315T090000
+		DURATION:PT45M RRULE:FREQ=WEEKLY;BYDAY=MO SUMMARY:Maths LOCATION:https://a.example/maths DESCRIPTION:https://a.example/maths\n\nPIN:1#
+		URL:https://a.example/maths END:VEVENT END:VCALENDAR`)
+	if got := strings.Fields(e.File(time.Unix(60, 0))); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLastMeetingMayStartAtTheLimit(t *testing.T) {
+	e := lesson("Europe/Berlin")
+	e.Weekly, e.Count = true, 3
+	for early, want := range map[time.Duration]string{0: "COUNT=3", time.Second: "UNTIL=20270329T065959Z"} {
+		e.Until = e.Start.AddDate(0, 0, 14).Add(-early)
+		if got := read(t, e).event.Props.Get("RRULE").Value; got != "FREQ=WEEKLY;BYDAY=MO;"+want {
+			t.Errorf("got %s, want it to end with %s", got, want)
+		}
+	}
+}
+
+func TestZoneIsDefinedFromTheStartForTwelveYears(t *testing.T) {
+	for year, want := range map[int][]int{2002: {9 * 3600, 9 * 3600}, 2003: {9 * 3600, 8.5 * 3600}} {
+		e := lesson("Asia/Pyongyang") // its offset was constant until August 2015
+		e.Start = e.Start.AddDate(year-e.Start.Year(), 0, 0)
+		r := read(t, e)
+		if got := []int{r.offsetAt(e.Start), r.offsetAt(e.Start.AddDate(14, 0, 0))}; !slices.Equal(got, want) {
+			t.Errorf("from %d: got the offsets %v, want %v", year, got, want)
+		}
+	}
+}
