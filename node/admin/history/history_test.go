@@ -29,6 +29,7 @@ type node struct {
 	store  *seglog.Log
 	all    *[]*node
 	off    bool
+	policy *binding.Policy
 	// fault replaces the node's response.
 	fault func(*http.Request) error
 }
@@ -56,7 +57,7 @@ func inCluster(t *testing.T, size int, test func(*testing.T, []*node)) {
 	})
 }
 
-func (n *node) Policy() *binding.Policy { return nil }
+func (n *node) Policy() *binding.Policy { return n.policy }
 
 func (n *node) Members() (members []member.Member) {
 	for _, other := range *n.all {
@@ -176,6 +177,25 @@ func TestParseQuery(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%.60s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestBoundsOfAQuery(t *testing.T) {
+	const from = "from=2026-03-04T10:00:00Z"
+	for _, c := range []struct{ valid, invalid string }{
+		{"limit=1", "limit=0"},
+		{"limit=1000", "limit=1001"},
+		{"to=1970-01-01T00:00:00Z", "to=1969-12-31T23:59:59Z"},
+		{"to=9000-12-31T23:59:59Z", "to=9001-01-01T00:00:00Z"},
+		{"user=" + strings.Repeat("x", 1024), "user=" + strings.Repeat("x", 1025)},
+		{from + "&to=2026-03-04T10:00:00Z", from + "&at=2026-03-04T10:00:00Z"},
+	} {
+		for text, want := range map[string]bool{c.valid: true, c.invalid: false} {
+			values, _ := url.ParseQuery(text)
+			if _, err := ParseQuery("example.org", values, "user"); (err == nil) != want {
+				t.Errorf("%.60s: got %v, want valid: %t", text, err, want)
+			}
 		}
 	}
 }
