@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -33,6 +34,7 @@ type fakeNode struct {
 	name     string
 	all      *[]*fakeNode
 	service  *Service
+	started  uint64
 	asked    atomic.Int32
 	policy   *binding.Policy
 	room     conference.Report
@@ -60,7 +62,8 @@ func (n *fakeNode) Policy() *binding.Policy { return n.policy }
 func (n *fakeNode) Members() (members []member.Member) {
 	for _, other := range *n.all {
 		state := map[string]member.State{"dead": member.Dead, "left": member.Left}[other.name]
-		members = append(members, member.Member{Name: identity.Name(other.name), Self: other == n, State: state, Meta: member.Meta{Load: 51}})
+		meta := member.Meta{Load: 51, Started: other.started}
+		members = append(members, member.Member{Name: identity.Name(other.name), Self: other == n, State: state, Meta: meta})
 	}
 	return members
 }
@@ -89,6 +92,13 @@ func (n *fakeNode) Do(m member.Member, r *http.Request) (*http.Response, error) 
 		peer.ServeHTTP(w, r)
 	}
 	return w.Result(), r.Context().Err()
+}
+
+func equal[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
 }
 
 func TestEveryNodeIsListedWhateverItAnswers(t *testing.T) {
@@ -208,5 +218,109 @@ func TestDoctorOfAnyNode(t *testing.T) {
 				t.Errorf("node %q: %+v, %v", node, report, err)
 			}
 		}
+	})
+}
+
+func TestQuestionsTimeOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, ctx := newCluster("a", "silent", "silent")[0], t.Context()
+		n.service.cfg.Room = func(ctx context.Context, _ string) (conference.Report, error) {
+			<-ctx.Done()
+			return conference.Report{}, ctx.Err()
+		}
+		fromPeer := httptest.NewRequest(http.MethodPost, "/v1/survey/room", strings.NewReader(`"demo"`))
+		got := map[string]float64{}
+		for name, ask := range map[string]func(){
+			"nodes":       func() { _, _ = n.service.Nodes(ctx) },
+			"meeting":     func() { _, _ = n.service.Meeting(ctx, "demo") },
+			"settings":    func() { n.service.Differences(ctx) },
+			"doctor":      func() { _, _ = n.service.Doctor(ctx, "silent") },
+			"from a peer": func() { n.ServeHTTP(httptest.NewRecorder(), fromPeer) },
+		} {
+			start := time.Now()
+			ask()
+			got[name] = time.Since(start).Seconds()
+		}
+		equal(t, "seconds", got, map[string]float64{"nodes": 3, "meeting": 3, "settings": 3, "doctor": 15, "from a peer": 3})
+	})
+}
+
+func TestSurveyIsFreshForTwoSeconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := newCluster("left", "dead", "just joined")
+		nodes[0].started = 1500
+		s := nodes[0].service
+		s.cfg.Status = func() admin.Cluster {
+			return admin.Cluster{
+				Self: "left", Members: []admin.Member{{Name: "left"}, {Name: "dead"}}, SettingsVersion: "v",
+				Here: admin.LocalStatus{Participants: 5, WithoutMedia: 1},
+			}
+		}
+		report := &admin.NodeReport{Rooms: 2, Participants: 5, WithoutMedia: 1, SettingsVersion: "v", Links: []admin.Link{}}
+		want := []admin.Node{
+			{Member: admin.Member{Name: "dead", State: "dead"}, Load: 0.2, Status: "dead"},
+			{Member: admin.Member{Name: "left", State: "left"}, Load: 0.2, Status: "ok", Started: time.UnixMilli(1500), Report: report},
+		}
+		for _, pause := range []time.Duration{0, 2*time.Second - 1, 1} {
+			time.Sleep(pause)
+			got, _ := s.Nodes(t.Context())
+			equal(t, "survey", got, admin.ClusterNodes{Self: "left", Time: time.Now().Truncate(2 * time.Second), Nodes: want})
+		}
+	})
+}
+
+func TestCancellationEndsAWaitButNoSurvey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newCluster("a", "silent")[0].service
+		ctx, cancel := context.WithCancel(t.Context())
+		var first sync.WaitGroup
+		defer first.Wait()
+		first.Go(func() { _, _ = s.Nodes(ctx) })
+		synctest.Wait()
+		cancel()
+		second, stop := context.WithTimeout(t.Context(), time.Second)
+		defer stop()
+		if _, err := s.Nodes(second); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want %v", err, context.DeadlineExceeded)
+		}
+	})
+}
+
+func TestNodeOutsideARoomsRegionsNamesThem(t *testing.T) {
+	n := newCluster("outside")[0]
+	n.policy = binding.NewRegistry("outside", "us", binding.Rules{{Pattern: binding.Pattern("", "board"), Regions: []string{"ch", "eu"}}}).Policy()
+	_, err := n.service.Meeting(t.Context(), "board")
+	equal[error](t, "error", err, admin.Refusal{Status: 421, Text: "the room is bound to other regions; ask a node in ch or eu"})
+}
+
+func TestMeetingKeepsWhatOnlyOneNodeKnows(t *testing.T) {
+	nodes := newCluster("a", "b", "c")
+	screen := []conference.SourceReport{{SourceReport: sfu.SourceReport{Name: "00000001-v1", VideoType: "desktop"}, Node: "b", Path: []string{"b", "a"}}}
+	nodes[0].room = conference.Report{Nodes: []string{"a"}, Sources: screen}
+	nodes[1].room = conference.Report{
+		Nodes: []string{"b"}, Sources: screen, Encrypted: true, Participants: []conference.ParticipantReport{{Endpoint: "1", Node: "b", Moderator: true}},
+	}
+	nodes[2].service.cfg.Room = func(context.Context, string) (conference.Report, error) { return nodes[0].room, errors.New("busy") }
+	got, _ := nodes[0].service.Meeting(t.Context(), "demo")
+	equal(t, "meeting", got, admin.Meeting{
+		Name: "demo", Encrypted: true, Participants: []admin.Attendee{{ID: "1", Node: "b", Moderator: true, State: "signalling"}},
+		Streams: []admin.Stream{{Name: "00000001-v1", Kind: "video", VideoType: "desktop", Node: "b", Routes: []admin.Route{
+			{Path: []string{"b"}, Layers: []int{}}, {Path: []string{"b", "a"}, Layers: []int{}},
+		}}},
+		Nodes: []admin.NodeAnswer{{Name: "a", Status: "ok"}, {Name: "b", Status: "ok"}, {Name: "c", Status: "failed"}},
+	})
+}
+
+func TestUnequalValuesAndCommonOverridesAreListed(t *testing.T) {
+	nodes := newCluster("a", "b", "dead")
+	for _, n := range nodes {
+		n.settings = map[string]config.Shown{"lobby": {Value: "all", Own: true}, "region": {Value: n.name}}
+	}
+	equal(t, "differences", nodes[0].service.Differences(t.Context()), admin.Differences{
+		Settings: []admin.Difference{
+			{Key: "lobby", Variants: []admin.Variant{{Value: "all", Own: true, Nodes: []string{"a", "b"}}}},
+			{Key: "region", Variants: []admin.Variant{{Value: "a", Nodes: []string{"a"}}, {Value: "b", Nodes: []string{"b"}}}},
+		},
+		Nodes: []admin.NodeAnswer{{Name: "a", Status: "ok"}, {Name: "b", Status: "ok"}, {Name: "dead", Status: "dead"}},
 	})
 }
