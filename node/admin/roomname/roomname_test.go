@@ -21,6 +21,11 @@ func TestRoomNames(t *testing.T) {
 		"https://example.org/Demo?jwt=x#config.a=b":     "demo",
 		"https://eu.example.org:8443/Team/B%C3%BCcher/": "[team]b%c3%bccher",
 		"example.org/team/standup":                      "[team]standup",
+		"http://example.org/demo#config.a=100%":         "demo",
+		"Example.ORG/demo":                              "demo",
+		"ftp://example.org/demo":                        "",
+		"https://example.org:port/demo":                 "",
+		"R&D/demo":                                      "[r%26d]demo [rd]demo",
 		"https://example.org/":                          "",
 		"":                                              "",
 		"Q&A (1)":                                       "q%26a%20(1) q%26a%201 qa%201",
@@ -46,5 +51,18 @@ func TestShortNamesResolveToTheirRooms(t *testing.T) {
 		if jids, _ := Resolve("example.org", want); Short(jid) != want || len(jids) == 0 || jids[0] != jid {
 			t.Errorf("%s: got %q, which means %q; want %q", jid, Short(jid), jids, want)
 		}
+	}
+}
+
+func TestDomainWithoutADotMayBeATenant(t *testing.T) {
+	const want = "[meet]demo@conference.meet"
+	if jids, err := Resolve("meet", "meet/demo"); strings.Join(jids, " ") != want {
+		t.Errorf("got %q, %v; want %q", jids, err, want)
+	}
+}
+
+func TestShortKeepsANameThatIsNotEncoded(t *testing.T) {
+	if got, want := Short("100%@conference.example.org"), "100%"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
