@@ -3,6 +3,7 @@ package recordings
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
@@ -27,6 +31,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
+const operator = "0123456789abcdef0123456789abcdef"
+
 var signingKey = link.Key("key")
 
 // site is one node's registry and API. It plays the archive, in which every recording is two hours long, and the login, whose tokens are names or
@@ -35,6 +41,8 @@ type site struct {
 	*Owners
 	t      *testing.T
 	server *api.Server
+	table  *table.Table
+	dir    string
 
 	loginOff  bool
 	outdated  []string
@@ -42,6 +50,11 @@ type site struct {
 	states    map[string]archive.State // if not ready
 	described int
 	recorded  int
+
+	duringLookup func()
+	erase        func() (archive.Deletion, error) // replaces Erase
+	trailOn      bool
+	trail        []audit.Entry
 }
 
 func atSite(t *testing.T, test func(t *testing.T, s *site)) { atSiteWith(t, "", test) }
@@ -61,12 +74,14 @@ func atSiteWith(t *testing.T, file string, test func(t *testing.T, s *site)) {
 		defer records.Close()
 		rooms := registry.Open(registry.Config{Table: records, IsAlone: func() bool { return file == "" }, Log: log})
 		s := &site{Owners: Open(records, rooms, log), t: t, origins: OpenOrigins(records, rooms), states: map[string]archive.State{}}
+		s.table, s.dir = records, folder.Path()
+		settings := config.StoredRooms{Keys: config.APIKeys{sha256.Sum256([]byte(operator))}}
 		outdated := func() []string { return s.outdated }
 		s.server = api.New(api.Config{
-			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return config.StoredRooms{} }, Outdated: outdated, Log: log,
+			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return settings }, Outdated: outdated, Log: log,
 			DialIn: func() web.DialIn { return web.DialIn{} },
 		})
-		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Outdated: outdated}.AddTo(s.server)
+		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Outdated: outdated, Trail: s}.AddTo(s.server)
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -84,6 +99,17 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+func equal[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if diff := gocmp.Diff(want, got); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+func (s *site) IsOn() bool { return s.trailOn }
+
+func (s *site) Record(entries ...audit.Entry) { s.trail = append(s.trail, entries...) }
 
 func (s *site) Active() bool { return !s.loginOff }
 
@@ -106,6 +132,9 @@ func (s *site) Rights(person, room string) muc.Rights {
 }
 
 func (s *site) Describe(_ context.Context, ids ...string) map[string]archive.Entry {
+	if s.duringLookup != nil {
+		s.duringLookup()
+	}
 	s.described += len(ids)
 	entries := make(map[string]archive.Entry)
 	for _, id := range ids {
@@ -115,6 +144,9 @@ func (s *site) Describe(_ context.Context, ids ...string) map[string]archive.Ent
 }
 
 func (s *site) Erase(_ context.Context, id string) (archive.Deletion, error) {
+	if s.erase != nil {
+		return s.erase()
+	}
 	switch s.states[id] {
 	case archive.Recording:
 		return archive.Deletion{}, archive.ErrRecording
@@ -156,6 +188,7 @@ func (s *site) record(roomID, host string) string {
 type answer struct {
 	Recording
 	List
+	api.ErrorBody
 }
 
 // call sends a request such as "GET /x" with a path below /api/v1, and checks the status.
@@ -185,6 +218,14 @@ func (s *site) wantList(want, bearer, query string) (next string) {
 		s.t.Errorf("%q lists %q, want %q", bearer, got, want)
 	}
 	return list.Next
+}
+
+// passOf returns what a caller's own token for a recording grants.
+func (s *site) passOf(bearer, id string) link.Grant {
+	s.t.Helper()
+	g, err := s.Verify(time.Now(), s.call(200, bearer, "GET /owned-recordings/"+id, "").Token)
+	must(s.t, err)
+	return g
 }
 
 func (s *site) wantOpens(want error, tokens ...string) {

@@ -1,11 +1,16 @@
 package recordings
 
 import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/link"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -231,5 +236,85 @@ func TestDeletion(t *testing.T) {
 				t.Errorf("%s is still %+v", key, r)
 			}
 		}
+	})
+}
+
+func TestFirstRoomElseFirstHostWinsWheneverNotesAreWritten(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		o := Open(s.table, s.rooms, s.log) // not running
+		for id, between := range map[string]func(){"together": func() {}, "apart": o.writePending} {
+			for _, room := range []string{"", "2", "1", ""} {
+				o.Note(id+" stored", room, s.User("ann"))
+				between()
+			}
+			for _, host := range []string{"", "ann", "bob"} {
+				o.Note(id, "", s.User(host))
+				between()
+			}
+			o.writePending()
+			ofRoom, _ := o.get(id + " stored")
+			ofHost, _ := o.get(id)
+			equal(t, id, []any{ofRoom.Room, ofHost.User, len(o.pending)}, []any{"2", "account:ann", 0})
+		}
+	})
+}
+
+func TestPendingNotesAreBounded(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		o, ann := Open(s.table, s.rooms, s.log), s.User("ann") // not running
+		for i := range 16385 {
+			o.Note(strconv.Itoa(i), "", ann)
+		}
+		o.Note("0", "room", nil)
+		equal(t, "notes, and the first one's room", []any{len(o.pending), o.pending["0"].Room}, []any{16384, "room"})
+	})
+}
+
+func TestHeirIsNotedAtTheStartAndAtTheRoomsEnd(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		for _, edit := range []string{`{"owner":"account:cem"}`, `{"recordings_need_login":true}`} {
+			room := s.store(maths)
+			r, _ := s.get(s.record(room.ID, "bob"))
+			equal(t, "first heir", r.Heir, owned.HeirOf(room))
+			s.call(200, operator, "PATCH /stored-rooms/"+room.ID, edit)
+			room, _ = s.rooms.Get(room.ID)
+			s.call(204, operator, "DELETE /stored-rooms/"+room.ID, "")
+			r, _ = s.get(r.ID)
+			equal(t, "last heir", r.Heir, owned.HeirOf(room))
+		}
+	})
+}
+
+func TestRoomDoesNotCoverRecordingsOfOtherOwners(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		s.store(stored.Settings{Name: "maths", RecordingsNeedLogin: true})
+		s.wantOpens(nil, s.Link(time.Now(), s.record("", "cem")).Token)
+	})
+}
+
+func TestRecordingWithoutAnOwnerLeavesNoRecord(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		s.Forget(s.record("", ""))
+		equal(t, "records", s.records.Len(), 0)
+	})
+}
+
+func TestOnlyRefusedWritesFailAndWarnOnceAMinute(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		var log strings.Builder
+		s.log = slog.New(slog.NewTextHandler(&log, nil))
+		must(t, os.Mkdir(filepath.Join(s.dir, table.File), 0o700)) // nothing can be saved
+		request := "POST /owned-recordings/" + s.record("", "ann") + "/links"
+		s.call(200, "ann", request, revoke)
+		equal(t, "log", log.String(), "")
+		s.table.Close()
+		s.call(503, "ann", request, revoke)
+		var warnings []int
+		for _, pause := range []time.Duration{0, time.Minute - 1, 1} {
+			time.Sleep(pause)
+			s.record("", "ann")
+			warnings = append(warnings, strings.Count(log.String(), "WARN"))
+		}
+		equal(t, "warnings", warnings, []int{1, 1, 2})
 	})
 }

@@ -1,0 +1,62 @@
+package recordings
+
+import (
+	"testing"
+
+	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+)
+
+func TestChangesAndLinksAreAudited(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		id := s.record(s.store(maths).ID, "")
+		path := "/owned-recordings/" + id
+		s.call(200, "ann", "PATCH "+path, "")
+		s.call(403, "bob", "PATCH "+path, needLogin)
+		s.call(403, "bob", "POST "+path+"/links", revoke)
+		equal(t, "need_login", s.call(200, "ann", "PATCH "+path, needLogin).NeedLogin, true)
+		first := archive.Link{Token: s.call(200, "ann", "POST "+path+"/links", "").Token}
+		second := archive.Link{Token: s.call(200, "ann", "POST "+path+"/links", revoke).Token}
+		pass := archive.Link{Token: s.call(200, "cem", "POST /recordings/"+second.Token+"/session", "").Token}
+		s.outdated = []string{"old"}
+		s.call(409, "ann", "PATCH "+path, needLogin)
+		s.call(200, "ann", "PATCH "+path, `{"need_login":false}`)
+		target := audit.Party{Kind: audit.Recording, ID: id}
+		entry := func(user string, action audit.Action, detail string) audit.Entry {
+			return audit.Entry{Actor: audit.Person(s.User(user)), Action: action, Target: target, Room: "maths", Detail: detail}
+		}
+		equal(t, "trail", s.trail, []audit.Entry{
+			entry("ann", audit.ChangeRecording, "need_login true"),
+			entry("ann", audit.LinkRecording, first.Label()),
+			entry("ann", audit.LinkRecording, second.Label()+", all others revoked"),
+			entry("cem", audit.LinkRecording, pass.Label()+", for a login"),
+			entry("ann", audit.ChangeRecording, "need_login false"),
+		})
+	})
+}
+
+func TestPassNamesItsHolderWhileTheTrailIsOn(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		room := s.store(stored.Settings{Name: "maths", Owner: "account:former", CoHosts: []string{"bob", "ann", "eve"}})
+		lesson, own := s.record(room.ID, ""), s.record("", "cem")
+		s.call(200, operator, "PATCH /stored-rooms/"+room.ID, `{"owner":"account:ann"}`)
+		room, _ = s.rooms.Get(room.ID)
+		equal(t, "holder without a trail", s.passOf("ann", lesson).Holder, "")
+		s.trailOn = true
+		for want, pass := range map[string]link.Grant{
+			"account:ann":         s.passOf("ann", lesson),
+			"account:cem":         s.passOf("cem", own),
+			"co-host:bob":         s.passOf("bob", lesson),
+			"co-host:eve":         s.passOf("eve", lesson),
+			"operator":            s.passOf(operator, own),
+			"host-key:" + room.ID: s.passOf(room.Key(stored.HostKey), lesson),
+		} {
+			holder, found := s.HolderOf(pass)
+			equal(t, "holder", []any{holder.Label(), holder.Method, found}, []any{want, "pass", true})
+		}
+		_, found := s.HolderOf(link.Grant{ID: lesson, Holder: s.passOf(operator, own).Holder})
+		equal(t, "found by the digest for another recording", found, false)
+	})
+}
