@@ -113,12 +113,14 @@ func (o *Owners) Note(id, roomID string, host *rights.Person) {
 
 // Run writes what meetings report, until ctx ends.
 func (o *Owners) Run(ctx context.Context) {
-	for ctx.Err() == nil {
+	defer o.writePending()
+	for {
 		select {
 		case <-ctx.Done():
+			return
 		case <-o.due:
+			o.writePending()
 		}
-		o.writePending()
 	}
 }
 

@@ -1,6 +1,7 @@
 package recordings
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -316,5 +317,19 @@ func TestOnlyRefusedWritesFailAndWarnOnceAMinute(t *testing.T) {
 			warnings = append(warnings, strings.Count(log.String(), "WARN"))
 		}
 		equal(t, "warnings", warnings, []int{1, 1, 2})
+	})
+}
+
+func TestNotesAreWrittenBeforeRunReturns(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		o := Open(s.table, s.rooms, s.log)
+		ctx, cancel := context.WithCancel(t.Context())
+		o.records.Watch(func() { // during the first write
+			o.Note("second", "", s.User("ann"))
+			cancel()
+		})
+		o.Note("first", "", s.User("ann"))
+		o.Run(ctx)
+		equal(t, "records", o.records.Keys(), []string{"first", "second"})
 	})
 }
