@@ -238,3 +238,46 @@ func TestBoundRoomIsNotNamedOutsideItsRegions(t *testing.T) {
 		}
 	})
 }
+
+func TestEntriesAreCompletedAndCleaned(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		f.turn(true)
+		at := func(micros time.Duration) time.Time { return time.Now().Add(micros * time.Microsecond) }
+		stored := audit.Party{Kind: audit.StoredRoom}
+		f.Record(audit.Entry{Room: "demo@other", Target: stored, Detail: "a\nb"}, audit.Entry{Room: "board", Detail: "kept", Outcome: audit.Failed})
+		f.cfg.MayKeep = func(string) bool { return false }
+		f.Record(audit.Entry{Target: stored, Detail: "no room"})
+		equal(t, "entries", f.entries(1), []audit.Entry{
+			{Time: at(0), Node: "n", Outcome: audit.OK, Actor: audit.BySystem, Action: audit.TurnOn},
+			{Time: at(1), Node: "n", Outcome: audit.OK, Room: "demo@other", Target: stored, Detail: `a\nb`},
+			{Time: at(2), Node: "n", Outcome: audit.Failed, Detail: "kept"},
+			{Time: at(3), Node: "n", Outcome: audit.OK, Target: stored, Detail: "no room"},
+		})
+	})
+}
+
+func TestClockThatIsSetBackByASecondIsFollowed(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		f.turn(true)
+		for back, want := range map[time.Duration]time.Duration{-time.Millisecond: 0, time.Second - time.Microsecond: time.Second, time.Second: 0} {
+			var e audit.Entry
+			f.last = time.Now().Add(back)
+			f.stamp(&e)
+			equal(t, "lead after "+back.String(), time.Until(e.Time), want)
+		}
+	})
+}
+
+func TestPageHasMoreIfEitherLogHasOrBothTogether(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		f.turn(true)
+		f.Post(kick, refusal, refusal)
+		synctest.Wait()
+		for outcome, matches := range map[audit.Outcome]int{audit.OK: 2, audit.Refused: 2, "": 4} {
+			for _, limit := range []int{matches - 1, matches} {
+				page, err := f.Search(f.t.Context(), seglog.Query{Limit: limit, Match: audit.Filter{Outcome: outcome}.Matcher()})
+				equal(t, "records, more, damaged, error", []any{len(page.Records), page.More, page.Damaged, err}, []any{limit, limit < matches, false, nil})
+			}
+		}
+	})
+}
