@@ -74,3 +74,11 @@ func TestTransferNeedsTheSecret(t *testing.T) {
 		t.Error(err, diff)
 	}
 }
+
+func TestOtherFilesAreNotCalledDamaged(t *testing.T) {
+	for file, want := range map[string]string{"": "is empty", "short": "not a file that", "longer than the magic": "not a file that"} {
+		if _, err := Read(strings.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", file, err, want)
+		}
+	}
+}
