@@ -299,3 +299,52 @@ func FuzzServer(f *testing.F) {
 		})
 	})
 }
+
+func TestSilenceEndsAnAttemptAfterTenSeconds(t *testing.T) {
+	for _, fault := range []behaviour{isBlackholed, saysNothing, acceptsAndStalls} {
+		inRig(t, fault, true, func(r *rig) {
+			r.after(12*time.Second, wire.StreamInterrupted)
+			r.wantAttempts("[0s 11s]")
+		})
+	}
+}
+
+func TestStreamIsReportedLiveOnceAfterFiveSeconds(t *testing.T) {
+	inRig(t, accepts, false, func(r *rig) {
+		r.after(5*time.Second, 0)
+		r.after(frameInterval, wire.StreamLive)
+		r.state.Store(0)
+		r.after(time.Second, 0)
+	})
+}
+
+func TestRunEndsWithTheEncoder(t *testing.T) {
+	for flv, want := range map[string]error{fileHeader: nil, "MP4" + fileHeader[3:]: errNotFLV, fileHeader + string(flvTag(7, 0, 1, 1)): errNotFLV} {
+		p := New("rtmp://live.example/app/key", Options{})
+		p.dial = nil
+		_, _ = p.Write([]byte(flv))
+		p.End()
+		if err := p.Run(t.Context()); !errors.Is(err, want) {
+			t.Errorf("%q: got %v, want %v", flv, err, want)
+		}
+	}
+	inRig(t, accepts, true, func(r *rig) {
+		r.after(time.Second, 0)
+		_, _ = r.publisher.Write(flvTag(typeVideo, 0, 1))
+		if err := <-r.result; !errors.Is(err, errNotFLV) {
+			t.Errorf("while connected: got %v, want %v", err, errNotFLV)
+		}
+	})
+}
+
+func TestRunEndsAtOnceWithItsContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		silent, _ := net.Pipe()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		start := time.Now()
+		if err := withKeyframe("rtmp", silent).Run(ctx); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) != time.Second {
+			t.Errorf("got %v after %v, want the context's error after 1s", err, time.Since(start))
+		}
+	})
+}
