@@ -1,6 +1,7 @@
 package ffmpeg
 
 import (
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ var destinations = map[string]string{ // "": refused
 	"rtmp://live.example:01935/a/hidden":     "rtmp://live.example/a/hidden",
 	"rtmps://live.example:443/a/k?s=1&t=2":   "rtmps://live.example/a/k?s=1&t=2",
 	"rtmps://key.example:1936/a/hidden":      "rtmps://key.example:1936/a/hidden",
+	"rtmp://Key.Example:01936/a/hidden":      "rtmp://key.example:1936/a/hidden",
 	"rtmps://tls.example/a/hidden":           "rtmps://tls.example/a/hidden",
 	"rtmp://[0::1]/a/hidden":                 "rtmp://[::1]/a/hidden",
 
@@ -90,4 +92,17 @@ func FuzzDestination(f *testing.F) {
 			t.Errorf("%q gives %q, and that %q: %v", id, got, again, err)
 		}
 	})
+}
+
+func TestMalformedAddressIsRefusedEvenIfAllowed(t *testing.T) {
+	hosts := []string{"", "h:0", "h:65536", "[192.0.2.1]", "[::1", "1::1]", "[::11:1935", "[fe80::1%a]", "h]", "h{"}
+	tool := New(Config{Hosts: append(hosts, "h")})
+	for _, host := range hosts {
+		_, err := tool.Destination("rtmp://" + host + "/key")
+		equal(t, host+" is malformed", errors.Is(err, errStreamID), true)
+	}
+	for size, want := range map[int]bool{1024: true, 1025: false} {
+		_, err := tool.Destination("rtmp://h/azAZ09" + strings.Repeat("k", size-15))
+		equal(t, "a long URL is taken", err == nil, want)
+	}
 }
