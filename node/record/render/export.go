@@ -43,6 +43,10 @@ type Exporter struct {
 
 // Export writes the file dst, which is removed if that fails.
 func (e Exporter) Export(ctx context.Context, kind Kind, src Source, dst string) error {
+	return e.export(ctx, ffmpegConverter{e.Tool}, kind, src, dst)
+}
+
+func (e Exporter) export(ctx context.Context, tool converter, kind Kind, src Source, dst string) error {
 	r, err := open(src)
 	if err != nil {
 		return err
@@ -59,18 +63,18 @@ func (e Exporter) Export(ctx context.Context, kind Kind, src Source, dst string)
 	switch {
 	case kind == WebM:
 		format := codec.Format{Codec: codec.VP8, Size: r.encoder.census.Size(), Rate: r.encoder.census.Rate()}
-		return r.writeWebM(ctx, format, r.asVP8(ctx, e.Tool, format), dst)
+		return r.writeWebM(ctx, format, r.asVP8(ctx, tool, format), dst)
 	case kind == Grid:
-		return pipe(ctx, e.Tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, e.Tool, r.gridScenes(), w) })
+		return pipe(ctx, tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, tool, r.gridScenes(), w) })
 	case r.fitsMP4():
-		return pipe(ctx, e.Tool.CopyToMP4, subtitles, dst, func(w io.Writer) error {
+		return pipe(ctx, tool.CopyToMP4, subtitles, dst, func(w io.Writer) error {
 			format := r.encoder.format
 			format.Rate = r.encoder.census.Rate()
 			m := webm.NewMuxer(w, r.webm.Info().Start, format)
 			return cmp.Or(r.mux(ctx, m, r.copied(time.Second/time.Duration(format.Rate))), m.Flush())
 		})
 	}
-	return pipe(ctx, e.Tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, e.Tool, r.stageScenes(), w) })
+	return pipe(ctx, tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, tool, r.stageScenes(), w) })
 }
 
 // CopyAV1 writes the WebM file of a recording that had only AV1 on stage. It needs no ffmpeg.
@@ -173,7 +177,7 @@ func (r *recording) copied(interval time.Duration) iter.Seq2[codec.Frame, error]
 }
 
 // asVP8 yields the stored video, with the encoder's in place of the card.
-func (r *recording) asVP8(ctx context.Context, tool *ffmpeg.Tool, format codec.Format) iter.Seq2[codec.Frame, error] {
+func (r *recording) asVP8(ctx context.Context, tool converter, format codec.Format) iter.Seq2[codec.Frame, error] {
 	return func(yield func(codec.Frame, error) bool) {
 		var done time.Duration
 		storedUntil := func(end time.Duration) bool {
@@ -195,7 +199,7 @@ func (r *recording) asVP8(ctx context.Context, tool *ffmpeg.Tool, format codec.F
 }
 
 // transcode reports whether to go on.
-func (r *recording) transcode(ctx context.Context, tool *ffmpeg.Tool, s *shot, format codec.Format, yield func(codec.Frame, error) bool) bool {
+func (r *recording) transcode(ctx context.Context, tool converter, s *shot, format codec.Format, yield func(codec.Frame, error) bool) bool {
 	started, err := tool.ToVP8(ctx, s.codec, format.Size, format.Rate)
 	if err == nil {
 		d := r.feed(started, s)

@@ -44,7 +44,7 @@ func (s Streamer) Stream(ctx context.Context, url string, opts rtmp.Options) (St
 // live turns the frames of a live stream into steady raw video with Opus, as Matroska.
 type live struct {
 	encoder io.Closer
-	start   func(codec.ID) (*ffmpeg.Decoder, error)
+	start   func(codec.ID) (videoDecoder, error)
 	out     *rawWriter
 
 	audio   []codec.Frame // that waits for its video
@@ -62,7 +62,7 @@ type cut struct {
 
 func newLive(ctx context.Context, tool *ffmpeg.Tool, dst io.WriteCloser) *live {
 	l := &live{encoder: dst, out: newRawWriter(dst, time.Now()), cuts: []cut{{}}, canvas: newPicture(canvasSize)}
-	l.start = func(id codec.ID) (*ffmpeg.Decoder, error) { return tool.Decode(ctx, id, canvasSize) }
+	l.start = func(id codec.ID) (videoDecoder, error) { return tool.Decode(ctx, id, canvasSize) }
 	l.canvas.fill(dark)
 	return l
 }
@@ -137,7 +137,7 @@ func (l *live) draw(at time.Duration) ([]byte, error) {
 
 // liveDecoder is a decoder that never holds up its caller for long.
 type liveDecoder struct {
-	*ffmpeg.Decoder
+	videoDecoder
 	codec    codec.ID
 	queue    chan codec.Frame
 	pending  []time.Duration // the times of the frames that have not come out
@@ -146,8 +146,8 @@ type liveDecoder struct {
 	failed   bool
 }
 
-func newLiveDecoder(decoder *ffmpeg.Decoder, id codec.ID) *liveDecoder {
-	d := &liveDecoder{Decoder: decoder, codec: id, queue: make(chan codec.Frame, maxQueuedFrames), wait: maxWait}
+func newLiveDecoder(decoder videoDecoder, id codec.ID) *liveDecoder {
+	d := &liveDecoder{videoDecoder: decoder, codec: id, queue: make(chan codec.Frame, maxQueuedFrames), wait: maxWait}
 	go func() {
 		for f := range d.queue {
 			_ = decoder.Write(f) // advance learns of a failure

@@ -9,13 +9,12 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/codec"
-	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
 // fedDecoder is a decoder that a goroutine feeds with the frames of a shot.
 type fedDecoder struct {
-	*ffmpeg.Decoder
+	videoDecoder
 	done chan struct{}
 
 	// Valid once done is closed.
@@ -23,8 +22,8 @@ type fedDecoder struct {
 	fed     bool
 }
 
-func (r *recording) feed(d *ffmpeg.Decoder, s *shot) *fedDecoder {
-	f := &fedDecoder{Decoder: d, done: make(chan struct{})}
+func (r *recording) feed(d videoDecoder, s *shot) *fedDecoder {
+	f := &fedDecoder{videoDecoder: d, done: make(chan struct{})}
 	go func() {
 		defer close(f.done)
 		defer d.End()
@@ -97,7 +96,7 @@ func (p *playback) end(err error) error {
 
 // painter draws the scenes of a recording, in order.
 type painter struct {
-	tool      *ffmpeg.Tool
+	tool      converter
 	recording *recording
 	scenes    []scene
 	playing   map[*shot]*playback
@@ -106,7 +105,7 @@ type painter struct {
 }
 
 // paint writes the scenes with the recording's audio.
-func (r *recording) paint(ctx context.Context, tool *ffmpeg.Tool, scenes []scene, dst io.Writer) error {
+func (r *recording) paint(ctx context.Context, tool converter, scenes []scene, dst io.Writer) error {
 	p := painter{tool: tool, recording: r, scenes: scenes, playing: make(map[*shot]*playback), canvas: newPicture(canvasSize), drawnAt: -time.Hour}
 	defer p.release(r.duration())
 	out := newRawWriter(dst, r.webm.Info().Start)
