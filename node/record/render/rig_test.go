@@ -30,7 +30,9 @@ func (s *script) play(track tracks.Track, from time.Duration, frames []codec.Fra
 	}
 }
 
-func (s script) record(length time.Duration) Source {
+func (s script) record(length time.Duration) Source { return s.recordWith(webm.Silence, length) }
+
+func (s script) recordWith(audio string, length time.Duration) Source {
 	slices.SortStableFunc(s, func(a, b tracks.Record) int { return cmp.Compare(a.At, b.At) })
 	var others tracks.Writer
 	var current tracks.Layout
@@ -49,7 +51,7 @@ func (s script) record(length time.Duration) Source {
 				others.Frame(r.Track, r.Frame)
 			}
 		}
-		file.Audio([]byte(webm.Silence))
+		file.Audio([]byte(audio))
 	}
 	file.Flush()
 	section := func(b []byte) *io.SectionReader { return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b))) }

@@ -100,3 +100,31 @@ func TestWhichH264IsCopied(t *testing.T) {
 		}
 	}
 }
+
+func TestGridBeginsEachTrackOnceAtItsLastKeyframe(t *testing.T) {
+	var s script
+	s.layout(second, tracks.Layout{Grid: []tracks.Track{1}}) // replaced at once
+	s.layout(second, tracks.Layout{Grid: []tracks.Track{1, 1, 9, 2, 3}})
+	s.layout(2*second, tracks.Layout{}) // after the end
+	s.play(1, 0, numbered(codec.VP8, "a", 30))
+	s.play(2, 500*milli, numbered(codec.VP8, "b", 30))
+	s.play(3, 1500*milli, numbered(codec.VP8, "c", 30))
+	r, err := open(Source{Video: s.record(1800 * milli).Video, Tracks: s.record(3 * second).Tracks})
+	if err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "grid", fmt.Sprint(describe(t, r, r.gridScenes())), "[0s 1s (0,120):a10-a17/8 (214,360):b0-b12/13 (640,360):c0-c2/3]")
+}
+
+func TestTrackOnStageOutlastsAChangeOfTheGrid(t *testing.T) {
+	var s script
+	s.layout(second, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
+	s.layout(1200*milli, tracks.Layout{Stage: 1, StageCodec: codec.VP8})
+	s.layout(1400*milli, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
+	s.layout(1600*milli, tracks.Layout{Grid: []tracks.Track{1}})
+	s.layout(2*second, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
+	s.play(1, 0, numbered(codec.VP8, "a", 22))
+	r := mustOpen(t, s, 3*second)
+	const a = " (0,0):a10-a21/12"
+	equal(t, "grid", fmt.Sprint(describe(t, r, r.gridScenes())), "[0s 1s (0,0):a10-a11/2 1.2s 1.4s"+a+" 1.6s"+a+" 2s"+a+"]")
+}
