@@ -35,13 +35,7 @@ test('a named site joins, mutes, gets events and hangs up with the React SDK', a
 
   // Nextcloud reloads the frame, and does not repeat the subject.
   await ann.frame.locator('h1:text-is("Budget")').waitFor();
-  await ann.guest.page.evaluate(() => {
-    const frame = document.querySelector('iframe')!;
-    const { src } = frame;
-    window.events.length = 0;
-    frame.addEventListener('load', () => (frame.src = src), { once: true });
-    frame.src = 'about:blank';
-  });
+  await ann.reloadFrame();
   await ann.gets('videoConferenceJoined');
 
   const bob = await Guest.in(room, 'Bob', { site: node.origin, hash: SILENT });
@@ -60,7 +54,6 @@ test('a named site joins, mutes, gets events and hangs up with the React SDK', a
   await bob.write('hi');
   await ann.gets('incomingMessage', { nick: 'Bob', message: 'hi', privateMessage: false });
 
-  // In a frame that has been reloaded, Playwright's evaluateAll sometimes never returns.
   const buttons = await ann.frame.locator('footer > div > button').all();
   expect(await Promise.all(buttons.map((button) => button.getAttribute('data-testid')))).toEqual(['mute', 'leave', 'chat']);
   expect(await ann.frame.getByTestId('leave').getAttribute('aria-label')).toBe('Verlassen');

@@ -1,4 +1,5 @@
 /** Sites that embed a meeting with Jitsi's React SDK. */
+import type { Page } from 'playwright-core';
 import { build } from 'vite';
 import { expect } from 'vitest';
 import { Guest, SOON } from './guest';
@@ -35,6 +36,25 @@ export async function serveSite(): Promise<Served> {
   });
 }
 
+/** Reloads the frame through about:blank, and forgets the events so far. */
+async function reloadFrame(page: Page): Promise<void> {
+  const address = await page.evaluate(async () => {
+    const frame = document.querySelector('iframe')!;
+    const { src } = frame;
+    await new Promise((resolve) => {
+      frame.addEventListener('load', resolve, { once: true });
+      frame.src = 'about:blank';
+    });
+    return src;
+  });
+  // This must be a second call. Playwright 1.65 drops a cross-site frame's session only after a round trip to the
+  // page. If the frame is back by then, it drops the new session, and calls on the frame never return.
+  await page.evaluate((src) => {
+    window.events.length = 0;
+    document.querySelector('iframe')!.src = src;
+  }, address);
+}
+
 /** @param props of the SDK's component, with the node's `domain` */
 export async function embed(site: string, name: string, props: object) {
   const all = { userInfo: { displayName: name }, configOverwrite: { prejoinConfig: { enabled: false } }, ...props };
@@ -51,6 +71,7 @@ export async function embed(site: string, name: string, props: object) {
     guest,
     call,
     frame: page.frameLocator('iframe'),
+    reloadFrame: () => reloadFrame(page),
     command: (...args: unknown[]) => call('executeCommand', ...args),
     gets: (event: string, fields: object = {}) =>
       expect
