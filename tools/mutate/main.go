@@ -9,7 +9,8 @@
 // Numbers, log calls, locks and checks that only return an error are left alone.
 //
 // A package is compiled once, with all its mutants behind a switch, and the source files do not change. A first pass notes which test
-// reaches which mutant. Each mutant then runs only those tests, the fastest first. A test that hangs has caught its mutant.
+// reaches which mutant; "always true" is reached only where the condition is false. Each mutant then runs only those tests, the
+// fastest first. A test that hangs has caught its mutant.
 package main
 
 import (
