@@ -55,7 +55,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.files.Add(func() { n.certs.Reload() }, n.cfg.TLSCert, n.cfg.TLSKey)
 	n.files.Add(func() { n.records.Reload() }, n.cfg.Records)
 
-	n.addresses, err = discovery.ReadAddresses(addressConfig(&n.cfg))
+	n.addresses, err = discovery.ReadAddresses(addressConfig(&n.cfg), n.network)
 	_, noKey := os.Stat(filepath.Join(n.cfg.Data, "node.key"))
 	key, folderErr := n.openFolder()
 	err = errors.Join(err, folderErr)
@@ -109,6 +109,9 @@ func (n *Node) open() (hasPeers bool, err error) {
 	return hasPeers, err
 }
 
+// seededNetwork is a simulation that decides the names of its nodes.
+type seededNetwork interface{ NewKey() identity.Key }
+
 // openFolder locks the data folder and loads the node's key and the cluster's secrets.
 func (n *Node) openFolder() (key identity.Key, err error) {
 	folder, err := data.Open(n.cfg.Data)
@@ -116,7 +119,11 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 		return key, flagError("--data", err)
 	}
 	n.folder, n.checkpoints = folder, checkpoint.Open(folder, n.log)
-	key, keyErr := identity.LoadKey(folder)
+	newKey := identity.NewKey
+	if seeded, ok := n.network.(seededNetwork); ok {
+		newKey = seeded.NewKey
+	}
+	key, keyErr := identity.LoadKey(folder, newKey)
 	if keyErr == nil {
 		n.name = key.Name()
 	}

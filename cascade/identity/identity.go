@@ -64,10 +64,10 @@ type Folder interface {
 }
 
 // LoadKey reads the node's key from the folder, or generates and stores one.
-func LoadKey(folder Folder) (Key, error) {
+func LoadKey(folder Folder, generate func() Key) (Key, error) {
 	contents, err := folder.Read(keyFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		key := NewKey()
+		key := generate()
 		if err := folder.Write(keyFile, key.PEM()); err != nil {
 			return Key{}, fmt.Errorf("save the new node key: %w", err)
 		}

@@ -34,18 +34,18 @@ func (m memFolder) Write(name string, contents []byte) error {
 
 func TestLoadKeyPersists(t *testing.T) {
 	folder := memFolder{files: map[string][]byte{}}
-	key, err := LoadKey(folder)
+	key, err := LoadKey(folder, NewKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := LoadKey(folder); err != nil || again.Name() != key.Name() {
+	if again, err := LoadKey(folder, NewKey); err != nil || again.Name() != key.Name() {
 		t.Errorf("second start: %v, %v; want %v", again, err, key)
 	}
 }
 
 func TestLoadKeyKeepsCorruptFile(t *testing.T) {
 	folder := memFolder{files: map[string][]byte{keyFile: []byte("broken")}}
-	if _, err := LoadKey(folder); err == nil || !strings.Contains(err.Error(), "node.key in the data folder") {
+	if _, err := LoadKey(folder, NewKey); err == nil || !strings.Contains(err.Error(), "node.key in the data folder") {
 		t.Errorf("broken key: %v", err)
 	}
 	if string(folder.files[keyFile]) != "broken" {
@@ -60,7 +60,7 @@ func TestLoadKeyReportsFolderErrors(t *testing.T) {
 		"unwritable": {files: map[string][]byte{}, write: denied},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := LoadKey(folder); !errors.Is(err, denied) {
+			if _, err := LoadKey(folder, NewKey); !errors.Is(err, denied) {
 				t.Errorf("key: %v", err)
 			}
 		})

@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 )
 
 const port = 7947
@@ -26,12 +27,13 @@ const port = 7947
 func simulate(t *testing.T, nodes int, f func(t *testing.T, r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{t: t, net: simnet.New(1), secret: identity.NewSecret()}
+		seed := testseed.New(t, 1)
+		r := &rig{t: t, net: simnet.New(1), secret: seed.Secret()}
 		defer r.net.Close()
 		r.net.SetDefault(simnet.Link{Delay: 40 * time.Millisecond})
 		keys := make([]identity.Key, nodes)
 		for i := range keys {
-			keys[i] = midRangeKey()
+			keys[i] = midRangeKey(seed, i)
 		}
 		slices.SortFunc(keys, func(a, b identity.Key) int { return strings.Compare(string(a.Name()), string(b.Name())) })
 		for i, key := range keys {
@@ -48,9 +50,9 @@ func simulate(t *testing.T, nodes int, f func(t *testing.T, r *rig)) {
 }
 
 // midRangeKey returns a key whose name leaves room for lower and higher ones.
-func midRangeKey() identity.Key {
-	for {
-		if key := identity.NewKey(); key.Name()[0] > 'e' && key.Name()[0] < 'u' {
+func midRangeKey(seed testseed.Seed, node int) identity.Key {
+	for attempt := 0; ; attempt++ {
+		if key := seed.Key(node, attempt); key.Name()[0] > 'e' && key.Name()[0] < 'u' {
 			return key
 		}
 	}

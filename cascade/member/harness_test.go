@@ -17,6 +17,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 )
 
 // wan is a link across a continent.
@@ -26,6 +27,7 @@ var wan = simnet.Link{Delay: 40 * time.Millisecond, Jitter: 5 * time.Millisecond
 type world struct {
 	t      *testing.T
 	net    *simnet.Network
+	seed   testseed.Seed
 	secret identity.Secret
 	nodes  []*node
 }
@@ -47,11 +49,11 @@ type node struct {
 // have ended.
 func simulate(t *testing.T, seed uint64, f func(w *world)) {
 	t.Helper()
-	t.Logf("seed %d", seed)
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(seed)
 		n.SetDefault(wan)
-		w := &world{t: t, net: n, secret: identity.NewSecret()}
+		w := &world{t: t, net: n, seed: testseed.New(t, seed)}
+		w.secret = w.seed.Secret()
 		defer func() {
 			for _, one := range w.nodes {
 				one.stop()
@@ -72,7 +74,7 @@ func (w *world) add(join ...string) *node {
 
 func (w *world) prepare(address string) *node {
 	n := &node{
-		world: w, host: w.net.Host(address), key: identity.NewKey(), folder: &folder{files: map[string][]byte{}}, lines: &logBuffer{},
+		world: w, host: w.net.Host(address), key: w.seed.Key(len(w.nodes)), folder: &folder{files: map[string][]byte{}}, lines: &logBuffer{},
 	}
 	w.nodes = append(w.nodes, n)
 	return n

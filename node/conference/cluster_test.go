@@ -4,11 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/ed25519"
-	"crypto/sha256"
-	"crypto/x509"
 	"encoding/binary"
-	"encoding/pem"
 	"fmt"
 	"log/slog"
 	"net"
@@ -24,6 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 )
 
 // meshPort is where the nodes of a test gossip.
@@ -46,11 +43,11 @@ func (h hostNetwork) DialContext(ctx context.Context, network, address string) (
 
 // cluster is a set of nodes with gossip, links and rooms on a simulated network.
 type cluster struct {
-	t      *testing.T
-	net    *simnet.Network
-	secret identity.Secret
-	nodes  []*clusterNode
-	keys   byte // how many were made
+	t     *testing.T
+	net   *simnet.Network
+	seed  testseed.Seed
+	nodes []*clusterNode
+	keys  int // how many were made
 }
 
 type clusterNode struct {
@@ -66,7 +63,7 @@ type clusterNode struct {
 // inCluster runs a test with n nodes in virtual time. Nodes 0 and 1 are 40 ms apart, 0 and 2 110 ms, all else 75 ms.
 func inCluster(t *testing.T, seed uint64, n int, test func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t, net: simnet.New(seed), secret: identity.NewSecret()}
+		c := &cluster{t: t, net: simnet.New(seed), seed: testseed.New(t, seed)}
 		for range n {
 			c.add()
 		}
@@ -95,19 +92,9 @@ func (c *cluster) add() *clusterNode {
 	return c.start(&clusterNode{host: host, key: c.newKey()})
 }
 
-// newKey returns the same keys in every run, because names decide which node dials, keeps a directory entry or is an ingress.
 func (c *cluster) newKey() identity.Key {
-	seed := sha256.Sum256([]byte{c.keys})
 	c.keys++
-	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed[:]))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	key, err := identity.ParseKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return key
+	return c.seed.Key(c.keys)
 }
 
 func (c *cluster) start(n *clusterNode) *clusterNode {
@@ -121,7 +108,7 @@ func (c *cluster) start(n *clusterNode) *clusterNode {
 	}
 	checkpoints := new(checkpoint.Store)
 	m, err := mesh.Start(mesh.Config{
-		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Keyring: identity.NewKeyring(c.secret),
+		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Keyring: identity.NewKeyring(c.seed.Secret()),
 		Region: cmp.Or(n.region, "r"), Advertise: addresses(n.host), Join: join, Checkpoints: checkpoints, Log: log,
 	})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 )
 
 // wanRTT is in milliseconds between Frankfurt, Virginia, Oregon, Singapore and Sydney. Inside a region it is 2.
@@ -69,7 +70,7 @@ func idOf(packet []byte) (packetID, bool) {
 func inWAN(t *testing.T, regions []string, test func(t *testing.T, w *wan)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &wan{
-			cluster: &cluster{t: t, net: simnet.New(24), secret: identity.NewSecret()}, regions: regions, packets: [3]int{1, 1, 1},
+			cluster: &cluster{t: t, net: simnet.New(24), seed: testseed.New(t, 24)}, regions: regions, packets: [3]int{1, 1, 1},
 			index: make(map[identity.Name]int), copies: make(map[packetID][][]int), trails: make(map[passage]uint32),
 			keyframes: make(map[int]bool),
 		}
@@ -116,7 +117,7 @@ func (w *wan) addNode(i int) {
 	}
 	var err error
 	n.mesh, err = mesh.Start(mesh.Config{
-		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Keyring: identity.NewKeyring(w.secret),
+		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Keyring: identity.NewKeyring(w.seed.Secret()),
 		Region: w.regions[i], Advertise: addresses(n.host), Join: join, Log: slog.New(slog.DiscardHandler),
 	})
 	w.must(err)

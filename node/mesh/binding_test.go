@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"testing/cryptotest"
 	"testing/synctest"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 )
 
 // countingRoom counts the frames that arrive.
@@ -50,13 +50,9 @@ func directoryEntries(nodes []*Mesh, room string) (n int) {
 
 // TestBoundDirectoryAndFrames runs 4 regions of 3. Only one node, outside, has the rule in its settings.
 func TestBoundDirectoryAndFrames(t *testing.T) {
-	cryptotest.SetGlobalRandom(t, 1) // names decide which nodes keep a directory entry
-	var keys [12]identity.Key
-	for i := range keys {
-		keys[i] = identity.NewKey()
-	}
+	seed := testseed.New(t, 1)
 	synctest.Test(t, func(t *testing.T) {
-		network, secret := simnet.New(1), identity.NewSecret()
+		network, secret := simnet.New(1), seed.Secret()
 		network.SetDefault(simnet.Link{Delay: 10 * time.Millisecond})
 		var hosts []*simnet.Host
 		var nodes []*Mesh
@@ -67,10 +63,10 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 			time.Sleep(10 * time.Second) // for memberlist's probes
 			network.Close()
 		}()
-		for i, key := range keys {
+		for i := range 12 {
 			host := network.Host(fmt.Sprint("10.0.0.", i+1))
 			cfg := Config{
-				Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: key, Keyring: identity.NewKeyring(secret), Join: []string{"10.0.0.1"},
+				Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: seed.Key(i), Keyring: identity.NewKeyring(secret), Join: []string{"10.0.0.1"},
 				Region: []string{"eu", "us", "ap", "sa"}[i/3], Advertise: []netip.Addr{host.Addr()}, Log: slog.New(slog.DiscardHandler),
 			}
 			if i == 11 {

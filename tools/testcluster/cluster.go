@@ -23,10 +23,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 )
 
 // Node is a running node.
@@ -44,6 +44,7 @@ type Cluster[N Node] struct {
 	Machines []*Machine[N]
 
 	start StartFunc[N]
+	seed  testseed.Seed
 }
 
 // Run runs a test in a bubble, on a cluster without machines. Every link has the given one-way delay.
@@ -56,11 +57,13 @@ func Run[N Node](t *testing.T, delay time.Duration, start StartFunc[N], test fun
 	})
 }
 
-// New is for a test that makes its own bubble. The seed is the network's.
+// New is for a test that makes its own bubble. The seed fixes the network's losses, the secret and the nodes' names.
 func New[N Node](t *testing.T, seed uint64, delay time.Duration, start StartFunc[N]) *Cluster[N] {
 	network := simnet.New(seed)
 	network.SetDefault(simnet.Link{Delay: delay})
-	return &Cluster[N]{T: t, Network: network, Outside: network.Host("127.0.9.1"), Secret: identity.NewSecret().Reveal(), start: start}
+	c := &Cluster[N]{T: t, Network: network, Outside: network.Host("127.0.9.1"), start: start, seed: testseed.New(t, seed)}
+	c.Secret = c.seed.Secret().Reveal()
+	return c
 }
 
 // Close stops the nodes that still run, one after the other, and waits for their goroutines.

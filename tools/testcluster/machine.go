@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/simnet"
@@ -36,6 +38,8 @@ type Machine[N Node] struct {
 
 	cluster *Cluster[N]
 	process *process // nil while no node runs
+	index   int
+	keys    int // how many it has had
 }
 
 // Add adds a machine, whose nodes get further flags.
@@ -43,7 +47,7 @@ func (c *Cluster[N]) Add(flags ...string) *Machine[N] {
 	n := len(c.Machines)
 	m := &Machine[N]{
 		Name: string(rune('A' + n)), Host: c.Network.Host(fmt.Sprint("127.0.1.", n+1)), Data: c.T.TempDir(),
-		Flags: slices.Clip(flags), Env: []string{"ATOLL_SECRET=" + c.Secret}, cluster: c,
+		Flags: slices.Clip(flags), Env: []string{"ATOLL_SECRET=" + c.Secret}, cluster: c, index: n,
 	}
 	c.Machines = append(c.Machines, m)
 	return m
@@ -77,7 +81,7 @@ func (m *Machine[N]) WriteSecrets(lines ...string) {
 func (m *Machine[N]) Start(flags ...string) *Machine[N] {
 	addresses := strings.ReplaceAll("--http IP:8080 --node-url http://IP:8080 --media IP:10000 --mesh IP:7946 --admin IP:9090", "IP", m.Addr())
 	cfg, err := config.Load(slices.Concat(strings.Fields(addresses), []string{"--https", "off", "--turn", "off", "--data", m.Data}, m.Flags, flags), m.Env)
-	p := &process{Sockets: simnet.Sockets{Host: m.Host}, isolated: &m.Isolated}
+	p := &process{Sockets: simnet.Sockets{Host: m.Host}, isolated: &m.Isolated, newKey: m.newKey}
 	log := slog.New(slog.DiscardHandler)
 	if m.Log != nil {
 		log = slog.New(slog.NewTextHandler(m.Log, &slog.HandlerOptions{Level: p, ReplaceAttr: withoutTime}))
@@ -91,6 +95,11 @@ func (m *Machine[N]) Start(flags ...string) *Machine[N] {
 	}
 	m.process = p
 	return m
+}
+
+func (m *Machine[N]) newKey() identity.Key {
+	m.keys++
+	return m.cluster.seed.Key(m.index, m.keys)
 }
 
 // Stop stops the node in order, without a drain. It does nothing if no node runs.
@@ -132,6 +141,7 @@ func (m *Machine[N]) PowerOff() {
 type process struct {
 	simnet.Sockets
 	isolated *atomic.Bool
+	newKey   func() identity.Key
 	dead     atomic.Bool
 }
 
@@ -143,6 +153,14 @@ func (p *process) DialContext(ctx context.Context, network, address string) (net
 		return nil, syscall.ECONNREFUSED
 	}
 	return p.Sockets.DialContext(ctx, network, address)
+}
+
+// NewKey returns the key of a node whose data folder has none.
+func (p *process) NewKey() identity.Key { return p.newKey() }
+
+// Interfaces hides those of the real machine.
+func (p *process) Interfaces() (address.Machine, error) {
+	return address.Machine{{IP: p.Addr(), Interface: "lo"}}, nil
 }
 
 // Level silences the log of a dead node.

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/netif"
 	"github.com/atoll-mesh/atoll/node/config"
@@ -22,7 +23,8 @@ import (
 
 // Addresses holds what the node knows about its own addresses. It is safe for concurrent use.
 type Addresses struct {
-	config address.Config
+	config         address.Config
+	readInterfaces func() (address.Machine, error)
 
 	mu       sync.Mutex
 	tracker  address.Tracker
@@ -33,16 +35,26 @@ type Addresses struct {
 
 // NewAddresses returns the addresses of a node on a machine.
 func NewAddresses(cfg address.Config, machine address.Machine) *Addresses {
-	a := &Addresses{config: cfg}
+	a := &Addresses{config: cfg, readInterfaces: netif.Read}
 	a.setMachine(time.Now(), machine)
 	return a
 }
 
+// virtualNetwork has other interfaces than the machine.
+type virtualNetwork interface {
+	Interfaces() (address.Machine, error)
+}
+
 // ReadAddresses reads the network interfaces. It fails only if they are unreadable and the settings name no media address. The result is usable
 // even then, so that the caller can go on and collect other startup errors.
-func ReadAddresses(cfg address.Config) (*Addresses, error) {
-	machine, err := netif.Read()
+func ReadAddresses(cfg address.Config, network member.Network) (*Addresses, error) {
+	read := netif.Read
+	if virtual, ok := network.(virtualNetwork); ok {
+		read = virtual.Interfaces
+	}
+	machine, err := read()
 	a := NewAddresses(cfg, machine)
+	a.readInterfaces = read
 	if err != nil && len(a.Plan().Media) == 0 {
 		return a, fmt.Errorf("%w; give --advertise", err)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/address"
-	"github.com/atoll-mesh/atoll/node/address/netif"
 	"github.com/atoll-mesh/atoll/node/address/reach"
 	"github.com/atoll-mesh/atoll/node/edge"
 )
@@ -95,7 +94,7 @@ func (w *Watcher) Run(ctx context.Context) {
 			return
 		}
 		previous := addresses.Machine()
-		machine, err := netif.Read()
+		machine, err := addresses.readInterfaces()
 		if err != nil {
 			w.cfg.Log.Debug("cannot read the network interfaces", "error", err)
 			machine = previous
