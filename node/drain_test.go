@@ -18,21 +18,21 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/testhttp"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The drained node has four participants: two that follow an ICE restart, one that does not support it and is re-invited, and one without media. No
 // client sees another leave, and all receive each other's media afterwards.
-func TestDrain(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	first, second := startTwo(ctx, t)
+func TestDrain(t *testing.T) { inSimulation(t, testDrain) }
+
+func testDrain(ctx context.Context, t *testing.T, sim *simulation) {
+	nodes := sim.startLinked(ctx, 2)
+	first, second := nodes[0], nodes[1]
 	departures := make(chan string, 16)
 	watch := func(c *participant.Config) { c.OnRaw = reportDepartures(departures) }
-	a := join(ctx, t, first.url(), "a", 1000, watch)
-	b := join(ctx, t, first.url(), "b", 2000, watch)
-	old := join(ctx, t, first.url(), "old", 3000, watch, func(c *participant.Config) { c.NoICERestart = true })
-	quiet := join(ctx, t, first.url(), "quiet", 4000, watch, func(c *participant.Config) { c.SignallingOnly = true })
+	a := sim.join(ctx, first, "a", 1000, watch)
+	b := sim.join(ctx, first, "b", 2000, watch)
+	old := sim.join(ctx, first, "old", 3000, watch, func(c *participant.Config) { c.NoICERestart = true })
+	quiet := sim.join(ctx, first, "quiet", 4000, watch, func(c *participant.Config) { c.SignallingOnly = true })
 	for _, g := range []*client{a, b, old} {
 		g.publish(ctx, t)
 	}
@@ -54,9 +54,7 @@ func TestDrain(t *testing.T) {
 	if err := first.Wait(ctx); err != nil {
 		t.Error(err)
 	}
-	if err := first.Stop(ctx); err != nil {
-		t.Error(err)
-	}
+	sim.Machines[0].Stop()
 	for range all {
 		if err := <-followed; err != nil {
 			t.Error(err)
@@ -83,7 +81,7 @@ func TestDrain(t *testing.T) {
 	}
 	gap := old.recorder.takeLongestGap()
 	t.Logf("longest media gap of the re-invited participant: %v", gap)
-	if gap > 5*time.Second && tier.Long() {
+	if gap > time.Second {
 		t.Errorf("the re-invited participant received nothing for %v", gap)
 	}
 	a.Chat("here")
@@ -266,12 +264,11 @@ func reportDepartures(seen chan<- string) func(bool, []byte) {
 }
 
 // A participant without a media session has resumed at a peer, and left nothing to wait for.
-func TestEmptyNodeDrainsAtOnce(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	nodes := startThree(ctx, t)
-	alone := join(ctx, t, nodes[0].url(), "alone", 1000)
+func TestEmptyNodeDrainsAtOnce(t *testing.T) { inSimulation(t, testEmptyNodeDrainsAtOnce) }
+
+func testEmptyNodeDrainsAtOnce(ctx context.Context, t *testing.T, sim *simulation) {
+	nodes := sim.startLinked(ctx, 3)
+	alone := sim.join(ctx, nodes[0], "alone", 1000)
 	defer alone.Leave()
 	resumeAt(ctx, t, alone, nodes[1])
 	deadline, cancel := context.WithTimeout(ctx, time.Minute)

@@ -34,20 +34,15 @@ func (c *inspectingMover) Moved(from identity.Name, f wire.Frame) {
 
 // With --handover off no keys leave a node. A client that tries to resume at a peer gets item-not-found, and its session stays where it was. A
 // drain invites every participant to a new session at the peer, including one whose WebSocket is lost.
-func TestHandoverOff(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	secret := identity.NewSecret().Reveal()
-	first, _ := startNode(t, "--secret", secret, "--handover", "off")
-	second, _ := startNode(t, "--secret", secret, "--handover", "off", "--join", first.mesh.Addr().String())
-	eventually(ctx, t, "the nodes to be linked", func() bool {
-		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
-	})
+func TestHandoverOff(t *testing.T) { inSimulation(t, testHandoverOff) }
+
+func testHandoverOff(ctx context.Context, t *testing.T, sim *simulation) {
+	nodes := sim.startLinked(ctx, 2, "--handover", "off")
+	first, second := nodes[0], nodes[1]
 	inspector := &inspectingMover{Mover: second.mover}
 	second.mesh.SetMover(inspector)
 
-	a, b := join(ctx, t, first.url(), "a", 1000), join(ctx, t, first.url(), "b", 2000)
+	a, b := sim.join(ctx, first, "a", 1000), sim.join(ctx, first, "b", 2000)
 	for _, g := range []*client{a, b} {
 		g.publish(ctx, t)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -66,37 +67,14 @@ func startTwo(ctx context.Context, t *testing.T) (first, second *Node) {
 	return first, second
 }
 
-func awaitLinked(ctx context.Context, t *testing.T, first, second *Node) {
+func awaitLinked(ctx context.Context, t *testing.T, nodes ...*Node) {
 	t.Helper()
 	eventually(ctx, t, "the nodes to be linked", func() bool {
-		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
+		return !slices.ContainsFunc(nodes, func(n *Node) bool { return len(n.cluster.HandoverTargets()) != len(nodes)-1 })
 	})
 }
 
 func (n *Node) url() string { return "ws://" + n.cfg.HTTP.String() + "/xmpp-websocket" }
-
-// startThree runs a cluster of three nodes and waits for their links.
-func startThree(ctx context.Context, t *testing.T) [3]*Node {
-	t.Helper()
-	secret := identity.NewSecret().Reveal()
-	var all [3]*Node
-	for i := range all {
-		args := []string{"--secret", secret}
-		if i > 0 {
-			args = append(args, "--join", all[0].mesh.Addr().String())
-		}
-		all[i], _ = startNode(t, args...)
-	}
-	eventually(ctx, t, "the nodes to be linked", func() bool {
-		for _, n := range all {
-			if len(n.cluster.HandoverTargets()) != 2 {
-				return false
-			}
-		}
-		return true
-	})
-	return all
-}
 
 func parseAll(text string) (all []netip.Addr) {
 	for _, one := range strings.Fields(text) {

@@ -9,15 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // A client requests an ICE restart, as Jitsi's clients do. Its session and keys continue over a new ICE session with the same node. A client that
 // ignores the offer keeps its ICE session.
-func TestICERestartInPlace(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	node, _ := startTwo(ctx, t)
+func TestICERestartInPlace(t *testing.T) { inSimulation(t, testICERestartInPlace) }
+
+func testICERestartInPlace(ctx context.Context, t *testing.T, sim *simulation) {
+	node := sim.startLinked(ctx, 2)[0]
 	offered := make(chan struct{}, 9)
 	watch := func(c *participant.Config) {
 		c.OnRaw = func(sent bool, raw []byte) {
@@ -26,8 +25,8 @@ func TestICERestartInPlace(t *testing.T) {
 			}
 		}
 	}
-	a := join(ctx, t, node.url(), "a", 1000, watch)
-	b := join(ctx, t, node.url(), "b", 2000, watch, func(c *participant.Config) { c.NoICERestart = true })
+	a := sim.join(ctx, node, "a", 1000, watch)
+	b := sim.join(ctx, node, "b", 2000, watch, func(c *participant.Config) { c.NoICERestart = true })
 	all := []*client{a, b}
 	ufrag := func(g *client) string {
 		transport, _, err := node.rooms.Media(ctx, g.RoomJID(), room.EndpointID(g.Endpoint()))
@@ -58,7 +57,7 @@ func TestICERestartInPlace(t *testing.T) {
 		awaitMedia(ctx, t, "media after", a, b)
 	}
 	for _, g := range all {
-		if gap := g.recorder.takeLongestGap(); gap > time.Second && tier.Long() {
+		if gap := g.recorder.takeLongestGap(); gap > 100*time.Millisecond {
 			t.Errorf("no packet for %v", gap)
 		}
 		if s := g.State(); s.Ended != "" {

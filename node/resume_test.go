@@ -1,85 +1,11 @@
 package node
 
 import (
-	"bufio"
 	"context"
-	"fmt"
-	"log/slog"
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/tools/freeport"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
-
-// nodeArgsEnv makes the test binary run as a node that can be killed.
-const nodeArgsEnv = "ATOLL_TEST_NODE"
-
-func TestMain(m *testing.M) {
-	if args := os.Getenv(nodeArgsEnv); args != "" {
-		if err := runNode(strings.Split(args, " ")); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		return
-	}
-	os.Exit(m.Run())
-}
-
-func runNode(args []string) error {
-	cfg, err := config.Load(args, nil)
-	if err != nil {
-		return err
-	}
-	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWraparound())
-	if err != nil {
-		return err
-	}
-	fmt.Println(n.url())
-	_, _ = os.Stdin.Read(make([]byte, 1)) // until the test ends
-	return n.Stop(context.Background())
-}
-
-// startProcess runs a node in its own process, and returns its WebSocket URL and a function that kills it.
-func startProcess(ctx context.Context, t *testing.T, flags ...string) (url string, kill func()) {
-	t.Helper()
-	flags = append(flags, "--http", freeport.Get(t), "--mesh", "127.0.0.1:0", "--turn", "off", "--media", "127.0.0.1:0", "--admin", "off", "--shedding", "off", "--data", t.TempDir())
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := exec.CommandContext(ctx, program, "-test.run=^$")
-	p.Env = append(os.Environ(), nodeArgsEnv+"="+strings.Join(flags, " "))
-	p.Stderr = os.Stderr
-	in, err := p.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := p.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := p.Start(); err != nil {
-		t.Fatal(err)
-	}
-	kill = func() {
-		_ = p.Process.Kill()
-		_ = p.Wait()
-		_ = in.Close()
-	}
-	t.Cleanup(kill)
-	line, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		t.Fatalf("the node did not start: %v", err)
-	}
-	return strings.TrimSpace(line), kill
-}
 
 // resumeAt cuts a client's WebSocket and resumes at a node, as happens when DNS directs the client elsewhere.
 func resumeAt(ctx context.Context, t *testing.T, g *client, at *Node) {
@@ -93,12 +19,11 @@ func resumeAt(ctx context.Context, t *testing.T, g *client, at *Node) {
 // A client reconnects to a second node and then to a third. The session stays the same, no client sees it leave, messages sent meanwhile arrive
 // once, and the bridge channel works. Media continues without a new DTLS handshake, first over the old ICE session and then over one with the new
 // node.
-func TestResumeAtAnotherNode(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	nodes := startThree(ctx, t)
-	a, b := join(ctx, t, nodes[0].url(), "a", 1000), join(ctx, t, nodes[1].url(), "b", 2000)
+func TestResumeAtAnotherNode(t *testing.T) { inSimulation(t, testResumeAtAnotherNode) }
+
+func testResumeAtAnotherNode(ctx context.Context, t *testing.T, sim *simulation) {
+	nodes := sim.startLinked(ctx, 3)
+	a, b := sim.join(ctx, nodes[0], "a", 1000), sim.join(ctx, nodes[1], "b", 2000)
 	a.publish(ctx, t)
 	b.publish(ctx, t)
 	eventually(ctx, t, "media before", a.received(2, 30))
@@ -129,8 +54,8 @@ func TestResumeAtAnotherNode(t *testing.T) {
 		g.done.Wait()
 		for ssrc, s := range g.recorder.streams() {
 			t.Logf("%s, ssrc %d: %+v", g.Endpoint(), ssrc, s)
-			if s.duplicates != 0 || s.jumps != 0 || tier.Long() && s.resyncs != 0 {
-				t.Errorf("%s, ssrc %d: %+v; want no duplicates and no jump", g.Endpoint(), ssrc, s)
+			if s.duplicates != 0 || s.jumps != 0 || s.resyncs != 0 {
+				t.Errorf("%s, ssrc %d: %+v; want no duplicates, no jump and no resync", g.Endpoint(), ssrc, s)
 			}
 		}
 		if err := g.Err(); err != nil {
@@ -175,29 +100,20 @@ func countChats(g *client, text string) (n int) {
 
 // A client's node is killed. A peer restores the session from its record, the room sees no leave, and audio and video resume with the same keys and
 // without reusing a packet index.
-func TestResumeAfterNodeFailure(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	secret := identity.NewSecret().Reveal()
-	first, _ := startNode(t, "--secret", secret)
-	second, _ := startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
-	url, kill := startProcess(ctx, t, "--secret", secret, "--join", first.mesh.Addr().String())
-	eventually(ctx, t, "the nodes to be linked", func() bool {
-		return len(first.cluster.HandoverTargets()) == 2 && len(second.cluster.HandoverTargets()) == 2
-	})
-	a := join(ctx, t, url, "a", 1000)
+func TestResumeAfterNodeFailure(t *testing.T) { inSimulation(t, testResumeAfterNodeFailure) }
+
+func testResumeAfterNodeFailure(ctx context.Context, t *testing.T, sim *simulation) {
+	nodes := sim.startLinked(ctx, 3)
+	first, second := nodes[0], nodes[1]
+	a := sim.join(ctx, nodes[2], "a", 1000)
 	eventually(ctx, t, "its record", func() bool { return first.resume.Stats().Records+second.resume.Stats().Records == 1 })
-	b := join(ctx, t, first.url(), "b", 2000)
+	b := sim.join(ctx, first, "b", 2000)
 	a.publish(ctx, t)
 	b.publish(ctx, t)
 	eventually(ctx, t, "media before", a.received(2, 30))
 	eventually(ctx, t, "media before", b.received(2, 30))
 	snapshotWait := 1500 * time.Millisecond // records are refreshed every second
-	if testing.Short() {
-		snapshotWait = 4 * time.Second
-	}
-	time.Sleep(snapshotWait) // for a record that includes the media state
+	time.Sleep(snapshotWait)                // for a record that includes the media state
 	a.Chat("before")
 	if err := b.Await(ctx, "chat before", hasChat("before")); err != nil {
 		t.Fatal(err)
@@ -205,12 +121,10 @@ func TestResumeAfterNodeFailure(t *testing.T) {
 	time.Sleep(snapshotWait)
 	jid, transport := a.JID(), a.Transport()
 
-	kill()
+	sim.Machines[2].Kill()
 	began := time.Now()
 	a.Stream().Cut()
 	time.Sleep(1500 * time.Millisecond) // until the client's first attempt
-	// A search has four seconds, and waits one of them for the dead node. A loaded machine needs longer to detect the failure.
-	eventually(ctx, t, "the failure to be detected", func() bool { return second.countAlive() == 2 })
 	resumeAt(ctx, t, a, second)
 	resumed := time.Now()
 	t.Logf("resumed %v after the failure", resumed.Sub(began))

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
@@ -35,19 +34,15 @@ func (l *channelLog) has(n int, text string) func() bool {
 
 // A client without a WebSocket for its bridge channel meets one at another node. Its node is drained, and it then reconnects to the other's node.
 // Only the first node prefers SCTP. Each move gives it a new transport, with new keys, and a channel that works.
-func TestSCTPChannelAcrossMoves(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	secret := identity.NewSecret().Reveal()
-	first, _ := startNode(t, "--secret", secret, "--client", `{"bridgeChannel": {"preferSctp": true}}`)
-	second, _ := startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
+func TestSCTPChannelAcrossMoves(t *testing.T) { inSimulation(t, testSCTPChannelAcrossMoves) }
+
+func testSCTPChannelAcrossMoves(ctx context.Context, t *testing.T, sim *simulation) {
+	first := sim.Add("--client", `{"bridgeChannel": {"preferSctp": true}}`).Start().Node
+	second := sim.Add("--join", first.mesh.Addr().String()).Start().Node
 	awaitLinked(ctx, t, first, second)
 	var ofA, ofB channelLog
-	a := join(ctx, t, first.url(), "a", 1000, ofA.attach, func(c *participant.Config) { c.NoWebSocket = true })
-	defer a.Abort()
-	b := join(ctx, t, second.url(), "b", 2000, ofB.attach)
-	defer b.Abort()
+	a := sim.join(ctx, first, "a", 1000, ofA.attach, func(c *participant.Config) { c.NoWebSocket = true })
+	b := sim.join(ctx, second, "b", 2000, ofB.attach)
 	a.publish(ctx, t)
 	b.publish(ctx, t)
 
@@ -93,7 +88,7 @@ func TestSCTPChannelAcrossMoves(t *testing.T) {
 	a.republish(ctx, t)
 	works(2)
 
-	third, _ := startNode(t, "--secret", secret, "--join", second.mesh.Addr().String())
+	third := sim.Add("--join", second.mesh.Addr().String()).Start().Node
 	awaitLinked(ctx, t, second, third)
 	resumeAt(ctx, t, a, third)
 	a.republish(ctx, t)

@@ -7,15 +7,16 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testseed"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -52,9 +53,6 @@ func (*quietRoom) Linked(identity.Name)            {}
 func (*quietRoom) Unlinked(identity.Name)          {}
 func (*quietRoom) Frame(identity.Name, wire.Frame) {}
 
-// busyTimeout allows for a machine that other processes load.
-const busyTimeout = 4 * time.Minute
-
 // within waits until ok, and fails the test when it takes longer.
 func within(t *testing.T, d time.Duration, what string, ok func() bool) {
 	t.Helper()
@@ -68,24 +66,19 @@ func within(t *testing.T, d time.Duration, what string, ok func() bool) {
 	t.Logf("%s after %v", what, time.Since(start).Round(time.Millisecond))
 }
 
-func cpu() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+// The cluster must form in time, rooms must find all their holders, and only the necessary links may exist.
+func TestFiftyNodes(t *testing.T) {
+	tier.Sim(t)
+	synctest.Test(t, testFiftyNodes)
 }
 
-// TestFiftyNodes runs a cluster on real sockets. It must form in time, rooms must find all their holders, and only the necessary links may
-// exist.
-func TestFiftyNodes(t *testing.T) {
+func testFiftyNodes(t *testing.T) {
 	nodes, rooms := 50, 20
 	if underRace {
 		nodes, rooms = maxFullMesh+4, 5
 	}
-	loopback := netip.MustParseAddr("127.0.0.1")
-	secret := identity.NewSecret()
-	began, late := time.Now(), lateness(t)
+	network, seed := simnet.New(1), testseed.New(t, 1)
+	network.SetDefault(simnet.Link{Delay: time.Millisecond})
 	var all []*Mesh
 	defer func() {
 		var closing sync.WaitGroup
@@ -97,12 +90,15 @@ func TestFiftyNodes(t *testing.T) {
 			})
 		}
 		closing.Wait()
+		time.Sleep(10 * time.Second) // for memberlist's probes
+		network.Close()
 	}()
 	var join []string
-	for range nodes {
+	for i := range nodes {
+		host := network.Host(fmt.Sprint("10.0.0.", i+1))
 		m, err := Start(Config{
-			Network: member.Sockets{}, Host: loopback.String(), Key: identity.NewKey(), Keyring: identity.NewKeyring(secret), Region: "r",
-			Advertise: []netip.Addr{loopback}, Join: join, Log: slog.New(slog.DiscardHandler),
+			Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: seed.Key(i), Keyring: identity.NewKeyring(seed.Secret()),
+			Region: "r", Advertise: []netip.Addr{host.Addr()}, Join: join, Log: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -114,19 +110,9 @@ func TestFiftyNodes(t *testing.T) {
 	for i, m := range all {
 		names[i] = m.Name()
 	}
-	t.Logf("%d nodes started in %v", nodes, time.Since(began).Round(time.Millisecond))
-	within(t, busyTimeout, "one cluster", func() bool {
+	within(t, 5*time.Second, "one cluster", func() bool {
 		return !slices.ContainsFunc(all, func(m *Mesh) bool { return alive(m) != nodes })
 	})
-	took, lost := time.Since(began), late()
-	t.Logf("one cluster %v after the first start, with %v of scheduling delay", took.Round(time.Millisecond), lost.Round(time.Millisecond))
-	switch {
-	case !tier.Long(), took <= 5*time.Second:
-	case lost >= time.Second:
-		tier.Inconclusive(t, "timers were late by %v in total", lost)
-	default:
-		t.Errorf("one cluster after %v, want 5 s", took)
-	}
 
 	random := rand.New(rand.NewPCG(1, 2))
 	holders := make(map[string][]int)
@@ -143,7 +129,7 @@ func TestFiftyNodes(t *testing.T) {
 			defer all[i].Leave(name, r)
 		}
 	}
-	within(t, busyTimeout, "every room knows its nodes", func() bool {
+	within(t, 5*time.Second, "every room knows its nodes", func() bool {
 		for name, rs := range held {
 			for _, r := range rs {
 				if len(r.others()) != len(holders[name])-1 {
@@ -168,7 +154,7 @@ func TestFiftyNodes(t *testing.T) {
 		}
 	}
 	links := 0
-	within(t, busyTimeout, "only the necessary links exist", func() bool {
+	within(t, time.Minute, "only the necessary links exist", func() bool {
 		links = 0
 		for _, m := range all {
 			for _, l := range m.Links() {
@@ -183,9 +169,6 @@ func TestFiftyNodes(t *testing.T) {
 		return links > 0
 	})
 	t.Logf("%d links of %d possible", links/2, nodes*(nodes-1)/2)
-	before := cpu()
-	time.Sleep(5 * time.Second)
-	t.Logf("idle: %.2f %% of a core per node", 100*(cpu()-before).Seconds()/5/float64(nodes))
 }
 
 func alive(m *Mesh) int {
@@ -196,30 +179,4 @@ func alive(m *Mesh) int {
 		}
 	}
 	return n
-}
-
-// lateness returns the total delay of a repeatedly sleeping goroutine, which shows that other processes load the machine.
-func lateness(t *testing.T) func() time.Duration {
-	const nap = 10 * time.Millisecond
-	var lost atomic.Int64
-	stop := make(chan struct{})
-	var sleeper sync.WaitGroup
-	sleeper.Go(func() {
-		for {
-			before := time.Now()
-			select {
-			case <-stop:
-				return
-			case <-time.After(nap):
-			}
-			if over := time.Since(before) - nap; over > nap {
-				lost.Add(int64(over))
-			}
-		}
-	})
-	t.Cleanup(func() {
-		close(stop)
-		sleeper.Wait()
-	})
-	return func() time.Duration { return time.Duration(lost.Load()) }
 }

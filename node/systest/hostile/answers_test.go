@@ -12,9 +12,9 @@ func iq(kind, id, to, inner string) string {
 }
 
 // TestForeignAnswers: an answer counts when it comes from who was asked, to who asked, under the id of the question, and once.
-func TestForeignAnswers(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestForeignAnswers(t *testing.T) { simulate(t, testForeignAnswers) }
+
+func testForeignAnswers(t *testing.T, n *served) {
 	a, b, evil := n.in("answers"), n.in("answers"), n.in("answers")
 	const query, forged = `<query xmlns="http://jabber.org/protocol/disco#info"/>`, `<query xmlns="http://jabber.org/protocol/disco#info"><feature var="FORGED"/></query>`
 
@@ -43,9 +43,9 @@ func TestForeignAnswers(t *testing.T) {
 }
 
 // TestFocusBelievesTheAskedOnly: the features of a client are those that it tells itself.
-func TestFocusBelievesTheAskedOnly(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestFocusBelievesTheAskedOnly(t *testing.T) { simulate(t, testFocusBelievesTheAskedOnly) }
+
+func testFocusBelievesTheAskedOnly(t *testing.T, n *served) {
 	evil := n.in("asked")
 	silent := n.client()
 	silent.mute.Store(true)

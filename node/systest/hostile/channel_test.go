@@ -21,7 +21,7 @@ type bridged struct {
 
 func (c *client) channel(url string) *bridged {
 	c.T.Helper()
-	ws, _, err := websocket.Dial(c.T.Context(), url, nil)
+	ws, _, err := websocket.Dial(c.T.Context(), url, &websocket.DialOptions{HTTPClient: c.node.httpClient()})
 	if err != nil {
 		c.T.Fatal(err)
 	}
@@ -89,9 +89,9 @@ func message(text string) string {
 }
 
 // TestChannel: a bridge channel needs the password of its session, and one that breaks the rules closes alone.
-func TestChannel(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestChannel(t *testing.T) { simulate(t, testChannel) }
+
+func testChannel(t *testing.T, n *served) {
 	a, b, evil := n.in("channel"), n.in("channel"), n.in("channel")
 	var url string
 	chats := map[*client]*bridged{}
@@ -114,7 +114,7 @@ func TestChannel(t *testing.T) {
 		"long":                url + strings.Repeat("x", 5000),
 		"traversal":           strings.Replace(url, evil.id, "..%2f"+a.id, 1),
 	} {
-		_, resp, err := websocket.Dial(t.Context(), try, nil)
+		_, resp, err := websocket.Dial(t.Context(), try, &websocket.DialOptions{HTTPClient: n.httpClient()})
 		if err == nil || resp == nil || resp.StatusCode != http.StatusForbidden && resp.StatusCode != http.StatusNotFound {
 			t.Errorf("%s: %v, %v", name, resp, err)
 		}

@@ -17,6 +17,7 @@ const open = xmpptest.Open
 // client is an XMPP stream that answers the focus.
 type client struct {
 	*xmpptest.Client
+	node *served
 	id   string      // endpoint id, and nick
 	mute atomic.Bool // it does not answer the focus
 }
@@ -30,8 +31,8 @@ func (n *served) connect() *client {
 // dial is connect with a query in the URL, and over conn unless that is nil.
 func (n *served) dial(query string, conn net.Conn) *client {
 	n.t.Helper()
-	c := new(client)
-	options := xmpptest.Options{OnElement: c.react}
+	c := &client{node: n}
+	options := xmpptest.Options{Dial: n.dialContext, OnElement: c.react}
 	if conn != nil {
 		options.Dial = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	}

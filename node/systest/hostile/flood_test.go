@@ -11,7 +11,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/testconn"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // delay returns how long a chat message takes from one guest to another, the worst of some.
@@ -35,8 +34,10 @@ func (n *served) delay(a, b *participant.Participant) time.Duration {
 // TestFlood: clients that talk at full speed are slowed down by themselves. Neither another room nor who listens in the same
 // room pays for it.
 func TestFlood(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+	simulate(t, func(t *testing.T, n *served) { testFlood(t, n, 0) })
+}
+
+func testFlood(t *testing.T, n *served, tolerance time.Duration) {
 	c, d := n.guest("calm", false), n.guest("calm", false)
 	victim := n.guest("flooded", false)
 	calm := n.delay(c, d)
@@ -64,7 +65,7 @@ func TestFlood(t *testing.T) {
 	stop()
 	talking.Wait()
 	t.Logf("chat in another room: %v, with the flood %v", calm, loaded)
-	if tier.Long() && loaded > max(100*calm, patience) { // on a quiet machine it is 0.1 s
+	if loaded > calm+tolerance {
 		t.Errorf("chat in another room: %v, with the flood %v", calm, loaded)
 	}
 	heard := len(victim.State().Chats)

@@ -13,7 +13,7 @@ import (
 // upgraded returns a connection on which WebSocket frames can be written by hand.
 func (n *served) upgraded(t *testing.T, path, protocol string) (net.Conn, *bufio.Reader) {
 	t.Helper()
-	c := dial(t, n.http)
+	c := n.dialTCP(t, n.http)
 	if protocol != "" {
 		protocol = "Sec-WebSocket-Protocol: " + protocol + "\r\n"
 	}
@@ -74,9 +74,9 @@ func TestFrames(t *testing.T) {
 }
 
 // TestFragments: a message in pieces, with pings between them, is one message.
-func TestFragments(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestFragments(t *testing.T) { simulate(t, testFragments) }
+
+func testFragments(t *testing.T, n *served) {
 	c, r := n.upgraded(t, "/xmpp-websocket", "xmpp")
 	pieces := frame(0x01, open[:1]) + frame(0x89, "ping") + frame(continuation, "") + frame(continuation, open[1:20]) + frame(0x89, "") + frame(0x80|continuation, open[20:])
 	if _, err := io.WriteString(c, pieces); err != nil {

@@ -8,9 +8,9 @@ import (
 )
 
 // TestInjected: what only the node may say of a client is taken out of what the client sends, at any depth.
-func TestInjected(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestInjected(t *testing.T) { simulate(t, testInjected) }
+
+func testInjected(t *testing.T, n *served) {
 	a, b, evil := n.in("injected"), n.in("injected"), n.in("injected")
 	forged := []string{
 		`<x xmlns="http://jabber.org/protocol/muc#user"><item affiliation="owner" role="moderator" jid="FORGED"/><status code="110"/></x>`,

@@ -6,9 +6,9 @@ import (
 )
 
 // TestLostConnection: who is cut off without a word is told to the others as lost, also to one who opens its channel later.
-func TestLostConnection(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestLostConnection(t *testing.T) { simulate(t, testLostConnection) }
+
+func testLostConnection(t *testing.T, n *served) {
 	a, b := n.in("lost"), n.in("lost")
 	o := a.offered()
 	if got := a.jingle("lost", o.sid, "session-accept", accepting("", "")); got != "" {

@@ -9,9 +9,9 @@ import (
 )
 
 // TestForeignNick: nobody is called as the focus or as somebody else, and nobody changes its name.
-func TestForeignNick(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestForeignNick(t *testing.T) { simulate(t, testForeignNick) }
+
+func testForeignNick(t *testing.T, n *served) {
 	a := n.in("nicks")
 	evil := n.client()
 	for _, nick := range []string{"focus", "FOCUS", a.id, "ffffffff", strings.ToUpper(evil.id) + "x", evil.id + "0", "", "a b", "\u202e" + evil.id} {
@@ -82,9 +82,9 @@ func source(name string, ssrc int) string {
 }
 
 // TestForeignSources: sources of others, SSRCs twice, and too many of either are refused, and nobody gets to see them.
-func TestForeignSources(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestForeignSources(t *testing.T) { simulate(t, testForeignSources) }
+
+func testForeignSources(t *testing.T, n *served) {
 	a, evil := n.in("sources"), n.in("sources")
 	own := func(name string, ssrc int) string { return source(evil.id+"-"+name, ssrc) }
 	sid := a.offered().sid
@@ -150,9 +150,9 @@ func TestForeignSources(t *testing.T) {
 }
 
 // TestUnusableAccept: an answer that cannot be used ends that session and no other.
-func TestUnusableAccept(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestUnusableAccept(t *testing.T) { simulate(t, testUnusableAccept) }
+
+func testUnusableAccept(t *testing.T, n *served) {
 	a := n.in("accept")
 	for name, inner := range map[string]string{
 		"foreign source": accepting(source(a.id+"-a0", 1), ""),

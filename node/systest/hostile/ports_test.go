@@ -13,19 +13,21 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
-func dial(t *testing.T, addr string) net.Conn {
+func (n *served) dialTCP(t *testing.T, addr string) net.Conn {
 	t.Helper()
-	return testconn.Dial(t, "tcp", addr)
+	c, err := n.dialContext(t.Context(), "tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	return c
 }
 
-// secure is dial with TLS.
-func secure(t *testing.T, addr string) net.Conn {
+func (n *served) dialTLS(t *testing.T, addr string) net.Conn {
 	t.Helper()
-	c := tls.Client(dial(t, addr), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}}) //nolint:gosec // self-signed
+	c := tls.Client(n.dialTCP(t, addr), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}}) //nolint:gosec // self-signed
 	if err := c.Handshake(); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +79,7 @@ func TestBytes(t *testing.T) {
 	for port, addr := range map[string]string{"http": n.http, "https": n.https, "admin": n.admin} {
 		for name, text := range garbage {
 			t.Run(port+" "+name, func(t *testing.T) {
-				c := dial(t, addr)
+				c := n.dialTCP(t, addr)
 				_, _ = io.WriteString(c, text) // it may be cut off
 				_ = c.(*net.TCPConn).CloseWrite()
 				said := rest(t, c)
@@ -95,10 +97,10 @@ func TestBytes(t *testing.T) {
 
 // TestSmuggling: a request with both a length and chunks ends where the chunks end, whatever the length says (RFC 9112 6.3);
 // what follows is a request of its own.
-func TestSmuggling(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
-	c := dial(t, n.http)
+func TestSmuggling(t *testing.T) { simulate(t, testSmuggling) }
+
+func testSmuggling(t *testing.T, n *served) {
+	c := n.dialTCP(t, n.http)
 	if _, err := fmt.Fprint(c, "POST /conference-request/v1 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n"+
 		"2\r\n{}\r\n0\r\n\r\nGET /about/health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"); err != nil {
 		t.Fatal(err)
@@ -120,22 +122,22 @@ func TestSmuggling(t *testing.T) {
 }
 
 // TestSlow: who opens a connection and does not come to the point is cut off, on every port and at every step.
-func TestSlow(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
+func TestSlow(t *testing.T) { simulate(t, testSlow) }
+
+func testSlow(t *testing.T, n *served) {
 	upgrade := "GET /xmpp-websocket HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: xmpp\r\n\r\n"
 	starts := map[string]func() net.Conn{}
 	for port, addr := range map[string]string{"http": n.http, "https": n.https, "admin": n.admin} {
-		starts[port+", silent"] = func() net.Conn { return dial(t, addr) }
+		starts[port+", silent"] = func() net.Conn { return n.dialTCP(t, addr) }
 	}
 	starts["https, half a handshake"] = func() net.Conn {
-		c := dial(t, n.https)
+		c := n.dialTCP(t, n.https)
 		_, _ = io.WriteString(c, "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03")
 		return c
 	}
-	starts["https, silent after the handshake"] = func() net.Conn { return secure(t, n.https) }
+	starts["https, silent after the handshake"] = func() net.Conn { return n.dialTLS(t, n.https) }
 	starts["websocket, silent"] = func() net.Conn {
-		c := dial(t, n.http)
+		c := n.dialTCP(t, n.http)
 		_, _ = io.WriteString(c, upgrade)
 		return c
 	}
@@ -155,10 +157,10 @@ func TestSlow(t *testing.T) {
 		conn        net.Conn
 		first, drip string
 	}{
-		"http, header by header":  {dial(t, n.http), "GET / HTTP/1.1\r\nHost: localhost\r\n", "X: y\r\n"},
-		"admin, header by header": {dial(t, n.admin), "GET / HTTP/1.1\r\nHost: localhost\r\n", "X: y\r\n"},
-		"https, header by header": {secure(t, n.https), "GET / HTTP/1.1\r\nHost: localhost\r\n", "X: y\r\n"},
-		"websocket, ping by ping": {dial(t, n.http), upgrade, "\x89\x80\x00\x00\x00\x00"},
+		"http, header by header":  {n.dialTCP(t, n.http), "GET / HTTP/1.1\r\nHost: localhost\r\n", "X: y\r\n"},
+		"admin, header by header": {n.dialTCP(t, n.admin), "GET / HTTP/1.1\r\nHost: localhost\r\n", "X: y\r\n"},
+		"https, header by header": {n.dialTLS(t, n.https), "GET / HTTP/1.1\r\nHost: localhost\r\n", "X: y\r\n"},
+		"websocket, ping by ping": {n.dialTCP(t, n.http), upgrade, "\x89\x80\x00\x00\x00\x00"},
 	}
 	for name, d := range drips {
 		go func() {

@@ -105,6 +105,7 @@ func (r *restless) do(ctx context.Context, what int) error {
 // TestSchedules: clients come, go, break off, come back, kick and restart in all orders at once. At the end nobody and
 // nothing is left.
 func TestSchedules(t *testing.T) {
+	tier.Sim(t)
 	n := serve(t)
 	n.works() // what is made once is made
 	goroutines := func() int { return runtime.NumGoroutine() }

@@ -45,6 +45,7 @@ func TestMain(m *testing.M) {
 // exit code tells whose fault it is.
 func TestStartIsRefused(t *testing.T) {
 	t.Parallel()
+	testfile.Track(t, "../..") // the rest of the program is linked into this test
 	atoll, err := program()
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -24,7 +25,30 @@ const patience = 10 * time.Second
 // served is a running node.
 type served struct {
 	t                         *testing.T
-	http, https, admin, media string // addresses
+	http, https, admin, media string              // addresses
+	network                   participant.Network // nil on sockets
+}
+
+// simulate runs a test against a node in virtual time.
+func simulate(t *testing.T, test func(*testing.T, *served)) {
+	t.Helper()
+	testcluster.Run(t, 0, node.StartOn, func(t *testing.T, c *testcluster.Cluster[*node.Node]) {
+		m := c.Add()
+		n := &served{t: t, http: m.Addr() + ":8080", https: m.Addr() + ":8443", admin: m.Addr() + ":9090", network: testcluster.ClientNetwork{Host: c.Outside}}
+		m.Start("--https", n.https)
+		test(t, n)
+	})
+}
+
+func (n *served) dialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	if n.network != nil {
+		return n.network.Dial(ctx, network, address)
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+func (n *served) httpClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: n.dialContext, DisableKeepAlives: true}}
 }
 
 // serve runs a node on loopback, with further flags, until the test ends.
@@ -48,8 +72,7 @@ func run(t *testing.T, flags ...string) (stop func()) {
 // get returns the answer of the admin listener.
 func (n *served) get(path string) string {
 	n.t.Helper()
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	resp, err := client.Get("http://" + n.admin + path)
+	resp, err := n.httpClient().Get("http://" + n.admin + path)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -127,7 +150,7 @@ func (n *served) guest(room string, media bool) *participant.Participant {
 	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
 	defer cancel()
 	p, err := participant.Join(ctx, participant.Config{
-		URL: "ws://" + n.http + "/xmpp-websocket", Domain: "localhost", Room: room, Name: room,
+		URL: "ws://" + n.http + "/xmpp-websocket", Domain: "localhost", Room: room, Name: room, Network: n.network,
 		SSRCs: participant.SSRCs{Audio: 1, Video: []uint32{2}, RTX: []uint32{3}}, SignallingOnly: !media,
 	})
 	if err != nil {

@@ -26,7 +26,7 @@ func TestStopDoesNotWaitForTheDeaf(t *testing.T) {
 		c.say("deaf", "wake up, to fall asleep") // the reader goes after the next message
 	}
 	n.upgraded(t, "/xmpp-websocket", "xmpp")
-	c := dial(t, n.http)
+	c := n.dialTCP(t, n.http)
 	if _, err := io.WriteString(c, "POST /conference-request/v1 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n{"); err != nil {
 		t.Fatal(err)
 	}
