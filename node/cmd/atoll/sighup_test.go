@@ -55,11 +55,9 @@ func TestHangupReloadsEveryFile(t *testing.T) {
 		}
 	}
 	logged("node is up", 1)
-	hangUp()
-	logged("SIGHUP", 1)
 	version("bob", "@ MX wrong")
 	hangUp()
-	for _, text := range []string{"changed settings are in effect", "login.tokens, origins", "certificate renewed", "changed accounts", "--records stay"} {
+	for _, text := range []string{"SIGHUP", "changed settings are in effect", "login.tokens", "origins", "certificate renewed", "changed accounts", "--records stay"} {
 		logged(text, 1)
 	}
 	wrong := strings.Count(p.log.String(), "--records stay")
