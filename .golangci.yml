@@ -2,8 +2,8 @@
 version: "2"
 
 run:
-  timeout: 30m # in `make ci` it gets the CPU only once the tests have ended
-  build-tags: [lab, load, long]
+  timeout: 30m
+  build-tags: [lab, load, long, page]
 
 linters:
   default: none

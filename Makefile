@@ -24,10 +24,10 @@ export MAKE
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help build page dist dist-test run test ci long fresh-test check govulncheck bench bench-quick soak mesh clean
+.PHONY: help build page dist dist-test run quick test sim mutate ci long long-status release-check budgets fresh-test check govulncheck bench bench-quick soak mesh clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: $(BIN) ## build bin/atoll with the embedded web client
 
@@ -43,17 +43,36 @@ dist-test: dist page-modules ## install, upgrade and run the release artifacts, 
 run: $(BIN) ## build and run one node: http://localhost:8080, data in ./data
 	$(BIN) run --data ./data --recordings ./data/recordings $(ARGS)
 
-# The three test tiers are test, ci and long. tools/README.md describes them.
-test: ## run the tests that need only Go and Node.js
-	+@sh tools/steps.sh page-modules build vet 'page-test unit'
+# tools/README.md describes the test tiers.
+quick: page-modules page ## test the packages that differ from main, or from BASE=commit
+	@$(TEST_GC) $(SUITE) -base '$(BASE)' quick $(TEST_FLAGS) -tags page
 
-ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
-	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
+test: page-modules build ## test every feature; needs only Go and Node.js
+	@$(TEST_GC) $(SUITE) test $(TEST_FLAGS) -tags page $(SLOWEST) ./$(PAGE) ./...
 
-PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test recording-test captions-test kubernetes-test e2e-long lab-test dist-test fresh-test bench
+sim: ## run the long simulations on fixed seeds
+	@$(TEST_GC) $(SUITE) sim $(TEST_FLAGS)
 
-long: ## run all other tests, or a selection with PARTS="fuzz lab-test"; needs root and an idle machine
+mutate: ## list the mutants that tests miss, in the lines that differ from main or in PKG=./node/load
+	@$(TEST_GC) $(GO) run ./tools/mutate -base '$(BASE)' $(ARGS) $(PKG)
+
+ci: ## run make test, make sim, linters, race detector, browser tests and a short lab; needs root and installs missing tools
+	+@sh tools/steps.sh page-modules 'install build' test sim lint race-shared e2e-short lab-short
+
+LONG_PARTS := long-sim long-seeds long-race long-browser long-lab long-jitsi long-load
+PARTS      ?= install-long $(LONG_PARTS)
+
+long: ## run all other tests in rotation, 20 minutes per part, or only PARTS="long-sim long-lab"; needs root and an idle machine
 	+@sh tools/steps.sh --no-skips $(PARTS)
+
+long-status: ## show the commit at which each test of make long last passed
+	@$(SUITE) -ledger '$(LEDGER)' status
+
+release-check: ## run the benchmark, the packages, Kubernetes, a fresh machine, the time budgets and a full rotation; needs what make long needs
+	+@LONG_COMMAND=rotation sh tools/steps.sh --no-skips install-long bench dist-test kubernetes-test fresh-test budgets causes-test $(LONG_PARTS)
+
+budgets: ## check the time budgets of the tiers on a clean clone of HEAD; needs root and an idle machine
+	@sh tools/budgets.sh
 
 fresh-test: ## run make test and .ci/run of HEAD in a minimal Debian, or one of them with TIERS=test or TIERS=ci; needs root
 	sh tools/fresh-test.sh $(TIERS)

@@ -262,6 +262,12 @@ func TestArchitecture(t *testing.T) {
 			t.Errorf("%s is listed as an engine and is not there", dir)
 		}
 	}
+	for dir, sources := range code.packages {
+		isDriver := is(dir, engines) == "" && !under(dir, "tools/...")
+		if isDriver && !slices.ContainsFunc(sources, func(s source) bool { return s.test }) {
+			t.Errorf("%s is a driver without tests beside it", dir)
+		}
+	}
 	for _, dir := range top {
 		if _, err := os.Stat(path.Join(dir, "README.md")); err != nil {
 			t.Errorf("a folder of the top level without a picture of itself: %v", err)

@@ -8,10 +8,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // etc copies a text into a folder where the files that it names are: what is below from is below the folder.
@@ -123,7 +125,10 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 // foreign are flags of other programs in our texts, on lines that name our program too.
 var foreign = []string{"--help", "--from-literal", "--build-arg", "--set", "--only", "--network", "--stop-timeout"}
 
-var built string
+var (
+	built        string
+	trackSources sync.Once
+)
 
 // TestMain builds the command for the tests that ask it.
 func TestMain(m *testing.M) {
@@ -145,6 +150,9 @@ func TestMain(m *testing.M) {
 // run runs the command and returns what it printed.
 func run(t *testing.T, code int, args ...string) string {
 	t.Helper()
+	trackSources.Do(func() {
+		testfile.Track(t, ".", "../go.mod", "../cascade", "../geo", "../node", "../signaling", "../turn")
+	})
 	command := exec.CommandContext(t.Context(), built, args...)
 	command.Env = []string{"HOME=" + t.TempDir()}
 	out, err := command.CombinedOutput()

@@ -14,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // fleet is machines with settings files in virtual time, 200 ms of round trip apart.
@@ -97,6 +98,7 @@ func (f *fleet) converge(title string, limit time.Duration) time.Duration {
 }
 
 func TestEditReaches24Nodes(t *testing.T) {
+	tier.Sim(t)
 	size := 24
 	if testing.Short() { // the race detector
 		size = 4

@@ -222,6 +222,7 @@ func TestEncryptedMeetingsRefuseCallers(t *testing.T) {
 }
 
 func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		h := w.host()
 		h.record("start")
@@ -261,6 +262,7 @@ func TestCallerIsToldBeforeItIsHeard(t *testing.T) {
 }
 
 func TestCallerWaitsForTheMeetingAndKeepsNoneOpen(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		p := w.call().press(w.pin())
 		p.expect(menu.Welcome, menu.NotFound)

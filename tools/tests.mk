@@ -3,25 +3,42 @@
 # The seed of the property tests; 0 selects a random seed.
 export RAPID_SEED ?= 1
 
-.PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-long fuzz
+.PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-short e2e-long fuzz
+.PHONY: $(LONG_PARTS) bin/load causes-test
 .PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour captions-test kubernetes-test lab lab-short lab-test lab-clean
 
-# The linter is built and run at the lowest priority, so that in `make ci` it uses only the CPU time that the tests leave idle.
 lint: $(LINTER) $(ACTIONLINT) page-modules ## run the linters, and check the formatting and the workflows
 	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml
 	cd $(PAGE) && npm run lint && npx oxfmt --check console && npx oxlint console
-	nice -n 19 $(LINTER) run ./...
+	$(LINTER) run ./...
 
-# These tags cover every file, because no build constraint uses !lab, !load or !long.
+# These tags cover every file, because no build constraint uses their negation.
 vet:
-	$(GO) vet -tags lab,load,long ./...
+	$(GO) vet -tags lab,load,long,page ./...
 
-# The slowest packages start first, or one core idles while the last of them ends.
-SLOWEST := ./node/conference ./node/systest/chaos ./node
-
+SUITE := $(GO) run ./tools/suite
 # Tests have small heaps and much garbage: at the default GOGC, the collector takes up to a quarter of their CPU time.
-unit: ## run the Go tests
-	GOGC=400 GOMEMLIMIT=2GiB $(GO) test -vet=off -count=1 -p 3 -timeout 15m $(SLOWEST) ./...
+TEST_GC    := GOGC=400 GOMEMLIMIT=2GiB
+TEST_FLAGS := -vet=off -p 3 -timeout 20m
+# The slowest packages start first, or one core idles while the last of them ends.
+SLOWEST := ./node ./node/cmd/atoll ./node/systest/hostile
+
+unit: ## run the Go tests of make test
+	@$(TEST_GC) $(SUITE) test $(TEST_FLAGS) $(SLOWEST) ./...
+
+# `go doc ./tools/suite` describes the rotation. Its ledger outlasts make clean and git clean.
+LEDGER       ?= $(shell git rev-parse --git-common-dir)/long.json
+MINUTES      ?= 20
+LONG_COMMAND ?= long
+
+$(LONG_PARTS): long-%:
+	@$(SUITE) -ledger '$(LEDGER)' -commit '$(VERSION)' -time $(MINUTES)m $(LONG_COMMAND) $*
+
+long-browser long-lab long-jitsi long-load: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
+long-browser: page-modules bin/load
+
+bin/load:
+	$(GO) build -o $@ ./tools/load/cmd/load
 
 # The Go tests with random seeds, wall-clock performance thresholds, long simulations and mutation tests.
 unit-long:
@@ -30,20 +47,18 @@ unit-long:
 # Package node runs clusters in real time, which takes a whole core with the race detector. Beside other packages its nodes miss each other's
 # heartbeats and its links shed video, so it runs alone.
 RACE_ALONE := node
-RACE := CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3
+RACE := $(TEST_GC) CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3
 
 race: ## run the Go tests with the race detector and shortened simulations
-	$(RACE) -timeout 20m ./$(RACE_ALONE)
-	$(RACE) -timeout 40m $(filter-out $(shell $(GO) list ./$(RACE_ALONE)),$(shell $(GO) list ./...))
+	ATOLL_SIM=1 $(RACE) -timeout 20m ./$(RACE_ALONE)
+	ATOLL_SIM=1 $(RACE) -timeout 40m $(filter-out $(shell $(GO) list ./$(RACE_ALONE)),$(shell $(GO) list ./...))
 
 # CI runs the race detector on every package of the product that has a goroutine or a lock, except as listed here. `make race` has no exceptions.
-CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
+CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go --exclude=*_test.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
 # Simulations of whole clusters, which take minutes with the race detector.
-RACE_EXCLUDED := cascade/member node/cert/acme node/systest/chaos node/systest/failover node/systest/hostile node/systest/interpreters node/systest/summaries node/systest/tickets
-# An engine with long property tests, and the command, whose tests start the nodes that package node covers.
-RACE_EXCLUDED += cascade/room node/cmd/atoll
-# Its own tests start no goroutine; those of package node run it in whole clusters.
-RACE_EXCLUDED += node/config/settings
+RACE_EXCLUDED := cascade/member node/cert/acme
+# The command, whose tests start the nodes that package node covers.
+RACE_EXCLUDED += node/cmd/atoll
 # The simulations in these packages take over 15 minutes, so CI runs one test for each way in which their goroutines interact.
 RACE_SAMPLED := node/conference cascade/link node/sfu node/mesh node/systest/operations
 RACE_SAMPLES := Concurrent.* TablesAreReadWhileTheyGrow TableGrowsWhileThePacketSideWrites PacketDuringCacheReplayIsNotLost
@@ -53,7 +68,7 @@ RACE_SAMPLES += EncoderIsModerated XMPPChatAcrossNodes
 race-shared:
 	$(RACE) -timeout 20m ./$(RACE_ALONE)
 	$(RACE) -timeout 20m $(addprefix ./,$(filter-out $(RACE_ALONE) $(RACE_EXCLUDED) $(RACE_SAMPLED),$(CONCURRENT)))
-	$(RACE) -timeout 20m -run '^Test($(subst $() ,|,$(RACE_SAMPLES)))$$' $(addprefix ./,$(RACE_SAMPLED))
+	ATOLL_SIM=1 $(RACE) -timeout 20m -run '^Test($(subst $() ,|,$(RACE_SAMPLES)))$$' $(addprefix ./,$(RACE_SAMPLED))
 
 page-modules: $(PAGE)/node_modules/.package-lock.json
 
@@ -74,9 +89,14 @@ lab: $(BIN) ## run the whole network lab: real nodes, real browsers, an emulated
 e2e: $(BIN) page-modules
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e
 
+# CI leaves the slowest of these files to make long.
+E2E_SLOW := axe background devices hostcontrols notices paths phone presenting private screen speaker weak
+
+e2e-short: $(BIN) page-modules
+	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e -- $(E2E_SLOW:%=--exclude e2e/%.test.ts)
+
 # Runs the browser tests that are slow or judge speed.
-e2e-long: $(BIN) bin/atoll-$(RELEASE) page-modules
-	$(GO) build -o bin/load ./tools/load/cmd/load
+e2e-long: $(BIN) bin/atoll-$(RELEASE) page-modules bin/load
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e -- --mode long
 
 # Measures the resource usage of the real binary.
@@ -119,11 +139,18 @@ LAB_PACKAGES = $(sort $(dir $(addprefix ./,$(LABS))))
 # RUN selects lab tests: make lab-test RUN=TestPartition.
 RUN = ^($(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(LABS) | sort -u | paste -sd '|'))$$
 
+# CI leaves these to make long.
+LAB_SLOW := ^Test(Drain|ThreeNodes)$$
+
 lab-short: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
-	@$(GO) test -tags lab -vet=off -count=1 -p 1 -timeout 20m -v -run '$(RUN)' $(LAB_PACKAGES)
+	@$(GO) test -tags lab -vet=off -count=1 -p 1 -timeout 20m -v -run '$(RUN)' -skip '$(LAB_SLOW)' $(LAB_PACKAGES)
 
 lab-test: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
 	@$(GO) test -tags lab,long -vet=off -count=1 -p 1 -timeout 180m -v -run '$(RUN)' $(LAB_PACKAGES)
+
+# It takes longer than a part of make long.
+causes-test:
+	$(MAKE) lab-test RUN=TestPlantedCauses
 
 lab-clean: ## clean up after lab runs that were killed; needs root
 	$(GO) run ./tools/lab/cmd/lab down

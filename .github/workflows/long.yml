@@ -4,7 +4,7 @@ on:
   workflow_dispatch:
     inputs:
       parts:
-        description: Steps to run, such as "fuzz bench"; all if empty
+        description: Steps to run, such as "long-sim long-lab"; all if empty
 
 permissions:
   contents: read

@@ -1,5 +1,3 @@
-//go:build long
-
 package link
 
 import (
@@ -11,6 +9,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // download starts a bulk transfer with Reno congestion control along the meeting's path, and returns how many bytes have arrived.
@@ -45,6 +44,7 @@ func download(t *testing.T, m *meeting) (received func() uint64, stop func()) {
 
 // TestBesideReno shares a bottleneck with a loss-based flow. The lab does the same with the kernel's TCP.
 func TestBesideReno(t *testing.T) {
+	tier.Sim(t)
 	const capacity, demand = 5e6, 9.5e6
 	for name, c := range map[string]struct{ queue, meetingAlone, downloadAlone time.Duration }{
 		"50ms queue":     {50 * ms, 3 * time.Second, 0},

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 var datagramsSent = flag.Int("datagrams", 100_000, "how many datagrams TestLongLink sends")
 
 // TestLongLink sends enough datagrams of mixed sizes that an accounting error of one byte per packet would stall the link.
 func TestLongLink(t *testing.T) {
+	tier.Sim(t)
 	datagrams := *datagramsSent
 	if testing.Short() {
 		datagrams = 20_000

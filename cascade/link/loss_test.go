@@ -13,7 +13,7 @@ const (
 	plainVersion = repairVersion - 1
 )
 
-// lossCase is a minute of video over a path that loses packets in both directions, counted from the first packet on.
+// lossCase is video over a path that loses packets in both directions, counted from the first packet on.
 type lossCase struct {
 	path         simnet.Link
 	bitrate      int
@@ -21,8 +21,9 @@ type lossCase struct {
 	maxP95       time.Duration
 }
 
-func (c lossCase) run(t *testing.T) {
-	duration := time.Minute
+func (c lossCase) run(t *testing.T) { c.runFor(t, time.Minute) }
+
+func (c lossCase) runFor(t *testing.T, duration time.Duration) {
 	if testing.Short() {
 		duration = 10 * time.Second
 	}

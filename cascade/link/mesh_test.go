@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestFullMesh links ten nodes with each other, uses every link, and prints what an idle one costs.
 func TestFullMesh(t *testing.T) {
+	tier.Sim(t)
 	simulate(t, 10, func(t *testing.T, r *rig) {
 		runtime.GC()
 		var before runtime.MemStats
@@ -129,6 +131,7 @@ func TestOldAndNewVersion(t *testing.T) {
 
 // TestLongUptime runs a link until its certificates have been renewed.
 func TestLongUptime(t *testing.T) {
+	tier.Sim(t)
 	if testing.Short() {
 		t.Skip("days of heartbeats are minutes under the race detector; the plain run has them")
 	}

@@ -9,6 +9,7 @@ import (
 )
 
 func TestPartitionsHeal(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range []struct {
 		size, cut int
 		lasts     time.Duration

@@ -9,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestRestartWithEmptyFolder restarts a node on its address with another name.
@@ -64,6 +65,7 @@ func TestRestartWithTheSameName(t *testing.T) {
 
 // A node moves to another machine with its data folder. The old address is silent, or belongs to another node.
 func TestChangedAddress(t *testing.T) {
+	tier.Sim(t)
 	for name, c := range map[string]struct {
 		size int
 		away time.Duration
@@ -125,6 +127,7 @@ func TestChangedAddress(t *testing.T) {
 
 // The machines' addresses change while their nodes run. No member may appear to leave, and the old address stays unused.
 func TestMove(t *testing.T) {
+	tier.Sim(t)
 	for _, size := range []int{2, 5, many()} {
 		simulate(t, 7, func(w *world) {
 			nodes := w.cluster(size)

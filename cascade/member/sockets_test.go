@@ -19,6 +19,7 @@ var realLists = 50
 
 // This test uses real sockets and real time. Its limit assumes an idle machine.
 func TestFiftyRealListsFormOneCluster(t *testing.T) {
+	tier.Sim(t)
 	size := realLists
 	secret := identity.NewSecret()
 	lists := make([]*List, size)

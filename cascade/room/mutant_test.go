@@ -41,6 +41,7 @@ func TestMutants(t *testing.T) {
 	for name, edits := range mutants {
 		t.Run(name, func(t *testing.T) {
 			command := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay(t, edits), "-run", "^TestSimulation$", ".")
+			command.Env = append(command.Environ(), "ATOLL_SIM=1")
 			out, err := command.CombinedOutput()
 			_, finding, found := strings.Cut(string(out), "ATOLL_SEED=")
 			if !found {

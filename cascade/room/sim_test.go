@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const simSteps = 300
@@ -162,6 +164,7 @@ func (n *node) String() string { return string(n.name) }
 
 // TestSimulation runs random meetings. ATOLL_SEEDS sets their number; ATOLL_SEED runs a single one.
 func TestSimulation(t *testing.T) {
+	tier.Sim(t)
 	if s := os.Getenv("ATOLL_SEED"); s != "" {
 		seed, _ := strconv.ParseUint(s, 10, 64)
 		for _, line := range simulate(seed).failures {

@@ -7,11 +7,13 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // After any changes of links, sources and demand, every wanted and reachable source eventually arrives over one live path, and nothing else
 // is sent. Subscriptions never form a loop.
 func TestMeshConverges(t *testing.T) {
+	tier.Sim(t)
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.IntRange(2, 5).Draw(t, "nodes")
 		delays := rapid.SliceOfN(rapid.IntRange(0, 300), 16, 16).Draw(t, "delays")

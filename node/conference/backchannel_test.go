@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // textViewer is a viewer with only a channel for text.
@@ -176,6 +177,7 @@ func TestThousandVotesCostOneMessagePerNode(t *testing.T) {
 }
 
 func TestViewersVotesOutliveNodes(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, 4, func(t *testing.T, c *cluster) {
 		host, guest := c.at(0), c.at(1)
 		host.commandBroadcast("start")

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func bindToEU(pattern string) binding.Rules {
@@ -26,6 +27,7 @@ func (c *client) notAllowed() int {
 // these are to each other, so every route would prefer them. The control is the same meeting with a rule for another
 // room.
 func TestBoundRoomInFourRegions(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, 0, func(t *testing.T, c *cluster) {
 		c.net.SetDefault(simnet.Link{Delay: 5 * time.Millisecond})
 		for i := range 12 {

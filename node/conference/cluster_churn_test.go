@@ -15,6 +15,7 @@ import (
 // join, leave and chat, nodes crash and restart without state, and the network partitions and heals. Once it has
 // settled, everybody sees exactly the current occupants, there is exactly one moderator, and everybody is heard.
 func TestClusterChurn(t *testing.T) {
+	tier.Sim(t)
 	seeds, seconds := tier.Pick([]uint64{1}, []uint64{1, 2}), 270
 	if underRace {
 		seeds, seconds = seeds[:1], 80

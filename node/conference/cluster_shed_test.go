@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // connect joins the first two nodes at 100 ms RTT. A rate comes with a queue of 100 ms.
@@ -70,6 +71,7 @@ func TestBottleneck(t *testing.T) {
 
 // TestRoomsShareABottleneck: a room with three times the demand of another gets about as much.
 func TestRoomsShareABottleneck(t *testing.T) {
+	tier.Sim(t)
 	if testing.Short() {
 		t.Skip("streams eight cameras for 25 s")
 	}
@@ -101,6 +103,7 @@ func TestRoomsShareABottleneck(t *testing.T) {
 
 // TestSixCamerasOverALossyLink: at 2 % loss both ways a viewer gets 99 % of the 720p packets.
 func TestSixCamerasOverALossyLink(t *testing.T) {
+	tier.Sim(t)
 	lossy := 20 * time.Second
 	if testing.Short() {
 		lossy = 5 * time.Second

@@ -14,21 +14,19 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestDay runs a meeting on three nodes for 2 hours, 13 in the long tier, or as many as ATOLL_DAY says. One client
-// stays at each node throughout. Every hour nodes stall, the network partitions for up to five minutes, and two guests
-// join, talk and leave. Certificates are renewed after 12 hours and expire after 24; leases are renewed every ten
-// seconds. At the end the room must use no more memory and traffic than at the start.
+// TestDay runs a meeting on three nodes for 8 rounds of ten minutes, for 13 of an hour in the long tier, or for as many hours
+// as ATOLL_DAY says. One client stays at each node throughout. In every round nodes stall, the network partitions for up to
+// five minutes, and two guests join, talk and leave. Certificates are renewed after 12 hours and expire after 24; leases are
+// renewed every ten seconds. At the end the room must use no more memory and traffic than at the start.
 func TestDay(t *testing.T) {
+	tier.Sim(t)
 	// The test is sequential. A second processor, and frequent collections of so little garbage, would cost 50 % more
 	// time.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
-	hours := 13
-	if !tier.Long() || underRace {
-		hours = 2
-	}
+	rounds, period := tier.Pick(8, 13), tier.Pick(10*time.Minute, time.Hour)
 	if n, err := strconv.Atoi(os.Getenv("ATOLL_DAY")); err == nil {
-		hours = n
+		rounds, period = max(n, 4), time.Hour
 	}
 	inCluster(t, 24, 3, func(t *testing.T, c *cluster) {
 		d := day{T: t, cluster: c, random: rand.New(rand.NewPCG(24, 0))}
@@ -41,24 +39,24 @@ func TestDay(t *testing.T) {
 		wait(time.Minute)
 		d.guests()
 		before := d.measure()
-		heaps := make([]uint64, hours)
-		for hour := range hours {
+		heaps := make([]uint64, rounds)
+		for round := range rounds {
 			began := time.Now()
 			d.stalls()
 			d.cut()
 			d.guests()
-			d.checkResidents(hour)
-			heaps[hour] = heap()
-			wait(time.Hour - time.Since(began))
+			d.checkResidents(round)
+			heaps[round] = heap()
+			wait(period - time.Since(began))
 		}
 		after := d.measure()
-		t.Logf("first %+v, last %+v, heap by the hour %d", before, after, heaps)
+		t.Logf("first %+v, last %+v, heap by the round %d", before, after, heaps)
 		if after.bytes > before.bytes+before.bytes/10 || after.goroutines > before.goroutines+3 { // finalizers count while they run
 			t.Errorf("first %+v, last %+v", before, after)
 		}
 		// What streams remember of departed clients rises and falls, while a leak only rises. The minimum of each half
-		// tells them apart. Three hours are too few for that.
-		if first, last := slices.Min(heaps[:(hours+1)/2]), slices.Min(heaps[(hours+1)/2:]); hours > 3 && last > first+first/10 {
+		// tells them apart.
+		if first, last := slices.Min(heaps[:rounds/2]), slices.Min(heaps[rounds/2:]); last > first+first/10 {
 			t.Errorf("%d KB in the first half, %d KB in the second", first>>10, last>>10)
 		}
 	})
@@ -109,12 +107,12 @@ func (d *day) guests() {
 }
 
 // checkResidents checks that the permanent clients get each other's presence and chat, and list nobody else.
-func (d *day) checkResidents(hour int) {
-	d.residents[hour%len(d.residents)].chat("still here")
+func (d *day) checkResidents(round int) {
+	d.residents[round%len(d.residents)].chat("still here")
 	wait(time.Second)
 	for _, cl := range d.residents {
 		if seen, read := len(cl.occupants()), cl.chats("still here"); seen != len(d.residents) || read != 1 {
-			d.Errorf("hour %d: %s sees %d and read it %d times", hour, cl.id, seen, read)
+			d.Errorf("round %d: %s sees %d and read it %d times", round, cl.id, seen, read)
 		}
 		cl.trimReceived()
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // cuts cuts the last link of a viewer's path count times, every fourth time in one direction only. It returns the 95th
@@ -70,7 +71,10 @@ func testCuts(t *testing.T, regions []string, count, controlCount int) {
 	}
 }
 
-func TestBackupBridgesCuts(t *testing.T) { testCuts(t, []string{"eu", "us", "ap", "west"}, 4, 1) }
+func TestBackupBridgesCuts(t *testing.T) {
+	tier.Sim(t)
+	testCuts(t, []string{"eu", "us", "ap", "west"}, 4, 1)
+}
 
 // TestTransitNode: a node that does not hold the room carries it, also after the cut link's connections have timed out.
 func TestTransitNode(t *testing.T) {
@@ -149,6 +153,7 @@ func TestRefusedSubscriptionRecoversAfterHandOvers(t *testing.T) {
 
 // TestSlowLinkIsAvoided: the RTT of the direct link steps from 150 to 350 ms in mid-call.
 func TestSlowLinkIsAvoided(t *testing.T) {
+	tier.Sim(t)
 	inWAN(t, []string{"eu", "west", "us"}, func(_ *testing.T, w *wan) {
 		w.meet(1, 2)
 		w.wantPath(0, 1)

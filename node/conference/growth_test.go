@@ -7,11 +7,14 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestMemoryIsBoundedUnderTurnover: a room that is never empty uses no more memory after many senders than after the
 // first two hundred. ATOLL_PEOPLE sets their number.
 func TestMemoryIsBoundedUnderTurnover(t *testing.T) {
+	tier.Sim(t)
 	const atOnce, first = 5, 200
 	people := 600
 	if s := os.Getenv("ATOLL_PEOPLE"); s != "" {

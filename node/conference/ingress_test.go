@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestEachLayerEntersEachRegionOnce(t *testing.T) {
+	tier.Sim(t)
 	regions := twelveNodes
 	if testing.Short() {
 		regions = regions[:6]
@@ -34,6 +36,7 @@ func TestEachLayerEntersEachRegionOnce(t *testing.T) {
 
 // TestIngressIsReplaced: the next node in the hash order takes over, without loss unless the ingress dies.
 func TestIngressIsReplaced(t *testing.T) {
+	tier.Sim(t)
 	for name, remove := range map[string]func(w *wan, n *clusterNode, v *viewer){
 		"drains": func(w *wan, n *clusterNode, _ *viewer) {
 			w.must(n.mesh.SetDraining(true))
@@ -77,6 +80,7 @@ func TestIngressIsReplaced(t *testing.T) {
 
 // TestIngressTakesADetour: a cut link of an ingress makes paths of four nodes, and no second copy.
 func TestIngressTakesADetour(t *testing.T) {
+	tier.Sim(t)
 	for name, regions := range map[string][]string{
 		"through the origin's region": {"eu", "us", "us", "eu"},
 		"through its own leaf":        {"eu", "us", "us", "us"},
@@ -106,6 +110,7 @@ func TestIngressTakesADetour(t *testing.T) {
 
 // TestHandOverBetweenRegions: a viewer and then the sender move while an ingress is in use.
 func TestHandOverBetweenRegions(t *testing.T) {
+	tier.Sim(t)
 	inWAN(t, []string{"eu", "us", "us", "eu", "us"}, func(_ *testing.T, w *wan) {
 		w.meet(1, 2, 3)
 		ingress := w.path(1)[1]
@@ -153,6 +158,7 @@ func (w *wan) handOver(c *client, to int) {
 
 // TestLegacyNodeInEveryPosition: a node of version 4 is sent nothing new as origin, subscriber or relay; tappedMesh checks that.
 func TestLegacyNodeInEveryPosition(t *testing.T) {
+	tier.Sim(t)
 	for position := range 3 {
 		inWAN(t, []string{"eu", "us", "us"}, func(t *testing.T, w *wan) {
 			w.locked(func() { w.legacy = w.nodes[position].key.Name() })

@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestStopWhileARoomOpens: a join that waits for the room to open does not block the shutdown.
@@ -57,6 +58,7 @@ func TestJoinThatWaitsForItsRoomIsListed(t *testing.T) {
 // A holder's messages are no proof that its occupants have arrived: they may be changes to a shard that the node lacks, or
 // replies to its previous replica of the room.
 func TestRoomOpensWithItsOccupants(t *testing.T) {
+	tier.Sim(t)
 	for name, chatInterval := range map[string]time.Duration{"quiet": time.Hour, "busy": 25 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 21, 3, func(t *testing.T, c *cluster) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // remoteTransport describes a transport at another node.
@@ -24,6 +25,7 @@ func (c *client) requestNewSession() {
 // TestNoAnswerToRestart: a client that answers an ICE restart by requesting a new session, or not at all, gets a new
 // session.
 func TestNoAnswerToRestart(t *testing.T) {
+	tier.Sim(t)
 	for name, ends := range map[string]bool{"it asks for a new session": true, "it does not answer": false} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // meet joins one browser at each of the nodes, which all speak and watch each other.
@@ -47,6 +48,7 @@ func (b *browser) ssrcs() string {
 // TestMediaAfterATakeover: two participants of a dead node arrive at their standbys 10 ms apart, and their streams stay
 // suspended. Everybody is heard again within a few round trips, and seen soon after, on the SSRCs that the clients know.
 func TestMediaAfterATakeover(t *testing.T) {
+	tier.Sim(t)
 	const delay = 10 * time.Millisecond
 	for name, test := range map[string]struct {
 		standbys [2]int
@@ -187,6 +189,7 @@ func TestHolderKeepsTheClientThatItReinvited(t *testing.T) {
 
 // TestHangingChannelIsReplacedInAPause: a Jitsi client never notices that its bridge channel ends at a vanished machine.
 func TestHangingChannelIsReplacedInAPause(t *testing.T) {
+	tier.Sim(t)
 	for name, test := range map[string]struct {
 		then   func(c *cluster, a *client, speak func(time.Duration))
 		offers int

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // setRate joins two nodes at 50 ms RTT. A rate comes with a queue of 100 ms.
@@ -62,4 +63,7 @@ func testTransitBottleneck(t *testing.T, firstRate, secondRate int, ownRoom bool
 	})
 }
 
-func TestTransitBottleneck(t *testing.T) { testTransitBottleneck(t, 0, 1e6, false) }
+func TestTransitBottleneck(t *testing.T) {
+	tier.Sim(t)
+	testTransitBottleneck(t, 0, 1e6, false)
+}

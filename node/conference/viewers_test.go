@@ -20,6 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // spectator is a viewer without a transport.
@@ -181,6 +182,7 @@ func TestBroadcastFollowsTheStageAndLeavesOutTheUntold(t *testing.T) {
 
 // The viewer's node is further from the room's directory than a join waits.
 func TestViewerFindsADistantRoom(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, 7, func(t *testing.T, c *cluster) {
 		host := c.at(0)
 		host.commandBroadcast("start")

@@ -257,6 +257,7 @@ func TestReceiverThatReportsNoAudio(t *testing.T) {
 // Two speakers and the lowest layer of a busy camera take more than all of 300 kbit/s. The queue that the drop has filled
 // must still drain, and its loss must not be answered with redundant audio.
 func TestFullQueueDrainsAtTheLowestLayer(t *testing.T) {
+	tier.Sim(t)
 	for seed := range tier.Pick(12, 24) {
 		r := newRig(t)
 		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)

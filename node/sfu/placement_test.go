@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // placement is the number of links between the senders and the receivers of a scenario.
@@ -20,6 +22,7 @@ var (
 
 // TestScenarios holds remote sources to the same expectations as local ones.
 func TestScenarios(t *testing.T) {
+	tier.Sim(t)
 	both, all := []placement{sameNode, oneLink}, []placement{sameNode, oneLink, threeLinks}
 	for _, scenario := range []struct {
 		name       string

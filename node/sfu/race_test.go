@@ -8,11 +8,14 @@ import (
 	"time"
 
 	"github.com/pion/rtcp"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The control side changes everything while goroutines deliver each participant's packets. The test is for the race
 // detector, and also shows that no call deadlocks.
 func TestConcurrentUse(t *testing.T) {
+	tier.Sim(t)
 	const clients = 5
 	r := newRig(t)
 	r.room = NewRoom(Config{})

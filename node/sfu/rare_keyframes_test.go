@@ -8,6 +8,7 @@ import (
 	"github.com/pion/rtcp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // studio is an encoder that ignores PLIs and answers NACKs, and a viewer of it.
@@ -109,6 +110,7 @@ func (s *studio) run(d time.Duration) (sent, shown int, freeze time.Duration) {
 }
 
 func TestRareKeyframesSurviveAnOutage(t *testing.T) {
+	tier.Sim(t)
 	downlink := func(s *studio, cut bool) {
 		s.viewer.loss = 0
 		if cut {

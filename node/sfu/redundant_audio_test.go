@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // Only the receiver with 10 % loss gets redundant audio, silence is not duplicated, and redundancy ends with the loss.
@@ -93,6 +94,7 @@ func TestRedundantAudioWithoutTWCC(t *testing.T) {
 // A rise in delay on a lossy downlink briefly looks like a queue. Audio keeps at least one copy throughout, and two for
 // all but a second.
 func TestRedundancySurvivesDelayIncrease(t *testing.T) {
+	tier.Sim(t)
 	for seed := range uint64(10) {
 		r := newRig(t)
 		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // A link carries each encoding that a receiver behind it wants. A node that handles one encoding at a time gets the
@@ -98,6 +100,7 @@ func TestLostKeyframeStartDuringSwitch(t *testing.T) {
 // The keyframe starts of all encodings arrive in any order. The receiver ends up on its target layer, and the
 // reordering causes no keyframe request.
 func TestReorderedKeyframeStarts(t *testing.T) {
+	tier.Sim(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
 		c.jitter = time.Duration(rapid.IntRange(0, 38).Draw(rt, "jitter")) * time.Millisecond

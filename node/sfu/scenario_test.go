@@ -11,6 +11,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The wire bitrates of what sendPacedFrames and runViewers send.
@@ -398,6 +400,7 @@ func everydayPaths() []scenario {
 
 // TestCongestionControl prints the scenario table with -v.
 func TestCongestionControl(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range append(everydayPaths(), rfc8867()...) {
 		if !testing.Short() || c.seconds <= 15 {
 			t.Run(c.name, func(t *testing.T) { c.check(t, sameNode) })

@@ -81,7 +81,7 @@ func TestPatterns(t *testing.T) {
 		if got := mapper.Matches(c.pattern, c.name); got != c.want {
 			t.Errorf("%.20q, %.20q: %v", c.pattern, c.name, got)
 		}
-		if took := time.Since(began); took > time.Second && tier.Long() {
+		if took := time.Since(began); took > tier.Pick(10*time.Second, time.Second) {
 			t.Errorf("%.20q took %v", c.pattern, took)
 		}
 	}

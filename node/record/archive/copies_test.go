@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/webm"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // voices says for each second who is heard: l is the lecturer, q asks a question, b is both, a dot is silence, and a space is not recorded.
@@ -97,6 +98,7 @@ func (n *node) copies() (videos [][]byte) {
 }
 
 func TestCopiesAreChosenByWhatTheyHeard(t *testing.T) {
+	tier.Sim(t)
 	const always = 60
 	whole, asked := repeat("l", 59), repeat("l", 20, "q", 20, "l", 20)
 	for name, test := range map[string]struct {

@@ -3,8 +3,6 @@ package speaker
 import (
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const packet = 20 * time.Millisecond
@@ -82,10 +80,9 @@ func TestStopsAfterSilenceAndWakesUp(t *testing.T) {
 	r.talk(time.Second, map[string]uint8{"a": 20, "b": 20})
 	r.talk(time.Second, map[string]uint8{"a": 100, "b": 20})
 	r.now = r.now.Add(1000 * time.Hour)
-	started := time.Now()
 	r.d.Tick(r.now)
-	if took := time.Since(started); took > time.Second && tier.Long() {
-		t.Errorf("a thousand hours took %v", took)
+	if caughtUp := r.d.nextElection.Sub(r.d.lastLevelAt); caughtUp > roomIdleTimeout+electionInterval {
+		t.Errorf("it has held elections for %v of silence", caughtUp)
 	}
 	r.want(t, "a")
 	r.talk(2*time.Second, map[string]uint8{"b": 100})

@@ -1,5 +1,3 @@
-//go:build long
-
 package captions
 
 import (
@@ -13,6 +11,7 @@ import (
 
 // TestOpenMicrophones has more microphones than the SFU forwards. Captions must not lift that limit.
 func TestOpenMicrophones(t *testing.T) {
+	tier.Sim(t)
 	withServer(t, 2, func(t *testing.T, w *cluster) {
 		for n := range 30 {
 			w.join(n%2, fmt.Sprint("P", n)).setBackground(nil)
@@ -53,6 +52,7 @@ func TestOpenMicrophones(t *testing.T) {
 
 // TestSlotChangesHands has more microphones than the SFU has slots, so a speaker gets another's when it begins.
 func TestSlotChangesHands(t *testing.T) {
+	tier.Sim(t)
 	withServer(t, 1, func(t *testing.T, w *cluster) {
 		for n := range 54 {
 			w.join(0, fmt.Sprint("P", n)).setBackground(nil)

@@ -1,5 +1,3 @@
-//go:build long
-
 package captions
 
 import (
@@ -16,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/opus"
 	"github.com/atoll-mesh/atoll/node/record/codec"
 	"github.com/atoll-mesh/atoll/node/record/webm"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 var (
@@ -51,6 +50,7 @@ func audible(t *testing.T, file string) (sentences [][2]time.Duration) {
 
 // Each text takes 3 s, so it arrives after the death, the pause and the stop that follow its speech.
 func TestRecordedCaptionsAreAtTheirSpeech(t *testing.T) {
+	tier.Sim(t)
 	withServer(t, 3, func(t *testing.T, w *cluster) {
 		var recogniser stub
 		w.server.answerWith(func(rw http.ResponseWriter, r *http.Request) {

@@ -1,5 +1,3 @@
-//go:build long
-
 package captions
 
 import (
@@ -52,6 +50,7 @@ func TestSlowServerGetsMergedRequestsInTurn(t *testing.T) {
 }
 
 func TestSpeakersNodeGoes(t *testing.T) {
+	tier.Sim(t)
 	for _, how := range []string{"killed", "drained", "powered off"} {
 		t.Run(how, func(t *testing.T) {
 			withServer(t, 2, func(t *testing.T, w *cluster) {

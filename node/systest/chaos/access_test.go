@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -17,6 +19,7 @@ const (
 
 // TestAccessChaos is the storm for locks and roles: ten nodes, partitions, long outages, and strangers at the door.
 func TestAccessChaos(t *testing.T) {
+	tier.Sim(t)
 	playSeeds(t, seeds(2, 300), func(t *testing.T, seed uint64) excuses {
 		l, cluster := locks[seed%uint64(len(locks))], topology{10, 10 * time.Millisecond, 280 * time.Millisecond}
 		return inCluster(t, seed, cluster, func(w *world) { playAccess(w, seed, l) }, l.flags()...)

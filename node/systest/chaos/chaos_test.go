@@ -27,6 +27,7 @@ const (
 )
 
 func TestChaos(t *testing.T) {
+	tier.Sim(t)
 	playSeeds(t, seeds(4, 100), func(t *testing.T, seed uint64) excuses {
 		return inWorld(t, seed, func(w *world) { play(w, seed) })
 	})
@@ -34,11 +35,13 @@ func TestChaos(t *testing.T) {
 
 // In this storm a client moves to a node that has just stopped hearing another holder of its room.
 func TestHolderFallsSilentDuringAMove(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 48, func(w *world) { play(w, 48) })
 }
 
 // In this storm a node wakes from a stall and appoints a stand-in, as the others have done meanwhile.
 func TestStalledNodeAppointsASecondStandIn(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 52, func(w *world) { play(w, 52) })
 }
 
@@ -53,7 +56,7 @@ func inCluster(t *testing.T, seed uint64, cluster topology, f func(*world), flag
 	// Virtual time runs one instant after the other: a second processor only adds wake-ups.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
-	cryptotest.SetGlobalRandom(t, seed) // node names decide who is standby and sequencer
+	cryptotest.SetGlobalRandom(t, seed) // for the ids of sessions and endpoints
 	used := excuses{}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, seed, cluster, flags)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The tests in this file play one crash each, at a moment that random actions seldom hit.
@@ -159,6 +160,7 @@ func TestModeratorNeverResumes(t *testing.T) {
 }
 
 func TestCrashJustAfterAJoin(t *testing.T) {
+	tier.Sim(t)
 	for name, returns := range map[string]bool{"the newcomer resumes": true, "the newcomer is gone": false} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
@@ -269,6 +271,7 @@ func TestSenderVisitsForHalfASecond(t *testing.T) {
 
 // TestLockedRoomKeepsThoseWhoResume at a node that has never seen them enter.
 func TestLockedRoomKeepsThoseWhoResume(t *testing.T) {
+	tier.Sim(t)
 	for _, test := range []struct {
 		people  int
 		crashes bool
@@ -336,6 +339,7 @@ func TestJoinDuringADrain(t *testing.T) {
 
 // TestTargetFailsDuringAHandOver of the only participant of a locked room, who goes on at the old node or at a third one.
 func TestTargetFailsDuringAHandOver(t *testing.T) {
+	tier.Sim(t)
 	for _, test := range []struct {
 		stalls bool
 		next   int

@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The tests in this file each play one scene of a meeting that uses the room modules.
@@ -141,6 +142,7 @@ func (w *world) stranger(at *machine, cfg participant.Config) *participant.Parti
 }
 
 func TestLobbyStaysShutInAPartition(t *testing.T) {
+	tier.Sim(t)
 	for alone, name := range []string{"the sequencer is cut off", "another node is cut off"} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
@@ -156,6 +158,7 @@ func TestLobbyStaysShutInAPartition(t *testing.T) {
 
 // A node that is cut off and has none of the participants opens a provisional meeting, once its copy of the room has expired.
 func TestLobbyRemovesWhoOpenedTheRoomInAPartition(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		all := w.hostedMeeting(w.Machines[0], w.Machines[1])
 		w.partition(w.Machines[2])
@@ -184,6 +187,7 @@ func TestLobbyRemovesWhoOpenedTheRoomInAPartition(t *testing.T) {
 }
 
 func TestLobbyStaysShutAfterARestart(t *testing.T) {
+	tier.Sim(t)
 	for _, orderly := range []bool{true, false} {
 		t.Run(fmt.Sprintf("orderly=%v", orderly), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {

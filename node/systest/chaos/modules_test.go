@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -20,6 +21,7 @@ const (
 
 // TestModulesChaos is the storm for the room modules: a meeting with a lobby, breakout rooms, polls and moderation.
 func TestModulesChaos(t *testing.T) {
+	tier.Sim(t)
 	playSeeds(t, seeds(4, 100), func(t *testing.T, seed uint64) excuses {
 		return inWorld(t, seed, func(w *world) { playModules(w, seed) })
 	})

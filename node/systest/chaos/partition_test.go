@@ -35,6 +35,7 @@ func inTier[T any](n int, cases []T) []T {
 }
 
 func TestLockHoldsInALargeCluster(t *testing.T) {
+	tier.Sim(t)
 	for _, cluster := range inTier(1, []topology{tenNodes, eighteenNodes}) {
 		for _, l := range inTier(1, locks) {
 			t.Run(fmt.Sprint(cluster.nodes, " nodes, ", l), func(t *testing.T) {
@@ -52,6 +53,7 @@ func TestLockHoldsInALargeCluster(t *testing.T) {
 }
 
 func TestHostOutranksStandIn(t *testing.T) {
+	tier.Sim(t)
 	for name, act := range map[string]func(standIn, guest, host *session){
 		"makes an owner":    func(s, guest, _ *session) { s.setAffiliation(guest, "owner") },
 		"makes a moderator": func(s, guest, _ *session) { s.setRole(guest, "moderator") },
@@ -94,6 +96,7 @@ func TestRolesAreCorrectedBeyondAPartition(t *testing.T) {
 }
 
 func TestLockLastsAsLongAsSessions(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range []struct {
 		lock lock
 		gap  time.Duration
@@ -116,6 +119,7 @@ func TestLockLastsAsLongAsSessions(t *testing.T) {
 }
 
 func TestYoungerMeetingHasNoAuthority(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range inTier(2, []struct {
 		lock      lock
 		latecomer command
@@ -160,6 +164,7 @@ func TestYoungerMeetingHasNoAuthority(t *testing.T) {
 }
 
 func TestLobbyHoldsThroughShortPartition(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, fiveNodes, func(w *world) {
 		members := w.lockedMeeting(byLobbyRule, w.Machines[0], w.Machines[0])
 		for _, m := range w.Machines[1:] { // at least one is no directory server of the room
@@ -176,6 +181,7 @@ func TestLobbyHoldsThroughShortPartition(t *testing.T) {
 // TestJoinTime measures from the client's dial to its own presence. Every node serves one join, over links that no
 // earlier join of its own has opened.
 func TestJoinTime(t *testing.T) {
+	tier.Sim(t)
 	took := map[string][]time.Duration{}
 	for _, seed := range inTier(1, []uint64{1, 2, 3, 4}) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

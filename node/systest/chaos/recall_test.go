@@ -3,11 +3,14 @@ package chaos
 import (
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestCrashAfterReloadAndRecall: the room's only node loses power just after the host has reloaded and two guests were
 // recalled from a breakout room, so the standby records disagree. The seed decides where and in which order they resume.
 func TestCrashAfterReloadAndRecall(t *testing.T) {
+	tier.Sim(t)
 	playSeeds(t, seeds(2, 100), func(t *testing.T, seed uint64) excuses {
 		return inWorld(t, seed, func(w *world) {
 			a := w.Machines[0]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -22,6 +23,7 @@ const (
 
 // TestRecordingChaos is the storm in a room that a rule records.
 func TestRecordingChaos(t *testing.T) {
+	tier.Sim(t)
 	// Mixing audio takes real CPU time.
 	playSeeds(t, seeds(2, 100), func(t *testing.T, seed uint64) excuses {
 		return inWorld(t, seed, func(w *world) { playRecording(w, seed) }, "--record", "large")

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/config/watch"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // step changes the secret file at one machine after the other.
@@ -60,6 +61,7 @@ func (l *packetLog) take() (streams map[string][]rtp.Header) {
 }
 
 func TestRotationEvictsANodeAndLosesNoPacket(t *testing.T) {
+	tier.Sim(t)
 	for seed := range uint64(max(*seedsFlag, 1)) {
 		t.Run(fmt.Sprint(seed+1), func(t *testing.T) {
 			inCluster(t, seed+1, topology{4, 10 * time.Millisecond, 128 * time.Millisecond}, rotateAndEvict)

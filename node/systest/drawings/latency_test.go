@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -31,6 +32,7 @@ const (
 )
 
 func TestStrokeReaches100(t *testing.T) {
+	tier.Sim(t)
 	synctest.Test(t, func(t *testing.T) { measure(t, 100) })
 }
 

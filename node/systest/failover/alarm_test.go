@@ -11,6 +11,7 @@ import (
 )
 
 func TestFailedLinkMovesNobody(t *testing.T) {
+	tier.Sim(t)
 	type scenario struct {
 		setup
 		cut string // the direction between holder and standby
@@ -51,6 +52,7 @@ func TestFailedLinkMovesNobody(t *testing.T) {
 
 // Ann resumes at a node that cannot hear her holder, which is alive and has Bob's voice for her.
 func TestResumeBeyondAFailedLink(t *testing.T) {
+	tier.Sim(t)
 	for _, b := range inTier(1, browsers) {
 		for _, after := range inTier(2, []time.Duration{3 * time.Second, 0, 400 * time.Millisecond}) {
 			t.Run(fmt.Sprint(b, ",", after), func(t *testing.T) {
@@ -71,6 +73,7 @@ func TestResumeBeyondAFailedLink(t *testing.T) {
 
 // A stalled host keeps its timers, so it even wakes with the fence and the media of the whole pause.
 func TestPausedHolderGivesWay(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range inTier(3, []struct {
 		browser
 		pause time.Duration
@@ -99,6 +102,7 @@ func TestPausedHolderGivesWay(t *testing.T) {
 }
 
 func TestBadLinkMovesNobody(t *testing.T) {
+	tier.Sim(t)
 	const pause = 150 * time.Millisecond
 	lasts := tier.Pick(time.Minute, time.Hour)
 	meet(t, setup{nodes: 2, browser: firefox}, func(m *meeting) {

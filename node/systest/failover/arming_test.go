@@ -24,6 +24,7 @@ func (m *meeting) drain(n *machine) {
 }
 
 func TestDrainLosesNoPacket(t *testing.T) {
+	tier.Sim(t)
 	type scenario struct {
 		browser
 		who   string

@@ -95,6 +95,7 @@ func TestHolderDies(t *testing.T) {
 }
 
 func TestSecondDeath(t *testing.T) {
+	tier.Sim(t)
 	for _, b := range inTier(1, browsers) {
 		t.Run(string(b), func(t *testing.T) {
 			meet(t, setup{nodes: 3, browser: b}, func(m *meeting) {
@@ -111,6 +112,7 @@ func TestSecondDeath(t *testing.T) {
 
 // Ann resumes at the node that Bob is not at, whichever was her standby, and loses that too.
 func TestSecondDeathBesideAnotherParticipant(t *testing.T) {
+	tier.Sim(t)
 	for _, seed := range inTier(1, []uint64{2, 0, 1, 5}) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			meet(t, setup{nodes: 3, browser: chromium, apart: true, seed: seed}, func(m *meeting) {
@@ -127,6 +129,7 @@ func TestSecondDeathBesideAnotherParticipant(t *testing.T) {
 }
 
 func TestStandbyDies(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range inTier(2, []struct {
 		browser
 		death

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // wantVideoRate waits, and checks that Ann receives all of Bob's video meanwhile.
@@ -60,6 +61,7 @@ func (m *meeting) wantNewKeys() {
 
 // The holder keeps sending during a partition, and Ann then resumes from the standby's last record.
 func TestResumeRepeatsNoNonce(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range []struct {
 		rate    int32
 		after   time.Duration
@@ -94,6 +96,7 @@ func TestResumeRepeatsNoNonce(t *testing.T) {
 
 // The next holder would know nothing of the record that the first has left beyond the partition.
 func TestMoveDuringAPartitionRepeatsNoNonce(t *testing.T) {
+	tier.Sim(t)
 	for name, move := range map[string]func(m *meeting, to *machine){
 		"resumption": func(m *meeting, to *machine) { m.ann.resumeAt(to) },
 		"drain":      func(m *meeting, _ *machine) { m.drain(m.Machines[0]) },
@@ -156,6 +159,7 @@ func TestFastStreamIsNotPausedWithoutAFailure(t *testing.T) {
 
 // Audio never pauses, and video only from its ceiling until the standby answers or its record has lost its keys.
 func TestStreamOutlivesItsStandby(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range []struct {
 		rate             int32
 		outage, maxPause time.Duration

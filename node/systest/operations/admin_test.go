@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -73,6 +74,7 @@ func TestListFromAnyNode(t *testing.T) {
 
 // The rooms fill several tasks at the gossip port, for the list and for the leases.
 func TestManyRooms(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		var rooms []string
 		for i := range 600 {

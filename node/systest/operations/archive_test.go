@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -163,6 +164,7 @@ func TestStoppingNodeStoresAndReportsRecordings(t *testing.T) {
 }
 
 func TestBrokenStoreShowsInMetricsAndAgeLimitDeletes(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		d, store := w.startArchivist(map[string]string{lessonID: lessonJID}, "--recordings-max-age", "3min")
 		defer d.PowerOff()

@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // reader is a participant who follows the captions.
@@ -261,6 +262,7 @@ var cuePattern = regexp.MustCompile(`00:(\d\d):(\d\d\.\d+) --> .*\n(.*)`)
 
 // Each of the first two recorders dies in turn, and the second one returns with its part.
 func TestRecordedCaptionsOutliveTheRecordersAndAPause(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		store := filepath.Join(t.TempDir(), "store")
 		first, second := w.start("eu", "--recordings", store), w.start("eu", "--recordings", store)

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestBreakoutRoomsBelongToTheirMeeting(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		host, bob, eve := w.join(w.a, "demo"), w.join(w.b, "demo"), w.join(w.b, "demo")
 		for _, request := range []string{`add" subject="One`, "assign"} {
@@ -44,6 +46,7 @@ func TestBreakoutRoomsBelongToTheirMeeting(t *testing.T) {
 }
 
 func TestWaitingGuestIsNoParticipantButKeepsTheMeetingOpen(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		host := w.join(w.a, "demo")
 		if _, err := host.Stream().Request(t.Context(), host.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit">`+

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestEncoderOutagesAreRepaired(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		host := w.joinAsProducer(w.c, "demo")
 		e := w.publish(w.a, "/whip/demo", host.streamKey("create-keys"), encoding{filler: 10}).want(http.StatusCreated)

@@ -101,6 +101,7 @@ func (f fault) play(t *testing.T) {
 }
 
 func TestPartitionLosesNoLecture(t *testing.T) {
+	tier.Sim(t)
 	f := fault{nodes: 2, rooms: 2, lasts: 20 * time.Second, begin: partition}
 	if tier.Long() {
 		f.rooms = 50
@@ -109,6 +110,7 @@ func TestPartitionLosesNoLecture(t *testing.T) {
 }
 
 func TestOtherCutsLoseNothing(t *testing.T) {
+	tier.Sim(t)
 	for name, f := range map[string]fault{
 		"speakers on both sides": {nodes: 2, lasts: 8 * time.Second, begin: partition, questions: true},
 		"a short cut":            {nodes: 2, lasts: 1500 * time.Millisecond, begin: partition},

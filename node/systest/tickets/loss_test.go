@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // inOldCluster runs a test with a locked meeting at the first of three nodes, none of which has just started or keeps standby records.
@@ -20,6 +21,7 @@ func inOldCluster(t *testing.T, test func(t *testing.T, c *cluster, host, guest 
 }
 
 func TestOnlyNodeOfAMeetingStops(t *testing.T) {
+	tier.Sim(t)
 	for name, stop := range map[string]func(c *cluster){
 		"at once": func(c *cluster) { c.Machines[0].Stop() },
 		"at the deadline of its drain": func(c *cluster) {
@@ -48,6 +50,7 @@ func TestOnlyNodeOfAMeetingStops(t *testing.T) {
 }
 
 func TestOnlyNodeOfAMeetingDies(t *testing.T) {
+	tier.Sim(t)
 	t.Run("the directory has the header", func(t *testing.T) {
 		inOldCluster(t, func(_ *testing.T, c *cluster, host, guest *client) {
 			c.kill(c.Machines[0], c.Machines[1])

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // newStreamKey makes or replaces the meeting's stream key.
@@ -86,6 +87,7 @@ func TestCrashRestoresOnlyTheLatestKey(t *testing.T) {
 }
 
 func TestInterruptedMeetingTakesItsRoomBack(t *testing.T) {
+	tier.Sim(t)
 	for name, comeBack := range map[string]func(*client, int){"session": (*client).resume, "ticket": func(cl *client, at int) { cl.join(at) }} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 3, func(t *testing.T, c *cluster) {

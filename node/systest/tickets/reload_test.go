@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestHostReloadsAsTheLastGuestLeaves(t *testing.T) {
@@ -56,6 +57,7 @@ func TestLoneHostReloadsDuringAPartition(t *testing.T) {
 }
 
 func TestHostReloadsWhileItsGuestsAreCutOff(t *testing.T) {
+	tier.Sim(t)
 	for _, cut := range []time.Duration{80 * time.Second, 120 * time.Second} {
 		t.Run(cut.String(), func(t *testing.T) {
 			inCluster(t, 3, func(t *testing.T, c *cluster) {

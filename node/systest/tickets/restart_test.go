@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference/ticket"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // eachSize runs a test on a single node and on three.
@@ -309,6 +310,7 @@ func TestEverybodyReturnsAtOnce(t *testing.T) {
 }
 
 func TestTwoRestarts(t *testing.T) {
+	tier.Sim(t)
 	for name, between := range map[string]func(c *cluster, host, guest *client){
 		"nobody returned":    func(*cluster, *client, *client) {},
 		"the host returned":  func(_ *cluster, host, _ *client) { host.join(0) },

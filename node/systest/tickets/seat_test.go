@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/conference/ticket"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestOneBrowserIsOnePerson(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(1)
 		host.lock("coral")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // storedRoom is what the API says of a room.
@@ -144,6 +145,7 @@ func TestKeysAreReplacedInTheMeetingAndInTheRoom(t *testing.T) {
 }
 
 func TestOneNameOnBothSidesOfAPartition(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		c.cutOff(10 * time.Second)
 		first, second := c.store(0, "", ""), c.store(2, "", "")

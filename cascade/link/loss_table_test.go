@@ -1,14 +1,15 @@
-//go:build long
-
 package link
 
 import (
 	"testing"
+	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestLossTable(t *testing.T) {
+	tier.Sim(t)
 	for name, c := range map[string]lossCase{
 		"0.1%":       {simnet.Link{Delay: 50 * ms, Loss: 0.001}, 9e6, 0.99, 85 * ms},
 		"0.5%":       {simnet.Link{Delay: 50 * ms, Loss: 0.005}, 9e6, 0.99, 85 * ms},
@@ -20,6 +21,6 @@ func TestLossTable(t *testing.T) {
 		"jitter":     {simnet.Link{Delay: 50 * ms, Jitter: 30 * ms, Loss: 0.02}, 9e6, 0.99, 115 * ms},
 		"reordering": {simnet.Link{Delay: 50 * ms, Jitter: 5 * ms, Reorder: true, Loss: 0.02}, 9e6, 0.99, 90 * ms},
 	} {
-		t.Run(name, c.run)
+		t.Run(name, func(t *testing.T) { c.runFor(t, tier.Pick(20*time.Second, time.Minute)) })
 	}
 }

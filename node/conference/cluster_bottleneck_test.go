@@ -1,5 +1,3 @@
-//go:build long
-
 package conference
 
 import (
@@ -7,10 +5,12 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestOtherBottlenecks starts a meeting in which everybody talks on a link of 1 Mbit/s with further impairments.
 func TestOtherBottlenecks(t *testing.T) {
+	tier.Sim(t)
 	const delay = 50 * time.Millisecond
 	for name, link := range map[string]simnet.Link{
 		"plain":         {Delay: delay, Queue: 12_500},

@@ -1,5 +1,3 @@
-//go:build long
-
 package node
 
 import (
@@ -23,11 +21,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/codec"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The clocks of the telephone and the browser are ten times as wrong as real ones.
 func TestCallerDelayDoesNotGrow(t *testing.T) {
-	const length = 10 * time.Minute
+	tier.Sim(t)
+	length := tier.Pick(2*time.Minute, 10*time.Minute)
 	for _, ppm := range []time.Duration{-900, 900} {
 		t.Run(fmt.Sprint(int(ppm), "ppm"), func(t *testing.T) {
 			dialIn(t, func(w *dialWorld) {
@@ -61,6 +61,7 @@ func TestCallerDelayDoesNotGrow(t *testing.T) {
 }
 
 func TestCallerIsHeardInARecording(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		h := w.host()
 		p := w.enter()
@@ -126,6 +127,7 @@ func TestCallersTrunkNamesTheRoom(t *testing.T) {
 }
 
 func TestCallersOfANodeThatLeavesAreAskedToRedial(t *testing.T) {
+	tier.Sim(t)
 	for name, leave := range map[string]func(*dialWorld){
 		"drain": func(w *dialWorld) {
 			ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
@@ -152,6 +154,7 @@ func TestCallersOfANodeThatLeavesAreAskedToRedial(t *testing.T) {
 }
 
 func TestCallerWhoGuessesHasToWait(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		w.host()
 		for call := range 5 {
