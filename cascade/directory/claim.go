@@ -19,6 +19,7 @@ type claim struct {
 	id             uint64
 	answered       map[identity.Name]bool // has a key for each queried server
 	retained       bool                   // a server knows the room, but no live holder
+	holders        []identity.Name        // that were stalled when a server named them
 	retransmission timer
 }
 
@@ -60,8 +61,8 @@ func (cl *claim) query() (out []Effect) {
 	case waiting:
 		return out
 	case cl.retained:
-		return cl.finish(Claimed{Room: cl.room, Answer: Exists})
-	case cl.client.isCutOff(cl.room):
+		return cl.finish(Claimed{Room: cl.room, Answer: Exists, Holders: cl.client.Awaited(cl.room, cl.holders)})
+	case cl.client.isCutOff(cl.room), cl.client.hasStalledServer(cl.room):
 		return nil
 	}
 	return cl.finish(Claimed{Room: cl.room, Answer: Absent})
@@ -71,6 +72,10 @@ func (cl *claim) query() (out []Effect) {
 func (c *Client) isCutOff(room string) bool {
 	dead, live := c.allowed(room, c.dead), c.allowed(room, c.live)
 	return c.joining || len(dead) > len(live) || len(dead) > 0 && !slices.ContainsFunc(Servers(room, slices.Concat(live, dead)), c.alive)
+}
+
+func (c *Client) hasStalledServer(room string) bool {
+	return len(c.stalled) > 0 && slices.ContainsFunc(Servers(room, c.allowed(room, slices.Concat(c.live, c.stalled))), c.isStalled)
 }
 
 func (cl *claim) resend(peer identity.Name) []Effect {
@@ -92,6 +97,7 @@ func (cl *claim) handleAnswer(from identity.Name, f wire.ClaimAnswer) ([]Effect,
 		return cl.finish(Claimed{Room: cl.room, Answer: Exists, Holders: holders, State: f.State}), nil
 	}
 	cl.retained = true // another server may know a live holder
+	cl.holders = cl.client.Awaited(cl.room, slices.Concat(cl.holders, f.Holders))
 	return append([]Effect{Claimed{Room: cl.room, State: f.State}}, cl.query()...), nil
 }
 

@@ -15,6 +15,7 @@ type Client struct {
 	self    identity.Name
 	live    []identity.Name // sorted, including self
 	dead    []identity.Name // sorted
+	stalled []identity.Name // sorted
 	joining bool
 	claims  map[string]*claim
 	rooms   map[string]*registration
@@ -32,6 +33,8 @@ func NewClient(self identity.Name) *Client {
 type Membership struct {
 	// Live are the members whose heartbeats arrive, and Dead the others that have not left. The node itself is always alive.
 	Live, Dead []identity.Name
+	// Stalled are those of Dead that have been silent so briefly that they may still run their rooms.
+	Stalled []identity.Name
 	// Joining is set while the node expects members that it has not contacted yet.
 	Joining bool
 }
@@ -39,11 +42,11 @@ type Membership struct {
 // SetMembership sets the members that can be queried.
 func (c *Client) SetMembership(m Membership) []Effect {
 	live := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(m.Live), c.self))))
-	dead := slices.Sorted(slices.Values(m.Dead))
-	if slices.Equal(live, c.live) && slices.Equal(dead, c.dead) && m.Joining == c.joining {
+	dead, stalled := slices.Sorted(slices.Values(m.Dead)), slices.Sorted(slices.Values(m.Stalled))
+	if slices.Equal(live, c.live) && slices.Equal(dead, c.dead) && slices.Equal(stalled, c.stalled) && m.Joining == c.joining {
 		return nil
 	}
-	c.live, c.dead, c.joining = live, dead, m.Joining
+	c.live, c.dead, c.stalled, c.joining = live, dead, stalled, m.Joining
 	return c.reassign()
 }
 
@@ -129,6 +132,22 @@ func (c *Client) others(room string, nodes []identity.Name) []identity.Name {
 	slices.Sort(out)
 	return slices.Compact(out)
 }
+
+// Awaited returns the holders that a room waits for: the live ones, or else the stalled ones until this node holds the room.
+func (c *Client) Awaited(room string, holders []identity.Name) []identity.Name {
+	out := c.others(room, holders)
+	if len(out) > 0 || c.rooms[room] != nil {
+		return out
+	}
+	for _, n := range c.allowed(room, c.stalled) {
+		if slices.Contains(holders, n) {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+func (c *Client) isStalled(n identity.Name) bool { return slices.Contains(c.stalled, n) }
 
 func (c *Client) alive(n identity.Name) bool {
 	_, ok := slices.BinarySearch(c.live, n)

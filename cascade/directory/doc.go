@@ -39,11 +39,14 @@
 // A node that does not hold a room queries the three servers before it admits anybody. There are three answers:
 //
 //	Exists   a server names a live holder, or all live servers have answered and one of them has the room's state
-//	Absent   no live server knows the room, and this node is not cut off
+//	Absent   no live server knows the room, no server is stalled, and this node is not cut off
 //	Unknown  anything else, for as long as it lasts. The caller decides how long it waits
 //
 // A node is cut off while it is joining the cluster, while it hears fewer than half of the members, and for a room whose
 // three servers among all members are dead.
+//
+// Heartbeats can declare a member dead within 80 ms, so at first it counts as stalled ([Membership]). If a room has no
+// live holder, Exists names the stalled ones, and the caller waits for them.
 //
 // # Merging the lists
 //

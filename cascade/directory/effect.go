@@ -28,7 +28,7 @@ const (
 type Claimed struct {
 	Room    string
 	Answer  Answer
-	Holders []identity.Name // the other live holders, sorted
+	Holders []identity.Name // see [Client.Awaited]; sorted
 	State   []byte          // the server's copy, encoded by wire.AppendRoomState; may be empty
 }
 

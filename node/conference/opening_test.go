@@ -141,3 +141,71 @@ func TestLateEndDoesNotDelayTheNextOpening(t *testing.T) {
 		}
 	})
 }
+
+// watchClosely turns on fast heartbeats, as the media of another room would.
+func (n *clusterNode) watchClosely(other *clusterNode) {
+	n.mesh.Datagrams().AddMediaSink(other.mesh.Name(), n.mesh.Datagrams().NextSub(), nil)
+}
+
+// Fast heartbeats give a node up after 80 ms, which is no proof that its meetings are over.
+func TestJoinWaitsForASilentHolder(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodes     int
+		joinAfter time.Duration
+	}{
+		"given up before the join":      {2, 400 * time.Millisecond},
+		"given up while the room opens": {2, 0},
+		"with other servers":            {5, 400 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 24, test.nodes, func(t *testing.T, c *cluster) {
+				c.nodes[1].watchClosely(c.nodes[0])
+				host, guest := c.at(0), c.nodes[1].client()
+				c.net.Partition(sites(c.nodes[:1]), sites(c.nodes[1:]))
+				wait(test.joinAfter)
+				guest.join()
+				if wait(time.Second); guest.sees(guest) {
+					t.Errorf("the guest is %s of a second meeting", guest.role(guest))
+				}
+				c.net.Heal()
+				if wait(2 * time.Second); guest.role(host) != "moderator" || guest.role(guest) != "participant" {
+					t.Errorf("the host is %q and the guest %q", guest.role(host), guest.role(guest))
+				}
+			})
+		})
+	}
+}
+
+func TestRoomOfASilentNodeIsNotAbsent(t *testing.T) {
+	inCluster(t, 25, 2, func(t *testing.T, c *cluster) {
+		c.nodes[1].watchClosely(c.nodes[0])
+		wait(time.Second)
+		host := c.nodes[0].client()
+		host.join()
+		wait(60 * time.Millisecond) // the claim is answered, and the lease will be lost
+		c.net.Cut(c.nodes[0].host, c.nodes[1].host)
+		wait(30 * time.Millisecond)
+		host.lock("secret")
+		stranger := c.at(1)
+		if stranger.sees(stranger) {
+			t.Error("the stranger is admitted")
+		}
+		c.net.Heal()
+		if wait(2 * time.Second); !stranger.wasTold("not-authorized") {
+			t.Error("the stranger is not asked for the password")
+		}
+	})
+}
+
+func TestJoinGivesUpOnADeadHolder(t *testing.T) {
+	inCluster(t, 26, 2, func(t *testing.T, c *cluster) {
+		c.nodes[1].watchClosely(c.nodes[0])
+		c.at(0)
+		c.net.Partition(sites(c.nodes[:1]), sites(c.nodes[1:]))
+		wait(time.Second)
+		guest := c.at(1)
+		if wait(1200 * time.Millisecond); !guest.sees(guest) {
+			t.Error("the guest still waits")
+		}
+	})
+}

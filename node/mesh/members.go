@@ -120,15 +120,33 @@ func (m *Mesh) updateLiveness(now time.Time) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	if !slices.Equal(names, m.alive) {
+	changed := !slices.Equal(names, m.alive)
+	if changed {
 		m.alive = names
 		m.liveness.set(now, names, silent)
 		m.applyEffects(m.service.SetLive(now, names))
-		for _, e := range m.rooms { // an opening room has no lease yet, so the directory would not notify it
-			m.setHolders(e, slices.DeleteFunc(slices.Clone(e.holders), func(n identity.Name) bool { return !slices.Contains(names, n) }))
+	}
+	stalled := slices.DeleteFunc(slices.Sorted(slices.Values(silent)), func(n identity.Name) bool {
+		return !isStalled(now, m.liveness.members[n].since, m.links.Contact(n).Heard)
+	})
+	effects := m.client.SetMembership(directory.Membership{
+		Live: names, Dead: silent, Stalled: stalled, Joining: len(m.members) == 0 && now.Before(m.joinDeadline),
+	})
+	if changed || !slices.Equal(stalled, m.stalled) {
+		m.stalled = stalled
+		for name, e := range m.rooms { // an opening room has no lease yet, so the directory would not notify it
+			m.setHolders(e, m.client.Awaited(name, e.holders))
 		}
 	}
-	m.applyEffects(m.client.SetMembership(directory.Membership{Live: names, Dead: silent, Joining: len(m.members) == 0 && now.Before(m.joinDeadline)}))
+	m.applyEffects(effects)
+}
+
+// stallTimeout is how long lookups wait for a silent member. Slow heartbeats take as long to declare it dead.
+const stallTimeout = 3 * time.Second
+
+// isStalled reports whether a dead member may just be late. One that is heard but does not hear this node is given up too.
+func isStalled(now, declaredDead, heard time.Time) bool {
+	return now.Sub(declaredDead) < stallTimeout && now.Sub(heard) < stallTimeout
 }
 
 // propagate passes the changes since its last call to the links and rooms.

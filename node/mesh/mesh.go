@@ -143,6 +143,7 @@ type Mesh struct {
 	suspects     map[identity.Name]time.Time // expiry of on-demand fast heartbeats
 	rtt          map[identity.Name]time.Duration
 	alive        []identity.Name // members that the directory can query
+	stalled      []identity.Name // see stallTimeout
 	liveness     memberStates
 	reach        []identity.Name
 	detours      bool        // some nodes are reachable only through a relay

@@ -71,7 +71,9 @@ func (m *Mesh) Hold(name string, incarnation uint64, roomState []byte, urgent bo
 		m.applyEffects(m.client.Update(time.Now(), name, roomState, urgent))
 	default:
 		e.held = true
-		m.applyEffects(m.client.Hold(time.Now(), name, incarnation, roomState))
+		effects := m.client.Hold(time.Now(), name, incarnation, roomState)
+		m.setHolders(e, m.client.Awaited(name, e.holders))
+		m.applyEffects(effects)
 	}
 }
 
