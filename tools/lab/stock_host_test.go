@@ -98,6 +98,8 @@ func TestStockClientHosts(t *testing.T) {
 			host.joinBreakoutRoom()
 			host.awaitRoom(true)
 			m.awaitTone(guestVisitor, hostVisitor, true)
+			guest.awaitStartMuted() // the room inherits the rule, and the approval
+			guest.unmuteWhenApproved()
 			m.awaitTone(hostVisitor, guestVisitor, true)
 			host.recall()
 			host.awaitRoom(false)
