@@ -204,7 +204,7 @@ func (s *Service) transfer(to identity.Name, f wire.SessionQuery, sess *stream.S
 			return
 		}
 		clear(b)
-		s.noteTransfer(t.Address, sess, to)
+		s.noteTransfer(t, sess, to)
 		return
 	case len(rooms) == 1:
 		s.spawn(func() { s.cancelIfDead(ctx, cancel, to) })
@@ -231,7 +231,7 @@ func (s *Service) transfer(to identity.Name, f wire.SessionQuery, sess *stream.S
 		}
 		return
 	}
-	s.noteTransfer(t.Address, sess, to)
+	s.noteTransfer(t, sess, to)
 	s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: f.ID, Code: wire.SessionSent, Parts: 1})
 }
 
@@ -254,10 +254,12 @@ func (s *Service) movedTo(t session.Token) identity.Name {
 }
 
 // noteTransfer records that a session was transferred to a node.
-func (s *Service) noteTransfer(address string, sess *stream.Session, to identity.Name) {
+func (s *Service) noteTransfer(t session.Token, sess *stream.Session, to identity.Name) {
 	s.mu.Lock()
 	s.stats.Given++
-	s.trail.Set(address, to)
+	if holder, _, _ := s.keeper.Find(t); holder != to { // or its record has arrived already, and would count as lent
+		s.trail.Set(t.Address, to)
+	}
 	s.moved.Set(string(sess.Endpoint()), to)
 	s.mu.Unlock()
 	s.SessionEnded(sess.JID())

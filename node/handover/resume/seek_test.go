@@ -469,3 +469,22 @@ func TestSeekMeetsAnArrivingSession(t *testing.T) {
 		}
 	})
 }
+
+// The new holder's first record can arrive before its confirmation of the transfer has been handled.
+func TestFormerHolderIsAStandbyLikeAnyOther(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		from, to := c.nodes[0], c.nodes[1]
+		jid, token := from.session(1, "room@conference.localhost")
+		former := from.streams.Session(jid)
+		wait(2 * time.Second)
+		if err := to.fetch(token); err != nil {
+			t.Fatal(err)
+		}
+		wait(2 * time.Second)
+		parsed, _ := session.ParseToken(token)
+		from.service.noteTransfer(parsed, former, to.name)
+		if !from.service.HasRecord(token, to.name) {
+			t.Error("the former holder takes its record for lent, and would refuse a warm path")
+		}
+	})
+}
