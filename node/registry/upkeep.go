@@ -79,6 +79,8 @@ func (g *Registry) sweep(previous, now time.Time) {
 	if !g.cfg.Table.Synced() && !g.cfg.IsAlone() {
 		return
 	}
+	g.writing.Lock()
+	defer g.writing.Unlock()
 	var rooms []stored.Room
 	obsolete := make(map[string]stored.Room)
 	for id, r := range g.rooms.All() {

@@ -100,3 +100,14 @@ func TestClockThatJumpsAheadAndBackDeletesNothing(t *testing.T) {
 	g.sweep(now.AddDate(2, 0, 0), now)
 	equal(t, "rooms", g.Len(), 1)
 }
+
+func TestNoEditComesBetweenASweepAndItsDeletion(t *testing.T) {
+	g, later := open(t, true), time.Now().AddDate(2, 0, 0)
+	create(t, g, time.Now(), stored.Settings{Name: "a"})
+	g.BeforeDelete(func(...stored.Room) error {
+		equal(t, "an edit could begin", g.writing.TryLock(), false)
+		return nil
+	})
+	g.sweep(later, later)
+	equal(t, "rooms", g.Len(), 0)
+}
