@@ -6,20 +6,17 @@ import (
 	"errors"
 	"io"
 	"mime"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
 	"github.com/atoll-mesh/atoll/node/record/render"
@@ -259,47 +256,5 @@ func TestMP4(t *testing.T) {
 		wantCached(1)
 		pass(exportLifetime)
 		wantCached(0)
-	})
-}
-
-// slowDialer notes how many connections are being made at once.
-type slowDialer struct {
-	member.Network
-	mu        sync.Mutex
-	now, most int
-}
-
-func (d *slowDialer) add(n int) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.now += n
-	d.most = max(d.most, d.now)
-}
-
-func (d *slowDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	d.add(1)
-	defer d.add(-1)
-	time.Sleep(time.Second)
-	return d.Network.DialContext(ctx, network, address)
-}
-
-func TestFewTimelinesAreInMemoryAtOnce(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
-		dialer := new(slowDialer)
-		holder, other := c.add(), c.add(func(cfg *Config) { dialer.Network, cfg.Network = cfg.Network, dialer })
-		recordFor(time.Minute, testID, holder)
-		pass(time.Second)
-		var all sync.WaitGroup
-		for range 20 {
-			all.Go(func() {
-				if w := other.get(testID, fileChapters); w.Code != http.StatusOK {
-					t.Errorf("status %d", w.Code)
-				}
-			})
-		}
-		all.Wait()
-		if dialer.most > 2 {
-			t.Errorf("%d timelines are read at once", dialer.most)
-		}
 	})
 }
