@@ -145,7 +145,7 @@ func TestRegistrationFollowsTheSettings(t *testing.T) {
 		r.next(registrar, time.Second, "Expires: 0")
 		time.Sleep(2*time.Second - 1)
 		r.wantRegistration(Registered, "")
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		r.wantRegistration(Standby, "")
 
 		equal(r, "the server is admitted", r.server.admit(r.trunk.Addr()), true)

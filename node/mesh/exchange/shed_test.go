@@ -11,7 +11,8 @@ import (
 
 func (r *rig) Level(interface{ Costs() overload.Costs }) overload.Level { return r.level }
 func (r *rig) Budget(peer identity.Name) (int, bool)                    { return r.budgets[peer], r.budgets[peer] > 0 }
-func (r *rig) LimitedVia(_ time.Time, _, peer identity.Name) bool       { return r.budgets[peer] > 0 }
+
+func (r *rig) LimitedVia(_ time.Time, _, peer identity.Name) bool { return r.budgets[peer] > 0 }
 
 func (r *rig) Allocate(_ time.Time, peer identity.Name, budget int, share string, steps []shed.Step) {
 	r.note("%d steps of %s to %s", len(steps), share, peer)

@@ -33,7 +33,7 @@ func TestPacketsWaitTwoMillisecondsForTheEndOfTheirFrame(t *testing.T) {
 		unfinished(ms)
 		unfinished(ms - 1)
 		r.want()
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		r.want("c7 #4", "c7 #5")
 		unfinished(2 * ms)
 		r.deliver("media b1", []byte{0x80})

@@ -140,7 +140,11 @@ func TestFailuresOfTheStorePassAndThoseOfAFileDoNot(t *testing.T) {
 	damaged := &fs.PathError{Err: syscall.EIO}
 	for want, errs := range map[bool][]error{
 		true: {
-			response{StatusCode: 500}, response{StatusCode: 429}, response{StatusCode: 408}, response{Code: "RequestTimeout"}, response{Code: "ExpiredToken"},
+			response{StatusCode: 500},
+			response{StatusCode: 429},
+			response{StatusCode: 408},
+			response{Code: "RequestTimeout"},
+			response{Code: "ExpiredToken"},
 			context.DeadlineExceeded, context.Canceled, io.ErrUnexpectedEOF, errNoCredentials, errors.Join(errNoCredentials, damaged),
 		},
 		false: {response{StatusCode: 501}, response{StatusCode: 499}, damaged, fs.ErrNotExist},
