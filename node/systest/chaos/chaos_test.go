@@ -68,6 +68,8 @@ func inCluster(t *testing.T, seed uint64, cluster topology, f func(*world), flag
 	return used
 }
 
+func hasSeedFlags() bool { return *seedFlag != 0 || *seedsFlag != 0 }
+
 // seeds returns those that the flags name, or else some fixed ones. The long tier has twice as many, and random ones too.
 func seeds(fixed, random uint64) (all []uint64) {
 	add := func(first, n uint64) {
@@ -75,7 +77,7 @@ func seeds(fixed, random uint64) (all []uint64) {
 			all = append(all, first+k)
 		}
 	}
-	if *seedFlag != 0 || *seedsFlag != 0 {
+	if hasSeedFlags() {
 		add(max(*seedFlag, 1), max(*seedsFlag, 1))
 		return all
 	}

@@ -3,10 +3,12 @@ package chaos
 import (
 	"fmt"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // excuse is a reason for which the checks accept what would otherwise be a fault. Its budget keeps it from hiding a
-// regression: n runs may use it perRun + n*mean times.
+// regression: n runs on fresh seeds may use it perRun + n*mean times. The fixed seeds of make sim have no such margin.
 type excuse struct {
 	reason string
 	perRun int
@@ -25,6 +27,9 @@ var (
 	goodbyeLost     = excuse{"a node failed just as a participant left", 8, 2}
 	moderatorIsLate = excuse{"a restored room still waited for its moderator", 2, 0.1}
 )
+
+// fixedSeedsBudget is for all excuses of a test's fixed seeds together. These need none, but a seed does not fix the order of goroutines.
+const fixedSeedsBudget = 1
 
 // excuses counts how often each excuse was used.
 type excuses map[excuse]int
@@ -48,6 +53,13 @@ func (used excuses) check(t *testing.T, runs int) {
 	}
 }
 
+func (used excuses) sum() (total int) {
+	for _, n := range used {
+		total += n
+	}
+	return total
+}
+
 // playSeeds runs one subtest per seed, and holds all of them together to the budgets.
 func playSeeds(t *testing.T, seeds []uint64, play func(*testing.T, uint64) excuses) {
 	t.Helper()
@@ -61,4 +73,7 @@ func playSeeds(t *testing.T, seeds []uint64, play func(*testing.T, uint64) excus
 		})
 	}
 	total.check(t, runs)
+	if !hasSeedFlags() && !tier.Long() && total.sum() > fixedSeedsBudget {
+		t.Errorf("the fixed seeds need the excuses %v, want at most %d in all", total, fixedSeedsBudget)
+	}
 }
