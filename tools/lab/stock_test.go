@@ -26,8 +26,8 @@ var stockPage []byte
 // stockOrigin serves the stock client's page on each user's own host.
 const stockOrigin = "http://127.0.0.1:9000"
 
-// stockPingTimeout is how long lib-jitsi-meet takes to notice a silent socket: it pings every 5 s, waits 3 s for the answer,
-// and then 3 s more.
+// stockPingTimeout bounds the recovery of lib-jitsi-meet from a silent socket. It notices within 5.4 s, resumes up to 3 s later, and
+// then restarts ICE.
 const stockPingTimeout = 13 * time.Second
 
 // enterStock joins a visitor with lib-jitsi-meet, using a node's configuration.
