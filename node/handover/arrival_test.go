@@ -42,6 +42,7 @@ type offlineStream struct{ Stream }
 
 func (offlineStream) Close(string) {}
 func (offlineStream) Settle()      {}
+func (offlineStream) JID() string  { return "a@meet.test/1" }
 
 // take sends Prepare and Transfer to a new mover, and returns the mover, its rooms and the credentials of the prepared ICE
 // session.

@@ -103,6 +103,8 @@ func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pu
 	}
 	if transport := g.opened(); transport != nil {
 		transport.Resume()
+	} else {
+		g.close(false) // no ICE restart will close the tunnel
 	}
 	g.startDelivery()
 	return nil

@@ -49,7 +49,8 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	m.ClientClosed(v.Stream.JID) // a guest whose ICE session is not here moves on without one
 	d.sendTransfer()
 	defer v.Wipe()
-	if err := d.awaitTransferReply(ctx); err != nil {
+	cancelled, err := d.awaitTransferReply(ctx)
+	if err != nil {
 		if rollbackErr := d.rollback(m.ctx); rollbackErr != nil {
 			err = errors.Join(err, rollbackErr)
 		}
@@ -57,7 +58,8 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 		d.close()
 		return fmt.Errorf("transfer %s: %w", endpoint, err)
 	}
-	if d.session.Load() == nil { // the other node expects no relay and will not send Drop
+	// A node that got no keys expects no relay and will not send CancelMove.
+	if cancelled || d.session.Load() == nil || len(v.Media.LocalKey) == 0 {
 		d.close()
 		return nil
 	}
@@ -65,19 +67,21 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	return nil
 }
 
-// awaitTransferReply waits for the other node's answer to Transfer.
-func (d *departure) awaitTransferReply(ctx context.Context) error {
+// awaitTransferReply waits for the other node's answer to Transfer, and reports whether its CancelMove came first.
+func (d *departure) awaitTransferReply(ctx context.Context) (cancelled bool, err error) {
 	for {
 		select {
 		case e := <-d.events:
 			switch e {
+			case plan.ICEFailed:
+				cancelled = true
 			case plan.Taken:
-				return nil
+				return cancelled, nil
 			case plan.Rejected, plan.LinkLost:
-				return errors.New("the other node did not take the participant")
+				return false, errors.New("the other node did not take the participant")
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("wait for the other node: %w", ctx.Err())
+			return false, fmt.Errorf("wait for the other node: %w", ctx.Err())
 		}
 	}
 }
