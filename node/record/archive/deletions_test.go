@@ -23,7 +23,9 @@ func TestDeletionIsRepeatedUntilEveryHolderConfirms(t *testing.T) {
 		n.answer(opFind, having(copyIn(reconcile.Stored)))
 		n.answer(opDelete, refused)
 		wantError(t, errorOf(n.Delete(t.Context(), testID)), "at bbbbbbbbbb: refused$")
-		equal(t, "task", n.last, task{Op: opDelete, From: selfName, ID: testID, Own: true, Recall: true})
+		n.update(func() {
+			equal(t, "task", n.last, task{Op: opDelete, From: selfName, ID: testID, Own: true, Recall: true})
+		})
 		pass(20 * time.Minute)
 		equal(t, "unfinished", examine(t, n.Archive).Deleting, map[string]string{testID: ErrUnfinished.Error() + ": at bbbbbbbbbb: refused"})
 		n.answer(opDelete, reply{})
