@@ -62,7 +62,7 @@ func TestRaceListsNameWhatExists(t *testing.T) {
 		}
 		return all
 	}
-	for _, dir := range slices.Concat(words("RACE_ALONE"), words("RACE_EXCLUDED"), words("RACE_SAMPLED")) {
+	for _, dir := range slices.Concat(words("RACE_EXCLUDED"), words("RACE_SAMPLED")) {
 		if len(c.tests(dir)) == 0 {
 			t.Errorf("tools/tests.mk names %s, which is no package with tests", dir)
 		}

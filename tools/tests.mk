@@ -44,14 +44,10 @@ bin/load:
 unit-long:
 	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 120m -v ./...
 
-# Package node runs clusters in real time, which takes a whole core with the race detector. Beside other packages its nodes miss each other's
-# heartbeats and its links shed video, so it runs alone.
-RACE_ALONE := node
 RACE := $(TEST_GC) CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3
 
 race: ## run the Go tests with the race detector and shortened simulations
-	ATOLL_SIM=1 $(RACE) -timeout 20m ./$(RACE_ALONE)
-	ATOLL_SIM=1 $(RACE) -timeout 40m $(filter-out $(shell $(GO) list ./$(RACE_ALONE)),$(shell $(GO) list ./...))
+	ATOLL_SIM=1 $(RACE) -timeout 60m ./...
 
 # CI runs the race detector on every package of the product that has a goroutine or a lock, except as listed here. `make race` has no exceptions.
 CONCURRENT = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include=*.go --exclude=*_test.go '^\s*go |"sync(/atomic)?"|AfterFunc' node cascade signaling turn geo))))
@@ -66,8 +62,7 @@ RACE_SAMPLES += Sockets CutWhileBusy Fallback ThinLink Replaced ThreeNodesOneRoo
 RACE_SAMPLES += EncoderIsModerated XMPPChatAcrossNodes
 
 race-shared:
-	$(RACE) -timeout 20m ./$(RACE_ALONE)
-	$(RACE) -timeout 20m $(addprefix ./,$(filter-out $(RACE_ALONE) $(RACE_EXCLUDED) $(RACE_SAMPLED),$(CONCURRENT)))
+	$(RACE) -timeout 20m $(addprefix ./,$(filter-out $(RACE_EXCLUDED) $(RACE_SAMPLED),$(CONCURRENT)))
 	ATOLL_SIM=1 $(RACE) -timeout 20m -run '^Test($(subst $() ,|,$(RACE_SAMPLES)))$$' $(addprefix ./,$(RACE_SAMPLED))
 
 page-modules: $(PAGE)/node_modules/.package-lock.json
