@@ -250,7 +250,7 @@ var top = []string{"cascade", "deploy", "geo", "node", "signaling", "tools", "tu
 const longest = 800 // lines of a source file
 
 func TestArchitecture(t *testing.T) {
-	code := read(t, os.DirFS("."))
+	code := readModule(t)
 	if len(code.packages) < 10 {
 		t.Fatalf("only %d packages found", len(code.packages))
 	}
@@ -343,6 +343,16 @@ type source struct {
 	test bool
 	tree *ast.File
 	set  *token.FileSet
+}
+
+var parsedModule code
+
+func readModule(t *testing.T) code {
+	t.Helper()
+	if parsedModule.packages == nil {
+		parsedModule = read(t, os.DirFS("."))
+	}
+	return parsedModule
 }
 
 func read(t *testing.T, tree fs.FS) code {

@@ -3,7 +3,6 @@ package atoll_test
 import (
 	"go/ast"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,7 +26,7 @@ var fatalPanics = map[string]string{
 
 func TestPanicListsCoverTheImports(t *testing.T) {
 	const conference = "node/conference"
-	c := read(t, os.DirFS("."))
+	c := readModule(t)
 	listed := slices.Concat(c.literals(conference, "roomPackages"), c.literals(conference, "enginePackages"))
 	covers := func(prefix, dir string) bool { return strings.HasPrefix(dir+".", prefix) }
 	imported := c.dependencies(conference)
@@ -51,7 +50,7 @@ func TestPanicListsCoverTheImports(t *testing.T) {
 
 // go test passes if a name selects nothing.
 func TestRaceListsNameWhatExists(t *testing.T) {
-	c := read(t, os.DirFS("."))
+	c := readModule(t)
 	makefile := testfile.Read(t, "tools/tests.mk")
 	words := func(variable string) (all []string) {
 		for _, line := range regexp.MustCompile(`(?m)^`+variable+` [:+]= (.*)$`).FindAllStringSubmatch(string(makefile), -1) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -17,7 +16,7 @@ import (
 const maxMethods = 80
 
 func TestNoGodObject(t *testing.T) {
-	for _, violation := range read(t, os.DirFS(".")).godObjects() {
+	for _, violation := range readModule(t).godObjects() {
 		t.Error(violation)
 	}
 }

@@ -137,7 +137,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	built = filepath.Join(folder, "atoll")
-	build := exec.Command("go", "build", "-trimpath", "-o", built, "../node/cmd/atoll") // as make does, so that all is there but the linking
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s", "-o", built, "../node/cmd/atoll") // as make does, so that all is there but the linking
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		panic(string(out))

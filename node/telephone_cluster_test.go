@@ -97,6 +97,7 @@ func TestCallerIsHeardInARecording(t *testing.T) {
 }
 
 func TestCallerTakesNoSilentNodeForAWrongPIN(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		h := w.host()
 		w.Network.Partition([]simnet.Site{w.Machines[0].Host}, []simnet.Site{w.Machines[1].Host})
@@ -111,6 +112,7 @@ func TestCallerTakesNoSilentNodeForAWrongPIN(t *testing.T) {
 }
 
 func TestCallersTrunkNamesTheRoom(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		w.room = "[school]maths"
 		named := func(header string) *telephone { return w.call(func(l *line) { l.Room = header }) }

@@ -312,6 +312,7 @@ func TestCallersStayOutOfRoomsBoundElsewhere(t *testing.T) {
 
 // The call passes SIP and RTP, and the trunk names the room.
 func TestCallerOnABadLine(t *testing.T) {
+	tier.Sim(t)
 	dialIn(t, func(w *dialWorld) {
 		h, node, pbx := w.host(), w.Machines[1], w.Network.Host("127.0.4.1")
 		peer := siptest.NewPeer(w.T, simnet.Sockets{Host: pbx}, "127.0.4.1:5060", netip.AddrPortFrom(node.Host.Addr(), 5060))

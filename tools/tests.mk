@@ -18,8 +18,9 @@ vet:
 
 SUITE := $(GO) run ./tools/suite
 # Tests have small heaps and much garbage: at the default GOGC, the collector takes up to a quarter of their CPU time.
-TEST_GC    := GOGC=400 GOMEMLIMIT=2GiB
-TEST_FLAGS := -vet=off -p 3 -timeout 20m
+TEST_GC := GOGC=400 GOMEMLIMIT=2GiB
+# In virtual time a second processor only adds wake-ups. The race detector and make long use all.
+TEST_FLAGS := -vet=off -cpu 1 -p 3 -timeout 20m
 # The slowest packages start first, or one core idles while the last of them ends.
 SLOWEST := ./node ./node/cmd/atoll ./node/systest/hostile
 

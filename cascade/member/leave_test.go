@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestCrashIsDetected(t *testing.T) {
@@ -47,6 +49,7 @@ func TestCrashIsDetected(t *testing.T) {
 }
 
 func TestLeaveIsSeenAtOnce(t *testing.T) {
+	tier.Sim(t)
 	for _, size := range []int{2, 10, many()} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			simulate(t, 1, func(w *world) {

@@ -14,6 +14,7 @@ import (
 
 // TestRestartWithEmptyFolder restarts a node on its address with another name.
 func TestRestartWithEmptyFolder(t *testing.T) {
+	tier.Sim(t)
 	for _, size := range []int{2, 5, many()} {
 		simulate(t, 1, func(w *world) {
 			nodes := w.cluster(size)

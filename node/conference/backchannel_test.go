@@ -130,6 +130,7 @@ func (r *rig) viewerBatches() int64 {
 }
 
 func TestThousandVotesCostOneMessagePerNode(t *testing.T) {
+	tier.Sim(t)
 	const nodes = 4
 	inCluster(t, 1, nodes, func(t *testing.T, c *cluster) {
 		host := c.at(0)

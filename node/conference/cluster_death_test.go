@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestNodeDies: the occupants of a vanished node leave once, after the grace period. The others continue, and new
@@ -92,6 +93,7 @@ func TestLinkCut(t *testing.T) {
 // TestPartition: both sides of a partition continue. A client that joined without the password that the other side set
 // in the meantime is removed when the partition heals. Everybody else stays.
 func TestPartition(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 4, 5, func(t *testing.T, c *cluster) {
 		a, b, d, e := c.at(0), c.at(1), c.at(3), c.at(4)
 		wait(3 * time.Second)

@@ -31,6 +31,7 @@ func wantFullVideo(t *testing.T, when string, cameras []*browser, viewer *browse
 
 // TestBottleneck sends six cameras and microphones over a link that drops to 1 Mbit/s and then recovers.
 func TestBottleneck(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		c.connect(0, 0)
 		cameras, viewer := c.browsers(testRoom, 6)

@@ -110,7 +110,10 @@ func testSlowLink(t *testing.T, viewers ...int) {
 	})
 }
 
-func TestFasterDetourIsTaken(t *testing.T) { testSlowLink(t, 1, 2) }
+func TestFasterDetourIsTaken(t *testing.T) {
+	tier.Sim(t)
+	testSlowLink(t, 1, 2)
+}
 
 // TestRelayClosesAfterAnUnfinishedHandOver: the relay closes the room, while the other nodes list its participant for
 // another minute.
@@ -206,4 +209,7 @@ func testNoise(t *testing.T, d time.Duration) {
 	})
 }
 
-func TestNoiseChangesNoRoute(t *testing.T) { testNoise(t, 20*time.Second) }
+func TestNoiseChangesNoRoute(t *testing.T) {
+	tier.Sim(t)
+	testNoise(t, 20*time.Second)
+}

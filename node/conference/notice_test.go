@@ -10,10 +10,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestOldUpstreamCannotSuspendVideo: a shed notice arrives by the old route after those of the new one.
 func TestOldUpstreamCannotSuspendVideo(t *testing.T) {
+	tier.Sim(t)
 	inWAN(t, []string{"eu", "au", "us"}, func(t *testing.T, w *wan) {
 		m := w.nodes[1].watchSubscriptions()
 		w.meet(1, 2)

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // countingRoom counts the mesh's reachability notifications.
@@ -56,6 +57,7 @@ func TestStoppedNodeIsUnreachable(t *testing.T) {
 
 // TestOccupantsOfARestartedNodeTimeOut: they leave after the grace period, no later than if their node had vanished.
 func TestOccupantsOfARestartedNodeTimeOut(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 24, 3, func(t *testing.T, c *cluster) {
 		a, _, d := c.at(0), c.at(1), c.at(2)
 		wait(3 * time.Second)

@@ -14,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // memoryStore keeps what a test needs to know of a node's parts.
@@ -285,6 +286,7 @@ func TestReopenedRoomIsRecordedOnlyForItsHost(t *testing.T) {
 }
 
 func TestPauseOutlastsTheSequencer(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		stores := c.giveStores(0, 1, 2)
 		founder, host := c.at(0), c.at(1)

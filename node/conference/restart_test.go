@@ -96,6 +96,7 @@ func TestReinvitedHereAfterAFailedMove(t *testing.T) {
 // TestOfferWithoutAnswer: an offer that is not accepted within a minute is repeated, as long as the client is an
 // occupant.
 func TestOfferWithoutAnswer(t *testing.T) {
+	tier.Sim(t)
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		b.ignoresOffers.Store(true)

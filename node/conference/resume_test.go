@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // afterGracePeriod is long enough for the occupants of a dead node to leave.
@@ -140,6 +141,7 @@ func TestMeetingSurvivesItsOnlyNode(t *testing.T) {
 // TestMissingBridgeChannelRestartsMedia: a dead node's client whose bridge channel does not reconnect is reinvited
 // once, because Jitsi's client does not notice the loss. A client that had no channel needs none.
 func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
+	tier.Sim(t)
 	t.Run("resumed at once", func(t *testing.T) { missBridgeChannel(t, 0) })
 	t.Run("resumed long after the adoption", func(t *testing.T) { missBridgeChannel(t, channelReconnectTimeout+time.Second) })
 }

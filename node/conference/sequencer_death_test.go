@@ -3,6 +3,8 @@ package conference
 import (
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestCommandWhileTheSequencerDies: a moderator's command just after the sequencer's crash is executed a moment later,
@@ -47,6 +49,7 @@ func TestCommandWhileTheSequencerDies(t *testing.T) {
 // TestCommandInAStall: the sequencer is unreachable for a moment. It keeps its role, and executes the command that was
 // sent in the meantime.
 func TestCommandInAStall(t *testing.T) {
+	tier.Sim(t)
 	for _, d := range []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, 1400 * time.Millisecond} {
 		inCluster(t, 19, 3, func(t *testing.T, c *cluster) {
 			first, b := c.at(0), c.at(1)

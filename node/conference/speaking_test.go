@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // oldPeers is a mesh that reports wire version 4 for all other nodes.
@@ -15,6 +16,7 @@ func (oldPeers) PeerVersion(identity.Name) int { return 4 }
 
 // TestLateSpeaker: behind 60 muted microphones a speaker at another node is heard, and the muted ones do not all cross the link.
 func TestLateSpeaker(t *testing.T) {
+	tier.Sim(t)
 	for _, old := range []bool{false, true} {
 		inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 			for _, n := range c.nodes {

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // studio is an encoder with a silent audio track, which ignores keyframe requests.
@@ -64,6 +65,7 @@ func (c *client) chooseStage(choice string) {
 }
 
 func TestChoiceOfTheStageHoldsAtEveryNode(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		stores := c.giveStores(1)
 		first, heir, guest := c.at(0), c.at(1), c.at(1)

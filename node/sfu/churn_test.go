@@ -6,11 +6,14 @@ import (
 	"time"
 
 	"github.com/pion/rtcp"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // Receivers on congested and lossy downlinks NACK earlier packets while participants join, leave and change
 // constraints. Every NACK is answered or refused, whatever has happened to the slot.
 func TestNACKsDuringChurn(t *testing.T) {
+	tier.Sim(t)
 	for seed := range uint64(30) {
 		r, rnd := newRig(t), rand.New(rand.NewPCG(seed, 0))
 		l := newSimDownlink(r.join(9, 1), 100_000<<(seed%6), 30_000)

@@ -9,6 +9,7 @@ import (
 	"github.com/pion/rtcp"
 
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // simDownlink simulates the network between the node and one receiver, who reports arrivals by TWCC.
@@ -305,6 +306,7 @@ func testDownlinkOutage(t *testing.T, where placement) {
 
 // On a congested downlink, a lost packet is retransmitted however many packets ago the last keyframe was.
 func TestRTXLongAfterLastKeyframe(t *testing.T) {
+	tier.Sim(t)
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
 	link := newSimDownlink(c, 1e6, 30_000)

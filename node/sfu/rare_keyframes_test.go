@@ -183,6 +183,7 @@ func TestRareKeyframesAreStillRequestedAfterAnOutage(t *testing.T) {
 }
 
 func TestRareKeyframesOverALossyDownlink(t *testing.T) {
+	tier.Sim(t)
 	for _, c := range []struct {
 		loss float64
 		rtt  time.Duration

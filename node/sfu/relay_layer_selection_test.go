@@ -134,6 +134,7 @@ func TestReorderedKeyframeStarts(t *testing.T) {
 // This is TestSimulcastStreamIsContinuous for a client behind a link that loses, duplicates and delays packets and has
 // outages.
 func TestStreamIsContinuousAcrossLink(t *testing.T) {
+	tier.Sim(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
 		sending := []int{0, 1, 2}

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // bottleneck sheds on a link as a conference and its mesh do.
@@ -58,6 +59,7 @@ func (p *client) lastStatus() (last DownlinkStatus) {
 
 // A viewer that subscribed only to 720p follows the budget of any link on the route, down and up.
 func TestShedSimulcast(t *testing.T) {
+	tier.Sim(t)
 	for link := range threeLinks.links {
 		t.Run(fmt.Sprint("link", link), func(t *testing.T) {
 			r := threeLinks.rig(t)

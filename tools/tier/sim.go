@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Sim skips a simulation that takes more than about a second of CPU time, unless the variable ATOLL_SIM or the build tag long is set.
-// It is the first statement of its test, where make sim finds it.
+// Sim skips a simulation that takes more than about half a second of CPU time, unless the variable ATOLL_SIM or the build tag long is
+// set. It is the first statement of its test, where make sim finds it.
 func Sim(t testing.TB) {
 	t.Helper()
 	if !long && os.Getenv("ATOLL_SIM") == "" {

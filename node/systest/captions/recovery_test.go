@@ -28,6 +28,7 @@ func TestNoticeEndsWhileNobodySpeaks(t *testing.T) {
 }
 
 func TestSlowServerGetsMergedRequestsInTurn(t *testing.T) {
+	tier.Sim(t)
 	withServer(t, 1, func(t *testing.T, w *cluster) {
 		ann, bob := w.join(0, "Ann"), w.join(0, "Bob")
 		ann.do("start")

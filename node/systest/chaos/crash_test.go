@@ -73,6 +73,7 @@ func TestOpenerWhoResumedAndLeftStaysGone(t *testing.T) {
 }
 
 func TestLeaveWhileAnotherIsOnTheWay(t *testing.T) {
+	tier.Sim(t)
 	for _, stayers := range []int{0, 1} {
 		t.Run(fmt.Sprintf("%d stay at the leaver's node", stayers), func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
@@ -119,6 +120,7 @@ func TestModeratorDoesNotReturnToRestartedNode(t *testing.T) {
 }
 
 func TestModeratorResumesLast(t *testing.T) {
+	tier.Sim(t)
 	for name, target := range map[string]int{"at the restarted node": 0, "at another node": 2} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
@@ -232,6 +234,7 @@ func TestTwoMoveAtOnce(t *testing.T) {
 }
 
 func TestFirstToResumeLeavesBeforeTheNext(t *testing.T) {
+	tier.Sim(t)
 	for name, stayers := range map[string]int{"the room closes at its node": 0, "the next resumes at a third node": 1} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
@@ -300,6 +303,7 @@ func TestLockedRoomKeepsThoseWhoResume(t *testing.T) {
 
 // TestLostModeratorAtANodeThatOpensTheRoomAgain: that node has to be told again whose connection is lost.
 func TestLostModeratorAtANodeThatOpensTheRoomAgain(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		a, b := w.Machines[0], w.Machines[1]
 		all := w.meeting(a, b)

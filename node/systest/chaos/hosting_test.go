@@ -226,6 +226,7 @@ func TestBreakoutRoomOutlivesItsNodes(t *testing.T) {
 }
 
 func TestClosedRoomKeepsItsPeopleAndRulesWhenItsSequencerDies(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		a, b, c := w.Machines[0], w.Machines[1], w.Machines[2]
 		all := w.hostedMeeting(c, a, b)
@@ -250,6 +251,7 @@ func TestClosedRoomKeepsItsPeopleAndRulesWhenItsSequencerDies(t *testing.T) {
 }
 
 func TestReloadGivesNoSecondVoteInABreakoutRoom(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		all := w.hostedMeeting(w.Machines[0], w.Machines[1])
 		host, voter := all[0], all[1].c
@@ -375,6 +377,7 @@ func TestRestartedNodeKeepsTheLobbyShut(t *testing.T) {
 }
 
 func TestStalledNodeForgetsAVisitorWhoHasMovedOn(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		a, b := w.Machines[0], w.Machines[1]
 		all := w.hostedMeeting(b, a, a)
@@ -395,6 +398,7 @@ func TestStalledNodeForgetsAVisitorWhoHasMovedOn(t *testing.T) {
 }
 
 func TestStalledNodeWakesWithAnEarlierVisit(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		a, b := w.Machines[0], w.Machines[1]
 		all := w.hostedMeeting(b, a, a)

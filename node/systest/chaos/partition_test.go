@@ -81,6 +81,7 @@ func TestHostOutranksStandIn(t *testing.T) {
 
 // The standby beyond a partition has a record from before the client was told of a stand-in.
 func TestRolesAreCorrectedBeyondAPartition(t *testing.T) {
+	tier.Sim(t)
 	inWorld(t, 1, func(w *world) {
 		a, b := w.Machines[0], w.Machines[1]
 		members := w.lockedMeeting(byPassword, a, b, b)

@@ -72,6 +72,7 @@ func TestOnlyStandbyModeArms(t *testing.T) {
 }
 
 func TestClientThatIgnoresRestartsIsLeftAlone(t *testing.T) {
+	tier.Sim(t)
 	meet(t, setup{nodes: 2, deaf: true}, func(m *meeting) {
 		time.Sleep(tier.Pick(40*time.Second, 10*time.Minute))
 		m.wantNoLoss("while the offer is ignored")
@@ -106,6 +107,7 @@ func TestLeaveClearsTheStandby(t *testing.T) {
 
 // An ICE restart may end just after the participant's record was made, and the next one is seconds away.
 func TestArmsAgainSoonAfterRestart(t *testing.T) {
+	tier.Sim(t)
 	meet(t, setup{nodes: 2, browser: chromium}, func(m *meeting) {
 		m.armed()
 		for phase := 850 * time.Millisecond; phase < time.Second; phase += 15 * time.Millisecond {

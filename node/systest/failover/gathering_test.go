@@ -10,6 +10,7 @@ import (
 	"github.com/pion/stun/v4"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // slowNetwork is that of Firefox behind TURN, late in a session. The socket of the first ICE restart reaches the first node only after the meeting's
@@ -52,6 +53,7 @@ func (s *slowSocket) ReadFrom(b []byte) (int, net.Addr, error) {
 }
 
 func TestSlowGatheringStillArms(t *testing.T) {
+	tier.Sim(t)
 	const gathering = 1500 * time.Millisecond
 	meet(t, setup{nodes: 2, browser: chromium, gathering: gathering}, func(m *meeting) {
 		m.armed()
@@ -61,6 +63,7 @@ func TestSlowGatheringStillArms(t *testing.T) {
 }
 
 func TestFailedArmingIsRepeated(t *testing.T) {
+	tier.Sim(t)
 	meet(t, setup{nodes: 2, browser: chromium, gathering: time.Hour}, func(m *meeting) {
 		m.armed()
 		time.Sleep(7 * time.Second)

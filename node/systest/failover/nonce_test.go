@@ -147,6 +147,7 @@ func TestLateFollowerKeepsItsKeysBesideADeadNode(t *testing.T) {
 }
 
 func TestFastStreamIsNotPausedWithoutAFailure(t *testing.T) {
+	tier.Sim(t)
 	meet(t, setup{nodes: 3, browser: chromium}, func(m *meeting) {
 		standby := m.armedAtRate(5000)
 		m.wantVideoRate(4 * time.Second)

@@ -22,7 +22,7 @@ var program = sync.OnceValues(func() (string, error) {
 	}
 	built = dir
 	file := filepath.Join(dir, "atoll")
-	out, err := exec.Command("go", "build", "-o", file, "github.com/atoll-mesh/atoll/node/cmd/atoll").CombinedOutput()
+	out, err := exec.Command("go", "build", "-ldflags=-s", "-o", file, "github.com/atoll-mesh/atoll/node/cmd/atoll").CombinedOutput()
 	if err != nil {
 		return "", errors.Join(err, errors.New(string(out)))
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // auditor reads the cluster's trail at node a.
@@ -254,6 +255,7 @@ func TestAuditOfAccountsAndLogins(t *testing.T) {
 }
 
 func TestAuditOfStoredRoomsAndRecordings(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		trail := newAuditor(w)
 		trail.wantOn()

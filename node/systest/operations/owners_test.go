@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const ownedPath = "/api/v1/owned-recordings"
@@ -56,6 +57,7 @@ func (w *cluster) recordMeeting(room, user string) (token string) {
 }
 
 func TestRoomsRecordingIsGuardedAtEveryNode(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann, bob := (&visit{w: w}).logIn("ann"), (&visit{w: w}).logIn("bob")
 		var room struct{ ID string }
@@ -106,6 +108,7 @@ func TestRoomsRecordingIsGuardedAtEveryNode(t *testing.T) {
 
 // The room "board" is bound to the region of a and b.
 func TestHostsRecordingOfABoundRoom(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann := (&visit{w: w}).logIn("ann")
 		ofMeeting := w.recordMeeting("board", ann)
@@ -128,6 +131,7 @@ func TestHostsRecordingOfABoundRoom(t *testing.T) {
 }
 
 func TestDisplacedRoomKeepsItsRecordings(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann, bob := (&visit{w: w}).logIn("ann"), (&visit{w: w}).logIn("bob")
 		w.Network.Partition([]simnet.Site{w.a.Host}, []simnet.Site{w.b.Host, w.c.Host})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/tools/testtoken"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -216,6 +217,7 @@ var restrictions = []restriction{
 // Each cell is tried in two meetings, one with the restriction and a control. Eve has moderated at one node, and so has a ticket,
 // the keys and a link. She then tries the entrances at another.
 func TestEntrancesAgainstRestrictions(t *testing.T) {
+	tier.Sim(t)
 	t.Parallel()
 	login := staffLogin(t)
 	for _, r := range restrictions {

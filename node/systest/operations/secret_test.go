@@ -7,9 +7,11 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestRecordingLinksLastUntilTheirSecretIsRemoved(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		d, _ := w.startArchivist(map[string]string{lessonID: lessonJID})
 		defer d.PowerOff()

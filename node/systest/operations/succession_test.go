@@ -4,9 +4,12 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestEncoderPassesOnNoRecording(t *testing.T) {
+	tier.Sim(t)
 	inXMPPCluster(t, func(t *testing.T, w *cluster) {
 		v := (&visit{w: w, at: w.c, room: "demo", noLogin: true}).meet()
 		e := w.publish(w.c, "/whip/demo", v.eve.was("streamKey"), encoding{}).want(http.StatusCreated)
@@ -27,6 +30,7 @@ func TestEncoderPassesOnNoRecording(t *testing.T) {
 }
 
 func TestBotNeitherEndsNorProlongsAMeeting(t *testing.T) {
+	tier.Sim(t)
 	inXMPPCluster(t, func(_ *testing.T, w *cluster) {
 		v := (&visit{w: w, at: w.c, room: "demo", noLogin: true}).meet()
 		v.leaveToBot(true)

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
@@ -39,6 +41,7 @@ func TestMeetingOverTwoNodes(t *testing.T) {
 }
 
 func TestRoomStaysOpenWhileAnotherNodeServesIt(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		ann, bob := w.join(w.a, "demo"), w.join(w.b, "demo")
 		ann.Leave()
@@ -119,6 +122,7 @@ func TestLateResumeContinuesTheMeeting(t *testing.T) {
 }
 
 func TestParticipantsOfADeadNodeLeave(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		alone := w.join(w.a, "board")
 		lost, stays := w.join(w.a, "stays"), w.join(w.b, "stays")

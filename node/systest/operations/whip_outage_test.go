@@ -53,6 +53,7 @@ func TestRestartedEncoderReplacesItsSession(t *testing.T) {
 }
 
 func TestEncodersShareARoomAndAName(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		host := w.joinAsProducer(w.a, "demo")
 		key := host.streamKey("create-keys")
@@ -82,6 +83,7 @@ func TestEncoderWithFourLayers(t *testing.T) {
 }
 
 func TestEncodersFirstKeyframeReachesEverybody(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		near, far := w.joinAsProducer(w.a, "demo"), w.joinAsProducer(w.c, "demo")
 		key := near.streamKey("start")

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/tools/testtoken"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // producer is a participant who receives media and sends none.
@@ -293,6 +294,7 @@ func TestEncoderIsModerated(t *testing.T) {
 }
 
 func TestEncoderStaysAloneAndLeavesTheRoleToPeople(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		host := w.joinAsProducer(w.a, "demo")
 		key := host.streamKey("create-keys")
@@ -310,6 +312,7 @@ func TestEncoderStaysAloneAndLeavesTheRoleToPeople(t *testing.T) {
 }
 
 func TestEncoderReconnectsToAFullRoomAndVanishes(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		host := w.joinAsProducer(w.a, "demo")
 		key := host.streamKey("create-keys")
@@ -348,6 +351,7 @@ func TestEncoderIsRedirectedByBindingAndDrain(t *testing.T) {
 }
 
 func TestEncoderWaitsForADistantMeeting(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		for _, near := range []*server{w.a, w.b} {
 			w.Network.Connect(near.Host, w.c.Host, simnet.Link{Delay: 300 * time.Millisecond})
@@ -366,6 +370,7 @@ func TestEncoderWaitsForADistantMeeting(t *testing.T) {
 }
 
 func TestEncoderNeedsNoLogin(t *testing.T) {
+	tier.Sim(t)
 	const secret = "0123456789abcdef0123456789abcdef"
 	file := testfile.Temp(t, "secret", secret)
 	inCluster(t, func(_ *testing.T, w *cluster) {

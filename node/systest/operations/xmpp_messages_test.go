@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func messageXML(kind, to, body string) string {
@@ -58,6 +60,7 @@ func TestXMPPPrivateMessagesArriveOrBounce(t *testing.T) {
 }
 
 func TestXMPPNickIsFreeAfterLeaving(t *testing.T) {
+	tier.Sim(t)
 	inXMPPCluster(t, func(t *testing.T, w *cluster) {
 		ann := w.openPage(w.a, "r", "Ann")
 		ann.Stream().Send(`<message to='breakout.localhost'><breakout_rooms type='features/breakout-rooms/add' subject='A'/></message>`)
@@ -70,6 +73,7 @@ func TestXMPPNickIsFreeAfterLeaving(t *testing.T) {
 }
 
 func TestXMPPKeepalives(t *testing.T) {
+	tier.Sim(t)
 	inXMPPCluster(t, func(t *testing.T, w *cluster) {
 		c := w.guest(w.a)
 		for range 4 {

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 	"github.com/atoll-mesh/atoll/tools/testtoken"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestXMPPStreamErrors(t *testing.T) {
@@ -91,6 +92,7 @@ func TestXMPPClientSendsAStreamError(t *testing.T) {
 }
 
 func TestXMPPAccountAndLimits(t *testing.T) {
+	tier.Sim(t)
 	inXMPPCluster(t, func(t *testing.T, w *cluster) {
 		c := w.secure(w.a).logIn(plainXML("bot", "any password, because the node has no login"))
 		ask := func(to, payload string) *tcpClient {

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/tier"
 	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
@@ -121,6 +122,7 @@ func TestLogoutIQCrossesAPartition(t *testing.T) {
 }
 
 func TestNodeThatLostItsTableRevivesNoSession(t *testing.T) {
+	tier.Sim(t)
 	withAccount(t, func(t *testing.T, c *cluster) {
 		gone, staying := c.logIn(0), c.logIn(0)
 		c.session(0, http.MethodDelete, gone.jwt, "")

@@ -38,6 +38,7 @@ func (c *cluster) cutOff(wait time.Duration) {
 }
 
 func TestOldTicketUndoesNothing(t *testing.T) {
+	tier.Sim(t)
 	for name, between := range map[string]func(*cluster){"at once": func(*cluster) {}, "after a restart": (*cluster).restart} {
 		t.Run(name, func(t *testing.T) {
 			eachSize(t, func(t *testing.T, c *cluster) {
@@ -124,6 +125,7 @@ func TestLockOutlastsAVisitToAnInterruptedMeeting(t *testing.T) {
 }
 
 func TestHostReloadsIntoAProvisionalMeeting(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(_ *testing.T, c *cluster) {
 		time.Sleep(room.RestoreWindow)
 		c.cutOff(5 * time.Second)
@@ -141,6 +143,7 @@ func TestHostReloadsIntoAProvisionalMeeting(t *testing.T) {
 
 // The guest stands in at a node that has only the directory's copy, and has never heard of the others.
 func TestStandInAtACutOffNodeRemovesNobody(t *testing.T) {
+	tier.Sim(t)
 	for name, act := range map[string]func(*client){
 		"password": func(cl *client) { cl.lock("mine") },
 		"end":      func(cl *client) { cl.request("owner", "<destroy/>") },
@@ -178,6 +181,7 @@ func TestStandInCannotEndAMeetingThatItHasNotSeen(t *testing.T) {
 }
 
 func TestCheckpointsTakeADetour(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		c.Network.Partition([]simnet.Site{c.Machines[0].Host}, []simnet.Site{c.Machines[2].Host})
 		time.Sleep(room.RestoreWindow)
@@ -242,6 +246,7 @@ func TestSessionDoesNotResumeAfterTheEnd(t *testing.T) {
 
 // The provisional meeting is open, so the session has passed no restriction that would be missed.
 func TestSessionOfAProvisionalMeetingPassesNoLock(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		time.Sleep(room.RestoreWindow)
 		m := c.Machines

@@ -10,6 +10,7 @@ import (
 )
 
 func TestHostReloadsAsTheLastGuestLeaves(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		time.Sleep(room.RestoreWindow)
 		host, guest := c.client("").join(0), c.client("").join(1)
@@ -39,6 +40,7 @@ func TestRemovedGuestReturnsDuringAReload(t *testing.T) {
 }
 
 func TestLoneHostReloadsDuringAPartition(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		time.Sleep(room.RestoreWindow)
 		c.cutOff(5 * time.Second)

@@ -74,6 +74,7 @@ func TestRollingStop(t *testing.T) {
 }
 
 func TestHostTakesAnOpenRoomBack(t *testing.T) {
+	tier.Sim(t)
 	eachSize(t, func(t *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(1)
 		c.restart()
@@ -133,6 +134,7 @@ func TestOldTicketsAfterTheNewest(t *testing.T) {
 }
 
 func TestOldTicketsBeforeTheNewest(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(_ *testing.T, c *cluster) {
 		host, demoted, kicked, banned := stale(c)
 		c.restart()
@@ -173,6 +175,7 @@ func TestMembersOnly(t *testing.T) {
 
 // TestNodesThatFindEachOtherLate: each founds the room by itself, from another ticket or from none.
 func TestNodesThatFindEachOtherLate(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(1)
 		host.lock("coral")
@@ -214,6 +217,7 @@ func TestModeratorsReload(t *testing.T) {
 }
 
 func TestTicketsDoNotTouchALaterMeeting(t *testing.T) {
+	tier.Sim(t)
 	for name, test := range map[string]struct {
 		nodes   int
 		between func(c *cluster, host, newcomer *client)
@@ -264,6 +268,7 @@ func TestLaterMeetingReplacesAnEarlierOne(t *testing.T) {
 }
 
 func TestTicketsAreRenewed(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, func(_ *testing.T, c *cluster) {
 		host := c.client("").join(0)
 		host.lock("coral")
@@ -291,6 +296,7 @@ func TestStockClientLocksWithItsPassword(t *testing.T) {
 }
 
 func TestEverybodyReturnsAtOnce(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		all := []*client{c.client("").join(0), c.client("").join(1), c.client("").join(2), c.client("").join(0)}
 		all[0].lock("coral")
@@ -347,6 +353,7 @@ func TestTwoRestarts(t *testing.T) {
 }
 
 func TestRestartOfAnOldMeeting(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 1, func(_ *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(0)
 		host.lock("coral")

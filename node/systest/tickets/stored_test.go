@@ -167,6 +167,7 @@ func TestOneNameOnBothSidesOfAPartition(t *testing.T) {
 }
 
 func TestClaimTakesNoRunningMeeting(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		host, guest := c.client("").join(0), c.client("").join(1)
 		for _, body := range []string{`{"name":"reef"}`, `{"name":"reef","ticket":"` + guest.ticket + `"}`} {
@@ -198,6 +199,7 @@ func TestModeratorKeepsAMeeting(t *testing.T) {
 }
 
 func TestExpiryAndDeletionEndNoMeeting(t *testing.T) {
+	tier.Sim(t)
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		room := c.store(0, "", `,"access":"open","expires":"`+time.Now().Add(time.Minute).Format(time.RFC3339)+`"`)
 		host, guest := c.holder(room).join(0), c.client("").join(0)
