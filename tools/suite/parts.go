@@ -15,6 +15,8 @@ const (
 	seedWord = "{seed}"
 	seeded   = "RAPID_SEED={seed} ATOLL_CLUSTER_SEED={seed} GOGC=400 GOMEMLIMIT=2GiB "
 	goFlags  = "-vet=off -count=1 -timeout 0 "
+	// The fuzzer gets a count, because at the end of a duration it can report its own deadline as a failure.
+	fuzzFlags = "-vet=off -run - -fuzztime 20000x -fuzzminimizetime 100x "
 )
 
 // outsideRotation are the tests that no part runs, with the way to run them.
@@ -75,7 +77,7 @@ func (p parts) addTest(t test) {
 	case t.tag == "load":
 		p.add("load", name, verboseTest("load", t.dir, t.name)+" -parallel 4")
 	case strings.HasPrefix(t.name, "Fuzz"):
-		p.add(seedsPart, name, "go test -vet=off -run - -fuzztime 5s -fuzz '"+exactly(t.name)+"' ./"+t.dir)
+		p.add(seedsPart, name, "go test "+fuzzFlags+"-fuzz '"+exactly(t.name)+"' ./"+t.dir)
 	case strings.HasSuffix(t.name, "Chaos"):
 		p.add(seedsPart, name, seeded+verboseTest("long", t.dir, t.name)+" -chaos.seed={seed} -chaos.seeds=20")
 	case t.tag == "long" || t.isSimulation:
