@@ -5,7 +5,7 @@
 // A packet counts if it passes SRTP's authentication, or without SRTP if it comes from the IP address in the peer's
 // description or from the trunk. Audio goes to the address in the description until such a packet arrives, and then to
 // where that came from, which is how it passes a NAT. While one source sends, only the very address of the description
-// can replace it. An address that an earlier description named gets no audio, even if it goes on sending.
+// can replace it. An address that one of the 16 earlier descriptions named gets no audio, even if it goes on sending.
 package media
 
 import (
@@ -16,6 +16,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +36,7 @@ const (
 	headerBytes  = 12
 	masterBytes  = 16 // the rest of a secret is its salt
 	replayWindow = 128
+	maxAbandoned = 16
 	// sourceTimeout is how long a source must be silent before another may take its place.
 	sourceTimeout = time.Second
 	// pause is a time without Send that the timestamps skip.
@@ -74,9 +76,9 @@ type Stream struct {
 	agreed sdp.Stream
 	stats  Stats
 
-	described      netip.AddrPort // the address in the description, if it is usable
-	source, former netip.AddrPort // former sent before the description named another address
-	isAbandoned    bool           // former was itself in a description, so it is no NAT's
+	described      netip.AddrPort   // the address in the description, if it is usable
+	source, former netip.AddrPort   // former sent before the description named another address
+	abandoned      []netip.AddrPort // of earlier descriptions, oldest first
 	decrypter      *srtp.Context
 	receiver       *receiver.Receiver
 	keys           dtmf.Detector
@@ -118,7 +120,8 @@ func (s *Stream) Apply(next sdp.Stream, usable bool) (sampleRate int, err error)
 		next.Remote = s.agreed.Remote
 	}
 	if next.Remote != s.agreed.Remote {
-		s.isAbandoned = s.source == s.agreed.Remote || s.source == s.former && s.isAbandoned
+		s.abandoned = append(s.abandoned, s.agreed.Remote)
+		s.abandoned = s.abandoned[max(0, len(s.abandoned)-maxAbandoned):]
 		s.source, s.former, s.described = netip.AddrPort{}, s.source, netip.AddrPort{}
 		if usable {
 			s.target, s.described = next.Remote, next.Remote
@@ -193,7 +196,8 @@ func (s *Stream) open(now time.Time, from netip.AddrPort, datagram []byte) bool 
 	if len(datagram) < headerBytes || datagram[0]>>6 != 2 || isRTCP(datagram) {
 		return false
 	}
-	yields := !s.source.IsValid() || s.source == s.former || from == s.described || now.Sub(s.stats.LastPacket) > sourceTimeout
+	isProvisional := !s.source.IsValid() || s.source == s.former || s.isAbandoned(s.source)
+	yields := isProvisional || from == s.described || now.Sub(s.stats.LastPacket) > sourceTimeout
 	var err error
 	switch {
 	case s.decrypter != nil:
@@ -212,11 +216,15 @@ func (s *Stream) open(now time.Time, from netip.AddrPort, datagram []byte) bool 
 	}
 	if yields {
 		s.source = from
-		if from != s.former || !s.isAbandoned {
+		if !s.isAbandoned(from) {
 			s.target = from
 		}
 	}
 	return true
+}
+
+func (s *Stream) isAbandoned(addr netip.AddrPort) bool {
+	return addr != s.agreed.Remote && slices.Contains(s.abandoned, addr)
 }
 
 // isRTCP follows RFC 5761, section 4.

@@ -156,6 +156,18 @@ func TestSources(t *testing.T) {
 			{describe: peerPort3, counts: peer, target: peerPort3},
 			{counts: trunk, target: trunk},
 		},
+		"nor does the address of two descriptions ago, until it is described anew": {
+			{describe: peer, counts: peer, target: peer},
+			{describe: peerPort2, counts: peerPort2, target: peerPort2},
+			{describe: peerPort3, counts: peer, target: peerPort3},
+			{counts: trunk, target: trunk},
+			{describe: peer, counts: trunk, target: trunk},
+			{counts: peer, target: peer},
+		},
+		"nor does an address that had not sent yet": {
+			{describe: peer, isBarred: stranger, target: peer},
+			{describe: peerPort2, counts: peer, target: peerPort2},
+		},
 		"the address of a NAT outlasts descriptions": {
 			{describe: peer, counts: peer, target: peer},
 			{describe: peerPort2, counts: trunk, target: trunk},
