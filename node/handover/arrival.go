@@ -61,7 +61,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	a := &arrival{m: m, from: from, jid: f.Room, endpoint: f.Endpoint, move: f.Move, session: p}
 	m.mu.Lock()
 	m.arrivals[key] = a
-	a.timer = time.AfterFunc(preparedTimeout, func() { m.spawn(func() { m.expire(key, a) }) })
+	a.timer = time.AfterFunc(preparedTimeout, func() { m.spawn(func() { m.forget(key) }) })
 	m.mu.Unlock()
 	p.Redirect(a.forwardUplink)
 	p.OnEvent(a.reportICEEvent)
@@ -83,16 +83,6 @@ func (a *arrival) offer() {
 		answer.Socket = socket()
 	}
 	a.m.cfg.Mesh.SendDirect(a.from, answer)
-}
-
-// expire closes a prepared session that was not taken.
-func (m *Mover) expire(key arrivalKey, a *arrival) {
-	a.mu.Lock()
-	taken := a.taken
-	a.mu.Unlock()
-	if !taken {
-		m.forget(key)
-	}
 }
 
 // forwardUplink tunnels a protected packet from the client to the other node, which owns the transport until Transfer.

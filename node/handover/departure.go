@@ -277,18 +277,26 @@ func (d *departure) finish(p *plan.Move) {
 	if v := d.released.Participant; v != nil {
 		v.Wipe()
 	}
-	if d.session.Load() == nil || p.Outcome() == plan.Stayed {
-		d.close()
-		return
-	}
-	d.m.running.Go(func() {
-		select {
-		case <-time.After(relayDuration):
-		case <-d.m.ctx.Done():
-		}
+	end := func() {
 		d.m.cfg.Mesh.SendDirect(d.to, wire.CancelMove{Room: d.jid, Move: d.move, Ours: true})
 		d.close()
-	})
+	}
+	switch {
+	case p.Outcome() == plan.Stayed: // the plan has cancelled it
+		d.close()
+	case p.Outcome() == plan.InProgress: // this node stops, and a Transfer that is under way must still be taken
+		d.close()
+	case d.session.Load() == nil:
+		end()
+	default:
+		d.m.running.Go(func() {
+			select {
+			case <-time.After(relayDuration):
+			case <-d.m.ctx.Done():
+			}
+			end()
+		})
+	}
 }
 
 // close forgets the departure and closes its tunnel and ICE session.

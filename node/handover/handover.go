@@ -53,8 +53,9 @@
 //
 // # Limits
 //
-// At most 256 ICE sessions are prepared per peer, and 1024 in total. One that is not taken is closed after 20 s. Each
-// move and each Transfer has one goroutine. A client has one offer at a time: moves and ICE restarts wait for each other.
+// At most 256 ICE sessions are prepared per peer, and 1024 in total. Each counts until CancelMove or for 20 s, and is
+// then closed unless it was taken. Each move and each Transfer has one goroutine.
+// A client has one offer at a time: moves and ICE restarts wait for each other.
 package handover
 
 import (
