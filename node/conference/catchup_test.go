@@ -97,3 +97,24 @@ func TestRoleChangesDuringAHandOver(t *testing.T) {
 		}
 	})
 }
+
+// For a moment, the new node hears nothing from a holder that still seems reachable through a third node.
+func TestHolderFallsSilentDuringAHandOver(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		c.at(1)
+		silent, mover := c.at(0), c.at(1)
+		wait(3 * time.Second)
+		c.net.Partition(sites(c.nodes[:1]), sites(c.nodes[1:]))
+		released, err := mover.rig.rooms.Release(t.Context(), testRoom, []room.EndpointID{mover.id})
+		if err != nil {
+			t.Fatal(err)
+		}
+		mover.rig = c.nodes[2].rig
+		mover.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: mover})
+		mover.rig.router.Resumed(mover)
+		wait(20 * time.Second)
+		if n := mover.unavailable(silent); n != 0 {
+			t.Errorf("%d unavailable presences of an occupant who may still resume", n)
+		}
+	})
+}

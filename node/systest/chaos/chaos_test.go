@@ -33,12 +33,6 @@ func TestChaos(t *testing.T) {
 	})
 }
 
-// In this storm a client moves to a node that has just stopped hearing another holder of its room.
-func TestHolderFallsSilentDuringAMove(t *testing.T) {
-	tier.Sim(t)
-	inWorld(t, 48, func(w *world) { play(w, 48) })
-}
-
 // In this storm a node wakes from a stall and appoints a stand-in, as the others have done meanwhile.
 func TestStalledNodeAppointsASecondStandIn(t *testing.T) {
 	tier.Sim(t)
