@@ -106,4 +106,5 @@ func play(w *world, seed uint64) {
 		w.check()
 	}
 	w.checkEmpty()
+	w.checkGoodbyesAreSeen()
 }

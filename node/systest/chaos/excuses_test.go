@@ -24,7 +24,7 @@ var (
 	missedFailures  = excuse{"two nodes failed before a client without media noticed", 2, 0.05}
 	sessionExpired  = excuse{"a client was offline until its session or standby record expired", 3, 0.08}
 	sessionCutOff   = excuse{"a client could reach only nodes that were cut off from its session", 3, 0.08}
-	goodbyeLost     = excuse{"a node failed just as a participant left", 8, 2}
+	goodbyeLost     = excuse{"a node failed just as a participant left", 2, 0.1}
 	moderatorIsLate = excuse{"a restored room still waited for its moderator", 2, 0.1}
 )
 

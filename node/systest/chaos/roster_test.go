@@ -47,18 +47,37 @@ func (s *session) roles() map[string]string {
 	return maps.Clone(s.roster.roles)
 }
 
-// saidGoodbye notes an endpoint whose leaving its node has confirmed.
-func (w *world) saidGoodbye(endpoint string, at time.Time) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.goodbyes[endpoint] = at
+// goodbye is a departure that the participant's node has confirmed.
+type goodbye struct {
+	at        time.Time
+	mayBeLost bool // the node failed at about that time
 }
 
-func (w *world) leftBefore(endpoint string, deadline time.Time) bool {
+func (w *world) saidGoodbye(endpoint string, g goodbye) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	at, left := w.goodbyes[endpoint]
-	return left && at.Before(deadline)
+	w.goodbyes[endpoint] = g
+}
+
+// takeGoodbye returns a goodbye from before the deadline, and only once.
+func (w *world) takeGoodbye(endpoint string, deadline time.Time) (goodbye, bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	g, left := w.goodbyes[endpoint]
+	if !left || !g.at.Before(deadline) {
+		return goodbye{}, false
+	}
+	delete(w.goodbyes, endpoint)
+	return g, true
+}
+
+// checkGoodbyesAreSeen fails if watchRoster had nothing to watch for, although everybody has left.
+func (w *world) checkGoodbyesAreSeen() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.goodbyes) == 0 {
+		w.T.Error("no node has confirmed a goodbye")
+	}
 }
 
 // watchRoster fails when a session whose node is in service goes on listing somebody who said goodbye.
@@ -68,11 +87,12 @@ func (s *session) watchRoster() {
 		return
 	}
 	for endpoint := range s.roles() {
-		if s.c.w.leftBefore(endpoint, deadline) {
+		g, left := s.c.w.takeGoodbye(endpoint, deadline)
+		switch {
+		case g.mayBeLost:
+			s.c.w.excuse(goodbyeLost)
+		case left:
 			s.errorf("still lists %s, who said goodbye", endpoint)
-			s.mu.Lock()
-			delete(s.roster.roles, endpoint) // one report is enough
-			s.mu.Unlock()
 		}
 	}
 }

@@ -49,6 +49,7 @@ type session struct {
 
 	channelOpened, thrownOut atomic.Bool
 	endpointMessages         atomic.Int32
+	closeAnswered            atomic.Bool // the last message closed the stream, and was no redirect
 	expires                  atomic.Bool // its client is offline for longer than it lasts
 
 	mu        sync.Mutex
@@ -145,6 +146,7 @@ func (s *session) onRaw(sent bool, message []byte) {
 	}
 	if !sent {
 		s.audit("stanza", message)
+		s.closeAnswered.Store(bytes.HasPrefix(message, []byte("<close ")) && !bytes.Contains(message, []byte("see-other-uri")))
 	}
 	if text := string(message); !sent && strings.HasPrefix(text, "<stream:error") {
 		s.c.w.logf("%s gets %s", s.c.name, text)
@@ -228,18 +230,19 @@ func (s *session) attend() {
 		s.signal()
 		s.serveLobby()
 	}
+	s.closeAnswered.Store(false)
 	s.Leave()
-	left, confirmed := time.Now(), s.thrownOut.Load()
+	left, confirmed := time.Now(), s.closeAnswered.Load()
 	s.c.w.running.Go(func() {
 		time.Sleep(standbyDelay)
 		switch w := s.c.w; {
 		case !confirmed, w.splitSince(left.Add(-mergeTime)):
 			w.vanished(s.Endpoint())
 		case w.failedAround(left, s.at):
-			w.excuse(goodbyeLost)
+			w.saidGoodbye(s.Endpoint(), goodbye{at: left, mayBeLost: true})
 			w.vanished(s.Endpoint())
 		default:
-			w.saidGoodbye(s.Endpoint(), left)
+			w.saidGoodbye(s.Endpoint(), goodbye{at: left})
 		}
 	})
 }

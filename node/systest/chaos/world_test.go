@@ -56,7 +56,7 @@ type world struct {
 	mu       sync.Mutex
 	log      bytes.Buffer
 	ghosts   map[string]time.Time // by endpoint, when it vanished
-	goodbyes map[string]time.Time // by endpoint, when it left in order
+	goodbyes map[string]goodbye   // by endpoint, when it left in order
 	outages  []outage
 	openings []time.Time // of the large room, by somebody without a ticket
 	excuses  excuses
@@ -69,7 +69,7 @@ type machine = testcluster.Machine[*node.Node]
 func newWorld(t *testing.T, seed uint64, cluster topology, flags []string) *world {
 	w := &world{
 		Cluster: testcluster.New(t, seed, clientDelay, node.StartOn), random: rand.New(rand.NewPCG(seed, 0)),
-		actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
+		actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]goodbye{},
 	}
 	w.roundTrip = 2 * clientDelay
 	for k := range cluster.nodes {
