@@ -40,6 +40,7 @@ type client struct {
 	intent  intent
 	outbox  []string
 	ticket  string
+	entered time.Time // when it last joined without a ticket
 	reloads []time.Time
 	refused bool     // by a password or a lobby
 	session *session // nil between two sessions

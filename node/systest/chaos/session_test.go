@@ -41,8 +41,8 @@ type session struct {
 	c *client
 	*receiver
 	sender     *sender
-	began      time.Time
 	ticketless bool
+	entered    time.Time // that of its client
 	readmitted sync.Once
 	downlink   testcluster.Downlink
 	claimedBy  atomic.Pointer[string] // the standby, until the session has resumed
@@ -76,8 +76,12 @@ func (c *client) enter(at string) (*session, error) {
 	s := &session{c: c, receiver: newReceiver(), sender: newSender(), presence: map[string]string{}, roster: newRoster(), at: at}
 	c.mu.Lock()
 	ticket := c.ticket
+	if ticket == "" {
+		c.entered = time.Now()
+	}
+	s.entered = c.entered
 	c.mu.Unlock()
-	s.began, s.ticketless = time.Now(), ticket == ""
+	s.ticketless = ticket == ""
 	cfg := participant.Config{
 		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
 		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: networkOf(c.host), SSRCs: ownSSRCs,
@@ -156,6 +160,13 @@ func (s *session) onRaw(sent bool, message []byte) {
 	}
 }
 
+// mayYield reports whether a client is new since a recent outage, even if it has reloaded, so that an older meeting may still return.
+func (s *session) mayYield() bool {
+	w := s.c.w
+	outagesBefore := w.outagesSince(s.entered.Add(-restoreTime)) - w.outagesSince(s.entered)
+	return outagesBefore > 0 && time.Since(s.entered) < restoreTime
+}
+
 func (s *session) onStanza(_ []byte, st *stanza.Element) {
 	if s.isFromFormerRoom(st) {
 		return
@@ -186,7 +197,7 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 		return
 	}
 	if returned := s.roster.update(nick, st); returned && s.c.w.hosted == nil { // there they come back from breakout rooms
-		if s.ticketless && s.c.w.outagesSince(s.began.Add(-restoreTime)) > s.c.w.outagesSince(s.began) && time.Since(s.began) < restoreTime {
+		if s.mayYield() {
 			s.readmitted.Do(func() { s.c.w.excuse(meetingYielded) }) // each node admits its occupants to the meeting that stays
 		} else {
 			s.c.w.errorf("%s sees %s leave and come again", s.c.name, nick)
