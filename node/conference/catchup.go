@@ -152,6 +152,23 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 		c.Effects.ApplyMUC(now, c.MUC.CatchUp(now, string(p.endpoint), func(string) bool { return true }))
 	}
 	c.advance(now, p, refresh)
+	if p.backlog != nil {
+		c.announceKnownDepartures(now, p)
+	}
+}
+
+// announceKnownDepartures does not wait for missing shards, because p may move on to a node that never knew of the departures.
+func (c *catchUp) announceKnownDepartures(now time.Time, p *participant) {
+	var departed, others []string
+	for _, nick := range p.backlog.others {
+		if c.Replica.Departed(room.EndpointID(nick)) {
+			departed = append(departed, nick)
+		} else {
+			others = append(others, nick)
+		}
+	}
+	p.backlog.others = others
+	c.Effects.ApplyMUC(now, c.MUC.AnnounceDepartures(now, string(p.endpoint), departed))
 }
 
 func (c *catchUp) Next(time.Time) time.Time {

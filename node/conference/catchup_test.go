@@ -65,13 +65,7 @@ func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
 		wait(3 * time.Second)
 		c.nodes[2].revive(b, records)
 		wait(time.Second)
-		released, err := c.nodes[2].rooms.Release(t.Context(), testRoom, []room.EndpointID{b.id})
-		if err != nil {
-			t.Fatal(err)
-		}
-		b.rig = c.nodes[0].rig
-		b.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: b})
-		b.rig.router.Resumed(b)
+		b.handOverTo(t, c.nodes[0].rig)
 		wait(afterGracePeriod)
 		if n := b.unavailable(leaver); n != 1 {
 			t.Errorf("%d unavailable presences of the occupant who left, want 1", n)
@@ -105,16 +99,41 @@ func TestHolderFallsSilentDuringAHandOver(t *testing.T) {
 		silent, mover := c.at(0), c.at(1)
 		wait(3 * time.Second)
 		c.net.Partition(sites(c.nodes[:1]), sites(c.nodes[1:]))
-		released, err := mover.rig.rooms.Release(t.Context(), testRoom, []room.EndpointID{mover.id})
-		if err != nil {
-			t.Fatal(err)
-		}
-		mover.rig = c.nodes[2].rig
-		mover.rig.mustAdopt(Arrival{Participant: released[0].Participant, Session: mover})
-		mover.rig.router.Resumed(mover)
+		mover.handOverTo(t, c.nodes[2].rig)
 		wait(20 * time.Second)
 		if n := mover.unavailable(silent); n != 0 {
 			t.Errorf("%d unavailable presences of an occupant who may still resume", n)
 		}
 	})
+}
+
+// The second node has closed the room, so it knows neither the departure nor the shard of the dead node.
+func TestKnownLeaveDoesNotWaitForShards(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		c.at(2)
+		leaver, b := c.at(0), c.at(1)
+		wait(3 * time.Second)
+		records := c.nodes[1].records()
+		c.kill(c.nodes[1])
+		leaver.leave()
+		wait(150 * time.Millisecond)
+		c.nodes[2].revive(b, records)
+		b.handOverTo(t, c.nodes[0].rig)
+		wait(3 * time.Second)
+		if n := b.unavailable(leaver); n != 1 {
+			t.Errorf("%d unavailable presences of the occupant who left, want 1", n)
+		}
+	})
+}
+
+// handOverTo hands a client over without its media.
+func (c *client) handOverTo(t *testing.T, to *rig) {
+	t.Helper()
+	released, err := c.rig.rooms.Release(t.Context(), testRoom, []room.EndpointID{c.id})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.rig = to
+	to.mustAdopt(Arrival{Participant: released[0].Participant, Session: c})
+	to.router.Resumed(c)
 }
