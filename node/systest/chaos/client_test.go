@@ -41,7 +41,7 @@ type client struct {
 	outbox  []string
 	ticket  string
 	entered time.Time // when it last joined without a ticket
-	reloads []time.Time
+	reloads []reload
 	refused bool     // by a password or a lobby
 	session *session // nil between two sessions
 }
@@ -114,6 +114,7 @@ func (c *client) run() {
 		c.home, attempt = at, -1
 		c.machine.Store(c.w.machineAt(at))
 		c.setSession(s)
+		c.endReload()
 		c.logf("is in %s at %s (plain: %v)", c.room, at, c.plain)
 		s.attend()
 		c.setSession(nil)

@@ -32,11 +32,27 @@ func passwordForm(secret string) string {
 
 func lacksPassword(err error) bool { return strings.Contains(err.Error(), "<not-authorized") }
 
+// reload is the time for which a client is out of its room. It takes seconds while a directory server is silent.
+type reload struct{ left, back time.Time }
+
+// covers allows for the time in which the other nodes learn of the return.
+func (r reload) covers(at time.Time) bool {
+	return at.After(r.left) && (r.back.IsZero() || at.Sub(r.back) < 500*time.Millisecond)
+}
+
+func (c *client) endReload() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if n := len(c.reloads); n > 0 && c.reloads[n-1].back.IsZero() {
+		c.reloads[n-1].back = time.Now()
+	}
+}
+
 // takeReload reports whether the person has asked for a reload since the last call.
 func (c *client) takeReload() (asked bool) {
 	c.change(func(i *intent) {
 		if asked, i.reload = i.reload, false; asked {
-			c.reloads = append(c.reloads, time.Now())
+			c.reloads = append(c.reloads, reload{left: time.Now()})
 		}
 	})
 	return asked
@@ -74,12 +90,12 @@ func (w *world) noteOpening() {
 // wasOvertaken reports whether a newcomer has found the room empty during one of the client's reloads.
 func (c *client) wasOvertaken() bool {
 	c.mu.Lock()
-	reloads := c.reloads
+	reloads := slices.Clone(c.reloads)
 	c.mu.Unlock()
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
 	return slices.ContainsFunc(c.w.openings, func(opened time.Time) bool {
-		return slices.ContainsFunc(reloads, func(left time.Time) bool { return opened.After(left) && opened.Sub(left) < time.Second })
+		return slices.ContainsFunc(reloads, func(r reload) bool { return r.covers(opened) })
 	})
 }
 

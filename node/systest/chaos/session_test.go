@@ -269,7 +269,7 @@ func (s *session) lose(how string) {
 	case s.c.wants().gone, s.c.stranger:
 	case w.restartedSince(s.arrived):
 		w.excuse(allRestarted)
-	case removed && s.c.password == "" && w.restartedSince(s.arrived.Add(-maxRosterDelay)):
+	case removed && s.c.password == "" && s.mayPrecedeRestore():
 		w.excuse(beforeRestore)
 	case removed:
 		s.errorf("%s", how)
@@ -286,6 +286,15 @@ func (s *session) lose(how string) {
 	}
 	s.c.w.vanished(s.Endpoint())
 	s.Abort()
+}
+
+// mayPrecedeRestore reports whether the session may have found its room empty, and so without the password.
+func (s *session) mayPrecedeRestore() bool {
+	w := s.c.w
+	if w.restartedSince(s.arrived.Add(-maxRosterDelay)) {
+		return true
+	}
+	return w.founding.locked && time.Since(s.arrived) < maxRosterDelay && w.founding.witness.wasOvertaken()
 }
 
 func (s *session) silent() bool { return s.transport != nil && s.silence() > silenceTimeout }
