@@ -32,10 +32,7 @@ func TestNearest(t *testing.T) {
 	if v.page, err = v.browser.Open(ap.Origin() + link); err != nil {
 		t.Fatal(err)
 	}
-	const arrived = "document.querySelector('[data-testid=arrived]')"
-	if err := v.page.Wait(arrived, 20*time.Second); err != nil {
-		t.Fatal(err)
-	}
+	said := m.textOf(v, "arrived")
 	var href, name string
 	if err := v.page.Eval("location.href", &href); err != nil || href != ap.Origin()+link {
 		t.Errorf("the page is at %s, want %s (%v)", href, ap.Origin()+link, err)
@@ -43,7 +40,6 @@ func TestNearest(t *testing.T) {
 	if err := v.page.Eval("document.querySelector('[data-testid=name]').value", &name); err != nil || name != "Ann A." {
 		t.Errorf("the name is %q, %v", name, err)
 	}
-	said := m.textOf(v, "arrived")
 	var is, was float64
 	if _, err := fmt.Sscanf(said, "You are connected through eu, %f ms away; ap is %f ms away.", &is, &was); err != nil || is < 2 || was < 222 || is > was/2 {
 		t.Errorf("the page says %q, want 2 ms and 222 ms or somewhat more", said)
@@ -103,10 +99,14 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// textOf returns the text of the element with a test id.
+// textOf waits for the element with a test id, whose script may still be loading, and returns its text.
 func (m *mesh) textOf(v *visitor, id string) string {
 	m.Helper()
-	texts, err := v.page.Texts("[data-testid=" + id + "]")
+	selector := "[data-testid=" + id + "]"
+	if err := v.page.Wait("document.querySelector('"+selector+"')", 20*time.Second); err != nil {
+		m.Fatal(err)
+	}
+	texts, err := v.page.Texts(selector)
 	if err != nil || len(texts) != 1 {
 		m.Fatalf("%v: %s: %q, %v", v, id, texts, err)
 	}
