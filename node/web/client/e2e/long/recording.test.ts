@@ -54,17 +54,18 @@ test.each(['VP9', 'AV1', 'H264'])('camera and screen change from %s to VP8 while
   expect(await connection.evaluate((first) => first === window.connection)).toBe(true);
 });
 
-test('a guest is asked after the lobby, and the mark follows full screen, breakout rooms and a restart', async () => {
+test('a guest who already waits is asked after the lobby, and the mark follows full screen, breakout rooms and a restart', async () => {
   const node = await recordingNode('--lobby', '*');
   const visit = { room: newRoom(), site: node.origin, hash: SILENT, viewport: PHONE };
   const ann = await Guest.in(visit.room, 'Ann', { ...visit, hash: '' });
+  const bob = await Guest.at('Bob', visit);
+  await bob.click('join');
+  await ann.notice('Bob is waiting in the lobby.');
   await choose(ann, 'start-recording');
   await ann.notice('Ann started recording the meeting.');
   await ann.page.waitForFunction(() => window.connection?.connectionState === 'connected');
   await ann.shows('invite-link');
 
-  const bob = await Guest.at('Bob', visit);
-  await bob.click('join');
   await ann.page.click('[data-notice=lobby] [data-testid=notice-action]');
   await bob.shows('consent');
   await ann.lacks('lobby-count');
