@@ -291,7 +291,7 @@ func TestEncryptedStrangers(t *testing.T) {
 			v.page = nil
 		}
 		for _, tap := range p.taps {
-			tap.take()
+			tap.discard()
 			tap.setEditor(func(_ *tappedSocket, toPage bool, message string) string {
 				if !toPage && isKeyMessage(message) {
 					t.Errorf("%s: a page sends a key to a stranger", room)

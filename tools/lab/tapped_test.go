@@ -251,6 +251,20 @@ func (p *tap) take() (signalling, media []byte) {
 	return signalling, media
 }
 
+// discard forgets what the node has received, once the last packets of closed pages have arrived.
+func (p *tap) discard() {
+	p.t.Helper()
+	p.take()
+	for range 20 {
+		time.Sleep(250 * time.Millisecond)
+		_, media := p.take()
+		if len(media) == 0 {
+			return
+		}
+	}
+	p.t.Fatal("the media of closed pages does not end")
+}
+
 // setMedia makes the node record its pages' frames, play those instead of new ones, or just forward.
 func (p *tap) setMedia(mode string) { p.askNode("/mode/" + mode) }
 
