@@ -78,7 +78,7 @@ test('a guest who already waits is asked after the lobby, and the mark follows f
   const onTop = await bob.page.getByTestId('recording-mark').evaluate((mark: HTMLElement) => {
     const { x, y, width, height } = mark.getBoundingClientRect();
     mark.style.pointerEvents = 'auto';
-    return document.elementFromPoint(x + width / 2, y + height / 2) === mark;
+    return mark.contains(document.elementFromPoint(x + width / 2, y + height / 2));
   });
   expect(onTop).toBe(true);
 
