@@ -33,9 +33,11 @@ MINUTES      ?= 20
 LONG_COMMAND ?= long
 
 $(LONG_PARTS): long-%:
-	@$(SUITE) -ledger '$(LEDGER)' -commit '$(VERSION)' -time $(MINUTES)m $(LONG_COMMAND) $*
+	@trap '$(CLEAN_UP)' EXIT; $(SUITE) -ledger '$(LEDGER)' -commit '$(VERSION)' -time $(MINUTES)m $(LONG_COMMAND) $*
 
 long-browser long-lab long-jitsi long-load: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
+# The job that the end of a part interrupts leaves its network namespaces behind.
+long-lab long-jitsi: CLEAN_UP = $(GO) run ./tools/lab/cmd/lab down
 long-browser: page-modules bin/load
 
 bin/load:
