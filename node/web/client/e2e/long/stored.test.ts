@@ -14,7 +14,7 @@ const PASSWORD = 'coral & sand';
 const TEACHER = { ...LOOKS[0]!, lines: 180 };
 const atoll = (args: string[], input = ''): string => execFileSync(process.env['ATOLL_BIN']!, args, { input, encoding: 'utf8' }).trim();
 
-/** Three nodes. They have no addresses of their own, so a page stays with the node that it was opened at. */
+/** Three nodes. They have no names of their own, so a page stays with the node that it was opened at. */
 async function startCluster(login: boolean): Promise<{ sites: string[]; restart: () => Promise<void> }> {
   const folder = await mkdtemp(join(tmpdir(), 'atoll-stored-'));
   onTestFinished(() => rm(folder, { recursive: true }));
@@ -24,11 +24,12 @@ async function startCluster(login: boolean): Promise<{ sites: string[]; restart:
   const [secret, seed] = [atoll(['secret']), `127.0.0.1:${await freePort()}`];
   const nodes: Awaited<ReturnType<typeof startNode>>[] = [];
   for (const flags of [['--mesh', seed, ...rules], ['--join', seed], ['--join', seed]]) {
-    const node = await startNode('--secret', secret, '--log', 'error', '--mesh', `127.0.0.1:${await freePort()}`, ...flags);
+    // A page opens its idle socket at the standby's advertised address, and must itself come from an advertised one.
+    const node = await startNode('--secret', secret, '--log', 'error', '--advertise', '127.0.0.1', '--mesh', `127.0.0.1:${await freePort()}`, ...flags);
     onTestFinished(node.stop);
     nodes.push(node);
   }
-  return { sites: nodes.map(({ origin }) => origin), restart: () => Promise.all(nodes.map((node) => node.restart())).then(() => undefined) };
+  return { sites: nodes.map(({ origin }) => origin.replace('localhost', '127.0.0.1')), restart: () => Promise.all(nodes.map((node) => node.restart())).then(() => undefined) };
 }
 
 /** Opens a link at one node, in a browser that has never been there. Chromium logs every refused request as an error. */
