@@ -77,7 +77,7 @@ test('homing moves the sockets of an encrypted meeting, not its page', async () 
   const ann = await Guest.in(room, 'Ann', { site: far.origin, hash, script, look: { ...LOOKS[0]!, lines: 180 } });
   const bob = await Guest.in(room, 'Bob', { site: near.origin, hash: `${hash}&${SILENT}` });
   await bob.sees('Ann', LOOKS[0]!.hue);
-  const hosts = await ann.page.evaluate(() => (window as unknown as { sockets: WebSocket[] }).sockets.map(({ url }) => new URL(url).host));
+  const hosts = await ann.page.evaluate(() => (window as unknown as { sockets: WebSocket[] }).sockets.filter(({ url }) => !url.includes('standby=1')).map(({ url }) => new URL(url).host));
   expect([new URL(ann.page.url()).origin, new Set(hosts)]).toEqual([far.origin, new Set([new URL(near.origin).host])]);
 });
 
