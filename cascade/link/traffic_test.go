@@ -72,7 +72,8 @@ func meet(t *testing.T, path simnet.Link, version uint16, f func(t *testing.T, m
 		m.setPath(path)
 		r.mesh(true, true)
 		within(t, 20*time.Second, "media", func() bool { return m.from.report(m.to).Media })
-		time.Sleep(5 * time.Second)
+		// Training and padding take about 20 round trips, and longer if one of their packets is lost.
+		time.Sleep(max(5*time.Second, 40*2*path.Delay))
 		f(t, m)
 	})
 }
