@@ -68,6 +68,7 @@ func FuzzRemoteInput(f *testing.F) {
 		f.Add("bbbbbbbb", bob, s)
 		f.Add("aaaaaaaa", mallory, s)
 	}
+	f.Add("0", "/0", "<a/>")
 	f.Fuzz(func(t *testing.T, nick, jid, text string) {
 		fix := newFixture(t)
 		fix.join(alice)

@@ -38,7 +38,7 @@ func (h *handover) export(o *occupant) session.Occupancy {
 
 // adopt reports whether it accepted the occupancy.
 func (h *handover) adopt(now time.Time, jid string, c session.Occupancy) bool {
-	if !nickAllowed(jid, c.Nick) {
+	if !nickAllowed(jid, c.Nick) || !isFullJID(jid) {
 		return false
 	}
 	st := parsePresence(h.cfg, jid, c.Nick, c.Presence)

@@ -95,6 +95,14 @@ func TestAdmitValidatesInput(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
+func TestAdmitRefusesIncompleteJID(t *testing.T) {
+	f := newRoomWith(t, alice)
+	for _, jid := range []string{"", "/r", "e@x.test"} {
+		f.take(f.room.Admit(f.now, jid, session.Occupancy{Nick: "eeeeeeee", Joined: f.now}))
+		f.wantPresent("aaaaaaaa owner/moderator")
+	}
+}
+
 func TestMovedAway(t *testing.T) {
 	f := newRoomWith(t, alice, bob)
 	f.send(bob, `<presence to="%s/bbbbbbbb"><a/></presence>`, roomJID)

@@ -51,7 +51,7 @@ func (r *Room) Vanish(now time.Time, gone room.Removal) []Effect {
 // appear reports whether it accepted x.
 func (oc *occupancy) appear(now time.Time, x Remote) bool {
 	switch known := oc.roster.nicks[x.Nick]; {
-	case !nickAllowed(x.JID, x.Nick) || len(x.JID) > maxJID || resource(x.JID) == "" || oc.cfg.isFocusJID(x.JID):
+	case !nickAllowed(x.JID, x.Nick) || !isFullJID(x.JID) || oc.cfg.isFocusJID(x.JID):
 		return false
 	case known.isRemote():
 		oc.update(now, known, x)

@@ -136,6 +136,7 @@ func TestRemoteRefused(t *testing.T) {
 		"foreign nick": {Nick: "aaaaaaaa", JID: bob},
 		"focus' JID":   {Nick: "eeeeeeee", JID: "focus@auth.meet.test/other"},
 		"bare JID":     {Nick: "eeeeeeee", JID: "e@x.test"},
+		"no bare JID":  {Nick: "eeeeeeee", JID: "/r"},
 		"JID is taken": {Nick: "eeeeeeee", JID: "plain@meet.test/r"},
 	} {
 		t.Run(name, func(t *testing.T) {

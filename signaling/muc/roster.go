@@ -262,6 +262,10 @@ func nickAllowed(jid, nick string) bool {
 	return true
 }
 
+func isFullJID(jid string) bool {
+	return len(jid) <= maxJID && bareJID(jid) != "" && resource(jid) != ""
+}
+
 func bareJID(jid string) string {
 	bare, _, _ := strings.Cut(jid, "/")
 	return bare
