@@ -195,6 +195,19 @@ func TestSources(t *testing.T) {
 	}
 }
 
+func TestAbandonedAddressesAreBounded(t *testing.T) {
+	for descriptions, isForgotten := range map[uint16]bool{16: false, 17: true} {
+		run(t, func(r *rig) {
+			r.describe(peer)
+			for i := range descriptions {
+				r.describe(netip.AddrPortFrom(peer.Addr(), 5000+2*i))
+			}
+			r.deliver(peer, r.audio())
+			want(r, "audio returns to the first address", r.send() == peer, isForgotten)
+		})
+	}
+}
+
 func TestNothingPassesBeforeTheFirstDescription(t *testing.T) {
 	run(t, func(r *rig) {
 		r.deliver(trunk, r.audio())
