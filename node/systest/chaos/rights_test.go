@@ -87,22 +87,20 @@ func (w *world) noteOpening() {
 	w.openings = append(w.openings, time.Now())
 }
 
-// wasOvertaken reports whether a newcomer has found the room empty during one of the client's reloads.
-func (c *client) wasOvertaken() bool {
+// overtakenReloads returns the client's reloads during which a newcomer has found the room empty.
+func (c *client) overtakenReloads() []reload {
 	c.mu.Lock()
 	reloads := slices.Clone(c.reloads)
 	c.mu.Unlock()
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
-	return slices.ContainsFunc(c.w.openings, func(opened time.Time) bool {
-		return slices.ContainsFunc(reloads, func(r reload) bool { return r.covers(opened) })
-	})
+	return slices.DeleteFunc(reloads, func(r reload) bool { return !slices.ContainsFunc(c.w.openings, r.covers) })
 }
 
 // checkRights wants the meeting's password, and its first moderator unless that has hung up.
 func (w *world) checkRights() {
 	f := w.founding
-	if f.witness.wasOvertaken() {
+	if len(f.witness.overtakenReloads()) > 0 {
 		w.excuse(roomTaken)
 		return
 	}

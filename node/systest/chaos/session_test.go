@@ -294,7 +294,10 @@ func (s *session) mayPrecedeRestore() bool {
 	if w.restartedSince(s.arrived.Add(-maxRosterDelay)) {
 		return true
 	}
-	return w.founding.locked && time.Since(s.arrived) < maxRosterDelay && w.founding.witness.wasOvertaken()
+	if !w.founding.locked || time.Since(s.arrived) >= maxRosterDelay {
+		return false
+	}
+	return slices.ContainsFunc(w.founding.witness.overtakenReloads(), func(r reload) bool { return r.covers(s.arrived) })
 }
 
 func (s *session) silent() bool { return s.transport != nil && s.silence() > silenceTimeout }
