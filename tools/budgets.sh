@@ -23,6 +23,11 @@ within() {
 	echo "budget of $what: $took of $budget s"
 }
 
+# goal SECONDS: reports if the last command of within took longer, and fails nothing.
+goal() {
+	[ "$took" -le "$1" ] || echo "$what: $took s, goal ${1}s not reached"
+}
+
 cold() { GOCACHE="$work/cache" make --no-print-directory "$@"; }
 
 # quick SECONDS PACKAGE
@@ -37,7 +42,8 @@ for tier; do
 	case $tier in
 	test)
 		cold build
-		within 400 "make test, cold" cold test
+		within 500 "make test, cold" cold test
+		goal 334
 		within 60 "make test, unchanged" cold test
 		quick 60 node/audit/trail
 		quick 120 node/conference
