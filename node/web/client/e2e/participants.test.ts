@@ -14,6 +14,12 @@ test('the list tells who is there, hands first; a moderator mutes the others, ma
   const { keyboard } = ann.page;
   const names = (): Promise<string[]> => ann.page.locator('[data-testid=participant] bdi').allInnerTexts();
   const row = (name: string): string => `[data-testid=participant]:has(bdi:text-is("${name}"))`;
+  const openMenu = async (name: string): Promise<void> => {
+    await ann.page.focus(`${row(name)} [data-testid=menu]`);
+    await keyboard.press('Enter');
+    // The menu focuses its first item in the toggle event, which comes after it has opened.
+    await ann.page.waitForSelector('.menu:popover-open :focus');
+  };
 
   await ann.page.focus('[data-testid=people]');
   await keyboard.press('Enter');
@@ -36,8 +42,7 @@ test('the list tells who is there, hands first; a moderator mutes the others, ma
   await ann.page.waitForSelector(`${row('Bob')} [aria-label="Microphone muted"]`);
   expect(await bob.page.locator(`${bob.tile('Ann')}[data-audio-muted]`).count()).toBe(0);
 
-  await ann.page.focus(`${row('Bob')} [data-testid=menu]`);
-  await keyboard.press('Enter');
+  await openMenu('Bob');
   await ann.page.focus('.menu:popover-open [data-testid=do-grant]');
   await keyboard.press('Enter');
   await bob.click('people');
@@ -50,8 +55,7 @@ test('the list tells who is there, hands first; a moderator mutes the others, ma
   await expect.poll(names).toEqual(['Ann', 'Bob']);
 
   // A menu that Escape closes leaves the list open.
-  await ann.page.focus(`${row('Bob')} [data-testid=menu]`);
-  await keyboard.press('Enter');
+  await openMenu('Bob');
   await keyboard.press('Escape');
   await keyboard.press('Escape');
   await ann.page.waitForSelector('.panel', { state: 'detached' });
