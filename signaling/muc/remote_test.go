@@ -2,6 +2,7 @@ package muc
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -137,6 +138,7 @@ func TestRemoteRefused(t *testing.T) {
 		"focus' JID":   {Nick: "eeeeeeee", JID: "focus@auth.meet.test/other"},
 		"bare JID":     {Nick: "eeeeeeee", JID: "e@x.test"},
 		"no bare JID":  {Nick: "eeeeeeee", JID: "/r"},
+		"long JID":     {Nick: "eeeeeeee", JID: "e@x.test/" + strings.Repeat("r", maxJID)},
 		"JID is taken": {Nick: "eeeeeeee", JID: "plain@meet.test/r"},
 	} {
 		t.Run(name, func(t *testing.T) {
