@@ -12,7 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
-// redirectSockets lets a test close a page's sockets and redirect new ones to another node, as DNS might.
+// redirectSockets lets a test close a page's sockets and redirect new ones to another node, as DNS might. The page gets no
+// standby socket, so that the test chooses where it resumes.
 const redirectSockets = `(() => {
 	const Original = window.WebSocket;
 	atollLab.streams = () => atollLab.sockets.filter((s) => s.url.includes('/xmpp-websocket'));
@@ -20,6 +21,7 @@ const redirectSockets = `(() => {
 	window.WebSocket = class extends Original {
 		constructor(url, protocols) {
 			const to = new URL(url);
+			if (to.searchParams.has('standby')) throw new DOMException('no standby socket', 'SecurityError');
 			if (to.pathname === '/xmpp-websocket' && atollLab.detour !== '') to.host = atollLab.detour;
 			super(to.href, protocols);
 		}

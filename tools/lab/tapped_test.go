@@ -75,7 +75,7 @@ type tap struct {
 	mu       sync.Mutex
 	received []byte // requests and messages
 	edit     editor
-	xmpp     *tappedSocket // the latest
+	xmpp     *tappedSocket // the latest that sent a presence; pages at other nodes open standby sockets here
 	bridge   *tappedSocket
 }
 
@@ -152,13 +152,11 @@ func (p *tap) relay(w http.ResponseWriter, r *http.Request) {
 	}
 	defer func() { _ = page.CloseNow() }()
 	s := &tappedSocket{page: page, opened: time.Now()}
-	p.mu.Lock()
 	if strings.Contains(r.URL.Path, "colibri") {
+		p.mu.Lock()
 		p.bridge = s
-	} else {
-		p.xmpp = s
+		p.mu.Unlock()
 	}
-	p.mu.Unlock()
 	ctx, cancel := context.WithCancel(r.Context())
 	go func() {
 		defer cancel()
@@ -180,6 +178,9 @@ func (p *tap) copy(ctx context.Context, s *tappedSocket, from, to *websocket.Con
 			message = s.discountInjected(message)
 		}
 		p.mu.Lock()
+		if !toPage && strings.HasPrefix(message, "<presence") {
+			p.xmpp = s
+		}
 		if p.edit != nil {
 			message = p.edit(s, toPage, message)
 		}
@@ -212,7 +213,7 @@ func (s *tappedSocket) inject(ctx context.Context, message string) error {
 	return s.page.Write(ctx, websocket.MessageText, []byte(message))
 }
 
-// inject sends a stanza to the page that connected last.
+// inject sends a stanza to the page that sent the latest presence.
 func (p *tap) inject(stanza string) {
 	p.t.Helper()
 	p.mu.Lock()
