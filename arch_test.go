@@ -8,6 +8,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -247,6 +248,19 @@ var nameless = []string{"util", "utils", "common", "helper", "helpers", "types",
 // top are the folders of the top level; each has a README.md.
 var top = []string{"cascade", "deploy", "geo", "node", "signaling", "tools", "turn"}
 
+// fatalPanics are the drivers below node/conference in which a panic ends the process, and not only a room.
+var fatalPanics = map[string]string{
+	"cascade/link":           "all rooms share the links",
+	"cascade/member":         "all rooms share the members",
+	"node/conference/glance": "all rooms share the glances",
+	"node/record":            "all rooms share the recording service",
+	"node/record/ffmpeg":     "the recording service runs it",
+	"node/record/render":     "the recording service runs it",
+	"node/record/rtmp":       "the recording service runs it",
+	"node/mesh":              "all rooms share the mesh",
+	"node/mesh/checkpoint":   "all rooms share the checkpoints",
+}
+
 const longest = 800 // lines of a source file
 
 func TestArchitecture(t *testing.T) {
@@ -271,6 +285,30 @@ func TestArchitecture(t *testing.T) {
 	for _, dir := range top {
 		if _, err := os.Stat(path.Join(dir, "README.md")); err != nil {
 			t.Errorf("a folder of the top level without a picture of itself: %v", err)
+		}
+	}
+}
+
+func TestPanicListsCoverTheImports(t *testing.T) {
+	const conference = "node/conference"
+	c := readModule(t)
+	listed := slices.Concat(c.literals(conference, "roomPackages"), c.literals(conference, "enginePackages"))
+	covers := func(prefix, dir string) bool { return strings.HasPrefix(dir+".", prefix) }
+	imported := c.dependencies(conference)
+	for _, dir := range imported {
+		contained := slices.ContainsFunc(listed, func(prefix string) bool { return covers(prefix, dir) })
+		if contained == (fatalPanics[dir] != "") {
+			t.Errorf("%s must be either in a list of %s/abort.go or in fatalPanics", dir, conference)
+		}
+	}
+	for _, prefix := range listed {
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(c.packages)), func(dir string) bool { return covers(prefix, dir) }) {
+			t.Errorf("%s/abort.go lists %q, which is no package", conference, prefix)
+		}
+	}
+	for dir := range fatalPanics {
+		if !slices.Contains(imported, dir) || is(dir, engines) != "" {
+			t.Errorf("fatalPanics lists %s, which is no driver below %s", dir, conference)
 		}
 	}
 }
@@ -526,6 +564,38 @@ func purity(s source) []string {
 		}
 		return true
 	})
+	return all
+}
+
+// dependencies returns a package and those of the module that it imports, directly or not.
+func (c code) dependencies(dir string) []string {
+	all := []string{dir}
+	for i := 0; i < len(all); i++ {
+		for _, s := range c.packages[all[i]] {
+			for _, spec := range s.tree.Imports {
+				if imported, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module); ours && !s.test && !slices.Contains(all, imported) {
+					all = append(all, imported)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// literals returns the strings in the declaration of a package's variable.
+func (c code) literals(dir, variable string) (all []string) {
+	for _, s := range c.packages[dir] {
+		for node := range ast.Preorder(s.tree) {
+			if spec, ok := node.(*ast.ValueSpec); !ok || spec.Names[0].Name != variable {
+				continue
+			}
+			for inner := range ast.Preorder(node) {
+				if literal, ok := inner.(*ast.BasicLit); ok {
+					all = append(all, strings.Trim(literal.Value, `"`))
+				}
+			}
+		}
+	}
 	return all
 }
 
