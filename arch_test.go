@@ -3,6 +3,7 @@
 package atoll_test
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -38,6 +39,7 @@ var layers = [][]string{
 }
 
 // engines decide and touch nothing: no sockets, files, goroutines or clocks. A name with "/..." covers what is below.
+// A name that ends in ".go" is one file of a driver package; other engines cannot import that package.
 var engines = map[string]string{
 	"cascade/directory":            "leases run out in virtual time",
 	"cascade/identity":             "what the secret becomes depends on the secret alone",
@@ -272,8 +274,8 @@ func TestArchitecture(t *testing.T) {
 		t.Error(violation)
 	}
 	for name := range engines {
-		if dir := strings.TrimSuffix(name, "/..."); len(code.packages[dir]) == 0 {
-			t.Errorf("%s is listed as an engine and is not there", dir)
+		if !code.has(strings.TrimSuffix(name, "/...")) {
+			t.Errorf("%s is listed as an engine and is not there", name)
 		}
 	}
 	for dir, sources := range code.packages {
@@ -316,6 +318,9 @@ func TestPanicListsCoverTheImports(t *testing.T) {
 // TestRulesBite shows every rule a violation.
 func TestRulesBite(t *testing.T) {
 	const doc = "// Package p is a package.\n"
+	const engineFile = "node/edge/pure.go"
+	engines[engineFile] = "a test says so"
+	t.Cleanup(func() { delete(engines, engineFile) })
 	cases := map[string]struct{ path, text, want string }{
 		"a socket":             {"signaling/muc/x.go", doc + `package p; import _ "net"`, "engine imports net"},
 		"HTTP":                 {"signaling/muc/x.go", doc + `package p; import _ "net/http"`, "engine imports net/http"},
@@ -325,6 +330,9 @@ func TestRulesBite(t *testing.T) {
 		"a renamed clock":      {"signaling/focus/x.go", doc + `package p; import tm "time"; var _ = tm.AfterFunc`, "reads the clock: time.AfterFunc"},
 		"a dot clock":          {"signaling/focus/x.go", doc + `package p; import . "time"; var _ = Now()`, "dot import"},
 		"a goroutine":          {"cascade/room/x.go", doc + `package p; func f() { go f() }`, "starts a goroutine"},
+		"a file's socket":      {engineFile, doc + `package p; import _ "net"`, "engine imports net"},
+		"a file's clock":       {engineFile, doc + `package p; import "time"; var _ = time.Now()`, "reads the clock"},
+		"a file's package":     {"node/sfu/x.go", doc + `package p; import _ "` + module + `node/edge"`, "no engine"},
 		"a driver":             {"signaling/muc/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/signaling/stream"`, "engine imports signaling/stream"},
 		"a library":            {"node/sfu/x.go", doc + `package p; import _ "github.com/pion/ice/v4"`, "engine imports github.com/pion/ice/v4"},
 		"another's library":    {"signaling/bridge/x.go", doc + `package p; import _ "github.com/pion/srtp/v3"`, "belongs to node/edge/..."},
@@ -346,6 +354,7 @@ func TestRulesBite(t *testing.T) {
 		"a file not parsed":    {"node/edge/x.go", `pack p`, "expected 'package'"},
 		"fine: values":         {"signaling/muc/x.go", doc + `package p; import ("net/netip"; "time"; _ "github.com/atoll-mesh/atoll/cascade/room"); var _ netip.Addr; var _ = time.Second`, ""},
 		"fine: sfu locks":      {"node/sfu/cache/x.go", doc + `package p; import _ "sync"`, ""},
+		"fine: the next file":  {"node/edge/x.go", doc + `package p; import _ "net"; func f() { go f() }`, ""},
 		"fine: a test":         {"signaling/muc/x_test.go", doc + `package p; import ("os"; "time"; _ "github.com/atoll-mesh/atoll/tools/simnet"); var _, _ = time.Now(), os.Args`, ""},
 		"fine: a tool":         {"tools/load/x.go", doc + `package p; import (_ "github.com/pion/webrtc/v4"; _ "github.com/atoll-mesh/atoll/node")`, ""},
 		"fine: the command":    {"node/cmd/atoll/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node"`, ""},
@@ -436,6 +445,12 @@ func read(t *testing.T, tree fs.FS) code {
 	return c
 }
 
+// has reports whether name is a package or a Go file.
+func (c code) has(name string) bool {
+	isFile := slices.ContainsFunc(c.packages[path.Dir(name)], func(s source) bool { return s.path == name })
+	return isFile || len(c.packages[name]) > 0
+}
+
 func (c code) violations() []string {
 	all := slices.Clone(c.broken)
 	for _, dir := range c.folders {
@@ -457,7 +472,7 @@ func (c code) violations() []string {
 			if !s.test && !under(dir, "tools/...") {
 				all = append(all, imports(dir, s)...)
 			}
-			if !s.test && is(dir, engines) != "" {
+			if !s.test && whyEngine(s.path) != "" {
 				all = append(all, purity(s)...)
 			}
 		}
@@ -471,7 +486,7 @@ func imports(dir string, s source) []string {
 	var all []string
 	for _, spec := range s.tree.Imports {
 		imported := strings.Trim(spec.Path.Value, `"`)
-		if why := engineMustNot(dir, imported); why != "" {
+		if why := engineMustNot(s.path, imported); why != "" {
 			all = append(all, fmt.Sprintf("%s: engine imports %s: %s", s.path, strings.TrimPrefix(imported, module), why))
 		}
 		own, inside := strings.CutPrefix(imported, module)
@@ -510,9 +525,14 @@ func foreign(dir string, s source, imported string) []string {
 	return all
 }
 
-// engineMustNot returns why a package must not import another because it is an engine, or "".
-func engineMustNot(dir, imported string) string {
-	why := is(dir, engines)
+// whyEngine returns why a file is an engine, by itself or with its package, or "".
+func whyEngine(file string) string {
+	return cmp.Or(engines[file], is(path.Dir(file), engines))
+}
+
+// engineMustNot returns why a file must not import a package because it is an engine, or "".
+func engineMustNot(file, imported string) string {
+	why := whyEngine(file)
 	if why == "" {
 		return ""
 	}
@@ -532,7 +552,7 @@ func engineMustNot(dir, imported string) string {
 		if imported != never && !(never == "sync" && strings.HasPrefix(imported, "sync/")) && !under(imported, never) {
 			continue
 		}
-		if !slices.ContainsFunc(engineMay[never], func(may string) bool { return under(dir, may) }) {
+		if !slices.ContainsFunc(engineMay[never], func(may string) bool { return may == file || under(path.Dir(file), may) }) {
 			return because
 		}
 	}
