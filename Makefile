@@ -53,7 +53,7 @@ test: page-modules build ## test every feature; needs only Go and Node.js
 sim: ## run the long simulations on fixed seeds
 	@$(TEST_GC) $(SUITE) sim $(TEST_FLAGS)
 
-mutate: ## list the mutants that tests miss, in the lines that differ from main or in PKG=./node/load
+mutate: ## list the mutants that tests miss, in the lines that differ from main or in PKG=./node/pressure
 	@$(TEST_GC) $(GO) run ./tools/mutate -base '$(BASE)' $(ARGS) $(PKG)
 
 ci: ## run make test, make sim, linters, race detector, browser tests and a short lab; needs root and installs missing tools

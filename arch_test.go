@@ -25,7 +25,7 @@ var layers = [][]string{
 	{"prefetch"},                             // the processor's cache
 	{"data", "policy", "edge", "sfu"},        // the disk, the operator's rules, and packets
 	{"audit"},                                // who did what
-	{"config", "load", "part"},               // settings; overload; what the parts of a conference have in common
+	{"config", "part", "pressure"},           // settings; overload; what the parts of a conference have in common
 	{"address", "calls", "cert", "media"},    // how clients find and trust a node; past calls; the stage and the mix
 	{"caption", "mesh", "turnserver", "web"}, // speech as text; the ports for nodes and clients
 	{"dns", "homing", "login", "record"},     // services of the whole cluster

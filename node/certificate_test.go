@@ -17,7 +17,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
-	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
@@ -41,12 +41,12 @@ func TestCertificates(t *testing.T) {
 	}
 	resolver, httpAddr, httpsAddr := freeport.Get(t), freeport.Get(t), freeport.Get(t)
 	port := func(address string) int { return int(netip.MustParseAddrPort(address).Port()) }
-	wild := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: resolver})
+	wild := pebble.Start(t, pebble.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: resolver})
 	// On the port of the other challenge type, each CA finds a node that does not know its challenge.
 	key, keyFile := make([]byte, 32), filepath.Join(t.TempDir(), "eab-key")
 	testfile.Write(t, keyFile, base64.StdEncoding.EncodeToString(key))
-	byFile := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: acme.Resolver(t), Bindings: map[string][]byte{"kid": key}})
-	byTLS := acme.Start(t, acme.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: acme.Resolver(t)})
+	byFile := pebble.Start(t, pebble.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: pebble.Resolver(t), Bindings: map[string][]byte{"kid": key}})
+	byTLS := pebble.Start(t, pebble.Config{HTTP: port(httpAddr), TLS: port(httpsAddr), Resolver: pebble.Resolver(t)})
 	secret := testfile.Temp(t, "secret", identity.NewSecret().Reveal())
 	run := func(more ...string) *Node {
 		return startUnnamedNode(t, append([]string{"--https", "127.0.0.1:0", "--turn", "off"}, more...)...)
@@ -110,7 +110,7 @@ func TestCertificates(t *testing.T) {
 	if !mail("post.example.org.")() {
 		t.Error("a record that was changed is not in effect")
 	}
-	for _, a := range []*acme.Authority{wild, byFile, byTLS} {
+	for _, a := range []*pebble.Authority{wild, byFile, byTLS} {
 		if orders := a.Orders.Load(); orders > 2 { // the other challenge type may be tried first, and fail
 			t.Errorf("%d orders", orders)
 		}

@@ -53,7 +53,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
-	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
@@ -63,6 +62,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/pressure"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
@@ -156,7 +156,7 @@ type Node struct {
 
 	// Operation.
 	drainer  *drain.Drainer
-	load     *load.Monitor
+	load     *pressure.Monitor
 	machine  *machine.Monitor
 	admin    admin.Config
 	webhooks *webhook.Service

@@ -30,7 +30,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
-	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
@@ -40,6 +39,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/pressure"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/sfu"
@@ -234,7 +234,7 @@ func (n *Node) openEdge() (err error) {
 		Listen: n.cfg.Media.String(), ListenPacket: n.network.ListenPacket, Advertise: n.addresses.Advertised(),
 		Shards: n.cfg.Shards, AudioPayloadType: sfu.AudioPayloadType, NoShedding: !bool(n.cfg.Shedding), Log: n.log,
 	})
-	n.load = load.NewMonitor(n.edge, n.log)
+	n.load = pressure.NewMonitor(n.edge, n.log)
 	n.media = transports.Transports{Edge: n.edge, Addresses: n.addresses}
 	return flagError("--media", err)
 }

@@ -116,15 +116,15 @@ renewal-test: $(BIN)
 
 # Records meetings while nodes, disks and S3 fail, and judges the files with ffmpeg and browsers.
 recording-test: $(BIN) bin/atoll-$(RELEASE)
-	$(GO) test -tags load -count=1 -p 1 -parallel 4 -timeout 60m -skip '^TestLongRecording' -v ./tools/load/recording/...
+	$(GO) test -tags load -count=1 -p 1 -parallel 4 -timeout 60m -skip '^TestLongRecording' -v ./tools/load/recorded/...
 
 # Records one meeting for an hour, and checks lip sync and memory.
 recording-hour: $(BIN)
-	$(GO) test -tags load -count=1 -timeout 90m -run '^TestLongRecording' -v ./tools/load/recording -recording.length 1h
+	$(GO) test -tags load -count=1 -timeout 90m -run '^TestLongRecording' -v ./tools/load/recorded -recording.length 1h
 
 # Captions real speech with pocketsphinx, and tries whisper.cpp and the last release.
 captions-test: $(BIN) bin/atoll-$(RELEASE)
-	$(GO) test -tags load -count=1 -timeout 30m -run '^Test(WordErrors|Cost|LastRelease|WhisperServer)$$' -v ./node/systest/captions
+	$(GO) test -tags load -count=1 -timeout 30m -run '^Test(WordErrors|Cost|LastRelease|WhisperServer)$$' -v ./node/systest/transcription
 
 # Installs and upgrades the Helm chart under real kubelets. It needs root.
 kubernetes-test: $(BIN) bin/atoll-$(RELEASE)

@@ -93,7 +93,7 @@
 //
 // Each shard has two queues, its socket and its tasks, and measures how long their oldest item has waited
 // ([Edge.Load]). A queue is overloaded once that delay has stayed above 5 ms for 100 ms ([Edge.Overloads]). The edge
-// only measures and drops; node/load decides what the rooms shed.
+// only measures and drops; node/pressure decides what the rooms shed.
 //
 // An overloaded queue drops video that has waited for more than 20 ms, which bounds the delay of the audio behind it.
 // The reader does so before it unprotects a packet, and takes all RTP for video that lacks [Config].AudioPayloadType. It

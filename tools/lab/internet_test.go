@@ -15,7 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	acme "github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/lab"
 )
 
@@ -117,7 +117,7 @@ func startACME(t *testing.T, hosts map[string]*lab.Namespace, resolver delegatin
 	}
 	t.Cleanup(func() { _ = listener.Close() })
 	go func() { _ = (&dns.Server{Listener: listener, Handler: resolver}).ActivateAndServe() }()
-	a := acme.Start(t, acme.Config{Resolver: listener.Addr().String(), Lifetime: 90 * 24 * time.Hour})
+	a := pebble.Start(t, pebble.Config{Resolver: listener.Addr().String(), Lifetime: 90 * 24 * time.Hour})
 	for _, host := range hosts {
 		forwardPort(t, host, strings.Split(a.URL, "/")[2])
 	}

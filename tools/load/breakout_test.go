@@ -13,7 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -32,7 +32,7 @@ func TestBreakoutRooms(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		t.Fatal(err)
 	}

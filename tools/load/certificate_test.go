@@ -21,7 +21,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
@@ -52,7 +52,7 @@ func renewal(t *testing.T, lifetime time.Duration, amid bool) {
 	defer cancel()
 	var sites []*site
 	var mu sync.Mutex
-	a := acme.Start(t, acme.Config{Lifetime: lifetime, Resolver: resolver(t, func() []string {
+	a := pebble.Start(t, pebble.Config{Lifetime: lifetime, Resolver: resolver(t, func() []string {
 		mu.Lock()
 		defer mu.Unlock()
 		var all []string

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // Rush joins many participants to one room at once. They announce sources but send no media.
@@ -21,7 +21,7 @@ type Rush struct {
 // Run joins everybody and waits until all have media or one fails. It returns each participant's time to media, the
 // total time, and a function that makes all leave.
 func (r Rush) Run(ctx context.Context) (each []time.Duration, all time.Duration, leave func(), err error) {
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return nil, 0, func() {}, err
 	}

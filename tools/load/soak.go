@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // Soak keeps a room full while replacing its participants, and samples the node's resource use.
@@ -56,7 +56,7 @@ func (s Soak) Run(ctx context.Context) (out Soaked, err error) {
 	if s.People < 2 || s.Senders > s.People || s.Every <= 0 || s.Sample <= 0 {
 		return out, errors.New("at least two people, no more senders than people, and times are needed")
 	}
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return out, err
 	}
@@ -118,7 +118,7 @@ func (s Soak) Run(ctx context.Context) (out Soaked, err error) {
 }
 
 // join joins participant k. Every People/Senders-th one sends, so the share of senders is constant.
-func (s Soak) join(ctx context.Context, pool *socket.Pool, k int) (*soakClient, error) {
+func (s Soak) join(ctx context.Context, pool *udppool.Pool, k int) (*soakClient, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	cfg := participant.Config{URL: s.Node.URL, Domain: s.Node.Domain, Room: "soak", Name: fmt.Sprintf("s%d", k), Network: pool}

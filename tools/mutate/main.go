@@ -2,7 +2,7 @@
 // Survivors do not change its exit status.
 //
 //	mutate                             the lines that differ from main
-//	mutate ./node/load node/data/x.go  whole packages and files
+//	mutate ./node/pressure node/data/x.go  whole packages and files
 //	mutate -sample 60 ./node/...       a random sample, with a printed seed
 //
 // A mutant makes a condition always true or always false, drops an operand of && or ||, negates a comparison, or removes a statement.

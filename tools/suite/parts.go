@@ -21,10 +21,10 @@ const (
 
 // outsideRotation are the tests that no part runs, with the way to run them.
 var outsideRotation = map[string]string{
-	"tools/kubernetes TestChart":             "make kubernetes-test",
-	"tools/lab TestPlantedCauses":            "make causes-test",
-	"tools/load/recording TestLongRecording": "make recording-hour",
-	"tools/load TestWarmPathCost":            "by hand, with ATOLL_BASELINE",
+	"tools/kubernetes TestChart":            "make kubernetes-test",
+	"tools/lab TestPlantedCauses":           "make causes-test",
+	"tools/load/recorded TestLongRecording": "make recording-hour",
+	"tools/load TestWarmPathCost":           "by hand, with ATOLL_BASELINE",
 }
 
 // job is a shell command.

@@ -23,9 +23,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/pressure"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/webhook"
@@ -70,7 +70,7 @@ type Sources struct {
 	LoginRefusals func(rights.Reason) uint64
 	Draining      func() bool
 	Shards        int
-	Load          func() load.Status
+	Load          func() pressure.Status
 	Settings      func() *settings.Status
 	Viewers       func() int
 	StoredRooms   func() int

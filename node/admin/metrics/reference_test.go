@@ -30,9 +30,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/load"
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/pressure"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
@@ -96,7 +96,7 @@ func allSources(t *testing.T) Sources {
 		Rooms: idleNode{}, Listeners: idleNode{}, Mesh: idleNode{}, Relay: idleNode{}, Latencies: NewLatencies(),
 		Edge: zero[edge.Stats], Streams: zero[stream.Stats], Channels: zero[bridge.Stats], Resume: zero[resume.Stats], DNS: zero[dns.Stats], Draining: zero[bool],
 		Failover: zero[failover.Stats],
-		Shards:   1, Load: zero[load.Status],
+		Shards:   1, Load: zero[pressure.Status],
 		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
 		Speech: namedSpeechServer(),
 		PINs:   func(string) phone.PINCounts { return phone.PINCounts{} },

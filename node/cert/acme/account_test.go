@@ -12,11 +12,11 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
-	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
-func requests(a *acme.Authority, containing string) int {
+func requests(a *pebble.Authority, containing string) int {
 	return len(slices.DeleteFunc(a.Payloads(), func(payload string) bool { return !strings.Contains(payload, containing) }))
 }
 
@@ -24,8 +24,8 @@ func TestExternalAccountBinding(t *testing.T) {
 	key, other := []byte(strings.Repeat("\xfb\xff", 16)), []byte(strings.Repeat("o", 32))
 	w := &sharedStore{entries: lww.Map{}}
 	clear, secure := serve(t, service(w, "b", ""), true, true)
-	a := acme.Start(t, acme.Config{
-		HTTP: clear, TLS: secure, Resolver: acme.Resolver(t), Bindings: map[string][]byte{"first": key, "second": other}, Profile: "shortlived",
+	a := pebble.Start(t, pebble.Config{
+		HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t), Bindings: map[string][]byte{"first": key, "second": other}, Profile: "shortlived",
 	})
 	var log strings.Builder
 	for _, step := range []struct {
@@ -53,7 +53,7 @@ func TestExternalAccountBinding(t *testing.T) {
 		if got := requests(a, "externalAccountBinding"); got != step.bindings {
 			t.Fatalf("%s: %d bindings were sent, want %d", step.name, got, step.bindings)
 		}
-		if last.Failures > 0 && !slices.Equal(last.CAA, []string{acme.CAAIdentity}) {
+		if last.Failures > 0 && !slices.Equal(last.CAA, []string{pebble.CAAIdentity}) {
 			t.Errorf("%s: the CA's CAA identities are %q", step.name, last.CAA)
 		}
 	}
@@ -81,7 +81,7 @@ func TestPrivateCA(t *testing.T) {
 	system := http.DefaultTransport
 	w := &sharedStore{entries: lww.Map{}}
 	clear, secure := serve(t, service(w, "b", ""), true, true)
-	a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
+	a := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 	http.DefaultTransport = system
 	s := service(w, "a", a.URL)
 	if last := order(t, s, domain); last.Problem != plan.CAUntrusted || !strings.Contains(last.Remedy(), "--acme-ca-file") {
@@ -104,7 +104,7 @@ func TestWildcardWithOtherNames(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
-	a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: txt(t, answering)})
+	a := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: txt(t, answering)})
 	names := []string{domain, "*." + domain, "eu.example.org"}
 	if last := order(t, service(w, "a", a.URL), names...); last.Failures != 0 || a.Orders.Load() != 1 {
 		t.Fatalf("%+v after %d orders", last, a.Orders.Load())

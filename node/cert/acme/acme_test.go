@@ -20,7 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
-	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
@@ -92,7 +92,7 @@ func TestWithoutDNS(t *testing.T) {
 			w := &sharedStore{entries: lww.Map{}}
 			validated := service(w, "b", "")
 			clear, secure := serve(t, validated, c.http, c.alpn)
-			a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
+			a := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 			if last := order(t, service(w, "a", a.URL), domain); last.Failures != 0 {
 				t.Fatalf("%+v", last)
 			}
@@ -114,7 +114,7 @@ func TestWithoutDNS(t *testing.T) {
 func TestWildcard(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
-	a := acme.Start(t, acme.Config{Resolver: txt(t, answering)})
+	a := pebble.Start(t, pebble.Config{Resolver: txt(t, answering)})
 	var account string
 	for _, node := range []identity.Name{"a", "b"} {
 		if last := order(t, service(w, node, a.URL), domain, "*."+domain); last.Failures != 0 {
@@ -145,7 +145,7 @@ func TestEarlyRenewal(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
-	a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
+	a := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 	s := service(w, "a", a.URL)
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Fatalf("%+v", last)
@@ -193,7 +193,7 @@ func TestFailures(t *testing.T) {
 	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
-	a := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
+	a := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 	s := service(w, "a", a.URL)
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Fatalf("%+v", last)

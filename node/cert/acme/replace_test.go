@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
-	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 )
 
 func TestRemovedSecretReplacesTheKeysOnce(t *testing.T) {
@@ -18,7 +18,7 @@ func TestRemovedSecretReplacesTheKeysOnce(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			w := &sharedStore{entries: lww.Map{}}
 			clear, secure := serve(t, service(w, "b", ""), true, true)
-			ca := acme.Start(t, acme.Config{HTTP: clear, TLS: secure, Resolver: acme.Resolver(t)})
+			ca := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 			s := service(w, "a", ca.URL)
 			s.started = time.Time{}
 			var custody plan.Custody

@@ -16,7 +16,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/admin"
-	"github.com/atoll-mesh/atoll/tools/fake/acme"
+	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 )
 
@@ -61,7 +61,7 @@ func TestRotationWithProcesses(t *testing.T) {
 	}
 	a, late, evicted, staying := nodes[0], nodes[2], nodes[3], nodes[:3]
 	resolver := freeport.Get(t)
-	ca := acme.Start(t, acme.Config{Resolver: resolver})
+	ca := pebble.Start(t, pebble.Config{Resolver: resolver})
 	start := func(n *rotatingNode) {
 		args := []string{
 			"--config", "." + unitSettingsFile, "--secret-file", "secret", "--data", "data", "--domain", "meet.example.org", "--advertise", "127.0.0.1",

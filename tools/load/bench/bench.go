@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/atoll-mesh/atoll/tools/load/recording"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/recorded"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // Bench says what to measure, and for how long.
@@ -42,11 +42,11 @@ type Report struct {
 	Offload       bool      `json:"offload,omitempty"`
 	Verdicts      []Verdict `json:"verdicts"`
 
-	Outcomes  []Outcome       `json:"scenarios"`
-	Memory    []MemoryUsage   `json:"memory,omitempty"`
-	Standby   *StandbyCost    `json:"standby,omitempty"`
-	Recording *recording.Cost `json:"recording,omitempty"`
-	Broadcast *BroadcastCost  `json:"broadcast,omitempty"`
+	Outcomes  []Outcome      `json:"scenarios"`
+	Memory    []MemoryUsage  `json:"memory,omitempty"`
+	Standby   *StandbyCost   `json:"standby,omitempty"`
+	Recording *recorded.Cost `json:"recording,omitempty"`
+	Broadcast *BroadcastCost `json:"broadcast,omitempty"`
 }
 
 // Outcome is the result of one forwarding scenario.
@@ -192,7 +192,7 @@ func (b Bench) play(ctx context.Context, s Scenario) (Outcome, error) {
 
 // playTogether starts the servers of some of an outcome's results, and fills these in.
 func (b Bench) playTogether(ctx context.Context, o *Outcome, results []Result) (err error) {
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return err
 	}

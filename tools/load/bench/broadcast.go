@@ -13,7 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // broadcastScenario is a meeting with one participant at each of three nodes. One of them sends, and viewers watch at all three.
@@ -108,7 +108,7 @@ type broadcast struct {
 // measureBroadcast plays a scenario with [Scenario.Viewers].
 func (b Bench) measureBroadcast(ctx context.Context, s Scenario) (cost BroadcastCost, err error) {
 	cost.Name = s.Name
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return cost, err
 	}

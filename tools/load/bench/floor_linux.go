@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	edgesocket "github.com/atoll-mesh/atoll/node/edge/socket"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // measureFloor returns the CPU time per packet of a thread that only sends a scenario's datagrams, at their times, with sendmmsg and GSO.
 // It neither receives nor encrypts.
-func (b Bench) measureFloor(ctx context.Context, s Scenario, pool *socket.Pool) (cost time.Duration, err error) {
+func (b Bench) measureFloor(ctx context.Context, s Scenario, pool *udppool.Pool) (cost time.Duration, err error) {
 	p, err := s.plan()
 	if err != nil {
 		return 0, err

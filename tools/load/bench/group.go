@@ -11,7 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // As the page does, a client gives up an attempt to resume after 4 s, and the session after a minute.
@@ -29,7 +29,7 @@ const (
 // testbed is a cluster with the sockets of its clients, for the scenarios that have several meetings or a node in trouble.
 type testbed struct {
 	*node
-	pool   *socket.Pool
+	pool   *udppool.Pool
 	groups []*group
 }
 
@@ -38,7 +38,7 @@ func startTestbed(ctx context.Context, binary string, nodes int, flags ...string
 	if err != nil {
 		return nil, err
 	}
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}

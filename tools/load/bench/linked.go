@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 func linkedSenderScenario() Scenario {
@@ -16,7 +16,7 @@ func linkedSenderScenario() Scenario {
 // measureLinkedSender compares the CPU time of a node with 50 receivers whose sender is at another node with that of one where the sender
 // is local. Both nodes have a peer, and so the same heartbeats and standby records.
 func (b Bench) measureLinkedSender(ctx context.Context, v *Verdict) (err error) {
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // ClientType is what the clients of a memory measurement do.
@@ -85,7 +85,7 @@ func (w MemoryUsage) String() string {
 
 // Run measures one client type.
 func (g MemoryBench) Run(ctx context.Context, l ClientType) (w MemoryUsage, err error) {
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return w, err
 	}

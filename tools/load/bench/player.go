@@ -16,7 +16,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // keyframeRetry is how often a player asks for a keyframe while it gets video that it cannot decode.
@@ -64,7 +64,7 @@ type player struct {
 	nextSeq uint16 // of that keyframe
 }
 
-func newPlayer(pool *socket.Pool) (p *player, err error) {
+func newPlayer(pool *udppool.Pool) (p *player, err error) {
 	p = &player{subscriber: newSubscriber(true), shown: make(chan time.Time, 1)}
 	p.to, err = participant.NewTransportOn(pool, p.onRTP, nil)
 	return p, err

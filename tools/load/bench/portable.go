@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // SetPriority fails.
@@ -18,6 +18,6 @@ func SetSessionPriority(int) (func(), error) { return func() {}, nil }
 
 func queued(int) time.Duration { return 0 }
 
-func (Bench) measureFloor(context.Context, Scenario, *socket.Pool) (time.Duration, error) {
+func (Bench) measureFloor(context.Context, Scenario, *udppool.Pool) (time.Duration, error) {
 	return 0, nil
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/atoll-mesh/atoll/tools/load/actor"
-	"github.com/atoll-mesh/atoll/tools/load/recording"
+	"github.com/atoll-mesh/atoll/tools/load/recorded"
 )
 
 // maxRecordingCost is the CPU time that recording may add, as a multiple of that of the unrecorded meetings.
@@ -15,12 +15,12 @@ func recordingScenario() Scenario {
 	return Scenario{Name: "recordings-20", Senders: actor.People, Encodings: 1, Nodes: 1, Recordings: 20}
 }
 
-func (b Bench) measureRecording(ctx context.Context, s Scenario) (recording.Cost, error) {
+func (b Bench) measureRecording(ctx context.Context, s Scenario) (recorded.Cost, error) {
 	clips, err := actor.Encode(ctx)
 	if err != nil {
-		return recording.Cost{}, err
+		return recorded.Cost{}, err
 	}
-	cost, err := recording.Measure(ctx, b.Node, clips, s.Recordings)
+	cost, err := recorded.Measure(ctx, b.Node, clips, s.Recordings)
 	if err == nil {
 		_, _ = fmt.Fprintf(b.Out, "%-22s %v\n", s.Name, cost)
 	}

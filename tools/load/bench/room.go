@@ -10,7 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 const (
@@ -28,7 +28,7 @@ type room struct {
 	kind          Kind
 	scenario      Scenario
 	server        server
-	pool          *socket.Pool
+	pool          *udppool.Pool
 	sessions      []session
 	subscribers   []*subscriber
 	generator     *generator
@@ -49,7 +49,7 @@ type join struct {
 }
 
 // fill starts a server and joins the clients in turn, while the publishers already send.
-func fill(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socket.Pool) (*room, error) {
+func fill(ctx context.Context, kind Kind, s Scenario, with Programs, pool *udppool.Pool) (*room, error) {
 	r, err := open(ctx, kind, s, with, pool)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func fill(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socke
 }
 
 // open starts a server.
-func open(ctx context.Context, kind Kind, s Scenario, with Programs, pool *socket.Pool) (*room, error) {
+func open(ctx context.Context, kind Kind, s Scenario, with Programs, pool *udppool.Pool) (*room, error) {
 	r := &room{kind: kind, scenario: s, pool: pool, generator: new(generator)}
 	var err error
 	if r.server, err = start(ctx, kind, s, with); err != nil {

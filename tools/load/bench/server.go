@@ -13,7 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // Kind names a server: one of the constants, or the path of another Atoll binary.
@@ -98,7 +98,7 @@ type Programs struct {
 
 // network gives a client sockets of the pool, or delayed ones.
 type network struct {
-	*socket.Pool
+	*udppool.Pool
 	at  netip.Addr // local address; loopback if invalid
 	far bool       // incoming data is delayed by addedRTT
 }

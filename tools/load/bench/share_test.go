@@ -15,7 +15,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // screen simulates a shared text window: small delta frames, and a large keyframe on request, in the bursts of WebRTC's
@@ -145,7 +145,7 @@ func TestAScreenShareStarts(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		t.Fatal(err)
 	}

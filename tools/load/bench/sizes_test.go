@@ -14,7 +14,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // viewer counts the bits and frames that it receives, and notes each video's height.
@@ -83,7 +83,7 @@ func TestReceiversGetTheRequestedLayer(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // standbyScenario is one large room on three nodes, in which everybody receives the senders' audio and one small video.
@@ -73,7 +73,7 @@ func (b Bench) measureStandby(ctx context.Context, s Scenario) (cost StandbyCost
 			return cost, fmt.Errorf("%s has no function %s*; update standbyCode", b.Node, name)
 		}
 	}
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return cost, err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load"
-	"github.com/atoll-mesh/atoll/tools/load/socket"
+	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
 
 // Storm measures a meeting while many clients join its node. They run in a separate process at low priority.
@@ -62,7 +62,7 @@ func meeting() Scenario {
 
 // Run measures.
 func (s Storm) Run(ctx context.Context) (w StormResult, err error) {
-	pool, err := socket.NewPool()
+	pool, err := udppool.NewPool()
 	if err != nil {
 		return w, err
 	}

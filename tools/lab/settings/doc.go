@@ -1,5 +1,0 @@
-// Package settings tests with real node processes that a cluster has one set of rules: when it forms, when a node joins, after a power cut,
-// after a restore, and through an upgrade and a rollback.
-//
-// The tests run on loopback in a network namespace of their own. A verdict rests on how a node treats clients, not on what it says about its settings.
-package settings
