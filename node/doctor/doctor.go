@@ -91,10 +91,6 @@ type Facts struct {
 	Speech      Speech
 	Telephone   Telephone
 	Histories   []History
-
-	IgnoredSettings []IgnoredSetting
-	// WithoutStoredRooms are the members whose release does not enforce stored rooms, if any room is stored.
-	WithoutStoredRooms []string
 }
 
 // Clock is how far a peer's clock is ahead of this node's, within a tolerance.
@@ -139,7 +135,6 @@ func Examine(now time.Time, f Facts) Report {
 		{"admin", checkAdmin},
 		{"links", checkLinks},
 		{"regions", checkRegions},
-		{"releases", checkReleases},
 		{"secret", checkSecrets},
 		{"media", checkMedia},
 		{"addresses", checkAddresses},

@@ -24,8 +24,6 @@ type Binding struct {
 type RegionNode struct {
 	Name, Region string
 	Digest       uint32 // of its rules; 0 if it has none
-	Legacy       bool   // its release does not support bindings
-	Inherits     bool   // its release has cluster settings, whose earlier rules do not outlast it
 	Gone         bool   // it died or left
 	Accepting    bool   // it accepts new participants
 }
@@ -34,20 +32,11 @@ func checkRegions(_ time.Time, f Facts) []Check {
 	r := f.Regions
 	var all []Check
 	for _, n := range r.Nodes {
-		switch {
-		case n.Legacy && !n.Gone && len(r.Rules) > 0:
-			all = append(all, Check{
-				Status: Fail, Text: n.Name + " runs a release without region bindings: clients that land there hold a separate meeting under a bound room's name",
-				Remedy: "upgrade or stop that node",
-			})
-		case n.Legacy, n.Digest == r.Digest:
-		case !n.Gone:
+		if !n.Gone && n.Digest != r.Digest {
 			all = append(all, Check{
 				Status: Warn, Text: n.Name + " has other rules than this node: a room may use only the regions that both allow",
 				Remedy: "remove the regions section that is a node's own",
 			})
-		case n.Digest != 0 && !n.Inherits:
-			all = append(all, Check{Status: Warn, Text: n.Name + " is gone and had other rules than this node", Remedy: "wait: its rules expire ten minutes after it left"})
 		}
 	}
 	for _, rule := range r.Rules {
@@ -62,7 +51,7 @@ func (r Regions) checkCoverage(rule Binding) Check {
 	}
 	nodes, empty := 0, slices.Clone(rule.Regions)
 	for _, n := range r.Nodes {
-		if n.Accepting && !n.Legacy && slices.Contains(rule.Regions, n.Region) {
+		if n.Accepting && slices.Contains(rule.Regions, n.Region) {
 			nodes++
 			empty = slices.DeleteFunc(empty, func(region string) bool { return region == n.Region })
 		}

@@ -15,10 +15,8 @@ func TestRegions(t *testing.T) {
 		text    string
 	}{
 		{"eu", self, OK, "2 nodes"},
-		{"eu", RegionNode{Legacy: true, Gone: true}, OK, "no standby"},
-		{"eu", RegionNode{Region: "eu", Legacy: true, Accepting: true}, Fail, "without region bindings"},
+		{"eu", RegionNode{Digest: 2, Gone: true}, OK, "no standby"},
 		{"eu", RegionNode{Accepting: true}, Warn, "has other rules"},
-		{"eu", RegionNode{Digest: 2, Gone: true}, Warn, "is gone"},
 		{"ch eu", self, Warn, "no node is available in ch"},
 		{"ch", RegionNode{Region: "ch", Digest: 1, Gone: true}, Fail, "nobody can join"},
 		{"", self, Fail, "no region in common"},
@@ -28,7 +26,7 @@ func TestRegions(t *testing.T) {
 			t.Errorf("got %+v, want %s: %s", got, c.status, c.text)
 		}
 	}
-	if got := checkRegions(time.Time{}, Facts{Regions: Regions{Nodes: []RegionNode{{Legacy: true}, {}}}}); got != nil {
+	if got := checkRegions(time.Time{}, Facts{Regions: Regions{Nodes: []RegionNode{{}, {}}}}); got != nil {
 		t.Errorf("without rules: %+v", got)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/reach"
 	"github.com/atoll-mesh/atoll/node/doctor"
@@ -154,8 +153,8 @@ func Regions(policy *binding.Policy, members []member.Member) (f doctor.Regions)
 			f.Digest = m.Bindings
 		}
 		f.Nodes = append(f.Nodes, doctor.RegionNode{
-			Name: string(m.Name), Region: m.Region, Digest: m.Bindings, Legacy: !m.Self && m.Newest < wire.BindingsVersion,
-			Inherits: m.Newest >= wire.SettingsVersion, Gone: m.State == member.Dead || m.State == member.Left, Accepting: m.State == member.Alive && !m.Drain,
+			Name: string(m.Name), Region: m.Region, Digest: m.Bindings,
+			Gone: m.State == member.Dead || m.State == member.Left, Accepting: m.State == member.Alive && !m.Drain,
 		})
 	}
 	return f

@@ -27,7 +27,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
-	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -104,8 +103,7 @@ type Collector struct {
 	Proxy        *forwarded.Diagnostics
 
 	ClusterSettings ClusterSettings
-	Registry        *registry.Registry // may be nil
-	SIP             *sip.Server        // may be nil
+	SIP             *sip.Server // may be nil
 
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
@@ -155,10 +153,6 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Histories, f.Telephone = c.histories(), c.telephone()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
-	f.IgnoredSettings = ignoredSettings(c.Settings().Modules, c.Cluster.Members())
-	if c.Registry != nil && !c.Registry.IsEmpty() {
-		f.WithoutStoredRooms = registry.Outdated(c.Cluster.Members())
-	}
 	f.Secrets = c.Secrets()
 	f.Settings = c.clusterSettings()
 	f.Machine = c.machine()
