@@ -15,7 +15,7 @@ type Attendance struct {
 	Attendees []room.Attendee
 }
 
-func (Attendance) frame() uint64 { return typeAttendance }
+func (f Attendance) room() string { return f.Room }
 
 func (f *Attendance) fields(c *coder) {
 	c.room(&f.Room)

@@ -9,7 +9,7 @@ type Audience struct {
 	Viewers uint32
 }
 
-func (Audience) frame() uint64 { return typeAudience }
+func (f Audience) room() string { return f.Room }
 
 func (f *Audience) fields(c *coder) {
 	c.room(&f.Room)

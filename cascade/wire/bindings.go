@@ -21,7 +21,7 @@ type Binding struct {
 	Regions []string
 }
 
-func (Bindings) frame() uint64 { return typeBindings }
+func (Bindings) room() string { return "" }
 
 func (f *Bindings) fields(c *coder) {
 	c.bindings(&f.Rules)

@@ -27,7 +27,7 @@ type Caption struct {
 	Receipt string
 }
 
-func (Caption) frame() uint64 { return typeCaption }
+func (f Caption) room() string { return f.Room }
 
 func (f *Caption) fields(c *coder) {
 	c.room(&f.Room)
@@ -51,7 +51,7 @@ type SpeechServer struct {
 	Named, Failing bool
 }
 
-func (SpeechServer) frame() uint64 { return typeSpeechServer }
+func (f SpeechServer) room() string { return f.Room }
 
 func (f *SpeechServer) fields(c *coder) {
 	c.room(&f.Room)

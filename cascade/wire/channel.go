@@ -38,10 +38,10 @@ type ChannelClosed struct {
 	Reason string
 }
 
-func (ChannelOpen) frame() uint64   { return typeChannelOpen }
-func (ChannelOpened) frame() uint64 { return typeChannelOpened }
-func (ChannelText) frame() uint64   { return typeChannelText }
-func (ChannelClosed) frame() uint64 { return typeChannelClosed }
+func (ChannelOpen) room() string   { return "" }
+func (ChannelOpened) room() string { return "" }
+func (ChannelText) room() string   { return "" }
+func (ChannelClosed) room() string { return "" }
 
 func (f *ChannelOpen) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)

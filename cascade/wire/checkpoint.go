@@ -26,7 +26,7 @@ type Checkpoint struct {
 // Checkpoints is flooded when a checkpoint changes. The latest checkpoints are also sent over each new link.
 type Checkpoints struct{ List []Checkpoint }
 
-func (Checkpoints) frame() uint64 { return typeCheckpoints }
+func (Checkpoints) room() string { return "" }
 
 func (f *Checkpoints) fields(c *coder) {
 	list(c, &f.List, MaxCheckpoints, func(c *coder, p *Checkpoint) {

@@ -86,8 +86,8 @@ type ReplayReply struct {
 	Say  room.Utterance
 }
 
-func (ReplayRequest) frame() uint64 { return typeReplayRequest }
-func (ReplayReply) frame() uint64   { return typeReplayReply }
+func (f ReplayRequest) room() string { return f.Room }
+func (f ReplayReply) room() string   { return f.Room }
 
 func (f *ReplayRequest) fields(c *coder) {
 	c.room(&f.Room)
@@ -102,15 +102,15 @@ func (f *ReplayReply) fields(c *coder) {
 	utterance(c, &f.Say)
 }
 
-func (Replica) frame() uint64         { return typeReplica }
-func (Command) frame() uint64         { return typeCommand }
-func (CommandRefused) frame() uint64  { return typeCommandRefused }
-func (CommandDone) frame() uint64     { return typeCommandDone }
-func (Deliver) frame() uint64         { return typeDeliver }
-func (DirectedStanza) frame() uint64  { return typeDirectedStanza }
-func (EndpointMessage) frame() uint64 { return typeEndpointMessage }
-func (MuteRequest) frame() uint64     { return typeMuteRequest }
-func (DominantSpeaker) frame() uint64 { return typeDominantSpeaker }
+func (f Replica) room() string         { return f.Room }
+func (f Command) room() string         { return f.Room }
+func (f CommandRefused) room() string  { return f.Room }
+func (f CommandDone) room() string     { return f.Room }
+func (f Deliver) room() string         { return f.Room }
+func (f DirectedStanza) room() string  { return f.Room }
+func (f EndpointMessage) room() string { return f.Room }
+func (f MuteRequest) room() string     { return f.Room }
+func (f DominantSpeaker) room() string { return f.Room }
 
 func (f *Replica) fields(c *coder) {
 	c.room(&f.Room)

@@ -8,7 +8,7 @@ type ConnectionLost struct {
 	Endpoints []room.EndpointID
 }
 
-func (ConnectionLost) frame() uint64 { return typeConnectionLost }
+func (f ConnectionLost) room() string { return f.Room }
 
 func (f *ConnectionLost) fields(c *coder) {
 	c.room(&f.Room)

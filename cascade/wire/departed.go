@@ -11,7 +11,7 @@ type Departed struct {
 	Expires  room.Time // when the receiver may forget the departure
 }
 
-func (Departed) frame() uint64 { return typeDeparted }
+func (f Departed) room() string { return f.Room }
 
 func (f *Departed) fields(c *coder) {
 	c.room(&f.Room)

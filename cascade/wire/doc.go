@@ -37,21 +37,8 @@
 //	record    a number, then that many bytes of fields
 //	map       a number, then that many key-value pairs, not wrapped in records, in strictly ascending key order
 //
-// The frame types are
-//
-//	 1 Hello           2 LinkState        3 Relayed            5 Proofs
-//	10 Claim          11 ClaimAnswer     12 Lease             13 Release        14 Holders        15 Bindings
-//	20 Replica        21 Command         22 CommandRefused    23 Deliver        24 DirectedStanza 25 EndpointMessage
-//	26 MuteRequest    27 DominantSpeaker 28 ReplayRequest     29 ReplayReply
-//	30 Subscribe      31 Update          32 Unsubscribe       33 Subscribed     34 Backup         35 Routed
-//	40 Prepare        41 Prepared        42 ClientCredentials 43 PathState      44 Transfer       45 TransferReply 46 CancelMove
-//	50 SessionQuery   51 SessionReply    52 StandbyRecord     53 StandbyDelete  54 StandbyDelta   55 StandbyAck     56 SessionAdopted
-//	57 WarmPath       58 WarmPathState   59 SessionProbe
-//	60 ChannelOpen    61 ChannelOpened   62 ChannelText       63 ChannelClosed
-//	70 HistoryRequest 71 HistoryReply    72 ConnectionLost    73 Speaking       74 Departed       75 CommandDone
-//	76 Lobby          77 Attendance      78 RecordRequest     79 RecordReply    80 Audience       81 Checkpoints
-//	82 Follow         83 Summary         84 ViewerInput       88 SpeakingTimes
-//	90 Drawing        91 DrawingSums     92 Caption         93 SpeechServer
+// The frame types and their numbers are listed in types.go. A feature of a room needs no type of its own: it sends
+// [Feature].
 //
 // These encodings differ from the plain order of their struct:
 //

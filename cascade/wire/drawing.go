@@ -15,8 +15,8 @@ type DrawingSums struct {
 	Sums []uint32
 }
 
-func (Drawing) frame() uint64     { return typeDrawing }
-func (DrawingSums) frame() uint64 { return typeDrawingSums }
+func (f Drawing) room() string     { return f.Room }
+func (f DrawingSums) room() string { return f.Room }
 
 func (f *Drawing) fields(c *coder) {
 	c.room(&f.Room)

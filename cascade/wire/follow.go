@@ -26,8 +26,8 @@ func AsksHolder(f Frame) bool {
 	return false
 }
 
-func (Follow) frame() uint64  { return typeFollow }
-func (Summary) frame() uint64 { return typeSummary }
+func (f Follow) room() string  { return f.Room }
+func (f Summary) room() string { return f.Room }
 
 func (f *Follow) fields(c *coder) {
 	c.room(&f.Room)

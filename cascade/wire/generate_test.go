@@ -19,7 +19,8 @@ var messages = []room.Message{room.Digest{}, room.Ops{}, room.Snapshot{}, room.C
 // each calls f for every type of frame, and for every message inside a Replica.
 func each(t *testing.T, f func(t *testing.T, draw func(*rapid.T) Frame)) {
 	t.Helper()
-	for _, blank := range frameTypes {
+	for _, typ := range frameTypes {
+		blank := typ.zero
 		if _, ok := blank.(Replica); ok {
 			continue
 		}
@@ -275,6 +276,10 @@ func constrain(t *rapid.T, f Frame) Frame {
 		return f
 	case Caption:
 		f.Room += "r"
+		return f
+	case Feature:
+		f.Room += "r"
+		f.Name += "n"
 		return f
 	case SpeechServer:
 		f.Room += "r"

@@ -24,7 +24,7 @@ var update = flag.Bool("update", false, "rewrite the golden file of the newest v
 var addresses = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 
 // samples returns one frame of every type with every field set, and one of every message and operation.
-func samples() []Frame { return samplesOf(Version) }
+func samples() []Frame { return append(samplesOf(Version), sampleFeature) }
 
 // samplesOf omits the frame types that are newer than a version.
 func samplesOf(version uint16) []Frame {
@@ -239,7 +239,8 @@ func TestSamplesAreComplete(t *testing.T) {
 	for _, f := range samples() {
 		have[label(f)] = true
 	}
-	for _, f := range frameTypes {
+	for _, typ := range frameTypes {
+		f := typ.zero
 		if _, ok := f.(Replica); !ok && !have[label(f)] {
 			t.Errorf("no sample of %s", label(f))
 		}

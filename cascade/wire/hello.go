@@ -14,7 +14,7 @@ type Hello struct {
 	Clock          uint64 // send time, Unix milliseconds
 }
 
-func (Hello) frame() uint64 { return typeHello }
+func (Hello) room() string { return "" }
 
 // fields has one layout in all versions, because Hello negotiates the version. Missing trailing fields are empty.
 func (f *Hello) fields(c *coder) {

@@ -15,8 +15,8 @@ type HistoryReply struct {
 	Sums []uint64    // checksums of all entries, if the requester has any
 }
 
-func (HistoryRequest) frame() uint64 { return typeHistoryRequest }
-func (HistoryReply) frame() uint64   { return typeHistoryReply }
+func (f HistoryRequest) room() string { return f.Room }
+func (f HistoryReply) room() string   { return f.Room }
 
 func (f *HistoryRequest) fields(c *coder) {
 	c.room(&f.Room)

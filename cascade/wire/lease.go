@@ -48,11 +48,11 @@ type Holders struct {
 // RoomStateSum identifies a copy of a room's state. It is never 0.
 func RoomStateSum(state []byte) uint32 { return max(1, crc32.ChecksumIEEE(state)) }
 
-func (Claim) frame() uint64       { return typeClaim }
-func (ClaimAnswer) frame() uint64 { return typeClaimAnswer }
-func (Lease) frame() uint64       { return typeLease }
-func (Release) frame() uint64     { return typeRelease }
-func (Holders) frame() uint64     { return typeHolders }
+func (f Claim) room() string       { return f.Room }
+func (f ClaimAnswer) room() string { return f.Room }
+func (f Lease) room() string       { return f.Room }
+func (f Release) room() string     { return f.Room }
+func (f Holders) room() string     { return f.Room }
 
 func (f *Claim) fields(c *coder) {
 	c.room(&f.Room)

@@ -296,3 +296,23 @@ func TestParseAllocationIsBounded(t *testing.T) {
 		})
 	})
 }
+
+// Type numbers of the frames that the tests write by hand.
+const (
+	typeHello          = 1
+	typeLinkState      = 2
+	typeRelayed        = 3
+	typeClaim          = 10
+	typeClaimAnswer    = 11
+	typeLease          = 12
+	typeRelease        = 13
+	typeHolders        = 14
+	typeReplica        = 20
+	typeDirectedStanza = 24
+	typeMuteRequest    = 26
+	typeSubscribe      = 30
+	typeUpdate         = 31
+	typeSubscribed     = 33
+	typePrepared       = 41
+	typeTransfer       = 44
+)

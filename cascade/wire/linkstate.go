@@ -22,7 +22,7 @@ type LinkRow struct {
 	Media  bool          // version 5: the sender has a media connection to the node
 }
 
-func (LinkState) frame() uint64 { return typeLinkState }
+func (LinkState) room() string { return "" }
 
 func (f *LinkState) fields(c *coder) {
 	number(c, &f.Seq, 0, maxUint64)

@@ -9,7 +9,7 @@ type Lobby struct {
 	Denied []room.Guest // rejected by moderators at the sender
 }
 
-func (Lobby) frame() uint64 { return typeLobby }
+func (f Lobby) room() string { return f.Room }
 
 func (f *Lobby) fields(c *coder) {
 	c.room(&f.Room)

@@ -103,13 +103,13 @@ type CancelMove struct {
 	Ours bool // the sender of this frame chose the move's number
 }
 
-func (Prepare) frame() uint64           { return typePrepare }
-func (Prepared) frame() uint64          { return typePrepared }
-func (ClientCredentials) frame() uint64 { return typeClientCredentials }
-func (PathState) frame() uint64         { return typePathState }
-func (Transfer) frame() uint64          { return typeTransfer }
-func (TransferReply) frame() uint64     { return typeTransferReply }
-func (CancelMove) frame() uint64        { return typeCancelMove }
+func (f Prepare) room() string           { return f.Room }
+func (f Prepared) room() string          { return f.Room }
+func (f ClientCredentials) room() string { return f.Room }
+func (f PathState) room() string         { return f.Room }
+func (f Transfer) room() string          { return f.Room }
+func (f TransferReply) room() string     { return f.Room }
+func (f CancelMove) room() string        { return f.Room }
 
 func (f *Prepare) fields(c *coder) {
 	c.room(&f.Room)

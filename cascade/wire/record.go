@@ -7,7 +7,7 @@ type RecordRequest struct {
 	Stream bool   // a live stream instead of a file
 }
 
-func (RecordRequest) frame() uint64 { return typeRecordRequest }
+func (f RecordRequest) room() string { return f.Room }
 
 func (f *RecordRequest) fields(c *coder) {
 	c.room(&f.Room)
@@ -23,7 +23,7 @@ type RecordReply struct {
 	Stream StreamState // 0 for a file, and while the node does not know
 }
 
-func (RecordReply) frame() uint64 { return typeRecordReply }
+func (f RecordReply) room() string { return f.Room }
 
 func (f *RecordReply) fields(c *coder) {
 	c.room(&f.Room)

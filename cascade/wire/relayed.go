@@ -18,7 +18,7 @@ type Relayed struct {
 	Signature      []byte // 64 bytes, of Signed
 }
 
-func (Relayed) frame() uint64 { return typeRelayed }
+func (Relayed) room() string { return "" }
 
 func (f *Relayed) fields(c *coder) {
 	f.signed(c)
@@ -39,11 +39,19 @@ func (f *Relayed) signed(c *coder) {
 	switch inner, n := binary.Uvarint(f.Frame); {
 	case n <= 0:
 		c.fail("empty relayed frame")
-	case inner == typeHello || inner == typeLinkState || inner == typeRelayed || inner == typeTransfer:
+	case !mayRelay(inner):
 		c.fail("frame type %d cannot be relayed", inner)
 	case f.Origin == f.Target:
 		c.fail("relayed from %s to itself", f.Origin)
 	}
+}
+
+func mayRelay(number uint64) bool {
+	switch frameTypes[number].zero.(type) {
+	case Hello, LinkState, Relayed, Transfer:
+		return false
+	}
+	return true
 }
 
 // Signed returns the bytes that the signature covers: a label, then all fields before the signature as they are on the wire.

@@ -36,8 +36,8 @@ type Routed struct {
 	Path []identity.Name // the origin first, the subscriber last
 }
 
-func (Backup) frame() uint64 { return typeBackup }
-func (Routed) frame() uint64 { return typeRouted }
+func (f Backup) room() string { return f.Room }
+func (f Routed) room() string { return f.Room }
 
 func (f *Backup) fields(c *coder) {
 	c.room(&f.Room)

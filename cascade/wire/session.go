@@ -11,7 +11,7 @@ type SessionProbe struct {
 	Address string // of the token. Its secret is left out, because a probe also reaches nodes outside the room's regions
 }
 
-func (SessionProbe) frame() uint64 { return typeSessionProbe }
+func (SessionProbe) room() string { return "" }
 
 func (f *SessionProbe) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)
@@ -81,13 +81,13 @@ type StandbyDelete struct{ Token string }
 // the record until then. From FailoverVersion on, other nodes are told too, and delete a dead holder's record of the session.
 type SessionAdopted struct{ Token string }
 
-func (SessionAdopted) frame() uint64 { return typeSessionAdopted }
-func (SessionQuery) frame() uint64   { return typeSessionQuery }
-func (SessionReply) frame() uint64   { return typeSessionReply }
-func (StandbyRecord) frame() uint64  { return typeStandbyRecord }
-func (StandbyDelete) frame() uint64  { return typeStandbyDelete }
-func (StandbyDelta) frame() uint64   { return typeStandbyDelta }
-func (StandbyAck) frame() uint64     { return typeStandbyAck }
+func (SessionAdopted) room() string { return "" }
+func (SessionQuery) room() string   { return "" }
+func (SessionReply) room() string   { return "" }
+func (StandbyRecord) room() string  { return "" }
+func (StandbyDelete) room() string  { return "" }
+func (StandbyDelta) room() string   { return "" }
+func (StandbyAck) room() string     { return "" }
 
 func (f *SessionQuery) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)

@@ -8,7 +8,7 @@ type Speaking struct {
 	Sources []room.SourceName
 }
 
-func (Speaking) frame() uint64 { return typeSpeaking }
+func (f Speaking) room() string { return f.Room }
 
 func (f *Speaking) fields(c *coder) {
 	c.room(&f.Room)

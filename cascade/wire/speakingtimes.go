@@ -13,7 +13,7 @@ type SpeakingTimes struct {
 	Times []room.SpeakingTime
 }
 
-func (SpeakingTimes) frame() uint64 { return typeSpeakingTimes }
+func (f SpeakingTimes) room() string { return f.Room }
 
 func (f *SpeakingTimes) fields(c *coder) {
 	c.room(&f.Room)

@@ -52,10 +52,10 @@ const (
 	CodeNoRoute            // the receiver is not on the path, or has no route that fits its role
 )
 
-func (Subscribe) frame() uint64   { return typeSubscribe }
-func (Update) frame() uint64      { return typeUpdate }
-func (Unsubscribe) frame() uint64 { return typeUnsubscribe }
-func (Subscribed) frame() uint64  { return typeSubscribed }
+func (f Subscribe) room() string   { return f.Room }
+func (f Update) room() string      { return f.Room }
+func (f Unsubscribe) room() string { return f.Room }
+func (f Subscribed) room() string  { return f.Room }
 
 func (f *Subscribe) fields(c *coder) {
 	c.room(&f.Room)

@@ -36,7 +36,7 @@ type ViewerQuestion struct {
 	Name, Text string
 }
 
-func (ViewerInput) frame() uint64 { return typeViewerInput }
+func (f ViewerInput) room() string { return f.Room }
 
 func (f *ViewerInput) fields(c *coder) {
 	c.room(&f.Room)

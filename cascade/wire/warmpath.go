@@ -23,8 +23,8 @@ type WarmPathState struct {
 	Socket       string      // with PathOpen, as in Prepared
 }
 
-func (WarmPath) frame() uint64      { return typeWarmPath }
-func (WarmPathState) frame() uint64 { return typeWarmPathState }
+func (WarmPath) room() string      { return "" }
+func (WarmPathState) room() string { return "" }
 
 func (f *WarmPath) fields(c *coder) {
 	token(c, &f.Token)
