@@ -6,7 +6,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 const (
@@ -23,17 +22,10 @@ const (
 	settleTime = 5 * time.Second
 )
 
-// Choose ranks members by the rendezvous hash of a token's address, omitting those in exclude.
-func Choose(address string, members, exclude []identity.Name) []identity.Name {
-	others := slices.DeleteFunc(slices.Clone(members), func(n identity.Name) bool { return slices.Contains(exclude, n) })
-	return directory.Rank(address, others)
-}
-
 // Placement chooses the standbys of a holder's sessions, from one view of the cluster.
 type Placement struct {
 	candidates []Member
 	region     string // of the holder
-	byHash     bool   // some member searches only where the hash points
 }
 
 // NewPlacement returns the placement of a holder. Members includes the holder.
@@ -44,7 +36,6 @@ func NewPlacement(holder identity.Name, members []Member) Placement {
 			p.region = m.Region
 			continue
 		}
-		p.byHash = p.byHash || m.Version < wire.FailoverVersion
 		if m.Present() && !m.Draining {
 			p.candidates = append(p.candidates, m)
 		}
@@ -65,16 +56,16 @@ func (p Placement) Candidate(name identity.Name) (Member, bool) {
 
 // Standby returns a session's standby among the allowed nodes, or "". It is the current one, which may be empty, for as long as that can serve.
 func (p Placement) Standby(address string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
-	if _, ok := p.Candidate(current); ok && allowed(current) && !p.byHash {
+	if _, ok := p.Candidate(current); ok && allowed(current) {
 		return current
 	}
-	return p.best(address, func(m Member) bool { return (m.Alive || m.Name == current) && allowed(m.Name) })
+	return p.best(address, func(m Member) bool { return m.Alive && allowed(m.Name) })
 }
 
 // Better returns a node that is worth the change from a standby that can serve, or "".
 func (p Placement) Better(address string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
 	standby, ok := p.Candidate(current)
-	if !ok || p.byHash {
+	if !ok {
 		return ""
 	}
 	eligible := func(m Member) bool { return m.Alive && m.Since >= settleTime && m.Load <= lightLoad && allowed(m.Name) }
@@ -90,15 +81,13 @@ func (p Placement) best(address string, eligible func(Member) bool) identity.Nam
 	if len(members) == 0 {
 		return ""
 	}
-	if !p.byHash {
-		members = prefer(members, func(m Member) bool { return m.Load < fullLoad })
-		nearest := p.rtt(members[0])
-		for _, m := range members {
-			nearest = min(nearest, p.rtt(m))
-		}
-		members = filter(members, func(m Member) bool { return p.rtt(m) <= nearest*3/2+rttMargin })
-		members = prefer(members, func(m Member) bool { return m.Load <= lightLoad })
+	members = prefer(members, func(m Member) bool { return m.Load < fullLoad })
+	nearest := p.rtt(members[0])
+	for _, m := range members {
+		nearest = min(nearest, p.rtt(m))
 	}
+	members = filter(members, func(m Member) bool { return p.rtt(m) <= nearest*3/2+rttMargin })
+	members = prefer(members, func(m Member) bool { return m.Load <= lightLoad })
 	names := make([]identity.Name, len(members))
 	for i, m := range members {
 		names[i] = m.Name

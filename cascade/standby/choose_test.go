@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 func anywhere(identity.Name) bool { return true }
@@ -17,9 +16,9 @@ func anywhere(identity.Name) bool { return true }
 func membersAt(rtts ...time.Duration) []Member {
 	var all []Member
 	for i, rtt := range rtts {
-		all = append(all, Member{Name: identity.Name(rune('a' + i)), RTT: rtt * time.Millisecond, Version: wire.Version, Alive: true, Since: time.Hour})
+		all = append(all, Member{Name: identity.Name(rune('a' + i)), RTT: rtt * time.Millisecond, Alive: true, Since: time.Hour})
 	}
-	return append(all, Member{Name: "holder", Version: wire.Version, Alive: true})
+	return append(all, Member{Name: "holder", Alive: true})
 }
 
 // chosen returns all the nodes that a choice yields for 200 sessions.
@@ -41,19 +40,18 @@ func TestStandby(t *testing.T) {
 		current identity.Name
 		want    string
 	}{
-		"spread over the nearest":     {func([]Member) {}, "", "abc"},
-		"not a busy neighbour":        {func(m []Member) { m[0].Load = 230 }, "", "bc"},
-		"rather busy than far":        {func(m []Member) { m[0].Load, m[1].Load, m[2].Load = 230, 255, 255 }, "", "a"},
-		"rather far than full":        {func(m []Member) { m[0].Load, m[1].Load, m[2].Load = 255, 255, 255 }, "", "de"},
-		"not one that drains":         {func(m []Member) { m[1].Draining = true }, "", "ac"},
-		"not one that has just died":  {func(m []Member) { m[1].Alive, m[1].Since = false, time.Millisecond }, "", "ac"},
-		"unmeasured, in the region":   {func(m []Member) { m[0].Draining, m[1].Draining, m[2].Draining, m[9].RTT = true, true, true, 0 }, "", "dj"},
-		"unmeasured, elsewhere":       {func(m []Member) { m[0].RTT, m[0].Region = 0, "far" }, "", "bc"},
-		"the current one stays":       {func(m []Member) { m[9].Load = 255 }, "j", "j"},
-		"also through a pause":        {func(m []Member) { m[9].Alive, m[9].Since = false, 400*time.Millisecond }, "j", "j"},
-		"but not after its death":     {func(m []Member) { m[9].Alive, m[9].Since = false, maxPause }, "j", "abc"},
-		"or when it drains":           {func(m []Member) { m[9].Draining = true }, "j", "abc"},
-		"anywhere with an older node": {func(m []Member) { m[9].Version, m[9].Alive = wire.FailoverVersion-1, false }, "a", "abcdefghi"},
+		"spread over the nearest":    {func([]Member) {}, "", "abc"},
+		"not a busy neighbour":       {func(m []Member) { m[0].Load = 230 }, "", "bc"},
+		"rather busy than far":       {func(m []Member) { m[0].Load, m[1].Load, m[2].Load = 230, 255, 255 }, "", "a"},
+		"rather far than full":       {func(m []Member) { m[0].Load, m[1].Load, m[2].Load = 255, 255, 255 }, "", "de"},
+		"not one that drains":        {func(m []Member) { m[1].Draining = true }, "", "ac"},
+		"not one that has just died": {func(m []Member) { m[1].Alive, m[1].Since = false, time.Millisecond }, "", "ac"},
+		"unmeasured, in the region":  {func(m []Member) { m[0].Draining, m[1].Draining, m[2].Draining, m[9].RTT = true, true, true, 0 }, "", "dj"},
+		"unmeasured, elsewhere":      {func(m []Member) { m[0].RTT, m[0].Region = 0, "far" }, "", "bc"},
+		"the current one stays":      {func(m []Member) { m[9].Load = 255 }, "j", "j"},
+		"also through a pause":       {func(m []Member) { m[9].Alive, m[9].Since = false, 400*time.Millisecond }, "j", "j"},
+		"but not after its death":    {func(m []Member) { m[9].Alive, m[9].Since = false, maxPause }, "j", "abc"},
+		"or when it drains":          {func(m []Member) { m[9].Draining = true }, "j", "abc"},
 	} {
 		members := membersAt(1, 2, 9, 40, 60, 80, 100, 150, 200, 300)
 		c.change(members)
@@ -92,27 +90,12 @@ func TestBetter(t *testing.T) {
 		"the standby's unmeasured": {func(m []Member) { m[3].RTT = 0 }, "d", ""},
 		"the nearer ones are busy": {func(m []Member) { m[0].Load, m[1].Load, m[2].Load = 230, 230, 230 }, "d", ""},
 		"or have only just begun":  {func(m []Member) { m[0].Since, m[1].Since, m[2].Since = time.Second, time.Second, time.Second }, "d", ""},
-		"with an older node":       {func(m []Member) { m[2].Version = wire.FailoverVersion - 1 }, "d", ""},
 	} {
 		members := membersAt(1, 2, 20, 100)
 		c.change(members)
 		p := NewPlacement("holder", members)
 		if got := chosen(func(address string) identity.Name { return p.Better(address, c.current, anywhere) }); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
-		}
-	}
-}
-
-// An older node searches at the first nodes by the hash alone.
-func TestOlderMemberFindsTheStandby(t *testing.T) {
-	members := membersAt(1, 50, 200)
-	members[1].Load, members[2].Version = 255, wire.FailoverVersion-1
-	p := NewPlacement("holder", members)
-	for i := range 50 {
-		address := fmt.Sprint("address", i)
-		want := Choose(address, []identity.Name{"a", "b", "c"}, nil)[0]
-		if got := p.Standby(address, "a", anywhere); got != want {
-			t.Fatalf("%s is at %q, and sought at %q", address, got, want)
 		}
 	}
 }

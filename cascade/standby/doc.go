@@ -21,9 +21,6 @@
 // its round trip exceeds twice that of another node plus 20 ms. That node must have been alive for 5 s, and have a load of
 // at most 80 %.
 //
-// A node older than wire.FailoverVersion searches only where the hash points. While one is a member, the standby is
-// therefore the first by the hash alone ([Choose]).
-//
 // # Records
 //
 // A [Store] holds the records that other nodes push, in memory only. A record is stored completely or not at all, and
@@ -69,8 +66,7 @@
 // When the last of those is dead or does not have the session, and the searching node has no record itself, it probes
 // many nodes at once, which takes nothing: first those in its own region and the issuer's, and all others when those
 // have no lead or 200 ms have passed. It queries the nodes that have the session or its record. A node that only
-// remembers where the session went comes last. Older nodes answer no probes; they are queried if they are among the
-// first two by the hash.
+// remembers where the session went comes last.
 //
 // Each query lists the nodes that are known to be dead or not to have the session. A node is queried again only if that
 // list has grown, since its response may then differ: a standby whose record has a live holder redirects to that
@@ -78,7 +74,4 @@
 // record compares the secret in constant time before it reveals anything more, and a wrong secret ends the search.
 //
 // A node that is slow, or has only just missed its heartbeats, is waited for, because its silence does not mean that it lacks the session.
-//
-// A token does not name its room. If a room is bound to regions, the hash points to the highest-ranked node of the
-// standby's own region, so the search also considers the first two nodes of each such region ([View].Regions).
 package standby

@@ -14,8 +14,7 @@ const maxPause = 500 * time.Millisecond
 type Member struct {
 	Name     identity.Name
 	Region   string
-	Version  uint16 // the newest wire version
-	Load     uint8  // 255 is full
+	Load     uint8 // 255 is full
 	Draining bool
 	RTT      time.Duration // the recent minimum; 0 if unknown
 	Alive    bool

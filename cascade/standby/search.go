@@ -1,7 +1,6 @@
 package standby
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -11,9 +10,10 @@ import (
 )
 
 const (
-	queryTimeout    = 1200 * time.Millisecond
-	maxQueries      = 8
-	standbysQueried = 2
+	queryTimeout = 1200 * time.Millisecond
+	// A search sends maxQueries to other nodes, and queriesPerLead more for each lead that its probes find.
+	maxQueries     = 8
+	queriesPerLead = 2
 )
 
 // State is the progress of a search.
@@ -32,17 +32,16 @@ const (
 
 // Search looks for one session. It ends with a conclusive reply, or when no node is left to query. The caller enforces the overall timeout.
 type Search struct {
-	token         session.Token
-	self          identity.Name
-	state         State
-	location      identity.Name   // the latest redirect; empty if there is none
-	formerHolders []identity.Name // redirects that did not have the session
-	excluded      []identity.Name // sorted; dead or without the session
-	queried       map[identity.Name]int
-	pending       identity.Name // whose reply is awaited; may be empty
-	deadline      time.Time
-	unanswered    []identity.Name // whose replies are overdue
-	missed        []identity.Name // that were excluded without having said so
+	token      session.Token
+	self       identity.Name
+	state      State
+	location   identity.Name   // the latest redirect; empty if there is none
+	excluded   []identity.Name // sorted; dead or without the session
+	queried    map[identity.Name]int
+	pending    identity.Name // whose reply is awaited; may be empty
+	deadline   time.Time
+	unanswered []identity.Name // whose replies are overdue
+	missed     []identity.Name // that were excluded without having said so
 	// graceUntil is the deadline for a node that seemed to die after it was queried. Its record may be on the way.
 	graceUntil time.Time
 	queries    int
@@ -96,11 +95,9 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 		s.unanswered, s.missed = append(s.unanswered, s.pending), append(s.missed, s.pending)
 		s.pending, s.graceUntil = "", s.deadline
 	}
-	if target = s.candidate(now, v); s.queries >= maxQueries+standbysQueried*(len(v.Regions)+len(s.survey.leads)) {
+	target = s.candidate(now, v)
+	if s.queries >= maxQueries+queriesPerLead*len(s.survey.leads) {
 		target = ""
-	}
-	if target == "" && s.locates {
-		target = s.unqueried(v)
 	}
 	if target == "" {
 		if s.survey.incomplete(v, s.excluded) {
@@ -118,7 +115,9 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 		}
 		return "", time.Time{}
 	}
-	s.queries++
+	if target != s.self {
+		s.queries++
+	}
 	s.queried[target] = len(s.excluded)
 	s.pending, s.deadline = target, now.Add(queryTimeout)
 	return target, s.deadline
@@ -133,7 +132,7 @@ func (s *Search) mayStillAnswer(v View) bool {
 
 // candidate returns the next node to query, or "".
 func (s *Search) candidate(now time.Time, v View) identity.Name {
-	if s.queries == 0 {
+	if len(s.queried) == 0 {
 		return s.self
 	}
 	if s.location != "" {
@@ -146,14 +145,16 @@ func (s *Search) candidate(now time.Time, v View) identity.Name {
 		if !slices.Contains(v.Alive, s.location) {
 			s.missed = append(s.missed, s.location)
 		}
-		s.formerHolders = append(s.formerHolders, s.location)
 		s.location = ""
 	}
 	if s.selfKnows && s.worthQuerying(s.self) {
 		return s.self
 	}
 	s.survey.advance(now, v, s.excluded)
-	next := cmp.Or(s.first(s.survey.leads, v), s.hashed(v))
+	next := s.first(s.survey.leads, v)
+	if next == "" && s.worthQuerying(s.self) { // the record may have arrived since the first query
+		return s.self
+	}
 	// A hint may be long out of date, so it is the last resort.
 	if next == "" && (!s.survey.incomplete(v, s.excluded) || now.Sub(s.survey.began) >= queryTimeout) {
 		next = s.first(s.survey.hints, v)
@@ -165,30 +166,6 @@ func (s *Search) candidate(now time.Time, v View) identity.Name {
 func (s *Search) first(nodes []identity.Name, v View) identity.Name {
 	for _, n := range nodes {
 		if slices.Contains(v.Alive, n) && s.worthQuerying(n) {
-			return n
-		}
-	}
-	return ""
-}
-
-// hashed returns the next node that the hash points to and that cannot be probed, or "".
-func (s *Search) hashed(v View) identity.Name {
-	groups := slices.Insert(slices.Clone(v.Regions), min(1, len(v.Regions)), v.Standbys)
-	for rank := range standbysQueried {
-		for _, group := range groups {
-			likely := Choose(s.token.Address, group, s.formerHolders)
-			if rank < len(likely) && !v.answersProbes(likely[rank]) && s.worthQuerying(likely[rank]) {
-				return likely[rank]
-			}
-		}
-	}
-	return ""
-}
-
-// unqueried returns a node that cannot be probed and has not been queried yet, or "".
-func (s *Search) unqueried(v View) identity.Name {
-	for _, n := range Choose(s.token.Address, v.Alive, nil) {
-		if _, asked := s.queried[n]; !asked && !v.answersProbes(n) {
 			return n
 		}
 	}

@@ -31,14 +31,38 @@ func newWorld(nodes ...identity.Name) *world {
 	}
 }
 
-func (w *world) view() View {
-	alive := slices.DeleteFunc(slices.Clone(w.nodes), func(n identity.Name) bool { return w.dead[n] })
-	return View{Alive: alive, Standbys: alive}
+func (w *world) members() (all []Member) {
+	for _, n := range w.nodes {
+		all = append(all, Member{Name: n, Alive: !w.dead[n], Since: time.Hour})
+	}
+	return all
+}
+
+// next returns a search's next query. The nodes that are not slow answer its probes at once.
+func (w *world) next(s *Search, now time.Time) (ask identity.Name, until time.Time) {
+	for {
+		ask, until = s.Next(now, NewView(s.self, w.token, w.members()))
+		probed := s.Probes()
+		for _, n := range probed {
+			switch {
+			case w.slow[n]:
+			case n == w.holder || w.record[n] != "":
+				s.HandleProbeReply(n, wire.SessionRedirect, n)
+			case w.redirects[n] != "":
+				s.HandleProbeReply(n, wire.SessionRedirect, w.redirects[n])
+			default:
+				s.HandleProbeReply(n, wire.SessionUnknown, "")
+			}
+		}
+		if ask != "" || len(probed) == 0 {
+			return ask, until
+		}
+	}
 }
 
 // storeRecord places a record at the holder's standby.
 func (w *world) storeRecord(holder identity.Name) identity.Name {
-	at := Choose(w.token.Address, w.view().Standbys, []identity.Name{holder})[0]
+	at := NewPlacement(holder, w.members()).Standby(w.token.Address, "", anywhere)
 	w.record[at] = holder
 	return at
 }
@@ -60,30 +84,32 @@ func (w *world) answer(n identity.Name, without []identity.Name) (wire.SessionCo
 	return wire.SessionUnknown, ""
 }
 
-// run searches from a node, and returns the result, the duration and the queried nodes.
+// run searches from a node, and returns the result, the duration and the other nodes that were queried.
 func (w *world) run(t interface{ Fatalf(string, ...any) }, from identity.Name) (State, time.Duration, []identity.Name) {
 	s := NewSearch(from, w.token)
 	now := start
 	var asked []identity.Name
-	for range 50 {
-		ask, until := s.Next(now, w.view())
+	for range 100 {
+		ask, until := w.next(s, now)
 		switch {
 		case s.State() != Searching:
 			return s.State(), now.Sub(start), asked
-		case ask == "" && len(s.unanswered) > 0 && now.Sub(start) >= maxQueries*queryTimeout:
+		case ask == "" && len(w.slow) > 0 && now.Sub(start) >= maxQueries*queryTimeout:
 			return Searching, maxQueries * queryTimeout, asked // the driver's timeout ends the wait for a slow node
 		case ask == "":
 			now = until
 			continue
 		}
-		asked = append(asked, ask)
+		if ask != from {
+			asked = append(asked, ask)
+			now = now.Add(10 * time.Millisecond)
+		}
 		if w.dead[ask] {
 			t.Fatalf("queried %s, which is dead", ask)
 		}
 		if w.slow[ask] {
 			continue
 		}
-		now = now.Add(10 * time.Millisecond)
 		code, at := w.answer(ask, s.Excluded())
 		s.HandleReply(ask, code, at)
 	}
@@ -97,25 +123,25 @@ func TestSearch(t *testing.T) {
 		want    State
 		within  time.Duration
 	}{
-		"with its first holder": {func(w *world) { w.holder = nodeA }, Local, 20 * time.Millisecond},
-		"moved":                 {func(w *world) { w.holder, w.redirects[nodeA] = nodeB, nodeB }, Local, 30 * time.Millisecond},
+		"with its first holder": {func(w *world) { w.holder = nodeA }, Local, 10 * time.Millisecond},
+		"moved":                 {func(w *world) { w.holder, w.redirects[nodeA] = nodeB, nodeB }, Local, 20 * time.Millisecond},
 		"moved twice": {func(w *world) {
 			w.holder, w.redirects[nodeA], w.redirects[nodeB] = nodeD, nodeB, nodeD
-		}, Local, 40 * time.Millisecond},
-		"holder dead":            {func(w *world) { w.storeRecord(nodeA); w.dead[nodeA] = true }, Found, 30 * time.Millisecond},
-		"holder does not answer": {func(w *world) { w.storeRecord(nodeA); w.slow[nodeA] = true }, Found, queryTimeout + 40*time.Millisecond},
-		"holder restarted":       {func(w *world) { w.storeRecord(nodeA) }, Found, 50 * time.Millisecond},
+		}, Local, 30 * time.Millisecond},
+		"holder dead":            {func(w *world) { w.storeRecord(nodeA); w.dead[nodeA] = true }, Found, 20 * time.Millisecond},
+		"holder does not answer": {func(w *world) { w.storeRecord(nodeA); w.slow[nodeA] = true }, Found, queryTimeout + 30*time.Millisecond},
+		"holder restarted":       {func(w *world) { w.storeRecord(nodeA) }, Found, 40 * time.Millisecond},
 		"moved, then its holder died": {func(w *world) {
 			w.storeRecord(nodeB)
 			w.redirects[nodeA], w.dead[nodeB] = nodeB, true
-		}, Found, 40 * time.Millisecond},
+		}, Found, 30 * time.Millisecond},
 		"moved, and its issuer is gone": {func(w *world) {
 			w.storeRecord(nodeB)
 			w.holder, w.dead[nodeA] = nodeB, true
-		}, Local, 40 * time.Millisecond},
-		"no record":     {func(w *world) { w.dead[nodeA] = true }, Unknown, 40 * time.Millisecond},
-		"nobody has it": {func(*world) {}, Unknown, 50 * time.Millisecond},
-		"redirect loop": {func(w *world) { w.redirects[nodeA], w.redirects[nodeB] = nodeB, nodeA }, Unknown, 100 * time.Millisecond},
+		}, Local, 30 * time.Millisecond},
+		"no record":     {func(w *world) { w.dead[nodeA] = true }, Unknown, 30 * time.Millisecond},
+		"nobody has it": {func(*world) {}, Unknown, 40 * time.Millisecond},
+		"redirect loop": {func(w *world) { w.redirects[nodeA], w.redirects[nodeB] = nodeB, nodeA }, Unknown, 90 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, from := range []identity.Name{nodeC, nodeD, nodeB} {
@@ -137,16 +163,29 @@ func TestSearch(t *testing.T) {
 func TestSearchAwaitsARecordFromANodeThatSeemsDead(t *testing.T) {
 	w := newWorld(nodeA, nodeB)
 	s := NewSearch(nodeA, w.token)
-	for ask, _ := s.Next(start, w.view()); ask != nodeB; ask, _ = s.Next(start, w.view()) {
+	for ask, _ := w.next(s, start); ask != nodeB; ask, _ = w.next(s, start) {
 		s.HandleReply(ask, wire.SessionUnknown, "")
 	}
 	w.dead[nodeB] = true
 	soon := start.Add(100 * time.Millisecond)
-	for ask, _ := s.Next(soon, w.view()); ask != ""; ask, _ = s.Next(soon, w.view()) {
+	for ask, _ := w.next(s, soon); ask != ""; ask, _ = w.next(s, soon) {
 		s.HandleReply(ask, wire.SessionUnknown, "")
 	}
 	if s.HandleReply(nodeB, wire.SessionRecord, ""); s.State() != Found {
 		t.Errorf("state %d, want the record", s.State())
+	}
+}
+
+func TestSearchFindsARecordThatArrivesMeanwhile(t *testing.T) {
+	w := newWorld(nodeA, nodeB, nodeC, nodeD)
+	for _, self := range w.nodes[1:] {
+		s := NewSearch(self, w.token)
+		w.next(s, start)
+		s.HandleReply(self, wire.SessionUnknown, "")
+		w.next(s, start) // the holder, which does not answer
+		if ask, _ := w.next(s, start.Add(queryTimeout)); ask != self {
+			t.Errorf("%s queries %q, want its own store again", self, ask)
+		}
 	}
 }
 
@@ -155,7 +194,7 @@ func TestLocatorGivesUpOnlyDeadNodes(t *testing.T) {
 		w := newWorld(nodeA, nodeB, nodeC)
 		w.dead[dead] = true
 		s := NewLocator(nodeB, w.token)
-		for ask, _ := s.Next(start, w.view()); ask != ""; ask, _ = s.Next(start, w.view()) {
+		for ask, _ := w.next(s, start); ask != ""; ask, _ = w.next(s, start) {
 			if ask == nodeA {
 				s.HandleReply(ask, wire.SessionRedirect, nodeC) // where the session has not arrived yet
 			} else {
@@ -169,7 +208,7 @@ func TestLocatorGivesUpOnlyDeadNodes(t *testing.T) {
 }
 
 func TestSearchEnds(t *testing.T) {
-	view := View{Alive: []identity.Name{nodeA, nodeB}, Standbys: []identity.Name{nodeA, nodeB}}
+	view := View{Alive: []identity.Name{nodeA, nodeB}, Near: []identity.Name{nodeA}}
 	s := NewSearch(nodeB, tokenOf(nodeA, 1))
 	s.Next(start, view)
 	s.HandleReply(nodeB, wire.SessionUnknown, "")
@@ -217,7 +256,7 @@ func TestSearchAlwaysEnds(t *testing.T) {
 		delete(w.dead, from)
 		delete(w.slow, from)
 		_, took, asked := w.run(t, from)
-		if len(asked) > maxQueries || took > maxQueries*queryTimeout+time.Second {
+		if len(asked) > maxQueries+queriesPerLead*len(w.record) || took > maxQueries*queryTimeout+time.Second {
 			t.Fatalf("asked %v for %v", asked, took)
 		}
 	})
@@ -239,8 +278,8 @@ func TestSlowNodesMakeASearchInconclusive(t *testing.T) {
 		}
 		return s.State()
 	}
-	healthy := View{Alive: all, Standbys: all}
-	alone := View{Alive: all[:1], Standbys: all[:1], Doubtful: []identity.Name{nodeA, nodeC}}
+	healthy := View{Alive: all, Near: all[1:]}
+	alone := View{Alive: all[:1], Doubtful: []identity.Name{nodeA, nodeC}}
 
 	s := begin(alone)
 	if got := finish(s, start, alone); got != Searching {

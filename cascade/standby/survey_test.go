@@ -13,9 +13,6 @@ import (
 func surveyAt(t *testing.T) (*Search, View) {
 	t.Helper()
 	members := []Member{{Name: nodeA}, {Name: nodeB, Alive: true}, {Name: nodeC, Alive: true}, {Name: nodeD, Alive: true}, {Name: "far", Region: "far", Alive: true}}
-	for i := range members {
-		members[i].Version = wire.Version
-	}
 	s, v := NewSearch(nodeB, tokenOf(nodeA, 1)), NewView(nodeB, tokenOf(nodeA, 1), members)
 	expectStep(t, s, start, v, "", nodeC, nodeD)
 	return s, v

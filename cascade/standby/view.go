@@ -5,24 +5,19 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 // View is the cluster's membership as a search sees it.
 type View struct {
 	// Alive are the members that can be queried, including this node.
 	Alive []identity.Name
-	// Near and Far are the others among them that answer probes. The near ones share a region with this node or the token's issuer.
+	// Near and Far are the others among them. The near ones share a region with this node or the token's issuer.
 	Near, Far []identity.Name
-	// Standbys are the live members that may store records, because they are not draining.
-	Standbys []identity.Name
 	// Doubtful are the members that were alive moments ago. A starved node misses heartbeats, and then returns.
 	Doubtful []identity.Name
-	// Regions are the standbys of each region that the session's room may be bound to, the likeliest region first.
-	Regions [][]identity.Name
 }
 
-// NewView returns the view of a search by the node self, without Doubtful and Regions. Members includes self.
+// NewView returns the view of a search by the node self, without Doubtful. Members includes self.
 func NewView(self identity.Name, t session.Token, members []Member) View {
 	var regions []string
 	for _, m := range members {
@@ -36,11 +31,8 @@ func NewView(self identity.Name, t session.Token, members []Member) View {
 			continue
 		}
 		v.Alive = append(v.Alive, m.Name)
-		if !m.Draining {
-			v.Standbys = append(v.Standbys, m.Name)
-		}
 		switch {
-		case m.Name == self || m.Version < wire.FailoverVersion:
+		case m.Name == self:
 		case slices.Contains(regions, m.Region):
 			v.Near = append(v.Near, m.Name)
 		default:
@@ -48,8 +40,4 @@ func NewView(self identity.Name, t session.Token, members []Member) View {
 		}
 	}
 	return v
-}
-
-func (v View) answersProbes(n identity.Name) bool {
-	return slices.Contains(v.Near, n) || slices.Contains(v.Far, n)
 }

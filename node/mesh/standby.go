@@ -42,11 +42,11 @@ func (m *Mesh) StandbyMembers() (all []standby.Member, changed <-chan struct{}) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all = make([]standby.Member, 0, len(m.members)+1)
-	all = append(all, standby.Member{Name: m.self, Region: m.region, Version: m.meta.Newest, Load: m.meta.Load, Draining: m.meta.Drain, Alive: true})
+	all = append(all, standby.Member{Name: m.self, Region: m.region, Load: m.meta.Load, Draining: m.meta.Drain, Alive: true})
 	for name, node := range m.members {
 		l := m.liveness.members[name]
 		all = append(all, standby.Member{
-			Name: name, Region: node.Region, Version: node.Newest, Load: node.Load, Draining: node.Drain,
+			Name: name, Region: node.Region, Load: node.Load, Draining: node.Drain,
 			RTT: m.table.Own(name).MinRTT, Alive: l.alive, Since: now.Sub(l.since), Started: m.linked[name].Started,
 		})
 	}

@@ -53,7 +53,7 @@ func (s *Service) Protect(token, roomJID string, endpoint room.EndpointID, stand
 		}
 		s.withdraw(a)
 	}
-	if standby == "" || s.cfg.Mesh.PeerVersion(standby) < wire.FailoverVersion {
+	if standby == "" {
 		return
 	}
 	contact := s.cfg.Mesh.Contact(standby)

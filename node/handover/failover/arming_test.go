@@ -133,7 +133,7 @@ func TestArmingIsPostponed(t *testing.T) {
 		r.expect()
 		r.importTransport()
 		r.silencePeer()
-		for _, standby := range []identity.Name{"", "outdated", "peer"} {
+		for _, standby := range []identity.Name{"", "peer"} {
 			r.protect(standby)
 			r.expect()
 		}

@@ -21,7 +21,6 @@ type Mesh interface {
 	// Suspect requests fast heartbeats for some seconds.
 	Suspect(peer identity.Name)
 	Contact(peer identity.Name) liveness.Contact
-	PeerVersion(peer identity.Name) int
 }
 
 // Mover restarts ICE for local participants.

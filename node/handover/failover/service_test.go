@@ -102,13 +102,6 @@ func (r *rig) Contact(peer identity.Name) liveness.Contact {
 	return liveness.Contact{Alive: true, Heard: time.Now(), Confirmed: time.Now(), Started: r.started}
 }
 
-func (*rig) PeerVersion(peer identity.Name) int {
-	if peer == "outdated" {
-		return wire.FailoverVersion - 1
-	}
-	return wire.FailoverVersion
-}
-
 func (r *rig) awaitResult(ctx context.Context) error {
 	select {
 	case err := <-r.results:

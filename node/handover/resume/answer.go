@@ -24,7 +24,6 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	if ask.Locate {
 		overlookPauses(members)
 	}
-	confirms := asker == s.cfg.Self || s.cfg.Mesh.PeerVersion(asker) >= wire.AdoptionVersion
 	chosen := s.cfg.WarmPaths != nil && s.cfg.WarmPaths.IsChosen(t.String())
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -43,7 +42,7 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 		return wire.SessionUnknown, "", nil
 	case holder != asker && isAlive(members, holder) && !slices.Contains(ask.Exclude, holder):
 		return wire.SessionRedirect, holder, nil
-	case asker != s.cfg.Self && confirms && s.keeper.IsLentTo(t, s.cfg.Self) && s.isSought(t): // this node is adopting it
+	case asker != s.cfg.Self && s.keeper.IsLentTo(t, s.cfg.Self) && s.isSought(t): // this node is adopting it
 		return wire.SessionBusy, "", nil
 	case !s.mayRestore(asker, s.keeper.Peek(t)):
 		return wire.SessionFailed, "", nil
@@ -51,9 +50,6 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	outdated := s.keeper.IsOutdated(time.Now(), t)
 	doubtful := !chosen && standby.MayHaveUnseenSuccessor(holder, members)
 	value, earlierLoans := s.keeper.Lend(t, asker)
-	if !confirms {
-		s.keeper.Settle(t, asker)
-	}
 	if earlierLoans > 0 || outdated || doubtful {
 		if value = withoutKeys(value, earlierLoans); value == nil {
 			return wire.SessionFailed, "", nil
@@ -123,11 +119,7 @@ func (s *Service) handleSeek(from identity.Name, f wire.SessionQuery) {
 
 // sendBusy answers that the session stays here for now, so that the client is not told that it is gone.
 func (s *Service) sendBusy(to identity.Name, id uint64) {
-	code := wire.SessionFailed
-	if s.cfg.Mesh.PeerVersion(to) >= wire.AdoptionVersion {
-		code = wire.SessionBusy
-	}
-	s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: id, Code: code, Parts: 1})
+	s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: id, Code: wire.SessionBusy, Parts: 1})
 }
 
 // queueTransfer transfers a session to a node or, if a transfer is already in progress, answers the node after it. It

@@ -48,24 +48,20 @@ func (n *node) fetchPatiently(token string) (err error) {
 }
 
 func TestAdoptionEndsTheLoan(t *testing.T) {
-	for _, old := range []bool{false, true} {
-		inCluster(t, 4, func(t *testing.T, c *cluster) {
-			standby, others, token := orphan(t, c)
-			others[0].old = old
-			c.loseFrames(func(f wire.Frame) bool {
-				_, isAdopted := f.(wire.SessionAdopted)
-				_, isPush := f.(wire.StandbyRecord)
-				return isPush || old && isAdopted
-			})
-			if err := others[0].fetch(token); err != nil {
-				t.Fatal(err)
-			}
-			wait(time.Second)
-			if n := standby.service.Stats().Records; n != 0 || len(others[0].restored[0].Media.Sent) == 0 {
-				t.Errorf("old borrower %v: the standby has %d records; restored %+v", old, n, others[0].restored[0].Media)
-			}
+	inCluster(t, 4, func(t *testing.T, c *cluster) {
+		standby, others, token := orphan(t, c)
+		c.loseFrames(func(f wire.Frame) bool {
+			_, isPush := f.(wire.StandbyRecord)
+			return isPush
 		})
-	}
+		if err := others[0].fetch(token); err != nil {
+			t.Fatal(err)
+		}
+		wait(time.Second)
+		if n := standby.service.Stats().Records; n != 0 || len(others[0].restored[0].Media.Sent) == 0 {
+			t.Errorf("the standby has %d records; restored %+v", n, others[0].restored[0].Media)
+		}
+	})
 }
 
 // Whatever keeps the first borrower from adopting, the session survives, and its keys are handed out only once.

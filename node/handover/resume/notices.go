@@ -40,7 +40,7 @@ func (s *Service) announceAdoption(t session.Token, lender identity.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range members {
-		if m.Name != s.cfg.Self && m.Name != lender && m.Version >= wire.FailoverVersion && areas.have(m.Name) {
+		if m.Name != s.cfg.Self && m.Name != lender && areas.have(m.Name) {
 			s.queueNotice(now, m.Name, token, true)
 		}
 	}

@@ -70,25 +70,6 @@ func TestExpiredTokenIsDeniedQuickly(t *testing.T) {
 	})
 }
 
-// With an older member the hash places the records, at older nodes too, which answer no probe.
-func TestRecordsAreFoundAmongOlderNodes(t *testing.T) {
-	inCluster(t, 6, func(t *testing.T, c *cluster) {
-		c.spread()
-		c.nodes[4].old, c.nodes[5].old = true, true
-		tokens := c.nodes[0].sessions(30)
-		wait(1500 * time.Millisecond)
-		if old := recordsAt(c.nodes[4:]); old == 0 || old == len(tokens) {
-			t.Fatalf("%d records at the older nodes", old)
-		}
-		c.nodes[0].kill()
-		for i, token := range tokens {
-			if err := c.nodes[1+i%3].fetch(token); err != nil {
-				t.Errorf("session %d: %v", i, err)
-			}
-		}
-	})
-}
-
 func TestPausesChangeNothing(t *testing.T) {
 	for _, nodes := range []int{2, 3} {
 		inCluster(t, nodes, func(t *testing.T, c *cluster) {

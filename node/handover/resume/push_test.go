@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
@@ -52,7 +51,7 @@ func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
 		tt, _ := session.ParseToken(token)
-		standbys := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
+		standbys := directory.Rank(tt.Address, names(c)[1:])
 		holder.service.Session(standbys[1], <-answer)
 		wait(3 * time.Second) // an unconfirmed record is retransmitted
 		if c.sent["StandbyRecord"] != 2 || c.sent["StandbyDelta"] != 0 {
@@ -99,7 +98,7 @@ func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 		c.mu.Unlock()
 		jid, token := holder.session(1, meeting)
 		tt, _ := session.ParseToken(token)
-		standbys := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
+		standbys := directory.Rank(tt.Address, names(c)[1:])
 		wait(45 * time.Second) // its client has a minute to reconnect
 		c.mu.Lock()
 		snapshots, refreshes := holder.snapshots, c.sent["StandbyDelta"]

@@ -62,7 +62,6 @@ type node struct {
 	drains       bool
 	state        member.State
 	transport    fakeTransport // of all its participants
-	old          bool          // it confirms no adoption
 	paths        fakePaths
 	restoreDelay time.Duration
 	idle         bool              // its rooms do not change
@@ -195,7 +194,7 @@ func (n *node) StandbyMembers() (all []standby.Member, changed <-chan struct{}) 
 	for _, one := range n.c.nodes {
 		if one.name != "" {
 			all = append(all, standby.Member{
-				Name: one.name, Region: one.region, Version: one.version(), Load: one.load, Draining: one.drains,
+				Name: one.name, Region: one.region, Load: one.load, Draining: one.drains,
 				RTT: 2*delay + one.distance, Alive: n.hears(one), Since: time.Since(one.since), Started: one.started,
 			})
 		}
@@ -215,13 +214,6 @@ func (n *node) Members() (all []member.Member) {
 
 func (n *node) hears(peer *node) bool { return !peer.dead && (peer == n || !peer.silent) }
 
-func (n *node) version() uint16 {
-	if n.old {
-		return wire.AdoptionVersion - 1
-	}
-	return wire.Version
-}
-
 // restart starts a dead node again, with no state.
 func (c *cluster) restart(dead *node) *node {
 	c.mu.Lock()
@@ -229,16 +221,6 @@ func (c *cluster) restart(dead *node) *node {
 	dead.name = "" // lookups no longer find the old instance
 	c.mu.Unlock()
 	return c.start(name)
-}
-
-// PeerVersion implements Mesh.
-func (n *node) PeerVersion(peer identity.Name) int {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	if p := n.c.node(peer); p != nil {
-		return int(p.version())
-	}
-	return wire.Version
 }
 
 // Policy implements Mesh.

@@ -176,7 +176,6 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			overlookPauses(members)
 		}
 		view := standby.NewView(s.cfg.Self, f.token, members)
-		view.Regions = s.cfg.Mesh.Policy().Groups(s.cfg.Self, view.Standbys)
 		s.mu.Lock()
 		if s.cfg.Standby {
 			view.Doubtful = s.noteAlive(now, members)

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
@@ -319,7 +319,7 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 		jid, token := c.nodes[0].session(1, "room@conference.localhost")
 		wait(1500 * time.Millisecond)
 		tt, _ := session.ParseToken(token)
-		at := c.node(standby.Choose(tt.Address, names(c), []identity.Name{c.nodes[0].name})[0])
+		at := c.node(directory.Rank(tt.Address, names(c)[1:])[0])
 		if at.service.Stats().Records != 1 {
 			t.Fatal("no record at the standby")
 		}

@@ -32,8 +32,6 @@ type Mesh interface {
 	StandbyMembers() (all []standby.Member, changed <-chan struct{})
 	// Members returns the nodes that gossip knows, also those that have left.
 	Members() []member.Member
-	// PeerVersion returns the newest wire version of a node.
-	PeerVersion(peer identity.Name) int
 	// Policy returns the bindings of rooms to regions.
 	Policy() *binding.Policy
 }

@@ -90,31 +90,6 @@ func (p *Policy) MayRelay(relay identity.Name, ends ...identity.Name) bool {
 	return true
 }
 
-// Groups splits nodes by region, for the regions that share a bound room with self. The region of self is first.
-func (p *Policy) Groups(self identity.Name, nodes []identity.Name) [][]identity.Name {
-	if p == nil {
-		return nil
-	}
-	var regions []string
-	for _, rules := range p.lists {
-		for _, rule := range rules {
-			if p.in(rule.Regions, self) {
-				regions = append(regions, rule.Regions...)
-			}
-		}
-	}
-	slices.Sort(regions)
-	var groups [][]identity.Name
-	for _, region := range slices.Compact(regions) {
-		at := len(groups)
-		if region == p.regions[self] {
-			at = 0
-		}
-		groups = slices.Insert(groups, at, Area{Regions: []string{region}, policy: p}.Filter(nodes))
-	}
-	return groups
-}
-
 // Rules returns the rules of all nodes.
 func (p *Policy) Rules() Rules {
 	if p == nil {
