@@ -133,7 +133,7 @@ var engines = map[string]string{
 	"node/media/opus":           "a packet is bytes",
 	"node/media/resample":       "a filter is arithmetic",
 	"node/record/compose/video": "how long a packet is waited for is tested in virtual time",
-	"node/record/hearing":       "which of two copies heard more follows from their notes",
+	"node/record/coverage":      "which of two copies heard more follows from their notes",
 	"node/record/vp8":           "a frame is bytes",
 	"node/record/codec":         "a frame is bytes",
 	"node/record/tracks":        "tracks are joined without a disk",

@@ -21,7 +21,7 @@
 //	vp8       checks frames, and makes those that fill a pause
 //	timeline  who came, spoke and was shown, and the captions
 //	tx3g      captions as a track of an MP4 file
-//	hearing   which media reached the recorder of a copy
+//	coverage  which media reached the recorder of a copy
 //	archive   keeps, stores and serves the files
 //	render    paints MP4 files and live streams, and adds an encoder's video to a WebM file
 //	ffmpeg    runs the decoders, and the encoders of MP4 files and live streams

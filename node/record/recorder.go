@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/compose"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
 
@@ -20,7 +20,7 @@ type Recorder struct {
 	queue
 	requestKeyframe atomic.Pointer[func(ssrc uint32)]
 	err             atomic.Pointer[error]
-	listener        *hearing.Listener // of the composing goroutine
+	listener        *coverage.Listener // of the composing goroutine
 	streamState     atomic.Uint32
 
 	stopOnce sync.Once
@@ -104,7 +104,7 @@ func (r *Recorder) compose(out *output) (ended bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	r.listener = hearing.NewListener(c.Note)
+	r.listener = coverage.NewListener(c.Note)
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	var batch []entry

@@ -21,7 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
@@ -190,7 +190,7 @@ func TestSurveyMissesAnEarlierReleaseThatMayReturn(t *testing.T) {
 
 func TestListingLeavesOutTheNotesOfStoredCopies(t *testing.T) {
 	withPeer(t, func(t *testing.T, n *solo) {
-		n.keep(copyIn(reconcile.Stored, func(c *reconcile.Copy) { c.Version, c.Heard = catalog.Shielded, new(hearing.Notes) }))
+		n.keep(copyIn(reconcile.Stored, func(c *reconcile.Copy) { c.Version, c.Heard = catalog.Shielded, new(coverage.Notes) }))
 		equal(t, "record", n.replyTo(task{Op: opList}).Copies[0].Record, copyIn(reconcile.Stored).Record)
 	})
 }

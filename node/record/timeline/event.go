@@ -19,7 +19,7 @@
 // "at" is where the speech begins, "time" is that moment in Unix milliseconds, and "seconds" is its length. With "typed":true, these are the times of
 // the typing, and the participant is the typist, if there is one. Of two lines with one "id", the longer counts.
 //
-// Two more kinds are notes for package hearing, which a joined timeline leaves out:
+// Two more kinds are notes for package coverage, which a joined timeline leaves out:
 //
 //	receiving  the participant's audio reaches the recorder; without a participant, a camera's or, with "screen":true, a screen's video
 //	idle       it no longer does

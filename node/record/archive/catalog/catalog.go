@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
 
@@ -80,7 +80,7 @@ type Record struct {
 	// Generation is higher than that of the stored copies that this one replaces. It is 0 for a copy that was stored only for safe keeping.
 	Generation int `json:"generation"`
 	// Heard is nil if an earlier release has finished the copy, or has reported it.
-	Heard *hearing.Notes `json:"heard,omitempty"`
+	Heard *coverage.Notes `json:"heard,omitempty"`
 	// Cluster is the fingerprint of the secret under which the copy was stored. Earlier releases left it out.
 	Cluster string `json:"cluster,omitempty"`
 }
@@ -94,12 +94,12 @@ func (r Record) Valid() bool {
 func (r Record) IsPart() bool { return len(r.Parts) == 1 && r.Parts[0] == r.Tag }
 
 // Contents returns when the copy was recorded, and what it has heard.
-func (r Record) Contents() hearing.Copy {
-	coverage := make(hearing.Set, len(r.Coverage))
+func (r Record) Contents() coverage.Copy {
+	recorded := make(coverage.Set, len(r.Coverage))
 	for n, i := range r.Coverage {
-		coverage[n] = hearing.Span{From: i.From.UnixMilli(), To: i.To.UnixMilli()}
+		recorded[n] = coverage.Span{From: i.From.UnixMilli(), To: i.To.UnixMilli()}
 	}
-	return hearing.NewCopy(r.Tag, coverage, r.Heard)
+	return coverage.NewCopy(r.Tag, recorded, r.Heard)
 }
 
 // Duration returns how long the copy plays.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/codec"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
@@ -29,7 +29,7 @@ func heard(c Copy, words ...string) Copy {
 			events = append(events, e)
 		}
 	}
-	c.Heard, _ = hearing.Read(c.Tag, time.Unix(0, 0), time.Duration(len(words))*slot, events, nil)
+	c.Heard, _ = coverage.Read(c.Tag, time.Unix(0, 0), time.Duration(len(words))*slot, events, nil)
 	return c
 }
 
@@ -129,16 +129,16 @@ func TestNothingHeardIsLost(t *testing.T) {
 			if w.take(s); w.joins == before {
 				return
 			}
-			var contents []hearing.Copy
-			used := make([]hearing.Set, len(s.Inputs))
+			var contents []coverage.Copy
+			used := make([]coverage.Set, len(s.Inputs))
 			for _, in := range s.Inputs {
 				contents = append(contents, in.Contents())
 			}
 			for at := range int64(3) {
 				i := rapid.IntRange(0, len(used)-1).Draw(t, "input")
-				used[i] = append(used[i], hearing.Span{From: at * slot.Milliseconds(), To: (at + 1) * slot.Milliseconds()})
+				used[i] = append(used[i], coverage.Span{From: at * slot.Milliseconds(), To: (at + 1) * slot.Milliseconds()})
 			}
-			w.copies[len(w.copies)-1].Heard = hearing.Join(contents, used)
+			w.copies[len(w.copies)-1].Heard = coverage.Join(contents, used)
 		}
 		for range 10 {
 			self, hidden := rapid.SampledFrom(nodes).Draw(t, "self"), rapid.SampledFrom([]string{"", "a", "b", "c"}).Draw(t, "hidden")

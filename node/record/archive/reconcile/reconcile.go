@@ -9,7 +9,7 @@
 //  4. If no join would improve a copy, that is the main one. Its node stores it, and then the others are stored beside it.
 //  5. Otherwise one node joins all copies into a new spooled one.
 //
-// A copy covers another if it spans its time and has heard all that the other has (package hearing). So two copies stay if people spoke on both
+// A copy covers another if it spans its time and has heard all that the other has (package coverage). So two copies stay if people spoke on both
 // sides of a partition, or if it is unknown what one of them has heard.
 //
 // Of several nodes that could store or join, the one that has failed least often does. The count rises only after an attempt, so two nodes take
@@ -35,7 +35,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 )
 
 // Tolerance is how much earlier a copy may begin, or later end, than one that covers it. Two nodes never start or stop at the same instant.
@@ -174,13 +174,13 @@ func isMain(c Copy, all []Copy) bool {
 	if slices.ContainsFunc(all, func(other Copy) bool { return !spans(c.Record, other.Record) }) {
 		return false
 	}
-	contents, isTheirJoin := []hearing.Copy{c.Contents()}, c.Heard != nil
+	contents, isTheirJoin := []coverage.Copy{c.Contents()}, c.Heard != nil
 	for _, other := range distinct(all) {
 		if other.Tag != c.Tag {
 			contents, isTheirJoin = append(contents, other.Contents()), isTheirJoin && includes(c.Record, other.Record)
 		}
 	}
-	return isTheirJoin || len(hearing.Inferior(contents, 0)) == 0
+	return isTheirJoin || len(coverage.Inferior(contents, 0)) == 0
 }
 
 // isSettled reports whether c is the main copy, and is stored in a generation that replaces all stored copies that it covers.

@@ -10,12 +10,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 )
 
 // part returns a copy at the node named by the first letter of its tag. seconds are the bounds of its intervals.
 func part(tag string, state State, seconds ...int) Copy {
-	c := Copy{Record: catalog.Record{Tag: tag, Parts: []string{tag}, Heard: new(hearing.Notes)}, Holder: tag[:1], State: state}
+	c := Copy{Record: catalog.Record{Tag: tag, Parts: []string{tag}, Heard: new(coverage.Notes)}, Holder: tag[:1], State: state}
 	for bounds := range slices.Chunk(seconds, 2) {
 		c.Coverage = append(c.Coverage, catalog.Interval{From: time.Unix(int64(bounds[0]), 0), To: time.Unix(int64(bounds[1]), 0)})
 		c.Milliseconds += 1000 * int64(bounds[1]-bounds[0])

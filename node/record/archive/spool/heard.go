@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
@@ -29,10 +29,10 @@ func (s *Spool) readNotes(r *catalog.Record, video *io.SectionReader) error {
 			return err
 		}
 	}
-	notes, err := hearing.Read(r.Tag, r.Started, r.Duration(), events, func(from time.Duration) (audible hearing.Set, _ error) {
+	notes, err := coverage.Read(r.Tag, r.Started, r.Duration(), events, func(from time.Duration) (audible coverage.Set, _ error) {
 		intervals, err := webm.Audible(video, from)
 		for _, i := range intervals {
-			audible = append(audible, hearing.Span{From: i.From.UnixMilli(), To: i.To.UnixMilli()})
+			audible = append(audible, coverage.Span{From: i.From.UnixMilli(), To: i.To.UnixMilli()})
 		}
 		return audible, err
 	})
@@ -40,7 +40,7 @@ func (s *Spool) readNotes(r *catalog.Record, video *io.SectionReader) error {
 	return err
 }
 
-func contents(inputs []Input) (copies []hearing.Copy) {
+func contents(inputs []Input) (copies []coverage.Copy) {
 	for _, in := range inputs {
 		copies = append(copies, in.Contents())
 	}
@@ -51,7 +51,7 @@ func contents(inputs []Input) (copies []hearing.Copy) {
 func inferior(inputs []Input) [][]webm.Interval {
 	copies, all := contents(inputs), make([][]webm.Interval, len(inputs))
 	for i := range inputs {
-		for _, s := range hearing.Inferior(copies, i) {
+		for _, s := range coverage.Inferior(copies, i) {
 			all[i] = append(all[i], webm.Interval{From: time.UnixMilli(s.From), To: time.UnixMilli(s.To)})
 		}
 	}
@@ -59,15 +59,15 @@ func inferior(inputs []Input) [][]webm.Interval {
 }
 
 // joinNotes returns what a file has heard that was made of the spans.
-func joinNotes(inputs []Input, spans []webm.Span) *hearing.Notes {
-	used := make([]hearing.Set, len(inputs))
+func joinNotes(inputs []Input, spans []webm.Span) *coverage.Notes {
+	used := make([]coverage.Set, len(inputs))
 	for _, s := range spans {
 		var at time.Duration // of the interval, in its file
 		for _, i := range inputs[s.Part].Coverage {
 			length := i.To.Sub(i.From)
 			from, to := i.From.Add(max(s.From-at, 0)), i.From.Add(min(s.To-at, length))
-			used[s.Part], at = append(used[s.Part], hearing.Span{From: from.UnixMilli(), To: to.UnixMilli()}), at+length
+			used[s.Part], at = append(used[s.Part], coverage.Span{From: from.UnixMilli(), To: to.UnixMilli()}), at+length
 		}
 	}
-	return hearing.Join(contents(inputs), used)
+	return coverage.Join(contents(inputs), used)
 }

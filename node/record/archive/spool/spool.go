@@ -14,7 +14,7 @@
 //	tmp/               emptied at every start
 //
 // "parts" are the tags of the parts that a joined copy was made of, or the part's own. "ended" says that the recording was over when the part was
-// closed. A joined copy also has "heard" (package hearing). Everything else follows from the video and the timeline, so
+// closed. A joined copy also has "heard" (package coverage). Everything else follows from the video and the timeline, so
 // a part is finished again after every start, and finishing needs no space for a record.
 //
 // The record is written before the first byte of a part, but after the last byte of a joined copy, and it is removed first. Files without a record
@@ -39,7 +39,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
-	"github.com/atoll-mesh/atoll/node/record/hearing"
+	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -53,11 +53,11 @@ const (
 )
 
 type record struct {
-	Version int            `json:"version"`
-	Room    string         `json:"room"`
-	Parts   []string       `json:"parts"`
-	Ended   bool           `json:"ended,omitempty"`
-	Heard   *hearing.Notes `json:"heard,omitempty"`
+	Version int             `json:"version"`
+	Room    string          `json:"room"`
+	Parts   []string        `json:"parts"`
+	Ended   bool            `json:"ended,omitempty"`
+	Heard   *coverage.Notes `json:"heard,omitempty"`
 }
 
 // Spool is the folder of one node. It is safe for concurrent use.

@@ -1,4 +1,4 @@
-package hearing
+package coverage
 
 import (
 	"cmp"
@@ -72,11 +72,11 @@ func isVoice(source string) bool   { return !isVideo(source) && !isUnknown(sourc
 // missed returns by source when other received it and c, which was recording, did not.
 func (c Copy) missed(other Copy) map[string]Set {
 	all := make(map[string]Set)
-	if len(c.coverage.intersect(other.coverage)) == 0 {
+	if len(c.recorded.intersect(other.recorded)) == 0 {
 		return all
 	}
 	for source, theirs := range other.sources {
-		gaps := c.coverage.Without(c.sources[source])
+		gaps := c.recorded.Without(c.sources[source])
 		if isUnknown(source) && theirs.intersect(gaps).length() <= unknownSlack {
 			gaps = gaps.Without(c.anything())
 		}
@@ -105,7 +105,7 @@ func (c Copy) missedIn(gap Span, source string, theirs Set) bool {
 	}
 	// The skew must fit what surrounds the gap too, or any pause nearby would explain it.
 	window := Span{gap.From - 2*maxSkew, gap.To + 2*maxSkew}
-	recorded, ours := c.coverage.within(window), c.sources[source].within(window)
+	recorded, ours := c.recorded.within(window), c.sources[source].within(window)
 	theirs = theirs.within(Span{window.From - maxSkew, window.To + maxSkew})
 	mismatch := func(s Set) int64 { return ours.Without(s).length() + s.intersect(recorded).Without(ours).length() }
 	best, least := theirs, mismatch(theirs)

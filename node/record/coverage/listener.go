@@ -1,4 +1,4 @@
-package hearing
+package coverage
 
 import (
 	"encoding/binary"

@@ -1,4 +1,4 @@
-package hearing
+package coverage
 
 import (
 	"encoding/json"
@@ -91,9 +91,9 @@ func TestLongMeetingHasShortNotes(t *testing.T) {
 	for at := int64(0); at < 10*3600_000; at += 7000 {
 		talk = append(talk, Span{at, at + 3000 + at%3001})
 	}
-	coverage, cut := Set{{0, talk[len(talk)-1].To}}, Set{{3600_000, 3620_000}}
+	recorded, cut := Set{{0, talk[len(talk)-1].To}}, Set{{3600_000, 3620_000}}
 	notes := newNotes(map[string]Set{"a": talk}, 0)
-	whole, deaf := NewCopy("", coverage, notes), NewCopy("", coverage, newNotes(map[string]Set{"a": talk.Without(cut)}, 0))
+	whole, deaf := NewCopy("", recorded, notes), NewCopy("", recorded, newNotes(map[string]Set{"a": talk.Without(cut)}, 0))
 	if text, _ := json.Marshal(notes); len(text) > 10_000 || whole.Lacks(deaf) || !deaf.Lacks(whole) {
 		t.Errorf("%d bytes; the whole one lacks %v, and the other %v", len(text), whole.missed(deaf), deaf.missed(whole))
 	}
@@ -102,8 +102,8 @@ func TestLongMeetingHasShortNotes(t *testing.T) {
 func FuzzNotes(f *testing.F) {
 	f.Add([]byte{1, 200, 1, 0, 0, 255}, int64(-1))
 	f.Fuzz(func(_ *testing.T, b []byte, grain int64) {
-		coverage := Set{{0, 60_000}}
-		copies := []Copy{NewCopy("a", coverage, &Notes{map[string][]byte{"a": b}, grain}), NewCopy("b", coverage, nil)}
+		recorded := Set{{0, 60_000}}
+		copies := []Copy{NewCopy("a", recorded, &Notes{map[string][]byte{"a": b}, grain}), NewCopy("b", recorded, nil)}
 		Join(copies, []Set{Inferior(copies, 1), Inferior(copies, 0)})
 	})
 }

@@ -1,4 +1,4 @@
-// Package hearing says which media reached the recorder of a copy, and compares two copies by that. It is an engine.
+// Package coverage says which media reached the recorder of a copy, and compares two copies by that. It is an engine.
 //
 // A [Listener] writes notes into the timeline while the part is recorded, so they survive what the part survives. They come from
 // the packets alone: a partition, a one-way cut, a dead media link and a full queue all look the same. The SFU forwards no silent
@@ -16,7 +16,7 @@
 //
 // A source's bytes are unsigned varints in tenths of a second: the start of its first span since 1970, its length, the gap until the next,
 // and so on. If a copy had more than 2,048 spans, its gaps of up to "grain" milliseconds were closed.
-package hearing
+package coverage
 
 import (
 	"encoding/binary"
@@ -44,21 +44,21 @@ type Notes struct {
 
 // Copy is what is known of the contents of a copy.
 type Copy struct {
-	coverage Set
+	recorded Set
 	sources  map[string]Set
 	grain    int64
 }
 
 // NewCopy returns the copy with a tag. Without notes, it may have heard something of its own at any time.
-func NewCopy(tag string, coverage Set, notes *Notes) Copy {
-	c := Copy{coverage: Union(coverage), sources: make(map[string]Set)}
+func NewCopy(tag string, recorded Set, notes *Notes) Copy {
+	c := Copy{recorded: Union(recorded), sources: make(map[string]Set)}
 	if notes == nil {
-		c.sources[unknownPrefix+tag] = c.coverage
+		c.sources[unknownPrefix+tag] = c.recorded
 		return c
 	}
 	c.grain = notes.Grain
 	for source, b := range notes.Sources {
-		c.sources[source] = decode(b).intersect(c.coverage)
+		c.sources[source] = decode(b).intersect(c.recorded)
 	}
 	return c
 }
