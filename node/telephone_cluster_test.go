@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/media/opus"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/tier"
@@ -83,7 +83,7 @@ func TestCallerIsHeardInARecording(t *testing.T) {
 		var heard []time.Duration
 		for f := range file.Frames(0, time.Hour) {
 			var pcm [opus.Rate / 50]float32
-			if f.Codec != codec.Opus {
+			if f.Codec != bitstream.Opus {
 				continue
 			}
 			if _, err := decoder.Decode(f.Data, pcm[:]); err == nil && hasCaller(heardFrame{caller: strength(pcm[:], callerHertz)}) {

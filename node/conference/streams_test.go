@@ -11,7 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 )
@@ -52,7 +52,7 @@ func (s *fakeStreamer) all() []*fakeStream {
 
 func (s *fakeStreamer) last() *fakeStream { return s.all()[len(s.all())-1] }
 
-func (s *fakeStream) Write([]codec.Frame) error {
+func (s *fakeStream) Write([]bitstream.Frame) error {
 	if s.broken.Load() {
 		return errors.New("the stream is broken")
 	}

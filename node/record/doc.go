@@ -17,7 +17,7 @@
 //	compose   orders packets, mixes audio and writes WebM
 //	webm      the file format, its repair after a crash, and the joining of parts
 //	tracks    the second file: encoders' video, and the cameras beside the stage
-//	codec     frames, their formats, and the size and rate that prevail
+//	bitstream frames, their formats, and the size and rate that prevail
 //	vp8       checks frames, and makes those that fill a pause
 //	timeline  who came, spoke and was shown, and the captions
 //	tx3g      captions as a track of an MP4 file

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -152,7 +152,7 @@ func (s starvedStreamer) Stream(ctx context.Context, _ string, _ rtmp.Options) (
 	return s, nil
 }
 
-func (s starvedStreamer) Write([]codec.Frame) error {
+func (s starvedStreamer) Write([]bitstream.Frame) error {
 	select {
 	case <-s.done:
 		return context.Canceled

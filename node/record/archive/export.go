@@ -16,7 +16,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
@@ -58,7 +58,7 @@ func (x *exports) path(e *export) string {
 
 // converts reports whether this node makes the WebM file of a copy, because the stored one lacks an encoder's video.
 func (x *exports) converts(r catalog.Record) bool {
-	return r.Tracks.Foreign() && x.archive.canExport() || r.Tracks.Only(codec.AV1) && x.archive.store() != nil
+	return r.Tracks.Foreign() && x.archive.canExport() || r.Tracks.Only(bitstream.AV1) && x.archive.store() != nil
 }
 
 // hasFailed reports whether the WebM file of a copy could not be made a moment ago. The stored one then has at least the audio.
@@ -79,7 +79,7 @@ type offers struct {
 
 func (x *exports) offersOf(r catalog.Record) offers {
 	o := offers{MP4: x.archive.canExport(), Grid: x.archive.canExport() && r.Tracks.Grid, Converted: x.converts(r), Play: fileWebM}
-	if o.MP4 && r.Tracks.Only(codec.H264) {
+	if o.MP4 && r.Tracks.Only(bitstream.H264) {
 		o.Play = fileMP4
 	}
 	return o
@@ -193,7 +193,7 @@ func (x *exports) convert(ctx context.Context, kind render.Kind, name string, co
 		}
 		src.Captions = timeline.Cues(events, r.Duration())
 	}
-	if kind == render.WebM && r.Tracks.Only(codec.AV1) {
+	if kind == render.WebM && r.Tracks.Only(bitstream.AV1) {
 		err = render.CopyAV1(ctx, src, name)
 	} else {
 		err = a.cfg.Export.Export(ctx, kind, src, name)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
@@ -20,11 +20,11 @@ import (
 const encoded = "what the encoder sent"
 
 // recordEncoder records a minute with an encoder on stage and a camera beside it.
-func recordEncoder(n *node, id codec.ID) {
+func recordEncoder(n *node, id bitstream.Codec) {
 	r := n.record(testID)
 	var w tracks.Writer
 	w.Layout(time.Second, tracks.Layout{Stage: 1, StageCodec: id, Grid: []tracks.Track{1, 2}})
-	w.Frame(1, codec.Frame{At: time.Second, Codec: id, Keyframe: true, Data: []byte(encoded)})
+	w.Frame(1, bitstream.Frame{At: time.Second, Codec: id, Keyframe: true, Data: []byte(encoded)})
 	if err := r.part.WriteTracks(w.Take()); err != nil {
 		r.t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func (n *node) wantInfo(want string) {
 func TestH264IsConvertedWhereThereIsFFmpeg(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		a, b := c.add(), c.add(func(cfg *Config) { cfg.Export = new(slowExporter) })
-		recordEncoder(a, codec.H264)
+		recordEncoder(a, bitstream.H264)
 		a.wantInfo(`"mp4":false,"play":"video.webm"`)
 		a.wantVideo(testID, time.Minute)
 		b.wantInfo(`"mp4":true,"grid":true,"converted":true,"play":"video.mp4"`)
@@ -70,7 +70,7 @@ func TestH264IsConvertedWhereThereIsFFmpeg(t *testing.T) {
 func TestAV1NeedsNoFFmpeg(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		a, b := c.add(), c.add()
-		recordEncoder(a, codec.AV1)
+		recordEncoder(a, bitstream.AV1)
 		b.wantInfo(`"mp4":false,"converted":true,"play":"video.webm"`)
 		wantStatus(t, b.get(testID, fileWebM), http.StatusAccepted)
 		pass(time.Second)
@@ -85,7 +85,7 @@ func TestStoredFileStandsInForAFailedConversion(t *testing.T) {
 		exporter := new(slowExporter)
 		exporter.fail.Store(true)
 		a := c.add(func(cfg *Config) { cfg.Export = exporter })
-		recordEncoder(a, codec.H264)
+		recordEncoder(a, bitstream.H264)
 		wantStatus(t, a.get(testID, fileWebM), http.StatusAccepted)
 		pass(61 * time.Second)
 		a.wantVideo(testID, time.Minute)
@@ -94,7 +94,7 @@ func TestStoredFileStandsInForAFailedConversion(t *testing.T) {
 	})
 }
 
-func onStage(id codec.ID) func(*reconcile.Copy) {
+func onStage(id bitstream.Codec) func(*reconcile.Copy) {
 	return func(c *reconcile.Copy) { c.Tracks.Stage, c.TracksBytes = []string{id.String()}, 5 }
 }
 
@@ -108,7 +108,7 @@ func (captionExporter) Export(ctx context.Context, kind render.Kind, src render.
 
 func withExporter(t *testing.T, test func(t *testing.T, n *solo)) {
 	withPeer(t, func(t *testing.T, n *solo) {
-		n.answer(opFind, having(copyIn(reconcile.Stored, onStage(codec.AV1))))
+		n.answer(opFind, having(copyIn(reconcile.Stored, onStage(bitstream.AV1))))
 		wantStatus(t, n.get(testID, fileMP4), http.StatusAccepted)
 		pass(0)
 		test(t, n)

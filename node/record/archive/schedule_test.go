@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
 
@@ -147,8 +147,8 @@ func TestTwoUploadsRunAtOnceUntilCloseGivesUp(t *testing.T) {
 		n.useBucket(hanging(http.MethodPut))
 		for i := range 3 {
 			var w tracks.Writer
-			w.Frame(1, codec.Frame{Codec: codec.H264, Keyframe: true, Data: []byte(encoded)})
-			w.Layout(0, tracks.Layout{Stage: 1, StageCodec: codec.H264})
+			w.Frame(1, bitstream.Frame{Codec: bitstream.H264, Keyframe: true, Data: []byte(encoded)})
+			w.Layout(0, tracks.Layout{Stage: 1, StageCodec: bitstream.H264})
 			r := n.part(numberedID(i))
 			wantError(t, r.part.WriteTracks(w.Take()), "")
 			r.close(true)
@@ -226,7 +226,7 @@ func TestStoreComesAndGoesWithTheSettings(t *testing.T) {
 		equal(t, "findings", examine(t, n.Archive), Findings{})
 		equal(t, "reply", n.replyTo(task{Op: opSettle, ID: testID}), reply{})
 		equal(t, "reply", n.replyTo(task{Op: opFind, ID: testID, Holder: otherHolder}), reply{})
-		equal(t, "offers", n.exports.offersOf(copyIn(reconcile.Stored, onStage(codec.AV1)).Record), offers{Play: fileWebM})
+		equal(t, "offers", n.exports.offersOf(copyIn(reconcile.Stored, onStage(bitstream.AV1)).Record), offers{Play: fileWebM})
 		wantStatus(t, n.handlePeer(t.Context(), task{Op: opRead, ID: testID, Kind: catalog.Video}), http.StatusServiceUnavailable)
 		wantError(t, n.Close(t.Context()), "")
 		n.running.Wait()

@@ -19,7 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/record"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 	"github.com/atoll-mesh/atoll/node/sfu"
@@ -67,8 +67,8 @@ func (o *outputs) Stream(_ context.Context, url string, options rtmp.Options) (r
 
 type stream struct{ *outputs }
 
-func (stream) Write([]codec.Frame) error { return nil }
-func (s stream) Close() error            { return s.note("close stream") }
+func (stream) Write([]bitstream.Frame) error { return nil }
+func (s stream) Close() error                { return s.note("close stream") }
 
 type file struct {
 	*outputs

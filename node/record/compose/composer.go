@@ -30,7 +30,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/media/mix"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/compose/video"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -72,7 +72,7 @@ type Output struct {
 	// Tracks holds whole records.
 	Tracks []byte
 	// Frames are audio and video in the order of their times. Video without a codec says that nothing is shown from then on.
-	Frames []codec.Frame
+	Frames []bitstream.Frame
 	// Timeline holds whole lines.
 	Timeline []byte
 	// Keyframes are the SSRCs that need a picture loss indication.
@@ -117,9 +117,9 @@ type Composer struct {
 // sink takes the media of a file or a live stream.
 type sink interface {
 	// video takes every frame. onStage is false for a source that is not shown.
-	video(p *videoSource, f codec.Frame, onStage bool)
+	video(p *videoSource, f bitstream.Frame, onStage bool)
 	// audio ends the step at its time, after which the sink is to show s.
-	audio(f codec.Frame, s scene)
+	audio(f bitstream.Frame, s scene)
 	close()
 	take() Output
 }
@@ -293,7 +293,7 @@ func (c *Composer) writeUntil(end time.Duration) {
 	for ; c.position < end; c.position += webm.AudioFrame {
 		c.writeEvents(c.position)
 		c.writeVideo(c.position)
-		c.sink.audio(codec.Frame{At: c.position, Codec: codec.Opus, Keyframe: true, Data: c.mixer.Next()}, scene{c.stage.shown, c.videos, c.speaker})
+		c.sink.audio(bitstream.Frame{At: c.position, Codec: bitstream.Opus, Keyframe: true, Data: c.mixer.Next()}, scene{c.stage.shown, c.videos, c.speaker})
 	}
 	c.videos = slices.DeleteFunc(c.videos, (*videoSource).Done)
 }

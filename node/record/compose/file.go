@@ -3,7 +3,7 @@ package compose
 import (
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -19,7 +19,7 @@ const (
 // inFile is what a file knows of a source.
 type inFile struct {
 	track     tracks.Track // 0 until a keyframe is written, and after a frame is left out
-	codec     codec.ID
+	codec     bitstream.Codec
 	lastFrame time.Duration
 }
 
@@ -35,16 +35,16 @@ type file struct {
 	last     []byte // the frame; nil after the opening, whose size is not known yet
 	repeat   []byte // of last, once it was needed
 	lastAt   time.Duration
-	size     codec.Size
+	size     bitstream.Size
 	card     []byte // of size, once it was needed
 	nextCard time.Duration
 }
 
 func newFile(start time.Time) *file {
-	return &file{webm: webm.NewWriter(start), size: codec.DefaultSize, nextCard: cardInterval}
+	return &file{webm: webm.NewWriter(start), size: bitstream.DefaultSize, nextCard: cardInterval}
 }
 
-func (w *file) video(p *videoSource, f codec.Frame, onStage bool) {
+func (w *file) video(p *videoSource, f bitstream.Frame, onStage bool) {
 	if !onStage && p.Screen {
 		p.track = 0
 		return
@@ -60,9 +60,9 @@ func (w *file) video(p *videoSource, f codec.Frame, onStage bool) {
 	case onStage && w.layout.Stage != p.track:
 		f.At = w.setStage(f.At, p.track, f.Codec)
 	case !onStage && w.layout.Stage == p.track:
-		w.setStage(f.At, 0, codec.None)
+		w.setStage(f.At, 0, bitstream.None)
 	}
-	if onStage && f.Codec == codec.VP8 {
+	if onStage && f.Codec == bitstream.VP8 {
 		w.write(f)
 		w.nextCard = 0
 	} else {
@@ -71,24 +71,24 @@ func (w *file) video(p *videoSource, f codec.Frame, onStage bool) {
 }
 
 // setStage returns the time from which the frames of the WebM file belong to the new layout.
-func (w *file) setStage(at time.Duration, track tracks.Track, id codec.ID) time.Duration {
+func (w *file) setStage(at time.Duration, track tracks.Track, id bitstream.Codec) time.Duration {
 	at = w.webm.Place(max(at, w.tracks.Time()))
 	w.layout.Stage, w.layout.StageCodec, w.layout.Presenter = track, id, 0
 	w.tracks.Layout(at, w.layout)
 	return at
 }
 
-func (w *file) write(f codec.Frame) {
-	if size := codec.Describe(f).Size; f.Keyframe && size != w.size {
+func (w *file) write(f bitstream.Frame) {
+	if size := bitstream.Describe(f).Size; f.Keyframe && size != w.size {
 		w.size, w.card = size, nil
 	}
 	w.last, w.repeat, w.lastAt = f.Data, nil, w.webm.Place(f.At)
 	w.webm.Video(f.At, f.Data, f.Keyframe)
 }
 
-func (w *file) audio(f codec.Frame, s scene) {
+func (w *file) audio(f bitstream.Frame, s scene) {
 	if s.shown == nil && w.layout.Stage != 0 {
-		w.setStage(f.At, 0, codec.None)
+		w.setStage(f.At, 0, bitstream.None)
 	}
 	w.arrange(f.At, s)
 	switch {
@@ -96,7 +96,7 @@ func (w *file) audio(f codec.Frame, s scene) {
 		if w.card == nil {
 			w.card = vp8.Card(w.size.Width, w.size.Height)
 		}
-		w.write(codec.Frame{At: max(f.At, w.tracks.Time()), Codec: codec.VP8, Keyframe: true, Data: w.card})
+		w.write(bitstream.Frame{At: max(f.At, w.tracks.Time()), Codec: bitstream.VP8, Keyframe: true, Data: w.card})
 		w.nextCard = f.At + cardInterval
 	case f.At-w.lastAt >= repeatInterval:
 		w.repeatAt(f.At)

@@ -12,14 +12,14 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/rtp/codecs"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
 
 // readTracks returns the layouts without their times, and the frames of each track.
-func (r *rig) readTracks() (layouts []string, frames map[tracks.Track][]codec.Frame) {
-	frames = make(map[tracks.Track][]codec.Frame)
+func (r *rig) readTracks() (layouts []string, frames map[tracks.Track][]bitstream.Frame) {
+	frames = make(map[tracks.Track][]bitstream.Frame)
 	for record, err := range tracks.Read(io.NewSectionReader(bytes.NewReader(r.tracks), 0, int64(len(r.tracks))), 0) {
 		if err != nil {
 			r.t.Fatal(err)
@@ -83,7 +83,7 @@ func TestCamerasBesideTheStage(t *testing.T) {
 }
 
 // encode has a sender send frames in another codec, with a keyframe every second, and returns them.
-func (r *rig) encode(s *sender, id codec.ID, until time.Duration) *[][]byte {
+func (r *rig) encode(s *sender, id bitstream.Codec, until time.Duration) *[][]byte {
 	var sent [][]byte
 	var h264 codecs.H264Payloader
 	var av1 codecs.AV1Payloader
@@ -93,7 +93,7 @@ func (r *rig) encode(s *sender, id codec.ID, until time.Duration) *[][]byte {
 		switch key := n%25 == 0; {
 		case r.now >= until:
 			return
-		case id == codec.AV1:
+		case id == bitstream.AV1:
 			frame, payloadType, payload = append([]byte("\x32\xb8\x17"), content...), 41, av1.Payload
 			if key {
 				frame = append([]byte("\x0a\x03abc"), frame...)
@@ -113,7 +113,7 @@ func (r *rig) encode(s *sender, id codec.ID, until time.Duration) *[][]byte {
 }
 
 func TestEncoderIsKeptAsItWasSent(t *testing.T) {
-	for _, id := range []codec.ID{codec.H264, codec.AV1} {
+	for _, id := range []bitstream.Codec{bitstream.H264, bitstream.AV1} {
 		r := newRig(t)
 		r.loss, r.jitter = 0.05, 30*milli
 		s := r.join(0)
@@ -141,11 +141,11 @@ func TestBrowserThatChangesToVP8NeedsNoConversion(t *testing.T) {
 	r := newRig(t)
 	s := r.join(0)
 	s.unreported = true
-	r.encode(s, codec.AV1, 1500*milli)
+	r.encode(s, bitstream.AV1, 1500*milli)
 	r.at(1500*milli, func() { r.show(s, false) })
 	rec := r.finish(6 * second)
 	var summary tracks.Summary
-	if summary.Add(r.tracks); !summary.Only(codec.VP8) {
+	if summary.Add(r.tracks); !summary.Only(bitstream.VP8) {
 		t.Errorf("the stage had %v", summary.Stage)
 	}
 	rec.wantShown(t, map[time.Duration]int{2 * second: 1})
@@ -161,7 +161,7 @@ func TestVideoFromBeforeTheStartIsLeftOut(t *testing.T) {
 		}
 		return 0, false
 	}
-	sent := r.encode(s, codec.H264, 2*second)
+	sent := r.encode(s, bitstream.H264, 2*second)
 	r.finish(4 * second)
 	if _, frames := r.readTracks(); len(frames[1]) != 25 || !bytes.Equal(frames[1][0].Data, (*sent)[25]) {
 		t.Errorf("%d frames are kept", len(frames[1]))

@@ -3,24 +3,24 @@ package compose
 import (
 	"bytes"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 // live is the sink of a live stream.
 type live struct {
-	frames  []codec.Frame
+	frames  []bitstream.Frame
 	showing bool
 }
 
-func (l *live) video(_ *videoSource, f codec.Frame, onStage bool) {
+func (l *live) video(_ *videoSource, f bitstream.Frame, onStage bool) {
 	if onStage {
 		l.frames, l.showing = append(l.frames, f), true
 	}
 }
 
-func (l *live) audio(f codec.Frame, s scene) {
+func (l *live) audio(f bitstream.Frame, s scene) {
 	if l.showing && s.shown == nil {
-		l.frames, l.showing = append(l.frames, codec.Frame{At: f.At}), false
+		l.frames, l.showing = append(l.frames, bitstream.Frame{At: f.At}), false
 	}
 	f.Data = bytes.Clone(f.Data)
 	l.frames = append(l.frames, f)

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/compose/video"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
@@ -52,8 +52,8 @@ type stageChange struct {
 type stage struct {
 	// changes[0] holds at the position that is being written, and the last one now.
 	changes  []stageChange
-	shown    *videoSource // or nil
-	codec    codec.ID     // of its last frame
+	shown    *videoSource    // or nil
+	codec    bitstream.Codec // of its last frame
 	noted    timeline.Event
 	rightAt  time.Duration // when shown was last on stage, or needed
 	received []room.SourceName
@@ -100,13 +100,13 @@ func (c *Composer) writeVideo(t time.Duration) {
 			if at < -maxTransit {
 				continue
 			}
-			if f.Codec != codec.VP8 && p.Codec() == codec.VP8 && (p != s.shown || f.Codec != s.codec) {
+			if f.Codec != bitstream.VP8 && p.Codec() == bitstream.VP8 && (p != s.shown || f.Codec != s.codec) {
 				continue // or every recording of a browser would have to be converted for its first second
 			}
 			if p != s.shown && f.Keyframe && s.admits(p, f) {
 				s.shown, s.rightAt = p, t
 			}
-			c.sink.video(p, codec.Frame{At: at, Codec: f.Codec, Keyframe: f.Keyframe, Data: f.Data}, p == s.shown)
+			c.sink.video(p, bitstream.Frame{At: at, Codec: f.Codec, Keyframe: f.Keyframe, Data: f.Data}, p == s.shown)
 			if p == s.shown {
 				c.noteShown(t, string(p.Name.Endpoint()), p.Screen)
 				s.codec = f.Codec

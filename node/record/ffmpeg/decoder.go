@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 const (
@@ -33,7 +33,7 @@ const (
 // ErrNotYet says that a decoder has no frame so far.
 var ErrNotYet = errors.New("the next frame is not decoded yet")
 
-var fourCCs = map[codec.ID]string{codec.VP8: "VP80", codec.H264: "H264", codec.AV1: "AV01"}
+var fourCCs = map[bitstream.Codec]string{bitstream.VP8: "VP80", bitstream.H264: "H264", bitstream.AV1: "AV01"}
 
 // Decoder turns one video into another of a fixed size, frame by frame. The picture keeps its shape, between black bars. One goroutine may call
 // Write and End while another reads.
@@ -52,18 +52,18 @@ type Decoder struct {
 }
 
 // Decode starts a decoder whose frames are read with [Decoder.NextTime] and [Decoder.ReadRaw]. The caller must close it.
-func (t *Tool) Decode(ctx context.Context, from codec.ID, size codec.Size) (*Decoder, error) {
+func (t *Tool) Decode(ctx context.Context, from bitstream.Codec, size bitstream.Size) (*Decoder, error) {
 	return t.startDecoder(ctx, from, size, printTimes, "-threads 1 -f rawvideo") // more threads would hold the last frame back
 }
 
 // ToVP8 starts a decoder whose frames are read with [Decoder.ReadVP8]. The caller must close it.
-func (t *Tool) ToVP8(ctx context.Context, from codec.ID, size codec.Size, rate int) (*Decoder, error) {
+func (t *Tool) ToVP8(ctx context.Context, from bitstream.Codec, size bitstream.Size, rate int) (*Decoder, error) {
 	const bitsPerPixel = 0.15
 	limit := int(bitsPerPixel * float64(size.Width*size.Height*rate))
 	return t.startDecoder(ctx, from, size, "", fmt.Sprintf("-b:v %d %s", max(limit, 500_000), vp8Options))
 }
 
-func (t *Tool) startDecoder(ctx context.Context, from codec.ID, size codec.Size, filters, output string) (*Decoder, error) {
+func (t *Tool) startDecoder(ctx context.Context, from bitstream.Codec, size bitstream.Size, filters, output string) (*Decoder, error) {
 	if fourCCs[from] == "" {
 		return nil, fmt.Errorf("decode video: %v is not supported", from)
 	}
@@ -82,7 +82,7 @@ func (t *Tool) startDecoder(ctx context.Context, from codec.ID, size codec.Size,
 	times, timesEnd, timesErr := os.Pipe()
 	defer func() { _, _ = framesEnd.Close(), timesEnd.Close() }()
 	d := &Decoder{
-		timeout: t.export.read, header: ivfHeader(from), isAV1: from == codec.AV1, skip: ivfHeaderSize,
+		timeout: t.export.read, header: ivfHeader(from), isAV1: from == bitstream.AV1, skip: ivfHeaderSize,
 		framesFile: frames, timesFile: times, frames: bufio.NewReader(frames), times: bufio.NewReader(times),
 	}
 	if err = cmp.Or(framesErr, timesErr); err == nil {
@@ -118,14 +118,14 @@ func (t *Tool) passthrough(ctx context.Context) (string, error) {
 }
 
 // ivfHeader leaves the size to the frames.
-func ivfHeader(id codec.ID) []byte {
+func ivfHeader(id bitstream.Codec) []byte {
 	b := append([]byte("DKIF\x00\x00\x20\x00"+fourCCs[id]), 0, 0, 0, 0)
 	b = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(b, 1000), 1) // milliseconds
 	return append(b, make([]byte, ivfHeaderSize-len(b))...)
 }
 
 // Write passes on a frame. The first must be a keyframe.
-func (d *Decoder) Write(f codec.Frame) error {
+func (d *Decoder) Write(f bitstream.Frame) error {
 	var prefix string
 	if d.isAV1 {
 		prefix = "\x12\x00" // a temporal delimiter
@@ -170,17 +170,17 @@ func (d *Decoder) ReadRaw(pixels []byte) error {
 }
 
 // ReadVP8 returns the next frame, or io.EOF after the last.
-func (d *Decoder) ReadVP8() (codec.Frame, error) {
+func (d *Decoder) ReadVP8() (bitstream.Frame, error) {
 	header := make([]byte, d.skip+12)
 	if err := d.read(header); err != nil {
-		return codec.Frame{}, err
+		return bitstream.Frame{}, err
 	}
 	header, d.skip = header[d.skip:], 0
 	size := binary.LittleEndian.Uint32(header)
 	if size == 0 || size > maxVP8Size {
-		return codec.Frame{}, fmt.Errorf("ffmpeg wrote a frame of %d bytes", size)
+		return bitstream.Frame{}, fmt.Errorf("ffmpeg wrote a frame of %d bytes", size)
 	}
-	f := codec.Frame{At: time.Duration(binary.LittleEndian.Uint64(header[4:])) * time.Millisecond, Codec: codec.VP8, Data: make([]byte, size)}
+	f := bitstream.Frame{At: time.Duration(binary.LittleEndian.Uint64(header[4:])) * time.Millisecond, Codec: bitstream.VP8, Data: make([]byte, size)}
 	err := d.read(f.Data)
 	f.Keyframe = f.Data[0]&1 == 0
 	return f, err

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
-var vga = codec.Size{Width: 640, Height: 480}
+var vga = bitstream.Size{Width: 640, Height: 480}
 
-func decode(t *testing.T, from codec.ID, script string) (*Decoder, string) {
+func decode(t *testing.T, from bitstream.Codec, script string) (*Decoder, string) {
 	t.Helper()
 	tool, folder := fake(t, `[ "$last" = long ] && exit; `+script)
 	d, err := tool.Decode(t.Context(), from, vga)
@@ -33,10 +33,10 @@ func ivfFrame(ms uint64, data string) string {
 }
 
 func TestDecoderGetsIVFWithRisingTimes(t *testing.T) {
-	for id, c := range map[codec.ID]struct{ name, prefix string }{codec.VP8: {"VP80", ""}, codec.H264: {"H264", ""}, codec.AV1: {"AV01", "\x12\x00"}} {
+	for id, c := range map[bitstream.Codec]struct{ name, prefix string }{bitstream.VP8: {"VP80", ""}, bitstream.H264: {"H264", ""}, bitstream.AV1: {"AV01", "\x12\x00"}} {
 		d, folder := decode(t, id, "cat >input")
 		for _, data := range []string{"a", "bc"} {
-			wantErr(t, d.Write(codec.Frame{At: time.Second, Data: []byte(data)}), nil)
+			wantErr(t, d.Write(bitstream.Frame{At: time.Second, Data: []byte(data)}), nil)
 		}
 		d.End()
 		_, err := d.NextTime(time.Hour)
@@ -47,7 +47,7 @@ func TestDecoderGetsIVFWithRisingTimes(t *testing.T) {
 }
 
 func TestPicturesComeWithTheirTimes(t *testing.T) {
-	d, _ := decode(t, codec.VP8, `read go; printf 'frame:0 pts:40\na=b\nframe:1    pts:70 x\nframe:2 pts:9' >&3; printf aabb; exit 3`)
+	d, _ := decode(t, bitstream.VP8, `read go; printf 'frame:0 pts:40\na=b\nframe:1    pts:70 x\nframe:2 pts:9' >&3; printf aabb; exit 3`)
 	_, err := d.NextTime(time.Nanosecond)
 	wantErr(t, err, ErrNotYet)
 	d.End()
@@ -64,7 +64,7 @@ func TestPicturesComeWithTheirTimes(t *testing.T) {
 
 func TestVP8FramesHaveABoundedSize(t *testing.T) {
 	for size, want := range map[uint32]string{0: "ffmpeg wrote a frame of 0 bytes", 8 << 20: "EOF", 8<<20 + 1: "ffmpeg wrote a frame of 8388609 bytes"} {
-		d, folder := decode(t, codec.H264, "read go; cat output")
+		d, folder := decode(t, bitstream.H264, "read go; cat output")
 		output := binary.LittleEndian.AppendUint32([]byte(strings.Repeat("h", 32)+ivfFrame(5, "\x02")+ivfFrame(9, "\x01a")), size)
 		testfile.Write(t, filepath.Join(folder, "output"), append(output, make([]byte, 8)...))
 		d.End()
@@ -84,7 +84,7 @@ func TestDecoderThatStopsWritingIsKilled(t *testing.T) {
 			return d.NextTime(time.Hour)
 		},
 	} {
-		d, _ := decode(t, codec.VP8, "cat >&3")
+		d, _ := decode(t, bitstream.VP8, "cat >&3")
 		equal(t, "timeout", d.timeout, 10*time.Minute)
 		d.timeout = time.Nanosecond
 		_, err := read(d)
@@ -96,7 +96,7 @@ func TestDecoderOptionsFitTheVersionAndTheSize(t *testing.T) {
 	for help, option := range map[string]string{`\n-fps_mode`: "-fps_mode", "see -fps_mode": "-vsync"} {
 		tool, folder := fake(t, `echo "$@" >>args; [ "$last" != long ] || printf '`+help+`'`)
 		for _, rate := range []int{10, 30} {
-			d, err := tool.ToVP8(t.Context(), codec.AV1, vga, rate)
+			d, err := tool.ToVP8(t.Context(), bitstream.AV1, vga, rate)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -110,22 +110,22 @@ func TestDecoderOptionsFitTheVersionAndTheSize(t *testing.T) {
 
 func TestDecoderThatCannotStartIsAnError(t *testing.T) {
 	for want, c := range map[string]struct {
-		from   codec.ID
+		from   bitstream.Codec
 		script string
-	}{"opus is not supported": {codec.Opus, ""}, "read the options": {codec.VP8, "exit 1"}, "decode vp8: start": {codec.VP8, `rm "$0"`}} {
+	}{"opus is not supported": {bitstream.Opus, ""}, "read the options": {bitstream.VP8, "exit 1"}, "decode vp8: start": {bitstream.VP8, `rm "$0"`}} {
 		tool, _ := fake(t, c.script)
 		wantPipesClosed(t)
 		if _, err := tool.Decode(t.Context(), c.from, vga); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	_, err := New(Config{Path: filepath.Join(t.TempDir(), "none")}).Decode(t.Context(), codec.VP8, vga)
+	_, err := New(Config{Path: filepath.Join(t.TempDir(), "none")}).Decode(t.Context(), bitstream.VP8, vga)
 	wantErr(t, err, os.ErrNotExist)
 }
 
 func TestClosedDecoderLeavesNothing(t *testing.T) {
 	wantPipesClosed(t)
-	d, _ := decode(t, codec.VP8, "cat >/dev/null")
+	d, _ := decode(t, bitstream.VP8, "cat >/dev/null")
 	d.Close()
-	equal(t, "a write fails", d.Write(codec.Frame{}) != nil, true)
+	equal(t, "a write fails", d.Write(bitstream.Frame{}) != nil, true)
 }

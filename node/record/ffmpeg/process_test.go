@@ -13,7 +13,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/tools/testconn"
 )
 
@@ -78,7 +78,7 @@ func TestCheckKeepsThePriorityAndThePaths(t *testing.T) {
 }
 
 func TestKillReachesTheChildrenOfAWrapper(t *testing.T) {
-	d, _ := decode(t, codec.VP8, "sleep 60 2>&- & printf a; wait")
+	d, _ := decode(t, bitstream.VP8, "sleep 60 2>&- & printf a; wait")
 	wantErr(t, d.ReadRaw(make([]byte, 1)), nil)
 	d.process.kill(context.Canceled)
 	wantErr(t, d.framesFile.SetReadDeadline(time.Now().Add(30*time.Second)), nil)

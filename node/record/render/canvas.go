@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -17,15 +17,15 @@ const (
 	black, dark = 16, 35
 )
 
-var canvasSize = codec.Size{Width: 1280, Height: 720}
+var canvasSize = bitstream.Size{Width: 1280, Height: 720}
 
 // picture is planar YUV 4:2:0 of an even size.
 type picture struct {
-	codec.Size
+	bitstream.Size
 	pixels []byte
 }
 
-func newPicture(size codec.Size) picture {
+func newPicture(size bitstream.Size) picture {
 	return picture{size, make([]byte, size.Width*size.Height*3/2)}
 }
 
@@ -62,7 +62,7 @@ type rawWriter struct {
 }
 
 func newRawWriter(dst io.Writer, start time.Time) *rawWriter {
-	return &rawWriter{muxer: webm.NewMuxer(dst, start, codec.Format{Codec: codec.Raw, Size: canvasSize, Rate: frameRate})}
+	return &rawWriter{muxer: webm.NewMuxer(dst, start, bitstream.Format{Codec: bitstream.Raw, Size: canvasSize, Rate: frameRate})}
 }
 
 // next returns the time of the next frame.
@@ -71,11 +71,11 @@ func (w *rawWriter) next() time.Duration {
 }
 
 // write appends the frames that are due before an audio packet ends, and the packet. draw may return nil to let the encoder repeat a frame.
-func (w *rawWriter) write(audio codec.Frame, draw func(at time.Duration) ([]byte, error)) error {
+func (w *rawWriter) write(audio bitstream.Frame, draw func(at time.Duration) ([]byte, error)) error {
 	for ; w.next() < audio.At+webm.AudioFrame; w.frames++ {
 		pixels, err := draw(w.next())
 		if err == nil && pixels != nil {
-			err = w.muxer.Write(codec.Frame{At: w.next(), Codec: codec.Raw, Keyframe: true, Data: pixels})
+			err = w.muxer.Write(bitstream.Frame{At: w.next(), Codec: bitstream.Raw, Keyframe: true, Data: pixels})
 		}
 		if err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
@@ -19,7 +19,7 @@ import (
 func TestCaptionsAreATrackOfTheMP4(t *testing.T) {
 	const markup = `<b>{\an8}a\Nb &amp; --> 日本語`
 	want := []string{"0.00 ", "0.50 Ada: " + markup, "1.50 Ada: " + markup + "\nBo: Grüße", "2.00 Bo: Grüße", "2.50 ", "3.00 Ende", "3.50 "}
-	for _, id := range []codec.ID{codec.H264, codec.VP8} { // copied, and encoded
+	for _, id := range []bitstream.Codec{bitstream.H264, bitstream.VP8} { // copied, and encoded
 		src, _ := alone(t, id)
 		src.Captions = []timeline.Cue{
 			{From: 500 * milli, To: 2 * second, Name: "Ada", NewSpeaker: true, Text: markup, Language: "de-DE"},

@@ -17,7 +17,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -36,13 +36,13 @@ func equal[T comparable](t *testing.T, what string, got, want T) {
 }
 
 // lettered returns a frame for each letter, which becomes the luma of its picture. Capitals are keyframes, and X does not decode.
-func lettered(id codec.ID, letters string) (frames []codec.Frame) {
-	header := map[codec.ID]string{
-		codec.H264: "\x00\x00\x01\x67\x42\xc0\x0a\xda\x10\x99\x00\x00\x01\x68\xce\x38\x80\x00\x00\x01\x65", // 64x64
-		codec.AV1:  "\x0a\x08\x02\x00\x00\x06\x66\x27\xfe\xf8\x32\x01",                                     // 640x480
+func lettered(id bitstream.Codec, letters string) (frames []bitstream.Frame) {
+	header := map[bitstream.Codec]string{
+		bitstream.H264: "\x00\x00\x01\x67\x42\xc0\x0a\xda\x10\x99\x00\x00\x01\x68\xce\x38\x80\x00\x00\x01\x65", // 64x64
+		bitstream.AV1:  "\x0a\x08\x02\x00\x00\x06\x66\x27\xfe\xf8\x32\x01",                                     // 640x480
 	}[id]
 	for _, letter := range letters {
-		frames = append(frames, codec.Frame{Codec: id, Keyframe: unicode.IsUpper(letter), Data: []byte(header + string(letter))})
+		frames = append(frames, bitstream.Frame{Codec: id, Keyframe: unicode.IsUpper(letter), Data: []byte(header + string(letter))})
 	}
 	return frames
 }
@@ -119,16 +119,16 @@ func withConverter(t *testing.T, test func(*testing.T, *fakeConverter)) {
 	})
 }
 
-func (c *fakeConverter) Decode(_ context.Context, from codec.ID, size codec.Size) (videoDecoder, error) {
+func (c *fakeConverter) Decode(_ context.Context, from bitstream.Codec, size bitstream.Size) (videoDecoder, error) {
 	if c.startErr != nil {
 		return nil, c.startErr
 	}
 	c.onStart()
 	c.decoders += fmt.Sprintf("+%v%v", from, size)
-	return &fakeDecoder{owner: c, size: size, frames: make(chan codec.Frame), closed: make(chan struct{})}, nil
+	return &fakeDecoder{owner: c, size: size, frames: make(chan bitstream.Frame), closed: make(chan struct{})}, nil
 }
 
-func (c *fakeConverter) ToVP8(ctx context.Context, from codec.ID, size codec.Size, rate int) (videoDecoder, error) {
+func (c *fakeConverter) ToVP8(ctx context.Context, from bitstream.Codec, size bitstream.Size, rate int) (videoDecoder, error) {
 	c.decoders += fmt.Sprint(rate, "fps")
 	return c.Decode(ctx, from, size)
 }
@@ -150,20 +150,20 @@ func (c *fakeConverter) CopyToMP4(ctx context.Context, matroska io.Reader, subti
 
 type fakeDecoder struct {
 	owner  *fakeConverter
-	size   codec.Size
-	frames chan codec.Frame
+	size   bitstream.Size
+	frames chan bitstream.Frame
 	closed chan struct{}
-	next   *codec.Frame
+	next   *bitstream.Frame
 	begun  bool
 }
 
-func (d *fakeDecoder) Write(f codec.Frame) error {
+func (d *fakeDecoder) Write(f bitstream.Frame) error {
 	select {
 	case <-time.After(d.owner.delay):
 	case <-d.closed:
 	}
 	select {
-	case d.frames <- codec.Frame{At: f.At, Codec: codec.VP8, Keyframe: f.Keyframe, Data: []byte(look(f.Data))}:
+	case d.frames <- bitstream.Frame{At: f.At, Codec: bitstream.VP8, Keyframe: f.Keyframe, Data: []byte(look(f.Data))}:
 		return nil
 	case <-d.closed:
 		return io.ErrClosedPipe
@@ -193,7 +193,7 @@ func (d *fakeDecoder) ReadRaw(pixels []byte) error {
 	return nil
 }
 
-func (d *fakeDecoder) ReadVP8() (f codec.Frame, err error) {
+func (d *fakeDecoder) ReadVP8() (f bitstream.Frame, err error) {
 	if _, err = d.NextTime(0); err == nil {
 		f, d.next = *d.next, nil
 	}

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/record/tx3g"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -62,7 +62,7 @@ func (e Exporter) export(ctx context.Context, tool converter, kind Kind, src Sou
 	}
 	switch {
 	case kind == WebM:
-		format := codec.Format{Codec: codec.VP8, Size: r.encoder.census.Size(), Rate: r.encoder.census.Rate()}
+		format := bitstream.Format{Codec: bitstream.VP8, Size: r.encoder.census.Size(), Rate: r.encoder.census.Rate()}
 		return r.writeWebM(ctx, format, r.asVP8(ctx, tool, format), dst)
 	case kind == Grid:
 		return pipe(ctx, tool.MP4, subtitles, dst, func(w io.Writer) error { return r.paint(ctx, tool, r.gridScenes(), w) })
@@ -83,7 +83,7 @@ func CopyAV1(ctx context.Context, src Source, dst string) error {
 	if err != nil {
 		return err
 	}
-	format := codec.Format{Codec: codec.AV1, Size: r.encoder.census.Size(), Rate: r.encoder.census.Rate(), Private: r.encoder.format.Private}
+	format := bitstream.Format{Codec: bitstream.AV1, Size: r.encoder.census.Size(), Rate: r.encoder.census.Rate(), Private: r.encoder.format.Private}
 	if !r.encoder.varies && r.encoder.format.Width > 0 {
 		format.Size = r.encoder.format.Size
 	}
@@ -92,7 +92,7 @@ func CopyAV1(ctx context.Context, src Source, dst string) error {
 
 func (r *recording) fitsMP4() bool {
 	v := &r.encoder
-	return v.format.Codec == codec.H264 && v.format.Width > 0 && !v.varies && v.first <= maxLeadIn && max(v.longestGap, r.duration()-v.last) <= maxGap &&
+	return v.format.Codec == bitstream.H264 && v.format.Width > 0 && !v.varies && v.first <= maxLeadIn && max(v.longestGap, r.duration()-v.last) <= maxGap &&
 		!slices.ContainsFunc(r.layouts, func(l layout) bool { return l.InWebM() != 0 || l.Presenter != 0 })
 }
 
@@ -110,7 +110,7 @@ func pipe(ctx context.Context, encode func(context.Context, io.Reader, []byte, s
 	return err
 }
 
-func (r *recording) writeWebM(ctx context.Context, format codec.Format, video iter.Seq2[codec.Frame, error], dst string) error {
+func (r *recording) writeWebM(ctx context.Context, format bitstream.Format, video iter.Seq2[bitstream.Frame, error], dst string) error {
 	file, err := os.OpenFile(dst, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
 		m := webm.NewMuxer(file, r.webm.Info().Start, format)
@@ -127,12 +127,12 @@ func (r *recording) writeWebM(ctx context.Context, format codec.Format, video it
 }
 
 // mux interleaves a video with the recording's audio.
-func (r *recording) mux(ctx context.Context, m *webm.Muxer, video iter.Seq2[codec.Frame, error]) error {
+func (r *recording) mux(ctx context.Context, m *webm.Muxer, video iter.Seq2[bitstream.Frame, error]) error {
 	next, stop := iter.Pull2(video)
 	defer stop()
 	frame, videoErr, more := next()
 	for audio, err := range r.webm.Frames(0, r.duration()) {
-		if err == nil && audio.Codec != codec.Opus {
+		if err == nil && audio.Codec != bitstream.Opus {
 			continue
 		}
 		for ; more && err == nil && videoErr == nil && m.Place(frame.At) < audio.At+webm.AudioFrame; frame, videoErr, more = next() {
@@ -149,9 +149,9 @@ func (r *recording) mux(ctx context.Context, m *webm.Muxer, video iter.Seq2[code
 }
 
 // copied yields the encoder's video. Its first keyframe fills the time before it, at an interval, and its last one marks the end.
-func (r *recording) copied(interval time.Duration) iter.Seq2[codec.Frame, error] {
-	return func(yield func(codec.Frame, error) bool) {
-		var keyframe codec.Frame
+func (r *recording) copied(interval time.Duration) iter.Seq2[bitstream.Frame, error] {
+	return func(yield func(bitstream.Frame, error) bool) {
+		var keyframe bitstream.Frame
 		var last time.Duration
 		for _, s := range r.encoderShots() {
 			for f, err := range r.frames(s) {
@@ -161,7 +161,7 @@ func (r *recording) copied(interval time.Duration) iter.Seq2[codec.Frame, error]
 					}
 				}
 				if f.Keyframe {
-					keyframe = codec.Frame{Codec: f.Codec, Keyframe: true, Data: append(keyframe.Data[:0], f.Data...)}
+					keyframe = bitstream.Frame{Codec: f.Codec, Keyframe: true, Data: append(keyframe.Data[:0], f.Data...)}
 				}
 				if last = f.At; !yield(f, err) || err != nil {
 					return
@@ -177,12 +177,12 @@ func (r *recording) copied(interval time.Duration) iter.Seq2[codec.Frame, error]
 }
 
 // asVP8 yields the stored video, with the encoder's in place of the card.
-func (r *recording) asVP8(ctx context.Context, tool converter, format codec.Format) iter.Seq2[codec.Frame, error] {
-	return func(yield func(codec.Frame, error) bool) {
+func (r *recording) asVP8(ctx context.Context, tool converter, format bitstream.Format) iter.Seq2[bitstream.Frame, error] {
+	return func(yield func(bitstream.Frame, error) bool) {
 		var done time.Duration
 		storedUntil := func(end time.Duration) bool {
 			for f, err := range r.webm.Frames(done, end) {
-				if f.Codec != codec.Opus && !yield(f, err) || err != nil {
+				if f.Codec != bitstream.Opus && !yield(f, err) || err != nil {
 					return false
 				}
 			}
@@ -199,11 +199,11 @@ func (r *recording) asVP8(ctx context.Context, tool converter, format codec.Form
 }
 
 // transcode reports whether to go on.
-func (r *recording) transcode(ctx context.Context, tool converter, s *shot, format codec.Format, yield func(codec.Frame, error) bool) bool {
+func (r *recording) transcode(ctx context.Context, tool converter, s *shot, format bitstream.Format, yield func(bitstream.Frame, error) bool) bool {
 	started, err := tool.ToVP8(ctx, s.codec, format.Size, format.Rate)
 	if err == nil {
 		d := r.feed(started, s)
-		var f codec.Frame
+		var f bitstream.Frame
 		for f, err = d.ReadVP8(); err == nil; f, err = d.ReadVP8() {
 			if !yield(f, nil) {
 				_ = d.end(io.EOF)
@@ -213,7 +213,7 @@ func (r *recording) transcode(ctx context.Context, tool converter, s *shot, form
 		err = r.excuse(ctx, s, d.end(err))
 	}
 	if err != nil {
-		yield(codec.Frame{}, fmt.Errorf("convert %v to VP8: %w", s.codec, err))
+		yield(bitstream.Frame{}, fmt.Errorf("convert %v to VP8: %w", s.codec, err))
 	}
 	return err == nil
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 )
@@ -25,7 +25,7 @@ const (
 
 // Stream takes the frames of compose. Close must be called.
 type Stream interface {
-	Write([]codec.Frame) error
+	Write([]bitstream.Frame) error
 	Close() error
 }
 
@@ -44,13 +44,13 @@ func (s Streamer) Stream(ctx context.Context, url string, opts rtmp.Options) (St
 // live turns the frames of a live stream into steady raw video with Opus, as Matroska.
 type live struct {
 	encoder io.Closer
-	start   func(codec.ID) (videoDecoder, error)
+	start   func(bitstream.Codec) (videoDecoder, error)
 	out     *rawWriter
 
-	audio   []codec.Frame // that waits for its video
-	cuts    []cut         // the first is current
-	decoder *liveDecoder  // that gets the frames, or nil
-	startAt time.Duration // the earliest time to replace it
+	audio   []bitstream.Frame // that waits for its video
+	cuts    []cut             // the first is current
+	decoder *liveDecoder      // that gets the frames, or nil
+	startAt time.Duration     // the earliest time to replace it
 	canvas  picture
 }
 
@@ -62,14 +62,14 @@ type cut struct {
 
 func newLive(ctx context.Context, tool *ffmpeg.Tool, dst io.WriteCloser) *live {
 	l := &live{encoder: dst, out: newRawWriter(dst, time.Now()), cuts: []cut{{}}, canvas: newPicture(canvasSize)}
-	l.start = func(id codec.ID) (videoDecoder, error) { return tool.Decode(ctx, id, canvasSize) }
+	l.start = func(id bitstream.Codec) (videoDecoder, error) { return tool.Decode(ctx, id, canvasSize) }
 	l.canvas.fill(dark)
 	return l
 }
 
-func (l *live) Write(frames []codec.Frame) error {
+func (l *live) Write(frames []bitstream.Frame) error {
 	for _, f := range frames {
-		if f.Codec == codec.Opus {
+		if f.Codec == bitstream.Opus {
 			l.audio = append(l.audio, f)
 		} else if err := l.decode(f); err != nil {
 			return err
@@ -86,9 +86,9 @@ func (l *live) Close() error {
 	return cmp.Or(err, l.encoder.Close())
 }
 
-func (l *live) decode(f codec.Frame) error {
+func (l *live) decode(f bitstream.Frame) error {
 	switch d := l.decoder; {
-	case f.Codec == codec.None:
+	case f.Codec == bitstream.None:
 		l.decoder, l.cuts = nil, append(l.cuts, cut{at: f.At})
 		return nil
 	case d != nil && d.codec == f.Codec && !d.failed:
@@ -138,16 +138,16 @@ func (l *live) draw(at time.Duration) ([]byte, error) {
 // liveDecoder is a decoder that never holds up its caller for long.
 type liveDecoder struct {
 	videoDecoder
-	codec    codec.ID
-	queue    chan codec.Frame
+	codec    bitstream.Codec
+	queue    chan bitstream.Frame
 	pending  []time.Duration // the times of the frames that have not come out
 	wait     time.Duration   // that is saved up
 	skipping bool            // until the next keyframe
 	failed   bool
 }
 
-func newLiveDecoder(decoder videoDecoder, id codec.ID) *liveDecoder {
-	d := &liveDecoder{videoDecoder: decoder, codec: id, queue: make(chan codec.Frame, maxQueuedFrames), wait: maxWait}
+func newLiveDecoder(decoder videoDecoder, id bitstream.Codec) *liveDecoder {
+	d := &liveDecoder{videoDecoder: decoder, codec: id, queue: make(chan bitstream.Frame, maxQueuedFrames), wait: maxWait}
 	go func() {
 		for f := range d.queue {
 			_ = decoder.Write(f) // advance learns of a failure
@@ -156,7 +156,7 @@ func newLiveDecoder(decoder videoDecoder, id codec.ID) *liveDecoder {
 	return d
 }
 
-func (d *liveDecoder) push(f codec.Frame) {
+func (d *liveDecoder) push(f bitstream.Frame) {
 	if d.skipping = d.skipping && !f.Keyframe || len(d.queue) == cap(d.queue); !d.skipping {
 		d.queue <- f
 		d.pending = append(d.pending[max(0, len(d.pending)-2*maxQueuedFrames):], f.At.Truncate(time.Millisecond))

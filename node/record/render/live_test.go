@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -27,11 +27,11 @@ func (s *sink) Close() error { return s.closeErr }
 
 func (c *fakeConverter) live(t *testing.T, encoder *sink) *live {
 	l := newLive(t.Context(), nil, encoder)
-	l.start = func(id codec.ID) (videoDecoder, error) { return c.Decode(t.Context(), id, canvasSize) }
+	l.start = func(id bitstream.Codec) (videoDecoder, error) { return c.Decode(t.Context(), id, canvasSize) }
 	return l
 }
 
-func frameAt(at time.Duration, id codec.ID, letter string) []codec.Frame {
+func frameAt(at time.Duration, id bitstream.Codec, letter string) []bitstream.Frame {
 	frames := lettered(id, letter)
 	frames[0].At = at
 	return frames
@@ -42,7 +42,7 @@ func TestLiveHas30FramesASecond400msBehindItsAudio(t *testing.T) {
 		encoder := sink{closeErr: errBroken}
 		l := tool.live(t, &encoder)
 		for at := time.Duration(0); at < 500*milli; at += webm.AudioFrame {
-			equal(t, "write", l.Write(frameAt(at, codec.Opus, "a")), nil)
+			equal(t, "write", l.Write(frameAt(at, bitstream.Opus, "a")), nil)
 			equal(t, fmt.Sprint("video at ", at), encoder.bytes > len(l.canvas.pixels), at >= 400*milli)
 		}
 		equal(t, "close", l.Close(), errBroken)
@@ -50,9 +50,9 @@ func TestLiveHas30FramesASecond400msBehindItsAudio(t *testing.T) {
 
 		tool.startErr = errBroken
 		l = tool.live(t, &sink{writeErr: errBroken})
-		equal(t, "write to a broken encoder", l.Write(frameAt(0, codec.Opus, "a")), errBroken)
+		equal(t, "write to a broken encoder", l.Write(frameAt(0, bitstream.Opus, "a")), errBroken)
 		equal(t, "close of a broken encoder", l.Close(), errBroken)
-		equal(t, "write without a decoder", tool.live(t, new(sink)).Write(frameAt(0, codec.VP8, "A")), errBroken)
+		equal(t, "write without a decoder", tool.live(t, new(sink)).Write(frameAt(0, bitstream.VP8, "A")), errBroken)
 	})
 }
 
@@ -61,21 +61,21 @@ func TestLiveReplacesADecoderAtAKeyframeOnceASecond(t *testing.T) {
 		l, start, before := tool.live(t, new(sink)), time.Now(), "###"
 		for _, step := range []struct {
 			ms          time.Duration
-			codec       codec.ID
+			codec       bitstream.Codec
 			sent, shown string
 		}{
-			{100, codec.VP8, "a", "#"},
-			{200, codec.VP8, "B", "B"},
-			{300, codec.VP8, "c", "c"},
-			{400, codec.AV1, "D", "D"},
-			{500, codec.VP8, "E", "D"}, // too soon
-			{600, codec.AV1, "f", "D"},
-			{700, codec.AV1, "G", "G"},
-			{800, codec.AV1, "X", "G"},
-			{1399, codec.AV1, "H", "G"},
-			{1400, codec.AV1, "I", "I"},
-			{1500, codec.None, "j", "#"},
-			{1600, codec.AV1, "K", "K"},
+			{100, bitstream.VP8, "a", "#"},
+			{200, bitstream.VP8, "B", "B"},
+			{300, bitstream.VP8, "c", "c"},
+			{400, bitstream.AV1, "D", "D"},
+			{500, bitstream.VP8, "E", "D"}, // too soon
+			{600, bitstream.AV1, "f", "D"},
+			{700, bitstream.AV1, "G", "G"},
+			{800, bitstream.AV1, "X", "G"},
+			{1399, bitstream.AV1, "H", "G"},
+			{1400, bitstream.AV1, "I", "I"},
+			{1500, bitstream.None, "j", "#"},
+			{1600, bitstream.AV1, "K", "K"},
 		} {
 			at := step.ms * milli
 			equal(t, "write", l.Write(frameAt(at, step.codec, step.sent)), nil)
@@ -94,12 +94,12 @@ func TestLiveReplacesADecoderAtAKeyframeOnceASecond(t *testing.T) {
 func TestLateDecoderFreezesTheVideoAndHasABoundedQueue(t *testing.T) {
 	withConverter(t, func(t *testing.T, tool *fakeConverter) {
 		tool.delay = time.Minute
-		canvas := newPicture(codec.Size{Width: 2, Height: 2})
-		slow, _ := tool.Decode(t.Context(), codec.VP8, canvas.Size)
-		d := newLiveDecoder(slow, codec.VP8)
+		canvas := newPicture(bitstream.Size{Width: 2, Height: 2})
+		slow, _ := tool.Decode(t.Context(), bitstream.VP8, canvas.Size)
+		d := newLiveDecoder(slow, bitstream.VP8)
 		defer d.close()
 		for i := range time.Duration(300) {
-			d.push(frameAt(second+i*milli, codec.VP8, "A")[0])
+			d.push(frameAt(second+i*milli, bitstream.VP8, "A")[0])
 			synctest.Wait()
 		}
 		equal(t, "frames in the decoder and its queue", len(d.pending), 257)
@@ -119,11 +119,11 @@ func TestFramesThatNeverComeOutAreForgotten(t *testing.T) {
 	withConverter(t, func(t *testing.T, tool *fakeConverter) {
 		l := tool.live(t, new(sink))
 		for i := range time.Duration(600) {
-			equal(t, "write", l.Write(frameAt(i*milli, codec.VP8, "A")), nil)
+			equal(t, "write", l.Write(frameAt(i*milli, bitstream.VP8, "A")), nil)
 			_, _ = l.decoder.ReadVP8()
 		}
 		equal(t, "pending frames", len(l.decoder.pending), 513)
-		equal(t, "write", l.Write(frameAt(second, codec.VP8, "B")), nil)
+		equal(t, "write", l.Write(frameAt(second, bitstream.VP8, "B")), nil)
 		early, _ := l.draw(second - 17*milli)
 		equal(t, "over half a frame early", look(early), "###")
 		due, _ := l.draw(second - 16*milli)
@@ -136,7 +136,7 @@ func TestFramesThatNeverComeOutAreForgotten(t *testing.T) {
 func TestLiveKeepsItsPictureUntilTheNextDecoderHasOne(t *testing.T) {
 	withConverter(t, func(t *testing.T, tool *fakeConverter) {
 		l := tool.live(t, new(sink))
-		equal(t, "write", l.Write(slices.Concat(frameAt(0, codec.VP8, "A"), frameAt(second, codec.VP8, "b"), frameAt(2*second, codec.AV1, "X"))), nil)
+		equal(t, "write", l.Write(slices.Concat(frameAt(0, bitstream.VP8, "A"), frameAt(second, bitstream.VP8, "b"), frameAt(2*second, bitstream.AV1, "X"))), nil)
 		for i, want := range []string{"AAA", "bbb", "bbb"} {
 			pixels, _ := l.draw(time.Duration(i) * second)
 			equal(t, "picture", look(pixels), want)

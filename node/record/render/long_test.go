@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -35,21 +35,21 @@ func run(t *testing.T, program, args string) []byte {
 }
 
 // clip returns 10 frames in one color, of which the first is a keyframe.
-func clip(t *testing.T, id codec.ID, color, size string) (frames []codec.Frame) {
+func clip(t *testing.T, id bitstream.Codec, color, size string) (frames []bitstream.Frame) {
 	t.Helper()
 	source := "-f lavfi -i color=" + color + ":r=10:d=1:s=" + size
-	if id == codec.H264 {
+	if id == bitstream.H264 {
 		const delimiter = "\x00\x00\x00\x01\x09"
 		stream := run(t, "ffmpeg", source+" -vf scale=out_color_matrix=bt709 -colorspace bt709 -c:v libx264 -tune zerolatency -x264-params aud=1 -f h264 -")
 		for i, unit := range bytes.Split(stream, []byte(delimiter))[1:] {
-			frames = append(frames, codec.Frame{Codec: id, Keyframe: i == 0, Data: unit[1:]})
+			frames = append(frames, bitstream.Frame{Codec: id, Keyframe: i == 0, Data: unit[1:]})
 		}
 		return frames
 	}
-	encoder := map[codec.ID]string{codec.VP8: "libvpx", codec.AV1: "libaom-av1 -usage realtime -cpu-used 8"}[id]
+	encoder := map[bitstream.Codec]string{bitstream.VP8: "libvpx", bitstream.AV1: "libaom-av1 -usage realtime -cpu-used 8"}[id]
 	for ivf := run(t, "ffmpeg", source+" -c:v "+encoder+" -lag-in-frames 0 -f ivf -")[32:]; len(ivf) > 0; {
 		end := 12 + binary.LittleEndian.Uint32(ivf)
-		frames = append(frames, codec.Frame{Codec: id, Keyframe: len(frames) == 0, Data: bytes.TrimPrefix(ivf[12:end], []byte("\x12\x00"))})
+		frames = append(frames, bitstream.Frame{Codec: id, Keyframe: len(frames) == 0, Data: bytes.TrimPrefix(ivf[12:end], []byte("\x12\x00"))})
 		ivf = ivf[end:]
 	}
 	return frames
@@ -95,14 +95,14 @@ func export(t *testing.T, tool *ffmpeg.Tool, kind Kind, src Source) string {
 // A red camera presents a still blue screen. Then come a green H.264 encoder in 4:3 and a yellow AV1 one, which falls silent.
 func TestMixedMeeting(t *testing.T) {
 	var s script
-	s.layout(500*milli, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
-	s.layout(second, tracks.Layout{Stage: 2, StageCodec: codec.VP8, Presenter: 1, Grid: []tracks.Track{2, 1}})
-	s.layout(2*second, tracks.Layout{Stage: 3, StageCodec: codec.H264, Grid: []tracks.Track{1, 3}})
-	s.layout(3*second, tracks.Layout{Stage: 4, StageCodec: codec.AV1, Grid: []tracks.Track{1, 3, 4}})
-	s.play(1, 500*milli, slices.Repeat(clip(t, codec.VP8, "red", "320x180"), 3))
-	s.play(2, second, clip(t, codec.VP8, "blue", "640x360")[:1])
-	s.play(3, 2*second, clip(t, codec.H264, "lime", "320x240"))
-	s.play(4, 3*second, clip(t, codec.AV1, "yellow", "320x180")[:3])
+	s.layout(500*milli, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []tracks.Track{1}})
+	s.layout(second, tracks.Layout{Stage: 2, StageCodec: bitstream.VP8, Presenter: 1, Grid: []tracks.Track{2, 1}})
+	s.layout(2*second, tracks.Layout{Stage: 3, StageCodec: bitstream.H264, Grid: []tracks.Track{1, 3}})
+	s.layout(3*second, tracks.Layout{Stage: 4, StageCodec: bitstream.AV1, Grid: []tracks.Track{1, 3, 4}})
+	s.play(1, 500*milli, slices.Repeat(clip(t, bitstream.VP8, "red", "320x180"), 3))
+	s.play(2, second, clip(t, bitstream.VP8, "blue", "640x360")[:1])
+	s.play(3, 2*second, clip(t, bitstream.H264, "lime", "320x240"))
+	s.play(4, 3*second, clip(t, bitstream.AV1, "yellow", "320x180")[:3])
 	src := s.record(4 * second)
 	withEachFFmpeg(t, func(t *testing.T, tool *ffmpeg.Tool) {
 		stage := map[string]string{"0.2 2,2": "000", "0.7 0,0": "100", "1.8 2,2": "001", "2.1 2,2": "010", "2.5 0,2": "000", "3.1 0,0": "110"}
@@ -117,10 +117,10 @@ func TestMixedMeeting(t *testing.T) {
 
 func TestUndecodableStretchIsDark(t *testing.T) {
 	var s script
-	s.layout(0, tracks.Layout{Stage: 1, StageCodec: codec.H264})
-	s.layout(500*milli, tracks.Layout{Stage: 2, StageCodec: codec.VP8})
-	s.play(1, 0, numbered(codec.H264, "\x00\x00\x01\x65nonsense", 5))
-	s.play(2, 500*milli, clip(t, codec.VP8, "red", "320x180")[:5])
+	s.layout(0, tracks.Layout{Stage: 1, StageCodec: bitstream.H264})
+	s.layout(500*milli, tracks.Layout{Stage: 2, StageCodec: bitstream.VP8})
+	s.play(1, 0, numbered(bitstream.H264, "\x00\x00\x01\x65nonsense", 5))
+	s.play(2, 500*milli, clip(t, bitstream.VP8, "red", "320x180")[:5])
 	withEachFFmpeg(t, func(t *testing.T, tool *ffmpeg.Tool) {
 		for kind, stream := range map[Kind]string{WebM: "vp8,320,180", MP4: "h264,1280,720"} {
 			wantVideo(t, export(t, tool, kind, s.record(second)), stream, map[string]string{"0.2 2,2": "000", "0.7 2,2": "100"})
@@ -128,7 +128,7 @@ func TestUndecodableStretchIsDark(t *testing.T) {
 	})
 }
 
-func alone(t *testing.T, id codec.ID) (Source, []codec.Frame) {
+func alone(t *testing.T, id bitstream.Codec) (Source, []bitstream.Frame) {
 	t.Helper()
 	var s script
 	frames := slices.Concat(clip(t, id, "lime", "320x240"), clip(t, id, "blue", "320x240"))
@@ -140,18 +140,18 @@ func alone(t *testing.T, id codec.ID) (Source, []codec.Frame) {
 var aloneColors = map[string]string{"0.1 0,0": "010", "1.8 2,2": "010", "2.1 2,2": "001", "3.9 2,2": "001"}
 
 func TestH264IsCopiedToMP4(t *testing.T) {
-	src, frames := alone(t, codec.H264)
+	src, frames := alone(t, bitstream.H264)
 	withEachFFmpeg(t, func(t *testing.T, tool *ffmpeg.Tool) {
 		file := export(t, tool, MP4, src)
 		wantVideo(t, file, "h264,320,240", aloneColors)
-		if b, _ := os.ReadFile(file); !bytes.Contains(b, codec.LengthPrefixed(frames[10].Data)) {
+		if b, _ := os.ReadFile(file); !bytes.Contains(b, bitstream.LengthPrefixed(frames[10].Data)) {
 			t.Error("the file lacks the encoder's bytes")
 		}
 	})
 }
 
 func TestAV1IsCopiedToWebM(t *testing.T) {
-	src, _ := alone(t, codec.AV1)
+	src, _ := alone(t, bitstream.AV1)
 	file := filepath.Join(t.TempDir(), "out")
 	if err := CopyAV1(t.Context(), src, file); err != nil {
 		t.Fatal(err)
@@ -161,8 +161,8 @@ func TestAV1IsCopiedToWebM(t *testing.T) {
 
 // A screen sends one frame, an encoder takes over, and then nothing is shown. The input has no clock, so the test waits for the decoders itself.
 func TestLiveIsSteady(t *testing.T) {
-	video := map[time.Duration]codec.Frame{500 * milli: clip(t, codec.VP8, "blue", "640x360")[0], 2500 * milli: {}}
-	for i, f := range clip(t, codec.H264, "lime", "320x240") {
+	video := map[time.Duration]bitstream.Frame{500 * milli: clip(t, bitstream.VP8, "blue", "640x360")[0], 2500 * milli: {}}
+	for i, f := range clip(t, bitstream.H264, "lime", "320x240") {
 		video[1500*milli+time.Duration(i)*100*milli] = f
 	}
 	withEachFFmpeg(t, func(t *testing.T, tool *ffmpeg.Tool) {
@@ -172,7 +172,7 @@ func TestLiveIsSteady(t *testing.T) {
 		}
 		live := newLive(t.Context(), tool, file)
 		for at := time.Duration(0); at < 3*second; at += webm.AudioFrame {
-			frames := []codec.Frame{{At: at, Codec: codec.Opus, Data: []byte(webm.Silence)}}
+			frames := []bitstream.Frame{{At: at, Codec: bitstream.Opus, Data: []byte(webm.Silence)}}
 			f, due := video[at]
 			if f.At = at; due {
 				frames = slices.Insert(frames, 0, f)

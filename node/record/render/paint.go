@@ -8,7 +8,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -110,7 +110,7 @@ func (r *recording) paint(ctx context.Context, tool converter, scenes []scene, d
 	defer p.release(r.duration())
 	out := newRawWriter(dst, r.webm.Info().Start)
 	for f, err := range r.webm.Frames(0, r.duration()) {
-		if err == nil && f.Codec == codec.Opus {
+		if err == nil && f.Codec == bitstream.Opus {
 			err = out.write(f, func(at time.Duration) ([]byte, error) { return p.draw(ctx, at) })
 		}
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
@@ -45,7 +45,7 @@ type recording struct {
 	webm    *webm.Reader
 	tracks  *io.SectionReader
 	layouts []layout // from the start to the end
-	codecs  map[tracks.Track]codec.ID
+	codecs  map[tracks.Track]bitstream.Codec
 	inWebM  map[tracks.Track][]interval
 	encoder encoderVideo
 
@@ -54,13 +54,13 @@ type recording struct {
 
 // encoderVideo describes the video on stage that is not VP8.
 type encoderVideo struct {
-	census      codec.Census // including the VP8
-	format      codec.Format // of the first keyframe
-	varies      bool         // in its codec or its parameters
+	census      bitstream.Census // including the VP8
+	format      bitstream.Format // of the first keyframe
+	varies      bool             // in its codec or its parameters
 	first, last time.Duration
 	longestGap  time.Duration
 
-	size   codec.Size
+	size   bitstream.Size
 	sample interval
 	frames int // of the sample
 }
@@ -72,7 +72,7 @@ func open(src Source) (*recording, error) {
 	}
 	r := &recording{
 		webm: reader, tracks: src.Tracks, layouts: []layout{{}}, encoder: encoderVideo{census: reader.Census()},
-		codecs: make(map[tracks.Track]codec.ID), inWebM: make(map[tracks.Track][]interval),
+		codecs: make(map[tracks.Track]bitstream.Codec), inWebM: make(map[tracks.Track][]interval),
 	}
 	keyframes := make(map[tracks.Track]position)
 	for record, err := range tracks.Read(src.Tracks, 0) {
@@ -144,15 +144,15 @@ func (r *recording) endLayout(at time.Duration) {
 	}
 }
 
-func (v *encoderVideo) add(f codec.Frame) {
+func (v *encoderVideo) add(f bitstream.Frame) {
 	if f.Keyframe {
-		format := codec.Describe(f)
-		if v.format.Codec == codec.None {
+		format := bitstream.Describe(f)
+		if v.format.Codec == bitstream.None {
 			v.format, v.first, v.last = format, f.At, f.At
 		}
 		v.size, v.varies = format.Size, v.varies || format.Codec != v.format.Codec || !bytes.Equal(format.Private, v.format.Private)
 	}
-	if v.format.Codec == codec.None {
+	if v.format.Codec == bitstream.None {
 		return
 	}
 	v.census.Shown(v.size, min(max(f.At-v.last, time.Millisecond), time.Second))
@@ -168,22 +168,22 @@ func (v *encoderVideo) add(f codec.Frame) {
 // shot is a stretch in which a track is visible at one size. Track 0 is the video of the WebM file.
 type shot struct {
 	track tracks.Track
-	codec codec.ID
-	size  codec.Size
+	codec bitstream.Codec
+	size  bitstream.Size
 	start position
 	interval
 }
 
 // frames yields the frames of a shot, beginning with a keyframe that may precede it. A frame's data is valid until the next.
-func (r *recording) frames(s *shot) iter.Seq2[codec.Frame, error] {
-	return func(yield func(codec.Frame, error) bool) {
+func (r *recording) frames(s *shot) iter.Seq2[bitstream.Frame, error] {
+	return func(yield func(bitstream.Frame, error) bool) {
 		begun := false
-		pass := func(f codec.Frame, err error) bool {
+		pass := func(f bitstream.Frame, err error) bool {
 			if err != nil {
-				yield(codec.Frame{}, err)
+				yield(bitstream.Frame{}, err)
 				return false
 			}
-			if f.Codec != s.codec || f.Codec == codec.VP8 && vp8.IsRepeat(f.Data) {
+			if f.Codec != s.codec || f.Codec == bitstream.VP8 && vp8.IsRepeat(f.Data) {
 				return true
 			}
 			begun = begun || f.Keyframe

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/record/webm"
@@ -19,11 +19,11 @@ const second, milli = time.Second, time.Millisecond
 type script []tracks.Record
 
 func (s *script) layout(at time.Duration, l tracks.Layout) {
-	*s = append(*s, tracks.Record{Frame: codec.Frame{At: at}, Layout: l})
+	*s = append(*s, tracks.Record{Frame: bitstream.Frame{At: at}, Layout: l})
 }
 
 // play adds frames at 10 a second.
-func (s *script) play(track tracks.Track, from time.Duration, frames []codec.Frame) {
+func (s *script) play(track tracks.Track, from time.Duration, frames []bitstream.Frame) {
 	for i, f := range frames {
 		f.At = from + time.Duration(i)*100*milli
 		*s = append(*s, tracks.Record{Frame: f, Track: track})

@@ -4,11 +4,11 @@ import (
 	"image"
 	"slices"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
 
-var presenterSize = codec.Size{Width: 256, Height: 144}
+var presenterSize = bitstream.Size{Width: 256, Height: 144}
 
 // tile is a shot at its place on the canvas.
 type tile struct {
@@ -23,22 +23,22 @@ type scene struct {
 }
 
 // cut returns a scene for each layout. A track that stays at its size stays in its shot.
-func (r *recording) cut(arrange func(l layout, place func(track tracks.Track, size codec.Size, at image.Point))) (scenes []scene) {
+func (r *recording) cut(arrange func(l layout, place func(track tracks.Track, size bitstream.Size, at image.Point))) (scenes []scene) {
 	var before []tile
 	for _, l := range r.layouts {
 		if l.to <= l.from {
 			continue
 		}
 		s := scene{interval: l.interval}
-		arrange(l, func(track tracks.Track, size codec.Size, at image.Point) {
+		arrange(l, func(track tracks.Track, size bitstream.Size, at image.Point) {
 			t := tile{&shot{track, r.codecs[track], size, l.starts[track], l.interval}, at}
 			if track == 0 {
-				t.codec, t.start = codec.VP8, position{}
+				t.codec, t.start = bitstream.VP8, position{}
 			}
 			if i := slices.IndexFunc(before, func(b tile) bool { return b.track == track && b.size == size }); i >= 0 {
 				t.shot, before[i].to = before[i].shot, l.to
 			}
-			if t.codec != codec.None && !slices.ContainsFunc(s.tiles, func(other tile) bool { return other.track == track }) {
+			if t.codec != bitstream.None && !slices.ContainsFunc(s.tiles, func(other tile) bool { return other.track == track }) {
 				s.tiles = append(s.tiles, t)
 			}
 		})
@@ -49,7 +49,7 @@ func (r *recording) cut(arrange func(l layout, place func(track tracks.Track, si
 
 // stageScenes keeps the WebM file's video below an encoder's, so that one decoder serves it throughout.
 func (r *recording) stageScenes() []scene {
-	return r.cut(func(l layout, place func(tracks.Track, codec.Size, image.Point)) {
+	return r.cut(func(l layout, place func(tracks.Track, bitstream.Size, image.Point)) {
 		place(0, canvasSize, image.Point{})
 		if l.foreign() {
 			place(l.Stage, canvasSize, image.Point{})
@@ -68,8 +68,8 @@ func (r *recording) gridScenes() []scene {
 			columns++
 		}
 	}
-	size := codec.Size{Width: canvasSize.Width / columns &^ 1, Height: canvasSize.Height / columns &^ 1}
-	return r.cut(func(l layout, place func(tracks.Track, codec.Size, image.Point)) {
+	size := bitstream.Size{Width: canvasSize.Width / columns &^ 1, Height: canvasSize.Height / columns &^ 1}
+	return r.cut(func(l layout, place func(tracks.Track, bitstream.Size, image.Point)) {
 		y := (canvasSize.Height - (len(l.Grid)+columns-1)/columns*size.Height) / 2 &^ 1
 		for row := range slices.Chunk(l.Grid, columns) {
 			for i, track := range row {
@@ -82,9 +82,9 @@ func (r *recording) gridScenes() []scene {
 
 // encoderShots returns the stretches in which the stage is in the tracks.
 func (r *recording) encoderShots() (shots []*shot) {
-	scenes := r.cut(func(l layout, place func(tracks.Track, codec.Size, image.Point)) {
+	scenes := r.cut(func(l layout, place func(tracks.Track, bitstream.Size, image.Point)) {
 		if l.foreign() {
-			place(l.Stage, codec.Size{}, image.Point{})
+			place(l.Stage, bitstream.Size{}, image.Point{})
 		}
 	})
 	for _, s := range scenes {

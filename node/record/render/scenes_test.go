@@ -8,14 +8,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
 
 // numbered returns frames that hold a name and their number. Every tenth is a keyframe.
-func numbered(id codec.ID, name string, n int) (frames []codec.Frame) {
+func numbered(id bitstream.Codec, name string, n int) (frames []bitstream.Frame) {
 	for i := range n {
-		frames = append(frames, codec.Frame{Codec: id, Keyframe: i%10 == 0, Data: fmt.Append(nil, name, i)})
+		frames = append(frames, bitstream.Frame{Codec: id, Keyframe: i%10 == 0, Data: fmt.Append(nil, name, i)})
 	}
 	return frames
 }
@@ -53,13 +53,13 @@ func describe(t *testing.T, r *recording, scenes []scene) (lines []string) {
 
 func TestTrackIsWholeAcrossBothFiles(t *testing.T) {
 	var s script
-	s.layout(second, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
-	s.layout(3500*milli, tracks.Layout{Stage: 2, StageCodec: codec.VP8, Presenter: 1, Grid: []tracks.Track{2, 1}})
-	s.layout(5*second, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
-	s.layout(6500*milli, tracks.Layout{Stage: 3, StageCodec: codec.H264, Grid: []tracks.Track{1, 3}})
-	s.play(1, second, numbered(codec.VP8, "a", 70))
-	s.play(2, 3500*milli, numbered(codec.VP8, "s", 15))
-	s.play(3, 6500*milli, numbered(codec.H264, "e", 15))
+	s.layout(second, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []tracks.Track{1}})
+	s.layout(3500*milli, tracks.Layout{Stage: 2, StageCodec: bitstream.VP8, Presenter: 1, Grid: []tracks.Track{2, 1}})
+	s.layout(5*second, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []tracks.Track{1}})
+	s.layout(6500*milli, tracks.Layout{Stage: 3, StageCodec: bitstream.H264, Grid: []tracks.Track{1, 3}})
+	s.play(1, second, numbered(bitstream.VP8, "a", 70))
+	s.play(2, 3500*milli, numbered(bitstream.VP8, "s", 15))
+	s.play(3, 6500*milli, numbered(bitstream.H264, "e", 15))
 	r := mustOpen(t, s, 8*second)
 	if diff := cmp.Diff([]string{"0s", "1s", "3.5s (1024,0):a20-a39/20", "5s", "6.5s (0,0):e0-e14/15"}, describe(t, r, r.stageScenes())); diff != "" {
 		t.Error("the stage:", diff)
@@ -73,7 +73,7 @@ func TestTrackIsWholeAcrossBothFiles(t *testing.T) {
 
 func TestWhichH264IsCopied(t *testing.T) {
 	const sets = "\x00\x00\x01\x67\x42\xc0\x0a\xda\x10\x99\x00\x00\x01\x68\xce\x38\x80\x00\x00\x01\x65"
-	frames := numbered(codec.H264, sets, 30)
+	frames := numbered(bitstream.H264, sets, 30)
 	for name, c := range map[string]struct {
 		from, length time.Duration
 		then         func(s *script)
@@ -85,13 +85,13 @@ func TestWhichH264IsCopied(t *testing.T) {
 		"ends early":       {0, 6 * second, nil, false},
 		"pauses":           {0, 9 * second, func(s *script) { s.play(1, 6*second, frames) }, false},
 		"other parameters": {0, 4 * second, func(s *script) {
-			s.play(1, 3*second, numbered(codec.H264, strings.Replace(sets, "\x38", "\x3c", 1), 5))
+			s.play(1, 3*second, numbered(bitstream.H264, strings.Replace(sets, "\x38", "\x3c", 1), 5))
 		}, false},
-		"with a presenter": {0, 3 * second, func(s *script) { s.layout(second, tracks.Layout{Stage: 1, StageCodec: codec.H264, Presenter: 2}) }, false},
-		"then a browser":   {0, 4 * second, func(s *script) { s.layout(3*second, tracks.Layout{Stage: 2, StageCodec: codec.VP8}) }, false},
+		"with a presenter": {0, 3 * second, func(s *script) { s.layout(second, tracks.Layout{Stage: 1, StageCodec: bitstream.H264, Presenter: 2}) }, false},
+		"then a browser":   {0, 4 * second, func(s *script) { s.layout(3*second, tracks.Layout{Stage: 2, StageCodec: bitstream.VP8}) }, false},
 	} {
 		var s script
-		s.layout(c.from, tracks.Layout{Stage: 1, StageCodec: codec.H264})
+		s.layout(c.from, tracks.Layout{Stage: 1, StageCodec: bitstream.H264})
 		if s.play(1, c.from, frames); c.then != nil {
 			c.then(&s)
 		}
@@ -106,9 +106,9 @@ func TestGridBeginsEachTrackOnceAtItsLastKeyframe(t *testing.T) {
 	s.layout(second, tracks.Layout{Grid: []tracks.Track{1}}) // replaced at once
 	s.layout(second, tracks.Layout{Grid: []tracks.Track{1, 1, 9, 2, 3}})
 	s.layout(2*second, tracks.Layout{}) // after the end
-	s.play(1, 0, numbered(codec.VP8, "a", 30))
-	s.play(2, 500*milli, numbered(codec.VP8, "b", 30))
-	s.play(3, 1500*milli, numbered(codec.VP8, "c", 30))
+	s.play(1, 0, numbered(bitstream.VP8, "a", 30))
+	s.play(2, 500*milli, numbered(bitstream.VP8, "b", 30))
+	s.play(3, 1500*milli, numbered(bitstream.VP8, "c", 30))
 	r, err := open(Source{Video: s.record(1800 * milli).Video, Tracks: s.record(3 * second).Tracks})
 	if err != nil {
 		t.Fatal(err)
@@ -118,12 +118,12 @@ func TestGridBeginsEachTrackOnceAtItsLastKeyframe(t *testing.T) {
 
 func TestTrackOnStageOutlastsAChangeOfTheGrid(t *testing.T) {
 	var s script
-	s.layout(second, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
-	s.layout(1200*milli, tracks.Layout{Stage: 1, StageCodec: codec.VP8})
-	s.layout(1400*milli, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
+	s.layout(second, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []tracks.Track{1}})
+	s.layout(1200*milli, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8})
+	s.layout(1400*milli, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []tracks.Track{1}})
 	s.layout(1600*milli, tracks.Layout{Grid: []tracks.Track{1}})
-	s.layout(2*second, tracks.Layout{Stage: 1, StageCodec: codec.VP8, Grid: []tracks.Track{1}})
-	s.play(1, 0, numbered(codec.VP8, "a", 22))
+	s.layout(2*second, tracks.Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []tracks.Track{1}})
+	s.play(1, 0, numbered(bitstream.VP8, "a", 22))
 	r := mustOpen(t, s, 3*second)
 	const a = " (0,0):a10-a21/12"
 	equal(t, "grid", fmt.Sprint(describe(t, r, r.gridScenes())), "[0s 1s (0,0):a10-a11/2 1.2s 1.4s"+a+" 1.6s"+a+" 2s"+a+"]")

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -39,12 +39,12 @@ func Join(dst io.Writer, parts []*io.SectionReader, spans []webm.Span) error {
 // OnlyWebM returns the tracks that describe a file with video but without tracks, as the first version of package webm wrote them.
 func OnlyWebM() *io.SectionReader {
 	var w Writer
-	w.Layout(0, Layout{Stage: 1, StageCodec: codec.VP8, Grid: []Track{1}})
+	w.Layout(0, Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []Track{1}})
 	return io.NewSectionReader(bytes.NewReader(w.ready), 0, int64(len(w.ready)))
 }
 
 type preroll struct {
-	frames []codec.Frame
+	frames []bitstream.Frame
 	bytes  int
 }
 
@@ -132,7 +132,7 @@ func (j *joiner) copySpan(c *cursor, span webm.Span) error {
 		j.ready = j.ready[:0]
 		return err
 	}
-	if err := write(Record{Frame: codec.Frame{At: span.From}, Layout: c.layout}); err != nil {
+	if err := write(Record{Frame: bitstream.Frame{At: span.From}, Layout: c.layout}); err != nil {
 		return err
 	}
 	return c.advance(func(r Record) bool { return r.At >= span.To }, write)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 // Summary says what can be made of a recording. It is part of the recording's stored description.
@@ -45,7 +45,7 @@ func (s *Summary) add(l Layout) {
 }
 
 // Only reports whether all video on stage had one codec, and there was some.
-func (s Summary) Only(id codec.ID) bool { return len(s.Stage) == 1 && s.Stage[0] == id.String() }
+func (s Summary) Only(id bitstream.Codec) bool { return len(s.Stage) == 1 && s.Stage[0] == id.String() }
 
 // Foreign reports whether video was on stage that the WebM file lacks.
-func (s Summary) Foreign() bool { return len(s.Stage) > 0 && !s.Only(codec.VP8) }
+func (s Summary) Foreign() bool { return len(s.Stage) > 0 && !s.Only(bitstream.VP8) }

@@ -14,7 +14,7 @@
 //
 // A track is one source in one codec, and has a number of 4 bytes, which is never 0. The content of a frame (kind 1) or a keyframe (2) is
 //
-//	track, codec (1 byte, a codec.ID), data
+//	track, codec (1 byte, a bitstream.Codec), data
 //
 // and that of a layout (3), which holds until the next one,
 //
@@ -34,7 +34,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 // MaxGrid is the number of videos in the largest grid.
@@ -54,7 +54,7 @@ type Track uint32
 // Layout says which tracks are shown.
 type Layout struct {
 	Stage      Track
-	StageCodec codec.ID
+	StageCodec bitstream.Codec
 	// Presenter is the camera that belongs beside a screen on stage.
 	Presenter Track
 	Grid      []Track
@@ -67,7 +67,7 @@ func (l Layout) Equal(other Layout) bool {
 
 // InWebM returns the track whose frames are those of the WebM file, or 0.
 func (l Layout) InWebM() Track {
-	if l.StageCodec != codec.VP8 {
+	if l.StageCodec != bitstream.VP8 {
 		return 0
 	}
 	return l.Stage
@@ -83,7 +83,7 @@ type Writer struct {
 func (w *Writer) Time() time.Duration { return w.at }
 
 // Frame appends a frame.
-func (w *Writer) Frame(track Track, f codec.Frame) {
+func (w *Writer) Frame(track Track, f bitstream.Frame) {
 	kind := byte(kindFrame)
 	if f.Keyframe {
 		kind = kindKeyframe
@@ -103,7 +103,7 @@ func (w *Writer) Layout(at time.Duration, l Layout) {
 	w.seal(start)
 }
 
-func (w *Writer) begin(at time.Duration, kind byte, track Track, id codec.ID) (start int) {
+func (w *Writer) begin(at time.Duration, kind byte, track Track, id bitstream.Codec) (start int) {
 	start, w.at = len(w.ready), max(w.at, at.Truncate(time.Millisecond))
 	w.ready = binary.BigEndian.AppendUint64(append(w.ready, 0, 0, 0, 0, 0, 0), uint64(w.at.Milliseconds())) // seal overwrites its first two bytes
 	w.ready = append(binary.BigEndian.AppendUint32(append(w.ready, kind), uint32(track)), byte(id))
@@ -125,7 +125,7 @@ func (w *Writer) Take() []byte {
 
 // Record is a frame of a track, or else a layout, of which Frame holds the time.
 type Record struct {
-	codec.Frame
+	bitstream.Frame
 	Track  Track // 0 for a layout
 	Layout Layout
 	Offset int64 // in the file
@@ -179,7 +179,7 @@ func parse(b []byte) (r Record, known bool) {
 		return Record{}, false
 	}
 	r.At = time.Duration(ms) * time.Millisecond
-	track, id, content := Track(binary.BigEndian.Uint32(content)), codec.ID(content[4]), content[5:]
+	track, id, content := Track(binary.BigEndian.Uint32(content)), bitstream.Codec(content[4]), content[5:]
 	switch {
 	case (kind == kindFrame || kind == kindKeyframe) && track != 0:
 		r.Track, r.Codec, r.Keyframe, r.Data = track, id, kind == kindKeyframe, content

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
@@ -36,9 +36,9 @@ func lines(t *testing.T, b []byte) (all []string) {
 // encoder returns a file with one frame a second on stage, of which every third is a keyframe.
 func encoder(name string, seconds int) []byte {
 	var w Writer
-	w.Layout(0, Layout{Stage: 7, StageCodec: codec.H264, Grid: []Track{7}})
+	w.Layout(0, Layout{Stage: 7, StageCodec: bitstream.H264, Grid: []Track{7}})
 	for n := range seconds {
-		w.Frame(7, codec.Frame{At: time.Duration(n) * time.Second, Codec: codec.H264, Keyframe: n%3 == 0, Data: fmt.Append(nil, name, n)})
+		w.Frame(7, bitstream.Frame{At: time.Duration(n) * time.Second, Codec: bitstream.H264, Keyframe: n%3 == 0, Data: fmt.Append(nil, name, n)})
 	}
 	return w.Take()
 }
@@ -71,10 +71,10 @@ func TestFileEndsAtDamage(t *testing.T) {
 
 func TestSummary(t *testing.T) {
 	var w Writer
-	w.Layout(0, Layout{Stage: 1, StageCodec: codec.VP8, Grid: []Track{1, 2}})
+	w.Layout(0, Layout{Stage: 1, StageCodec: bitstream.VP8, Grid: []Track{1, 2}})
 	var followed Summary
 	first, second := w.Take(), encoder("a", 2)
-	if followed.Add(first); followed.Foreign() || !followed.Only(codec.VP8) {
+	if followed.Add(first); followed.Foreign() || !followed.Only(bitstream.VP8) {
 		t.Errorf("only VP8: %v", followed)
 	}
 	followed.Add(second)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/at-wat/ebml-go/webm"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 const (
@@ -134,11 +134,11 @@ func (s Scan) readIndex(r io.ReaderAt, size int64) (*index, error) {
 }
 
 // census counts the senders' video.
-func (x *index) census() (census codec.Census) {
-	var size codec.Size
+func (x *index) census() (census bitstream.Census) {
+	var size bitstream.Size
 	for i, c := range x.clusters {
 		if c.keyframe {
-			size = codec.Size{Width: int(c.video.width), Height: int(c.video.height)}
+			size = bitstream.Size{Width: int(c.video.width), Height: int(c.video.height)}
 			census.Sample(int(c.video.frames), time.Duration(c.video.spanMillis)*time.Millisecond)
 		}
 		end := x.Duration

@@ -11,7 +11,7 @@ import (
 	"github.com/at-wat/ebml-go"
 	"github.com/at-wat/ebml-go/webm"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 const (
@@ -56,7 +56,7 @@ func padTo(b []byte, size int) []byte {
 }
 
 // head returns the head of a finished file whose cues start at the offset cues, or of a growing file if cues is 0.
-func head(info Info, format codec.Format, cues int64) []byte {
+func head(info Info, format bitstream.Format, cues int64) []byte {
 	b := marshal(make([]byte, 0, headSize), &struct{ EBML webm.EBMLHeader }{webm.EBMLHeader{
 		EBMLVersion: 1, EBMLReadVersion: 1, EBMLMaxIDLength: 4, EBMLMaxSizeLength: 8,
 		DocType: "webm", DocTypeVersion: 4, DocTypeReadVersion: 2,
@@ -100,9 +100,9 @@ type videoEntry struct {
 	ColourSpace []byte `ebml:",omitempty"`
 }
 
-var codecIDs = map[codec.ID]string{codec.VP8: "V_VP8", codec.AV1: "V_AV1", codec.H264: "V_MPEG4/ISO/AVC", codec.Raw: "V_UNCOMPRESSED"}
+var codecIDs = map[bitstream.Codec]string{bitstream.VP8: "V_VP8", bitstream.AV1: "V_AV1", bitstream.H264: "V_MPEG4/ISO/AVC", bitstream.Raw: "V_UNCOMPRESSED"}
 
-func appendTracks(b []byte, f codec.Format) []byte {
+func appendTracks(b []byte, f bitstream.Format) []byte {
 	opusHead := []byte("OpusHead\x01\x01") // RFC 7845 5.1: version, channels
 	opusHead = binary.LittleEndian.AppendUint16(opusHead, opusPreSkip)
 	opusHead = binary.LittleEndian.AppendUint32(opusHead, 48000)
@@ -114,7 +114,7 @@ func appendTracks(b []byte, f codec.Format) []byte {
 	if f.Rate > 0 {
 		video.DefaultDuration = uint64(math.Round(float64(time.Second) / float64(f.Rate)))
 	}
-	if f.Codec == codec.Raw {
+	if f.Codec == bitstream.Raw {
 		video.Video.ColourSpace = []byte("I420")
 	}
 	var all struct {
@@ -129,13 +129,13 @@ func appendTracks(b []byte, f codec.Format) []byte {
 }
 
 var (
-	growingFormat = codec.Format{Codec: codec.VP8, Size: codec.DefaultSize, Rate: codec.DefaultRate}
+	growingFormat = bitstream.Format{Codec: bitstream.VP8, Size: bitstream.DefaultSize, Rate: bitstream.DefaultRate}
 	// firstFormat is that of every file in the first version of the format.
-	firstFormat = codec.Format{Codec: codec.VP8, Size: codec.DefaultSize}
+	firstFormat = bitstream.Format{Codec: bitstream.VP8, Size: bitstream.DefaultSize}
 
 	firstHead, growingHead = head(Info{}, firstFormat, 0), head(Info{}, growingFormat, 0)
 	// otherHead differs from growingHead in every byte that a size or a rate decides.
-	otherHead = head(Info{}, codec.Format{Codec: codec.VP8, Size: codec.Size{Width: 0x1111, Height: 0x1111}, Rate: 7}, 0)
+	otherHead = head(Info{}, bitstream.Format{Codec: bitstream.VP8, Size: bitstream.Size{Width: 0x1111, Height: 0x1111}, Rate: 7}, 0)
 )
 
 // hasOpening reports whether a head is of the second version, with whatever size and rate.

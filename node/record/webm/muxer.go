@@ -5,25 +5,25 @@ import (
 	"io"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 // Muxer writes Opus and any video. With H.264 or raw video, the result is Matroska that only ffmpeg is to read.
 type Muxer struct {
 	writer Writer
 	dst    io.Writer
-	format codec.Format
+	format bitstream.Format
 	index  index // only the clusters that begin with a keyframe, and none for raw video
 }
 
 // NewMuxer returns a Muxer for a file whose timestamp 0 is start.
-func NewMuxer(dst io.Writer, start time.Time, format codec.Format) *Muxer {
+func NewMuxer(dst io.Writer, start time.Time, format bitstream.Format) *Muxer {
 	m := &Muxer{dst: dst, format: format, index: index{Info: Info{Start: start}}}
-	if format.Codec == codec.VP8 {
+	if format.Codec == bitstream.VP8 {
 		m.format.Size = openingSize(format.Size)
 	}
 	m.writer.ready = head(m.index.Info, m.format, 0)
-	if format.Codec == codec.VP8 {
+	if format.Codec == bitstream.VP8 {
 		m.index.opening = int64(len(m.writer.ready))
 		m.writer.open(m.format.Size)
 	}
@@ -31,20 +31,20 @@ func NewMuxer(dst io.Writer, start time.Time, format codec.Format) *Muxer {
 }
 
 // Write appends a frame. Audio and video are interleaved as for a [Writer].
-func (m *Muxer) Write(f codec.Frame) error {
+func (m *Muxer) Write(f bitstream.Frame) error {
 	w := &m.writer
 	switch f.Codec {
-	case codec.Opus:
+	case bitstream.Opus:
 		if f.At >= w.Duration() {
 			w.silenceUntil(f.At)
 			w.Audio(f.Data)
 		}
 		return m.store()
-	case codec.H264:
-		f.Data = codec.LengthPrefixed(f.Data)
+	case bitstream.H264:
+		f.Data = bitstream.LengthPrefixed(f.Data)
 	default:
 	}
-	if f.At = w.Place(f.At); f.Keyframe && f.Codec != codec.Raw {
+	if f.At = w.Place(f.At); f.Keyframe && f.Codec != bitstream.Raw {
 		w.silenceUntil(f.At - AudioFrame)
 		w.Flush()
 		m.index.clusters = append(m.index.clusters, cluster{offset: m.index.Size + int64(len(w.ready)), at: f.At, keyframe: true})

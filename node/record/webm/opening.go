@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 )
 
@@ -18,18 +18,18 @@ const (
 
 var (
 	openingCard = vp8.Card(maxOpeningWidth, maxOpeningHeight)
-	opening     = appendOpening(nil, codec.DefaultSize)
+	opening     = appendOpening(nil, bitstream.DefaultSize)
 )
 
 // openingSize halves a size until the opening can have it.
-func openingSize(s codec.Size) codec.Size {
+func openingSize(s bitstream.Size) bitstream.Size {
 	for (s.Width+15)/16*((s.Height+15)/16) > maxOpeningWidth/16*maxOpeningHeight/16 {
-		s = codec.Size{Width: max(2, s.Width/2&^1), Height: max(2, s.Height/2&^1)}
+		s = bitstream.Size{Width: max(2, s.Width/2&^1), Height: max(2, s.Height/2&^1)}
 	}
 	return s
 }
 
-func appendOpening(b []byte, s codec.Size) []byte {
+func appendOpening(b []byte, s bitstream.Size) []byte {
 	card, repeat := slices.Clone(openingCard), make([]byte, openingRepeatSize)
 	vp8.AppendSize(card[:vp8.SizeOffset], s.Width, s.Height)
 	copy(repeat, vp8.Repeat(card, s.Width, s.Height))

@@ -8,12 +8,12 @@ import (
 	"github.com/at-wat/ebml-go"
 	"github.com/at-wat/ebml-go/webm"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 )
 
 // lateCamera returns a file with 20 s of cards, 1 s of a low layer, and 5 s of a camera at 25 frames per second.
-func lateCamera(size codec.Size) []byte {
+func lateCamera(size bitstream.Size) []byte {
 	w, card := NewWriter(epoch), vp8.Card(1280, 720)
 	keyframe := func(width, height int) []byte {
 		return append(vp8.AppendSize([]byte("\x10\x00\x00\x9d\x01\x2a"), width, height), make([]byte, 20)...)
@@ -36,7 +36,7 @@ func lateCamera(size codec.Size) []byte {
 }
 
 func TestHeadAndFirstFrameDescribeTheSendersVideo(t *testing.T) {
-	for sent, want := range map[codec.Size]codec.Size{
+	for sent, want := range map[bitstream.Size]bitstream.Size{
 		{Width: 480, Height: 640}:   {Width: 480, Height: 640},
 		{Width: 2160, Height: 3840}: {Width: 2160, Height: 3840},
 		{Width: 5120, Height: 2880}: {Width: 2560, Height: 1440},
@@ -49,8 +49,8 @@ func TestHeadAndFirstFrameDescribeTheSendersVideo(t *testing.T) {
 				t.Fatal(err)
 			}
 			track, first := file.Segment.Tracks.TrackEntry[0], file.Segment.Cluster[0].SimpleBlock[0].Data[0]
-			stated := codec.Size{Width: int(track.Video.PixelWidth), Height: int(track.Video.PixelHeight)}
-			opens := codec.Describe(codec.Frame{Codec: codec.VP8, Data: first}).Size
+			stated := bitstream.Size{Width: int(track.Video.PixelWidth), Height: int(track.Video.PixelHeight)}
+			opens := bitstream.Describe(bitstream.Frame{Codec: bitstream.VP8, Data: first}).Size
 			if stated != want || opens != want || time.Duration(track.DefaultDuration) != 40*milli {
 				t.Errorf("%v: the head says %v and %d ns per frame, and the first frame %v", sent, stated, track.DefaultDuration, opens)
 			}

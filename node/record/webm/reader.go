@@ -6,7 +6,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 // Reader reads the media of a recording. It is safe for concurrent use.
@@ -28,7 +28,7 @@ func NewReader(file *io.SectionReader) (*Reader, error) {
 func (r *Reader) Info() Info { return r.index.Info }
 
 // Census returns a new count of the senders' video.
-func (r *Reader) Census() codec.Census { return r.index.census() }
+func (r *Reader) Census() bitstream.Census { return r.index.census() }
 
 // KeyframeBefore returns the time of the last keyframe before t, or 0.
 func (r *Reader) KeyframeBefore(t time.Duration) time.Duration {
@@ -46,23 +46,23 @@ func (r *Reader) search(t time.Duration) int {
 
 // Frames yields the audio and video from one time until another, without the opening. A frame's data is valid until the next. The video begins
 // with a keyframe, and goes on with one after a damaged cluster.
-func (r *Reader) Frames(from, to time.Duration) iter.Seq2[codec.Frame, error] {
-	return func(yield func(codec.Frame, error) bool) {
+func (r *Reader) Frames(from, to time.Duration) iter.Seq2[bitstream.Frame, error] {
+	return func(yield func(bitstream.Frame, error) bool) {
 		reader, decodable := clusterReader{r: r.file}, false
 		for _, c := range r.index.clusters[max(r.search(from)-1, 0):r.search(to+AudioFrame)] {
 			blocks, err := reader.read(c)
 			if err != nil {
-				yield(codec.Frame{}, err)
+				yield(bitstream.Frame{}, err)
 				return
 			}
 			decodable = decodable && len(blocks) > 0
 			for _, k := range blocks {
-				f := codec.Frame{At: k.at, Codec: codec.Opus, Keyframe: k.keyframe, Data: k.data}
+				f := bitstream.Frame{At: k.at, Codec: bitstream.Opus, Keyframe: k.keyframe, Data: k.data}
 				if k.at < from || k.at >= to {
 					continue
 				}
 				if k.track == videoTrack {
-					if f.Codec, decodable = codec.VP8, decodable || k.keyframe; !decodable {
+					if f.Codec, decodable = bitstream.VP8, decodable || k.keyframe; !decodable {
 						continue
 					}
 				}

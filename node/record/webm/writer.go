@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/media/opus"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
 const (
@@ -33,7 +33,7 @@ func NewWriter(start time.Time) *Writer {
 	return w
 }
 
-func (w *Writer) open(size codec.Size) {
+func (w *Writer) open(size bitstream.Size) {
 	w.ready, w.nextVideo = appendOpening(w.ready, size), openingFrames*time.Millisecond
 }
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/media/opus"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
@@ -34,7 +34,7 @@ func audible(t *testing.T, file string) (sentences [][2]time.Duration) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if f.Codec != codec.Opus {
+		if f.Codec != bitstream.Opus {
 			continue
 		}
 		if n, _ := decoder.Decode(f.Data, pcm); n == 0 || slices.Max(pcm[:n]) < 0.05 {

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/tracks"
@@ -76,7 +76,7 @@ func TestPlanWithOutdatedNodes(t *testing.T) {
 
 func TestEncodersVideoIsKept(t *testing.T) {
 	encoded := part("a", Spooled, 0, 30)
-	encoded.Tracks.Stage = []string{codec.H264.String()}
+	encoded.Tracks.Stage = []string{bitstream.H264.String()}
 	if got := describeShields(Plan([]Copy{encoded, stored("b", 1, 0, 31)})); got != "store a as 2" {
 		t.Errorf("beside a dark copy: %q", got)
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/atoll-mesh/atoll/node/media/jitter"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
@@ -17,34 +17,34 @@ const payloadTypeVP8, payloadTypeH264, payloadTypeAV1 = 100, 107, 41
 
 var errOBU = errors.New("av1 payload: malformed obu")
 
-func codecOf(payloadType uint8) codec.ID {
+func codecOf(payloadType uint8) bitstream.Codec {
 	switch payloadType {
 	case payloadTypeVP8:
-		return codec.VP8
+		return bitstream.VP8
 	case payloadTypeH264:
-		return codec.H264
+		return bitstream.H264
 	case payloadTypeAV1:
-		return codec.AV1
+		return bitstream.AV1
 	}
-	return codec.None
+	return bitstream.None
 }
 
 // fragment says which part of a frame a packet holds.
 type fragment struct {
-	codec         codec.ID
+	codec         bitstream.Codec
 	start         bool // known only with VP8; other frames begin where one has ended
 	end, keyframe bool
 	picture       int // its 15-bit ID, or -1
 }
 
 // parseFragment takes an IDR picture without parameter sets for a keyframe only with hasSets.
-func parseFragment(id codec.ID, hasSets bool, h *packet.Header, b []byte) (payload []byte, f fragment, err error) {
+func parseFragment(id bitstream.Codec, hasSets bool, h *packet.Header, b []byte) (payload []byte, f fragment, err error) {
 	var d packet.Descriptor
 	payload, f = b[h.Payload:h.End], fragment{codec: id, end: h.Marker, picture: -1}
 	switch id {
-	case codec.H264:
+	case bitstream.H264:
 		err = packet.ParseH264(b, h.Payload, h.End, &d)
-	case codec.AV1:
+	case bitstream.AV1:
 		err = packet.ParseAV1(b, h.Payload, h.End, &d)
 	default:
 		if err = packet.ParseVP8(b, h.Payload, h.End, &d); err == nil {
@@ -97,19 +97,19 @@ type partial struct {
 	obu      []byte // the fragments so far
 }
 
-func (f *partial) begun() bool { return f.Codec != codec.None }
+func (f *partial) begun() bool { return f.Codec != bitstream.None }
 
 // endsBefore reports whether the frame is whole although it had no marker, on which receivers must not rely (RFC 6184 5.1). Before a keyframe it
 // may have been cut short by a switch of layers.
 func (f *partial) endsBefore(p jitter.Packet[fragment]) bool {
-	return (f.hasSlice || f.Codec == codec.AV1 && len(f.obu) == 0) && f.Codec == p.Info.codec && f.Timestamp != p.Timestamp && !p.Info.keyframe
+	return (f.hasSlice || f.Codec == bitstream.AV1 && len(f.obu) == 0) && f.Codec == p.Info.codec && f.Timestamp != p.Timestamp && !p.Info.keyframe
 }
 
 // add appends the next packet. ok is false if the frame is lost.
 func (f *partial) add(p jitter.Packet[fragment]) (whole, ok bool) {
-	isVP8 := p.Info.codec == codec.VP8
+	isVP8 := p.Info.codec == bitstream.VP8
 	// Parameter sets may come as a frame of their own.
-	continues := f.Codec == p.Info.codec && (p.Timestamp == f.Timestamp || f.Codec == codec.H264 && !f.hasSlice)
+	continues := f.Codec == p.Info.codec && (p.Timestamp == f.Timestamp || f.Codec == bitstream.H264 && !f.hasSlice)
 	switch {
 	case continues && !p.Info.start:
 		f.Timestamp, f.Keyframe = p.Timestamp, f.Keyframe || p.Info.keyframe
@@ -122,16 +122,16 @@ func (f *partial) add(p jitter.Packet[fragment]) (whole, ok bool) {
 	if f.append(p.Payload) != nil || max(f.size, len(f.Data)) > webm.MaxFrameSize {
 		return false, false
 	}
-	return p.Info.end && (f.Codec != codec.H264 || f.hasSlice), true
+	return p.Info.end && (f.Codec != bitstream.H264 || f.hasSlice), true
 }
 
 func (f *partial) append(payload []byte) error {
 	switch f.Codec {
-	case codec.H264:
+	case bitstream.H264:
 		units, err := f.h264.Unmarshal(payload)
 		f.Data, f.hasSlice = append(f.Data, units...), f.hasSlice || hasSlice(units)
 		return err
-	case codec.AV1:
+	case bitstream.AV1:
 		return f.appendOBUs(payload)
 	default:
 		f.Data = append(f.Data, payload...)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/media/jitter"
-	"github.com/atoll-mesh/atoll/node/record/codec"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/record/webm"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
@@ -37,7 +37,7 @@ const (
 // Frame is a frame. Its arrival is that of its first packet.
 type Frame struct {
 	jitter.Stamp
-	Codec    codec.ID
+	Codec    bitstream.Codec
 	Data     []byte
 	Keyframe bool
 }
@@ -52,14 +52,14 @@ type Stream struct {
 	lastPicture   int
 	synced        bool // the packets that are popped continue a keyframe
 	playing       bool // and that keyframe was good
-	playingCodec  codec.ID
+	playingCodec  bitstream.Codec
 	nextCodecAt   time.Duration
 	parameterSets []byte // of the last H.264 keyframe that had any
 
 	frames []Frame
 	bytes  int
 
-	receiving     codec.ID // of the last packet; None for one that is not recorded
+	receiving     bitstream.Codec // of the last packet; None for one that is not recorded
 	closed        bool
 	lastPacket    time.Duration
 	lastKeyframe  time.Duration // the arrival of its first packet
@@ -80,7 +80,7 @@ func NewStream() *Stream {
 func (s *Stream) Push(now time.Duration, h *packet.Header, b []byte) {
 	p := jitter.Packet[fragment]{Stamp: jitter.Stamp{Timestamp: h.TS, Arrival: now}}
 	if !h.PaddingOnly() {
-		if s.receiving = codecOf(h.PayloadType); s.receiving == codec.None {
+		if s.receiving = codecOf(h.PayloadType); s.receiving == bitstream.None {
 			s.lose(now)
 			return
 		}
@@ -109,7 +109,7 @@ func (s *Stream) Push(now time.Duration, h *packet.Header, b []byte) {
 }
 
 // Codec returns that of the last packet.
-func (s *Stream) Codec() codec.ID { return s.receiving }
+func (s *Stream) Codec() bitstream.Codec { return s.receiving }
 
 // Report adds a sender report.
 func (s *Stream) Report(at time.Duration, timestamp uint32) { s.clock.Report(at, timestamp) }
@@ -196,7 +196,7 @@ func (s *Stream) finish(now time.Duration) bool {
 	if !f.Keyframe && !follows || len(s.frames) >= maxFrames || s.bytes+len(f.Data) > maxBytes || !s.admits(now, &f) {
 		return false
 	}
-	if follows && f.Codec == codec.H264 && last >= 0 && s.frames[last].Timestamp == f.Timestamp && len(s.frames[last].Data)+len(f.Data) <= webm.MaxFrameSize {
+	if follows && f.Codec == bitstream.H264 && last >= 0 && s.frames[last].Timestamp == f.Timestamp && len(s.frames[last].Data)+len(f.Data) <= webm.MaxFrameSize {
 		s.frames[last].Data = append(s.frames[last].Data, f.Data...) // every slice has a marker
 	} else {
 		s.frames = append(s.frames, f)
@@ -207,7 +207,7 @@ func (s *Stream) finish(now time.Duration) bool {
 
 // admits checks a frame, and gives a keyframe the parameter sets that it lacks.
 func (s *Stream) admits(now time.Duration, f *Frame) bool {
-	if f.Codec == codec.VP8 {
+	if f.Codec == bitstream.VP8 {
 		return s.checker.Check(now, f.Data) == nil
 	}
 	if f.Codec != s.playingCodec {
@@ -216,8 +216,8 @@ func (s *Stream) admits(now time.Duration, f *Frame) bool {
 		}
 		s.nextCodecAt = now + minCodecInterval
 	}
-	if f.Codec == codec.H264 && f.Keyframe {
-		if sets := codec.ParameterSets(f.Data); sets != nil {
+	if f.Codec == bitstream.H264 && f.Keyframe {
+		if sets := bitstream.ParameterSets(f.Data); sets != nil {
 			s.parameterSets = sets
 		} else {
 			f.Data = slices.Concat(s.parameterSets, f.Data)
@@ -254,7 +254,7 @@ func (s *Stream) Stalled(screen bool) (since time.Duration, ok bool) {
 // WantsKeyframe reports whether the sender should be asked for a keyframe: none has arrived after since, or what follows
 // the last is not going to decode. A camera that is idle resumes with a keyframe anyway.
 func (s *Stream) WantsKeyframe(now, since time.Duration, screen bool) bool {
-	if s.receiving == codec.None || s.closed || !screen && now-s.lastPacket > idleTimeout {
+	if s.receiving == bitstream.None || s.closed || !screen && now-s.lastPacket > idleTimeout {
 		return false
 	}
 	if !s.synced || s.lastKeyframe < since {

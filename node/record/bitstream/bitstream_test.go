@@ -1,4 +1,4 @@
-package codec
+package bitstream
 
 import (
 	"strings"
@@ -9,7 +9,7 @@ const sets = "\x00\x00\x00\x01\x67\x42\xc0\x0a\xda\x10\x99\x00\x00\x01\x68\xce\x
 
 func TestDescribe(t *testing.T) {
 	for name, c := range map[string]struct {
-		codec ID
+		codec Codec
 		frame string
 		want  Size
 	}{
@@ -29,7 +29,7 @@ func FuzzDescribe(f *testing.F) {
 	f.Add([]byte(sets))
 	f.Add([]byte("\x0a\x0b\x00\x00\x00\x04\x3c\xfe\xcc\x4a\xf9\x00\x40"))
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		for _, id := range []ID{VP8, H264, AV1} {
+		for _, id := range []Codec{VP8, H264, AV1} {
 			if size := Describe(Frame{Codec: id, Data: frame}).Size; size.Width < 0 || size.Width*size.Height > maxPixels {
 				t.Errorf("%v: %v", id, size)
 			}

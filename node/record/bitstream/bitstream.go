@@ -1,5 +1,5 @@
-// Package codec names the codecs of a recording, and reads from a keyframe what a container must know. It is an engine.
-package codec
+// Package bitstream names the codecs of a recording, and reads from a keyframe what a container must know. It is an engine.
+package bitstream
 
 import (
 	"bytes"
@@ -20,12 +20,12 @@ const (
 	obuSequenceHeader = 1
 )
 
-// ID is a codec. Stored files hold these values.
-type ID uint8
+// Codec identifies a codec. Stored files hold these values.
+type Codec uint8
 
 // The codecs.
 const (
-	None ID = iota
+	None Codec = iota
 	Opus
 	VP8
 	H264 // access units as in Annex B
@@ -33,7 +33,7 @@ const (
 	Raw  // planar YUV 4:2:0
 )
 
-func (id ID) String() string {
+func (id Codec) String() string {
 	if id > Raw {
 		return "unknown"
 	}
@@ -43,7 +43,7 @@ func (id ID) String() string {
 // Frame is a video frame or an audio packet.
 type Frame struct {
 	At       time.Duration // since the start of the recording
-	Codec    ID
+	Codec    Codec
 	Keyframe bool
 	Data     []byte
 }
@@ -53,7 +53,7 @@ type Size struct{ Width, Height int }
 
 // Format describes a video track.
 type Format struct {
-	Codec ID
+	Codec Codec
 	Size
 	Rate int // frames per second
 	// Private is the track's CodecPrivate in Matroska, and its configuration record in MP4.
