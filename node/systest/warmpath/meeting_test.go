@@ -1,4 +1,4 @@
-package failover
+package warmpath
 
 import (
 	"bytes"
@@ -23,7 +23,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-var logFlag = flag.Bool("failover.log", false, "print the log of nodes and clients, also of a test that passes")
+var logFlag = flag.Bool("warmpath.log", false, "print the log of nodes and clients, also of a test that passes")
 
 // Round trips.
 const (
