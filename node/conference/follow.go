@@ -19,32 +19,32 @@ import (
 func (r *Rooms) StandBy(jid string, endpoint room.EndpointID, on bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.standBy(jid, ward{endpoint, jid}, on)
+	r.standBy(jid, standbySession{endpoint, jid}, on)
 	if main, place := (mapper.Mapper{Domain: r.cfg.Domain}).Main(jid); place != "" {
-		r.standBy(main, ward{endpoint, jid}, on)
+		r.standBy(main, standbySession{endpoint, jid}, on)
 	}
 }
 
-// ward is a participant whose standby this node is, and the room that has its media.
-type ward struct {
+// standbySession is a participant whose standby this node is, and the room that has its media.
+type standbySession struct {
 	endpoint room.EndpointID
 	room     string
 }
 
-func (r *Rooms) standBy(jid string, w ward, on bool) {
-	wards := slices.DeleteFunc(r.wards[jid], func(other ward) bool { return other == w })
+func (r *Rooms) standBy(jid string, s standbySession, on bool) {
+	sessions := slices.DeleteFunc(r.standbySessions[jid], func(other standbySession) bool { return other == s })
 	if on {
-		wards = append(wards, w)
+		sessions = append(sessions, s)
 	}
-	if r.wards[jid] = wards; len(wards) == 0 {
-		delete(r.wards, jid)
+	if r.standbySessions[jid] = sessions; len(sessions) == 0 {
+		delete(r.standbySessions, jid)
 	}
 	r.updateShadow(jid)
 }
 
 // updateShadow starts or ends the shadow of a room, as needed. The caller holds r.mu.
 func (r *Rooms) updateShadow(jid string) {
-	needed := len(r.wards[jid]) > 0 && r.rooms[jid] == nil && !r.closing && r.Refusal(jid) == ""
+	needed := len(r.standbySessions[jid]) > 0 && r.rooms[jid] == nil && !r.closing && r.Refusal(jid) == ""
 	switch s := r.shadows[jid]; {
 	case s != nil && !needed:
 		delete(r.shadows, jid)
@@ -55,7 +55,7 @@ func (r *Rooms) updateShadow(jid string) {
 }
 
 func (r *Rooms) updateShadows() {
-	for jid := range r.wards {
+	for jid := range r.standbySessions {
 		r.updateShadow(jid)
 	}
 }

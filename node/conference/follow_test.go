@@ -141,7 +141,7 @@ func TestStandbyDoesNotKeepAMeeting(t *testing.T) {
 			t.Errorf("a guest sees the new meeting: %v, and the old one: %v", guest.sees(next), guest.sees(a))
 		}
 		standby.rooms.StandBy(testRoom, a.id, false)
-		if n := len(standby.rooms.wards) + len(standby.rooms.shadows); n != 0 {
+		if n := len(standby.rooms.standbySessions) + len(standby.rooms.shadows); n != 0 {
 			t.Errorf("%d entries are left", n)
 		}
 	})

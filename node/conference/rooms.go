@@ -32,15 +32,15 @@ type Rooms struct {
 	byID  map[string]*Conference // by ID
 	// streams maps a client's full JID to the rooms that it is in or has asked to join. The count is the number of its
 	// queued joins, plus one if it is an occupant.
-	streams    map[string]map[*Conference]int
-	openedFrom map[netip.Prefix]int   // the number of rooms opened from each address
-	tombstones map[string]*tombstones // of recently closed rooms, by ID
-	wards      map[string][]ward      // those whose standby this node is, by room
-	shadows    map[string]*shadow     // of the rooms of wards that are not open here
-	refusals   *refusals
-	changed    changedRooms
-	closing    bool
-	loops      sync.WaitGroup
+	streams         map[string]map[*Conference]int
+	openedFrom      map[netip.Prefix]int        // the number of rooms opened from each address
+	tombstones      map[string]*tombstones      // of recently closed rooms, by ID
+	standbySessions map[string][]standbySession // those whose standby this node is, by room
+	shadows         map[string]*shadow          // of the rooms of standbySessions that are not open here
+	refusals        *refusals
+	changed         changedRooms
+	closing         bool
+	loops           sync.WaitGroup
 }
 
 // ErrFull is returned when the node has reached its room limit.
@@ -50,16 +50,16 @@ var ErrFull = errors.New("open room: the node has reached its room limit")
 func NewRooms(cfg Config) *Rooms {
 	cfg = cfg.withDefaults()
 	return &Rooms{
-		cfg:        cfg,
-		tickets:    newTicketAuthority(cfg),
-		rooms:      make(map[string]*Conference),
-		byID:       make(map[string]*Conference),
-		streams:    make(map[string]map[*Conference]int),
-		tombstones: make(map[string]*tombstones),
-		openedFrom: make(map[netip.Prefix]int),
-		wards:      make(map[string][]ward),
-		shadows:    make(map[string]*shadow),
-		refusals:   newRefusals(),
+		cfg:             cfg,
+		tickets:         newTicketAuthority(cfg),
+		rooms:           make(map[string]*Conference),
+		byID:            make(map[string]*Conference),
+		streams:         make(map[string]map[*Conference]int),
+		tombstones:      make(map[string]*tombstones),
+		openedFrom:      make(map[netip.Prefix]int),
+		standbySessions: make(map[string][]standbySession),
+		shadows:         make(map[string]*shadow),
+		refusals:        newRefusals(),
 	}
 }
 
