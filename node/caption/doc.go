@@ -50,7 +50,7 @@
 //	 "key": "..."}               moderators only; "" if there is none, or if it is withheld from a stand-in
 //
 // omissions says whose speech is not captioned while automatic captions run. It names ten for each reason, and counts the
-// others in more. The reasons are no-server (their node has no speech server), server-failing, old-node, encryption, and
+// others in more. The reasons are no-server (their node has no speech server), server-failing, encryption, and
 // old-page: the built-in page has <captions xmlns="urn:atoll:captions"/> in its presence if it shows the notice.
 //
 // The captioner's URL is <base>/closedcaption?id=<room>&signature=<key>, where <base>/<room> is the meeting's link. It

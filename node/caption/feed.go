@@ -36,7 +36,7 @@ func (f *Feed) Publish(now time.Time, c Caption) {
 		return
 	}
 	age := func(t time.Time) time.Duration { return min(max(now.Sub(t), 0), wire.MaxCaptionAge) }
-	f.room.Peers.Broadcast(wire.CaptionsVersion, wire.Caption{
+	f.room.Peers.Broadcast(wire.Caption{
 		Room: f.room.JID, ID: c.ID, Speaker: c.Speaker, Name: c.Name, Language: c.Language, Text: c.Text,
 		StartAge: age(c.Start), EndAge: age(c.End), Interim: c.Interim, Typed: c.Typed, Gap: c.Gap, Sealed: c.Sealed, Receipt: c.Receipt,
 	})

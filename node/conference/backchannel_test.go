@@ -277,21 +277,6 @@ func TestOnlyModeratorsOpenPollsToViewers(t *testing.T) {
 	})
 }
 
-// releasedPeers is a mesh whose other nodes announce the version before viewers could ask.
-type releasedPeers struct{ Mesh }
-
-func (releasedPeers) PeerVersion(identity.Name) int { return wire.ViewersVersion - 1 }
-
-func TestViewersCannotAskAnOlderSequencer(t *testing.T) {
-	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
-		c.nodes[1].rooms.cfg.Mesh = releasedPeers{c.nodes[1].rooms.cfg.Mesh}
-		c.at(0).commandBroadcast("start")
-		v := c.nodes[1].textViewer(1, "")
-		wait(time.Second)
-		v.want(t, "index", `"asking":false`)
-	})
-}
-
 func TestHiddenResultsAreHiddenFromViewersAndOfViewers(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		host := c.at(0)

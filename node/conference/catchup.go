@@ -30,13 +30,13 @@ type backlog struct {
 	seen        map[identity.Name]room.ShardVersion // what the client has seen of the shards that are not replayed yet
 	others      []string                            // the occupants it lists, except absentees; nil once it knows who has left
 	afterCrash  bool                                // its node crashed, which not every node knows yet
-	crashedNode identity.Name                       // "" in a record of an older release
+	crashedNode identity.Name
 	started     time.Time
 	deadline    time.Time // when missing shards are given up
 }
 
 func (b *backlog) mayHaveCrashed(node identity.Name) bool {
-	return b.afterCrash && (b.crashedNode == "" || b.crashedNode == node)
+	return b.afterCrash && b.crashedNode == node
 }
 
 // catchUp replays to an arrival the presence and messages that it missed during its hand-over.
@@ -133,7 +133,7 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 	for _, x := range o.Absent {
 		absent[x.Endpoint] = x.Deadline
 	}
-	if a.AfterCrash && o.Node != "" {
+	if a.AfterCrash {
 		p.backlog.crashedNode = identity.Name(o.Node)
 		for _, id := range o.Others[min(int(o.RemoteOthers), len(o.Others)):] {
 			absent[id] = now.Add(resumeTimeout)

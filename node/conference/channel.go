@@ -197,7 +197,7 @@ func (c *channels) relay(p *participant, to room.EndpointID, m bridge.Message) {
 	}
 	f := wire.EndpointMessage{Room: c.JID, From: p.endpoint, To: to, JSON: bridge.Encode(m)}
 	if to == "" {
-		c.Peers.Broadcast(0, f)
+		c.Peers.Broadcast(f)
 	} else if r := c.roster.remote[to]; r != nil {
 		c.Peers.Send(r.node, f)
 	}

@@ -196,7 +196,7 @@ func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Comma
 		return nil // the MUC hides this occupant: its JID may belong to somebody else
 	}
 	c.applyFor(now, requester, c.MUC.Handle(now, requester.occupant.JID, st))
-	if st.Local == "message" && c.Peers.PeerVersion(from) >= wire.ModulesVersion {
+	if st.Local == "message" {
 		c.Peers.Send(from, wire.CommandDone{Room: c.JID, ID: f.ID})
 	}
 	return nil

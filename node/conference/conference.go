@@ -7,7 +7,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -90,16 +89,6 @@ func (c *Conference) newMUC() *muc.Room {
 		MayAssign:  c.state.mayAssign,
 		Audited:    c.auditor.hasTrail,
 		Lost:       func(nick string) bool { return c.roster.lost[room.EndpointID(nick)] },
-	}
-	config.NodeOf = func(nick string) string {
-		m, _ := c.Replica.Occupant(room.EndpointID(nick))
-		return string(m.Node)
-	}
-	config.NodeVersion = func(node string) int {
-		if identity.Name(node) == c.Self {
-			return wire.Version
-		}
-		return c.Peers.PeerVersion(identity.Name(node))
 	}
 	config.Throttle = func(now time.Time, jid string) muc.Throttle {
 		return c.rooms.guesses.at(now, c.JID, c.roster.session(jid).Network())

@@ -47,8 +47,8 @@
 //
 // The standby of a participant ([Rooms.StandBy]) follows a room that it does not hold: it keeps a read-only copy of the
 // replica and the history (follow.go). That is no conference and has no lease, so it takes no part in the meeting and
-// nothing counts it. An adoption after a crash opens the room with the copy at once. It waits only for live holders of an
-// older release, which cannot be followed. Every other entrance discards the copy and asks the cluster.
+// nothing counts it. An adoption after a crash opens the room with the copy at once. It waits only for live holders
+// that the copy lacks. Every other entrance discards the copy and asks the cluster.
 //
 // After a takeover, media flows while the stream is suspended, on the SSRCs that the client knows. A client without SSRC
 // rewriting gets new ones when it resumes, and only if sources have changed since its record. A client whose bridge channel

@@ -108,7 +108,7 @@ func (d *drawings) apply(now time.Time, p *participant, author string, request d
 	case drawing.Gesture:
 		g := room.Gesture{Surface: request.Surface, From: p.endpoint, Data: request.Data}
 		d.changes.AddGestures(g)
-		d.Peers.Broadcast(wire.DrawingVersion, wire.Drawing{Room: d.JID, Gestures: []room.Gesture{g}})
+		d.Peers.Broadcast(wire.Drawing{Room: d.JID, Gestures: []room.Gesture{g}})
 	case drawing.Erase:
 		changes = d.strokes.Erase(request.Erased)
 	default:

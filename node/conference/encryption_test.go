@@ -139,12 +139,12 @@ func TestMeetingsOfOneNameMerge(t *testing.T) {
 	}
 }
 
-func TestStrangerAtAnOlderNodeIsRemoved(t *testing.T) {
+func TestStrangerWhomANodeHasAdmittedIsRemoved(t *testing.T) {
 	for _, checks := range [][2]string{{ourCheck, ""}, {ourCheck, otherCheck}, {"", ourCheck}} {
 		inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
-			c.downgrade(0)
+			c.nodes[1].rooms.cfg.Modules = module.NewList() // so that it admits anybody
 			founder, member := c.nodes[0].client().joinWithCheck(checks[0]), c.nodes[1].client().joinWithCheck(checks[0])
-			stranger := c.nodes[0].client().joinWithCheck(checks[1])
+			stranger := c.nodes[1].client().joinWithCheck(checks[1])
 			if !founder.sees(member) || !member.sees(founder) || founder.sees(stranger) || stranger.sees(stranger) || !stranger.wasTold("This meeting is") {
 				t.Errorf("%q: the members meet: %t, the stranger stays: %t", checks, founder.sees(member), stranger.sees(stranger))
 			}

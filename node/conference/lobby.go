@@ -95,7 +95,7 @@ func (w *waitingRoom) withdraw() {
 }
 
 func (w *waitingRoom) publish(p lobby.Publish) {
-	w.Peers.Broadcast(wire.ModulesVersion, wire.Lobby{Room: w.JID, Guests: p.Guests, Denied: p.Denied})
+	w.Peers.Broadcast(wire.Lobby{Room: w.JID, Guests: p.Guests, Denied: p.Denied})
 }
 
 func (w *waitingRoom) apply(effects []lobby.Effect) {

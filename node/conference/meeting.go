@@ -122,7 +122,7 @@ func (m *meeting) prepareArrival(now time.Time, o session.Occupancy) error {
 	return nil
 }
 
-// resume brings the interrupted meeting back if it has the id. A session of an older release names none.
+// resume brings the interrupted meeting back if it has the id, or if that is "".
 func (m *meeting) resume(now time.Time, id string) {
 	if s := m.registration.interrupted; s != nil && (id == "" || id == room.FieldMeeting.Get(s.Read(nil))) {
 		m.Effects.ApplyReplica(now, m.Replica.Resume(now, *s))

@@ -52,7 +52,6 @@ func (*noMesh) Prime(_, _ identity.Name) {}
 
 func (*noMesh) SendVia(_, _ identity.Name, _ wire.Flow, _ link.Class, _ []byte) {}
 
-func (*noMesh) PeerVersion(identity.Name) int                               { return 0 }
 func (*noMesh) Budget(identity.Name) (int, bool)                            { return 0, false }
 func (*noMesh) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
 

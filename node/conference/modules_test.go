@@ -2,18 +2,15 @@ package conference
 
 import (
 	"bytes"
-	"slices"
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-var fieldLecture = room.Field[bool]{Key: "lecture", Codec: room.Bool, Restricts: true, MinVersion: wire.Version}
+var fieldLecture = room.Field[bool]{Key: "lecture", Codec: room.Bool, Restricts: true}
 
 // lecture lets moderators forbid everybody else to send.
 var lecture = module.Module{
@@ -52,27 +49,6 @@ func (c *client) askLecture(id, request string) string {
 
 func (c *client) wasTold(text string) bool {
 	return c.count(func(st *stanza.Element) bool { return bytes.Contains(st.Bytes(), []byte(text)) }) > 0
-}
-
-// olderPeer is a mesh in which one node announces the previous protocol version.
-type olderPeer struct {
-	Mesh
-	name identity.Name
-}
-
-func (m olderPeer) PeerVersion(peer identity.Name) int {
-	if peer == m.name {
-		return 5
-	}
-	return m.Mesh.PeerVersion(peer)
-}
-
-// downgrade makes node i one that has no modules, and known to be so.
-func (c *cluster) downgrade(i int) {
-	for _, n := range c.nodes {
-		n.rooms.cfg.Mesh = olderPeer{n.rooms.cfg.Mesh, c.nodes[i].mesh.Name()}
-	}
-	c.nodes[i].rooms.cfg.Modules, c.nodes[i].rooms.cfg.Settings = module.NewList(), nil
 }
 
 func TestModuleVetoesSendersAtEveryNode(t *testing.T) {
@@ -121,22 +97,6 @@ func TestModuleVetoesSendersAtEveryNode(t *testing.T) {
 	})
 }
 
-func TestVetoedSenderOfAnOlderNodeIsRemoved(t *testing.T) {
-	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
-		c.nodes[1].rooms.cfg.Modules = module.NewList(lecture)
-		c.downgrade(0)
-		teacher, pupil := c.at(1), c.at(0)
-		wait(2 * time.Second)
-		if !teacher.sees(pupil) {
-			t.Fatal("the pupil is removed before the lecture")
-		}
-		teacher.askLecture("on", `<on xmlns="urn:test"/>`)
-		if teacher.sees(pupil) || pupil.sees(pupil) || !pupil.wasTold("sending is not allowed") {
-			t.Error("the older node's participant goes on sending")
-		}
-	})
-}
-
 func TestRoomSizeHoldsAtEveryNode(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		c.nodes[0].rooms.cfg.Settings = module.Settings{"max-room-size": "3"}
@@ -157,32 +117,6 @@ func TestRoomSizeHoldsAtEveryNode(t *testing.T) {
 			t.Error("the free place is not given")
 		}
 		wantFull(1, 2) // although the node with the setting has left the room
-	})
-}
-
-func TestRoomSizeHoldsAtAnOlderSequencer(t *testing.T) {
-	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
-		for _, n := range c.nodes {
-			n.rooms.cfg.Settings = module.Settings{"max-room-size": "4"}
-		}
-		c.downgrade(0)
-		all := []*client{c.at(0), c.at(1), c.at(2), c.at(0)}
-		extra := c.at(0)
-		if extra.sees(extra) || !extra.wasTold("the room is full") {
-			t.Error("the older node admits a fifth")
-		}
-
-		c.kill(c.nodes[1]) // the sequencer; the older node may be next in line
-		all = slices.Delete(all, 1, 2)
-		wait(10 * time.Second)
-		if extra := c.at(0); extra.sees(extra) {
-			t.Error("the older node admits a fifth after the sequencer's death")
-		}
-		for i, a := range all {
-			if slices.ContainsFunc(all, func(b *client) bool { return !a.sees(b) }) {
-				t.Errorf("participant %d has lost somebody", i)
-			}
-		}
 	})
 }
 

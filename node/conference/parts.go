@@ -164,7 +164,7 @@ func (c *Conference) buildParts() {
 	c.health = &mediaHealth{core: k, jingle: c.jingle}
 	c.modules = &modules{core: k, sources: c.sources, jingle: c.jingle}
 	c.speakers = &replication.Speakers{Room: &c.Room}
-	c.remotes = &remotes{core: k, jingle: c.jingle, standby: c.standby, speakers: c.speakers, exchange: c.exchange}
+	c.remotes = &remotes{core: k, jingle: c.jingle, standby: c.standby, exchange: c.exchange}
 	c.stats = &stats{core: k, sampler: c.sampler, remotes: c.remotes, exchange: c.exchange}
 
 	c.departures = &departures{

@@ -153,11 +153,10 @@ func TestLoneParticipantIsRecordedAtTwoNodes(t *testing.T) {
 	})
 }
 
-func TestRecordingLeavesOutTheUntoldAndTheEncrypted(t *testing.T) {
+func TestRecordingLeavesOutTheEncrypted(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		stores := c.giveStores(1)
-		c.downgrade(0)
-		host, remote, encrypting, untold := c.at(1), c.at(2), c.at(2), c.at(0)
+		host, remote, encrypting := c.at(1), c.at(2), c.at(2)
 		wait(2 * time.Second)
 		host.askJibri("start")
 		if store := stores[1]; !store.hears(remote) || !store.names(remote) || !store.hears(encrypting) {
@@ -167,9 +166,6 @@ func TestRecordingLeavesOutTheUntoldAndTheEncrypted(t *testing.T) {
 			`<jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled></presence>`)
 		if stores[1].hears(encrypting) {
 			t.Error("ciphertext is recorded as noise")
-		}
-		if stores[1].hears(untold) || stores[1].names(untold) {
-			t.Error("a participant is recorded whose node cannot tell it so")
 		}
 	})
 }
@@ -306,39 +302,6 @@ func TestPauseOutlastsTheSequencer(t *testing.T) {
 		host.askJibri("resume")
 		if !stores[1].hears(host) || !stores[2].hears(host) || host.lastOfRecording("paused") != "" {
 			t.Errorf("it has not resumed; the status is %q", host.recordingStatus())
-		}
-	})
-}
-
-// beforePauses is a mesh in which one node cannot pause.
-type beforePauses struct {
-	Mesh
-	node identity.Name
-}
-
-func (m beforePauses) PeerVersion(node identity.Name) int {
-	if node == m.node {
-		return module.PauseVersion - 1
-	}
-	return m.Mesh.PeerVersion(node)
-}
-
-func TestOlderNodeIsNotChosenDuringAPause(t *testing.T) {
-	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
-		stores := c.giveStores(0, 1, 2)
-		c.nodes[0].rooms.cfg.Mesh = beforePauses{c.nodes[0].rooms.cfg.Mesh, c.nodes[2].mesh.Name()}
-		host := c.at(0)
-		host.askJibri("start")
-		host.askJibri("pause")
-		c.kill(c.nodes[1])
-		wait(time.Minute)
-		if !stores[0].has(1, false) || !stores[2].has(0) {
-			t.Fatal("the older node is chosen, or the pause has ended")
-		}
-		host.askJibri("resume")
-		host.askJibri("pause")
-		if !stores[2].has(1) || host.lastOfRecording("paused") != "" {
-			t.Error("the older node does not record after the pause, or the next one is not refused")
 		}
 	})
 }

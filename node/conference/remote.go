@@ -7,7 +7,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
-	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -32,7 +31,6 @@ type remotes struct {
 	*core
 	jingle   *jingle
 	standby  *standby
-	speakers *replication.Speakers
 	exchange *exchange.Exchange
 }
 
@@ -127,7 +125,6 @@ func (rs *remotes) syncSources(now time.Time, r *remote) {
 			rs.Effects.ApplySFU(now, rs.SFU.SetVideoType(now, s.Name, s.VideoType, s.Muted))
 		}
 	}
-	rs.speakers.Monitor(r.member())
 	rs.exchange.RetainSources(r.occupant.Endpoint, r.occupant.Sources)
 }
 

@@ -169,12 +169,10 @@ func (c *client) wantOmissions(t *testing.T, want string, wantChat ...string) {
 func TestHostIsToldWhoIsLeftOut(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		c.giveStores(1)
-		c.downgrade(0)
-		host, guest, untold := c.at(1), c.at(1), c.at(0)
-		old, oldText := "old-node "+string(untold.id)+";", "Left out because their server is too old: "+string(untold.id)+"."
-		host.wantOmissions(t, old)
+		host, guest := c.at(1), c.at(1)
+		host.wantOmissions(t, "")
 		host.askJibri("start")
-		host.wantOmissions(t, old, oldText)
+		host.wantOmissions(t, "")
 
 		encrypt := func(on string) {
 			guest.send(`<presence to="` + testRoom + `/` + string(guest.id) + `" xmlns="jabber:client"><nick xmlns="http://jabber.org/protocol/nick">&lt;Bob %s</nick>` +
@@ -182,9 +180,9 @@ func TestHostIsToldWhoIsLeftOut(t *testing.T) {
 		}
 		const encrypted = "Left out because of end-to-end encryption: <Bob %s."
 		encrypt("true")
-		host.wantOmissions(t, "encryption "+string(guest.id)+";"+old, oldText, encrypted)
+		host.wantOmissions(t, "encryption "+string(guest.id)+";", encrypted)
 		encrypt("false")
-		host.wantOmissions(t, old, oldText, encrypted)
+		host.wantOmissions(t, "", encrypted)
 		guest.wantOmissions(t, "")
 	})
 }

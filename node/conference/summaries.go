@@ -50,7 +50,7 @@ func (s *summaries) exportForStandby(now time.Time, p *participant) []byte {
 // resume returns the meter of a participant that arrives from another node.
 func (s *summaries) resume(now time.Time, a Arrival) *summary.Meter {
 	meter, err := summary.Decode(a.Participant.Meter)
-	if err != nil { // an older release sends none
+	if err != nil { // the statistics must not cost the session
 		o := &a.Participant.Occupancy
 		if main := a.Participant.Main; main != nil {
 			o = &main.Occupancy

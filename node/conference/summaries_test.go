@@ -69,7 +69,7 @@ func TestBreakoutRoomBelongsToItsSession(t *testing.T) {
 	})
 }
 
-func TestSessionFromAnOlderReleaseIsPartial(t *testing.T) {
+func TestSessionWithoutAMeterIsPartial(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		var log summaryLog
 		from, to := c.nodes[0], c.nodes[1]

@@ -143,14 +143,13 @@ func TestRoomDoesNotFeelTheSizeOfItsAudience(t *testing.T) {
 	})
 }
 
-func TestBroadcastFollowsTheStageAndLeavesOutTheUntold(t *testing.T) {
+func TestBroadcastFollowsTheStage(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
-		c.downgrade(0)
-		host, guest, untold := c.at(1), c.at(2), c.at(0)
+		host, guest := c.at(1), c.at(2)
 		wait(2 * time.Second)
 		host.commandBroadcast("start")
 		s := c.nodes[1].spectate("")
-		film(3*time.Second, host, guest, untold)
+		film(3*time.Second, host, guest)
 		if !s.sees(host, 0) {
 			t.Error("the first camera is not on stage")
 		}
@@ -163,19 +162,14 @@ func TestBroadcastFollowsTheStageAndLeavesOutTheUntold(t *testing.T) {
 			wait(2 * time.Second)
 			return s.noise.Load() > 0
 		}
-		if !hears(guest) || hears(untold) {
-			t.Error("the mix does not have exactly those who know of the broadcast")
+		if !hears(guest) {
+			t.Error("the mix lacks another node's participant")
 		}
 
 		host.send(`<presence to="` + testRoom + `/` + string(host.id) + `" type="unavailable" xmlns="jabber:client"/>`)
-		film(3*time.Second, guest, untold)
+		film(3*time.Second, guest)
 		if !s.sees(guest, 0) || s.isRevoked() {
 			t.Error("the broadcast has not gone on without the node's last participant")
-		}
-		guest.send(`<presence to="` + testRoom + `/` + string(guest.id) + `" type="unavailable" xmlns="jabber:client"/>`)
-		film(3*time.Second, untold)
-		if s.sees(untold, 0) {
-			t.Error("a participant is shown whose node cannot tell it so")
 		}
 	})
 }

@@ -12,8 +12,6 @@ import (
 type Links interface {
 	// Send sends a frame about the room, and reports whether it was queued.
 	Send(to identity.Name, f wire.Frame) bool
-	// PeerVersion returns the newest wire version of a node.
-	PeerVersion(peer identity.Name) int
 	RTT(peer identity.Name) time.Duration
 }
 
@@ -29,11 +27,9 @@ type Peers struct {
 func (p *Peers) IsHolder(node identity.Name) bool    { return slices.Contains(p.Holders, node) }
 func (p *Peers) IsReachable(node identity.Name) bool { return slices.Contains(p.Reachable, node) }
 
-// Broadcast sends a frame to the holders that have at least a wire version.
-func (p *Peers) Broadcast(minVersion int, f wire.Frame) {
+// Broadcast sends a frame to the holders.
+func (p *Peers) Broadcast(f wire.Frame) {
 	for _, node := range p.Holders {
-		if minVersion == 0 || p.PeerVersion(node) >= minVersion {
-			p.Send(node, f)
-		}
+		p.Send(node, f)
 	}
 }

@@ -24,9 +24,9 @@ type moderation struct {
 func newModeration(mediaType string) moderation {
 	return moderation{
 		mediaType: mediaType,
-		field:     room.Field[bool]{Key: "moderated-" + mediaType, Codec: room.Bool, Restricts: true, MinVersion: hostVersion},
-		actor:     room.Field[string]{Key: "moderator-" + mediaType, Codec: room.String, MinVersion: hostVersion},
-		approval:  room.Field[string]{Key: "approved-" + mediaType + "/", Codec: room.String, MinVersion: hostVersion},
+		field:     room.Field[bool]{Key: "moderated-" + mediaType, Codec: room.Bool, Restricts: true},
+		actor:     room.Field[string]{Key: "moderator-" + mediaType, Codec: room.String},
+		approval:  room.Field[string]{Key: "approved-" + mediaType + "/", Codec: room.String},
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // fieldBallot holds all votes of one person, by the person's id, so that nobody is counted twice. Two sequencers can
 // write a ballot concurrently, and then every poll keeps its later vote.
 var fieldBallot = room.Field[string]{
-	Key: "ballot/", Codec: room.String, MinVersion: hostVersion, Confirmed: true, Expendable: 2,
+	Key: "ballot/", Codec: room.String, Confirmed: true, Expendable: 2,
 	Combine: func(earlier, later string) string {
 		merged := decodeBallot(later)
 		for key, v := range decodeBallot(earlier).votes {

@@ -26,12 +26,12 @@ const (
 
 var (
 	// fieldBreakout is a breakout room, by its id.
-	fieldBreakout = room.Field[breakout]{Key: "breakout/", Codec: jsonCodec[breakout](), MinVersion: hostVersion}
+	fieldBreakout = room.Field[breakout]{Key: "breakout/", Codec: jsonCodec[breakout]()}
 	// fieldBreakoutCount counts the breakout rooms that were ever added.
-	fieldBreakoutCount = room.Field[int]{Key: "breakouts", Codec: room.Count, Rank: func(n int) int { return n }, MinVersion: hostVersion}
+	fieldBreakoutCount = room.Field[int]{Key: "breakouts", Codec: room.Count, Rank: func(n int) int { return n }}
 	// fieldRecallAt is when everybody is called back to the main room, in Unix seconds.
-	fieldRecallAt  = room.Field[int]{Key: "recall-at", Codec: room.Count, Merge: room.LastWins, MinVersion: hostVersion}
-	fieldBroadcast = room.Field[broadcast]{Key: "broadcast", Codec: jsonCodec[broadcast](), MinVersion: hostVersion}
+	fieldRecallAt  = room.Field[int]{Key: "recall-at", Codec: room.Count, Merge: room.LastWins}
+	fieldBroadcast = room.Field[broadcast]{Key: "broadcast", Codec: jsonCodec[broadcast]()}
 )
 
 type breakout struct {

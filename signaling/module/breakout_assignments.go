@@ -24,11 +24,11 @@ const (
 var (
 	// fieldAssignments lists where moderators have last sent people, as "<ID>,<place>,<Unix milliseconds>" separated by
 	// spaces. Its subject numbers the parts of the list.
-	fieldAssignments = room.Field[string]{Key: "assigned/", Codec: room.String, MinVersion: groupsVersion, Expendable: 2}
+	fieldAssignments = room.Field[string]{Key: "assigned/", Codec: room.String, Expendable: 2}
 	// fieldRecalled is when everybody was last called back to the main room, in Unix milliseconds.
-	fieldRecalled = room.Field[int]{Key: "recalled", Codec: room.Count, Rank: func(n int) int { return n }, MinVersion: groupsVersion}
+	fieldRecalled = room.Field[int]{Key: "recalled", Codec: room.Count, Rank: func(n int) int { return n }}
 	// fieldClosed says that only moderators choose their room.
-	fieldClosed = room.Field[bool]{Key: "breakout-closed", Codec: room.Bool, MinVersion: groupsVersion}
+	fieldClosed = room.Field[bool]{Key: "breakout-closed", Codec: room.Bool}
 )
 
 // assignment is the room that a person was sent to. Unlike a move it outlasts the occupancy, until the next recall.

@@ -9,7 +9,7 @@ import (
 )
 
 // fieldHelp lists the ids of the breakout rooms that ask for a moderator, separated by spaces.
-var fieldHelp = room.Field[string]{Key: "breakout-help", Codec: room.String, MinVersion: groupsVersion}
+var fieldHelp = room.Field[string]{Key: "breakout-help", Codec: room.String}
 
 // askingRooms leaves out the rooms that were removed, and those that a moderator has come to.
 func askingRooms(r Room) []string {

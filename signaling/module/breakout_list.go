@@ -92,7 +92,7 @@ func listOutputs(r Room) map[string]string {
 			outputs[string(mode)] = RecordingOn
 		}
 	}
-	if showsPaused(r, r.State) {
+	if IsPaused(r.State) {
 		outputs[string(File)] = "paused"
 	}
 	if CurrentBroadcast(r.State).On {

@@ -23,9 +23,9 @@ const (
 var (
 	// fieldMove asks occupants to change rooms. Its subject is "<Unix milliseconds>.<number>", and its value the id of
 	// the breakout room, empty for the main room, and the nicks or [everybody], separated by spaces.
-	fieldMove = room.Field[string]{Key: "move/", Codec: room.String, MinVersion: hostVersion, Expendable: 3}
+	fieldMove = room.Field[string]{Key: "move/", Codec: room.String, Expendable: 3}
 	// fieldMovesExpire is when the last move expires, in Unix seconds.
-	fieldMovesExpire = room.Field[int]{Key: "moves-expire", Codec: room.Count, Rank: func(n int) int { return n }, MinVersion: hostVersion}
+	fieldMovesExpire = room.Field[int]{Key: "moves-expire", Codec: room.Count, Rank: func(n int) int { return n }}
 )
 
 type move struct {

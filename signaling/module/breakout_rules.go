@@ -9,14 +9,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// groupsVersion is the first protocol version whose breakout rooms inherit the rules and can be closed (wire.GroupsVersion).
-const groupsVersion = 17
-
 var (
 	// fieldInherited is, in a breakout room, the value that a key had in the main room when it was last copied.
-	fieldInherited = room.Field[string]{Key: "inherited/", Codec: room.String, MinVersion: groupsVersion}
+	fieldInherited = room.Field[string]{Key: "inherited/", Codec: room.String}
 	// fieldGroupsTalk exempts the breakout rooms from the main room's rules for microphones.
-	fieldGroupsTalk = room.Field[bool]{Key: "breakout-talk", Codec: room.Bool, Merge: room.LastWins, MinVersion: groupsVersion}
+	fieldGroupsTalk = room.Field[bool]{Key: "breakout-talk", Codec: room.Bool, Merge: room.LastWins}
 )
 
 // RulesForGroups returns the fields of a main room that its breakout rooms inherit.

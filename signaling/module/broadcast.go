@@ -11,9 +11,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// BroadcastVersion is the first protocol version whose nodes tell their clients of broadcasts (wire.BroadcastVersion).
-const BroadcastVersion = 10
-
 // NSBroadcast is the namespace of a moderator's requests about the broadcast and the keys.
 const NSBroadcast = "urn:atoll:broadcast"
 
@@ -30,7 +27,7 @@ type Broadcast struct {
 
 // FieldBroadcast says whether viewers may watch. Of concurrent writes, switching off wins.
 var FieldBroadcast = room.Field[Broadcast]{
-	Key: "audience", Codec: jsonCodec[Broadcast](), MinVersion: BroadcastVersion,
+	Key: "audience", Codec: jsonCodec[Broadcast](),
 	Rank: func(b Broadcast) int {
 		if b.On {
 			return 0

@@ -22,8 +22,8 @@ type key struct {
 
 // Of two keys that were made during a partition, the earlier one is more likely to be in use.
 var (
-	fieldStreamKey = room.Field[key]{Key: "streamkey", Codec: jsonCodec[key](), Merge: room.FirstWins, MinVersion: BroadcastVersion}
-	fieldViewerKey = room.Field[key]{Key: "viewerkey", Codec: jsonCodec[key](), Merge: room.FirstWins, MinVersion: BroadcastVersion}
+	fieldStreamKey = room.Field[key]{Key: "streamkey", Codec: jsonCodec[key](), Merge: room.FirstWins}
+	fieldViewerKey = room.Field[key]{Key: "viewerkey", Codec: jsonCodec[key](), Merge: room.FirstWins}
 
 	keyFields = [...]room.Field[key]{fieldStreamKey, fieldViewerKey}
 	// allKeyFields has the captioner's key too, which is made by itself.

@@ -5,24 +5,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 func broadcastRequest(action string) *stanza.Element {
 	return stanza.New(NSBroadcast, "broadcast", "action", action)
-}
-
-func TestRemovalVersion(t *testing.T) {
-	if RemovalVersion != wire.RemovalVersion {
-		t.Errorf("%d here, %d in wire", RemovalVersion, wire.RemovalVersion)
-	}
-}
-
-func TestBroadcastVersion(t *testing.T) {
-	if BroadcastVersion != wire.BroadcastVersion {
-		t.Errorf("%d here, %d in wire", BroadcastVersion, wire.BroadcastVersion)
-	}
 }
 
 func TestOnlyModeratorsSwitchAndSeeKeys(t *testing.T) {

@@ -12,9 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// CaptionsVersion is the first protocol version whose nodes tell their clients of captions (wire.CaptionsVersion).
-const CaptionsVersion = 18
-
 // NSCaptions is the namespace of a moderator's requests about captions.
 const NSCaptions = "urn:atoll:captions"
 
@@ -38,7 +35,7 @@ type Captions struct {
 
 // FieldCaptions switches automatic captions. Of concurrent writes, switching off wins.
 var FieldCaptions = room.Field[Captions]{
-	Key: "captions", Codec: jsonCodec[Captions](), MinVersion: CaptionsVersion,
+	Key: "captions", Codec: jsonCodec[Captions](),
 	Rank: func(c Captions) int {
 		if c.On {
 			return 0
@@ -56,7 +53,7 @@ func CurrentCaptions(state room.Reader) Captions {
 	return c
 }
 
-// The reasons why speech is not captioned, besides [OmittedEncryption] and [OmittedOldNode].
+// The reasons why speech is not captioned, besides [OmittedEncryption].
 const (
 	OmittedNoServer      OmissionReason = "no-server"
 	OmittedServerFailing OmissionReason = "server-failing"

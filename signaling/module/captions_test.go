@@ -3,15 +3,8 @@ package module
 import (
 	"testing"
 
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
-
-func TestCaptionsVersion(t *testing.T) {
-	if CaptionsVersion != wire.CaptionsVersion {
-		t.Errorf("%d here, %d in wire", CaptionsVersion, wire.CaptionsVersion)
-	}
-}
 
 func TestStoppedCaptionsStayStopped(t *testing.T) {
 	f := newFixture(t, captions)

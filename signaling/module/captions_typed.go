@@ -19,9 +19,9 @@ type typist struct {
 
 var (
 	// fieldTypist lists who may type captions, in JSON.
-	fieldTypist = room.Field[string]{Key: "typists", Codec: room.String, Merge: room.LastWins, MinVersion: CaptionsVersion}
+	fieldTypist = room.Field[string]{Key: "typists", Codec: room.String, Merge: room.LastWins}
 	// fieldCaptionKey admits a captioner's software.
-	fieldCaptionKey = room.Field[key]{Key: "captionkey", Codec: jsonCodec[key](), Merge: room.LastWins, MinVersion: CaptionsVersion}
+	fieldCaptionKey = room.Field[key]{Key: "captionkey", Codec: jsonCodec[key](), Merge: room.LastWins}
 )
 
 func readTypists(state room.Reader) (all []typist) {

@@ -10,9 +10,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// DrawingVersion is the first protocol version whose nodes keep drawings (wire.DrawingVersion).
-const DrawingVersion = 17
-
 const (
 	maxShareSurfaces = 3
 	surfaceIDLength  = 12
@@ -24,11 +21,11 @@ const (
 
 var (
 	// fieldShares lists the surfaces of screen shares as id:owner, separated by spaces.
-	fieldShares = room.Field[string]{Key: "surfaces", Codec: room.String, MinVersion: DrawingVersion}
+	fieldShares = room.Field[string]{Key: "surfaces", Codec: room.String}
 	// fieldBoard is the whiteboard in the same form. It is apart because each side of a partition ends the other's shares.
-	fieldBoard = room.Field[string]{Key: "whiteboard", Codec: room.String, MinVersion: DrawingVersion}
+	fieldBoard = room.Field[string]{Key: "whiteboard", Codec: room.String}
 	// FieldDrawers is set once a moderator has chosen who may draw. Of concurrent choices the stricter wins.
-	FieldDrawers = room.Field[string]{Key: "drawers", Codec: room.String, Rank: room.Prefer(drawersEveryone, drawersModerators), MinVersion: DrawingVersion}
+	FieldDrawers = room.Field[string]{Key: "drawers", Codec: room.String, Rank: room.Prefer(drawersEveryone, drawersModerators)}
 )
 
 // drawings keeps the surfaces and who may draw on them. The strokes are in signaling/drawing.

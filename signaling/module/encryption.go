@@ -12,9 +12,6 @@ import (
 // NSEncryption is the namespace of the web client's end-to-end encryption.
 const NSEncryption = "urn:atoll:e2ee"
 
-// encryptionVersion is the first protocol version whose nodes compare check values.
-const encryptionVersion = 9
-
 const checkLength = 22 // 16 bytes in base64url
 
 // Encryption says that a meeting is encrypted end to end.
@@ -27,7 +24,7 @@ type Encryption struct {
 // FieldEncryption is not set in a meeting that runs in clear. When a node of an older release merges two meetings, an
 // encrypted one therefore wins over one in clear. Of two encrypted ones the older wins.
 var FieldEncryption = room.Field[Encryption]{
-	Key: "e2ee", Codec: jsonCodec[Encryption](), Restricts: true, MinVersion: encryptionVersion,
+	Key: "e2ee", Codec: jsonCodec[Encryption](), Restricts: true,
 	Combine: func(earlier, later Encryption) Encryption {
 		if later.Since < earlier.Since {
 			return later

@@ -9,9 +9,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// InterpretationVersion is the first protocol version whose nodes keep interpreters out of the floor (wire.InterpretationVersion).
-const InterpretationVersion = 18
-
 // NSInterpretation is the namespace of requests about interpreters.
 const NSInterpretation = "urn:atoll:interpretation"
 
@@ -25,7 +22,7 @@ const (
 var channelLanguage = regexp.MustCompile(`^[a-z]{2,3}(-[A-Za-z0-9]{2,8}){0,3}$`)
 
 // FieldInterpreters lists the interpreters as id:language, separated by spaces. [Interpreters] reads it.
-var FieldInterpreters = room.Field[string]{Key: "interpreters", Codec: room.String, MinVersion: InterpretationVersion}
+var FieldInterpreters = room.Field[string]{Key: "interpreters", Codec: room.String}
 
 // Interpreter is a person who is assigned to a language, whether present or not.
 type Interpreter struct {
@@ -112,15 +109,13 @@ func handleInterpretation(r Room, req *Request) ([]room.Write, *Refusal) {
 
 func assignInterpreter(r Room, assigned Interpreter) ([]room.Write, *Refusal) {
 	all := Interpreters(r.State)
-	present := slices.DeleteFunc(slices.Clone(r.Occupants()), func(o Occupant) bool { return o.ID != assigned.ID || o.ChatOnly })
+	isPresent := slices.ContainsFunc(r.Occupants(), func(o Occupant) bool { return o.ID == assigned.ID && !o.ChatOnly })
 	switch at := all.index(assigned.ID); {
 	case !channelLanguage.MatchString(assigned.Language):
 		return nil, NotAcceptable("want a language tag, such as es or pt-BR")
-	case slices.ContainsFunc(present, r.cannotInterpret):
-		return nil, notAllowed("the participant's node is too old to keep an interpreter out of the floor")
 	case at >= 0:
 		all[at] = assigned
-	case len(present) == 0:
+	case !isPresent:
 		return nil, notFound("no such participant")
 	case len(all) >= maxInterpreters:
 		return nil, OverLimit("a meeting has at most %d interpreters", maxInterpreters)
@@ -128,14 +123,6 @@ func assignInterpreter(r Room, assigned Interpreter) ([]room.Write, *Refusal) {
 		all = append(all, assigned)
 	}
 	return all.writes(), nil
-}
-
-func (r Room) cannotInterpret(o Occupant) bool {
-	if r.NodeOf == nil {
-		return false
-	}
-	version := r.NodeVersion(r.NodeOf(o.Nick))
-	return version > 0 && version < InterpretationVersion
 }
 
 func unassignInterpreter(state room.Reader, id string) []room.Write {

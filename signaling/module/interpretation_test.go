@@ -55,9 +55,6 @@ func TestRefusedAssignments(t *testing.T) {
 		f.request(alice, assignRequest(id, "es"), "item-not-found: no such participant")
 	}
 	f.request(alice, stanza.New(NSInterpretation, "other"), "bad-request: want assign, unassign or floor")
-	f.room.NodeOf = func(nick string) string { return nick }
-	f.room.NodeVersion = func(node string) int { return map[string]int{"carol": InterpretationVersion - 1}[node] }
-	f.request(alice, assignRequest("c", "es"), "not-allowed: the participant's node is too old to keep an interpreter out of the floor")
 	for i := range maxInterpreters {
 		id := strconv.Itoa(10_000_000 + i)
 		f.occupants = append(f.occupants, Occupant{ID: id})

@@ -11,9 +11,6 @@ import (
 
 const nsJitmeet = "http://jitsi.org/jitmeet"
 
-// hostVersion is the first protocol version with the modules for hosts (wire.ModulesVersion).
-const hostVersion = 8
-
 // object is a JSON object.
 type object = map[string]any
 

@@ -78,15 +78,6 @@ func (m *Module) JID(domain string) string {
 	return m.Address + "." + domain
 }
 
-// MinVersion returns the first protocol version that knows all fields of the module.
-func (m *Module) MinVersion() int {
-	version := 0
-	for _, f := range m.Fields {
-		version = max(version, f.MinVersion)
-	}
-	return version
-}
-
 // Owns reports whether a key of the room state belongs to the module.
 func (m *Module) Owns(key string) bool { return declares(m.Fields, key) }
 
@@ -154,50 +145,6 @@ func (l *List) ClientConfig() map[string]any {
 		maps.Copy(all, m.ClientConfig)
 	}
 	return all
-}
-
-// RequiredVersion returns the protocol version that the sequencer of a room needs: that of every module which takes
-// requests, has a timer running or has a field set.
-func (l *List) RequiredVersion(r Room) int {
-	version := 0
-	if len(r.MainRules) > 0 {
-		version = groupsVersion
-	}
-	for m := range l.Each {
-		if m.MinVersion() <= version {
-			continue
-		}
-		isSet := func(f room.Rule) bool { return r.State[f.Key] != "" }
-		if m.Administered || m.Handle != nil || m.Configure != nil || m.Next != nil && !m.Next(r).IsZero() || slices.ContainsFunc(m.Fields, isSet) {
-			version = m.MinVersion()
-		}
-	}
-	return version
-}
-
-// Unenforced returns the keys of the restrictions in a room state that a node of a protocol version does not enforce.
-func (l *List) Unenforced(state room.Reader, version int) []string {
-	var keys []string
-	for _, key := range l.Schema.Restricting() {
-		if rule := l.Schema.Rule(key); rule.MinVersion > version && rule.Restricts(state.Value(key)) {
-			keys = append(keys, key)
-		}
-	}
-	return keys
-}
-
-// Ignored returns the names of the settings that differ from their default and that a node of a protocol version does
-// not have.
-func (l *List) Ignored(settings Settings, version int) []string {
-	var names []string
-	for _, m := range l.Modules {
-		for _, s := range m.Settings {
-			if m.MinVersion() > version && settings.Get(s) != s.Default {
-				names = append(names, s.Name)
-			}
-		}
-	}
-	return names
 }
 
 // Configure returns the writes that a submitted configuration form asks for, or the first refusal.

@@ -16,7 +16,7 @@ var (
 	// FieldMembersOnly admits only people with an affiliation. The others wait in the lobby.
 	FieldMembersOnly = room.Field[bool]{Key: "membersonly", Codec: room.Bool, Rank: room.Prefer(false, true), Restricts: true}
 	// fieldRuleApplied says that the operator's rule or the stored room has switched the lobby on, so that a moderator can switch it off.
-	fieldRuleApplied = room.Field[bool]{Key: "lobbyrule", Codec: room.Bool, MinVersion: hostVersion}
+	fieldRuleApplied = room.Field[bool]{Key: "lobbyrule", Codec: room.Bool}
 )
 
 var settingLobby = roomsSetting("lobby", "rooms that start with their lobby on")

@@ -18,7 +18,7 @@ const (
 )
 
 // fieldMetadata is one member of the metadata, as JSON.
-var fieldMetadata = room.Field[string]{Key: "meta/", Codec: room.String, MinVersion: hostVersion}
+var fieldMetadata = room.Field[string]{Key: "meta/", Codec: room.String}
 
 // serverKeys are the members that Jitsi's clients take for the server's word. With services, a moderator could give
 // everybody a TURN server of its own.

@@ -48,8 +48,8 @@
 // # Polls
 //
 // An open poll is Jitsi's: everybody gets each vote with its voter. A private one (polls_private.go) is "anonymous", or
-// "hidden" until it is closed, or both. It has the commands new-private-poll and answer-private-poll, which an older
-// sequencer refuses. It is announced like any poll, but its answers and its kind are in the member "private", and older
+// "hidden" until it is closed, or both. It has the commands new-private-poll and answer-private-poll.
+// It is announced like any poll, but its answers and its kind are in the member "private", and older
 // clients see one answer that says that they cannot vote. Its votes are never sent one by one. Everybody gets poll-totals:
 // how many have "voted", then "counts" unless they are hidden, and with those "voters" unless it is anonymous. A voter gets
 // own-vote, as do all devices of an account in an open poll. A vote replaces that of the same seat or account.
@@ -137,20 +137,6 @@
 // The web client's presence has <e2ee xmlns="urn:atoll:e2ee" check="..."/> if its link has a key. The first occupant
 // gives the meeting its check value, or none (encryption.go). A join that differs is refused with
 // <encryption reason="required|mismatch|clear"/> in that namespace. Such a meeting is never recorded or broadcast.
-//
-// # Older nodes
-//
-// A node replicates fields that it does not know, but does not enforce them. Each field therefore names the first
-// protocol version that does, and newer nodes close the gap with means that every release obeys:
-//
-//   - When the room needs a module that the sequencer is too old for ([List.RequiredVersion]), a newer node that has
-//     participants in the room takes the sequencer's role over.
-//   - The sequencer runs Admit and MaySend for the occupants of a node that is too old for a restriction, as soon as it
-//     learns of them, and kicks those whom the module refuses. Admit knows no password then. Such an occupant is in the
-//     room for one round trip between the nodes. Occupants who were there before the restriction have only their
-//     sources checked, except in a stored room, which removes all of them.
-//   - A room that only old nodes hold has no such field. When the operator has set something that an old member of the
-//     cluster ignores ([List.Ignored]), atoll doctor says so.
 package module
 
 import (
@@ -169,8 +155,6 @@ type Module struct {
 	Fields []room.Rule
 	// Weighty says that changes of Fields must reach the clients' room tickets at once, as restrictions do.
 	Weighty bool
-	// Administered says that kicks and bans write Fields, so every room needs a sequencer that knows them.
-	Administered bool
 	// Settings become flags, environment variables and keys of the settings file.
 	Settings []Setting
 	// SettingsChanged runs at the sequencer when the operator changes the settings during a meeting.
@@ -228,7 +212,7 @@ type Module struct {
 	MaySend func(r Room, o Occupant, source room.Source) bool
 
 	// Next returns when Tick is due, the zero time for never. A Tick that leaves the time in the past is repeated after
-	// a second. The room keeps the result until it changes, so Next must not depend on other nodes' versions or on logins.
+	// a second. The room keeps the result until it changes, so Next must not depend on logins.
 	Next func(r Room) time.Time
 	// Tick returns writes, and the occupants who are kicked after them, whichever node serves them.
 	Tick func(now time.Time, r Room) ([]room.Write, []Expulsion)
@@ -300,10 +284,6 @@ type Room struct {
 	Omissions []Omission
 	// Captioning is what the nodes can caption, as this node has last found.
 	Captioning Captioning
-	// NodeVersion returns the newest protocol version of a node, or 0 if that is unknown. It may be nil.
-	NodeVersion func(node string) int
-	// NodeOf returns the node that serves an occupant. It is nil if NodeVersion is.
-	NodeOf func(nick string) string
 	// RecordRight returns what the login of a local client says about recording, nil if nothing. It may be nil.
 	RecordRight func(jid string, mode RecordingMode) *bool
 }
@@ -401,8 +381,6 @@ type Applicant struct {
 	// HasPlace says that admitting the applicant does not make the room larger: it is checked again after a merge, or it
 	// returns with a ticket while its previous occupancy is still shown.
 	HasPlace bool
-	// AtOlderNode says that a node has admitted the applicant which is too old for the module that is asked.
-	AtOlderNode bool
 	// Knows reports whether the applicant joined with a password. The comparison takes constant time.
 	Knows func(password string) bool
 	// Throttle counts a guess of the password, and returns how long the applicant must wait before one is judged. It is

@@ -13,7 +13,7 @@ const recordRetryDelay = 15 * time.Second
 var SettingRecordRequired = roomsSetting("record-required", "rooms that must be recorded")
 
 // fieldRecordRequired makes the obligation hold at nodes that lack the setting.
-var fieldRecordRequired = room.Field[bool]{Key: "recordrequired", Codec: room.Bool, Restricts: true, MinVersion: RemovalVersion}
+var fieldRecordRequired = room.Field[bool]{Key: "recordrequired", Codec: room.Bool, Restricts: true}
 
 // obligation forwards only media that is being recorded. The modules that offer a way around a recording ask
 // [Room.mustRecord]: its stop, encrypted links and breakout rooms.

@@ -17,14 +17,12 @@ type OmissionReason string
 const (
 	OmittedCodec      OmissionReason = "codec"
 	OmittedEncryption OmissionReason = "encryption"
-	OmittedOldNode    OmissionReason = "old-node"
 	OmittedBreakout   OmissionReason = "breakout" // names nobody
 )
 
 var omissionTexts = map[OmissionReason]string{
 	OmittedCodec:      "The video of %s is kept, but stays dark in the recording until the operator sets up ffmpeg.",
 	OmittedEncryption: "Left out because of end-to-end encryption: %s.",
-	OmittedOldNode:    "Left out because their server is too old: %s.",
 	OmittedBreakout:   "People in breakout rooms are left out.%s",
 }
 

@@ -2,7 +2,6 @@ package module
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -10,13 +9,10 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// PauseVersion is the first protocol version whose nodes pause a recording (wire.PauseVersion).
-const PauseVersion = 16
-
 // maxPauses bounds the parts that are joined at the end.
 const maxPauses = 100
 
-// pause is the last pause of a file. It is no part of [Recording], because an older sequencer would drop it from there.
+// pause is the last pause of a file.
 type pause struct {
 	ID     string `json:"id"` // of the recording
 	Paused bool   `json:"paused,omitempty"`
@@ -37,7 +33,7 @@ func (p pause) set(now time.Time, paused bool, by string) pause {
 	return p
 }
 
-// skippedUntil returns the milliseconds of all pauses. Those that an older sequencer has handled are missing.
+// skippedUntil returns the milliseconds of all pauses.
 func (p pause) skippedUntil(now time.Time) int64 {
 	if p.Since == 0 {
 		return p.Skipped
@@ -56,7 +52,7 @@ func elapsed(now time.Time, state room.Reader, file Recording) time.Duration {
 
 // A pause wins over a concurrent resumption: those who were told of it must not be recorded unawares.
 var fieldPause = room.Field[pause]{
-	Key: "recordingpause", Codec: jsonCodec[pause](), MinVersion: PauseVersion,
+	Key: "recordingpause", Codec: jsonCodec[pause](),
 	Rank: func(p pause) int { return slices.Index([]bool{false, true}, p.Paused) },
 }
 
@@ -68,7 +64,7 @@ var pausing = Module{
 
 	Changed: func(r Room, before room.Values, _ []string) (notices []Notice) {
 		file := CurrentRecording(r.State, File)
-		if file.Status != RecordingOn || CurrentRecording(before, File).ID != file.ID || showsPaused(r, before) == showsPaused(r, r.State) {
+		if file.Status != RecordingOn || CurrentRecording(before, File).ID != file.ID || IsPaused(before) == IsPaused(r.State) {
 			return nil
 		}
 		for _, p := range statusPresences(r, File, file) {
@@ -77,7 +73,7 @@ var pausing = Module{
 		return append(notices, Notice{To: func(o Occupant) bool { return o.Place == "" }, Children: []*stanza.Element{pauseMessage(r)}})
 	},
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
-		if showsPaused(r, r.State) && g.Occasion == Entered && to.Place == "" {
+		if IsPaused(r.State) && g.Occasion == Entered && to.Place == "" {
 			return []*stanza.Element{pauseMessage(r)}
 		}
 		return nil
@@ -99,13 +95,6 @@ func IsPaused(state room.Reader) bool {
 	return file.IsActive() && file.ID == p.ID
 }
 
-// showsPaused is false once an older sequencer has assigned a node that knows no pause, because that node records.
-func showsPaused(r Room, state room.Reader) bool {
-	return IsPaused(state) && !slices.ContainsFunc(strings.Fields(CurrentRecording(state, File).Nodes), func(node string) bool {
-		return r.NodeVersion != nil && r.NodeVersion(node) > 0 && r.NodeVersion(node) < PauseVersion
-	})
-}
-
 // handlePause pauses or resumes. Asking for the state that holds already succeeds, so that two moderators may ask at once.
 func handlePause(now time.Time, r Room, from Occupant, paused bool) ([]room.Write, *Refusal) {
 	file, last := CurrentRecording(r.State, File), fieldPause.Get(r.State)
@@ -125,8 +114,6 @@ func handlePause(now time.Time, r Room, from Occupant, paused bool) ([]room.Writ
 		return nil, notAllowed("this meeting must be recorded").because(errcode.MustBeRecorded)
 	case file.Status != RecordingOn:
 		return nil, &Refusal{Type: "wait", Condition: "unexpected-request", Text: "the recording has not begun", Code: errcode.RecordingNotRunning}
-	case slices.ContainsFunc(strings.Fields(file.Nodes), func(node string) bool { return r.NodeVersion == nil || r.NodeVersion(node) < PauseVersion }):
-		return nil, &Refusal{Type: "cancel", Condition: "feature-not-implemented", Text: "a server that records this meeting is too old to pause", Code: errcode.OutdatedNode}
 	case last.Count >= maxPauses:
 		return nil, OverLimit("a recording has at most %d pauses", maxPauses).because(errcode.TooManyPauses.With(maxPauses))
 	default:
@@ -145,7 +132,7 @@ func showPause(r Room, rec Recording, presences []Presence) []Presence {
 	if p.By != "" {
 		status.Set("pause_initiator", r.occupantJID(p.By))
 	}
-	if showsPaused(r, r.State) {
+	if IsPaused(r.State) {
 		status.Set("paused", "true")
 		hidden.Children = append(hidden.Children, stanza.New(nsClient, "show").WithText("away"), stanza.New(nsClient, "status").WithText(pauseText(r)))
 	}
@@ -153,7 +140,7 @@ func showPause(r Room, rec Recording, presences []Presence) []Presence {
 }
 
 func pauseText(r Room) string {
-	if showsPaused(r, r.State) {
+	if IsPaused(r.State) {
 		return "The recording is paused."
 	}
 	return "The recording continues."

@@ -9,9 +9,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// ChatVersion is the first protocol version with pinned messages (wire.ChatVersion).
-const ChatVersion = 17
-
 const (
 	maxPins   = 5
 	maxDigest = 64 // bytes
@@ -27,10 +24,10 @@ type pin struct {
 
 // fieldPin has the subject "<nick>/<id>", because only one sender's ids are unique. The latest write wins, so that the
 // end of a partition does not bring back what was deleted.
-var fieldPin = room.Field[pin]{Key: "pin/", Codec: jsonCodec[pin](), Merge: room.LastWins, MinVersion: ChatVersion, Expendable: 4}
+var fieldPin = room.Field[pin]{Key: "pin/", Codec: jsonCodec[pin](), Merge: room.LastWins, Expendable: 4}
 
 // fieldHadPins says that a client whose session has moved may show a pin that is gone.
-var fieldHadPins = room.Field[bool]{Key: "had-pins", Codec: room.Bool, MinVersion: ChatVersion}
+var fieldHadPins = room.Field[bool]{Key: "had-pins", Codec: room.Bool}
 
 func pinOf(from, id string) room.Field[pin] { return fieldPin.Of(from + "/" + id) }
 

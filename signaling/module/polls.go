@@ -30,10 +30,10 @@ const (
 
 var (
 	// fieldPoll is a [poll] as JSON, by the key of its id.
-	fieldPoll = room.Field[string]{Key: "poll/", Codec: room.String, MinVersion: hostVersion, Confirmed: true, Expendable: 1}
+	fieldPoll = room.Field[string]{Key: "poll/", Codec: room.String, Confirmed: true, Expendable: 1}
 	// fieldPollClosed says, by the same key, that a poll takes no more votes.
-	fieldPollClosed = room.Field[bool]{Key: "poll-closed/", Codec: room.Bool, MinVersion: hostVersion, Confirmed: true}
-	fieldHadPolls   = room.Field[bool]{Key: "had-polls", Codec: room.Bool, MinVersion: hostVersion}
+	fieldPollClosed = room.Field[bool]{Key: "poll-closed/", Codec: room.Bool, Confirmed: true}
+	fieldHadPolls   = room.Field[bool]{Key: "had-polls", Codec: room.Bool}
 )
 
 type poll struct {

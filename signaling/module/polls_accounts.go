@@ -7,7 +7,7 @@ import (
 )
 
 // fieldVoterAccount is the digest of the account to which a [fieldBallot] belongs, by the same id.
-var fieldVoterAccount = room.Field[string]{Key: "voter/", Codec: room.String, MinVersion: PrivatePollsVersion, Confirmed: true, Expendable: 2}
+var fieldVoterAccount = room.Field[string]{Key: "voter/", Codec: room.String, Confirmed: true, Expendable: 2}
 
 // devicesOf returns the other occupants who are logged in to the same account.
 func devicesOf(r Room, o Occupant) []Occupant {

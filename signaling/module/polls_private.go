@@ -12,9 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// PrivatePollsVersion is the first protocol version whose nodes know private polls (wire.PrivatePollsVersion).
-const PrivatePollsVersion = 17
-
 // substituteAnswer is the only answer of a private poll for clients and nodes that do not know such polls.
 const substituteAnswer = "This app cannot vote in this poll. Reload the page, or open the meeting in a browser."
 
@@ -27,10 +24,10 @@ type privacy struct {
 }
 
 // fieldPrivateVote is one person's vote in a private poll, by [poll.votePrefix] and the digest of the seat that voted
-// first (with the account, if another account has voted there). Older nodes do not know the field, so they cannot hand it out.
+// first (with the account, if another account has voted there).
 var fieldPrivateVote = room.Field[privateVote]{
 	Key: "vote/", Codec: room.Codec[privateVote]{Encode: privateVote.encode, Decode: decodePrivateVote},
-	MinVersion: PrivatePollsVersion, Confirmed: true, Expendable: 2,
+	Confirmed: true, Expendable: 2,
 	Combine: func(earlier, later privateVote) privateVote {
 		if earlier.at > later.at {
 			return earlier

@@ -10,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -128,16 +127,16 @@ func TestAnonymousVotesLookAlikeWhoeverCastsThem(t *testing.T) {
 	})
 }
 
-func TestPrivateVotesStayOutOfTheFieldsOfOlderNodes(t *testing.T) {
+func TestPrivateVotesStayOutOfTheOpenBallots(t *testing.T) {
 	f := newPrivateFixture(t, false, true)
 	before := maps.Clone(f.room.State)
 	f.request(laptop, answerPrivately(false, 1, true, false), accepted)
 	for key, value := range f.room.State {
-		if before[key] != value && All.Schema.Rule(key).MinVersion < PrivatePollsVersion {
+		if before[key] != value && strings.HasPrefix(key, fieldBallot.Key) {
 			t.Errorf("the vote has written %s", key)
 		}
 	}
-	f.commit(fieldBallot.Of("b").Set(pollKey("p") + ":1:1 Bob")) // as an older sequencer would
+	f.commit(fieldBallot.Of("b").Set(pollKey("p") + ":1:1 Bob")) // as a restored state may have
 	f.wantNotices(alice)
 	if got := strings.Join(f.greeting(alice), ""); strings.Contains(got, "Bob") {
 		t.Errorf("greeted with %s", got)
@@ -279,10 +278,4 @@ func TestMalformedPrivateVotesAreSkipped(t *testing.T) {
 	key := fieldPrivateVote.Key + pollKey("p")
 	f.commit(room.Write{Key: key + "?x", Value: "1"}, room.Write{Key: key + "?y", Value: strings.Repeat("z", 50)}, room.Write{Key: key, Value: "1"})
 	f.wantTotals("0,0", 0)
-}
-
-func TestPrivatePollsVersionIsThatOfTheWire(t *testing.T) {
-	if PrivatePollsVersion != wire.PrivatePollsVersion {
-		t.Errorf("%d here, %d in wire", PrivatePollsVersion, wire.PrivatePollsVersion)
-	}
 }

@@ -15,9 +15,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// ViewersVersion is the first protocol version whose nodes take questions and votes from viewers (wire.ViewersVersion).
-const ViewersVersion = 17
-
 const viewersIdentity = "viewers"
 
 // The limits of viewers' questions.
@@ -67,11 +64,11 @@ func (q Question) ID() string {
 }
 
 var (
-	fieldQuestion = room.Field[Question]{Key: "question/", Codec: jsonCodec[Question](), MinVersion: ViewersVersion, Expendable: 4}
+	fieldQuestion = room.Field[Question]{Key: "question/", Codec: jsonCodec[Question](), Expendable: 4}
 	// fieldQuestionsOff says that viewers cannot ask.
-	fieldQuestionsOff = room.Field[bool]{Key: "questions-off", Codec: room.Bool, MinVersion: ViewersVersion}
+	fieldQuestionsOff = room.Field[bool]{Key: "questions-off", Codec: room.Bool}
 	// fieldHadViewers says that the module has had anything to tell.
-	fieldHadViewers = room.Field[bool]{Key: "had-viewers", Codec: room.Bool, MinVersion: ViewersVersion}
+	fieldHadViewers = room.Field[bool]{Key: "had-viewers", Codec: room.Bool}
 )
 
 // viewers is the meeting's side of what the viewers of its broadcast send: questions, and votes in polls.

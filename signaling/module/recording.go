@@ -12,9 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// RecordingVersion is the first protocol version whose nodes tell their clients of recordings (wire.RecordingVersion).
-const RecordingVersion = 9
-
 // RecordingMode says where a recording goes. A room has at most one recording of each mode at a time.
 type RecordingMode string
 
@@ -75,10 +72,10 @@ func (r Recording) Ended(now time.Time, by, failure string) Recording {
 }
 
 // FieldRecording holds the recording of each mode.
-var FieldRecording = room.Field[Recording]{Key: "recording/", Codec: jsonCodec[Recording](), Combine: mergeRecordings, MinVersion: RecordingVersion}
+var FieldRecording = room.Field[Recording]{Key: "recording/", Codec: jsonCodec[Recording](), Combine: mergeRecordings}
 
 // fieldRecordRule is when the operator's rule started a recording, in Unix milliseconds. Once stopped, that stays stopped.
-var fieldRecordRule = room.Field[int64]{Key: "recordrule", Codec: jsonCodec[int64](), MinVersion: RecordingVersion}
+var fieldRecordRule = room.Field[int64]{Key: "recordrule", Codec: jsonCodec[int64]()}
 
 // mergeRecordings lets a stop win over the recording that it stopped, and any active recording over a failure: a node
 // that was cut off fails because it finds no recorder.

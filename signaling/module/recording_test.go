@@ -3,18 +3,7 @@ package module
 import (
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
-
-func TestRecordingVersion(t *testing.T) {
-	if RecordingVersion != wire.RecordingVersion {
-		t.Errorf("%d here, %d in wire", RecordingVersion, wire.RecordingVersion)
-	}
-	if PauseVersion != wire.PauseVersion {
-		t.Errorf("%d here, %d in wire", PauseVersion, wire.PauseVersion)
-	}
-}
 
 func TestRecordingsAfterAPartition(t *testing.T) {
 	on, other := Recording{ID: "1", Status: RecordingOn, Nodes: "a b"}, Recording{ID: "2", Status: RecordingOn}

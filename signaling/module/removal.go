@@ -12,9 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// RemovalVersion is the first protocol version whose nodes ban users and revoke links (wire.RemovalVersion).
-const RemovalVersion = 11
-
 const (
 	// maxRemovals is how many removals are remembered besides the bans, which the limit on affiliations bounds.
 	maxRemovals = 128
@@ -35,18 +32,18 @@ type removal struct {
 var (
 	// fieldRemoval is kept by [Occupant].User, and by [Occupant].Person for links that were given without a login.
 	fieldRemoval = room.Field[removal]{
-		Key: "removed/", Codec: jsonCodec[removal](), MinVersion: RemovalVersion,
+		Key: "removed/", Codec: jsonCodec[removal](),
 		Rank: func(r removal) int { return min(len(r.Outcast), 1) },
 	}
 	// fieldKeyHolders lists digests of those who have moderated since the keys were made, separated by spaces.
 	fieldKeyHolders = room.Field[string]{
-		Key: "keyholders", Codec: room.String, MinVersion: RemovalVersion,
+		Key: "keyholders", Codec: room.String,
 		Combine: func(earlier, later string) string { return joinKeyHolders(strings.Fields(earlier + " " + later)) },
 	}
 )
 
 // removals has the state that makes a kick or a ban hold. signaling/muc calls [Withdraw] and [NoteKeyHolders].
-var removals = Module{Meeting: true, Weighty: true, Administered: true, Fields: []room.Rule{fieldRemoval.Rule(), fieldKeyHolders.Rule()}}
+var removals = Module{Meeting: true, Weighty: true, Fields: []room.Rule{fieldRemoval.Rule(), fieldKeyHolders.Rule()}}
 
 // lastRemoval returns the zero value for somebody who was not removed from this meeting.
 func lastRemoval(state room.Reader, name string) removal {

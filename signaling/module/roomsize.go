@@ -14,7 +14,7 @@ const maxRoomSize = 500
 
 // fieldRoomSize is the most occupants that the room admits. Of concurrent limits the lowest wins.
 var fieldRoomSize = room.Field[int]{
-	Key: "roomsize", Codec: room.Count, Rank: func(n int) int { return -n }, Restricts: true, MinVersion: 6,
+	Key: "roomsize", Codec: room.Count, Rank: func(n int) int { return -n }, Restricts: true,
 }
 
 var settingRoomSize = Setting{

@@ -48,7 +48,7 @@ func (i Invitation) isVoid(state room.Reader) bool {
 }
 
 // fieldInvitations is a JSON list. The latest write wins, so that a concurrent one cannot outlast a withdrawal.
-var fieldInvitations = room.Field[string]{Key: "stage-invitations", Codec: room.String, Merge: room.LastWins, MinVersion: ViewersVersion}
+var fieldInvitations = room.Field[string]{Key: "stage-invitations", Codec: room.String, Merge: room.LastWins}
 
 func storedInvitations(state room.Reader) []Invitation {
 	text := fieldInvitations.Get(state)

@@ -5,11 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
-
-// StoredRoomsVersion is the first protocol version whose nodes know of stored rooms (wire.StoredRoomsVersion).
-const StoredRoomsVersion = 14
 
 // StoredRoom is what a meeting takes from the stored room that it is a use of. Who hosts and who may enter is in each
 // occupant's rights.
@@ -31,22 +27,15 @@ type LastingKey struct {
 
 var (
 	// FieldStoredRoom is the ID of the stored room. The meeting stays with that room if the name passes to another.
-	FieldStoredRoom = room.Field[string]{Key: "storedroom", Codec: room.String, Merge: room.FirstWins, Restricts: true, MinVersion: StoredRoomsVersion}
+	FieldStoredRoom = room.Field[string]{Key: "storedroom", Codec: room.String, Merge: room.FirstWins, Restricts: true}
 	// fieldStoredApplied is when the meeting took the room's title and controls, in Unix milliseconds.
-	fieldStoredApplied = room.Field[int64]{Key: "storedapplied", Codec: jsonCodec[int64](), MinVersion: StoredRoomsVersion}
+	fieldStoredApplied = room.Field[int64]{Key: "storedapplied", Codec: jsonCodec[int64]()}
 )
 
 // storedRoom copies a stored room's settings at the start of a meeting, and keeps the meeting's keys those of the room.
 var storedRoom = Module{
 	Meeting: true,
 	Fields:  []room.Rule{FieldStoredRoom.Rule(), fieldStoredApplied.Rule()},
-
-	Admit: func(_ Room, a Applicant) *Refusal {
-		if a.AtOlderNode { // which cannot tell the room's hosts from its guests
-			return notAllowed("this server is too old for a stored room; try another one").because(errcode.OutdatedNode)
-		}
-		return nil
-	},
 
 	Next: func(r Room) time.Time {
 		return dueIf(r.Stored != nil && (!r.hasStoredSettings() || r.lacksLastingKeys()))

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 func inStoredRoom(t *testing.T, controls Controls) *fixture {
@@ -23,12 +22,6 @@ func (f *fixture) wantKeys(stream, viewer string) {
 	f.Helper()
 	if s, v := StreamKey(f.room.State), ViewerKey(f.room.State); s != stream || v != viewer || !storedRoom.Next(f.room).IsZero() {
 		f.Errorf("the keys are %s and %s, want %s and %s and nothing left to do", s, v, stream, viewer)
-	}
-}
-
-func TestStoredRoomsVersion(t *testing.T) {
-	if StoredRoomsVersion != wire.StoredRoomsVersion {
-		t.Errorf("%d here, %d in wire", StoredRoomsVersion, wire.StoredRoomsVersion)
 	}
 }
 
@@ -83,14 +76,5 @@ func TestKeptMeetingKeepsItsKeysAndControls(t *testing.T) {
 	f.wantKeys("stream1800000000000", "secret2")
 	if status := string(broadcastStatus(f.room, Occupant{Moderator: true}).Bytes()); !strings.Contains(html.UnescapeString(status), `"lasting":["streamKey"]`) {
 		t.Errorf("only the replaced key is the room's: %s", status)
-	}
-}
-
-func TestOlderNodesAreRefused(t *testing.T) {
-	f := inStoredRoom(t, 0)
-	f.tick()
-	keys := All.Unenforced(f.room.State, BroadcastVersion)
-	if len(keys) != 1 || All.Owner(keys[0]).Admit(f.room, Applicant{AtOlderNode: true}) == nil || storedRoom.Admit(f.room, Applicant{}) != nil {
-		t.Errorf("unenforced: %v", keys)
 	}
 }

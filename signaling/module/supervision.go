@@ -11,7 +11,7 @@ import (
 const MaxUnsupervised = 5 * time.Minute
 
 // fieldUnsupervised is since when that has been so, in Unix milliseconds.
-var fieldUnsupervised = room.Field[int64]{Key: "unsupervised", Codec: jsonCodec[int64](), MinVersion: StoredRoomsVersion}
+var fieldUnsupervised = room.Field[int64]{Key: "unsupervised", Codec: jsonCodec[int64]()}
 
 // supervision stops what the last moderator has left running. A recording that the operator's rules have started goes on.
 var supervision = Module{

@@ -28,8 +28,8 @@ type viewerTally struct {
 
 var fieldViewerTally = room.Field[viewerTally]{
 	Key: "viewer-tally/", Codec: room.Codec[viewerTally]{Encode: viewerTally.encode, Decode: decodeViewerTally},
-	MinVersion: ViewersVersion, Expendable: 1,
-	Rank: func(t viewerTally) int { return t.Ballots },
+	Expendable: 1,
+	Rank:       func(t viewerTally) int { return t.Ballots },
 }
 
 // tallyDigits is the width of each number. Every client sees the length of the room state in its ticket, which must not

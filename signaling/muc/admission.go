@@ -110,9 +110,8 @@ func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
 	return a.cfg.Modules.Veto(a.modules.room(), applicant)
 }
 
-// vetoStay asks the module that owns a field about an occupant who is in the room already. One of an older node
-// is judged as it would have been at its join.
-func (a *Admission) vetoStay(o *occupant, key string, atOlderNode bool) *module.Refusal {
+// vetoStay asks the module that owns a field about an occupant who is in the room already.
+func (a *Admission) vetoStay(o *occupant, key string) *module.Refusal {
 	m := a.cfg.Modules.Owner(key)
 	if m == nil || m.Admit == nil {
 		return nil
@@ -122,7 +121,8 @@ func (a *Admission) vetoStay(o *occupant, key string, atOlderNode bool) *module.
 	if o.invited {
 		applicant.Affiliation = affMember
 	}
-	applicant.Ahead, applicant.HasPlace, applicant.AtOlderNode = a.countPlaces(a.roster.order[:position]), !atOlderNode, atOlderNode
+	applicant.Ahead = a.countPlaces(a.roster.order[:position])
+	applicant.HasPlace = true
 	return m.Admit(a.modules.room(), applicant)
 }
 
@@ -165,7 +165,7 @@ func (a *Admission) checkField(o *occupant, key string) (departure, bool) {
 	if a.state.isBanned(o) {
 		return departure{cause: Banned}, true
 	}
-	return kickFor(a.vetoStay(o, key, false))
+	return kickFor(a.vetoStay(o, key))
 }
 
 // checkAsLatecomer returns the departure of an occupant whom the room state would not admit now.
@@ -179,19 +179,6 @@ func (a *Admission) checkAsLatecomer(o *occupant) (departure, bool) {
 	applicant := a.applicant(o, false)
 	applicant.Ahead, applicant.HasPlace = 1, true
 	return kickFor(a.cfg.Modules.Veto(a.modules.room(), applicant))
-}
-
-// checkForOlderNode returns the departure of an occupant whom the module m refuses. A join is judged once, sources at
-// every call.
-func (a *Admission) checkForOlderNode(o *occupant, m *module.Module, u Unchecked) (d departure, out bool) {
-	if !u.Predates && !slices.Contains(o.passed, u.Key) {
-		d, out = kickFor(a.vetoStay(o, u.Key, true))
-		o.passed = append(o.passed, u.Key)
-	}
-	if len(a.modules.allowedBy(m, o, u.Sources)) < len(u.Sources) {
-		return departure{cause: Kicked, reason: "sending is not allowed"}, true
-	}
-	return d, out
 }
 
 func kickFor(refusal *module.Refusal) (departure, bool) {

@@ -22,9 +22,6 @@ type Config struct {
 	Settings module.Settings
 	// Recorder is what this node offers for recordings.
 	Recorder module.Recorder
-	// NodeVersion and NodeOf are those of [module.Room].
-	NodeVersion func(node string) int
-	NodeOf      func(nick string) string
 	// NewSecret makes the keys of a broadcast. Nil means crypto/rand.
 	NewSecret func() string
 	// Focus is the real full JID that the focus occupant shows. Empty: the room has no focus.

@@ -86,13 +86,13 @@
 // # Ownership
 //
 // Roles are stored. In a meeting without an owner, the sequencer writes the seat of the first participant as its founder
-// and owner. Every occupant of that seat moderates, also while its connection is lost. Until a founder is written, which
-// a sequencer of an older release never does, each node presumes the first participant to be it.
+// and owner. Every occupant of that seat moderates, also while its connection is lost. Until a founder is written,
+// each node presumes the first participant to be it.
 //
 // While no owner is connected, the sequencer writes a stand-in: the most senior connected moderator whom an owner has
 // promoted, or else the most senior connected participant. One deadline delays that: 3 seconds after an owner's node has
 // crashed or stopped, and 30 seconds after the room state was restored ([room.Restoration]). The stand-in's role and the
-// roles that it grants are interim: they are ordinary affiliations and grants, which every release reads, with a mark
+// roles that it grants are interim: they are ordinary affiliations and grants with a mark
 // ([room.FieldInterim]), and they end when an owner is connected again. The holder of an interim role cannot demote, kick
 // or ban an owner, nor end the meeting while an owner may be in it. An owner who returns with a ticket passes the
 // password and the lobby.
@@ -107,7 +107,7 @@
 //
 // [Decide] is the one decision on who may enter or open a meeting, and [Admission] gathers its inputs. An occupant is
 // checked again when its login changes ([Room.RefreshRights]), when its node learns of a restriction late
-// ([Room.Readmit]) or is too old to know it ([Room.Enforce]), and in [Room.SetMeeting].
+// ([Room.Readmit]), and in [Room.SetMeeting].
 //
 // A ban names a JID, and holds for the user who was logged in with it until that JID's ban is lifted. A kick or a ban
 // also withdraws the keys and links that the person was given, unless a user removes another of their own devices.

@@ -165,15 +165,6 @@ func (r *Room) History() []room.Past {
 	return all
 }
 
-// Recent returns the part of a history that a joiner gets, which is all that an older node takes.
-func Recent(past []room.Past) []room.Past {
-	var h history
-	for _, p := range past[max(0, len(past)-maxRecentMessages-maxReactions):] {
-		h.entries = append(h.entries, historyEntry{p, kindOf(p.Say.Inner)})
-	}
-	return h.recent()
-}
-
 // MergeHistory merges another node's history. Occupants who joined here before it arrived receive the new ones among the
 // recent entries, and those who have asked for pages are told to ask again.
 func (r *Room) MergeHistory(_ time.Time, past []room.Past) []Effect {

@@ -199,9 +199,6 @@ func (r *Room) AllowedSources(nick string, sources []room.Source) []room.Source 
 	return sources
 }
 
-// RequiredVersion returns the protocol version that the room's sequencer needs for the modules in use.
-func (r *Room) RequiredVersion() int { return r.cfg.Modules.RequiredVersion(r.modules.room()) }
-
 // IsEncrypted reports whether the meeting is one of the web client's encrypted meetings.
 func (r *Room) IsEncrypted() bool { return r.modules.room().IsEncrypted() }
 

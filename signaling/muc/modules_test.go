@@ -1,7 +1,6 @@
 package muc
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -11,8 +10,8 @@ import (
 )
 
 var (
-	fieldQuiet = room.Field[bool]{Key: "quiet", Codec: room.Bool, Restricts: true, MinVersion: 9}
-	fieldUntil = room.Field[int]{Key: "quietuntil", Codec: room.Count, MinVersion: 9}
+	fieldQuiet = room.Field[bool]{Key: "quiet", Codec: room.Bool, Restricts: true}
+	fieldUntil = room.Field[int]{Key: "quietuntil", Codec: room.Count}
 )
 
 // quiet lets a moderator forbid everybody else's audio for a minute.
@@ -105,25 +104,6 @@ func TestModuleTimerPausesAfterARefusedWrite(t *testing.T) {
 	f.setState(fieldUntil.Key, "1")
 	if want := f.now.Add(moduleRetryInterval); !f.room.Next().Equal(want) {
 		t.Errorf("the timer is due at %v, want %v", f.room.Next(), want)
-	}
-}
-
-func TestEnforceKicksAVetoedSenderOfAnOlderNode(t *testing.T) {
-	f := newFixture(t, withQuiet)
-	f.join(alice)
-	f.appear(bob, "")
-	f.send(alice, askForQuiet)
-	video := Unchecked{Nick: nickOf(bob), Key: fieldQuiet.Key, Sources: sourcesOf(bob)[1:], Predates: true}
-	if effects := f.room.Enforce(f.now, video); len(effects) > 0 {
-		t.Errorf("video is allowed, but: %v", effects)
-	}
-	both := video
-	both.Sources = sourcesOf(bob)
-	f.clear()
-	f.take(f.room.Enforce(f.now, both))
-	f.wantPresent("aaaaaaaa owner/moderator")
-	if !slices.ContainsFunc(first[Write](f.other).Fields, func(w room.Write) bool { return w.Key == room.FieldKick.Of(nickOf(bob)).Key }) {
-		t.Errorf("the older node is not told: %v", f.other)
 	}
 }
 

@@ -46,9 +46,6 @@ func TestLongHistoryIsBounded(t *testing.T) {
 		if n := len(slices.DeleteFunc(f.inbox[mallory], func(line string) bool { return !strings.Contains(line, "body=") })); n != c.joined {
 			t.Errorf("%+v: the join has %d messages", c, n)
 		}
-		if n := len(Recent(f.room.History())); n != c.joined {
-			t.Errorf("%+v: an older node gets %d messages", c, n)
-		}
 		all, largest := f.pages(mallory)
 		if !slices.EqualFunc(all, ids[c.sent-c.kept:], func(m module.ChatMessage, id string) bool { return m.ID == id }) || largest > 48<<10 {
 			t.Errorf("%+v: %d messages, in pages of up to %d bytes", c, len(all), largest)

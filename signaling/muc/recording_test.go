@@ -233,7 +233,7 @@ func TestJoinerIsAskedBeforeTheLobby(t *testing.T) {
 }
 
 func TestJoinerLearnsTheElapsedTimeWithoutPauses(t *testing.T) {
-	f := newFixture(t, withRecorder, func(c *Config) { c.NodeVersion = func(string) int { return module.PauseVersion } })
+	f := newFixture(t, withRecorder)
 	f.join(alice)
 	f.jibri(alice, startFile)
 	f.turnOn(module.File)
@@ -369,14 +369,8 @@ const (
 	resumeFile = `action="resume" recording_mode="file"`
 )
 
-func withVersions(versions map[string]int) func(*Config) {
-	return func(c *Config) { c.NodeVersion = func(node string) int { return versions[node] } }
-}
-
-var pausingNodes = withVersions(map[string]int{"a": module.PauseVersion, "b": module.PauseVersion})
-
 func TestRecordingIsPausedAndResumed(t *testing.T) {
-	f := newFixture(t, withRecorder, pausingNodes)
+	f := newFixture(t, withRecorder)
 	f.join(alice, bob)
 	f.jibri(alice, startFile)
 	f.turnOn(module.File)
@@ -410,23 +404,8 @@ func TestRecordingIsPausedAndResumed(t *testing.T) {
 	}
 }
 
-func TestNoPauseIsShownWhileAnOlderNodeRecords(t *testing.T) {
-	versions := map[string]int{"a": module.PauseVersion, "b": module.PauseVersion}
-	f := newFixture(t, withRecorder, withVersions(versions))
-	f.join(alice, bob)
-	f.jibri(alice, startFile)
-	f.turnOn(module.File)
-	f.jibri(alice, pauseFile)
-	versions["b"]--
-	f.enter(carol, nickOf(carol), "", "")
-	if !slices.Contains(f.inbox[carol], f.hiddenOccupant(module.File)) {
-		t.Errorf("a latecomer got %q", f.inbox[carol])
-	}
-}
-
 func TestPauseRefusals(t *testing.T) {
-	versions := map[string]int{"a": module.PauseVersion, "b": module.PauseVersion - 1}
-	f := newFixture(t, withRecorder, withVersions(versions))
+	f := newFixture(t, withRecorder)
 	f.join(alice, bob)
 	refuse := func(from, attrs, condition string) {
 		t.Helper()
@@ -441,9 +420,7 @@ func TestPauseRefusals(t *testing.T) {
 	refuse(bob, pauseFile, "not-allowed")
 	refuse(bob, resumeFile, "not-allowed")
 	refuse(alice, `action="pause" recording_mode="stream"`, "bad-request")
-	refuse(alice, pauseFile, "feature-not-implemented")
 
-	versions["b"]++
 	for range 100 {
 		f.jibri(alice, pauseFile)
 		f.jibri(alice, resumeFile)
@@ -452,7 +429,7 @@ func TestPauseRefusals(t *testing.T) {
 }
 
 func TestObligationEndsAPause(t *testing.T) {
-	f := newFixture(t, withRecorder, pausingNodes)
+	f := newFixture(t, withRecorder)
 	f.join(alice, bob)
 	f.jibri(alice, startFile)
 	f.turnOn(module.File)

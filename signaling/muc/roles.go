@@ -22,7 +22,7 @@ const noFounder = "none"
 
 // ownership is what a node knows of the room's owners besides the room state.
 type ownership struct {
-	// presumed is the founder until the sequencer has written one, which a sequencer of an older release never does.
+	// presumed is the founder until the sequencer has written one.
 	presumed *occupant
 	// moderator is the nick of the first connected owner or stand-in, and awaited that of the one whom a resumed session
 	// has named.

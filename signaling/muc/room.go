@@ -51,7 +51,7 @@ func New(config Config) *Room {
 	modules.base = module.Room{
 		JID: cfg.JID, Names: mapper.Mapper{Domain: cfg.Domain}, NewSecret: cfg.NewSecret,
 		Occupants: modules.occupants, KeyHolders: modules.keyHolders, Roles: modules.eachRole, SharesScreen: modules.sharesScreen,
-		Attendees: r.attendance.list, RecordRight: r.logins.recordRight, NodeVersion: cfg.NodeVersion, NodeOf: cfg.NodeOf, Message: r.history.lookUp,
+		Attendees: r.attendance.list, RecordRight: r.logins.recordRight, Message: r.history.lookUp,
 		LinkGiven: func(id, holder, nick string) {
 			r.acts.emit(Act{Deed: GiveLink, Subject: id, Detail: holder}, nil, roster.nicks[nick])
 		},

@@ -28,21 +28,17 @@ func TestRoomSizeBecomesRoomState(t *testing.T) {
 	for name, c := range map[string]struct {
 		setting, stored string
 		want            []room.Write
-		version         int
 	}{
-		"default":         {"500", "", nil, 0},
-		"set":             {"3", "", []room.Write{{Key: keyRoomSize, Value: "3"}}, 6},
-		"lower":           {"3", "4", []room.Write{{Key: keyRoomSize, Value: "3"}}, 6},
-		"higher":          {"5", "4", nil, 6},
-		"default, stored": {"500", "4", nil, 6},
+		"default":         {"500", "", nil},
+		"set":             {"3", "", []room.Write{{Key: keyRoomSize, Value: "3"}}},
+		"lower":           {"3", "4", []room.Write{{Key: keyRoomSize, Value: "3"}}},
+		"higher":          {"5", "4", nil},
+		"default, stored": {"500", "4", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, limitedTo(c.setting), func(c *Config) { c.Modules = module.NewList(*module.All.Owner(keyRoomSize)) })
 			f.join(alice)
 			f.setState(keyRoomSize, c.stored)
-			if got := f.room.RequiredVersion(); got != c.version {
-				t.Errorf("the sequencer needs version %d, want %d", got, c.version)
-			}
 			f.take(f.room.Tick(f.now))
 			if got := first[Write](f.other).Fields; !slices.Equal(got, c.want) || !f.room.Next().IsZero() {
 				t.Errorf("writes %v, want %v; next tick at %v", got, c.want, f.room.Next())
@@ -71,21 +67,6 @@ func TestRoomSizeKeepsThePlaceOfAReloadOnce(t *testing.T) {
 	f.want(mallory, "presence dddddddd error service-unavailable")
 }
 
-func TestRoomSizeIsEnforcedForAnOlderNode(t *testing.T) {
-	f := newFixture(t, limitedTo("2"))
-	f.join(alice)
-	f.take(f.room.Tick(f.now))
-	for _, jid := range []string{bob, carol, mallory} {
-		f.appear(jid, "")
-	}
-	f.clear()
-	for _, u := range []Unchecked{{Nick: "bbbbbbbb"}, {Nick: "cccccccc", Predates: true}, {Nick: "dddddddd"}} {
-		u.Key = keyRoomSize
-		f.take(f.room.Enforce(f.now, u))
-	}
-	f.want(alice, "presence dddddddd unavailable none/none (the room is full) 307")
-}
-
 // returnTo has a client with a new JID return to a seat whose last occupancy is still shown, and reports whether it may.
 func (f *fixture) returnTo(claim Claim, nick string) bool {
 	f.t.Helper()
@@ -103,18 +84,6 @@ func TestRoomSizeKeepsThePlacesOfSeveralReturns(t *testing.T) {
 	}
 	f.enter(mallory, "dddddddd", "", "")
 	f.want(mallory, "presence dddddddd error service-unavailable")
-}
-
-func TestRoomSizeCountsAReturnOnceForAnOlderNode(t *testing.T) {
-	f := newFixture(t, limitedTo("3"))
-	f.join(alice)
-	f.take(f.room.Tick(f.now))
-	claim := f.redeem(bob, Claim{})
-	f.appear(carol, "")
-	f.returnTo(claim, "0000000b")
-	if effects := f.room.Enforce(f.now, Unchecked{Nick: "cccccccc", Key: keyRoomSize}); len(effects) > 0 {
-		t.Errorf("the third of three is removed; present: %s", f.occupantSummary())
-	}
 }
 
 // Both sides of a partition wrote the limit, so that everybody is checked again when it heals.

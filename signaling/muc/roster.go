@@ -83,8 +83,6 @@ type occupant struct {
 
 	// Remote occupants only. moveDeadline is when one that moved away must have appeared at its new node.
 	moveDeadline time.Time
-	// passed are the restrictions that this node checked for an older one; see [Room.Enforce].
-	passed []string
 }
 
 // isAway reports whether o is in a breakout room or in transit. The occupants of this room do not see it then.

@@ -241,24 +241,3 @@ func (r *Room) Write(now time.Time, writes ...room.Write) []Effect {
 	r.sequencer.commit(now, writes)
 	return r.finish()
 }
-
-// Unchecked is an occupant of a node that is too old to enforce a restriction.
-type Unchecked struct {
-	Nick    string
-	Key     string // of the restricting field
-	Sources []room.Source
-	// Predates: the occupant was in the room before the restriction, so only its sources are checked.
-	Predates bool
-}
-
-// Enforce applies a restriction on behalf of an older node, if this one is the sequencer. It kicks an occupant whom the
-// module refuses, since nodes of every release carry out a kick.
-func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
-	if o, m := r.roster.nicks[u.Nick], r.cfg.Modules.Owner(u.Key); r.state.isSequencer && o.isRemote() && m != nil {
-		if d, out := r.admission.checkForOlderNode(o, m, u); out {
-			r.sequencer.expel(now, module.Expulsion{Nick: o.nick, Reason: d.reason})
-			return r.finish()
-		}
-	}
-	return nil
-}

@@ -79,7 +79,6 @@ type meeting struct {
 	away          room.EndpointID
 	suspendedAt   time.Time
 	isBound       bool
-	peerVersion   int
 	isLinkDown    bool
 	announcements []wire.SpeechServer
 	transcript    []caption.Caption
@@ -95,7 +94,7 @@ func inMeeting(t *testing.T, test func(*meeting)) {
 		now := time.Now()
 		m := &meeting{
 			t: t, began: now, mailbox: make(chan func(time.Time), 64), locals: map[room.EndpointID]*sfu.Participant{},
-			sound: word(), peerVersion: wire.CaptionsVersion,
+			sound: word(),
 		}
 		network := simnet.New(1)
 		defer network.Close()
@@ -145,7 +144,6 @@ func (m *meeting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (m *meeting) IsLocal(id room.EndpointID) bool   { return m.locals[id] != nil }
 func (m *meeting) Locals() iter.Seq[room.EndpointID] { return maps.Keys(m.locals) }
 func (m *meeting) IsAway(id room.EndpointID) bool    { return id == m.away }
-func (m *meeting) PeerVersion(identity.Name) int     { return m.peerVersion }
 
 func (m *meeting) Send(_ identity.Name, f wire.Frame) bool {
 	if a, ok := f.(wire.SpeechServer); ok && !m.isLinkDown {

@@ -50,7 +50,7 @@ func (s *servers) tick(now time.Time, own wire.SpeechServer, isOfInterest bool) 
 		return
 	}
 	for _, node := range s.peers.Holders {
-		if !s.told[node] && s.peers.PeerVersion(node) >= wire.CaptionsVersion {
+		if !s.told[node] {
 			s.told[node] = s.peers.Send(node, own)
 		}
 		s.due = part.Earliest(s.due, now.Add(announceInterval))

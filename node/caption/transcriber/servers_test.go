@@ -27,8 +27,6 @@ func TestTheServerIsAnnouncedWhileItIsOfInterest(t *testing.T) {
 		m.start()
 		m.isLinkDown = false
 		within(0, none)
-		m.peerVersion = 17
-		within(2 * time.Second)
 	})
 }
 

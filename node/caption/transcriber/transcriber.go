@@ -234,9 +234,7 @@ func (t *Transcriber) omissionOf(m room.Member) module.OmissionReason {
 	case muc.Encrypts(m.Presence):
 		return module.OmittedEncryption
 	case !isKnown:
-		if version := t.Peers.PeerVersion(m.Node); version > 0 && version < wire.CaptionsVersion {
-			return module.OmittedOldNode
-		}
+		return ""
 	case bytes.Contains(m.Presence, webClient) && !bytes.Contains(m.Presence, []byte(module.NSCaptions)):
 		return module.OmittedOldPage
 	case !server.Named:

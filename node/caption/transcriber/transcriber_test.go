@@ -43,10 +43,9 @@ func TestNoCaptionSpansAChangeOfTheRecording(t *testing.T) {
 }
 
 func TestWhoIsListenedToAndWhoIsReported(t *testing.T) {
-	remote := func(version int, announced ...wire.SpeechServer) func(*meeting) {
+	remote := func(announced ...wire.SpeechServer) func(*meeting) {
 		return func(m *meeting) {
 			clear(m.locals)
-			m.peerVersion = version
 			for _, a := range announced {
 				m.HandleServer(time.Now(), "peer", a)
 			}
@@ -67,12 +66,10 @@ func TestWhoIsListenedToAndWhoIsReported(t *testing.T) {
 		"interpreter":          {change: func(m *meeting) { m.SFU.SetAside(time.Now(), []room.EndpointID{bob}) }},
 		"no server":            {change: func(m *meeting) { m.cfg.Speech.Close() }, reason: module.OmittedNoServer},
 		"server out of region": {change: func(m *meeting) { m.isBound = true }, reason: module.OmittedNoServer},
-		"peer with a server":   {change: remote(18, wire.SpeechServer{Named: true})},
-		"peer without one":     {change: remote(18, wire.SpeechServer{}), reason: module.OmittedNoServer},
-		"peer's server fails":  {change: remote(18, wire.SpeechServer{Named: true, Failing: true}), reason: module.OmittedServerFailing},
-		"silent peer":          {change: remote(18)},
-		"old peer":             {change: remote(17), reason: module.OmittedOldNode},
-		"dead peer":            {change: remote(0)},
+		"peer with a server":   {change: remote(wire.SpeechServer{Named: true})},
+		"peer without one":     {change: remote(wire.SpeechServer{}), reason: module.OmittedNoServer},
+		"peer's server fails":  {change: remote(wire.SpeechServer{Named: true, Failing: true}), reason: module.OmittedServerFailing},
+		"silent peer":          {change: remote()},
 		"server in region": {speakers: 1, change: func(m *meeting) {
 			m.isBound = true
 			m.setServer(speech.Server{InRegion: true})

@@ -82,17 +82,6 @@ func TestNodeRefusesQuestionsByItself(t *testing.T) {
 	})
 }
 
-func TestOlderSequencerTakesNoQuestions(t *testing.T) {
-	run(t, nodeB, func(r *rig) {
-		for version, asking := range map[int]bool{0: true, 16: false, 17: true} {
-			r.versions[nodeB] = version
-			r.StateChanged(time.Now(), nil)
-			r.advance(time.Second)
-			r.join("", 1).want("index", fmt.Sprintf(`{"asking":%t,"polls":[],"questions":[],"type":"index"}`, asking))
-		}
-	})
-}
-
 func TestOnlyItsAskerSeesAnUnpublishedQuestion(t *testing.T) {
 	run(t, self, func(r *rig) {
 		asker, other := r.join("", 1), r.join("", 2)

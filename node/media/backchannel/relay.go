@@ -126,9 +126,7 @@ func (r *Relay) refresh(now time.Time) {
 		r.ballotsChanged(now)
 	}
 	if r.isWatched {
-		version := r.Peers.PeerVersion(sequencer) // 0 for a dead node, which is about to be replaced
-		isOlder := sequencer != r.Self && version > 0 && version < wire.ViewersVersion
-		v := newView(now, state, r.polls, r.stage, module.TakesQuestions(state) && !isOlder)
+		v := newView(now, state, r.polls, r.stage, module.TakesQuestions(state))
 		r.addCaptions(now, v)
 		r.hub.publish(v)
 	} else {
@@ -168,9 +166,6 @@ func (r *Relay) forward(now time.Time, in inbox) {
 
 // send sends nothing for empty input, and several frames for more ballots than one holds.
 func send(r *part.Room, to identity.Name, f wire.ViewerInput) {
-	if r.Peers.PeerVersion(to) < wire.ViewersVersion {
-		return
-	}
 	for rest := f.Ballots; len(rest)+len(f.Questions)+len(f.Declined) > 0; f = (wire.ViewerInput{Room: f.Room}) {
 		n := min(len(rest), wire.MaxViewerBallots)
 		f.Ballots, rest = rest[:n], rest[n:]

@@ -48,7 +48,7 @@ func (r *repair) tick(now time.Time) bool {
 	}
 	r.due = now.Add(sumInterval)
 	maps.DeleteFunc(r.differing, func(node identity.Name, _ time.Time) bool { return !r.Peers.IsHolder(node) })
-	r.Peers.Broadcast(wire.ViewersVersion, wire.ViewerInput{Room: r.JID, Sum: r.sum()})
+	r.Peers.Broadcast(wire.ViewerInput{Room: r.JID, Sum: r.sum()})
 	return true
 }
 

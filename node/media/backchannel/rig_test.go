@@ -39,7 +39,6 @@ type rig struct {
 	part.Links
 	t         *testing.T
 	sequencer *room.Replica
-	versions  map[identity.Name]int
 	sent      []string
 	last      wire.ViewerInput // of those to node B
 	sums      []uint64
@@ -50,10 +49,10 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 		replica := func(node identity.Name) *room.Replica {
 			return room.NewReplica(room.Config{Self: node, Room: "r", Schema: module.All.Schema, Incarnation: 1})
 		}
-		r := &rig{t: t, sequencer: replica(sequencer), versions: map[identity.Name]int{nodeB: 17, nodeC: 17, "old": 16}}
+		r := &rig{t: t, sequencer: replica(sequencer)}
 		r.Relay = NewRelay(&part.Room{
 			JID: "r", Self: self, Replica: r.sequencer, MUC: muc.New(muc.Config{JID: "r"}), Effects: r,
-			Peers: part.Peers{Links: r, Holders: []identity.Name{nodeB, nodeC, "old"}},
+			Peers: part.Peers{Links: r, Holders: []identity.Name{nodeB, nodeC}},
 		})
 		if sequencer != self {
 			r.Replica = replica(self)
@@ -66,8 +65,6 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 		test(r)
 	})
 }
-
-func (r *rig) PeerVersion(node identity.Name) int { return r.versions[node] }
 
 func (r *rig) Send(to identity.Name, frame wire.Frame) bool {
 	f := frame.(wire.ViewerInput)

@@ -52,7 +52,7 @@ func (v *count) tick(now time.Time) {
 		return
 	}
 	v.due = now.Add(CountInterval)
-	v.Peers.Broadcast(wire.BroadcastVersion, wire.Audience{Room: v.JID, Viewers: uint32(min(v.local, wire.MaxViewers))})
+	v.Peers.Broadcast(wire.Audience{Room: v.JID, Viewers: uint32(min(v.local, wire.MaxViewers))})
 	maps.DeleteFunc(v.reports, func(node identity.Name, r viewerReport) bool {
 		return !v.Peers.IsHolder(node) || now.Sub(r.at) > CountLifetime
 	})

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/media/stage"
@@ -49,7 +48,7 @@ func startFeed(now time.Time, r *part.Room, counters *audience.Counters) *feed {
 	})}
 	relay = r.SFU.JoinRelay(now, RelayName, f.audience)
 	relay.SetSharpScreens(true)
-	f.listener = stage.Listen(now, r, f.audience.Microphones(), feedEndpoint, wire.BroadcastVersion, f.mapped)
+	f.listener = stage.Listen(now, r, f.audience.Microphones(), feedEndpoint, f.mapped)
 	f.tick(now)
 	r.Log.Info("broadcasting the room to viewers at this node")
 	return f

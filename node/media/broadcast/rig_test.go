@@ -55,7 +55,7 @@ func run(t *testing.T, test func(*rig)) {
 			JID: "r@conference.x", Self: "a", Log: slog.New(slog.DiscardHandler), Effects: r, Roster: r,
 			MUC: muc.New(muc.Config{JID: "r@conference.x", Domain: "x"}), SFU: sfu.NewRoom(sfu.Config{}),
 			Replica:     room.NewReplica(room.Config{Self: "a", Schema: module.All.Schema}),
-			Peers:       part.Peers{Links: r, Holders: []identity.Name{"b", "old"}},
+			Peers:       part.Peers{Links: r, Holders: []identity.Name{"b", "c"}},
 			Register:    func() { r.events = append(r.events, "register") },
 			IsForbidden: func() bool { return r.forbidden },
 			Contain:     func() {},
@@ -89,10 +89,7 @@ func viewerKey(secret string) room.Write {
 func (r *rig) IsLocal(room.EndpointID) bool                      { return true }
 func (r *rig) IsAway(room.EndpointID) bool                       { return false }
 func (r *rig) IsReached(_ time.Time, timeout time.Duration) bool { return r.isolatedFor < timeout }
-func (r *rig) PeerVersion(node identity.Name) int {
-	return map[identity.Name]int{"b": 10, "old": 9}[node]
-}
-func (r *rig) Feedback(room.SourceName, int, []byte) { r.keyframeRequests.Add(1) }
+func (r *rig) Feedback(room.SourceName, int, []byte)             { r.keyframeRequests.Add(1) }
 
 func (r *rig) Send(to identity.Name, f wire.Frame) bool {
 	r.events = append(r.events, fmt.Sprintf("%s %v", to, f))

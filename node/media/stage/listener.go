@@ -16,15 +16,14 @@ import (
 const updateInterval = part.TickInterval / 2
 
 // Listener is the place of a recording or an audience in a room's SFU. It gets the microphones, and ranks the videos. It
-// leaves out whose node is too old to tell them, and whose media is encrypted end to end, which would be loud noise.
+// leaves out media that is encrypted end to end, which would be loud noise.
 // An interpreter is never heard, and is seen only as a moderator's choice.
 type Listener struct {
 	// Media receives nothing before the first Follow.
 	Media *sfu.Participant
 
-	room       *part.Room
-	endpoint   room.EndpointID
-	minVersion int
+	room     *part.Room
+	endpoint room.EndpointID
 
 	inputs    *inputs // of the last ranking
 	ranking   ranking
@@ -40,12 +39,11 @@ type inputs struct {
 	speaker       room.EndpointID
 }
 
-// Listen adds a listener to a room, with an endpoint that no participant can have. minVersion is the first wire version
-// whose nodes tell their participants of it, and mapped is called with the sources of its slots. The caller must call
-// Follow in the same event.
-func Listen(now time.Time, r *part.Room, egress sfu.Egress, endpoint room.EndpointID, minVersion int, mapped func(room.Kind, []sfu.Mapping)) *Listener {
+// Listen adds a listener to a room, with an endpoint that no participant can have. mapped is called with the sources
+// of its slots. The caller must call Follow in the same event.
+func Listen(now time.Time, r *part.Room, egress sfu.Egress, endpoint room.EndpointID, mapped func(room.Kind, []sfu.Mapping)) *Listener {
 	r.Receivers[endpoint] = mapped
-	return &Listener{room: r, endpoint: endpoint, minVersion: minVersion, Media: r.SFU.JoinLocal(now, endpoint, egress)}
+	return &Listener{room: r, endpoint: endpoint, Media: r.SFU.JoinLocal(now, endpoint, egress)}
 }
 
 // Leave reverses [Listen].
@@ -92,8 +90,8 @@ func (l *Listener) survey() (excluded []room.SourceName) {
 	l.included, l.videos = nil, nil
 	chosen := module.ChosenStage(l.room.Replica).Source
 	for _, m := range l.room.Replica.Occupants() {
-		switch isTold := l.room.Roster.IsLocal(m.Endpoint) || l.room.Peers.PeerVersion(m.Node) >= l.minVersion; {
-		case !isTold || muc.Encrypts(m.Presence):
+		switch {
+		case muc.Encrypts(m.Presence):
 			for _, s := range m.Sources {
 				excluded = append(excluded, s.Name)
 			}

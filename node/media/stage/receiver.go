@@ -20,8 +20,6 @@ const requestInterval = time.Second
 // ReceiverConfig configures a [Receiver].
 type ReceiverConfig struct {
 	Endpoint room.EndpointID // that no participant can have
-	// MinVersion is the first wire version whose nodes tell their participants of this receiver.
-	MinVersion int
 	// Mapped is called with the sources of the receiver's slots, and Changed with those who may be shown whenever they,
 	// the speaker or the stage may have changed.
 	Mapped  func(room.Kind, []sfu.Mapping)
@@ -39,7 +37,7 @@ type Receiver struct {
 
 // Join adds a receiver to a room. The caller must call Tick in the same event.
 func Join(now time.Time, r *part.Room, egress sfu.Egress, cfg ReceiverConfig) *Receiver {
-	return &Receiver{Listener: Listen(now, r, egress, cfg.Endpoint, cfg.MinVersion, cfg.Mapped), changed: cfg.Changed}
+	return &Receiver{Listener: Listen(now, r, egress, cfg.Endpoint, cfg.Mapped), changed: cfg.Changed}
 }
 
 // Tick follows the room, and runs the timers of Media.

@@ -49,7 +49,6 @@ type rig struct {
 	media           map[room.EndpointID]*sfu.Remote
 	down, forbidden identity.Name
 	third           identity.Name // the only other node that has a link to B
-	version         int
 	rtt             time.Duration
 	budgets         map[identity.Name]int // in steps, by the node at which a limited link ends
 	level           overload.Level
@@ -66,7 +65,7 @@ type rig struct {
 func run(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{
-			t: t, version: wire.Version, rtt: 30 * ms, nodes: map[room.EndpointID]identity.Name{ada: self, bob: nodeB, cy: nodeC},
+			t: t, rtt: 30 * ms, nodes: map[room.EndpointID]identity.Name{ada: self, bob: nodeB, cy: nodeC},
 			media: map[room.EndpointID]*sfu.Remote{}, seqs: map[room.SourceName]byte{}, sinks: map[string]mesh.Sink{},
 		}
 		r.Exchange = New(&part.Room{
@@ -97,7 +96,6 @@ func (r *rig) post(f func(time.Time)) {
 func (r *rig) ApplySFU(now time.Time, _ []sfu.Effect) { r.room.SFU.Open(now) }
 func (r *rig) IsLocal(id room.EndpointID) bool        { return r.nodes[id] == self }
 func (r *rig) OccupiedNodes() []identity.Name         { return slices.Sorted(maps.Values(r.nodes)) }
-func (r *rig) PeerVersion(identity.Name) int          { return r.version }
 func (r *rig) RTT(identity.Name) time.Duration        { return r.rtt }
 func (r *rig) Direct(node identity.Name) bool         { return node != r.down }
 func (r *rig) Misbehaved(node identity.Name, _ error) { r.note("%s misbehaved", node) }

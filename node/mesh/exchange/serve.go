@@ -12,9 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
-// layoutVersion is the first wire version whose nodes find spatial layers in a source that has several encodings.
-const layoutVersion = 7
-
 // relay is another node that subscribes to sources here.
 type relay struct {
 	node     identity.Name
@@ -66,10 +63,7 @@ func (x *Exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 			r = &relay{node: from, hops: make(map[uint32]*hop)}
 			x.relays[from] = r
 			r.media = x.room.SFU.JoinRelay(now, string(from), r)
-			r.media.SetCarrierRetransmits(x.mesh.PeerVersion(from) >= repairVersion)
-			r.media.SetForwardsSilence(x.mesh.PeerVersion(from) < talkspurtVersion)
-			r.media.SetWholeSVC(x.mesh.PeerVersion(from) < layoutVersion)
-			r.media.SetSharpScreens(x.mesh.PeerVersion(from) < wire.ThumbnailVersion)
+			r.media.SetCarrierRetransmits(true)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
 		if r.hops[f.Sub] == nil { // otherwise this is a renewal

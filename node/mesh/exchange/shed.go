@@ -8,14 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
-const (
-	// shedInterval is shorter than part.TickInterval, so that no tick skips it.
-	shedInterval = part.TickInterval * 9 / 10
-	// repairVersion is the first wire version whose links retransmit lost packets.
-	repairVersion = 5
-	// talkspurtVersion is the first wire version whose nodes close the gap that omitted audio leaves.
-	talkspurtVersion = 5
-)
+// shedInterval is shorter than part.TickInterval, so that no tick skips it.
+const shedInterval = part.TickInterval * 9 / 10
 
 // Shed fits what the room sends to each node into its share of the link.
 func (x *Exchange) Shed(now time.Time) {

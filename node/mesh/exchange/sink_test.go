@@ -84,23 +84,20 @@ func TestLossIsReportedWithoutTheLoopAtMultiplesOf20Milliseconds(t *testing.T) {
 }
 
 func TestNACKsAreAnsweredOncePerRoundTrip(t *testing.T) {
-	for version, first := range map[int][]string{4: {"c7 #1"}, 5: nil} { // since version 5 the link retransmits first
-		run(t, func(r *rig) {
-			r.version = version
-			r.relayVideo()
-			nack := func(after time.Duration, want ...string) {
-				r.t.Helper()
-				time.Sleep(after)
-				r.deliver("feedback c7", packet.AppendNACK(nil, 0, 1, []uint16{1}))
-				r.want(want...)
-			}
-			nack(0, first...)
-			nack(35*ms, "c7 #1")
-			r.rtt = 60 * ms
-			r.UpdateRTTs()
-			nack(35 * ms)
-		})
-	}
+	run(t, func(r *rig) {
+		r.relayVideo()
+		nack := func(after time.Duration, want ...string) {
+			r.t.Helper()
+			time.Sleep(after)
+			r.deliver("feedback c7", packet.AppendNACK(nil, 0, 1, []uint16{1}))
+			r.want(want...)
+		}
+		nack(0) // the link retransmits first
+		nack(35*ms, "c7 #1")
+		r.rtt = 60 * ms
+		r.UpdateRTTs()
+		nack(35 * ms)
+	})
 }
 
 func TestPanicsOutsideTheLoopAreContained(t *testing.T) {
@@ -115,19 +112,16 @@ func TestPanicsOutsideTheLoopAreContained(t *testing.T) {
 	})
 }
 
-func TestOnlyOlderNodesGetSilence(t *testing.T) {
-	for version, want := range map[int][]string{4: {"b7 #20"}, 5: nil} {
-		run(t, func(r *rig) {
-			r.version = version
-			r.serve(7, adaAudio, self, nodeB)
-			for range 20 {
-				r.take()
-				time.Sleep(200 * ms)
-				r.media[ada].RTP("", adaAudio, 0, packet.AppendWithRelayExtension(nil, r.rtp(adaAudio), packet.NewRelayExtension(0).WithLevel(0)), time.Now())
-			}
-			r.want(want...)
-		})
-	}
+func TestSilenceIsNotRelayed(t *testing.T) {
+	run(t, func(r *rig) {
+		r.serve(7, adaAudio, self, nodeB)
+		for range 20 {
+			r.take()
+			time.Sleep(200 * ms)
+			r.media[ada].RTP("", adaAudio, 0, packet.AppendWithRelayExtension(nil, r.rtp(adaAudio), packet.NewRelayExtension(0).WithLevel(0)), time.Now())
+		}
+		r.want()
+	})
 }
 
 func TestNewOriginIsAskedForAKeyframeAtOnce(t *testing.T) {

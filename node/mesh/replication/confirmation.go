@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// confirmationTimeout is how long stanzas wait for a second node. Nodes of older releases confirm late or never.
+// confirmationTimeout is how long stanzas wait for a second node.
 const confirmationTimeout = 3 * time.Second
 
 // Confirmations holds back what tells clients of a write, such as a vote, until the write would survive this node.

@@ -9,7 +9,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 const (
@@ -63,14 +62,8 @@ func (h *History) Restart(now time.Time) {
 
 // HandleRequest sends another node what this one knows.
 func (h *History) HandleRequest(now time.Time, from identity.Name, f wire.HistoryRequest) {
-	if h.Peers.PeerVersion(from) >= wire.ChatVersion {
-		h.Peers.Send(from, abridge(h.JID, h.MUC.History(), f.Have))
-	} else {
-		h.Peers.Send(from, wire.HistoryReply{Room: h.JID, Past: muc.Recent(h.MUC.History())})
-	}
-	if h.Peers.PeerVersion(from) >= wire.ModulesVersion {
-		h.Peers.Send(from, wire.Attendance{Room: h.JID, Attendees: h.MUC.Attendees(now)})
-	}
+	h.Peers.Send(from, abridge(h.JID, h.MUC.History(), f.Have))
+	h.Peers.Send(from, wire.Attendance{Room: h.JID, Attendees: h.MUC.Attendees(now)})
 }
 
 // HandleAttendance and HandleReply take the answers to a request.

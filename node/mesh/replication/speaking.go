@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -10,11 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
-
-// speakingVersion is the first wire version with [wire.Speaking].
-const speakingVersion = 5
 
 // Speakers exchanges the active speakers and the dominant speaker with the other nodes.
 type Speakers struct {
@@ -26,7 +21,7 @@ type Speakers struct {
 
 // AnnounceSpeaking tells the other nodes which local sources are loud.
 func (s *Speakers) AnnounceSpeaking(sources []room.SourceName) {
-	s.Peers.Broadcast(speakingVersion, wire.Speaking{Room: s.JID, Sources: sources})
+	s.Peers.Broadcast(wire.Speaking{Room: s.JID, Sources: sources})
 }
 
 // HandleSpeaking ignores sources that the sender does not serve: their participants may just have moved.
@@ -41,7 +36,7 @@ func (s *Speakers) HandleSpeaking(now time.Time, from identity.Name, f wire.Spea
 // AnnounceDominant makes this node's dominant speaker that of the whole room, if this node is the sequencer.
 func (s *Speakers) AnnounceDominant(e sfu.Dominant) {
 	if s.Replica.Sequencer() == s.Self {
-		s.Peers.Broadcast(0, wire.DominantSpeaker{Room: s.JID, Endpoint: e.Endpoint, Previous: e.Previous})
+		s.Peers.Broadcast(wire.DominantSpeaker{Room: s.JID, Endpoint: e.Endpoint, Previous: e.Previous})
 		s.deciding = true
 	}
 }
@@ -58,7 +53,7 @@ func (s *Speakers) Tick(time.Time) {
 		}
 	}
 	s.deciding = false
-	s.Peers.Broadcast(0, wire.DominantSpeaker{Room: s.JID})
+	s.Peers.Broadcast(wire.DominantSpeaker{Room: s.JID})
 }
 
 // HandleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.
@@ -66,28 +61,4 @@ func (s *Speakers) HandleDominant(now time.Time, from identity.Name, f wire.Domi
 	if from == s.Replica.Sequencer() {
 		s.Effects.ApplySFU(now, s.SFU.SetDominant(now, f.Endpoint, f.Previous))
 	}
-}
-
-// Monitor subscribes to the unmuted microphones of a participant whose node is too old to announce its speakers.
-func (s *Speakers) Monitor(m room.Member) {
-	old := s.Peers.PeerVersion(m.Node) < speakingVersion
-	for _, source := range m.Sources {
-		if source.Name.Kind() == room.Audio {
-			s.SFU.Monitor(source.Name, old && !isMutedIn(m.Presence, source.Name))
-		}
-	}
-}
-
-// isMutedIn reports whether the child elements of a presence mark a source as muted.
-func isMutedIn(presence []byte, source room.SourceName) bool {
-	raw := slices.Concat([]byte(`<presence xmlns="jabber:client">`), presence, []byte(`</presence>`))
-	st, err := stanza.Parse(raw, stanza.Limits{Bytes: len(raw)})
-	if err != nil {
-		return false
-	}
-	info := st.Child("jabber:client", "SourceInfo")
-	var sources map[room.SourceName]struct {
-		Muted bool `json:"muted"`
-	}
-	return info != nil && json.Unmarshal([]byte(info.Text), &sources) == nil && sources[source].Muted
 }

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 const (
@@ -70,9 +72,7 @@ func (s *SpeakingTimes) report(now time.Time, totals []room.SpeakingTime) {
 		return
 	}
 	for _, node := range slices.Concat(s.Main.Peers.Holders, s.Main.Peers.Followers(now)) {
-		if s.Main.Peers.PeerVersion(node) >= wire.GroupsVersion {
-			s.Main.Peers.Send(node, wire.SpeakingTimes{Room: s.Main.JID, Times: totals})
-		}
+		s.Main.Peers.Send(node, wire.SpeakingTimes{Room: s.Main.JID, Times: totals})
 	}
 }
 
@@ -88,4 +88,18 @@ func (s *SpeakingTimes) HandleReport(from identity.Name, f wire.SpeakingTimes) {
 	if s.Peers.IsHolder(from) {
 		s.MUC.Speech().Merge(f.Times)
 	}
+}
+
+// isMutedIn reports whether the child elements of a presence mark a source as muted.
+func isMutedIn(presence []byte, source room.SourceName) bool {
+	raw := slices.Concat([]byte(`<presence xmlns="jabber:client">`), presence, []byte(`</presence>`))
+	st, err := stanza.Parse(raw, stanza.Limits{Bytes: len(raw)})
+	if err != nil {
+		return false
+	}
+	info := st.Child("jabber:client", "SourceInfo")
+	var sources map[room.SourceName]struct {
+		Muted bool `json:"muted"`
+	}
+	return info != nil && json.Unmarshal([]byte(info.Text), &sources) == nil && sources[source].Muted
 }

@@ -33,15 +33,9 @@ type Strokes struct {
 	listeners, welcomed map[identity.Name]time.Time
 }
 
-// NewStrokes returns a room's empty drawings. It sends nothing to nodes that are too old for them.
+// NewStrokes returns a room's empty drawings.
 func NewStrokes(jid string, links part.Links) *Strokes {
 	return &Strokes{jid: jid, links: links, listeners: make(map[identity.Name]time.Time), welcomed: make(map[identity.Name]time.Time)}
-}
-
-func (s *Strokes) send(to identity.Name, f wire.Frame) {
-	if s.links.PeerVersion(to) >= wire.DrawingVersion {
-		s.links.Send(to, f)
-	}
 }
 
 // Follow keeps the surfaces that the room state lists.
@@ -71,7 +65,7 @@ func (s *Strokes) Tick(now time.Time, holders []identity.Name) {
 	s.compareAt = now.Add(compareInterval)
 	sums := wire.DrawingSums{Room: s.jid, Sums: s.Sums()}
 	for _, node := range holders {
-		s.send(node, sums)
+		s.links.Send(node, sums)
 	}
 }
 
@@ -93,7 +87,7 @@ func (s *Strokes) Welcome(now time.Time, to identity.Name) {
 
 func (s *Strokes) sendStrokes(to identity.Name, strokes []room.Stroke) {
 	for _, batch := range drawing.Batches(strokes) {
-		s.send(to, wire.Drawing{Room: s.jid, Strokes: batch})
+		s.links.Send(to, wire.Drawing{Room: s.jid, Strokes: batch})
 	}
 }
 
@@ -104,12 +98,12 @@ func (s *Strokes) Publish(now time.Time, holders []identity.Name, changes []room
 	}
 	f := wire.Drawing{Room: s.jid, Strokes: changes}
 	for _, node := range holders {
-		s.send(node, f)
+		s.links.Send(node, f)
 	}
 	s.expire(now)
 	for node := range s.listeners {
 		if !slices.Contains(holders, node) {
-			s.send(node, f)
+			s.links.Send(node, f)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (rs *Recordings) assignNodes(now time.Time, r *recording) {
 	if r.assigner == nil {
 		r.assigner, r.reported = assign.New(assignments[r.mode]), 0
 	}
-	d := r.assigner.Tick(now, rs.obeying(r, r.members), func() []identity.Name { return rs.obeying(r, rs.candidates()) })
+	d := r.assigner.Tick(now, r.members, rs.candidates)
 	for _, node := range d.Ask {
 		f := wire.RecordRequest{Room: rs.JID, ID: r.ID, Stream: r.mode == module.Stream}
 		if node == rs.Self {
@@ -42,9 +42,6 @@ func (rs *Recordings) assignNodes(now time.Time, r *recording) {
 		}
 	}
 	next := withReport(now, r.Recording, r.reported)
-	if slices.ContainsFunc(r.members, rs.reportsNoStream) {
-		next.Interrupted, r.reported = 0, 0
-	}
 	switch {
 	case d.Failure != 0:
 		next = rs.fail(now, r, failureReasons[d.Failure], failureCauses[r.reported])
@@ -72,9 +69,7 @@ func (rs *Recordings) fail(now time.Time, r *recording, reason, cause string) mo
 
 // candidates returns this node, then the speaker's, then those that receive the room's media anyway, then the others, the nearest first.
 func (rs *Recordings) candidates() []identity.Name {
-	others := slices.DeleteFunc(slices.Clone(rs.Peers.Reachable), func(node identity.Name) bool {
-		return node == rs.Self || rs.Peers.PeerVersion(node) < wire.RecordingVersion
-	})
+	others := slices.DeleteFunc(slices.Clone(rs.Peers.Reachable), func(node identity.Name) bool { return node == rs.Self })
 	distance := make(map[identity.Name]time.Duration, len(others))
 	for _, node := range others {
 		distance[node] = rs.Peers.RTT(node)

@@ -45,8 +45,7 @@ func TestNodesAreAskedOnlyForARunningMeeting(t *testing.T) {
 
 func TestCandidatesAreThisNodeTheSpeakersTheHoldersAndTheNearest(t *testing.T) {
 	run(t, self, func(r *rig) {
-		r.versions = map[identity.Name]int{self: 9, nodeB: 9, nodeC: 9, "d": 9, "holder": 9, "old": 8}
-		r.Peers.Reachable, r.Peers.Holders = []identity.Name{"old", "d", nodeC, nodeB, "holder", self}, []identity.Name{"holder"}
+		r.Peers.Reachable, r.Peers.Holders = []identity.Name{"d", nodeC, nodeB, "holder", self}, []identity.Name{"holder"}
 		replicas := map[identity.Name]*room.Replica{self: r.Replica, nodeC: newReplica(nodeC)}
 		var deliver func(identity.Name, []room.Effect)
 		deliver = func(from identity.Name, effects []room.Effect) {
@@ -75,21 +74,6 @@ func TestLeavingNodeOverlapsItsSuccessorByThreeSeconds(t *testing.T) {
 		r.tick(ms)
 		r.equal("nodes", r.current(module.File).Nodes, self)
 	})
-}
-
-func TestPauseReplacesNodesThatWouldRecordOn(t *testing.T) {
-	for _, members := range [][]string{{self}, {self, nodeB}} {
-		run(t, self, func(r *rig) {
-			r.Peers.Reachable, r.versions[nodeB] = []identity.Name{nodeB, nodeC}, 15
-			r.assign(module.File, "1", members...)
-			r.pause(true)
-			r.reply(nodeB, wire.RecorderReady, 0)
-			r.reply(nodeC, wire.RecorderReady, 0)
-			r.tick(0)
-			r.equal("asked", r.asked, []identity.Name{nodeB, nodeC})
-			r.equal("nodes", r.current(module.File).Nodes, self+" "+nodeC)
-		})
-	}
 }
 
 func TestRecordingWithoutANodeEndsWithTheReason(t *testing.T) {
@@ -127,9 +111,6 @@ func TestStreamEndsAfterAnInterruptionOfTenMinutes(t *testing.T) {
 		r.assign(module.Stream, "1", self)
 		report(nodeC, wire.StreamLive, false, false)
 		report(self, wire.StreamInterrupted, false, true)
-		r.versions[nodeC] = 15
-		r.assign(module.Stream, "1", nodeC)
-		report(nodeC, 0, false, false)
 		r.assign(module.Stream, "1", nodeB)
 		report(nodeB, wire.StreamInterrupted, false, true)
 		report(nodeB, wire.StreamLive, true, false)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/stage"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/record"
@@ -39,7 +38,7 @@ func (rs *Recordings) startCapture(now time.Time, r *recording) {
 	}
 	c.recorder = rs.service.Start(record.Job{ID: r.ID, Room: rs.JID, StreamID: r.StreamID, Stream: rs.streamOptions(now, r)})
 	c.receiver = stage.Join(now, rs.Room, c.recorder, stage.ReceiverConfig{
-		Endpoint: c.endpoint, MinVersion: wire.RecordingVersion, Mapped: c.mapped, Changed: c.update,
+		Endpoint: c.endpoint, Mapped: c.mapped, Changed: c.update,
 	})
 	c.recorder.OnKeyframeRequest(func(ssrc uint32) {
 		defer rs.Contain()

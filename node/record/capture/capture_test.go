@@ -21,7 +21,6 @@ func (r *rig) join(id room.EndpointID, name string, videos ...room.VideoType) *s
 		source := room.SourceName(fmt.Sprintf("%s-v%d", id, i))
 		o.Sources = append(o.Sources, room.Source{Name: source, VideoType: kind, Encodings: []room.Encoding{{SSRC: uint32(i + 1)}}})
 	}
-	r.versions[self] = 9
 	r.Replica.Put(r.now, o)
 	media := r.SFU.JoinRemote(r.now, id, r)
 	r.ApplySFU(r.now, r.SFU.SetSources(r.now, id, o.Sources))

@@ -1,10 +1,8 @@
 package capture
 
 import (
-	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record"
 )
@@ -39,14 +37,4 @@ func (r *recording) release(ended bool) {
 		r.hold.recorder.Stop(ended)
 		r.hold = nil
 	}
-}
-
-// obeying returns the nodes that would not record through a pause.
-func (rs *Recordings) obeying(r *recording, nodes []identity.Name) []identity.Name {
-	if !r.paused {
-		return nodes
-	}
-	return slices.DeleteFunc(slices.Clone(nodes), func(node identity.Name) bool {
-		return node != rs.Self && rs.Peers.PeerVersion(node) < wire.PauseVersion
-	})
 }

@@ -103,7 +103,6 @@ type rig struct {
 	isolatedFor                          time.Duration
 	forbidden, gated, draining, disabled bool
 	local                                room.EndpointID
-	versions                             map[identity.Name]int
 
 	held          []func(time.Time)
 	registrations int
@@ -119,7 +118,6 @@ func newReplica(node identity.Name) *room.Replica {
 func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, now: time.Now(), sequencer: newReplica(sequencer), heights: map[room.SourceName][]int{}}
-		r.versions = map[identity.Name]int{nodeB: 16, nodeC: 16}
 		r.Recordings = New(&part.Room{
 			JID: "r", Self: self, Log: slog.New(slog.DiscardHandler), Effects: r, Roster: r, Gate: r, Peers: part.Peers{Links: r},
 			MUC: muc.New(muc.Config{JID: "r"}), SFU: sfu.NewRoom(sfu.Config{}), Replica: r.sequencer,
@@ -147,7 +145,6 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 func (r *rig) IsOpen() bool                          { return !r.gated }
 func (r *rig) IsLocal(id room.EndpointID) bool       { return id == r.local }
 func (r *rig) IsAway(room.EndpointID) bool           { return false }
-func (r *rig) PeerVersion(node identity.Name) int    { return r.versions[node] }
 func (r *rig) RTT(node identity.Name) time.Duration  { return time.Duration(node[0]) * ms }
 func (r *rig) Feedback(room.SourceName, int, []byte) {}
 

@@ -3,7 +3,6 @@ package capture
 import (
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -49,11 +48,6 @@ func interruption(now time.Time, r module.Recording) time.Duration {
 		return 0
 	}
 	return now.Sub(time.UnixMilli(r.Interrupted))
-}
-
-// reportsNoStream is true of a node of an older release, which would never say that an interruption is over.
-func (rs *Recordings) reportsNoStream(node identity.Name) bool {
-	return node != rs.Self && rs.Peers.PeerVersion(node) < wire.StreamStateVersion
 }
 
 // withReport returns a recording with what its node has said of the stream.

@@ -1,8 +1,8 @@
 // Package omission is the part of a conference that finds what recordings leave out, so that the node can tell those who
 // may record, also before a recording starts (signaling/module). It is an engine.
 //
-// Left out are the occupants who encrypt, those at a node that is too old to tell them of a recording, and those in
-// breakout rooms. An encoder's H.264, and its AV1 beside other video, is kept, but needs ffmpeg to appear in the file.
+// Left out are the occupants who encrypt, and those in breakout rooms.
+// An encoder's H.264, and its AV1 beside other video, is kept, but needs ffmpeg to appear in the file.
 // Any node may serve that file, so each node judges by whether it has ffmpeg itself.
 package omission
 
@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/stage"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
@@ -70,7 +69,7 @@ func (om *Omissions) Tick(now time.Time) {
 }
 
 func (om *Omissions) survey() []module.Omission {
-	encrypting, old := module.Omission{Reason: module.OmittedEncryption}, module.Omission{Reason: module.OmittedOldNode}
+	encrypting := module.Omission{Reason: module.OmittedEncryption}
 	var videos []stage.Video
 	var breakout []module.Omission
 	for _, m := range om.Replica.Occupants() {
@@ -79,27 +78,16 @@ func (om *Omissions) survey() []module.Omission {
 			breakout = []module.Omission{{Reason: module.OmittedBreakout}}
 		case muc.Encrypts(m.Presence):
 			encrypting.Add(omitted(m))
-		case om.isAtOldNode(m):
-			old.Add(omitted(m))
 		default:
 			videos = stage.AppendVideos(videos, om.MUC, m.Occupant)
 		}
 	}
-	named := []module.Omission{om.darkVideos(videos), encrypting, old}
+	named := []module.Omission{om.darkVideos(videos), encrypting}
 	return append(slices.DeleteFunc(named, func(o module.Omission) bool { return len(o.Who) == 0 }), breakout...)
 }
 
 func omitted(m room.Member) module.Omitted {
 	return module.Omitted{Nick: string(m.Endpoint), Name: muc.Occupant{Presence: m.Presence}.Name()}
-}
-
-// isAtOldNode is false for a dead node, whose version is not known.
-func (om *Omissions) isAtOldNode(m room.Member) bool {
-	if om.Roster.IsLocal(m.Endpoint) {
-		return false
-	}
-	version := om.Peers.PeerVersion(m.Node)
-	return version > 0 && version < wire.RecordingVersion
 }
 
 func (om *Omissions) darkVideos(videos []stage.Video) module.Omission {
@@ -136,7 +124,7 @@ func (om *Omissions) countVideos(videos []stage.Video) int {
 	return len(om.videos)
 }
 
-// codecOf returns 0 if it is not known yet. The encoders of older nodes do not announce it.
+// codecOf returns 0 if it is not known yet.
 func (om *Omissions) codecOf(encoder room.Member, name room.SourceName) sfu.Codec {
 	if codec := announcedCodec(encoder.Presence); codec != 0 {
 		return codec
