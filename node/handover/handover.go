@@ -153,7 +153,7 @@ type Mover struct {
 	lastMove   uint32
 	departures map[departureKey]*departure
 	arrivals   map[arrivalKey]*arrival
-	guests     map[string]*guest // by full JID
+	resumed    map[string]*resumedParticipant // by full JID
 	restarting map[room.EndpointID]bool
 	offers     map[room.EndpointID]*pendingOffer
 }
@@ -172,7 +172,7 @@ type arrivalKey struct {
 func New(cfg Config) *Mover {
 	m := &Mover{
 		cfg: cfg, departures: make(map[departureKey]*departure), arrivals: make(map[arrivalKey]*arrival),
-		guests: make(map[string]*guest), restarting: make(map[room.EndpointID]bool), offers: make(map[room.EndpointID]*pendingOffer),
+		resumed: make(map[string]*resumedParticipant), restarting: make(map[room.EndpointID]bool), offers: make(map[room.EndpointID]*pendingOffer),
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
@@ -249,7 +249,7 @@ func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 		}
 	case wire.Transfer:
 		a := m.arrival(from, f.Move, f.Room)
-		if a == nil && m.spawn(func() { m.handleGuestTransfer(from, f) }) {
+		if a == nil && m.spawn(func() { m.handleResumedTransfer(from, f) }) {
 			return
 		}
 		if a == nil || !m.spawn(func() { a.handleTransfer(f) }) {

@@ -46,7 +46,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	if len(v.Media.LocalKey) == 0 {
 		v.Media = session.Media{}
 	}
-	m.ClientClosed(v.Stream.JID) // a guest whose ICE session is not here moves on without one
+	m.ClientClosed(v.Stream.JID) // a resumed participant whose ICE session is not here moves on without one
 	d.sendTransfer()
 	defer v.Wipe()
 	cancelled, err := d.awaitTransferReply(ctx)

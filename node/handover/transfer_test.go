@@ -78,7 +78,7 @@ func TestTransferRelaysOnlyWhileNeeded(t *testing.T) {
 	}
 }
 
-func TestGuestWithoutKeysLeavesNoTunnel(t *testing.T) {
+func TestResumedParticipantWithoutKeysLeavesNoTunnel(t *testing.T) {
 	peer := &scriptedPeer{receive: func(wire.Frame) {}}
 	m := New(Config{
 		Mesh: peer, Tunnels: peer, Log: slog.New(slog.DiscardHandler),
@@ -88,7 +88,7 @@ func TestGuestWithoutKeysLeavesNoTunnel(t *testing.T) {
 	})
 	defer m.Close()
 	v := &session.Participant{Room: "room@conference.meet.test", Endpoint: "0123abcd", Epoch: 2}
-	if err := m.adoptGuest("peer", wire.Transfer{Room: v.Room, Endpoint: v.Endpoint, Move: 1, Epoch: v.Epoch, Value: session.Encode(v)}); err != nil {
+	if err := m.adoptResumed("peer", wire.Transfer{Room: v.Room, Endpoint: v.Endpoint, Move: 1, Epoch: v.Epoch, Value: session.Encode(v)}); err != nil {
 		t.Fatal(err)
 	}
 	if peer.tunnels != 0 {

@@ -49,7 +49,7 @@ func (nopReceiver) SocketURL() string          { return "" }
 func (nopReceiver) Network() netip.Prefix      { return netip.Prefix{} }
 func (nopReceiver) Closed(error)               {}
 
-// A guest resumes before the failure of the first offer is known: the offer is then retried.
+// A client resumes before the failure of the first offer is known: the offer is then retried.
 func TestICERestartIsRetriedAfterConcurrentResume(t *testing.T) {
 	e := listen(t)
 	transport, err := e.NewTransport(nopReceiver{})
@@ -65,8 +65,8 @@ func TestICERestartIsRetriedAfterConcurrentResume(t *testing.T) {
 			m.ClientResumed("a@meet.test/1")
 		}
 	}}})
-	if !m.addGuest(&guest{m: m, clientJID: "a@meet.test/1", transport: transport}) {
-		t.Fatal("the guest was not added")
+	if !m.addResumed(&resumedParticipant{m: m, clientJID: "a@meet.test/1", transport: transport}) {
+		t.Fatal("the resumed participant was not added")
 	}
 	m.ClientResumed("a@meet.test/1")
 	for i := range 2 {
@@ -89,9 +89,9 @@ func (emptyRooms) Restart(context.Context, string, room.EndpointID, identity.Nam
 	return conference.ErrMediaEnded
 }
 
-// A guest that has left its room but keeps its stream no longer needs the ICE session at its former node, whose drain
+// A resumed participant that has left its room but keeps its stream no longer needs the ICE session at its former node, whose drain
 // would wait for it.
-func TestGuestLeavesBeforeICERestart(t *testing.T) {
+func TestResumedParticipantLeavesBeforeICERestart(t *testing.T) {
 	e := listen(t)
 	transport, err := e.NewTransport(nopReceiver{})
 	if err != nil {
@@ -99,10 +99,10 @@ func TestGuestLeavesBeforeICERestart(t *testing.T) {
 	}
 	m := New(Config{Mesh: emptyMesh{}, Tunnels: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: emptyRooms{}})
 	defer m.Close()
-	g := &guest{m: m, clientJID: "a@meet.test/1", transport: transport}
-	m.addGuest(g)
-	g.restartICE()
+	p := &resumedParticipant{m: m, clientJID: "a@meet.test/1", transport: transport}
+	m.addResumed(p)
+	p.restartICE()
 	if n := m.AwaitingICERestart(); n != 0 {
-		t.Errorf("%d guests are waiting for an ICE restart", n)
+		t.Errorf("%d participants are waiting for an ICE restart", n)
 	}
 }
