@@ -28,10 +28,10 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// A borrower that asks again has not received the record, or could not adopt it in time.
-	if to := s.trail.Lookup(t.Address); to != "" && !slices.Contains(ask.Exclude, to) && (to != asker || !s.keeper.IsLentTo(t, asker)) {
+	if to := s.redirects.Lookup(t.Address); to != "" && !slices.Contains(ask.Exclude, to) && (to != asker || !s.store.IsLentTo(t, asker)) {
 		return wire.SessionRedirect, to, nil
 	}
-	holder, known, proven := s.keeper.Find(t)
+	holder, known, proven := s.store.Find(t)
 	switch {
 	case !known:
 		return wire.SessionUnknown, "", nil
@@ -42,21 +42,21 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 		return wire.SessionUnknown, "", nil
 	case holder != asker && isAlive(members, holder) && !slices.Contains(ask.Exclude, holder):
 		return wire.SessionRedirect, holder, nil
-	case asker != s.cfg.Self && s.keeper.IsLentTo(t, s.cfg.Self) && s.isSought(t): // this node is adopting it
+	case asker != s.cfg.Self && s.store.IsLentTo(t, s.cfg.Self) && s.isSought(t): // this node is adopting it
 		return wire.SessionBusy, "", nil
-	case !s.mayRestore(asker, s.keeper.Peek(t)):
+	case !s.mayRestore(asker, s.store.Peek(t)):
 		return wire.SessionFailed, "", nil
 	}
-	outdated := s.keeper.IsOutdated(time.Now(), t)
+	outdated := s.store.IsOutdated(time.Now(), t)
 	doubtful := !chosen && standby.MayHaveUnseenSuccessor(holder, members)
-	value, earlierLoans := s.keeper.Lend(t, asker)
+	value, earlierLoans := s.store.Lend(t, asker)
 	if earlierLoans > 0 || outdated || doubtful {
 		if value = withoutKeys(value, earlierLoans); value == nil {
 			return wire.SessionFailed, "", nil
 		}
 	}
 	if asker != s.cfg.Self {
-		s.trail.Set(t.Address, asker)
+		s.redirects.Set(t.Address, asker)
 	}
 	return wire.SessionRecord, "", value
 }
@@ -75,8 +75,8 @@ func withoutKeys(record []byte, earlierLoans int) []byte {
 	return session.Encode(p)
 }
 
-// handleSeek answers a node that a client has reconnected to.
-func (s *Service) handleSeek(from identity.Name, f wire.SessionQuery) {
+// handleQuery answers a node that a client has reconnected to.
+func (s *Service) handleQuery(from identity.Name, f wire.SessionQuery) {
 	if f.Locate && s.claim(from, f) {
 		return
 	}
@@ -86,7 +86,7 @@ func (s *Service) handleSeek(from identity.Name, f wire.SessionQuery) {
 	s.mu.Unlock()
 	switch {
 	case proven != nil && f.Locate: // it has just arrived
-		s.handleSeek(from, f)
+		s.handleQuery(from, f)
 		return
 	case proven != nil && (s.cfg.PinSessions || !s.areasOf(proven.JID()).have(from)):
 		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionFailed, Parts: 1})
@@ -140,7 +140,7 @@ func (s *Service) queueTransfer(to identity.Name, f wire.SessionQuery, sess *str
 		if inProgress != nil {
 			select {
 			case <-inProgress:
-				s.handleSeek(to, f)
+				s.handleQuery(to, f)
 			case <-s.ctx.Done():
 			}
 			return
@@ -153,7 +153,7 @@ func (s *Service) queueTransfer(to identity.Name, f wire.SessionQuery, sess *str
 		s.mu.Unlock()
 		close(done)
 		if sess == nil { // the transfer that it was to wait for has already ended
-			s.handleSeek(to, f)
+			s.handleQuery(to, f)
 		}
 	})
 }
@@ -231,8 +231,8 @@ func (s *Service) transfer(to identity.Name, f wire.SessionQuery, sess *stream.S
 func (s *Service) Holder(t session.Token) identity.Name {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	holder, _, _ := s.keeper.Find(t)
-	return cmp.Or(s.trail.Lookup(t.Address), holder)
+	holder, _, _ := s.store.Find(t)
+	return cmp.Or(s.redirects.Lookup(t.Address), holder)
 }
 
 // movedTo returns the node that a formerly local session has moved to.
@@ -242,15 +242,15 @@ func (s *Service) movedTo(t session.Token) identity.Name {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.trail.Lookup(t.Address)
+	return s.redirects.Lookup(t.Address)
 }
 
 // noteTransfer records that a session was transferred to a node.
 func (s *Service) noteTransfer(t session.Token, sess *stream.Session, to identity.Name) {
 	s.mu.Lock()
 	s.stats.Given++
-	if holder, _, _ := s.keeper.Find(t); holder != to { // or its record has arrived already, and would count as lent
-		s.trail.Set(t.Address, to)
+	if holder, _, _ := s.store.Find(t); holder != to { // or its record has arrived already, and would count as lent
+		s.redirects.Set(t.Address, to)
 	}
 	s.moved.Set(string(sess.Endpoint()), to)
 	s.mu.Unlock()
@@ -265,7 +265,7 @@ func (s *Service) NoteDeparture(jid string, to identity.Name) {
 		return
 	}
 	s.mu.Lock()
-	s.trail.Set(sess.TokenAddress(), to)
+	s.redirects.Set(sess.TokenAddress(), to)
 	s.moved.Set(string(sess.Endpoint()), to)
 	s.mu.Unlock()
 	s.SessionEnded(jid)

@@ -10,7 +10,7 @@ import (
 // Locate returns the node that holds a BOSH session, and leaves the session there. If that node is dead, the session is
 // restored here, as by Fetch.
 func (s *Service) Locate(ctx context.Context, sid string) (identity.Name, error) {
-	return s.join(ctx, flightKey{token: sid, locates: true})
+	return s.join(ctx, searchKey{token: sid, locates: true})
 }
 
 // Reachable reports whether a node is alive, or only pauses.

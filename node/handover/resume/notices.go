@@ -55,10 +55,10 @@ func (s *Service) handleAdopted(from identity.Name, f wire.SessionAdopted) {
 	members := s.members()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.keeper.Settle(t, from)
+	s.store.Settle(t, from)
 	// A live holder may have taken the session over since the notice was sent.
-	if holder, known, _ := s.keeper.Find(t); known && holder != from && !isAlive(members, holder) {
-		s.keeper.Delete(holder, wire.StandbyDelete(f))
+	if holder, known, _ := s.store.Find(t); known && holder != from && !isAlive(members, holder) {
+		s.store.Delete(holder, wire.StandbyDelete(f))
 	}
 }
 

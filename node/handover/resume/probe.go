@@ -14,7 +14,7 @@ const linkTimeout = 5 * time.Second
 // prober sends the probes of one search.
 type prober struct {
 	s      *Service
-	flight *flight
+	search *search
 	unsent map[identity.Name]time.Time // since when
 }
 
@@ -28,15 +28,15 @@ func (p *prober) send(now time.Time, due []identity.Name) {
 			p.unsent[n] = now
 		}
 	}
-	mesh, f := p.s.cfg.Mesh, p.flight
+	mesh, sr := p.s.cfg.Mesh, p.search
 	for n, since := range p.unsent {
 		switch {
-		case mesh.RequestLink(n) && mesh.SendDirect(n, wire.SessionProbe{ID: f.probeID, Address: f.token.Address}):
+		case mesh.RequestLink(n) && mesh.SendDirect(n, wire.SessionProbe{ID: sr.probeID, Address: sr.token.Address}):
 			delete(p.unsent, n)
 		case now.Sub(since) >= linkTimeout:
 			delete(p.unsent, n)
 			p.s.mu.Lock()
-			f.search.HandleProbeReply(n, wire.SessionUnknown, "")
+			sr.engine.HandleProbeReply(n, wire.SessionUnknown, "")
 			p.s.mu.Unlock()
 		}
 	}
@@ -54,7 +54,7 @@ func (s *Service) handleProbe(from identity.Name, f wire.SessionProbe) {
 // whereabouts looks at the record, the session and the redirect in the order in which one becomes the next, so that it misses none.
 func (s *Service) whereabouts(address string) identity.Name {
 	s.mu.Lock()
-	_, here, _ := s.keeper.Find(session.Token{Address: address})
+	_, here, _ := s.store.Find(session.Token{Address: address})
 	s.mu.Unlock()
 	here = here || s.cfg.Streams.HasAddress(address)
 	s.mu.Lock()
@@ -66,5 +66,5 @@ func (s *Service) whereabouts(address string) identity.Name {
 	if here {
 		return s.cfg.Self
 	}
-	return s.trail.Lookup(address)
+	return s.redirects.Lookup(address)
 }

@@ -295,8 +295,8 @@ func wipeFrames(frames []wire.Frame) {
 	}
 }
 
-// handleKept handles a standby's confirmation.
-func (s *Service) handleKept(from identity.Name, f wire.StandbyAck) {
+// handleAck handles a standby's confirmation.
+func (s *Service) handleAck(from identity.Name, f wire.StandbyAck) {
 	sess, _ := s.cfg.Streams.Prove(f.Token)
 	if sess == nil {
 		return

@@ -16,7 +16,7 @@ import (
 func TestBytesPerRecordDoNotGrowWithTheRoom(t *testing.T) {
 	bytesPerRecord := func(occupants int) (allocated uint64) {
 		inCluster(t, 2, func(t *testing.T, c *cluster) {
-			holder, keeper := c.nodes[0], c.nodes[1]
+			holder, backup := c.nodes[0], c.nodes[1]
 			var jids, tokens []string
 			for i := range occupants / 10 {
 				jid, token := holder.session(i, meeting)
@@ -42,9 +42,9 @@ func TestBytesPerRecordDoNotGrowWithTheRoom(t *testing.T) {
 			allocated = (after.TotalAlloc - before.TotalAlloc) / uint64(rounds*len(jids))
 
 			token, _ := session.ParseToken(tokens[0])
-			keeper.service.mu.Lock()
-			defer keeper.service.mu.Unlock()
-			kept, err := session.Decode(keeper.service.keeper.Peek(token))
+			backup.service.mu.Lock()
+			defer backup.service.mu.Unlock()
+			kept, err := session.Decode(backup.service.store.Peek(token))
 			if err != nil || len(kept.Stream.Unacked) != rounds || !slices.Equal(kept.Occupancy.Others, holder.occupants) {
 				t.Errorf("the standby's record is not the current one: %v", err)
 			}

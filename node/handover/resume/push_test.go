@@ -106,11 +106,11 @@ func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 		if snapshots > 1 || refreshes != 4 {
 			t.Errorf("%d snapshots and %d refreshes in 45 s, want one snapshot and a refresh every 10 s", snapshots, refreshes)
 		}
-		for i, keeper := range standbys {
-			if got := c.node(keeper).service.Stats().Records; got != 1 {
+		for i, backup := range standbys {
+			if got := c.node(backup).service.Stats().Records; got != 1 {
 				t.Errorf("standby %d has %d records", i+1, got)
 			}
-			c.node(keeper).kill()
+			c.node(backup).kill()
 			wait(3 * time.Second)
 		}
 		c.mu.Lock()
@@ -127,7 +127,7 @@ func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 // The records of a full node, sent at once, would overflow a link.
 func TestFullRecordsArePaced(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		holder, keeper := c.nodes[0], c.nodes[1]
+		holder, backup := c.nodes[0], c.nodes[1]
 		const sessions, size = 200, 40 << 10
 		for i := range sessions {
 			jid, _ := holder.session(i, meeting)
@@ -137,11 +137,11 @@ func TestFullRecordsArePaced(t *testing.T) {
 		holder.idle = true
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		if got := keeper.service.Stats().RecordBytes; got == 0 || got > maxBacklog+2*size {
+		if got := backup.service.Stats().RecordBytes; got == 0 || got > maxBacklog+2*size {
 			t.Errorf("%d bytes in the first second", got)
 		}
 		wait(sessions * size / maxBacklog * pushInterval)
-		if got := keeper.service.Stats().Records; got != sessions {
+		if got := backup.service.Stats().Records; got != sessions {
 			t.Errorf("%d records of %d", got, sessions)
 		}
 	})
@@ -150,7 +150,7 @@ func TestFullRecordsArePaced(t *testing.T) {
 // Records that have a standby change faster than the link carries them. The standby catches up afterwards, although the room is idle by then.
 func TestSlowLinkPostponesRecords(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		holder, keeper := c.nodes[0], c.nodes[1]
+		holder, backup := c.nodes[0], c.nodes[1]
 		const sessions, size, changes = 50, 4 << 10, 10
 		tokens := make(map[string]string)
 		for i := range sessions {
@@ -177,15 +177,15 @@ func TestSlowLinkPostponesRecords(t *testing.T) {
 		wait(15 * time.Second)
 
 		c.mu.Lock()
-		if peak := holder.queue(keeper.name).peak; peak < maxBacklog || peak > maxBacklog+2*changes*size {
+		if peak := holder.queue(backup.name).peak; peak < maxBacklog || peak > maxBacklog+2*changes*size {
 			t.Errorf("%d bytes were queued for the link", peak)
 		}
 		c.mu.Unlock()
-		keeper.service.mu.Lock()
-		defer keeper.service.mu.Unlock()
+		backup.service.mu.Lock()
+		defer backup.service.mu.Unlock()
 		for jid, text := range tokens {
 			token, _ := session.ParseToken(text)
-			if kept, err := session.Decode(keeper.service.keeper.Peek(token)); err != nil || len(kept.Stream.Unacked) != changes {
+			if kept, err := session.Decode(backup.service.store.Peek(token)); err != nil || len(kept.Stream.Unacked) != changes {
 				t.Fatalf("the record of %s is not the current one: %v", jid, err)
 			}
 		}
@@ -196,13 +196,13 @@ func TestSlowLinkPostponesRecords(t *testing.T) {
 // the session.
 func TestPostponedRecordKeepsItsStandby(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		holder, keeper := c.nodes[0], c.nodes[1]
+		holder, backup := c.nodes[0], c.nodes[1]
 		client := holder.client()
 		c.mu.Lock()
 		holder.rooms[client.Session().JID] = meeting
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		holder.addBacklog(keeper, maxBacklog)
+		holder.addBacklog(backup, maxBacklog)
 		client.Send(`<message xmlns="jabber:client"/>`)
 		wait(2 * pushInterval)
 		client.Send(`<r xmlns="urn:xmpp:sm:3"/>`)
@@ -211,7 +211,7 @@ func TestPostponedRecordKeepsItsStandby(t *testing.T) {
 		}
 		holder.service.SessionEnded(client.Session().JID)
 		wait(2 * delay)
-		if got := keeper.service.Stats().Records; got != 0 {
+		if got := backup.service.Stats().Records; got != 0 {
 			t.Errorf("%d records", got)
 		}
 	})
@@ -288,15 +288,15 @@ func TestSingleNodeTakesNoSnapshots(t *testing.T) {
 func TestFirstRecordLimitsAcksAtOnce(t *testing.T) {
 	for _, congestedFor := range []time.Duration{0, 2 * pushInterval} {
 		inCluster(t, 2, func(t *testing.T, c *cluster) {
-			holder, keeper := c.nodes[0], c.nodes[1]
+			holder, backup := c.nodes[0], c.nodes[1]
 			client := holder.client()
 			c.mu.Lock()
 			holder.rooms[client.Session().JID] = meeting
 			c.lose = func(f wire.Frame) bool { _, answer := f.(wire.StandbyAck); return answer }
 			c.mu.Unlock()
-			holder.addBacklog(keeper, maxBacklog)
+			holder.addBacklog(backup, maxBacklog)
 			wait(congestedFor)
-			holder.addBacklog(keeper, -maxBacklog)
+			holder.addBacklog(backup, -maxBacklog)
 			wait(1100 * time.Millisecond)
 			client.Send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
 			if got := client.Next(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {

@@ -111,10 +111,10 @@ func TestUnacknowledgedRefreshKeepsTheCeiling(t *testing.T) {
 
 func TestRecordWaitsForItsCeilings(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		holder, keeper := c.nodes[0], c.nodes[1]
+		holder, backup := c.nodes[0], c.nodes[1]
 		holder.transport.refuses.Store(true)
 		c.recordedClient()
-		if keeper.service.Stats().Records != 0 {
+		if backup.service.Stats().Records != 0 {
 			t.Error("the standby has keys for indices that the holder has used")
 		}
 		c.mu.Lock()
@@ -122,7 +122,7 @@ func TestRecordWaitsForItsCeilings(t *testing.T) {
 		c.mu.Unlock()
 		holder.transport.refuses.Store(false)
 		wait(pushInterval)
-		if keeper.service.Stats().Records != 1 {
+		if backup.service.Stats().Records != 1 {
 			t.Error("the next round sends no record")
 		}
 	})

@@ -117,11 +117,11 @@ type Service struct {
 
 	mu             sync.Mutex
 	closed         bool
-	keeper         *standby.Store
-	trail          *standby.Redirects // by the address part of the token
+	store          *standby.Store
+	redirects      *standby.Redirects // by the address part of the token
 	moved          *standby.Redirects // by endpoint
-	flights        map[flightKey]*flight
-	requests       map[uint64]*flight // by ID of the SessionQuery or SessionProbe
+	searches       map[searchKey]*search
+	requests       map[uint64]*search // by ID of the SessionQuery or SessionProbe
 	lastID         uint64
 	aliveAt        map[identity.Name]time.Time
 	transfers      int
@@ -151,8 +151,8 @@ type Stats struct {
 // New returns a service that runs until Close.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, keeper: standby.NewStore(cfg.Limits), trail: standby.NewRedirects(), moved: standby.NewRedirects(),
-		flights: make(map[flightKey]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
+		cfg: cfg, store: standby.NewStore(cfg.Limits), redirects: standby.NewRedirects(), moved: standby.NewRedirects(),
+		searches: make(map[searchKey]*search), requests: make(map[uint64]*search), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
 		transferring: make(map[string]chan struct{}), aliveAt: make(map[identity.Name]time.Time), notices: make(map[identity.Name][]notice),
 		outbound: make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
 		shared: newSharedTransports(),
@@ -171,7 +171,7 @@ func (s *Service) Close() {
 	s.cancel()
 	s.done.Wait()
 	s.mu.Lock()
-	s.keeper.Close()
+	s.store.Close()
 	for _, p := range s.records {
 		p.copy.Wipe()
 	}
@@ -184,7 +184,7 @@ func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := s.stats
-	out.Records, out.RecordBytes = s.keeper.Len()
+	out.Records, out.RecordBytes = s.store.Len()
 	out.Channels = len(s.outbound) + len(s.inbound)
 	return out
 }
@@ -206,7 +206,7 @@ func (s *Service) tick(now time.Time) {
 	members := s.members()
 	s.mu.Lock()
 	s.noteAlive(now, members)
-	unclaimed := s.keeper.Tick(now, func(holder identity.Name) bool { return isAlive(members, holder) })
+	unclaimed := s.store.Tick(now, func(holder identity.Name) bool { return isAlive(members, holder) })
 	s.mu.Unlock()
 	s.reportUnclaimed(unclaimed)
 	s.closeChannels(func(n identity.Name) bool { return !isPresent(members, n) })
@@ -246,16 +246,16 @@ func (s *Service) spawn(f func()) bool {
 func (s *Service) Session(from identity.Name, f wire.Frame) {
 	switch f := f.(type) {
 	case wire.SessionQuery:
-		s.handleSeek(from, f)
+		s.handleQuery(from, f)
 	case wire.SessionProbe:
 		s.handleProbe(from, f)
 	case wire.SessionReply:
 		s.handleSessionReply(from, f)
 	case wire.StandbyRecord:
 		s.mu.Lock()
-		answer, due, err := s.keeper.Put(time.Now(), from, f)
+		answer, due, err := s.store.Put(time.Now(), from, f)
 		if t, ok := session.ParseToken(f.Token); ok && err == nil {
-			s.trail.Clear(t.Address) // the record's holder takes precedence over a node that fetched the session earlier
+			s.redirects.Clear(t.Address) // the record's holder takes precedence over a node that fetched the session earlier
 		}
 		s.mu.Unlock()
 		if due {
@@ -263,14 +263,14 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		}
 	case wire.StandbyDelta:
 		s.mu.Lock()
-		answer, err := s.keeper.ApplyDelta(time.Now(), from, f)
+		answer, err := s.store.ApplyDelta(time.Now(), from, f)
 		s.mu.Unlock()
 		s.confirmRecord(from, answer, err)
 	case wire.StandbyAck:
-		s.handleKept(from, f)
+		s.handleAck(from, f)
 	case wire.StandbyDelete:
 		s.mu.Lock()
-		s.keeper.Delete(from, f)
+		s.store.Delete(from, f)
 		s.mu.Unlock()
 	case wire.SessionAdopted:
 		s.handleAdopted(from, f)
@@ -305,6 +305,6 @@ func (s *Service) HasRecord(token string, holder identity.Name) bool {
 	t, _ := session.ParseToken(token)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	stored, _, authentic := s.keeper.Find(t)
-	return authentic && stored == holder && s.trail.Lookup(t.Address) == ""
+	stored, _, authentic := s.store.Find(t)
+	return authentic && stored == holder && s.redirects.Lookup(t.Address) == ""
 }

@@ -13,23 +13,23 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-type flightKey struct {
+type searchKey struct {
 	token   string
 	locates bool // the session is to stay where it is
 }
 
-// flight is one search in progress, shared by all WebSockets or requests that presented its token.
-type flight struct {
-	key     flightKey
+// search is one search in progress, shared by all WebSockets or requests that presented its token.
+type search struct {
+	key     searchKey
 	token   session.Token
-	search  *standby.Search
+	engine  *standby.Search
 	probeID uint64
 	answer  chan struct{} // signalled when an answer arrives
 	done    chan struct{} // closed when the search ends
 	holder  identity.Name // when it has ended without an error
 	err     error
 
-	// The service's lock guards these fields and search.
+	// The service's lock guards these fields and engine.
 	asked    []uint64            // request IDs
 	parts    map[uint64][][]byte // of multi-part answers, by request ID
 	value    [][]byte            // of the answer that ended the search
@@ -63,12 +63,12 @@ const retryInterval = 50 * time.Millisecond
 
 // Fetch implements stream.Elsewhere.
 func (s *Service) Fetch(ctx context.Context, token string) error {
-	_, err := s.join(ctx, flightKey{token: token})
+	_, err := s.join(ctx, searchKey{token: token})
 	return err
 }
 
 // join waits for a search, which it starts if necessary, and returns the node that has the session then.
-func (s *Service) join(ctx context.Context, key flightKey) (identity.Name, error) {
+func (s *Service) join(ctx context.Context, key searchKey) (identity.Name, error) {
 	t, ok := session.ParseToken(key.token)
 	if !ok {
 		return "", ErrUnknown
@@ -78,70 +78,70 @@ func (s *Service) join(ctx context.Context, key flightKey) (identity.Name, error
 		newSearch = standby.NewLocator
 	}
 	s.mu.Lock()
-	f := s.flights[key]
-	first := f == nil
+	sr := s.searches[key]
+	first := sr == nil
 	if first {
 		s.stats.Searches++
-		f = &flight{
-			key: key, token: t, search: newSearch(s.cfg.Self, t), holder: s.cfg.Self,
+		sr = &search{
+			key: key, token: t, engine: newSearch(s.cfg.Self, t), holder: s.cfg.Self,
 			answer: make(chan struct{}, 1), done: make(chan struct{}), parts: make(map[uint64][][]byte),
 		}
-		s.flights[key], f.probeID = f, s.newRequest(f)
+		s.searches[key], sr.probeID = sr, s.newRequest(sr)
 	}
-	f.waiters++
+	sr.waiters++
 	s.mu.Unlock()
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		f.waiters--
+		sr.waiters--
 	}()
 	if first {
 		// The search outlives the WebSocket that started it, because the client will reconnect.
-		if !s.spawn(func() { s.runSearch(f) }) {
+		if !s.spawn(func() { s.runSearch(sr) }) {
 			return "", errClosed
 		}
 	}
 	select {
-	case <-f.done:
-		return f.holder, f.err
+	case <-sr.done:
+		return sr.holder, sr.err
 	case <-ctx.Done():
 		return "", fmt.Errorf("find session: %w", ctx.Err())
 	}
 }
 
 // newRequest returns the ID under which answers reach a search. The caller holds s.mu.
-func (s *Service) newRequest(f *flight) uint64 {
+func (s *Service) newRequest(sr *search) uint64 {
 	s.lastID++
-	s.requests[s.lastID], f.asked = f, append(f.asked, s.lastID)
+	s.requests[s.lastID], sr.asked = sr, append(sr.asked, s.lastID)
 	return s.lastID
 }
 
-func (s *Service) runSearch(f *flight) {
+func (s *Service) runSearch(sr *search) {
 	ctx, cancel := context.WithTimeout(s.ctx, searchTimeout)
 	defer cancel()
-	s.awaitTransfer(ctx, f.key.token)
-	f.err = s.find(ctx, f)
+	s.awaitTransfer(ctx, sr.key.token)
+	sr.err = s.find(ctx, sr)
 	s.mu.Lock()
-	delete(s.flights, f.key)
-	for _, id := range f.asked {
+	delete(s.searches, sr.key)
+	for _, id := range sr.asked {
 		delete(s.requests, id)
 	}
-	if f.declined && errors.Is(f.err, ErrUnknown) {
-		f.err = errBusy
+	if sr.declined && errors.Is(sr.err, ErrUnknown) {
+		sr.err = errBusy
 	}
-	if f.err == nil {
+	if sr.err == nil {
 		s.stats.Found++
 	}
-	if f.err == nil && f.holder == s.cfg.Self {
-		s.trail.Clear(f.token.Address)
+	if sr.err == nil && sr.holder == s.cfg.Self {
+		s.redirects.Clear(sr.token.Address)
 	}
-	for _, parts := range f.parts {
+	for _, parts := range sr.parts {
 		for _, part := range parts {
 			clear(part)
 		}
 	}
 	s.mu.Unlock()
-	close(f.done)
+	close(sr.done)
 }
 
 // awaitTransfer waits for an outgoing transfer of the session to end. The client is back here, so the transfer may fail
@@ -159,40 +159,40 @@ func (s *Service) awaitTransfer(ctx context.Context, token string) {
 }
 
 // find queries nodes until the session is here.
-func (s *Service) find(ctx context.Context, f *flight) error {
+func (s *Service) find(ctx context.Context, sr *search) error {
 	var ask wire.SessionQuery
 	var to identity.Name // the node that has not been reached yet
 	var arrivalDeadline time.Time
-	probes := prober{s: s, flight: f}
+	probes := prober{s: s, search: sr}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		if s.isLocal(f.token) { // checked directly, because an answer may be lost
+		if s.isLocal(sr.token) { // checked directly, because an answer may be lost
 			return nil
 		}
 		now := time.Now()
 		members, livenessChanged := s.cfg.Mesh.StandbyMembers()
-		if f.key.locates {
+		if sr.key.locates {
 			overlookPauses(members)
 		}
-		view := standby.NewView(s.cfg.Self, f.token, members)
+		view := standby.NewView(s.cfg.Self, sr.token, members)
 		s.mu.Lock()
 		if s.cfg.Standby {
 			view.Doubtful = s.noteAlive(now, members)
 		}
 		// A client that no longer waits may have resumed elsewhere, and a query would take its session from there.
 		next, until := identity.Name(""), now.Add(retryInterval)
-		if f.waiters > 0 {
-			next, until = f.search.Next(now, view)
+		if sr.waiters > 0 {
+			next, until = sr.engine.Next(now, view)
 		} else {
 			to = ""
 		}
-		state, without, due := f.search.State(), f.search.Excluded(), f.search.Probes()
+		state, without, due := sr.engine.State(), sr.engine.Excluded(), sr.engine.Probes()
 		if state == standby.Located {
-			f.holder = f.search.Holder()
+			sr.holder = sr.engine.Holder()
 		}
 		if next != "" {
-			ask, to = wire.SessionQuery{ID: s.newRequest(f), Token: f.token.String(), Exclude: without, Locate: f.key.locates}, next
+			ask, to = wire.SessionQuery{ID: s.newRequest(sr), Token: sr.token.String(), Exclude: without, Locate: sr.key.locates}, next
 		}
 		s.mu.Unlock()
 		if next != "" && next != s.cfg.Self {
@@ -207,7 +207,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			}
 			until = now.Add(retryInterval) // the session is in transit
 		case standby.Found:
-			return s.adopt(f)
+			return s.adopt(sr)
 		case standby.Located:
 			return nil
 		case standby.Refused:
@@ -222,7 +222,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		switch {
 		case next == s.cfg.Self:
 			to = ""
-			s.answerSelf(f, ask)
+			s.answerSelf(sr, ask)
 			continue
 		case next != "" || to != "":
 			if s.cfg.Mesh.RequestLink(to) && s.cfg.Mesh.SendDirect(to, ask) {
@@ -236,7 +236,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		}
 		timer.Reset(time.Until(until))
 		select {
-		case <-f.answer:
+		case <-sr.answer:
 		case <-livenessChanged:
 		case <-timer.C:
 		case <-ctx.Done():
@@ -247,7 +247,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 
 // isSought reports whether this node is searching for a session, or adopting it. The caller holds s.mu.
 func (s *Service) isSought(t session.Token) bool {
-	return s.flights[flightKey{token: t.String()}] != nil || s.flights[flightKey{token: t.String(), locates: true}] != nil
+	return s.searches[searchKey{token: t.String()}] != nil || s.searches[searchKey{token: t.String(), locates: true}] != nil
 }
 
 func (s *Service) isLocal(t session.Token) bool {
@@ -255,53 +255,53 @@ func (s *Service) isLocal(t session.Token) bool {
 	return found != nil
 }
 
-func (s *Service) answerSelf(f *flight, ask wire.SessionQuery) {
-	code, at, value := s.lookup(s.cfg.Self, f.token, ask)
+func (s *Service) answerSelf(sr *search, ask wire.SessionQuery) {
+	code, at, value := s.lookup(s.cfg.Self, sr.token, ask)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if value != nil {
-		f.parts[ask.ID] = [][]byte{value}
-		f.value, f.code, f.from = f.parts[ask.ID], code, s.cfg.Self
+		sr.parts[ask.ID] = [][]byte{value}
+		sr.value, sr.code, sr.from = sr.parts[ask.ID], code, s.cfg.Self
 	}
-	f.search.HandleReply(s.cfg.Self, code, at)
+	sr.engine.HandleReply(s.cfg.Self, code, at)
 }
 
 // handleSessionReply handles the answer to a SessionQuery or a SessionProbe.
 func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	flight := s.requests[f.ID]
-	if flight == nil {
+	sr := s.requests[f.ID]
+	if sr == nil {
 		clear(f.Value)
 		return // too late
 	}
-	if f.ID == flight.probeID {
+	if f.ID == sr.probeID {
 		clear(f.Value)
-		flight.search.HandleProbeReply(from, f.Code, f.At)
-		flight.wake()
+		sr.engine.HandleProbeReply(from, f.Code, f.At)
+		sr.wake()
 		return
 	}
 	if f.Code == wire.SessionRecord || f.Code == wire.SessionReleased {
-		if int(f.Part) != len(flight.parts[f.ID]) {
+		if int(f.Part) != len(sr.parts[f.ID]) {
 			clear(f.Value)
 			return
 		}
-		flight.parts[f.ID] = append(flight.parts[f.ID], f.Value)
+		sr.parts[f.ID] = append(sr.parts[f.ID], f.Value)
 		if f.Part+1 < f.Parts {
 			return
 		}
-		if flight.value == nil {
-			flight.value, flight.code, flight.from = flight.parts[f.ID], f.Code, from
+		if sr.value == nil {
+			sr.value, sr.code, sr.from = sr.parts[f.ID], f.Code, from
 		}
 	}
-	flight.search.HandleReply(from, f.Code, f.At)
+	sr.engine.HandleReply(from, f.Code, f.At)
 	delete(s.requests, f.ID)
-	flight.wake()
+	sr.wake()
 }
 
-func (f *flight) wake() {
+func (sr *search) wake() {
 	select {
-	case f.answer <- struct{}{}:
+	case sr.answer <- struct{}{}:
 	default:
 	}
 }
@@ -311,40 +311,40 @@ func (f *flight) wake() {
 func (s *Service) AcceptTransfer(token string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.flights[flightKey{token: token}]
-	if f == nil {
+	sr := s.searches[searchKey{token: token}]
+	if sr == nil {
 		return false
 	}
-	f.declined = f.declined || f.waiters == 0
-	return f.waiters > 0
+	sr.declined = sr.declined || sr.waiters == 0
+	return sr.waiters > 0
 }
 
 // adopt imports what a search has found. The standby keeps its record only if the time runs out, so that a refusal is final.
-func (s *Service) adopt(f *flight) error {
+func (s *Service) adopt(sr *search) error {
 	ctx, cancel := context.WithTimeout(s.ctx, restoreTimeout)
 	defer cancel()
-	err := s.importSession(ctx, f)
+	err := s.importSession(ctx, sr)
 	if err != nil && ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
 	s.mu.Lock()
-	lender, isRecord := f.from, f.code == wire.SessionRecord
-	s.keeper.Settle(f.token, s.cfg.Self)
+	lender, isRecord := sr.from, sr.code == wire.SessionRecord
+	s.store.Settle(sr.token, s.cfg.Self)
 	s.mu.Unlock()
 	if isRecord && lender != s.cfg.Self {
-		s.cfg.Mesh.SendDirect(lender, wire.SessionAdopted{Token: f.token.String()})
+		s.cfg.Mesh.SendDirect(lender, wire.SessionAdopted{Token: sr.token.String()})
 	}
 	if isRecord {
-		s.announceAdoption(f.token, lender)
+		s.announceAdoption(sr.token, lender)
 	}
 	return err
 }
 
 // importSession imports a session that arrived as serialized state.
-func (s *Service) importSession(ctx context.Context, f *flight) error {
+func (s *Service) importSession(ctx context.Context, sr *search) error {
 	s.mu.Lock()
-	value := slices.Concat(f.value...)
-	code := f.code
+	value := slices.Concat(sr.value...)
+	code := sr.code
 	s.mu.Unlock()
 	defer clear(value)
 	p, err := session.Decode(value)
@@ -352,7 +352,7 @@ func (s *Service) importSession(ctx context.Context, f *flight) error {
 		return fmt.Errorf("take over a session: %w", err)
 	}
 	defer p.Wipe()
-	if t, ok := session.ParseToken(p.Stream.ResumeToken); !ok || !t.Equal(f.token) {
+	if t, ok := session.ParseToken(p.Stream.ResumeToken); !ok || !t.Equal(sr.token) {
 		return errForged
 	}
 	if p.Room == "" {
