@@ -220,7 +220,6 @@ func (n *Node) run(ctx context.Context) {
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
 		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshStoredRooms) },
 		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
-		func(ctx context.Context) { n.registry.WarnOfOutdated(ctx, n.cluster.Members) },
 		n.settings.Run, n.watchSettings, n.load.Run, n.trail.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
 	}

@@ -144,7 +144,7 @@ func (n *Node) openTable() (err error) {
 		wasAlone := n.isAlone() // it reads the disk, which a room's loop must not
 		isAlone := func() bool { return wasAlone && len(n.cluster.Gossiped()) <= 1 }
 		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log})
-		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, Outdated: n.outdatedNodes, Log: n.log})
+		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, Log: n.log})
 		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}
 	return err
@@ -219,8 +219,7 @@ func (n *Node) openLogin() (err error) {
 	n.login.SetLogouts(n.logouts)
 	n.login.SetTrail(n.trail)
 	n.access, err = access.Open(access.Config{
-		Name: n.name, Login: n.login, Settings: n.cfg.Login, Folder: n.folder, Store: n.store, Log: n.log,
-		Cluster:          n.cluster.Route(cluster.PathAccounts).ByName(),
+		Login: n.login, Settings: n.cfg.Login, Folder: n.folder, Log: n.log,
 		Records:          n.accounts,
 		Audit:            n.trail.Record,
 		OnAccountsChange: func() { n.rooms.RefreshRights() },
@@ -318,8 +317,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.settings.Ready() != nil,
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
-		AcceptRPC:  n.cluster.Accept,
-		HandleTask: n.cluster.HandleTask,
+		AcceptRPC: n.cluster.Accept,
 	}
 	if l := n.cfg.Location; l != nil {
 		cfg.Location, cfg.Located = [2]float64{l.Lat, l.Lon}, true

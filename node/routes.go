@@ -13,9 +13,7 @@ import (
 // servePeers adds the routes of the parts that exist before the mesh starts.
 func (n *Node) servePeers() {
 	n.cluster.Route(cluster.PathNotes).Serve(immediate(n.store.Handle))
-	n.cluster.Route(cluster.PathAccounts).Serve(immediate(n.access.Accounts().Handle))
 	n.cluster.Route(cluster.PathLeases).Serve(immediate(n.webhooks.Handle))
-	n.cluster.Route(cluster.PathRecordings).ServeLegacy(cancellable(n.recordings.Handle))
 	n.cluster.Handle("POST "+cluster.PathRecordings, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.recordings.ServePeer(w, r, rpc.Peer(r)) }))
 	probes := n.cluster.Route(cluster.PathProbes)
 	probes.Serve(func(ctx context.Context, from netip.Addr, request []byte) []byte {

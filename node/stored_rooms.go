@@ -7,7 +7,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -21,15 +20,13 @@ func (n *Node) newAPI() *api.Server {
 	route.Serve(cancellable(claims.Handle))
 	server := api.New(api.Config{
 		Registry: n.registry, Login: n.login, Settings: func() config.StoredRooms { return n.current().StoredRooms }, Log: n.log,
-		CheckClaim: claims.Check, Outdated: n.outdatedNodes, Audit: n.trail.Record, DialIn: func() web.DialIn { return n.telephone.dialIn(n.current()) },
+		CheckClaim: claims.Check, Audit: n.trail.Record, DialIn: func() web.DialIn { return n.telephone.dialIn(n.current()) },
 	})
 	recordings.Routes{
-		Owners: n.owners, Archive: archive.LibraryOf(n.recordings), HasLogin: n.login.Active, Outdated: n.outdatedNodes, Trail: n.trail,
+		Owners: n.owners, Archive: archive.LibraryOf(n.recordings), HasLogin: n.login.Active, Trail: n.trail,
 	}.AddTo(server)
 	return server
 }
-
-func (n *Node) outdatedNodes() []string { return registry.Outdated(n.cluster.Members()) }
 
 func (n *Node) checkClaim(ctx context.Context, name, ticket string) (string, error) {
 	meeting, err := n.rooms.CheckClaim(ctx, name+"@"+mapper.Mapper{Domain: n.cfg.Domain}.Rooms(), ticket)

@@ -18,8 +18,6 @@ type Intervention struct {
 	Participant room.EndpointID `json:"participant,omitempty"` // empty to end the meeting
 	Reason      string          `json:"reason,omitempty"`
 	By          audit.Party     `json:"by,omitzero"` // a release without an audit trail sends none
-	// Replace names a sequencer whose release knows no interventions. A node that follows it takes its role.
-	Replace identity.Name `json:"replace,omitempty"`
 }
 
 // Outcome is what one node has made of an [Intervention]. The values travel between nodes.
@@ -62,9 +60,6 @@ func (c *Conference) intervene(now time.Time, i Intervention) Verdict {
 	before := len(c.MUC.Occupants())
 	if before == 0 {
 		return Verdict{Outcome: NoMeeting}
-	}
-	if i.Replace != "" && i.Replace == c.Replica.Sequencer() {
-		c.ApplyReplica(now, c.Replica.TakeOver(now))
 	}
 	if !c.gate.IsOpen() || !c.Replica.MayWrite() {
 		return Verdict{Outcome: NotSequencer, Sequencer: c.Replica.Sequencer()}

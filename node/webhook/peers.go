@@ -22,9 +22,8 @@ const (
 	leasePause = 100 * time.Millisecond
 	// avoidTime is how long a peer that did not take leases is no witness.
 	avoidTime = 15 * time.Second
-	// maxTaskBytes and maxSubjects keep a task within the 16 KiB that a release without RPC takes.
-	maxTaskBytes = 15 << 10
-	maxSubjects  = 500
+	// maxBatch bounds the leases or subjects of one request, which has to fit into askTimeout.
+	maxBatch = 500
 )
 
 var errNoWebhooks = errors.New("the peer sends no webhooks")
@@ -132,29 +131,16 @@ func (s *Service) sendLeases(ctx context.Context) {
 			batches[at] = append(batches[at], l)
 		}
 	}
-	for at, rest := range batches {
-		for witness := s.witnesses.list[at]; len(rest) > 0; {
-			n := fitting(rest)
-			if _, err := s.ask(ctx, witness, message{Leases: rest[:n]}); err != nil {
+	for at, batch := range batches {
+		witness := s.witnesses.list[at]
+		for chunk := range slices.Chunk(batch, maxBatch) {
+			if _, err := s.ask(ctx, witness, message{Leases: chunk}); err != nil {
 				s.cfg.Log.Debug("a peer did not take the leases for webhooks", "peer", string(witness.Name), "error", err)
 				s.witnesses.avoid(time.Now(), witness.Name)
 				break
 			}
-			rest = rest[n:]
 		}
 	}
-}
-
-// fitting returns how many leases go into the next task.
-func fitting(leases []lifecycle.Lease) int {
-	size := 0
-	for n, l := range leases {
-		encoded, _ := json.Marshal(l) // cannot fail: only strings
-		if size += len(encoded) + 1; size > maxTaskBytes {
-			return max(n, 1)
-		}
-	}
-	return len(leases)
 }
 
 func (s *Service) runChecks(ctx context.Context) {
@@ -166,7 +152,7 @@ func (s *Service) runChecks(ctx context.Context) {
 func (s *Service) runDueChecks(ctx context.Context, final bool) {
 	for more := true; more; {
 		s.mu.Lock()
-		subjects := s.tracker.Due(time.Now(), maxSubjects, final)
+		subjects := s.tracker.Due(time.Now(), maxBatch, final)
 		s.mu.Unlock()
 		if len(subjects) == 0 {
 			return
@@ -179,7 +165,7 @@ func (s *Service) runDueChecks(ctx context.Context, final bool) {
 		events := s.tracker.Resolve(time.Now(), p)
 		s.mu.Unlock()
 		s.Publish(events...)
-		more = len(subjects) == maxSubjects
+		more = len(subjects) == maxBatch
 	}
 }
 

@@ -1,7 +1,7 @@
 // Package history searches what the nodes of a cluster have kept, each in its own [seglog.Log]: past calls, and the audit trail.
 //
 // A search goes to all nodes at once, and merges their records, newest first. Its result names every node with what became of the search there, so
-// that a node which is dead, has left, fails, is too old or keeps nothing is never taken for one at which nothing happened.
+// that a node which is dead, has left, fails, is starting or keeps nothing is never taken for one at which nothing happened.
 //
 // # Region bindings
 //
@@ -35,7 +35,7 @@ const (
 	Off         = "off"     // it keeps nothing now; what it still has is in the result
 	Partial     = "partial" // records that might have matched are damaged, or were dropped
 	Failed      = "failed"
-	Unsupported = "unsupported" // its release is too old, or it is still starting
+	Unsupported = "unsupported" // it is still starting
 )
 
 // Cluster is this node's view of the cluster.
@@ -135,7 +135,7 @@ func (s *Service[Filter, Record]) ask(ctx context.Context, m member.Member, q re
 	}
 	r, err := rpc.Call[reply[Record]](ctx, s.Cluster, m, s.Path, q)
 	switch {
-	case errors.Is(err, rpc.ErrUnsupported), errors.Is(err, rpc.ErrNoRoute):
+	case errors.Is(err, rpc.ErrNoRoute):
 		return reply[Record]{Status: Unsupported}
 	case err != nil:
 		s.Log.Debug("a node did not answer a search", "node", string(m.Name), "error", err)

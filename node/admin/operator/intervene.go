@@ -11,7 +11,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/admin"
@@ -56,7 +55,6 @@ func (s *Service) Intervene(ctx context.Context, name, participant, reason strin
 	for _, i.Room = range jids {
 		t = s.poll(ctx, i)
 		for t.outcome == conference.NotSequencer && pause(ctx) {
-			i.Replace = t.oldSequencer
 			t = s.poll(ctx, i)
 		}
 		if t.outcome != conference.NoMeeting {
@@ -119,17 +117,13 @@ func (s *Service) poll(ctx context.Context, i conference.Intervention) tally {
 		if slices.Index(precedence, v.Outcome) > slices.Index(precedence, t.outcome) {
 			t.outcome = v.Outcome
 		}
-		if at := slices.IndexFunc(nodes, func(m member.Member) bool { return m.Name == v.Sequencer }); at >= 0 && answers[at].status == unsupported {
-			t.oldSequencer = v.Sequencer
-		}
 	}
 	return t
 }
 
 // tally sums up the nodes' answers to an intervention.
 type tally struct {
-	outcome      conference.Outcome
-	removed      int
-	silent       []string      // nodes without an answer, each with the reason
-	oldSequencer identity.Name // the room's sequencer, if its release knows no interventions
+	outcome conference.Outcome
+	removed int
+	silent  []string // nodes without an answer, each with the reason
 }

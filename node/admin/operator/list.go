@@ -3,7 +3,6 @@ package operator
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 
@@ -13,20 +12,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 )
 
-const (
-	// maxPageBytes leaves room for the envelope in the 16 KiB of a response to or from a release without RPC.
-	maxPageBytes = 15 << 10
-	// maxPages bounds what one node adds to one response of the admin API.
-	maxPages = 8
-	// roomsAtOnce is how many rooms a node wakes before it looks whether the page is full.
-	roomsAtOnce = 128
-)
+// roomsAtOnce is how many rooms a node wakes before it looks whether the page is full.
+const roomsAtOnce = 128
 
 // pageRequest asks a node for its shares of the first rooms whose names follow After.
 type pageRequest struct {
 	From  identity.Name `json:"from"`
 	After string        `json:"after,omitempty"`
-	Limit int           `json:"limit,omitempty"` // of rooms, in place of maxPageBytes
+	Limit int           `json:"limit,omitempty"` // of rooms
 }
 
 type page struct {
@@ -45,23 +38,15 @@ func (s *Service) page(ctx context.Context, q pageRequest) *page {
 		}
 		return name <= q.After
 	})
-	size := 0
 	for chunk := range slices.Chunk(names, roomsAtOnce) {
 		shares, complete := s.Rooms.Shares(ctx, chunk)
 		p.Partial = p.Partial || !complete
 		for _, share := range shares {
-			encoded, _ := json.Marshal(share) // cannot fail: only strings and a bool
-			switch n := len(encoded) + 1; {
-			case q.Limit > 0 && len(p.Shares) < q.Limit:
-				p.Shares = append(p.Shares, share)
-			case q.Limit == 0 && n > maxPageBytes:
-				p.Partial = true
-			case q.Limit > 0, size+n > maxPageBytes:
+			if len(p.Shares) >= q.Limit {
 				p.More = true
 				return p
-			default:
-				p.Shares, size = append(p.Shares, share), size+n
 			}
+			p.Shares = append(p.Shares, share)
 		}
 	}
 	return p
@@ -73,31 +58,15 @@ type holding struct {
 	status string
 }
 
-// fetch reads a node's pages until it has limit rooms.
 func (s *Service) fetch(ctx context.Context, m member.Member, after string, limit int) holding {
-	h := holding{status: answered}
-	for range maxPages {
-		q := pageRequest{From: s.Self, After: after}
-		if m.RPC {
-			q.Limit = limit
-		}
-		r, status := s.ask(ctx, m, task{List: &q})
-		if status != answered {
-			if !h.More { // otherwise the operator's next request continues here
-				h.status = status
-			}
-			break
-		}
-		if r.Page.Partial {
-			h.status = partial
-		}
-		h.Shares, h.More, h.Withheld = append(h.Shares, r.Page.Shares...), r.Page.More && len(r.Page.Shares) > 0, r.Page.Withheld
-		if !h.More || len(h.Shares) >= limit {
-			break
-		}
-		after = h.last()
+	r, status := s.ask(ctx, m, task{List: &pageRequest{From: s.Self, After: after, Limit: limit}})
+	if status != answered {
+		return holding{status: status}
 	}
-	return h
+	if r.Page.Partial {
+		status = partial
+	}
+	return holding{*r.Page, status}
 }
 
 func (h holding) last() string { return h.Shares[len(h.Shares)-1].Room }
@@ -113,7 +82,7 @@ func (s *Service) List(ctx context.Context, after string, limit int) admin.Clust
 		node := string(nodes[i].Name)
 		list.Nodes = append(list.Nodes, admin.NodeAnswer{Name: node, Status: h.status, Withheld: h.Withheld})
 		list.Complete = list.Complete && h.status == answered && h.Withheld == 0
-		if h.More { // this node's share of any later room is still unknown
+		if h.More && len(h.Shares) > 0 { // this node's share of any later room is still unknown
 			list.Next = min(cmp.Or(list.Next, h.last()), h.last())
 		}
 		for _, share := range h.Shares {

@@ -2,7 +2,7 @@
 // (list.go), ends a meeting and removes a participant (intervene.go).
 //
 // No node knows all rooms, so each request goes to every live node. A node that is dead,
-// fails or is too old for the task is named in the result, and is never taken for a node without rooms.
+// fails or is still starting is named in the result, and is never taken for a node without rooms.
 //
 // # Region bindings
 //

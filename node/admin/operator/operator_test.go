@@ -60,7 +60,7 @@ func (n *fakeNode) Intervene(_ context.Context, i conference.Intervention) (conf
 
 func (n *fakeNode) Members() (members []member.Member) {
 	for _, other := range *n.all {
-		members = append(members, member.Member{Name: other.name, Self: other == n, State: member.Alive, Meta: member.Meta{RPC: other.name == "c"}})
+		members = append(members, member.Member{Name: other.name, Self: other == n, State: member.Alive})
 	}
 	return members
 }
@@ -75,9 +75,6 @@ func (n *fakeNode) Ask(ctx context.Context, m member.Member, task []byte) ([]byt
 		return nil, ctx.Err()
 	}
 	response, _ := peer.service().Handle(ctx, task)
-	if !m.RPC && len(response) > 16<<10-256 {
-		return nil, errors.New("too long for the gossip port")
-	}
 	return response, nil
 }
 
@@ -129,24 +126,6 @@ func TestSilentNodesAreNamed(t *testing.T) {
 		_, err := nodes[0].service().Intervene(t.Context(), "demo", "", "")
 		if r, _ := errors.AsType[admin.Refusal](err); r.Status != http.StatusServiceUnavailable || !strings.Contains(r.Text, "b (unsupported), c (failed)") {
 			t.Errorf("%+v", r)
-		}
-	})
-}
-
-func TestSequencerOfAnOlderReleaseIsReplaced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		nodes := newCluster("a", "b", "c")
-		nodes[1].verdict = func(i conference.Intervention) conference.Verdict {
-			if i.Replace == "c" {
-				return conference.Verdict{Outcome: conference.Applied, Removed: 2}
-			}
-			return conference.Verdict{Outcome: conference.NotSequencer, Sequencer: "c"}
-		}
-		for _, old := range []bool{false, true} {
-			nodes[2].old = old
-			if removal, err := nodes[0].service().Intervene(t.Context(), "demo", "", ""); (err == nil) != old {
-				t.Errorf("older release %v: %+v, %v", old, removal, err)
-			}
 		}
 	})
 }

@@ -21,7 +21,7 @@ var errOutside = errors.New("the room is bound to regions that the asking node i
 type view struct {
 	Sequencer    string           `json:"sequencer,omitempty"`
 	Encrypted    bool             `json:"encrypted,omitempty"`
-	Participants []admin.Attendee `json:"participants,omitempty"` // of all nodes, because theirs may be too old to answer
+	Participants []admin.Attendee `json:"participants,omitempty"` // of all nodes, because theirs may not answer
 	Streams      []admin.Stream   `json:"streams,omitempty"`      // that arrive at the node, each with that one route
 }
 

@@ -1,7 +1,7 @@
 // Package survey shows the whole cluster at any node, by asking the nodes about themselves: their links and load (nodes.go), their
 // part in one meeting (meeting.go), their settings (settings.go) and their doctor's findings. It changes nothing.
 //
-// A node that is dead, fails or is too old for a question is named in the result, and the result has what the others know of it.
+// A node that is dead, fails or is still starting is named in the result, and the result has what the others know of it.
 //
 // # Region bindings
 //
@@ -94,7 +94,7 @@ func (s *Service) Doctor(ctx context.Context, node string) (doctor.Report, error
 	case answered:
 		return r.answer, nil
 	case unsupported:
-		return r.answer, admin.Refusal{Status: http.StatusNotImplemented, Text: "node " + node + " runs an older release or is still starting; run atoll doctor there"}
+		return r.answer, admin.Refusal{Status: http.StatusNotImplemented, Text: "node " + node + " is still starting; run atoll doctor there"}
 	default:
 		return r.answer, admin.Refusal{Status: http.StatusServiceUnavailable, Text: "node " + node + " does not answer (" + r.status + ")"}
 	}
@@ -166,7 +166,7 @@ func (q question[Q, A]) ask(ctx context.Context, m member.Member, about Q) reply
 		r.answer = e.Answer
 	}
 	switch {
-	case errors.Is(err, rpc.ErrNoRoute), errors.Is(err, rpc.ErrUnsupported):
+	case errors.Is(err, rpc.ErrNoRoute):
 		return reply[A]{node: r.node, status: unsupported}
 	case err != nil:
 		q.cfg.Log.Debug("a node did not answer a survey", "node", r.node, "path", q.path, "error", err)

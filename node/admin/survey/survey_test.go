@@ -82,7 +82,7 @@ func (n *fakeNode) Do(m member.Member, r *http.Request) (*http.Response, error) 
 	w := httptest.NewRecorder()
 	switch peer.name {
 	case "without RPC":
-		return nil, rpc.ErrUnsupported
+		return nil, rpc.ErrNoRoute
 	case "without routes":
 		http.NotFound(w, r)
 	case "silent":

@@ -72,10 +72,10 @@ func (s *Service) takeCensus(ctx context.Context) (c census.Census, domain strin
 	var syncs sync.WaitGroup
 	for i, peer := range peers {
 		syncs.Go(func() {
-			synced := peer.RPC && s.syncWith(ctx, peer) == nil
+			synced := s.syncWith(ctx, peer) == nil
 			report, _ := s.cfg.Reports.Get(string(peer.Name))
 			c.Peers[i] = census.Node{
-				Name: string(peer.Name), IsMember: i < members, IsOlder: !peer.RPC, HasLogin: peer.Login, Synced: synced,
+				Name: string(peer.Name), IsMember: i < members, Synced: synced,
 				Waits: report.Waiting != "", SeedsAnswer: report.SeedsAnswer, Rank: report.Rank,
 			}
 		})
@@ -108,9 +108,6 @@ func (s *Service) decide(c census.Census, peerDomain string) bool {
 		s.follow()
 	case census.Found:
 		err = s.found(values)
-	case census.FoundBlank:
-		s.state.Withdrawn = nil
-		err = s.found(portable.Values{portable.Domain: {Text: cmp.Or(peerDomain, s.domain)}})
 	}
 	if err != nil {
 		if err.Error() != s.wait.reason {

@@ -24,8 +24,6 @@ func TestHowAWaitingNodeGetsItsSettings(t *testing.T) {
 			n.receive(key, text)
 		}
 	}
-	older := func(n *node) { n.members[0].RPC = false }
-	olderWithLogin := func(n *node) { n.members[0].Meta = member.Meta{Login: true} }
 	hasDomain := func(n *node) { n.answers[0].Domain = "meet.test" }
 	ownSeed := func(n *node) { n.answers[0].From, n.query = "m", fail }
 	type steps = []func(*node)
@@ -51,9 +49,6 @@ func TestHowAWaitingNodeGetsItsSettings(t *testing.T) {
 		"a seed is down":          {login, steps{func(n *node) { n.query = fail }}, ": a fault"},
 		"its own seed, open":      {"", steps{ownSeed}, ": a fault"},
 		"its own seed, login":     {login, steps{ownSeed}, ready + `login.accounts="accounts"`},
-		"an older peer":           {"lobby: a\n", steps{older, hasDomain}, "restart: domain=meet.test"},
-		"an older one with login": {"", steps{olderWithLogin}, ": node p requires login, and its release cannot share its settings; upgrade it"},
-		"login in the table":      {"", steps{olderWithLogin, sends("login", "on")}, ": no node that has the settings answers"},
 		"the table is full":       {"", steps{func(n *node) { n.table.err, n.table.refuses = errFault, true }}, ": publish the settings: a fault"},
 		"invalid on their own":    {"", steps{func(n *node) { n.cfg.Validate = func(*config.Config) error { return errFault } }}, ": a fault"},
 	} {

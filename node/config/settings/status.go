@@ -52,7 +52,7 @@ func (s *Service) Reports() map[string]Report {
 		reports[string(s.cfg.Self)] = own
 	}
 	for _, peer := range s.livePeers() {
-		if report, ok := s.cfg.Reports.Get(string(peer.Name)); ok && peer.RPC {
+		if report, ok := s.cfg.Reports.Get(string(peer.Name)); ok {
 			reports[string(peer.Name)] = report
 		}
 	}

@@ -53,9 +53,9 @@ func TestGatesOpenWhenTheNodeIsReady(t *testing.T) {
 
 func TestReportsNameTheLiveNodesThatDepart(t *testing.T) {
 	n := startNode(t, "local: {lobby: a, client: {title: T}}\n")
-	n.members = []member.Member{livePeer("mismatched"), livePeer("dead"), livePeer("older"), livePeer("self"), livePeer("alive"), livePeer("conforming")}
-	n.members[0].State, n.members[1].State, n.members[2].RPC, n.members[3].Self = member.LoginMismatch, member.Dead, false, true
-	for _, m := range n.members[:5] {
+	n.members = []member.Member{livePeer("mismatched"), livePeer("dead"), livePeer("self"), livePeer("alive"), livePeer("conforming")}
+	n.members[0].State, n.members[1].State, n.members[2].Self = member.LoginMismatch, member.Dead, true
+	for _, m := range n.members[:4] {
 		want(t, "put", n.reports.Put(string(m.Name), Report{Problem: "p"}), nil)
 	}
 	reports := map[string]Report{"alive": {Problem: "p"}, "mismatched": {Problem: "p"}, "m": {Access: []string{"lobby"}, Overrides: []string{"client.title"}}}

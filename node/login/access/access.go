@@ -7,7 +7,6 @@ import (
 	"errors"
 	"log/slog"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login"
@@ -18,13 +17,10 @@ import (
 
 // Config connects a [Service] to its node.
 type Config struct {
-	Name     identity.Name
 	Login    *login.Service
 	Settings config.Login
 	Records  *accountsync.Records
 	Folder   accountsync.Folder
-	Store    accountsync.Store
-	Cluster  accountsync.Cluster
 	// OnAccountsChange is called when changed accounts have taken effect.
 	OnAccountsChange func()
 	Audit            audit.Func
@@ -49,7 +45,7 @@ func Open(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, login: cfg.Login}
 	var err error
 	s.accounts, err = accountsync.Open(accountsync.Config{
-		Self: cfg.Name, Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder, Store: cfg.Store, Cluster: cfg.Cluster,
+		Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder,
 		Apply: s.applyAccounts, Audit: cfg.Audit, Log: cfg.Log,
 	})
 	if err == nil && s.accounts.HasAccounts() {

@@ -43,8 +43,6 @@ func must[T any](value T, err error) T {
 // rig is a node without peers that has one account, and accepts the tokens of one application.
 type rig struct {
 	*Service
-	accountsync.Cluster
-	accountsync.Store
 	t                    *testing.T
 	records              *table.Table
 	handler              http.Handler
@@ -53,9 +51,6 @@ type rig struct {
 	insecure, incomplete bool
 }
 
-func (*rig) Read(string, any) bool                      { return false }
-func (*rig) Others() []identity.Name                    { return nil }
-func (*rig) WithoutTable() []identity.Name              { return nil }
 func (r *rig) AddFunc(reload func(), _ func() []string) { r.reload = reload }
 
 func withRig(t *testing.T, test func(*rig)) {
@@ -64,7 +59,7 @@ func withRig(t *testing.T, test func(*rig)) {
 		defer func() { _ = folder.Close() }()
 		r := &rig{t: t, records: must(table.Open(table.Config{Folder: folder, Log: log}))}
 		r.start(Config{
-			Name: "self", Records: accountsync.NewRecords(r.records), Folder: folder, Store: r, Cluster: r, OnAccountsChange: func() { r.changes++ }, Log: log,
+			Records: accountsync.NewRecords(r.records), Folder: folder, OnAccountsChange: func() { r.changes++ }, Log: log,
 			Settings: config.Login{
 				On: true, Accounts: testfile.Temp(t, "accounts", ann()),
 				Tokens: []config.Tokens{{Issuers: []string{"app"}, SecretFile: testfile.Temp(t, "secret", appSecret)}},
@@ -77,7 +72,7 @@ func withRig(t *testing.T, test func(*rig)) {
 func (r *rig) start(cfg Config) {
 	cfg.Login = login.New("example.org", identity.NewKeyring(identity.Secret{}), cfg.Log)
 	cfg.Login.SetLogouts(logout.Open(logout.Config{
-		Table: r.records, IsComplete: func() bool { return !r.incomplete }, Outdated: func() []string { return nil }, Log: cfg.Log,
+		Table: r.records, IsComplete: func() bool { return !r.incomplete }, Log: cfg.Log,
 	}))
 	r.Service = must(Open(cfg))
 	r.WatchAccounts(r)

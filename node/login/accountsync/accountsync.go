@@ -6,31 +6,10 @@
 // cannot be written. Before a line is dropped from the file, the file is copied to FILE.replaced-N.
 //
 // [StateFile] holds the version of the file that was last read, together with the ledger of that moment, against which
-// the next edit is judged. Release e9af3c33 reads and writes the same format, so an upgrade is an ordinary start, and so
-// is a rollback.
-//
-// # Nodes without a table
-//
-// Nodes of release e9af3c33 use the encrypted requests of cascade/member. Request and response both summarize the
-// sender's ledger, which is split by name into 16 shards. A node then fetches the shards that differ, in chunks:
-//
-//	{"ledger": {"from": NAME, "shards": [{"hash": HASH, "size": BYTES}, ...]}}
-//	{"mirror": {"hash": HASH, "from": BYTES}}  ->  {"mirror": {"hash": HASH, "piece": BASE64}}
-//
-// A node syncs with all such peers after a change, with each that appears, and with a random one every ten seconds. They
-// need the names of removed accounts, so the node learns those from them, and keeps them while any such peer is alive.
-//
-// # Nodes without a ledger
-//
-// Nodes of the first release copy whole files. An entry of the replicated store (node/mesh/store) holds the time,
-// size and hash of the newest file; a node whose file is newer writes the entry, and the others fetch the file. While
-// such a node is in the cluster, the others remember which file it holds, merge the difference when it writes the
-// entry, and offer it the merged accounts by writing the entry themselves. They date that entry only microseconds after
-// the previous one, so that any edit which they have not seen yet is newer and still gets published.
+// the next edit is judged.
 package accountsync
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -39,11 +18,10 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"slices"
+	"maps"
 	"sync"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/ledger"
@@ -55,13 +33,9 @@ const (
 	// RestoredState is the [StateFile] of a data folder whose table comes from a backup.
 	RestoredState = `{"ledger": {}, "restored": true}`
 
-	maxLegacyFile = 4 << 20 // that nodes without a table merge
-	maxShard      = 4 << 20
-	shardCount    = 16
-	maxDead       = 40_000 // dead records in StateFile and in the shards; the table has all
-	syncTick      = time.Second
-	repairTicks   = 10
-	syncTimeout   = time.Minute
+	maxLegacyFile  = 4 << 20 // see [version.predates]
+	maxDead        = 40_000  // dead records in StateFile; the table has all
+	repairInterval = 10 * time.Second
 )
 
 // Folder persists the ledger.
@@ -70,31 +44,12 @@ type Folder interface {
 	Write(name string, contents []byte) error
 }
 
-// Store is the replicated store (node/mesh/store).
-type Store interface {
-	Read(name string, into any) bool
-	Author(name string) identity.Name
-	Write(name string, value any) error
-	Broadcast(ctx context.Context) (missed []identity.Name)
-}
-
-// Cluster gives access to the live peers.
-type Cluster interface {
-	Others() []identity.Name
-	// WithoutTable returns those of them whose release has no replicated table.
-	WithoutTable() []identity.Name
-	Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error)
-}
-
 // Config connects a mirror to its node.
 type Config struct {
-	Self identity.Name
 	// Path returns the accounts file, or "" while the node has none.
 	Path    func() string
 	Records *Records
 	Folder  Folder
-	Store   Store
-	Cluster Cluster
 	// Apply puts the accounts in text into effect.
 	Apply func(text string)
 	// Audit gets what edits of this node's file change.
@@ -107,22 +62,14 @@ type Mirror struct {
 	cfg     Config
 	changed chan struct{} // the table has news
 
-	mu       sync.Mutex // guards the fields below; not held during a request to a peer
+	mu       sync.Mutex // guards the fields below
 	state    state
 	accounts map[string]string // of the ledger
-	names    names
-	shards   []blob                    // of the ledger; nil until a peer needs them
-	merged   map[identity.Name][]shard // what each peer had at the last complete exchange
-	refused  bool                      // by the table
-	saved    string                    // hash of the state on disk
+	refused  bool              // by the table
+	saved    string            // hash of the state on disk
 	unsaved  bool
 	file     localFile
-	offered  offer
-	edited   bool // all peers without a table must be notified
-	pending  map[identity.Name]bool
 	warned   map[string]bool
-
-	legacy map[identity.Name]bool // whether each peer that has responded lacks a ledger; owned by Run
 }
 
 // state is what is persisted.
@@ -132,9 +79,6 @@ type state struct {
 	Path   string        `json:"path,omitempty"` // of File
 	// Restored is set until the first file is read, which may be a later version of the backup's accounts.
 	Restored bool `json:"restored,omitempty"`
-	// Peers are the files that nodes without a ledger were last seen to hold. The key "" is the file that they shared
-	// with this node before its upgrade.
-	Peers map[identity.Name]version `json:"peers,omitempty"`
 }
 
 // version is a file that has been applied to the ledger.
@@ -148,23 +92,14 @@ type version struct {
 // predates reports whether the ledger may be far behind a file: a release without a table applied a large one as it was.
 func (v version) predates(text string) bool { return v.Size == 0 && len(text) > maxLegacyFile }
 
-// blob is data that peers fetch by its hash.
-type blob struct {
-	hash string
-	data []byte
-}
-
-func newBlob(data []byte) blob {
+func hashOf(data []byte) string {
 	sum := sha256.Sum256(data)
-	return blob{hex.EncodeToString(sum[:]), data}
+	return hex.EncodeToString(sum[:])
 }
 
 // Open loads the ledger from the data folder. The caller must call Reload next.
 func Open(cfg Config) (*Mirror, error) {
-	m := &Mirror{
-		cfg: cfg, changed: make(chan struct{}, 1), names: names{}, warned: map[string]bool{},
-		merged: map[identity.Name][]shard{}, pending: map[identity.Name]bool{}, legacy: map[identity.Name]bool{},
-	}
+	m := &Mirror{cfg: cfg, changed: make(chan struct{}, 1), warned: map[string]bool{}}
 	cfg.Records.Watch(func() {
 		select {
 		case m.changed <- struct{}{}:
@@ -176,17 +111,14 @@ func Open(cfg Config) (*Mirror, error) {
 		return nil, fmt.Errorf("read the ledger of accounts: %w", err)
 	}
 	if err == nil {
-		m.saved = newBlob(contents).hash
+		m.saved = hashOf(contents)
 		if err := json.Unmarshal(contents, &m.state); err != nil {
 			m.state = state{}
 			err = errors.Join(err, cfg.Folder.Write(StateFile+".broken", contents))
 			cfg.Log.Warn("the ledger of accounts is corrupt; it is rebuilt from the accounts file and the table", "file", StateFile, "error", err)
 		}
 	}
-	m.state.Ledger = m.state.Ledger.Renamed(m.names.conceal)
-	if m.state.Peers == nil {
-		m.state.Peers = map[identity.Name]version{}
-	}
+	m.state.Ledger = m.state.Ledger.Renamed(pseudonym)
 	return m, nil
 }
 
@@ -204,64 +136,17 @@ func (m *Mirror) HasAccounts() bool {
 
 // Run merges the accounts with those of other nodes until ctx ends.
 func (m *Mirror) Run(ctx context.Context) {
-	ticker := time.NewTicker(syncTick)
+	ticker := time.NewTicker(repairInterval)
 	defer ticker.Stop()
-	var following sync.WaitGroup // a slow peer of an older release must not delay the table's changes
-	defer following.Wait()
-	following.Go(func() {
-		for {
-			select {
-			case <-m.changed:
-				m.follow()
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
-	for tick := 1; ; tick++ {
+	for {
 		select {
+		case <-m.changed:
+			m.follow()
 		case <-ticker.C:
+			m.repair()
 		case <-ctx.Done():
 			return
 		}
-		m.sync(ctx, tick%repairTicks == 0)
-	}
-}
-
-// sync runs one round with the nodes of older releases. With repair it also recovers from lost messages and failed
-// writes.
-func (m *Mirror) sync(ctx context.Context, repair bool) {
-	if repair {
-		m.repair()
-	}
-	m.mu.Lock()
-	active := m.active()
-	m.mu.Unlock()
-	var peers []identity.Name
-	if active {
-		peers = m.cfg.Cluster.WithoutTable()
-	}
-	if len(peers) == 0 {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		clear(m.legacy)
-		clear(m.merged)
-		if repair {
-			m.forgetNames()
-		}
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
-	defer cancel()
-	others := m.cfg.Cluster.Others()
-	if slices.ContainsFunc(peers, func(node identity.Name) bool { return m.legacy[node] }) {
-		peers = others // serveLegacy must know whether this node lags behind the author of an offer
-	}
-	err := errors.Join(m.exchange(ctx, peers, repair), m.serveLegacy(ctx, others))
-	if !errors.Is(ctx.Err(), context.Canceled) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.warn("the accounts of another node cannot be merged", err)
 	}
 }
 
@@ -275,7 +160,7 @@ func (m *Mirror) commit() {
 }
 
 func (m *Mirror) activate() {
-	m.accounts, m.shards = m.names.accounts(m.state.Ledger), nil
+	m.accounts = accountsByName(m.state.Ledger)
 	if m.active() {
 		m.cfg.Apply(account.Rewrite(m.file.text, m.accounts))
 		m.persist()
@@ -293,12 +178,12 @@ func (m *Mirror) persist() {
 
 func (m *Mirror) save() {
 	s := m.state
-	s.Ledger = s.Ledger.Renamed(func(pseudonym string) string { return cmp.Or(m.names[pseudonym], pseudonym) })
+	s.Ledger = maps.Clone(s.Ledger)
 	s.Ledger.Prune(maxDead)
 	contents, err := json.Marshal(s)
-	if next := newBlob(contents); err == nil && next.hash != m.saved {
+	if hash := hashOf(contents); err == nil && hash != m.saved {
 		if err = m.cfg.Folder.Write(StateFile, contents); err == nil {
-			m.saved = next.hash
+			m.saved = hash
 		}
 	}
 	m.unsaved = err != nil

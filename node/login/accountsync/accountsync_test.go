@@ -1,7 +1,6 @@
 package accountsync
 
 import (
-	"context"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -13,12 +12,10 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/account"
@@ -26,26 +23,22 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
-// cluster is a set of nodes whose stores and tables sync at once, except for partitioned nodes.
+// cluster is a set of nodes whose tables sync at once, except for partitioned nodes.
 type cluster struct {
-	t        *testing.T
-	nodes    []*testNode
-	requests int
-	mu       sync.Mutex // guards requests
+	t     *testing.T
+	nodes []*testNode
 }
 
 type testNode struct {
 	*cluster
 	name        identity.Name
 	path        string
-	entries     lww.Map
 	folder      memoryFolder
 	partitioned bool
-	tableless   bool         // it keeps its table to itself, and so speaks as release e9af3c33 does
 	disk        *data.Folder // of the table
 	table       *table.Table
 	routes      *http.ServeMux
-	mirror      *Mirror // nil at a node of the first release
+	mirror      *Mirror // nil while the node is stopped
 	active      string  // the text in effect
 }
 
@@ -94,10 +87,10 @@ func words(text string) string {
 	return strings.Join(list, " ")
 }
 
-func (c *cluster) addLegacy(accounts string) *testNode {
+func (c *cluster) addStopped(accounts string) *testNode {
 	n := &testNode{
 		cluster: c, name: identity.Name(fmt.Sprint("node", len(c.nodes))), path: filepath.Join(c.t.TempDir(), "accounts"),
-		entries: lww.Map{}, folder: memoryFolder{},
+		folder: memoryFolder{},
 	}
 	if accounts != "" {
 		n.write(file(accounts))
@@ -107,7 +100,7 @@ func (c *cluster) addLegacy(accounts string) *testNode {
 }
 
 func (c *cluster) add(accounts string) *testNode {
-	n := c.addLegacy(accounts)
+	n := c.addStopped(accounts)
 	n.start()
 	return n
 }
@@ -134,7 +127,7 @@ func (n *testNode) open(records *Records) {
 	var err error
 	n.mirror, err = Open(Config{
 		Records: records,
-		Self:    n.name, Path: func() string { return n.path }, Folder: n.folder, Store: n, Cluster: n,
+		Path:    func() string { return n.path }, Folder: n.folder,
 		Apply: func(text string) { n.active = text }, Log: slog.New(slog.DiscardHandler),
 	})
 	must(n.t, err)
@@ -165,39 +158,8 @@ func (n *testNode) copies() []string {
 	return all
 }
 
-func (n *testNode) Read(name string, into any) bool  { return n.entries.Read(name, into) }
-func (n *testNode) Author(name string) identity.Name { return n.entries[name].By }
-
-func (n *testNode) Write(name string, value any) error {
-	return n.entries.Write(time.Now(), n.name, name, value)
-}
-
-func (n *testNode) Broadcast(context.Context) []identity.Name {
-	for _, other := range n.reachable() {
-		other.entries.Merge(n.entries)
-		n.entries.Merge(other.entries)
-	}
-	return nil
-}
-
 func (n *testNode) reachable() []*testNode {
 	return slices.DeleteFunc(slices.Clone(n.nodes), func(o *testNode) bool { return o == n || o.partitioned != n.partitioned })
-}
-
-func (n *testNode) Others() (names []identity.Name) {
-	for _, other := range n.reachable() {
-		names = append(names, other.name)
-	}
-	return names
-}
-
-func (n *testNode) WithoutTable() (names []identity.Name) {
-	for _, other := range n.reachable() {
-		if n.tableless || other.tableless || other.table == nil {
-			names = append(names, other.name)
-		}
-	}
-	return names
 }
 
 func (n *testNode) Members() []member.Member              { return nil }
@@ -210,44 +172,16 @@ func (n *testNode) Do(peer member.Member, req *http.Request) (*http.Response, er
 }
 
 func (n *testNode) syncTable() {
-	for _, name := range n.Others() {
-		if !slices.Contains(n.WithoutTable(), name) {
-			_ = n.table.SyncWith(n.t.Context(), member.Member{Name: name}) // fails while the peer is being filled
-		}
-	}
-}
-
-func (n *testNode) Ask(_ context.Context, name identity.Name, request []byte) ([]byte, error) {
-	n.mu.Lock()
-	n.requests++
-	n.mu.Unlock()
 	for _, other := range n.reachable() {
-		if other.name != name {
-			continue
-		}
-		if other.mirror == nil {
-			return other.answerLegacy(request)
-		}
-		response, _ := other.mirror.Handle(request)
-		if len(request) > lww.MaxValueSize || len(response) > lww.MaxValueSize {
-			n.t.Errorf("a request of %d bytes, a response of %d", len(request), len(response))
-		}
-		return response, nil
+		_ = n.table.SyncWith(n.t.Context(), member.Member{Name: other.name}) // fails while the peer is being filled
 	}
-	return nil, fs.ErrNotExist
 }
 
 func (c *cluster) run() {
 	for range 5 {
 		for _, n := range c.nodes {
-			n.Broadcast(c.t.Context())
-			if n.mirror == nil {
-				n.syncLegacy()
-			} else {
-				n.syncTable()
-				n.mirror.follow()
-				n.mirror.sync(c.t.Context(), false)
-			}
+			n.syncTable()
+			n.mirror.follow()
 		}
 	}
 }
@@ -257,7 +191,7 @@ func (c *cluster) expect(want string) {
 	c.t.Helper()
 	c.run()
 	for _, n := range c.nodes {
-		if got := words(n.text()); !n.partitioned && (got != want || n.mirror != nil && words(n.active) != want) {
+		if got := words(n.text()); !n.partitioned && (got != want || words(n.active) != want) {
 			c.t.Fatalf("%s has %.80q in its file and %.80q in effect, want %.80q", n.name, got, words(n.active), want)
 		}
 	}
@@ -266,34 +200,16 @@ func (c *cluster) expect(want string) {
 func TestNewNodeAddsItsAccounts(t *testing.T) {
 	c := &cluster{t: t}
 	var many []string
-	for i := range 600 { // several chunks per shard
+	for i := range 600 {
 		many = append(many, fmt.Sprintf("u%03d", i))
 	}
 	c.add(strings.Join(many, " "))
-	c.add("").tableless = true
+	c.add("")
 	c.expect(strings.Join(many, " "))
 	newcomer := c.add("ann")
 	c.expect("ann " + strings.Join(many, " "))
 	if got := newcomer.copies(); !slices.Equal(got, []string{"ann"}) {
 		t.Errorf("copies %q", got)
-	}
-}
-
-func TestOnlyChangedShardsAreFetched(t *testing.T) {
-	const many = "a b c d e f g h i j k l m n o p"
-	c := &cluster{t: t}
-	a, _ := c.add(many), c.add("")
-	a.tableless = true
-	c.expect(many)
-	c.requests = 0
-	c.expect(many)
-	if c.requests != 0 {
-		t.Errorf("%d requests between nodes that agree", c.requests)
-	}
-	a.write(file(many + " q"))
-	c.expect(many + " q")
-	if c.requests > 5 { // each node asks for a summary and one shard, and the first for a summary again
-		t.Errorf("%d requests for one account", c.requests)
 	}
 }
 
@@ -320,7 +236,6 @@ func TestRemovedAccountsStayRemoved(t *testing.T) {
 		"after a restart":    func(*testNode) {},
 		"without its ledger": func(n *testNode) { clear(n.folder) },
 		"without its folder": func(n *testNode) { clear(n.folder); n.disk = nil },
-		"without a table":    func(n *testNode) { n.tableless = true },
 		"with a broken one":  func(n *testNode) { n.folder[StateFile] = n.folder[StateFile][:20] },
 		"with a later time":  func(n *testNode) { must(t, os.Chtimes(n.path, time.Time{}, time.Now().Add(time.Hour))) },
 	} {
@@ -337,7 +252,6 @@ func TestRemovedAccountsStayRemoved(t *testing.T) {
 			}
 			a.write(text)
 			c.expect("")
-			a.mirror.sync(t.Context(), true) // forgets the names
 			a.start()
 			comeBack(b)
 			b.start()
@@ -423,7 +337,7 @@ func TestEditMissedByWatcherIsApplied(t *testing.T) {
 }
 
 func TestOnlyTheLastCopiesAreKept(t *testing.T) {
-	n := (&cluster{t: t}).addLegacy("")
+	n := (&cluster{t: t}).addStopped("")
 	for i := range maxCopies + 2 {
 		for range 2 {
 			must(t, keepCopy(n.path, file(fmt.Sprint("u", i))))
@@ -488,24 +402,12 @@ func TestFileThatOutlastsARestoredFolder(t *testing.T) {
 	}
 }
 
-func TestInvalidRequests(t *testing.T) {
-	m := (&cluster{t: t}).add("ann").mirror
-	if _, ok := m.Handle([]byte(`{"board":{}}`)); ok {
-		t.Error("the mirror handled another package's request")
-	}
-	for _, request := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.summary().Shards[0].Hash + `","from":-1}}`} {
-		if response, _ := m.Handle([]byte(request)); strings.Contains(string(response), "piece") {
-			t.Errorf("%s: %s", request, response)
-		}
-	}
-}
-
-// TestStoredLedgerOpens pins the format of the ledger, which is also what nodes exchange. Never regenerate the file.
+// TestStoredLedgerOpens pins the format of the ledger. Never regenerate the file.
 func TestStoredLedgerOpens(t *testing.T) {
 	stored, err := os.ReadFile("testdata/ledger1.json")
 	must(t, err)
 	c := &cluster{t: t}
-	n := c.addLegacy("")
+	n := c.addStopped("")
 	n.folder[StateFile] = stored
 	n.start()
 	c.add("ann bob")

@@ -16,13 +16,13 @@ const maxAuditedAdditions = 1000
 
 // recordEdit records how an edit has changed the accounts. It leaves out what the table has already: the node that read it first has recorded that.
 func (m *Mirror) recordEdit(before map[string]string, isFirstFile bool) {
-	after := m.names.accounts(m.state.Ledger)
+	after := accountsByName(m.state.Ledger)
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
 		if before[name] == after[name] {
 			continue
 		}
-		pseudonym := m.names.conceal(name)
-		if stored, known := m.cfg.Records.Get(pseudonym); known && (isFirstFile || stored.Accounts()[pseudonym] == after[name]) {
+		key := pseudonym(name)
+		if stored, known := m.cfg.Records.Get(key); known && (isFirstFile || stored.Accounts()[key] == after[name]) {
 			delete(before, name)
 			delete(after, name)
 		}

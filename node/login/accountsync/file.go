@@ -64,7 +64,7 @@ func (m *Mirror) reload() {
 		m.file.err = err
 		return
 	}
-	if hash := newBlob([]byte(text)).hash; hash != m.state.File.Hash {
+	if hash := hashOf([]byte(text)); hash != m.state.File.Hash {
 		m.applyEdit(text, lines, version{Hash: hash, Modified: modified, Size: len(text)})
 	}
 	m.file.text, m.file.accounts = text, accountsOf(lines)
@@ -72,32 +72,31 @@ func (m *Mirror) reload() {
 
 func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	last, path := m.state.File, m.file.path
-	edit := newEdit(last, text, m.names.concealLines(lines))
+	edit := newEdit(last, text, withPseudonyms(lines))
 	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path) || last.predates(text)
 	if m.state.Restored && edit.First {
 		m.pull()
 		edit = m.state.Ledger.AfterRestore(edit, next.Modified)
 	}
-	before := m.names.accounts(m.state.Ledger)
+	before := accountsByName(m.state.Ledger)
 	outcome := m.state.Ledger.Apply(edit, time.Now())
-	m.report(outcome, "file", path)
+	m.report(outcome, path)
 	m.recordEdit(maps.Clone(before), edit.First)
 	if outcome.Removed > 0 && !edit.Managed {
 		m.warn("cannot back up the removed accounts", keepCopy(path, account.Rewrite(m.file.text, before)))
 	}
 	next.Keys = outcome.Keys
-	m.state.File, m.state.Restored, m.edited, m.file.foreign = next, false, true, edit.First
-	if edit.First {
-		m.inherit(next)
-	}
+	m.state.File = next
+	m.state.Restored = false
+	m.file.foreign = edit.First
 }
 
 func newEdit(last version, text string, lines []ledger.Line) ledger.Edit {
 	return ledger.Edit{Before: last.Keys, Lines: lines, First: last.Hash == "", Unterminated: !strings.HasSuffix(text, "\n")}
 }
 
-func (m *Mirror) report(o ledger.Outcome, source ...any) {
-	log := m.cfg.Log.With(source...)
+func (m *Mirror) report(o ledger.Outcome, path string) {
+	log := m.cfg.Log.With("file", path)
 	if o.Kept > 0 {
 		log.Warn("the accounts file looks empty, truncated or outdated; the missing accounts stay until they are removed with atoll user remove", "kept", o.Kept)
 	}
@@ -148,7 +147,7 @@ func (m *Mirror) rewrite() error {
 	}
 	defer unlock()
 	text, _, err := read(f.path)
-	if err != nil || newBlob([]byte(text)).hash != m.state.File.Hash || openForWriting(f.path) {
+	if err != nil || hashOf([]byte(text)) != m.state.File.Hash || openForWriting(f.path) {
 		return err
 	}
 	merged := account.Rewrite(text, m.accounts)
@@ -168,7 +167,7 @@ func (m *Mirror) rewrite() error {
 	if err := data.Replace(f.path, []byte(merged), nil); err != nil {
 		return err
 	}
-	m.state.File = version{Hash: newBlob([]byte(merged)).hash, Keys: ledger.Keys(lines), Size: len(merged)}
+	m.state.File = version{Hash: hashOf([]byte(merged)), Keys: ledger.Keys(lines), Size: len(merged)}
 	if info, err := os.Stat(f.path); err == nil {
 		m.state.File.Modified = info.ModTime()
 	}
@@ -188,7 +187,7 @@ func (m *Mirror) repair() {
 		return
 	}
 	text, _, err := read(m.file.path)
-	hash, last := newBlob([]byte(text)).hash, m.file.lastSeenHash
+	hash, last := hashOf([]byte(text)), m.file.lastSeenHash
 	m.file.lastSeenHash = hash
 	if err == nil && hash != m.state.File.Hash && hash == last {
 		if _, err := account.Parse(text); err == nil {

@@ -44,7 +44,7 @@ func (m *Mirror) pull() (changed bool, unpublished map[string]ledger.Ledger) {
 		maps.Copy(merged, history)
 	}
 	changed = !maps.Equal(merged, m.state.Ledger)
-	m.state.Ledger, m.edited = merged, m.edited || changed
+	m.state.Ledger = merged
 	return changed, unpublished
 }
 

@@ -18,8 +18,8 @@ func TestOneAccountTravelsAsOneRecord(t *testing.T) {
 	for i, next := range []string{"ann bob:staff cid", "ann cid", "ann cid dan"} {
 		a.write(file(next))
 		c.expect(next)
-		if len(arrived) != i+1 || c.requests != 0 {
-			t.Fatalf("after %q: records %q, and %d requests of the old protocol", next, arrived, c.requests)
+		if len(arrived) != i+1 {
+			t.Fatalf("after %q: records %q", next, arrived)
 		}
 	}
 }
@@ -32,7 +32,6 @@ func TestRemovedAccountLeavesNoName(t *testing.T) {
 	b.write(file("ann roberta:staff"))
 	c.expect("ann")
 	for _, n := range c.nodes {
-		n.mirror.sync(t.Context(), true)
 		n.table.Close()
 		contents, err := n.disk.Read(table.File)
 		must(t, err)
@@ -44,7 +43,7 @@ func TestRemovedAccountLeavesNoName(t *testing.T) {
 
 func TestAccountsOfTheTableAreInEffectAtOnce(t *testing.T) {
 	c := &cluster{t: t}
-	a, b := c.add("ann bob cid"), c.addLegacy("")
+	a, b := c.add("ann bob cid"), c.addStopped("")
 	check := func(when, want string) {
 		t.Helper()
 		if words(b.active) != want || words(b.text()) != want {

@@ -44,9 +44,6 @@ type Edit struct {
 	Unterminated bool // the last line has no newline
 	Older        bool // the file's modification time went back
 	Managed      bool // the node cannot write the file, so its writer is trusted about missing accounts
-	// Remote is set for the file of a node without a ledger. That node is unaware of changes that Before lacks, and
-	// cannot undo them.
-	Remote bool
 }
 
 // AfterRestore turns the first file of a restored ledger into an edit of its accounts, if the file was modified after the
@@ -174,7 +171,7 @@ func (l Ledger) diff(e Edit) *difference {
 }
 
 func (d *difference) backup() bool {
-	return d.outdated && !d.Remote && (d.Older || !d.Managed && len(d.unmarked) > 0)
+	return d.outdated && (d.Older || !d.Managed && len(d.unmarked) > 0)
 }
 
 // accidents returns the missing accounts that are not treated as removed.
@@ -185,7 +182,7 @@ func (d *difference) accidents() map[Key]bool {
 	case empty, d.backup():
 		keys = d.unmarked
 	case d.Managed && !d.truncatedLine:
-	case !d.related && (len(d.unmarked) > 1 || d.Remote):
+	case !d.related && len(d.unmarked) > 1:
 		keys = d.unmarked
 	case d.truncatedLine, len(d.tail) > 1, d.Older && len(d.added) == 0:
 		keys = d.tail
@@ -200,20 +197,18 @@ func (d *difference) accidents() map[Key]bool {
 // add records a new or changed line, and returns false if the line stays dead.
 func (d *difference) add(line Line, now int64) bool {
 	l, key := d.ledger, keyOf(line.Text)
-	known, current, base := l[key], d.current[line.Name], d.base[line.Name]
+	known, current := l[key], d.current[line.Name]
 	replaced, parent := d.live[line.Name], l[current]
 	switch {
 	case key == current:
 		return true
-	case d.First, d.Older && d.backup(), d.Remote && base == "":
+	case d.First, d.Older && d.backup():
 		if known.Count == 0 {
 			l.put(Record{Name: line.Name, Text: line.Text, Created: now})
 		}
 		return l[key].live()
-	case known.Count > 0 && (d.backup() || d.Remote && base != current):
+	case known.Count > 0 && d.backup():
 		return false
-	case d.Remote && base != current:
-		replaced, parent = []Key{base}, l[base]
 	}
 	r := Record{Name: line.Name, Text: line.Text, Origin: parent.Origin, Created: parent.Created, Changed: max(now, parent.Changed+1)}
 	if r.Origin == "" {
@@ -228,10 +223,8 @@ func (d *difference) add(line Line, now int64) bool {
 
 func (d *difference) remove(key Key, now int64) {
 	l, name := d.ledger, d.ledger[key].Name
-	if !d.Remote || l[d.current[name]].Origin == l[key].Origin {
-		for _, other := range d.live[name] {
-			l.remove(other, now)
-		}
+	for _, other := range d.live[name] {
+		l.remove(other, now)
 	}
 	l.remove(key, now)
 }

@@ -23,7 +23,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"hash/crc32"
 	"maps"
 	"slices"
 	"strconv"
@@ -89,18 +88,6 @@ func (l Ledger) current() map[string]Key {
 }
 
 func tombstoneKey(origin Key) Key { return "-" + origin }
-
-// Split divides the ledger by name into n ledgers, each of which can be merged on its own.
-func (l Ledger) Split(n int) []Ledger {
-	parts := make([]Ledger, n)
-	for i := range parts {
-		parts[i] = Ledger{}
-	}
-	for key, r := range l {
-		parts[crc32.ChecksumIEEE([]byte(r.Name))%uint32(n)][key] = r
-	}
-	return parts
-}
 
 // ByName divides the ledger into one ledger per name.
 func (l Ledger) ByName() map[string]Ledger {

@@ -90,8 +90,6 @@ func TestEdits(t *testing.T) {
 		"change undone":            {"a:0 b:11 c:1 d:11", Edit{}, "a:0 b:11 c:1 d:11"},
 		"managed, last deleted":    {"a:1", Edit{Managed: true}, "a:1"},
 		"managed, emptied":         {"", Edit{Managed: true}, all},
-		"remote, dead line":        {all + " z:1", Edit{Remote: true}, all},
-		"remote removal":           {"a:1 b:11 c:1", Edit{Remote: true}, "a:1 b:11 c:1"},
 	} {
 		n := newNode("a:0 z:1 b:11", 1)
 		n.edit(all, 2)

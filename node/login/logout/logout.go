@@ -27,9 +27,7 @@ type Config struct {
 	Table *table.Table
 	// IsComplete reports whether a record that the table lacks is known not to exist.
 	IsComplete func() bool
-	// Outdated returns the members whose release knows nothing of logouts.
-	Outdated func() []string
-	Log      *slog.Logger
+	Log        *slog.Logger
 }
 
 // Records are a node's view of the logouts. They are safe for concurrent use.
@@ -77,11 +75,6 @@ func (r *Records) End(user string, s revocation.Session) error {
 	if err != nil && !errors.Is(err, table.ErrNotDurable) { // the table logs that, and keeps trying
 		r.warnings.Do(func() { r.cfg.Log.Warn("cannot record a logout; the session stays valid", "error", err) })
 		return fmt.Errorf("record the logout: %w", err)
-	}
-	if nodes := r.cfg.Outdated(); len(nodes) > 0 {
-		r.warnings.Do(func() {
-			r.cfg.Log.Warn("a user has logged out, but nodes of an earlier release accept the session until it expires; upgrade them", "nodes", nodes)
-		})
 	}
 	return nil
 }

@@ -23,7 +23,6 @@ type rig struct {
 	*Records
 	folder   *data.Folder
 	complete bool
-	outdated []string
 	log      bytes.Buffer
 }
 
@@ -46,7 +45,7 @@ func (r *rig) open(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Records = Open(Config{
-		Table: opened, IsComplete: func() bool { return r.complete }, Outdated: func() []string { return r.outdated },
+		Table: opened, IsComplete: func() bool { return r.complete },
 		Log: slog.New(slog.NewTextHandler(&r.log, nil)),
 	})
 }
@@ -98,14 +97,14 @@ func TestLogoutNeedsTheTableButNotTheDisk(t *testing.T) {
 	})
 }
 
-func TestOutdatedNodesAreNamedOnceAMinute(t *testing.T) {
+func TestFailuresAreLoggedOnceAMinute(t *testing.T) {
 	withRecords(t, func(t *testing.T, r *rig) {
-		r.outdated = []string{"old"}
+		r.cfg.Table.Close()
 		var got []int
 		for _, d := range []time.Duration{0, time.Minute - 1, 1} {
 			time.Sleep(d)
-			r.end(t, 1)
-			got = append(got, strings.Count(r.log.String(), "nodes=[old]"))
+			_ = r.End("abc", revocation.Session{Since: 1})
+			got = append(got, strings.Count(r.log.String(), "cannot record a logout"))
 		}
 		if want := []int{1, 1, 2}; !slices.Equal(got, want) {
 			t.Errorf("got %v warnings, want %v", got, want)

@@ -61,16 +61,6 @@ func (c PeerClient) find(name identity.Name) (member.Member, bool) {
 	return member.Member{}, false
 }
 
-// WithoutTable returns the live peers whose release has neither RPC nor the replicated table.
-func (c PeerClient) WithoutTable() (names []identity.Name) {
-	for _, m := range c.View.Peers() {
-		if m.State == member.Alive && !m.RPC {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
-
 // Others returns the live peers.
 func (c PeerClient) Others() (names []identity.Name) {
 	for _, m := range c.View.Peers() {

@@ -12,9 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
-// The RPC routes whose requests older releases know too. Other packages add theirs by [rpc.Endpoint.Handle].
+// The RPC routes. Other packages add theirs by [rpc.Endpoint.Handle].
 const (
-	PathAccounts   = "/v1/accounts-file"
 	PathLeases     = "/v1/webhook-leases"
 	PathNotes      = "/v1/notes"
 	PathProbes     = "/v1/probes"
@@ -35,9 +34,8 @@ type Route struct {
 // Route returns the route at a path.
 func (v *View) Route(path string) Route { return Route{v, path} }
 
-// Serve answers the route's requests, those of older releases included.
+// Serve answers the route's requests.
 func (r Route) Serve(h Handler) {
-	r.ServeLegacy(h)
 	r.Handle("POST "+r.path, rpc.JSON(func(req *http.Request, request json.RawMessage) json.RawMessage {
 		from, _ := netip.ParseAddrPort(req.RemoteAddr)
 		return h(req.Context(), from.Addr().Unmap().WithZone(""), request)
@@ -46,9 +44,6 @@ func (r Route) Serve(h Handler) {
 
 // Ask sends a request to a peer. The response is empty if the peer has none, or does not serve the route yet.
 func (r Route) Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
-	if !peer.RPC {
-		return r.askLegacy(ctx, peer, request)
-	}
 	response, err := rpc.Call[*json.RawMessage](ctx, r, peer, r.path, json.RawMessage(request))
 	switch {
 	case err != nil && !errors.Is(err, rpc.ErrNoRoute):

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -40,7 +39,6 @@ type View struct {
 
 	cfg              Config
 	mesh             atomic.Pointer[mesh.Mesh]
-	legacy           sync.Map // the Handler of each path
 	standalonePolicy atomic.Pointer[binding.Policy]
 }
 

@@ -41,15 +41,11 @@ type clientConn struct {
 	expiry    *time.Timer
 }
 
-// Do sends a request, whose URL is a path, to a peer of which it needs Name, Addr and RPC. The caller must close the response's body; the
+// Do sends a request, whose URL is a path, to a peer of which it needs Name and Addr. The caller must close the response's body; the
 // connection is reused if the body was read to its end.
 func (e *Endpoint) Do(peer member.Member, req *http.Request) (*http.Response, error) {
 	to := target{peer.Name, peer.Addr, peer.Started}
-	var c *clientConn
-	err := ErrUnsupported
-	if peer.RPC {
-		c, err = e.connect(req.Context(), to)
-	}
+	c, err := e.connect(req.Context(), to)
 	if err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close() // as every RoundTripper does

@@ -22,7 +22,6 @@ package rpc
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -47,9 +46,6 @@ const (
 	// requestTimeout bounds the upload of a request, and again the wait for the header of its response.
 	requestTimeout = 5 * time.Minute
 )
-
-// ErrUnsupported means that the peer runs a release without RPC. Nothing was sent to it.
-var ErrUnsupported = errors.New("the peer's release does not serve RPC")
 
 // Config connects an endpoint to its node.
 type Config struct {

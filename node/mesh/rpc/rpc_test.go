@@ -108,10 +108,9 @@ func TestDeadConnectionDoesNotStallARequest(t *testing.T) {
 
 func TestOnlyTheNamedMemberIsAsked(t *testing.T) {
 	for cause, change := range map[string]func(a, b *node){
-		"found node":         func(a, b *node) { b.member.Name = a.member.Name },
-		"does not serve RPC": func(_, b *node) { b.member.RPC = false },
-		"different secret":   func(a, b *node) { b.cfg.Keyring.Set(identity.NewSecret(), a.cfg.Keyring.Primary()) },
-		"ask node":           func(a, b *node) { a.cfg.Keyring.Set(identity.NewSecret(), b.cfg.Keyring.Primary()) },
+		"found node":       func(a, b *node) { b.member.Name = a.member.Name },
+		"different secret": func(a, b *node) { b.cfg.Keyring.Set(identity.NewSecret(), a.cfg.Keyring.Primary()) },
+		"ask node":         func(a, b *node) { a.cfg.Keyring.Set(identity.NewSecret(), b.cfg.Keyring.Primary()) },
 	} {
 		withTwoNodes(t, func(t *testing.T, a, b *node) {
 			change(a, b)

@@ -110,13 +110,6 @@ func (s *Store) Read(name string, into any) bool {
 	return s.entries.Read(name, into)
 }
 
-// Author returns the node that wrote an entry.
-func (s *Store) Author(name string) identity.Name {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.entries[name].By
-}
-
 // Write replaces an entry locally. The peers learn of it from Broadcast or from the periodic sync.
 func (s *Store) Write(name string, value any) error {
 	s.mu.Lock()

@@ -59,7 +59,7 @@ type peers map[identity.Name]*peer
 
 func (ps peers) update(members []member.Member) {
 	for _, m := range members {
-		if m.Self || !m.RPC || m.State == member.Left {
+		if m.Self || m.State == member.Left {
 			continue
 		}
 		p := ps[m.Name]

@@ -22,10 +22,10 @@ import (
 const partialPeer = `{"summaries": [{"equal": true}], "partial": true}`
 
 func TestPeersAreSyncedWhenTheyAppearRestartOrReturn(t *testing.T) {
-	scripted(t, "alive mismatched dead left older self", func(t *testing.T, s *script) {
+	scripted(t, "alive mismatched dead left self", func(t *testing.T, s *script) {
 		m := s.members
 		m[1].State, m[2].State, m[3].State = member.LoginMismatch, member.Dead, member.Left
-		m[4].RPC, m[5].Self = false, true
+		m[4].Self = true
 		s.run()
 		s.expect(2*time.Second, "0s a compare", "0s m compare")
 		s.locked(func() { m[0].Started, m[1].Addr, m[2].State = 1, netip.MustParseAddrPort("10.0.0.9:1"), member.Alive })

@@ -3,7 +3,6 @@ package archive
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +19,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/archive/spool"
 	"github.com/atoll-mesh/atoll/node/record/archive/storage"
-	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
 	"github.com/atoll-mesh/atoll/node/record/render"
 )
 
@@ -92,9 +90,6 @@ type Cluster interface {
 	Members() []member.Member
 	Policy() *binding.Policy
 	Stream(ctx context.Context, peer member.Member, request any) (io.ReadCloser, error)
-	// Ask and ClientTLS reach a release without RPC.
-	Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error)
-	ClientTLS(peer identity.Name) *tls.Config
 }
 
 // Archive is the recordings of the cluster as one node sees them. It is safe for concurrent use.
@@ -102,7 +97,6 @@ type Archive struct {
 	cfg      Config
 	self     string
 	links    identity.Keys
-	endpoint transfer.Endpoint
 	opened   time.Time
 	state    atomic.Pointer[state]
 	spool    *spool.Spool  // set before the first store; use it only if there is one
@@ -137,8 +131,7 @@ type Archive struct {
 func Open(cfg Config) (*Archive, error) {
 	a := &Archive{
 		cfg: cfg, self: string(cfg.Self), links: cfg.Keyring.Keys("recording link"), opened: time.Now(), limitsDue: make(chan struct{}, 1),
-		endpoint: transfer.Endpoint{Self: string(cfg.Self), Keys: cfg.Keyring.Keys("recording transfer"), Dial: cfg.Network.DialContext},
-		jobs:     make(map[string]*job), sweeps: sweeps{last: make(map[identity.Name]sweep)}, downloads: make(map[string]int),
+		jobs: make(map[string]*job), sweeps: sweeps{last: make(map[identity.Name]sweep)}, downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
 		timelines: make(semaphore, 2), revocationDue: make(chan struct{}, 1), hasSpool: make(chan struct{}),

@@ -188,7 +188,7 @@ func TestLimitsCoverAllCopies(t *testing.T) {
 	}
 }
 
-// visible returns the lengths of the copies that release e9af3c33 sees. It drops one of two whose times are alike.
+// visible returns the lengths of the copies that are not [catalog.Shielded].
 func visible(t *testing.T, store Location) (seconds []int64) {
 	for _, name := range files(t, ".json", store.Folder) {
 		var r catalog.Record
@@ -199,7 +199,7 @@ func visible(t *testing.T, store Location) (seconds []int64) {
 	return seconds
 }
 
-func TestSecondCopyIsHiddenFromEarlierReleases(t *testing.T) {
+func TestSecondCopyIsShielded(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		store := Location{Folder: t.TempDir()}
 		a, b := c.add(in(store)), c.add(in(store))
@@ -208,23 +208,7 @@ func TestSecondCopyIsHiddenFromEarlierReleases(t *testing.T) {
 		b.hear(repeat("l", 20, "q", 20, "l", 20), 60)
 		pass(time.Minute)
 		if got := visible(t, store); !slices.Equal(got, []int64{59}) {
-			t.Errorf("an earlier release sees %v", got)
+			t.Errorf("not shielded: %v", got)
 		}
 	})
-}
-
-func TestCopyIsHiddenFromAnEarlierReleaseThatIsCutOff(t *testing.T) {
-	for _, apart := range []bool{false, true} {
-		inCluster(t, func(t *testing.T, c *cluster) {
-			store := Location{Folder: t.TempDir()}
-			a, old := c.add(in(store)), c.add(in(store))
-			pass(time.Minute)
-			old.update(func() { old.member.Newest, old.apart = 10, apart })
-			a.hear(repeat("l", 40), 60)
-			pass(time.Minute)
-			if got := visible(t, store); (len(got) == 0) != apart || lectureIn(a.copies()[0]) != 40 {
-				t.Errorf("cut off %t: it sees %v", apart, got)
-			}
-		})
-	}
 }

@@ -162,13 +162,12 @@ func fillFolder(t *testing.T, recordings int) Location {
 	return Location{Folder: folder}
 }
 
-func TestListingLargerThanATask(t *testing.T) {
+func TestListingOfASharedStoreIsNotTransferred(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		c.legacy = true
 		full := in(fillFolder(t, 300))
 		a, _ := c.add(full), c.add(full)
-		if listing := a.listing(); len(listing.Recordings) != 300 || listing.Absent != nil || c.wire.Len() > 0 {
-			t.Errorf("%d recordings, absent %v, %d bytes transferred within one store", len(listing.Recordings), listing.Absent, c.wire.Len())
+		if listing := a.listing(); len(listing.Recordings) != 300 || listing.Absent != nil || c.transferred.Load() > 1000 {
+			t.Errorf("%d recordings, absent %v, %d bytes transferred within one store", len(listing.Recordings), listing.Absent, c.transferred.Load())
 		}
 		if listing := c.add().listing(); len(listing.Recordings) != 300 || listing.Absent != nil {
 			t.Errorf("%d recordings, absent %v", len(listing.Recordings), listing.Absent)

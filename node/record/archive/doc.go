@@ -27,7 +27,7 @@
 // # The cluster
 //
 // No node knows all recordings, and no node knows whether its store is shared, so each question goes to every live node by node/mesh/rpc,
-// which also carries the files. legacy.go and package transfer serve releases without RPC. One without recordings counts as a node that has none.
+// which also carries the files.
 //
 // A node without a store may open an archive with an empty [Location]. It records nothing and does not touch its disk, but
 // serves links and the operator's requests from its peers. It exports nothing.

@@ -7,9 +7,11 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
 )
+
+// writeTimeout bounds each write, in place of the server's limit on a whole response. It is generous because a player
+// stops reading while its buffer is full.
+const writeTimeout = 2 * time.Minute
 
 // file is a response body that can be read from any offset, at the cost of a request to a store or a peer.
 type file struct {
@@ -91,7 +93,7 @@ func (h *heldResponse) WriteHeader(status int) { h.status = status }
 
 func (h *heldResponse) Write(p []byte) (int, error) {
 	h.send()
-	transfer.ExtendDeadline(h.w)
+	_ = http.NewResponseController(h.w).SetWriteDeadline(time.Now().Add(writeTimeout)) // not every writer has one
 	return h.w.Write(p)
 }
 

@@ -3,7 +3,6 @@ package archive
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,23 +35,24 @@ import (
 const (
 	testID   = "20000101T000000Z-3fa94c01be27"
 	testRoom = "[team]standup@conference.example.org"
-	// picture is in every video frame, so that a test can look for media on the wire.
+	// picture is in every video frame.
 	picture = "a confidential picture"
 )
 
-// cluster is archives on a simulated network in virtual time. Transfers use real HTTP; tasks are function calls within the gossip port's limit.
+// cluster is archives on a simulated network in virtual time. Tasks are function calls.
 type cluster struct {
 	t       *testing.T
 	network *simnet.Network
 	secret  identity.Secret
-	legacy  bool // the nodes that are added lack RPC
+
+	transferred atomic.Int64 // bytes of all responses
+	failsReads  atomic.Bool  // no node can fetch a file from another
 
 	mu      sync.Mutex
 	nodes   []*node
 	policy  *binding.Policy
 	stored  []Entry
 	deleted []Entry
-	wire    bytes.Buffer // what the nodes' HTTP ports have sent and received
 }
 
 type node struct {
@@ -63,9 +64,9 @@ type node struct {
 	running sync.WaitGroup
 
 	// Guarded by cluster.mu.
-	member member.Member
-	handle func(context.Context, []byte) ([]byte, bool) // nil while it does not answer
-	apart  bool                                         // in a partition of its own
+	member  member.Member
+	answers bool
+	apart   bool // in a partition of its own
 }
 
 func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
@@ -89,7 +90,7 @@ func (c *cluster) add(change ...func(*Config)) *node {
 	i := len(c.nodes)
 	n := &node{cluster: c, host: c.network.Host(fmt.Sprintf("10.0.0.%d", i+1))}
 	name := identity.Name(strings.Repeat(string(rune('a'+i)), 10))
-	n.member = member.Member{Name: name, Addr: netip.AddrPortFrom(n.host.Addr(), 7946), Meta: member.Meta{HTTP: 8080, RPC: !c.legacy}, State: member.Dead}
+	n.member = member.Member{Name: name, Addr: netip.AddrPortFrom(n.host.Addr(), 7946), Meta: member.Meta{HTTP: 8080}, State: member.Dead}
 	c.nodes = append(c.nodes, n)
 	c.mu.Unlock()
 	note := func(entries *[]Entry) func(Entry) {
@@ -136,14 +137,14 @@ func (n *node) start() {
 	}
 	server := web.NewServer(web.Public(web.Config{Log: n.cfg.Log}, web.Services{Recordings: a}), nil, false, n.cfg.Log)
 	n.Archive, n.server = a, server
-	n.update(func() { n.member.State, n.handle = member.Alive, a.Handle; n.member.Started++ })
-	n.running.Go(func() { _ = server.Serve(tappedListener{l, n.cluster}) })
+	n.update(func() { n.member.State, n.answers = member.Alive, true; n.member.Started++ })
+	n.running.Go(func() { _ = server.Serve(l) })
 	n.running.Go(func() { a.Run(context.Background()) })
 }
 
 // kill ends the node without letting it store anything.
 func (n *node) kill() {
-	n.update(func() { n.member.State, n.handle = member.Dead, nil })
+	n.update(func() { n.member.State, n.answers = member.Dead, false })
 	n.mu.Lock()
 	n.abort()
 	n.mu.Unlock()
@@ -180,38 +181,19 @@ func (n *node) Policy() (p *binding.Policy) {
 	return p
 }
 
-func (n *node) ClientTLS(identity.Name) *tls.Config { return nil }
-
-func (n *node) Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error) {
-	var handle func(context.Context, []byte) ([]byte, bool)
-	n.update(func() {
-		handle = n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.member.Name == peer.Name })].handle
-	})
-	if handle == nil {
-		<-ctx.Done()
-	}
-	sleep(ctx, 20*time.Millisecond, nil)
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
-	response, _ := handle(context.WithoutCancel(ctx), task)
-	if len(response) > 16<<10-200 {
-		return nil, errors.New("the answer is too large")
-	}
-	sleep(ctx, 20*time.Millisecond, nil)
-	return response, ctx.Err()
-}
-
 func (n *node) Stream(ctx context.Context, peer member.Member, request any) (io.ReadCloser, error) {
 	var to *Archive
 	n.update(func() {
-		if p := n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.member.Name == peer.Name })]; p.handle != nil {
+		if p := n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.member.Name == peer.Name })]; p.answers {
 			to = p.Archive
 		}
 	})
 	if to == nil {
 		sleep(ctx, 5*time.Second, nil)
 		return nil, os.ErrDeadlineExceeded
+	}
+	if request.(task).Op == opRead && n.cluster.failsReads.Load() {
+		return nil, io.ErrUnexpectedEOF
 	}
 	body, _ := json.Marshal(request)
 	w := httptest.NewRecorder()
@@ -221,6 +203,7 @@ func (n *node) Stream(ctx context.Context, peer member.Member, request any) (io.
 	if w.Code != http.StatusOK {
 		return nil, errors.New(w.Body.String())
 	}
+	n.cluster.transferred.Add(int64(w.Body.Len()))
 	return io.NopCloser(w.Body), ctx.Err()
 }
 
@@ -232,38 +215,6 @@ func (h hostNetwork) Listen(network, address string) (net.Listener, error) {
 
 func (h hostNetwork) ListenPacket(network, address string) (net.PacketConn, error) {
 	return h.Host.ListenPacket(network, address)
-}
-
-type tappedListener struct {
-	net.Listener
-	cluster *cluster
-}
-
-func (l tappedListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	return tappedConn{conn, l.cluster}, err
-}
-
-type tappedConn struct {
-	net.Conn
-	cluster *cluster
-}
-
-func (c tappedConn) note(p []byte) {
-	c.cluster.mu.Lock()
-	defer c.cluster.mu.Unlock()
-	c.cluster.wire.Write(p)
-}
-
-func (c tappedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	c.note(p[:n])
-	return n, err
-}
-
-func (c tappedConn) Write(p []byte) (int, error) {
-	c.note(p)
-	return c.Conn.Write(p)
 }
 
 // recorder writes a part with a keyframe each second.
@@ -434,12 +385,11 @@ func (n *node) listing() Listing {
 	return listing
 }
 
-// withEachFolder runs a test with three nodes that have a folder each, also without RPC, and with three that share one.
+// withEachFolder runs a test with three nodes that have a folder each, and with three that share one.
 func withEachFolder(t *testing.T, test func(t *testing.T, c *cluster, a, b, third *node)) {
-	for _, name := range []string{"local", "shared", "without RPC"} {
+	for _, name := range []string{"local", "shared"} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
-				c.legacy = name == "without RPC"
 				var change []func(*Config)
 				if name == "shared" {
 					change = append(change, in(Location{Folder: t.TempDir()}))

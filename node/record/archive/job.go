@@ -205,7 +205,6 @@ func (a *Archive) follow(j *job, s survey, leaving bool) (outcome, error) {
 		if s.ownError != "" && step.Action != reconcile.Drop {
 			return waiting, errors.New(s.ownError)
 		}
-		step.Shield = step.Shield || s.missesOutdated
 		if err := a.take(step, s.copies); err != nil {
 			return waiting, err
 		}
@@ -213,7 +212,6 @@ func (a *Archive) follow(j *job, s survey, leaving bool) (outcome, error) {
 	}
 	if next == again {
 		a.locator.forget(j.id)
-		a.askAll(a.alive, a.membersNamed(outdatedHolders(s.copies)...), task{Op: opSettle, ID: j.id}, nil)
 		return again, nil
 	}
 	woken := a.askAll(a.alive, a.membersNamed(others...), task{Op: opSettle, ID: j.id}, nil)
@@ -221,16 +219,6 @@ func (a *Archive) follow(j *job, s survey, leaving bool) (outcome, error) {
 		return waiting, nil
 	}
 	return settled, nil
-}
-
-// outdatedHolders returns the nodes that make plans of their own. They are woken only after a change, because they may wake this node in turn.
-func outdatedHolders(copies []reconcile.Copy) (names []identity.Name) {
-	for _, c := range copies {
-		if c.Outdated {
-			names = append(names, identity.Name(c.Holder))
-		}
-	}
-	return names
 }
 
 // early notes the state of the recording, and reports whether more of it may be about to turn up.

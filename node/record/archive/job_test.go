@@ -2,7 +2,6 @@ package archive
 
 import (
 	"bytes"
-	"context"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -10,8 +9,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/member"
 )
 
 func TestOneOfTwoWholePartsIsStored(t *testing.T) {
@@ -83,11 +80,6 @@ func TestPartsAreJoined(t *testing.T) {
 		third.wantVideo(testID, 10*time.Minute+25*time.Second)
 		if chapters := third.get(testID, fileChapters).Body.String(); !strings.Contains(chapters, "00:00:00.000 --> 00:10:25.") {
 			t.Errorf("chapters %q", chapters)
-		}
-		for _, secret := range []string{picture, "Ada Lovelace", "standup", testID} {
-			if wire := c.wire.String(); (wire != "") != c.legacy || strings.Contains(wire, secret) {
-				t.Errorf("%q is in the %d bytes between the nodes", secret, len(wire))
-			}
 		}
 	})
 }
@@ -194,7 +186,7 @@ func TestSilentPeerDelaysStoringBriefly(t *testing.T) {
 		a, b := c.add(), c.add()
 		first, second := a.record(testID), b.record(testID)
 		pass(time.Minute)
-		a.update(func() { a.handle, b.handle = nil, nil })
+		a.update(func() { a.answers, b.answers = false, false })
 		first.close(true)
 		second.close(true)
 		pass(10 * time.Second)
@@ -202,20 +194,15 @@ func TestSilentPeerDelaysStoringBriefly(t *testing.T) {
 		if absent := a.listing().Absent; len(absent) != 1 || absent[0] != (Absentee{b.cfg.Self, failed}) {
 			t.Errorf("absent %v", absent)
 		}
-		a.update(func() { a.handle, b.handle = a.Handle, b.Handle })
+		a.update(func() { a.answers, b.answers = true, true })
 		pass(sweepRetry + 2*sweepInterval)
 		c.wantFiles(1, 0)
 	})
 }
 
-func TestOlderReleaseAndNodeWithoutStore(t *testing.T) {
+func TestNodeWithoutStore(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		a, old, bare := c.add(), c.add(), c.add(in(Location{}))
-		old.kill()
-		old.update(func() {
-			old.member.RPC = false
-			old.member.State, old.handle = member.Alive, func(context.Context, []byte) ([]byte, bool) { return []byte(`{"error":"unknown task"}`), true }
-		})
+		a, bare := c.add(), c.add(in(Location{}))
 		recordFor(time.Minute, testID, a)
 		pass(200 * time.Millisecond)
 		c.wantFiles(1, 0)
@@ -265,7 +252,7 @@ func TestPartsThatCannotBeFetchedAreStoredAndJoinedThere(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		shared := in(Location{Folder: t.TempDir()})
 		a, b := c.add(shared), c.add(shared)
-		a.update(func() { a.member.HTTP, b.member.HTTP, a.member.RPC, b.member.RPC = 0, 0, false, false })
+		c.failsReads.Store(true)
 		first := a.record(testID)
 		pass(20 * time.Second)
 		second := b.record(testID)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 const (
@@ -23,15 +22,10 @@ type revocation struct {
 	missing []identity.Name // nil before the first attempt; only spreadRevocations uses it
 }
 
-// PersonalLink returns a link that [Archive.Revoke] can end. While the cluster has a node that would not open such a link, it returns a plain one.
+// PersonalLink returns a link that [Archive.Revoke] can end.
 func (a *Archive) PersonalLink(now time.Time, id, holder string) Link {
-	if slices.ContainsFunc(a.cfg.Cluster.Members(), func(m member.Member) bool { return m.State == member.Alive && predatesRevocation(m) }) {
-		holder = ""
-	}
 	return a.link(now, id, holder)
 }
-
-func predatesRevocation(m member.Member) bool { return m.Newest != 0 && m.Newest < wire.RemovalVersion }
 
 // Revoke ends all links of a holder, at all nodes. It never blocks.
 func (a *Archive) Revoke(holder string) {
@@ -72,7 +66,7 @@ func (a *Archive) spreadRevocations() {
 
 func (a *Archive) spread(r *revocation) (done bool) {
 	members := slices.DeleteFunc(a.cfg.Cluster.Members(), func(m member.Member) bool {
-		return predatesRevocation(m) || r.missing != nil && !slices.Contains(r.missing, m.Name)
+		return r.missing != nil && !slices.Contains(r.missing, m.Name)
 	})
 	r.missing = nil
 	for _, n := range a.askAll(a.alive, members, task{Op: opRevoke, Holder: r.holder, Patient: true}, nil).absent {

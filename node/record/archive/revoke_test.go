@@ -5,9 +5,6 @@ import (
 	"os"
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 const removedHolder, otherHolder = "00000000000000aa", "00000000000000bb"
@@ -56,19 +53,8 @@ func TestRevocationReachesANodeThatWasAway(t *testing.T) {
 	})
 }
 
-func TestLinksOpenAtOlderNodes(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
-		a, old := c.add(), c.add()
-		old.update(func() { old.member.Newest = wire.RemovalVersion - 1 })
-		if got, want := a.PersonalLink(time.Now(), testID, otherHolder), a.Link(time.Now(), testID); got != want {
-			t.Errorf("got %v, want %v", got, want)
-		}
-	})
-}
-
 func TestRevocationIsRepeatedEveryFiveSecondsAndAtTheEnd(t *testing.T) {
 	withPeer(t, func(t *testing.T, n *solo) {
-		n.peer.Newest = wire.RemovalVersion
 		n.answer(opRevoke, refused)
 		for range 2 {
 			n.Revoke(removedHolder)
@@ -88,15 +74,5 @@ func TestRevocationIsRepeatedEveryFiveSecondsAndAtTheEnd(t *testing.T) {
 		pass(time.Second)
 		wantError(t, n.Close(t.Context()), "")
 		n.wantPauses(opRevoke, 1)
-	})
-}
-
-func TestRevocationSkipsAnEarlierRelease(t *testing.T) {
-	withPeer(t, func(t *testing.T, n *solo) {
-		n.peer.Newest = wire.RemovalVersion - 1
-		n.Revoke(removedHolder)
-		n.wantRequests(opRevoke, 0)
-		n.peer.State = member.Dead
-		n.wantLink(t, removedHolder, http.StatusForbidden)
 	})
 }

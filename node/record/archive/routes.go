@@ -20,7 +20,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/link"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
-	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
@@ -43,10 +42,6 @@ const (
 
 // ServeHTTP serves the public routes.
 func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == transfer.Path && r.Method == http.MethodPost {
-		a.endpoint.Serve(w, r, a.handleTransfer)
-		return
-	}
 	header := w.Header()
 	header.Set("Access-Control-Allow-Origin", "*") // the player follows a redirect to another node
 	header.Set("Access-Control-Expose-Headers", "Retry-After, Content-Range")

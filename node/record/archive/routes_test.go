@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -16,11 +17,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
-	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
 	"github.com/atoll-mesh/atoll/node/record/render"
-	"github.com/google/go-cmp/cmp"
 )
 
 const otherID = "20000101T010000Z-000000000001"
@@ -61,8 +62,8 @@ func TestLinks(t *testing.T) {
 			}
 		}
 		w := httptest.NewRecorder()
-		a.ServeHTTP(w, httptest.NewRequest(http.MethodPost, transfer.Path, strings.NewReader(`{"op":"read","id":"`+testID+`"}`)))
-		wantStatus(t, w, http.StatusForbidden)
+		a.ServeHTTP(w, httptest.NewRequest(http.MethodPost, routePrefix+"peer", strings.NewReader(`{"op":"read","id":"`+testID+`"}`)))
+		wantStatus(t, w, http.StatusMethodNotAllowed)
 
 		a.kill()
 		wantStatus(t, get(link.Token+"/video.webm"), http.StatusServiceUnavailable)
@@ -180,13 +181,13 @@ func TestRegionBinding(t *testing.T) {
 			t.Errorf("listing %+v", listing)
 		}
 		for _, op := range []string{opFind, opList} {
-			response, _ := a.Handle(t.Context(), []byte(`{"recordings":{"op":"`+op+`","id":"`+testID+`","from":"cccccccccc"}}`))
+			response, _ := json.Marshal(outside.ask(t.Context(), outside.Members()[0], task{Op: op, ID: testID}))
 			if !bytes.Contains(response, []byte(testID)) || bytes.Contains(response, []byte("standup")) {
 				t.Errorf("a node outside is told %s", response)
 			}
 		}
 		tag := strings.TrimSuffix(filepath.Base(files(t, ".webm", a.cfg.Store.Folder)[0]), ".webm")
-		if _, err := outside.fetch(t.Context(), outside.Members()[0], task{Op: opRead, ID: testID, Tag: tag, Kind: ".webm"}); err == nil {
+		if _, err := outside.Stream(t.Context(), outside.Members()[0], task{Op: opRead, ID: testID, Tag: tag, Kind: ".webm"}); err == nil {
 			t.Error("a node outside reads the video")
 		}
 

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/bitstream"
@@ -72,12 +71,6 @@ func TestJobWakesThePeerWhoseTurnItIsUntilItAnswers(t *testing.T) {
 		n.answer(opFind, reply{Copies: []reconcile.Copy{copyIn(reconcile.Spooled)}, Foreign: map[string]string{testID: "other.example"}})
 		n.wake(testID)
 		n.wantRequests(opSettle, 0)
-
-		n.answer(opFind, reply{Copies: []reconcile.Copy{copyIn(reconcile.Writing)}, Foreign: map[string]string{testID: "other.example"}})
-		n.update(func() { n.peer.Newest = wire.HearingVersion - 1 })
-		n.part(testID).close(true)
-		wantError(n.t, n.Close(n.t.Context()), "")
-		n.wantRequests(opSettle, 1) // an earlier release hears of every change
 	})
 }
 

@@ -125,11 +125,6 @@ func (n *solo) Stream(ctx context.Context, _ member.Member, request any) (io.Rea
 	return countedBody{bytes.NewReader(body), &n.bodies}, nil
 }
 
-func (n *solo) Ask(ctx context.Context, _ member.Member, _ []byte) ([]byte, error) {
-	<-ctx.Done()
-	return nil, ctx.Err()
-}
-
 type countedBody struct {
 	io.Reader
 	open *atomic.Int32

@@ -13,7 +13,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 )
@@ -41,9 +40,7 @@ type survey struct {
 	writing  bool
 	revoked  bool
 	absent   []Absentee
-	// missesOutdated says that a node does not answer which may have recorded too, and would compare the copies by their times alone.
-	missesOutdated bool
-	ownError       string // why this node's store is missing
+	ownError string // why this node's store is missing
 
 	foreign    map[string]string        // by ID, the origin of a recording that is another cluster's
 	unreadable map[string]string        // by ID, why a file of the recording cannot be read
@@ -139,10 +136,6 @@ func (s *survey) add(m member.Member, r reply) {
 	case r.Failure != "":
 		s.absent = append(s.absent, Absentee{m.Name, failed})
 	}
-	outdated := !m.Self && m.Newest != 0 && m.Newest < wire.HearingVersion
-	if outdated && m.State != member.Left && (m.State != member.Alive || r.Failure != "") {
-		s.missesOutdated = true
-	}
 	if m.Self {
 		s.ownError = r.Failure
 	}
@@ -152,7 +145,8 @@ func (s *survey) add(m member.Member, r reply) {
 	maps.Copy(s.foreign, r.Foreign)
 	maps.Copy(s.unreadable, r.Unreadable)
 	for _, c := range r.Copies {
-		if c.Holder, c.Outdated = string(m.Name), outdated; c.Valid() {
+		c.Holder = string(m.Name)
+		if c.Valid() {
 			s.copies = append(s.copies, c)
 		}
 	}
@@ -167,11 +161,7 @@ func (s *survey) add(m member.Member, r reply) {
 }
 
 func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {
-	ask := a.fetchReply
-	if !m.RPC {
-		ask = a.askLegacy
-	}
-	r, err := ask(ctx, m, t)
+	r, err := a.fetchReply(ctx, m, t)
 	if err != nil {
 		r = reply{Failure: err.Error(), unanswered: true}
 	}
@@ -188,7 +178,7 @@ func (a *Archive) fetchReply(ctx context.Context, m member.Member, t task) (r re
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.timeout()+allowance)
 	defer cancel()
-	body, err := a.fetch(ctx, m, t)
+	body, err := a.cfg.Cluster.Stream(ctx, m, t)
 	if err != nil {
 		return r, err
 	}
@@ -198,13 +188,6 @@ func (a *Archive) fetchReply(ctx context.Context, m member.Member, t task) (r re
 		err = json.Unmarshal(encoded, &r)
 	}
 	return r, err
-}
-
-func (a *Archive) fetch(ctx context.Context, m member.Member, t task) (io.ReadCloser, error) {
-	if !m.RPC {
-		return a.fetchLegacy(ctx, m, t)
-	}
-	return a.cfg.Cluster.Stream(ctx, m, t)
 }
 
 func ipOrigin(scheme string, m member.Member, port uint16) string {
@@ -237,7 +220,7 @@ func (a *Archive) open(ctx context.Context, copies []reconcile.Copy, r catalog.R
 	}
 	for _, m := range a.membersNamed(holders...) {
 		if err != nil && !m.Self && m.State == member.Alive {
-			content, err = a.fetch(ctx, m, task{Op: opRead, ID: r.ID, Tag: r.Tag, Kind: kind, Offset: offset})
+			content, err = a.cfg.Cluster.Stream(ctx, m, task{Op: opRead, ID: r.ID, Tag: r.Tag, Kind: kind, Offset: offset})
 		}
 	}
 	return content, err

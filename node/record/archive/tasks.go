@@ -76,7 +76,6 @@ type reply struct {
 	Revoked  bool             `json:"revoked,omitempty"`
 	Digest   string           `json:"digest,omitempty"`
 	Failure  string           `json:"failure,omitempty"` // the rest may be incomplete
-	Large    bool             `json:"large,omitempty"`   // ask again by transfer
 
 	Foreign    map[string]string `json:"foreign,omitempty"`    // by ID, the origin of a recording that is another cluster's
 	Unreadable map[string]string `json:"unreadable,omitempty"` // by ID, why a file of the recording cannot be read

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -17,8 +15,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/coverage"
@@ -52,10 +48,6 @@ func TestInvalidTasksAreRefused(t *testing.T) {
 		wantError(t, errorOf(n.Delete(t.Context(), "../a")), "no such recording")
 		wantError(t, errorOf(n.Delete(t.Context(), otherID)), "no such recording")
 		equal(t, "tombstones", n.spool.Deleted(""), nil)
-		for request, a := range map[string]*Archive{`{"recordings":{}}`: nil, `{"recordings":{"op":1}}`: n.Archive, `{}`: n.Archive} {
-			_, handled := a.Handle(t.Context(), []byte(request))
-			equal(t, request, handled, false)
-		}
 	})
 }
 
@@ -102,12 +94,11 @@ func TestNodeOutsideDisclosesOnlyWhatItWrote(t *testing.T) {
 
 func TestEachTaskHasItsTimeout(t *testing.T) {
 	withPeer(t, func(t *testing.T, n *solo) {
-		for request, seconds := range map[task]struct{ rpc, gossip time.Duration }{
-			{Op: opFind}: {3, 3}, {Op: opFind, Patient: true}: {11, 11}, {Op: opDelete}: {11, 11}, {Op: opList}: {30, 3},
+		for request, seconds := range map[task]time.Duration{
+			{Op: opFind}: 3, {Op: opFind, Patient: true}: 11, {Op: opDelete}: 11, {Op: opList}: 30,
 		} {
 			n.answer(request.Op, unanswered)
-			wantDuration(t, seconds.rpc*time.Second, func() { n.ask(t.Context(), n.peer, request) })
-			wantDuration(t, seconds.gossip*time.Second, func() { n.ask(t.Context(), member.Member{}, request) })
+			wantDuration(t, seconds*time.Second, func() { n.ask(t.Context(), n.peer, request) })
 		}
 		wantDuration(t, 14*time.Second, func() { n.get(testID, fileInfo) })
 		wantDuration(t, 8*time.Second, func() { LibraryOf(n.Archive).Describe(t.Context(), slices.Repeat([]string{testID}, 17)...) })
@@ -117,8 +108,6 @@ func TestEachTaskHasItsTimeout(t *testing.T) {
 			wantError(t, err, "deadline")
 			wantError(t, f.Unexamined, "deadline")
 		})
-		response, _ := n.Handle(t.Context(), []byte(`{"recordings":{"op":"list"}}`))
-		equal(t, "a slow listing", string(response), `{"recordings":{"large":true}}`)
 		for op, want := range map[string]time.Duration{opFind: time.Second, opDelete: 10 * time.Second} {
 			wantDuration(t, want, func() { n.handlePeer(within(t, time.Second), task{Op: op, ID: testID, Patient: true}) })
 		}
@@ -162,30 +151,6 @@ func TestAtMost16LookupsHangInAStore(t *testing.T) {
 		}
 		equal(t, "lookups", calls.Load(), 16)
 	})
-}
-
-func TestTransferTriesThePortsAndThenTheURL(t *testing.T) {
-	withPeer(t, func(t *testing.T, n *solo) {
-		var dialed []string
-		n.endpoint.Dial = func(_ context.Context, _, address string) (net.Conn, error) {
-			dialed = append(dialed, address)
-			return nil, errors.ErrUnsupported
-		}
-		wantError(t, errorOf(n.fetchLegacy(t.Context(), n.peer, task{})), "no HTTP port or URL")
-		n.peer.HTTP, n.peer.HTTPS, n.peer.URL = 8080, 8443, "https://b.test"
-		wantError(t, errorOf(n.fetchLegacy(t.Context(), n.peer, task{})), "unsupported")
-		equal(t, "dialed", dialed, []string{"10.0.0.2:8443", "10.0.0.2:8080", "b.test:443"})
-	})
-}
-
-func TestSurveyMissesAnEarlierReleaseThatMayReturn(t *testing.T) {
-	for _, newest := range []uint16{0, wire.HearingVersion - 1, wire.HearingVersion} {
-		for _, state := range []member.State{member.Alive, member.Dead, member.Left} {
-			var s survey
-			s.add(member.Member{State: state, Meta: member.Meta{Newest: newest}}, reply{Failure: "timeout", unanswered: true})
-			equal(t, fmt.Sprint(newest, state), s.missesOutdated, newest == wire.HearingVersion-1 && state != member.Left)
-		}
-	}
 }
 
 func TestListingLeavesOutTheNotesOfStoredCopies(t *testing.T) {

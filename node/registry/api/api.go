@@ -51,8 +51,6 @@ type Config struct {
 	// CheckClaim returns the ID of the meeting that is running under a [stored.Settings].Name, or "". The error is [ErrInUse] unless ticket is that
 	// of its moderator.
 	CheckClaim func(ctx context.Context, name, ticket string) (meeting string, err error)
-	// Outdated returns the members whose release does not enforce stored rooms.
-	Outdated func() []string
 	// DialIn returns what is in force.
 	DialIn func() web.DialIn
 	// Audit gets every change before its response.

@@ -227,18 +227,6 @@ func TestGuestsStoreRoomsSlowly(t *testing.T) {
 	})
 }
 
-func TestOutdatedNodesAreNeverSilent(t *testing.T) {
-	atSite(t, false, func(s *site) {
-		room := s.do(guest, "POST ~", success)
-		s.outdated = []string{"abcdefghij"}
-		for token, isNamed := range map[string]bool{room.Keys.Host: false, operator: true} {
-			warning := s.do(token, "GET ~", success).Rooms.Rooms[0].Warning
-			s.want("a warning", warning != "" && warning == s.do(token, "GET ~/"+room.ID, success).Warning, true)
-			s.want("the node's name", strings.Contains(s.do(token, "POST ~", OutdatedNodes).text+warning, "abcdefghij"), isNamed)
-		}
-	})
-}
-
 func TestLinksFollowPrefixAndTenant(t *testing.T) {
 	atSite(t, false, func(s *site) {
 		s.client = "127.0.0.1"

@@ -37,7 +37,7 @@ func (s *Server) serveCalendar(w http.ResponseWriter, r *http.Request, c Caller)
 	if err != nil {
 		return err
 	}
-	room := s.describe(c, found, stored.CoHost, "")
+	room := s.describe(c, found, stored.CoHost)
 	switch {
 	case room.Links.Guest == "":
 		return NameTaken.Errorf("another room has this name; rename the room first")

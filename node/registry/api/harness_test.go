@@ -53,7 +53,6 @@ type site struct {
 	rules    rights.Rules
 	settings config.StoredRooms
 	meetings map[string]string // the moderator's ticket, by name
-	outdated []string
 	dialIn   web.DialIn
 	hasPeers bool
 
@@ -86,15 +85,14 @@ func atSiteWith(t *testing.T, hasLogin bool, file string, test func(*site)) {
 		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return !s.hasPeers }, Log: log})
 		s.server = New(Config{
 			Registry: s.registry, Login: s, CheckClaim: s.checkClaim, Log: log, DialIn: func() web.DialIn { return s.dialIn },
-			Settings: func() config.StoredRooms { return s.settings }, Outdated: s.outdatedNodes,
-			Audit: func(entries ...audit.Entry) { s.trail = append(s.trail, entries...) },
+			Settings: func() config.StoredRooms { return s.settings },
+			Audit:    func(entries ...audit.Entry) { s.trail = append(s.trail, entries...) },
 		})
 		s.handler = web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{API: s.server})
 		test(s)
 	})
 }
 
-func (s *site) Active() bool                    { return s.hasLogin }
 func (*site) User(person string) *rights.Person { return users[person] }
 
 func (s *site) Identify(_ context.Context, token string) (string, error) {
@@ -119,12 +117,12 @@ func (s *site) Rights(person, room string) muc.Rights {
 	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower}
 }
 
-func (s *site) outdatedNodes() []string {
+func (s *site) Active() bool {
 	if during := s.duringEdit; during != nil {
 		s.duringEdit = nil
 		during()
 	}
-	return s.outdated
+	return s.hasLogin
 }
 
 func (s *site) checkClaim(ctx context.Context, name, ticket string) (string, error) {

@@ -26,11 +26,11 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c Caller) error {
 	if !s.cfg.Registry.IsComplete() {
 		return registry.ErrIncomplete
 	}
-	list, warning := Rooms{Rooms: []Room{}}, s.warning(c)
+	list := Rooms{Rooms: []Room{}}
 	found, list.Next = Cut(page, found, func(room stored.Room) string { return room.ID })
 	for _, room := range found {
 		if role := c.RoleIn(room); role != stored.Guest {
-			list.Rooms = append(list.Rooms, s.describe(c, room, role, warning))
+			list.Rooms = append(list.Rooms, s.describe(c, room, role))
 		}
 	}
 	generated, err := parseClaim("", c.Site.Tenant)
@@ -101,7 +101,7 @@ func (s *Server) show(w http.ResponseWriter, r *http.Request, c Caller) error {
 
 func (s *Server) writeRoom(w http.ResponseWriter, status int, c Caller, room stored.Room, role stored.Role) {
 	w.Header().Set("ETag", etag(room))
-	WriteJSON(w, status, s.describe(c, room, role, s.warning(c)))
+	WriteJSON(w, status, s.describe(c, room, role))
 }
 
 // invitation is what a guest link tells about its room.

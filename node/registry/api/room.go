@@ -29,7 +29,7 @@ type Room struct {
 	LastUsed            *string         `json:"last_used"`
 	State               string          `json:"state"`
 	Role                string          `json:"role"`
-	Warning             string          `json:"warning,omitempty"`
+	Warning             string          `json:"warning,omitempty"` // reserved
 	Links               Links           `json:"links"`
 	Keys                Keys            `json:"keys"`
 	DialIn              *DialIn         `json:"dial_in,omitempty"`
@@ -80,11 +80,11 @@ func ControlsOf(set module.Controls) map[string]bool {
 }
 
 // describe takes the role as an argument, because a revocation may just have ended the caller's.
-func (s *Server) describe(c Caller, r stored.Room, role stored.Role, warning string) Room {
+func (s *Server) describe(c Caller, r stored.Room, role stored.Role) Room {
 	room := Room{
 		ID: r.ID, Name: DisplayName(r.Name), Title: r.Title, Owner: r.Owner, CoHosts: append([]string{}, r.CoHosts...), Access: r.Access,
 		Controls: ControlsOf(r.Controls), RecordingsNeedLogin: r.RecordingsNeedLogin, Created: r.Created(),
-		State: Active, Role: RoleName(role), Warning: warning, Keys: Keys{Viewer: r.Key(stored.ViewerKey), Stream: r.Key(stored.StreamKey)},
+		State: Active, Role: RoleName(role), Keys: Keys{Viewer: r.Key(stored.ViewerKey), Stream: r.Key(stored.StreamKey)},
 	}
 	if r.Expires != 0 {
 		room.Expires = new(time.Unix(r.Expires, 0).UTC())
@@ -133,17 +133,6 @@ func DisplayName(local string) string {
 		return decoded
 	}
 	return path
-}
-
-// warning tells hosts that their rooms are not enforced. Only the operator learns the names of nodes.
-func (s *Server) warning(c Caller) string {
-	switch nodes := s.cfg.Outdated(); {
-	case len(nodes) == 0:
-		return ""
-	case c.Operator:
-		return "these nodes run a release that does not enforce stored rooms: " + strings.Join(nodes, ", ")
-	}
-	return "some servers of this site have not been upgraded yet and do not enforce stored rooms"
 }
 
 // etag covers what a request can change, so a meeting does not invalidate it.

@@ -34,8 +34,6 @@ func TestUnchangedValuesAreNotJudged(t *testing.T) {
 	atSite(t, true, func(s *site) {
 		const form = ` {"name":"a","access":"login","recordings_need_login":true}`
 		strict, plain := s.do("ann", "POST ~"+form, success), s.do("ann", "POST ~", success)
-		s.outdated = []string{"old"}
-		s.do("ann", "PATCH ~/"+plain.ID+` {"recordings_need_login":true}`, OutdatedNodes)
 		s.do("ann", "PATCH ~/"+plain.ID+` {"title":"T"}`, success)
 		s.hasLogin = false
 		s.want("name, seen from a tenant", s.do(operator, "PATCH /school~/"+strict.ID+form, success).Name, "a")

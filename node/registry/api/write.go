@@ -28,9 +28,6 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error 
 	if err != nil {
 		return err
 	}
-	if warning := s.warning(c); warning != "" {
-		return OutdatedNodes.Errorf("no room can be stored yet: %s", warning)
-	}
 	if err := s.limits.takeRoom(r, c); err != nil {
 		return err
 	}
@@ -72,9 +69,6 @@ func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error 
 	edited, err := s.edited(c, seen, edit, wanted.name)
 	if err != nil {
 		return err
-	}
-	if warning := s.warning(c); warning != "" && edited.RecordingsNeedLogin && !seen.RecordingsNeedLogin {
-		return OutdatedNodes.Errorf("recordings cannot need a login yet: %s", warning)
 	}
 	// The check for a meeting waits for other nodes, so it cannot run inside the update.
 	isClaim := takesName(c, seen, edited)

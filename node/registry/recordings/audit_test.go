@@ -20,8 +20,6 @@ func TestChangesAndLinksAreAudited(t *testing.T) {
 		first := archive.Link{Token: s.call(200, "ann", "POST "+path+"/links", "").Token}
 		second := archive.Link{Token: s.call(200, "ann", "POST "+path+"/links", revoke).Token}
 		pass := archive.Link{Token: s.call(200, "cem", "POST /recordings/"+second.Token+"/session", "").Token}
-		s.outdated = []string{"old"}
-		s.call(409, "ann", "PATCH "+path, needLogin)
 		s.call(200, "ann", "PATCH "+path, `{"need_login":false}`)
 		target := audit.Party{Kind: audit.Recording, ID: id}
 		entry := func(user string, action audit.Action, detail string) audit.Entry {

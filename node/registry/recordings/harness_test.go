@@ -45,7 +45,6 @@ type site struct {
 	dir    string
 
 	loginOff  bool
-	outdated  []string
 	origins   Origins
 	states    map[string]archive.State // if not ready
 	described int
@@ -76,12 +75,11 @@ func atSiteWith(t *testing.T, file string, test func(t *testing.T, s *site)) {
 		s := &site{Owners: Open(records, rooms, log), t: t, origins: OpenOrigins(records, rooms), states: map[string]archive.State{}}
 		s.table, s.dir = records, folder.Path()
 		settings := config.StoredRooms{Keys: config.APIKeys{sha256.Sum256([]byte(operator))}}
-		outdated := func() []string { return s.outdated }
 		s.server = api.New(api.Config{
-			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return settings }, Outdated: outdated, Log: log,
+			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return settings }, Log: log,
 			DialIn: func() web.DialIn { return web.DialIn{} },
 		})
-		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Outdated: outdated, Trail: s}.AddTo(s.server)
+		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Trail: s}.AddTo(s.server)
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup

@@ -178,22 +178,6 @@ func TestPassEndsWithItsHostKey(t *testing.T) {
 	})
 }
 
-func TestOutdatedNodes(t *testing.T) {
-	atSite(t, func(t *testing.T, s *site) {
-		room := s.store(maths)
-		path := "/owned-recordings/" + s.record(room.ID, "")
-		s.outdated = []string{"old"}
-		s.call(409, "ann", "PATCH "+path, needLogin)
-		s.call(409, "ann", "POST "+path+"/links", revoke)
-		s.call(409, "ann", "PATCH /stored-rooms/"+room.ID, `{"recordings_need_login":true}`)
-		for _, request := range []string{"GET " + path, "POST " + path + "/links"} {
-			if token := s.call(200, "ann", request, "").Token; strings.Contains(token, "~") {
-				t.Errorf("an outdated node would refuse %s", token)
-			}
-		}
-	})
-}
-
 func TestIncompleteTableOpensNothing(t *testing.T) {
 	atSiteWith(t, strings.Repeat("corrupt", 100), func(_ *testing.T, s *site) {
 		id := s.record("", "")

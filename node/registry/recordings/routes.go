@@ -36,8 +36,6 @@ type Routes struct {
 	Owners   *Owners
 	Archive  Archive
 	HasLogin func() bool
-	// Outdated returns the members whose release knows nothing of the rules.
-	Outdated func() []string
 	Trail    Trail // may be nil
 }
 
@@ -101,9 +99,6 @@ func (s Routes) requireLogin(now time.Time, v view, needed bool) (owned.Recordin
 	if needed && !v.record.NeedsLogin(v.room) && !s.HasLogin() {
 		return v.record, api.Invalid.Errorf("need_login: this site has no login")
 	}
-	if err := s.refuseOutdated(); needed && err != nil {
-		return v.record, err
-	}
 	return s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RequireLogin(now, v.room, needed) })
 }
 
@@ -117,13 +112,6 @@ func (s Routes) update(id string, change func(owned.Recording) owned.Recording) 
 	return r, s.Owners.put(map[string]owned.Recording{id: r})
 }
 
-func (s Routes) refuseOutdated() error {
-	if len(s.Outdated()) > 0 {
-		return api.OutdatedNodes.Errorf("some servers of this site are not upgraded yet, and would still open the links")
-	}
-	return nil
-}
-
 func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) error {
 	var request struct {
 		RevokeOthers bool `json:"revoke_others"`
@@ -133,9 +121,7 @@ func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) erro
 	}
 	v, err := s.open(r, c, stored.Owner)
 	if err == nil && request.RevokeOthers {
-		if err = s.refuseOutdated(); err == nil {
-			_, err = s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RevokeLinks(c.Now) })
-		}
+		_, err = s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RevokeLinks(c.Now) })
 	}
 	if err != nil {
 		return err

@@ -37,8 +37,6 @@ func TestPassLastsFourHoursLongerThanItsRecording(t *testing.T) {
 		id, key := s.record(room.ID, ""), room.Key(stored.HostKey)
 		expires := time.Now().Add(6 * time.Hour)
 		equal(t, "pass", s.passOf("ann", id), link.Grant{ID: id, Expires: expires, IsPass: true})
-		s.outdated = []string{"old"}
-		equal(t, "with an outdated node", s.passOf(key, id), link.Grant{ID: id, Expires: expires})
 		must(t, s.records.Put(id, owned.Recording{Login: owned.Always}))
 		equal(t, "where no link will do", s.passOf(key, id), link.Grant{ID: id, Expires: expires, IsPass: true, HostKey: 1})
 		s.call(401, key, "POST /recordings/"+s.Link(time.Now(), id).Token+"/session", "")

@@ -101,10 +101,10 @@ func (s Routes) describe(c api.Caller, v view) Recording {
 	return r
 }
 
-// pass returns a plain link where that will do while the cluster has nodes that would refuse a pass.
 func (s Routes) pass(c api.Caller, v view) link.Grant {
 	g := link.Grant{ID: v.record.ID, Expires: v.passExpiry(c.Now), Generation: v.record.Generation, Holder: s.passHolder(c, v)}
-	if g.IsPass = v.record.NeedsLogin(v.room) || len(s.Outdated()) == 0; g.IsPass && c.HostKey != "" {
+	g.IsPass = true
+	if c.HostKey != "" {
 		g.HostKey = owned.HostKeyOf(*v.room)
 	}
 	return g

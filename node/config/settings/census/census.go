@@ -4,9 +4,6 @@
 // settings. Silence is never taken for a new cluster: a node founds them only if every seed of every member has answered
 // and none has any, or if it is one of its own seeds and requires login. The node with the most settings goes first,
 // and one with login before all without.
-//
-// An older release cannot tell its settings. Among such nodes a newcomer founds blank ones and keeps its own as overrides,
-// unless that would make it an open server in a cluster with login.
 package census
 
 import (
@@ -22,7 +19,6 @@ import (
 type Node struct {
 	Name        string
 	IsMember    bool // gossip lists it, and so also its peers
-	IsOlder     bool // its release has no cluster settings
 	HasLogin    bool
 	Synced      bool // its table has been fetched whole
 	Waits       bool // it has no settings either
@@ -53,19 +49,13 @@ type Verdict int
 
 // The verdicts.
 const (
-	Wait       Verdict = iota
-	Follow             // take the version in the table
-	Found              // publish its own settings
-	FoundBlank         // publish only the domain
+	Wait   Verdict = iota
+	Follow         // take the version in the table
+	Found          // publish its own settings
 )
 
 // Verdict returns what the node does next, and with [Wait] the reason.
 func (c Census) Verdict() (Verdict, error) {
-	for _, n := range c.Peers {
-		if n.IsOlder && n.HasLogin && !c.Self.HasLogin {
-			return Wait, fmt.Errorf("node %s requires login, and its release cannot share its settings; upgrade it", n.Name)
-		}
-	}
 	if c.HasVersion && slices.ContainsFunc(c.Peers, func(n Node) bool { return n.Synced && !n.Waits }) {
 		return Follow, nil
 	}
@@ -73,15 +63,13 @@ func (c Census) Verdict() (Verdict, error) {
 		switch {
 		case !n.IsMember:
 			return Wait, fmt.Errorf("node %s answers, but gossip does not list it", n.Name)
-		case !n.IsOlder && (!n.Synced || !n.Waits):
+		case !n.Synced || !n.Waits:
 			return Wait, fmt.Errorf("node %s has not sent the settings", n.Name)
 		}
 	}
 	switch {
 	case c.HasVersion:
 		return Wait, errors.New("no node that has the settings answers")
-	case slices.ContainsFunc(c.Peers, func(n Node) bool { return n.IsOlder }):
-		return FoundBlank, nil
 	case c.IsSeed && c.Self.HasLogin:
 		return Found, nil
 	case c.SeedErr != nil:

@@ -11,7 +11,6 @@ func TestVerdict(t *testing.T) {
 	waiting := func(name string, keys int, seedsAnswer bool) []Node {
 		return []Node{{Name: name, IsMember: true, Synced: true, Waits: true, SeedsAnswer: seedsAnswer, Rank: keys}}
 	}
-	older := func(login bool) []Node { return []Node{{IsMember: true, IsOlder: true, HasLogin: login}} }
 	for name, c := range map[string]struct {
 		Census
 		want Verdict
@@ -29,11 +28,6 @@ func TestVerdict(t *testing.T) {
 		"not the lowest name":            {Census{Self: bare, Peers: waiting("a", 0, true)}, Wait},
 		"more settings":                  {Census{Self: configured, Peers: waiting("a", 1, true)}, Found},
 		"fewer settings":                 {Census{Self: bare, Peers: waiting("z", 1, true)}, Wait},
-		"an older release":               {Census{Self: bare, Peers: older(false)}, FoundBlank},
-		"an older release before gossip": {Census{Self: bare, Peers: []Node{{IsOlder: true}}}, Wait},
-		"an older release with login":    {Census{Self: bare, Peers: older(true)}, Wait},
-		"the same, and open settings":    {Census{Self: bare, HasVersion: true, Peers: append(older(true), Node{Synced: true})}, Wait},
-		"both with login":                {Census{Self: configured, Peers: older(true)}, FoundBlank},
 	} {
 		if got, reason := c.Verdict(); got != c.want || (got == Wait) != (reason != nil) {
 			t.Errorf("%s: got %d (%v), want %d", name, got, reason, c.want)

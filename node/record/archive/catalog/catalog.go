@@ -25,8 +25,8 @@ import (
 // Version is that of the records that this release reads and writes.
 const Version = 1
 
-// Shielded is the version of a stored record that releases without [Record].Heard must leave alone: they would take its copy and another for
-// duplicates. Nothing else differs.
+// Shielded is the version of a stored record whose copy would pass for a duplicate by its time, but has heard something
+// that the other copy lacks. The fields are those of [Version].
 const Shielded = 2
 
 // Kind is one of the files of a copy, and the extension of its name.
@@ -79,7 +79,7 @@ type Record struct {
 	Parts         []string       `json:"parts"`              // the tags of the parts that it was made of
 	// Generation is higher than that of the stored copies that this one replaces. It is 0 for a copy that was stored only for safe keeping.
 	Generation int `json:"generation"`
-	// Heard is nil if an earlier release has finished the copy, or has reported it.
+	// Heard is nil if an earlier release has finished the copy.
 	Heard *coverage.Notes `json:"heard,omitempty"`
 	// Cluster is the fingerprint of the secret under which the copy was stored. Earlier releases left it out.
 	Cluster string `json:"cluster,omitempty"`

@@ -12,7 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/coverage"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
-	"github.com/atoll-mesh/atoll/node/record/tracks"
 )
 
 const slot = 10 * time.Second
@@ -33,8 +32,8 @@ func heard(c Copy, words ...string) Copy {
 	return c
 }
 
-func outdated(c Copy) Copy {
-	c.Holder, c.Outdated, c.Heard, c.Tracks = "o", true, nil, tracks.Summary{}
+func withoutNotes(c Copy) Copy {
+	c.Heard = nil
 	return c
 }
 
@@ -45,21 +44,17 @@ func describeShields(steps []Step) string {
 	return describe(steps)
 }
 
-func TestPlanWithOutdatedNodes(t *testing.T) {
+func TestPlanComparesWhatCopiesHeard(t *testing.T) {
 	good, silent := heard(part("a", Spooled, 0, 30), "l", "l", "l"), part("a", Spooled, 0, 30)
 	main := heard(stored("a", 1, 0, 30), "l", "l", "l")
 	for name, test := range map[string]struct {
 		copies []Copy
 		want   string
 	}{
-		"its part is longer":           {[]Copy{good, outdated(part("o", Spooled, 0, 31))}, "store a as 1, shielded"},
-		"it has stored its part":       {[]Copy{good, outdated(stored("o", 1, 0, 31))}, "store a as 2, shielded"},
-		"it waits for the longer part": {[]Copy{silent, outdated(part("o", Spooled, 0, 29))}, "store a as 0, shielded"},
-		"it has the only sound":        {[]Copy{silent, outdated(stored("o", 1, 0, 30))}, "drop a"},
-		"both are stored":              {[]Copy{main, outdated(stored("o", 1, 0, 31))}, ""},
-		"it was drained":               {[]Copy{heard(part("a", Spooled, 20, 40), "", "", "l", "l"), outdated(stored("o", 0, 0, 23))}, "join 2 at a"},
-		"it shares the store":          {[]Copy{main, outdated(main), heard(part("b", Spooled, 0, 30), "l", "", "l")}, "drop b"},
-		"it sees a second copy":        {[]Copy{main, outdated(main), heard(part("b", Spooled, 0, 30), "l", "q", "l")}, "store b as 0, shielded"},
+		"a stored copy has no notes": {[]Copy{good, withoutNotes(stored("o", 1, 0, 31))}, "store a as 2"},
+		"it has the only sound":      {[]Copy{silent, withoutNotes(stored("o", 1, 0, 30))}, "drop a"},
+		"a spare has heard less":     {[]Copy{main, heard(part("b", Spooled, 0, 30), "l", "", "l")}, "drop b"},
+		"a spare has heard more":     {[]Copy{main, heard(part("b", Spooled, 0, 30), "l", "q", "l")}, "store b as 0, shielded"},
 	} {
 		for range 2 {
 			if got := describeShields(Plan(test.copies)); got != test.want {
@@ -68,10 +63,6 @@ func TestPlanWithOutdatedNodes(t *testing.T) {
 			slices.Reverse(test.copies)
 		}
 	}
-	writing := outdated(part("o", Writing))
-	if got := describeShields(Secure("a", []Copy{good, writing})); got != "store a as 0, shielded" {
-		t.Errorf("a node stops while an outdated one records: %q", got)
-	}
 }
 
 func TestEncodersVideoIsKept(t *testing.T) {
@@ -79,10 +70,6 @@ func TestEncodersVideoIsKept(t *testing.T) {
 	encoded.Tracks.Stage = []string{bitstream.H264.String()}
 	if got := describeShields(Plan([]Copy{encoded, stored("b", 1, 0, 31)})); got != "store a as 2" {
 		t.Errorf("beside a dark copy: %q", got)
-	}
-	encoded.State, encoded.Generation = Stored, 1
-	if best, _, _ := Best([]Copy{outdated(encoded), encoded}); !best.Tracks.Foreign() {
-		t.Error("the record that is served is the one without tracks")
 	}
 }
 

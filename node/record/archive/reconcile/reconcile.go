@@ -22,11 +22,6 @@
 //
 // Coverage compares the wall clocks of different nodes. Where they differ by more than [Tolerance], two whole parts are joined, and the result
 // repeats as much as the clocks differ.
-//
-// # Earlier releases
-//
-// A node that is [Copy].Outdated compares only the time. It gets no steps, and nobody waits for it. A copy is stored as [catalog.Shielded] if such a
-// node would drop it, or would drop its own for it.
 package reconcile
 
 import (
@@ -59,8 +54,6 @@ type Copy struct {
 	State    State  `json:"state"`
 	Ended    bool   `json:"ended,omitempty"`    // the recording was over when this part was closed
 	Failures int    `json:"failures,omitempty"` // of the holder, with this recording
-	// Outdated says that the holder's release knows nothing of what copies have heard.
-	Outdated bool `json:"-"`
 }
 
 func (c Copy) finished() bool { return c.State == Spooled || c.State == Stored }
@@ -93,11 +86,10 @@ func Plan(copies []Copy) []Step {
 		steps []Step
 		all   []Copy
 	)
-	copies = restored(copies)
 	for _, c := range finished(copies) {
 		if !slices.ContainsFunc(copies, func(other Copy) bool { return replaces(other, c, copies) }) {
 			all = append(all, c)
-		} else if !c.Outdated {
+		} else {
 			steps = append(steps, Step{Action: Drop, Copy: c})
 		}
 	}
@@ -105,15 +97,15 @@ func Plan(copies []Copy) []Step {
 		return steps
 	}
 	slices.SortFunc(all, func(a, b Copy) int {
-		return cmp.Or(first(!a.Outdated, !b.Outdated), first(a.State == Spooled, b.State == Spooled), cmp.Compare(a.Failures, b.Failures),
+		return cmp.Or(first(a.State == Spooled, b.State == Spooled), cmp.Compare(a.Failures, b.Failures),
 			order(b, a), cmp.Compare(a.Holder, b.Holder))
 	})
 	inputs := distinct(all)
-	if len(inputs) == 0 || all[0].Outdated || len(inputs) == 1 && inputs[0].final() {
+	if len(inputs) == 0 || len(inputs) == 1 && inputs[0].final() {
 		return nil
 	}
 	generation := slices.MaxFunc(all, order).Generation + 1
-	spooled := slices.DeleteFunc(slices.Clone(all), func(c Copy) bool { return c.State != Spooled || c.Outdated })
+	spooled := slices.DeleteFunc(slices.Clone(all), func(c Copy) bool { return c.State != Spooled })
 	if i := slices.IndexFunc(spooled, func(c Copy) bool { return coversAll(c, all) }); i >= 0 {
 		return []Step{store(spooled[i], generation, copies)}
 	}
@@ -121,9 +113,7 @@ func Plan(copies []Copy) []Step {
 		if i := slices.IndexFunc(spooled, func(c Copy) bool { return isMain(c, all) }); i >= 0 {
 			return []Step{store(spooled[i], generation, copies)}
 		}
-		if !slices.ContainsFunc(all, func(c Copy) bool { return c.State == Spooled && isMain(c, all) }) { // at an outdated node
-			return []Step{{Action: Join, Copy: all[0], Inputs: inputs}}
-		}
+		return []Step{{Action: Join, Copy: all[0], Inputs: inputs}}
 	}
 	if len(spooled) == 0 {
 		return nil
@@ -137,36 +127,11 @@ func Plan(copies []Copy) []Step {
 	return []Step{store(next, 0, copies)}
 }
 
-// restored adds the fields that an outdated node leaves out when it reports a copy in a shared store.
-func restored(copies []Copy) []Copy {
-	records := make(map[string]catalog.Record)
-	for _, c := range copies {
-		if c.State == Stored && !c.Outdated {
-			records[c.Tag] = c.Record
-		}
-	}
-	copies = slices.Clone(copies)
-	for i, c := range copies {
-		if r, known := records[c.Tag]; known && c.State == Stored && c.Outdated {
-			copies[i].Record = r
-		}
-	}
-	return copies
-}
-
 func store(c Copy, generation int, copies []Copy) Step {
-	isConfused := func(other Copy) bool {
-		switch {
-		case other.Tag == c.Tag:
-			return false
-		case !other.finished():
-			return other.Outdated && other.Started.Sub(c.Started) <= Tolerance
-		case generation > 0:
-			return other.Outdated && !covers(c.Record, other.Record)
-		}
-		return spans(other.Record, c.Record) && (!covers(other.Record, c.Record) || other.Outdated)
-	}
-	return Step{Action: Store, Copy: c, Generation: generation, Shield: slices.ContainsFunc(copies, isConfused)}
+	addsToAnother := slices.ContainsFunc(finished(copies), func(other Copy) bool {
+		return spans(other.Record, c.Record) && !covers(other.Record, c.Record)
+	})
+	return Step{Action: Store, Copy: c, Generation: generation, Shield: generation == 0 && addsToAnother}
 }
 
 // isMain reports whether no join of the finished copies would be better than c.
@@ -186,7 +151,7 @@ func isMain(c Copy, all []Copy) bool {
 // isSettled reports whether c is the main copy, and is stored in a generation that replaces all stored copies that it covers.
 func isSettled(c Copy, all []Copy) bool {
 	return c.final() && isMain(c, all) && !slices.ContainsFunc(all, func(other Copy) bool {
-		return other.State == Stored && !other.Outdated && order(other, c) > 0 && covers(c.Record, other.Record)
+		return other.State == Stored && order(other, c) > 0 && covers(c.Record, other.Record)
 	})
 }
 
@@ -199,7 +164,7 @@ func Secure(self string, copies []Copy) []Step {
 	}
 	for _, c := range copies {
 		if c.Holder == self && c.State == Spooled {
-			steps = append(steps, store(c, 0, restored(copies)))
+			steps = append(steps, store(c, 0, copies))
 		}
 	}
 	return steps
@@ -212,7 +177,7 @@ func Busy(copies []Copy) bool {
 
 // Best returns the finished copy to play, and whether it is the main one, which spans all other finished ones. ok is false if there is none.
 func Best(copies []Copy) (best Copy, whole, ok bool) {
-	all := finished(restored(copies))
+	all := finished(copies)
 	if len(all) == 0 {
 		return Copy{}, false, false
 	}
@@ -231,7 +196,7 @@ func Best(copies []Copy) (best Copy, whole, ok bool) {
 
 // Beside returns the finished copies that have something which the main one lacks, the longest first.
 func Beside(main Copy, copies []Copy) []Copy {
-	others := slices.DeleteFunc(distinct(finished(restored(copies))), func(c Copy) bool { return c.Tag == main.Tag || covers(main.Record, c.Record) })
+	others := slices.DeleteFunc(distinct(finished(copies)), func(c Copy) bool { return c.Tag == main.Tag || covers(main.Record, c.Record) })
 	slices.SortFunc(others, func(a, b Copy) int {
 		return cmp.Or(cmp.Compare(b.Milliseconds, a.Milliseconds), cmp.Compare(a.Tag, b.Tag))
 	})

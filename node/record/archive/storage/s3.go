@@ -16,7 +16,6 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/archive/transfer"
 )
 
 const (
@@ -50,7 +49,7 @@ func OpenS3(cfg S3, dial func(ctx context.Context, network, address string) (net
 	if cfg.Endpoint == "" || cfg.Bucket == "" {
 		return nil, errors.New("open the bucket for recordings: want an endpoint and a bucket")
 	}
-	b := &bucket{transport: transfer.NewTransport(dial, stallTimeout), name: cfg.Bucket}
+	b := &bucket{transport: newTransport(dial, stallTimeout), name: cfg.Bucket}
 	b.transport.MaxIdleConnsPerHost = parallelReads
 	creds := cfg.credentials(b.transport)
 	open := func(attempts int) (*minio.Core, error) {

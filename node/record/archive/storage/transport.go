@@ -1,4 +1,4 @@
-package transfer
+package storage
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 
 const dialTimeout = 5 * time.Second
 
-// NewTransport returns an HTTP transport for files of any size. It gives up only when no byte has moved for the time stall. It uses no proxy.
-func NewTransport(dial func(ctx context.Context, network, address string) (net.Conn, error), stall time.Duration) *http.Transport {
+// newTransport returns an HTTP transport for files of any size. It gives up only when no byte has moved for the time stall. It uses no proxy.
+func newTransport(dial func(ctx context.Context, network, address string) (net.Conn, error), stall time.Duration) *http.Transport {
 	return &http.Transport{
 		DisableCompression: true, IdleConnTimeout: stall / 2,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
