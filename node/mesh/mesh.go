@@ -27,6 +27,13 @@
 // this node holds the room. This node tells the sender of such datagrams its share of the onward link, and the sender
 // drops layers to fit that share ([Datagrams.AllocateVia]).
 //
+// # Cluster version
+//
+// A new feature has no fallback for a mixed cluster. It waits for the cluster version ([Mesh.RequireVersion]), the
+// lowest wire version among the members that have not left. A dead member counts for the ten minutes that gossip lists
+// it, because it may be serving beyond a partition. A node that expects peers assumes the oldest version until it finds
+// one, for at most a minute. A rollback lowers the version again, so a feature asks at each use.
+//
 // # Concurrency
 //
 // One mutex guards the engines. It is held while the methods of a [Room] are called, so they must not block or call
@@ -150,7 +157,8 @@ type Mesh struct {
 	linkPeers    []link.Peer // as last passed to links
 	reachStale   bool
 	// joinDeadline ends the wait for a first member. After it, the node assumes that it is the cluster's first.
-	joinDeadline time.Time
+	joinDeadline      time.Time
+	discoveryDeadline time.Time // see discoveryTimeout
 
 	gossiped       []member.Member             // including those that left or have a login mismatch
 	loginDeadlines map[identity.Name]time.Time // see loginGrace
@@ -206,6 +214,7 @@ func Start(cfg Config) (*Mesh, error) {
 	if m.list.ExpectsPeers() {
 		m.mu.Lock()
 		m.joinDeadline = now.Add(LookupTimeout)
+		m.discoveryDeadline = now.Add(discoveryTimeout)
 		m.updateLiveness(now)
 		m.mu.Unlock()
 	}
