@@ -80,7 +80,7 @@ func (l *List) Move(ip netip.Addr, m Meta) error {
 	if ip.Unmap() == l.Addr().Addr() {
 		return l.Update(m)
 	}
-	known := alivePeers(l.Members())
+	known := l.gossipPeers()
 	if err := l.table.move(netip.AddrPortFrom(ip.Unmap(), l.Addr().Port()), m); err != nil {
 		return fmt.Errorf("move to %v: %w", ip, err)
 	}

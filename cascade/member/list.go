@@ -43,6 +43,8 @@ type Config struct {
 	// Changed is called with all members, including this one and sorted by name, after every change. Calls come from one goroutine. May be
 	// nil.
 	Changed func([]Member)
+	// Refused is called from the same goroutine with the refused nodes, whenever they may have changed. May be nil.
+	Refused func([]Refusal)
 }
 
 // Memberlist's settings, measured with the RTTs of the public Internet.
@@ -161,7 +163,13 @@ func (l *List) Addr() netip.AddrPort { return l.table.addr() }
 func (l *List) ExpectsPeers() bool { return l.expectsPeers }
 
 // Members returns all members, including this one, sorted by name. Those that left or died stay listed for ten minutes.
-func (l *List) Members() []Member { return l.table.view(time.Now()) }
+func (l *List) Members() []Member {
+	members, _ := l.split()
+	return members
+}
+
+// gossipPeers returns the other nodes that are alive, including the refused ones.
+func (l *List) gossipPeers() []Member { return alivePeers(l.table.view(time.Now())) }
 
 // DuplicateAddr returns the address of a node seen in the last two minutes with a copy of this node's key, or the zero address.
 func (l *List) DuplicateAddr() netip.AddrPort { return l.table.duplicateAddr(time.Now()) }
@@ -200,7 +208,7 @@ func (l *List) Leave(timeout time.Duration) error {
 // announceLeave sends the leaving flag directly to every member. By gossip, news of the node's death could overtake the flag.
 func (l *List) announceLeave() {
 	metadata := l.table.metadata()
-	for _, m := range alivePeers(l.Members()) {
+	for _, m := range l.gossipPeers() {
 		// A member that misses it learns it by gossip.
 		_ = l.gossip.Load().SendToAddress(memberlist.Address{Addr: m.Addr.String(), Name: string(m.Name)}, metadata)
 	}
@@ -239,7 +247,11 @@ func (l *List) leaving() bool {
 func (l *List) notifyLoop() {
 	var reported []Member
 	for {
-		now := l.Members()
+		now, refused := l.split()
+		l.logRefusals(refused)
+		if l.cfg.Refused != nil {
+			l.cfg.Refused(refused)
+		}
 		if !slices.EqualFunc(reported, now, Member.equal) {
 			l.logChanges(reported, now)
 			reported = now

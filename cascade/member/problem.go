@@ -24,6 +24,8 @@ const (
 	overload
 	invalidQuery
 	domainMismatch
+	peerTooOld
+	selfTooOld
 	problemKinds
 )
 
@@ -41,6 +43,8 @@ var problemMessages = [problemKinds]struct {
 	noUDP:             {slog.LevelWarn, "a member is reachable over TCP but not over UDP; does a firewall drop UDP on the gossip port?"},
 	invalidQuery:      {slog.LevelDebug, "cannot answer a query on the gossip port"},
 	domainMismatch:    {slog.LevelError, "a member serves a different domain; all nodes must have the same --domain"},
+	peerTooOld:        {slog.LevelError, "refused nodes that are too old to share meetings; upgrade or stop them"},
+	selfTooOld:        {slog.LevelError, "this node is too old to share meetings with newer nodes; upgrade it"},
 	overload:          {slog.LevelWarn, "gossip arrives faster than the node can process it"},
 }
 

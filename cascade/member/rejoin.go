@@ -35,7 +35,7 @@ func (l *List) rejoin(seeds []seed) {
 		signal(l.table.changed) // lets dead members expire
 		l.known.observe(now, members)
 		l.known.save(now, l.cfg.Folder, l.log)
-		alive := alivePeers(members)
+		alive := l.gossipPeers()
 		if len(alive) > peers {
 			joined, interval = now, minRoundInterval
 		}
