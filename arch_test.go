@@ -252,15 +252,15 @@ var top = []string{"cascade", "deploy", "geo", "node", "signaling", "tools", "tu
 
 // fatalPanics are the drivers below node/conference in which a panic ends the process, and not only a room.
 var fatalPanics = map[string]string{
-	"cascade/link":           "all rooms share the links",
-	"cascade/member":         "all rooms share the members",
-	"node/conference/glance": "all rooms share the glances",
-	"node/record":            "all rooms share the recording service",
-	"node/record/ffmpeg":     "the recording service runs it",
-	"node/record/render":     "the recording service runs it",
-	"node/record/rtmp":       "the recording service runs it",
-	"node/mesh":              "all rooms share the mesh",
-	"node/mesh/checkpoint":   "all rooms share the checkpoints",
+	"cascade/link":            "all rooms share the links",
+	"cascade/member":          "all rooms share the members",
+	"node/conference/preview": "all rooms share the previews",
+	"node/record":             "all rooms share the recording service",
+	"node/record/ffmpeg":      "the recording service runs it",
+	"node/record/render":      "the recording service runs it",
+	"node/record/rtmp":        "the recording service runs it",
+	"node/mesh":               "all rooms share the mesh",
+	"node/mesh/checkpoint":    "all rooms share the checkpoints",
 }
 
 const longest = 800 // lines of a source file

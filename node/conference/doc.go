@@ -87,7 +87,7 @@
 // Clients that ask for tickets (node/conference/ticket) get them. A ticket returns a client to its seat and restores the
 // room after a restart.
 //
-// Whoever could enter without a password or the lobby may ask beforehand who is there (node/conference/glance).
+// Whoever could enter without a password or the lobby may ask beforehand who is there (node/conference/preview).
 //
 // A large room admits joins only as fast as the joining clients read everybody's presence (internal/joinqueue).
 //

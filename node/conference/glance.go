@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference/glance"
+	"github.com/atoll-mesh/atoll/node/conference/preview"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -14,16 +14,16 @@ import (
 const maxGlanceCredential = 1024
 
 // SetGlances makes the router answer who is in a meeting. It must be called before the first stanza.
-func (r *Router) SetGlances(desk *glance.Desk) { r.glances = desk }
+func (r *Router) SetGlances(desk *preview.Service) { r.glances = desk }
 
 // handleGlance reports whether st asks who is in a meeting. Whom this node's own rules keep out causes no lookup.
 func (r *Router) handleGlance(s Session, st *stanza.Element) bool {
-	e := st.Child(glance.Namespace, "glance")
+	e := st.Child(preview.Namespace, "glance")
 	if e == nil || r.glances == nil || st.Local != "iq" || st.Attr("type") != "get" {
 		return false
 	}
 	jid, err := r.desk.ResolveRoom(e.Attr("room"))
-	q := glance.Query{Room: jid, Person: r.personOf(s, e.Attr("session-id")), HostKey: e.Attr("host-key"), Seat: e.Attr("seat"), Check: e.Attr("check")}
+	q := preview.Query{Room: jid, Person: r.personOf(s, e.Attr("session-id")), HostKey: e.Attr("host-key"), Seat: e.Attr("seat"), Check: e.Attr("check")}
 	if _, place := (mapper.Mapper{Domain: r.desk.Domain}).Main(jid); err != nil || place != "" || max(len(q.HostKey), len(q.Seat), len(q.Check)) > maxGlanceCredential {
 		refuse(s, st, "modify", "bad-request")
 		return true
@@ -31,10 +31,10 @@ func (r *Router) handleGlance(s Session, st *stanza.Element) bool {
 	rights := r.rooms.cfg.rightsOf(q.Person, jid)
 	q.MayHost = !rights.Follower
 	result := stanza.Result(st)
-	reply := func(a glance.Answer) { s.Send(result.With(a.Element()).Bytes()) }
+	reply := func(a preview.Answer) { s.Send(result.With(a.Element()).Bytes()) }
 	switch {
 	case !rights.Enter:
-		reply(glance.Answer{})
+		reply(preview.Answer{})
 	case !r.glances.Ask(s.Network(), q, reply):
 		refuse(s, st, "wait", "resource-constraint")
 	}
@@ -56,25 +56,25 @@ func (r *Router) personOf(s Session, token string) string {
 	return ""
 }
 
-// Glance is [glance.Finder].Local. It opens no room.
-func (r *Rooms) Glance(ctx context.Context, q glance.Query) (glance.Answer, bool) {
-	found := make(chan glance.Answer, 1)
+// Glance is [preview.Finder].Local. It opens no room.
+func (r *Rooms) Glance(ctx context.Context, q preview.Query) (preview.Answer, bool) {
+	found := make(chan preview.Answer, 1)
 	err := r.call(ctx, q.Room, func(c *Conference, now time.Time) error {
 		if c.IsBreakout || !c.gate.IsOpen() {
 			return errNoRoom
 		}
-		var a glance.Answer
-		a.Count, a.Names = c.MUC.Admission().Glance(c.access.rightsToGlance(q), c.tickets.seatOf(now, q.Seat), q.Check, glance.MaxNames)
+		var a preview.Answer
+		a.Count, a.Names = c.MUC.Admission().Glance(c.access.rightsToGlance(q), c.tickets.seatOf(now, q.Seat), q.Check, preview.MaxNames)
 		found <- a
 		return nil
 	})
 	if err != nil {
-		return glance.Answer{}, false
+		return preview.Answer{}, false
 	}
 	return <-found, true
 }
 
-func (a *access) rightsToGlance(q glance.Query) muc.Rights {
+func (a *access) rightsToGlance(q preview.Query) muc.Rights {
 	granted, s := a.cfg.rightsOf(q.Person, a.JID), a.stored
 	if s.isMissing {
 		return muc.Rights{}

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference/glance"
+	"github.com/atoll-mesh/atoll/node/conference/preview"
 )
 
 func (r *rig) serveGlances() {
-	r.router.SetGlances(glance.NewDesk(func(ctx context.Context, q glance.Query) glance.Answer {
+	r.router.SetGlances(preview.NewService(func(ctx context.Context, q preview.Query) preview.Answer {
 		a, _ := r.rooms.Glance(ctx, q)
 		return a
 	}))
@@ -19,10 +19,10 @@ func (r *rig) serveGlances() {
 // glance returns the count that the client is told, or else the type or condition of the answer.
 func (c *client) glance(attrs string) string {
 	id := strconv.FormatInt(time.Now().UnixNano(), 36)
-	c.send(`<iq type="get" id="` + id + `" to="focus.example.org" xmlns="jabber:client"><glance xmlns="` + glance.Namespace + `" room="` + testRoom + `" ` + attrs + `/></iq>`)
-	wait(2 * glance.Timeout)
+	c.send(`<iq type="get" id="` + id + `" to="focus.example.org" xmlns="jabber:client"><glance xmlns="` + preview.Namespace + `" room="` + testRoom + `" ` + attrs + `/></iq>`)
+	wait(2 * preview.Timeout)
 	answer := c.last("iq", id)
-	if e := answer.Child(glance.Namespace, "glance"); e != nil && e.Attr("count") != "" {
+	if e := answer.Child(preview.Namespace, "glance"); e != nil && e.Attr("count") != "" {
 		return e.Attr("count")
 	}
 	return condition(answer)

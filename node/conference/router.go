@@ -9,7 +9,7 @@ import (
 	"mellium.im/xmpp/jid"
 
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/conference/glance"
+	"github.com/atoll-mesh/atoll/node/conference/preview"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -27,7 +27,7 @@ type Router struct {
 	domain Answerer
 	desk   focus.RequestHandler
 
-	glances *glance.Desk // nil if the node answers none
+	glances *preview.Service // nil if the node answers none
 }
 
 // NewRouter returns a router into rooms.

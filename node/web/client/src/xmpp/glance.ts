@@ -1,4 +1,4 @@
-/** Asks who is in a meeting before joining it (node/conference/glance). */
+/** Asks who is in a meeting before joining it (node/conference/preview). */
 import { amount, label } from './json';
 import { NS } from './names';
 import { attribute, child, children, text, x } from './xml';

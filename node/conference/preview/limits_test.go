@@ -1,4 +1,4 @@
-package glance
+package preview
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func TestAResultNamesAtMostThree(t *testing.T) {
 func TestOnlyEqualQueriesShareAnAnswerForASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lookups, got atomic.Int32
-		d := NewDesk(func(context.Context, Query) Answer { return Answer{Count: int(lookups.Add(1))} })
+		d := NewService(func(context.Context, Query) Answer { return Answer{Count: int(lookups.Add(1))} })
 		for i, c := range []struct {
 			after time.Duration
 			key   string
@@ -50,7 +50,7 @@ func TestOnlyEqualQueriesShareAnAnswerForASecond(t *testing.T) {
 
 func TestAQueryWaitsForTheLookupInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := NewDesk(func(context.Context, Query) Answer {
+		d := NewService(func(context.Context, Query) Answer {
 			time.Sleep(time.Second)
 			return Answer{Count: 7}
 		})
@@ -74,7 +74,7 @@ func TestDeskRates(t *testing.T) {
 		"hanging lookups": {100, 300, true, []int{8, 0, 8}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			d := NewDesk(func(ctx context.Context, _ Query) Answer {
+			d := NewService(func(ctx context.Context, _ Query) Answer {
 				if c.hangs {
 					<-ctx.Done()
 				}

@@ -1,4 +1,4 @@
-// Package glance tells somebody who has not joined yet who is in a meeting.
+// Package preview tells somebody who has not joined yet who is in a meeting.
 //
 // # Protocol
 //
@@ -12,11 +12,11 @@
 //
 // # Cost
 //
-// A glance opens no room and takes no lease. A node that does not hold the room asks one of its directory servers, which
+// A preview opens no room and takes no lease. A node that does not hold the room asks one of its directory servers, which
 // answers or names the holders, and then a holder: two requests, and at most four if nodes fail. None goes to a node outside
 // the room's regions, or comes from one. Equal queries share a lookup and, for a second, its answer. Each address has a rate of
 // queries, and the node a rate of lookups and a limit on those in progress.
-package glance
+package preview
 
 import (
 	"context"
@@ -75,8 +75,8 @@ func (a Answer) Element() *stanza.Element {
 	return e
 }
 
-// Desk limits the queries of a node's clients and shares their lookups. It is safe for concurrent use.
-type Desk struct {
+// Service limits the queries of a node's clients and shares their lookups. It is safe for concurrent use.
+type Service struct {
 	find             func(context.Context, Query) Answer
 	queries, lookups *ratelimit.Limiter
 
@@ -91,18 +91,18 @@ type lookup struct {
 	waiting []func(Answer)
 }
 
-// NewDesk returns a desk that looks rooms up with find, which must return when its context ends.
-func NewDesk(find func(context.Context, Query) Answer) *Desk {
-	return &Desk{
+// NewService returns a service that looks rooms up with find, which must return when its context ends.
+func NewService(find func(context.Context, Query) Answer) *Service {
+	return &Service{
 		find: find, recent: make(map[Query]*lookup),
 		queries: ratelimit.New(queriesPerSecond, queriesBurst, maxNetworks), lookups: ratelimit.New(lookupsPerSecond, lookupsBurst, 1),
 	}
 }
 
 // Ask returns false if the query is over a limit. Otherwise it calls reply once, from any goroutine. Neither may block.
-func (d *Desk) Ask(from netip.Prefix, q Query, reply func(Answer)) bool {
+func (s *Service) Ask(from netip.Prefix, q Query, reply func(Answer)) bool {
 	now := time.Now()
-	if !d.queries.Allow(now, from) {
+	if !s.queries.Allow(now, from) {
 		return false
 	}
 	answer := func(a Answer) {
@@ -112,38 +112,38 @@ func (d *Desk) Ask(from netip.Prefix, q Query, reply func(Answer)) bool {
 			time.AfterFunc(Timeout-time.Since(now), func() { reply(Answer{}) })
 		}
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	switch l := d.recent[q]; {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch l := s.recent[q]; {
 	case l != nil && l.isDone:
 		answer(l.answer)
 	case l != nil:
 		l.waiting = append(l.waiting, answer)
-	case d.running >= maxLookups || !d.lookups.Allow(now, netip.Prefix{}):
+	case s.running >= maxLookups || !s.lookups.Allow(now, netip.Prefix{}):
 		return false
 	default:
 		l = &lookup{waiting: []func(Answer){answer}}
-		d.recent[q] = l
-		d.running++
-		go d.run(q, l)
+		s.recent[q] = l
+		s.running++
+		go s.run(q, l)
 	}
 	return true
 }
 
-func (d *Desk) run(q Query, l *lookup) {
+func (s *Service) run(q Query, l *lookup) {
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
-	found := d.find(ctx, q)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.running--
+	found := s.find(ctx, q)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.running--
 	for _, answer := range l.waiting {
 		answer(found)
 	}
 	*l = lookup{answer: found, isDone: true}
 	time.AfterFunc(freshFor, func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		delete(d.recent, q)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.recent, q)
 	})
 }

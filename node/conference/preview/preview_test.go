@@ -1,4 +1,4 @@
-package glance
+package preview
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func network(i int) netip.Prefix {
 func TestDeskSharesAndLimitsLookups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lookups, replies atomic.Int32
-		d := NewDesk(func(context.Context, Query) Answer {
+		d := NewService(func(context.Context, Query) Answer {
 			lookups.Add(1)
 			time.Sleep(100 * time.Millisecond)
 			return Answer{Count: 1}
@@ -51,7 +51,7 @@ func TestDeskSharesAndLimitsLookups(t *testing.T) {
 func TestEmptyAnswersTakeOneTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, delay := range []time.Duration{0, time.Second} {
-			d := NewDesk(func(context.Context, Query) Answer {
+			d := NewService(func(context.Context, Query) Answer {
 				time.Sleep(delay)
 				return Answer{}
 			})
