@@ -18,7 +18,7 @@ import (
 // telephony holds the parts of dial-in.
 type telephony struct {
 	prompts *prompt.Library
-	pins    pin.Book
+	pins    pin.Generator
 	sip     *sip.Server
 	phone   *phone.Service
 	log     *slog.Logger
@@ -33,9 +33,9 @@ func CheckPrompts(cfg config.Config) error {
 // wireTelephone creates the SIP server and what its calls lead to. A node without a trunk still tells its peers which of its rooms has a PIN.
 func (n *Node) wireTelephone() {
 	t := &n.telephone
-	t.pins, t.log = pin.Book{Keys: n.keyring.Keys(pin.KeyPurpose), Stored: n.registry.Named}, n.log
+	t.pins, t.log = pin.Generator{Keys: n.keyring.Keys(pin.KeyPurpose), Stored: n.registry.Named}, n.log
 	rooms, route := conference.Switchboard{Rooms: n.rooms}, n.cluster.Route(phone.FinderPath)
-	finder := phone.Finder{Self: n.name, Cluster: route, Book: t.pins, Names: rooms.Names}
+	finder := phone.Finder{Self: n.name, Cluster: route, PINs: t.pins, Names: rooms.Names}
 	route.Serve(immediate(finder.Handle))
 	t.phone = phone.New(phone.Config{
 		Domain: n.cfg.Domain, Rooms: rooms, Finder: finder, NumberKeys: n.keyring.Keys(phone.KeyPurpose), Prompts: t.prompts,

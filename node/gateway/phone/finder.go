@@ -32,7 +32,7 @@ type Cluster interface {
 type Finder struct {
 	Self    identity.Name
 	Cluster Cluster
-	Book    pin.Book
+	PINs    pin.Generator
 	// Names returns the rooms that this node holds.
 	Names func() []string
 }
@@ -94,7 +94,7 @@ func (f Finder) answer(q question) (answer finding) {
 	now := time.Now()
 	for _, name := range f.Names() {
 		switch {
-		case !f.Book.Opens(now, q.PIN, name):
+		case !f.PINs.Opens(now, q.PIN, name):
 		case f.Cluster.Policy().Area(name).Has(q.Asker):
 			answer.Rooms = append(answer.Rooms, name)
 		default:

@@ -66,7 +66,7 @@ func (peers) Ask(ctx context.Context, peer member.Member, _ []byte) ([]byte, err
 
 func TestFinder(t *testing.T) {
 	const a, b, none = `{"rooms":["a"]}`, `{"rooms":["b"]}`, `{}`
-	book := pin.Book{Keys: identity.FixedKeys([]byte("key")), Stored: func(time.Time, string) (stored.Room, bool) { return stored.Room{}, false }}
+	generator := pin.Generator{Keys: identity.FixedKeys([]byte("key")), Stored: func(time.Time, string) (stored.Room, bool) { return stored.Room{}, false }}
 	for _, c := range []struct {
 		own   string
 		peers peers
@@ -86,8 +86,8 @@ func TestFinder(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
-			f := Finder{Cluster: c.peers, Book: book, Names: func() []string { return []string{c.own} }}
-			if got := fmt.Sprint(f.find(t.Context(), book.Of(start, "a")), " after ", time.Since(start)); got != c.want {
+			f := Finder{Cluster: c.peers, PINs: generator, Names: func() []string { return []string{c.own} }}
+			if got := fmt.Sprint(f.find(t.Context(), generator.Of(start, "a")), " after ", time.Since(start)); got != c.want {
 				t.Errorf("%s and %q: %s, want %s", c.own, c.peers, got, c.want)
 			}
 		})
@@ -112,7 +112,7 @@ func (c boundCluster) Ask(_ context.Context, _ member.Member, request []byte) ([
 }
 
 func TestNameOfABoundRoomStaysInItsRegions(t *testing.T) {
-	holder := Finder{Self: "inside", Cluster: boundCluster{}, Book: pins, Names: func() []string { return []string{"a", "b"} }}
+	holder := Finder{Self: "inside", Cluster: boundCluster{}, PINs: pins, Names: func() []string { return []string{"a", "b"} }}
 	for asker, found := range map[identity.Name]finding{"inside": {Rooms: []string{"a"}}, "outside": {Bound: true}} {
 		f := Finder{Self: asker, Cluster: boundCluster{peers{"holder"}, &holder}, Names: func() []string { return nil }}
 		want(t, string(asker), f.find(t.Context(), pins.Of(time.Now(), "a")), found)

@@ -28,7 +28,7 @@ import (
 
 const callerNumber = "+493055501234"
 
-var pins = pin.Book{Keys: identity.FixedKeys([]byte("key")), Stored: func(time.Time, string) (stored.Room, bool) { return stored.Room{}, false }}
+var pins = pin.Generator{Keys: identity.FixedKeys([]byte("key")), Stored: func(time.Time, string) (stored.Room, bool) { return stored.Room{}, false }}
 
 // rig is a service at a node with the room "a". It stands in for that room.
 type rig struct {
@@ -59,7 +59,7 @@ func run(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{T: t, draining: make(chan struct{})}
 		r.service = New(Config{
-			Finder:     Finder{Cluster: peers{}, Book: pins, Names: func() []string { return []string{"a"} }},
+			Finder:     Finder{Cluster: peers{}, PINs: pins, Names: func() []string { return []string{"a"} }},
 			NumberKeys: identity.FixedKeys([]byte("new"), []byte("old")), Prompts: prompts, Draining: r.draining,
 			Log: slog.New(slog.NewTextHandler(&r.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		})

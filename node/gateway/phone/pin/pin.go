@@ -23,32 +23,32 @@ import (
 const (
 	// Length is the number of digits. The first is never 0, because Jitsi's clients read a PIN as a number.
 	Length = 10
-	// KeyPurpose names the keys of a [Book] in the cluster's keyring.
+	// KeyPurpose names the keys of a [Generator] in the cluster's keyring.
 	KeyPurpose = "telephone PIN"
 
 	lowest = 1_000_000_000
 )
 
-// Book knows the PINs of all rooms. A name is the local part of a room's JID, as nodes know it.
-type Book struct {
+// Generator derives the PINs of all rooms. A name is the local part of a room's JID, as nodes know it.
+type Generator struct {
 	Keys identity.Keys
 	// Stored returns the stored room that holds a name.
 	Stored func(now time.Time, name string) (stored.Room, bool)
 }
 
 // Of returns the PIN that people are shown for a name.
-func (b Book) Of(now time.Time, name string) string { return b.accepted(now, name)[0] }
+func (g Generator) Of(now time.Time, name string) string { return g.accepted(now, name)[0] }
 
 // Opens reports whether a PIN stands for a name.
-func (b Book) Opens(now time.Time, pin, name string) bool {
-	return slices.ContainsFunc(b.accepted(now, name), func(p string) bool { return hmac.Equal([]byte(p), []byte(pin)) })
+func (g Generator) Opens(now time.Time, pin, name string) bool {
+	return slices.ContainsFunc(g.accepted(now, name), func(p string) bool { return hmac.Equal([]byte(p), []byte(pin)) })
 }
 
-func (b Book) accepted(now time.Time, name string) (pins []string) {
-	if r, ok := b.Stored(now, name); ok && len(r.Seed) > 0 {
+func (g Generator) accepted(now time.Time, name string) (pins []string) {
+	if r, ok := g.Stored(now, name); ok && len(r.Seed) > 0 {
 		pins = append(pins, OfStored(r))
 	}
-	for _, key := range b.Keys() {
+	for _, key := range g.Keys() {
 		pins = append(pins, derive(key, name))
 	}
 	return pins

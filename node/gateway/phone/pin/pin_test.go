@@ -12,17 +12,17 @@ import (
 
 var now = time.Unix(1_800_000_000, 0)
 
-func book(room stored.Room, secrets ...string) pin.Book {
+func generator(room stored.Room, secrets ...string) pin.Generator {
 	var keys [][]byte
 	for _, s := range secrets {
 		keys = append(keys, []byte(s))
 	}
-	return pin.Book{Keys: identity.FixedKeys(keys...), Stored: func(_ time.Time, name string) (stored.Room, bool) { return room, name == room.Name }}
+	return pin.Generator{Keys: identity.FixedKeys(keys...), Stored: func(_ time.Time, name string) (stored.Room, bool) { return room, name == room.Name }}
 }
 
 func TestPINIsANumberOfTenDigits(t *testing.T) {
 	for i := range 1000 {
-		if p := book(stored.Room{}, "a").Of(now, strconv.Itoa(i)); len(p) != pin.Length || p[0] == '0' {
+		if p := generator(stored.Room{}, "a").Of(now, strconv.Itoa(i)); len(p) != pin.Length || p[0] == '0' {
 			t.Fatalf("PIN %q", p)
 		}
 	}
@@ -33,28 +33,28 @@ func TestPINFollowsTheGuestLink(t *testing.T) {
 		return stored.New(now, stored.Settings{Name: name}, stored.Entropy{10: seed})
 	}
 	none, maths := stored.Room{}, room("maths", 1)
-	plain, kept := book(none, "a").Of(now, "maths"), book(maths, "a").Of(now, "maths")
+	plain, kept := generator(none, "a").Of(now, "maths"), generator(maths, "a").Of(now, "maths")
 	if plain != "5172701866" || kept != "1690806903" {
 		t.Errorf("PINs are %s and %s: those in sent invitations no longer work", plain, kept)
 	}
 	for _, c := range []struct {
 		when      string
-		book      pin.Book
+		generator pin.Generator
 		pin, name string
 		opens     bool
 	}{
-		{"nothing changed", book(none, "a"), plain, "maths", true},
-		{"in a tenant", book(none, "a"), plain, "[school]maths", false},
-		{"during a rotation", book(none, "b", "a"), plain, "maths", true},
-		{"after a rotation", book(none, "b"), plain, "maths", false},
-		{"once the room is stored", book(maths, "a"), plain, "maths", true},
-		{"stored, after a rotation", book(maths, "b"), kept, "maths", true},
-		{"stored, with a new host key", book(maths.Revoke(now, stored.HostKey), "a"), kept, "maths", true},
-		{"stored and renamed", book(room("algebra", 1), "a"), kept, "algebra", false},
-		{"stored and deleted", book(none, "a"), kept, "maths", false},
-		{"stored by somebody else", book(room("maths", 2), "a"), kept, "maths", false},
+		{"nothing changed", generator(none, "a"), plain, "maths", true},
+		{"in a tenant", generator(none, "a"), plain, "[school]maths", false},
+		{"during a rotation", generator(none, "b", "a"), plain, "maths", true},
+		{"after a rotation", generator(none, "b"), plain, "maths", false},
+		{"once the room is stored", generator(maths, "a"), plain, "maths", true},
+		{"stored, after a rotation", generator(maths, "b"), kept, "maths", true},
+		{"stored, with a new host key", generator(maths.Revoke(now, stored.HostKey), "a"), kept, "maths", true},
+		{"stored and renamed", generator(room("algebra", 1), "a"), kept, "algebra", false},
+		{"stored and deleted", generator(none, "a"), kept, "maths", false},
+		{"stored by somebody else", generator(room("maths", 2), "a"), kept, "maths", false},
 	} {
-		if got := c.book.Opens(now, c.pin, c.name); got != c.opens {
+		if got := c.generator.Opens(now, c.pin, c.name); got != c.opens {
 			t.Errorf("%s: the PIN opens the room: %v, want %v", c.when, got, c.opens)
 		}
 	}
