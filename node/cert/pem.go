@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 var errSwapped = errors.New("it contains a key and no certificate; are --tls-cert and --tls-key swapped?")
@@ -190,7 +190,7 @@ func pemBlocks(contents []byte) ([]block, error) {
 	if bytes.HasPrefix(contents, []byte("\xfe\xed\xfe\xed")) {
 		return nil, errors.New("it is a Java keystore; convert it to PEM, starting with keytool -importkeystore -deststoretype pkcs12")
 	}
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"github.com/atoll-mesh/atoll/node/config/cafile"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // LetsEncrypt is the ACME directory URL that --acme letsencrypt selects.
@@ -114,8 +114,8 @@ func (c *Config) checkACMEOptions(bad map[string]bool, report report) {
 // parseHMACKey accepts base64 in either alphabet, with or without padding, because CAs differ. It returns nil for
 // anything else.
 func parseHMACKey(contents []byte) HMACKey {
-	text, err := plain.Text(contents)
-	text = plain.Value(text)
+	text, err := textfile.Text(contents)
+	text = textfile.Value(text)
 	if err != nil || strings.Contains(text, "\n") { // the decoder would join the lines
 		return nil
 	}

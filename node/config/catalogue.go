@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/text/language"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const (
@@ -84,7 +84,7 @@ func readCatalogue(name string, value any, home string) (Catalogue, error) {
 
 // cleanCatalogue drops the empty entries, which translation platforms write for what is not translated yet.
 func cleanCatalogue(contents []byte) ([]byte, error) {
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	if err != nil {
 		return nil, err
 	}

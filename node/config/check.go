@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // derive fills in the defaults that depend on other settings and on the machine.
@@ -152,7 +152,7 @@ func (c *Config) checkSecret(inspecting bool, report report) {
 	if c.secretFile != "" {
 		c.warnIfWorldReadable(c.where("secret-file"), c.secretFile)
 		if contents, ok := c.readable("secret-file", c.secretFile, report); ok {
-			text, err := plain.Text(contents)
+			text, err := textfile.Text(contents)
 			if err != nil {
 				report("secret-file", err.Error(), "")
 				return

@@ -48,7 +48,7 @@ import (
 	"path/filepath"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
@@ -183,7 +183,7 @@ func (r loader) read(args, environ []string) (Config, error) {
 	}
 	c.Warnings = unknownVariables(environ)
 	if a, ok := pick("config", flags, variables); ok {
-		name, err := parsePath(plain.Value(a.values[len(a.values)-1]), c.home)
+		name, err := parsePath(textfile.Value(a.values[len(a.values)-1]), c.home)
 		if err != nil {
 			problems = append(problems, locate(err, a.where))
 		} else {

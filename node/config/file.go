@@ -14,8 +14,8 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // maxFileBytes is far more than all settings together need.
@@ -35,7 +35,7 @@ var (
 func plainSpaces(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
-		case plain.Invisible(r):
+		case textfile.Invisible(r):
 			return -1
 		case unicode.Is(unicode.Zs, r):
 			return ' '
@@ -84,7 +84,7 @@ func readYAML(file string, text []byte) (assignments, Problems) {
 	if len(text) > maxFileBytes {
 		return nil, Problems{{Where: file, What: "the file is too large", Want: fmt.Sprintf("at most %d bytes", maxFileBytes)}}
 	}
-	lines, err := plain.Text(text)
+	lines, err := textfile.Text(text)
 	if err != nil {
 		return nil, Problems{{Where: file, What: err.Error()}}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // machinesSection is the key of the file below which a node's own settings stand by the name of its machine, so that
@@ -58,7 +58,7 @@ func machinePrefix(name string) string { return machinesSection + "/" + strings.
 func (a assignments) selectMachine(flags, variables assignments) (unlisted string) {
 	name, _ := os.Hostname() // without one, no entry matches
 	if given, ok := pick("machine", flags, variables, a); ok {
-		name = cmp.Or(plain.Value(given.values[len(given.values)-1]), name)
+		name = cmp.Or(textfile.Value(given.values[len(given.values)-1]), name)
 	}
 	var hasOwn, hasAny bool
 	for _, key := range slices.Collect(maps.Keys(a)) {

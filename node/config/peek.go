@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // Peek returns the defaults with one setting read as a node would read it. The settings file is file, or that of the
@@ -37,7 +37,7 @@ func peek(name, file, fallback string, environ []string) (a assignment, given bo
 		fallback = ""
 	}
 	a, given = readEnviron(environ)[name]
-	file = cmp.Or(file, plain.Value(lookup(environ, variable("config"))), fallback)
+	file = cmp.Or(file, textfile.Value(lookup(environ, variable("config"))), fallback)
 	if given || file == "" {
 		return a, given, nil
 	}

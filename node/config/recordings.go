@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
@@ -253,13 +253,13 @@ func (c *Config) s3Secret(name, what, text, file string, report report) HMACKey 
 			return nil
 		}
 		c.warnIfWorldReadable(c.where(name), file)
-		text, _ = plain.Text(contents) // what is not text is not a key either
+		text, _ = textfile.Text(contents) // what is not text is not a key either
 	case !c.Given(name):
 		return nil
 	case c.where(name) == "--"+name:
 		c.Warnings = append(c.Warnings, "--"+name+": every user of this machine can see it in the process list; use --"+inFile)
 	}
-	if text = plain.Value(text); text == "" || strings.ContainsAny(text, "\r\n") {
+	if text = textfile.Value(text); text == "" || strings.ContainsAny(text, "\r\n") {
 		report(name, "it is not "+what, "it alone on one line")
 	}
 	return HMACKey(text)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -62,7 +62,7 @@ func readGrantees(s *section, key string) []string {
 		return []string{rights.Nobody}
 	}
 	for _, who := range grantees {
-		word := strings.ToLower(plain.Value(who))
+		word := strings.ToLower(textfile.Value(who))
 		keyword := keywordLookalikes[word]
 		if module.MeansAll(word) {
 			keyword = rights.Everybody
@@ -84,14 +84,14 @@ func readRoomNames(s *section) (patterns, aliases []string) {
 		if strings.Contains(name, "://") || strings.Contains(name, "#") {
 			s.warn("name", "%s looks like an address or a comment; want the name of a room, or tenant/room", quote(name))
 		}
-		pattern := mapper.Pattern(plain.Value(name))
+		pattern := mapper.Pattern(textfile.Value(name))
 		if pattern == "" {
 			continue
 		}
 		if strings.HasSuffix(name, "/") && !strings.Contains(pattern, "/") {
 			s.warn("name", "%s is read as one room; the rooms of a tenant are %s*", quote(name), name)
 		}
-		others := mapper.Aliases(plain.Value(name))
+		others := mapper.Aliases(textfile.Value(name))
 		if len(others) > 0 && punctuatedWildcard.MatchString(name) {
 			s.warn("name", "%s also matches %s, because links drop punctuation; percent-encode it to make it count", quote(name), quote(others[len(others)-1]))
 		}

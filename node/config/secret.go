@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // hyphens undoes what word processors and chat apps substitute for a hyphen.
@@ -28,7 +28,7 @@ func (c *Config) SecretFile() string { return c.secretFile }
 func ParseSecrets(text string) ([]identity.Secret, error) {
 	var secrets []identity.Secret
 	for i, line := range strings.Split(text, "\n") {
-		if value := plain.Value(line); value == "" || strings.HasPrefix(value, "#") {
+		if value := textfile.Value(line); value == "" || strings.HasPrefix(value, "#") {
 			continue
 		}
 		secret, err := parseSecret(line)
@@ -57,7 +57,7 @@ func ParseSecrets(text string) ([]identity.Secret, error) {
 func parseSecret(text string) (identity.Secret, error) {
 	var found []string
 	for line := range strings.Lines(text) {
-		line = plain.Value(line)
+		line = textfile.Value(line)
 		if line != "" && !strings.HasPrefix(line, "#") {
 			found = append(found, strings.Fields(line)...)
 		}
@@ -67,7 +67,7 @@ func parseSecret(text string) (identity.Secret, error) {
 	}
 	line := strings.ToLower(hyphens.Replace(strings.Join(found, " ")))
 	line = strings.Map(func(r rune) rune {
-		if plain.Invisible(r) {
+		if textfile.Invisible(r) {
 			return -1
 		}
 		return r

@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
@@ -110,13 +110,13 @@ func hostList(field func(*Config) *[]string, parse func(string) (string, error))
 func (s setting) split(values []string) []string {
 	var all []string
 	for _, v := range values {
-		v = plain.Value(v)
+		v = textfile.Value(v)
 		if !s.isList {
 			all = append(all, v)
 			continue
 		}
 		for part := range strings.SplitSeq(v, ",") {
-			all = append(all, plain.Value(part))
+			all = append(all, textfile.Value(part))
 		}
 	}
 	return all

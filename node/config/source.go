@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"unicode/utf8"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // AccountsRef is the reference to the accounts file, which every node keeps at a path of its own.
@@ -65,7 +65,7 @@ func ParseSource(name string, contents []byte, read ReadFunc) (source portable.S
 	}
 	e := extractor{read: read, paths: map[string]string{}, problems: problems}
 	source = portable.Source{Values: e.values(file, ""), Paths: e.paths, HasFile: true}
-	source.Text, _ = plain.Text(contents) // readYAML has reported what is not text
+	source.Text, _ = textfile.Text(contents) // readYAML has reported what is not text
 	if e.problems != nil {
 		return portable.Source{}, nil, e.problems
 	}
@@ -86,7 +86,7 @@ func (c *Config) readSource(flags, variables, file assignments) Problems {
 	}
 	e := extractor{read: c.readOnce, home: c.home, paths: map[string]string{}}
 	c.inputs.source = portable.Source{Values: e.values(all, ""), Local: e.values(file, localSection+"."), Flags: map[string]bool{}, Paths: e.paths, HasFile: c.File != ""}
-	c.inputs.source.Text, _ = plain.Text(c.inputs.file) // it was parsed, so it is text
+	c.inputs.source.Text, _ = textfile.Text(c.inputs.file) // it was parsed, so it is text
 	for key := range c.inputs.source.Values {
 		for _, name := range []string{portable.Setting(key), strings.TrimSuffix(key, "-file")} {
 			if _, given := pick(name, flags, variables); given {
@@ -255,7 +255,7 @@ func attach(v *portable.Value, contents []byte) string {
 
 // essence returns the contents of a text file without its encoding and line endings, and any other file as it is.
 func essence(contents []byte) string {
-	if text, err := plain.Text(contents); err == nil && !strings.ContainsRune(text, utf8.RuneError) {
+	if text, err := textfile.Text(contents); err == nil && !strings.ContainsRune(text, utf8.RuneError) {
 		return strings.TrimRight(text, "\n")
 	}
 	return string(contents)

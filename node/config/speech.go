@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const maxSpeechRequests = 256
@@ -104,13 +104,13 @@ func (c *Config) checkSpeech(report report) {
 			return
 		}
 		c.warnIfWorldReadable(c.where(name), s.keyFile)
-		text, _ = plain.Text(contents) // what is not text is not a key either
+		text, _ = textfile.Text(contents) // what is not text is not a key either
 	case !inline:
 		return
 	case c.where(name) == "--speech-key":
 		c.Warnings = append(c.Warnings, "--speech-key: every user of this machine can see it in the process list; use --speech-key-file")
 	}
-	if text = plain.Value(text); text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	if text = textfile.Value(text); text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		report(name, "it is not an API key", "the key alone on one line")
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
@@ -98,7 +98,7 @@ func (c *Config) checkAPIKeys(report report) {
 		}
 		c.warnIfWorldReadable(c.where(name), s.keysFile)
 		var err error
-		if text, err = plain.Text(contents); err != nil {
+		if text, err = textfile.Text(contents); err != nil {
 			report(name, "it is not a text file", "one key on each line")
 			return
 		}
@@ -109,7 +109,7 @@ func (c *Config) checkAPIKeys(report report) {
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
 		for _, key := range strings.FieldsFunc(line, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
-			if key = plain.Value(key); !apiKey.MatchString(key) || len(keys) == maxAPIKeys {
+			if key = textfile.Value(key); !apiKey.MatchString(key) || len(keys) == maxAPIKeys {
 				want := fmt.Sprintf("at most %d keys of 32 to 256 random letters and digits, as from openssl rand -hex 32", maxAPIKeys)
 				report(name, fmt.Sprintf("key %d cannot be used", len(keys)+1), want)
 				return

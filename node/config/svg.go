@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const svgNamespace = "http://www.w3.org/2000/svg"
@@ -33,7 +33,7 @@ func standaloneSVG(file []byte) ([]byte, bool) {
 			return nil, false
 		}
 	}
-	text, err := plain.Text(file)
+	text, err := textfile.Text(file)
 	if err != nil {
 		text = string(file)
 	}

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // The form of a secret in Standard Webhooks 1.0.
@@ -54,7 +54,7 @@ func (c *Config) checkWebhook(bad map[string]bool, report report) {
 			return
 		}
 		c.warnIfWorldReadable(c.where(name), w.secretFile)
-		text, _ = plain.Text(contents) // what is not text is not a secret either
+		text, _ = textfile.Text(contents) // what is not text is not a secret either
 	case !inline:
 		if w.URL != nil && !c.inherits {
 			report("webhook-url", "webhooks are signed, which needs a secret", "--webhook-secret-file FILE as well")
@@ -78,7 +78,7 @@ func (c *Config) checkWebhook(bad map[string]bool, report report) {
 
 // parseWebhookSecret returns the key in a secret, or nil.
 func parseWebhookSecret(text string) HMACKey {
-	encoded, ok := strings.CutPrefix(plain.Value(text), webhookSecretPrefix)
+	encoded, ok := strings.CutPrefix(textfile.Value(text), webhookSecretPrefix)
 	key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if !ok || err != nil || len(key) < minWebhookKeyBytes || len(key) > maxWebhookKeyBytes {
 		return nil

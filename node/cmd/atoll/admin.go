@@ -17,7 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const (
@@ -47,7 +47,7 @@ func (f adminFlags) client(s streams) (adminClient, error) {
 }
 
 func (f adminFlags) address(warnings io.Writer) (config.Addr, error) {
-	if text := cmp.Or(f.Admin, plain.Value(os.Getenv("ATOLL_ADMIN"))); text != "" {
+	if text := cmp.Or(f.Admin, textfile.Value(os.Getenv("ATOLL_ADMIN"))); text != "" {
 		addr, err := config.ParseAdmin(text, os.Getenv("HOME"))
 		if err != nil {
 			return addr, fmt.Errorf("--admin: %w", err)

@@ -16,8 +16,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
@@ -169,7 +169,7 @@ func (c loginTest) try(s streams, service *login.Service) (trial *login.Trial, e
 
 // tokenIn extracts the token from a pasted URL, where it follows jwt= and may be quoted.
 func tokenIn(text string) string {
-	text = plain.Value(text)
+	text = textfile.Value(text)
 	if _, rest, ok := strings.Cut(text, "jwt="); ok {
 		text = rest
 	}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const maxCredentialSize = 64 << 10
@@ -19,7 +19,7 @@ const maxCredentialSize = 64 << 10
 func stdinIsTerminal() bool { return term.IsTerminal(int(os.Stdin.Fd())) }
 
 // readSecretLine prompts on a terminal without echo, and otherwise reads the first line of standard input. It accepts
-// the same encodings as [plain.Text] and returns the line without its ending.
+// the same encodings as [textfile.Text] and returns the line without its ending.
 func readSecretLine(prompt io.Writer, label string) (string, error) {
 	var line []byte
 	var err error
@@ -33,7 +33,7 @@ func readSecretLine(prompt io.Writer, label string) (string, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", err
 	}
-	text, err := plain.Text(line)
+	text, err := textfile.Text(line)
 	return strings.TrimRight(text, "\n"), err
 }
 

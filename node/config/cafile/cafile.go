@@ -10,7 +10,7 @@ import (
 
 	"github.com/smallstep/pkcs7"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 var errNoCertificate = errors.New("the file contains no certificate; want PEM (-----BEGIN CERTIFICATE-----), DER (.cer) or PKCS #7 (.p7b)")
@@ -33,7 +33,7 @@ func Parse(contents []byte) (*x509.CertPool, error) {
 
 // parsePEM ignores the labels of blocks, because Windows labels PKCS #7 as a certificate.
 func parsePEM(contents []byte) (all []*x509.Certificate) {
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	if err != nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/sirupsen/logrus"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 // MaxSize is the size limit of a .env file, and of each value after interpolation, in bytes.
@@ -41,7 +41,7 @@ func parse(contents []byte, environ []string) (map[string]variable, error) {
 	if len(contents) > MaxSize {
 		return nil, fmt.Errorf("the file has more than %d bytes", MaxSize)
 	}
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func parse(contents []byte, environ []string) (map[string]variable, error) {
 
 // parseStatement resolves references as Compose does: from the environment, then from the earlier lines.
 func parseStatement(text string, earlier map[string]variable, environ []string) (map[string]variable, error) {
-	const marker = "\x00" // plain.Text refuses it
+	const marker = "\x00" // textfile.Text refuses it
 	inherited, missing, marking := certain, false, false
 	lookup := func(name string) (string, bool) {
 		if value, ok := lookupEnv(environ, name); ok {

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/tools/fake/ldap"
 )
@@ -230,7 +230,7 @@ func TestLockedImportGetsNoAdviceAboutQuotes(t *testing.T) {
 func TestSecretsReachTheNodeUnchanged(t *testing.T) {
 	for written, want := range map[string]string{`'a$b #c'`: "a$b #c", `'"quoted"'`: `"quoted"`, `a$$b`: "a$b", "p\xe4ss": "p\xe4ss"} {
 		result, _ := load(t, t.TempDir(), withTokens+"JWT_APP_SECRET="+written)
-		if len(result.Files) != 1 || plain.Value(string(result.Files[0].Contents)) != want {
+		if len(result.Files) != 1 || textfile.Value(string(result.Files[0].Contents)) != want {
 			t.Errorf("%s: %q, want %q", written, result.Files, want)
 		}
 	}

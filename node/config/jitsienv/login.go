@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
@@ -150,7 +150,7 @@ func (c *converter) resolved(names ...string) bool {
 func (c *converter) secretFile(name, file string) (File, bool) {
 	secret := c.value(name)
 	for _, text := range []string{secret + "\n", `"` + secret + "\"\n"} { // a node strips one pair of quotes
-		if read, err := plain.Text([]byte(text)); err == nil && plain.Value(read) == secret {
+		if read, err := textfile.Text([]byte(text)); err == nil && textfile.Value(read) == secret {
 			return File{Path: filepath.Join(c.Folder, file), Contents: []byte(text)}, true
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const maxFileBytes = 64 << 10
@@ -48,7 +48,7 @@ func Parse(contents []byte) (File, error) {
 	if len(contents) > maxFileBytes {
 		return File{}, fmt.Errorf("the file is larger than %d bytes", maxFileBytes)
 	}
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	if err != nil {
 		return File{}, err
 	}

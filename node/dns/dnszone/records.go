@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const (
@@ -79,7 +79,7 @@ func ReadFile(path, domain string) (text string, remarks []string, err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	text, err = plain.Text(contents)
+	text, err = textfile.Text(contents)
 	text = strings.ReplaceAll(text, "\u00a0", " ") // text copied from a web page has no-break spaces
 	if err == nil {
 		text, remarks, err = dns.Normalize(domain, text)

@@ -19,7 +19,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/cafile"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/gateway/sip/transport"
 )
 
@@ -345,7 +345,7 @@ func (r *registration) authorize(credentials map[string]sipgo.Header, request *s
 	if err != nil {
 		return fmt.Errorf("read the password: %w", err)
 	}
-	password, err := plain.Text(contents)
+	password, err := textfile.Text(contents)
 	if err != nil {
 		return fmt.Errorf("read the password: %w", err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
@@ -79,7 +79,7 @@ func Read(path string) (string, error) {
 	}
 	text := ""
 	if err == nil {
-		text, err = plain.Text(contents)
+		text, err = textfile.Text(contents)
 	}
 	if err != nil {
 		return "", fmt.Errorf("read %s: %w", path, err)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/login/token"
 )
 
@@ -37,7 +37,7 @@ func open(path string, parse func([]byte) ([]token.Key, error)) (*File, error) {
 func (f *File) Keys(context.Context, string) ([]token.Key, error) { return f.keys, nil }
 
 func parseSecret(text []byte) ([]token.Key, error) {
-	secret := plain.Value(string(text))
+	secret := textfile.Value(string(text))
 	if secret == "" {
 		return nil, errors.New("it is empty; want the secret that the issuer signs with")
 	}
@@ -54,7 +54,7 @@ func read(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	return text, wrap(path, err)
 }
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 )
 
 const (
@@ -108,11 +108,11 @@ func (c *Client) password() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := plain.Text(contents)
+	text, err := textfile.Text(contents)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", c.settings.PasswordFile, err)
 	}
-	text = plain.Value(text)
+	text = textfile.Value(text)
 	if text == "" {
 		return "", fmt.Errorf("%s: it is empty; want the password of %s", c.settings.PasswordFile, c.settings.Bind)
 	}

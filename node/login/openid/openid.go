@@ -60,7 +60,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/node/login/internal/trust"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
@@ -133,14 +133,14 @@ func (p *Provider) secret() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := plain.Text(contents)
-	if err == nil && plain.Value(text) == "" {
+	text, err := textfile.Text(contents)
+	if err == nil && textfile.Value(text) == "" {
 		err = errors.New("it is empty; want the secret that the provider has given")
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", p.settings.SecretFile, err)
 	}
-	return plain.Value(text), nil
+	return textfile.Value(text), nil
 }
 
 // discover returns the provider's metadata, from the cache if possible.

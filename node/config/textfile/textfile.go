@@ -1,5 +1,5 @@
-// Package plain decodes text files in the encodings that editors save them in.
-package plain
+// Package textfile decodes text files in the encodings that editors save them in.
+package textfile
 
 import (
 	"bytes"
