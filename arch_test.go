@@ -52,7 +52,7 @@ var engines = map[string]string{
 	"geo/dns/zone":                 "what the zone says is tested without a message",
 	"geo/place":                    "the same nodes and the same client give the same order everywhere",
 	"geo/ratelimit":                "buckets refill by the time that is passed in",
-	"node/cert/acme/plan":          "who orders a certificate when is tested over years of virtual time",
+	"node/cert/acme/issuance":      "who orders a certificate when is tested over years of virtual time",
 	"node/audit":                   "an entry is a value",
 	"node/doctor":                  "what is wrong follows from what is known",
 	"node/edge/ice":                "when to check, answer and nominate is tested in virtual time",

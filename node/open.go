@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/address/discovery"
 	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference/transports"
 	"github.com/atoll-mesh/atoll/node/config/secret"
@@ -199,7 +199,7 @@ func (n *Node) openStore() (err error) {
 func (n *Node) openCertificates(hasPeers bool) error {
 	n.acme = acme.New(acme.Config{
 		Options: acmeOptions(&n.cfg), Domain: n.cfg.Domain, Self: n.name, ExpectPeers: hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
-		Nodes: func() []plan.Node { return tlscert.ACMENodes(n.cluster.Alive()) }, Custody: n.custody,
+		Nodes: func() []issuance.Node { return tlscert.ACMENodes(n.cluster.Alive()) }, Custody: n.custody,
 	})
 	n.secrets.Retire(n.acme.Retired)
 	n.certs = tlscert.New(tlscert.Config{

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/node/doctor"
 )
 
@@ -22,9 +22,9 @@ func (n *Node) liveSecrets() map[identity.Name][]identity.Fingerprint {
 	return live
 }
 
-func (n *Node) custody() plan.Custody {
+func (n *Node) custody() issuance.Custody {
 	secrets, removed := n.secrets.Held()
-	return plan.Custody{Secrets: secrets, Removed: removed, Nodes: slices.Collect(maps.Values(n.liveSecrets()))}
+	return issuance.Custody{Secrets: secrets, Removed: removed, Nodes: slices.Collect(maps.Values(n.liveSecrets()))}
 }
 
 func (n *Node) secretFacts() doctor.Secrets {

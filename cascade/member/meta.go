@@ -32,7 +32,7 @@ type Meta struct {
 	// DNS is set if the node serves DNS for the domain: at the Media and Link addresses in DNSAt, or at all of them if that is empty.
 	DNS   bool
 	DNSAt []netip.Addr
-	// Authority identifies the CA at which the node orders the cluster's certificates (node/cert/acme/plan); 0 for none.
+	// Authority identifies the CA at which the node orders the cluster's certificates (node/cert/acme/issuance); 0 for none.
 	Authority uint32
 	// Bindings is the digest of the node's rules that bind rooms to regions, 0 for none.
 	Bindings uint32

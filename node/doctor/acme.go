@@ -3,13 +3,13 @@ package doctor
 import (
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // ACME is the status of the cluster's certificate orders. Without a CA, Next has no node.
 type ACME struct {
-	Last plan.Order
-	Next plan.Plan
+	Last issuance.Order
+	Next issuance.Plan
 }
 
 // checkSelfSigned reports on a self-signed certificate.
@@ -37,7 +37,7 @@ func checkRenewal(now time.Time, f Facts) []Check {
 }
 
 func describeFailure(now time.Time, o ACME) string {
-	text := plan.CAName(o.Last.Directory) + " issued no new one: " + o.Last.Error
+	text := issuance.CAName(o.Last.Directory) + " issued no new one: " + o.Last.Error
 	if o.Next.By == "" {
 		return text + "; no live node orders any more (--acme)"
 	}

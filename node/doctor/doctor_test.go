@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 var noon = time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC)
@@ -89,13 +89,13 @@ func TestFindings(t *testing.T) {
 		"not the node's": {func(f *Facts) { f.Certificate.MissingNames = []string{"n.meet.example.org"} }, "certificate", Warn, "cannot measure", "*."},
 		"self-signed":    {func(f *Facts) { f.Certificate.SelfSigned = true }, "certificate", Warn, "browsers warn", "--tls-cert"},
 		"ordered": {func(f *Facts) {
-			f.Certificate.SelfSigned, f.ACME.Next = true, plan.Plan{By: "n", At: noon.Add(time.Minute)}
+			f.Certificate.SelfSigned, f.ACME.Next = true, issuance.Plan{By: "n", At: noon.Add(time.Minute)}
 		}, "certificate", Warn, "n orders one at 12:01 UTC", "minute"},
 		"refused": {func(f *Facts) {
 			f.Certificate.SelfSigned, f.ACME = true, refused(f.Domain, "unauthorized")
 		}, "certificate", Fail, "ca.example issued no new one: the CA's message; n tries again at 13:00 UTC on 2026-11-29", "--https :443"},
 		"not renewed": {func(f *Facts) {
-			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, plan.CAUnreachable)
+			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, issuance.CAUnreachable)
 		}, "certificate", Warn, "the certificate was not renewed, and expires on 2027-01-28: ca.example issued no new one", "can reach https://ca.example/dir"},
 		"not delegated": {func(f *Facts) {
 			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, "dns")
@@ -109,7 +109,7 @@ func TestFindings(t *testing.T) {
 		}, "certificate", Warn, "cannot measure", "--dns"},
 		"ACME with a name on order": {func(f *Facts) {
 			f.Certificate.FromACME, f.Certificate.MissingNames = true, []string{"eu.example.org"}
-			f.ACME.Next = plan.Plan{By: "n", Names: []string{f.Domain, "eu.example.org"}}
+			f.ACME.Next = issuance.Plan{By: "n", Names: []string{f.Domain, "eu.example.org"}}
 		}, "certificate", Warn, "does not cover eu.example.org", "n orders one for meet.example.org, eu.example.org now"},
 		"not for --node-url": {func(f *Facts) { f.Certificate.MissingNames = []string{"eu.example.org"} }, "certificate", Warn, "cannot measure", "also covers eu.example.org"},
 		"issued by a private CA": {func(f *Facts) {
@@ -170,8 +170,8 @@ func TestFindings(t *testing.T) {
 // refused returns a failed order.
 func refused(domain, problem string) ACME {
 	return ACME{
-		Last: plan.Order{Directory: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "the CA's message"},
-		Next: plan.Plan{By: "n", At: noon.Add(time.Hour)},
+		Last: issuance.Order{Directory: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "the CA's message"},
+		Next: issuance.Plan{By: "n", At: noon.Add(time.Hour)},
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // Binding ties the ACME account to an account on the CA's site (External Account Binding, RFC 8555 7.3.4).
@@ -23,11 +23,11 @@ type Binding struct {
 
 // storedAccount is the store entry of the account that all nodes use.
 type storedAccount struct {
-	Directory string      `json:"authority"`
-	Key       []byte      `json:"key"`               // PKCS #8
-	KeyID     string      `json:"binding,omitempty"` // of the external account
-	Email     string      `json:"email,omitempty"`   // as last sent to the CA
-	Label     *plan.Label `json:"label,omitempty"`   // of Key
+	Directory string          `json:"authority"`
+	Key       []byte          `json:"key"`               // PKCS #8
+	KeyID     string          `json:"binding,omitempty"` // of the external account
+	Email     string          `json:"email,omitempty"`   // as last sent to the CA
+	Label     *issuance.Label `json:"label,omitempty"`   // of Key
 }
 
 // account returns the cluster's account, and whether it was registered just now. An existing account is only looked up,
@@ -111,7 +111,7 @@ func (o *activeOrder) contact() []string {
 func accountError(err error) error {
 	err = fmt.Errorf("account: %w", err)
 	if k := failureKind(err); k == "unauthorized" || k == "malformed" {
-		return failure{plan.AccountRefused, err}
+		return failure{issuance.AccountRefused, err}
 	}
 	return err
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/lww"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
@@ -84,7 +84,7 @@ func TestPrivateCA(t *testing.T) {
 	a := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 	http.DefaultTransport = system
 	s := service(w, "a", a.URL)
-	if last := order(t, s, domain); last.Problem != plan.CAUntrusted || !strings.Contains(last.Remedy(), "--acme-ca-file") {
+	if last := order(t, s, domain); last.Problem != issuance.CAUntrusted || !strings.Contains(last.Remedy(), "--acme-ca-file") {
 		t.Errorf("%+v: %s", last, last.Remedy())
 	}
 	root := testfile.Read(t, a.Root)

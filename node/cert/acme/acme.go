@@ -1,5 +1,5 @@
 // Package acme obtains the certificate that all nodes of a cluster present, from a public or private certificate
-// authority (CA), using ACME (RFC 8555). It is the driver of github.com/mholt/acmez; node/cert/acme/plan decides which
+// authority (CA), using ACME (RFC 8555). It is the driver of github.com/mholt/acmez; node/cert/acme/issuance decides which
 // node orders, and when.
 //
 // No CA is contacted unless [Options.Directory] names one. By ordering, the operator agrees to the CA's terms of
@@ -10,9 +10,9 @@
 // These entries are in the replicated store (node/mesh/store):
 //
 //	acme account      the account key, so that all nodes use one account
-//	acme order        the last order (plan.Order)
+//	acme order        the last order (issuance.Order)
 //	acme challenges   the pending challenges while an order is in progress
-//	acme certificate  the certificate with its key (plan.Certificate)
+//	acme certificate  the certificate with its key (issuance.Certificate)
 //
 // A node that does not order has them too: it presents the certificate and answers challenges, because the CA may
 // contact any node.
@@ -28,7 +28,7 @@
 //
 // The domain with its wildcard uses the first. Any other name uses one of the last two, and the other if that fails.
 // After any failure the previous certificate stays in use. Failure kinds are the problem types of RFC 8555 6.7 without
-// their namespace, and the constants of package plan.
+// their namespace, and the constants of package issuance.
 //
 // # Account
 //
@@ -37,7 +37,7 @@
 //
 // # Removed secrets
 //
-// Both keys carry a plan.Label. Once a secret on it is removed, one order changes the account's key and gets a new
+// Both keys carry a issuance.Label. Once a secret on it is removed, one order changes the account's key and gets a new
 // certificate, and then revokes the old one.
 package acme
 
@@ -54,7 +54,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // Names of the entries in the replicated store.
@@ -81,9 +81,9 @@ type Config struct {
 
 	Domain      string
 	Self        identity.Name
-	Nodes       func() []plan.Node  // the live nodes, including this one
-	ExpectPeers bool                // the node is configured to be in a cluster
-	Custody     func() plan.Custody // nil: keys are never replaced
+	Nodes       func() []issuance.Node  // the live nodes, including this one
+	ExpectPeers bool                    // the node is configured to be in a cluster
+	Custody     func() issuance.Custody // nil: keys are never replaced
 	Store       Store
 	Log         *slog.Logger
 }
@@ -143,10 +143,10 @@ func (s *Service) latestOptions() (options Options, since time.Time) {
 
 // State is the status of certificate ordering.
 type State struct {
-	plan.Plan
-	Last plan.Order
+	issuance.Plan
+	Last issuance.Order
 	// Current is the cluster's certificate. It has no names if there is none.
-	Current plan.Certificate
+	Current issuance.Certificate
 	// Exposed says that holders of a removed secret may know the key of the certificate or of the account.
 	Exposed bool
 }
@@ -159,7 +159,7 @@ func (s *Service) State() State {
 	custody := s.custody()
 	state.Current, state.Exposed = c, custody.Exposed(c.Key, c.Label) || custody.Exposed(a.Key, a.Label)
 	_, reconfigured := s.latestOptions()
-	state.Plan = plan.Next(plan.View{
+	state.Plan = issuance.Next(issuance.View{
 		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.started, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
 		Reconfigured: reconfigured,
 		Custody:      custody, Exposed: state.Exposed,
@@ -196,7 +196,7 @@ func (s *Service) Run(ctx context.Context) {
 
 // Certificate returns the cluster's certificate, or nil if there is none for the domain.
 func (s *Service) Certificate() *tls.Certificate {
-	var c plan.Certificate
+	var c issuance.Certificate
 	if !s.cfg.Store.Read(certificateEntry, &c) || len(c.Chain) == 0 {
 		return nil
 	}
@@ -212,7 +212,7 @@ func (s *Service) Certificate() *tls.Certificate {
 	return s.current
 }
 
-func assemble(c plan.Certificate, domain string) (*tls.Certificate, error) {
+func assemble(c issuance.Certificate, domain string) (*tls.Certificate, error) {
 	leaf, err := x509.ParseCertificate(c.Chain[0])
 	if err != nil {
 		return nil, fmt.Errorf("read the certificate: %w", err)

@@ -19,7 +19,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 	"github.com/atoll-mesh/atoll/tools/testconn"
 )
@@ -52,8 +52,8 @@ func (w *sharedStore) Broadcast(context.Context) []identity.Name { return nil }
 func (w *sharedStore) Synced() bool                              { return true }
 
 func service(w *sharedStore, self identity.Name, url string) *Service {
-	return New(Config{Options: Options{Directory: url}, Domain: domain, Self: self, Store: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []plan.Node {
-		return []plan.Node{{Name: "a", DirectoryHash: plan.HashDirectory(url)}}
+	return New(Config{Options: Options{Directory: url}, Domain: domain, Self: self, Store: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []issuance.Node {
+		return []issuance.Node{{Name: "a", DirectoryHash: issuance.HashDirectory(url)}}
 	}})
 }
 
@@ -79,9 +79,9 @@ func serve(t *testing.T, s *Service, http1, alpn bool) (int, int) {
 }
 
 // order has a node order a certificate for names, and returns the result.
-func order(t *testing.T, s *Service, names ...string) plan.Order {
+func order(t *testing.T, s *Service, names ...string) issuance.Order {
 	t.Helper()
-	s.order(t.Context(), plan.Plan{By: "a", Names: names})
+	s.order(t.Context(), issuance.Plan{By: "a", Names: names})
 	return s.State().Last
 }
 
@@ -218,7 +218,7 @@ func TestFailures(t *testing.T) {
 		message string
 		until   time.Duration
 	}{
-		{"CA unreachable", &broken, []string{domain}, plan.CAUnreachable, "EOF", 0},
+		{"CA unreachable", &broken, []string{domain}, issuance.CAUnreachable, "EOF", 0},
 		{"rate limited", &limited, []string{domain}, "rateLimited", "too many certificates already issued", 2 * time.Hour},
 		{"does not find the TXT record", nil, []string{domain, "*." + domain}, "unauthorized", "", 0},
 	} {

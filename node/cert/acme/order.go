@@ -22,7 +22,7 @@ import (
 	"github.com/mholt/acmez/v3"
 	"github.com/mholt/acmez/v3/acme"
 
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 const (
@@ -34,12 +34,12 @@ const (
 )
 
 // order places the planned order and records the result.
-func (s *Service) order(ctx context.Context, p plan.Plan) {
-	last := plan.Order{By: s.cfg.Self, Directory: s.cfg.Directory, Names: p.Names, Began: time.Now(), Failures: p.Failures}
+func (s *Service) order(ctx context.Context, p issuance.Plan) {
+	last := issuance.Order{By: s.cfg.Self, Directory: s.cfg.Directory, Names: p.Names, Began: time.Now(), Failures: p.Failures}
 	s.recordOrder(last, p)
 	s.broadcast(ctx) // so that no other node starts an order
 	s.cfg.Log.Info("ordering a certificate", "authority", s.cfg.Directory, "names", p.Names)
-	limited, cancel := context.WithTimeout(ctx, plan.OrderTimeout)
+	limited, cancel := context.WithTimeout(ctx, issuance.OrderTimeout)
 	defer cancel()
 	o := &activeOrder{Service: s, next: s.transport(), replace: p.Replace}
 	c, err := o.obtain(limited, p)
@@ -107,26 +107,26 @@ var (
 )
 
 // obtain orders the certificate of a plan.
-func (o *activeOrder) obtain(ctx context.Context, p plan.Plan) (plan.Certificate, error) {
+func (o *activeOrder) obtain(ctx context.Context, p issuance.Plan) (issuance.Certificate, error) {
 	client := o.solver(p.Names)
 	if err := o.readDirectory(ctx, client.Client); err != nil {
-		return plan.Certificate{}, err
+		return issuance.Certificate{}, err
 	}
 	account, fresh, err := o.account(ctx, client.Client)
 	if err != nil {
-		return plan.Certificate{}, err
+		return issuance.Certificate{}, err
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return plan.Certificate{}, err
+		return issuance.Certificate{}, err
 	}
 	csr, err := acmez.NewCSR(key, p.Names)
 	if err != nil {
-		return plan.Certificate{}, err
+		return issuance.Certificate{}, err
 	}
 	order, err := acmez.OrderParametersFromCSR(account, csr)
 	if err != nil {
-		return plan.Certificate{}, err
+		return issuance.Certificate{}, err
 	}
 	order.Profile = o.cfg.Profile
 	if p.Failures == 0 && !fresh { // after a failure, this field may be what the CA rejects
@@ -134,10 +134,10 @@ func (o *activeOrder) obtain(ctx context.Context, p plan.Plan) (plan.Certificate
 	}
 	chains, err := client.ObtainCertificate(ctx, order)
 	if err != nil {
-		return plan.Certificate{}, err
+		return issuance.Certificate{}, err
 	}
 	if len(chains) == 0 {
-		return plan.Certificate{}, errors.New("the CA returned no certificate")
+		return issuance.Certificate{}, errors.New("the CA returned no certificate")
 	}
 	return pack(o.cfg.Directory, chains[0].ChainPEM, key)
 }
@@ -146,7 +146,7 @@ func (o *activeOrder) obtain(ctx context.Context, p plan.Plan) (plan.Certificate
 func (o *activeOrder) solver(names []string) acmez.Client {
 	solvers := map[string]acmez.Solver{acme.ChallengeTypeHTTP01: o, acme.ChallengeTypeTLSALPN01: o}
 	var transport http.RoundTripper = o
-	if plan.HasWildcard(names) {
+	if issuance.HasWildcard(names) {
 		solvers[acme.ChallengeTypeDNS01] = o
 		transport = challengeFilter{next: o, domain: o.cfg.Domain}
 	}
@@ -164,14 +164,14 @@ func (o *activeOrder) readDirectory(ctx context.Context, client *acme.Client) er
 		o.caa = append(o.caa, truncate(identity))
 	}
 	if _, offered := meta.Profiles[o.cfg.Profile]; !offered && o.cfg.Profile != "" {
-		return failure{plan.InvalidProfile, fmt.Errorf("the CA has no profile %q; it offers %q", o.cfg.Profile, slices.Sorted(maps.Keys(meta.Profiles)))}
+		return failure{issuance.InvalidProfile, fmt.Errorf("the CA has no profile %q; it offers %q", o.cfg.Profile, slices.Sorted(maps.Keys(meta.Profiles)))}
 	}
 	return nil
 }
 
 // replaces returns the previous certificate. CAs that support this exempt the order from rate limits (RFC 9773 5).
 func (o *activeOrder) replaces(ctx context.Context, client *acme.Client) *x509.Certificate {
-	var previous plan.Certificate
+	var previous issuance.Certificate
 	directory, err := client.GetDirectory(ctx)
 	if err != nil || directory.RenewalInfo == "" || !o.cfg.Store.Read(certificateEntry, &previous) || previous.Directory != o.cfg.Directory || len(previous.Chain) == 0 {
 		return nil
@@ -183,8 +183,8 @@ func (o *activeOrder) replaces(ctx context.Context, client *acme.Client) *x509.C
 	return leaf
 }
 
-func pack(directory string, chain []byte, key crypto.Signer) (plan.Certificate, error) {
-	c := plan.Certificate{Directory: directory}
+func pack(directory string, chain []byte, key crypto.Signer) (issuance.Certificate, error) {
+	c := issuance.Certificate{Directory: directory}
 	for {
 		var block *pem.Block
 		block, chain = pem.Decode(chain)
@@ -274,11 +274,11 @@ func failureKind(err error) string {
 		return f.kind
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return plan.CAUntrusted
+		return issuance.CAUntrusted
 	}
 	var problem acme.Problem
 	if !errors.As(err, &problem) {
-		return plan.CAUnreachable
+		return issuance.CAUnreachable
 	}
 	if problem.Type == acme.ProblemTypeCompound && len(problem.Subproblems) > 0 {
 		problem = problem.Subproblems[0].Problem

@@ -12,7 +12,7 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // renewalInfoInterval is how often the CA's renewal information is polled. Let's Encrypt asks for six hours.
@@ -35,7 +35,7 @@ func (s *Service) transport() http.RoundTripper {
 
 // checkRenewalInfo asks whether the CA wants the certificate renewed early (ARI, RFC 9773), as it does before a mass
 // revocation.
-func (s *Service) checkRenewalInfo(ctx context.Context, c plan.Certificate) {
+func (s *Service) checkRenewalInfo(ctx context.Context, c issuance.Certificate) {
 	if c.Directory != s.cfg.Directory || len(c.Chain) == 0 {
 		return
 	}
@@ -50,7 +50,7 @@ func (s *Service) checkRenewalInfo(ctx context.Context, c plan.Certificate) {
 		s.cfg.Log.Debug("the CA gives no renewal information", "authority", s.cfg.Directory, "error", err)
 		return
 	}
-	var latest plan.Certificate // another node may have ordered a new one in the meantime
+	var latest issuance.Certificate // another node may have ordered a new one in the meantime
 	if s.cfg.Store.Read(certificateEntry, &latest) && slices.EqualFunc(latest.Chain, c.Chain, bytes.Equal) && info.SuggestedWindow.End.Before(c.RenewAt()) {
 		c.SuggestedRenewal = info.SelectedTime
 		s.write(certificateEntry, c)

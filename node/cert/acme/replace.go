@@ -15,20 +15,20 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // syncGrace is how long after its start a node's replica may still hold older keys than the cluster.
 const syncGrace = 10 * time.Second
 
-func (s *Service) custody() plan.Custody {
+func (s *Service) custody() issuance.Custody {
 	if s.cfg.Custody == nil {
-		return plan.Custody{}
+		return issuance.Custody{}
 	}
 	return s.cfg.Custody()
 }
 
-func (s *Service) storedKeys() (c plan.Certificate, a storedAccount) {
+func (s *Service) storedKeys() (c issuance.Certificate, a storedAccount) {
 	s.cfg.Store.Read(certificateEntry, &c)
 	s.cfg.Store.Read(accountEntry, &a)
 	return c, a
@@ -37,7 +37,7 @@ func (s *Service) storedKeys() (c plan.Certificate, a storedAccount) {
 // Retired returns the secrets from whose holders the stored keys must be kept, by the word of a node that holds the given secret.
 func (s *Service) Retired(by identity.Secret) []identity.Fingerprint {
 	c, a := s.storedKeys()
-	return slices.Concat(plan.Retired(c.Key, c.Label, by), plan.Retired(a.Key, a.Label, by))
+	return slices.Concat(issuance.Retired(c.Key, c.Label, by), issuance.Retired(a.Key, a.Label, by))
 }
 
 // widenLabels records that the holders of an added secret can read the keys too.
@@ -56,7 +56,7 @@ func (s *Service) widenLabels(now time.Time) {
 }
 
 // recordOrder writes an order with a label, so that one which a stolen node has made up cannot delay the replacement of the keys.
-func (s *Service) recordOrder(o plan.Order, p plan.Plan) {
+func (s *Service) recordOrder(o issuance.Order, p issuance.Plan) {
 	if p.Replace {
 		o.Label = s.custody().Label(o.Terms(), nil)
 	}
@@ -90,7 +90,7 @@ func (o *activeOrder) replaceAccountKey(ctx context.Context, client *acme.Client
 }
 
 // revokeExposed revokes a certificate that has been replaced, if holders of a removed secret know its key.
-func (s *Service) revokeExposed(ctx context.Context, c plan.Certificate) {
+func (s *Service) revokeExposed(ctx context.Context, c issuance.Certificate) {
 	if len(c.Chain) == 0 || !s.custody().Exposed(c.Key, c.Label) {
 		return
 	}
@@ -101,7 +101,7 @@ func (s *Service) revokeExposed(ctx context.Context, c plan.Certificate) {
 	s.cfg.Log.Info("the previous certificate is revoked, because holders of a removed secret know its key")
 }
 
-func (s *Service) revoke(ctx context.Context, c plan.Certificate) error {
+func (s *Service) revoke(ctx context.Context, c issuance.Certificate) error {
 	switch {
 	case c.Directory != s.cfg.Directory:
 		return errors.New("it is from another CA")

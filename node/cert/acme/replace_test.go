@@ -9,7 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/tools/fake/pebble"
 )
 
@@ -21,8 +21,8 @@ func TestRemovedSecretReplacesTheKeysOnce(t *testing.T) {
 			ca := pebble.Start(t, pebble.Config{HTTP: clear, TLS: secure, Resolver: pebble.Resolver(t)})
 			s := service(w, "a", ca.URL)
 			s.started = time.Time{}
-			var custody plan.Custody
-			s.cfg.Custody = func() plan.Custody { return custody }
+			var custody issuance.Custody
+			s.cfg.Custody = func() issuance.Custody { return custody }
 			type ring = []identity.Secret
 			tick := func(own, peer ring, wantOrders int) {
 				t.Helper()
@@ -47,7 +47,7 @@ func TestRemovedSecretReplacesTheKeysOnce(t *testing.T) {
 				certificate.Label.Readers, account.Label = identity.Fingerprints(ring{next}), nil
 				s.write(certificateEntry, certificate)
 				s.write(accountEntry, account)
-				s.write(orderEntry, plan.Order{By: "a", Directory: ca.URL, Began: time.Now(), Ended: time.Now(), Failures: 9, RetryAfter: time.Now().Add(time.Hour)})
+				s.write(orderEntry, issuance.Order{By: "a", Directory: ca.URL, Began: time.Now(), Ended: time.Now(), Failures: 9, RetryAfter: time.Now().Add(time.Hour)})
 			}
 			if how != "rotated" { // which even a node notices that never had the old secret
 				custody.Removed = identity.Fingerprints(ring{old})

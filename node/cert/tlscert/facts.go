@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/cert"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // Facts describes the certificate for browsers. The fields are those of doctor.Certificate.
@@ -18,7 +18,7 @@ type Facts struct {
 }
 
 // Orders returns the last ACME order and the plan for the next.
-func (s *Service) Orders() (plan.Order, plan.Plan) {
+func (s *Service) Orders() (issuance.Order, issuance.Plan) {
 	state := s.cfg.ACME.State()
 	return state.Last, state.Plan
 }

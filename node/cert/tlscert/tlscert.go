@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/cert"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 )
 
 // Config describes the node and the sources of its certificates.
@@ -105,13 +105,13 @@ func (s *Service) requiredNames() []string {
 }
 
 // ACMENodes converts the live members to the input of the ACME planner.
-func ACMENodes(alive []member.Member) (nodes []plan.Node) {
+func ACMENodes(alive []member.Member) (nodes []issuance.Node) {
 	for _, m := range alive {
 		host := ""
 		if u, err := url.Parse(m.URL); err == nil && u.Scheme == "https" && net.ParseIP(u.Hostname()) == nil {
 			host = u.Hostname()
 		}
-		nodes = append(nodes, plan.Node{Host: host, Name: m.Name, Started: time.UnixMilli(int64(m.Started)), DirectoryHash: m.Authority, DNS: m.DNS, Draining: m.Drain})
+		nodes = append(nodes, issuance.Node{Host: host, Name: m.Name, Started: time.UnixMilli(int64(m.Started)), DirectoryHash: m.Authority, DNS: m.DNS, Draining: m.Drain})
 	}
 	return nodes
 }
@@ -121,5 +121,5 @@ func DirectoryHash(domain, directory string) uint32 {
 	if domain == "localhost" {
 		return 0
 	}
-	return plan.HashDirectory(directory)
+	return issuance.HashDirectory(directory)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/node/address"
-	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
@@ -73,7 +73,7 @@ type Sites interface {
 type Certificates interface {
 	Current() *tls.Certificate
 	Facts() tlscert.Facts
-	Orders() (last plan.Order, next plan.Plan)
+	Orders() (last issuance.Order, next issuance.Plan)
 }
 
 // Rooms are the conferences of this node.

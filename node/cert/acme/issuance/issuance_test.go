@@ -1,4 +1,4 @@
-package plan
+package issuance
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-// Package plan decides which node of a cluster orders the next certificate, for which names, and when. It is an engine:
+// Package issuance decides which node of a cluster orders the next certificate, for which names, and when. It is an engine:
 // all nodes have the same certificate, the same last order and nearly the same list of live nodes, so they all compute
 // the same [Plan] without coordination.
 //
@@ -31,7 +31,7 @@
 // the domain's wildcard, which needs DNS-01 (RFC 8555 8.4). One name that does not resolve fails the whole order. So
 // when there is nothing to lose, or the certificate is about to expire, retries cycle through smaller sets: all names,
 // the domain with its wildcard, the domain alone.
-package plan
+package issuance
 
 import (
 	"cmp"
