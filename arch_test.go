@@ -143,7 +143,7 @@ var engines = map[string]string{
 	"node/record/webm":          "a file is repaired after a cut at any byte, without a disk",
 
 	"node/record/archive/catalog":   "which recordings exceed a limit follows from their records and the time",
-	"node/record/archive/link":      "a link is bytes, a key and a time",
+	"node/record/archive/sharelink": "a link is bytes, a key and a time",
 	"node/record/archive/reconcile": "that no part is lost is tested over random orders of steps and crashes",
 
 	"signaling/stream/internal/bosh": "which response carries what is tested with the time as an argument",

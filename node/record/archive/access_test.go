@@ -12,8 +12,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/audit"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
 
 func TestResponseFollowsWhatTheNodesKnow(t *testing.T) {
@@ -72,7 +72,7 @@ func TestEveryOriginMayReadAndNobodyMayCache(t *testing.T) {
 			}
 		}
 		equal(t, "audited without a file", n.trail, nil)
-		n.Archive.cfg.Guard = guardFunc(func(link.Grant, string) error { return link.ErrNeedsLogin })
+		n.Archive.cfg.Guard = guardFunc(func(sharelink.Grant, string) error { return sharelink.ErrNeedsLogin })
 		w := httptest.NewRecorder()
 		n.ServeFile(w, httptest.NewRequest(http.MethodGet, "/", nil), testID, fileInfo)
 		equal(t, "caching for the operator", w.Header().Get("Cache-Control"), "no-store")
@@ -128,7 +128,7 @@ func TestNodeOutsideRedirectsEvenForItsOwnCopy(t *testing.T) {
 func TestAuditTellsPlayingFromDownloading(t *testing.T) {
 	withPeer(t, func(t *testing.T, n *solo) {
 		n.answer(opFind, having(copyIn(reconcile.Stored)))
-		n.Archive.cfg.HolderOf = func(g link.Grant) (audit.Party, bool) {
+		n.Archive.cfg.HolderOf = func(g sharelink.Grant) (audit.Party, bool) {
 			return audit.Party{Kind: audit.User, ID: "ada"}, g.Holder != ""
 		}
 		plain, personal := n.Link(time.Now(), testID), n.PersonalLink(time.Now(), testID, otherHolder)

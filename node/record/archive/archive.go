@@ -15,8 +15,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/record/archive/spool"
 	"github.com/atoll-mesh/atoll/node/record/archive/storage"
 	"github.com/atoll-mesh/atoll/node/record/render"
@@ -48,7 +48,7 @@ type Config struct {
 
 	// Audit gets the accesses to files, before they are sent, and the deletions. HolderOf says for whom a link was made, and may be nil.
 	Audit    audit.Func
-	HolderOf func(link.Grant) (audit.Party, bool)
+	HolderOf func(sharelink.Grant) (audit.Party, bool)
 
 	Self    identity.Name
 	Keyring *identity.Keyring
@@ -78,11 +78,11 @@ type Exporter interface {
 
 // Guard applies the rules that owners have set for the links to their recordings. Its methods must not block.
 type Guard interface {
-	// Generation returns the [link.Grant].Generation of new links.
+	// Generation returns the [sharelink.Grant].Generation of new links.
 	Generation(id string) int64
-	// Check returns an error of package link if a link does not open, and any other if that cannot be decided now. room is the local part of the
+	// Check returns an error of package sharelink if a link does not open, and any other if that cannot be decided now. room is the local part of the
 	// JID that was recorded, or "" while that is unknown.
-	Check(g link.Grant, room string) error
+	Check(g sharelink.Grant, room string) error
 }
 
 // Cluster is this node's view of the cluster.
@@ -289,16 +289,16 @@ type Link struct {
 func (a *Archive) Link(now time.Time, id string) Link { return a.link(now, id, "") }
 
 func (a *Archive) link(now time.Time, id, holder string) Link {
-	g := link.Grant{ID: id, Holder: holder, Expires: now.Add(cmp.Or(a.state.Load().LinkLifetime, defaultLinkLifetime))}
+	g := sharelink.Grant{ID: id, Holder: holder, Expires: now.Add(cmp.Or(a.state.Load().LinkLifetime, defaultLinkLifetime))}
 	if a.cfg.Guard != nil {
 		g.Generation = a.cfg.Guard.Generation(id)
 	}
 	return a.sign(g)
 }
 
-func (a *Archive) sign(g link.Grant) Link {
+func (a *Archive) sign(g sharelink.Grant) Link {
 	g.Expires = g.Expires.Truncate(time.Second).UTC()
-	token := link.Key(a.links()[0]).Sign(g)
+	token := sharelink.Key(a.links()[0]).Sign(g)
 	return Link{Token: token, URL: a.state.Load().Site + "/static/recording.html#" + token, Expires: g.Expires}
 }
 

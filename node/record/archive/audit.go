@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/atoll-mesh/atoll/node/audit"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
 
 // access returns the entry for a request that gets a file. A player makes many requests, and a resumed download several, which count as one.
@@ -14,7 +14,7 @@ func (a *Archive) access(r *http.Request, q request, jid string) audit.Entry {
 	e := audit.Entry{Actor: audit.ActorOf(r.Context()), Action: audit.DownloadRecording, Target: audit.Party{Kind: audit.Recording, ID: q.id}, Room: jid, Detail: q.name}
 	if q.token != "" {
 		address := e.Actor.Address
-		e.Actor = audit.Party{Kind: audit.Link, ID: link.Digest(q.grant, q.token)}
+		e.Actor = audit.Party{Kind: audit.Link, ID: sharelink.Digest(q.grant, q.token)}
 		if a.cfg.HolderOf != nil {
 			if holder, known := a.cfg.HolderOf(q.grant); known {
 				e.Actor = holder
@@ -62,5 +62,5 @@ func (a *Archive) recordDeletion(ctx context.Context, id string, s survey) {
 
 // Label returns the actor that the audit trail shows for the use of a link without a holder.
 func (l Link) Label() string {
-	return audit.Party{Kind: audit.Link, ID: link.Digest(link.Grant{}, l.Token)}.Label()
+	return audit.Party{Kind: audit.Link, ID: sharelink.Digest(sharelink.Grant{}, l.Token)}.Label()
 }

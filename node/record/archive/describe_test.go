@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
 
 func TestDescribe(t *testing.T) {
@@ -57,17 +57,17 @@ func TestEraseReachesANodeThatWasForgotten(t *testing.T) {
 	})
 }
 
-type guardFunc func(g link.Grant, room string) error
+type guardFunc func(g sharelink.Grant, room string) error
 
-func (guardFunc) Generation(string) int64                 { return 7 }
-func (f guardFunc) Check(g link.Grant, room string) error { return f(g, room) }
+func (guardFunc) Generation(string) int64                      { return 7 }
+func (f guardFunc) Check(g sharelink.Grant, room string) error { return f(g, room) }
 
 func TestGuardCoversEveryFile(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		var refusal error
 		var ofRoom string
 		n := c.add(func(cfg *Config) {
-			cfg.Guard = guardFunc(func(g link.Grant, room string) error {
+			cfg.Guard = guardFunc(func(g sharelink.Grant, room string) error {
 				if g.Generation != 7 || room != ofRoom {
 					return nil
 				}
@@ -77,7 +77,7 @@ func TestGuardCoversEveryFile(t *testing.T) {
 		recordFor(time.Second, testID, n)
 		pass(30 * time.Second)
 		statuses := map[error]int{
-			link.ErrNeedsLogin: http.StatusUnauthorized, link.ErrRevoked: http.StatusForbidden, link.ErrDeleted: http.StatusNotFound, errClosed: http.StatusServiceUnavailable,
+			sharelink.ErrNeedsLogin: http.StatusUnauthorized, sharelink.ErrRevoked: http.StatusForbidden, sharelink.ErrDeleted: http.StatusNotFound, errClosed: http.StatusServiceUnavailable,
 		}
 		for _, ofRoom = range []string{"", testRoom[:strings.Index(testRoom, "@")]} {
 			for refusal = range statuses {

@@ -19,7 +19,7 @@
 // If the recording is kept in several copies, info.json lists them as "copies":[{"copy","seconds","bytes"}], and ?copy= chooses one for any file.
 //
 // Files are served with single ranges, and as attachments with ?download. The state is "recording", "storing" while parts are finished or joined,
-// and "ready" as soon as one file has it all, even if that is still in a spool. The status is 403 for a bad or revoked token (package link), 410 for an
+// and "ready" as soon as one file has it all, even if that is still in a spool. The status is 403 for a bad or revoked token (package sharelink), 410 for an
 // expired one, 404 for an unknown or deleted recording, 409 for a file of one that goes on, and 503 if its holder may be unreachable. The token is
 // the only credential, so every origin may read. Every request also passes the [Guard], at a node that redirects it too: 401 says that the link needs a
 // login.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
 
 // Library is an archive for callers who know the IDs of their recordings: node/registry/recordings.
@@ -17,11 +17,11 @@ func LibraryOf(a *Archive) Library { return Library{a} }
 func (l Library) Link(now time.Time, id string) Link { return l.archive.Link(now, id) }
 
 // Sign returns the link that grants g.
-func (l Library) Sign(g link.Grant) Link { return l.archive.sign(g) }
+func (l Library) Sign(g sharelink.Grant) Link { return l.archive.sign(g) }
 
 // Verify returns what a link's token grants. It does not ask the guard, or whether the holder's links are revoked.
-func (l Library) Verify(now time.Time, token string) (link.Grant, error) {
-	return link.Verify(l.archive.links(), now, token)
+func (l Library) Verify(now time.Time, token string) (sharelink.Grant, error) {
+	return sharelink.Verify(l.archive.links(), now, token)
 }
 
 // Erase is [Archive.Delete] for a recording that is known to be this cluster's. It leaves the tombstones even if no node has the recording, for a node

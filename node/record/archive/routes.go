@@ -18,8 +18,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 )
@@ -57,7 +57,7 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	token, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, routePrefix), "/")
-	g, err := link.Verify(a.links(), time.Now(), token)
+	g, err := sharelink.Verify(a.links(), time.Now(), token)
 	q := request{id: g.ID, name: name, token: token, grant: g}
 	if err == nil {
 		err = q.check(a.cfg.Guard, "")
@@ -84,14 +84,14 @@ func (q request) check(guard Guard, jid string) error {
 
 func refuseLink(w http.ResponseWriter, err error) {
 	switch {
-	case errors.Is(err, link.ErrNeedsLogin):
+	case errors.Is(err, sharelink.ErrNeedsLogin):
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		http.Error(w, err.Error(), http.StatusUnauthorized)
-	case errors.Is(err, link.ErrInvalid), errors.Is(err, link.ErrRevoked):
+	case errors.Is(err, sharelink.ErrInvalid), errors.Is(err, sharelink.ErrRevoked):
 		http.Error(w, err.Error(), http.StatusForbidden)
-	case errors.Is(err, link.ErrDeleted):
+	case errors.Is(err, sharelink.ErrDeleted):
 		http.Error(w, err.Error(), http.StatusNotFound)
-	case errors.Is(err, link.ErrExpired):
+	case errors.Is(err, sharelink.ErrExpired):
 		http.Error(w, err.Error(), http.StatusGone)
 	default:
 		retryLater(w, http.StatusServiceUnavailable, err.Error())
@@ -126,7 +126,7 @@ func (a *Archive) ServeFile(w http.ResponseWriter, r *http.Request, id, name str
 type request struct {
 	id, name string
 	token    string // empty for the operator
-	grant    link.Grant
+	grant    sharelink.Grant
 }
 
 func (a *Archive) serve(w http.ResponseWriter, r *http.Request, q request) {
@@ -162,7 +162,7 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 	case err != nil:
 		return err
 	case s.revoked:
-		refuseLink(w, link.ErrRevoked)
+		refuseLink(w, sharelink.ErrRevoked)
 		return nil
 	case s.deleted[q.id], len(s.copies)+len(s.withheld)+len(s.absent)+len(s.unreadable) == 0:
 		http.Error(w, ErrNotFound.Error(), http.StatusNotFound)

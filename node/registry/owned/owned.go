@@ -22,7 +22,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -91,18 +91,18 @@ func (r Recording) RevokeLinks(now time.Time) Recording {
 	return r
 }
 
-// HostKeyOf returns the [link.Grant].HostKey of a pass that ends with the room's current host key.
+// HostKeyOf returns the [sharelink.Grant].HostKey of a pass that ends with the room's current host key.
 func HostKeyOf(room stored.Room) int64 { return room.Host + 1 }
 
 // Check returns why a link does not open the recording, or nil.
-func (r Recording) Check(room *stored.Room, g link.Grant) error {
+func (r Recording) Check(room *stored.Room, g sharelink.Grant) error {
 	switch {
 	case r.Deleted:
-		return link.ErrDeleted
+		return sharelink.ErrDeleted
 	case g.Generation < r.Generation, g.HostKey != 0 && (room == nil || g.HostKey < HostKeyOf(*room)):
-		return link.ErrRevoked
+		return sharelink.ErrRevoked
 	case !g.IsPass && r.NeedsLogin(room):
-		return link.ErrNeedsLogin
+		return sharelink.ErrNeedsLogin
 	}
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -20,26 +20,26 @@ func TestCheck(t *testing.T) {
 	for name, c := range map[string]struct {
 		r    Recording
 		room *stored.Room
-		g    link.Grant
+		g    sharelink.Grant
 		want error
 	}{
 		"without a record":            {},
-		"by its own rule":             {r: Recording{}.RequireLogin(now, open, true), room: open, want: link.ErrNeedsLogin},
-		"by its room's":               {room: closed, want: link.ErrNeedsLogin},
-		"by its deleted room's":       {r: Recording{Heir: HeirOf(*closed)}, want: link.ErrNeedsLogin},
+		"by its own rule":             {r: Recording{}.RequireLogin(now, open, true), room: open, want: sharelink.ErrNeedsLogin},
+		"by its room's":               {room: closed, want: sharelink.ErrNeedsLogin},
+		"by its deleted room's":       {r: Recording{Heir: HeirOf(*closed)}, want: sharelink.ErrNeedsLogin},
 		"the room has changed":        {r: Recording{Heir: HeirOf(*closed)}, room: open},
-		"by a later release's":        {r: Recording{Login: "co-hosts"}, want: link.ErrNeedsLogin},
+		"by a later release's":        {r: Recording{Login: "co-hosts"}, want: sharelink.ErrNeedsLogin},
 		"exempt":                      {r: Recording{}.RequireLogin(now, closed, false), room: closed},
-		"not exempt from a later one": {r: Recording{}.RequireLogin(now, open, false), room: closed, want: link.ErrNeedsLogin},
-		"a pass":                      {room: closed, g: link.Grant{IsPass: true}},
-		"a revoked link":              {r: revoked, want: link.ErrRevoked},
-		"a revoked pass":              {r: revoked, g: link.Grant{IsPass: true}, want: link.ErrRevoked},
-		"revoked twice at once":       {r: revoked.RevokeLinks(now), g: link.Grant{Generation: revoked.Generation}, want: link.ErrRevoked},
-		"a link ahead of the record":  {g: link.Grant{Generation: revoked.Generation}},
-		"a host key's pass":           {room: open, g: link.Grant{IsPass: true, HostKey: HostKeyOf(*open)}},
-		"a revoked host key's":        {room: rekeyed, g: link.Grant{IsPass: true, HostKey: HostKeyOf(*open)}, want: link.ErrRevoked},
-		"a deleted room's host key's": {g: link.Grant{IsPass: true, HostKey: HostKeyOf(*open)}, want: link.ErrRevoked},
-		"deleted":                     {r: Recording{Deleted: true}, g: link.Grant{IsPass: true}, want: link.ErrDeleted},
+		"not exempt from a later one": {r: Recording{}.RequireLogin(now, open, false), room: closed, want: sharelink.ErrNeedsLogin},
+		"a pass":                      {room: closed, g: sharelink.Grant{IsPass: true}},
+		"a revoked link":              {r: revoked, want: sharelink.ErrRevoked},
+		"a revoked pass":              {r: revoked, g: sharelink.Grant{IsPass: true}, want: sharelink.ErrRevoked},
+		"revoked twice at once":       {r: revoked.RevokeLinks(now), g: sharelink.Grant{Generation: revoked.Generation}, want: sharelink.ErrRevoked},
+		"a link ahead of the record":  {g: sharelink.Grant{Generation: revoked.Generation}},
+		"a host key's pass":           {room: open, g: sharelink.Grant{IsPass: true, HostKey: HostKeyOf(*open)}},
+		"a revoked host key's":        {room: rekeyed, g: sharelink.Grant{IsPass: true, HostKey: HostKeyOf(*open)}, want: sharelink.ErrRevoked},
+		"a deleted room's host key's": {g: sharelink.Grant{IsPass: true, HostKey: HostKeyOf(*open)}, want: sharelink.ErrRevoked},
+		"deleted":                     {r: Recording{Deleted: true}, g: sharelink.Grant{IsPass: true}, want: sharelink.ErrDeleted},
 	} {
 		if got := c.r.Check(c.room, c.g); !errors.Is(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/atoll-mesh/atoll/node/audit"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
@@ -49,7 +49,7 @@ func (s Routes) passHolder(c api.Caller, v view) string {
 }
 
 // HolderOf returns for whom a pass was made, if that is still somebody with a role.
-func (o *Owners) HolderOf(g link.Grant) (audit.Party, bool) {
+func (o *Owners) HolderOf(g sharelink.Grant) (audit.Party, bool) {
 	r, _ := o.get(g.ID)
 	candidates := []audit.Party{{Kind: audit.Operator}, {Kind: audit.User, ID: r.User}}
 	if room := o.roomOf(r); room != nil {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -43,7 +43,7 @@ func TestPassNamesItsHolderWhileTheTrailIsOn(t *testing.T) {
 		room, _ = s.rooms.Get(room.ID)
 		equal(t, "holder without a trail", s.passOf("ann", lesson).Holder, "")
 		s.trailOn = true
-		for want, pass := range map[string]link.Grant{
+		for want, pass := range map[string]sharelink.Grant{
 			"account:ann":         s.passOf("ann", lesson),
 			"account:cem":         s.passOf("cem", own),
 			"co-host:bob":         s.passOf("bob", lesson),
@@ -54,7 +54,7 @@ func TestPassNamesItsHolderWhileTheTrailIsOn(t *testing.T) {
 			holder, found := s.HolderOf(pass)
 			equal(t, "holder", []any{holder.Label(), holder.Method, found}, []any{want, "pass", true})
 		}
-		_, found := s.HolderOf(link.Grant{ID: lesson, Holder: s.passOf(operator, own).Holder})
+		_, found := s.HolderOf(sharelink.Grant{ID: lesson, Holder: s.passOf(operator, own).Holder})
 		equal(t, "found by the digest for another recording", found, false)
 	})
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -33,7 +33,7 @@ import (
 
 const operator = "0123456789abcdef0123456789abcdef"
 
-var signingKey = link.Key("key")
+var signingKey = sharelink.Key("key")
 
 // site is one node's registry and API. It plays the archive, in which every recording is two hours long, and the login, whose tokens are names or
 // name@room.
@@ -157,12 +157,12 @@ func (s *site) Erase(_ context.Context, id string) (archive.Deletion, error) {
 }
 
 func (s *site) Link(now time.Time, id string) archive.Link {
-	return s.Sign(link.Grant{ID: id, Expires: now.Add(1000 * time.Hour), Generation: s.Generation(id)})
+	return s.Sign(sharelink.Grant{ID: id, Expires: now.Add(1000 * time.Hour), Generation: s.Generation(id)})
 }
 
-func (s *site) Sign(g link.Grant) archive.Link { return archive.Link{Token: signingKey.Sign(g)} }
+func (s *site) Sign(g sharelink.Grant) archive.Link { return archive.Link{Token: signingKey.Sign(g)} }
 
-func (s *site) Verify(now time.Time, token string) (link.Grant, error) {
+func (s *site) Verify(now time.Time, token string) (sharelink.Grant, error) {
 	return signingKey.Verify(now, token)
 }
 
@@ -219,7 +219,7 @@ func (s *site) wantList(want, bearer, query string) (next string) {
 }
 
 // passOf returns what a caller's own token for a recording grants.
-func (s *site) passOf(bearer, id string) link.Grant {
+func (s *site) passOf(bearer, id string) sharelink.Grant {
 	s.t.Helper()
 	g, err := s.Verify(time.Now(), s.call(200, bearer, "GET /owned-recordings/"+id, "").Token)
 	must(s.t, err)

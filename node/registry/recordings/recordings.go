@@ -31,7 +31,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -221,7 +221,7 @@ func (o *Owners) Generation(id string) int64 {
 }
 
 // Check implements node/record/archive's Guard.
-func (o *Owners) Check(g link.Grant, name string) error {
+func (o *Owners) Check(g sharelink.Grant, name string) error {
 	if !o.rooms.IsComplete() {
 		return registry.ErrIncomplete
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -98,7 +98,7 @@ func TestRecordingsOutliveTheirRoom(t *testing.T) {
 				s.wantList("1 owner", "cem", "")
 				s.wantList("", "ann", "")
 				s.wantList("", "bob", "")
-				s.wantOpens(link.ErrNeedsLogin, s.Link(time.Now(), id).Token)
+				s.wantOpens(sharelink.ErrNeedsLogin, s.Link(time.Now(), id).Token)
 			})
 		})
 	}
@@ -128,7 +128,7 @@ func TestLinksThatNeedALogin(t *testing.T) {
 		unlock := "POST /recordings/" + shared + "/session"
 		s.wantOpens(nil, shared)
 		own := s.call(200, "ann", "PATCH "+path, needLogin).Token
-		s.wantOpens(link.ErrNeedsLogin, shared)
+		s.wantOpens(sharelink.ErrNeedsLogin, shared)
 		s.call(401, "", unlock, "")
 		s.call(403, "cem@other", unlock, "")
 		s.call(403, "cem", "POST /recordings/"+shared+"x/session", "")
@@ -137,17 +137,17 @@ func TestLinksThatNeedALogin(t *testing.T) {
 		s.wantOpens(nil, own, viewers)
 		extended := s.call(200, "cem", "POST /recordings/"+viewers+"/session", "").Token
 		time.Sleep(time.Second)
-		s.wantOpens(link.ErrExpired, own, viewers, extended)
+		s.wantOpens(sharelink.ErrExpired, own, viewers, extended)
 
 		s.loginOff = true
-		s.wantOpens(link.ErrNeedsLogin, shared)
+		s.wantOpens(sharelink.ErrNeedsLogin, shared)
 		s.call(401, "cem", unlock, "")
 		s.loginOff = false
 
 		viewers = s.call(200, "cem", unlock, "").Token
 		s.call(200, "ann", "PATCH "+path, `{"need_login":false}`)
 		renewed := s.call(200, "ann", "POST "+path+"/links", revoke).Token
-		s.wantOpens(link.ErrRevoked, shared, viewers)
+		s.wantOpens(sharelink.ErrRevoked, shared, viewers)
 		s.call(403, "cem", unlock, "")
 		s.wantOpens(nil, renewed, s.call(200, "ann", "POST "+path+"/links", "").Token, s.call(200, "ann", "GET "+path, "").Token)
 	})
@@ -159,7 +159,7 @@ func TestRoomCoversRecordingsWithoutARecord(t *testing.T) {
 		time.Sleep(time.Second)
 		s.store(stored.Settings{Name: "maths", RecordingsNeedLogin: true})
 		s.wantOpens(nil, s.Link(time.Now(), before).Token)
-		s.wantOpens(link.ErrNeedsLogin, s.Link(time.Now(), s.record("", "")).Token)
+		s.wantOpens(sharelink.ErrNeedsLogin, s.Link(time.Now(), s.record("", "")).Token)
 	})
 }
 
@@ -173,7 +173,7 @@ func TestPassEndsWithItsHostKey(t *testing.T) {
 		pass := s.call(200, key, "GET "+path, "").Token
 		s.wantOpens(nil, pass)
 		s.call(200, key, "POST /stored-rooms/"+room.ID+"/revoke", `{"keys":["host"]}`)
-		s.wantOpens(link.ErrRevoked, pass)
+		s.wantOpens(sharelink.ErrRevoked, pass)
 		s.call(401, key, "GET "+path, "")
 	})
 }
@@ -215,7 +215,7 @@ func TestDeletion(t *testing.T) {
 		s.Note(id, s.store(maths).ID, nil)
 		synctest.Wait()
 		s.wantList("", "ann", "")
-		s.wantOpens(link.ErrDeleted, shared)
+		s.wantOpens(sharelink.ErrDeleted, shared)
 		for key, r := range s.records.All() {
 			if r != (owned.Recording{Deleted: true}) {
 				t.Errorf("%s is still %+v", key, r)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/owned"
@@ -27,8 +27,8 @@ type Archive interface {
 	Describe(ctx context.Context, ids ...string) map[string]archive.Entry
 	Erase(ctx context.Context, id string) (archive.Deletion, error)
 	Link(now time.Time, id string) archive.Link
-	Sign(link.Grant) archive.Link
-	Verify(now time.Time, token string) (link.Grant, error)
+	Sign(sharelink.Grant) archive.Link
+	Verify(now time.Time, token string) (sharelink.Grant, error)
 }
 
 // Routes serves the recordings to their owners and co-hosts.
@@ -163,7 +163,7 @@ func (s Routes) delete(w http.ResponseWriter, r *http.Request, c api.Caller) err
 // unlock exchanges a link for a pass, which keeps all its other limits.
 func (s Routes) unlock(w http.ResponseWriter, r *http.Request, c api.Caller) error {
 	if c.User == nil && !c.Operator {
-		return api.Unauthorized.Errorf("%v", link.ErrNeedsLogin)
+		return api.Unauthorized.Errorf("%v", sharelink.ErrNeedsLogin)
 	}
 	g, err := s.Archive.Verify(c.Now, r.PathValue("token"))
 	if err != nil {
@@ -171,9 +171,9 @@ func (s Routes) unlock(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	}
 	g.IsPass = true
 	switch err := s.Owners.Check(g, ""); {
-	case errors.Is(err, link.ErrDeleted):
+	case errors.Is(err, sharelink.ErrDeleted):
 		return errNotFound
-	case errors.Is(err, link.ErrRevoked):
+	case errors.Is(err, sharelink.ErrRevoked):
 		return api.Forbidden.Errorf("%v", err).Because(errcode.LinkInvalid)
 	case err != nil:
 		return err

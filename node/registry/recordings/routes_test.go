@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
@@ -36,9 +36,9 @@ func TestPassLastsFourHoursLongerThanItsRecording(t *testing.T) {
 		room := s.store(maths)
 		id, key := s.record(room.ID, ""), room.Key(stored.HostKey)
 		expires := time.Now().Add(6 * time.Hour)
-		equal(t, "pass", s.passOf("ann", id), link.Grant{ID: id, Expires: expires, IsPass: true})
+		equal(t, "pass", s.passOf("ann", id), sharelink.Grant{ID: id, Expires: expires, IsPass: true})
 		must(t, s.records.Put(id, owned.Recording{Login: owned.Always}))
-		equal(t, "where no link will do", s.passOf(key, id), link.Grant{ID: id, Expires: expires, IsPass: true, HostKey: 1})
+		equal(t, "where no link will do", s.passOf(key, id), sharelink.Grant{ID: id, Expires: expires, IsPass: true, HostKey: 1})
 		s.call(401, key, "POST /recordings/"+s.Link(time.Now(), id).Token+"/session", "")
 	})
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
-	"github.com/atoll-mesh/atoll/node/record/archive/link"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -101,8 +101,8 @@ func (s Routes) describe(c api.Caller, v view) Recording {
 	return r
 }
 
-func (s Routes) pass(c api.Caller, v view) link.Grant {
-	g := link.Grant{ID: v.record.ID, Expires: v.passExpiry(c.Now), Generation: v.record.Generation, Holder: s.passHolder(c, v)}
+func (s Routes) pass(c api.Caller, v view) sharelink.Grant {
+	g := sharelink.Grant{ID: v.record.ID, Expires: v.passExpiry(c.Now), Generation: v.record.Generation, Holder: s.passHolder(c, v)}
 	g.IsPass = true
 	if c.HostKey != "" {
 		g.HostKey = owned.HostKeyOf(*v.room)

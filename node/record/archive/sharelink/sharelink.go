@@ -1,4 +1,4 @@
-// Package link signs and verifies the tokens in the links to recordings. It is an engine.
+// Package sharelink signs and verifies the tokens in the links to recordings. It is an engine.
 //
 // A token is
 //
@@ -9,7 +9,7 @@
 //
 // The holder stands for the participant who was given the link, and is what a revocation names. The generation is left out while it is 0,
 // so that earlier releases open the link. A token with the last field is a pass.
-package link
+package sharelink
 
 import (
 	"crypto/hmac"
