@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/settings"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
@@ -26,7 +26,7 @@ var ErrRestart = errors.New("the node has learned the domain of its cluster")
 func (n *Node) openSettings(hasRun bool) (err error) {
 	n.settings, err = settings.Open(settings.Config{
 		Self: n.name, Own: n.cfg, Folder: n.folder, HasRun: hasRun, Cluster: peerStores{n.cluster, n}, Log: n.log,
-		Edits: table.NewKind[history.Edit](n.table, "settings"), Reports: table.NewKind[settings.Report](n.table, "settings-report"),
+		Edits: table.NewKind[revision.Edit](n.table, "settings"), Reports: table.NewKind[settings.Report](n.table, "settings-report"),
 		Audit: n.trail.Record, Validate: validate, OnReadiness: n.followReadiness, Restart: func() { n.failure.set(ErrRestart) },
 		Apply: func(next *config.Config) error {
 			if level := n.logLevel.Load(); level != nil {

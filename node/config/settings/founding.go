@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config/portable"
 	"github.com/atoll-mesh/atoll/node/config/settings/census"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
 const (
@@ -135,7 +135,7 @@ func (s *Service) found(values portable.Values) error {
 	if err := s.validate(resolution{cluster: values}, s.own.Source()); err != nil {
 		return err
 	}
-	e := history.Found(s.author("start"), rand.Text(), values)
+	e := revision.Found(s.author("start"), rand.Text(), values)
 	if published, err := s.publish(e); !published {
 		return fmt.Errorf("publish the settings: %w", err)
 	}

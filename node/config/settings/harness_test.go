@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
@@ -47,8 +47,8 @@ type machine struct {
 	*Service
 	t       *testing.T
 	dir     string
-	edits   records[history.Edit]
-	joins   records[history.Edit] // the table of its seed
+	edits   records[revision.Edit]
+	joins   records[revision.Edit] // the table of its seed
 	hasRun  bool
 	alone   bool // it restarts without having met a peer
 	flags   []string
@@ -90,7 +90,7 @@ const (
 
 // newMachine returns a machine with a settings file, in which DIR stands for a folder with a logo and a token secret.
 func newMachine(t *testing.T, text string, flags ...string) *machine {
-	m := &machine{t: t, dir: t.TempDir(), edits: records[history.Edit]{}, flags: flags}
+	m := &machine{t: t, dir: t.TempDir(), edits: records[revision.Edit]{}, flags: flags}
 	m.write("atoll.yaml", text)
 	m.write("token", tokenSecret+"\n")
 	m.write("logo", logo)

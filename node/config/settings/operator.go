@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
 // StoredPrefix begins the name of a file that the cluster holds. Such a name can stand for a path in a [Request].
@@ -122,18 +122,18 @@ func (s *Service) History() []Entry {
 }
 
 // find returns a version by its name, or by its number if no other has it.
-func (s *Service) find(name string) (history.Version, error) {
+func (s *Service) find(name string) (revision.Version, error) {
 	if !s.state.Version.Exists() {
-		return history.Version{}, ErrUnknown
+		return revision.Version{}, ErrUnknown
 	}
-	found := slices.DeleteFunc(s.log.Entries(), func(e history.Entry) bool { return e.Name() != name && strconv.Itoa(e.Number) != name })
+	found := slices.DeleteFunc(s.log.Entries(), func(e revision.Entry) bool { return e.Name() != name && strconv.Itoa(e.Number) != name })
 	switch len(found) {
 	case 0:
-		return history.Version{}, fmt.Errorf("%w: %.64q", ErrNoVersion, name)
+		return revision.Version{}, fmt.Errorf("%w: %.64q", ErrNoVersion, name)
 	case 1:
 		return found[0].Version, nil
 	}
-	return history.Version{}, fmt.Errorf("%w: %s is ambiguous; want a whole name, such as %s", ErrNoVersion, name, found[0].Name())
+	return revision.Version{}, fmt.Errorf("%w: %s is ambiguous; want a whole name, such as %s", ErrNoVersion, name, found[0].Name())
 }
 
 // Diff validates a request and returns what it would change. An empty request stands for the node's own settings.

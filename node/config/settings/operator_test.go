@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
 func TestShowHidesSecretsAndCanBeApplied(t *testing.T) {
@@ -125,7 +125,7 @@ func TestVersionsAreShownByNameOrUnambiguousNumber(t *testing.T) {
 	entry := m.History()[0]
 	want(t, "entry", fmt.Sprint(entry), fmt.Sprint(Entry{m.Status().Version, entry.Time, string(m.cfg.Self), "apply", map[string]string{"lobby": "b"}}))
 	want(t, "shown", fmt.Sprint(m.Shown()), "map[lobby:{b access false} max-viewers:{5 cluster true}]")
-	other := history.Found(history.Author{Time: entry.Time.AddDate(1, 0, 0)}, "nonce", portable.Values{"lobby": {Text: "other"}})
+	other := revision.Found(revision.Author{Time: entry.Time.AddDate(1, 0, 0)}, "nonce", portable.Values{"lobby": {Text: "other"}})
 	want(t, "put", m.edits.Put(other.ID, other), nil)
 	m.now()
 	for version, shown := range map[string]string{

@@ -31,8 +31,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
 	"github.com/atoll-mesh/atoll/node/config/settings/override"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
 const retryInterval = 10 * time.Second
@@ -72,7 +72,7 @@ type Config struct {
 	Own     config.Config // as loaded from the node's flags, environment and file
 	Folder  Folder
 	HasRun  bool // the folder is not new
-	Edits   Records[history.Edit]
+	Edits   Records[revision.Edit]
 	Reports Records[Report]
 	Cluster Cluster
 	// Validate finds the problems that package config cannot.
@@ -97,7 +97,7 @@ type Service struct {
 	turn     chan struct{} // a lock that guards the fields below; it is held while settings are applied
 	state    state
 	saved    []byte // digest of the state on disk
-	log      history.Log
+	log      revision.Log
 	own      config.Config // the last that was accepted
 	domain   string        // that the node runs with
 	inForce  resolution
@@ -111,7 +111,7 @@ type Service struct {
 
 // Open loads what the node remembers. The table must not have met a peer yet.
 func Open(cfg Config) (*Service, error) {
-	s := &Service{cfg: cfg, own: cfg.Own, changed: make(chan struct{}, 1), turn: make(chan struct{}, 1), log: history.Log{}}
+	s := &Service{cfg: cfg, own: cfg.Own, changed: make(chan struct{}, 1), turn: make(chan struct{}, 1), log: revision.Log{}}
 	s.readLog()
 	if err := errors.Join(cfg.Validate(&cfg.Own), s.load()); err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func (s *Service) retry() {
 // readLog brings the log up to date with the table. Edits never change, so each is decoded once.
 func (s *Service) readLog() {
 	ids := s.cfg.Edits.Keys()
-	maps.DeleteFunc(s.log, func(id string, _ history.Edit) bool { return !slices.Contains(ids, id) })
+	maps.DeleteFunc(s.log, func(id string, _ revision.Edit) bool { return !slices.Contains(ids, id) })
 	for _, id := range ids {
 		if _, known := s.log[id]; known {
 			continue
@@ -227,12 +227,12 @@ func (s *Service) reconcile() {
 	s.announce()
 }
 
-func (s *Service) author(cause string) history.Author {
-	return history.Author{Time: time.Now().UTC(), Node: string(s.cfg.Self), Cause: cause}
+func (s *Service) author(cause string) revision.Author {
+	return revision.Author{Time: time.Now().UTC(), Node: string(s.cfg.Self), Cause: cause}
 }
 
 // publish writes an edit to the table. On a full disk the edit is in force despite the error.
-func (s *Service) publish(e history.Edit) (published bool, err error) {
+func (s *Service) publish(e revision.Edit) (published bool, err error) {
 	if err = s.cfg.Edits.Put(e.ID, e); err != nil {
 		s.cfg.Log.Warn("cannot store the cluster's settings", "error", err)
 	}

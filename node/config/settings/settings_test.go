@@ -17,7 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
 	"github.com/atoll-mesh/atoll/node/config/settings/census"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
 var errFault = errors.New("a fault")
@@ -36,7 +36,7 @@ type node struct {
 }
 
 type faultyEdits struct {
-	records[history.Edit]
+	records[revision.Edit]
 	err     error
 	refuses bool
 	changed func()
@@ -44,7 +44,7 @@ type faultyEdits struct {
 
 func (f *faultyEdits) Watch(changed func()) { f.changed = changed }
 
-func (f *faultyEdits) Put(key string, e history.Edit) error {
+func (f *faultyEdits) Put(key string, e revision.Edit) error {
 	if f.refuses {
 		return f.err
 	}
@@ -99,11 +99,11 @@ func (n *node) runFor(d time.Duration) string {
 
 // receive puts a peer's edit into the table.
 func (n *node) receive(key, text string) {
-	log, by, values := history.Log{}, history.Author{Time: time.Now(), Node: "peer", Cause: "file"}, portable.Values{key: {Text: text}}
+	log, by, values := revision.Log{}, revision.Author{Time: time.Now(), Node: "peer", Cause: "file"}, portable.Values{key: {Text: text}}
 	for id := range n.edits {
 		log[id], _ = n.edits.Get(id)
 	}
-	e := history.Found(by, "nonce", values)
+	e := revision.Found(by, "nonce", values)
 	if len(log) > 0 {
 		e = log.Edit(log.Current(), by, values)
 	}

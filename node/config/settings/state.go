@@ -12,15 +12,15 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/history"
 	"github.com/atoll-mesh/atoll/node/config/settings/override"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
 // state is the contents of [config.StateFile].
 type state struct {
-	Version  history.Version `json:"version"`
-	Own      override.State  `json:"own"`
-	Accounts string          `json:"accounts,omitempty"` // the last path that the node's own settings had
+	Version  revision.Version `json:"version"`
+	Own      override.State   `json:"own"`
+	Accounts string           `json:"accounts,omitempty"` // the last path that the node's own settings had
 
 	// Published is the ID of the last edit from the node's own settings that Own reflects.
 	Published string `json:"published,omitempty"`
@@ -75,7 +75,7 @@ func (s *Service) recover() {
 	if !s.state.Version.Exists() {
 		return
 	}
-	for id, e := range history.Recover(s.state.Version, s.author("recovery")) {
+	for id, e := range revision.Recover(s.state.Version, s.author("recovery")) {
 		_ = s.cfg.Edits.Put(id, e) // the state stays in force, and the next follow tries again
 	}
 	s.readLog()

@@ -1,4 +1,4 @@
-// Package history merges the edits of the cluster's settings into one version. It is an engine: nodes that hold the same
+// Package revision merges the edits of the cluster's settings into one version. It is an engine: nodes that hold the same
 // edits arrive at the same version, in whatever order they received them.
 //
 // An [Edit] is immutable. It has the values that it changes, and for every other key the ID of the edit that was in
@@ -9,7 +9,7 @@
 // A lineage is all edits that descend from one founding. A cluster has several when a first node loses its data folder,
 // or when nodes are upgraded apart from each other. Only one counts: the oldest that has ever set more than the domain,
 // or else the oldest.
-package history
+package revision
 
 import (
 	"cmp"
