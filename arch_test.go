@@ -33,6 +33,7 @@ var layers = [][]string{
 	{"conference"},                           // meetings
 	{"gateway", "handover"},                  // other ways into a meeting
 	{"doctor"},                               // reads all of the above
+	{"feature"},                              // what a feature gets and gives
 	{"admin"},                                // shows it to the operator
 	{"."},                                    // package node wires everything
 	{"cmd", "systest"},
@@ -231,7 +232,7 @@ var libraries = map[string]struct {
 	"github.com/pion/turn/v5":                 {[]string{"turn/..."}, "TURN has one driver"},
 	"github.com/pion/webrtc/v4":               {[]string{"node/gateway/rtc", "node/gateway/whip/...", "node/gateway/whep/..."}, "only WHIP and WHEP speak SDP"},
 	"github.com/pires/go-proxyproto":          {[]string{"node/web/forwarded"}, "whoever takes connections of clients takes what proxies say of them"},
-	"github.com/prometheus":                   {[]string{"node/admin/metrics", "node/admin"}, "metrics are read from the parts; no part knows how they are shown"},
+	"github.com/prometheus":                   {[]string{"node/admin/metrics", "node/admin", "node/feature"}, "metrics are read from the parts; no part knows how they are shown"},
 	"github.com/quic-go/quic-go":              {[]string{"cascade/link"}, "QUIC has one driver"},
 	"github.com/stretchr/testify":             {nil, "tests use the standard library and go-cmp"},
 	"google.golang.org/protobuf":              {nil, "frames between nodes are our own (cascade/wire)"},

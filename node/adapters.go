@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -23,10 +24,11 @@ type publicHandler struct {
 	mu       sync.Mutex // serializes updates
 	cfg      web.Config
 	services web.Services
+	features feature.Set
 }
 
-func newPublicHandler(cfg web.Config, services web.Services) *publicHandler {
-	h := &publicHandler{cfg: cfg, services: services}
+func newPublicHandler(features feature.Set, cfg web.Config, services web.Services) *publicHandler {
+	h := &publicHandler{cfg: cfg, services: services, features: features}
 	h.update(func(*web.Config) {})
 	return h
 }
@@ -35,6 +37,7 @@ func (h *publicHandler) update(change func(*web.Config)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	change(&h.cfg)
+	h.features.Web(&h.cfg, &h.services)
 	handler := web.Public(h.cfg, h.services)
 	h.current.Store(&handler)
 }

@@ -6,36 +6,32 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
+	"slices"
 
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// livePart is a part of the node whose settings can change while it runs.
-type livePart struct {
-	name   string
-	values func(*config.Config) any
-	set    func(*Node, *config.Config) error // changes nothing if it fails
-}
-
-// liveParts returns the parts in the order of their update, access rules first.
-func liveParts() []livePart {
-	return []livePart{
-		{"login", func(c *config.Config) any { return c.Login }, (*Node).applyLogin},
-		{"regions", func(c *config.Config) any { return c.Regions }, (*Node).applyRegions},
-		{"page", func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL, c.Telephone} }, (*Node).applyPage},
-		{"webhooks", func(c *config.Config) any { return c.Webhook }, (*Node).applyWebhooks},
-		{"recordings", func(c *config.Config) any { return []any{c.Recordings, c.PublicURL} }, (*Node).applyRecordings},
-		{"speech", func(c *config.Config) any { return c.Speech }, (*Node).applySpeech},
-		{"calls", func(c *config.Config) any { return c.Calls }, (*Node).applyCalls},
-		{"stream-hosts", func(c *config.Config) any { return c.StreamHosts }, (*Node).applyStreamHosts},
-		{"rooms", func(c *config.Config) any { return c.Modules }, (*Node).applyRooms}, // a rule to record needs the store first
-		{"telephone", func(c *config.Config) any { return c.Telephone.Trunks }, func(n *Node, c *config.Config) error { n.telephone.apply(c); return nil }},
-		{"acme", func(c *config.Config) any { return acmeOptions(c) }, (*Node).applyACME},
-	}
+// liveSettings returns the settings that can change, in the order of their update, access rules first.
+func (n *Node) liveSettings() []feature.Setting {
+	return slices.Concat([]feature.Setting{
+		{Name: "login", Values: func(c *config.Config) any { return c.Login }, Apply: n.applyLogin},
+		{Name: "regions", Values: func(c *config.Config) any { return c.Regions }, Apply: n.applyRegions},
+		{Name: "page", Values: func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL, c.Telephone} }, Apply: n.applyPage},
+		{Name: "webhooks", Values: func(c *config.Config) any { return c.Webhook }, Apply: n.applyWebhooks},
+		{Name: "recordings", Values: func(c *config.Config) any { return []any{c.Recordings, c.PublicURL} }, Apply: n.applyRecordings},
+		{Name: "speech", Values: func(c *config.Config) any { return c.Speech }, Apply: n.applySpeech},
+		{Name: "calls", Values: func(c *config.Config) any { return c.Calls }, Apply: n.applyCalls},
+		{Name: "stream-hosts", Values: func(c *config.Config) any { return c.StreamHosts }, Apply: n.applyStreamHosts},
+	}, n.features.Settings(), []feature.Setting{
+		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }, Apply: n.applyRooms}, // a rule to record needs the store first
+		{Name: "telephone", Values: func(c *config.Config) any { return c.Telephone.Trunks }, Apply: func(c *config.Config) error { n.telephone.apply(c); return nil }},
+		{Name: "acme", Values: func(c *config.Config) any { return acmeOptions(c) }, Apply: n.applyACME},
+	})
 }
 
 // apply puts the cluster settings of next into effect, without waiting for the network. A part that fails keeps its settings, is named in the
@@ -46,20 +42,20 @@ func (n *Node) apply(next *config.Config) error {
 	if n.setTrail(next) { // the other nodes learn who an occupant is only while it is on
 		n.rooms.RefreshRights()
 	}
-	parts := liveParts()
+	parts := n.liveSettings()
 	if n.applied == nil {
 		for _, p := range parts {
-			n.applied = append(n.applied, p.values(&n.cfg))
+			n.applied = append(n.applied, p.Values(&n.cfg))
 		}
 	}
 	var errs []error
 	for i, p := range parts {
-		values := p.values(next)
+		values := p.Values(next)
 		if reflect.DeepEqual(values, n.applied[i]) {
 			continue
 		}
-		if err := p.set(n, next); err != nil {
-			errs = append(errs, fmt.Errorf("apply %s: %w", p.name, err))
+		if err := p.Apply(next); err != nil {
+			errs = append(errs, fmt.Errorf("apply %s: %w", p.Name, err))
 			continue
 		}
 		n.applied[i] = values
@@ -67,7 +63,7 @@ func (n *Node) apply(next *config.Config) error {
 	return errors.Join(errs...)
 }
 
-// current returns the latest settings, for those that are read at each use and so need no livePart.
+// current returns the latest settings, for those that are read at each use and so are not among liveSettings.
 func (n *Node) current() *config.Config { return cmp.Or(n.latest.Load(), &n.cfg) }
 
 // validate finds the problems that package config cannot, such as a key file that holds no key. It uses no network and changes nothing.
@@ -134,11 +130,15 @@ func (n *Node) applyStreamHosts(next *config.Config) error {
 	return n.applyRooms(next)
 }
 
-// applyRooms also tells the rooms and the page what the node can record.
-func (n *Node) applyRooms(next *config.Config) error {
-	n.rooms.Reconfigure(next.Modules)
-	n.public.update(func(cfg *web.Config) { cfg.Recorder = n.recorder.Offer() })
+func (n *Node) applyRooms(*config.Config) error {
+	n.refresh()
 	return nil
+}
+
+// refresh tells the rooms and the page the rules for rooms, and what the features offer.
+func (n *Node) refresh() {
+	n.rooms.Reconfigure(n.current().Modules)
+	n.public.update(func(cfg *web.Config) { cfg.Recorder = n.recorder.Offer() })
 }
 
 func (n *Node) applyACME(next *config.Config) error {

@@ -19,6 +19,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/handover"
@@ -93,7 +95,7 @@ type Node struct {
 	network member.Network
 	started time.Time
 	latest  atomic.Pointer[config.Config] // see current
-	applied []any                         // the values in effect, by index in liveParts; cfg keeps those of the start
+	applied []any                         // the values in effect, by index in liveSettings; cfg keeps those of the start
 
 	// Resources, which close releases.
 	folder      *data.Folder
@@ -148,6 +150,9 @@ type Node struct {
 	failover    *failover.Service // nil when the mesh is off
 	resume      *resume.Service   // nil when the mesh is off
 
+	features feature.Set
+	env      *feature.Env
+
 	// Recordings.
 	recordings *archive.Archive // those of the cluster, also if this node has no store
 	owners     *recordings.Owners
@@ -181,14 +186,23 @@ func StartOn(network member.Network, cfg config.Config, log *slog.Logger) (*Node
 	return start(network, cfg, log, nil)
 }
 
+// StartWith returns a [StartOn] for nodes that have more features than features.go lists.
+func StartWith(more ...feature.Open) func(member.Network, config.Config, *slog.Logger) (*Node, error) {
+	return func(network member.Network, cfg config.Config, log *slog.Logger) (*Node, error) {
+		return start(network, cfg, log, nil, more...)
+	}
+}
+
 // start is StartOn with the random source for SSRCs and initial sequence numbers.
-func start(network member.Network, cfg config.Config, log *slog.Logger, rand func() uint32) (*Node, error) {
+func start(
+	network member.Network, cfg config.Config, log *slog.Logger, rand func() uint32, more ...feature.Open,
+) (*Node, error) {
 	for _, w := range cfg.Warnings {
 		log.Warn("configuration", "warning", w)
 	}
 	n := &Node{cfg: cfg, log: log, network: network, started: time.Now(), files: watch.New(), failure: newFailure()}
 	n.settingsFile = watch.NewPolling(settingsPollInterval)
-	hasPeers, err := n.open()
+	hasPeers, err := n.open(slices.Concat(features, more))
 	if err != nil {
 		n.listeners.Close()
 		return nil, errors.Join(err, n.close())
@@ -201,6 +215,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 	n.wireDiscovery(hasPeers)
 	n.wireSDP()
 	n.wireTelephone()
+	n.wireFeatures()
 	n.wireHTTP(latencies)
 	n.run(ctx)
 	log.Info("node is up", "node", string(n.name), "domain", n.cfg.Domain, "version", Version, "media", n.edge.Addr().String())
@@ -220,7 +235,7 @@ func (n *Node) run(ctx context.Context) {
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
 		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshStoredRooms) },
 		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
-		n.settings.Run, n.watchSettings, n.load.Run, n.trail.Run,
+		n.settings.Run, n.watchSettings, n.load.Run, n.trail.Run, n.features.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
 	}
 	if n.chat != nil {
@@ -268,6 +283,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.streams.EndBOSH()
 		n.telephone.sip.Drain(true)
 		n.telephone.phone.Dismiss()
+		n.features.Stop()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()
 		n.sdp.Close()
@@ -285,6 +301,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.webhooks.Close(ctx)
 		n.telephone.phone.Wait(ctx)
 		err = errors.Join(err, n.telephone.sip.Close())
+		err = errors.Join(err, n.features.Flush(ctx))
 		sockets.Wait()
 		n.tasks.Wait()
 		err = errors.Join(err, n.close())
@@ -309,6 +326,7 @@ func (n *Node) close() error {
 	if n.edge != nil {
 		errs = append(errs, n.edge.Close())
 	}
+	n.features.Close()
 	if n.trail != nil {
 		n.trail.Close()
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login"
@@ -50,7 +51,7 @@ import (
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
 // operator sees all problems at once. It reports whether the node knows of a peer.
-func (n *Node) open() (hasPeers bool, err error) {
+func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 	// Files are watched before they are first read, so that no change is missed.
 	n.files.Add(func() { n.certs.Reload() }, n.cfg.TLSCert, n.cfg.TLSKey)
 	n.files.Add(func() { n.records.Reload() }, n.cfg.Records)
@@ -95,7 +96,7 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.webhooks = webhook.New(webhook.Config{
 		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster.Route(cluster.PathLeases), Log: n.log,
 	})
-	err = n.openRecordings()
+	err = errors.Join(n.openRecordings(), n.openFeatures(list))
 	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
 		n.servePeers()
 		err = flagError("--mesh", n.joinMesh(key))
@@ -107,6 +108,19 @@ func (n *Node) open() (hasPeers bool, err error) {
 		}))
 	}
 	return hasPeers, err
+}
+
+// openFeatures precedes the mesh, so that a node whose feature fails never joins the cluster.
+func (n *Node) openFeatures(list []feature.Open) error {
+	n.env = &feature.Env{
+		Self: n.name, Domain: n.cfg.Domain, Build: Version, Network: n.network, Keyring: n.keyring, Log: n.log,
+		Config: n.current, Settings: n.settings,
+		Cluster: n.cluster, Table: n.table, Registry: n.registry, Login: n.login, Trail: n.trail,
+		Placement: n.placement, Listeners: n.listeners, Certificates: n.certs, Sites: n.sites,
+		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin,
+	}
+	n.features.Require = func(name string, version int) error { return n.mesh.RequireVersion(name, version) }
+	return n.features.Open(n.env, list)
 }
 
 // seededNetwork is a simulation that decides the names of its nodes.

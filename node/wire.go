@@ -106,6 +106,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	})
 	router := conference.NewRouter(n.rooms, server, focus.RequestHandler{Domain: n.cfg.Domain})
 	router.SetGlances(newGlances(n))
+	n.env.Router = router
 	n.streamProxy = &streamproxy.Proxy{
 		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,
 		Site: n.sites.Own, Nearest: n.placement.NearestAllowed, Stop: ctx.Done(), Log: n.log,
@@ -178,15 +179,29 @@ func (n *Node) wireHandover() {
 		Rooms: n.rooms, RefuseStreams: n.refuseStreams, Log: n.log,
 		Cluster: n.cluster, Mover: n.mover, Announce: n.mesh.SetDraining, PinSessions: pinSessions,
 	})
-	// The mover and the resume service know each other now, so peers may call them.
-	n.mesh.SetMover(n.mover)
-	n.mesh.SetSessions(n.resume)
-	n.mesh.SetRecorder(n.rooms)
+}
+
+// wireFeatures completes the features, and only then lets peers bring participants and meetings to this node.
+func (n *Node) wireFeatures() {
+	n.env.Rooms = n.rooms
+	n.env.Streams = n.streams
+	n.env.Drainer = n.drainer
+	n.env.Refresh = n.refresh
+	n.features.Wire()
+	for pattern, handler := range n.features.Peers() {
+		n.cluster.Handle(pattern, handler)
+	}
+	if n.mesh != nil {
+		n.mesh.SetMover(n.mover)
+		n.mesh.SetSessions(n.resume)
+		n.mesh.SetRecorder(n.rooms)
+	}
 }
 
 // refuseStreams turns new XMPP clients and calls away, and ends the streams that cannot move to another node.
 func (n *Node) refuseStreams() {
 	n.streams.Refuse()
+	n.features.Drain()
 	n.telephone.sip.Drain(true)
 	if n.chat != nil {
 		n.chat.Drain()
@@ -235,7 +250,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	proxyDiagnostics := new(forwarded.Diagnostics)
 	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
 	viewers, roomsAPI := n.newWHEP(), n.newAPI()
-	n.public = newPublicHandler(web.Config{
+	n.public = newPublicHandler(n.features, web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
@@ -256,6 +271,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Recordings: n.recordings,
 		API:        roomsAPI,
 		WHEP:       whep.WithScopes(viewers),
+		Routes:     n.features.Public(),
 		Health:     n.publicHealth,
 
 		ConnectionTest: n.sdp.NewConnectionTest(),
@@ -276,6 +292,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State, Secrets: n.secretFacts,
 		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,
+		Features: n.features.Checks,
 	}
 	if n.mesh != nil {
 		reporter.Mesh, sources.Mesh, sources.Resume, facts.Mesh = n.mesh, n.mesh, n.resume.Stats, n.mesh
@@ -305,7 +322,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	n.admin = admin.Config{
 		Host:    n.cfg.Admin.Host,
 		Version: Version,
-		Metrics: metrics.NewRegistry(sources),
+		Metrics: metrics.NewRegistry(sources, n.features.Metrics()...),
 		Health:  web.HealthHandler(n.health),
 		Ready:   web.HealthHandler(n.readiness),
 		Cluster: reporter.Cluster,
@@ -319,6 +336,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Settings: n.settings,
 		Operator: rooms,
 		Survey:   surveys,
+		Routes:   n.features.Admin(),
 		Archive:  operator.Recordings{Domain: n.cfg.Domain, Archive: n.recordings, Audit: n.trail.Record},
 		Audit:    n.newAuditSearch(),
 

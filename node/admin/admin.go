@@ -55,6 +55,8 @@ type Config struct {
 	StoredRooms http.Handler
 	// Settings serves the routes below /api/v1/settings.
 	Settings Settings
+	// Routes are those of the features, by pattern.
+	Routes map[string]http.Handler
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
 	Drain  func(ctx context.Context) drain.Result
 	Doctor func(context.Context) doctor.Report
@@ -161,6 +163,9 @@ func (cfg Config) AddRoutes(mux Mux) {
 	cfg.handleSurvey(mux)
 	cfg.handleRecordings(mux)
 	cfg.handleSettings(mux)
+	for pattern, handler := range cfg.Routes {
+		mux.Handle(pattern, handler)
+	}
 	mux.Handle(api.RoomsPath, cmp.Or(cfg.StoredRooms, http.NotFoundHandler()))
 	mux.Handle(api.RoomsPath+"/", cmp.Or(cfg.StoredRooms, http.NotFoundHandler()))
 	mux.Handle("GET /api/v1/backup", cmp.Or(cfg.Backup, http.NotFoundHandler()))

@@ -24,6 +24,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -91,6 +92,8 @@ type Facts struct {
 	Speech      Speech
 	Telephone   Telephone
 	Histories   []History
+
+	Features []Check // what the features have found, each with its area
 }
 
 // Clock is how far a peer's clock is ahead of this node's, within a tolerance.
@@ -148,10 +151,11 @@ func Examine(now time.Time, f Facts) Report {
 		{"captions", checkSpeech},
 		{"telephone", checkTelephone},
 		{"history", checkHistories},
+		{"", func(time.Time, Facts) []Check { return f.Features }},
 		{"dns", checkDNS},
 	} {
 		for _, c := range area.check(now, f) {
-			c.Area = area.name
+			c.Area = cmp.Or(c.Area, area.name)
 			r.Checks = append(r.Checks, c)
 			if c.Status == Fail || c.Status == Warn && r.Status == OK {
 				r.Status = c.Status

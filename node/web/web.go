@@ -124,6 +124,9 @@ type Services struct {
 	Captioner  http.Handler // /closedcaption, with a signature; may be nil
 
 	ConnectionTest http.Handler // POST /api/v1/connection-test; may be nil
+
+	// Routes are those of the features, by pattern. They get CORS and a [Site].
+	Routes map[string]http.Handler
 }
 
 // Public returns the handler of the public listeners.
@@ -165,6 +168,9 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	mountDialIn(mux, cfg, cors)
 	apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: services.API}.mount(mux)
+	for pattern, handler := range services.Routes {
+		mux.Handle(pattern, apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: handler})
+	}
 	if services.Homing != nil {
 		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors, limiter: newClientLimiter(clientRate, clientBurst)})
 		page = page.withHoming(services.Homing)

@@ -130,13 +130,14 @@ var groups = []group{
 }
 
 // NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.
-func NewRegistry(s Sources) prometheus.Gatherer {
+func NewRegistry(s Sources, features ...prometheus.Collector) prometheus.Gatherer {
 	r := registry{prometheus.NewRegistry()}
 	lockWaits := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^/sync/mutex/wait/")})
 	r.MustRegister(collectors.NewGoCollector(lockWaits), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	for _, g := range groups {
 		g.register(r, s)
 	}
+	r.MustRegister(features...)
 	return r.Registry
 }
 

@@ -111,6 +111,7 @@ type Collector struct {
 	Recordings     func(context.Context) doctor.Recordings
 	Speech         func(context.Context) doctor.Speech
 	Histories      map[string]func() seglog.Stats
+	Features       func(context.Context) []doctor.Check
 	Secrets        func() doctor.Secrets
 	Machine        func() machine.State
 	ZoneNodes      func() []zone.Node
@@ -144,6 +145,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	})
 	probes.Go(func() { f.Recordings = c.Recordings(ctx) })
 	probes.Go(func() { f.Speech = c.Speech(ctx) })
+	probes.Go(func() { f.Features = c.Features(ctx) })
 	probes.Go(func() { f.Proxy.Probes = c.probeSites(ctx) })
 	f.Proxy.RedirectLoop = incident(c.Proxy.RedirectLoop())
 	f.Proxy.UntrustedForwarder = incident(c.Proxy.UntrustedProxy())
