@@ -7,6 +7,7 @@
 //	admin        whether the admin API listens beyond loopback; silent if it does not
 //	links        whether the wanted links carry rooms and media, not only heartbeats; their loss and congestion
 //	regions      whether bound rooms have nodes and all nodes have the same rules; silent if no room is bound
+//	releases     the nodes that this one refuses, or that refuse it, as too old; silent if there is none
 //	secret       whether the secret file is in effect and a rotation is finished; silent if so
 //	addresses    whether remote clients can use the advertised addresses
 //	media        whether participants lack audio and video; silent if none does
@@ -67,6 +68,8 @@ type Facts struct {
 
 	Ports Ports
 	Links []Link
+	// Refusals name the running nodes whose release is too far from this node's, and which of the two is too old.
+	Refusals []string
 
 	Participants   int // at this node
 	WithoutMedia   int // participants who should have audio and video but have neither
@@ -138,6 +141,7 @@ func Examine(now time.Time, f Facts) Report {
 		{"admin", checkAdmin},
 		{"links", checkLinks},
 		{"regions", checkRegions},
+		{"releases", checkRefusals},
 		{"secret", checkSecrets},
 		{"media", checkMedia},
 		{"addresses", checkAddresses},
@@ -180,6 +184,14 @@ func checkAdmin(_ time.Time, f Facts) []Check {
 		Status: Warn, Text: "the admin API at " + f.ExposedAdmin + " has no password: other machines that reach it can change the cluster's settings and download recordings",
 		Remedy: "set --admin to a loopback address or a Unix socket, and use --metrics for monitoring",
 	}}
+}
+
+func checkRefusals(_ time.Time, f Facts) (all []Check) {
+	const remedy = "upgrade the older node: until then, the two hold separate meetings under the same names"
+	for _, refusal := range f.Refusals {
+		all = append(all, Check{Status: Fail, Text: refusal, Remedy: remedy})
+	}
+	return all
 }
 
 func checkAddresses(_ time.Time, f Facts) []Check {

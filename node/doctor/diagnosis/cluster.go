@@ -80,6 +80,16 @@ func (c *Collector) links() (links []doctor.Link) {
 	return links
 }
 
+func (c *Collector) refusals() (all []string) {
+	if c.Mesh == nil {
+		return nil
+	}
+	for _, refusal := range c.Mesh.Refused() {
+		all = append(all, refusal.Error())
+	}
+	return all
+}
+
 func (c *Collector) clocks(ctx context.Context) []doctor.Clock {
 	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()

@@ -51,6 +51,7 @@ type Cluster interface {
 // Mesh is the node's gossip and links.
 type Mesh interface {
 	Members() []member.Member
+	Refused() []member.Refusal
 	Links() []link.Report
 	Shed(peer identity.Name) shed.Report
 	DuplicateAddr() netip.AddrPort
@@ -155,6 +156,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Histories, f.Telephone = c.histories(), c.telephone()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
+	f.Refusals = c.refusals()
 	f.Secrets = c.Secrets()
 	f.Settings = c.clusterSettings()
 	f.Machine = c.machine()
