@@ -53,7 +53,7 @@ func (c *closing) Tick(now time.Time) {
 	if c.IsBreakout {
 		return
 	}
-	if version := c.weightyVersion; version != c.version {
+	if version := c.ticketVersion; version != c.version {
 		c.version, c.sum = version, module.OutputSum(c.Replica)
 	}
 	last := c.checkpoint(now, c.Replica)

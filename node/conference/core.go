@@ -26,10 +26,10 @@ type core struct {
 	roster        *roster
 	channelAccess channelAccess
 
-	// weightyVersion grows with every change of the room state that must reach the tickets at once: all but votes,
+	// ticketVersion grows with every change of the room state that must reach the tickets at once: all but votes,
 	// admissions and the like.
-	weightyVersion uint64
-	stopping       bool // the node is shutting down
+	ticketVersion uint64
+	stopping      bool // the node is shutting down
 }
 
 func (c *core) names() mapper.Mapper { return mapper.Mapper{Domain: c.cfg.Domain} }

@@ -17,9 +17,9 @@ type roomState struct {
 	refused bool // the replica has refused a write since the last change
 }
 
-func (s *roomState) isWeighty(key string) bool {
+func (s *roomState) updatesTickets(key string) bool {
 	if m := s.cfg.Modules.Owner(key); m != nil {
-		return m.Weighty || slices.Contains(s.cfg.Modules.Schema.Restricting(), key)
+		return m.UpdatesTickets || slices.Contains(s.cfg.Modules.Schema.Restricting(), key)
 	}
 	return !strings.HasPrefix(key, room.FieldAffiliation.Key) || s.Replica.Value(key) != "member"
 }
@@ -54,8 +54,8 @@ func (s *roomState) write(now time.Time, fields []room.Write) bool {
 func (s *roomState) changed(now time.Time, keys []string) {
 	s.StateVersion++
 	s.refused = false
-	if slices.ContainsFunc(keys, s.isWeighty) {
-		s.weightyVersion++
+	if slices.ContainsFunc(keys, s.updatesTickets) {
+		s.ticketVersion++
 		s.registration.urgent = true
 	}
 	s.syncMUC(now)

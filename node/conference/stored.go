@@ -54,7 +54,7 @@ type meetingView struct {
 func (s *storedRoom) exists() bool { return s.room.ID != "" }
 
 func (s *storedRoom) view() meetingView {
-	return meetingView{s.weightyVersion + 1, !s.isReturn && !s.MUC.HasMedia()}
+	return meetingView{s.ticketVersion + 1, !s.isReturn && !s.MUC.HasMedia()}
 }
 
 func (s *storedRoom) isOutdated() bool { return s.seen != s.view() }

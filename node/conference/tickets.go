@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Every change of the room state outdates the tickets of all holders. Changes that are not weighty, such as the votes
+// Every change of the room state outdates the tickets of all holders. Changes that are not urgent, such as the votes
 // of a large room, wait while the tickets that were sent exceed this rate.
 const (
 	ticketBytesPerSecond = 256 << 10
@@ -36,9 +36,9 @@ type tickets struct {
 	closing   *closing
 	authority *ticketAuthority // nil if the node issues no tickets
 
-	// issuedState is the version of the room state that tickets are issued for, and issuedWeighty its weighty part.
-	issuedState, issuedWeighty uint64
-	debtUntil                  time.Time // when the tickets that were sent are paid off
+	// issuedState is the version of the room state that tickets are issued for, and issuedUrgent its ticketVersion.
+	issuedState, issuedUrgent uint64
+	debtUntil                 time.Time // when the tickets that were sent are paid off
 }
 
 func (ts *tickets) Next(time.Time) time.Time {
@@ -51,7 +51,7 @@ func (ts *tickets) Next(time.Time) time.Time {
 
 // catchUp makes the next tickets those of the current room state.
 func (ts *tickets) catchUp() {
-	ts.issuedState, ts.issuedWeighty = ts.StateVersion, ts.weightyVersion
+	ts.issuedState, ts.issuedUrgent = ts.StateVersion, ts.ticketVersion
 }
 
 // Tick sends a new ticket to every holder whose ticket is out of date.
@@ -60,7 +60,7 @@ func (ts *tickets) Tick(now time.Time) {
 		ts.catchUp()
 		return
 	}
-	if ts.issuedWeighty != ts.weightyVersion || ts.debtUntil.Sub(now) <= maxTicketDebt {
+	if ts.issuedUrgent != ts.ticketVersion || ts.debtUntil.Sub(now) <= maxTicketDebt {
 		ts.catchUp()
 	}
 	var state room.State

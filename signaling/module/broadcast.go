@@ -66,10 +66,10 @@ func (l *List) VetoViewer(r Room, secret string, throttle func(right bool) time.
 
 // broadcasts lets moderators open the meeting to viewers (WHEP), and gives them the keys for viewers and encoders (WHIP).
 var broadcasts = Module{
-	Meeting: true, // only the main room is broadcast
-	Fields:  []room.Rule{FieldBroadcast.Rule(), fieldStreamKey.Rule(), fieldViewerKey.Rule()},
-	Weighty: true, // an outdated ticket would bring back a broadcast or a replaced key
-	Address: "broadcast", Identity: broadcastIdentity,
+	Meeting:        true, // only the main room is broadcast
+	Fields:         []room.Rule{FieldBroadcast.Rule(), fieldStreamKey.Rule(), fieldViewerKey.Rule()},
+	UpdatesTickets: true, // an outdated ticket would bring back a broadcast or a replaced key
+	Address:        "broadcast", Identity: broadcastIdentity,
 
 	Check: func(r Room, req *Request) *Refusal {
 		if req.From.Moderator && broadcastAction(req.Stanza) == "start" && !r.MayRecord(req.From, Stream) {

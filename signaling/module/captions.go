@@ -80,9 +80,9 @@ func IsLanguageTag(s string) bool { return languageTag.MatchString(s) }
 
 // captions lets moderators switch automatic captions and appoint typists, and tells everybody.
 var captions = Module{
-	Fields:  []room.Rule{FieldCaptions.Rule(), fieldTypist.Rule(), fieldCaptionKey.Rule()},
-	Weighty: true, // an outdated ticket would resume captions that were stopped
-	Address: "captions", Identity: captionsIdentity,
+	Fields:         []room.Rule{FieldCaptions.Rule(), fieldTypist.Rule(), fieldCaptionKey.Rule()},
+	UpdatesTickets: true, // an outdated ticket would resume captions that were stopped
+	Address:        "captions", Identity: captionsIdentity,
 
 	Inherited: []string{FieldCaptions.Key},
 

@@ -35,9 +35,9 @@ type Interpreter struct {
 
 // interpretation keeps who interprets into which language. node/conference sets their microphones aside.
 var interpretation = Module{
-	Fields:  []room.Rule{FieldInterpreters.Rule()},
-	Weighty: true, // an outdated ticket would put interpreters on the floor
-	Address: interpretationIdentity, Identity: interpretationIdentity,
+	Fields:         []room.Rule{FieldInterpreters.Rule()},
+	UpdatesTickets: true, // an outdated ticket would put interpreters on the floor
+	Address:        interpretationIdentity, Identity: interpretationIdentity,
 
 	Handle: handleInterpretation,
 	Changed: func(r Room, _ room.Values, _ []string) []Notice {

@@ -153,8 +153,8 @@ import (
 type Module struct {
 	// Fields are the parts of the room state that belong to the module.
 	Fields []room.Rule
-	// Weighty says that changes of Fields must reach the clients' room tickets at once, as restrictions do.
-	Weighty bool
+	// UpdatesTickets says that changes of Fields must reach the clients' room tickets at once, as restrictions do.
+	UpdatesTickets bool
 	// Settings become flags, environment variables and keys of the settings file.
 	Settings []Setting
 	// SettingsChanged runs at the sequencer when the operator changes the settings during a meeting.

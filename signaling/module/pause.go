@@ -58,9 +58,9 @@ var fieldPause = room.Field[pause]{
 
 // pausing keeps a file open while nothing is written to it. Its requests are Jibri's (jibri.go), with the actions pause and resume.
 var pausing = Module{
-	Meeting: true,
-	Fields:  []room.Rule{fieldPause.Rule()},
-	Weighty: true, // an outdated ticket would resume it
+	Meeting:        true,
+	Fields:         []room.Rule{fieldPause.Rule()},
+	UpdatesTickets: true, // an outdated ticket would resume it
 
 	Changed: func(r Room, before room.Values, _ []string) (notices []Notice) {
 		file := CurrentRecording(r.State, File)

@@ -137,10 +137,10 @@ var SettingRecord = roomsSetting("record", "rooms whose recording starts by itse
 
 // recording is Jitsi's recording and live streaming, as Jicofo and Jibri show them to clients (jibri.go).
 var recording = Module{
-	Meeting:  true, // a breakout room does not have it
-	Fields:   []room.Rule{FieldRecording.Rule(), fieldRecordRule.Rule()},
-	Weighty:  true, // an outdated ticket would resume a recording that was stopped
-	Settings: []Setting{SettingRecord},
+	Meeting:        true, // a breakout room does not have it
+	Fields:         []room.Rule{FieldRecording.Rule(), fieldRecordRule.Rule()},
+	UpdatesTickets: true, // an outdated ticket would resume a recording that was stopped
+	Settings:       []Setting{SettingRecord},
 
 	FocusRequest: nsJibri,
 	Check:        checkJibri,

@@ -43,7 +43,7 @@ var (
 )
 
 // removals has the state that makes a kick or a ban hold. signaling/muc calls [Withdraw] and [NoteKeyHolders].
-var removals = Module{Meeting: true, Weighty: true, Fields: []room.Rule{fieldRemoval.Rule(), fieldKeyHolders.Rule()}}
+var removals = Module{Meeting: true, UpdatesTickets: true, Fields: []room.Rule{fieldRemoval.Rule(), fieldKeyHolders.Rule()}}
 
 // lastRemoval returns the zero value for somebody who was not removed from this meeting.
 func lastRemoval(state room.Reader, name string) removal {
