@@ -100,10 +100,10 @@ var engines = map[string]string{
 	"turn/peer":                    "what is relayed to is tested against every spelling of every range",
 	"turn/quota":                   "bounds are tested in virtual time",
 
-	"node/config/portable":          "cluster settings are values",
-	"node/config/settings/census":   "who founds a cluster's settings is a table of tests",
-	"node/config/settings/revision": "edits that nodes merge in any order give one version",
-	"node/config/settings/override": "what is an edit follows from what was read before",
+	"node/config/portable":           "cluster settings are values",
+	"node/config/settings/census.go": "who founds a cluster's settings is a table of tests",
+	"node/config/settings/revision":  "edits that nodes merge in any order give one version",
+	"node/config/settings/override":  "what is an edit follows from what was read before",
 
 	"node/web/streamproxy/spread": "who takes a dead node's clients follows from the order in which they come",
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/census"
 	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
@@ -49,7 +48,7 @@ func (s *Service) await(ctx context.Context) bool {
 }
 
 // takeCensus also fetches what the peers store, and returns their domain.
-func (s *Service) takeCensus(ctx context.Context) (c census.Census, domain string) {
+func (s *Service) takeCensus(ctx context.Context) (c census, domain string) {
 	var answers []member.Response
 	if c.SeedErr = errors.New("no peer has sent its settings whole"); len(s.cfg.Edits.Keys()) == 0 || len(s.livePeers()) == 0 {
 		limited, cancel := context.WithTimeout(ctx, censusTimeout)
@@ -68,13 +67,13 @@ func (s *Service) takeCensus(ctx context.Context) (c census.Census, domain strin
 			peers = append(peers, a.Member())
 		}
 	}
-	c.Peers = make([]census.Node, len(peers))
+	c.Peers = make([]censusNode, len(peers))
 	var syncs sync.WaitGroup
 	for i, peer := range peers {
 		syncs.Go(func() {
 			synced := s.syncWith(ctx, peer) == nil
 			report, _ := s.cfg.Reports.Get(string(peer.Name))
-			c.Peers[i] = census.Node{
+			c.Peers[i] = censusNode{
 				Name: string(peer.Name), IsMember: i < members, Synced: synced,
 				Waits: report.Waiting != "", SeedsAnswer: report.SeedsAnswer, Rank: report.Rank,
 			}
@@ -91,11 +90,11 @@ func (s *Service) livePeers() []member.Member {
 func isLive(m member.Member) bool { return m.State == member.Alive || m.State == member.LoginMismatch }
 
 // decide takes or founds a version if the census allows it. It returns false if the node needs a restart for that.
-func (s *Service) decide(c census.Census, peerDomain string) bool {
+func (s *Service) decide(c census, peerDomain string) bool {
 	defer s.lock()()
 	s.readLog()
 	values := s.own.Source().Values
-	c.Self = census.Node{Name: string(s.cfg.Self), Rank: census.Rank(s.state.Withdrawn.With(values))}
+	c.Self = censusNode{Name: string(s.cfg.Self), Rank: foundingRank(s.state.Withdrawn.With(values))}
 	v := s.log.Current()
 	c.HasVersion, c.Self.HasLogin = v.Exists(), values.HasLogin() || v.Values.HasLogin()
 	if peerDomain != "" && s.domain == "" {
@@ -103,10 +102,10 @@ func (s *Service) decide(c census.Census, peerDomain string) bool {
 	}
 	verdict, err := c.Verdict()
 	switch verdict {
-	case census.Wait:
-	case census.Follow:
+	case keepWaiting:
+	case followCluster:
 		s.follow()
-	case census.Found:
+	case foundCluster:
 		err = s.found(values)
 	}
 	if err != nil {

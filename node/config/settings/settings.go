@@ -1,10 +1,10 @@
-// Package settings keeps a node on its cluster's settings. It is the driver of its engines: history merges the edits in
+// Package settings keeps a node on its cluster's settings. It is the driver of its engines: revision merges the edits in
 // the replicated table into one version, and override says what the node's own flags, environment and file mean.
 //
 //	own file ──▶ override ──┐                            ┌── the node's overrides
-//	admin API ──────────────┴──▶ table ──▶ history ──▶ config.Resolve ──▶ the node
+//	admin API ──────────────┴──▶ table ──▶ revision ─▶ config.Resolve ──▶ the node
 //
-// An edit is validated as a whole before it is published. A node without a version is not ready; census says how it
+// An edit is validated as a whole before it is published. A node without a version is not ready; census.go says how it
 // gets one. Each node also keeps a [Report] in the table, so that any node can name another's overrides and problems.
 //
 // # Data folder

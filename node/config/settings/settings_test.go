@@ -16,7 +16,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/census"
 	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
@@ -242,7 +241,7 @@ func TestCallsWaitWhileSettingsAreApplied(t *testing.T) {
 			func() { _, _ = n.Diff(Request{}) },
 			func() { n.Shown() },
 			func() { n.History() },
-			func() { n.decide(census.Census{}, "") },
+			func() { n.decide(census{}, "") },
 			n.Reload, n.update, n.retry, n.Stop,
 		} {
 			start := time.Now()

@@ -10,7 +10,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
-	"github.com/atoll-mesh/atoll/node/config/settings/census"
 )
 
 const maxProblemBytes = 2000
@@ -95,7 +94,7 @@ func (s *Service) describe() *Status {
 	switch {
 	case !v.Exists():
 		status.notReady, status.Waiting = ErrUnknown, cmp.Or(s.wait.reason, "no peer has answered yet")
-		status.SeedsAnswer, status.Rank = s.wait.seedsAnswer, census.Rank(s.state.Withdrawn.With(s.own.Source().Values))
+		status.SeedsAnswer, status.Rank = s.wait.seedsAnswer, foundingRank(s.state.Withdrawn.With(s.own.Source().Values))
 	case s.unusable:
 		status.notReady = errUnusable
 	}
