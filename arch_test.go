@@ -109,8 +109,8 @@ var engines = map[string]string{
 
 	"node/login/logout/revocation": "logouts that nodes merge in any order end the same sessions",
 
-	"node/registry/owned":  "which link opens a recording follows from its record and its room",
-	"node/registry/stored": "rooms that nodes merge in any order become equal",
+	"node/registry/recordings/ownership.go": "which link opens a recording follows from its record and its room",
+	"node/registry/stored":                  "rooms that nodes merge in any order become equal",
 
 	"node/record/assign":   "who is replaced when is tested with the time as an argument",
 	"node/record/omission": "what a recording leaves out follows from the occupants",

@@ -6,7 +6,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
-	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -22,7 +21,7 @@ func (s Routes) list(w http.ResponseWriter, r *http.Request, c api.Caller) error
 	if err != nil {
 		return err
 	}
-	records, next := api.Cut(page, s.Owners.find(page.After, page.Limit+1, terms...), func(r owned.Recording) string { return r.ID })
+	records, next := api.Cut(page, s.Owners.find(page.After, page.Limit+1, terms...), func(r ownership) string { return r.ID })
 	list := List{Recordings: []Recording{}, Next: next}
 	for _, v := range s.views(r.Context(), c, records...) {
 		list.Recordings = append(list.Recordings, s.describe(c, v))

@@ -1,5 +1,5 @@
 // Package recordings keeps the owners of recordings in the cluster's table, applies their rules to every link, and serves them their recordings.
-// Package owned defines a record, and node/record/archive has the files.
+// ownership.go defines a record, and node/record/archive has the files.
 //
 // # Links and passes
 //
@@ -33,7 +33,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
-	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -51,7 +50,7 @@ const (
 	termAll  = "*"
 )
 
-func terms(r owned.Recording) []string {
+func terms(r ownership) []string {
 	if r.Deleted {
 		return nil
 	}
@@ -68,21 +67,21 @@ func terms(r owned.Recording) []string {
 // Owners is a node's view of whom the recordings belong to. It is safe for concurrent use.
 type Owners struct {
 	rooms    *registry.Registry
-	records  *table.Kind[owned.Recording]
-	index    *table.Index[owned.Recording]
+	records  *table.Kind[ownership]
+	index    *table.Index[ownership]
 	log      *slog.Logger
 	warnings rate.Sometimes
 
 	due     chan struct{}
 	mu      sync.Mutex
-	pending map[string]owned.Recording // reported by meetings, and not written yet
+	pending map[string]ownership // reported by meetings, and not written yet
 }
 
 // Open returns the owners in a table, which must not have met a peer yet.
 func Open(t *table.Table, rooms *registry.Registry, log *slog.Logger) *Owners {
 	o := &Owners{
-		rooms: rooms, records: table.NewMergedKind(t, "recording", owned.Merge), log: log, warnings: rate.Sometimes{Interval: time.Minute},
-		due: make(chan struct{}, 1), pending: make(map[string]owned.Recording),
+		rooms: rooms, records: table.NewMergedKind(t, "recording", mergeOwnership), log: log, warnings: rate.Sometimes{Interval: time.Minute},
+		due: make(chan struct{}, 1), pending: make(map[string]ownership),
 	}
 	o.index = table.NewIndex(o.records, terms)
 	rooms.BeforeDelete(o.bequeath)
@@ -92,9 +91,9 @@ func Open(t *table.Table, rooms *registry.Registry, log *slog.Logger) *Owners {
 // Note gives a recording that has begun to a stored room, else to a host. The first host keeps it, unless the meeting becomes a room's. Note never
 // blocks, and may be repeated at any node.
 func (o *Owners) Note(id, roomID string, host *rights.Person) {
-	r := owned.Recording{Room: roomID}
+	r := ownership{Room: roomID}
 	if room := o.roomOf(r); room != nil {
-		r.Heir = owned.HeirOf(*room)
+		r.Heir = heirOf(*room)
 	} else if r.User = host.Key(); r.User == "" && roomID == "" {
 		return
 	}
@@ -127,7 +126,7 @@ func (o *Owners) Run(ctx context.Context) {
 func (o *Owners) writePending() {
 	o.mu.Lock()
 	pending := o.pending
-	o.pending = make(map[string]owned.Recording)
+	o.pending = make(map[string]ownership)
 	o.mu.Unlock()
 	var err error
 	for id, r := range pending {
@@ -148,9 +147,9 @@ func (o *Owners) writePending() {
 
 // bequeath leaves the recordings of rooms that are about to be deleted to their owners.
 func (o *Owners) bequeath(rooms ...stored.Room) error {
-	changes := make(map[string]owned.Recording)
+	changes := make(map[string]ownership)
 	for _, room := range rooms {
-		heir := owned.HeirOf(room)
+		heir := heirOf(room)
 		for id, r := range o.index.Find(termRoom+room.ID, "") {
 			if r.User != heir.User || r.Heir.NeedsLogin != heir.NeedsLogin {
 				r.Heir = heir
@@ -166,13 +165,13 @@ func (o *Owners) Forget(id string) {
 	if _, ok := o.get(id); !ok {
 		return
 	}
-	if err := o.put(map[string]owned.Recording{id: {Deleted: true}}); err != nil {
+	if err := o.put(map[string]ownership{id: {Deleted: true}}); err != nil {
 		o.log.Warn("cannot forget the owner of a deleted recording", "recording", id, "error", err)
 	}
 }
 
 // put counts a change that is in effect as made. The table logs that it is not on this node's disk yet, and keeps trying.
-func (o *Owners) put(changes map[string]owned.Recording) error {
+func (o *Owners) put(changes map[string]ownership) error {
 	if len(changes) == 0 {
 		return nil
 	}
@@ -185,13 +184,13 @@ func (o *Owners) put(changes map[string]owned.Recording) error {
 	return nil
 }
 
-func (o *Owners) get(id string) (owned.Recording, bool) {
+func (o *Owners) get(id string) (ownership, bool) {
 	r, ok := o.records.Get(id)
 	r.ID = id
 	return r, ok && !r.Deleted
 }
 
-func (o *Owners) roomOf(r owned.Recording) *stored.Room {
+func (o *Owners) roomOf(r ownership) *stored.Room {
 	if room, ok := o.rooms.Get(r.Room); ok {
 		return &room
 	}
@@ -199,10 +198,10 @@ func (o *Owners) roomOf(r owned.Recording) *stored.Room {
 }
 
 // find returns up to limit recordings that have any of the terms, the newest first. It continues after the ID after, unless that is "".
-func (o *Owners) find(after string, limit int, terms ...string) (all []owned.Recording) {
+func (o *Owners) find(after string, limit int, terms ...string) (all []ownership) {
 	for _, term := range terms {
 		for id, r := range o.index.Find(term, after) {
-			i, isListed := slices.BinarySearchFunc(all, id, func(r owned.Recording, id string) int { return strings.Compare(id, r.ID) })
+			i, isListed := slices.BinarySearchFunc(all, id, func(r ownership, id string) int { return strings.Compare(id, r.ID) })
 			if i >= limit {
 				break
 			}

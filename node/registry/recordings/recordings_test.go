@@ -15,7 +15,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
-	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -217,7 +216,7 @@ func TestDeletion(t *testing.T) {
 		s.wantList("", "ann", "")
 		s.wantOpens(sharelink.ErrDeleted, shared)
 		for key, r := range s.records.All() {
-			if r != (owned.Recording{Deleted: true}) {
+			if r != (ownership{Deleted: true}) {
 				t.Errorf("%s is still %+v", key, r)
 			}
 		}
@@ -260,12 +259,12 @@ func TestHeirIsNotedAtTheStartAndAtTheRoomsEnd(t *testing.T) {
 		for _, edit := range []string{`{"owner":"account:cem"}`, `{"recordings_need_login":true}`} {
 			room := s.store(maths)
 			r, _ := s.get(s.record(room.ID, "bob"))
-			equal(t, "first heir", r.Heir, owned.HeirOf(room))
+			equal(t, "first heir", r.Heir, heirOf(room))
 			s.call(200, operator, "PATCH /stored-rooms/"+room.ID, edit)
 			room, _ = s.rooms.Get(room.ID)
 			s.call(204, operator, "DELETE /stored-rooms/"+room.ID, "")
 			r, _ = s.get(r.ID)
-			equal(t, "last heir", r.Heir, owned.HeirOf(room))
+			equal(t, "last heir", r.Heir, heirOf(room))
 		}
 	})
 }

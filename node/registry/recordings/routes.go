@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
-	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
@@ -95,21 +94,21 @@ func (s Routes) change(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	return err
 }
 
-func (s Routes) requireLogin(now time.Time, v view, needed bool) (owned.Recording, error) {
+func (s Routes) requireLogin(now time.Time, v view, needed bool) (ownership, error) {
 	if needed && !v.record.NeedsLogin(v.room) && !s.HasLogin() {
 		return v.record, api.Invalid.Errorf("need_login: this site has no login")
 	}
-	return s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RequireLogin(now, v.room, needed) })
+	return s.update(v.record.ID, func(r ownership) ownership { return r.RequireLogin(now, v.room, needed) })
 }
 
 // update reads the record anew, because the archive may have taken seconds.
-func (s Routes) update(id string, change func(owned.Recording) owned.Recording) (owned.Recording, error) {
+func (s Routes) update(id string, change func(ownership) ownership) (ownership, error) {
 	r, ok := s.Owners.get(id)
 	if !ok {
 		return r, errNotFound
 	}
 	r = change(r)
-	return r, s.Owners.put(map[string]owned.Recording{id: r})
+	return r, s.Owners.put(map[string]ownership{id: r})
 }
 
 func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) error {
@@ -121,7 +120,7 @@ func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) erro
 	}
 	v, err := s.open(r, c, stored.Owner)
 	if err == nil && request.RevokeOthers {
-		_, err = s.update(v.record.ID, func(r owned.Recording) owned.Recording { return r.RevokeLinks(c.Now) })
+		_, err = s.update(v.record.ID, func(r ownership) ownership { return r.RevokeLinks(c.Now) })
 	}
 	if err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
-	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -37,7 +36,7 @@ func TestPassLastsFourHoursLongerThanItsRecording(t *testing.T) {
 		id, key := s.record(room.ID, ""), room.Key(stored.HostKey)
 		expires := time.Now().Add(6 * time.Hour)
 		equal(t, "pass", s.passOf("ann", id), sharelink.Grant{ID: id, Expires: expires, IsPass: true})
-		must(t, s.records.Put(id, owned.Recording{Login: owned.Always}))
+		must(t, s.records.Put(id, ownership{Login: loginAlways}))
 		equal(t, "where no link will do", s.passOf(key, id), sharelink.Grant{ID: id, Expires: expires, IsPass: true, HostKey: 1})
 		s.call(401, key, "POST /recordings/"+s.Link(time.Now(), id).Token+"/session", "")
 	})

@@ -10,7 +10,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/api"
-	"github.com/atoll-mesh/atoll/node/registry/owned"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -48,7 +47,7 @@ type Link struct {
 
 // view is all that is known of a recording.
 type view struct {
-	record owned.Recording
+	record ownership
 	room   *stored.Room // nil if there is none
 	entry  archive.Entry
 	role   stored.Role // the caller's
@@ -65,7 +64,7 @@ func (v view) name() string {
 func (v view) passExpiry(now time.Time) time.Time { return now.Add(PassLifetime + v.entry.Duration) }
 
 // views leaves out the recordings in which the caller has no role. It forgets those that a node without their record has deleted.
-func (s Routes) views(ctx context.Context, c api.Caller, records ...owned.Recording) (all []view) {
+func (s Routes) views(ctx context.Context, c api.Caller, records ...ownership) (all []view) {
 	var ids []string
 	for _, r := range records {
 		v := view{record: r, room: s.Owners.roomOf(r)}
@@ -105,7 +104,7 @@ func (s Routes) pass(c api.Caller, v view) sharelink.Grant {
 	g := sharelink.Grant{ID: v.record.ID, Expires: v.passExpiry(c.Now), Generation: v.record.Generation, Holder: s.passHolder(c, v)}
 	g.IsPass = true
 	if c.HostKey != "" {
-		g.HostKey = owned.HostKeyOf(*v.room)
+		g.HostKey = hostKeyOf(*v.room)
 	}
 	return g
 }

@@ -1,0 +1,121 @@
+package recordings
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
+)
+
+// ownership is what the cluster knows of a recording besides its files. The zero value belongs to nobody, and opens to every link.
+//
+// It is one record of the cluster's table, as JSON, under the recording's ID. It has no name or title of a room,
+// because every node holds it, also outside the room's regions. Later releases may add fields.
+//
+//	{"r":"006b33fda09fd4c1e8a07b52","u":"account:ann","d":true,"e":1798569376000,"l":"never","t":1798569400000,"g":1798569500000}
+//
+// While its room exists, the roles in that room apply to a recording. Otherwise it belongs to [Heir].User: the host who
+// made it outside any room, or the last owner of the deleted room.
+type ownership struct {
+	ID   string `json:"-"`
+	Room string `json:"r,omitempty"` // ID
+	Heir
+	Login loginRule `json:"l,omitempty"`
+	// Ruled is when Login last changed, in Unix milliseconds.
+	Ruled int64 `json:"t,omitempty"`
+	// Generation is when the links were last revoked, in Unix milliseconds. A link of a lower one is refused.
+	Generation int64 `json:"g,omitempty"`
+	Deleted    bool  `json:"x,omitempty"`
+}
+
+// Heir stands in for the room where there is none.
+type Heir struct {
+	User       string `json:"u,omitempty"` // rights.Person.Key
+	NeedsLogin bool   `json:"d,omitempty"`
+	// Edited is that of the room from which the fields are taken.
+	Edited int64 `json:"e,omitempty"`
+}
+
+// heirOf returns what remains of a room for its recordings.
+func heirOf(room stored.Room) Heir {
+	return Heir{User: room.Owner, NeedsLogin: room.RecordingsNeedLogin, Edited: room.Edited}
+}
+
+// loginRule says whether a recording needs a login. One that this release does not know counts as [loginAlways].
+type loginRule string
+
+// The rules.
+const (
+	loginAsRoom loginRule = ""
+	loginAlways loginRule = "always"
+	loginNever  loginRule = "never"
+)
+
+// NeedsLogin reports whether a link opens only for users. Here and below, room is the recording's, or nil if there is none.
+func (r ownership) NeedsLogin(room *stored.Room) bool {
+	if r.Login != loginAsRoom {
+		return r.Login != loginNever
+	}
+	if room != nil {
+		return room.RecordingsNeedLogin
+	}
+	return r.Heir.NeedsLogin
+}
+
+// RequireLogin returns the recording with or without the need for a login. It is exempt only from a need that its room has now, so that a later
+// one covers it.
+func (r ownership) RequireLogin(now time.Time, room *stored.Room, needed bool) ownership {
+	r.Login, r.Ruled = loginAsRoom, max(now.UnixMilli(), r.Ruled+1)
+	if needed {
+		r.Login = loginAlways
+	} else if r.NeedsLogin(room) {
+		r.Login = loginNever
+	}
+	return r
+}
+
+// RevokeLinks returns the recording with a new generation.
+func (r ownership) RevokeLinks(now time.Time) ownership {
+	r.Generation = max(now.UnixMilli(), r.Generation+1)
+	return r
+}
+
+// hostKeyOf returns the [sharelink.Grant].HostKey of a pass that ends with the room's current host key.
+func hostKeyOf(room stored.Room) int64 { return room.Host + 1 }
+
+// Check returns why a link does not open the recording, or nil.
+func (r ownership) Check(room *stored.Room, g sharelink.Grant) error {
+	switch {
+	case r.Deleted:
+		return sharelink.ErrDeleted
+	case g.Generation < r.Generation, g.HostKey != 0 && (room == nil || g.HostKey < hostKeyOf(*room)):
+		return sharelink.ErrRevoked
+	case !g.IsPass && r.NeedsLogin(room):
+		return sharelink.ErrNeedsLogin
+	}
+	return nil
+}
+
+// mergeOwnership combines two copies. newer wins where they were changed in the same millisecond.
+//
+// A room wins over none, the later heir and the later rule win, and the generation merges by its maximum. A deleted
+// recording is the record {"x":true}, which wins over every other and refuses every link: a copy that the deletion has
+// missed must not open without its rules.
+func mergeOwnership(older, newer ownership) ownership {
+	if older.Deleted || newer.Deleted {
+		return ownership{ID: newer.ID, Deleted: true}
+	}
+	// Rooms differ only if two had the meeting's name in a partition. The lower ID is the earlier room, which is the likelier holder.
+	switch {
+	case older.Room != newer.Room && cmp.Or(older.Room, "~") < cmp.Or(newer.Room, "~"):
+		newer.Room, newer.Heir = older.Room, older.Heir
+	case older.Room == newer.Room && older.Edited > newer.Edited:
+		newer.Heir = older.Heir
+	}
+	if older.Ruled > newer.Ruled {
+		newer.Login, newer.Ruled = older.Login, older.Ruled
+	}
+	newer.Generation = max(newer.Generation, older.Generation)
+	return newer
+}
