@@ -47,3 +47,14 @@ func TestRoomStateLimits(t *testing.T) {
 		}
 	}
 }
+
+// Tickets hold a room's state in the version of the node that issued them.
+func TestRoomStateWithoutVacant(t *testing.T) {
+	register := body("k", "v", 1, string(nodeA), 1, 0)
+	got, err := ParseRoomState(body(10, 1, string(body(0, 0, 1, 1, string(register)))))
+	dot := room.Dot{Term: room.Term{Since: 1, Node: nodeA}, Seq: 1}
+	want := []room.State{{Parts: 1, Registers: []room.Register{{Key: "k", Value: "v", Dot: dot}}}}
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); err != nil || diff != "" {
+		t.Error(err, diff)
+	}
+}
