@@ -16,7 +16,7 @@ const avIdentity = "av_moderation"
 // moderation is the state of one media type.
 type moderation struct {
 	mediaType string
-	field     room.Field[bool]   // only moderators and approved occupants may send
+	Field     room.Field[bool]   // only moderators and approved occupants may send
 	actor     room.Field[string] // nick of whoever switched it last
 	approval  room.Field[string] // by nick: when a moderator approved it, or asked it to unmute
 }
@@ -24,7 +24,7 @@ type moderation struct {
 func newModeration(mediaType string) moderation {
 	return moderation{
 		mediaType: mediaType,
-		field:     room.Field[bool]{Key: "moderated-" + mediaType, Codec: room.Bool, Restricts: true},
+		Field:     room.Field[bool]{Key: "moderated-" + mediaType, Codec: room.Bool, Restricts: true},
 		actor:     room.Field[string]{Key: "moderator-" + mediaType, Codec: room.String},
 		approval:  room.Field[string]{Key: "approved-" + mediaType + "/", Codec: room.String},
 	}
@@ -37,61 +37,64 @@ var (
 )
 
 // avModeration is Jitsi's av_moderation component.
-var avModeration = Module{
-	Fields:  slices.Concat(audioModeration.rules(), videoModeration.rules(), screenModeration.rules()),
-	Address: "avmoderation", Identity: avIdentity,
+// isExempt reports whether an occupant may speak without an approval.
+func avModeration(isExempt func(room.Reader, Occupant) bool) Module {
+	return Module{
+		Fields:  slices.Concat(audioModeration.rules(), videoModeration.rules(), screenModeration.rules()),
+		Address: "avmoderation", Identity: avIdentity,
 
-	Inherited: slices.Concat(audioModeration.keys(), videoModeration.keys(), screenModeration.keys()),
-	Inherit: func(r Room, _ string, change room.Write) (writes []room.Write) {
-		for _, m := range moderations {
-			if change.Key == m.field.Key { // as after any switch, but the main room's approvals hold here too
-				writes = m.forget(r.State, m.approvedIn(r.MainRules))
-			}
-		}
-		return append(writes, change)
-	},
-
-	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
-		if !req.From.Moderator {
-			return nil, moderatorsOnly()
-		}
-		if request := req.Stanza.Child("*", avIdentity); request != nil {
+		Inherited: slices.Concat(audioModeration.keys(), videoModeration.keys(), screenModeration.keys()),
+		Inherit: func(r Room, _ string, change room.Write) (writes []room.Write) {
 			for _, m := range moderations {
-				if m.mediaType == request.Attr("mediaType") {
-					return m.handle(req.Now, r, req.From, request)
+				if change.Key == m.Field.Key { // as after any switch, but the main room's approvals hold here too
+					writes = m.forget(r.State, m.approvedIn(r.MainRules))
 				}
 			}
-		}
-		return nil, badRequest("want a mediaType of audio, video or desktop")
-	},
+			return append(writes, change)
+		},
 
-	Changed: func(r Room, before room.Values, keys []string) (notices []Notice) {
-		for _, m := range moderations {
-			notices = append(notices, m.changed(r, before, keys)...)
-		}
-		return notices
-	},
+		Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
+			if !req.From.Moderator {
+				return nil, moderatorsOnly()
+			}
+			if request := req.Stanza.Child("*", avIdentity); request != nil {
+				for _, m := range moderations {
+					if m.mediaType == request.Attr("mediaType") {
+						return m.handle(req.Now, r, req.From, request)
+					}
+				}
+			}
+			return nil, badRequest("want a mediaType of audio, video or desktop")
+		},
 
-	Greet: func(r Room, to Occupant, g Greeting) (messages []*stanza.Element) {
-		for _, m := range moderations {
-			messages = append(messages, m.greet(r, to, g.Occasion)...)
-		}
-		return messages
-	},
+		Changed: func(r Room, before room.Values, keys []string) (notices []Notice) {
+			for _, m := range moderations {
+				notices = append(notices, m.changed(r, before, keys)...)
+			}
+			return notices
+		},
 
-	// Nobody can tell a camera from a screen by its packets. So a source must pass for what its sender calls it, and
-	// every video but the first counts as a screen too.
-	MaySend: func(r Room, o Occupant, source room.Source) bool {
-		switch {
-		case source.Name.Kind() == room.Audio:
-			return audioModeration.allows(r.State, o) || Interpreters(r.State).IsInterpreting(o.ID)
-		case source.VideoType == room.Desktop:
-			return screenModeration.allows(r.State, o)
-		case strings.HasSuffix(string(source.Name), "-v0"):
-			return videoModeration.allows(r.State, o)
-		}
-		return videoModeration.allows(r.State, o) && screenModeration.allows(r.State, o)
-	},
+		Greet: func(r Room, to Occupant, g Greeting) (messages []*stanza.Element) {
+			for _, m := range moderations {
+				messages = append(messages, m.greet(r, to, g.Occasion)...)
+			}
+			return messages
+		},
+
+		// Nobody can tell a camera from a screen by its packets. So a source must pass for what its sender calls it, and
+		// every video but the first counts as a screen too.
+		MaySend: func(r Room, o Occupant, source room.Source) bool {
+			switch {
+			case source.Name.Kind() == room.Audio:
+				return audioModeration.Allows(r.State, o) || isExempt(r.State, o)
+			case source.VideoType == room.Desktop:
+				return screenModeration.Allows(r.State, o)
+			case strings.HasSuffix(string(source.Name), "-v0"):
+				return videoModeration.Allows(r.State, o)
+			}
+			return videoModeration.Allows(r.State, o) && screenModeration.Allows(r.State, o)
+		},
+	}
 }
 
 // Approval returns a value that changes whenever a moderator approves the sender of a source for its media type, or
@@ -107,10 +110,10 @@ func Approval(state room.Reader, source room.Source) string {
 }
 
 func (m moderation) rules() []room.Rule {
-	return []room.Rule{m.field.Rule(), m.actor.Rule(), m.approval.Rule()}
+	return []room.Rule{m.Field.Rule(), m.actor.Rule(), m.approval.Rule()}
 }
 
-func (m moderation) keys() []string { return []string{m.field.Key, m.actor.Key, m.approval.Key} }
+func (m moderation) keys() []string { return []string{m.Field.Key, m.actor.Key, m.approval.Key} }
 
 func (m moderation) approvedIn(state room.Values) map[string]bool {
 	nicks := make(map[string]bool)
@@ -120,25 +123,25 @@ func (m moderation) approvedIn(state room.Values) map[string]bool {
 	return nicks
 }
 
-func (m moderation) isOn(state room.Values) bool    { return m.field.Get(state) }
+func (m moderation) IsOn(state room.Values) bool    { return m.Field.Get(state) }
 func (m moderation) wasUsed(state room.Values) bool { return m.actor.Get(state) != "" }
 
 func (m moderation) isApproved(state room.Values, nick string) bool {
 	return m.approval.Of(nick).Get(state) != ""
 }
 
-func (m moderation) allows(state room.Values, o Occupant) bool {
-	return !m.isOn(state) || o.Moderator || m.isApproved(state, o.Nick)
+func (m moderation) Allows(state room.Values, o Occupant) bool {
+	return !m.IsOn(state) || o.Moderator || m.isApproved(state, o.Nick)
 }
 
 func (m moderation) handle(now time.Time, r Room, from Occupant, request *stanza.Element) ([]room.Write, *Refusal) {
 	_, approved, approves := strings.Cut(request.Attr("jidToWhitelist"), "/")
 	_, rejected, rejects := strings.Cut(request.Attr("jidToBlacklist"), "/")
 	switch enable := request.Attr("enable"); {
-	case enable == strconv.FormatBool(m.isOn(r.State)):
+	case enable == strconv.FormatBool(m.IsOn(r.State)):
 		return nil, nil
 	case enable == "true", enable == "false":
-		return append(m.forget(r.State, nil), m.actor.Set(from.Nick), m.field.Set(enable == "true")), nil
+		return append(m.forget(r.State, nil), m.actor.Set(from.Nick), m.Field.Set(enable == "true")), nil
 	case approves:
 		present := make(map[string]bool)
 		for _, o := range r.Occupants() {
@@ -166,7 +169,7 @@ func (m moderation) forget(state room.Values, keep map[string]bool) (writes []ro
 }
 
 func (m moderation) changed(r Room, before room.Values, keys []string) (notices []Notice) {
-	on, switched := m.isOn(r.State), m.isOn(r.State) != m.isOn(before)
+	on, switched := m.IsOn(r.State), m.IsOn(r.State) != m.IsOn(before)
 	if switched {
 		notices = append(notices, notice(nil, m.stateMessage(r)))
 	}
@@ -195,7 +198,7 @@ func (m moderation) changed(r Room, before room.Values, keys []string) (notices 
 }
 
 func (m moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*stanza.Element) {
-	on := m.isOn(r.State)
+	on := m.IsOn(r.State)
 	if on && occasion == Entered || m.wasUsed(r.State) && occasion == Resumed {
 		messages = append(messages, m.stateMessage(r))
 	}
@@ -212,16 +215,16 @@ func (m moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*s
 }
 
 func (m moderation) stateMessage(r Room) *stanza.Element {
-	return m.message(object{"enabled": m.isOn(r.State), "actor": r.occupantJID(m.actor.Get(r.State))})
+	return m.message(object{"enabled": m.IsOn(r.State), "actor": r.OccupantJID(m.actor.Get(r.State))})
 }
 
 func (m moderation) listMessage(r Room, removed bool) *stanza.Element {
 	lists := make(object)
 	for _, each := range moderations {
 		jids := []string{}
-		if each.isOn(r.State) {
+		if each.IsOn(r.State) {
 			for _, nick := range each.approval.Subjects(r.State) {
-				jids = append(jids, r.occupantJID(nick))
+				jids = append(jids, r.OccupantJID(nick))
 			}
 		}
 		lists[each.mediaType] = jids

@@ -37,7 +37,7 @@ func (f *fixture) wantSources(o Occupant, want ...string) {
 		"screen":       {Name: "0000000b-v1", VideoType: room.Desktop},
 		"second video": {Name: "0000000b-v10"},
 	} {
-		if avModeration.MaySend(f.room, o, source) {
+		if component("avmoderation").MaySend(f.room, o, source) {
 			got = append(got, name)
 		}
 	}
@@ -64,7 +64,7 @@ func TestModerationVetoesSourcesOfTheUnapproved(t *testing.T) {
 		{"both videos approved", []string{"video", "desktop"}, []string{"video", "desktop"}, allSources},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := newFixture(t, avModeration)
+			f := newFixture(t, component("avmoderation"))
 			for _, mediaType := range c.moderated {
 				f.request(alice, enable(mediaType), accepted)
 				f.request(alice, approve(mediaType, carol), accepted)
@@ -79,7 +79,7 @@ func TestModerationVetoesSourcesOfTheUnapproved(t *testing.T) {
 }
 
 func TestModerationRefusals(t *testing.T) {
-	f := newFixture(t, avModeration)
+	f := newFixture(t, component("avmoderation"))
 	f.request(bob, enable("audio"), forbidden)
 	f.request(bob, approve("audio", bob), forbidden)
 	f.request(alice, enable("smell"), "bad-request: want a mediaType of audio, video or desktop")
@@ -88,7 +88,7 @@ func TestModerationRefusals(t *testing.T) {
 }
 
 func TestApprovalIsToldToModeratorsAndThePerson(t *testing.T) {
-	f := newFixture(t, avModeration)
+	f := newFixture(t, component("avmoderation"))
 	for _, step := range []struct {
 		request           *stanza.Element
 		alice, bob, carol []string
@@ -112,14 +112,14 @@ func TestApprovalIsToldToModeratorsAndThePerson(t *testing.T) {
 		f.wantNotices(alice, step.alice...)
 		f.wantNotices(bob, step.bob...)
 		f.wantNotices(carol, step.carol...)
-		if got := avModeration.MaySend(f.room, bob, room.Source{Name: "0000000b-a0"}); got != step.bobMaySpeak {
+		if got := component("avmoderation").MaySend(f.room, bob, room.Source{Name: "0000000b-a0"}); got != step.bobMaySpeak {
 			t.Errorf("after %s bob may speak: %v", step.request.Bytes(), got)
 		}
 	}
 }
 
 func TestApprovalsOfThoseWhoLeftAreDropped(t *testing.T) {
-	f := newFixture(t, avModeration)
+	f := newFixture(t, component("avmoderation"))
 	f.request(alice, enable("audio"), accepted)
 	f.request(alice, approve("audio", carol), accepted)
 	f.occupants = []Occupant{alice, bob}
@@ -128,7 +128,7 @@ func TestApprovalsOfThoseWhoLeftAreDropped(t *testing.T) {
 }
 
 func TestModerationGreeting(t *testing.T) {
-	f := newFixture(t, avModeration)
+	f := newFixture(t, component("avmoderation"))
 	f.wantGreeting(bob, Resumed)
 
 	f.request(alice, enable("audio"), accepted)

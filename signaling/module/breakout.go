@@ -134,7 +134,7 @@ func handleBreakout(r Room, req *Request) ([]room.Write, *Refusal) {
 	}
 	switch action := strings.TrimPrefix(request.Attr("type"), breakoutPrefix); action {
 	case "add":
-		if r.mustRecord() {
+		if r.MustRecord() {
 			return nil, notAllowed("this meeting must be recorded, and breakout rooms are not")
 		}
 		return addBreakoutRoom(req.Now, r.State, request.Attr("subject"))

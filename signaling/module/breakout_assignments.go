@@ -40,7 +40,7 @@ type assignment struct {
 // assignments are indexed by [Occupant].ID.
 type assignments map[string]assignment
 
-func (o Occupant) assignee() string { return cmp.Or(o.ID, o.Nick) }
+func assignee(o Occupant) string { return cmp.Or(o.ID, o.Nick) }
 
 func readAssignments(state room.Values) assignments {
 	all, recalled := make(assignments), int64(fieldRecalled.Get(state))
@@ -93,7 +93,7 @@ func writeAssignments(now time.Time, r Room, placeByID map[string]string) []room
 	if len(all) > maxAssignments {
 		present := make(map[string]bool)
 		for _, o := range r.Occupants() {
-			present[o.assignee()] = true
+			present[assignee(o)] = true
 		}
 		maps.DeleteFunc(all, func(id string, _ assignment) bool { return !present[id] })
 	}
@@ -108,9 +108,9 @@ func clearAssignments(now time.Time, state room.Values) []room.Write {
 func closeRooms(now time.Time, r Room) []room.Write {
 	all, chosen := readAssignments(r.State), make(map[string]string)
 	for _, o := range r.Occupants() {
-		a := all[o.assignee()]
+		a := all[assignee(o)]
 		if !o.Moderator && o.Place != a.place && (o.Place == "" || HasBreakoutRoom(r.State, o.Place)) && now.Sub(time.UnixMilli(a.at)) >= settlingTime {
-			chosen[o.assignee()] = o.Place
+			chosen[assignee(o)] = o.Place
 		}
 	}
 	return append(writeAssignments(now, r, chosen), fieldClosed.Set(true))
@@ -121,7 +121,7 @@ func misplaced(r Room, o Occupant, place string) *stanza.Element {
 	if o.Moderator || o.ChatOnly || place == InTransit || !fieldClosed.Get(r.State) {
 		return nil
 	}
-	if own := readAssignments(r.State)[o.assignee()].place; own != place {
+	if own := readAssignments(r.State)[assignee(o)].place; own != place {
 		return moveMessage(r, own)
 	}
 	return nil

@@ -13,9 +13,9 @@ import (
 
 func (f *fixture) inherit(main room.Values) {
 	f.Helper()
-	f.room.MainRules = All.RulesForGroups(main)
-	f.commit(All.Breakout.Inherit(f.room)...)
-	if again := All.Breakout.Inherit(f.room); len(again) > 0 {
+	f.room.MainRules = RulesForGroups(All, main)
+	f.commit(Inherit(All.Breakout, f.room)...)
+	if again := Inherit(All.Breakout, f.room); len(again) > 0 {
 		f.Errorf("a second pass writes %v", again)
 	}
 }
@@ -28,7 +28,7 @@ func (f *fixture) wantListed(part string, want bool) {
 }
 
 func TestEveryHostControlIsInherited(t *testing.T) {
-	f, main := newFixture(t, metadata), room.Values{}.With((^Controls(0)).writes("alice")...)
+	f, main := newFixture(t, component("metadata")), room.Values{}.With((^Controls(0)).Writes("alice")...)
 	main.With(room.FieldVisitor.Of("b").Set(true))
 	f.inherit(main)
 	for key, value := range main {
@@ -45,7 +45,7 @@ func TestEveryHostControlIsInherited(t *testing.T) {
 }
 
 func TestRuleOfOneRoomHoldsUntilItChangesInTheMainRoom(t *testing.T) {
-	f, permissions := newFixture(t, metadata), fieldMetadata.Of("permissions")
+	f, permissions := newFixture(t, component("metadata")), fieldMetadata.Of("permissions")
 	f.inherit(room.Values{}.With(permissions.Set(`{"groupChatRestricted":true}`)))
 	f.commit(permissions.Set(`{"privateChatRestricted":true}`))
 	for _, c := range []struct {
@@ -64,11 +64,11 @@ func TestRuleOfOneRoomHoldsUntilItChangesInTheMainRoom(t *testing.T) {
 }
 
 func TestApprovalsFollowIntoABreakoutRoomAndGroupsMayTalk(t *testing.T) {
-	f, main := newFixture(t, avModeration), room.Values{}.With((ModerateAudio | ModerateVideo | StartAudioMuted).writes("alice")...)
+	f, main := newFixture(t, component("avmoderation")), room.Values{}.With((ModerateAudio | ModerateVideo | StartAudioMuted).Writes("alice")...)
 	f.commit(audioModeration.approval.Of("carol").Set("asked to unmute"))
 	wantAllowed := func(bobMay, carolMay bool) {
 		t.Helper()
-		if b, c := audioModeration.allows(f.room.State, bob), audioModeration.allows(f.room.State, carol); b != bobMay || c != carolMay || !videoModeration.isOn(f.room.State) {
+		if b, c := audioModeration.Allows(f.room.State, bob), audioModeration.Allows(f.room.State, carol); b != bobMay || c != carolMay || !videoModeration.IsOn(f.room.State) {
 			t.Errorf("bob %t, carol %t in %q", b, c, f.room.State)
 		}
 	}
@@ -76,7 +76,7 @@ func TestApprovalsFollowIntoABreakoutRoomAndGroupsMayTalk(t *testing.T) {
 	wantAllowed(true, false)
 	f.inherit(main.With(fieldGroupsTalk.Set(true)))
 	wantAllowed(true, true)
-	if got := encodeJSON(currentMetadata(f.room)); got != `{"startMuted":{"audio":false,"video":true}}` {
+	if got := encodeJSON(currentMetadata(f.room, captionMetadata)); got != `{"startMuted":{"audio":false,"video":true}}` {
 		t.Errorf("metadata %s", got)
 	}
 	f.inherit(main.With(fieldGroupsTalk.Set(false)))

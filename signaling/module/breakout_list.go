@@ -11,7 +11,7 @@ import (
 
 // listedFields are the fields of other modules that [RoomList] shows.
 var listedFields = []room.Rule{
-	fieldHelp.Rule(), FieldRecording.Rule(), fieldPause.Rule(), FieldBroadcast.Rule(), audioModeration.field.Rule(), fieldMetadata.Of("startMuted").Rule(),
+	fieldHelp.Rule(), FieldRecording.Rule(), fieldPause.Rule(), FieldBroadcast.Rule(), audioModeration.Field.Rule(), fieldMetadata.Of("startMuted").Rule(),
 }
 
 // ChangesRoomList reports whether [RoomList] depends on a key of the room state.
@@ -48,7 +48,7 @@ func RoomList(now time.Time, r Room) (from string, list *stanza.Element) {
 	if fieldClosed.Get(r.State) {
 		content["closed"] = true
 	}
-	if silencesGroups(r.State) {
+	if StartsMuted(r.State) {
 		content["talk"] = fieldGroupsTalk.Get(r.State)
 	}
 	if outputs := listOutputs(r); len(outputs) > 0 {
@@ -70,7 +70,7 @@ func listRooms(r Room) map[string]listedRoom {
 	}
 	assigned := readAssignments(r.State)
 	for _, o := range r.Occupants() {
-		if a, ok := assigned[o.assignee()]; ok {
+		if a, ok := assigned[assignee(o)]; ok {
 			byPlace[a.place].Assigned[o.Nick] = a.at
 		}
 		if e, ok := byPlace[o.Place]; ok {

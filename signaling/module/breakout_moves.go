@@ -96,7 +96,7 @@ func moveOne(now time.Time, r Room, jid, address string) ([]room.Write, *Refusal
 			if o.Caller {
 				return nil, notAllowed("a caller stays in the main room")
 			}
-			return append(writeMoves(now, r.State, map[string][]string{place: {o.Nick}}), writeAssignments(now, r, map[string]string{o.assignee(): place})...), nil
+			return append(writeMoves(now, r.State, map[string][]string{place: {o.Nick}}), writeAssignments(now, r, map[string]string{assignee(o): place})...), nil
 		}
 	}
 	return nil, notFound("no such participant")
@@ -120,12 +120,12 @@ func assign(now time.Time, r Room) ([]room.Write, *Refusal) {
 	}
 	nicksByPlace, placeByID := make(map[string][]string), make(map[string]string)
 	for _, o := range unassigned {
-		id, ok := placeByID[o.assignee()] // after a lost stream, a person has two occupants for a while
+		id, ok := placeByID[assignee(o)] // after a lost stream, a person has two occupants for a while
 		if !ok {
 			id = slices.MinFunc(ids, func(a, b string) int { return sizes[a] - sizes[b] })
 			sizes[id]++
 		}
-		nicksByPlace[id], placeByID[o.assignee()] = append(nicksByPlace[id], o.Nick), id
+		nicksByPlace[id], placeByID[assignee(o)] = append(nicksByPlace[id], o.Nick), id
 	}
 	return append(writeMoves(now, r.State, nicksByPlace), writeAssignments(now, r, placeByID)...), nil
 }

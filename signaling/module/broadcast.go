@@ -3,7 +3,6 @@ package module
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -53,7 +52,7 @@ var (
 
 // VetoViewer asks the locks about a viewer who presents a secret, which may be empty. The viewer key is a moderator's
 // invitation; any other secret is a stranger's guess of the password.
-func (l *List) VetoViewer(r Room, secret string, throttle func(right bool) time.Duration) *Refusal {
+func VetoViewer(l *List, r Room, secret string, throttle func(right bool) time.Duration) *Refusal {
 	if matches(ViewerKey(r.State), secret) {
 		return nil
 	}
@@ -61,34 +60,35 @@ func (l *List) VetoViewer(r Room, secret string, throttle func(right bool) time.
 	if secret != "" {
 		a.Throttle = throttle
 	}
-	return l.veto(r, a, true)
+	return l.VetoByLocks(r, a)
 }
 
-// broadcasts lets moderators open the meeting to viewers (WHEP), and gives them the keys for viewers and encoders (WHIP).
+// LiveStream is the live stream that a broadcast counts as, for logins and for Jitsi's clients.
+type LiveStream struct {
+	MayStart  func(Room, Occupant) bool
+	Presences func(Room, Broadcast) []Presence
+}
+
+// newBroadcasts lets moderators open the meeting to viewers, and gives them the keys for viewers and encoders.
+func newBroadcasts(stream LiveStream) Module {
+	m := broadcasts
+	m.Check = stream.check
+	m.Changed = stream.changed
+	m.Presences = stream.greet
+	return m
+}
+
+// broadcasts is the module without the hooks that need a [LiveStream].
 var broadcasts = Module{
 	Meeting:        true, // only the main room is broadcast
 	Fields:         []room.Rule{FieldBroadcast.Rule(), fieldStreamKey.Rule(), fieldViewerKey.Rule()},
 	UpdatesTickets: true, // an outdated ticket would bring back a broadcast or a replaced key
 	Address:        "broadcast", Identity: broadcastIdentity,
 
-	Check: func(r Room, req *Request) *Refusal {
-		if req.From.Moderator && broadcastAction(req.Stanza) == "start" && !r.MayRecord(req.From, Stream) {
-			return notAllowed("your login does not allow live streaming").because(errcode.RecordingNotAllowed)
-		}
-		return nil
-	},
-	Handle:  handleBroadcast,
-	Changed: broadcastChanged,
-
-	Presences: func(r Room, g Greeting) []Presence {
-		if b := CurrentBroadcast(r.State); b.On || b.Since != 0 && g.Occasion == Resumed {
-			return broadcastPresences(r, b)
-		}
-		return nil
-	},
+	Handle: handleBroadcast,
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
 		b := CurrentBroadcast(r.State)
-		if b.On || b.Since != 0 && g.Occasion == Resumed || to.Moderator && StreamKey(r.State) != "" {
+		if b.isShownIn(g) || to.Moderator && StreamKey(r.State) != "" {
 			return []*stanza.Element{broadcastStatus(r, to)}
 		}
 		return nil
@@ -98,6 +98,23 @@ var broadcasts = Module{
 	Next: func(r Room) time.Time { return dueIf(CurrentBroadcast(r.State).On && r.IsEncrypted()) },
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) { return stopBroadcast(r.State, ""), nil },
 }
+
+func (s LiveStream) check(r Room, req *Request) *Refusal {
+	if req.From.Moderator && broadcastAction(req.Stanza) == "start" && !s.MayStart(r, req.From) {
+		return notAllowed("your login does not allow live streaming").Because(errcode.RecordingNotAllowed)
+	}
+	return nil
+}
+
+func (s LiveStream) greet(r Room, g Greeting) []Presence {
+	if b := CurrentBroadcast(r.State); b.isShownIn(g) {
+		return s.Presences(r, b)
+	}
+	return nil
+}
+
+// isShownIn is true of a running broadcast, and of one whose end a resumed client may have missed.
+func (b Broadcast) isShownIn(g Greeting) bool { return b.On || b.Since != 0 && g.Occasion == Resumed }
 
 func broadcastAction(st *stanza.Element) string {
 	if e := st.Child(NSBroadcast, "broadcast"); e != nil {
@@ -117,7 +134,7 @@ func handleBroadcast(r Room, req *Request) ([]room.Write, *Refusal) {
 	if refusal := refuseEncrypted(r); refusal != nil {
 		return nil, refusal
 	}
-	switch standIn := req.From.standingIn(); action {
+	switch standIn := req.From.StandingIn(); action {
 	case "start":
 		writes := ensureKeys(req.Now, r, standIn)
 		if last := CurrentBroadcast(r.State); !last.On {
@@ -135,12 +152,6 @@ func handleBroadcast(r Room, req *Request) ([]room.Write, *Refusal) {
 	return nil, badRequest("want the action start, stop, create-keys, replace-stream-key or replace-viewer-key")
 }
 
-// afterLastEnd returns now in Unix milliseconds, or a later time if a node whose clock is ahead has ended the previous
-// meeting.
-func afterLastEnd(now time.Time, state room.Reader) int64 {
-	return max(now.UnixMilli(), room.FieldDestroyed.Get(state).At.Clock().UnixMilli()+1)
-}
-
 func stopBroadcast(state room.Reader, by string) []room.Write {
 	b := CurrentBroadcast(state)
 	if !b.On {
@@ -152,7 +163,7 @@ func stopBroadcast(state room.Reader, by string) []room.Write {
 // forgetBroadcast returns the writes for a state that may be outdated: the broadcast is off and no key is valid.
 func forgetBroadcast(state room.Reader) []room.Write {
 	writes := stopBroadcast(state, "")
-	for _, field := range allKeyFields {
+	for _, field := range keyFields {
 		if field.Get(state).Secret != "" {
 			writes = append(writes, field.Set(key{}))
 		}
@@ -160,14 +171,14 @@ func forgetBroadcast(state room.Reader) []room.Write {
 	return writes
 }
 
-func broadcastChanged(r Room, before room.Values, keys []string) (notices []Notice) {
+func (s LiveStream) changed(r Room, before room.Values, keys []string) (notices []Notice) {
 	old, current := CurrentBroadcast(before), CurrentBroadcast(r.State)
 	var presences []Presence
 	if old.On && old.Since != current.Since { // a partition has healed
-		presences = broadcastPresences(r, Broadcast{Since: old.Since})
+		presences = s.Presences(r, Broadcast{Since: old.Since})
 	}
 	if current.On && old != current || old.On && !current.On && old.Since == current.Since {
-		presences = append(presences, broadcastPresences(r, current)...)
+		presences = append(presences, s.Presences(r, current)...)
 	}
 	for i := range presences {
 		notices = append(notices, Notice{Presence: &presences[i]})
@@ -183,7 +194,7 @@ func broadcastChanged(r Room, before room.Values, keys []string) (notices []Noti
 func broadcastStatus(r Room, to Occupant) *stanza.Element {
 	status := object{"on": false}
 	if CurrentBroadcast(r.State).On {
-		status["on"], status["viewers"] = true, r.Viewers
+		status["on"], status["viewers"] = true, inputViewers.Get(r)
 	}
 	if to.Moderator {
 		stream, viewer := keyFor(r.State, fieldStreamKey, to), keyFor(r.State, fieldViewerKey, to)
@@ -192,10 +203,10 @@ func broadcastStatus(r Room, to Occupant) *stanza.Element {
 			status["withheld"] = true
 		}
 		var lasting []string
-		if stream != "" && r.isRoomsKey(fieldStreamKey) {
+		if stream != "" && isRoomsKey(r, fieldStreamKey) {
 			lasting = append(lasting, "streamKey")
 		}
-		if viewer != "" && r.isRoomsKey(fieldViewerKey) {
+		if viewer != "" && isRoomsKey(r, fieldViewerKey) {
 			lasting = append(lasting, "viewerKey")
 		}
 		if lasting != nil {
@@ -205,18 +216,21 @@ func broadcastStatus(r Room, to Occupant) *stanza.Element {
 	return jsonMessage(broadcastIdentity, status)
 }
 
-// ViewersNotice returns the module that tells of broadcasts, and its message with the size of the audience.
-func ViewersNotice(viewers int) (*Module, Notice) {
-	return &broadcasts, notice(nil, jsonMessage(broadcastIdentity, object{"on": true, "viewers": viewers}))
+// inputViewers is the size of the audience at all nodes, as last counted.
+const inputViewers Input[int] = "viewers"
+
+// SetViewers sets the size of the audience at all nodes, which joiners are told.
+func SetViewers(n int) Update {
+	return func(r Room) []Announcement {
+		inputViewers.Set(r, n)
+		return nil
+	}
 }
 
-// broadcastPresences shows a broadcast to Jitsi's clients as a live stream, which also makes them send VP8.
-func broadcastPresences(r Room, b Broadcast) []Presence {
-	stream := Recording{ID: "broadcast-" + strconv.FormatInt(b.Since, 10), Status: RecordingOff, By: b.By, Began: true}
-	if b.On {
-		stream.Status = RecordingOn
+// AnnounceViewers is the [Update] that tells the size of the audience, if the room is being broadcast.
+func AnnounceViewers(r Room) []Announcement {
+	if !CurrentBroadcast(r.State).On {
+		return nil
 	}
-	presences := jibriPresences(r, "recorder-broadcast", Stream, stream)
-	presences[len(presences)-1].Children[0].Set("broadcast", "true")
-	return presences
+	return []Announcement{broadcasts.Announce(notice(nil, broadcastStatus(r, Occupant{})))}
 }

@@ -1,24 +1,11 @@
 package module
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
 	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
-
-// key is a secret that only moderators are told.
-type key struct {
-	Secret string `json:"secret"`
-	Since  int64  `json:"since"` // Unix milliseconds
-	// Room is the ID of the stored room whose [LastingKey] it is, and Generation which one.
-	Room       string `json:"room,omitempty"`
-	Generation int64  `json:"generation,omitempty"`
-	// StandIn is the Person of the stand-in who made it.
-	StandIn string `json:"standIn,omitempty"`
-}
 
 // Of two keys that were made during a partition, the earlier one is more likely to be in use.
 var (
@@ -26,8 +13,6 @@ var (
 	fieldViewerKey = room.Field[key]{Key: "viewerkey", Codec: jsonCodec[key](), Merge: room.FirstWins}
 
 	keyFields = [...]room.Field[key]{fieldStreamKey, fieldViewerKey}
-	// allKeyFields has the captioner's key too, which is made by itself.
-	allKeyFields = [...]room.Field[key]{fieldStreamKey, fieldViewerKey, fieldCaptionKey}
 )
 
 // StreamKey returns the key that admits an encoder, "" until a moderator has asked for one.
@@ -46,54 +31,40 @@ func ReplaceStreamKey(now time.Time, r Room) []room.Write {
 	return ensureKeys(now, r, fieldStreamKey.Get(r.State).StandIn, fieldStreamKey.Key)
 }
 
-func currentKey(state room.Reader, field room.Field[key]) string {
-	k := field.Get(state)
-	if endedSince(state, time.UnixMilli(k.Since)) {
-		return ""
-	}
-	return k.Secret
-}
-
-// matches compares hashes, so that the time does not depend on the secret's length either.
-func matches(secret, presented string) bool {
-	a, b := sha256.Sum256([]byte(secret)), sha256.Sum256([]byte(presented))
-	return subtle.ConstantTimeCompare(a[:], b[:]) == 1 && secret != ""
-}
-
 // ensureKeys returns the writes of the missing and outdated keys, and of those whose fields are named by replace.
 // standIn is who asks, if that is a stand-in.
 func ensureKeys(now time.Time, r Room, standIn string, replace ...string) (writes []room.Write) {
 	for _, field := range keyFields {
-		if revoke := slices.Contains(replace, field.Key); revoke || r.needsKey(field) {
-			writes = append(writes, field.Set(r.nextKey(now, field, standIn, revoke)))
+		if revoke := slices.Contains(replace, field.Key); revoke || needsKey(r, field) {
+			writes = append(writes, field.Set(nextKey(r, now, field, standIn, revoke)))
 		}
 	}
 	return writes
 }
 
 // needsKey reports whether a key is missing, or is not the one that the stored room has.
-func (r Room) needsKey(field room.Field[key]) bool {
+func needsKey(r Room, field room.Field[key]) bool {
 	switch k := field.Get(r.State); {
 	case currentKey(r.State, field) == "":
 		return true
 	case r.Stored == nil, k.StandIn != "":
 		return false
 	case k.Room == r.Stored.ID:
-		return k.Generation < r.lastingKey(field).Generation
+		return k.Generation < lastingKey(r, field).Generation
 	}
 	return !r.Stored.Kept
 }
 
 // isRoomsKey reports whether the meeting's key is the stored room's, and so outlasts the meeting.
-func (r Room) isRoomsKey(field room.Field[key]) bool {
+func isRoomsKey(r Room, field room.Field[key]) bool {
 	return r.Stored != nil && field.Get(r.State).Room == r.Stored.ID
 }
 
-func (r Room) lacksLastingKeys() bool {
-	return r.needsKey(fieldStreamKey) || r.needsKey(fieldViewerKey)
+func lacksLastingKeys(r Room) bool {
+	return needsKey(r, fieldStreamKey) || needsKey(r, fieldViewerKey)
 }
 
-func (r Room) lastingKey(field room.Field[key]) LastingKey {
+func lastingKey(r Room, field room.Field[key]) LastingKey {
 	if field.Key == fieldStreamKey.Key {
 		return r.Stored.StreamKey
 	}
@@ -102,13 +73,13 @@ func (r Room) lastingKey(field room.Field[key]) LastingKey {
 
 // nextKey returns the key for a field. With revoke, that of a stored room begins a new generation, which the node then
 // writes to the room ([KeyGenerations]).
-func (r Room) nextKey(now time.Time, field room.Field[key], standIn string, revoke bool) key {
+func nextKey(r Room, now time.Time, field room.Field[key], standIn string, revoke bool) key {
 	k := key{Since: afterLastEnd(now, r.State), StandIn: standIn}
 	if r.Stored == nil || standIn != "" {
 		k.Secret = r.NewSecret()
 		return k
 	}
-	lasting := r.lastingKey(field)
+	lasting := lastingKey(r, field)
 	k.Room, k.Generation = r.Stored.ID, max(lasting.Generation, generationOf(r.State, field, r.Stored.ID))
 	if revoke {
 		k.Generation = max(k.Generation+1, now.UnixMilli())
@@ -127,12 +98,4 @@ func generationOf(state room.Reader, field room.Field[key], roomID string) int64
 		return k.Generation
 	}
 	return 0
-}
-
-// keyFor returns a key as a moderator may know it: a stand-in gets only one that it has made.
-func keyFor(state room.Reader, field room.Field[key], o Occupant) string {
-	if o.StandIn && field.Get(state).StandIn != o.Person {
-		return ""
-	}
-	return currentKey(state, field)
 }

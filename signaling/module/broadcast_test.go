@@ -13,7 +13,7 @@ func broadcastRequest(action string) *stanza.Element {
 }
 
 func TestOnlyModeratorsSwitchAndSeeKeys(t *testing.T) {
-	f := newFixture(t, broadcasts)
+	f := newFixture(t, component("broadcast"))
 	for _, action := range []string{"start", "stop", "create-keys", "replace-stream-key", "replace-viewer-key"} {
 		f.request(bob, broadcastRequest(action), forbidden)
 	}
@@ -31,7 +31,7 @@ func TestOnlyModeratorsSwitchAndSeeKeys(t *testing.T) {
 	f.wantNotices(bob, `{"on":true,"viewers":0}`)
 	f.request(alice, broadcastRequest("start"), accepted)
 	f.wantNotices(alice)
-	f.room.Viewers = 7
+	SetViewers(7)(f.room)
 	f.wantGreeting(bob, Entered, `{"on":true,"viewers":7}`)
 
 	f.request(alice, broadcastRequest("stop"), accepted)
@@ -41,7 +41,7 @@ func TestOnlyModeratorsSwitchAndSeeKeys(t *testing.T) {
 }
 
 func TestStreamKey(t *testing.T) {
-	f := newFixture(t, broadcasts)
+	f := newFixture(t, component("broadcast"))
 	want := func(valid string) {
 		t.Helper()
 		for _, token := range []string{"", "secret", "secret1", "secret2", "secret3", "secret4"} {
@@ -67,10 +67,10 @@ func TestStreamKey(t *testing.T) {
 }
 
 func TestVetoViewer(t *testing.T) {
-	f := newFixture(t, broadcasts)
+	f := newFixture(t, component("broadcast"))
 	want := func(secret string, admitted bool) {
 		t.Helper()
-		if got := All.VetoViewer(f.room, secret, nil); (got == nil) != admitted {
+		if got := VetoViewer(All, f.room, secret, nil); (got == nil) != admitted {
 			t.Errorf("a viewer with %q gets %v", secret, got)
 		}
 	}
@@ -102,7 +102,7 @@ func TestVetoViewer(t *testing.T) {
 }
 
 func TestEncryptedMeetingsHaveNoBroadcast(t *testing.T) {
-	f := newFixture(t, broadcasts)
+	f := newFixture(t, component("broadcast"))
 	f.request(alice, broadcastRequest("start"), accepted)
 	f.commit(FieldEncryption.Set(Encryption{Check: "AAAAAAAAAAAAAAAAAAAAAA", Since: f.now.UnixMilli()})) // as after a partition
 	if IsStreamKey(f.room.State, "secret1") {
@@ -115,10 +115,10 @@ func TestEncryptedMeetingsHaveNoBroadcast(t *testing.T) {
 }
 
 func TestLoginMayForbidBroadcasts(t *testing.T) {
-	f := newFixture(t, broadcasts)
-	f.room.RecordRight = func(_ string, mode RecordingMode) *bool { return new(mode != Stream) }
+	f := newFixture(t, component("broadcast"))
+	InputRight.Set(f.room, func(_ string, mode RecordingMode) *bool { return new(mode != Stream) })
 	for action, want := range map[string]string{"start": "not-allowed: your login does not allow live streaming", "stop": accepted} {
-		if got := describe(broadcasts.Check(f.room, f.iq(alice, "set", broadcastRequest(action)))); got != want {
+		if got := describe(component("broadcast").Check(f.room, f.iq(alice, "set", broadcastRequest(action)))); got != want {
 			t.Errorf("%s is answered with %q, want %q", action, got, want)
 		}
 	}

@@ -2,6 +2,9 @@ package module
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
+// CallersWait says that a telephone caller waits to be admitted.
+const CallersWait Input[bool] = "callers-wait"
+
 // featureOnlyCallers says that the room shows a lobby only because telephone callers wait in it.
 const featureOnlyCallers = "urn:atoll:lobby:callers"
 
@@ -14,4 +17,6 @@ func YieldsToAdmission(r *Refusal) bool {
 func (r Room) NeedsKey() bool { return refuseEncrypted(r) != nil }
 
 // StartsMuted reports whether newcomers are asked to join with their microphone off.
-func StartsMuted(state room.Values) bool { return silencesGroups(state) }
+func StartsMuted(state room.Values) bool {
+	return audioModeration.IsOn(state) || readMetadata[struct{ Audio bool }](state, "startMuted").Audio
+}

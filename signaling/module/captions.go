@@ -1,8 +1,6 @@
 package module
 
 import (
-	"encoding/json"
-	"iter"
 	"regexp"
 	"slices"
 	"time"
@@ -97,7 +95,7 @@ var captions = Module{
 
 	GreetsEarly: true, // the notice precedes the media session
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
-		if r.Captioning.Available || FieldCaptions.Get(r.State).Since != 0 || hadTypedCaptions(r.State) {
+		if inputCaptioning.Get(r).Available || FieldCaptions.Get(r.State).Since != 0 || hadTypedCaptions(r.State) {
 			return []*stanza.Element{captionsStatus(r, to)}
 		}
 		return nil
@@ -110,10 +108,10 @@ var captions = Module{
 
 // refuseUnavailableCaptions leaves the more telling refusals to the sequencer.
 func refuseUnavailableCaptions(r Room, by Occupant) *Refusal {
-	if r.Captioning.Available || !by.Moderator || CurrentCaptions(r.State).On || refuseEncrypted(r) != nil {
+	if inputCaptioning.Get(r).Available || !by.Moderator || CurrentCaptions(r.State).On || refuseEncrypted(r) != nil {
 		return nil
 	}
-	return notAllowed("the operator has named no speech server for this meeting").because(errcode.CaptionsNotOffered)
+	return notAllowed("the operator has named no speech server for this meeting").Because(errcode.CaptionsNotOffered)
 }
 
 func handleCaptions(r Room, req *Request) ([]room.Write, *Refusal) {
@@ -139,7 +137,7 @@ func handleCaptions(r Room, req *Request) ([]room.Write, *Refusal) {
 
 func startCaptions(r Room, req *Request, language string) ([]room.Write, *Refusal) {
 	if refusal := refuseEncrypted(r); refusal != nil {
-		return nil, refusal.because(errcode.CaptionsEncrypted)
+		return nil, refusal.Because(errcode.CaptionsEncrypted)
 	}
 	if language != "" && !IsLanguageTag(language) {
 		return nil, badRequest("want a language such as de or en-US")
@@ -163,53 +161,22 @@ func StopCaptions(state room.Reader, by string) []room.Write {
 	return []room.Write{FieldCaptions.Set(Captions{Since: c.Since, By: by})}
 }
 
-// wantsTranscribing returns what the data of [recordingMetadata] asks for, nil if nothing.
-func wantsTranscribing(data json.RawMessage) *bool {
-	var members struct{ IsTranscribingEnabled *bool }
-	_ = json.Unmarshal(data, &members) // anything else asks for nothing
-	return members.IsTranscribingEnabled
-}
+// inputCaptioning is what the nodes can caption, as this node has last found.
+const inputCaptioning Input[Captioning] = "caption-coverage"
 
-func checkCaptionMetadata(r Room, req *Request) *Refusal {
-	request, ok := parseMetadataRequest(req.Stanza)
-	if wanted := wantsTranscribing(request.Data); ok && request.Key == recordingMetadata && wanted != nil && *wanted {
-		return refuseUnavailableCaptions(r, req.From)
-	}
-	return nil
-}
-
-func switchCaptionsByMetadata(r Room, req *Request, data json.RawMessage) ([]room.Write, *Refusal) {
-	switch wanted := wantsTranscribing(data); {
-	case wanted == nil:
-		return nil, nil
-	case *wanted:
-		return startCaptions(r, req, "")
-	}
-	return StopCaptions(r.State, req.From.Nick), nil
-}
-
-// addCaptionMetadata shows Jitsi's clients the switch, whatever a moderator has last written into the metadata.
-func addCaptionMetadata(r Room, all object) {
-	c := CurrentCaptions(r.State)
-	if c.On || r.Captioning.Available {
-		all["asyncTranscription"] = true
-	}
-	members := readMetadata[object](r.State, recordingMetadata)
-	if members[transcribingFlag] == nil && c.Since == 0 {
-		return
-	}
-	if members == nil {
-		members = make(object)
-	}
-	members[transcribingFlag], all[recordingMetadata] = c.On, members
-}
-
-// CaptioningNotices yields the messages after [Room].Captioning has changed, each with the module that sends it.
-func CaptioningNotices(r Room, before Captioning) iter.Seq2[*Module, Notice] {
-	return func(yield func(*Module, Notice) bool) {
-		if yield(&captions, captionsNotice(r)) && before.Available != r.Captioning.Available {
-			yield(&metadata, metadataNotice(r))
+// SetCaptioning sets what the nodes can caption, and tells everybody if that has changed.
+func SetCaptioning(c Captioning) Update {
+	return func(r Room) []Announcement {
+		before := inputCaptioning.Get(r)
+		if before.Equal(c) {
+			return nil
 		}
+		inputCaptioning.Set(r, c)
+		all := []Announcement{captions.Announce(captionsNotice(r))}
+		if before.Available != c.Available {
+			all = append(all, captionMetadata.Announce(r))
+		}
+		return all
 	}
 }
 
@@ -225,9 +192,9 @@ func captionsNotice(r Room) Notice {
 
 func captionsStatus(r Room, to Occupant) *stanza.Element {
 	c := CurrentCaptions(r.State)
-	status := object{"on": c.On, "available": r.Captioning.Available, "omissions": []Omission{}}
+	status := object{"on": c.On, "available": inputCaptioning.Get(r).Available, "omissions": []Omission{}}
 	if c.On {
-		status["omissions"] = append([]Omission{}, r.Captioning.Omissions...)
+		status["omissions"] = append([]Omission{}, inputCaptioning.Get(r).Omissions...)
 	}
 	if c.By != "" {
 		status["by"] = c.By
@@ -237,4 +204,12 @@ func captionsStatus(r Room, to Occupant) *stanza.Element {
 	}
 	addTypedStatus(r, to, status)
 	return jsonMessage(captionsIdentity, status)
+}
+
+// forgetCaptions returns the writes for a state that may be outdated: captions are off, and the key is not valid.
+func forgetCaptions(state room.Reader) (writes []room.Write) {
+	if fieldCaptionKey.Get(state).Secret != "" {
+		writes = append(writes, fieldCaptionKey.Set(key{}))
+	}
+	return append(writes, StopCaptions(state, "")...)
 }

@@ -115,6 +115,14 @@ func appointTypist(r Room, nick string, appointed bool) ([]room.Write, *Refusal)
 	return []room.Write{writeTypists(all)}, nil
 }
 
+// dismissTypist returns the writes that end the appointment of an [Occupant].ID, if it has one.
+func dismissTypist(state room.Reader, id string) []room.Write {
+	if !IsTypist(state, id) {
+		return nil
+	}
+	return []room.Write{writeTypists(typistsWithout(state, id))}
+}
+
 func typistsWithout(state room.Reader, id string) []typist {
 	return slices.DeleteFunc(slices.Clone(readTypists(state)), func(t typist) bool { return t.ID == id })
 }
@@ -126,11 +134,11 @@ func writeCaptionKey(r Room, req *Request, action string) ([]room.Write, *Refusa
 	case action == "revoke-key":
 		return []room.Write{fieldCaptionKey.Set(key{})}, nil
 	case r.IsEncrypted():
-		return nil, notAllowed("the meeting is encrypted end to end").because(errcode.CaptionsEncrypted)
+		return nil, notAllowed("the meeting is encrypted end to end").Because(errcode.CaptionsEncrypted)
 	case action == "create-key" && CaptionKey(r.State) != "":
 		return nil, nil
 	}
-	return []room.Write{fieldCaptionKey.Set(newCaptionKey(req.Now, r, req.From.standingIn()))}, nil
+	return []room.Write{fieldCaptionKey.Set(newCaptionKey(req.Now, r, req.From.StandingIn()))}, nil
 }
 
 func newCaptionKey(now time.Time, r Room, standIn string) key {

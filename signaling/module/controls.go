@@ -24,8 +24,8 @@ const (
 // Has reports whether any of the given controls is in the set.
 func (c Controls) Has(some Controls) bool { return c&some != 0 }
 
-// writes returns what a moderator's requests for the controls would write.
-func (c Controls) writes(by string) (writes []room.Write) {
+// Writes returns what a moderator's requests for the controls would write.
+func (c Controls) Writes(by string) (writes []room.Write) {
 	setMetadata := func(key string, value any) {
 		text, _ := json.Marshal(value) // cannot fail: only booleans
 		writes = append(writes, fieldMetadata.Of(key).Set(string(text)))
@@ -38,7 +38,7 @@ func (c Controls) writes(by string) (writes []room.Write) {
 	}
 	for i, control := range [...]Controls{ModerateAudio, ModerateVideo, ModerateScreen} {
 		if c.Has(control) {
-			writes = append(writes, moderations[i].actor.Set(by), moderations[i].field.Set(true))
+			writes = append(writes, moderations[i].actor.Set(by), moderations[i].Field.Set(true))
 		}
 	}
 	return writes

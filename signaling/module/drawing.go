@@ -35,9 +35,9 @@ var drawings = Module{
 	Inherited: []string{FieldDrawers.Key},
 
 	Handle: handleDrawing,
-	Next:   func(r Room) time.Time { return dueIf(slices.ContainsFunc(readSurfaces(r.State), r.hasEnded)) },
+	Next:   func(r Room) time.Time { return dueIf(slices.ContainsFunc(readSurfaces(r.State), endedIn(r))) },
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
-		return writeSurfaces(r.State, slices.DeleteFunc(readSurfaces(r.State), r.hasEnded)), nil
+		return writeSurfaces(r.State, slices.DeleteFunc(readSurfaces(r.State), endedIn(r))), nil
 	},
 }
 
@@ -86,8 +86,8 @@ func SurfaceIDs(state room.Reader) (ids []string) {
 func isBoard(s drawing.Surface) bool { return s.Owner == "" || s.Owner == closedBoard }
 
 // presents reports whether an occupant announces a screen share, and may share.
-func (r Room) presents(nick string) bool {
-	if screenModeration.allows(r.State, Occupant{Nick: nick}) {
+func presents(r Room, nick string) bool {
+	if screenModeration.Allows(r.State, Occupant{Nick: nick}) {
 		return r.SharesScreen(nick)
 	}
 	for o := range r.Roles {
@@ -98,38 +98,41 @@ func (r Room) presents(nick string) bool {
 	return false
 }
 
-func (r Room) hasEnded(s drawing.Surface) bool { return !isBoard(s) && !r.presents(s.Owner) }
+// endedIn returns a test for the surfaces whose screen share has ended.
+func endedIn(r Room) func(drawing.Surface) bool {
+	return func(s drawing.Surface) bool { return !isBoard(s) && !presents(r, s.Owner) }
+}
 
-func (r Room) isBreakoutRoom() bool {
+func isBreakoutRoom(r Room) bool {
 	_, place := r.Names.Main(r.JID)
 	return place != ""
 }
 
-func (r Room) everyoneDraws() bool { return FieldDrawers.Get(r.State) == drawersEveryone }
+func everyoneDraws(r Room) bool { return FieldDrawers.Get(r.State) == drawersEveryone }
 
 // DrawingView returns the open surfaces, and who may draw.
-func (r Room) DrawingView() drawing.View {
+func DrawingView(r Room) drawing.View {
 	open := slices.DeleteFunc(readSurfaces(r.State), func(s drawing.Surface) bool { return s.Owner == closedBoard })
-	return drawing.View{Everyone: r.everyoneDraws(), Surfaces: open}
+	return drawing.View{Everyone: everyoneDraws(r), Surfaces: open}
 }
 
 // manages reports whether o may open, clear and close a surface, and erase the strokes of others.
-func (r Room) manages(o Occupant, s drawing.Surface) bool {
+func manages(r Room, o Occupant, s drawing.Surface) bool {
 	if isBoard(s) {
-		return o.Moderator || r.isBreakoutRoom() && r.everyoneDraws() // a breakout room often has no moderator
+		return o.Moderator || isBreakoutRoom(r) && everyoneDraws(r) // a breakout room often has no moderator
 	}
-	return o.Moderator || s.Owner == o.Nick && r.presents(o.Nick)
+	return o.Moderator || s.Owner == o.Nick && presents(r, o.Nick)
 }
 
 // MayDraw returns why an occupant may not make a request, or nil. Whoever has lost the right may still erase their own strokes.
-func (r Room) MayDraw(o Occupant, request drawing.Request) *Refusal {
-	view := r.DrawingView()
+func MayDraw(r Room, o Occupant, request drawing.Request) *Refusal {
+	view := DrawingView(r)
 	at := slices.IndexFunc(view.Surfaces, func(s drawing.Surface) bool { return s.ID == request.Surface })
 	isForeign := func(s room.Stroke) bool { return string(s.Author) != o.ID }
 	switch {
 	case at < 0:
 		return notFound("the surface has been cleared or closed")
-	case r.manages(o, view.Surfaces[at]):
+	case manages(r, o, view.Surfaces[at]):
 		return nil
 	case request.Kind == drawing.Erase && slices.ContainsFunc(request.Erased, isForeign), request.Kind != drawing.Erase && !view.Everyone:
 		return moderatorsOnly()
@@ -164,12 +167,12 @@ func handleDrawing(r Room, req *Request) ([]room.Write, *Refusal) {
 func openSurface(r Room, from Occupant, owner string) ([]room.Write, *Refusal) {
 	s := drawing.Surface{Owner: owner}
 	switch {
-	case owner == closedBoard, r.hasEnded(s):
+	case owner == closedBoard, endedIn(r)(s):
 		return nil, notFound("no such screen share")
-	case !r.manages(from, s) && (owner == "" || !r.everyoneDraws()):
+	case !manages(r, from, s) && (owner == "" || !everyoneDraws(r)):
 		return nil, moderatorsOnly()
 	}
-	all := slices.DeleteFunc(readSurfaces(r.State), r.hasEnded)
+	all := slices.DeleteFunc(readSurfaces(r.State), endedIn(r))
 	at := slices.IndexFunc(all, func(other drawing.Surface) bool { return other.Owner == owner || isBoard(other) && isBoard(s) })
 	switch {
 	case at >= 0:
@@ -188,7 +191,7 @@ func changeSurface(r Room, from Occupant, id string, closes bool) ([]room.Write,
 	switch {
 	case at < 0:
 		return nil, nil // somebody else was quicker, or the request was repeated after a failover
-	case !r.manages(from, all[at]):
+	case !manages(r, from, all[at]):
 		return nil, moderatorsOnly()
 	case !closes:
 		all[at].ID = newSurfaceID(r)

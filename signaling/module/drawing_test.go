@@ -18,7 +18,7 @@ func (f *fixture) wantDrawers(request drawing.Request, want ...string) {
 	f.Helper()
 	var got []string
 	for _, o := range f.occupants {
-		if f.room.MayDraw(o, request) == nil {
+		if MayDraw(f.room, o, request) == nil {
 			got = append(got, o.Nick)
 		}
 	}
@@ -80,7 +80,7 @@ func TestOnlyAnAllowedShareMakesAPresenter(t *testing.T) {
 	const noShare = "item-not-found: no such screen share"
 	f := newFixture(t, drawings)
 	f.room.SharesScreen = func(string) bool { return true }
-	f.commit(screenModeration.field.Set(true))
+	f.commit(screenModeration.Field.Set(true))
 	f.request(bob, drawingRequest("open", "owner", "bob"), noShare)
 	f.request(alice, drawingRequest("open", "owner", "bob"), noShare)
 	f.request(alice, drawingRequest("open", "owner", "alice"), accepted)
@@ -102,8 +102,8 @@ func TestBreakoutRoomInheritsWhoMayDraw(t *testing.T) {
 	f := newFixture(t, drawings)
 	f.room.JID = f.room.Names.Breakout(roomJID, "0f0e0d0c")
 	inherit := func(drawers string) {
-		f.room.MainRules = All.RulesForGroups(room.Values{}.With(FieldDrawers.Set(drawers)))
-		f.commit(All.Inherit(f.room)...)
+		f.room.MainRules = RulesForGroups(All, room.Values{}.With(FieldDrawers.Set(drawers)))
+		f.commit(Inherit(All, f.room)...)
 	}
 	inherit("")
 	f.request(bob, drawingRequest("open"), forbidden)

@@ -1,6 +1,7 @@
 package module
 
 import (
+	"cmp"
 	"encoding/base64"
 	"time"
 
@@ -107,7 +108,7 @@ func (r Room) IsEncrypted() bool {
 // occupants decide who joined before a time (0: all of them): any of them in clear, or else the first. Without such
 // occupants the meeting is undecided. One that must be recorded is in clear.
 func (r Room) meetingCheck(before room.Time) (check string, decided bool) {
-	if r.mustRecord() {
+	if r.MustRecord() {
 		return "", true
 	}
 	if stored := StoredCheck(r.State); stored != "" {
@@ -129,7 +130,7 @@ func (r Room) meetingCheck(before room.Time) (check string, decided bool) {
 // newcomer. Whoever returns to a meeting in clear with a ticket is not locked out by a stranger with a key who came
 // first after a restart.
 func (r Room) CompareCheck(check string, joined room.Time) *Refusal {
-	if check != "" && r.mustRecord() {
+	if check != "" && r.MustRecord() {
 		return mustStayClear()
 	}
 	if check != "" {
@@ -175,4 +176,19 @@ func strangers(r Room) (all []Expulsion) {
 		}
 	}
 	return all
+}
+
+// refuseEncrypted returns why no recording or broadcast can start, or nil. In Jitsi's clients a moderator turns
+// encryption on for all. Anybody else who announces it is only left out, and cannot prevent a recording.
+func refuseEncrypted(r Room) *Refusal {
+	if r.IsEncrypted() {
+		return notAllowed("the meeting is encrypted end to end").Because(errcode.RecordingEncrypted)
+	}
+	for _, o := range r.Occupants() {
+		if o.Encrypts && o.Moderator {
+			name := cmp.Or(o.Name, o.Nick)
+			return notAllowed(name + " has turned on end-to-end encryption").Because(errcode.ParticipantEncrypts.With(name))
+		}
+	}
+	return nil
 }

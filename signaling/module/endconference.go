@@ -1,6 +1,10 @@
 package module
 
-import "github.com/atoll-mesh/atoll/cascade/room"
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
 
 // endedReason is the text by which Jitsi Meet recognises that a moderator has ended the meeting.
 const endedReason = "The meeting has been terminated"
@@ -23,4 +27,15 @@ var endConference = Module{
 		}
 		return []room.Write{room.FieldDestroyed.Set(room.Destruction{At: at, Reason: endedReason})}, nil
 	},
+}
+
+func endedSince(state room.Reader, t time.Time) bool {
+	at := room.FieldDestroyed.Get(state).At
+	return at != 0 && !at.Clock().Before(t)
+}
+
+// afterLastEnd returns now in Unix milliseconds, or a later time if a node whose clock is ahead has ended the previous
+// meeting.
+func afterLastEnd(now time.Time, state room.Reader) int64 {
+	return max(now.UnixMilli(), room.FieldDestroyed.Get(state).At.Clock().UnixMilli()+1)
 }

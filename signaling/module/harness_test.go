@@ -42,6 +42,7 @@ type fixture struct {
 func newFixture(t *testing.T, m Module) *fixture {
 	f := &fixture{T: t, module: m, now: time.Unix(1_800_000_000, 0), occupants: []Occupant{alice, bob, carol}}
 	f.room = Room{JID: roomJID, Names: mapper.Mapper{Domain: "meet.test"}, State: room.Values{}, Occupants: func() []Occupant { return f.occupants }}
+	f.room.Inputs = Inputs{}
 	f.room.KeyHolders = func(func(KeyHolder) bool) {}
 	f.room.Roles = func(yield func(Role) bool) {
 		for _, o := range f.occupants {
@@ -181,3 +182,6 @@ func merge(writes ...room.Write) room.Values {
 	}
 	return state.Read(All.Schema)
 }
+
+// component returns the module with an address.
+func component(address string) Module { return *All.At(address+".meet.test", "meet.test") }

@@ -74,6 +74,9 @@ func (all Assignments) IsInterpreting(id string) bool {
 	return at >= 0 && !all[at].OnFloor
 }
 
+// IsOnChannel reports whether an occupant speaks on a language's channel.
+func IsOnChannel(state room.Reader, o Occupant) bool { return Interpreters(state).IsInterpreting(o.ID) }
+
 func (all Assignments) index(id string) int {
 	return slices.IndexFunc(all, func(i Interpreter) bool { return i.ID == id })
 }

@@ -65,8 +65,10 @@ func TestRefusedAssignments(t *testing.T) {
 
 func TestAudioModerationSparesAChannel(t *testing.T) {
 	f := newFixture(t, interpretation)
-	f.commit(audioModeration.field.Set(true), videoModeration.field.Set(true))
-	maySend := func(name room.SourceName) bool { return avModeration.MaySend(f.room, bob, room.Source{Name: name}) }
+	f.commit(audioModeration.Field.Set(true), videoModeration.Field.Set(true))
+	maySend := func(name room.SourceName) bool {
+		return component("avmoderation").MaySend(f.room, bob, room.Source{Name: name})
+	}
 	f.request(alice, assignRequest("b", "es"), accepted)
 	if !maySend("bbbbbbbb-a0") || maySend("bbbbbbbb-v0") {
 		t.Error("an interpreter should send audio, and no video")

@@ -2,6 +2,9 @@ package module
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -44,7 +47,7 @@ func parseJibri(st *stanza.Element) (jibriRequest, *Refusal) {
 	case q.start && (q.mode == Stream) != (q.streamID != ""):
 		return q, badRequest("a stream needs a streamid, and a file has none")
 	case len(q.streamID) > maxStreamID:
-		return q, OverLimit("a streamid has at most %d bytes", maxStreamID).because(errcode.StreamAddressInvalid)
+		return q, OverLimit("a streamid has at most %d bytes", maxStreamID).Because(errcode.StreamAddressInvalid)
 	}
 	return q, nil
 }
@@ -55,15 +58,15 @@ func checkJibri(r Room, req *Request) *Refusal {
 	switch {
 	case refusal != nil:
 		return refusal
-	case (q.start || q.pause || q.resume) && !r.MayRecord(req.From, q.mode), !q.start && !mayStop(r, req.From, q.mode):
-		return notAllowed("you may not record this meeting").because(errcode.RecordingNotAllowed)
+	case (q.start || q.pause || q.resume) && !MayRecord(r, req.From, q.mode), !q.start && !mayStop(r, req.From, q.mode):
+		return notAllowed("you may not record this meeting").Because(errcode.RecordingNotAllowed)
 	case !q.start:
 		return nil
-	case !r.Recorder.Offers(q.mode):
+	case !InputRecorder.Get(r).Offers(q.mode):
 		return &Refusal{Type: "cancel", Condition: "service-unavailable", Text: "the server is not set up for that", Code: errcode.RecordingNotOffered}
 	case q.mode == Stream:
-		if err := r.Recorder.CheckStream(q.streamID); err != nil {
-			return notAllowed(err.Error()).because(errcode.Of(err))
+		if err := InputRecorder.Get(r).CheckStream(q.streamID); err != nil {
+			return notAllowed(err.Error()).Because(errcode.Of(err))
 		}
 	}
 	return nil
@@ -71,7 +74,7 @@ func checkJibri(r Room, req *Request) *Refusal {
 
 // mayStop wants the right to everything that the stop would end.
 func mayStop(r Room, from Occupant, only RecordingMode) bool {
-	may := func(mode RecordingMode) bool { return from.Moderator || r.MayRecord(from, mode) }
+	may := func(mode RecordingMode) bool { return from.Moderator || MayRecord(r, from, mode) }
 	if only != "" {
 		return may(only)
 	}
@@ -100,9 +103,9 @@ func handleJibri(r Room, req *Request) ([]room.Write, *Refusal) {
 }
 
 func handleStop(now time.Time, r Room, from Occupant, mode RecordingMode) ([]room.Write, *Refusal) {
-	if mode != Stream && r.mustRecord() {
+	if mode != Stream && r.MustRecord() {
 		if mode == File || !CurrentRecording(r.State, Stream).IsActive() && !CurrentBroadcast(r.State).On {
-			return nil, notAllowed("this meeting must be recorded").because(errcode.MustBeRecorded)
+			return nil, notAllowed("this meeting must be recorded").Because(errcode.MustBeRecorded)
 		}
 		mode = Stream
 	}
@@ -120,7 +123,7 @@ func stopRecordings(now time.Time, r Room, from Occupant, only RecordingMode) (w
 		}
 	}
 	if len(writes) == 0 {
-		return nil, notFound("nothing is being recorded").because(errcode.RecordingNotRunning)
+		return nil, notFound("nothing is being recorded").Because(errcode.RecordingNotRunning)
 	}
 	return writes, nil
 }
@@ -159,9 +162,9 @@ func recordingChanged(r Room, before room.Values, _ []string) (notices []Notice)
 		for i := range presences {
 			notices = append(notices, Notice{Presence: &presences[i]})
 		}
-		if mode == File && current.Began && r.Recorder.Link != nil {
+		if mode == File && current.Began && InputRecorder.Get(r).Link != nil {
 			notices = append(notices, Notice{
-				To:       func(o Occupant) bool { return r.getsLink(o, current) },
+				To:       func(o Occupant) bool { return getsLink(r, o, current) },
 				Personal: func(o Occupant) *stanza.Element { return linkMessage(time.UnixMilli(current.Since), r, current.ID, o) },
 			})
 		}
@@ -182,7 +185,7 @@ func jibriPresences(r Room, nick string, mode RecordingMode, rec Recording) []Pr
 		status.Set("interrupted", "true")
 	}
 	if rec.By != "" {
-		status.Set("initiator", r.occupantJID(rec.By))
+		status.Set("initiator", r.OccupantJID(rec.By))
 	}
 	focus := Presence{Children: []*stanza.Element{status}}
 	hidden := Presence{Nick: nick, JID: "recorder@" + HiddenDomain(r.Names.Domain) + "/" + nick, Children: []*stanza.Element{
@@ -202,13 +205,20 @@ func jibriPresences(r Room, nick string, mode RecordingMode, rec Recording) []Pr
 
 // linkMessage returns an occupant's link in the form that Jitsi Meet shows in its chat.
 func linkMessage(now time.Time, r Room, id string, to Occupant) *stanza.Element {
-	holder := linkHolder(r, cmp.Or(to.standingIn(), to.User, to.Person))
-	link := r.Recorder.Link(now, id, holder)
-	if r.LinkGiven != nil {
-		r.LinkGiven(id, holder, to.Nick)
+	holder := linkHolder(r, cmp.Or(to.StandingIn(), to.User, to.Person))
+	link := InputRecorder.Get(r).Link(now, id, holder)
+	if report := InputLinkGiven.Get(r); report != nil {
+		report(id, holder, to.Nick)
 	}
 	return jsonMessage("system_chat_message", object{
 		"displayName": "Recording", "message": link.URL,
 		"recording": object{"id": id, "token": link.Token, "expires": link.Expires.Unix()},
 	})
+}
+
+// linkHolder names the links that somebody gets in this meeting until their next removal.
+func linkHolder(r Room, name string) string {
+	meeting, ended := room.FieldMeeting.Get(r.State), room.FieldDestroyed.Get(r.State).At
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d %s %d", r.JID, meeting, ended, name, lastRemoval(r.State, name).At))
+	return hex.EncodeToString(sum[:8])
 }

@@ -9,38 +9,6 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// All are the modules of every room, in the order in which they may veto a join.
-var All = NewList(
-	encryption, // first, so that nobody waits in the lobby or types a password in vain
-	storedRoom,
-	lobby,
-	password,
-	roomSize,
-	metadata,
-	chat,
-	pins,
-	avModeration,
-	polls,
-	drawings,
-	interpretation,
-	speakerStats,
-	breakoutRooms,
-	breakoutInfo,
-	helpCalls,
-	endConference,
-	removals,
-	obligation,
-	broadcasts,
-	viewers,
-	captions,
-	typists,
-	standIns,
-	supervision,
-	omissions,
-	pausing,
-	recording, // last, so that only those who may enter or knock learn of it
-)
-
 // List is an immutable list of modules.
 type List struct {
 	Modules []Module
@@ -60,6 +28,9 @@ func NewList(modules ...Module) *List {
 	local := slices.DeleteFunc(slices.Clone(modules), func(m Module) bool { return m.Meeting })
 	return &List{Modules: modules, Schema: schema, Breakout: &List{Modules: local, Schema: schema}}
 }
+
+// With returns a list that has further modules after those of l.
+func (l *List) With(more ...Module) *List { return NewList(slices.Concat(l.Modules, more)...) }
 
 // Each yields the modules in order.
 func (l *List) Each(yield func(*Module) bool) {
@@ -163,6 +134,9 @@ func (l *List) Configure(r Room, form Form) (all []room.Write, _ *Refusal) {
 
 // Veto returns the first refusal of a join, or nil.
 func (l *List) Veto(r Room, a Applicant) *Refusal { return l.veto(r, a, false) }
+
+// VetoByLocks asks only the modules that are marked Lock.
+func (l *List) VetoByLocks(r Room, a Applicant) *Refusal { return l.veto(r, a, true) }
 
 func (l *List) veto(r Room, a Applicant, onlyLocks bool) *Refusal {
 	for m := range l.Each {

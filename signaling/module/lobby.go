@@ -23,63 +23,66 @@ var settingLobby = roomsSetting("lobby", "rooms that start with their lobby on")
 
 // lobby is the members-only room of XEP-0045 7.2.6, which Jitsi's clients show as a lobby. A moderator admits a guest
 // by an invitation, which makes it a member. signaling/lobby serves the guests while they wait.
-var lobby = Module{
-	Meeting:  true,
-	Fields:   []room.Rule{FieldMembersOnly.Rule(), fieldRuleApplied.Rule()},
-	Settings: []Setting{settingLobby},
-	Address:  "lobby", Identity: "lobbyrooms",
-	// Nodes pass no messages between a waiting guest and the moderators.
-	ClientConfig: map[string]any{"lobby": object{"enableChat": false}},
+// ask may refuse a guest with a question before it is sent there.
+func lobby(ask func(Room, Applicant) *Refusal) Module {
+	return Module{
+		Meeting:  true,
+		Fields:   []room.Rule{FieldMembersOnly.Rule(), fieldRuleApplied.Rule()},
+		Settings: []Setting{settingLobby},
+		Address:  "lobby", Identity: "lobbyrooms",
+		// Nodes pass no messages between a waiting guest and the moderators.
+		ClientConfig: map[string]any{"lobby": object{"enableChat": false}},
 
-	Features: func(r Room) []string {
-		if r.CallersWait && !HasLobby(r) { // Jitsi's clients watch only the lobby of a members-only room
-			return append(lobbyFeatures(true), featureOnlyCallers)
-		}
-		return lobbyFeatures(HasLobby(r))
-	},
-	Info: func(r Room) []FormField { return lobbyInfo(r, HasLobby(r) || r.CallersWait) },
-	Form: func(r Room) []FormField { return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))} },
-
-	Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
-		before := FieldMembersOnly.Get(r.State)
-		after, refusal := form.Bool(formMembersOnly, before)
-		switch {
-		case refusal != nil || after == before:
-			return nil, refusal
-		case after:
-			return closeLobby(r), nil
-		}
-		return []room.Write{FieldMembersOnly.Set(false)}, nil
-	},
-
-	Lock: true,
-	Admit: func(r Room, a Applicant) *Refusal {
-		switch {
-		case !HasLobby(r), a.Affiliation != "none", a.Host && lastRemoval(r.State, a.User).At == 0:
-			return nil
-		case a.Ahead > 0, FieldMembersOnly.Get(r.State):
-			if question := askConsent(r, a); question != nil { // so that nobody is admitted who then declines
-				return question
+		Features: func(r Room) []string {
+			if CallersWait.Get(r) && !HasLobby(r) { // Jitsi's clients watch only the lobby of a members-only room
+				return append(lobbyFeatures(true), featureOnlyCallers)
 			}
-			detail := stanza.New(nsJitmeet, "lobbyroom").WithText(r.Names.Lobby(r.JID))
-			return &Refusal{Type: "auth", Condition: "registration-required", Detail: detail}
-		case a.Follower:
-			return NoHost()
-		}
-		return nil // the first to come moderates
-	},
+			return lobbyFeatures(HasLobby(r))
+		},
+		Info: func(r Room) []FormField { return lobbyInfo(r, HasLobby(r) || CallersWait.Get(r)) },
+		Form: func(r Room) []FormField { return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))} },
 
-	Next: func(r Room) time.Time { return dueIf(isRuleDue(r)) },
-	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
-		return append(closeLobby(r), fieldRuleApplied.Set(true)), nil
-	},
+		Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
+			before := FieldMembersOnly.Get(r.State)
+			after, refusal := form.Bool(formMembersOnly, before)
+			switch {
+			case refusal != nil || after == before:
+				return nil, refusal
+			case after:
+				return closeLobby(r), nil
+			}
+			return []room.Write{FieldMembersOnly.Set(false)}, nil
+		},
+
+		Lock: true,
+		Admit: func(r Room, a Applicant) *Refusal {
+			switch {
+			case !HasLobby(r), a.Affiliation != "none", a.Host && lastRemoval(r.State, a.User).At == 0:
+				return nil
+			case a.Ahead > 0, FieldMembersOnly.Get(r.State):
+				if question := ask(r, a); question != nil { // so that nobody is admitted who then declines
+					return question
+				}
+				detail := stanza.New(nsJitmeet, "lobbyroom").WithText(r.Names.Lobby(r.JID))
+				return &Refusal{Type: "auth", Condition: "registration-required", Detail: detail}
+			case a.Follower:
+				return NoHost()
+			}
+			return nil // the first to come moderates
+		},
+
+		Next: func(r Room) time.Time { return dueIf(isRuleDue(r)) },
+		Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
+			return append(closeLobby(r), fieldRuleApplied.Set(true)), nil
+		},
+	}
 }
 
 // HasLobby reports whether guests must wait to be admitted.
 func HasLobby(r Room) bool { return FieldMembersOnly.Get(r.State) || isRuleDue(r) }
 
 func isRuleDue(r Room) bool {
-	return !fieldRuleApplied.Get(r.State) && (r.isListed(settingLobby) || r.Stored != nil && r.Stored.Lobby)
+	return !fieldRuleApplied.Get(r.State) && (r.IsListed(settingLobby) || r.Stored != nil && r.Stored.Lobby)
 }
 
 // closeLobby makes the occupants members, so that they can rejoin, and then the room members-only. A stored room's

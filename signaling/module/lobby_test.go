@@ -13,7 +13,7 @@ const lobbyJID = "demo@lobby.meet.test"
 
 func (f *fixture) switchLobby(value string) {
 	f.Helper()
-	writes, refusal := lobby.Configure(f.room, Form{"muc#roomconfig_membersonly": value})
+	writes, refusal := component("lobby").Configure(f.room, Form{"muc#roomconfig_membersonly": value})
 	if refusal != nil {
 		f.Fatal(describe(refusal))
 	}
@@ -27,8 +27,8 @@ func (f *fixture) wantLobby(on bool) {
 	if on {
 		features, info = []string{"muc_membersonly"}, []FormField{{"muc#roominfo_lobbyroom", "text-single", lobbyJID}}
 	}
-	if !slices.Equal(lobby.Features(f.room), features) || !slices.Equal(lobby.Info(f.room), info) {
-		f.Errorf("features %v and form %v, want %v and %v", lobby.Features(f.room), lobby.Info(f.room), features, info)
+	if !slices.Equal(component("lobby").Features(f.room), features) || !slices.Equal(component("lobby").Info(f.room), info) {
+		f.Errorf("features %v and form %v, want %v and %v", component("lobby").Features(f.room), component("lobby").Info(f.room), features, info)
 	}
 }
 
@@ -53,12 +53,12 @@ func TestLobbyAdmission(t *testing.T) {
 		{"rule, first but may not moderate", false, true, Occupant{Affiliation: "none", Follower: true}, 0, "not-allowed: the host is not here yet"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := newFixture(t, lobby)
+			f := newFixture(t, component("lobby"))
 			f.commit(FieldMembersOnly.Set(c.switched))
 			if c.rule {
 				f.room.Settings = Settings{"lobby": "demo"}
 			}
-			refusal := lobby.Admit(f.room, Applicant{Occupant: c.who, Ahead: c.ahead})
+			refusal := component("lobby").Admit(f.room, Applicant{Occupant: c.who, Ahead: c.ahead})
 			if got := describe(refusal); got != c.want {
 				t.Fatalf("got %q, want %q", got, c.want)
 			}
@@ -70,7 +70,7 @@ func TestLobbyAdmission(t *testing.T) {
 }
 
 func TestSwitchingTheLobbyOnEnrolsTheOccupants(t *testing.T) {
-	f := newFixture(t, lobby)
+	f := newFixture(t, component("lobby"))
 	f.wantLobby(false)
 	f.switchLobby("true")
 	f.wantLobby(true)
@@ -78,14 +78,14 @@ func TestSwitchingTheLobbyOnEnrolsTheOccupants(t *testing.T) {
 		t.Errorf("state (-want +got):\n%s", diff)
 	}
 	for value, want := range map[string]string{"1": accepted, "maybe": "not-acceptable: not a boolean"} {
-		if writes, refusal := lobby.Configure(f.room, Form{formMembersOnly: value}); len(writes) > 0 || describe(refusal) != want {
+		if writes, refusal := component("lobby").Configure(f.room, Form{formMembersOnly: value}); len(writes) > 0 || describe(refusal) != want {
 			t.Errorf("%s: writes %v, refusal %q", value, writes, describe(refusal))
 		}
 	}
 }
 
 func TestLobbyOfTheRuleStaysOffOnceSwitchedOff(t *testing.T) {
-	f := newFixture(t, lobby)
+	f := newFixture(t, component("lobby"))
 	f.room.Settings = Settings{"lobby": "demo"}
 	f.wantLobby(true)
 	f.tick()
@@ -94,7 +94,7 @@ func TestLobbyOfTheRuleStaysOffOnceSwitchedOff(t *testing.T) {
 	}
 	f.switchLobby("0")
 	f.wantLobby(false)
-	if due := lobby.Next(f.room); !due.IsZero() {
+	if due := component("lobby").Next(f.room); !due.IsZero() {
 		t.Errorf("the rule is due again at %v", due)
 	}
 }

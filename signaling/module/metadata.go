@@ -27,53 +27,74 @@ var serverKeys = []string{
 	"lobbyEnabled", "moderators", "participants", "participantsSoftLimit", "services", "storedRoom", "transcriberType", "transcription", "visitorsEnabled",
 }
 
+// MetadataExtension lets Jitsi's clients control another module through a member of the metadata.
+type MetadataExtension struct {
+	// Key names the member. Check and Handle get the requests that set it, as the hooks of a [Module] do.
+	Key    string
+	Check  func(r Room, req *Request, data json.RawMessage) *Refusal
+	Handle func(r Room, req *Request, data json.RawMessage) ([]room.Write, *Refusal)
+	// Show amends the metadata that clients get, and Reads is the field that it depends on.
+	Show  func(r Room, all object)
+	Reads room.Rule
+}
+
 // metadata is Jitsi's room_metadata component: a JSON object that moderators write and everybody reads. Its member
 // startMuted is "everyone starts muted", which Jitsi's clients obey only if it precedes their own presence.
-var metadata = Module{
-	Fields:  []room.Rule{fieldMetadata.Rule()},
-	Reads:   []room.Rule{audioModeration.field.Rule(), videoModeration.field.Rule(), FieldCaptions.Rule()},
-	Address: "metadata", Identity: metadataIdentity,
+func metadata(ext MetadataExtension) Module {
+	return Module{
+		Fields:  []room.Rule{fieldMetadata.Rule()},
+		Reads:   []room.Rule{audioModeration.Field.Rule(), videoModeration.Field.Rule(), ext.Reads},
+		Address: "metadata", Identity: metadataIdentity,
 
-	Inherited: []string{fieldMetadata.Of("permissions").Key, fieldMetadata.Of("startMuted").Key},
-	Inherit:   inheritMembers,
+		Inherited: []string{fieldMetadata.Of("permissions").Key, fieldMetadata.Of("startMuted").Key},
+		Inherit:   inheritMembers,
 
-	Check: checkCaptionMetadata,
-	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
-		if !req.From.Moderator {
-			return nil, moderatorsOnly()
-		}
-		var value bytes.Buffer
-		request, ok := parseMetadataRequest(req.Stanza)
-		if !ok || json.Compact(&value, request.Data) != nil {
-			return nil, badRequest("want a JSON object with a key and data")
-		}
-		field := fieldMetadata.Of(request.Key)
-		switch {
-		case slices.Contains(serverKeys, request.Key):
-			return nil, notAllowed("only the server sets " + request.Key)
-		case len(request.Key) > maxMetadataKey || value.Len() > maxMetadataValue:
-			return nil, OverLimit("a key has at most %d bytes, and its data %d", maxMetadataKey, maxMetadataValue)
-		case field.Get(r.State) == "" && len(fieldMetadata.Subjects(r.State)) >= maxMetadataKeys:
-			return nil, OverLimit("the metadata has at most %d keys", maxMetadataKeys)
-		}
-		writes := []room.Write{field.Set(value.String())}
-		if request.Key == recordingMetadata {
-			switched, refusal := switchCaptionsByMetadata(r, req, request.Data)
-			return append(writes, switched...), refusal
-		}
-		return writes, nil
-	},
+		Check:   ext.check,
+		Handle:  ext.handle,
+		Changed: func(r Room, _ room.Values, _ []string) []Notice { return []Notice{metadataNotice(r, ext)} },
 
-	Changed: func(r Room, _ room.Values, _ []string) []Notice { return []Notice{metadataNotice(r)} },
+		GreetsEarly: true,
+		Greet: func(r Room, _ Occupant, g Greeting) []*stanza.Element {
+			all := currentMetadata(r, ext)
+			if len(all) == 0 || g.Occasion == Promoted {
+				return nil
+			}
+			return []*stanza.Element{jsonMessage(metadataIdentity, object{"metadata": all})}
+		},
+	}
+}
 
-	GreetsEarly: true,
-	Greet: func(r Room, _ Occupant, g Greeting) []*stanza.Element {
-		all := currentMetadata(r)
-		if len(all) == 0 || g.Occasion == Promoted {
-			return nil
-		}
-		return []*stanza.Element{jsonMessage(metadataIdentity, object{"metadata": all})}
-	},
+func (ext MetadataExtension) check(r Room, req *Request) *Refusal {
+	if request, ok := parseMetadataRequest(req.Stanza); ok && request.Key == ext.Key {
+		return ext.Check(r, req, request.Data)
+	}
+	return nil
+}
+
+func (ext MetadataExtension) handle(r Room, req *Request) ([]room.Write, *Refusal) {
+	if !req.From.Moderator {
+		return nil, moderatorsOnly()
+	}
+	var value bytes.Buffer
+	request, ok := parseMetadataRequest(req.Stanza)
+	if !ok || json.Compact(&value, request.Data) != nil {
+		return nil, badRequest("want a JSON object with a key and data")
+	}
+	field := fieldMetadata.Of(request.Key)
+	switch {
+	case slices.Contains(serverKeys, request.Key):
+		return nil, notAllowed("only the server sets " + request.Key)
+	case len(request.Key) > maxMetadataKey || value.Len() > maxMetadataValue:
+		return nil, OverLimit("a key has at most %d bytes, and its data %d", maxMetadataKey, maxMetadataValue)
+	case field.Get(r.State) == "" && len(fieldMetadata.Subjects(r.State)) >= maxMetadataKeys:
+		return nil, OverLimit("the metadata has at most %d keys", maxMetadataKeys)
+	}
+	writes := []room.Write{field.Set(value.String())}
+	if request.Key == ext.Key {
+		switched, refusal := ext.Handle(r, req, request.Data)
+		return append(writes, switched...), refusal
+	}
+	return writes, nil
 }
 
 type metadataRequest struct {
@@ -87,12 +108,18 @@ func parseMetadataRequest(st *stanza.Element) (request metadataRequest, ok bool)
 	return request, ok
 }
 
-func metadataNotice(r Room) Notice {
-	return notice(nil, jsonMessage(metadataIdentity, object{"metadata": currentMetadata(r)}))
+// Announce sends everybody the metadata, after an [Input] has changed what Show adds.
+func (ext MetadataExtension) Announce(r Room) Announcement {
+	m := metadata(ext)
+	return m.Announce(metadataNotice(r, ext))
+}
+
+func metadataNotice(r Room, ext MetadataExtension) Notice {
+	return notice(nil, jsonMessage(metadataIdentity, object{"metadata": currentMetadata(r, ext)}))
 }
 
 // currentMetadata returns the metadata as clients get it. Whoever joins a moderated room starts muted.
-func currentMetadata(r Room) object {
+func currentMetadata(r Room, ext MetadataExtension) object {
 	all, state := make(object), r.State
 	for _, key := range fieldMetadata.Subjects(state) {
 		if value := json.RawMessage(fieldMetadata.Of(key).Get(state)); json.Valid(value) {
@@ -101,9 +128,9 @@ func currentMetadata(r Room) object {
 	}
 	if audioModeration.wasUsed(state) || videoModeration.wasUsed(state) {
 		chosen := readMetadata[struct{ Audio, Video bool }](state, "startMuted")
-		all["startMuted"] = object{"audio": chosen.Audio || audioModeration.isOn(state), "video": chosen.Video || videoModeration.isOn(state)}
+		all["startMuted"] = object{"audio": chosen.Audio || audioModeration.IsOn(state), "video": chosen.Video || videoModeration.IsOn(state)}
 	}
-	addCaptionMetadata(r, all)
+	ext.Show(r, all)
 	return all
 }
 
@@ -113,4 +140,31 @@ func readMetadata[T any](state room.Reader, key string) (value T) {
 		_ = json.Unmarshal([]byte(text), &value)
 	}
 	return value
+}
+
+// inheritMembers applies to a JSON object of the metadata the members that have changed in the main room.
+func inheritMembers(r Room, before string, change room.Write) []room.Write {
+	members := func(text string) map[string]json.RawMessage {
+		var all map[string]json.RawMessage
+		if json.Unmarshal([]byte(text), &all) != nil || all == nil {
+			return make(map[string]json.RawMessage)
+		}
+		return all
+	}
+	own, old, current := members(r.State[change.Key]), members(before), members(change.Value)
+	for name := range old {
+		if current[name] == nil {
+			delete(own, name)
+		}
+	}
+	for name, value := range current {
+		// Some clients repeat every flag in each request, and a missing one is false.
+		if was := string(old[name]); was != string(value) && (was != "" || string(value) != "false" || own[name] == nil) {
+			own[name] = value
+		}
+	}
+	if merged := encodeJSON(own); len(merged) <= maxMetadataValue {
+		change.Value = merged
+	}
+	return []room.Write{change}
 }

@@ -36,12 +36,12 @@ func TestMetadataRequests(t *testing.T) {
 		{"TURN servers", alice, setMetadata("services", "[]"), "not-allowed: only the server sets services"},
 		{"moderators", alice, setMetadata("moderators", "[]"), "not-allowed: only the server sets moderators"},
 	} {
-		t.Run(c.name, func(t *testing.T) { newFixture(t, metadata).request(c.from, c.request, c.want) })
+		t.Run(c.name, func(t *testing.T) { newFixture(t, component("metadata")).request(c.from, c.request, c.want) })
 	}
 }
 
 func TestFullMetadataTakesOnlyKnownKeys(t *testing.T) {
-	f := newFixture(t, metadata)
+	f := newFixture(t, component("metadata"))
 	for i := range 32 {
 		f.request(alice, setMetadata(strconv.Itoa(i), "1"), accepted)
 	}
@@ -51,7 +51,7 @@ func TestFullMetadataTakesOnlyKnownKeys(t *testing.T) {
 
 func TestMetadataIsSentWhole(t *testing.T) {
 	const whole = `{"metadata":{"a":1,"b":{"c":[true]}}}`
-	f := newFixture(t, metadata)
+	f := newFixture(t, component("metadata"))
 	f.wantGreeting(bob, Entered)
 	f.commit(fieldMetadata.Of("malformed").Set("{"))
 	f.request(alice, setMetadata("a", "1"), accepted)
@@ -74,11 +74,11 @@ func TestModerationForcesStartMutedWhileItIsOn(t *testing.T) {
 		{videoModeration, false, false, fmt.Sprintf(startMuted, false, true)},
 		{videoModeration, true, true, fmt.Sprintf(startMuted, true, true)},
 	} {
-		f := newFixture(t, metadata)
+		f := newFixture(t, component("metadata"))
 		f.request(alice, setMetadata("startMuted", encodeJSON(object{"audio": c.audio, "video": c.video})), accepted)
-		f.commit(c.moderated.field.Set(true), c.moderated.actor.Set(alice.Nick))
+		f.commit(c.moderated.Field.Set(true), c.moderated.actor.Set(alice.Nick))
 		f.wantNotices(bob, c.whileOn)
-		f.commit(c.moderated.field.Set(false))
+		f.commit(c.moderated.Field.Set(false))
 		f.wantNotices(bob, fmt.Sprintf(startMuted, c.audio, c.video))
 	}
 }
@@ -90,7 +90,7 @@ func TestPermissionsRestrictChat(t *testing.T) {
 		{`{"groupChatRestricted":true}`, "not-allowed: only moderators may write to everybody", accepted},
 		{`{"privateChatRestricted":true}`, accepted, "not-allowed: private messages may only go to moderators"},
 	} {
-		f := newFixture(t, metadata)
+		f := newFixture(t, component("metadata"))
 		f.request(alice, setMetadata("permissions", c.permissions), accepted)
 		for _, message := range []struct {
 			from Occupant

@@ -212,11 +212,14 @@ type Module struct {
 	MaySend func(r Room, o Occupant, source room.Source) bool
 
 	// Next returns when Tick is due, the zero time for never. A Tick that leaves the time in the past is repeated after
-	// a second. The room keeps the result until it changes, so Next must not depend on logins.
+	// a second. The room keeps the result until it changes, so Next must not depend on logins or on an [Input].
 	Next func(r Room) time.Time
 	// Tick returns writes, and the occupants who are kicked after them, whichever node serves them.
 	Tick func(now time.Time, r Room) ([]room.Write, []Expulsion)
 }
+
+// fieldOverhead is what a field takes of the room state besides its key and its value, in bytes.
+const fieldOverhead = 64
 
 // Request is a message or an IQ that an occupant sent to a module.
 type Request struct {
@@ -248,7 +251,7 @@ type Room struct {
 	Names mapper.Mapper
 	// Lobby says, in a breakout room, that the main room's lobby is on.
 	Lobby bool
-	// MainRules is, in a breakout room, what it inherits ([List.RulesForGroups]). It is nil while that is unknown.
+	// MainRules is, in a breakout room, what it inherits ([Module].Inherited). It is nil while that is unknown.
 	MainRules room.Values
 
 	State    room.Values
@@ -264,8 +267,6 @@ type Room struct {
 	SharesScreen func(nick string) bool
 	// OnlyChat says that there are occupants, and that none of them has media: bots have stayed after a meeting.
 	OnlyChat bool
-	// CallersWait says that a telephone caller waits to be admitted.
-	CallersWait bool
 	// Attendees returns who is or was in the room, in the order of joining.
 	Attendees func(now time.Time) []room.Attendee
 
@@ -274,22 +275,12 @@ type Room struct {
 
 	// NewSecret returns an unguessable text of letters and digits.
 	NewSecret func() string
-	// Viewers is the size of the audience at all nodes, as last counted.
-	Viewers int
-
-	Recorder Recorder
-	// LinkGiven is told that an occupant gets the link to a file. It may be nil.
-	LinkGiven func(id, holder, nick string)
-	// Omissions is what recordings leave out, as this node has last found.
-	Omissions []Omission
-	// Captioning is what the nodes can caption, as this node has last found.
-	Captioning Captioning
-	// RecordRight returns what the login of a local client says about recording, nil if nothing. It may be nil.
-	RecordRight func(jid string, mode RecordingMode) *bool
+	// Inputs are read with [Input.Get].
+	Inputs Inputs
 }
 
-// occupantJID returns the address that clients are given for an occupant.
-func (r Room) occupantJID(nick string) string { return r.Names.Public(r.JID) + "/" + nick }
+// OccupantJID returns the address that clients are given for an occupant.
+func (r Room) OccupantJID(nick string) string { return r.Names.Public(r.JID) + "/" + nick }
 
 // Occupant is somebody who is in the room or asks to join.
 type Occupant struct {
@@ -323,6 +314,14 @@ type Occupant struct {
 	Place string
 	// RaisedHand says that its hand is up, in whichever room it is.
 	RaisedHand bool
+}
+
+// StandingIn returns the Person of a stand-in, and "" for anybody else.
+func (o Occupant) StandingIn() string {
+	if o.StandIn {
+		return o.Person
+	}
+	return ""
 }
 
 // Role is the part of an [Occupant] that says who moderates.

@@ -9,27 +9,21 @@ import (
 // recordRetryDelay is the pause before a required recording that has failed is started again.
 const recordRetryDelay = 15 * time.Second
 
-// SettingRecordRequired is [SettingRecord] without a way out.
-var SettingRecordRequired = roomsSetting("record-required", "rooms that must be recorded")
-
-// fieldRecordRequired makes the obligation hold at nodes that lack the setting.
-var fieldRecordRequired = room.Field[bool]{Key: "recordrequired", Codec: room.Bool, Restricts: true}
-
 // obligation forwards only media that is being recorded. The modules that offer a way around a recording ask
-// [Room.mustRecord]: its stop, encrypted links and breakout rooms.
+// [Room.MustRecord]: its stop, encrypted links and breakout rooms.
 var obligation = Module{
 	Meeting:  true,
 	Fields:   []room.Rule{fieldRecordRequired.Rule()},
 	Settings: []Setting{SettingRecordRequired},
 
 	MaySend: func(r Room, o Occupant, _ room.Source) bool {
-		return !r.mustRecord() || CurrentRecording(r.State, File).Status == RecordingOn && !IsPaused(r.State) && !o.Encrypts
+		return !r.MustRecord() || CurrentRecording(r.State, File).Status == RecordingOn && !IsPaused(r.State) && !o.Encrypts
 	},
 
 	SettingsChanged: func(r Room, before Settings) []room.Write {
 		was := r
 		was.Settings = before
-		if was.isListed(SettingRecordRequired) && !r.isListed(SettingRecordRequired) {
+		if was.IsListed(SettingRecordRequired) && !r.IsListed(SettingRecordRequired) {
 			return []room.Write{fieldRecordRequired.Set(false)}
 		}
 		return nil
@@ -37,7 +31,7 @@ var obligation = Module{
 
 	Next: func(r Room) time.Time {
 		switch {
-		case !r.mustRecord() || r.OnlyChat:
+		case !r.MustRecord() || r.OnlyChat:
 			return time.Time{}
 		case !fieldRecordRequired.Get(r.State):
 			return Immediately
@@ -54,8 +48,4 @@ var obligation = Module{
 		}
 		return []room.Write{beginRecording(now, r, File, Occupant{}, "")}, nil
 	},
-}
-
-func (r Room) mustRecord() bool {
-	return fieldRecordRequired.Get(r.State) || r.isListed(SettingRecordRequired)
 }

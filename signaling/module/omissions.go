@@ -10,14 +10,10 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// OmissionReason is why something is missing from recordings.
-type OmissionReason string
-
-// The reasons. OmittedCodec applies only to files, and the others to live streams too.
+// The reasons besides [OmittedEncryption]. OmittedCodec applies only to files, the others to live streams too.
 const (
-	OmittedCodec      OmissionReason = "codec"
-	OmittedEncryption OmissionReason = "encryption"
-	OmittedBreakout   OmissionReason = "breakout" // names nobody
+	OmittedCodec    OmissionReason = "codec"
+	OmittedBreakout OmissionReason = "breakout" // names nobody
 )
 
 var omissionTexts = map[OmissionReason]string{
@@ -26,45 +22,15 @@ var omissionTexts = map[OmissionReason]string{
 	OmittedBreakout:   "People in breakout rooms are left out.%s",
 }
 
-// maxOmitted is how many occupants are named for one reason.
-const maxOmitted = 10
-
-// Omission is who is missing from recordings for one reason.
-type Omission struct {
-	Reason OmissionReason `json:"reason"`
-	Who    []Omitted      `json:"who,omitempty"`
-	More   int            `json:"more,omitempty"` // who are not named
-}
-
-// Omitted is an occupant in an [Omission].
-type Omitted struct {
-	Nick string `json:"id"`
-	Name string `json:"name"`
-}
-
-// Add adds an occupant.
-func (o *Omission) Add(who Omitted) {
-	if len(o.Who) < maxOmitted {
-		o.Who = append(o.Who, who)
-	} else {
-		o.More++
-	}
-}
-
-// Equal reports whether two omissions are the same.
-func (o Omission) Equal(other Omission) bool {
-	return o.Reason == other.Reason && o.More == other.More && slices.Equal(o.Who, other.Who)
-}
-
 // covers reports whether whoever knows o learns of nobody else from other.
-func (o Omission) covers(other Omission) bool {
+func covers(o Omission, other Omission) bool {
 	isNew := func(who Omitted) bool {
 		return !slices.ContainsFunc(o.Who, func(known Omitted) bool { return known.Nick == who.Nick })
 	}
 	return o.Reason == other.Reason && !slices.ContainsFunc(other.Who, isNew)
 }
 
-func (o Omission) text() string {
+func describeOmission(o Omission) string {
 	var names []string
 	for _, who := range o.Who {
 		names = append(names, cmp.Or(who.Name, who.Nick))
@@ -84,19 +50,19 @@ var omissions = Module{
 	Changed: func(r Room, before room.Values, _ []string) []Notice {
 		for _, mode := range RecordingModes {
 			if current := CurrentRecording(r.State, mode); current.IsActive() && current.ID != CurrentRecording(before, mode).ID {
-				return omissionChat(r, r.Omissions)
+				return omissionChat(r, inputOmissions.Get(r))
 			}
 		}
 		return nil
 	},
 
 	Greet: func(r Room, to Occupant, g Greeting) (messages []*stanza.Element) {
-		mayBeOutdated := g.Occasion == Resumed && (r.Recorder.Offers(File) || r.Recorder.Offers(Stream) || isRecorded(r.State))
-		if !r.learnsOmissions(to) || len(r.Omissions) == 0 && !mayBeOutdated {
+		mayBeOutdated := g.Occasion == Resumed && (InputRecorder.Get(r).Offers(File) || InputRecorder.Get(r).Offers(Stream) || isRecorded(r.State))
+		if !learnsOmissions(r, to) || len(inputOmissions.Get(r)) == 0 && !mayBeOutdated {
 			return nil
 		}
 		if g.Occasion != Resumed {
-			for _, n := range omissionChat(r, r.Omissions) {
+			for _, n := range omissionChat(r, inputOmissions.Get(r)) {
 				messages = append(messages, n.Children...)
 			}
 		}
@@ -104,20 +70,31 @@ var omissions = Module{
 	},
 }
 
-func (r Room) learnsOmissions(o Occupant) bool {
-	return !o.ChatOnly && (o.Moderator || r.MayRecord(o, File) || r.MayRecord(o, Stream))
+func learnsOmissions(r Room, o Occupant) bool {
+	return !o.ChatOnly && (o.Moderator || MayRecord(r, o, File) || MayRecord(r, o, Stream))
 }
 
-// OmissionNotices returns the module that tells of [Room].Omissions, and its messages after they have changed.
-func OmissionNotices(r Room, before []Omission) (*Module, []Notice) {
-	added := slices.DeleteFunc(slices.Clone(r.Omissions), func(o Omission) bool {
-		return slices.ContainsFunc(before, func(known Omission) bool { return known.covers(o) })
-	})
-	return &omissions, append(omissionChat(r, added), notice(r.learnsOmissions, omissionList(r)))
+// inputOmissions is what recordings leave out, as this node has last found.
+const inputOmissions Input[[]Omission] = "recording-omissions"
+
+// SetOmissions sets what recordings leave out, and tells those who may record if that has changed.
+func SetOmissions(all []Omission) Update {
+	return func(r Room) []Announcement {
+		before := inputOmissions.Get(r)
+		if slices.EqualFunc(before, all, Omission.Equal) {
+			return nil
+		}
+		inputOmissions.Set(r, all)
+		added := slices.DeleteFunc(slices.Clone(all), func(o Omission) bool {
+			return slices.ContainsFunc(before, func(known Omission) bool { return covers(known, o) })
+		})
+		notices := append(omissionChat(r, added), omissionNotice(r, omissionList(r)))
+		return []Announcement{omissions.Announce(notices...)}
+	}
 }
 
 func omissionList(r Room) *stanza.Element {
-	return jsonMessage("recording_omissions", object{"omissions": append([]Omission{}, r.Omissions...)})
+	return jsonMessage("recording_omissions", object{"omissions": append([]Omission{}, inputOmissions.Get(r)...)})
 }
 
 // omissionChat returns the message about those omissions that affect what runs, in the form that Jitsi Meet shows in its chat.
@@ -125,11 +102,15 @@ func omissionChat(r Room, all []Omission) []Notice {
 	var texts []string
 	for _, o := range all {
 		if CurrentRecording(r.State, File).IsActive() || o.Reason != OmittedCodec && isRecorded(r.State) {
-			texts = append(texts, o.text())
+			texts = append(texts, describeOmission(o))
 		}
 	}
 	if len(texts) == 0 {
 		return nil
 	}
-	return []Notice{notice(r.learnsOmissions, jsonMessage("system_chat_message", object{"displayName": "Recording", "message": strings.Join(texts, " ")}))}
+	return []Notice{omissionNotice(r, jsonMessage("system_chat_message", object{"displayName": "Recording", "message": strings.Join(texts, " ")}))}
+}
+
+func omissionNotice(r Room, message *stanza.Element) Notice {
+	return notice(func(o Occupant) bool { return learnsOmissions(r, o) }, message)
 }

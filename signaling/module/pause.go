@@ -79,7 +79,7 @@ var pausing = Module{
 		return nil
 	},
 
-	Next: func(r Room) time.Time { return dueIf(IsPaused(r.State) && r.mustRecord()) },
+	Next: func(r Room) time.Time { return dueIf(IsPaused(r.State) && r.MustRecord()) },
 	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
 		return []room.Write{fieldPause.Set(fieldPause.Get(r.State).set(now, false, ""))}, nil
 	},
@@ -103,19 +103,19 @@ func handlePause(now time.Time, r Room, from Occupant, paused bool) ([]room.Writ
 	}
 	switch {
 	case !file.IsActive():
-		return nil, notFound("nothing is being recorded").because(errcode.RecordingNotRunning)
+		return nil, notFound("nothing is being recorded").Because(errcode.RecordingNotRunning)
 	case last.Paused == paused:
 		return nil, nil
 	case !paused:
 		if refusal := refuseEncrypted(r); refusal != nil {
 			return nil, refusal
 		}
-	case r.mustRecord():
-		return nil, notAllowed("this meeting must be recorded").because(errcode.MustBeRecorded)
+	case r.MustRecord():
+		return nil, notAllowed("this meeting must be recorded").Because(errcode.MustBeRecorded)
 	case file.Status != RecordingOn:
 		return nil, &Refusal{Type: "wait", Condition: "unexpected-request", Text: "the recording has not begun", Code: errcode.RecordingNotRunning}
 	case last.Count >= maxPauses:
-		return nil, OverLimit("a recording has at most %d pauses", maxPauses).because(errcode.TooManyPauses.With(maxPauses))
+		return nil, OverLimit("a recording has at most %d pauses", maxPauses).Because(errcode.TooManyPauses.With(maxPauses))
 	default:
 		last.Count++
 	}
@@ -130,7 +130,7 @@ func showPause(r Room, rec Recording, presences []Presence) []Presence {
 	}
 	hidden, status := &presences[0], presences[1].Children[0]
 	if p.By != "" {
-		status.Set("pause_initiator", r.occupantJID(p.By))
+		status.Set("pause_initiator", r.OccupantJID(p.By))
 	}
 	if IsPaused(r.State) {
 		status.Set("paused", "true")

@@ -29,18 +29,13 @@ func (r Room) MaySay(from Occupant, to *Occupant) *Refusal {
 }
 
 // Permissions returns the element of an occupant's own presence that tells Jitsi's clients that it is exempt from the
-// restrictions, and that it may record. It is nil if neither holds.
-func (r Room) Permissions(o Occupant) *stanza.Element {
+// restrictions, with the permissions that other modules give it. It is nil if there are none.
+func (r Room) Permissions(o Occupant, more ...string) *stanza.Element {
 	var names []string
 	if o.Moderator {
 		names = []string{"create-polls", "send-groupchat", "send-private-message", "share-video"}
 	}
-	if r.Recorder.Offers(File) && r.MayRecord(o, File) && o.Check == "" {
-		names = append(names, "recording")
-	}
-	if r.Recorder.Offers(Stream) && r.MayRecord(o, Stream) && o.Check == "" {
-		names = append(names, "livestreaming")
-	}
+	names = append(names, more...)
 	if len(names) == 0 {
 		return nil
 	}

@@ -25,7 +25,7 @@ const (
 	maxQuestionLength = 300 // characters
 	maxAnswerLength   = 100
 	// maxPollsBytes is the share of the room state that polls and ballots may take, with the overhead of each field.
-	maxPollsBytes, fieldOverhead = 224 << 10, 64
+	maxPollsBytes = 224 << 10
 )
 
 var (

@@ -96,7 +96,11 @@ func handleViewers(r Room, req *Request) ([]room.Write, *Refusal) {
 	case !req.From.Moderator:
 		return nil, moderatorsOnly()
 	case request.Command == "open-poll":
-		return openPollToViewers(r.State, request.ID)
+		writes, refusal := openPollToViewers(r.State, request.ID)
+		if len(writes) > 0 {
+			writes = append(writes, fieldHadViewers.Set(true))
+		}
+		return writes, refusal
 	case request.Command == "questions-on", request.Command == "questions-off":
 		return []room.Write{fieldQuestionsOff.Set(request.Command == "questions-off"), fieldHadViewers.Set(true)}, nil
 	case request.Command == "dismiss-pending":

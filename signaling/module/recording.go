@@ -1,14 +1,12 @@
 package module
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -104,10 +102,14 @@ func CurrentRecording(state room.Reader, mode RecordingMode) Recording {
 	return r
 }
 
-func endedSince(state room.Reader, t time.Time) bool {
-	at := room.FieldDestroyed.Get(state).At
-	return at != 0 && !at.Clock().Before(t)
-}
+const (
+	// InputRecorder is what this node offers.
+	InputRecorder Input[Recorder] = "recorder"
+	// InputRight returns what the login of a local client says about recording, nil if nothing.
+	InputRight Input[func(jid string, mode RecordingMode) *bool] = "record-right"
+	// InputLinkGiven is told that an occupant gets the link to a file.
+	InputLinkGiven Input[func(id, holder, nick string)] = "link-given"
+)
 
 // Recorder is what a node offers its clients. The zero value offers nothing.
 type Recorder struct {
@@ -149,7 +151,7 @@ var recording = Module{
 	Presences: recordingPresences,
 	Changed:   recordingChanged,
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
-		if file := CurrentRecording(r.State, File); file.Began && r.Recorder.Link != nil && r.getsLink(to, file) && to.Place == "" {
+		if file := CurrentRecording(r.State, File); file.Began && InputRecorder.Get(r).Link != nil && getsLink(r, to, file) && to.Place == "" {
 			return []*stanza.Element{linkMessage(g.Now, r, file.ID, to)}
 		}
 		return nil
@@ -189,7 +191,7 @@ func isRecorded(state room.Reader) bool {
 }
 
 func isRecordRuleDue(r Room) bool {
-	if !r.isListed(SettingRecord) && !r.mustRecord() || r.IsEncrypted() {
+	if !r.IsListed(SettingRecord) && !r.MustRecord() || r.IsEncrypted() {
 		return false
 	}
 	applied := fieldRecordRule.Get(r.State)
@@ -202,7 +204,7 @@ func beginRecording(now time.Time, r Room, mode RecordingMode, by Occupant, stre
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s %s %d", r.JID, room.FieldMeeting.Get(r.State), mode, field.Get(r.State).ID, now.UnixNano()))
 	id := fmt.Sprintf("%s-%x", now.UTC().Format("20060102T150405Z"), sum[:6])
 	return field.Set(Recording{
-		ID: id, Status: RecordingPending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID, ByRight: by.Nick != "" && !by.Moderator, StandIn: by.standingIn(),
+		ID: id, Status: RecordingPending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID, ByRight: by.Nick != "" && !by.Moderator, StandIn: by.StandingIn(),
 	})
 }
 
@@ -222,9 +224,9 @@ func forgetRecordings(now time.Time, state room.Reader) (writes []room.Write) {
 }
 
 // MayRecord reports whether an occupant of this node may start a recording, and get its link.
-func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
-	if r.RecordRight != nil {
-		if right := r.RecordRight(o.JID, mode); right != nil {
+func MayRecord(r Room, o Occupant, mode RecordingMode) bool {
+	if rightOf := InputRight.Get(r); rightOf != nil {
+		if right := rightOf(o.JID, mode); right != nil {
 			return *right
 		}
 	}
@@ -232,24 +234,9 @@ func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
 }
 
 // getsLink leaves out a stand-in who has not started the file, unless its login lets it record without the role.
-func (r Room) getsLink(o Occupant, file Recording) bool {
+func getsLink(r Room, o Occupant, file Recording) bool {
 	o.Moderator = o.Moderator && (!o.StandIn || file.StandIn == o.Person)
-	return r.MayRecord(o, File)
-}
-
-// refuseEncrypted returns why no recording or broadcast can start, or nil. In Jitsi's clients a moderator turns
-// encryption on for all. Anybody else who announces it is only left out, and cannot prevent a recording.
-func refuseEncrypted(r Room) *Refusal {
-	if r.IsEncrypted() {
-		return notAllowed("the meeting is encrypted end to end").because(errcode.RecordingEncrypted)
-	}
-	for _, o := range r.Occupants() {
-		if o.Encrypts && o.Moderator {
-			name := cmp.Or(o.Name, o.Nick)
-			return notAllowed(name + " has turned on end-to-end encryption").because(errcode.ParticipantEncrypts.With(name))
-		}
-	}
-	return nil
+	return MayRecord(r, o, File)
 }
 
 // askConsent refuses a join that wants to be asked first, if the room is recorded.
@@ -267,4 +254,28 @@ func askConsent(r Room, a Applicant) *Refusal {
 		detail.Set("broadcast", "true")
 	}
 	return &Refusal{Type: "cancel", Condition: "not-acceptable", Text: "the meeting is being recorded", Detail: detail}
+}
+
+// RecordingPermissions returns the names for [Room.Permissions] that say what an occupant may start.
+func RecordingPermissions(r Room, o Occupant) (names []string) {
+	if o.Check != "" {
+		return nil
+	}
+	recorder := InputRecorder.Get(r)
+	if recorder.Offers(File) && MayRecord(r, o, File) {
+		names = append(names, "recording")
+	}
+	if recorder.Offers(Stream) && MayRecord(r, o, Stream) {
+		names = append(names, "livestreaming")
+	}
+	return names
+}
+
+// nextFile returns the writes by which another meeting continues the recording in a new file.
+func nextFile(now time.Time, r Room) []room.Write {
+	begin := beginRecording(now, r, File, Occupant{}, "")
+	if !IsPaused(r.State) {
+		return []room.Write{begin}
+	}
+	return []room.Write{begin, fieldPause.Set(pause{ID: FieldRecording.Decode(begin.Value).ID, Paused: true})}
 }

@@ -38,7 +38,7 @@ func NoHost() *Refusal {
 	return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"), errcode.NoHost}
 }
 
-func (r *Refusal) because(code errcode.Code) *Refusal {
+func (r *Refusal) Because(code errcode.Code) *Refusal {
 	r.Code = code
 	return r
 }

@@ -75,8 +75,8 @@ func MeansOff(word string) bool {
 	return false
 }
 
-// isListed reports whether a setting of [roomsSetting] lists the room.
-func (r Room) isListed(s Setting) bool {
+// IsListed reports whether a setting of [roomsSetting] lists the room.
+func (r Room) IsListed(s Setting) bool {
 	patterns := r.Settings.Get(s)
 	if patterns == "" {
 		return false

@@ -22,7 +22,7 @@ func TestListedRooms(t *testing.T) {
 		if again, _ := s.Parse(value); err != nil || again != value {
 			t.Errorf("%q is read as %q, and that as %q: %v", c.value, value, again, err)
 		}
-		if got := (Room{JID: c.room + "@conference.example.org", Settings: Settings{s.Name: value}}).isListed(s); got != c.want {
+		if got := (Room{JID: c.room + "@conference.example.org", Settings: Settings{s.Name: value}}).IsListed(s); got != c.want {
 			t.Errorf("%q lists %s: %t", c.value, c.room, got)
 		}
 	}

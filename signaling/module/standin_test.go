@@ -11,7 +11,7 @@ func standingIn(o Occupant) Occupant {
 }
 
 func TestStandInKeepsNoKey(t *testing.T) {
-	f := newFixture(t, broadcasts)
+	f := newFixture(t, component("broadcast"))
 	f.request(alice, broadcastRequest("create-keys"), accepted)
 	f.occupants = []Occupant{standingIn(bob), standingIn(carol)}
 	f.request(standingIn(bob), broadcastRequest("create-keys"), accepted)
@@ -39,10 +39,10 @@ func TestStandInKeepsNoKey(t *testing.T) {
 func TestStandInKeepsNoLink(t *testing.T) {
 	f := newFixture(t, standIns)
 	var holder string
-	f.room.Recorder.Link = func(_ time.Time, _, to string) RecordingLink {
+	InputRecorder.Set(f.room, Recorder{Link: func(_ time.Time, _, to string) RecordingLink {
 		holder = to
 		return RecordingLink{}
-	}
+	}})
 	record := func(by Occupant) {
 		file := FieldRecording.Decode(beginRecording(f.now, f.room, File, by, "").Value)
 		file.Began = true

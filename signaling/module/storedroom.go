@@ -38,18 +38,18 @@ var storedRoom = Module{
 	Fields:  []room.Rule{FieldStoredRoom.Rule(), fieldStoredApplied.Rule()},
 
 	Next: func(r Room) time.Time {
-		return dueIf(r.Stored != nil && (!r.hasStoredSettings() || r.lacksLastingKeys()))
+		return dueIf(r.Stored != nil && (!hasStoredSettings(r) || lacksLastingKeys(r)))
 	},
 	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
 		writes := ensureKeys(now, r, "")
-		if !r.hasStoredSettings() {
+		if !hasStoredSettings(r) {
 			writes = append(writes, storedSettings(now, r)...)
 		}
 		return writes, nil
 	},
 }
 
-func (r Room) hasStoredSettings() bool {
+func hasStoredSettings(r Room) bool {
 	applied := fieldStoredApplied.Get(r.State)
 	return FieldStoredRoom.Get(r.State) == r.Stored.ID && applied != 0 && !endedSince(r.State, time.UnixMilli(applied))
 }
@@ -63,7 +63,7 @@ func storedSettings(now time.Time, r Room) []room.Write {
 		writes = append(writes, room.FieldSubject.Set(room.Subject{At: room.At(now), Text: r.Stored.Title}))
 	}
 	if !r.Stored.Kept {
-		writes = append(writes, r.Stored.Controls.writes(r.Occupants()[0].Nick)...)
+		writes = append(writes, r.Stored.Controls.Writes(r.Occupants()[0].Nick)...)
 	}
 	return writes
 }

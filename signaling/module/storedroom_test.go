@@ -32,7 +32,7 @@ func TestEachControlIsCopied(t *testing.T) {
 		state := f.room.State
 		muted, may := readMetadata[struct{ Audio, Video bool }](state, "startMuted"), restricted(state)
 		for i, on := range []bool{
-			muted.Audio, muted.Video, audioModeration.isOn(state), videoModeration.isOn(state), screenModeration.isOn(state), may.GroupChat, may.PrivateChat, may.Polls,
+			muted.Audio, muted.Video, audioModeration.IsOn(state), videoModeration.IsOn(state), screenModeration.IsOn(state), may.GroupChat, may.PrivateChat, may.Polls,
 		} {
 			if on != (control == 1<<i) {
 				t.Errorf("with the controls %08b, number %d is %t", control, i, on)
@@ -44,11 +44,11 @@ func TestEachControlIsCopied(t *testing.T) {
 func TestControlsAreCopiedOnce(t *testing.T) {
 	f := inStoredRoom(t, ModerateAudio)
 	f.tick()
-	f.commit(audioModeration.field.Set(false))
+	f.commit(audioModeration.Field.Set(false))
 	f.room.Stored.ViewerKey.Generation = 5
 	f.tick()
 	f.wantKeys("stream0", "viewer5")
-	if audioModeration.isOn(f.room.State) || room.FieldSubject.Get(f.room.State).Text != "Maths 7b" {
+	if audioModeration.IsOn(f.room.State) || room.FieldSubject.Get(f.room.State).Text != "Maths 7b" {
 		t.Error(f.room.State)
 	}
 }
@@ -69,7 +69,7 @@ func TestKeptMeetingKeepsItsKeysAndControls(t *testing.T) {
 	f.room.Stored.Kept = true
 	f.tick()
 	f.wantKeys("secret1", "secret2")
-	if audioModeration.isOn(f.room.State) {
+	if audioModeration.IsOn(f.room.State) {
 		t.Error("the room's controls were applied")
 	}
 	f.commit(ReplaceStreamKey(f.now, f.room)...)

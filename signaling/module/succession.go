@@ -12,7 +12,7 @@ import (
 
 // Inheritance returns the fields that an interrupted meeting passes on to one that begins in its place: its restrictions
 // and bans. While an encoder sends, its key, its broadcast and its live stream go on too, and a recording begins a new file.
-func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
+func Inheritance(l *List, now time.Time, r Room, hasEncoder bool) room.Values {
 	values := make(room.Values)
 	keep := func(keys ...string) {
 		for _, key := range keys {
@@ -35,11 +35,7 @@ func (l *List) Inheritance(now time.Time, r Room, hasEncoder bool) room.Values {
 			keep(FieldRecording.Of(string(Stream)).Key)
 		}
 		if CurrentRecording(r.State, File).IsActive() {
-			w := beginRecording(now, r, File, Occupant{}, "")
-			values[w.Key] = w.Value
-			if IsPaused(r.State) {
-				values.With(fieldPause.Set(pause{ID: FieldRecording.Decode(w.Value).ID, Paused: true}))
-			}
+			values.With(nextFile(now, r)...)
 		}
 	}
 	return values
@@ -68,5 +64,5 @@ func OutputSum(state room.Reader) uint64 {
 
 // ForgetOutputs returns the writes for a state whose [OutputSum] may be outdated.
 func ForgetOutputs(now time.Time, state room.Reader) []room.Write {
-	return slices.Concat(forgetRecordings(now, state), forgetBroadcast(state), StopCaptions(state, ""))
+	return slices.Concat(forgetRecordings(now, state), forgetBroadcast(state), forgetCaptions(state))
 }

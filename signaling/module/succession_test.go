@@ -10,7 +10,7 @@ import (
 
 // newOutputs returns a meeting with a broadcast, a recording and a live stream.
 func newOutputs(t *testing.T) *fixture {
-	f := newFixture(t, broadcasts)
+	f := newFixture(t, component("broadcast"))
 	f.request(alice, broadcastRequest("start"), accepted)
 	f.commit(beginRecording(f.now, f.room, File, Occupant{}, ""), beginRecording(f.now, f.room, Stream, Occupant{}, "key"))
 	f.now = f.now.Add(time.Second)
@@ -27,13 +27,13 @@ func TestInheritance(t *testing.T) {
 		want[w.Key] = w.Value
 	}
 	f.commit(room.FieldFounder.Set("a@y"), room.FieldAffiliation.Of("a@y").Set("owner"), room.FieldAffiliation.Of("b@y").Set("member"))
-	got := All.Inheritance(f.now, f.room, false)
+	got := Inheritance(All, f.now, f.room, false)
 	maps.DeleteFunc(got, func(_, value string) bool { return value == "" })
 	if !maps.Equal(got, want) {
 		t.Errorf("without an encoder: %v, want %v", got, want)
 	}
 
-	got = All.Inheritance(f.now, f.room, true)
+	got = Inheritance(All, f.now, f.room, true)
 	if StreamKey(got) != "secret1" || ViewerKey(got) != "secret2" || !CurrentBroadcast(got).On || !CurrentRecording(got, Stream).IsActive() {
 		t.Errorf("with an encoder: %v", got)
 	}
@@ -43,7 +43,7 @@ func TestInheritance(t *testing.T) {
 
 	f.commit(room.FieldDestroyed.Set(room.Destruction{At: room.At(f.now)}))
 	f.request(alice, broadcastRequest("create-keys"), accepted)
-	got = All.Inheritance(f.now, f.room, true)
+	got = Inheritance(All, f.now, f.room, true)
 	if CurrentBroadcast(got).On || isRecorded(got) {
 		t.Errorf("after an end for all: %v", got)
 	}

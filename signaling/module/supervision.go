@@ -19,23 +19,23 @@ var supervision = Module{
 	Fields:  []room.Rule{fieldUnsupervised.Rule()},
 
 	Next: func(r Room) time.Time {
-		since, isUnsupervised := fieldUnsupervised.Get(r.State), r.isUnsupervised()
-		if isUnsupervised && since != 0 {
+		since, unsupervised := fieldUnsupervised.Get(r.State), isUnsupervised(r)
+		if unsupervised && since != 0 {
 			return time.UnixMilli(since).Add(MaxUnsupervised)
 		}
-		return dueIf(isUnsupervised || since != 0)
+		return dueIf(unsupervised || since != 0)
 	},
 
 	Tick: func(now time.Time, r Room) ([]room.Write, []Expulsion) {
 		writes := []room.Write{fieldUnsupervised.Set(0)}
 		switch {
-		case !r.isUnsupervised():
+		case !isUnsupervised(r):
 			return writes, nil
 		case fieldUnsupervised.Get(r.State) == 0:
 			return []room.Write{fieldUnsupervised.Set(now.UnixMilli())}, nil
 		}
 		for _, mode := range RecordingModes {
-			if current := CurrentRecording(r.State, mode); r.needsSupervision(mode, current) {
+			if current := CurrentRecording(r.State, mode); needsSupervision(r, mode, current) {
 				writes = append(writes, FieldRecording.Of(string(mode)).Set(current.Ended(now, "", "")))
 			}
 		}
@@ -44,8 +44,8 @@ var supervision = Module{
 }
 
 // needsSupervision leaves a recording to its starter, whom a login may allow that without the role.
-func (r Room) needsSupervision(mode RecordingMode, rec Recording) bool {
-	if !rec.IsActive() || mode == File && (r.mustRecord() || rec.By == "" && r.isListed(SettingRecord)) {
+func needsSupervision(r Room, mode RecordingMode, rec Recording) bool {
+	if !rec.IsActive() || mode == File && (r.MustRecord() || rec.By == "" && r.IsListed(SettingRecord)) {
 		return false
 	}
 	for o := range r.Roles {
@@ -56,12 +56,12 @@ func (r Room) needsSupervision(mode RecordingMode, rec Recording) bool {
 	return true
 }
 
-func (r Room) isUnsupervised() bool {
+func isUnsupervised(r Room) bool {
 	for o := range r.Roles {
 		if o.Moderator {
 			return false
 		}
 	}
 	return CurrentBroadcast(r.State).On ||
-		slices.ContainsFunc(RecordingModes[:], func(mode RecordingMode) bool { return r.needsSupervision(mode, CurrentRecording(r.State, mode)) })
+		slices.ContainsFunc(RecordingModes[:], func(mode RecordingMode) bool { return needsSupervision(r, mode, CurrentRecording(r.State, mode)) })
 }

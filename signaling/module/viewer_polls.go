@@ -143,7 +143,7 @@ func openPollToViewers(state room.Values, id string) ([]room.Write, *Refusal) {
 	case len(slices.DeleteFunc(ViewerPolls(state), func(p ViewerPoll) bool { return p.Closed })) >= MaxViewerPolls:
 		return nil, OverLimit("at most %d polls are open to viewers at once: close one", MaxViewerPolls)
 	}
-	return []room.Write{SetViewerTally(key, Tally{}), fieldHadViewers.Set(true)}, nil
+	return []room.Write{SetViewerTally(key, Tally{})}, nil
 }
 
 // changedTallies also describes the polls that were closed, whose counts may have been hidden.

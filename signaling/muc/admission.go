@@ -212,7 +212,7 @@ func (a *Admission) CheckJoin(now time.Time, from string, join *stanza.Element) 
 func (a *Admission) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
 	return Decide(rights, Meeting{
 		Open: true, Banned: a.IsBanned(a.UserOf(rights)),
-		Veto: func() *module.Refusal { return a.cfg.Modules.VetoViewer(a.modules.room(), secret, throttle) },
+		Veto: func() *module.Refusal { return module.VetoViewer(a.cfg.Modules, a.modules.room(), secret, throttle) },
 	})
 }
 

@@ -77,10 +77,11 @@ func (a *Admission) JudgeCaller(now time.Time, jid string, join *stanza.Element)
 
 // SetCallersWait says whether callers wait in the lobby at any node. Moderators are led to the lobby meanwhile, even if it is off.
 func (a *Admission) SetCallersWait(wait bool) []Effect {
-	if wait == a.modules.base.CallersWait {
+	if wait == module.CallersWait.Get(a.modules.base) {
 		return nil
 	}
-	if a.modules.change().CallersWait = wait; !a.HasLobby() {
+	module.CallersWait.Set(a.modules.base, wait)
+	if !a.HasLobby() {
 		a.modules.announceConfigChange()
 	}
 	return a.modules.out.take()

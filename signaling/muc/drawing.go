@@ -38,7 +38,7 @@ type Drawings struct{ modules *modules }
 func (r *Room) Drawings() Drawings { return Drawings{&r.modules} }
 
 // View returns the open surfaces, and who may draw on them.
-func (d Drawings) View() drawing.View { return d.modules.room().DrawingView() }
+func (d Drawings) View() drawing.View { return module.DrawingView(d.modules.room()) }
 
 // MayDraw returns the author of a local client's strokes, and why it may not make a request.
 func (d Drawings) MayDraw(jid string, request drawing.Request) (author string, _ *module.Refusal) {
@@ -50,6 +50,6 @@ func (d Drawings) MayDraw(jid string, request drawing.Request) (author string, _
 	case d.modules.roles.privileges(o).role == roleVisitor:
 		return "", noVoice()
 	default:
-		return o.id(), d.modules.room().MayDraw(d.modules.occupant(o), request)
+		return o.id(), module.MayDraw(d.modules.room(), d.modules.occupant(o), request)
 	}
 }

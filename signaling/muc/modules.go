@@ -33,7 +33,8 @@ func (ms *modules) change() *module.Room {
 // room returns the room as hooks see it.
 func (ms *modules) room() module.Room {
 	r := ms.base
-	r.State, r.Settings, r.Recorder = ms.state.values, ms.cfg.Settings, ms.cfg.Recorder
+	r.State = ms.state.values
+	r.Settings = ms.cfg.Settings
 	r.OnlyChat = len(ms.roster.order) > 0 && !ms.roster.hasMedia()
 	return r
 }
@@ -205,13 +206,10 @@ func (r *Room) IsEncrypted() bool { return r.modules.room().IsEncrypted() }
 // SetStored says which stored room the meeting is a use of, nil for none.
 func (r *Room) SetStored(stored *module.StoredRoom) { r.modules.change().Stored = stored }
 
-// SetViewers sets the size of the audience at all nodes, which joiners are told.
-func (r *Room) SetViewers(n int) { r.modules.change().Viewers = n }
-
-// AnnounceViewers tells the local occupants the size of the audience, if the room is being broadcast.
-func (r *Room) AnnounceViewers() []Effect {
-	if module.CurrentBroadcast(r.state.values).On {
-		r.modules.notify(module.ViewersNotice(r.modules.base.Viewers))
+// Update gives a module what this node has found out for it, and delivers what it tells the local occupants.
+func (r *Room) Update(update module.Update) []Effect {
+	for _, a := range update(r.modules.room()) {
+		r.modules.notify(a.From, a.Notices...)
 	}
 	return r.out.take()
 }
@@ -221,27 +219,6 @@ func (r *Room) MayBeRecorded() bool {
 	return slices.ContainsFunc(module.RecordingModes[:], func(mode module.RecordingMode) bool {
 		return r.cfg.Recorder.Offers(mode) || r.state.values[module.FieldRecording.Of(string(mode)).Key] != ""
 	})
-}
-
-// SetOmissions sets what recordings leave out, and tells the local occupants who may record if that has changed.
-func (r *Room) SetOmissions(all []module.Omission) []Effect {
-	if before := r.modules.base.Omissions; !slices.EqualFunc(before, all, module.Omission.Equal) {
-		r.modules.change().Omissions = all
-		m, notices := module.OmissionNotices(r.modules.room(), before)
-		r.modules.notify(m, notices...)
-	}
-	return r.out.take()
-}
-
-// SetCaptioning sets what the nodes can caption, and tells the local occupants if that has changed.
-func (r *Room) SetCaptioning(c module.Captioning) []Effect {
-	if before := r.modules.base.Captioning; !before.Equal(c) {
-		r.modules.change().Captioning = c
-		for m, n := range module.CaptioningNotices(r.modules.room(), before) {
-			r.modules.notify(m, n)
-		}
-	}
-	return r.out.take()
 }
 
 // SetMainLobby tells a breakout room whether the main room's lobby is on.

@@ -104,10 +104,12 @@ func (a *Admission) RefuseVisit(jid string, join *stanza.Element, place string) 
 }
 
 // RulesForGroups returns what the meeting's breakout rooms inherit from this room.
-func (r *Room) RulesForGroups() room.Values { return r.cfg.Modules.RulesForGroups(r.state.values) }
+func (r *Room) RulesForGroups() room.Values {
+	return module.RulesForGroups(r.cfg.Modules, r.state.values)
+}
 
 // Inherit tells a breakout room the rules of the main room, and applies their changes if this node is the sequencer.
 func (r *Room) Inherit(now time.Time, rules room.Values) []Effect {
 	r.modules.change().MainRules = rules
-	return r.Write(now, r.cfg.Modules.Inherit(r.modules.room())...)
+	return r.Write(now, module.Inherit(r.cfg.Modules, r.modules.room())...)
 }

@@ -40,7 +40,8 @@ func (a *announcer) announceToOthers(o *occupant, id string, except ...*occupant
 func (a *announcer) sendOwn(o *occupant, id string, codes ...string) {
 	v, inner := a.cfg.envelope("presence", "", o.nick), a.payload(o, append(codes, "110")...)
 	v.ID = id
-	if e := a.modules.room().Permissions(a.modules.occupant(o)); e != nil {
+	view, who := a.modules.room(), a.modules.occupant(o)
+	if e := view.Permissions(who, module.RecordingPermissions(view, who)...); e != nil {
 		inner = e.Append(inner)
 	}
 	a.out.send(o, v, inner)

@@ -389,7 +389,7 @@ func TestRecordingIsPausedAndResumed(t *testing.T) {
 	if !slices.Contains(f.inbox[carol], hidden+away) {
 		t.Errorf("a latecomer got %q", f.inbox[carol])
 	}
-	if next := module.All.Inheritance(f.now, module.Room{State: f.room.state.values}, true); !module.IsPaused(next) {
+	if next := module.Inheritance(module.All, f.now, module.Room{State: f.room.state.values}, true); !module.IsPaused(next) {
 		t.Error("the meeting that an encoder continues is recorded")
 	}
 

@@ -51,11 +51,13 @@ func New(config Config) *Room {
 	modules.base = module.Room{
 		JID: cfg.JID, Names: mapper.Mapper{Domain: cfg.Domain}, NewSecret: cfg.NewSecret,
 		Occupants: modules.occupants, KeyHolders: modules.keyHolders, Roles: modules.eachRole, SharesScreen: modules.sharesScreen,
-		Attendees: r.attendance.list, RecordRight: r.logins.recordRight, Message: r.history.lookUp,
-		LinkGiven: func(id, holder, nick string) {
-			r.acts.emit(Act{Deed: GiveLink, Subject: id, Detail: holder}, nil, roster.nicks[nick])
-		},
+		Attendees: r.attendance.list, Message: r.history.lookUp, Inputs: module.Inputs{},
 	}
+	module.InputRecorder.Set(modules.base, cfg.Recorder)
+	module.InputRight.Set(modules.base, r.logins.recordRight)
+	module.InputLinkGiven.Set(modules.base, func(id, holder, nick string) {
+		r.acts.emit(Act{Deed: GiveLink, Subject: id, Detail: holder}, nil, roster.nicks[nick])
+	})
 	r.admission = Admission{cfg, state, roster, roles, &r.logins, modules}
 	r.history = history{cfg: cfg, roster: roster, out: out}
 	r.relay = relay{cfg: cfg, roster: roster, out: out, roles: roles}

@@ -212,6 +212,7 @@ func (s *sequencer) tickModules(now time.Time) {
 func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorder module.Recorder) {
 	before, offered := s.cfg.Settings, s.cfg.Recorder
 	s.cfg.Settings, s.cfg.Recorder = settings, recorder
+	module.InputRecorder.Set(s.modules.base, recorder)
 	for m := range s.cfg.Modules.Each {
 		if m.SettingsChanged != nil && s.state.isSequencer {
 			s.commit(now, m.SettingsChanged(s.modules.room(), before))

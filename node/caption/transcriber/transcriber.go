@@ -151,7 +151,7 @@ func (t *Transcriber) Tick(now time.Time) {
 	t.servers.tick(now, own, own.Named || t.captions.On)
 	if !t.captions.On || t.isStopped {
 		t.listener.stop(now)
-		t.Effects.ApplyMUC(now, t.MUC.SetCaptioning(module.Captioning{Available: t.servers.hasAny()}))
+		t.Effects.ApplyMUC(now, t.MUC.Update(module.SetCaptioning(module.Captioning{Available: t.servers.hasAny()})))
 		return
 	}
 	current := inputs{t.Replica.Version(), t.RemoteVersion, t.StateVersion, t.servers.version}
@@ -221,7 +221,7 @@ func (t *Transcriber) survey(now time.Time) {
 	if isEncrypted && t.Replica.MayWrite() {
 		t.Effects.ApplyMUC(now, t.MUC.Write(now, module.StopCaptions(t.Replica, "")...))
 	}
-	t.Effects.ApplyMUC(now, t.MUC.SetCaptioning(module.Captioning{Available: t.servers.hasAny(), Omissions: omissions}))
+	t.Effects.ApplyMUC(now, t.MUC.Update(module.SetCaptioning(module.Captioning{Available: t.servers.hasAny(), Omissions: omissions})))
 }
 
 // omissionOf returns why an occupant is not captioned, or "". That is not known of a dead node.

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/atoll-mesh/atoll/signaling/module"
+
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
@@ -34,7 +36,7 @@ func (v *count) setRunning(now time.Time, on bool) {
 	switch {
 	case !on:
 		v.due, v.reports = time.Time{}, nil
-		v.MUC.SetViewers(0)
+		v.Effects.ApplyMUC(now, v.MUC.Update(module.SetViewers(0)))
 	case v.due.IsZero():
 		v.due, v.reports = now.Add(CountInterval), make(map[identity.Name]viewerReport)
 	}
@@ -60,6 +62,6 @@ func (v *count) tick(now time.Time) {
 	for _, r := range v.reports {
 		total += r.viewers
 	}
-	v.MUC.SetViewers(total)
-	v.Effects.ApplyMUC(now, v.MUC.AnnounceViewers())
+	v.Effects.ApplyMUC(now, v.MUC.Update(module.SetViewers(total)))
+	v.Effects.ApplyMUC(now, v.MUC.Update(module.AnnounceViewers))
 }

@@ -122,7 +122,7 @@ func TestViewersOfAllHoldersAreSummedEveryFiveSeconds(t *testing.T) {
 		r.HandleReport(start, "b", wire.Audience{Viewers: 20})
 		r.equal("wake-up", r.Next(start), time.Time{})
 		r.set(onAir(true))
-		r.ApplyMUC(start, r.MUC.AnnounceViewers())
+		r.ApplyMUC(start, r.MUC.Update(module.AnnounceViewers))
 		r.wantEvents(`"viewers":0`)
 	})
 }

@@ -65,7 +65,7 @@ func (om *Omissions) Tick(now time.Time) {
 	if current.mayBeRecorded && !om.MUC.IsEncrypted() {
 		all = om.survey()
 	}
-	om.Effects.ApplyMUC(now, om.MUC.SetOmissions(all))
+	om.Effects.ApplyMUC(now, om.MUC.Update(module.SetOmissions(all)))
 }
 
 func (om *Omissions) survey() []module.Omission {
