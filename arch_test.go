@@ -22,7 +22,7 @@ const module = "github.com/atoll-mesh/atoll/"
 
 // layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
 var layers = [][]string{
-	{"prefetch"},                             // the processor's cache
+	{"meter", "prefetch"},                    // metrics; the processor's cache
 	{"data", "policy", "edge", "sfu"},        // the disk, the operator's rules, and packets
 	{"audit"},                                // who did what
 	{"config", "part", "pressure"},           // settings; overload; what the parts of a conference have in common
@@ -232,7 +232,7 @@ var libraries = map[string]struct {
 	"github.com/pion/turn/v5":                 {[]string{"turn/..."}, "TURN has one driver"},
 	"github.com/pion/webrtc/v4":               {[]string{"node/gateway/rtc", "node/gateway/whip/...", "node/gateway/whep/..."}, "only WHIP and WHEP speak SDP"},
 	"github.com/pires/go-proxyproto":          {[]string{"node/web/forwarded"}, "whoever takes connections of clients takes what proxies say of them"},
-	"github.com/prometheus":                   {[]string{"node/admin/metrics", "node/admin", "node/feature"}, "metrics are read from the parts; no part knows how they are shown"},
+	"github.com/prometheus":                   {[]string{"node/admin/metrics", "node/admin", "node/feature", "node/meter"}, "metrics are read from the parts; no part knows how they are shown"},
 	"github.com/quic-go/quic-go":              {[]string{"cascade/link"}, "QUIC has one driver"},
 	"github.com/stretchr/testify":             {nil, "tests use the standard library and go-cmp"},
 	"google.golang.org/protobuf":              {nil, "frames between nodes are our own (cascade/wire)"},

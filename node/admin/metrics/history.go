@@ -4,9 +4,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/atoll-mesh/atoll/node/data/seglog"
+	"github.com/atoll-mesh/atoll/node/meter"
 )
 
-func registerHistories(r registry, s Sources) {
+func registerHistories(r meter.Group, s Sources) {
 	for name, stats := range s.Histories {
 		labels := prometheus.Labels{"log": name}
 		gauge := func(name, help string, read func(seglog.Stats) float64) {

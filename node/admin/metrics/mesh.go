@@ -6,6 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/meter"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
@@ -80,7 +81,7 @@ func (out sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
 	out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
 }
 
-func registerCluster(r registry, s Sources) {
+func registerCluster(r meter.Group, s Sources) {
 	if s.Mesh != nil {
 		r.MustRegister(collector(func(out sink) { collectCluster(out, s.Mesh) }))
 	}
@@ -109,7 +110,7 @@ func collectCluster(out sink, mesh Mesh) {
 	out.gauge(servedDesc, float64(served))
 }
 
-func registerLinks(r registry, s Sources) {
+func registerLinks(r meter.Group, s Sources) {
 	if s.Mesh != nil {
 		r.MustRegister(collector(func(out sink) { collectLinks(out, s.Mesh) }))
 	}
@@ -122,9 +123,9 @@ func collectLinks(out sink, mesh Mesh) {
 	}
 	for _, l := range mesh.Links() {
 		peer, region := string(l.Name), regions[l.Name]
-		out.gauge(linkUpDesc, float64(boolToInt(l.Alive)), peer, region)
+		out.gauge(linkUpDesc, float64(meter.Bool(l.Alive)), peer, region)
 		out.counter(linkOutagesDesc, l.Outages, peer, region)
-		out.gauge(linkConnectedDesc, float64(boolToInt(l.Control)), peer, region)
+		out.gauge(linkConnectedDesc, float64(meter.Bool(l.Control)), peer, region)
 		out.gauge(linkRTTDesc, l.RTT.Seconds(), peer, region)
 		out.gauge(linkLossDesc, l.Loss, peer, region)
 		for class, name := range classLabels {
@@ -134,7 +135,7 @@ func collectLinks(out sink, mesh Mesh) {
 		}
 		out.counter(linkReceivedDesc, l.Received.Packets, peer, region)
 		out.counter(linkReceivedBytesDesc, l.Received.Bytes, peer, region)
-		out.gauge(linkRepairingDesc, float64(boolToInt(l.Carrier.Repairing)), peer, region)
+		out.gauge(linkRepairingDesc, float64(meter.Bool(l.Carrier.Repairing)), peer, region)
 		out.gauge(linkEstimateDesc, float64(l.Carrier.Estimate)/8, peer, region)
 		out.gauge(linkMediaLossDesc, l.Carrier.BeforeRepair, peer, region, "before")
 		out.gauge(linkMediaLossDesc, l.Carrier.AfterRepair, peer, region, "after")
@@ -151,21 +152,21 @@ func collectLinks(out sink, mesh Mesh) {
 	}
 }
 
-func registerFailover(r registry, s Sources) {
+func registerFailover(r meter.Group, s Sources) {
 	if s.Resume == nil {
 		return
 	}
-	r.gauge("atoll_resume_records", "Session records that this node keeps for peers.", func() int { return s.Resume().Records })
-	r.gauge("atoll_resume_records_bytes", "Size of the session records that this node keeps for peers.", func() int { return s.Resume().RecordBytes })
-	r.gauge("atoll_resume_channels", "Bridge channels proxied between this node and a peer.", func() int { return s.Resume().Channels })
-	r.counter("atoll_resume_searches_total", "Searches for a client's session at peers.", func() uint64 { return s.Resume().Searches })
-	r.counter("atoll_resume_found_total", "Searches at peers that found the session.", func() uint64 { return s.Resume().Found })
-	r.counter("atoll_resume_given_total", "Sessions handed over to the peer to which their client reconnected.", func() uint64 { return s.Resume().Given })
-	r.counter("atoll_resume_revived_total", "Participants of dead nodes that were restored at this node.", func() uint64 { return s.Resume().Revived })
-	r.counter("atoll_resume_refused_total", "Requests for a session that had a wrong token.", func() uint64 { return s.Resume().Refused })
-	r.counter("atoll_resume_full_total", "Session records rejected because this node was at its limit.", func() uint64 { return s.Resume().Full })
-	r.gauge("atoll_failover_armed", "Participants of this node whose standby could take their media over by itself.", func() int { return s.Failover().Armed })
-	r.gauge("atoll_failover_paths", "Warm ICE paths that this node keeps for the participants of peers.", func() int { return s.Failover().Paths })
-	r.counter("atoll_failover_fences_total", "Participants that this node kept when it lost their standby.", func() uint64 { return s.Failover().Fences })
-	r.counter("atoll_failover_claims_total", "Participants that this node claimed when their node fell silent.", func() uint64 { return s.Failover().Claims })
+	r.Gauge("atoll_resume_records", "Session records that this node keeps for peers.", func() int { return s.Resume().Records })
+	r.Gauge("atoll_resume_records_bytes", "Size of the session records that this node keeps for peers.", func() int { return s.Resume().RecordBytes })
+	r.Gauge("atoll_resume_channels", "Bridge channels proxied between this node and a peer.", func() int { return s.Resume().Channels })
+	r.Counter("atoll_resume_searches_total", "Searches for a client's session at peers.", func() uint64 { return s.Resume().Searches })
+	r.Counter("atoll_resume_found_total", "Searches at peers that found the session.", func() uint64 { return s.Resume().Found })
+	r.Counter("atoll_resume_given_total", "Sessions handed over to the peer to which their client reconnected.", func() uint64 { return s.Resume().Given })
+	r.Counter("atoll_resume_revived_total", "Participants of dead nodes that were restored at this node.", func() uint64 { return s.Resume().Revived })
+	r.Counter("atoll_resume_refused_total", "Requests for a session that had a wrong token.", func() uint64 { return s.Resume().Refused })
+	r.Counter("atoll_resume_full_total", "Session records rejected because this node was at its limit.", func() uint64 { return s.Resume().Full })
+	r.Gauge("atoll_failover_armed", "Participants of this node whose standby could take their media over by itself.", func() int { return s.Failover().Armed })
+	r.Gauge("atoll_failover_paths", "Warm ICE paths that this node keeps for the participants of peers.", func() int { return s.Failover().Paths })
+	r.Counter("atoll_failover_fences_total", "Participants that this node kept when it lost their standby.", func() uint64 { return s.Failover().Fences })
+	r.Counter("atoll_failover_claims_total", "Participants that this node claimed when their node fell silent.", func() uint64 { return s.Failover().Claims })
 }

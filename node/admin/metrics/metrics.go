@@ -24,6 +24,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/meter"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/pressure"
 	"github.com/atoll-mesh/atoll/node/record/archive"
@@ -103,7 +104,7 @@ type Sources struct {
 type group struct {
 	title    string
 	note     string // when the metrics exist, and what their labels mean
-	register func(registry, Sources)
+	register func(meter.Group, Sources)
 }
 
 var groups = []group{
@@ -131,7 +132,7 @@ var groups = []group{
 
 // NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.
 func NewRegistry(s Sources, features ...prometheus.Collector) prometheus.Gatherer {
-	r := registry{prometheus.NewRegistry()}
+	r := meter.Group{Registry: prometheus.NewRegistry()}
 	lockWaits := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^/sync/mutex/wait/")})
 	r.MustRegister(collectors.NewGoCollector(lockWaits), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	for _, g := range groups {
@@ -139,54 +140,4 @@ func NewRegistry(s Sources, features ...prometheus.Collector) prometheus.Gathere
 	}
 	r.MustRegister(features...)
 	return r.Registry
-}
-
-// registry registers metrics whose values are read at each scrape.
-type registry struct{ *prometheus.Registry }
-
-// while returns a registry whose metrics are left out of a scrape unless on is nil or true.
-func (r registry) while(on func() bool) registry {
-	if on == nil {
-		return r
-	}
-	inner := prometheus.NewRegistry()
-	r.MustRegister(optional{inner, on})
-	return registry{inner}
-}
-
-type optional struct {
-	prometheus.Collector
-
-	on func() bool
-}
-
-func (o optional) Collect(metrics chan<- prometheus.Metric) {
-	if o.on() {
-		o.Collector.Collect(metrics)
-	}
-}
-
-func (r registry) gauge(name, help string, read func() int) {
-	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(read()) }))
-}
-
-func (r registry) counter(name, help string, read func() uint64) {
-	r.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 { return float64(read()) }))
-}
-
-// series maps the values of a label to the functions that read their counters.
-type series map[string]func() uint64
-
-func (r registry) counterVec(name, help, label string, all series) {
-	for value, read := range all {
-		opts := prometheus.CounterOpts{Name: name, Help: help, ConstLabels: prometheus.Labels{label: value}}
-		r.MustRegister(prometheus.NewCounterFunc(opts, func() float64 { return float64(read()) }))
-	}
-}
-
-func boolToInt(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
 }

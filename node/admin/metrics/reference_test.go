@@ -31,6 +31,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node/meter"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/pressure"
 	"github.com/atoll-mesh/atoll/node/record/archive"
@@ -123,7 +124,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(referenceHeader)
 	for _, g := range groups {
-		r := registry{prometheus.NewRegistry()}
+		r := meter.Group{Registry: prometheus.NewRegistry()}
 		g.register(r, allSources(t))
 		families, err := r.Gather()
 		if err != nil || len(families) == 0 {

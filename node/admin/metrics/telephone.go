@@ -5,9 +5,10 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
+	"github.com/atoll-mesh/atoll/node/meter"
 )
 
-func registerTelephone(r registry, s Sources) {
+func registerTelephone(r meter.Group, s Sources) {
 	if s.SIP != nil {
 		r.MustRegister(telephone{s.SIP, s.PINs})
 	}
@@ -32,7 +33,7 @@ func (read telephone) Collect(metrics chan<- prometheus.Metric) {
 	counter := func(name, help string, value uint64, labels prometheus.Labels) {
 		metrics <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.CounterValue, float64(value))
 	}
-	gauge("atoll_sip_max_calls", "Calls for which --sip-media has ports; 0 if the SIP port cannot be opened.", status.MediaPorts.Calls()*boolToInt(status.Error == ""), nil)
+	gauge("atoll_sip_max_calls", "Calls for which --sip-media has ports; 0 if the SIP port cannot be opened.", status.MediaPorts.Calls()*meter.Bool(status.Error == ""), nil)
 	for reason, n := range map[string]uint64{"unlisted": status.Unlisted, "malformed": status.Malformed, "overload": status.Overload} {
 		counter("atoll_sip_dropped_total", "SIP messages and connections that were dropped.", n, prometheus.Labels{"reason": reason})
 	}
@@ -52,7 +53,7 @@ func (read telephone) Collect(metrics chan<- prometheus.Metric) {
 				prometheus.Labels{"trunk": t.Name, "outcome": outcome})
 		}
 		if t.Registration != "" {
-			gauge("atoll_sip_registered", "1 at the node that has registered the trunk's account.", boolToInt(t.Registration == sip.Registered), trunk)
+			gauge("atoll_sip_registered", "1 at the node that has registered the trunk's account.", meter.Bool(t.Registration == sip.Registered), trunk)
 		}
 	}
 }
