@@ -91,7 +91,7 @@ var engines = map[string]string{
 	"signaling/focus":              "a Jingle session is tested with the time as an argument",
 	"signaling/lobby":              "who waits and who is shown to whom is tested with the time as an argument",
 	"signaling/mapper":             "which room an address means depends on the address alone",
-	"signaling/module":             "a module is a set of pure functions, so its state is the room's and survives any node",
+	"signaling/module/...":         "a module is a set of pure functions, so its state is the room's and survives any node",
 	"signaling/muc":                "the conference's loop orders what a room does; a room that had its own would order it again",
 	"signaling/stanza":             "parsing depends on the bytes alone",
 	"turn/credential":              "a credential depends on key and time alone",

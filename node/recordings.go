@@ -20,7 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 const (
@@ -84,8 +84,8 @@ func (n *Node) wireRecorder() *record.Service {
 	s.Draining = func() bool { return n.drainer.Started() }
 	s.Revoke, s.CanConvert = n.recordings.Revoke, n.ffmpeg != nil
 	s.Store = recordingStore{n.recordings}
-	s.Enabled = func(mode module.RecordingMode) bool {
-		return mode == module.File && n.recordings.Enabled() || mode == module.Stream && n.ffmpeg.CanStream()
+	s.Enabled = func(mode recording.Mode) bool {
+		return mode == recording.File && n.recordings.Enabled() || mode == recording.Stream && n.ffmpeg.CanStream()
 	}
 	if n.ffmpeg != nil {
 		s.Streamer = render.Streamer{Tool: n.ffmpeg}
@@ -106,8 +106,8 @@ func (s recordingStore) Create(id, room string) (record.Part, error) {
 	return part, nil
 }
 
-func (s recordingStore) Link(now time.Time, id, holder string) module.RecordingLink {
-	return module.RecordingLink(s.PersonalLink(now, id, holder))
+func (s recordingStore) Link(now time.Time, id, holder string) recording.Link {
+	return recording.Link(s.PersonalLink(now, id, holder))
 }
 
 func (n *Node) archiveSettings(cfg *config.Config) archive.Settings {

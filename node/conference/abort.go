@@ -64,7 +64,7 @@ var (
 		"node/mesh/exchange/replay.", "node/part.", "node/prefetch.", "node/media/colibri.", "node/mesh/replication.", "node/webhook/observer.", "node/sfu/shed.", "node/media/stage.", "node/record/omission.", "node/conference/ticket.", "node/conference/caller.",
 		"node/calls/summary.", "node/calls/verdict.", "node/webhook/event.", "node/webhook/lifecycle.", "node/login/throttle.",
 		"signaling/bridge.", "signaling/domain.", "signaling/drawing.", "signaling/errcode.", "signaling/focus.", "signaling/lobby.",
-		"signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
+		"signaling/mapper.", "signaling/module.", "signaling/module/", "signaling/muc.", "signaling/stanza.",
 		"node/systest/", // injects panics through callbacks
 	}
 )

@@ -16,7 +16,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
@@ -330,7 +331,7 @@ func TestQuestionsAreModerated(t *testing.T) {
 		guest.wantViewersNotice(t, `"removed":["`+id)
 		asker.want(t, "mine", `"state":"dismissed"`)
 
-		asker.ask("long", strings.Repeat("ü", module.MaxViewerQuestionLength+1))
+		asker.ask("long", strings.Repeat("ü", questions.MaxLength+1))
 		wait(time.Second)
 		asker.want(t, "refused", `"code":"too-long"`)
 		host.moderateQuestion("questions-off", "")
@@ -363,7 +364,7 @@ func TestFloodOfQuestionsIsBoundedAndEachIsAnswered(t *testing.T) {
 		wait(6 * backchannel.Interval)
 		taken := len(slices.DeleteFunc(slices.Clone(viewers), func(v *textViewer) bool { return len(v.mine().Questions) == 0 }))
 		refused := len(slices.DeleteFunc(slices.Clone(viewers), func(v *textViewer) bool { return !strings.Contains(v.last("refused"), `"full"`) }))
-		if notices := len(host.viewersNotices()); taken != module.MaxViewerQuestions || taken+refused != len(viewers) || notices > 3 {
+		if notices := len(host.viewersNotices()); taken != questions.MaxStored || taken+refused != len(viewers) || notices > 3 {
 			t.Errorf("%d were taken and %d refused, and the host got %d notices", taken, refused, notices)
 		}
 		host.moderateQuestion("dismiss-pending", "")
@@ -375,7 +376,7 @@ func TestFloodOfQuestionsIsBoundedAndEachIsAnswered(t *testing.T) {
 
 func (c *client) joinByGrant(grant string) bool {
 	c.send(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc">` +
-		`<invitation xmlns="` + module.NSBroadcast + `">` + grant + `</invitation></x></presence>`)
+		`<invitation xmlns="` + webcast.Namespace + `">` + grant + `</invitation></x></presence>`)
 	wait(2 * time.Second)
 	return c.sees(c)
 }

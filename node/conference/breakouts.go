@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/colibri"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/breakout"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -41,7 +42,7 @@ type versions struct{ state, lobby, roles uint64 }
 func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place string) {
 	p, refusal := b.roster.byJID[s.JID()], b.MUC.Admission().RefuseStranger(st)
 	switch {
-	case p == nil || !module.HasBreakoutRoom(b.Replica, place):
+	case p == nil || !breakout.HasRoom(b.Replica, place):
 		s.Send(stanza.ErrorReply(st, "cancel", "not-allowed", "a breakout room is entered from its meeting").Bytes())
 		return
 	case refusal != nil:
@@ -255,7 +256,7 @@ func (b *breakouts) Tick(now time.Time) {
 
 func (b *breakouts) watchClosing(now time.Time, p *participant) {
 	switch {
-	case module.HasBreakoutRoom(b.Replica, p.place):
+	case breakout.HasRoom(b.Replica, p.place):
 		p.placeDeadline = time.Time{}
 	case p.placeDeadline.IsZero():
 		p.placeDeadline = now.Add(closingTimeout)

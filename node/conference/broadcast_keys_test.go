@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -27,7 +27,7 @@ func (c *client) broadcastView() (v broadcastView) {
 }
 
 func (c *client) commandBroadcast(action string) {
-	c.send(`<iq to="broadcast.example.org" type="set" id="` + action + `" xmlns="jabber:client"><broadcast xmlns="` + module.NSBroadcast + `" action="` + action + `"/></iq>`)
+	c.send(`<iq to="broadcast.example.org" type="set" id="` + action + `" xmlns="jabber:client"><broadcast xmlns="` + webcast.Namespace + `" action="` + action + `"/></iq>`)
 	wait(2 * time.Second)
 }
 

@@ -13,6 +13,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -203,16 +206,16 @@ func (c *core) lowerHands(m bridge.EndpointMessage) {
 
 func (cs *callers) publishStatus(cl *Caller) {
 	cl.next.Outputs = 0
-	if module.CurrentRecording(cs.Replica, module.File).IsActive() && !module.IsPaused(cs.Replica) {
+	if recording.Current(cs.Replica, recording.File).IsActive() && !recording.IsPaused(cs.Replica) {
 		cl.next.Outputs |= caller.Recording
 	}
-	if module.CurrentRecording(cs.Replica, module.Stream).IsActive() || module.CurrentBroadcast(cs.Replica).On {
+	if recording.Current(cs.Replica, recording.Stream).IsActive() || webcast.Current(cs.Replica).On {
 		cl.next.Outputs |= caller.Broadcast
 	}
-	if module.HasCaptions(cs.Replica) {
+	if captions.InUse(cs.Replica) {
 		cl.next.Outputs |= caller.Captions
 	}
-	if module.CurrentCaptions(cs.Replica).On {
+	if captions.Current(cs.Replica).On {
 		cl.next.Outputs |= caller.Recognition
 	}
 	if *cl.status.Load() != cl.next {

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/outputs"
 )
 
 // closing keeps the meeting's checkpoint up to date. It tells all nodes when the meeting is over, which they cannot tell
@@ -22,7 +22,7 @@ type closing struct {
 	left          bool      // the last one to go has left, and was not lost with its node
 	sessionsUntil time.Time // until when sessions may resume of which this node knows nothing
 	destroyed     room.Time // the end that was reported last
-	version, sum  uint64    // of the room state, and its [module.OutputSum]
+	version, sum  uint64    // of the room state, and its [outputs.Sum]
 }
 
 // checkpoint returns how the meeting with a state stands, as far as this node has heard.
@@ -54,7 +54,7 @@ func (c *closing) Tick(now time.Time) {
 		return
 	}
 	if version := c.ticketVersion; version != c.version {
-		c.version, c.sum = version, module.OutputSum(c.Replica)
+		c.version, c.sum = version, outputs.Sum(c.Replica)
 	}
 	last := c.checkpoint(now, c.Replica)
 	next := wire.Checkpoint{Meeting: last.Meeting, Sum: c.sum}

@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 )
 
 // Session is a client's XMPP stream as a conference uses it.
@@ -98,7 +99,7 @@ type Config struct {
 	OnRecording func(id, roomID string, host *rights.Person)
 	// Policy returns the current bindings of rooms to regions. Nil means that there are none.
 	Policy func() *binding.Policy
-	// Modules are the features of every room, and Settings what the operator set for them. Nil: [module.All].
+	// Modules are the features of every room, and Settings what the operator set for them. Nil: [builtin.Modules].
 	Modules  *module.List
 	Settings module.Settings
 	// IDKeys derive a conference's ID from its room name. It may be nil.
@@ -139,7 +140,7 @@ func (cfg Config) withDefaults() Config {
 		cfg.MaxRooms = 10_000
 	}
 	if cfg.Modules == nil {
-		cfg.Modules = module.All
+		cfg.Modules = builtin.Modules
 	}
 	if cfg.Mesh == nil {
 		cfg.Mesh, cfg.Datagrams = &noMesh{}, &noMesh{}

@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/drawing"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/surfaces"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -32,7 +33,7 @@ type drawings struct {
 	part.Base
 	strokes *replication.Strokes
 
-	surfaces     module.SurfaceFields // with drawers, what view was made from
+	surfaces     surfaces.Fields // with drawers, what view was made from
 	drawers      string
 	view         drawing.View
 	changes      drawing.Changes
@@ -47,7 +48,7 @@ func (d *drawings) address() string { return drawing.Identity + "." + d.cfg.Doma
 // follow applies the room state, which is also replaced when the meeting changes.
 func (d *drawings) follow(now time.Time) {
 	d.strokes.Follow(now, d.Replica)
-	surfaces, drawers := module.ReadSurfaceFields(d.Replica), module.FieldDrawers.Get(d.Replica)
+	surfaces, drawers := surfaces.ReadFields(d.Replica), surfaces.FieldDrawers.Get(d.Replica)
 	if surfaces == d.surfaces && drawers == d.drawers {
 		return
 	}
@@ -80,7 +81,7 @@ func (d *drawings) handleStanza(now time.Time, from Session, st *stanza.Element)
 func (d *drawings) handleRequest(now time.Time, p *participant, st *stanza.Element) *module.Refusal {
 	request, err := drawing.ParseRequest(st)
 	if errors.Is(err, drawing.ErrTooLarge) {
-		return module.OverDrawingLimit("size", "a stroke has at most %d bytes, and a request erases at most %d", drawing.MaxStrokeBytes, drawing.MaxErased)
+		return surfaces.OverLimit("size", "a stroke has at most %d bytes, and a request erases at most %d", drawing.MaxStrokeBytes, drawing.MaxErased)
 	} else if err != nil {
 		return module.NotAcceptable(err.Error())
 	}
@@ -97,7 +98,7 @@ func (d *drawings) handleRequest(now time.Time, p *participant, st *stanza.Eleme
 		shared = &d.gestureQuota
 	}
 	if !p.drawer.quota.Spend(now, drawing.ClientRate, request) || !shared.Spend(now, drawing.RoomRate, request) {
-		return module.OverDrawingLimit("rate", "too much is being drawn at once")
+		return surfaces.OverLimit("rate", "too much is being drawn at once")
 	}
 	return d.apply(now, p, author, request)
 }
@@ -115,7 +116,7 @@ func (d *drawings) apply(now time.Time, p *participant, author string, request d
 		var err error
 		changes, err = d.strokes.Add(room.Stroke{Surface: request.Surface, Author: room.EndpointID(author), ID: request.ID, At: d.Replica.Stamp(now), Data: request.Data})
 		if err != nil {
-			return module.OverDrawingLimit("full", "a drawing has at most %d strokes and %d KiB: clear it", drawing.MaxStrokes, drawing.MaxSurfaceBytes>>10)
+			return surfaces.OverLimit("full", "a drawing has at most %d strokes and %d KiB: clear it", drawing.MaxStrokes, drawing.MaxSurfaceBytes>>10)
 		}
 	}
 	d.changes.Strokes = append(d.changes.Strokes, changes...)

@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/omission"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -50,7 +51,7 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 		return ErrStreamKey
 	case es.opening.isProvisional() && !es.MUC.HasMedia(): // an encoder takes a refusal of its key as final
 		return errUnreachable
-	case !module.IsStreamKey(es.Replica, e.cfg.StreamKey):
+	case !webcast.IsStreamKey(es.Replica, e.cfg.StreamKey):
 		return ErrStreamKey
 	}
 	e.addSource("-a0", "", e.cfg.Audio)
@@ -106,7 +107,7 @@ func (es *encoders) Tick(now time.Time) {
 		case p.isReplaced(now):
 			es.Effects.ApplyMUC(now, es.MUC.Remove(now, p.jid, muc.Gone))
 		case !outdated:
-		case !module.IsStreamKey(es.Replica, e.cfg.StreamKey):
+		case !webcast.IsStreamKey(es.Replica, e.cfg.StreamKey):
 			es.Effects.ApplyMUC(now, es.MUC.Remove(now, p.jid, muc.ByItself))
 		case p.isConnected():
 			es.update(now, p, e)

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference/ticket"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -223,7 +224,7 @@ func TestLobbyAndBreakoutRoomsFollowTheMainRoom(t *testing.T) {
 func TestRequiringARecordingEndsAnEncryptedMeeting(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
 		host := c.nodes[0].client().joinWithCheck(ourCheck)
-		for removals, setting := range []module.Setting{module.SettingRecord, module.SettingRecordRequired} {
+		for removals, setting := range []module.Setting{recording.Setting, module.SettingRecordRequired} {
 			c.nodes[0].rooms.Reconfigure(module.Settings{setting.Name: "*"})
 			wait(3 * time.Second)
 			if got := host.count(func(st *stanza.Element) bool {

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 // loneSessionTimeout is how long the media session of a participant who is left alone continues.
@@ -30,9 +32,9 @@ func (j *jingle) count() int {
 }
 
 func (j *jingle) StateChanged(now time.Time, _ []string) {
-	isRecorded := func(mode module.RecordingMode) bool { return module.CurrentRecording(j.Replica, mode).IsActive() }
-	has := module.CurrentBroadcast(j.Replica).On || !j.IsBreakout && slices.ContainsFunc(module.RecordingModes[:], isRecorded)
-	has = has || module.CurrentCaptions(j.Replica).On
+	isRecorded := func(mode recording.Mode) bool { return recording.Current(j.Replica, mode).IsActive() }
+	has := webcast.Current(j.Replica).On || !j.IsBreakout && slices.ContainsFunc(recording.Modes[:], isRecorded)
+	has = has || captions.Current(j.Replica).On
 	if has != j.hasAudience {
 		j.hasAudience = has
 		j.recount(now)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/interpretation"
 )
 
 // interpreters sets the microphones of interpreters aside in the SFU. That keeps them from every receiver that does not ask
@@ -30,12 +30,12 @@ func (is *interpreters) StateChanged(now time.Time, _ []string) { is.Tick(now) }
 
 // Tick also follows the occupants, because an interpreter who reloads the page gets another endpoint.
 func (is *interpreters) Tick(now time.Time) {
-	current := interpreterInputs{module.FieldInterpreters.Get(is.Replica), is.Replica.Version(), is.RemoteVersion}
+	current := interpreterInputs{interpretation.Field.Get(is.Replica), is.Replica.Version(), is.RemoteVersion}
 	if current == is.seen || current.assigned == "" && is.seen.assigned == "" {
 		return
 	}
 	is.seen = current
-	assigned := module.Interpreters(is.Replica)
+	assigned := interpretation.Current(is.Replica)
 	var aside []room.EndpointID
 	for _, o := range is.MUC.Occupants() {
 		if assigned.IsInterpreting(o.ID) {

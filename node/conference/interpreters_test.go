@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/interpretation"
 )
 
 func TestInterpreterIsOnStageOnlyByChoice(t *testing.T) {
@@ -15,7 +15,7 @@ func TestInterpreterIsOnStageOnlyByChoice(t *testing.T) {
 		if film(3*time.Second, interpreter, guest); !viewer.sees(interpreter, 0) {
 			t.Fatal("the first camera is not on stage")
 		}
-		interpreter.send(`<message to="interpretation.example.org" xmlns="jabber:client"><assign xmlns="` + module.NSInterpretation +
+		interpreter.send(`<message to="interpretation.example.org" xmlns="jabber:client"><assign xmlns="` + interpretation.Namespace +
 			`" id="` + string(interpreter.id) + `" language="es"/></message>`)
 		if film(2*time.Second, interpreter, guest); !viewer.sees(guest, 0) {
 			t.Error("the interpreter stays on stage")

@@ -11,7 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 )
 
 // said returns when each caption in the store begins, in seconds of its part.
@@ -36,7 +36,7 @@ func TestLateCaptionsAreRecordedAtTheirSpeech(t *testing.T) {
 		host := c.at(0)
 		onLoop := func(f event) { c.nodes[0].rooms.postToRoom(testRoom, f) }
 		onLoop(func(c *Conference, now time.Time) {
-			c.ApplyMUC(now, c.MUC.Write(now, module.FieldCaptions.Set(module.Captions{On: true, Since: now.UnixMilli()})))
+			c.ApplyMUC(now, c.MUC.Write(now, captions.Field.Set(captions.Switch{On: true, Since: now.UnixMilli()})))
 		})
 		wait(10 * time.Second)
 		// say publishes a caption of the speech from some seconds ago until some seconds ago.
@@ -84,7 +84,7 @@ func TestTypistOfAnEncryptedMeeting(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		host, typist := c.nodes[0].client().joinWithCheck(ourCheck), c.nodes[1].client().joinWithCheck(ourCheck)
 		host.send(`<iq to="captions.example.org" type="set" id="appoint" xmlns="jabber:client">` +
-			`<captions xmlns="` + module.NSCaptions + `" action="appoint" id="` + string(typist.id) + `"/></iq>`)
+			`<captions xmlns="` + captions.Namespace + `" action="appoint" id="` + string(typist.id) + `"/></iq>`)
 		captions := make(chan caption.Caption, 1)
 		c.nodes[0].rooms.postToRoom(testRoom, func(c *Conference, _ time.Time) {
 			c.captions.Subscribe(func(_ time.Time, c caption.Caption) { captions <- c })

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // recordingOwner reports whom each file belongs to: the stored room, else the moderator who started it or the most
@@ -14,12 +14,12 @@ type recordingOwner struct {
 	part.Base
 	stored *storedRoom
 
-	file              module.Recording
+	file              recording.Session
 	settledID, roomID string // the last file that has an owner, and the stored room that it was given to
 }
 
 func (o *recordingOwner) StateChanged(time.Time, []string) {
-	o.file = module.CurrentRecording(o.Replica, module.File)
+	o.file = recording.Current(o.Replica, recording.File)
 }
 
 func (o *recordingOwner) Tick(time.Time) {

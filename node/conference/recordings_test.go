@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/tier"
@@ -29,8 +30,8 @@ type memoryStore struct {
 func (s *memoryStore) Ready() error { return nil }
 func (s *memoryStore) Sync() error  { return nil }
 
-func (s *memoryStore) Link(time.Time, string, string) module.RecordingLink {
-	return module.RecordingLink{}
+func (s *memoryStore) Link(time.Time, string, string) recording.Link {
+	return recording.Link{}
 }
 
 func (s *memoryStore) Create(string, string) (record.Part, error) {
@@ -256,7 +257,7 @@ func TestReopenedRoomIsRecordedOnlyForItsHost(t *testing.T) {
 		inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
 			n, store := c.nodes[0], c.giveStores(0)[0]
 			n.rooms.tickets = newTicketAuthority(Config{Node: n.rooms.cfg.Node, TicketKeys: identity.FixedKeys(make([]byte, 32))})
-			n.rooms.cfg.Settings = module.Settings{module.SettingRecord.Name: test.rule}
+			n.rooms.cfg.Settings = module.Settings{recording.Setting.Name: test.rule}
 			wait(3 * time.Minute) // a node that has just started takes every ticket for an interrupted meeting's
 			host := n.client().joinWithTicket(nil)
 			wait(time.Second)

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -141,7 +142,7 @@ func (s *storedRoom) restrict(granted muc.Rights, person, jid string) muc.Rights
 
 // awaitsEncoder reports whether a key is the stored room's, but no meeting has it yet.
 func (s *storedRoom) awaitsEncoder(now time.Time, key string) bool {
-	if s.cfg.Registry == nil || s.MUC.HasMedia() && module.StreamKey(s.Replica) != "" {
+	if s.cfg.Registry == nil || s.MUC.HasMedia() && webcast.StreamKey(s.Replica) != "" {
 		return false
 	}
 	r, ok := s.cfg.Registry.Named(now, localPart(s.JID))
@@ -155,7 +156,7 @@ func (s *storedRoom) Tick(now time.Time) {
 	}
 	s.reported = s.seen
 	var keys stored.Generations
-	keys.Stream, keys.Viewer = module.KeyGenerations(s.Replica, s.room.ID)
+	keys.Stream, keys.Viewer = webcast.KeyGenerations(s.Replica, s.room.ID)
 	if s.room.Max(keys) != s.room.Generations || s.room.Use(now).Used != s.room.Used {
 		s.cfg.Registry.NoteUse(s.room.ID, keys)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/conference/ticket"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/outputs"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -73,14 +74,14 @@ func (ts *tickets) isSameMeeting(saved room.Values) bool {
 // restore continues a meeting that a restart has interrupted. Whatever let the first ticket bring a meeting back, a newer
 // ticket of the same meeting corrects it. restore reports whether it has replaced the room's meeting.
 func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint) bool {
-	isOther, before := ts.Replica.IsForeign(t.Header.Context), module.OutputSum(ts.Replica)
+	isOther, before := ts.Replica.IsForeign(t.Header.Context), outputs.Sum(ts.Replica)
 	if isOther && !ts.authority.interrupted(now, t) {
 		return false
 	}
 	effects := ts.Replica.Restore(now, t.Header, t.Seniority, t.Provisional)
 	ts.Effects.ApplyReplica(now, effects)
-	if sum := module.OutputSum(ts.Replica); sum != before && last.At != 0 && sum != last.Sum {
-		ts.write(now, module.ForgetOutputs(now, ts.Replica))
+	if sum := outputs.Sum(ts.Replica); sum != before && last.At != 0 && sum != last.Sum {
+		ts.write(now, outputs.Forget(now, ts.Replica))
 	}
 	if !isOther || len(effects) == 0 {
 		return false
@@ -102,8 +103,8 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 	}
 	isClosed := last.Phase == wire.Closed
 	corrections := func(state room.Reader) (writes []room.Write) {
-		if t.Joined > t.Seniority || module.OutputSum(state) != last.Sum || !isClosed && ts.opening.isProvisional() {
-			writes = module.ForgetOutputs(now, state)
+		if t.Joined > t.Seniority || outputs.Sum(state) != last.Sum || !isClosed && ts.opening.isProvisional() {
+			writes = outputs.Forget(now, state)
 		}
 		if ts.roster.size() > 0 && room.FieldMeeting.Get(state) == room.FieldMeeting.Get(ts.Replica) { // the room has not closed
 			return writes

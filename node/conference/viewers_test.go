@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/opus"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
@@ -217,7 +217,7 @@ func TestIsolatedNodeSendsItsViewersAway(t *testing.T) {
 		if !isolated.isRevoked() || other.isRevoked() {
 			t.Errorf("revoked at the isolated node: %t, at the other: %t", isolated.isRevoked(), other.isRevoked())
 		}
-		c.nodes[1].wantNoViewer(module.ErrNoBroadcast)
+		c.nodes[1].wantNoViewer(webcast.ErrOff)
 		c.stop(c.nodes[2])
 		if !other.isRevoked() {
 			t.Error("a viewer outlasts its node")

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 )
 
 // home is an environment in which the defaults need nothing else.
@@ -83,7 +83,7 @@ func TestEverySettingIsRead(t *testing.T) {
 	secretFile := write(t, "secret", secret.Reveal()+"\n", 0o600)
 	cert, key, geo := write(t, "c.pem", "c", 0o600), write(t, "k.pem", "k", 0o600), write(t, "g.mmdb", "g", 0o600)
 	var ofModules []string
-	for _, s := range module.All.Settings() {
+	for _, s := range builtin.Modules.Settings() {
 		ofModules = append(ofModules, "--"+s.Name, s.Default)
 	}
 	c, err := load(append(ofModules,

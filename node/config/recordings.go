@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // Recordings says where recordings are stored, and for how long.
@@ -175,7 +176,7 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 func (c *Config) checkRecordRules(bad map[string]bool, report report) {
 	if c.Recordings.Store.Off() && !c.inherits && !bad["recordings"] {
 		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime", "recordings-cameras", "recordings-adopt")
-		for _, rule := range []module.Setting{module.SettingRecord, module.SettingRecordRequired} {
+		for _, rule := range []module.Setting{recording.Setting, module.SettingRecordRequired} {
 			if c.Modules.Get(rule) != "" {
 				report(rule.Name, "recordings need a store", "--recordings FOLDER as well")
 			}

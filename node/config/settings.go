@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/portable"
 	"github.com/atoll-mesh/atoll/node/config/textfile"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 )
 
 // setting is one row of the settings table, from which the flags, environment variables, YAML keys, help and reference
@@ -466,7 +467,7 @@ var settings = append([]setting{
 		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),
 	},
-}, moduleSettings(module.All)...)
+}, moduleSettings(builtin.Modules)...)
 
 // find returns the row with a name.
 func find(name string) (setting, bool) {

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // recordersPerCore keeps recordings below about half of the node's CPU time.
@@ -32,7 +32,7 @@ type Store interface {
 	// Ready returns why no part can begin. It does not block.
 	Ready() error
 	Create(id, room string) (Part, error)
-	Link(now time.Time, id, holder string) module.RecordingLink
+	Link(now time.Time, id, holder string) recording.Link
 }
 
 // Streamer sends live streams.
@@ -52,7 +52,7 @@ type Service struct {
 	// CanConvert says that the node has ffmpeg, which some of what encoders send needs to appear in a file.
 	CanConvert bool
 	// Enabled, if set, says whether the settings allow new recordings of a mode.
-	Enabled func(module.RecordingMode) bool
+	Enabled func(recording.Mode) bool
 	// Cameras, if set, says how many cameras a file gets beside the stage. It must not block.
 	Cameras func() int
 	// OnFailure, if set, is told of a recording that has ended because no node could record it. It must not block.
@@ -72,16 +72,16 @@ type Job struct {
 	Stream   rtmp.Options // without Report: see [Recorder.StreamState]
 }
 
-func (s *Service) offers(mode module.RecordingMode) bool {
-	return (mode == module.File && s.Store != nil || mode == module.Stream && s.Streamer != nil) && (s.Enabled == nil || s.Enabled(mode))
+func (s *Service) offers(mode recording.Mode) bool {
+	return (mode == recording.File && s.Store != nil || mode == recording.Stream && s.Streamer != nil) && (s.Enabled == nil || s.Enabled(mode))
 }
 
 // Offer returns what the node's clients may ask for.
-func (s *Service) Offer() (offer module.Recorder) {
-	if s.offers(module.File) {
+func (s *Service) Offer() (offer recording.Recorder) {
+	if s.offers(recording.File) {
 		offer.Link = s.Store.Link
 	}
-	if s.offers(module.Stream) {
+	if s.offers(recording.Stream) {
 		offer.CheckStream = func(streamID string) error {
 			_, err := s.Streamer.Destination(streamID)
 			return err
@@ -91,15 +91,15 @@ func (s *Service) Offer() (offer module.Recorder) {
 }
 
 // Status says whether the node takes another recording.
-func (s *Service) Status(mode module.RecordingMode) wire.RecorderStatus {
+func (s *Service) Status(mode recording.Mode) wire.RecorderStatus {
 	switch {
 	case !s.offers(mode):
 		return wire.RecorderOff
 	case s.Draining != nil && s.Draining():
 		return wire.RecorderLeaving
-	case mode == module.File && (s.stalled.Load() > 0 || s.Store.Ready() != nil):
+	case mode == recording.File && (s.stalled.Load() > 0 || s.Store.Ready() != nil):
 		return wire.RecorderFailed
-	case int(s.running.Load()) >= recordersPerCore*runtime.GOMAXPROCS(0), mode == module.Stream && s.Streamer.Busy():
+	case int(s.running.Load()) >= recordersPerCore*runtime.GOMAXPROCS(0), mode == recording.Stream && s.Streamer.Busy():
 		return wire.RecorderBusy
 	}
 	return wire.RecorderReady

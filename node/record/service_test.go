@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // disk is a store with one part, whose calls a test can fail or block.
@@ -31,9 +31,9 @@ func call(f func() error) error {
 	return f()
 }
 
-func (d *disk) Ready() error                                        { return nil }
-func (d *disk) Link(time.Time, string, string) module.RecordingLink { return module.RecordingLink{} }
-func (d *disk) Create(string, string) (Part, error)                 { return d, call(d.create) }
+func (d *disk) Ready() error                                  { return nil }
+func (d *disk) Link(time.Time, string, string) recording.Link { return recording.Link{} }
+func (d *disk) Create(string, string) (Part, error)           { return d, call(d.create) }
 
 func (d *disk) Write(_, _ []byte) error {
 	d.writes.Add(1)
@@ -110,8 +110,8 @@ func TestStalledDiskFailsThePartAndRefusesMore(t *testing.T) {
 				t.Errorf("%s: too early: %v", name, r.Err())
 			}
 			wait(3 * tickInterval)
-			if r.Err() == nil || !strings.Contains(r.Err().Error(), "stalled") || s.Status(module.File) != wire.RecorderFailed {
-				t.Errorf("%s: the error is %v, and the status %v", name, r.Err(), s.Status(module.File))
+			if r.Err() == nil || !strings.Contains(r.Err().Error(), "stalled") || s.Status(recording.File) != wire.RecorderFailed {
+				t.Errorf("%s: the error is %v, and the status %v", name, r.Err(), s.Status(recording.File))
 			}
 			r.Stop(false)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -120,8 +120,8 @@ func TestStalledDiskFailsThePartAndRefusesMore(t *testing.T) {
 				t.Errorf("%s: waiting for the stalled disk: %v", name, err)
 			}
 			close(thaw)
-			if err := s.Wait(t.Context()); err != nil || s.Status(module.File) != wire.RecorderReady {
-				t.Errorf("%s: when the disk is back, the status is %v: %v", name, s.Status(module.File), err)
+			if err := s.Wait(t.Context()); err != nil || s.Status(recording.File) != wire.RecorderReady {
+				t.Errorf("%s: when the disk is back, the status is %v: %v", name, s.Status(recording.File), err)
 			}
 		})
 	}
@@ -133,7 +133,7 @@ func (fullStreamer) Busy() bool { return true }
 
 func TestNodeWithoutRoomForAStreamIsBusy(t *testing.T) {
 	s := &Service{Store: new(disk), Streamer: fullStreamer{}}
-	if stream, file := s.Status(module.Stream), s.Status(module.File); stream != wire.RecorderBusy || file != wire.RecorderReady {
+	if stream, file := s.Status(recording.Stream), s.Status(recording.File); stream != wire.RecorderBusy || file != wire.RecorderReady {
 		t.Errorf("the status is %v for a stream and %v for a file", stream, file)
 	}
 }

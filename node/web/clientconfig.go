@@ -10,7 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // clientConfig serves /config.js, the configuration of Jitsi clients. Its URLs use the scheme and host of the client's
@@ -133,8 +134,8 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Flags:                 flags{SSRCRewritingEnabled: true},
 		UseTurnUDP:            true,
 		DeploymentInfo:        deploymentInfo{Region: c.cfg.Region},
-		RecordingService:      enabled{c.cfg.Recorder.Offers(module.File)},
-		LiveStreaming:         enabled{c.cfg.Recorder.Offers(module.Stream)},
+		RecordingService:      enabled{c.cfg.Recorder.Offers(recording.File)},
+		LiveStreaming:         enabled{c.cfg.Recorder.Offers(recording.Stream)},
 		Transcription:         enabled{c.cfg.Transcription},
 		Tenant:                label,
 		Embed:                 c.cfg.Embed,
@@ -158,8 +159,8 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		js.TokenAuthURL = js.Login.OpenID[0].URL + "?room={room}&state={state}"
 	}
 	// Another node may record, even if this one does not. A value that was copied from Jitsi would show the recorder as a person.
-	recorder := map[string]any{"hiddenDomain": module.HiddenDomain(c.cfg.Domain)}
-	text, err := marshalWithOverrides(js, cmp.Or(c.cfg.Modules, module.All).ClientConfig(), c.cfg.Client.Extra, recorder)
+	recorder := map[string]any{"hiddenDomain": recording.HiddenDomain(c.cfg.Domain)}
+	text, err := marshalWithOverrides(js, cmp.Or(c.cfg.Modules, builtin.Modules).ClientConfig(), c.cfg.Client.Extra, recorder)
 	if err != nil {
 		http.Error(w, "cannot generate config.js", http.StatusInternalServerError)
 		c.cfg.Log.Error("cannot generate config.js", "error", err)

@@ -67,21 +67,22 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // Config configures the public routes.
 type Config struct {
-	Domain           string          // XMPP domain
-	Origins          []config.Origin // allowed by CORS besides the node's own page; if empty, the domain and its nodes
-	Embed            []config.Origin // may frame and command the page
-	Region           string          // sent to clients if not empty
-	Codecs           []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
-	Client           config.Client   // the organisation's branding and client settings
-	Modules          *module.List    // add keys to config.js; if nil, [module.All]
-	Folder           string          // served in place of the built-in page, unless it is "": node/config/webroot
-	Login            *Login          // nil if login is off
-	Recorder         module.Recorder // what clients are offered
-	Transcription    bool            // a speech server is named
+	Domain           string             // XMPP domain
+	Origins          []config.Origin    // allowed by CORS besides the node's own page; if empty, the domain and its nodes
+	Embed            []config.Origin    // may frame and command the page
+	Region           string             // sent to clients if not empty
+	Codecs           []string           // video codecs for clients, preferred first: VP8, VP9, H264, AV1
+	Client           config.Client      // the organisation's branding and client settings
+	Modules          *module.List       // add keys to config.js; if nil, [builtin.Modules]
+	Folder           string             // served in place of the built-in page, unless it is "": node/config/webroot
+	Login            *Login             // nil if login is off
+	Recorder         recording.Recorder // what clients are offered
+	Transcription    bool               // a speech server is named
 	DialIn           DialIn
 	Proxies          forwarded.Trusted
 	ClientHeaderKeys identity.Keys          // verify the Atoll-Client header of other nodes; if nil, that header is ignored

@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -39,7 +40,7 @@ type Config struct {
 	Services func(client string) []Service
 	// Name is the XMPP domain.
 	Name string
-	// Modules that have an address are listed as components. Each switches a feature of Jitsi's client on. Nil: [module.All].
+	// Modules that have an address are listed as components. Each switches a feature of Jitsi's client on. Nil: [builtin.Modules].
 	Modules *module.List
 }
 
@@ -58,7 +59,7 @@ type Domain struct{ config Config }
 
 // New returns a Domain.
 func New(c Config) *Domain {
-	c.Modules = cmp.Or(c.Modules, module.All)
+	c.Modules = cmp.Or(c.Modules, builtin.Modules)
 	return &Domain{config: c}
 }
 

@@ -13,37 +13,37 @@ import (
 
 const avIdentity = "av_moderation"
 
-// moderation is the state of one media type.
-type moderation struct {
+// Moderation is the state of one media type.
+type Moderation struct {
 	mediaType string
 	Field     room.Field[bool]   // only moderators and approved occupants may send
-	actor     room.Field[string] // nick of whoever switched it last
-	approval  room.Field[string] // by nick: when a moderator approved it, or asked it to unmute
+	Actor     room.Field[string] // nick of whoever switched it last
+	Approval  room.Field[string] // by nick: when a moderator approved it, or asked it to unmute
 }
 
-func newModeration(mediaType string) moderation {
-	return moderation{
+func newModeration(mediaType string) Moderation {
+	return Moderation{
 		mediaType: mediaType,
 		Field:     room.Field[bool]{Key: "moderated-" + mediaType, Codec: room.Bool, Restricts: true},
-		actor:     room.Field[string]{Key: "moderator-" + mediaType, Codec: room.String},
-		approval:  room.Field[string]{Key: "approved-" + mediaType + "/", Codec: room.String},
+		Actor:     room.Field[string]{Key: "moderator-" + mediaType, Codec: room.String},
+		Approval:  room.Field[string]{Key: "approved-" + mediaType + "/", Codec: room.String},
 	}
 }
 
 var (
-	audioModeration, videoModeration, screenModeration = newModeration("audio"), newModeration("video"), newModeration("desktop")
+	AudioModeration, VideoModeration, ScreenModeration = newModeration("audio"), newModeration("video"), newModeration("desktop")
 
-	moderations = []moderation{audioModeration, videoModeration, screenModeration}
+	moderations = []Moderation{AudioModeration, VideoModeration, ScreenModeration}
 )
 
-// avModeration is Jitsi's av_moderation component.
+// AVModeration is Jitsi's av_moderation component.
 // isExempt reports whether an occupant may speak without an approval.
-func avModeration(isExempt func(room.Reader, Occupant) bool) Module {
+func AVModeration(isExempt func(room.Reader, Occupant) bool) Module {
 	return Module{
-		Fields:  slices.Concat(audioModeration.rules(), videoModeration.rules(), screenModeration.rules()),
+		Fields:  slices.Concat(AudioModeration.rules(), VideoModeration.rules(), ScreenModeration.rules()),
 		Address: "avmoderation", Identity: avIdentity,
 
-		Inherited: slices.Concat(audioModeration.keys(), videoModeration.keys(), screenModeration.keys()),
+		Inherited: slices.Concat(AudioModeration.keys(), VideoModeration.keys(), ScreenModeration.keys()),
 		Inherit: func(r Room, _ string, change room.Write) (writes []room.Write) {
 			for _, m := range moderations {
 				if change.Key == m.Field.Key { // as after any switch, but the main room's approvals hold here too
@@ -55,7 +55,7 @@ func avModeration(isExempt func(room.Reader, Occupant) bool) Module {
 
 		Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
 			if !req.From.Moderator {
-				return nil, moderatorsOnly()
+				return nil, ModeratorsOnly()
 			}
 			if request := req.Stanza.Child("*", avIdentity); request != nil {
 				for _, m := range moderations {
@@ -64,7 +64,7 @@ func avModeration(isExempt func(room.Reader, Occupant) bool) Module {
 					}
 				}
 			}
-			return nil, badRequest("want a mediaType of audio, video or desktop")
+			return nil, BadRequest("want a mediaType of audio, video or desktop")
 		},
 
 		Changed: func(r Room, before room.Values, keys []string) (notices []Notice) {
@@ -86,13 +86,13 @@ func avModeration(isExempt func(room.Reader, Occupant) bool) Module {
 		MaySend: func(r Room, o Occupant, source room.Source) bool {
 			switch {
 			case source.Name.Kind() == room.Audio:
-				return audioModeration.Allows(r.State, o) || isExempt(r.State, o)
+				return AudioModeration.Allows(r.State, o) || isExempt(r.State, o)
 			case source.VideoType == room.Desktop:
-				return screenModeration.Allows(r.State, o)
+				return ScreenModeration.Allows(r.State, o)
 			case strings.HasSuffix(string(source.Name), "-v0"):
-				return videoModeration.Allows(r.State, o)
+				return VideoModeration.Allows(r.State, o)
 			}
-			return videoModeration.Allows(r.State, o) && screenModeration.Allows(r.State, o)
+			return VideoModeration.Allows(r.State, o) && ScreenModeration.Allows(r.State, o)
 		},
 	}
 }
@@ -100,82 +100,82 @@ func avModeration(isExempt func(room.Reader, Occupant) bool) Module {
 // Approval returns a value that changes whenever a moderator approves the sender of a source for its media type, or
 // asks it to unmute. It is "" without an approval.
 func Approval(state room.Reader, source room.Source) string {
-	m := videoModeration
+	m := VideoModeration
 	if source.Name.Kind() == room.Audio {
-		m = audioModeration
+		m = AudioModeration
 	} else if source.VideoType == room.Desktop {
-		m = screenModeration
+		m = ScreenModeration
 	}
-	return m.approval.Of(string(source.Name.Endpoint())).Get(state)
+	return m.Approval.Of(string(source.Name.Endpoint())).Get(state)
 }
 
-func (m moderation) rules() []room.Rule {
-	return []room.Rule{m.Field.Rule(), m.actor.Rule(), m.approval.Rule()}
+func (m Moderation) rules() []room.Rule {
+	return []room.Rule{m.Field.Rule(), m.Actor.Rule(), m.Approval.Rule()}
 }
 
-func (m moderation) keys() []string { return []string{m.Field.Key, m.actor.Key, m.approval.Key} }
+func (m Moderation) keys() []string { return []string{m.Field.Key, m.Actor.Key, m.Approval.Key} }
 
-func (m moderation) approvedIn(state room.Values) map[string]bool {
+func (m Moderation) approvedIn(state room.Values) map[string]bool {
 	nicks := make(map[string]bool)
-	for _, nick := range m.approval.Subjects(state) {
+	for _, nick := range m.Approval.Subjects(state) {
 		nicks[nick] = true
 	}
 	return nicks
 }
 
-func (m moderation) IsOn(state room.Values) bool    { return m.Field.Get(state) }
-func (m moderation) wasUsed(state room.Values) bool { return m.actor.Get(state) != "" }
+func (m Moderation) IsOn(state room.Values) bool    { return m.Field.Get(state) }
+func (m Moderation) wasUsed(state room.Values) bool { return m.Actor.Get(state) != "" }
 
-func (m moderation) isApproved(state room.Values, nick string) bool {
-	return m.approval.Of(nick).Get(state) != ""
+func (m Moderation) isApproved(state room.Values, nick string) bool {
+	return m.Approval.Of(nick).Get(state) != ""
 }
 
-func (m moderation) Allows(state room.Values, o Occupant) bool {
+func (m Moderation) Allows(state room.Values, o Occupant) bool {
 	return !m.IsOn(state) || o.Moderator || m.isApproved(state, o.Nick)
 }
 
-func (m moderation) handle(now time.Time, r Room, from Occupant, request *stanza.Element) ([]room.Write, *Refusal) {
+func (m Moderation) handle(now time.Time, r Room, from Occupant, request *stanza.Element) ([]room.Write, *Refusal) {
 	_, approved, approves := strings.Cut(request.Attr("jidToWhitelist"), "/")
 	_, rejected, rejects := strings.Cut(request.Attr("jidToBlacklist"), "/")
 	switch enable := request.Attr("enable"); {
 	case enable == strconv.FormatBool(m.IsOn(r.State)):
 		return nil, nil
 	case enable == "true", enable == "false":
-		return append(m.forget(r.State, nil), m.actor.Set(from.Nick), m.Field.Set(enable == "true")), nil
+		return append(m.forget(r.State, nil), m.Actor.Set(from.Nick), m.Field.Set(enable == "true")), nil
 	case approves:
 		present := make(map[string]bool)
 		for _, o := range r.Occupants() {
 			present[o.Nick] = true
 		}
 		if !present[approved] {
-			return nil, notFound("no such occupant")
+			return nil, NotFound("no such occupant")
 		}
 		maps.Copy(present, m.approvedIn(r.MainRules))
-		return append(m.forget(r.State, present), m.approval.Of(approved).Set(strconv.FormatInt(now.UnixMilli(), 36))), nil
+		return append(m.forget(r.State, present), m.Approval.Of(approved).Set(strconv.FormatInt(now.UnixMilli(), 36))), nil
 	case rejects:
-		return []room.Write{m.approval.Of(rejected).Set("")}, nil
+		return []room.Write{m.Approval.Of(rejected).Set("")}, nil
 	}
-	return nil, badRequest("want enable, jidToWhitelist or jidToBlacklist")
+	return nil, BadRequest("want enable, jidToWhitelist or jidToBlacklist")
 }
 
 // forget removes the approvals of all but the given nicks.
-func (m moderation) forget(state room.Values, keep map[string]bool) (writes []room.Write) {
-	for _, nick := range m.approval.Subjects(state) {
+func (m Moderation) forget(state room.Values, keep map[string]bool) (writes []room.Write) {
+	for _, nick := range m.Approval.Subjects(state) {
 		if !keep[nick] {
-			writes = append(writes, m.approval.Of(nick).Set(""))
+			writes = append(writes, m.Approval.Of(nick).Set(""))
 		}
 	}
 	return writes
 }
 
-func (m moderation) changed(r Room, before room.Values, keys []string) (notices []Notice) {
+func (m Moderation) changed(r Room, before room.Values, keys []string) (notices []Notice) {
 	on, switched := m.IsOn(r.State), m.IsOn(r.State) != m.IsOn(before)
 	if switched {
-		notices = append(notices, notice(nil, m.stateMessage(r)))
+		notices = append(notices, NewNotice(nil, m.stateMessage(r)))
 	}
 	approved, rejected := make(map[string]bool), make(map[string]bool)
 	for _, key := range keys {
-		switch nick, ok := m.approval.Subject(key); {
+		switch nick, ok := m.Approval.Subject(key); {
 		case !ok:
 		case m.isApproved(r.State, nick):
 			approved[nick] = true
@@ -185,19 +185,19 @@ func (m moderation) changed(r Room, before room.Values, keys []string) (notices 
 	}
 	moderators := func(o Occupant) bool { return o.Moderator }
 	if on && (switched || len(approved) > 0) {
-		notices = append(notices, notice(moderators, m.listMessage(r, false)))
+		notices = append(notices, NewNotice(moderators, m.listMessage(r, false)))
 	}
 	if len(rejected) > 0 {
-		notices = append(notices, notice(moderators, m.listMessage(r, true)),
-			notice(func(o Occupant) bool { return rejected[o.Nick] && !o.Moderator }, m.message(object{"removed": true})))
+		notices = append(notices, NewNotice(moderators, m.listMessage(r, true)),
+			NewNotice(func(o Occupant) bool { return rejected[o.Nick] && !o.Moderator }, m.message(Object{"removed": true})))
 	}
 	if len(approved) > 0 {
-		notices = append(notices, notice(func(o Occupant) bool { return approved[o.Nick] }, m.message(object{"approved": true})))
+		notices = append(notices, NewNotice(func(o Occupant) bool { return approved[o.Nick] }, m.message(Object{"approved": true})))
 	}
 	return notices
 }
 
-func (m moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*stanza.Element) {
+func (m Moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*stanza.Element) {
 	on := m.IsOn(r.State)
 	if on && occasion == Entered || m.wasUsed(r.State) && occasion == Resumed {
 		messages = append(messages, m.stateMessage(r))
@@ -207,36 +207,36 @@ func (m moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*s
 	case to.Moderator:
 		messages = append(messages, m.listMessage(r, false))
 	case m.isApproved(r.State, to.Nick):
-		messages = append(messages, m.message(object{"approved": true}))
+		messages = append(messages, m.message(Object{"approved": true}))
 	case occasion == Resumed:
-		messages = append(messages, m.message(object{"removed": true}))
+		messages = append(messages, m.message(Object{"removed": true}))
 	}
 	return messages
 }
 
-func (m moderation) stateMessage(r Room) *stanza.Element {
-	return m.message(object{"enabled": m.IsOn(r.State), "actor": r.OccupantJID(m.actor.Get(r.State))})
+func (m Moderation) stateMessage(r Room) *stanza.Element {
+	return m.message(Object{"enabled": m.IsOn(r.State), "actor": r.OccupantJID(m.Actor.Get(r.State))})
 }
 
-func (m moderation) listMessage(r Room, removed bool) *stanza.Element {
-	lists := make(object)
+func (m Moderation) listMessage(r Room, removed bool) *stanza.Element {
+	lists := make(Object)
 	for _, each := range moderations {
 		jids := []string{}
 		if each.IsOn(r.State) {
-			for _, nick := range each.approval.Subjects(r.State) {
+			for _, nick := range each.Approval.Subjects(r.State) {
 				jids = append(jids, r.OccupantJID(nick))
 			}
 		}
 		lists[each.mediaType] = jids
 	}
-	content := object{"whitelists": lists}
+	content := Object{"whitelists": lists}
 	if removed {
 		content["removed"] = true
 	}
 	return m.message(content)
 }
 
-func (m moderation) message(content object) *stanza.Element {
+func (m Moderation) message(content Object) *stanza.Element {
 	content["mediaType"] = m.mediaType
-	return jsonMessage(avIdentity, content)
+	return JSONMessage(avIdentity, content)
 }

@@ -1,4 +1,4 @@
-package module
+package module_test
 
 import (
 	"slices"
@@ -6,16 +6,18 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	. "github.com/atoll-mesh/atoll/signaling/module/moduletest"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 const (
-	audioOn       = `{"actor":"` + roomJID + `/alice","enabled":true,"mediaType":"audio"}`
-	audioOff      = `{"actor":"` + roomJID + `/alice","enabled":false,"mediaType":"audio"}`
+	audioOn       = `{"actor":"` + RoomJID + `/alice","enabled":true,"mediaType":"audio"}`
+	audioOff      = `{"actor":"` + RoomJID + `/alice","enabled":false,"mediaType":"audio"}`
 	audioApproved = `{"approved":true,"mediaType":"audio"}`
 	audioRemoved  = `{"mediaType":"audio","removed":true}`
 	nobodyListed  = `{"mediaType":"audio","whitelists":{"audio":[],"desktop":[],"video":[]}}`
-	bobListed     = `{"mediaType":"audio","whitelists":{"audio":["` + roomJID + `/bob"],"desktop":[],"video":[]}}`
+	bobListed     = `{"mediaType":"audio","whitelists":{"audio":["` + RoomJID + `/bob"],"desktop":[],"video":[]}}`
 )
 
 func moderate(mediaType string, attrs ...string) *stanza.Element {
@@ -24,11 +26,11 @@ func moderate(mediaType string, attrs ...string) *stanza.Element {
 
 func enable(mediaType string) *stanza.Element { return moderate(mediaType, "enable", "true") }
 
-func approve(mediaType string, o Occupant) *stanza.Element {
-	return moderate(mediaType, "jidToWhitelist", roomJID+"/"+o.Nick)
+func approve(mediaType string, o module.Occupant) *stanza.Element {
+	return moderate(mediaType, "jidToWhitelist", RoomJID+"/"+o.Nick)
 }
 
-func (f *fixture) wantSources(o Occupant, want ...string) {
+func wantSources(f *Fixture, o module.Occupant, want ...string) {
 	f.Helper()
 	var got []string
 	for name, source := range map[string]room.Source{
@@ -37,7 +39,7 @@ func (f *fixture) wantSources(o Occupant, want ...string) {
 		"screen":       {Name: "0000000b-v1", VideoType: room.Desktop},
 		"second video": {Name: "0000000b-v10"},
 	} {
-		if component("avmoderation").MaySend(f.room, o, source) {
+		if Component("avmoderation").MaySend(f.Room, o, source) {
 			got = append(got, name)
 		}
 	}
@@ -64,81 +66,81 @@ func TestModerationVetoesSourcesOfTheUnapproved(t *testing.T) {
 		{"both videos approved", []string{"video", "desktop"}, []string{"video", "desktop"}, allSources},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := newFixture(t, component("avmoderation"))
+			f := NewFixture(t, Component("avmoderation"))
 			for _, mediaType := range c.moderated {
-				f.request(alice, enable(mediaType), accepted)
-				f.request(alice, approve(mediaType, carol), accepted)
+				f.Request(Alice, enable(mediaType), Accepted)
+				f.Request(Alice, approve(mediaType, Carol), Accepted)
 			}
 			for _, mediaType := range c.approved {
-				f.request(alice, approve(mediaType, bob), accepted)
+				f.Request(Alice, approve(mediaType, Bob), Accepted)
 			}
-			f.wantSources(bob, c.want...)
-			f.wantSources(alice, allSources...)
+			wantSources(f, Bob, c.want...)
+			wantSources(f, Alice, allSources...)
 		})
 	}
 }
 
 func TestModerationRefusals(t *testing.T) {
-	f := newFixture(t, component("avmoderation"))
-	f.request(bob, enable("audio"), forbidden)
-	f.request(bob, approve("audio", bob), forbidden)
-	f.request(alice, enable("smell"), "bad-request: want a mediaType of audio, video or desktop")
-	f.request(alice, moderate("audio", "enable", "yes"), "bad-request: want enable, jidToWhitelist or jidToBlacklist")
-	f.request(alice, approve("audio", Occupant{Nick: "dave"}), "item-not-found: no such occupant")
+	f := NewFixture(t, Component("avmoderation"))
+	f.Request(Bob, enable("audio"), Forbidden)
+	f.Request(Bob, approve("audio", Bob), Forbidden)
+	f.Request(Alice, enable("smell"), "bad-request: want a mediaType of audio, video or desktop")
+	f.Request(Alice, moderate("audio", "enable", "yes"), "bad-request: want enable, jidToWhitelist or jidToBlacklist")
+	f.Request(Alice, approve("audio", module.Occupant{Nick: "dave"}), "item-not-found: no such occupant")
 }
 
 func TestApprovalIsToldToModeratorsAndThePerson(t *testing.T) {
-	f := newFixture(t, component("avmoderation"))
+	f := NewFixture(t, Component("avmoderation"))
 	for _, step := range []struct {
 		request           *stanza.Element
 		alice, bob, carol []string
 		bobMaySpeak       bool
 	}{
-		{approve("audio", bob), nil, []string{audioApproved}, nil, true}, // asks to unmute
-		{approve("audio", bob), nil, []string{audioApproved}, nil, true},
+		{approve("audio", Bob), nil, []string{audioApproved}, nil, true}, // asks to unmute
+		{approve("audio", Bob), nil, []string{audioApproved}, nil, true},
 		{enable("audio"), []string{audioOn, nobodyListed}, []string{audioOn}, []string{audioOn}, false},
-		{approve("audio", bob), []string{bobListed}, []string{audioApproved}, nil, true},
+		{approve("audio", Bob), []string{bobListed}, []string{audioApproved}, nil, true},
 		{enable("audio"), nil, nil, nil, true},
 		{
-			moderate("audio", "jidToBlacklist", roomJID+"/bob"),
+			moderate("audio", "jidToBlacklist", RoomJID+"/bob"),
 			[]string{`{"mediaType":"audio","removed":true,"whitelists":{"audio":[],"desktop":[],"video":[]}}`},
 			[]string{audioRemoved},
 			nil, false,
 		},
 		{moderate("audio", "enable", "false"), []string{audioOff}, []string{audioOff}, []string{audioOff}, true},
 	} {
-		f.now = f.now.Add(time.Second)
-		f.request(alice, step.request, accepted)
-		f.wantNotices(alice, step.alice...)
-		f.wantNotices(bob, step.bob...)
-		f.wantNotices(carol, step.carol...)
-		if got := component("avmoderation").MaySend(f.room, bob, room.Source{Name: "0000000b-a0"}); got != step.bobMaySpeak {
+		f.Now = f.Now.Add(time.Second)
+		f.Request(Alice, step.request, Accepted)
+		f.WantNotices(Alice, step.alice...)
+		f.WantNotices(Bob, step.bob...)
+		f.WantNotices(Carol, step.carol...)
+		if got := Component("avmoderation").MaySend(f.Room, Bob, room.Source{Name: "0000000b-a0"}); got != step.bobMaySpeak {
 			t.Errorf("after %s bob may speak: %v", step.request.Bytes(), got)
 		}
 	}
 }
 
 func TestApprovalsOfThoseWhoLeftAreDropped(t *testing.T) {
-	f := newFixture(t, component("avmoderation"))
-	f.request(alice, enable("audio"), accepted)
-	f.request(alice, approve("audio", carol), accepted)
-	f.occupants = []Occupant{alice, bob}
-	f.request(alice, approve("audio", bob), accepted)
-	f.wantGreeting(alice, Promoted, bobListed)
+	f := NewFixture(t, Component("avmoderation"))
+	f.Request(Alice, enable("audio"), Accepted)
+	f.Request(Alice, approve("audio", Carol), Accepted)
+	f.Occupants = []module.Occupant{Alice, Bob}
+	f.Request(Alice, approve("audio", Bob), Accepted)
+	f.WantGreeting(Alice, module.Promoted, bobListed)
 }
 
 func TestModerationGreeting(t *testing.T) {
-	f := newFixture(t, component("avmoderation"))
-	f.wantGreeting(bob, Resumed)
+	f := NewFixture(t, Component("avmoderation"))
+	f.WantGreeting(Bob, module.Resumed)
 
-	f.request(alice, enable("audio"), accepted)
-	f.request(alice, approve("audio", bob), accepted)
-	f.wantGreeting(alice, Entered, audioOn, bobListed)
-	f.wantGreeting(bob, Resumed, audioOn, audioApproved)
-	f.wantGreeting(carol, Entered, audioOn)
-	f.wantGreeting(carol, Resumed, audioOn, audioRemoved)
+	f.Request(Alice, enable("audio"), Accepted)
+	f.Request(Alice, approve("audio", Bob), Accepted)
+	f.WantGreeting(Alice, module.Entered, audioOn, bobListed)
+	f.WantGreeting(Bob, module.Resumed, audioOn, audioApproved)
+	f.WantGreeting(Carol, module.Entered, audioOn)
+	f.WantGreeting(Carol, module.Resumed, audioOn, audioRemoved)
 
-	f.request(alice, moderate("audio", "enable", "false"), accepted)
-	f.wantGreeting(bob, Entered)
-	f.wantGreeting(bob, Resumed, audioOff)
+	f.Request(Alice, moderate("audio", "enable", "false"), Accepted)
+	f.WantGreeting(Bob, module.Entered)
+	f.WantGreeting(Bob, module.Resumed, audioOff)
 }

@@ -14,9 +14,9 @@ func YieldsToAdmission(r *Refusal) bool {
 }
 
 // NeedsKey reports whether the meeting is encrypted end to end, in the way of the web client or of Jitsi's clients.
-func (r Room) NeedsKey() bool { return refuseEncrypted(r) != nil }
+func (r Room) NeedsKey() bool { return RefuseEncrypted(r) != nil }
 
 // StartsMuted reports whether newcomers are asked to join with their microphone off.
 func StartsMuted(state room.Values) bool {
-	return audioModeration.IsOn(state) || readMetadata[struct{ Audio bool }](state, "startMuted").Audio
+	return AudioModeration.IsOn(state) || ReadMetadata[struct{ Audio bool }](state, "startMuted").Audio
 }

@@ -45,8 +45,8 @@ type ChatMessage struct {
 
 // HistoryPage returns the answer to a request for older messages. before is the cursor for the next one, "" at the end.
 func HistoryPage(messages []ChatMessage, before string) *stanza.Element {
-	return jsonMessage("chat_history", object{"messages": append([]ChatMessage{}, messages...), "before": before})
+	return JSONMessage("chat_history", Object{"messages": append([]ChatMessage{}, messages...), "before": before})
 }
 
 // HistoryChanged returns the notice for a client whose pages are outdated.
-func HistoryChanged() *stanza.Element { return jsonMessage("chat_history", object{}) }
+func HistoryChanged() *stanza.Element { return JSONMessage("chat_history", Object{}) }

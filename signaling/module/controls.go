@@ -28,17 +28,17 @@ func (c Controls) Has(some Controls) bool { return c&some != 0 }
 func (c Controls) Writes(by string) (writes []room.Write) {
 	setMetadata := func(key string, value any) {
 		text, _ := json.Marshal(value) // cannot fail: only booleans
-		writes = append(writes, fieldMetadata.Of(key).Set(string(text)))
+		writes = append(writes, FieldMetadata.Of(key).Set(string(text)))
 	}
 	if c.Has(StartAudioMuted | StartVideoMuted) {
-		setMetadata("startMuted", object{"audio": c.Has(StartAudioMuted), "video": c.Has(StartVideoMuted)})
+		setMetadata("startMuted", Object{"audio": c.Has(StartAudioMuted), "video": c.Has(StartVideoMuted)})
 	}
 	if c.Has(RestrictChat | RestrictPrivateChat | RestrictPolls) {
-		setMetadata("permissions", restrictions{c.Has(RestrictChat), c.Has(RestrictPrivateChat), c.Has(RestrictPolls)})
+		setMetadata("permissions", Restrictions{c.Has(RestrictChat), c.Has(RestrictPrivateChat), c.Has(RestrictPolls)})
 	}
 	for i, control := range [...]Controls{ModerateAudio, ModerateVideo, ModerateScreen} {
 		if c.Has(control) {
-			writes = append(writes, moderations[i].actor.Set(by), moderations[i].Field.Set(true))
+			writes = append(writes, moderations[i].Actor.Set(by), moderations[i].Field.Set(true))
 		}
 	}
 	return writes

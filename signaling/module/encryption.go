@@ -25,7 +25,7 @@ type Encryption struct {
 // FieldEncryption is not set in a meeting that runs in clear. When a node of an older release merges two meetings, an
 // encrypted one therefore wins over one in clear. Of two encrypted ones the older wins.
 var FieldEncryption = room.Field[Encryption]{
-	Key: "e2ee", Codec: jsonCodec[Encryption](), Restricts: true,
+	Key: "e2ee", Codec: JSONCodec[Encryption](), Restricts: true,
 	Combine: func(earlier, later Encryption) Encryption {
 		if later.Since < earlier.Since {
 			return later
@@ -44,9 +44,9 @@ type KeyHolder struct {
 	Away bool
 }
 
-// encryption keeps apart those who cannot understand each other: a client without the key would play ciphertext as loud
+// KeyCheck keeps apart those who cannot understand each other: a client without the key would play ciphertext as loud
 // noise. Secrecy does not depend on it.
-var encryption = Module{
+var KeyCheck = Module{
 	Meeting: true,
 	Fields:  []room.Rule{FieldEncryption.Rule()},
 
@@ -58,7 +58,7 @@ var encryption = Module{
 	},
 
 	Next: func(r Room) time.Time {
-		return dueIf(r.IsEncrypted() && StoredCheck(r.State) == "" || len(strangers(r)) > 0)
+		return DueIf(r.IsEncrypted() && StoredCheck(r.State) == "" || len(strangers(r)) > 0)
 	},
 	Tick: func(now time.Time, r Room) (writes []room.Write, _ []Expulsion) {
 		if check, _ := r.meetingCheck(0); check != StoredCheck(r.State) {
@@ -92,7 +92,7 @@ func isCheck(s string) bool {
 // StoredCheck returns the check value in a room state. One from before the meeting was ended for all does not count.
 func StoredCheck(state room.Reader) string {
 	e := FieldEncryption.Get(state)
-	if e.Check == "" || endedSince(state, time.UnixMilli(e.Since)) {
+	if e.Check == "" || EndedSince(state, time.UnixMilli(e.Since)) {
 		return ""
 	}
 	return e.Check
@@ -178,16 +178,16 @@ func strangers(r Room) (all []Expulsion) {
 	return all
 }
 
-// refuseEncrypted returns why no recording or broadcast can start, or nil. In Jitsi's clients a moderator turns
+// RefuseEncrypted returns why no recording or broadcast can start, or nil. In Jitsi's clients a moderator turns
 // encryption on for all. Anybody else who announces it is only left out, and cannot prevent a recording.
-func refuseEncrypted(r Room) *Refusal {
+func RefuseEncrypted(r Room) *Refusal {
 	if r.IsEncrypted() {
-		return notAllowed("the meeting is encrypted end to end").Because(errcode.RecordingEncrypted)
+		return NotAllowed("the meeting is encrypted end to end").Because(errcode.RecordingEncrypted)
 	}
 	for _, o := range r.Occupants() {
 		if o.Encrypts && o.Moderator {
 			name := cmp.Or(o.Name, o.Nick)
-			return notAllowed(name + " has turned on end-to-end encryption").Because(errcode.ParticipantEncrypts.With(name))
+			return NotAllowed(name + " has turned on end-to-end encryption").Because(errcode.ParticipantEncrypts.With(name))
 		}
 	}
 	return nil

@@ -9,17 +9,17 @@ import (
 // endedReason is the text by which Jitsi Meet recognises that a moderator has ended the meeting.
 const endedReason = "The meeting has been terminated"
 
-// endConference is Jitsi's end_conference component: a moderator ends the meeting for all.
-var endConference = Module{
+// EndConference is Jitsi's end_conference component: a moderator ends the meeting for all.
+var EndConference = Module{
 	Meeting: true,
 	Address: "endconference", Identity: "end_conference",
 
 	Handle: func(r Room, req *Request) ([]room.Write, *Refusal) {
 		switch {
 		case !req.From.Moderator:
-			return nil, moderatorsOnly()
+			return nil, ModeratorsOnly()
 		case req.Stanza.Child("*", "end_conference") == nil:
-			return nil, badRequest("want end_conference")
+			return nil, BadRequest("want end_conference")
 		}
 		at := room.At(req.Now)
 		for _, o := range r.Occupants() {
@@ -29,13 +29,13 @@ var endConference = Module{
 	},
 }
 
-func endedSince(state room.Reader, t time.Time) bool {
+func EndedSince(state room.Reader, t time.Time) bool {
 	at := room.FieldDestroyed.Get(state).At
 	return at != 0 && !at.Clock().Before(t)
 }
 
-// afterLastEnd returns now in Unix milliseconds, or a later time if a node whose clock is ahead has ended the previous
+// AfterLastEnd returns now in Unix milliseconds, or a later time if a node whose clock is ahead has ended the previous
 // meeting.
-func afterLastEnd(now time.Time, state room.Reader) int64 {
+func AfterLastEnd(now time.Time, state room.Reader) int64 {
 	return max(now.UnixMilli(), room.FieldDestroyed.Get(state).At.Clock().UnixMilli()+1)
 }

@@ -9,21 +9,21 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-const nsJitmeet = "http://jitsi.org/jitmeet"
+const NSJitmeet = "http://jitsi.org/jitmeet"
 
-// object is a JSON object.
-type object = map[string]any
+// Object is a JSON object.
+type Object = map[string]any
 
-// jsonMessage returns the element in which Jitsi's components speak.
-func jsonMessage(identity string, content object) *stanza.Element {
+// JSONMessage returns the element in which Jitsi's components speak.
+func JSONMessage(identity string, content Object) *stanza.Element {
 	content["type"] = identity
-	return stanza.New(nsJitmeet, "json-message").WithText(encodeJSON(content))
+	return stanza.New(NSJitmeet, "json-message").WithText(EncodeJSON(content))
 }
 
 // nonCharacters are valid in JSON and in Go, but not in XML.
 var nonCharacters = strings.NewReplacer("\ufffe", `\ufffe`, "\uffff", `\uffff`)
 
-func encodeJSON(value any) string {
+func EncodeJSON(value any) string {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
@@ -31,10 +31,10 @@ func encodeJSON(value any) string {
 	return nonCharacters.Replace(strings.TrimSuffix(b.String(), "\n"))
 }
 
-// jsonCodec stores a field as JSON.
-func jsonCodec[T any]() room.Codec[T] {
+// JSONCodec stores a field as JSON.
+func JSONCodec[T any]() room.Codec[T] {
 	return room.Codec[T]{
-		Encode: func(value T) string { return encodeJSON(value) },
+		Encode: func(value T) string { return EncodeJSON(value) },
 		Decode: func(text string) (value T, ok bool) {
 			err := json.Unmarshal([]byte(text), &value)
 			return value, err == nil
@@ -42,7 +42,7 @@ func jsonCodec[T any]() room.Codec[T] {
 	}
 }
 
-// notice returns a message for the occupants that to selects.
-func notice(to func(Occupant) bool, child *stanza.Element) Notice {
+// NewNotice returns a message for the occupants that to selects.
+func NewNotice(to func(Occupant) bool, child *stanza.Element) Notice {
 	return Notice{To: to, Children: []*stanza.Element{child}}
 }

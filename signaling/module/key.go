@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// key is a secret that only moderators are told.
-type key struct {
+// Key is a secret that only moderators are told.
+type Key struct {
 	Secret string `json:"secret"`
 	Since  int64  `json:"since"` // Unix milliseconds
 	// Room is the ID of the stored room whose [LastingKey] it is, and Generation which one.
@@ -19,24 +19,24 @@ type key struct {
 	StandIn string `json:"standIn,omitempty"`
 }
 
-func currentKey(state room.Reader, field room.Field[key]) string {
+func CurrentKey(state room.Reader, field room.Field[Key]) string {
 	k := field.Get(state)
-	if endedSince(state, time.UnixMilli(k.Since)) {
+	if EndedSince(state, time.UnixMilli(k.Since)) {
 		return ""
 	}
 	return k.Secret
 }
 
-// keyFor returns a key as a moderator may know it: a stand-in gets only one that it has made.
-func keyFor(state room.Reader, field room.Field[key], o Occupant) string {
+// KeyFor returns a key as a moderator may know it: a stand-in gets only one that it has made.
+func KeyFor(state room.Reader, field room.Field[Key], o Occupant) string {
 	if o.StandIn && field.Get(state).StandIn != o.Person {
 		return ""
 	}
-	return currentKey(state, field)
+	return CurrentKey(state, field)
 }
 
-// matches compares hashes, so that the time does not depend on the secret's length either.
-func matches(secret, presented string) bool {
+// MatchesSecret compares hashes, so that the time does not depend on the secret's length either.
+func MatchesSecret(secret, presented string) bool {
 	a, b := sha256.Sum256([]byte(secret)), sha256.Sum256([]byte(presented))
 	return subtle.ConstantTimeCompare(a[:], b[:]) == 1 && secret != ""
 }

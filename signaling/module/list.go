@@ -50,17 +50,17 @@ func (m *Module) JID(domain string) string {
 }
 
 // Owns reports whether a key of the room state belongs to the module.
-func (m *Module) Owns(key string) bool { return declares(m.Fields, key) }
+func (m *Module) Owns(key string) bool { return Declares(m.Fields, key) }
 
 // Watches reports whether Changed is called for a key.
-func (m *Module) Watches(key string) bool { return m.Owns(key) || declares(m.Reads, key) }
+func (m *Module) Watches(key string) bool { return m.Owns(key) || Declares(m.Reads, key) }
 
 // IsConfirmed reports whether the module's clients are told of writes only when a second node has them.
 func (m *Module) IsConfirmed() bool {
 	return slices.ContainsFunc(m.Fields, func(f room.Rule) bool { return f.Confirmed })
 }
 
-func declares(fields []room.Rule, key string) bool {
+func Declares(fields []room.Rule, key string) bool {
 	return slices.ContainsFunc(fields, func(f room.Rule) bool {
 		return key == f.Key || strings.HasSuffix(f.Key, "/") && strings.HasPrefix(key, f.Key)
 	})

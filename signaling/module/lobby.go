@@ -19,27 +19,27 @@ var (
 	fieldRuleApplied = room.Field[bool]{Key: "lobbyrule", Codec: room.Bool}
 )
 
-var settingLobby = roomsSetting("lobby", "rooms that start with their lobby on")
+var settingLobby = RoomsSetting("lobby", "rooms that start with their lobby on")
 
-// lobby is the members-only room of XEP-0045 7.2.6, which Jitsi's clients show as a lobby. A moderator admits a guest
+// Lobby is the members-only room of XEP-0045 7.2.6, which Jitsi's clients show as a lobby. A moderator admits a guest
 // by an invitation, which makes it a member. signaling/lobby serves the guests while they wait.
 // ask may refuse a guest with a question before it is sent there.
-func lobby(ask func(Room, Applicant) *Refusal) Module {
+func Lobby(ask func(Room, Applicant) *Refusal) Module {
 	return Module{
 		Meeting:  true,
 		Fields:   []room.Rule{FieldMembersOnly.Rule(), fieldRuleApplied.Rule()},
 		Settings: []Setting{settingLobby},
 		Address:  "lobby", Identity: "lobbyrooms",
 		// Nodes pass no messages between a waiting guest and the moderators.
-		ClientConfig: map[string]any{"lobby": object{"enableChat": false}},
+		ClientConfig: map[string]any{"lobby": Object{"enableChat": false}},
 
 		Features: func(r Room) []string {
 			if CallersWait.Get(r) && !HasLobby(r) { // Jitsi's clients watch only the lobby of a members-only room
-				return append(lobbyFeatures(true), featureOnlyCallers)
+				return append(LobbyFeatures(true), featureOnlyCallers)
 			}
-			return lobbyFeatures(HasLobby(r))
+			return LobbyFeatures(HasLobby(r))
 		},
-		Info: func(r Room) []FormField { return lobbyInfo(r, HasLobby(r) || CallersWait.Get(r)) },
+		Info: func(r Room) []FormField { return LobbyInfo(r, HasLobby(r) || CallersWait.Get(r)) },
 		Form: func(r Room) []FormField { return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))} },
 
 		Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
@@ -57,13 +57,13 @@ func lobby(ask func(Room, Applicant) *Refusal) Module {
 		Lock: true,
 		Admit: func(r Room, a Applicant) *Refusal {
 			switch {
-			case !HasLobby(r), a.Affiliation != "none", a.Host && lastRemoval(r.State, a.User).At == 0:
+			case !HasLobby(r), a.Affiliation != "none", a.Host && LastRemoval(r.State, a.User).At == 0:
 				return nil
 			case a.Ahead > 0, FieldMembersOnly.Get(r.State):
 				if question := ask(r, a); question != nil { // so that nobody is admitted who then declines
 					return question
 				}
-				detail := stanza.New(nsJitmeet, "lobbyroom").WithText(r.Names.Lobby(r.JID))
+				detail := stanza.New(NSJitmeet, "lobbyroom").WithText(r.Names.Lobby(r.JID))
 				return &Refusal{Type: "auth", Condition: "registration-required", Detail: detail}
 			case a.Follower:
 				return NoHost()
@@ -71,7 +71,7 @@ func lobby(ask func(Room, Applicant) *Refusal) Module {
 			return nil // the first to come moderates
 		},
 
-		Next: func(r Room) time.Time { return dueIf(isRuleDue(r)) },
+		Next: func(r Room) time.Time { return DueIf(isRuleDue(r)) },
 		Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
 			return append(closeLobby(r), fieldRuleApplied.Set(true)), nil
 		},
@@ -97,14 +97,14 @@ func closeLobby(r Room) []room.Write {
 	return append(writes, FieldMembersOnly.Set(true))
 }
 
-func lobbyFeatures(on bool) []string {
+func LobbyFeatures(on bool) []string {
 	if on {
 		return []string{"muc_membersonly"}
 	}
 	return []string{"muc_open"}
 }
 
-func lobbyInfo(r Room, on bool) []FormField {
+func LobbyInfo(r Room, on bool) []FormField {
 	if !on {
 		return nil
 	}

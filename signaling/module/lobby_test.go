@@ -1,4 +1,4 @@
-package module
+package module_test
 
 import (
 	"slices"
@@ -7,62 +7,64 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	. "github.com/atoll-mesh/atoll/signaling/module/moduletest"
 )
 
 const lobbyJID = "demo@lobby.meet.test"
 
-func (f *fixture) switchLobby(value string) {
+func switchLobby(f *Fixture, value string) {
 	f.Helper()
-	writes, refusal := component("lobby").Configure(f.room, Form{"muc#roomconfig_membersonly": value})
+	writes, refusal := Component("lobby").Configure(f.Room, module.Form{"muc#roomconfig_membersonly": value})
 	if refusal != nil {
-		f.Fatal(describe(refusal))
+		f.Fatal(Describe(refusal))
 	}
-	f.commit(writes...)
+	f.Commit(writes...)
 }
 
 // wantLobby checks what the service discovery says.
-func (f *fixture) wantLobby(on bool) {
+func wantLobby(f *Fixture, on bool) {
 	f.Helper()
-	features, info := []string{"muc_open"}, []FormField(nil)
+	features, info := []string{"muc_open"}, []module.FormField(nil)
 	if on {
-		features, info = []string{"muc_membersonly"}, []FormField{{"muc#roominfo_lobbyroom", "text-single", lobbyJID}}
+		features, info = []string{"muc_membersonly"}, []module.FormField{{"muc#roominfo_lobbyroom", "text-single", lobbyJID}}
 	}
-	if !slices.Equal(component("lobby").Features(f.room), features) || !slices.Equal(component("lobby").Info(f.room), info) {
-		f.Errorf("features %v and form %v, want %v and %v", component("lobby").Features(f.room), component("lobby").Info(f.room), features, info)
+	if !slices.Equal(Component("lobby").Features(f.Room), features) || !slices.Equal(Component("lobby").Info(f.Room), info) {
+		f.Errorf("features %v and form %v, want %v and %v", Component("lobby").Features(f.Room), Component("lobby").Info(f.Room), features, info)
 	}
 }
 
 func TestLobbyAdmission(t *testing.T) {
 	const wait = "registration-required"
-	guest := Occupant{Affiliation: "none"}
+	guest := module.Occupant{Affiliation: "none"}
 	for _, c := range []struct {
 		name           string
 		switched, rule bool
-		who            Occupant
+		who            module.Occupant
 		ahead          int
 		want           string
 	}{
-		{"no lobby", false, false, guest, 1, accepted},
+		{"no lobby", false, false, guest, 1, Accepted},
 		{"guest", true, false, guest, 1, wait},
 		{"guest in an empty room", true, false, guest, 0, wait},
-		{"member", true, false, Occupant{Affiliation: "member"}, 1, accepted},
-		{"owner", true, false, Occupant{Affiliation: "owner"}, 1, accepted},
-		{"host by login", true, false, Occupant{Affiliation: "none", Host: true}, 1, accepted},
-		{"rule, first to come", false, true, guest, 0, accepted},
+		{"member", true, false, module.Occupant{Affiliation: "member"}, 1, Accepted},
+		{"owner", true, false, module.Occupant{Affiliation: "owner"}, 1, Accepted},
+		{"host by login", true, false, module.Occupant{Affiliation: "none", Host: true}, 1, Accepted},
+		{"rule, first to come", false, true, guest, 0, Accepted},
 		{"rule, second to come", false, true, guest, 1, wait},
-		{"rule, first but may not moderate", false, true, Occupant{Affiliation: "none", Follower: true}, 0, "not-allowed: the host is not here yet"},
+		{"rule, first but may not moderate", false, true, module.Occupant{Affiliation: "none", Follower: true}, 0, "not-allowed: the host is not here yet"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := newFixture(t, component("lobby"))
-			f.commit(FieldMembersOnly.Set(c.switched))
+			f := NewFixture(t, Component("lobby"))
+			f.Commit(module.FieldMembersOnly.Set(c.switched))
 			if c.rule {
-				f.room.Settings = Settings{"lobby": "demo"}
+				f.Room.Settings = module.Settings{"lobby": "demo"}
 			}
-			refusal := component("lobby").Admit(f.room, Applicant{Occupant: c.who, Ahead: c.ahead})
-			if got := describe(refusal); got != c.want {
+			refusal := Component("lobby").Admit(f.Room, module.Applicant{Occupant: c.who, Ahead: c.ahead})
+			if got := Describe(refusal); got != c.want {
 				t.Fatalf("got %q, want %q", got, c.want)
 			}
-			if c.want == wait && (!refusal.Detail.Is(nsJitmeet, "lobbyroom") || refusal.Detail.Text != lobbyJID) {
+			if c.want == wait && (!refusal.Detail.Is(module.NSJitmeet, "lobbyroom") || refusal.Detail.Text != lobbyJID) {
 				t.Errorf("the guest is sent to %s", refusal.Detail.Bytes())
 			}
 		})
@@ -70,37 +72,37 @@ func TestLobbyAdmission(t *testing.T) {
 }
 
 func TestSwitchingTheLobbyOnEnrolsTheOccupants(t *testing.T) {
-	f := newFixture(t, component("lobby"))
-	f.wantLobby(false)
-	f.switchLobby("true")
-	f.wantLobby(true)
-	if diff := cmp.Diff(room.Values{"membersonly": "1", "aff/b@meet.test": "member", "aff/c@meet.test": "member"}, f.room.State); diff != "" {
+	f := NewFixture(t, Component("lobby"))
+	wantLobby(f, false)
+	switchLobby(f, "true")
+	wantLobby(f, true)
+	if diff := cmp.Diff(room.Values{"membersonly": "1", "aff/b@meet.test": "member", "aff/c@meet.test": "member"}, f.Room.State); diff != "" {
 		t.Errorf("state (-want +got):\n%s", diff)
 	}
-	for value, want := range map[string]string{"1": accepted, "maybe": "not-acceptable: not a boolean"} {
-		if writes, refusal := component("lobby").Configure(f.room, Form{formMembersOnly: value}); len(writes) > 0 || describe(refusal) != want {
-			t.Errorf("%s: writes %v, refusal %q", value, writes, describe(refusal))
+	for value, want := range map[string]string{"1": Accepted, "maybe": "not-acceptable: not a boolean"} {
+		if writes, refusal := Component("lobby").Configure(f.Room, module.Form{module.FormMembersOnly: value}); len(writes) > 0 || Describe(refusal) != want {
+			t.Errorf("%s: writes %v, refusal %q", value, writes, Describe(refusal))
 		}
 	}
 }
 
 func TestLobbyOfTheRuleStaysOffOnceSwitchedOff(t *testing.T) {
-	f := newFixture(t, component("lobby"))
-	f.room.Settings = Settings{"lobby": "demo"}
-	f.wantLobby(true)
-	f.tick()
-	if !FieldMembersOnly.Get(f.room.State) || room.FieldAffiliation.Of(bob.Person).Get(f.room.State) != "member" {
-		t.Errorf("state %q", f.room.State)
+	f := NewFixture(t, Component("lobby"))
+	f.Room.Settings = module.Settings{"lobby": "demo"}
+	wantLobby(f, true)
+	f.Tick()
+	if !module.FieldMembersOnly.Get(f.Room.State) || room.FieldAffiliation.Of(Bob.Person).Get(f.Room.State) != "member" {
+		t.Errorf("state %q", f.Room.State)
 	}
-	f.switchLobby("0")
-	f.wantLobby(false)
-	if due := component("lobby").Next(f.room); !due.IsZero() {
+	switchLobby(f, "0")
+	wantLobby(f, false)
+	if due := Component("lobby").Next(f.Room); !due.IsZero() {
 		t.Errorf("the rule is due again at %v", due)
 	}
 }
 
 func TestLobbyRuleSelectsRooms(t *testing.T) {
-	rule, err := settingLobby.Parse("Standup, board-*, Clinic.example/*, Büro 1")
+	rule, err := module.SettingLobby.Parse("Standup, board-*, Clinic.example/*, Büro 1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +110,7 @@ func TestLobbyRuleSelectsRooms(t *testing.T) {
 		"standup": true, "board-2027": true, "[clinic_example]anna": true, "b%c3%bcro%201": true,
 		"standup2": false, "board": false, "clinic_example": false, "[team]standup": false,
 	} {
-		if got := HasLobby(Room{JID: local + "@conference.meet.test", Settings: Settings{"lobby": rule}}); got != want {
+		if got := module.HasLobby(module.Room{JID: local + "@conference.meet.test", Settings: module.Settings{"lobby": rule}}); got != want {
 			t.Errorf("%s has a lobby: %v", local, got)
 		}
 	}
@@ -117,13 +119,13 @@ func TestLobbyRuleSelectsRooms(t *testing.T) {
 func TestLobbySettingIsMadeCanonical(t *testing.T) {
 	for typed, want := range map[string]string{" ": "", "*": "*", " A , /b/C*/ ": "a,b/c*", "Büro 1": "b%c3%bcro%201"} {
 		for _, value := range []string{typed, want} {
-			if got, err := settingLobby.Parse(value); got != want || err != nil {
+			if got, err := module.SettingLobby.Parse(value); got != want || err != nil {
 				t.Errorf("%q is read as %q, %v; want %q", value, got, err, want)
 			}
 		}
 	}
 	for _, typed := range []string{"a,,b", "/", "a/b/c", "https://meet.test/a"} {
-		if got, err := settingLobby.Parse(typed); err == nil {
+		if got, err := module.SettingLobby.Parse(typed); err == nil {
 			t.Errorf("%q is read as %q", typed, got)
 		}
 	}

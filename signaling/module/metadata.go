@@ -17,8 +17,8 @@ const (
 	maxMetadataValue = 2048 // bytes of JSON
 )
 
-// fieldMetadata is one member of the metadata, as JSON.
-var fieldMetadata = room.Field[string]{Key: "meta/", Codec: room.String}
+// FieldMetadata is one member of the metadata, as JSON.
+var FieldMetadata = room.Field[string]{Key: "meta/", Codec: room.String}
 
 // serverKeys are the members that Jitsi's clients take for the server's word. With services, a moderator could give
 // everybody a TURN server of its own.
@@ -34,19 +34,19 @@ type MetadataExtension struct {
 	Check  func(r Room, req *Request, data json.RawMessage) *Refusal
 	Handle func(r Room, req *Request, data json.RawMessage) ([]room.Write, *Refusal)
 	// Show amends the metadata that clients get, and Reads is the field that it depends on.
-	Show  func(r Room, all object)
+	Show  func(r Room, all Object)
 	Reads room.Rule
 }
 
-// metadata is Jitsi's room_metadata component: a JSON object that moderators write and everybody reads. Its member
+// Metadata is Jitsi's room_metadata component: a JSON object that moderators write and everybody reads. Its member
 // startMuted is "everyone starts muted", which Jitsi's clients obey only if it precedes their own presence.
-func metadata(ext MetadataExtension) Module {
+func Metadata(ext MetadataExtension) Module {
 	return Module{
-		Fields:  []room.Rule{fieldMetadata.Rule()},
-		Reads:   []room.Rule{audioModeration.Field.Rule(), videoModeration.Field.Rule(), ext.Reads},
+		Fields:  []room.Rule{FieldMetadata.Rule()},
+		Reads:   []room.Rule{AudioModeration.Field.Rule(), VideoModeration.Field.Rule(), ext.Reads},
 		Address: "metadata", Identity: metadataIdentity,
 
-		Inherited: []string{fieldMetadata.Of("permissions").Key, fieldMetadata.Of("startMuted").Key},
+		Inherited: []string{FieldMetadata.Of("permissions").Key, FieldMetadata.Of("startMuted").Key},
 		Inherit:   inheritMembers,
 
 		Check:   ext.check,
@@ -59,7 +59,7 @@ func metadata(ext MetadataExtension) Module {
 			if len(all) == 0 || g.Occasion == Promoted {
 				return nil
 			}
-			return []*stanza.Element{jsonMessage(metadataIdentity, object{"metadata": all})}
+			return []*stanza.Element{JSONMessage(metadataIdentity, Object{"metadata": all})}
 		},
 	}
 }
@@ -73,20 +73,20 @@ func (ext MetadataExtension) check(r Room, req *Request) *Refusal {
 
 func (ext MetadataExtension) handle(r Room, req *Request) ([]room.Write, *Refusal) {
 	if !req.From.Moderator {
-		return nil, moderatorsOnly()
+		return nil, ModeratorsOnly()
 	}
 	var value bytes.Buffer
 	request, ok := parseMetadataRequest(req.Stanza)
 	if !ok || json.Compact(&value, request.Data) != nil {
-		return nil, badRequest("want a JSON object with a key and data")
+		return nil, BadRequest("want a JSON object with a key and data")
 	}
-	field := fieldMetadata.Of(request.Key)
+	field := FieldMetadata.Of(request.Key)
 	switch {
 	case slices.Contains(serverKeys, request.Key):
-		return nil, notAllowed("only the server sets " + request.Key)
+		return nil, NotAllowed("only the server sets " + request.Key)
 	case len(request.Key) > maxMetadataKey || value.Len() > maxMetadataValue:
 		return nil, OverLimit("a key has at most %d bytes, and its data %d", maxMetadataKey, maxMetadataValue)
-	case field.Get(r.State) == "" && len(fieldMetadata.Subjects(r.State)) >= maxMetadataKeys:
+	case field.Get(r.State) == "" && len(FieldMetadata.Subjects(r.State)) >= maxMetadataKeys:
 		return nil, OverLimit("the metadata has at most %d keys", maxMetadataKeys)
 	}
 	writes := []room.Write{field.Set(value.String())}
@@ -103,40 +103,40 @@ type metadataRequest struct {
 }
 
 func parseMetadataRequest(st *stanza.Element) (request metadataRequest, ok bool) {
-	e := st.Child(nsJitmeet, metadataIdentity)
+	e := st.Child(NSJitmeet, metadataIdentity)
 	ok = e != nil && json.Unmarshal([]byte(e.Text), &request) == nil && request.Key != ""
 	return request, ok
 }
 
 // Announce sends everybody the metadata, after an [Input] has changed what Show adds.
 func (ext MetadataExtension) Announce(r Room) Announcement {
-	m := metadata(ext)
+	m := Metadata(ext)
 	return m.Announce(metadataNotice(r, ext))
 }
 
 func metadataNotice(r Room, ext MetadataExtension) Notice {
-	return notice(nil, jsonMessage(metadataIdentity, object{"metadata": currentMetadata(r, ext)}))
+	return NewNotice(nil, JSONMessage(metadataIdentity, Object{"metadata": currentMetadata(r, ext)}))
 }
 
 // currentMetadata returns the metadata as clients get it. Whoever joins a moderated room starts muted.
-func currentMetadata(r Room, ext MetadataExtension) object {
-	all, state := make(object), r.State
-	for _, key := range fieldMetadata.Subjects(state) {
-		if value := json.RawMessage(fieldMetadata.Of(key).Get(state)); json.Valid(value) {
+func currentMetadata(r Room, ext MetadataExtension) Object {
+	all, state := make(Object), r.State
+	for _, key := range FieldMetadata.Subjects(state) {
+		if value := json.RawMessage(FieldMetadata.Of(key).Get(state)); json.Valid(value) {
 			all[key] = value
 		}
 	}
-	if audioModeration.wasUsed(state) || videoModeration.wasUsed(state) {
-		chosen := readMetadata[struct{ Audio, Video bool }](state, "startMuted")
-		all["startMuted"] = object{"audio": chosen.Audio || audioModeration.IsOn(state), "video": chosen.Video || videoModeration.IsOn(state)}
+	if AudioModeration.wasUsed(state) || VideoModeration.wasUsed(state) {
+		chosen := ReadMetadata[struct{ Audio, Video bool }](state, "startMuted")
+		all["startMuted"] = Object{"audio": chosen.Audio || AudioModeration.IsOn(state), "video": chosen.Video || VideoModeration.IsOn(state)}
 	}
 	ext.Show(r, all)
 	return all
 }
 
-// readMetadata decodes a member. What is missing or malformed stays zero.
-func readMetadata[T any](state room.Reader, key string) (value T) {
-	if text := fieldMetadata.Of(key).Get(state); text != "" {
+// ReadMetadata decodes a member. What is missing or malformed stays zero.
+func ReadMetadata[T any](state room.Reader, key string) (value T) {
+	if text := FieldMetadata.Of(key).Get(state); text != "" {
 		_ = json.Unmarshal([]byte(text), &value)
 	}
 	return value
@@ -163,7 +163,7 @@ func inheritMembers(r Room, before string, change room.Write) []room.Write {
 			own[name] = value
 		}
 	}
-	if merged := encodeJSON(own); len(merged) <= maxMetadataValue {
+	if merged := EncodeJSON(own); len(merged) <= maxMetadataValue {
 		change.Value = merged
 	}
 	return []room.Write{change}

@@ -1,142 +1,3 @@
-// Package module holds the features of a room that go beyond presence, chat and roles, and the list of them ([All]).
-// The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings all read that
-// list. A feature that needs only the hooks of [Module] is one file and one entry in list.go: password.go is an example
-// of a switch for a room's owner, and roomsize.go of one for the operator.
-//
-// A hook has at least two users. What only one feature needs of the room is an exported function that signaling/muc
-// calls by name, such as [Withdraw], [RoomList] and [Room.MaySay]. A feature with sessions or media of its own, such as
-// the lobby, breakout rooms and recordings, also has a part in node/conference.
-//
-// It is an engine package. A [Module] has no state of its own: its hooks are pure functions of a [Room] that return
-// writes to the replicated room state (cascade/room). So a feature survives the death of any node, a partition and a
-// restart without doing anything for it.
-//
-// # Where hooks run
-//
-// Hooks that return writes run only at the room's sequencer; the other nodes forward their clients' requests to it.
-// The other hooks run at every node, for its own clients. Admit runs at a join, and again for an occupant who joined
-// without knowing of a restriction, as happens on the other side of a partition.
-//
-// # Breakout rooms
-//
-// A breakout room is a room of its own, with its own state and the modules that are not marked Meeting. Whoever is in
-// one stays an occupant of the main room, with a Place. The Meeting modules run in the main room only, and serve its
-// occupants wherever they are.
-//
-// A breakout room's sequencer copies the Inherited fields of the main room at first and after each change
-// (breakout_rules.go), so a new restriction needs only to be listed there. A moderator may change a rule in one breakout
-// room, and the later change wins.
-//
-// Besides Jitsi's requests, <breakout_rooms type="features/breakout-rooms/..."/> has these types:
-//
-//	assign, recall       send the main room's participants to the smallest rooms, and everybody back
-//	timer, broadcast     with seconds until the recall, and with a text for all rooms
-//	talk on="true"       lifts audio moderation and starting muted in the breakout rooms
-//	close on="true"      refuses a participant any breakout room but the assigned one, and moves it there from the main room
-//	help on="true"       from anybody in a breakout room: calls the moderators until one comes, or until the recall
-//
-// The component also takes Jibri's requests to stop, pause and resume the main room's recordings. The list of rooms
-// (breakout_list.go) gains "closed", "talk" (while there is a rule to lift), "outputs" and "recalledAt"; a room gains "help"
-// and "assigned", and a participant "raisedHand". Assignments belong to the person. They and the recall have times, by
-// which a client that has reloaded sees whether it was moved meanwhile.
-//
-// # Attendance
-//
-// speakerstats.go answers for the whole meeting. The occupants of one seat, or of one logged-in user, are one attendee.
-// When the meeting is ended for all, moderators get the attendance before they are removed.
-//
-// # Polls
-//
-// An open poll is Jitsi's: everybody gets each vote with its voter. A private one (polls_private.go) is "anonymous", or
-// "hidden" until it is closed, or both. It has the commands new-private-poll and answer-private-poll.
-// It is announced like any poll, but its answers and its kind are in the member "private", and older
-// clients see one answer that says that they cannot vote. Its votes are never sent one by one. Everybody gets poll-totals:
-// how many have "voted", then "counts" unless they are hidden, and with those "voters" unless it is anonymous. A voter gets
-// own-vote, as do all devices of an account in an open poll. A vote replaces that of the same seat or account.
-// # Pinned messages
-//
-// A moderator sends the room's focus <pin xmlns="urn:atoll:chat" from="nick" id="..."/>, or <unpin/>. pins.go copies the
-// message from the history into the room state, and everybody gets {"type": "chat_pins", "pins": [[ChatMessage]]} from the
-// room; a joiner only if the room has had one. The pin of an encrypted message has a digest instead of a text.
-// After an edit, its author or a moderator replaces that with <revise/>.
-//
-// # Recordings
-//
-// recording.go holds the state of a room's recordings, and jibri.go the protocol of Jitsi's clients for them. Only
-// those who may record get the link. A client that wants to ask its user first joins with
-// <ask xmlns="urn:atoll:recording"/> in its MUC element, and is refused with <recorded file="true" stream="false"/> in
-// that namespace while the room is recorded, also before it is sent to the lobby. A joiner's status of a file has
-// elapsed, the seconds recorded so far. obligation.go lets the operator require the recording.
-//
-// omissions.go tells those who may record what is left out: {"type": "recording_omissions", "omissions": [{"reason",
-// "who": [{"id", "name"}], "more"}]} comes from the room. stage.go reads the video that a moderator has chosen for
-// recordings and the broadcast from the metadata.
-//
-// pause.go adds the actions pause and resume for a file. Its status stays "on", and gains paused="true".
-//
-// # Broadcasts
-//
-// broadcast.go holds the switch that lets viewers watch, and broadcast_keys.go the stream key and the viewer key. A
-// moderator sends <broadcast xmlns="urn:atoll:broadcast" action="..."/> to the module, with the action start, stop,
-// create-keys, replace-stream-key or replace-viewer-key. Everybody gets {"on", "viewers"} as a JSON message, and
-// moderators also "streamKey" and "viewerKey". Jitsi's clients see a live stream, which their moderators can stop. A
-// join that asks about recordings is refused with broadcast="true" too.
-//
-// # Viewers' questions and votes
-//
-// Viewers reach the room through their node (node/media/backchannel), which calls [AddQuestions] and [SetViewerTally].
-// Occupants who moderate send the component viewers a JSON message {"command", "id"}. The commands are publish, answered,
-// dismiss, invite and withdraw-invitation for a question, open-poll for a poll, and dismiss-pending, questions-on and
-// questions-off. Occupants get {"questions", "removed", "polls"} with what has changed, or
-// with "all" what there is. Only moderators get unpublished questions, "asking" and "invitations".
-//
-// An invited viewer joins with <invitation xmlns="urn:atoll:broadcast">grant</invitation> in its MUC element
-// (stage_invitations.go). That replaces the lobby and the password once, and nothing else.
-//
-// # Captions
-//
-// captions.go holds the switch for automatic captions, and captions_typed.go the typists and the captioner's key. Package
-// node/caption specifies what clients send and get.
-//
-// # Drawings
-//
-// drawing.go lists the surfaces and says who may draw; signaling/drawing has the strokes. Its requests are
-// <open owner="nick"/> for a screen share and without an owner for the whiteboard, <clear surface="id"/>,
-// <close surface="id"/> for the whiteboard, and <allow who="everyone|moderators"/>, all in urn:atoll:drawing.
-//
-// # Interpreters
-//
-// A moderator sends the component interpretation <assign id="person" language="es"/> or <unassign id="person"/>, and an
-// interpreter <floor on="true|false"/> to speak to everybody for a while, all in urn:atoll:interpretation. A person is an
-// [Occupant].ID. Everybody gets {"interpreters": [{"id", "language", "floor"}]}. A listener asks for the microphones of a
-// language by name, with ReceiverAudioSubscription on the bridge channel; nobody else gets them. Audio moderation does not
-// apply to a language's channel. A kick or a ban ends the assignment. Each breakout room has its own interpreters.
-//
-// # Stored rooms
-//
-// The node tells a meeting which stored room it is a use of ([Room].Stored). storedroom.go copies the room's title and
-// controls once, and announces {"storedRoom":{"id"}} in the metadata. The stream key and the viewer key are the room's.
-// Whichever of the two has the later generation of a key passes it to the other, so a key that is replaced in a meeting
-// stays replaced. A moderator's broadcast status lists as "lasting" those keys that are the room's: a kept meeting and a
-// stand-in have others.
-//
-// # Without the host
-//
-// A stand-in gets no key that somebody else has made, which its status shows as "withheld", and no link to a recording
-// that somebody else has started. standin.go withdraws the rest when a moderator returns. supervision.go stops
-// recordings, live streams and the broadcast after [MaxUnsupervised] without any moderator.
-//
-// # Removals
-//
-// removal.go remembers who was kicked or banned. A ban holds for the logged-in user, and a kicked user's login no longer
-// leads past the lobby. All keys are replaced if the person has moderated since they were made. Links to recordings
-// name their holder, and the removal revokes that name; whoever returns gets another.
-//
-// # Encrypted meetings
-//
-// The web client's presence has <e2ee xmlns="urn:atoll:e2ee" check="..."/> if its link has a key. The first occupant
-// gives the meeting its check value, or none (encryption.go). A join that differs is refused with
-// <encryption reason="required|mismatch|clear"/> in that namespace. Such a meeting is never recorded or broadcast.
 package module
 
 import (
@@ -218,8 +79,8 @@ type Module struct {
 	Tick func(now time.Time, r Room) ([]room.Write, []Expulsion)
 }
 
-// fieldOverhead is what a field takes of the room state besides its key and its value, in bytes.
-const fieldOverhead = 64
+// FieldOverhead is what a field takes of the room state besides its key and its value, in bytes.
+const FieldOverhead = 64
 
 // Request is a message or an IQ that an occupant sent to a module.
 type Request struct {
@@ -236,8 +97,8 @@ type Expulsion struct{ Nick, Reason string }
 // Immediately is a time for [Module].Next that has always passed.
 var Immediately = time.Unix(0, 0)
 
-// dueIf returns the time for a [Module].Next that waits for a condition.
-func dueIf(condition bool) time.Time {
+// DueIf returns the time for a [Module].Next that waits for a condition.
+func DueIf(condition bool) time.Time {
 	if condition {
 		return Immediately
 	}

@@ -19,8 +19,8 @@ const formProtected = "muc#roomconfig_passwordprotectedroom"
 // FieldPassword is the room password. Of concurrent writes a password wins over its removal.
 var FieldPassword = room.Field[string]{Key: "password", Codec: room.String, Restricts: true}
 
-// password is the password-protected room of XEP-0045 7.2.5.
-var password = Module{
+// Password is the password-protected room of XEP-0045 7.2.5.
+var Password = Module{
 	Meeting: true,
 	Fields:  []room.Rule{FieldPassword.Rule()},
 

@@ -5,25 +5,25 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// restrictions is the member permissions of the metadata. What is restricted is left to moderators.
-type restrictions struct {
+// Restrictions is the member permissions of the metadata. What is restricted is left to moderators.
+type Restrictions struct {
 	GroupChat   bool `json:"groupChatRestricted"`
 	PrivateChat bool `json:"privateChatRestricted"`
 	Polls       bool `json:"pollCreationRestricted"`
 }
 
-func restricted(state room.Values) restrictions {
-	return readMetadata[restrictions](state, "permissions")
+func Restricted(state room.Values) Restrictions {
+	return ReadMetadata[Restrictions](state, "permissions")
 }
 
 // MaySay returns why an occupant may not send a chat message, or nil. The recipient is nil for a message to all.
 func (r Room) MaySay(from Occupant, to *Occupant) *Refusal {
 	switch {
 	case from.Moderator:
-	case to == nil && restricted(r.State).GroupChat:
-		return notAllowed("only moderators may write to everybody")
-	case to != nil && !to.Moderator && restricted(r.State).PrivateChat:
-		return notAllowed("private messages may only go to moderators")
+	case to == nil && Restricted(r.State).GroupChat:
+		return NotAllowed("only moderators may write to everybody")
+	case to != nil && !to.Moderator && Restricted(r.State).PrivateChat:
+		return NotAllowed("private messages may only go to moderators")
 	}
 	return nil
 }
@@ -39,18 +39,18 @@ func (r Room) Permissions(o Occupant, more ...string) *stanza.Element {
 	if len(names) == 0 {
 		return nil
 	}
-	all := stanza.New(nsJitmeet, "permissions")
+	all := stanza.New(NSJitmeet, "permissions")
 	for _, name := range names {
-		all.With(stanza.New(nsJitmeet, "p", "name", name, "val", "true"))
+		all.With(stanza.New(NSJitmeet, "p", "name", name, "val", "true"))
 	}
 	return all
 }
 
 const formOpenSubject = "muc#roomconfig_changesubject"
 
-// chat lets an owner open the subject to everybody, and tells clients that moderators can remove messages.
+// Chat lets an owner open the subject to everybody, and tells clients that moderators can remove messages.
 // signaling/muc checks the messages.
-var chat = Module{
+var Chat = Module{
 	Reads: []room.Rule{room.FieldOpenSubject.Rule()},
 
 	Inherited: []string{room.FieldVisitor.Key},

@@ -24,15 +24,15 @@ type pin struct {
 
 // fieldPin has the subject "<nick>/<id>", because only one sender's ids are unique. The latest write wins, so that the
 // end of a partition does not bring back what was deleted.
-var fieldPin = room.Field[pin]{Key: "pin/", Codec: jsonCodec[pin](), Merge: room.LastWins, Expendable: 4}
+var fieldPin = room.Field[pin]{Key: "pin/", Codec: JSONCodec[pin](), Merge: room.LastWins, Expendable: 4}
 
 // fieldHadPins says that a client whose session has moved may show a pin that is gone.
 var fieldHadPins = room.Field[bool]{Key: "had-pins", Codec: room.Bool}
 
 func pinOf(from, id string) room.Field[pin] { return fieldPin.Of(from + "/" + id) }
 
-// pins lets moderators keep a few messages at the top of the chat.
-var pins = Module{
+// Pins lets moderators keep a few messages at the top of the chat.
+var Pins = Module{
 	Fields:       []room.Rule{fieldPin.Rule(), fieldHadPins.Rule()},
 	FocusRequest: NSChat,
 	Features:     func(Room) []string { return []string{NSChat} },
@@ -42,20 +42,22 @@ var pins = Module{
 		from, id, digest := e.Attr("from"), e.Attr("id"), e.Attr("digest")
 		switch {
 		case len(digest) > maxDigest:
-			return nil, badRequest("the digest is too long")
+			return nil, BadRequest("the digest is too long")
 		case e.Local == "revise":
 			return revisePin(r, req.From, pinOf(from, id), digest)
 		case !req.From.Moderator:
-			return nil, moderatorsOnly()
+			return nil, ModeratorsOnly()
 		case e.Local == "pin":
 			return addPin(r, from, id, digest)
 		case e.Local == "unpin":
 			return []room.Write{{Key: pinOf(from, id).Key}}, nil
 		}
-		return nil, badRequest("want pin, unpin or revise")
+		return nil, BadRequest("want pin, unpin or revise")
 	},
 
-	Changed: func(r Room, _ room.Values, _ []string) []Notice { return []Notice{notice(nil, pinsMessage(r.State))} },
+	Changed: func(r Room, _ room.Values, _ []string) []Notice {
+		return []Notice{NewNotice(nil, pinsMessage(r.State))}
+	},
 	Greet: func(r Room, _ Occupant, g Greeting) []*stanza.Element {
 		if g.Occasion == Promoted || !fieldHadPins.Get(r.State) {
 			return nil
@@ -73,15 +75,15 @@ func addPin(r Room, from, id, digest string) ([]room.Write, *Refusal) {
 	message, ok := r.Message(from, id)
 	switch {
 	case !ok:
-		return nil, notFound("the history has no such message")
+		return nil, NotFound("the history has no such message")
 	case (message.Text == "") == (digest == ""):
-		return nil, badRequest("a digest goes with an encrypted message, and with no other")
+		return nil, BadRequest("a digest goes with an encrypted message, and with no other")
 	case len(fieldPin.Subjects(r.State)) >= maxPins:
 		return nil, OverLimit("at most %d messages are pinned", maxPins)
 	}
 	p := pin{ChatMessage: message, Digest: digest}
 	if p.Text = p.shorten(p.Text); !p.fits(p.Text) {
-		return nil, badRequest("the message's id is too long")
+		return nil, BadRequest("the message's id is too long")
 	}
 	return []room.Write{field.Set(p), fieldHadPins.Set(true)}, nil
 }
@@ -91,9 +93,9 @@ func revisePin(r Room, by Occupant, field room.Field[pin], digest string) ([]roo
 	p := field.Get(r.State)
 	switch {
 	case p.Digest == "" || digest == "":
-		return nil, notFound("no such encrypted message is pinned")
+		return nil, NotFound("no such encrypted message is pinned")
 	case !by.Moderator && by.Nick != p.From:
-		return nil, moderatorsOnly()
+		return nil, ModeratorsOnly()
 	}
 	if refusal := r.MaySay(by, nil); refusal != nil || digest == p.Digest {
 		return nil, refusal
@@ -105,7 +107,7 @@ func revisePin(r Room, by Occupant, field room.Field[pin], digest string) ([]roo
 // fits reports whether the room state can hold the pin with a text, also after an edit.
 func (p pin) fits(text string) bool {
 	p.Text, p.Edited = text, true
-	return len(encodeJSON(p)) <= room.MaxFieldValue
+	return len(EncodeJSON(p)) <= room.MaxFieldValue
 }
 
 // shorten returns as much of a text as fits.
@@ -125,7 +127,7 @@ func pinsMessage(state room.Values) *stanza.Element {
 		all = append(all, fieldPin.Of(subject).Get(state))
 	}
 	slices.SortStableFunc(all, func(a, b pin) int { return cmp.Compare(a.At, b.At) })
-	return jsonMessage("chat_pins", object{"pins": all})
+	return JSONMessage("chat_pins", Object{"pins": all})
 }
 
 // AmendPins returns the writes that apply an edit to the pinned messages with an id, or their deletion if text is "".

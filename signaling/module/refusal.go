@@ -12,19 +12,19 @@ func NotAcceptable(text string) *Refusal {
 	return &Refusal{Type: "modify", Condition: "not-acceptable", Text: text}
 }
 
-func badRequest(text string) *Refusal {
+func BadRequest(text string) *Refusal {
 	return &Refusal{Type: "modify", Condition: "bad-request", Text: text}
 }
 
-func notFound(text string) *Refusal {
+func NotFound(text string) *Refusal {
 	return &Refusal{Type: "cancel", Condition: "item-not-found", Text: text}
 }
 
-func notAllowed(text string) *Refusal {
+func NotAllowed(text string) *Refusal {
 	return &Refusal{Type: "cancel", Condition: "not-allowed", Text: text}
 }
 
-func moderatorsOnly() *Refusal {
+func ModeratorsOnly() *Refusal {
 	return &Refusal{Type: "auth", Condition: "forbidden", Text: "only moderators may do that"}
 }
 
@@ -35,7 +35,7 @@ func OverLimit(format string, args ...any) *Refusal {
 
 // NoHost is the refusal for somebody who must wait until another has opened the meeting.
 func NoHost() *Refusal {
-	return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"), errcode.NoHost}
+	return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(NSJitmeet, "room-does-not-exist"), errcode.NoHost}
 }
 
 func (r *Refusal) Because(code errcode.Code) *Refusal {

@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// roomsSetting returns a setting that lists rooms.
-func roomsSetting(name, help string) Setting {
+// RoomsSetting returns a setting that lists rooms.
+func RoomsSetting(name, help string) Setting {
 	return Setting{
 		Name: name, Placeholder: "ROOMS", Help: help + ", separated by commas; * is a wildcard, as in clinic/*", List: true,
 		Parse: parseRooms, Stricter: func(a, b string) string { return a + "," + b },
@@ -75,7 +75,7 @@ func MeansOff(word string) bool {
 	return false
 }
 
-// IsListed reports whether a setting of [roomsSetting] lists the room.
+// IsListed reports whether a setting of [RoomsSetting] lists the room.
 func (r Room) IsListed(s Setting) bool {
 	patterns := r.Settings.Get(s)
 	if patterns == "" {

@@ -3,7 +3,7 @@ package module
 import "testing"
 
 func TestListedRooms(t *testing.T) {
-	s := roomsSetting("rooms", "")
+	s := RoomsSetting("rooms", "")
 	for _, c := range []struct {
 		value, room string
 		want        bool

@@ -34,9 +34,9 @@ var settingRoomSize = Setting{
 	},
 }
 
-// roomSize limits the number of occupants. The sequencer writes its operator's limit into the room state, so that nodes
+// RoomSize limits the number of occupants. The sequencer writes its operator's limit into the room state, so that nodes
 // with a higher limit or none apply it too. Joins at different nodes within one round trip can exceed it.
-var roomSize = Module{
+var RoomSize = Module{
 	Meeting:  true,
 	Fields:   []room.Rule{fieldRoomSize.Rule()},
 	Settings: []Setting{settingRoomSize},
@@ -56,7 +56,7 @@ var roomSize = Module{
 		return []room.Write{fieldRoomSize.Set(configuredSize(r))}
 	},
 
-	Next: func(r Room) time.Time { return dueIf(configuredSize(r) < storedSize(r)) },
+	Next: func(r Room) time.Time { return DueIf(configuredSize(r) < storedSize(r)) },
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
 		return []room.Write{fieldRoomSize.Set(configuredSize(r))}, nil
 	},

@@ -10,15 +10,15 @@ import (
 
 const statsIdentity = "speakerstats"
 
-// speakerStats is Jitsi's speakerstats component. The nodes measure the speaking times themselves, so they ignore the
+// SpeakerStats is Jitsi's speakerstats component. The nodes measure the speaking times themselves, so they ignore the
 // reports of clients. A query by a moderator returns the attendance too.
-var speakerStats = Module{
+var SpeakerStats = Module{
 	Meeting: true,
 	Address: "speakerstats", Identity: statsIdentity,
 
 	Check: func(r Room, req *Request) *Refusal {
 		if req.Stanza.Local == "iq" && req.Stanza.Attr("type") == "get" {
-			req.Result = jsonMessage(statsIdentity, object{"users": listAttendees(req.Now, r, req.From.Moderator)})
+			req.Result = JSONMessage(statsIdentity, Object{"users": listAttendees(req.Now, r, req.From.Moderator)})
 		}
 		return nil
 	},
@@ -31,24 +31,24 @@ var speakerStats = Module{
 		if len(users) == 0 {
 			return nil
 		}
-		return []*stanza.Element{jsonMessage(statsIdentity, object{"users": users})}
+		return []*stanza.Element{JSONMessage(statsIdentity, Object{"users": users})}
 	},
 }
 
 // FinalAttendance returns the module that reports the attendance, and its last message to the moderators.
 func FinalAttendance(now time.Time, r Room) (*Module, Notice) {
-	message := jsonMessage(statsIdentity, object{"users": listAttendees(now, r, true), "final": true})
-	return &speakerStats, notice(func(o Occupant) bool { return o.Moderator && !o.ChatOnly }, message)
+	message := JSONMessage(statsIdentity, Object{"users": listAttendees(now, r, true), "final": true})
+	return &SpeakerStats, NewNotice(func(o Occupant) bool { return o.Moderator && !o.ChatOnly }, message)
 }
 
 // listAttendees returns those who have spoken or, with attendance, everybody.
-func listAttendees(now time.Time, r Room, attendance bool) object {
-	users := make(object)
+func listAttendees(now time.Time, r Room, attendance bool) Object {
+	users := make(Object)
 	for _, a := range byUser(r.Attendees(now)) {
 		if !attendance && a.Spoke == 0 {
 			continue
 		}
-		user := object{"displayName": a.Name, "totalDominantSpeakerTime": a.Spoke.Milliseconds()}
+		user := Object{"displayName": a.Name, "totalDominantSpeakerTime": a.Spoke.Milliseconds()}
 		if attendance {
 			user["joined"], user["attended"] = a.Joined.Clock().UnixMilli(), a.Attended.Milliseconds()
 			if a.Left != 0 {

@@ -1,10 +1,12 @@
-package module
+package module_test
 
 import (
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	. "github.com/atoll-mesh/atoll/signaling/module/moduletest"
 )
 
 func TestOnlyModeratorsGetTheAttendance(t *testing.T) {
@@ -15,23 +17,23 @@ func TestOnlyModeratorsGetTheAttendance(t *testing.T) {
 	)
 	at := func(seconds int64) room.Time { return room.At(time.Unix(seconds, 0)) }
 	attendees := []room.Attendee{{ID: "c", Name: "Carol", Joined: at(2), Left: at(5), Attended: 3 * time.Second}}
-	f := newFixture(t, speakerStats)
-	f.room.Attendees = func(time.Time) []room.Attendee { return attendees }
-	f.wantGreeting(alice, Entered)
+	f := NewFixture(t, module.SpeakerStats)
+	f.Room.Attendees = func(time.Time) []room.Attendee { return attendees }
+	f.WantGreeting(Alice, module.Entered)
 
 	attendees = append(attendees, room.Attendee{ID: "b", Name: "Bob", Joined: at(1), Attended: 9 * time.Second, Spoke: 1500 * time.Millisecond})
-	f.wantGreeting(alice, Entered, speakers)
-	f.wantGreeting(alice, Resumed)
-	for from, want := range map[Occupant]string{alice: attendance, bob: speakers} {
-		req := f.iq(from, "get", nil)
-		if refusal, got := speakerStats.Check(f.room, req), f.content(req.Result); refusal != nil || got != want {
+	f.WantGreeting(Alice, module.Entered, speakers)
+	f.WantGreeting(Alice, module.Resumed)
+	for from, want := range map[module.Occupant]string{Alice: attendance, Bob: speakers} {
+		req := f.IQ(from, "get", nil)
+		if refusal, got := module.SpeakerStats.Check(f.Room, req), f.Content(req.Result); refusal != nil || got != want {
 			t.Errorf("%s gets %s, want %s", from.Nick, got, want)
 		}
 	}
 }
 
 func TestOneUserIsOneAttendee(t *testing.T) {
-	got := byUser([]room.Attendee{
+	got := module.ByUser([]room.Attendee{
 		{ID: "a", Name: "Ann", User: "ann", Joined: 1, Left: 5, Attended: 4, Spoke: 1},
 		{ID: "g", Name: "Ann", Joined: 2},
 		{ID: "h", Name: "Ann", Joined: 3},

@@ -11,4 +11,4 @@ type StageChoice struct {
 }
 
 // ChosenStage returns the moderators' choice.
-func ChosenStage(state room.Reader) StageChoice { return readMetadata[StageChoice](state, "stage") }
+func ChosenStage(state room.Reader) StageChoice { return ReadMetadata[StageChoice](state, "stage") }

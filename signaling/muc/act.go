@@ -5,6 +5,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 // Deed is the kind of an [Act].
@@ -160,38 +163,38 @@ func (a *acts) committed(before room.Values, stored *module.StoredRoom) {
 		report(End, "", "")
 		return
 	}
-	for _, mode := range module.RecordingModes {
+	for _, mode := range recording.Modes {
 		start, stop := StartRecording, StopRecording
-		if mode == module.Stream {
+		if mode == recording.Stream {
 			start, stop = StartStream, StopStream
 		}
-		switch was, is := module.CurrentRecording(before, mode), module.CurrentRecording(after, mode); {
+		switch was, is := recording.Current(before, mode), recording.Current(after, mode); {
 		case is.IsActive() && (!was.IsActive() || was.ID != is.ID):
 			report(start, is.ID, "")
 		case was.IsActive() && !is.IsActive():
 			report(stop, was.ID, is.Failure)
-		case mode == module.Stream, module.IsPaused(before) == module.IsPaused(after):
-		case module.IsPaused(after):
+		case mode == recording.Stream, recording.IsPaused(before) == recording.IsPaused(after):
+		case recording.IsPaused(after):
 			report(PauseRecording, is.ID, "")
 		default:
 			report(ResumeRecording, is.ID, "")
 		}
 	}
-	switch was, is := module.CurrentBroadcast(before).On, module.CurrentBroadcast(after).On; {
+	switch was, is := webcast.Current(before).On, webcast.Current(after).On; {
 	case is && !was:
 		report(StartBroadcast, "", "")
 	case was && !is:
 		report(StopBroadcast, "", "")
 	}
-	switch was, is := module.CurrentCaptions(before).On, module.CurrentCaptions(after).On; {
+	switch was, is := captions.Current(before).On, captions.Current(after).On; {
 	case is && !was:
 		report(StartCaptions, "", "")
 	case was && !is:
 		report(StopCaptions, "", "")
 	}
 	if stored != nil { // a meeting that only follows its room has no later generation than that
-		streamWas, viewerWas := module.KeyGenerations(before, stored.ID)
-		stream, viewer := module.KeyGenerations(after, stored.ID)
+		streamWas, viewerWas := webcast.KeyGenerations(before, stored.ID)
+		stream, viewer := webcast.KeyGenerations(after, stored.ID)
 		if stream > max(streamWas, stored.StreamKey.Generation) {
 			report(ReplaceKey, stored.ID, "stream")
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/outputs"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -286,7 +287,7 @@ func (a *admin) apply(now time.Time, actor string, c adminItem) {
 		return
 	}
 	before := a.state.clone()
-	for _, w := range module.Withdraw(now, a.modules.room(), target, outcast) {
+	for _, w := range outputs.Withdraw(now, a.modules.room(), target, outcast) {
 		a.state.put(w)
 	}
 	a.acts.committed(before, a.modules.base.Stored)

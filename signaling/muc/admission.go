@@ -9,6 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -100,7 +102,7 @@ func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
 	if a.cfg.Throttle != nil && !hasTicket && childText(x, nsMUC, "password") != "" {
 		applicant.Throttle = a.cfg.Throttle(join.now, o.jid)
 	}
-	if o.invited = module.IsGranted(join.now, a.state.values, module.GrantOf(x), o.user); o.invited {
+	if o.invited = questions.IsGranted(join.now, a.state.values, questions.GrantOf(x), o.user); o.invited {
 		o.setPassword(module.FieldPassword.Get(a.state.values))
 		applicant.Affiliation, applicant.Throttle = affMember, nil
 	}
@@ -173,7 +175,7 @@ func (a *Admission) checkAsLatecomer(o *occupant) (departure, bool) {
 	if d, out := a.state.expulsion(o); out {
 		return d, true
 	}
-	if a.cfg.isEncoder(o.jid) && o.jid != EncoderJID(a.cfg.Domain, module.StreamKey(a.state.values), o.nick) {
+	if a.cfg.isEncoder(o.jid) && o.jid != EncoderJID(a.cfg.Domain, webcast.StreamKey(a.state.values), o.nick) {
 		return departure{cause: Kicked}, true
 	}
 	applicant := a.applicant(o, false)
@@ -212,7 +214,7 @@ func (a *Admission) CheckJoin(now time.Time, from string, join *stanza.Element) 
 func (a *Admission) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
 	return Decide(rights, Meeting{
 		Open: true, Banned: a.IsBanned(a.UserOf(rights)),
-		Veto: func() *module.Refusal { return module.VetoViewer(a.cfg.Modules, a.modules.room(), secret, throttle) },
+		Veto: func() *module.Refusal { return webcast.VetoViewer(a.cfg.Modules, a.modules.room(), secret, throttle) },
 	})
 }
 

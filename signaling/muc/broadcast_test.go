@@ -5,17 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 const broadcastNotice = "message  json-message"
 
 func (f *fixture) askBroadcast(from, action string) {
 	f.t.Helper()
-	f.send(from, `<iq type="set" id="b" to="broadcast.meet.test"><broadcast xmlns="%s" action="%s"/></iq>`, module.NSBroadcast, action)
+	f.send(from, `<iq type="set" id="b" to="broadcast.meet.test"><broadcast xmlns="%s" action="%s"/></iq>`, webcast.Namespace, action)
 }
 
-func (f *fixture) isBroadcast() bool { return module.CurrentBroadcast(f.room.state.values).On }
+func (f *fixture) isBroadcast() bool { return webcast.Current(f.room.state.values).On }
 
 func TestJitsiClientsSeeABroadcastAsALiveStream(t *testing.T) {
 	f := newFixture(t, func(c *Config) { c.Domain = "meet.test" })

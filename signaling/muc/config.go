@@ -7,6 +7,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -16,12 +18,12 @@ type Config struct {
 	JID string
 	// Domain is the XMPP domain, below which modules have their addresses.
 	Domain string
-	// Modules are the features of the room. Nil: [module.All].
+	// Modules are the features of the room. Nil: [builtin.Modules].
 	Modules *module.List
 	// Settings are what the operator set for the modules.
 	Settings module.Settings
 	// Recorder is what this node offers for recordings.
-	Recorder module.Recorder
+	Recorder recording.Recorder
 	// NewSecret makes the keys of a broadcast. Nil means crypto/rand.
 	NewSecret func() string
 	// Focus is the real full JID that the focus occupant shows. Empty: the room has no focus.
@@ -74,7 +76,7 @@ type Limits struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Limits, c.Modules = c.Limits.withDefaults(), cmp.Or(c.Modules, module.All)
+	c.Limits, c.Modules = c.Limits.withDefaults(), cmp.Or(c.Modules, builtin.Modules)
 	if c.NewSecret == nil {
 		c.NewSecret = rand.Text
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/drawing"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/surfaces"
 )
 
 // sharesScreen reports whether an occupant of this room announces a screen share in its presence.
@@ -38,7 +39,7 @@ type Drawings struct{ modules *modules }
 func (r *Room) Drawings() Drawings { return Drawings{&r.modules} }
 
 // View returns the open surfaces, and who may draw on them.
-func (d Drawings) View() drawing.View { return module.DrawingView(d.modules.room()) }
+func (d Drawings) View() drawing.View { return surfaces.View(d.modules.room()) }
 
 // MayDraw returns the author of a local client's strokes, and why it may not make a request.
 func (d Drawings) MayDraw(jid string, request drawing.Request) (author string, _ *module.Refusal) {
@@ -50,6 +51,6 @@ func (d Drawings) MayDraw(jid string, request drawing.Request) (author string, _
 	case d.modules.roles.privileges(o).role == roleVisitor:
 		return "", noVoice()
 	default:
-		return o.id(), module.MayDraw(d.modules.room(), d.modules.occupant(o), request)
+		return o.id(), surfaces.MayDraw(d.modules.room(), d.modules.occupant(o), request)
 	}
 }

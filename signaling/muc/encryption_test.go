@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 const ourCheck, otherCheck = "AAAAAAAAAAAAAAAAAAAA_w", "BBBBBBBBBBBBBBBBBBBB-w"
@@ -160,7 +161,7 @@ func TestEncryptedMeetingIsNotRecorded(t *testing.T) {
 			t.Errorf("%s: %s", start, f.last[alice].Bytes())
 		}
 	}
-	if r := f.recording(module.File); r.ID != "" {
+	if r := f.recording(recording.File); r.ID != "" {
 		t.Errorf("the rule has started %+v", r)
 	}
 	f.send(alice, `<presence to="%s/%s">%s</presence>`, roomJID, nickOf(alice), proof(ourCheck))
@@ -168,9 +169,9 @@ func TestEncryptedMeetingIsNotRecorded(t *testing.T) {
 		t.Errorf("the moderator is offered to record: %s", raw)
 	}
 
-	f.turnOn(module.File) // as after a merge with a meeting in clear
+	f.turnOn(recording.File) // as after a merge with a meeting in clear
 	f.advance(time.Second)
-	if f.recording(module.File).IsActive() {
+	if f.recording(recording.File).IsActive() {
 		t.Error("the recording goes on")
 	}
 	if !Encrypts([]byte(proof(ourCheck))) || Encrypts([]byte("<nick>urn:atoll:e2ee</nick>")) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -82,7 +83,7 @@ func (a *admin) forgetAbsentMembers() (writes []room.Write) {
 // redeemGrant uses up the invitation on stage with which a client has just joined, if any.
 func (s *sequencer) redeemGrant(join request) {
 	if o := s.roster.jids[join.from]; o != nil && o.invited {
-		m, st := module.Redemption(s.cfg.Domain, module.GrantOf(join.Child(nsMUC, "x")))
+		m, st := questions.Redemption(s.cfg.Domain, questions.GrantOf(join.Child(nsMUC, "x")))
 		s.handleModule(m, request{Element: st, now: join.now, from: join.from, sender: o})
 	}
 }

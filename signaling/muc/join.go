@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/breakout"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -147,7 +148,7 @@ func (e *entrance) leave(req request) {
 	if status := childText(req.Element, nsClient, "status"); len(status) <= e.cfg.Limits.Reason { // XEP-0045 7.14
 		d.reason = strings.Clone(status)
 	}
-	if o.chatOnly || !module.HadBreakoutRooms(e.state.values) {
+	if o.chatOnly || !breakout.HadRooms(e.state.values) {
 		e.occupancy.remove(req.now, o, d)
 		return
 	}

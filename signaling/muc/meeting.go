@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/outputs"
 )
 
 // SetState replaces the room state with the values of all fields after a merge or a write; a missing field is not set.
@@ -81,5 +81,5 @@ func (r *Room) SetReopened() { r.entrance.createdHere, r.roles.deadline = true, 
 
 // Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted.
 func (r *Room) Inheritance(now time.Time) room.Values {
-	return module.Inheritance(r.cfg.Modules, now, r.modules.room(), r.roster.hasMedia())
+	return outputs.Inheritance(r.cfg.Modules, now, r.modules.room(), r.roster.hasMedia())
 }

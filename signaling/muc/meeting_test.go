@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 func TestSetMeetingTellsTheRefusedNothing(t *testing.T) {
@@ -51,8 +52,8 @@ func TestBotDoesNotKeepAMeetingGoing(t *testing.T) {
 	f := newFixture(t, withRecorder, withLogins(map[string]Rights{bob: {ChatOnly: true}}))
 	f.join(bob, alice)
 	f.jibri(alice, startFile)
-	f.turnOn(module.File)
-	if f.room.IsVacant() || !f.recording(module.File).IsActive() {
+	f.turnOn(recording.File)
+	if f.room.IsVacant() || !f.recording(recording.File).IsActive() {
 		t.Fatal("the first participant cannot record beside a bot")
 	}
 	f.take(f.room.Remove(f.now, alice, ByItself))
@@ -62,7 +63,7 @@ func TestBotDoesNotKeepAMeetingGoing(t *testing.T) {
 	f.take(f.room.SetMeeting(f.now, f.room.Inheritance(f.now), true))
 	f.join(carol, alice)
 	f.wantPresent("bbbbbbbb none/participant, cccccccc owner/moderator, aaaaaaaa none/participant")
-	if got := f.recording(module.File); got.ID != "" {
+	if got := f.recording(recording.File); got.ID != "" {
 		t.Errorf("the next meeting has the recording %+v", got)
 	}
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/breakout"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -97,7 +99,7 @@ func (ms *modules) notifyChanges(before room.Values) {
 			ms.out.emit(LinksRevoked{holder})
 		}
 	}
-	if slices.ContainsFunc(changed, module.ChangesRoomList) {
+	if slices.ContainsFunc(changed, breakout.ChangesRoomList) {
 		ms.roster.version++
 	}
 	reconfigured := false
@@ -216,8 +218,8 @@ func (r *Room) Update(update module.Update) []Effect {
 
 // MayBeRecorded reports whether this node offers recordings or live streams, or the room has had one.
 func (r *Room) MayBeRecorded() bool {
-	return slices.ContainsFunc(module.RecordingModes[:], func(mode module.RecordingMode) bool {
-		return r.cfg.Recorder.Offers(mode) || r.state.values[module.FieldRecording.Of(string(mode)).Key] != ""
+	return slices.ContainsFunc(recording.Modes[:], func(mode recording.Mode) bool {
+		return r.cfg.Recorder.Offers(mode) || r.state.values[recording.Field.Of(string(mode)).Key] != ""
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/breakout"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -95,7 +96,7 @@ func (a *Admission) RefuseVisit(jid string, join *stanza.Element, place string) 
 	if !o.isLocal() {
 		return nil
 	}
-	refusal, m, redirect := module.RefuseVisit(a.modules.room(), a.modules.occupant(o), place)
+	refusal, m, redirect := breakout.RefuseVisit(a.modules.room(), a.modules.occupant(o), place)
 	if refusal == nil {
 		return nil
 	}
@@ -105,11 +106,11 @@ func (a *Admission) RefuseVisit(jid string, join *stanza.Element, place string) 
 
 // RulesForGroups returns what the meeting's breakout rooms inherit from this room.
 func (r *Room) RulesForGroups() room.Values {
-	return module.RulesForGroups(r.cfg.Modules, r.state.values)
+	return breakout.Rules(r.cfg.Modules, r.state.values)
 }
 
 // Inherit tells a breakout room the rules of the main room, and applies their changes if this node is the sequencer.
 func (r *Room) Inherit(now time.Time, rules room.Values) []Effect {
 	r.modules.change().MainRules = rules
-	return r.Write(now, module.Inherit(r.cfg.Modules, r.modules.room())...)
+	return r.Write(now, breakout.Inherit(r.cfg.Modules, r.modules.room())...)
 }

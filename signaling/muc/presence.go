@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -41,7 +42,7 @@ func (a *announcer) sendOwn(o *occupant, id string, codes ...string) {
 	v, inner := a.cfg.envelope("presence", "", o.nick), a.payload(o, append(codes, "110")...)
 	v.ID = id
 	view, who := a.modules.room(), a.modules.occupant(o)
-	if e := view.Permissions(who, module.RecordingPermissions(view, who)...); e != nil {
+	if e := view.Permissions(who, recording.Permissions(view, who)...); e != nil {
 		inner = e.Append(inner)
 	}
 	a.out.send(o, v, inner)

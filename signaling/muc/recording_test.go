@@ -9,6 +9,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
+	"github.com/atoll-mesh/atoll/signaling/module/outputs"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -23,9 +26,9 @@ const (
 
 func withRecorder(c *Config) {
 	c.Domain = "meet.test"
-	c.Recorder = module.Recorder{
-		Link: func(now time.Time, id, _ string) module.RecordingLink {
-			return module.RecordingLink{Token: "token-" + id, URL: "https://meet.test/#token-" + id, Expires: now.Add(time.Hour)}
+	c.Recorder = recording.Recorder{
+		Link: func(now time.Time, id, _ string) recording.Link {
+			return recording.Link{Token: "token-" + id, URL: "https://meet.test/#token-" + id, Expires: now.Add(time.Hour)}
 		},
 		CheckStream: func(id string) error {
 			if id != "secret-key" {
@@ -41,19 +44,19 @@ func (f *fixture) jibri(from, attrs string) {
 	f.send(from, `<iq type="set" id="j" to="%s/focus"><jibri xmlns="%s" %s/></iq>`, roomJID, nsJibri, attrs)
 }
 
-func (f *fixture) recording(mode module.RecordingMode) module.Recording {
-	return module.CurrentRecording(f.room.state.values, mode)
+func (f *fixture) recording(mode recording.Mode) recording.Session {
+	return recording.Current(f.room.state.values, mode)
 }
 
 // turnOn does what the conference does when it has found the nodes.
-func (f *fixture) turnOn(mode module.RecordingMode) {
+func (f *fixture) turnOn(mode recording.Mode) {
 	r := f.recording(mode)
-	r.Status, r.Began, r.Nodes = module.RecordingOn, true, "a b"
+	r.Status, r.Began, r.Nodes = recording.On, true, "a b"
 	f.clear()
-	f.take(f.room.Write(f.now, module.FieldRecording.Of(string(mode)).Set(r)))
+	f.take(f.room.Write(f.now, recording.Field.Of(string(mode)).Set(r)))
 }
 
-func (f *fixture) hiddenOccupant(mode module.RecordingMode) string {
+func (f *fixture) hiddenOccupant(mode recording.Mode) string {
 	return "presence recorder-" + string(mode) + " none/participant session_id=" + f.recording(mode).ID + " mode=" + string(mode) +
 		" jitsi_participant_codecList=vp8 jitsi_participant_codecType=vp8"
 }
@@ -73,18 +76,18 @@ func TestRecordingFromStartToStop(t *testing.T) {
 	f.want(alice, "iq focus result #j jibri", focusStatus)
 	f.wantStatus(bob, "file pending aaaaaaaa")
 
-	f.turnOn(module.File)
-	f.want(alice, f.hiddenOccupant(module.File), focusStatus, linkNotice)
-	f.want(bob, f.hiddenOccupant(module.File), focusStatus)
+	f.turnOn(recording.File)
+	f.want(alice, f.hiddenOccupant(recording.File), focusStatus, linkNotice)
+	f.want(bob, f.hiddenOccupant(recording.File), focusStatus)
 	f.wantStatus(bob, "file on aaaaaaaa")
-	if link := f.last[alice].Child("*", "json-message").Text; !strings.Contains(link, `"token":"token-`+f.recording(module.File).ID) {
+	if link := f.last[alice].Child("*", "json-message").Text; !strings.Contains(link, `"token":"token-`+f.recording(recording.File).ID) {
 		t.Errorf("the link is %s", link)
 	}
 
 	f.enter(carol, nickOf(carol), "", "")
 	burst := f.inbox[carol]
 	own := slices.IndexFunc(burst, func(s string) bool { return strings.Contains(s, " 110") })
-	if !slices.Contains(burst[:own], focusStatus) || !slices.Contains(burst[:own], f.hiddenOccupant(module.File)) || slices.Contains(burst, linkNotice) {
+	if !slices.Contains(burst[:own], focusStatus) || !slices.Contains(burst[:own], f.hiddenOccupant(recording.File)) || slices.Contains(burst, linkNotice) {
 		t.Errorf("a latecomer got %q", burst)
 	}
 
@@ -142,14 +145,14 @@ func TestFileAndStreamAtOnce(t *testing.T) {
 	f.join(alice, bob)
 	f.jibri(alice, startFile)
 	f.jibri(alice, startStream)
-	f.turnOn(module.Stream)
-	f.want(alice, f.hiddenOccupant(module.Stream), focusStatus)
+	f.turnOn(recording.Stream)
+	f.want(alice, f.hiddenOccupant(recording.Stream), focusStatus)
 	if raw := string(f.last[bob].Bytes()); strings.Contains(raw, "secret-key") {
 		t.Errorf("the stream key is in %s", raw)
 	}
 	f.jibri(alice, `action="stop" recording_mode="stream"`)
-	if stream := f.recording(module.Stream); stream.IsActive() || stream.StreamID != "" || !f.recording(module.File).IsActive() {
-		t.Errorf("stream %+v, file %+v", stream, f.recording(module.File))
+	if stream := f.recording(recording.Stream); stream.IsActive() || stream.StreamID != "" || !f.recording(recording.File).IsActive() {
+		t.Errorf("stream %+v, file %+v", stream, f.recording(recording.File))
 	}
 }
 
@@ -180,12 +183,12 @@ func TestRecordRightOverridesTheRole(t *testing.T) {
 
 	f.room.SetSequencer(true)
 	f.jibri(bob, startFile)
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	if slices.Contains(f.inbox[alice], linkNotice) || !slices.Contains(f.inbox[bob], linkNotice) {
 		t.Errorf("alice got %q, bob %q", f.inbox[alice], f.inbox[bob])
 	}
 	f.jibri(alice, `action="stop"`)
-	if f.recording(module.File).IsActive() {
+	if f.recording(recording.File).IsActive() {
 		t.Error("a moderator could not stop the recording")
 	}
 }
@@ -236,7 +239,7 @@ func TestJoinerLearnsTheElapsedTimeWithoutPauses(t *testing.T) {
 	f := newFixture(t, withRecorder)
 	f.join(alice)
 	f.jibri(alice, startFile)
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	for _, action := range []string{"pause", "resume", "pause"} {
 		f.now = f.now.Add(time.Minute)
 		f.jibri(alice, `recording_mode="file" action="`+action+`"`)
@@ -263,24 +266,24 @@ func TestRuleRecordsEachMeetingOnce(t *testing.T) {
 	f.want(alice) // another node may have opened the room at the same moment
 	f.take(f.room.Tick(f.now))
 	f.wantStatus(alice, "file pending")
-	first := f.recording(module.File).ID
+	first := f.recording(recording.File).ID
 
 	f.jibri(alice, `action="stop"`)
 	f.now = f.now.Add(time.Minute)
 	f.take(f.room.Tick(f.now))
-	if f.recording(module.File).IsActive() {
+	if f.recording(recording.File).IsActive() {
 		t.Fatal("the rule has undone a moderator's stop")
 	}
 
 	f.jibri(alice, startFile)
 	f.now = f.now.Add(time.Minute)
 	f.take(f.room.Write(f.now, room.FieldDestroyed.Set(room.Destruction{At: room.At(f.now)})))
-	if f.recording(module.File).IsActive() {
+	if f.recording(recording.File).IsActive() {
 		t.Fatal("the recording has outlived its meeting")
 	}
 	f.now = f.now.Add(time.Minute)
 	f.take(f.room.Tick(f.now))
-	if next := f.recording(module.File); !next.IsActive() || next.ID == first {
+	if next := f.recording(recording.File); !next.IsActive() || next.ID == first {
 		t.Errorf("the next meeting has %+v", next)
 	}
 }
@@ -294,11 +297,11 @@ func TestStopWithoutModeNeedsTheRightToAllThatRuns(t *testing.T) {
 	f.join(alice, bob, carol)
 	f.jibri(carol, startStream)
 	f.jibri(bob, `action="stop"`)
-	if !f.recording(module.Stream).IsActive() {
+	if !f.recording(recording.Stream).IsActive() {
 		t.Fatal("the right to record has stopped a stream")
 	}
 	f.jibri(carol, `action="stop"`)
-	if f.recording(module.Stream).IsActive() {
+	if f.recording(recording.Stream).IsActive() {
 		t.Error("the right to stream has not stopped the stream")
 	}
 }
@@ -336,7 +339,7 @@ func TestRequiredRecording(t *testing.T) {
 	f.join(alice, bob)
 	pass(2 * time.Second)
 	wantHeard("before the recording", false)
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	wantHeard("during the recording", true)
 
 	f.room.cfg.Settings = nil // as at a sequencer that lacks the setting
@@ -348,14 +351,14 @@ func TestRequiredRecording(t *testing.T) {
 	}
 	wantHeard("after the end of a stream", true)
 
-	f.take(f.room.Write(f.now, module.FieldRecording.Of("file").Set(f.recording(module.File).Ended(f.now, "", "error"))))
+	f.take(f.room.Write(f.now, recording.Field.Of("file").Set(f.recording(recording.File).Ended(f.now, "", "error"))))
 	wantHeard("after a failure", false)
 	for _, retried := range []bool{false, true} {
-		if pass(10 * time.Second); f.recording(module.File).IsActive() != retried {
-			t.Errorf("want retried %t, got %+v", retried, f.recording(module.File))
+		if pass(10 * time.Second); f.recording(recording.File).IsActive() != retried {
+			t.Errorf("want retried %t, got %+v", retried, f.recording(recording.File))
 		}
 	}
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	wantHeard("after the retry", true)
 
 	if f.send(bob, jitsiEncryption, roomJID, nickOf(bob)); count[SendersChanged](f.other) == 0 {
@@ -373,13 +376,13 @@ func TestRecordingIsPausedAndResumed(t *testing.T) {
 	f := newFixture(t, withRecorder)
 	f.join(alice, bob)
 	f.jibri(alice, startFile)
-	f.turnOn(module.File)
-	running, hidden := module.OutputSum(f.room.state.values), f.hiddenOccupant(module.File)
+	f.turnOn(recording.File)
+	running, hidden := outputs.Sum(f.room.state.values), f.hiddenOccupant(recording.File)
 	const away = " show=away status=The recording is paused."
 
 	f.jibri(alice, pauseFile)
 	f.want(bob, hidden+away, focusStatus, "message room json-message")
-	if !module.IsPaused(f.room.state.values) || module.OutputSum(f.room.state.values) == running {
+	if !recording.IsPaused(f.room.state.values) || outputs.Sum(f.room.state.values) == running {
 		t.Error("it is not paused, or a ticket from before would pass for a current one")
 	}
 	f.jibri(alice, pauseFile)
@@ -389,7 +392,7 @@ func TestRecordingIsPausedAndResumed(t *testing.T) {
 	if !slices.Contains(f.inbox[carol], hidden+away) {
 		t.Errorf("a latecomer got %q", f.inbox[carol])
 	}
-	if next := module.Inheritance(module.All, f.now, module.Room{State: f.room.state.values}, true); !module.IsPaused(next) {
+	if next := outputs.Inheritance(builtin.Modules, f.now, module.Room{State: f.room.state.values}, true); !recording.IsPaused(next) {
 		t.Error("the meeting that an encoder continues is recorded")
 	}
 
@@ -399,7 +402,7 @@ func TestRecordingIsPausedAndResumed(t *testing.T) {
 	f.jibri(alice, pauseFile)
 	f.jibri(alice, `action="stop"`)
 	f.jibri(alice, startFile)
-	if module.IsPaused(f.room.state.values) {
+	if recording.IsPaused(f.room.state.values) {
 		t.Error("the next recording begins paused")
 	}
 }
@@ -416,7 +419,7 @@ func TestPauseRefusals(t *testing.T) {
 	refuse(alice, resumeFile, "item-not-found")
 	f.jibri(alice, startFile)
 	refuse(alice, pauseFile, "unexpected-request")
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	refuse(bob, pauseFile, "not-allowed")
 	refuse(bob, resumeFile, "not-allowed")
 	refuse(alice, `action="pause" recording_mode="stream"`, "bad-request")
@@ -432,12 +435,12 @@ func TestObligationEndsAPause(t *testing.T) {
 	f := newFixture(t, withRecorder)
 	f.join(alice, bob)
 	f.jibri(alice, startFile)
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	f.jibri(alice, pauseFile)
 	f.take(f.room.Reconfigure(f.now, module.Settings{"record-required": "*"}, f.room.cfg.Recorder))
 	f.now = f.now.Add(2 * time.Second)
 	f.take(f.room.Tick(f.now))
-	if module.IsPaused(f.room.state.values) {
+	if recording.IsPaused(f.room.state.values) {
 		t.Error("a required recording stays paused")
 	}
 	f.jibri(alice, pauseFile)

@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 // withUsers makes hosts of those who have logged in. bob and carol are two devices of one user, and mallory is a guest.
@@ -15,7 +16,7 @@ func withUsers() (map[string]string, func(*Config)) {
 	users := map[string]string{alice: "ann", bob: "ben", carol: "ben"}
 	return users, func(c *Config) {
 		withRecorder(c)
-		c.Recorder.Link = func(_ time.Time, _, holder string) module.RecordingLink { return module.RecordingLink{Token: holder} }
+		c.Recorder.Link = func(_ time.Time, _, holder string) recording.Link { return recording.Link{Token: holder} }
 		c.Rights = func(jid string) (Rights, bool) {
 			return Rights{Open: true, Enter: true, Host: users[jid] != "", Follower: users[jid] == "", User: users[jid]}, true
 		}
@@ -39,7 +40,7 @@ func (f *fixture) wantInside(when, jid string, want bool) {
 }
 
 func (f *fixture) createKeys() {
-	f.send(alice, `<message to="broadcast.meet.test"><broadcast xmlns="%s" action="create-keys"/></message>`, module.NSBroadcast)
+	f.send(alice, `<message to="broadcast.meet.test"><broadcast xmlns="%s" action="create-keys"/></message>`, webcast.Namespace)
 }
 
 func TestBanFollowsTheUser(t *testing.T) {
@@ -101,7 +102,7 @@ func TestRemovalReplacesTheKeysThatWereKnown(t *testing.T) {
 			f.room.roster.departed, f.room.sequencer.noted = nil, notedKeys{} // as at a new sequencer
 			f.administer(c.actor, c.target, removal)
 			f.wantInside(c.name, c.actor, true)
-			stream, viewer := module.StreamKey(before) != module.StreamKey(f.room.state.values), module.ViewerKey(before) != module.ViewerKey(f.room.state.values)
+			stream, viewer := webcast.StreamKey(before) != webcast.StreamKey(f.room.state.values), webcast.ViewerKey(before) != webcast.ViewerKey(f.room.state.values)
 			if stream != c.replaced || viewer != c.replaced {
 				t.Errorf("%s for %s replaces the stream key: %t, the viewer key: %t", removal, c.name, stream, viewer)
 			}
@@ -114,7 +115,7 @@ func TestRemovalRevokesOnlyThatPersonsLinks(t *testing.T) {
 	f := newFixture(t, login)
 	f.join(alice, bob)
 	f.jibri(alice, startFile)
-	f.turnOn(module.File)
+	f.turnOn(recording.File)
 	var revoked []string
 	isRevoked := func(link string) bool {
 		return slices.ContainsFunc(revoked, func(holder string) bool { return strings.Contains(link, holder) })

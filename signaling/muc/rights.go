@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -102,8 +103,8 @@ func (l *logins) userOf(rights Rights) string {
 	return rights.User
 }
 
-func (l *logins) recordRight(jid string, mode module.RecordingMode) *bool {
-	if mode == module.Stream {
+func (l *logins) recordRight(jid string, mode recording.Mode) *bool {
+	if mode == recording.Stream {
 		return l.rights(jid).Stream
 	}
 	return l.rights(jid).Record

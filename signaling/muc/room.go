@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // Room is one room. It is not safe for concurrent use.
@@ -53,9 +54,9 @@ func New(config Config) *Room {
 		Occupants: modules.occupants, KeyHolders: modules.keyHolders, Roles: modules.eachRole, SharesScreen: modules.sharesScreen,
 		Attendees: r.attendance.list, Message: r.history.lookUp, Inputs: module.Inputs{},
 	}
-	module.InputRecorder.Set(modules.base, cfg.Recorder)
-	module.InputRight.Set(modules.base, r.logins.recordRight)
-	module.InputLinkGiven.Set(modules.base, func(id, holder, nick string) {
+	recording.InputRecorder.Set(modules.base, cfg.Recorder)
+	recording.InputRight.Set(modules.base, r.logins.recordRight)
+	recording.InputLinkGiven.Set(modules.base, func(id, holder, nick string) {
 		r.acts.emit(Act{Deed: GiveLink, Subject: id, Detail: holder}, nil, roster.nicks[nick])
 	})
 	r.admission = Admission{cfg, state, roster, roles, &r.logins, modules}

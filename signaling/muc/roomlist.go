@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/breakout"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -18,7 +19,7 @@ const (
 	moderatorHeadStart = 5 * time.Second
 )
 
-// roomList sends the local occupants the [module.RoomList] of each version of the roster.
+// roomList sends the local occupants the [breakout.RoomList] of each version of the roster.
 type roomList struct {
 	state   *state
 	roster  *roster
@@ -36,7 +37,7 @@ type listed struct {
 }
 
 func (l *roomList) next() time.Time {
-	if l.served != l.roster.version && module.HadBreakoutRooms(l.state.values) {
+	if l.served != l.roster.version && breakout.HadRooms(l.state.values) {
 		return cmp.Or(l.nextRound, module.Immediately)
 	}
 	return time.Time{}
@@ -65,7 +66,7 @@ func (l *roomList) send(now time.Time) {
 		return o.listed.sentAt
 	}
 	slices.SortStableFunc(waiting, func(a, b *occupant) int { return turn(a).Compare(turn(b)) })
-	from, rooms := module.RoomList(now, l.modules.room())
+	from, rooms := breakout.RoomList(now, l.modules.room())
 	message := stanza.Envelope{Name: "message", From: from}.Append(nil, rooms.Bytes())
 	for _, o := range waiting[:min(len(waiting), 1+listBytesPerRound/len(message))] {
 		o.listed = listed{l.roster.version, now}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 )
 
 const keyRoomSize = "roomsize"
@@ -36,7 +37,7 @@ func TestRoomSizeBecomesRoomState(t *testing.T) {
 		"default, stored": {"500", "4", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, limitedTo(c.setting), func(c *Config) { c.Modules = module.NewList(*module.All.Owner(keyRoomSize)) })
+			f := newFixture(t, limitedTo(c.setting), func(c *Config) { c.Modules = module.NewList(*builtin.Modules.Owner(keyRoomSize)) })
 			f.join(alice)
 			f.setState(keyRoomSize, c.stored)
 			f.take(f.room.Tick(f.now))

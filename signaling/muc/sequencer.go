@@ -7,6 +7,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/outputs"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 // moduleRetryInterval is the pause before a module's timer runs again although its time has not moved, for example
@@ -152,16 +155,16 @@ func (s *sequencer) expel(now time.Time, all ...module.Expulsion) {
 // replaceStreamKey follows the kick of an encoder, which would otherwise reconnect by itself.
 func (s *sequencer) replaceStreamKey(now time.Time) {
 	if !s.encoderKickedAt.IsZero() && s.state.isSequencer && len(s.roster.order) > 0 {
-		s.commit(now, module.ReplaceStreamKey(now, s.modules.room()))
+		s.commit(now, webcast.ReplaceStreamKey(now, s.modules.room()))
 	}
 	s.encoderKickedAt = time.Time{}
 }
 
 // noteKeyHolders writes down who has been sent the keys of the broadcast.
 func (s *sequencer) noteKeyHolders() {
-	if current := (notedKeys{module.KeysVersion(s.state.values), s.roster.version}); s.state.isSequencer && current.key != "" && current != s.noted {
+	if current := (notedKeys{outputs.KeysVersion(s.state.values), s.roster.version}); s.state.isSequencer && current.key != "" && current != s.noted {
 		s.noted = current
-		for _, w := range module.NoteKeyHolders(s.modules.room()) {
+		for _, w := range outputs.NoteKeyHolders(s.modules.room()) {
 			s.state.put(w)
 		}
 	}
@@ -209,16 +212,16 @@ func (s *sequencer) tickModules(now time.Time) {
 }
 
 // reconfigure applies the operator's new settings.
-func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorder module.Recorder) {
+func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorder recording.Recorder) {
 	before, offered := s.cfg.Settings, s.cfg.Recorder
 	s.cfg.Settings, s.cfg.Recorder = settings, recorder
-	module.InputRecorder.Set(s.modules.base, recorder)
+	recording.InputRecorder.Set(s.modules.base, recorder)
 	for m := range s.cfg.Modules.Each {
 		if m.SettingsChanged != nil && s.state.isSequencer {
 			s.commit(now, m.SettingsChanged(s.modules.room(), before))
 		}
 	}
-	if slices.ContainsFunc(module.RecordingModes[:], func(mode module.RecordingMode) bool { return offered.Offers(mode) != recorder.Offers(mode) }) {
+	if slices.ContainsFunc(recording.Modes[:], func(mode recording.Mode) bool { return offered.Offers(mode) != recorder.Offers(mode) }) {
 		for _, o := range s.roster.local {
 			if !o.isAway() {
 				s.announcer.sendOwn(o, "")
@@ -229,7 +232,7 @@ func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorde
 }
 
 // Reconfigure replaces the operator's settings and what the node offers to record.
-func (r *Room) Reconfigure(now time.Time, settings module.Settings, recorder module.Recorder) []Effect {
+func (r *Room) Reconfigure(now time.Time, settings module.Settings, recorder recording.Recorder) []Effect {
 	r.sequencer.reconfigure(now, settings, recorder)
 	return r.finish()
 }

@@ -29,7 +29,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/opus"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
@@ -82,7 +82,7 @@ type meeting struct {
 	isLinkDown    bool
 	announcements []wire.SpeechServer
 	transcript    []caption.Caption
-	status        module.Captioning // as ann was last told
+	status        captions.Coverage // as ann was last told
 
 	response          atomic.Int32 // the speech server's status; it hangs at 0
 	requests, hanging atomic.Int32
@@ -159,12 +159,12 @@ func (m *meeting) ApplyMUC(_ time.Time, effects []muc.Effect) {
 			m.write(e.Fields...)
 		case muc.Deliver:
 			var status struct {
-				module.Captioning
+				captions.Coverage
 				Type string
 			}
 			message := must(stanza.Parse(e.Stanza, stanza.Limits{})).Child("*", "json-message")
 			if message != nil && json.Unmarshal([]byte(message.Text), &status) == nil && status.Type == "captions" {
-				m.status = status.Captioning
+				m.status = status.Coverage
 			}
 		}
 	}
@@ -201,7 +201,7 @@ func (m *meeting) start(ids ...room.EndpointID) {
 	for _, id := range ids {
 		m.put(id, "")
 	}
-	m.write(module.FieldCaptions.Set(module.Captions{On: true, Since: time.Now().UnixMilli(), Language: "fr"}))
+	m.write(captions.Field.Set(captions.Switch{On: true, Since: time.Now().UnixMilli(), Language: "fr"}))
 	m.Tick(time.Now())
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 )
 
 func TestACaptionFollowsThePauseAndTheJitterDelay(t *testing.T) {
@@ -115,7 +115,7 @@ func TestAnInterimCaptionIsReplacedOrWithdrawn(t *testing.T) {
 			m.start(ann)
 			m.run(1800*ms, ann)
 			m.run(silence)
-			m.write(module.StopCaptions(m.Replica, "")...)
+			m.write(captions.Stop(m.Replica, "")...)
 			m.wantCaptions("a 0s-1.4s: in en (interim)", want)
 		})
 	}

@@ -28,6 +28,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -69,7 +71,7 @@ type Transcriber struct {
 	listener listener
 	servers  servers
 
-	captions   module.Captions
+	captions   captions.Switch
 	isRecorded bool
 	section    int
 	// The notice was sent to those who were here when this node learnt of the start.
@@ -110,8 +112,8 @@ func (t *Transcriber) HandleServer(now time.Time, from identity.Name, f wire.Spe
 
 func (t *Transcriber) StateChanged(now time.Time, _ []string) {
 	before, section := t.captions, t.section
-	t.captions = module.CurrentCaptions(t.Replica)
-	isRecorded := module.CurrentRecording(t.Replica, module.File).Status == module.RecordingOn && !module.IsPaused(t.Replica)
+	t.captions = captions.Current(t.Replica)
+	isRecorded := recording.Current(t.Replica, recording.File).Status == recording.On && !recording.IsPaused(t.Replica)
 	if isRecorded != t.isRecorded {
 		t.isRecorded = isRecorded
 		t.section++
@@ -151,7 +153,7 @@ func (t *Transcriber) Tick(now time.Time) {
 	t.servers.tick(now, own, own.Named || t.captions.On)
 	if !t.captions.On || t.isStopped {
 		t.listener.stop(now)
-		t.Effects.ApplyMUC(now, t.MUC.Update(module.SetCaptioning(module.Captioning{Available: t.servers.hasAny()})))
+		t.Effects.ApplyMUC(now, t.MUC.Update(captions.SetCoverage(captions.Coverage{Available: t.servers.hasAny()})))
 		return
 	}
 	current := inputs{t.Replica.Version(), t.RemoteVersion, t.StateVersion, t.servers.version}
@@ -197,7 +199,7 @@ func (t *Transcriber) survey(now time.Time) {
 			isEncrypted = isEncrypted || o.Moderator() // in Jitsi's clients, a moderator turns it on for all
 			t.listener.discard(now, func(mic *microphone) bool { return mic.source.Endpoint() == m.Endpoint })
 		}
-		isHeard := (reason == "" || reason == module.OmittedServerFailing) && t.Roster.IsLocal(m.Endpoint) && t.isTold(m.Endpoint)
+		isHeard := (reason == "" || reason == captions.OmittedServerFailing) && t.Roster.IsLocal(m.Endpoint) && t.isTold(m.Endpoint)
 		speaks := false
 		for _, s := range m.Sources {
 			if s.Name.Kind() != room.Audio {
@@ -219,9 +221,9 @@ func (t *Transcriber) survey(now time.Time) {
 		t.listener.follow(now, t.client, voices, others)
 	}
 	if isEncrypted && t.Replica.MayWrite() {
-		t.Effects.ApplyMUC(now, t.MUC.Write(now, module.StopCaptions(t.Replica, "")...))
+		t.Effects.ApplyMUC(now, t.MUC.Write(now, captions.Stop(t.Replica, "")...))
 	}
-	t.Effects.ApplyMUC(now, t.MUC.Update(module.SetCaptioning(module.Captioning{Available: t.servers.hasAny(), Omissions: omissions})))
+	t.Effects.ApplyMUC(now, t.MUC.Update(captions.SetCoverage(captions.Coverage{Available: t.servers.hasAny(), Omissions: omissions})))
 }
 
 // omissionOf returns why an occupant is not captioned, or "". That is not known of a dead node.
@@ -235,12 +237,12 @@ func (t *Transcriber) omissionOf(m room.Member) module.OmissionReason {
 		return module.OmittedEncryption
 	case !isKnown:
 		return ""
-	case bytes.Contains(m.Presence, webClient) && !bytes.Contains(m.Presence, []byte(module.NSCaptions)):
-		return module.OmittedOldPage
+	case bytes.Contains(m.Presence, webClient) && !bytes.Contains(m.Presence, []byte(captions.Namespace)):
+		return captions.OmittedOldPage
 	case !server.Named:
-		return module.OmittedNoServer
+		return captions.OmittedNoServer
 	case server.Failing:
-		return module.OmittedServerFailing
+		return captions.OmittedServerFailing
 	}
 	return ""
 }
@@ -256,7 +258,7 @@ func (t *Transcriber) isTold(id room.EndpointID) bool {
 
 func (t *Transcriber) languageOf(m room.Member) string {
 	if i := bytes.Index(m.Presence, languageElement); i >= 0 {
-		if found := languageProperty.FindSubmatch(m.Presence[i:]); found != nil && module.IsLanguageTag(string(found[1])) {
+		if found := languageProperty.FindSubmatch(m.Presence[i:]); found != nil && captions.IsLanguageTag(string(found[1])) {
 			return string(found[1])
 		}
 	}

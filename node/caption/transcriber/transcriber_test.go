@@ -10,6 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 const (
@@ -23,14 +25,14 @@ func speaking(language string) string {
 
 func TestNoCaptionSpansAChangeOfTheRecording(t *testing.T) {
 	inMeeting(t, func(m *meeting) {
-		recording := module.FieldRecording.Of(string(module.File))
+		file := recording.Field.Of(string(recording.File))
 		m.start(ann)
 		for _, w := range []room.Write{
-			recording.Set(module.Recording{ID: "1", Status: module.RecordingPending}), // nothing is recorded yet
-			recording.Set(module.Recording{ID: "1", Status: module.RecordingOn}),
+			file.Set(recording.Session{ID: "1", Status: recording.Pending}), // nothing is recorded yet
+			file.Set(recording.Session{ID: "1", Status: recording.On}),
 			{Key: "recordingpause", Value: `{"id":"1","paused":true}`},
 			{Key: "recordingpause", Value: `{"id":"1"}`},
-			recording.Set(module.Recording{ID: "1", Status: module.RecordingOff}),
+			file.Set(recording.Session{ID: "1", Status: recording.Off}),
 		} {
 			m.run(400*ms, ann)
 			m.write(w)
@@ -59,16 +61,16 @@ func TestWhoIsListenedToAndWhoIsReported(t *testing.T) {
 	}{
 		"another client":       {speakers: 1},
 		"current page":         {presence: oldPage + `<captions xmlns="urn:atoll:captions"/>`, speakers: 1},
-		"old page":             {presence: oldPage, reason: module.OmittedOldPage},
+		"old page":             {presence: oldPage, reason: captions.OmittedOldPage},
 		"encrypted":            {presence: encrypting, reason: module.OmittedEncryption},
 		"away":                 {change: func(m *meeting) { m.away = bob }},
 		"away with old page":   {presence: oldPage, change: func(m *meeting) { m.away = bob }},
 		"interpreter":          {change: func(m *meeting) { m.SFU.SetAside(time.Now(), []room.EndpointID{bob}) }},
-		"no server":            {change: func(m *meeting) { m.cfg.Speech.Close() }, reason: module.OmittedNoServer},
-		"server out of region": {change: func(m *meeting) { m.isBound = true }, reason: module.OmittedNoServer},
+		"no server":            {change: func(m *meeting) { m.cfg.Speech.Close() }, reason: captions.OmittedNoServer},
+		"server out of region": {change: func(m *meeting) { m.isBound = true }, reason: captions.OmittedNoServer},
 		"peer with a server":   {change: remote(wire.SpeechServer{Named: true})},
-		"peer without one":     {change: remote(wire.SpeechServer{}), reason: module.OmittedNoServer},
-		"peer's server fails":  {change: remote(wire.SpeechServer{Named: true, Failing: true}), reason: module.OmittedServerFailing},
+		"peer without one":     {change: remote(wire.SpeechServer{}), reason: captions.OmittedNoServer},
+		"peer's server fails":  {change: remote(wire.SpeechServer{Named: true, Failing: true}), reason: captions.OmittedServerFailing},
 		"silent peer":          {change: remote()},
 		"server in region": {speakers: 1, change: func(m *meeting) {
 			m.isBound = true
@@ -102,7 +104,7 @@ func TestOmittedMicrophonesAreNotReceived(t *testing.T) {
 		m.run(100 * ms)
 		m.wantSpeakers(1)
 		who := []module.Omitted{{Nick: string(bob), Name: "b"}, {Nick: "cccccccc", Name: "c"}}
-		m.check("omissions", m.status.Omissions, []module.Omission{{Reason: module.OmittedOldPage, Who: who}})
+		m.check("omissions", m.status.Omissions, []module.Omission{{Reason: captions.OmittedOldPage, Who: who}})
 		m.check("excluded", m.listener.excluded, []room.SourceName{"bbbbbbbb-a0", "cccccccc-a0"})
 	})
 }
@@ -115,12 +117,12 @@ func TestAConnectionMustOutliveTheNoticeByTwoSeconds(t *testing.T) {
 		speakers  int64
 	}{{true, 3000 * ms, 0}, {true, 3001 * ms, 1}, {false, 2000 * ms, 0}, {false, 2001 * ms, 1}} {
 		inMeeting(t, func(m *meeting) {
-			m.write(module.FieldCaptions.Set(module.Captions{On: true, Since: 1}))
+			m.write(captions.Field.Set(captions.Switch{On: true, Since: 1}))
 			time.Sleep(time.Second)
 			if c.wasHere {
 				m.put(ann, "")
 			}
-			m.write(module.FieldCaptions.Set(module.Captions{On: true, Since: m.began.UnixMilli()}))
+			m.write(captions.Field.Set(captions.Switch{On: true, Since: m.began.UnixMilli()}))
 			time.Sleep(3 * time.Second)
 			m.put(ann, "")
 			m.StateChanged(time.Now(), nil)
@@ -183,7 +185,7 @@ func TestSpeechIsDiscardedWithItsRequest(t *testing.T) {
 		speakers int64
 		isOn     bool
 	}{
-		"switched off":         {func(m *meeting) { m.write(module.StopCaptions(m.Replica, "")...) }, 0, false},
+		"switched off":         {func(m *meeting) { m.write(captions.Stop(m.Replica, "")...) }, 0, false},
 		"started anew":         {func(m *meeting) { m.start() }, 2, true},
 		"the speaker encrypts": {func(m *meeting) { m.put(bob, encrypting) }, 1, true},
 		"a moderator encrypts": {func(m *meeting) { m.put(ann, encrypting) }, 0, false},
@@ -213,7 +215,7 @@ func TestSpeechIsDiscardedWithItsRequest(t *testing.T) {
 				m.wantCaptions()
 				m.check("holding", m.IsHolding(), c.speakers > 0)
 				m.check("receiving", len(m.Receivers) > 0, c.speakers > 0)
-				m.check("on", module.CurrentCaptions(m.Replica).On, c.isOn)
+				m.check("on", captions.Current(m.Replica).On, c.isOn)
 				m.check("due", part.IsDue(m.Next(time.Now()), time.Now()), false)
 			})
 		})
@@ -228,7 +230,7 @@ func TestEncryptionEndsListeningBeforeTheSequencerSwitchesOff(t *testing.T) {
 		m.put(bob, encrypting)
 		m.run(100 * ms)
 		m.wantSpeakers(0)
-		m.check("on", module.CurrentCaptions(m.Replica).On, true)
+		m.check("on", captions.Current(m.Replica).On, true)
 	})
 }
 
@@ -238,7 +240,7 @@ func TestSwitchingOffOvertakesTheMailbox(t *testing.T) {
 		m.run(400*ms, ann)
 		time.Sleep(time.Second)
 		m.check("waiting answers", len(m.mailbox), 1)
-		m.write(module.StopCaptions(m.Replica, "")...)
+		m.write(captions.Stop(m.Replica, "")...)
 		m.put(bob, "") // the SFU maps the slots again
 		m.deliver()
 		m.wantCaptions()
@@ -255,11 +257,11 @@ func TestAFailingServerIsReportedAndProbed(t *testing.T) {
 		m.wantCaptions("a 0s-400ms: […]")
 		m.check("dropped", time.Duration(m.cfg.Speech.Dropped.Load()).Round(200*ms), 400*ms)
 		who := []module.Omitted{{Nick: string(ann), Name: "a"}}
-		m.check("omissions", m.status.Omissions, []module.Omission{{Reason: module.OmittedServerFailing, Who: who}})
+		m.check("omissions", m.status.Omissions, []module.Omission{{Reason: captions.OmittedServerFailing, Who: who}})
 		m.wantSpeakers(1)
 		m.response.Store(http.StatusOK)
 		m.run(time.Second)
-		m.check("status", m.status, module.Captioning{Available: true})
+		m.check("status", m.status, captions.Coverage{Available: true})
 		works := wire.SpeechServer{Room: roomJID, Named: true}
 		m.check("last announcements", m.announcements[len(m.announcements)-2:], []wire.SpeechServer{{Room: roomJID, Named: true, Failing: true}, works})
 	})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 )
 
 // Limits of a captioner's software. A stenographer's may post each word and each space by itself.
@@ -86,7 +86,7 @@ func (c *Captioner) note(receipt string) {
 }
 
 func (c *Captioner) StateChanged(time.Time, []string) {
-	if key := module.CaptionKey(c.room.Replica); key != c.key {
+	if key := captions.Key(c.room.Replica); key != c.key {
 		c.key, c.seq, c.receipts, c.window = key, 0, nil, window{}
 	}
 }
@@ -107,7 +107,7 @@ func (c *Captioner) Tick(now time.Time) {
 // Take publishes a post unless it is nil or a retry, and returns the number of the last one. The caller has checked that this node is the sequencer.
 func (c *Captioner) Take(now time.Time, key string, p *Post) (seq uint64, _ Refusal) {
 	switch {
-	case !module.IsCaptionKey(c.room.Replica, key):
+	case !captions.IsKey(c.room.Replica, key):
 		return 0, WrongKey
 	case p == nil || slices.Contains(c.receipts, p.receipt()):
 		return c.seq, ""

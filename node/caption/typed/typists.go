@@ -15,7 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 )
 
 // Refusal is why text has not become a caption.
@@ -111,7 +111,7 @@ func (ts *Typists) Handle(now time.Time, from room.EndpointID, payload json.RawM
 
 func (ts *Typists) publish(now time.Time, from room.EndpointID, m message) Refusal {
 	o, isPresent := ts.room.MUC.Occupant(string(from))
-	if !isPresent || !module.IsTypist(ts.room.Replica, o.ID) {
+	if !isPresent || !captions.IsTypist(ts.room.Replica, o.ID) {
 		return NotAppointed
 	}
 	t := ts.typist(from)
@@ -120,7 +120,7 @@ func (ts *Typists) publish(now time.Time, from room.EndpointID, m message) Refus
 		return TooFast
 	case len(m.Text) > wire.MaxCaptionText, !m.Sealed && utf8.RuneCountInString(m.Text) > maxLineRunes:
 		return TooLong
-	case m.Sealed && !ts.room.MUC.IsEncrypted(), m.Language != "" && !module.IsLanguageTag(m.Language):
+	case m.Sealed && !ts.room.MUC.IsEncrypted(), m.Language != "" && !captions.IsLanguageTag(m.Language):
 		return Malformed
 	}
 	c := caption.Caption{

@@ -65,6 +65,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 )
 
 // Namespace is that of the ticket element.
@@ -131,7 +132,7 @@ func (k Key) Seal(roomJID string, t Ticket) string {
 		flags |= flagProvisional
 	}
 	plain = append(plain, flags)
-	plain = append(plain, make([]byte, max(module.MaxPassword-len(module.FieldPassword.Get(t.Header.Read(module.All.Schema))), 0))...)
+	plain = append(plain, make([]byte, max(module.MaxPassword-len(module.FieldPassword.Get(t.Header.Read(builtin.Modules.Schema))), 0))...)
 	return base64.RawURLEncoding.EncodeToString(k.aead.Seal([]byte{version}, nil, plain, []byte(roomJID)))
 }
 

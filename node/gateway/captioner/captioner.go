@@ -29,7 +29,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 )
 
 const (
@@ -129,7 +129,7 @@ func readPost(w http.ResponseWriter, r *http.Request, query url.Values) (*typed.
 	if language == "jp-JP" { // as Zoom's manual spells it
 		language = "ja-JP"
 	}
-	if language != "" && !module.IsLanguageTag(language) {
+	if language != "" && !captions.IsLanguageTag(language) {
 		return nil, &refusal{http.StatusBadRequest, "lang: want a language such as de or en-US"}
 	}
 	text, no := readText(w, r)

@@ -27,7 +27,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 // Rooms are the conferences of this node.
@@ -96,10 +96,10 @@ func refusalOf(ctx context.Context, err error, person string) error {
 		return rtc.Refuse(http.StatusForbidden, broadcast.ErrEncrypted.Error())
 	case errors.Is(err, broadcast.ErrThrottled):
 		return rtc.Refuse(http.StatusTooManyRequests, broadcast.ErrThrottled.Error())
-	case errors.Is(err, module.ErrViewerKey):
-		return rtc.Refuse(http.StatusUnauthorized, module.ErrViewerKey.Error())
-	case errors.Is(err, module.ErrNoBroadcast):
-		return rtc.Refuse(http.StatusConflict, module.ErrNoBroadcast.Error())
+	case errors.Is(err, webcast.ErrViewerKey):
+		return rtc.Refuse(http.StatusUnauthorized, webcast.ErrViewerKey.Error())
+	case errors.Is(err, webcast.ErrOff):
+		return rtc.Refuse(http.StatusConflict, webcast.ErrOff.Error())
 	}
 	return err
 }

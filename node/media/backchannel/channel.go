@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
 )
 
 const (
@@ -122,7 +122,7 @@ func (c *channel) handle(now time.Time, r request) {
 	code := ""
 	switch r.Type {
 	case "ask":
-		q, why := module.Question{Viewer: c.viewer, User: c.user, Ref: r.Ref, Name: r.Name, Text: r.Text}.Tidy()
+		q, why := questions.Question{Viewer: c.viewer, User: c.user, Ref: r.Ref, Name: r.Name, Text: r.Text}.Tidy()
 		if code = string(why); code == "" {
 			code = c.hub.ask(question{q, now, func(code string) { c.reply(refusal(r, code)) }})
 		}

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
 )
 
-// Codes of refusals, besides those of [module.QuestionRefusal].
+// Codes of refusals, besides those of [questions.Refusal].
 const (
 	codeInvalid     = "invalid"
 	codeTooLong     = "too-long"
@@ -44,7 +44,7 @@ type ballotKey struct {
 
 // question is on its way into the room state.
 type question struct {
-	module.Question
+	questions.Question
 	at time.Time
 	// refuse tells the viewer, and does not block.
 	refuse func(code string)
@@ -110,9 +110,9 @@ func (h *Hub) ask(q question) string {
 		}
 	}
 	switch {
-	case others >= module.MaxPendingEach:
-		return string(module.QuestionsEach)
-	case len(h.inbox.questions) >= module.MaxViewerQuestions:
+	case others >= questions.MaxPendingEach:
+		return string(questions.TooMany)
+	case len(h.inbox.questions) >= questions.MaxStored:
 		return codeFull
 	}
 	h.inbox.touch(q.at)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/polls"
 )
 
 const (
@@ -27,7 +27,7 @@ type ballotBox struct {
 	single   bool
 	closedAt time.Time
 	ballots  map[uint64]ballot // by viewer
-	tally    module.Tally
+	tally    polls.Tally
 	sum      uint64
 }
 
@@ -71,7 +71,7 @@ func mix(h uint64) uint64 {
 type ledger map[string]*ballotBox
 
 // follow opens, closes and drops boxes as the polls say. It returns those that it has closed.
-func (l ledger) follow(now time.Time, polls []module.ViewerPoll) (closed ledger) {
+func (l ledger) follow(now time.Time, polls []polls.ViewerPoll) (closed ledger) {
 	closed = ledger{}
 	kept := make(map[string]bool, len(polls))
 	for _, p := range polls {

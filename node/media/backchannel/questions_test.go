@@ -9,11 +9,12 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 func (v *viewer) storeQuestion(ref int, public bool) (id string) {
-	id = module.Question{Viewer: v.id, Ref: strconv.Itoa(ref)}.ID()
+	id = questions.Question{Viewer: v.id, Ref: strconv.Itoa(ref)}.ID()
 	v.set(room.Write{Key: "question/" + id, Value: fmt.Sprintf(`{"viewer":%d,"ref":"%d","at":%[2]d,"state":"answered","public":%t}`, v.id, ref, public)})
 	return id
 }
@@ -24,9 +25,9 @@ func TestSequencerStoresQuestions(t *testing.T) {
 		v.ask(1)
 		r.advance(time.Second)
 		r.HandleInput(time.Now(), nodeB, wire.ViewerInput{Questions: []wire.ViewerQuestion{{Viewer: 7, Ref: "2", Text: "How?"}}})
-		r.equal("questions", module.Questions(r.Replica.Values()), []module.Question{
-			{Viewer: v.id, Ref: "1", User: "ada", Name: "Ada", Text: "Why?", At: time.Now().UnixMilli() - 500, State: module.Pending},
-			{Viewer: 7, Ref: "2", Text: "How?", At: time.Now().UnixMilli(), State: module.Pending},
+		r.equal("questions", questions.All(r.Replica.Values()), []questions.Question{
+			{Viewer: v.id, Ref: "1", User: "ada", Name: "Ada", Text: "Why?", At: time.Now().UnixMilli() - 500, State: questions.Pending},
+			{Viewer: 7, Ref: "2", Text: "How?", At: time.Now().UnixMilli(), State: questions.Pending},
 		})
 		r.advance(0)
 		r.equal("holding, wake-up and batches", []any{r.IsHolding(), r.Next(time.Now()), r.Batches()}, []any{false, time.Time{}, int64(2)})
@@ -69,7 +70,7 @@ func TestNodeRefusesQuestionsByItself(t *testing.T) {
 		}
 		v.want("refused", refused("invalid", "", "empty"), refused("too-many", "", "4"))
 		for n := range uint64(95) {
-			r.hub.ask(question{Question: module.Question{Viewer: n}, refuse: func(string) {}})
+			r.hub.ask(question{Question: questions.Question{Viewer: n}, refuse: func(string) {}})
 		}
 		last := r.join("", 1)
 		last.ask(100)
@@ -106,7 +107,7 @@ func TestOnlyItsAskerSeesAnUnpublishedQuestion(t *testing.T) {
 func (v *viewer) invite() {
 	const invitation = `[{"question":"q","viewer":%d,"state":"invited","grant":"secret","at":%d,"broadcast":%[2]d}]`
 	v.take("")
-	v.set(room.Write{Key: "stage-invitations", Value: fmt.Sprintf(invitation, v.id, module.CurrentBroadcast(v.Replica).Since)})
+	v.set(room.Write{Key: "stage-invitations", Value: fmt.Sprintf(invitation, v.id, webcast.Current(v.Replica).Since)})
 	v.advance(0)
 	v.want("", `{"grant":"secret","questions":[],"type":"mine"}`)
 }

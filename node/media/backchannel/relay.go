@@ -10,7 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/polls"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
 )
 
 const (
@@ -31,7 +32,7 @@ type Relay struct {
 	repair  repair
 	batches atomic.Int64
 
-	polls     []module.ViewerPoll
+	polls     []polls.ViewerPoll
 	stage     Stage
 	captions  []recentCaption
 	isWatched bool
@@ -71,7 +72,7 @@ func (r *Relay) outdate(now time.Time) {
 }
 
 func (r *Relay) StateChanged(now time.Time, _ []string) {
-	if r.isWatched || len(r.polls) > 0 || module.HadViewers(r.Replica) {
+	if r.isWatched || len(r.polls) > 0 || questions.HadViewers(r.Replica) {
 		r.outdate(now)
 	}
 }
@@ -111,7 +112,7 @@ func (r *Relay) Stop(now time.Time) { r.forward(now, r.hub.drain()) }
 // refresh brings the ledger and the viewers up to date with the room state.
 func (r *Relay) refresh(now time.Time) {
 	state := r.Replica.Values()
-	r.polls, r.viewedAt, r.viewDue = module.ViewerPolls(state), now, time.Time{}
+	r.polls, r.viewedAt, r.viewDue = polls.ForViewers(state), now, time.Time{}
 	final, sequencer := wire.ViewerInput{Room: r.JID}, r.Replica.Sequencer()
 	r.hub.withLedger(func(l ledger) {
 		final.Ballots = l.follow(now, r.polls).export()
@@ -126,7 +127,7 @@ func (r *Relay) refresh(now time.Time) {
 		r.ballotsChanged(now)
 	}
 	if r.isWatched {
-		v := newView(now, state, r.polls, r.stage, module.TakesQuestions(state))
+		v := newView(now, state, r.polls, r.stage, questions.AreOpen(state))
 		r.addCaptions(now, v)
 		r.hub.publish(v)
 	} else {
@@ -178,15 +179,15 @@ func (r *Relay) settleQuestions(now time.Time, state room.Values) {
 	if len(r.questions) == 0 {
 		return
 	}
-	asked := make([]module.Question, len(r.questions))
+	asked := make([]questions.Question, len(r.questions))
 	for i, q := range r.questions {
 		asked[i] = q.Question
 	}
-	_, refusals := module.AddQuestions(now, state, asked)
+	_, refusals := questions.Add(now, state, asked)
 	waiting := map[string]question{}
 	for i, q := range r.questions {
 		switch {
-		case module.HasQuestion(state, q.Question):
+		case questions.Has(state, q.Question):
 		case refusals[i] != "":
 			q.refuse(string(refusals[i]))
 		case now.Sub(q.at) >= questionTimeout:
@@ -220,7 +221,7 @@ func (r *Relay) HandleInput(now time.Time, from identity.Name, f wire.ViewerInpu
 }
 
 func (r *Relay) isForUnknownPoll(b wire.ViewerBallot) bool {
-	return !slices.ContainsFunc(r.polls, func(p module.ViewerPoll) bool { return p.Key == b.Poll })
+	return !slices.ContainsFunc(r.polls, func(p polls.ViewerPoll) bool { return p.Key == b.Poll })
 }
 
 func (r *Relay) ballotsChanged(now time.Time) {
@@ -233,14 +234,14 @@ func (r *Relay) write(now time.Time, f wire.ViewerInput) {
 	if len(f.Questions)+len(f.Declined) == 0 || !r.Replica.MayWrite() {
 		return
 	}
-	asked := make([]module.Question, len(f.Questions))
+	asked := make([]questions.Question, len(f.Questions))
 	for i, q := range f.Questions {
-		asked[i] = module.Question{Viewer: q.Viewer, Ref: q.Ref, User: q.User, Name: q.Name, Text: q.Text}
+		asked[i] = questions.Question{Viewer: q.Viewer, Ref: q.Ref, User: q.User, Name: q.Name, Text: q.Text}
 	}
 	state := r.Replica.Values()
-	writes, _ := module.AddQuestions(now, state, asked)
+	writes, _ := questions.Add(now, state, asked)
 	if len(f.Declined) > 0 {
-		writes = append(writes, module.DeclineInvitations(now, state, f.Declined))
+		writes = append(writes, questions.DeclineInvitations(now, state, f.Declined))
 	}
 	r.Effects.ApplyMUC(now, r.MUC.Write(now, writes...))
 }
@@ -251,15 +252,15 @@ func (r *Relay) writeTallies(now time.Time) {
 	if !r.Replica.MayWrite() {
 		return
 	}
-	polls, isBehind := module.ViewerPolls(r.Replica.Values()), false
+	open, isBehind := polls.ForViewers(r.Replica.Values()), false
 	hasWaited := !r.behind.IsZero() && now.Sub(r.behind) >= catchUpTime
 	var writes []room.Write
 	r.hub.withLedger(func(l ledger) {
-		for _, p := range polls {
+		for _, p := range open {
 			switch box := l[p.Key]; {
 			case box == nil, box.tally == p.Viewers:
 			case box.tally.Ballots >= p.Viewers.Ballots, hasWaited && box.tally.Ballots > 0 && !p.Closed:
-				writes = append(writes, module.SetViewerTally(p.Key, box.tally))
+				writes = append(writes, polls.SetViewerTally(p.Key, box.tally))
 			case box.tally.Ballots > 0:
 				isBehind = true
 			}

@@ -18,7 +18,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
+	"github.com/atoll-mesh/atoll/signaling/module/polls"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -47,7 +49,7 @@ type rig struct {
 func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		replica := func(node identity.Name) *room.Replica {
-			return room.NewReplica(room.Config{Self: node, Room: "r", Schema: module.All.Schema, Incarnation: 1})
+			return room.NewReplica(room.Config{Self: node, Room: "r", Schema: builtin.Modules.Schema, Incarnation: 1})
 		}
 		r := &rig{t: t, sequencer: replica(sequencer)}
 		r.Relay = NewRelay(&part.Room{
@@ -59,7 +61,7 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 			r.Replica.SetPeers(time.Now(), []identity.Name{sequencer})
 		}
 		r.sequencer.Create(time.Now(), "meeting")
-		r.set(module.FieldBroadcast.Set(module.Broadcast{On: true, Since: time.Now().UnixMilli()}))
+		r.set(webcast.Field.Set(webcast.Broadcast{On: true, Since: time.Now().UnixMilli()}))
 		r.SetStage(time.Now(), true, Stage{})
 		r.advance(time.Second)
 		test(r)
@@ -100,7 +102,7 @@ func (r *rig) set(writes ...room.Write) {
 
 func (r *rig) openPoll(members string) {
 	r.set(room.Write{Key: "poll/" + pollKey, Value: `{"id":"p","question":"Tea?","answers":["yes","no"]` + members + "}"},
-		module.SetViewerTally(pollKey, module.Tally{}), flag("had-viewers", true))
+		polls.SetViewerTally(pollKey, polls.Tally{}), flag("had-viewers", true))
 }
 
 func flag(key string, on bool) room.Write {

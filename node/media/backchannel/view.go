@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/polls"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
 )
 
 type object = map[string]any
@@ -48,14 +50,14 @@ type view struct {
 
 var nothingPersonal = describePersonal(nil, nil)
 
-func newView(now time.Time, state room.Values, polls []module.ViewerPoll, stage Stage, asking bool) *view {
+func newView(now time.Time, state room.Values, polls []polls.ViewerPoll, stage Stage, asking bool) *view {
 	v := &view{personal: map[uint64][]byte{}, invited: map[uint64]string{}, pollKeys: map[string]string{}, replaced: make(chan struct{})}
 	add := func(kind, id string, content object) {
 		v.public = append(v.public, item{topic: kind + " " + id, message: encode(kind, content)})
 	}
-	add("stage", "", object{"title": room.FieldSubject.Get(state).Text, "speaker": stage.Speaker, "video": stage.HasVideo, "captions": module.HasCaptions(state)})
-	questionIDs, pollIDs, asked := []string{}, []string{}, map[uint64][]module.Question{}
-	for _, q := range module.Questions(state) {
+	add("stage", "", object{"title": room.FieldSubject.Get(state).Text, "speaker": stage.Speaker, "video": stage.HasVideo, "captions": captions.InUse(state)})
+	questionIDs, pollIDs, asked := []string{}, []string{}, map[uint64][]questions.Question{}
+	for _, q := range questions.All(state) {
 		asked[q.Viewer] = append(asked[q.Viewer], q)
 		if q.Public {
 			questionIDs = append(questionIDs, q.ID())
@@ -70,16 +72,16 @@ func newView(now time.Time, state room.Values, polls []module.ViewerPoll, stage 
 	for viewer, questions := range asked {
 		v.personal[viewer] = describePersonal(questions, nil)
 	}
-	for _, i := range module.Invitations(now, state) {
-		if i.State == module.Invited {
+	for _, i := range questions.Invitations(now, state) {
+		if i.State == questions.Invited {
 			v.personal[i.Viewer], v.invited[i.Viewer] = describePersonal(asked[i.Viewer], &i), i.Question
 		}
 	}
 	return v
 }
 
-func describePoll(p module.ViewerPoll) object {
-	describe := func(t module.Tally) object {
+func describePoll(p polls.ViewerPoll) object {
+	describe := func(t polls.Tally) object {
 		if p.Hidden {
 			return object{"voters": t.Voters}
 		}
@@ -94,7 +96,7 @@ func describePoll(p module.ViewerPoll) object {
 // maxPersonalQuestions keeps the message below what every data channel carries.
 const maxPersonalQuestions = 10
 
-func describePersonal(questions []module.Question, invitation *module.Invitation) []byte {
+func describePersonal(questions []questions.Question, invitation *questions.Invitation) []byte {
 	mine := []object{}
 	for _, q := range questions[max(0, len(questions)-maxPersonalQuestions):] {
 		content := q.Describe()

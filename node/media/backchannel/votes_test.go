@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/polls"
 )
 
 func counted(choices, at int) string {
@@ -27,7 +27,7 @@ func (r *rig) receiveSum(sum uint64) { r.HandleInput(time.Now(), nodeB, wire.Vie
 func (r *rig) wantTally(after time.Duration, ballots, yes, no int) {
 	r.t.Helper()
 	r.advance(after)
-	got := module.ViewerPolls(r.Replica.Values())[0].Viewers
+	got := polls.ForViewers(r.Replica.Values())[0].Viewers
 	r.equal("ballots, yes and no", []int{got.Ballots, got.Counts[0], got.Counts[1]}, []int{ballots, yes, no})
 }
 
@@ -87,7 +87,7 @@ func TestSequencerWithoutViewersCountsBallots(t *testing.T) {
 		r.wantTally(100*ms, 3, 2, 1)
 		r.receive(2, 2, 2)
 		r.wantTally(500*ms, 3, 1, 2)
-		r.set(module.SetViewerTally(pollKey, module.Tally{}), flag("poll-closed/"+pollKey, true))
+		r.set(polls.SetViewerTally(pollKey, polls.Tally{}), flag("poll-closed/"+pollKey, true))
 		r.wantTally(time.Second, 3, 1, 2)
 	})
 }
@@ -142,13 +142,13 @@ func TestBallotsAreLimited(t *testing.T) {
 func TestSequencerWaitsForMissingBallots(t *testing.T) {
 	run(t, self, func(r *rig) {
 		r.openPoll("")
-		r.set(module.SetViewerTally(pollKey, module.Tally{Ballots: 9}))
+		r.set(polls.SetViewerTally(pollKey, polls.Tally{Ballots: 9}))
 		r.wantTally(29500*ms, 9, 0, 0)
 		r.receive(1, 1, 1)
 		r.wantTally(20499*ms, 9, 0, 0)
 		r.wantTally(ms, 1, 1, 0)
 
-		r.set(module.SetViewerTally(pollKey, module.Tally{Ballots: 9}))
+		r.set(polls.SetViewerTally(pollKey, polls.Tally{Ballots: 9}))
 		r.wantTally(24*time.Second, 9, 0, 0)
 		r.set(flag("poll-closed/"+pollKey, true))
 		r.wantTally(2900*ms, 9, 0, 0)
@@ -160,7 +160,7 @@ func TestSequencerWaitsForMissingBallots(t *testing.T) {
 func TestChecksumDependsOnlyOnTheLatestBallots(t *testing.T) {
 	sum := func(key string, ballots ...[3]uint64) uint64 {
 		l := ledger{}
-		l.follow(time.Time{}, []module.ViewerPoll{{Key: key}, {Key: "other"}})
+		l.follow(time.Time{}, []polls.ViewerPoll{{Key: key}, {Key: "other"}})
 		for _, b := range ballots {
 			l[key].put(b[0], ballot{uint32(b[1]), b[2]})
 		}

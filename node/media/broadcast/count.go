@@ -4,11 +4,10 @@ import (
 	"maps"
 	"time"
 
-	"github.com/atoll-mesh/atoll/signaling/module"
-
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 const (
@@ -36,7 +35,7 @@ func (v *count) setRunning(now time.Time, on bool) {
 	switch {
 	case !on:
 		v.due, v.reports = time.Time{}, nil
-		v.Effects.ApplyMUC(now, v.MUC.Update(module.SetViewers(0)))
+		v.Effects.ApplyMUC(now, v.MUC.Update(webcast.SetViewers(0)))
 	case v.due.IsZero():
 		v.due, v.reports = now.Add(CountInterval), make(map[identity.Name]viewerReport)
 	}
@@ -62,6 +61,6 @@ func (v *count) tick(now time.Time) {
 	for _, r := range v.reports {
 		total += r.viewers
 	}
-	v.Effects.ApplyMUC(now, v.MUC.Update(module.SetViewers(total)))
-	v.Effects.ApplyMUC(now, v.MUC.Update(module.AnnounceViewers))
+	v.Effects.ApplyMUC(now, v.MUC.Update(webcast.SetViewers(total)))
+	v.Effects.ApplyMUC(now, v.MUC.Update(webcast.AnnounceViewers))
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/questions"
 )
 
 type player struct {
@@ -156,7 +156,7 @@ func TestTextChannelHasTheStageAndTheLoginUntilTheAdmissionEnds(t *testing.T) {
 			`{"captions":false,"speaker":"","title":"","type":"stage","video":false}`,
 			`{"captions":false,"speaker":"Ada","title":"","type":"stage","video":true}`,
 		})
-		r.equal("asker", module.Questions(r.Replica.Values())[0].User, "user-bob")
+		r.equal("asker", questions.All(r.Replica.Values())[0].User, "user-bob")
 		r.equal("time until the view is dropped", time.Until(r.cfg.Relay.Next(time.Now())), 500*time.Millisecond)
 	})
 }

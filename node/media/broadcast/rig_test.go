@@ -21,7 +21,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -54,7 +55,7 @@ func run(t *testing.T, test func(*rig)) {
 		conference := &part.Room{
 			JID: "r@conference.x", Self: "a", Log: slog.New(slog.DiscardHandler), Effects: r, Roster: r,
 			MUC: muc.New(muc.Config{JID: "r@conference.x", Domain: "x"}), SFU: sfu.NewRoom(sfu.Config{}),
-			Replica:     room.NewReplica(room.Config{Self: "a", Schema: module.All.Schema}),
+			Replica:     room.NewReplica(room.Config{Self: "a", Schema: builtin.Modules.Schema}),
 			Peers:       part.Peers{Links: r, Holders: []identity.Name{"b", "c"}},
 			Register:    func() { r.events = append(r.events, "register") },
 			IsForbidden: func() bool { return r.forbidden },
@@ -80,7 +81,7 @@ func run(t *testing.T, test func(*rig)) {
 	})
 }
 
-func onAir(on bool) room.Write { return module.FieldBroadcast.Set(module.Broadcast{On: on, Since: 1}) }
+func onAir(on bool) room.Write { return webcast.Field.Set(webcast.Broadcast{On: on, Since: 1}) }
 
 func viewerKey(secret string) room.Write {
 	return room.Write{Key: "viewerkey", Value: `{"since":1,"secret":"` + secret + `"}`}

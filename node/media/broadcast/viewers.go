@@ -18,13 +18,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // IsolationTimeout is how long viewers stay at a node that reaches no participant. It outlasts a failover.
 const IsolationTimeout = 10 * time.Second
 
-// The reasons why a viewer is refused, besides [module.ErrNoBroadcast] and [module.ErrViewerKey].
+// The reasons why a viewer is refused, besides [webcast.ErrOff] and [webcast.ErrViewerKey].
 var (
 	ErrLogin     = errors.New("the login does not allow watching this room")
 	ErrThrottled = errors.New("too many wrong passwords; try again later")
@@ -87,7 +88,7 @@ func viewerError(refusal *module.Refusal) error {
 	case refusal.Type == "wait":
 		return ErrThrottled
 	case refusal.Condition == "not-authorized", refusal.Condition == "registration-required":
-		return module.ErrViewerKey
+		return webcast.ErrViewerKey
 	}
 	return ErrLogin
 }
@@ -123,7 +124,7 @@ func New(r *part.Room, cfg Config) *Viewers {
 func (vs *Viewers) IsHolding() bool { return len(vs.admitted) > 0 }
 
 func (vs *Viewers) StateChanged(now time.Time, _ []string) {
-	vs.isOn = module.CurrentBroadcast(vs.Replica).On
+	vs.isOn = webcast.Current(vs.Replica).On
 	vs.count.setRunning(now, vs.isOn)
 }
 
@@ -157,11 +158,11 @@ func (vs *Viewers) refusal(now time.Time) error {
 	case vs.IsForbidden():
 		return errForbidden
 	case vs.IsBreakout || !vs.Roster.IsReached(now, IsolationTimeout):
-		return module.ErrNoBroadcast
+		return webcast.ErrOff
 	case vs.MUC.IsEncrypted():
 		return ErrEncrypted
 	case !vs.isOn:
-		return module.ErrNoBroadcast
+		return webcast.ErrOff
 	}
 	return nil
 }

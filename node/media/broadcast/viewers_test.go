@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 func isRevoked(a *Admission) bool { return a.Revoked().Err() != nil }
@@ -18,14 +19,14 @@ func TestWhatRefusesAViewerAlsoRevokesAnAdmission(t *testing.T) {
 		want   error
 	}{
 		"briefly isolated": {func(r *rig) { r.isolatedFor = 10*time.Second - 1 }, nil},
-		"isolated":         {func(r *rig) { r.isolatedFor = 10 * time.Second }, module.ErrNoBroadcast},
-		"switched off":     {func(r *rig) { r.set(onAir(false)) }, module.ErrNoBroadcast},
-		"breakout room":    {func(r *rig) { r.IsBreakout = true }, module.ErrNoBroadcast},
+		"isolated":         {func(r *rig) { r.isolatedFor = 10 * time.Second }, webcast.ErrOff},
+		"switched off":     {func(r *rig) { r.set(onAir(false)) }, webcast.ErrOff},
+		"breakout room":    {func(r *rig) { r.IsBreakout = true }, webcast.ErrOff},
 		"other region":     {func(r *rig) { r.forbidden = true }, errForbidden},
 		"stopping":         {func(r *rig) { r.Stop(time.Now()) }, errStopping},
 		"encrypted":        {func(r *rig) { r.set(module.FieldEncryption.Set(module.Encryption{Check: "check", Since: 1})) }, ErrEncrypted},
-		"password":         {func(r *rig) { r.set(module.FieldPassword.Set("password")) }, module.ErrViewerKey},
-		"lobby":            {func(r *rig) { r.set(module.FieldMembersOnly.Set(true)) }, module.ErrViewerKey},
+		"password":         {func(r *rig) { r.set(module.FieldPassword.Set("password")) }, webcast.ErrViewerKey},
+		"lobby":            {func(r *rig) { r.set(module.FieldMembersOnly.Set(true)) }, webcast.ErrViewerKey},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, func(r *rig) {
@@ -43,7 +44,7 @@ func TestWhatRefusesAViewerAlsoRevokesAnAdmission(t *testing.T) {
 func TestEachViewerIsJudgedByItsSecretAndLogin(t *testing.T) {
 	run(t, func(r *rig) {
 		r.set(module.FieldPassword.Set("password"))
-		r.admit(Viewer{Secret: "wrong"}, module.ErrViewerKey)
+		r.admit(Viewer{Secret: "wrong"}, webcast.ErrViewerKey)
 		r.admit(Viewer{Secret: "password", Network: throttled}, ErrThrottled)
 		r.admit(Viewer{Secret: "key", Person: "eve"}, ErrLogin)
 		r.wantEvents()
@@ -122,7 +123,7 @@ func TestViewersOfAllHoldersAreSummedEveryFiveSeconds(t *testing.T) {
 		r.HandleReport(start, "b", wire.Audience{Viewers: 20})
 		r.equal("wake-up", r.Next(start), time.Time{})
 		r.set(onAir(true))
-		r.ApplyMUC(start, r.MUC.Update(module.AnnounceViewers))
+		r.ApplyMUC(start, r.MUC.Update(webcast.AnnounceViewers))
 		r.wantEvents(`"viewers":0`)
 	})
 }

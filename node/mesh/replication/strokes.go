@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/drawing"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/surfaces"
 )
 
 const (
@@ -27,7 +27,7 @@ type Strokes struct {
 
 	jid       string
 	links     part.Links
-	surfaces  module.SurfaceFields // what the store follows
+	surfaces  surfaces.Fields // what the store follows
 	compareAt time.Time
 	// listeners get new strokes until a time, and those who were welcomed get no second welcome until one.
 	listeners, welcomed map[identity.Name]time.Time
@@ -40,9 +40,9 @@ func NewStrokes(jid string, links part.Links) *Strokes {
 
 // Follow keeps the surfaces that the room state lists.
 func (s *Strokes) Follow(now time.Time, state room.Reader) {
-	if surfaces := module.ReadSurfaceFields(state); surfaces != s.surfaces {
-		s.surfaces = surfaces
-		s.SetSurfaces(module.SurfaceIDs(state))
+	if fields := surfaces.ReadFields(state); fields != s.surfaces {
+		s.surfaces = fields
+		s.SetSurfaces(surfaces.IDs(state))
 		s.CompareNow(now)
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/assign"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // A file is recorded twice, so that it survives a node. An RTMP server takes one publisher per key.
-var assignments = map[module.RecordingMode]assign.Config{
-	module.File:   {Size: 2, Overlap: 3 * time.Second},
-	module.Stream: {Size: 1},
+var assignments = map[recording.Mode]assign.Config{
+	recording.File:   {Size: 2, Overlap: 3 * time.Second},
+	recording.Stream: {Size: 1},
 }
 
 // failureReasons are Jibri's.
@@ -24,7 +24,7 @@ var failureReasons = map[wire.RecorderStatus]string{
 }
 
 // assignNodes finds and replaces the nodes of a recording, if this node is the sequencer.
-func (rs *Recordings) assignNodes(now time.Time, r *recording) {
+func (rs *Recordings) assignNodes(now time.Time, r *modeState) {
 	if !r.IsActive() || !rs.Replica.MayWrite() || !rs.Gate.IsOpen() || rs.stopping || !rs.MUC.HasMedia() {
 		r.assigner = nil
 		return
@@ -34,32 +34,32 @@ func (rs *Recordings) assignNodes(now time.Time, r *recording) {
 	}
 	d := r.assigner.Tick(now, r.members, rs.candidates)
 	for _, node := range d.Ask {
-		f := wire.RecordRequest{Room: rs.JID, ID: r.ID, Stream: r.mode == module.Stream}
+		f := wire.RecordRequest{Room: rs.JID, ID: r.ID, Stream: r.mode == recording.Stream}
 		if node == rs.Self {
 			rs.HandleRequest(now, node, f)
 		} else {
 			rs.Peers.Send(node, f)
 		}
 	}
-	next := withReport(now, r.Recording, r.reported)
+	next := withReport(now, r.Session, r.reported)
 	switch {
 	case d.Failure != 0:
 		next = rs.fail(now, r, failureReasons[d.Failure], failureCauses[r.reported])
 	case interruption(now, next) >= maxInterruption:
-		next = rs.fail(now, r, failureReasons[wire.RecorderFailed], module.CauseUnreachable)
+		next = rs.fail(now, r, failureReasons[wire.RecorderFailed], recording.CauseUnreachable)
 	case !slices.Equal(d.Members, r.members):
 		names := make([]string, len(d.Members))
 		for i, node := range d.Members {
 			names[i] = string(node)
 		}
-		next.Status, next.Began, next.Nodes = module.RecordingOn, true, strings.Join(names, " ")
+		next.Status, next.Began, next.Nodes = recording.On, true, strings.Join(names, " ")
 	}
-	if next != r.Recording {
-		rs.Effects.ApplyMUC(now, rs.MUC.Write(now, module.FieldRecording.Of(string(r.mode)).Set(next)))
+	if next != r.Session {
+		rs.Effects.ApplyMUC(now, rs.MUC.Write(now, recording.Field.Of(string(r.mode)).Set(next)))
 	}
 }
 
-func (rs *Recordings) fail(now time.Time, r *recording, reason, cause string) module.Recording {
+func (rs *Recordings) fail(now time.Time, r *modeState, reason, cause string) recording.Session {
 	rs.Log.Warn("no node can record the room", "recording", r.ID, "mode", r.mode, "reason", reason)
 	rs.service.ReportFailure(r.ID, rs.JID, reason)
 	ended := r.Ended(now, "", reason)
@@ -87,17 +87,17 @@ func (rs *Recordings) candidates() []identity.Name {
 }
 
 // ModeOf returns the mode that a request is for.
-func ModeOf(f wire.RecordRequest) module.RecordingMode {
+func ModeOf(f wire.RecordRequest) recording.Mode {
 	if f.Stream {
-		return module.Stream
+		return recording.Stream
 	}
-	return module.File
+	return recording.File
 }
 
 // HandleRequest answers the sequencer. Only the room state makes a node record.
 func (rs *Recordings) HandleRequest(now time.Time, from identity.Name, f wire.RecordRequest) {
 	mode := ModeOf(f)
-	r, status := &rs.modes[slices.Index(module.RecordingModes[:], mode)], rs.service.Status(mode)
+	r, status := &rs.modes[slices.Index(recording.Modes[:], mode)], rs.service.Status(mode)
 	switch {
 	case rs.IsBreakout || rs.stopping:
 		status = wire.RecorderOff

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 func (r *rig) reply(from identity.Name, status wire.RecorderStatus, state wire.StreamState) {
@@ -16,16 +16,16 @@ func (r *rig) reply(from identity.Name, status wire.RecorderStatus, state wire.S
 }
 
 func TestFileGetsTwoNodesAndAStreamOne(t *testing.T) {
-	for mode, nodes := range map[module.RecordingMode]string{module.File: self + " " + nodeB, module.Stream: self} {
+	for mode, nodes := range map[recording.Mode]string{recording.File: self + " " + nodeB, recording.Stream: self} {
 		run(t, self, func(r *rig) {
 			r.Peers.Reachable = []identity.Name{nodeB, nodeC}
 			r.assign(mode, "1")
-			r.equal("status and holding", []any{r.current(mode).Status, r.IsHolding()}, []any{module.RecordingPending, false})
+			r.equal("status and holding", []any{r.current(mode).Status, r.IsHolding()}, []any{recording.Pending, false})
 			r.HandleReply(r.now, nodeB, wire.RecordReply{ID: "other", Status: wire.RecorderFailed})
 			r.tick(0)
 			r.reply(nodeB, wire.RecorderReady, 0)
 			got := r.current(mode)
-			r.equal("recording", []any{got.Status, got.Began, got.Nodes, r.IsCapturing()}, []any{module.RecordingOn, true, nodes, true})
+			r.equal("recording", []any{got.Status, got.Began, got.Nodes, r.IsCapturing()}, []any{recording.On, true, nodes, true})
 		})
 	}
 }
@@ -34,7 +34,7 @@ func TestNodesAreAskedOnlyForARunningMeeting(t *testing.T) {
 	for _, change := range []func(*rig){(*rig).stopFile, (*rig).empty, func(r *rig) { r.gated = true }, func(r *rig) { r.Stop(r.now) }} {
 		run(t, self, func(r *rig) {
 			r.Peers.Reachable = []identity.Name{nodeB}
-			r.assign(module.File, "1")
+			r.assign(recording.File, "1")
 			change(r)
 			r.tick(time.Second)
 			r.reply(nodeB, wire.RecorderReady, 0)
@@ -67,12 +67,12 @@ func TestCandidatesAreThisNodeTheSpeakersTheHoldersAndTheNearest(t *testing.T) {
 
 func TestLeavingNodeOverlapsItsSuccessorByThreeSeconds(t *testing.T) {
 	run(t, self, func(r *rig) {
-		r.assign(module.File, "1", self, nodeB)
+		r.assign(recording.File, "1", self, nodeB)
 		r.reply(nodeB, wire.RecorderLeaving, 0)
 		r.tick(2999 * ms)
-		r.equal("nodes", r.current(module.File).Nodes, self+" "+nodeB)
+		r.equal("nodes", r.current(recording.File).Nodes, self+" "+nodeB)
 		r.tick(ms)
-		r.equal("nodes", r.current(module.File).Nodes, self)
+		r.equal("nodes", r.current(recording.File).Nodes, self)
 	})
 }
 
@@ -89,12 +89,12 @@ func TestRecordingWithoutANodeEndsWithTheReason(t *testing.T) {
 	} {
 		run(t, self, func(r *rig) {
 			r.disabled = true
-			r.assign(module.Stream, "1", nodeB)
+			r.assign(recording.Stream, "1", nodeB)
 			r.HandleReply(r.now, nodeB, wire.RecordReply{ID: "1", Status: c.status, Stream: c.state})
 			r.reply(nodeB, c.status, 0)
 			r.tick(0)
-			want := module.Recording{ID: "1", Status: module.RecordingOff, Since: r.now.UnixMilli(), Failure: c.reason, Cause: c.cause, Began: true}
-			r.equal("recording", r.current(module.Stream), want)
+			want := recording.Session{ID: "1", Status: recording.Off, Since: r.now.UnixMilli(), Failure: c.reason, Cause: c.cause, Began: true}
+			r.equal("recording", r.current(recording.Stream), want)
 			r.wantOutputs("fail 1 " + c.reason)
 		})
 	}
@@ -105,13 +105,13 @@ func TestStreamEndsAfterAnInterruptionOfTenMinutes(t *testing.T) {
 		report := func(from identity.Name, state wire.StreamState, proven, interrupted bool) {
 			r.t.Helper()
 			r.reply(from, wire.RecorderReady, state)
-			got := r.current(module.Stream)
+			got := r.current(recording.Stream)
 			r.equal("proven and interrupted", []bool{got.Proven, got.Interrupted != 0}, []bool{proven, interrupted})
 		}
-		r.assign(module.Stream, "1", self)
+		r.assign(recording.Stream, "1", self)
 		report(nodeC, wire.StreamLive, false, false)
 		report(self, wire.StreamInterrupted, false, true)
-		r.assign(module.Stream, "1", nodeB)
+		r.assign(recording.Stream, "1", nodeB)
 		report(nodeB, wire.StreamInterrupted, false, true)
 		report(nodeB, wire.StreamLive, true, false)
 		report(nodeB, wire.StreamInterrupted, true, true)
@@ -119,6 +119,6 @@ func TestStreamEndsAfterAnInterruptionOfTenMinutes(t *testing.T) {
 		r.wantOutputs("close stream, stream to key")
 		r.tick(ms)
 		r.wantOutputs("fail 1 error")
-		r.equal("cause", r.current(module.Stream).Cause, "unreachable")
+		r.equal("cause", r.current(recording.Stream).Cause, "unreachable")
 	})
 }

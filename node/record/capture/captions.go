@@ -7,7 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 // captionWait is how long a speech server may be behind before its pieces are dropped.
@@ -33,16 +34,16 @@ func (rs *Recordings) Caption(_ time.Time, c caption.Caption) {
 		w.recorder.Say(e, !c.Interim)
 	}
 	for _, r := range rs.modes {
-		if r.mode == module.File && r.capture != nil {
+		if r.mode == recording.File && r.capture != nil {
 			r.capture.recorder.Say(e, !c.Interim)
 		}
 	}
 }
 
 // endCapture is stopCapture, except that a file that is paused or stopped waits for the speech servers.
-func (rs *Recordings) endCapture(now time.Time, r *recording, ended bool) {
+func (rs *Recordings) endCapture(now time.Time, r *modeState, ended bool) {
 	c := r.capture
-	if r.mode != module.File || !ended && !r.paused || !now.Before(rs.captionsUntil) || !rs.mayWait() {
+	if r.mode != recording.File || !ended && !r.paused || !now.Before(rs.captionsUntil) || !rs.mayWait() {
 		r.stopCapture(now, ended)
 		return
 	}
@@ -56,14 +57,14 @@ func (rs *Recordings) mayWait() bool { return rs.MUC.HasMedia() && !rs.stopping 
 
 // closeWaiting closes the parts that have waited for long enough.
 func (rs *Recordings) closeWaiting(now time.Time) {
-	if module.CurrentCaptions(rs.Replica).On {
+	if captions.Current(rs.Replica).On {
 		rs.captionsUntil = now.Add(captionWait)
 	}
 	rs.waiting = slices.DeleteFunc(rs.waiting, func(w lastWords) bool {
 		if now.Before(w.until) && rs.mayWait() {
 			return false
 		}
-		file := module.CurrentRecording(rs.Replica, module.File)
+		file := recording.Current(rs.Replica, recording.File)
 		w.recorder.Stop(file.ID != w.id || !file.IsActive() || !rs.MUC.HasMedia())
 		return true
 	})

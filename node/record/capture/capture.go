@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -31,9 +31,9 @@ type capture struct {
 	speaker    room.EndpointID
 }
 
-func (rs *Recordings) startCapture(now time.Time, r *recording) {
+func (rs *Recordings) startCapture(now time.Time, r *modeState) {
 	c := &capture{room: rs.Room, id: r.ID, endpoint: room.EndpointID("recorder-" + r.mode)}
-	if r.mode == module.File && rs.service.Cameras != nil {
+	if r.mode == recording.File && rs.service.Cameras != nil {
 		c.maxCameras = rs.service.Cameras()
 	}
 	c.recorder = rs.service.Start(record.Job{ID: r.ID, Room: rs.JID, StreamID: r.StreamID, Stream: rs.streamOptions(now, r)})
@@ -49,7 +49,7 @@ func (rs *Recordings) startCapture(now time.Time, r *recording) {
 }
 
 // stopCapture ends this node's part. With ended, the recording is over at all nodes.
-func (r *recording) stopCapture(now time.Time, ended bool) {
+func (r *modeState) stopCapture(now time.Time, ended bool) {
 	c := r.capture
 	r.capture = nil
 	c.recorder.Stop(ended)

@@ -12,7 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 func (r *rig) join(id room.EndpointID, name string, videos ...room.VideoType) *sfu.Remote {
@@ -35,7 +36,7 @@ func (r *rig) written(kinds ...timeline.Kind) []timeline.Event {
 }
 
 func TestOnlyAFileGetsCamerasBesideTheStage(t *testing.T) {
-	for mode, tile := range map[module.RecordingMode][]int{module.File: {180}, module.Stream: nil} {
+	for mode, tile := range map[recording.Mode][]int{recording.File: {180}, recording.Stream: nil} {
 		run(t, nodeB, func(r *rig) {
 			r.service.Cameras = func() int { return 2 }
 			r.assign(mode, "1", self)
@@ -53,7 +54,7 @@ func TestOnlyAFileGetsCamerasBesideTheStage(t *testing.T) {
 
 func TestTimelineSaysWhoCameSpokeAndLeft(t *testing.T) {
 	run(t, nodeB, func(r *rig) {
-		r.assign(module.File, "1", self)
+		r.assign(recording.File, "1", self)
 		r.Speaker = bob
 		r.join(ada, "Ada")
 		r.join(bob, "Bob")
@@ -74,7 +75,7 @@ func TestTimelineSaysWhoCameSpokeAndLeft(t *testing.T) {
 
 func TestFileShowsTheStage(t *testing.T) {
 	run(t, nodeB, func(r *rig) {
-		r.assign(module.File, "1", self)
+		r.assign(recording.File, "1", self)
 		media := r.join(ada, "Ada", room.Desktop)
 		for n := range byte(5) {
 			keyframe := append([]byte{0x80, 0x80 | 100, 0, n, 0, 0, 35 * n, 0, 0, 0, 0, 1, 0x10}, vp8.Card(320, 180)...)
@@ -92,8 +93,8 @@ func TestFileShowsTheStage(t *testing.T) {
 }
 
 func (r *rig) startWithCaptions() {
-	r.set(module.FieldCaptions.Set(module.Captions{On: true, Since: 1}))
-	r.assign(module.File, "1", self)
+	r.set(captions.Field.Set(captions.Switch{On: true, Since: 1}))
+	r.assign(recording.File, "1", self)
 	r.wantOutputs("open 1")
 }
 
@@ -136,10 +137,10 @@ func TestWhichPartsWaitForCaptions(t *testing.T) {
 		"pause, empty room":   {true, (*rig).empty, "end 1, end 1, open 1", ""},
 		"empty room":          {false, (*rig).empty, "end 1", ""},
 		"isolated":            {false, func(r *rig) { r.isolatedFor = time.Hour }, "close 1", ""},
-		"next recording":      {false, func(r *rig) { r.assign(module.File, "2", nodeB) }, "", "end 1"},
+		"next recording":      {false, func(r *rig) { r.assign(recording.File, "2", nodeB) }, "", "end 1"},
 		"stream": {false, func(r *rig) {
-			r.assign(module.Stream, "2", self)
-			r.assign(module.Stream, "3", nodeB)
+			r.assign(recording.Stream, "2", self)
+			r.assign(recording.Stream, "3", nodeB)
 		}, "close stream, stream to key", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -14,7 +14,7 @@ type hold struct {
 }
 
 // followPause holds the file open while it is paused and assigned to this node.
-func (rs *Recordings) followPause(now time.Time, r *recording, assigned bool) {
+func (rs *Recordings) followPause(now time.Time, r *modeState, assigned bool) {
 	wanted := assigned && r.paused
 	if h := r.hold; h != nil && h.recorder.Err() != nil {
 		rs.Log.Warn("the paused recording has failed at this node", "recording", h.id, "error", h.recorder.Err())
@@ -32,7 +32,7 @@ func (rs *Recordings) followPause(now time.Time, r *recording, assigned bool) {
 }
 
 // release ends the hold, if there is one. With ended, the recording is over at all nodes.
-func (r *recording) release(ended bool) {
+func (r *modeState) release(ended bool) {
 	if r.hold != nil {
 		r.hold.recorder.Stop(ended)
 		r.hold = nil

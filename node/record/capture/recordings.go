@@ -25,7 +25,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/assign"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 const (
@@ -43,7 +43,7 @@ type Recordings struct {
 	*part.Room
 	service *record.Service
 
-	modes          [len(module.RecordingModes)]recording
+	modes          [len(recording.Modes)]modeState
 	candidateUntil time.Time
 	stopping       bool
 
@@ -56,10 +56,10 @@ func New(r *part.Room, service *record.Service) *Recordings {
 	return &Recordings{Room: r, service: service}
 }
 
-// recording is the recording of one mode.
-type recording struct {
-	module.Recording
-	mode    module.RecordingMode
+// modeState is the recording of one mode.
+type modeState struct {
+	recording.Session
+	mode    recording.Mode
 	members []identity.Name
 	paused  bool
 
@@ -74,18 +74,18 @@ type recording struct {
 
 // IsActive reports whether any node records the room, or is about to.
 func (rs *Recordings) IsActive() bool {
-	return slices.ContainsFunc(rs.modes[:], func(r recording) bool { return r.IsActive() })
+	return slices.ContainsFunc(rs.modes[:], func(r modeState) bool { return r.IsActive() })
 }
 
 // IsCapturing reports whether this node records.
 func (rs *Recordings) IsCapturing() bool {
-	return slices.ContainsFunc(rs.modes[:], func(r recording) bool { return r.capture != nil })
+	return slices.ContainsFunc(rs.modes[:], func(r modeState) bool { return r.capture != nil })
 }
 
 // IsHolding reports whether this node stays in the room without participants of its own. A recording alone does not
 // keep a meeting open.
 func (rs *Recordings) IsHolding() bool {
-	assigned := slices.ContainsFunc(rs.modes[:], func(r recording) bool { return slices.Contains(r.members, rs.Self) })
+	assigned := slices.ContainsFunc(rs.modes[:], func(r modeState) bool { return slices.Contains(r.members, rs.Self) })
 	return !rs.stopping && (!rs.candidateUntil.IsZero() || (assigned || len(rs.waiting) > 0) && rs.MUC.HasMedia())
 }
 
@@ -93,15 +93,15 @@ func (rs *Recordings) StateChanged(time.Time, []string) {
 	if rs.IsBreakout {
 		return
 	}
-	for i, mode := range module.RecordingModes {
-		r, current := &rs.modes[i], module.CurrentRecording(rs.Replica, mode)
+	for i, mode := range recording.Modes {
+		r, current := &rs.modes[i], recording.Current(rs.Replica, mode)
 		if current.ID != r.ID {
 			r.assigner, r.restarts, r.delivery, r.failedAt = nil, assign.Restarts{}, delivery{}, time.Time{}
 		}
-		if paused := mode == module.File && module.IsPaused(rs.Replica); paused != r.paused {
+		if paused := mode == recording.File && recording.IsPaused(rs.Replica); paused != r.paused {
 			r.paused, r.assigner = paused, nil // which may have asked a node that cannot pause
 		}
-		r.Recording, r.mode, r.members = current, mode, nil
+		r.Session, r.mode, r.members = current, mode, nil
 		for node := range strings.FieldsSeq(current.Nodes) {
 			r.members = append(r.members, identity.Name(node))
 		}
@@ -132,7 +132,7 @@ func (rs *Recordings) Tick(now time.Time) {
 }
 
 // checkCapture ends a capture that has failed, and tells the sequencer.
-func (rs *Recordings) checkCapture(now time.Time, r *recording) {
+func (rs *Recordings) checkCapture(now time.Time, r *modeState) {
 	if r.capture == nil || r.capture.id != r.ID {
 		return
 	}
@@ -143,11 +143,11 @@ func (rs *Recordings) checkCapture(now time.Time, r *recording) {
 	}
 	r.stopCapture(now, false)
 	// A disk that has stalled has used up the time in which participants must be told.
-	isFinal := r.delivery.hasGivenUp() || r.mode == module.File && errors.Is(err, record.ErrStalled)
+	isFinal := r.delivery.hasGivenUp() || r.mode == recording.File && errors.Is(err, record.ErrStalled)
 	status := wire.RecorderLeaving
 	if isFinal || !r.restarts.Failed(now) {
 		r.failedAt, status = now, wire.RecorderFailed
-	} else if r.mode == module.Stream {
+	} else if r.mode == recording.Stream {
 		r.delivery.note(now, wire.StreamInterrupted)
 	}
 	rs.Log.Warn("the recording has failed at this node", "recording", r.ID, "mode", r.mode, "error", err, "retry", r.restarts.IsPending())
@@ -155,16 +155,16 @@ func (rs *Recordings) checkCapture(now time.Time, r *recording) {
 }
 
 // checkRestart lets followAssignment start a capture again, or gives up.
-func (rs *Recordings) checkRestart(now time.Time, r *recording) {
+func (rs *Recordings) checkRestart(now time.Time, r *modeState) {
 	if r.restarts.IsPending() && r.restarts.Tick(now, rs.service.Status(r.mode) < wire.RecorderOff) {
 		r.failedAt = now
 		rs.answer(now, rs.Replica.Sequencer(), r.ID, wire.RecorderFailed, r.delivery.state)
 	}
 }
 
-func (rs *Recordings) followAssignment(now time.Time, r *recording) {
-	hasMedia := rs.reachesParticipants(now) || r.mode == module.Stream && rs.MUC.HasMedia() // a stream waits for their return
-	wanted := r.Status == module.RecordingOn && (slices.Contains(r.members, rs.Self) || rs.staysOn(r)) && !r.hasFailed(now) &&
+func (rs *Recordings) followAssignment(now time.Time, r *modeState) {
+	hasMedia := rs.reachesParticipants(now) || r.mode == recording.Stream && rs.MUC.HasMedia() // a stream waits for their return
+	wanted := r.Status == recording.On && (slices.Contains(r.members, rs.Self) || rs.staysOn(r)) && !r.hasFailed(now) &&
 		rs.Gate.IsOpen() && !rs.stopping && hasMedia && !rs.IsForbidden()
 	rs.followPause(now, r, wanted)
 	wanted = wanted && !r.paused
@@ -187,9 +187,9 @@ func (rs *Recordings) followAssignment(now time.Time, r *recording) {
 
 // staysOn reports whether a node goes on with a file from which the sequencer has dismissed it. The sequencer may be unable to
 // hear this node, and then no other records the senders here.
-func (rs *Recordings) staysOn(r *recording) bool {
+func (rs *Recordings) staysOn(r *modeState) bool {
 	isRunning := r.capture != nil && r.capture.id == r.ID || r.hold != nil && r.hold.id == r.ID
-	if !isRunning || r.mode != module.File || rs.service.Status(r.mode) == wire.RecorderLeaving {
+	if !isRunning || r.mode != recording.File || rs.service.Status(r.mode) == wire.RecorderLeaving {
 		return false
 	}
 	for _, o := range rs.Replica.Occupants() {
@@ -200,7 +200,7 @@ func (rs *Recordings) staysOn(r *recording) bool {
 	return false
 }
 
-func (r *recording) hasFailed(now time.Time) bool {
+func (r *modeState) hasFailed(now time.Time) bool {
 	return !r.failedAt.IsZero() && now.Sub(r.failedAt) < failureMemory
 }
 

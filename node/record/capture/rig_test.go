@@ -23,7 +23,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -112,7 +113,7 @@ type rig struct {
 }
 
 func newReplica(node identity.Name) *room.Replica {
-	return room.NewReplica(room.Config{Self: node, Room: "r", Schema: module.All.Schema, Incarnation: 1})
+	return room.NewReplica(room.Config{Self: node, Room: "r", Schema: builtin.Modules.Schema, Incarnation: 1})
 }
 
 func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
@@ -128,7 +129,7 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 		}, &record.Service{
 			Store: &r.outputs, Streamer: &r.outputs,
 			Draining:  func() bool { return r.draining },
-			Enabled:   func(module.RecordingMode) bool { return !r.disabled },
+			Enabled:   func(recording.Mode) bool { return !r.disabled },
 			OnFailure: func(id, _, reason string) { _ = r.note("fail " + id + " " + reason) },
 		})
 		defer r.Abandon()
@@ -201,27 +202,27 @@ func (r *rig) set(writes ...room.Write) {
 }
 
 // assign starts a recording at some nodes. Without any it is pending.
-func (r *rig) assign(mode module.RecordingMode, id string, nodes ...string) {
-	next := module.Recording{ID: id, Status: module.RecordingOn, Since: 1, Nodes: strings.Join(nodes, " ")}
+func (r *rig) assign(mode recording.Mode, id string, nodes ...string) {
+	next := recording.Session{ID: id, Status: recording.On, Since: 1, Nodes: strings.Join(nodes, " ")}
 	if len(nodes) == 0 {
-		next.Status = module.RecordingPending
+		next.Status = recording.Pending
 	}
-	if mode == module.Stream {
+	if mode == recording.Stream {
 		next.StreamID = "key"
 	}
 	r.put(mode, next)
 	r.tick(0)
 }
 
-func (r *rig) put(mode module.RecordingMode, next module.Recording) {
-	r.set(module.FieldRecording.Of(string(mode)).Set(next))
+func (r *rig) put(mode recording.Mode, next recording.Session) {
+	r.set(recording.Field.Of(string(mode)).Set(next))
 }
 
-func (r *rig) current(mode module.RecordingMode) module.Recording {
-	return module.CurrentRecording(r.Replica, mode)
+func (r *rig) current(mode recording.Mode) recording.Session {
+	return recording.Current(r.Replica, mode)
 }
 
-func (r *rig) stopFile() { r.put(module.File, r.current(module.File).Ended(r.now, "", "")) }
+func (r *rig) stopFile() { r.put(recording.File, r.current(recording.File).Ended(r.now, "", "")) }
 func (r *rig) empty()    { r.MUC.Vanish(r.now, room.Removal{Endpoint: ada}) }
 
 func (r *rig) pause(on bool) {
@@ -258,8 +259,8 @@ func (r *rig) wantReply(id string, status wire.RecorderStatus, state wire.Stream
 	r.replies = nil
 }
 
-func (r *rig) request(mode module.RecordingMode, id string, status wire.RecorderStatus, state wire.StreamState) {
+func (r *rig) request(mode recording.Mode, id string, status wire.RecorderStatus, state wire.StreamState) {
 	r.t.Helper()
-	r.HandleRequest(r.now, nodeB, wire.RecordRequest{ID: id, Stream: mode == module.Stream})
+	r.HandleRequest(r.now, nodeB, wire.RecordRequest{ID: id, Stream: mode == recording.Stream})
 	r.wantReply(id, status, state)
 }

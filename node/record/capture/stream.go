@@ -5,7 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 )
 
 // failureCauses tell the host what to check.
-var failureCauses = map[wire.StreamState]string{wire.StreamRefused: module.CauseRefused, wire.StreamUnreachable: module.CauseUnreachable}
+var failureCauses = map[wire.StreamState]string{wire.StreamRefused: recording.CauseRefused, wire.StreamUnreachable: recording.CauseUnreachable}
 
 // delivery is how this node's stream does.
 type delivery struct {
@@ -39,11 +39,11 @@ func (d *delivery) isStuck(now time.Time) bool {
 	return d.state == wire.StreamInterrupted && now.Sub(d.since) >= replaceAfter
 }
 
-func (rs *Recordings) streamOptions(now time.Time, r *recording) rtmp.Options {
-	return rtmp.Options{Proven: r.Proven, Patience: startPatience - interruption(now, r.Recording), Log: rs.Log.With("recording", r.ID)}
+func (rs *Recordings) streamOptions(now time.Time, r *modeState) rtmp.Options {
+	return rtmp.Options{Proven: r.Proven, Patience: startPatience - interruption(now, r.Session), Log: rs.Log.With("recording", r.ID)}
 }
 
-func interruption(now time.Time, r module.Recording) time.Duration {
+func interruption(now time.Time, r recording.Session) time.Duration {
 	if r.Interrupted == 0 {
 		return 0
 	}
@@ -51,7 +51,7 @@ func interruption(now time.Time, r module.Recording) time.Duration {
 }
 
 // withReport returns a recording with what its node has said of the stream.
-func withReport(now time.Time, r module.Recording, state wire.StreamState) module.Recording {
+func withReport(now time.Time, r recording.Session, state wire.StreamState) recording.Session {
 	if state == wire.StreamLive {
 		r.Proven, r.Interrupted = true, 0
 	} else if state != 0 && r.Interrupted == 0 {

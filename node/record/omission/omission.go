@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -65,7 +66,7 @@ func (om *Omissions) Tick(now time.Time) {
 	if current.mayBeRecorded && !om.MUC.IsEncrypted() {
 		all = om.survey()
 	}
-	om.Effects.ApplyMUC(now, om.MUC.Update(module.SetOmissions(all)))
+	om.Effects.ApplyMUC(now, om.MUC.Update(recording.SetOmissions(all)))
 }
 
 func (om *Omissions) survey() []module.Omission {
@@ -75,7 +76,7 @@ func (om *Omissions) survey() []module.Omission {
 	for _, m := range om.Replica.Occupants() {
 		switch {
 		case om.Roster.IsAway(m.Endpoint):
-			breakout = []module.Omission{{Reason: module.OmittedBreakout}}
+			breakout = []module.Omission{{Reason: recording.OmittedBreakout}}
 		case muc.Encrypts(m.Presence):
 			encrypting.Add(omitted(m))
 		default:
@@ -91,7 +92,7 @@ func omitted(m room.Member) module.Omitted {
 }
 
 func (om *Omissions) darkVideos(videos []stage.Video) module.Omission {
-	dark := module.Omission{Reason: module.OmittedCodec}
+	dark := module.Omission{Reason: recording.OmittedCodec}
 	if om.canConvert {
 		return dark
 	}
@@ -113,7 +114,7 @@ func (om *Omissions) darkVideos(videos []stage.Video) module.Omission {
 
 // countVideos counts up to two of the present videos and those that the running file has had.
 func (om *Omissions) countVideos(videos []stage.Video) int {
-	if file := module.CurrentRecording(om.Replica, module.File); !file.IsActive() || file.ID != om.recording {
+	if file := recording.Current(om.Replica, recording.File); !file.IsActive() || file.ID != om.recording {
 		om.recording, om.videos = file.ID, nil
 	}
 	for _, v := range videos {

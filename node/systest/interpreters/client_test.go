@@ -10,7 +10,7 @@ import (
 
 	"github.com/pion/rtp"
 
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/interpretation"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
@@ -45,7 +45,7 @@ type client struct {
 	heard     map[voice]run
 	dominants []string
 	ticket    string
-	assigned  module.Assignments
+	assigned  interpretation.Assignments
 }
 
 func (m *meeting) join(name string, at *machine, ticket string) *client {
@@ -98,7 +98,7 @@ func (c *client) onStanza(_ []byte, st *stanza.Element) {
 	if ticket := st.Child("urn:atoll:ticket", "ticket"); ticket != nil {
 		c.ticket = ticket.Text
 	}
-	var notice struct{ Interpreters module.Assignments }
+	var notice struct{ Interpreters interpretation.Assignments }
 	if e := st.Child("*", "json-message"); e != nil && st.Attr("from") == component && json.Unmarshal([]byte(e.Text), &notice) == nil {
 		c.assigned = notice.Interpreters
 	}
@@ -157,7 +157,7 @@ func (c *client) request(name string, attrs ...string) {
 	c.m.T.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	answer, err := c.Stream().Request(ctx, component, "set", string(stanza.New(module.NSInterpretation, name, attrs...).Bytes()))
+	answer, err := c.Stream().Request(ctx, component, "set", string(stanza.New(interpretation.Namespace, name, attrs...).Bytes()))
 	if err != nil || answer.Attr("type") != "result" {
 		c.m.T.Fatalf("%s %v: %v, %v", name, attrs, answer, err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/signaling/mapper"
-	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -73,7 +73,7 @@ func (g *Gateway) presenceFromRoom(r *room, endpoint string, st *stanza.Element)
 // isRecorder reports whether a muc#user element is that of an occupant who stands for a recording or a stream.
 func (g *Gateway) isRecorder(x *stanza.Element) bool {
 	item := x.Child(nsUser, "item")
-	return item != nil && strings.HasSuffix(bare(item.Attr("jid")), "@"+module.HiddenDomain(g.cfg.Domain))
+	return item != nil && strings.HasSuffix(bare(item.Attr("jid")), "@"+recording.HiddenDomain(g.cfg.Domain))
 }
 
 // showOccupant tells the client of an occupant's arrival, or of what has changed.

@@ -1,0 +1,3 @@
+package captions
+
+var ReadTypists = readTypists

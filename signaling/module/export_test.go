@@ -1,0 +1,9 @@
+package module
+
+const FormMembersOnly = formMembersOnly
+
+var (
+	FieldRoomSize = fieldRoomSize
+	SettingLobby  = settingLobby
+	ByUser        = byUser
+)

@@ -1,0 +1,3 @@
+package interpretation
+
+const MaxInterpreters = maxInterpreters
