@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
@@ -25,7 +24,7 @@ func TestBottleneck(t *testing.T) {
 		"random loss":   lossy,
 	} {
 		t.Run(name, func(t *testing.T) {
-			meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
+			meet(t, cleanPath, func(t *testing.T, m *meeting) {
 				const demand = 5e6
 				m.adaptive = true
 				m.run(time.Second, demand)
@@ -52,7 +51,7 @@ func TestBottleneck(t *testing.T) {
 
 // TestWindowOfALimitedLink guards what repair.WindowOpener assumes of quic-go's slow start, which alone opens the window for 0.4 s.
 func TestWindowOfALimitedLink(t *testing.T) {
-	meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
+	meet(t, cleanPath, func(t *testing.T, m *meeting) {
 		const capacity = 1e6
 		m.adaptive = true
 		m.setPath(bottleneck(capacity, 2*time.Second))
@@ -60,7 +59,7 @@ func TestWindowOfALimitedLink(t *testing.T) {
 		l := m.from.e.peer(m.to.name()).up.Load()
 		l.media.renew()
 		m.run(5*time.Second, 1.5*capacity)
-		if lasts := 8 * float64(l.media.(*stripedCarrier).shim.current.Load().tracer.windowSize.Load()) / capacity; lasts < 0.7 {
+		if lasts := 8 * float64(l.media.shim.current.Load().tracer.windowSize.Load()) / capacity; lasts < 0.7 {
 			t.Errorf("the window of a new connection lasts for %.2f s, less than a repair may take", lasts)
 		}
 	})
@@ -86,7 +85,7 @@ func TestNoCongestion(t *testing.T) {
 		"long outage":  {outage(3 * time.Second), 5 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
+			meet(t, cleanPath, func(t *testing.T, m *meeting) {
 				const demand = 3e6
 				m.adaptive = true
 				m.run(time.Second, demand)
@@ -104,7 +103,7 @@ func TestNoCongestion(t *testing.T) {
 
 // TestFallback brings a congested link back from an outage on a path that is too narrow for the shim, and then on a clean one.
 func TestFallback(t *testing.T) {
-	meet(t, bottleneck(1e6, 100*ms), wire.Version, func(t *testing.T, m *meeting) {
+	meet(t, bottleneck(1e6, 100*ms), func(t *testing.T, m *meeting) {
 		m.adaptive = true
 		m.run(3*time.Second, 2e6)
 		m.cutPair(m.from, m.to, true)

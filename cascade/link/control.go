@@ -32,7 +32,7 @@ type control struct {
 	cancel  context.CancelFunc
 	lanes   [wire.Lanes]lane
 	queued  atomic.Int64
-	media   carrier
+	media   *stripedCarrier
 	recheck chan struct{} // the demand for the link may have changed
 	revived chan struct{} // the peer came alive
 	ready   chan struct{} // closed after LinkUp
@@ -80,7 +80,7 @@ func (p *peer) newControl(conn *quic.Conn, shims []*shim, stream *quic.Stream, h
 	for i := range l.lanes {
 		l.lanes[i].wake = make(chan struct{}, 1)
 	}
-	l.media = newCarrier(l, shims)
+	l.media = newStripedCarrier(l, shims)
 	return l, nil
 }
 

@@ -47,8 +47,8 @@
 //
 // A restarted node is treated as a new peer: the old link ends when the heartbeats or the Hello show a new start time.
 // A new control connection replaces an existing one of the same peer if that one has ended, or if the new Hello is more
-// recent (by start time, then by clock). Otherwise the new connection is refused. A new media connection replaces the
-// previous one. From version 5 on up to four may be open, from version 13 on up to 32, and one more replaces the oldest.
+// recent (by start time, then by clock). Otherwise the new connection is refused. Up to 32 media connections may be
+// open, and one more replaces the oldest.
 // A node that is not yet a known member may connect. Up to 64 such connections wait for 10 s for their node to become a
 // member.
 //
@@ -70,8 +70,7 @@
 // Each QUIC datagram carries one packet (see cascade/wire). The QUIC packet size is fixed, because quic-go never lowers
 // it after raising it. The UDP payload is 1200 bytes for control, the minimum that QUIC requires of a path, and 1232
 // bytes for media, which fits every IPv6 path. A datagram that does not fit is sent in two fragments. If a path drops
-// packets of 1232 bytes, the next media connection uses 1200. Peers below version 3 cannot reassemble fragments. Where
-// the path allows, they get packets of 1280 bytes, which hold any packet that a browser sends.
+// packets of 1232 bytes, the next media connection uses 1200.
 //
 // Datagrams wait in a send queue, the outbox. Audio is sent first, and everything else in order of arrival. When the
 // outbox exceeds its limits, it drops all datagrams of the lowest-priority class that is queued, and refuses that class
@@ -79,9 +78,9 @@
 // Only about 10 KB are handed to quic-go in advance, since they can no longer be dropped there; that backlog is
 // measured from quic-go's qlog events.
 //
-//	carrier   used for                                        max size   max video delay   max audio delay
-//	repaired  peers of version 5 or later                     4 MiB      400 ms            500 ms
-//	plain     older peers, paths below 1232 bytes of payload  256 KiB    40 ms             150 ms
+//	carrier   used for                           max size   max video delay   max audio delay
+//	repaired  most paths                         4 MiB      400 ms            500 ms
+//	plain     paths below 1232 bytes of payload  256 KiB    40 ms             150 ms
 //
 // When a link comes alive after it was dead for at least a second, a new media connection takes over, because the old
 // one's congestion window would take long to grow again.
@@ -112,11 +111,11 @@
 //
 // All four depend on internal behaviour of quic-go v0.65.0. TestRandomLoss, TestLossTable and TestWindowOfALimitedLink
 // show whether another version preserves it. quic-go's maximum window of 10,000 packets limits one connection to
-// about 300 Mbit/s on a lossy path with an RTT of 100 ms, and with it a link to a peer below version 13.
+// about 300 Mbit/s on a lossy path with an RTT of 100 ms.
 //
 // # Stripes
 //
-// From version 13 on, each direction of a link has one to eight repaired carriers, its stripes. Each has its own outbox,
+// Each direction of a link has one to eight repaired carriers, its stripes. Each has its own outbox,
 // connection, shim, keys and rate controller; all share the port. The sender alone decides how many it uses: one more
 // for every 100 Mbit/s (internal/stripe). Only the first falls back to the plain carrier.
 //

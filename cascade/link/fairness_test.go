@@ -8,7 +8,6 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -53,7 +52,7 @@ func TestBesideReno(t *testing.T) {
 		"download first": {100 * ms, 0, 3 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
-			meet(t, bottleneck(capacity, c.queue), wire.Version, func(t *testing.T, m *meeting) {
+			meet(t, bottleneck(capacity, c.queue), func(t *testing.T, m *meeting) {
 				m.adaptive = true
 				m.run(c.meetingAlone, demand)
 				received, stop := download(t, m)

@@ -71,7 +71,7 @@ func (f *fake) peer() Peer {
 
 func (f *fake) hello() wire.Hello {
 	now := uint64(time.Now().UnixMilli())
-	return wire.Hello{Oldest: 1, Newest: 2, Name: f.key.Name(), Started: now, Clock: now}
+	return wire.Hello{Oldest: wire.OldestVersion, Newest: wire.Version, Name: f.key.Name(), Started: now, Clock: now}
 }
 
 func (f *fake) tls(protocol string) *tls.Config {
@@ -102,7 +102,7 @@ func (f *fake) link(n *node, hello wire.Hello) (*quic.Conn, *quic.Stream, error)
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	if _, err := stream.Write(wire.AppendFramed(nil, hello, 2)); err != nil {
+	if _, err := stream.Write(wire.AppendFramed(nil, hello, wire.Version)); err != nil {
 		f.t.Fatal(err)
 	}
 	_, err = readHello(stream)

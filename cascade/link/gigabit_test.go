@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/link/internal/stripe"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 func TestGigabit(t *testing.T) {
-	meet(t, lossyPath, wire.Version, func(t *testing.T, m *meeting) {
+	meet(t, lossyPath, func(t *testing.T, m *meeting) {
 		k := newTrunk(m)
 		if k.carry(t, 10*time.Second, 4*time.Second, 1e9); k.stripes() != stripe.Max {
 			t.Errorf("%d stripes", k.stripes())

@@ -20,10 +20,7 @@ const (
 	protocolControl = "atoll-control-1"
 	protocolMedia   = "atoll-media-1"
 
-	// UDP payload sizes.
-	minPacketSize    = 1200 // the minimum that QUIC requires of a path (RFC 9000, section 14)
-	mediaPacketSize  = 1232 // fits every IPv6 path, whose MTU is at least 1280
-	legacyPacketSize = 1280 // holds any browser packet without fragmentation
+	minPacketSize = 1200 // the UDP payload that QUIC requires of a path (RFC 9000, section 14)
 
 	handshakeTimeout = 10 * time.Second // for a peer whose heartbeats arrive, which is merely slow
 	blindDialTimeout = 3 * time.Second

@@ -55,14 +55,7 @@ func (l *control) admit(conn *quic.Conn) (replaced *quic.Conn, ok bool) {
 	}
 	l.running.Add(1)
 	l.inbound = slices.DeleteFunc(l.inbound, func(c *quic.Conn) bool { return c.Context().Err() != nil })
-	limit := 1
-	switch {
-	case l.version >= stripesVersion:
-		limit = maxRepairedConns * stripe.Max
-	case l.version >= repairVersion:
-		limit = maxRepairedConns
-	}
-	if len(l.inbound) == limit {
+	if len(l.inbound) == maxRepairedConns*stripe.Max {
 		replaced = l.inbound[0]
 		l.inbound = slices.Delete(l.inbound, 0, 1)
 	}

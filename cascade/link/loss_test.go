@@ -4,14 +4,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-const (
-	ms           = time.Millisecond
-	plainVersion = repairVersion - 1
-)
+const ms = time.Millisecond
+
+// withoutRepair returns a path that is too narrow for the shim, so that the plain carrier is used.
+func withoutRepair(path simnet.Link) simnet.Link {
+	path.MTU = minPacketSize
+	return path
+}
 
 // lossCase is video over a path that loses packets in both directions, counted from the first packet on.
 type lossCase struct {
@@ -28,7 +30,7 @@ func (c lossCase) runFor(t *testing.T, duration time.Duration) {
 		duration = 10 * time.Second
 	}
 	var repaired, control *phase
-	meet(t, c.path, wire.Version, func(t *testing.T, m *meeting) {
+	meet(t, c.path, func(t *testing.T, m *meeting) {
 		repaired = m.run(duration, c.bitrate)
 		m.settle()
 		report := m.carrier()
@@ -36,7 +38,7 @@ func (c lossCase) runFor(t *testing.T, duration time.Duration) {
 			t.Errorf("the link reports %.4f loss, the path has %.4f", loss, c.path.Loss)
 		}
 	})
-	meet(t, c.path, plainVersion, func(_ *testing.T, m *meeting) {
+	meet(t, withoutRepair(c.path), func(_ *testing.T, m *meeting) {
 		control = m.run(duration, c.bitrate)
 		m.settle()
 	})
@@ -57,21 +59,22 @@ func TestRandomLoss(t *testing.T) {
 }
 
 func TestOverheadOnACleanLink(t *testing.T) {
-	perByte := map[uint16]float64{}
-	for _, version := range []uint16{plainVersion, wire.Version} {
-		meet(t, simnet.Link{Delay: 50 * ms}, version, func(t *testing.T, m *meeting) {
+	perByte := map[bool]float64{}
+	clean := simnet.Link{Delay: 50 * ms}
+	for repairs, path := range map[bool]simnet.Link{false: withoutRepair(clean), true: clean} {
+		meet(t, path, func(t *testing.T, m *meeting) {
 			m.run(2*time.Second, 9e6)
 			before := m.wireBytes()
 			p := m.run(5*time.Second, 9e6)
-			perByte[version] = float64(m.wireBytes()-before) / float64(p.video.sent*videoPacket+p.audio.sent*audioPacket)
+			perByte[repairs] = float64(m.wireBytes()-before) / float64(p.video.sent*videoPacket+p.audio.sent*audioPacket)
 			m.settle()
-			if p.video.delivered() != 1 || m.carrier().Repairing != (version >= repairVersion) {
-				t.Errorf("version %d: %v, %+v", version, p, m.carrier())
+			if p.video.delivered() != 1 || m.carrier().Repairing != repairs {
+				t.Errorf("repairs %t: %v, %+v", repairs, p, m.carrier())
 			}
 		})
 	}
-	t.Logf("bytes on the wire per byte of media, by version: %.4v", perByte)
-	if perByte[wire.Version] >= 1.05*perByte[plainVersion] {
+	t.Logf("bytes on the wire per byte of media, without and with repair: %.4v", perByte)
+	if perByte[true] >= 1.05*perByte[false] {
 		t.Error("loss repair costs 5 % or more on a clean link")
 	}
 }

@@ -104,9 +104,10 @@ func TestOldAndNewVersion(t *testing.T) {
 	for which := range 2 {
 		simulate(t, 2, func(t *testing.T, r *rig) {
 			old, now := r.nodes[which], r.nodes[1-which]
-			old.stop()
-			old.oldest, old.newest = 1, 1
-			old.start()
+			now.stop()
+			now.oldest = wire.Version
+			now.newest = wire.Version + 1
+			now.start()
 			r.mesh(true, false)
 			r.linked(2*time.Second, old, now)
 			state := wire.LinkState{Seq: 1, Rows: []wire.LinkRow{{Node: old.name(), RTT: time.Millisecond, Loss: 7, Up: true}}}
@@ -115,15 +116,15 @@ func TestOldAndNewVersion(t *testing.T) {
 			}
 			within(t, time.Second, "frames", func() bool { return old.frameCount() == 1 && now.frameCount() == 1 })
 			for _, n := range r.nodes {
-				if f := n.receivedFrames()[0].(wire.LinkState); f.Rows[0].Loss != 0 || f.Rows[0].RTT != time.Millisecond {
-					t.Errorf("%+v: version 1 has no loss", f)
+				if f := n.receivedFrames()[0].(wire.LinkState); f.Rows[0] != state.Rows[0] {
+					t.Errorf("%+v, want %+v", f, state)
 				}
 			}
-			if got, want := now.report(old).FramesOut.Bytes, len(wire.AppendFramed(nil, state, 1)); got != uint64(want) {
-				t.Errorf("%d bytes were sent, version 1 has %d", got, want)
+			if got, want := now.report(old).FramesOut.Bytes, len(wire.AppendFramed(nil, state, wire.Version)); got != uint64(want) {
+				t.Errorf("%d bytes were sent, want %d", got, want)
 			}
-			if old.report(now).Version != 1 || now.report(old).Version != 1 {
-				t.Error("the negotiated version is not 1")
+			if old.report(now).Version != wire.Version || now.report(old).Version != wire.Version {
+				t.Error("the negotiated version is not the common one")
 			}
 		})
 	}

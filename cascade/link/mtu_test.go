@@ -9,33 +9,24 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// The path has a tunnel with an MTU of 1280 that sends no ICMP errors. Media of every size reaches a peer that reassembles fragments.
+// The path has a tunnel with an MTU of 1280 that sends no ICMP errors. Media of every size reaches the peer.
 func TestNarrowTunnel(t *testing.T) {
 	for name, c := range map[string]struct {
-		version uint16 // of the other node; 0 for the current one
-		payload int    // largest UDP payload; an MTU of 1280 leaves 1252 with IPv4 and 1232 with IPv6
-		largest int
+		payload int // largest UDP payload; an MTU of 1280 leaves 1252 with IPv4 and 1232 with IPv6
 	}{
-		"IPv4":                     {0, 1252, wire.MaxDatagram},
-		"IPv6":                     {0, 1232, wire.MaxDatagram},
-		"QUIC's minimum":           {0, 1200, wire.MaxDatagram},
-		"no fragments":             {2, 0, 1240},
-		"no fragments in a tunnel": {2, 1252, 1190},
+		"IPv4":           {1252},
+		"IPv6":           {1232},
+		"QUIC's minimum": {1200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
-				if c.version != 0 {
-					b.stop()
-					b.oldest, b.newest = 1, c.version
-					b.start()
-				}
 				r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond, MTU: c.payload})
 				r.mesh(true, true)
 				r.linked(5*time.Second, a, b)
 				within(t, 15*time.Second, "media", func() bool { return a.report(b).Media && b.report(a).Media })
 				var want []string
-				for size := 1; size <= c.largest; size += 7 {
+				for size := 1; size <= wire.MaxDatagram; size += 7 {
 					datagram := strings.Repeat(string(rune('a'+size%26)), size)
 					want = append(want, datagram)
 					a.e.SendMedia(b.name(), Video, []byte(datagram))

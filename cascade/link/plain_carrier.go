@@ -11,23 +11,13 @@ import (
 
 // plainCarrier sends a link's media over one QUIC connection on the socket itself, without repair.
 type plainCarrier struct {
-	l           *control
-	packetSizes []uint16 // to try, the best first
-	renewal     chan struct{}
-	up          atomic.Bool
-	to          atomic.Pointer[netip.AddrPort] // where the connection was dialled
+	l  *control
+	up atomic.Bool
+	to atomic.Pointer[netip.AddrPort] // where the connection was dialled
 }
 
-func newPlainCarrier(l *control, packetSizes []uint16) *plainCarrier {
-	return &plainCarrier{l: l, packetSizes: packetSizes, renewal: make(chan struct{}, 1)}
-}
-
-func (c *plainCarrier) ready() bool           { return c.up.Load() }
-func (c *plainCarrier) outbox([]byte) *outbox { return c.l.p.out }
-func (c *plainCarrier) renew()                { signal(c.renewal) }
-func (c *plainCarrier) budget() int           { return 0 }
-func (c *plainCarrier) report() CarrierReport { return CarrierReport{} }
-func (c *plainCarrier) peerMoved() bool       { return c.ready() && c.l.p.movedFrom(*c.to.Load()) }
+func (c *plainCarrier) ready() bool     { return c.up.Load() }
+func (c *plainCarrier) peerMoved() bool { return c.ready() && c.l.p.movedFrom(*c.to.Load()) }
 
 func (c *plainCarrier) run(ctx context.Context) {
 	p := c.l.p
@@ -63,7 +53,6 @@ func (c *plainCarrier) run(ctx context.Context) {
 				backoff = minBackoff
 			}
 			wait()
-		case <-c.renewal:
 		case <-ctx.Done():
 		}
 	}
@@ -73,17 +62,16 @@ func (c *plainCarrier) run(ctx context.Context) {
 func (c *plainCarrier) dial(ctx context.Context) *datagramSender {
 	p := c.l.p
 	tracer, to := newTracer(p.out.wake), p.mediaAddr(c.l.conn)
-	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(to), protocolMedia, mediaConfig(c.packetSizes[0], tracer), true)
+	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(to), protocolMedia, mediaConfig(minPacketSize, tracer), true)
 	if err == nil {
 		p.setLastError(nil)
 		c.to.Store(&to)
-		return &datagramSender{conn: conn, tracer: tracer, fragments: c.l.version >= fragmentsVersion}
+		return &datagramSender{conn: conn, tracer: tracer}
 	}
 	if ctx.Err() == nil {
 		p.setLastError(err)
 		p.e.errorLog.warn("no media connection", p.name, c.l.conn.RemoteAddr(), err)
 	}
-	c.packetSizes = append(c.packetSizes[1:], c.packetSizes[0]) // the path may be too narrow for the larger ones
 	return nil
 }
 

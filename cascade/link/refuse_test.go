@@ -119,7 +119,7 @@ func TestInvalidHelloReply(t *testing.T) {
 				}
 				h := f.hello()
 				c.change(&h)
-				if _, err := stream.Write(wire.AppendFramed(nil, h, 2)); err != nil {
+				if _, err := stream.Write(wire.AppendFramed(nil, h, wire.Version)); err != nil {
 					t.Fatal(err)
 				}
 				if why := ended(t, conn, time.Second); !strings.Contains(why, c.want) {
@@ -197,7 +197,7 @@ func TestCertificates(t *testing.T) {
 }
 
 func TestMalformedFrames(t *testing.T) {
-	frame := wire.AppendFramed(nil, wire.Claim{Room: "r"}, 2)
+	frame := wire.AppendFramed(nil, wire.Claim{Room: "r"}, wire.Version)
 	cases := map[string]struct {
 		lanes  [][]byte // number, bytes
 		closes string

@@ -10,11 +10,6 @@ import (
 )
 
 const (
-	// repairVersion is the first version whose nodes repair loss.
-	repairVersion = 5
-	// stripesVersion is the first whose nodes have stripes, batches and their cheaper tag.
-	stripesVersion = 13
-
 	slowStartRoundTrips = 8 // in which slow start opens a new connection's window to any bitrate
 	idleCheckInterval   = 500 * time.Millisecond
 	fallbackDuration    = time.Minute
@@ -40,18 +35,18 @@ type repairedCarrier struct {
 }
 
 func newRepairedCarrier(l *control, s *shim) *repairedCarrier {
-	return &repairedCarrier{l: l, shim: s, renewal: make(chan struct{}, 1), fallback: newPlainCarrier(l, []uint16{minPacketSize})}
+	return &repairedCarrier{l: l, shim: s, renewal: make(chan struct{}, 1), fallback: &plainCarrier{l: l}}
 }
 
 func (c *repairedCarrier) ready() bool { return c.shim.current.Load() != nil || c.fallback.ready() }
 
-func (c *repairedCarrier) outbox([]byte) *outbox { return c.shim.outbox }
-
+// renew replaces a connection that an outage or a move has made useless.
 func (c *repairedCarrier) renew() { signal(c.renewal) }
 
 // peerMoved concerns the fallback alone: the shim follows the peer by itself.
 func (c *repairedCarrier) peerMoved() bool { return c.fallback.peerMoved() }
 
+// budget returns the bits per second of datagrams that the stripe carries, or 0 when no limit is known.
 func (c *repairedCarrier) budget() int {
 	if c.fallback != nil && c.fallback.ready() {
 		return 0

@@ -32,7 +32,7 @@ type repairedConn struct {
 func dialRepaired(ctx context.Context, s *shim) (*repairedConn, error) {
 	p := s.peer
 	c := &repairedConn{shimAddr: shimAddr(p.name), out: &s.out}
-	c.tracer, c.fragments = newTracer(s.outbox.wake), true
+	c.tracer = newTracer(s.outbox.wake)
 	c.tracer.onGap = c.release
 	conn, err := p.e.dial(ctx, p.e.repaired.transport, p.name, c, protocolMedia, mediaConfig(repair.MaxBody, c.tracer), true)
 	if err != nil {

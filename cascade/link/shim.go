@@ -15,10 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link/internal/stripe"
 )
 
-const (
-	shimKeyLabel   = "EXPERIMENTAL atoll link repair"
-	stripeKeyLabel = "EXPERIMENTAL atoll link stripe "
-)
+const stripeKeyLabel = "EXPERIMENTAL atoll link stripe "
 
 // shim drives loss repair and rate control for one stripe of a link, between its media connections and the socket.
 type shim struct {
@@ -36,18 +33,15 @@ type shim struct {
 	opener  repair.WindowOpener
 }
 
-// newShims returns the shim for a peer below stripesVersion, followed by those of the stripes. A peer may use them before this node has
-// read its Hello.
+// newShims returns the shims of all stripes. A peer may use them before this node has read its Hello.
 func newShims(p *peer, control *quic.Conn) ([]*shim, error) {
 	p.rtt.CompareAndSwap(0, int64(control.ConnectionStats().SmoothedRTT))
 	state := control.ConnectionState().TLS
-	shims := make([]*shim, 1+stripe.Max)
+	shims := make([]*shim, stripe.Max)
 	for i := range shims {
-		s, label, newCodec := &shim{peer: p, control: control, outbox: p.out}, shimKeyLabel, repair.NewCodec
+		s := &shim{peer: p, control: control, outbox: p.out}
+		label := stripeKeyLabel + strconv.Itoa(i)
 		if i > 0 {
-			label, newCodec = stripeKeyLabel+strconv.Itoa(i-1), repair.NewStripeCodec
-		}
-		if i > 1 {
 			s.outbox = newOutbox(&p.stats)
 		} else {
 			s.buckets.Store(stripe.Buckets)
@@ -58,9 +52,9 @@ func newShims(p *peer, control *quic.Conn) ([]*shim, error) {
 			return nil, fmt.Errorf("export keys for loss repair: %w", err)
 		}
 		now := time.Now()
-		s.inbound = newCodec(theirs)
-		s.out.init(now, s, newShimWriter(s, newCodec(ours)))
-		s.in.init(now, s, newShimWriter(s, newCodec(ours)).write)
+		s.inbound = repair.NewCodec(theirs)
+		s.out.init(now, s, newShimWriter(s, repair.NewCodec(ours)))
+		s.in.init(now, s, newShimWriter(s, repair.NewCodec(ours)).write)
 		shims[i] = s
 	}
 	return shims, nil

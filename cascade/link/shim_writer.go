@@ -7,23 +7,21 @@ import "github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 type shimWriter struct {
 	shim     *shim
 	codec    *repair.Codec
-	batch    *repair.Batch // nil if the peer takes no padding
+	batch    *repair.Batch
 	datagram []byte
 	control  segmentControl
 	send     func(segments []byte, size int) // a method value, which would allocate each time
 }
 
 func newShimWriter(s *shim, codec *repair.Codec) *shimWriter {
-	w := &shimWriter{shim: s, codec: codec}
-	if codec.Pads() {
-		w.batch, w.send = repair.NewBatch(codec), w.sendSegments
-	}
+	w := &shimWriter{shim: s, codec: codec, batch: repair.NewBatch(codec)}
+	w.send = w.sendSegments
 	return w
 }
 
 // write sends a packet. A data packet may wait for flush.
 func (w *shimWriter) write(p repair.Packet) {
-	if w.batch != nil && p.Kind == repair.KindData {
+	if p.Kind == repair.KindData {
 		if !w.batch.Add(p) {
 			w.flush()
 		}
@@ -35,9 +33,7 @@ func (w *shimWriter) write(p repair.Packet) {
 }
 
 func (w *shimWriter) flush() {
-	if w.batch != nil {
-		w.batch.Flush(w.send)
-	}
+	w.batch.Flush(w.send)
 }
 
 func (w *shimWriter) sendSegments(segments []byte, size int) {

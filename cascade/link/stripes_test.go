@@ -62,7 +62,7 @@ func (k *trunk) send(d time.Duration, from, to float64, measure bool) {
 }
 
 func (k *trunk) stripes() (n int) {
-	for _, s := range k.from.e.peer(k.to.name()).up.Load().media.(*stripedCarrier).stripes {
+	for _, s := range k.from.e.peer(k.to.name()).up.Load().media.stripes {
 		if s.shim.current.Load() != nil {
 			n++
 		}
@@ -85,7 +85,7 @@ func (k *trunk) carry(t *testing.T, ramp, hold time.Duration, bitrate float64) {
 var lossyPath = simnet.Link{Delay: 50 * ms, Loss: 0.02}
 
 func TestStripesComeAndGo(t *testing.T) {
-	meet(t, lossyPath, wire.Version, func(t *testing.T, m *meeting) {
+	meet(t, lossyPath, func(t *testing.T, m *meeting) {
 		k := newTrunk(m)
 		k.send(time.Second, 0, 120e6, false)
 		k.send(3*time.Second, 120e6, 120e6, false)

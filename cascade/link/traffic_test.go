@@ -61,13 +61,13 @@ type meeting struct {
 	phases   []*phase
 }
 
-// meet runs f with two nodes that have been linked over a path for five seconds. The receiver speaks the given version.
-func meet(t *testing.T, path simnet.Link, version uint16, f func(t *testing.T, m *meeting)) {
+// meet runs f with two nodes that have been linked over a path for five seconds.
+func meet(t *testing.T, path simnet.Link, f func(t *testing.T, m *meeting)) {
 	t.Helper()
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		m := &meeting{rig: r, from: r.nodes[0], to: r.nodes[1]}
 		m.to.stop()
-		m.to.oldest, m.to.newest, m.to.sink = 1, version, m.receive
+		m.to.sink = m.receive
 		m.to.start()
 		m.setPath(path)
 		r.mesh(true, true)

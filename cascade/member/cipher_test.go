@@ -1,11 +1,10 @@
 package member
 
 import (
-	"context"
 	"io"
 	"log/slog"
 	"net"
-	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Earlier releases leave the encryption to memberlist.
 func TestEncryptionMatchesMemberlist(t *testing.T) {
 	secret := identity.NewSecret()
 	l := must(Start(Config{
@@ -41,16 +39,18 @@ func TestRemovalEndsAQueryInProgress(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		next := identity.NewSecret()
 		keyring, n := identity.NewKeyring(next, w.secret), w.prepare("10.0.1.1")
-		n.start(func(c *Config) {
-			c.Keyring = keyring
-			c.HandleTask = func(_ context.Context, _ netip.Addr, task []byte) []byte {
-				time.Sleep(2 * time.Second)
-				return task
-			}
-		})
+		n.start(func(c *Config) { c.Keyring = keyring })
 		network := w.prepare("10.0.2.1").config(nil).Network
 		ask := func(secret identity.Secret) error {
-			_, err := SendQuery(w.t.Context(), network, secret, n.list.Addr(), Query{Task: []byte("1")})
+			conn := must(network.DialContext(w.t.Context(), "tcp", n.list.Addr().String()))
+			defer conn.Close()
+			e := newQueryCipher(secret)
+			must(conn.Write(e.label))
+			time.Sleep(1500 * time.Millisecond)
+			nonce, err := e.write(conn, nil, Query{}, queryAAD)
+			if err == nil {
+				_, err = e.read(conn, new(Response), slices.Concat(responseAAD, nonce))
+			}
 			return err
 		}
 		before := ask(w.secret)

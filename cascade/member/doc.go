@@ -35,8 +35,7 @@
 // ([SeedClient.Query]). It repeats that to learn which node is at an address, and its clock. A replayed query costs the
 // responder one connection and reveals nothing to the attacker. A node serves at most eight queries at a time.
 //
-// All other requests use streams that begin with a TLS record, which go to [Config].AcceptTLS. Only a release without
-// [Meta].RPC sends them as [Query].Task.
+// All other requests use streams that begin with a TLS record, which go to [Config].AcceptTLS.
 //
 // # Metadata
 //
@@ -67,7 +66,7 @@
 //	address: length of the IP (1 byte: 4 or 16), IP, port (2)
 //	text: length (1), printable UTF-8 of at most 48 bytes, or 90 for the URL
 //
-// The body of an older node may end before any line marked with *. All times are Unix milliseconds.
+// The body of a node that is too old may end before any line marked with *. All times are Unix milliseconds.
 //
 // An alive message is rejected unless its name matches the key, the signature is valid, its address is the signed one,
 // and boot and issued are at most a minute ahead of the local clock. Knowing the cluster secret is therefore not enough

@@ -35,8 +35,6 @@ type Config struct {
 	Folder   Folder   // nil: known members are not stored
 	// Domain is the domain that the node serves, which must be the same on all nodes. If empty, it is not announced.
 	Domain string
-	// HandleTask executes [Query.Task] for another node, on at most eight goroutines at a time. If it is nil, tasks are not executed.
-	HandleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
 	// AcceptTLS takes over a connection that begins with a TLS record, and returns after the handshake. May be nil.
 	AcceptTLS func(net.Conn) error
 	Log       *slog.Logger
@@ -116,7 +114,7 @@ func Start(cfg Config) (*List, error) {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())
 	}
 	l.table.reannounce = l.reannounce
-	server := &rpcServer{self: l.self, domain: cfg.Domain, handleTask: cfg.HandleTask, acceptTLS: cfg.AcceptTLS}
+	server := &rpcServer{self: l.self, domain: cfg.Domain, acceptTLS: cfg.AcceptTLS}
 	l.transport.server.Store(server)
 	l.known = loadKnownMembers(cfg.Folder, l.log)
 	l.expectsPeers = len(seeds) > 0 || len(l.known.addrs()) > 0

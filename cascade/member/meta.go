@@ -40,7 +40,7 @@ type Meta struct {
 	Drain bool
 	// Login is set if login is enabled at the node.
 	Login bool
-	// RPC is set if the gossip port also accepts TLS connections.
+	// RPC is set if the gossip port also accepts TLS connections. Peers may send no request without it.
 	RPC bool
 	// Oldest and Newest are the protocol versions that it supports.
 	Oldest, Newest uint16

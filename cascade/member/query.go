@@ -22,7 +22,7 @@ const (
 	queryVersion   = 1
 	maxMessageSize = 16 << 10
 	nonceSize      = 12
-	// queryTimeout bounds a query and its response, including any lookup that the responder makes.
+	// queryTimeout bounds a query and its response.
 	queryTimeout         = 15 * time.Second
 	maxConcurrentQueries = 8
 )
@@ -30,19 +30,16 @@ const (
 // Query is a request to a node that the sender need not share a cluster with yet.
 type Query struct {
 	From identity.Name `json:"from"`
-	// Task is an optional request in a format that the callers define.
-	Task json.RawMessage `json:"task,omitempty"`
 }
 
 // Response describes the responder, and the querying node as the responder sees it.
 type Response struct {
-	Version    int             `json:"version"`
-	From       identity.Name   `json:"from"`
-	Domain     string          `json:"domain"` // of the cluster
-	ClientAddr netip.Addr      `json:"you"`    // source address of the query
-	Clock      int64           `json:"clock"`  // response time, Unix milliseconds
-	Result     json.RawMessage `json:"done,omitempty"`
-	RPC        bool            `json:"rpc,omitempty"` // as in Meta
+	Version    int           `json:"version"`
+	From       identity.Name `json:"from"`
+	Domain     string        `json:"domain"`        // of the cluster
+	ClientAddr netip.Addr    `json:"you"`           // source address of the query
+	Clock      int64         `json:"clock"`         // response time, Unix milliseconds
+	RPC        bool          `json:"rpc,omitempty"` // as in Meta
 
 	// Addr is the responder's address.
 	Addr netip.AddrPort `json:"-"`
@@ -155,11 +152,10 @@ func SendQuery(ctx context.Context, network Network, secret identity.Secret, add
 
 // rpcServer answers queries and passes on TLS connections.
 type rpcServer struct {
-	self       identity.Name
-	domain     string
-	handleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
-	acceptTLS  func(net.Conn) error
-	active     atomic.Int32
+	self      identity.Name
+	domain    string
+	acceptTLS func(net.Conn) error
+	active    atomic.Int32
 }
 
 // serve answers one query, whose label has already been read.
@@ -183,9 +179,6 @@ func (d *rpcServer) serve(ctx context.Context, conn net.Conn, e queryCipher) err
 		return fmt.Errorf("read a query: %w", err)
 	}
 	a := Response{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, ClientAddr: from.Addr().Unmap().WithZone("")}
-	if d.handleTask != nil && len(q.Task) > 0 {
-		a.Result = d.handleTask(ctx, a.ClientAddr, q.Task)
-	}
 	a.Clock = time.Now().UnixMilli()
 	_, err = e.write(conn, nil, a, append(append([]byte{}, responseAAD...), nonce...))
 	return err

@@ -86,25 +86,11 @@ func TestSeedClientErrors(t *testing.T) {
 	})
 }
 
-func TestQueryTask(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		n := w.prepare("10.0.1.1")
-		var from netip.Addr
-		n.start(func(c *Config) {
-			c.HandleTask = func(_ context.Context, who netip.Addr, task []byte) []byte {
-				from = who
-				return append(append([]byte(`{"did":`), task...), '}')
-			}
-		})
-		s := w.seedClient()
-		a, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{From: s.Name, Task: []byte(`"this"`)})
-		if err != nil || string(a.Result) != `{"did":"this"}` || from != netip.MustParseAddr("10.7.7.7") {
-			t.Errorf("%+v, %v, for %v", a, err, from)
-		}
-		if _, err := SendQuery(w.t.Context(), s.Network, w.secret, n.list.Addr(), Query{Task: []byte(`"` + strings.Repeat("x", maxMessageSize) + `"`)}); err == nil {
-			t.Error("an oversized task was sent")
-		}
-	})
+func TestOversizedQueryIsNotSent(t *testing.T) {
+	q := Query{From: identity.Name(strings.Repeat("x", maxMessageSize))}
+	if _, err := newQueryCipher(identity.NewSecret()).write(io.Discard, nil, q, queryAAD); err == nil {
+		t.Error("an oversized query was sent")
+	}
 }
 
 // A client opens more than the maximum number of concurrent queries and never completes them.

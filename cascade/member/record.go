@@ -204,7 +204,7 @@ func parseRecord(b []byte) (record, error) {
 	if r.meta.Link = d.addrs(maxLinks); d.excessCount > 0 {
 		return record{}, fmt.Errorf("metadata has %d link addresses, the limit is %d", d.excessCount, maxLinks)
 	}
-	if len(d.b) > 0 { // older nodes end here
+	if len(d.b) > 0 { // a node that is too old may end here, and must be read to be refused
 		if r.meta.Media = d.addrs(maxMedia); d.excessCount > 0 {
 			return record{}, fmt.Errorf("metadata has %d media addresses, the limit is %d", d.excessCount, maxMedia)
 		}

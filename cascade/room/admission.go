@@ -169,19 +169,3 @@ func (ra *readmitter) checkMovedOccupant(o Occupant) (Context, []Effect) {
 	}
 	return ra.store.context.union(o.Admitted), nil
 }
-
-// Predates reports whether an occupant is known to have been in the room when the restrictions of a field were
-// written. Such an occupant may stay without meeting them.
-func (r *Replica) Predates(id EndpointID, key string) bool {
-	m, ok := r.Occupant(id)
-	if !ok {
-		return false
-	}
-	var c record
-	if p := r.peers.byName[m.Node]; p != nil {
-		c, _ = p.shard.record(id)
-	}
-	return !slices.ContainsFunc(r.store.registers[key], func(g Register) bool {
-		return r.store.schema.restricts(key, g.Value) && m.Joined >= g.Dot.Term.Since && !c.presentAt(g.Shards[m.Node])
-	})
-}

@@ -95,7 +95,7 @@
 //
 // Each occupant records the context that it was admitted under. A commit that writes a restriction, such as a password,
 // carries the versions of all shards that its writer knew, including those of nodes that have since become unreachable.
-// Occupants in those versions predate the restriction and stay ([Replica.Predates]). When a restriction arrives at a
+// Occupants in those versions predate the restriction and stay. When a restriction arrives at a
 // node that did not know of it, the node emits a [Readmit], which names the field, for every local occupant who neither
 // was admitted under it nor predates it. When a restriction replaces another that a node is not known to have received,
 // the commit carries that node's version from the earlier restriction. An occupant who moves in from another node is
@@ -119,8 +119,6 @@
 //
 // A node that has just created the room waits up to a second for the states of all its peers, and so yields only once.
 //
-// Nodes of older releases merge the two states instead. The result has commits in common with both, so all nodes follow.
-//
 // # After a restart
 //
 // When all nodes of a room stop, its state survives in saved copies ([Replica.Save]). [Replica.Restore] treats such a
@@ -135,7 +133,7 @@
 // Otherwise it is the first node in an order that all nodes compute alike; that node begins a term at once and records
 // it in the room state. An unreachable sequencer keeps its role for 1.5 s: media is rerouted after a tenth of that
 // time, but a short stall must not change the sequencer. A node can also take the role from a live sequencer
-// ([Replica.TakeOver]), which it does when the sequencer's release is too old for a module that the room uses.
+// ([Replica.TakeOver]).
 //
 // A term begins after every time that its node has seen, so terms increase. A node writes only in the last term that it
 // knows, and only if its current replica began that term, so each term has one writer. The two sides of a partition

@@ -22,9 +22,6 @@ type Field[T comparable] struct {
 	// Restricts says that a value other than zero limits who may be in the room or send to it. Occupants who joined
 	// without knowing of such a value are checked again ([Readmit]). A family cannot restrict.
 	Restricts bool
-	// MinVersion is the first version of the protocol between nodes (cascade/wire) whose nodes act on the field. Older
-	// nodes replicate it by [SetWins] and otherwise ignore it.
-	MinVersion int
 	// Confirmed says that clients are told of a write only when a second node has it ([Replica.Confirmed]).
 	Confirmed bool
 	// Expendable makes [Replica.Save] drop the field before those with a lower number.
@@ -111,7 +108,7 @@ func (f Field[T]) Subjects(v Values) []string {
 
 // Rule returns the declaration without its type, for a [Schema].
 func (f Field[T]) Rule() Rule {
-	rule := Rule{Key: f.Key, MinVersion: f.MinVersion, Confirmed: f.Confirmed, merge: f.Merge, expendable: f.Expendable}
+	rule := Rule{Key: f.Key, Confirmed: f.Confirmed, merge: f.Merge, expendable: f.Expendable}
 	if f.Combine != nil {
 		rule.combine = func(earlier, later string) string { return f.Set(f.Combine(f.Decode(earlier), f.Decode(later))).Value }
 	}

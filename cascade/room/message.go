@@ -9,7 +9,7 @@ type Digest struct {
 	Mine    ShardVersion // version of the sender's shard
 	Yours   ShardVersion // version of the sender's copy of the receiver's shard
 	Context Context      // omitted when the receiver is known to have the same
-	Sum     uint64       // checksum of the context, even if that is omitted; 0 from releases without checksums
+	Sum     uint64       // checksum of the context, even if that is omitted
 }
 
 func (d Digest) omitsContext() bool {

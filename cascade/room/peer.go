@@ -178,7 +178,7 @@ func (r *Replica) LinkUp(now time.Time, name identity.Name) []Effect {
 	if r.left || p == nil {
 		return nil
 	}
-	p.sentAt, p.sum = time.Time{}, 0 // it may have restarted with another release
+	p.sentAt, p.sum = time.Time{}, 0 // it may have restarted
 	if !p.ended {
 		r.sender.sendDigest(p)
 	}

@@ -8,9 +8,8 @@ import (
 // Rule is what the store needs to know of a [Field]. The zero value is the rule for a key that no field declares,
 // such as one of a later release: it is replicated by [SetWins] and restricts nothing.
 type Rule struct {
-	Key        string
-	MinVersion int
-	Confirmed  bool
+	Key       string
+	Confirmed bool
 
 	merge      Merge
 	expendable int

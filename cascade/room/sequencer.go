@@ -94,7 +94,7 @@ func (r *Replica) updateSequencer(now time.Time) {
 	}
 }
 
-// TakeOver makes this node the sequencer although the present one is alive. Nodes of every release follow the highest
+// TakeOver makes this node the sequencer although the present one is alive. All nodes follow the highest
 // term, so the other steps down. It does nothing before the room state is known.
 func (r *Replica) TakeOver(now time.Time) []Effect {
 	if r.left || len(r.store.context) == 0 || r.isSequencer() || !r.peers.hasSynced() {
@@ -282,7 +282,7 @@ func (r *Replica) adopt(context Context, registers []Register) {
 	before := r.store.values()
 	added := r.store.join(context, registers)
 	r.stateChanged(added, before, r.store.values())
-	// This is the first state, or one in which a node of an older release has merged two meetings.
+	// The meeting decides whose occupants are shown, and the first state names it.
 	if slices.ContainsFunc(added, func(g Register) bool { return g.Key == FieldMeeting.Key }) {
 		r.view.resolveEveryone()
 	}

@@ -53,7 +53,7 @@
 // rank last. All sources of one origin share an ingress, which keeps the number of links with fast heartbeats low. The
 // next holder in that order is the successor. A node considers only holders in its own region whose link is up and has
 // a minimum RTT of at most 40 ms, and stops considering one above 55 ms or 10 % loss. No ingress is used near the
-// origin, by nodes without a region, or in a room with a holder of wire version 4 or below.
+// origin, or by nodes without a region.
 //
 // # Detours
 //

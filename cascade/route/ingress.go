@@ -3,7 +3,6 @@ package route
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -23,10 +22,6 @@ type sibling struct {
 
 // ingress returns the node that brings an origin's sources into this node's region, "" if none does.
 func (p *Planner) ingress(now time.Time, n Network, origin identity.Name) identity.Name {
-	// A legacy node may pick any holder as its relay, and counts on that holder subscribing directly.
-	if slices.ContainsFunc(n.Holders, n.legacy) {
-		return ""
-	}
 	if n.sameRegion(p.self, origin) && p.near(now, n, origin) {
 		return ""
 	}

@@ -236,7 +236,7 @@ func (m *mesh) see(i, j int) {
 func (m *mesh) reroute(i int) {
 	s := m.sites[i]
 	n := Network{Table: s.table, Node: func(name identity.Name) Node {
-		return Node{Region: m.regions[name], Version: wire.Version, Linked: true}
+		return Node{Region: m.regions[name], Linked: true}
 	}}
 	for j := range m.sites {
 		n.Holders = append(n.Holders, node(j))

@@ -12,7 +12,6 @@ import (
 // Node is what a planner knows of a member.
 type Node struct {
 	Region    string
-	Version   uint16 // its newest wire version; 0 if it is not a member
 	Draining  bool
 	Linked    bool // this node has a control connection to it
 	Forbidden bool // it may not carry the room
@@ -32,11 +31,6 @@ func (n Network) usable(peer identity.Name) bool {
 	return n.Table.Up(peer) && node.Linked && !node.Forbidden
 }
 
-func (n Network) legacy(node identity.Name) bool {
-	version := n.Node(node).Version
-	return version != 0 && version < wire.RolesVersion
-}
-
 func (n Network) sameRegion(a, b identity.Name) bool {
 	region := n.Node(a).Region
 	return region != "" && region == n.Node(b).Region
@@ -45,7 +39,7 @@ func (n Network) sameRegion(a, b identity.Name) bool {
 // forwards reports whether via can carry datagrams between this node and a peer.
 func (n Network) forwards(via, peer identity.Name) bool {
 	far := n.Table.link(via, peer)
-	return far.Up && far.Media && n.usable(via) && !n.legacy(via) && !n.legacy(peer) &&
+	return far.Up && far.Media && n.usable(via) &&
 		!n.lacksMedia(peer, via) && !n.lacksMedia(via, n.Table.self)
 }
 

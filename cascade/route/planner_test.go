@@ -22,7 +22,7 @@ type world struct {
 func newWorld(regions ...string) *world {
 	w := &world{now: start, links: make(map[pair]*Link)}
 	for i, region := range regions {
-		w.nodes = append(w.nodes, Node{Region: region, Version: wire.Version, Linked: true})
+		w.nodes = append(w.nodes, Node{Region: region, Linked: true})
 		w.holders, w.planners = append(w.holders, node(i)), append(w.planners, NewPlanner(node(i), "r"))
 		for j := range i {
 			w.links[pair{j, i}] = &Link{MinRTT: 100 * ms, Up: true, Media: true}
@@ -79,7 +79,6 @@ func TestIngressSharing(t *testing.T) {
 		"one region":          {"us", func(*world) {}, 1},
 		"the origin's region": {"eu", func(*world) {}, 3},
 		"no region":           {"", func(*world) {}, 3},
-		"a legacy holder":     {"us", func(w *world) { w.nodes[2].Version = 4 }, 3},
 		"one node far away":   {"us", func(w *world) { w.links[pair{1, 3}].MinRTT, w.links[pair{2, 3}].MinRTT = 70*ms, 70*ms }, 2},
 		"the origin far away": {"us", func(w *world) { w.nodes[0].Region = "us" }, 1},
 		"all are draining":    {"us", func(w *world) { w.nodes[1].Draining, w.nodes[2].Draining, w.nodes[3].Draining = true, true, true }, 1},
@@ -115,7 +114,6 @@ func TestDetourSelection(t *testing.T) {
 		"queuing delay":       {func(_ *world, l *Link) { l.RTT = time.Second }, Route{}},
 		"outsider":            {outsider, Route{node(2), wire.RoleTransit}},
 		"barred outsider":     {func(w *world, l *Link) { outsider(w, l); w.nodes[2].Forbidden = true }, Route{}},
-		"legacy outsider":     {func(w *world, l *Link) { outsider(w, l); w.nodes[2].Version = 4 }, Route{}},
 		"unlinked outsider":   {func(w *world, l *Link) { outsider(w, l); w.links[pair{0, 2}].Media = false }, Route{}},
 	} {
 		w := newWorld("eu", "us", "ap")

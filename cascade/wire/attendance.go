@@ -26,8 +26,6 @@ func (f *Attendance) fields(c *coder) {
 		number(c, &a.Left, 0, maxUint64)
 		duration(c, &a.Attended, time.Millisecond, 0, maxAttended)
 		duration(c, &a.Spoke, time.Millisecond, 0, maxAttended)
-		if c.version >= GroupsVersion {
-			text(c, &a.User, maxID)
-		}
+		text(c, &a.User, maxID)
 	})
 }

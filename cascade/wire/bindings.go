@@ -1,7 +1,6 @@
 package wire
 
-// BindingsVersion is the first version whose nodes keep rooms in their regions.
-const BindingsVersion = 5
+import "hash/crc32"
 
 // Limits of Bindings.
 const (
@@ -11,7 +10,7 @@ const (
 
 // Bindings are the rules in the sender's settings that bind rooms to regions, in order. The frame replaces the previous one.
 type Bindings struct {
-	Rules []Binding // all of them, for a receiver before SettingsVersion
+	Rules []Binding // all of them, whose checksum the sender gossips
 	Own   []Binding // those that are not the cluster's
 }
 
@@ -25,9 +24,14 @@ func (Bindings) room() string { return "" }
 
 func (f *Bindings) fields(c *coder) {
 	c.bindings(&f.Rules)
-	if c.version >= SettingsVersion {
-		c.bindings(&f.Own)
-	}
+	c.bindings(&f.Own)
+}
+
+// BindingsSum returns the checksum of rules, which must be the same in all versions.
+func BindingsSum(rules []Binding) uint32 {
+	c := coder{buf: []byte{15}} // the type number of Bindings
+	c.bindings(&rules)
+	return crc32.ChecksumIEEE(c.buf)
 }
 
 func (c *coder) bindings(rules *[]Binding) {

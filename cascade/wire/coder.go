@@ -79,9 +79,6 @@ func (c *coder) height(v *int) {
 
 // heights codes a descending list that starts with greatest.
 func (c *coder) heights(greatest int, v *[]int) {
-	if c.version < 4 {
-		return
-	}
 	array(c, v, maxHeights, (*coder).height)
 	for i, h := range *v {
 		if c.err == nil && (i == 0 && h != greatest || i > 0 && h >= (*v)[i-1]) {
@@ -190,11 +187,23 @@ func source(c *coder, v *room.SourceName) {
 
 // optional codes a name that may be empty.
 func optional[T ~string](c *coder, v *T, item func(*coder, *T)) {
-	if c.reading && c.err == nil && len(c.buf) > 0 && c.buf[0] == 0 || !c.reading && *v == "" {
+	isEmpty := *v == ""
+	if c.reading {
+		isEmpty = c.err == nil && len(c.buf) > 0 && c.buf[0] == 0
+	}
+	if isEmpty {
 		text(c, v, 0)
 		return
 	}
 	item(c, v)
+}
+
+// hasTrailing reports whether to code a last field that a writer omits unless it is set.
+func (c *coder) hasTrailing(isSet bool) bool {
+	if c.reading {
+		return len(c.buf) > 0
+	}
+	return isSet
 }
 
 // record codes length-prefixed fields. The decoder skips fields that a newer node has appended.

@@ -55,8 +55,7 @@
 // incarnation and its sequence number. None of the three is a record.
 //
 // A Digest ends with its Sum, Holders with Stored, and a RecordReply with Stream, unless that is 0. A SessionQuery ends with
-// Locate, and a Prepared with SCTP, unless that is false. Nodes that predate such a field omit it when writing and skip it
-// when reading.
+// Locate, and a Prepared with SCTP, unless that is false.
 //
 // The addresses in a Prepared are strings in the format of net/netip.
 //
@@ -65,8 +64,8 @@
 // # Versions
 //
 // Each build supports the versions [OldestVersion] to [Version]. Both nodes of a link announce their range in Hello,
-// and use the newest common version ([Negotiate]). A build drops a version only if the previous release already
-// supported the next one, so consecutive releases always interoperate. Without a common version there is no link.
+// and use the newest common version ([Negotiate]). OldestVersion is the Version of the last release, so consecutive
+// releases always interoperate. Without a common version there is no link.
 //
 // A reader skips unknown data where that is safe:
 //
@@ -76,36 +75,10 @@
 // A newer node may therefore add frame types, and append fields to frames and records, without a new version. A new
 // version is needed for anything that must not be misread: such a field is written, and required, from the version that
 // introduced it. Values that only newer versions know, such as a removal cause or a message type, are not sent to older
-// nodes.
+// nodes. A feature that all nodes must know raises Version, and waits for the cluster version (node/mesh).
 //
-//	version 1  everything that is not listed below
-//	version 2  Hello.Build and LinkRow.Loss
-//	version 3  fragmented media datagrams
-//	version 4  Heights of Subscribe, Update and Subscription
-//	version 5  media connections with loss repair (cascade/link), padding datagrams
-//	           Speaking, shed notices
-//	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
-//	version 6  no new frames. The node enforces the fields of room modules that name this version (signaling/module)
-//	version 7  no new frames. The node accepts omitted spatial layers also in a source with several encodings (node/sfu)
-//	version 8  CommandDone, Lobby, Attendance, and the fields of room modules that name this version
-//	version 9  RecordRequest, RecordReply. The node tells its clients of recordings
-//	version 10 Audience. The node tells its clients of broadcasts
-//	version 11 Checkpoints, State.Vacant. The node keeps two meetings of one room apart, stores all roles, bans users,
-//	           revokes links to recordings and can require a recording. Proofs, which its first release skips
-//	version 12 Bindings.Own. The node has the cluster's settings
-//	version 13 SessionAdopted, SessionBusy
-//	           stripes of media connections, and the GMAC tag and padding of their repair packets (cascade/link)
-//	version 14 The node enforces stored rooms and logouts
-//	version 15 SessionProbe, WarmPath, WarmPathState, Follow, Summary. The node searches for a record at a near standby (cascade/standby)
-//	version 16 The node pauses recordings, and compares their copies by what they heard
-//	           The node sets RecordReply.Stream
-//	           Source.RareKeyframes
-//	version 17 The node knows private polls
-//	           HistoryRequest.Have, HistoryReply.Sums and more than 64 entries, Guest.LoggedIn. The node pins messages
-//	           SpeakingTimes, Attendee.User. Breakout rooms inherit the rules and can be closed
-//	           ViewerInput. The node honours invitations on stage
-//	           Drawing, DrawingSums
-//	version 18 Caption, SpeechServer. The node tells its clients of captions
+// Three encodings outlive their version, and tests pin them: the room state in tickets, [BindingsSum] in gossip, and
+// Checkpoints in the data folder.
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.
@@ -138,13 +111,13 @@
 //	ChannelOpen                               one ChannelOpened with the same ID
 //	StandbyDelta, last part of StandbyRecord  one StandbyAck with the same token
 //	ReplayRequest                             one ReplayReply for each message to deliver
-//	HistoryRequest                            one HistoryReply, and from version 8 on one Attendance
+//	HistoryRequest                            one HistoryReply and one Attendance
 //	RecordRequest                             one RecordReply with the same ID
 //	Prepare, Transfer                         Prepared, TransferReply (see Hand-over)
 //
 // The requester chooses its own timeout, and may always repeat a request.
 //
-// Bindings (version 5) is sent when a link comes up and when the sender's rules change. A frame about a room that is
+// Bindings is sent when a link comes up and when the sender's rules change. A frame about a room that is
 // bound to regions is dropped unless both its sender and its receiver may carry the room (node/policy/binding).
 //
 // # Relayed frames
@@ -177,8 +150,7 @@
 //
 // The receiver accepts a Transfer only from the node that requested the path, for the endpoint that the path was requested
 // for, and with the epoch that follows the known one. A Transfer without a Prepare is accepted only for a session that a
-// client is resuming at the receiver. A node that does not support Prepare yet does not respond, and the sender chooses
-// another node.
+// client is resuming at the receiver.
 //
 // Before and after Transfer, the client's encrypted packets are tunnelled in both directions as datagrams on the media
 // connections ([Tunnel]). The tunnel is a flow whose Sub is 2^31 plus the number of the move. Its encoding is 0 toward
@@ -197,15 +169,14 @@
 // feedback 1, it carries the receiver's RTCP feedback on the receiver's connection. [AppendFlow] writes the flow id and
 // [ParseFlow] reads it. RTCP is terminated at each hop.
 //
-// From version 3 on, a datagram that is too large for the path is sent in two fragments. No flow id begins with their
+// A datagram that is too large for the path is sent in two fragments. No flow id begins with their
 // prefixes:
 //
 //	fragment = 0xfe (first) or 0xff (second), a 2-byte ID shared by both, bytes of the datagram
 //
-// A datagram that begins with 0xfd is padding, which nodes discard from version 5 on.
+// A datagram that begins with 0xfd is padding, which nodes discard.
 //
-// A datagram may pass through one third node if all three nodes support version 5 ([Transit]; cascade/route decides
-// when):
+// A datagram may pass through one third node ([Transit]; cascade/route decides when):
 //
 //	to the third node    0xe0 + class, the receiver's name (10 bytes), the datagram
 //	from the third node  0xe8 + class, the sender's name, the datagram
@@ -224,12 +195,11 @@
 //	byte 4       bit 7: audio level present; bits 6 to 0: the level in -dBov
 //	byte 5       index of the encoding
 //
-// From version 5 on, a node may omit audio packets, and bit 7 of byte 3 marks the first one after them. Bits 5 to 0
-// then number that packet and the next 62 from 1, in case it is lost; they are 0 otherwise, and not every node sets or
-// reads them. A Height of 2 in a subscription to audio asks for the source even if others are louder. In addition, the
+// A node may omit audio packets, and bit 7 of byte 3 marks the first one after them. Bits 5 to 0
+// then number that packet and the next 62 from 1, in case it is lost; they are 0 otherwise.
+// A Height of 2 in a subscription to audio asks for the source even if others are louder. In addition, the
 // flow of encoding 0 of a video source carries shed notices. These are RTCP APP packets named "SHED" that contain the
-// sender's clock in milliseconds (4 bytes), one bit for each shed layer (1 byte), and 3 zero bytes. Older nodes ignore
-// all of these.
+// sender's clock in milliseconds (4 bytes), one bit for each shed layer (1 byte), and 3 zero bytes.
 //
 // The extended sequence number is assigned once and never rewritten between nodes, so it identifies duplicates that
 // arrive over two paths.

@@ -2,7 +2,7 @@ package wire
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// Follow asks a holder of a room to keep the sender's read-only copy up to date. Nodes before [FailoverVersion] skip it.
+// Follow asks a holder of a room to keep the sender's read-only copy up to date.
 type Follow struct {
 	Room   string
 	Follow room.Follow

@@ -10,37 +10,31 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-func FuzzParseVersion1(f *testing.F) { fuzzParse(f, 1) }
-
-func FuzzParseVersion2(f *testing.F) { fuzzParse(f, 2) }
-
-// fuzzParse checks that every parsed frame can be encoded again, to the same value and with a single encoding.
-func fuzzParse(f *testing.F, version uint16) {
+// FuzzParse checks that every parsed frame can be encoded again, to the same value and with a single encoding.
+func FuzzParse(f *testing.F) {
 	for _, s := range samples() {
-		f.Add(Append(nil, s, version))
+		f.Add(Append(nil, s, Version))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		frame, err := Parse(b, version)
+		frame, err := Parse(b, Version)
 		if err != nil {
 			return
 		}
-		again := Append(nil, frame, version)
+		again := Append(nil, frame, Version)
 		if len(again) == 0 {
 			t.Fatalf("parsed, but cannot be encoded: %+v: %v", frame, Valid(frame))
 		}
 		if _, hello := frame.(Hello); len(again) > len(b) && !hello {
 			t.Fatalf("re-encoded to %d bytes from %d: %+v", len(again), len(b), frame)
 		}
-		back, err := Parse(again, version)
+		back, err := Parse(again, Version)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(frame, back, cmpopts.EquateEmpty(), addresses); diff != "" {
-			if _, hello := frame.(Hello); !hello || version > 1 {
-				t.Fatal(diff)
-			}
+			t.Fatal(diff)
 		}
-		if third := Append(nil, back, version); !bytes.Equal(again, third) {
+		if third := Append(nil, back, Version); !bytes.Equal(again, third) {
 			t.Fatalf("two encodings of %+v:\n%x\n%x", frame, again, third)
 		}
 		Lane(frame)

@@ -24,13 +24,10 @@ var update = flag.Bool("update", false, "rewrite the golden file of the newest v
 var addresses = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 
 // samples returns one frame of every type with every field set, and one of every message and operation.
-func samples() []Frame { return append(samplesOf(Version), sampleFeature) }
+func samples() []Frame { return append(goldenSamples(), sampleFeature) }
 
-// samplesOf omits the frame types that are newer than a version.
-func samplesOf(version uint16) []Frame {
-	if version < 5 {
-		return firstSamples()
-	}
+// goldenSamples returns the frames of the golden file.
+func goldenSamples() []Frame {
 	all := append(firstSamples(),
 		Speaking{Room: "demo@conference.example.org", Sources: []room.SourceName{"478dfae7-a0"}},
 		Backup{Room: "r", Sub: 5, Via: "cccccccccc"},
@@ -38,42 +35,22 @@ func samplesOf(version uint16) []Frame {
 		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}, Own: []Binding{{Pattern: "board", Regions: []string{"eu"}}}},
 		Departed{Room: "r", Endpoint: "478dfae7", Epoch: 257, Joined: 1 << 50, Expires: 1 << 51},
 	)
-	if version < ModulesVersion {
-		return all
-	}
 	guest := room.Guest{Nick: "478dfae7", JID: "0123abcd-x@example.org/r", Name: "Ada", Email: "ada@example.org", Since: 1 << 50, LoggedIn: true}
 	all = append(all,
 		CommandDone{Room: "r", ID: 7},
 		Lobby{Room: "r", Guests: []room.Guest{guest}, Denied: []room.Guest{guest}},
 		Attendance{Room: "r", Attendees: []room.Attendee{{ID: "478dfae7", Name: "Ada", Joined: 1 << 50, Left: 1 << 51, Attended: time.Minute, Spoke: time.Second}}},
 		Holders{Room: "r", Nodes: []identity.Name{"aaaaaaaaaa"}, Stored: RoomStateSum([]byte("state"))},
-	)
-	if version < RecordingVersion {
-		return all
-	}
-	all = append(all,
 		RecordRequest{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Stream: true},
 		RecordReply{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Status: RecorderBusy},
 	)
-	if version < BroadcastVersion {
-		return all
-	}
 	all = append(all, Audience{Room: "r", Viewers: 1000})
-	if version < MeetingsVersion {
-		return all
-	}
 	all = append(all,
 		Checkpoints{List: []Checkpoint{{Meeting: 1 << 63, At: 1 << 50, Phase: Closed, Sum: 7}}},
 		Replica{Room: "r", Message: room.State{Parts: 1, Vacant: true}},
 		Proofs{MACs: [][]byte{[]byte(strings.Repeat("m", proofSize))}},
 	)
-	if version < AdoptionVersion {
-		return all
-	}
 	all = append(all, SessionAdopted{Token: "aaaaaaaaaa-0123456789abcdefsecret"})
-	if version < FailoverVersion {
-		return all
-	}
 	context, shard := room.Context{{Since: 1 << 50, Node: "aaaaaaaaaa"}: 7}, room.ShardVersion{Incarnation: 1, Seq: 2}
 	all = append(all,
 		Follow{Room: "r", Follow: room.Follow{Have: shard, Context: context, Stop: true}},
@@ -83,11 +60,6 @@ func samplesOf(version uint16) []Frame {
 		WarmPathState{Token: "t", Ufrag: "ufrag", State: PathOpen, Socket: "wss://a.example.org", Candidates: []Candidate{
 			{Addr: netip.MustParseAddrPort("192.0.2.1:10000"), Priority: 7, Foundation: "1"},
 		}},
-	)
-	if version < GroupsVersion {
-		return all
-	}
-	all = append(all,
 		ViewerInput{
 			Room: "r", Ballots: []ViewerBallot{{Poll: "k", Viewer: 1 << 63, Choices: 5, At: 1 << 40}}, Declined: []string{"id"}, Sum: 7,
 			Questions: []ViewerQuestion{{Viewer: 1 << 63, Ref: "ref", User: "u", Name: "Ada", Text: "Why?"}},
@@ -100,9 +72,6 @@ func samplesOf(version uint16) []Frame {
 		},
 		DrawingSums{Room: "r", Sums: []uint32{0, 1<<32 - 1}},
 	)
-	if version < CaptionsVersion {
-		return all
-	}
 	return append(all,
 		Caption{
 			Room: "r", ID: "id", Speaker: "478dfae7", Name: "Ada", Language: "en-US", Text: "Hello", StartAge: 2 * time.Second, EndAge: time.Second,
@@ -205,7 +174,7 @@ func TestGolden(t *testing.T) {
 	for version := uint16(OldestVersion); version <= Version; version++ {
 		file := fmt.Sprintf("testdata/version%d.golden", version)
 		var now strings.Builder
-		for _, f := range samplesOf(version) {
+		for _, f := range goldenSamples() {
 			fmt.Fprintf(&now, "%s %x\n", label(f), Append(nil, f, version))
 		}
 		if *update && version == Version {
@@ -225,7 +194,7 @@ func TestGolden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := as(version, samples()[i])
+			want := samples()[i]
 			got, err := Parse(b, version)
 			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), addresses); err != nil || diff != "" {
 				t.Errorf("version %d: %s decodes differently: %v %s", version, label(want), err, diff)

@@ -9,7 +9,7 @@ type Hello struct {
 	Oldest, Newest uint16 // protocol versions that the sender supports
 	Name           identity.Name
 	Region         string
-	Build          string // version 2
+	Build          string
 	Started        uint64 // Unix milliseconds; a restarted node counts as a new peer
 	Clock          uint64 // send time, Unix milliseconds
 }
@@ -24,7 +24,7 @@ func (f *Hello) fields(c *coder) {
 	text(c, &f.Region, maxLabel)
 	number(c, &f.Started, 0, 1<<48-1)
 	number(c, &f.Clock, 0, 1<<48-1)
-	if c.reading && len(c.buf) > 0 || !c.reading && c.version >= 2 {
+	if c.hasTrailing(true) {
 		text(c, &f.Build, maxLabel)
 	}
 }

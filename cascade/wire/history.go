@@ -25,11 +25,7 @@ func (f *HistoryRequest) fields(c *coder) {
 
 func (f *HistoryReply) fields(c *coder) {
 	c.room(&f.Room)
-	limit := maxHistory
-	if c.version < ChatVersion {
-		limit = maxShortHistory
-	}
-	list(c, &f.Past, limit, func(c *coder, p *room.Past) {
+	list(c, &f.Past, maxHistory, func(c *coder, p *room.Past) {
 		number(c, &p.At, 0, maxUint64)
 		utterance(c, &p.Say)
 	})
@@ -37,7 +33,5 @@ func (f *HistoryReply) fields(c *coder) {
 }
 
 func historySums(c *coder, v *[]uint64) {
-	if c.version >= ChatVersion {
-		array(c, v, maxHistory, func(c *coder, sum *uint64) { number(c, sum, 0, maxUint64) })
-	}
+	array(c, v, maxHistory, func(c *coder, sum *uint64) { number(c, sum, 0, maxUint64) })
 }

@@ -90,7 +90,7 @@ func (f *Release) fields(c *coder) {
 func (f *Holders) fields(c *coder) {
 	c.room(&f.Room)
 	nodes(c, &f.Nodes)
-	if c.reading && len(c.buf) > 0 || !c.reading && f.Stored != 0 { // older nodes omit and skip it
+	if c.hasTrailing(f.Stored != 0) {
 		number(c, &f.Stored, 1, 1<<32-1)
 	}
 }

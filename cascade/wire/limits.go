@@ -51,7 +51,6 @@ const (
 	maxHeights          = 32
 	maxCandidates       = 32
 	maxHistory          = 1024
-	maxShortHistory     = 64 // before ChatVersion
 	maxGuests           = 1024
 )
 

@@ -16,10 +16,10 @@ type LinkState struct {
 type LinkRow struct {
 	Node   identity.Name
 	RTT    time.Duration // whole microseconds, at most a minute
-	Loss   uint16        // version 2: permille
+	Loss   uint16        // permille
 	Up     bool
-	MinRTT time.Duration // version 5: of the last 10 s
-	Media  bool          // version 5: the sender has a media connection to the node
+	MinRTT time.Duration // of the last 10 s
+	Media  bool          // the sender has a media connection to the node
 }
 
 func (LinkState) room() string { return "" }
@@ -30,12 +30,8 @@ func (f *LinkState) fields(c *coder) {
 		name(c, &r.Node)
 		duration(c, &r.RTT, time.Microsecond, 0, time.Minute)
 		c.flag(&r.Up)
-		if c.version >= 2 {
-			number(c, &r.Loss, 0, 1000)
-		}
-		if c.version >= RolesVersion {
-			duration(c, &r.MinRTT, time.Microsecond, 0, time.Minute)
-			c.flag(&r.Media)
-		}
+		number(c, &r.Loss, 0, 1000)
+		duration(c, &r.MinRTT, time.Microsecond, 0, time.Minute)
+		c.flag(&r.Media)
 	})
 }

@@ -23,7 +23,5 @@ func guest(c *coder, g *room.Guest) {
 	text(c, &g.Name, maxID)
 	text(c, &g.Email, maxID)
 	number(c, &g.Since, 0, maxUint64)
-	if c.version >= ChatVersion {
-		c.flag(&g.LoggedIn)
-	}
+	c.flag(&g.LoggedIn)
 }

@@ -52,7 +52,7 @@ func (c *coder) message(m room.Message) room.Message {
 		c.shardVersion(&m.Mine)
 		c.shardVersion(&m.Yours)
 		c.context(&m.Context)
-		if c.reading && len(c.buf) > 0 || !c.reading && m.Sum != 0 { // added after version 2; older nodes skip it
+		if c.hasTrailing(m.Sum != 0) {
 			number(c, &m.Sum, 1, maxUint64)
 		}
 		return m
@@ -97,7 +97,7 @@ func (c *coder) state(m *room.State) {
 		c.dot(&r.Dot)
 		c.vector(&r.Shards)
 	})
-	if c.version >= MeetingsVersion {
+	if c.version >= vacantVersion {
 		c.flag(&m.Vacant)
 	}
 }
@@ -162,9 +162,7 @@ func occupant(c *coder, o *room.Occupant) {
 		text(c, &s.VideoType, maxLabel)
 		text(c, &s.MSID, maxID)
 		c.flag(&s.Muted)
-		if c.version >= EncodersVersion {
-			c.flag(&s.RareKeyframes)
-		}
+		c.flag(&s.RareKeyframes)
 		list(c, &s.Encodings, maxEncodings, func(c *coder, e *room.Encoding) {
 			number(c, &e.SSRC, 0, 1<<32-1)
 			number(c, &e.RTX, 0, 1<<32-1)

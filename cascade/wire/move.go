@@ -136,7 +136,7 @@ func (f *Prepared) fields(c *coder) {
 	text(c, &f.Fingerprint, maxText)
 	list(c, &f.Candidates, maxCandidates, candidate)
 	text(c, &f.Socket, maxText)
-	if c.reading && len(c.buf) > 0 || !c.reading && f.SCTP { // older nodes omit and skip it
+	if c.hasTrailing(f.SCTP) {
 		c.flag(&f.SCTP)
 	}
 	if f.Code == CodeOK && (f.Ufrag == "" || f.Pwd == "") {

@@ -5,7 +5,7 @@ const paddingByte = 0xfd
 
 var padding = [MaxDatagram]byte{paddingByte}
 
-// Padding returns a datagram of 1 to [MaxDatagram] bytes that nodes of version 5 discard. The caller must not change it.
+// Padding returns a datagram of 1 to [MaxDatagram] bytes that the receiver discards. The caller must not change it.
 func Padding(size int) []byte { return padding[:size:size] }
 
 // IsPadding reports whether a datagram is padding.

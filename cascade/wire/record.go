@@ -29,7 +29,7 @@ func (f *RecordReply) fields(c *coder) {
 	c.room(&f.Room)
 	text(c, &f.ID, maxLabel)
 	number(c, &f.Status, uint64(RecorderReady), uint64(RecorderFailed))
-	if c.reading && len(c.buf) > 0 || !c.reading && f.Stream != 0 { // older nodes omit and skip it
+	if c.hasTrailing(f.Stream != 0) {
 		number(c, &f.Stream, uint64(StreamLive), uint64(StreamUnreachable))
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
+// vacantVersion is the first version whose room states have Vacant. Tickets may hold earlier ones.
+const vacantVersion = 11
+
 // AppendRoomState appends the parts of a room's state in the opaque form that directory servers store.
 func AppendRoomState(dst []byte, parts []room.State) []byte {
 	c := coder{buf: dst, version: Version}

@@ -64,6 +64,9 @@ func TestTruncatedIsRefused(t *testing.T) {
 			f := draw(t)
 			b := Append(nil, f, OldestVersion)
 			n := rapid.IntRange(0, len(b)-1).Draw(t, "cut")
+			if h, ok := f.(Hello); ok && n == len(b)-1-len(h.Build) {
+				return
+			}
 			if n == len(Append(nil, withoutAppended(f), OldestVersion)) {
 				return
 			}
@@ -74,7 +77,7 @@ func TestTruncatedIsRefused(t *testing.T) {
 	})
 }
 
-// withoutAppended returns a frame without its optional last field, as older nodes write it.
+// withoutAppended returns a frame without its optional last field.
 func withoutAppended(f Frame) Frame {
 	if s, ok := f.(SessionQuery); ok {
 		s.Locate = false
@@ -101,7 +104,7 @@ func withoutAppended(f Frame) Frame {
 	return f
 }
 
-// The sum follows all fields that older nodes read.
+// The sum follows all other fields.
 func TestDigestWithSum(t *testing.T) {
 	before := Replica{"r", room.Digest{Mine: room.ShardVersion{Incarnation: 1, Seq: 2}, Context: room.Context{{Since: 5, Node: "aaaaaaaaaa"}: 1}}}
 	now := before

@@ -6,9 +6,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// RolesVersion is the first version with [Role], [Backup], [Routed] and [Transit].
-const RolesVersion = 5
-
 // MaxPath is the length of the longest path: origin, relay, ingress, leaf.
 const MaxPath = 4
 

@@ -5,7 +5,7 @@ import (
 )
 
 // SessionProbe asks where to send a SessionQuery, and changes nothing. The reply is SessionReply: SessionRedirect names the receiver if it has
-// the session or its record, or else the node that the session has left it for. From FailoverVersion on.
+// the session or its record, or else the node that the session has left it for.
 type SessionProbe struct {
 	ID      uint64 // echoed in the reply
 	Address string // of the token. Its secret is left out, because a probe also reaches nodes outside the room's regions
@@ -41,7 +41,7 @@ const (
 	SessionRecord                          // the holder is dead; Value is the receiver's standby record, in parts
 	SessionFailed                          // the session stays at the receiver
 	SessionReleased                        // the holder has released the session; Value is its complete state, in parts
-	SessionBusy                            // the session stays at the receiver for now; from AdoptionVersion on
+	SessionBusy                            // the session stays at the receiver for now
 )
 
 // SessionReply is the reply to SessionQuery.
@@ -77,8 +77,8 @@ type StandbyAck struct {
 // StandbyDelete deletes a standby record.
 type StandbyDelete struct{ Token string }
 
-// SessionAdopted tells a standby that the sender has finished with the record that it was lent. From AdoptionVersion on, the standby keeps
-// the record until then. From FailoverVersion on, other nodes are told too, and delete a dead holder's record of the session.
+// SessionAdopted tells a standby that the sender has finished with the record that it was lent. The standby keeps
+// the record until then. Other nodes are told too, and delete a dead holder's record of the session.
 type SessionAdopted struct{ Token string }
 
 func (SessionAdopted) room() string { return "" }
@@ -93,7 +93,7 @@ func (f *SessionQuery) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)
 	token(c, &f.Token)
 	nodes(c, &f.Exclude)
-	if c.reading && len(c.buf) > 0 || !c.reading && f.Locate { // older nodes omit and skip it
+	if c.hasTrailing(f.Locate) {
 		set := uint8(1)
 		number(c, &set, 1, 1)
 		f.Locate = true

@@ -17,7 +17,7 @@ type Subscribe struct {
 	// Path is the source's route: the origin, at most one intermediate node, and the subscriber.
 	Path    []identity.Name
 	Standby bool // nothing is sent until an Update
-	Role    Role // version 5: of the middle node
+	Role    Role // of the middle node
 }
 
 // Update changes the heights of a subscription, and activates one that is on standby.
@@ -65,9 +65,7 @@ func (f *Subscribe) fields(c *coder) {
 	c.path(&f.Path, 3)
 	c.flag(&f.Standby)
 	c.heights(f.Height, &f.Heights)
-	if c.version >= RolesVersion {
-		number(c, &f.Role, 0, uint64(RoleTransit))
-	}
+	number(c, &f.Role, 0, uint64(RoleTransit))
 }
 
 func (f *Update) fields(c *coder) {

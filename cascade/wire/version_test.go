@@ -3,7 +3,6 @@ package wire
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,7 +16,7 @@ import (
 // build is a release that supports a range of versions.
 type build struct{ oldest, newest uint16 }
 
-var builds = []build{{1, 1}, {1, 2}, {1, Version}}
+var builds = []build{{1, OldestVersion}, {OldestVersion, Version}}
 
 func (b build) hello(f Hello) Hello {
 	f.Oldest, f.Newest = b.oldest, b.newest
@@ -31,7 +30,7 @@ func send(t *rapid.T, from, to build, f Frame) Frame {
 	theirs := Hello{Name: "bbbbbbbbbb", Build: "theirs"}
 	// Each side encodes its Hello in its newest version, and parses the other's before negotiation.
 	read := func(reader build, b []byte) Hello {
-		f, err := Parse(b, reader.oldest)
+		f, err := Parse(b, reader.newest)
 		if err != nil {
 			t.Fatalf("hello of %v read by %v: %v", from, to, err)
 		}
@@ -55,125 +54,13 @@ func send(t *rapid.T, from, to build, f Frame) Frame {
 	return got
 }
 
-// as returns the part of a frame that a version can carry.
-func as(version uint16, f Frame) Frame {
-	switch f := f.(type) {
-	case Attendance:
-		f.Attendees = slices.Clone(f.Attendees)
-		for i := range f.Attendees {
-			if version < GroupsVersion {
-				f.Attendees[i].User = ""
-			}
-		}
-		return f
-	case Bindings:
-		if version < SettingsVersion {
-			f.Own = nil
-		}
-		return f
-	case HistoryRequest:
-		if version < ChatVersion {
-			f.Have = nil
-		}
-		return f
-	case HistoryReply:
-		if version < ChatVersion {
-			f.Sums = nil
-		}
-		return f
-	case Lobby:
-		f.Guests, f.Denied = slices.Clone(f.Guests), slices.Clone(f.Denied)
-		for _, list := range [][]room.Guest{f.Guests, f.Denied} {
-			for i := range list {
-				list[i].LoggedIn = list[i].LoggedIn && version >= ChatVersion
-			}
-		}
-		return f
-	case Hello:
-		if version < 2 {
-			f.Build = ""
-		}
-		return f
-	case Replica:
-		if s, ok := f.Message.(room.State); ok && version < MeetingsVersion {
-			s.Vacant = false
-			f.Message = s
-		}
-		if version < EncodersVersion {
-			f.Message = withoutRareKeyframes(f.Message)
-		}
-		return f
-	case LinkState:
-		f.Rows = slices.Clone(f.Rows)
-		for i := range f.Rows {
-			if version < 2 {
-				f.Rows[i].Loss = 0
-			}
-			if version < RolesVersion {
-				f.Rows[i].MinRTT, f.Rows[i].Media = 0, false
-			}
-		}
-		return f
-	case Subscribe:
-		if version < RolesVersion {
-			f.Role = RoleRelay
-		}
-		if version < 4 {
-			f.Heights = nil
-		}
-		return f
-	case Update:
-		if version < 4 {
-			f.Heights = nil
-		}
-		return f
-	case Transfer:
-		f.Subscriptions = slices.Clone(f.Subscriptions)
-		for i := range f.Subscriptions {
-			if version < 4 {
-				f.Subscriptions[i].Heights = nil
-			}
-		}
-		return f
-	}
-	return f
-}
-
-func withoutRareKeyframes(m room.Message) room.Message {
-	strip := func(o room.Occupant) room.Occupant {
-		o.Sources = slices.Clone(o.Sources)
-		for i := range o.Sources {
-			o.Sources[i].RareKeyframes = false
-		}
-		return o
-	}
-	switch m := m.(type) {
-	case room.Snapshot:
-		m.Occupants = slices.Clone(m.Occupants)
-		for i, o := range m.Occupants {
-			m.Occupants[i] = strip(o)
-		}
-		return m
-	case room.Ops:
-		m.Ops = slices.Clone(m.Ops)
-		for i, op := range m.Ops {
-			if op.Put != nil {
-				m.Ops[i].Put = new(strip(*op.Put))
-			}
-		}
-		return m
-	}
-	return m
-}
-
 func TestVersionsInteroperate(t *testing.T) {
 	each(t, func(t *testing.T, draw func(*rapid.T) Frame) {
 		rapid.Check(t, func(t *rapid.T) {
 			f := draw(t)
 			for _, from := range builds {
 				for _, to := range builds {
-					want := as(min(from.newest, to.newest), f)
-					if diff := cmp.Diff(want, send(t, from, to, f), cmpopts.EquateEmpty(), addresses); diff != "" {
+					if diff := cmp.Diff(f, send(t, from, to, f), cmpopts.EquateEmpty(), addresses); diff != "" {
 						t.Fatalf("%v to %v: %s", from, to, diff)
 					}
 				}
@@ -182,16 +69,11 @@ func TestVersionsInteroperate(t *testing.T) {
 	})
 }
 
-func TestHelloIsReadInEveryVersion(t *testing.T) {
-	full := Hello{Oldest: 1, Newest: 2, Name: "aaaaaaaaaa", Region: "eu", Build: "v1", Started: 5, Clock: 6}
-	for written := uint16(OldestVersion); written <= Version; written++ {
-		want := as(written, full)
-		for read := uint16(OldestVersion); read <= Version; read++ {
-			got, err := Parse(Append(nil, full, written), read)
-			if diff := cmp.Diff(want, got); err != nil || diff != "" {
-				t.Errorf("written in %d, read in %d: %v %s", written, read, err, diff)
-			}
-		}
+// The Hello of a node that is too old must be read to tell it so.
+func TestHelloOfVersion1IsRead(t *testing.T) {
+	want := Hello{Oldest: 1, Newest: 1, Name: nodeA, Region: "eu", Started: 5, Clock: 6}
+	if got, err := Parse(body(typeHello, 1, 1, string(nodeA), "eu", 5, 6), Version); got != want {
+		t.Errorf("%+v, %v", got, err)
 	}
 }
 
@@ -221,7 +103,7 @@ func TestNegotiate(t *testing.T) {
 
 func TestUnsupportedVersions(t *testing.T) {
 	b := Append(nil, Release{Room: "r"}, Version)
-	for _, version := range []uint16{0, Version + 1, 1<<16 - 1} {
+	for _, version := range []uint16{0, OldestVersion - 1, Version + 1, 1<<16 - 1} {
 		if _, err := Parse(b, version); err == nil {
 			t.Errorf("unsupported version %d was accepted", version)
 		}
@@ -245,15 +127,9 @@ func TestAppendedFieldsAreSkipped(t *testing.T) {
 	})
 }
 
-// A newer node may append fields to every record. Version 2 did so for link state rows. The other records are padded here.
+// A newer node may append fields to every record.
 func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 	node := identity.Name("aaaaaaaaaa")
-	rows := LinkState{Seq: 1, Rows: []LinkRow{{Node: node, Loss: 7}, {Node: "bbbbbbbbbb", Up: true, Loss: 1000}}}
-	got, err := Parse(Append(nil, rows, 2), 1)
-	if diff := cmp.Diff(as(1, rows), got); err != nil || diff != "" {
-		t.Error(err, diff)
-	}
-
 	dot := room.Dot{Term: room.Term{Since: 1, Node: node}, Seq: 1}
 	for _, c := range []struct {
 		frame Frame
@@ -263,19 +139,24 @@ func TestAppendedFieldsOfRecordsAreSkipped(t *testing.T) {
 	}{
 		{Replica{"r", room.Ops{Ops: []room.Op{{Say: &room.Utterance{From: "0123abcd", Inner: []byte("<x/>")}}}}}, []byte("<x/>"), 1 + 9 + 2 + 5},
 		{Replica{"r", room.Ops{Ops: []room.Op{{Remove: &room.Removal{Endpoint: "0123abcd", Cause: room.Gone, Reason: "why"}}}}}, []byte("why"), 1 + 9 + 1 + 1 + 4},
+		{LinkState{Seq: 1, Rows: []LinkRow{{Node: node, Media: true}}}, []byte{0, 1}, 11 + 5},
 		{Replica{"r", room.Commit{Dot: dot, Writes: []room.Write{{Key: "k", Value: "value"}}}}, []byte("value"), 2 + 6},
 		{Replica{"r", room.State{Parts: 1, Registers: []room.Register{{Key: "k", Value: "v", Dot: dot, Shards: room.Vector{node: {Incarnation: 8, Seq: 9}}}}}}, []byte{8, 9}, 4 + 13 + 14},
 		{Replica{"r", room.Snapshot{Parts: 1, Occupants: []room.Occupant{{Endpoint: "0123abcd", JID: "j", Presence: []byte("<p/>")}}}}, []byte("<p/>\x00"), 9 + 2 + 3 + 6},
 	} {
-		const version = MeetingsVersion - 1 // the last in which a State ends with a record
-		b := Append(nil, c.frame, version)
+		b := Append(nil, c.frame, Version)
+		var vacant []byte // follows the records of a State
+		if label(c.frame) == "ReplicaState" {
+			vacant = []byte{0}
+		}
+		b = bytes.TrimSuffix(b, vacant)
 		if at := len(b) - c.size - 1; !bytes.HasSuffix(b, c.last) || int(b[at]) != c.size {
 			t.Errorf("%+v: no record of %d bytes at the end of %x", c.frame, c.size, b)
 			continue
 		}
 		b = append(b, "more"...)
 		b[len(b)-4-c.size-1] += 4
-		got, err := Parse(b, version)
+		got, err := Parse(append(b, vacant...), Version)
 		if diff := cmp.Diff(c.frame, got, cmpopts.EquateEmpty(), addresses); err != nil || diff != "" {
 			t.Errorf("%v %s", err, diff)
 		}

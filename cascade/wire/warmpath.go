@@ -3,7 +3,7 @@ package wire
 import "github.com/atoll-mesh/atoll/cascade/room"
 
 // WarmPath tells a standby what its ICE session for a client is to be. A holder sends it at each step of the ICE restart that offers the
-// session, with all that is known by then. Another Ufrag replaces the session, and an empty Pwd closes it. From FailoverVersion on.
+// session, with all that is known by then. Another Ufrag replaces the session, and an empty Pwd closes it.
 type WarmPath struct {
 	Token                  string // of the client's standby record
 	RoomJID                string // not a Room in the sense of RoomOf, because the frame must follow the record on its lane

@@ -136,7 +136,7 @@ func (s *Server) Set(nodes []zone.Node, added ...zone.Record) {
 
 func equalNodes(a, b zone.Node) bool {
 	return a.Name == b.Name && a.URL == b.URL && slices.Equal(a.IPv4, b.IPv4) && slices.Equal(a.IPv6, b.IPv6) && a.Region == b.Region &&
-		a.Location == b.Location && a.Located == b.Located && a.Load == b.Load && a.MinVersion == b.MinVersion && a.MaxVersion == b.MaxVersion &&
+		a.Location == b.Location && a.Located == b.Located && a.Load == b.Load &&
 		a.Draining == b.Draining && a.Dead == b.Dead && a.Mesh == b.Mesh && slices.Equal(a.NameServer, b.NameServer) && a.Started == b.Started
 }
 

@@ -3,9 +3,8 @@
 //
 // # Ranking
 //
-// A node is never chosen if it is dead or draining, or if it does not support the protocol version that most nodes
-// support. The other nodes fall into four tiers by load: up to 80 %, above 80 %, above 95 %, and full. Within a tier,
-// the node with the lowest cost comes first:
+// A node is never chosen if it is dead or draining. The other nodes fall into four tiers by load: up to 80 %, above
+// 80 %, above 95 %, and full. Within a tier, the node with the lowest cost comes first:
 //
 //	cost = RTT + up to 10 ms for load + up to 3 ms from a hash of the client's prefix and the node's name
 //
@@ -16,7 +15,7 @@
 // The hash term balances clients among equally near nodes: all clients of one prefix go to the same node, and different
 // prefixes spread over the nodes. It is not added to a measured RTT.
 //
-// Apart from the choice of version, the relative order of two nodes does not depend on any other node. So a node that
+// The relative order of two nodes does not depend on any other node. So a node that
 // joins or leaves moves only its own clients.
 //
 // # Unordered DNS answers
@@ -50,10 +49,8 @@ type Node struct {
 	Location   Location
 	Located    bool // Location is known
 	// Load is the node's utilization, up to [FullLoad].
-	Load uint8
-	// MinVersion and MaxVersion bound the inter-node protocol versions that it supports.
-	MinVersion, MaxVersion uint16
-	Draining, Dead         bool
+	Load           uint8
+	Draining, Dead bool
 }
 
 // Client is what is known about a client.
@@ -116,10 +113,9 @@ func first(ranked []candidate, n int) []Node {
 
 // candidates returns the usable nodes, best first.
 func candidates(nodes []Node, client Client) []candidate {
-	version := majorityVersion(nodes)
 	ranked := make([]candidate, 0, len(nodes))
 	for i := range nodes {
-		if node := &nodes[i]; node.usable() && node.supports(version) {
+		if node := &nodes[i]; node.usable() {
 			ranked = append(ranked, candidate{node, node.tier(), cost(node, client)})
 		}
 	}
@@ -131,10 +127,6 @@ func candidates(nodes []Node, client Client) []candidate {
 
 func (n *Node) usable() bool { return !n.Draining && !n.Dead }
 
-func (n *Node) supports(version uint16) bool {
-	return n.MinVersion <= version && version <= n.MaxVersion
-}
-
 func (n *Node) tier() int {
 	switch {
 	case n.Load <= lightLoad:
@@ -145,27 +137,6 @@ func (n *Node) tier() int {
 		return 2
 	}
 	return 3
-}
-
-// majorityVersion returns the version that most usable nodes support. The newest wins a tie.
-func majorityVersion(nodes []Node) uint16 {
-	var best uint16
-	bestCount := 0
-	for i := range nodes {
-		if !nodes[i].usable() {
-			continue
-		}
-		count := 0
-		for j := range nodes { // the result is always some node's MaxVersion
-			if nodes[j].usable() && nodes[j].supports(nodes[i].MaxVersion) {
-				count++
-			}
-		}
-		if version := nodes[i].MaxVersion; count > bestCount || count == bestCount && version > best {
-			bestCount, best = count, version
-		}
-	}
-	return best
 }
 
 func cost(node *Node, client Client) time.Duration {

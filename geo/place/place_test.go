@@ -56,8 +56,6 @@ func TestRank(t *testing.T) {
 		"draining":                  {with(func(eu *Node) { eu.Draining = true }), berlin, 3, []string{"us", "ap"}},
 		"busy":                      {with(func(eu *Node) { eu.Load = 205 }), berlin, 3, []string{"us", "ap", "eu"}},
 		"half used":                 {with(func(eu *Node) { eu.Load = 127 }), berlin, 3, []string{"eu", "us", "ap"}},
-		"another version":           {with(func(eu *Node) { eu.MinVersion, eu.MaxVersion = 3, 4 }), berlin, 3, []string{"us", "ap"}},
-		"a newer one that fits":     {with(func(eu *Node) { eu.MaxVersion = 4 }), berlin, 3, []string{"eu", "us", "ap"}},
 		"measured is believed":      {threeNodes(), measured(Measurement{"eu", ms(400)}, Measurement{"ap", ms(30)}, Measurement{"gone", ms(1)}), 3, []string{"ap", "us", "eu"}},
 		"measured by a few ms":      {with(func(eu *Node) { eu.Location = virginia }), measured(Measurement{"eu", ms(90)}, Measurement{"us", ms(89)}), 2, []string{"us", "eu"}},
 		"a node of unknown place":   {with(func(eu *Node) { eu.Located = false }), berlin, 3, []string{"us", "ap", "eu"}},
@@ -143,11 +141,10 @@ func TestMeasuredRTTIsNotSpread(t *testing.T) {
 func drawNodes(t *rapid.T) []Node {
 	var nodes []Node
 	for i := range rapid.IntRange(0, 12).Draw(t, "nodes") {
-		oldest := rapid.Uint16Range(1, 3).Draw(t, "oldest")
 		nodes = append(nodes, Node{
 			Name: fmt.Sprintf("n%d", i), Load: rapid.Byte().Draw(t, "load"),
 			Location: Location{rapid.Float64Range(-90, 90).Draw(t, "lat"), rapid.Float64Range(-180, 180).Draw(t, "lon")},
-			Located:  rapid.Bool().Draw(t, "located"), MinVersion: oldest, MaxVersion: oldest + rapid.Uint16Range(0, 2).Draw(t, "more"),
+			Located:  rapid.Bool().Draw(t, "located"),
 			Draining: rapid.IntRange(0, 4).Draw(t, "draining") == 0, Dead: rapid.IntRange(0, 4).Draw(t, "dead") == 0,
 		})
 	}
@@ -192,7 +189,7 @@ func TestRankProperties(t *testing.T) {
 				usable++
 			}
 		}
-		if usable > 0 && len(order) == 0 || 2*len(order) < usable && haveCommonVersion(nodes) {
+		if len(order) != usable {
 			t.Fatalf("%d of %d nodes are chosen", len(order), usable)
 		}
 		for i := 1; i < len(order); i++ {
@@ -216,11 +213,7 @@ func TestRankProperties(t *testing.T) {
 			t.Fatalf("%s is nearer, and others change places: %v, %v", got[i], got, after)
 		}
 
-		// A node's death moves only its own clients, unless it changes the majority version.
-		for k := range nodes {
-			nodes[k].MinVersion, nodes[k].MaxVersion = 1, 1
-		}
-		got = names(Rank(nodes, client, len(nodes)))
+		// A node's death moves only its own clients.
 		gone := rapid.SampledFrom(got).Draw(t, "gone")
 		for k := range nodes {
 			nodes[k].Dead = nodes[k].Dead || nodes[k].Name == gone
@@ -229,10 +222,6 @@ func TestRankProperties(t *testing.T) {
 			t.Fatalf("%s dies: %v becomes %v", gone, got, after)
 		}
 	})
-}
-
-func haveCommonVersion(nodes []Node) bool {
-	return !slices.ContainsFunc(nodes, func(n Node) bool { return n.MinVersion > 1 })
 }
 
 func without(all []string, one string) string {

@@ -155,20 +155,3 @@ func (w *wan) handOver(c *client, to int) {
 	w.must(c.rig.rooms.Adopt(w.t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: c, From: from, Subscriptions: released.Subscriptions, Open: open}}))
 	c.rig.router.Resumed(c)
 }
-
-// TestLegacyNodeInEveryPosition: a node of version 4 is sent nothing new as origin, subscriber or relay; tappedMesh checks that.
-func TestLegacyNodeInEveryPosition(t *testing.T) {
-	tier.Sim(t)
-	for position := range 3 {
-		inWAN(t, []string{"eu", "us", "us"}, func(t *testing.T, w *wan) {
-			w.locked(func() { w.legacy = w.nodes[position].key.Name() })
-			w.meet(1, 2)
-			w.wantPath(0, 1)
-			w.cut(0, 1)
-			if p := w.during(func() { w.play(time.Second) }); p.lostVideo > 0 {
-				t.Errorf("node %d has the old version: %v", position, p)
-			}
-			w.wantPath(0, 2, 1)
-		})
-	}
-}

@@ -41,7 +41,6 @@ type wan struct {
 	mu            sync.Mutex
 	hideRegions   bool // the control for ingress nodes
 	dropBackups   bool // the control for backups
-	legacy        identity.Name
 	subscriptions int
 	copies        map[packetID][][]int // the nodes of each hop
 	trails        map[passage]uint32   // the set of nodes that the packet has passed
@@ -154,18 +153,11 @@ func (m tappedMesh) SendVia(via, peer identity.Name, f wire.Flow, class link.Cla
 func (m tappedMesh) Send(to identity.Name, f wire.Frame) bool {
 	drop := false
 	m.w.locked(func() {
-		novel := false
-		switch f := f.(type) {
+		switch f.(type) {
 		case wire.Subscribe:
 			m.w.subscriptions++
-			novel = f.Role != wire.RoleRelay
 		case wire.Backup:
-			drop, novel = m.w.dropBackups || m.Name() == m.w.legacy, true
-		case wire.Routed:
-			novel = true
-		}
-		if novel && to == m.w.legacy {
-			m.w.t.Errorf("a node of version 4 is sent %+v", f)
+			drop = m.w.dropBackups
 		}
 	})
 	return drop || m.Mesh.Send(to, f)
@@ -173,16 +165,12 @@ func (m tappedMesh) Send(to identity.Name, f wire.Frame) bool {
 
 func (m tappedMesh) Plan(room string, plan func(route.Network)) {
 	var hide bool
-	var legacy identity.Name
-	m.w.locked(func() { hide, legacy = m.w.hideRegions, m.w.legacy })
+	m.w.locked(func() { hide = m.w.hideRegions })
 	m.Mesh.Plan(room, func(n route.Network) {
 		plan(route.Network{Table: n.Table, Node: func(name identity.Name) route.Node {
 			node := n.Node(name)
 			if hide {
 				node.Region = ""
-			}
-			if name == legacy {
-				node.Version = 4
 			}
 			return node
 		}})
@@ -232,9 +220,6 @@ func (w *wan) record(packet []byte, nodes ...identity.Name) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(nodes) > 2 && slices.Contains(nodes, w.legacy) {
-		w.t.Error("a node of version 4 takes part in a transit")
-	}
 	var hop []int
 	trail := w.trails[passage{id, w.index[nodes[0]]}]
 	for _, name := range nodes {

@@ -48,22 +48,20 @@ func (m *Mesh) SetBindings(cluster, own binding.Rules) error {
 }
 
 func (m *Mesh) sendBindings(peer identity.Name) {
-	if m.linked[peer].Newest >= wire.BindingsVersion {
-		m.SendDirect(peer, m.bindings.registry.Announcement())
-	}
+	m.SendDirect(peer, m.bindings.registry.Announcement())
 }
 
 func (m *Mesh) learnBindings(now time.Time, from identity.Name, f wire.Bindings) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.bindings.registry.Learn(from, f, m.linked[from].Newest)
+	m.bindings.registry.Learn(from, f)
 	m.rebind(now)
 }
 
 func (m *Mesh) bindMembers(now time.Time, all []member.Member) {
 	peers := make(map[identity.Name]binding.Peer, len(all))
 	for _, node := range all {
-		if !node.Self && node.Newest >= wire.BindingsVersion {
+		if !node.Self {
 			_, isMember := m.members[node.Name]
 			peers[node.Name] = binding.Peer{Region: node.Region, Digest: node.Bindings, Member: isMember}
 		}

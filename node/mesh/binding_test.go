@@ -115,7 +115,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 			t.Error("a frame left the region")
 		}
 		within(t, time.Minute, "a link from outside", func() bool { return outside[0].RequestLink(b.self) })
-		outside[0].links.Send(b.self, 1, wire.HistoryRequest{Room: "board"}) // as an older release does: the next check would count it
+		outside[0].links.Send(b.self, 1, wire.HistoryRequest{Room: "board"}) // as if it lacked the rule: the next check would count it
 		network.Partition([]simnet.Site{hosts[0]}, []simnet.Site{hosts[1]})
 		check("link cut", 1)
 		hosts[2].Close()
@@ -135,17 +135,6 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		time.Sleep(time.Second)
 		if n := directoryEntries(outside, "open"); n != 0 {
 			t.Errorf("%d directory entries outlive a new rule", n)
-		}
-
-		members := a.Members()
-		for i := range members {
-			members[i].Newest = wire.BindingsVersion - 1
-		}
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.bindMembers(time.Now(), members)
-		if a.MayCarry("open", b.self) || !a.MayCarry("other", b.self) {
-			t.Error("a node of an older release must carry unbound rooms, and only those")
 		}
 	})
 }

@@ -33,7 +33,7 @@ func (m *Mesh) floodCheckpoints(from identity.Name, list []wire.Checkpoint) {
 }
 
 func (m *Mesh) sendCheckpoints(peer identity.Name, f wire.Checkpoints) {
-	if len(f.List) > 0 && m.linked[peer].Newest >= wire.MeetingsVersion {
+	if len(f.List) > 0 {
 		m.links.Send(peer, wire.Lane(f), f)
 	}
 }

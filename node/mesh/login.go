@@ -6,21 +6,23 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 // loginGrace is the time for all nodes to turn login on or off and to learn that of each other.
 const loginGrace = 4 * time.Second
 
 // hasLoginMismatch reports whether only one of the two nodes has login. They then share no rooms, because a participant admitted without
-// login could move to the other. A running member that follows the cluster's settings has loginGrace to agree again.
+// login could move to the other. A running member has loginGrace to agree again.
 func (m *Mesh) hasLoginMismatch(now time.Time, node member.Member) bool {
 	if node.Self || node.Login == m.meta.Login {
 		return false
 	}
 	known, isMember := m.members[node.Name]
+	if !isMember || known.Started != node.Started {
+		return true
+	}
 	deadline, noticed := m.loginDeadlines[node.Name]
-	return !isMember || known.Started != node.Started || node.Newest < wire.SettingsVersion || noticed && !now.Before(deadline)
+	return noticed && !now.Before(deadline)
 }
 
 // trackLogin starts the grace period of the members that differ, and ends that of all others.

@@ -35,7 +35,7 @@ func (m *Mesh) memberConfig(cfg Config) member.Config {
 		Advertise: advertise,
 		Network:   cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
 		Key: cfg.Key, Keyring: cfg.Keyring, Self: meta, Join: cfg.Join, Resolver: cfg.Resolver, Folder: cfg.Folder,
-		Log: cfg.Log, Changed: m.onMembers, Domain: cfg.Domain, HandleTask: cfg.HandleTask, AcceptTLS: cfg.AcceptRPC,
+		Log: cfg.Log, Changed: m.onMembers, Domain: cfg.Domain, AcceptTLS: cfg.AcceptRPC,
 	}
 }
 

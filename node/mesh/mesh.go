@@ -42,7 +42,6 @@ package mesh
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -97,8 +96,6 @@ type Config struct {
 	Folder      member.Folder
 	// Checkpoints stores those of other nodes, and is sent over each new link. May be nil.
 	Checkpoints *checkpoint.Store
-	// HandleTask executes another node's request ([member.Config]).
-	HandleTask func(ctx context.Context, from netip.Addr, task []byte) []byte
 	// AcceptRPC takes over the TLS connections on the gossip port; see node/mesh/rpc. May be nil.
 	AcceptRPC func(net.Conn) error
 	Log       *slog.Logger
@@ -285,7 +282,7 @@ func (m *Mesh) tick(now time.Time) {
 	m.announce(now)
 	m.propagate(now)
 	m.mu.Unlock()
-	m.datagrams.shedding.tick(now, m.self, m.links, m.PeerVersion)
+	m.datagrams.shedding.tick(now, m.self, m.links, m.isMember)
 	m.datagrams.shedding.tickLegs(now, m.links)
 }
 

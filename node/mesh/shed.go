@@ -70,7 +70,7 @@ func (m *Mesh) Shed(peer identity.Name) shed.Report {
 	return sum
 }
 
-func (s *shedding) tick(now time.Time, self identity.Name, links *link.Endpoint, version func(identity.Name) int) {
+func (s *shedding) tick(now time.Time, self identity.Name, links *link.Endpoint, isMember func(identity.Name) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for peer, l := range s.peers {
@@ -82,15 +82,15 @@ func (s *shedding) tick(now time.Time, self identity.Name, links *link.Endpoint,
 		}
 		l.split.Update(now, self, l.allocator.Demand())
 		links.SetDemand(peer, l.split.Demand())
-		if !limited && version(peer) == 0 {
+		if !limited && !isMember(peer) {
 			delete(s.peers, peer)
 		}
 	}
 }
 
-// PeerVersion returns the newest wire version of a member, 0 for any other node.
-func (m *Mesh) PeerVersion(peer identity.Name) int {
+func (m *Mesh) isMember(peer identity.Name) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return int(m.members[peer].Newest)
+	_, ok := m.members[peer]
+	return ok
 }

@@ -29,7 +29,7 @@ func (m *Mesh) Plan(room string, plan func(route.Network)) {
 			meta = m.meta
 		}
 		_, linked := m.linked[name]
-		return route.Node{Region: meta.Region, Version: meta.Newest, Draining: meta.Drain, Linked: linked, Forbidden: !area.Has(name)}
+		return route.Node{Region: meta.Region, Draining: meta.Drain, Linked: linked, Forbidden: !area.Has(name)}
 	}})
 }
 
@@ -101,17 +101,15 @@ func (d *Datagrams) handleTransit(from identity.Name, datagram []byte, arrived t
 	}
 }
 
-// transitPeers are the members that understand transit headers. Lookups neither lock nor allocate.
+// transitPeers finds members by the name in a transit header. Lookups neither lock nor allocate.
 type transitPeers struct {
 	names atomic.Pointer[map[string]identity.Name]
 }
 
 func (p *transitPeers) set(members map[identity.Name]member.Member) {
 	names := make(map[string]identity.Name, len(members))
-	for name, node := range members {
-		if node.Newest >= wire.RolesVersion {
-			names[string(name)] = name
-		}
+	for name := range members {
+		names[string(name)] = name
 	}
 	p.names.Store(&names)
 }

@@ -16,7 +16,7 @@ import (
 const domain = "meet.example.org"
 
 func node(name string, since uint64, ips ...string) Node {
-	n := Node{Node: place.Node{Name: name, Region: "r-" + name, MinVersion: 1, MaxVersion: 2}, Mesh: 7946, Started: since}
+	n := Node{Node: place.Node{Name: name, Region: "r-" + name}, Mesh: 7946, Started: since}
 	for _, text := range ips {
 		if ip := netip.MustParseAddr(text); ip.Is4() {
 			n.IPv4 = append(n.IPv4, ip)

@@ -79,7 +79,7 @@ func (s *Service) Nodes() []place.Node {
 func (s *Service) Describe(m member.Member) place.Node {
 	node := place.Node{
 		Name: string(m.Name), URL: m.URL, Region: m.Region, Location: place.Location{Lat: float64(m.Lat) / 100, Lon: float64(m.Lon) / 100}, Located: m.Located,
-		Load: m.Load, MinVersion: m.Oldest, MaxVersion: m.Newest, Draining: m.Drain,
+		Load: m.Load, Draining: m.Drain,
 	}
 	ips := cluster.DNSAddresses(m.Meta)
 	if m.Self { // gossip does not carry the bind addresses of peers

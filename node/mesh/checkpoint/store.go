@@ -2,7 +2,7 @@
 // an end, a stop or the replacement of a key. A node keeps the latest 65,536 checkpoints for 11 minutes.
 //
 // Those of meetings that were ended for all, or had a recording or a key, must outlast a restart. They are saved in the
-// data folder's file "checkpoints" within a second, as frames of wire version 11 with their length prefixes. A
+// data folder's file "checkpoints" within a second, as wire frames with their length prefixes. A
 // checkpoint consists of hashes and a time, so the file names no room and no person.
 package checkpoint
 
@@ -20,8 +20,7 @@ import (
 )
 
 const (
-	fileName    = "checkpoints"
-	fileVersion = wire.MeetingsVersion
+	fileName = "checkpoints"
 
 	minSaveInterval = time.Second
 	sweepInterval   = time.Minute
@@ -130,7 +129,7 @@ func (s *Store) wait(timeout time.Duration, event <-chan struct{}) bool {
 
 func (s *Store) encode(now time.Time) (b []byte) {
 	for list := range slices.Chunk(slices.DeleteFunc(s.Latest(now, maxCheckpoints), isVolatile), wire.MaxCheckpoints) {
-		b = wire.AppendFramed(b, wire.Checkpoints{List: list}, fileVersion)
+		b = wire.AppendFramed(b, wire.Checkpoints{List: list}, wire.Version)
 	}
 	return b
 }
@@ -141,7 +140,7 @@ func (s *Store) decode(now time.Time, b []byte) error {
 		if err != nil {
 			return fmt.Errorf("read %s: %w", fileName, err)
 		}
-		frame, err := wire.Parse(body, fileVersion)
+		frame, err := wire.Parse(body, wire.Version)
 		if err != nil {
 			return fmt.Errorf("read %s: %w", fileName, err)
 		}

@@ -118,7 +118,7 @@ func (r *rig) Plan(_ string, plan func(route.Network)) {
 		r.equal("error", table.Learn(time.Now(), r.third, wire.LinkState{Rows: []wire.LinkRow{{Node: nodeB, RTT: r.rtt, Up: true, Media: true}}}), nil)
 	}
 	plan(route.Network{Table: table, Node: func(node identity.Name) route.Node {
-		return route.Node{Version: wire.Version, Linked: true, Forbidden: node == r.forbidden}
+		return route.Node{Linked: true, Forbidden: node == r.forbidden}
 	}})
 }
 

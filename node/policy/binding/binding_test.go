@@ -55,12 +55,12 @@ func TestRulesOfAllNodesCount(t *testing.T) {
 	}
 	expect("own rules", "a", "ch", "eu")
 	expect("own rules", "b", "ch", "eu", "us", "left", "old")
-	r.Learn("us", wire.Bindings{Rules: theirs}, wire.BindingsVersion)
+	r.Learn("us", wire.Bindings{Rules: theirs, Own: theirs})
 	expect("overlap", "a", "eu")
 	expect("a peer's rule", "b", "us")
-	r.Learn("us", wire.Bindings{Rules: rule("a", "us")}, wire.BindingsVersion)
+	r.Learn("us", wire.Bindings{Rules: rule("a", "us"), Own: rule("a", "us")})
 	expect("contradiction", "a")
-	r.Learn("us", wire.Bindings{Rules: nil}, wire.BindingsVersion)
+	r.Learn("us", wire.Bindings{Rules: nil, Own: nil})
 	r.Configure(nil, nil)
 	expect("one node keeps the rule", "a", "ch", "eu")
 	r.SetPeers(nil)
@@ -69,16 +69,17 @@ func TestRulesOfAllNodesCount(t *testing.T) {
 	}
 }
 
-func TestOlderNodesLearnBothLists(t *testing.T) {
+func TestAnnouncementHasBothLists(t *testing.T) {
 	lists := []Rules{nil, rule("*", "eu", "us"), rule("ab", "ch"), slices.Concat(rule("ab", "eu"), rule("a*", "ch", "us"), rule("b", "us"))}
 	for _, cluster := range lists {
 		for _, own := range lists {
-			current, old := NewRegistry("current", "eu", nil), NewRegistry("old", "eu", nil)
+			current, peer := NewRegistry("current", "eu", nil), NewRegistry("peer", "eu", nil)
 			current.Configure(cluster, own)
-			old.SetPeers(map[identity.Name]Peer{"current": {"eu", current.Digest(), true}})
-			old.Learn("current", current.Announcement(), wire.BindingsVersion)
+			peer.SetPeers(map[identity.Name]Peer{"current": {"eu", current.Digest(), true}})
+			all := current.Announcement().Rules
+			peer.Learn("current", wire.Bindings{Rules: all, Own: all})
 			for _, room := range []string{"a", "ab", "b", "c"} {
-				if got, want := old.Policy().Area(room), current.Policy().Area(room); !got.Equal(want) || old.Stale("current") {
+				if got, want := peer.Policy().Area(room), current.Policy().Area(room); !got.Equal(want) || peer.Stale("current") {
 					t.Errorf("%v and %v bind %s to %v, want %v", cluster, own, room, got.Regions, want.Regions)
 				}
 			}

@@ -8,10 +8,10 @@
 //
 // # The cluster
 //
-// Every node enforces the cluster's rules as it has them, and the own rules of every node that gossip lists ([Registry]). All rules of a
-// release without cluster settings are its own. Gossip carries a digest of a node's rules, and a link carries the rules themselves. Where
-// several lists bind a room, the room may use only the regions that all of them name, which may be none. A node whose release predates
-// bindings, and a node that is no member, may carry no bound room.
+// Every node enforces the cluster's rules as it has them, and the own rules of every node that gossip lists ([Registry]).
+// Gossip carries a digest of a node's rules, and a link carries the rules themselves. Where
+// several lists bind a room, the room may use only the regions that all of them name, which may be none. A node that is no member
+// may carry no bound room.
 //
 // A [Policy] is an immutable snapshot of all this, which any goroutine may read.
 package binding

@@ -11,7 +11,7 @@ import (
 // Policy says which nodes may carry which rooms. The nil policy binds nothing.
 type Policy struct {
 	lists   map[uint32]Rules         // by digest
-	regions map[identity.Name]string // of the nodes that enforce bindings
+	regions map[identity.Name]string // of the members
 }
 
 // Area is where one room may be. The zero value is everywhere.
@@ -70,8 +70,8 @@ func (a Area) Refusal() string {
 }
 
 func (p *Policy) in(regions []string, node identity.Name) bool {
-	region, enforces := p.regions[node]
-	return enforces && slices.Contains(regions, region)
+	region, isMember := p.regions[node]
+	return isMember && slices.Contains(regions, region)
 }
 
 // MayRelay reports whether a relay may carry every room that all the ends may carry. It decides for traffic whose room is not known.

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Peer is what gossip says of another node that enforces bindings.
+// Peer is what gossip says of another node.
 type Peer struct {
 	Region string
 	Digest uint32
@@ -49,15 +49,12 @@ func (r *Registry) Digest() uint32 { return r.lists[r.self].announced }
 func (r *Registry) Configure(cluster, own Rules) {
 	r.cluster = list{rules: cluster, digest: cluster.Digest()}
 	r.announcement = wire.Bindings{Rules: flatten(cluster, own), Own: own}
-	r.Learn(r.self, r.announcement, wire.SettingsVersion)
+	r.Learn(r.self, r.announcement)
 }
 
-// Learn takes the announcement of a node that speaks a version. Its copy of the cluster's rules may be outdated, and is ignored.
-func (r *Registry) Learn(node identity.Name, f wire.Bindings, version uint16) {
+// Learn takes a node's announcement. Its copy of the cluster's rules may be outdated, and is ignored.
+func (r *Registry) Learn(node identity.Name, f wire.Bindings) {
 	own := Rules(f.Own)
-	if version < wire.SettingsVersion {
-		own = f.Rules
-	}
 	r.lists[node] = list{own, own.Digest(), Rules(f.Rules).Digest()}
 }
 

@@ -1,7 +1,6 @@
 package binding
 
 import (
-	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -17,7 +16,7 @@ func (r Rules) Digest() uint32 {
 	if len(r) == 0 {
 		return 0
 	}
-	return max(1, crc32.ChecksumIEEE(wire.Append(nil, wire.Bindings{Rules: r}, wire.BindingsVersion)))
+	return max(1, wire.BindingsSum(r))
 }
 
 // Match returns the first rule that covers a name or a pattern in canonical spelling.
@@ -30,8 +29,8 @@ func (r Rules) Match(name string) (wire.Binding, bool) {
 	return wire.Binding{}, false
 }
 
-// flatten returns one list for the nodes that take only one from each peer. It binds as both lists do, except where two patterns overlap and neither
-// covers the other, or where the list would be too long: there the cluster's rule is left to the announcements of other nodes.
+// flatten merges both lists into the one whose digest a node gossips. It binds as they do, except where two patterns
+// overlap and neither covers the other, or where it would be too long.
 func flatten(cluster, own Rules) Rules {
 	var all Rules
 	for _, o := range own {

@@ -119,7 +119,7 @@ func (p *Proxy) introduce(outgoing http.Header, client *http.Request) {
 	outgoing.Add("Via", "1.1 "+viaPrefix+string(p.Name))
 }
 
-// Guard refuses streams that a peer forwards in violation of the region bindings, as nodes of older releases do.
+// Guard refuses streams that a peer forwards in violation of the region bindings, which it may not know yet.
 func (p *Proxy) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		via, forwarded := forwardedBy(r)

@@ -11,7 +11,7 @@ type Batch struct {
 	encoded []byte
 }
 
-// NewBatch returns an empty batch for a codec from [NewStripeCodec].
+// NewBatch returns an empty batch for a codec from [NewCodec].
 func NewBatch(c *Codec) *Batch { return &Batch{codec: c} }
 
 // Add copies a data packet, and reports whether there is room for another.

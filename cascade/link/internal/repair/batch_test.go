@@ -10,7 +10,7 @@ import (
 )
 
 func TestBatchKeepsPacketsAndOrder(t *testing.T) {
-	codec := NewStripeCodec(material)
+	codec := NewCodec(material)
 	batch := NewBatch(codec)
 	sizes := rapid.OneOf(rapid.IntRange(1, MaxBody), rapid.IntRange(MaxBody-2*maxPadding, MaxBody))
 	rapid.Check(t, func(t *rapid.T) {
@@ -34,7 +34,7 @@ func TestBatchKeepsPacketsAndOrder(t *testing.T) {
 }
 
 func TestBatchGroupsSimilarSizes(t *testing.T) {
-	batch := NewBatch(NewStripeCodec(material))
+	batch := NewBatch(NewCodec(material))
 	for _, size := range []int{100, 115, 101, 116, 117, 50, 50} {
 		batch.Add(Packet{Kind: KindData, Body: make([]byte, size)})
 	}
@@ -52,7 +52,7 @@ func TestBatchGroupsSimilarSizes(t *testing.T) {
 }
 
 func TestFullBatchAllocatesNothing(t *testing.T) {
-	codec, body := NewStripeCodec(material), make([]byte, MaxBody)
+	codec, body := NewCodec(material), make([]byte, MaxBody)
 	batch := NewBatch(codec)
 	if allocs := testing.AllocsPerRun(10, func() {
 		for i := 1; i <= maxBatch; i++ {
@@ -72,7 +72,7 @@ func TestFullBatchAllocatesNothing(t *testing.T) {
 
 // A member can authenticate any first byte.
 func TestPaddingStaysWithinTheBody(t *testing.T) {
-	codec := NewStripeCodec(material)
+	codec := NewCodec(material)
 	for kind := range 256 {
 		for size := range 20 {
 			p, ok := codec.Parse(codec.Append(nil, Packet{Kind: Kind(kind), Body: make([]byte, size)}))

@@ -1,7 +1,7 @@
 // Package repair recovers the QUIC packets that are lost between two nodes, before QUIC's congestion control reacts to
 // the loss. It is an engine package: it has no sockets and no clocks, and is not safe for concurrent use. Each
 // direction of a link has a [Sender] and a [WindowOpener] at one node, and a [Receiver] and an [AckQueue] at the other.
-// From wire version 13 on, each stripe of a link has its own.
+// Each stripe of a link has its own.
 //
 // # Packet format
 //
@@ -22,11 +22,10 @@
 //	0x23 feedback        counts feedback packets      five numbers of 4 bytes, then up to 128 ranges of missing packets
 //	0x24 acks            0                            QUIC packets of the receiving end, each prefixed with a 2-byte length
 //	0x25 skip            oldest packet still stored   none; sent in reply to feedback that requests older packets
-//	0x31 to 0x3f         as for data                  one QUIC packet and 1 to 15 bytes of padding; from wire version 13 on
+//	0x31 to 0x3f         as for data                  one QUIC packet and 1 to 15 bytes of padding
 //
-// Below wire version 13, the tag is HMAC-SHA-256 ([NewCodec]). From then on, it is the GMAC under the first half of the
-// key and a nonce of zeros, encrypted with AES-128 under the second half ([NewStripeCodec]). The GMAC itself is never
-// sent, so the nonce may repeat.
+// The tag is the GMAC under the first half of the key and a nonce of zeros, encrypted with AES-128 under the second
+// half. The GMAC itself is never sent, so the nonce may repeat.
 //
 // The five numbers of a feedback packet are the next expected sequence number; the totals of data packets that arrived
 // without repair, of packets that were never recovered, and of bytes received; and the minimum difference between

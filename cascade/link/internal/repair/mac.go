@@ -3,27 +3,7 @@ package repair
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hmac"
-	"crypto/sha256"
-	"hash"
 )
-
-// authenticator returns the tag of a message, valid until its next call.
-type authenticator interface{ tag(message []byte) []byte }
-
-// hmacSHA256 is the authenticator of nodes below wire version 13.
-type hmacSHA256 struct {
-	mac hash.Hash
-	sum [sha256.Size]byte
-}
-
-func newHMAC(key []byte) *hmacSHA256 { return &hmacSHA256{mac: hmac.New(sha256.New, key)} }
-
-func (h *hmacSHA256) tag(message []byte) []byte {
-	h.mac.Reset()
-	h.mac.Write(message)
-	return h.mac.Sum(h.sum[:0])[:tagSize]
-}
 
 // encryptedGMAC takes a tenth of the time of HMAC. Packets have no unique nonce, so GMAC serves only as a universal hash: its output
 // under a fixed nonce never leaves this type, and the tag is that output encrypted with a second key (the composition PRF(UHF) of Boneh
@@ -44,6 +24,7 @@ func newEncryptedGMAC(keys *[2 * aes.BlockSize]byte) *encryptedGMAC {
 	return &encryptedGMAC{hash: gcm, block: second}
 }
 
+// tag returns the tag of a message, which is valid until the next call.
 func (g *encryptedGMAC) tag(message []byte) []byte {
 	g.block.Encrypt(g.sum[:], g.hash.Seal(g.sum[:0], g.nonce[:], nil, message))
 	return g.sum[:tagSize]

@@ -19,19 +19,14 @@ var material = func() (m [KeySize]byte) {
 func TestStripeTag(t *testing.T) {
 	const want = "2300010203000000060000000708edd52f0f3b2f7b162d8c" // the tag is OpenSSL's
 	p := Packet{KindFeedback, 6, 7, []byte{8}}
-	stripe, older := NewStripeCodec(material), NewCodec(material)
+	stripe := NewCodec(material)
 	if got := fmt.Sprintf("%x", stripe.Append(nil, p)); got != want {
 		t.Errorf("the format has changed: %s", got)
-	}
-	_, okStripe := stripe.Parse(older.Append(nil, p))
-	_, okOlder := older.Parse(stripe.Append(nil, p))
-	if okStripe || okOlder || older.Pads() {
-		t.Error("the codecs of two versions mix")
 	}
 }
 
 func TestStripeTagCoversEveryByte(t *testing.T) {
-	sender, receiver := NewStripeCodec(material), NewStripeCodec(material)
+	sender, receiver := NewCodec(material), NewCodec(material)
 	rapid.Check(t, func(t *rapid.T) {
 		body := rapid.SliceOfN(rapid.Byte(), 0, MaxBody-maxPadding).Draw(t, "body")
 		want := Packet{KindData, rapid.Uint32().Draw(t, "seq"), rapid.Uint32().Draw(t, "timestamp"), append([]byte{}, body...)}

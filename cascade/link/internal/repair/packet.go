@@ -60,23 +60,14 @@ func LinkID(datagram []byte) (uint32, bool) {
 
 // Codec encodes and authenticates the packets that one node of a link sends to the other.
 type Codec struct {
-	id uint32
-	authenticator
-	pads bool
+	id  uint32
+	mac *encryptedGMAC
 }
 
 // NewCodec returns a codec whose link id is the first four bytes of the keying material, and whose key is the rest.
 func NewCodec(material [KeySize]byte) *Codec {
-	return &Codec{id: binary.BigEndian.Uint32(material[:]), authenticator: newHMAC(material[4:])}
+	return &Codec{id: binary.BigEndian.Uint32(material[:]), mac: newEncryptedGMAC((*[32]byte)(material[4:]))}
 }
-
-// NewStripeCodec is NewCodec for nodes from wire version 13 on.
-func NewStripeCodec(material [KeySize]byte) *Codec {
-	return &Codec{id: binary.BigEndian.Uint32(material[:]), authenticator: newEncryptedGMAC((*[32]byte)(material[4:])), pads: true}
-}
-
-// Pads reports whether the codec can be used for a [Batch].
-func (c *Codec) Pads() bool { return c.pads }
 
 // LinkID returns the id in the codec's packets.
 func (c *Codec) LinkID() uint32 { return c.id }
@@ -95,13 +86,13 @@ func (c *Codec) appendPadded(dst []byte, p Packet, padding int) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, p.Seq)
 	dst = binary.BigEndian.AppendUint32(dst, p.Timestamp)
 	dst = append(append(dst, p.Body...), zeros[:padding]...)
-	return append(dst, c.tag(dst[start:])...)
+	return append(dst, c.mac.tag(dst[start:])...)
 }
 
 // Parse returns the packet in a datagram, and false unless the datagram is authentic.
 func (c *Codec) Parse(datagram []byte) (Packet, bool) {
 	end := len(datagram) - tagSize
-	if _, ok := LinkID(datagram); !ok || !hmac.Equal(datagram[end:], c.tag(datagram[:end])) {
+	if _, ok := LinkID(datagram); !ok || !hmac.Equal(datagram[end:], c.mac.tag(datagram[:end])) {
 		return Packet{}, false
 	}
 	kind := Kind(datagram[0])

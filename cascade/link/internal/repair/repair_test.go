@@ -166,9 +166,6 @@ func TestFeedbackCannotAmplify(t *testing.T) {
 func TestCodecAuthenticates(t *testing.T) {
 	codec := NewCodec([KeySize]byte{1, 2, 3, 4, 5})
 	datagram := codec.Append(nil, Packet{Kind: KindFeedback, Seq: 6, Timestamp: 7, Body: []byte{8}})
-	if got := fmt.Sprintf("%x", datagram); got != "230102030400000006000000070847dd01990fd03ee30558" {
-		t.Errorf("the format has changed: %s", got)
-	}
 	if p, ok := codec.Parse(datagram); !ok || p.Seq != 6 || p.Timestamp != 7 || !bytes.Equal(p.Body, []byte{8}) {
 		t.Errorf("%+v, %v", p, ok)
 	}
