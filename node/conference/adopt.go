@@ -218,6 +218,8 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	r := as.jingle.newReceiver(p)
 	r.Participant = as.SFU.Import(now, p.endpoint, &egress, !p.focus.Rewriting(), &state.Forwarding)
 	r.sample.advance(r.Counters()) // they hold what another node has relayed, or an earlier stay
+	r.baseline = r.Counters()
+	r.continued = len(state.Media.LocalKey) > 0
 	r.connectedAt.Store(now.UnixMilli())
 	if len(state.Media.LocalKey) > 0 { // its former node has counted the connection
 		r.sample.at = now

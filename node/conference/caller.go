@@ -1,7 +1,6 @@
 package conference
 
 import (
-	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -157,8 +156,6 @@ func (p *participant) caller() *Caller {
 	s, _ := p.session.(callerSession)
 	return s.Caller
 }
-
-var errNoHandOver = errors.New("a call ends with its node")
 
 // callerTransport is always connected, because the call's own timeouts end it, and a caller on hold sends nothing.
 type callerTransport struct {

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // Captioners passes the posts of captioners' software to the rooms of this node.
@@ -29,7 +30,7 @@ func (cs Captioners) Post(ctx context.Context, jid, key string, p *typed.Post) C
 	answers := make(chan CaptionerAnswer, 1)
 	err := cs.Rooms.call(ctx, jid, func(c *Conference, now time.Time) error {
 		if c.IsBreakout || c.IsForbidden() {
-			return errNoRoom
+			return part.ErrNoRoom
 		}
 		a := CaptionerAnswer{Holds: true, Sequencer: c.Replica.Sequencer(), Decided: c.gate.IsOpen() && c.Replica.MayWrite() && ctx.Err() == nil}
 		if a.Decided {
@@ -39,7 +40,7 @@ func (cs Captioners) Post(ctx context.Context, jid, key string, p *typed.Post) C
 		return nil
 	})
 	if err != nil {
-		return CaptionerAnswer{Holds: !errors.Is(err, errNoRoom)}
+		return CaptionerAnswer{Holds: !errors.Is(err, part.ErrNoRoom)}
 	}
 	return <-answers
 }

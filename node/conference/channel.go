@@ -103,10 +103,10 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 	p.channel, p.channelDeadline, p.webSocketDeadline, p.hangingChannel = ch, time.Time{}, time.Time{}, nil
 	c.forwarding.resendState(now, p)
 	c.resendLost(p)
-	for _, m := range p.missedCaptions {
+	for _, m := range p.missedMessages {
 		ch.Send(m)
 	}
-	p.missedCaptions = nil
+	p.missedMessages = nil
 }
 
 func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel) {
@@ -180,6 +180,9 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 		}
 		m.From = string(p.endpoint)
 		c.lowerHands(m)
+		if c.offerMessage(now, m) {
+			return
+		}
 		to := room.EndpointID(m.To)
 		if to == "" {
 			c.roster.broadcast(p, m)
@@ -204,7 +207,7 @@ func (c *channels) relay(p *participant, to room.EndpointID, m bridge.Message) {
 }
 
 // handleRemoteMessage delivers a bridge channel message that another node relayed.
-func (c *channels) handleRemoteMessage(from identity.Name, f wire.EndpointMessage) error {
+func (c *channels) handleRemoteMessage(now time.Time, from identity.Name, f wire.EndpointMessage) error {
 	if err := c.roster.checkServedBy(from, f.From); err != nil {
 		return err
 	}
@@ -219,6 +222,9 @@ func (c *channels) handleRemoteMessage(from identity.Name, f wire.EndpointMessag
 	case bridge.EndpointMessage:
 		m.From, m.To = string(f.From), string(f.To)
 		c.lowerHands(m)
+		if c.offerMessage(now, m) {
+			return nil
+		}
 		if f.To != "" {
 			c.roster.send(f.To, m)
 		} else {

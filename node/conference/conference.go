@@ -34,6 +34,8 @@ type Conference struct {
 	all  []part.Part
 	loop *loop
 
+	frameHandlers []part.FrameHandler // of the features
+
 	wakeAt    time.Time // of the next tick; zero until the loop knows the room
 	isIdle    bool      // nothing is due then
 	hasEvents bool      // since the last tick
@@ -58,7 +60,8 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 	c.mailbox = c.loop.queue.Add(c, maxQueuedEvents, func() { r.changed.add(c) })
 	c.streams, c.gate = streamIndex{c}, newGate(&c.core)
 	c.Room = part.Room{
-		JID: jid, IsBreakout: c.breakout != "", Self: self, Log: log,
+		JID: jid, IsBreakout: c.breakout != "", Main: &c.main.Room, Domain: cfg.Domain, Self: self, Log: log,
+		Meeting: meetingStatus{c}, NewOccupant: c.newOccupant, VisitUpstreams: c.visitUpstreams,
 		SFU:      sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true, Governor: cfg.Governor, Contain: c.supervisor.contain}),
 		Governor: cfg.Governor,
 		Replica: room.NewReplica(room.Config{
@@ -71,6 +74,7 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 		Receivers:   make(map[room.EndpointID]func(room.Kind, []sfu.Mapping)),
 	}
 	c.buildParts()
+	c.buildFeatureParts()
 	c.MUC = c.newMUC()
 	c.all = c.listParts()
 	return c
@@ -102,6 +106,7 @@ func (c *Conference) newMUC() *muc.Room {
 	if c.IsBreakout {
 		config.Modules, config.Rights, config.QuietCreation = c.cfg.Modules.Breakout, c.visitors.rights, true
 	}
+	c.extendMUC(&config)
 	m := muc.New(config)
 	m.SetCreatedHere(false)
 	return m

@@ -123,7 +123,7 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	case wire.DominantSpeaker:
 		c.speakers.HandleDominant(now, from, f)
 	case wire.EndpointMessage:
-		return c.channels.handleRemoteMessage(from, f)
+		return c.channels.handleRemoteMessage(now, from, f)
 	case wire.MuteRequest:
 		if err := c.roster.checkServedBy(from, f.Actor); err != nil {
 			return err
@@ -148,8 +148,10 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		c.transcriber.HandleServer(now, from, f)
 	case wire.ConnectionLost:
 		c.connectivity.handleReport(from, f.Endpoints)
-	default:
+	case wire.Subscribe, wire.Update, wire.Backup, wire.Routed, wire.Unsubscribe, wire.Subscribed:
 		return c.exchange.HandleFrame(now, from, f)
+	default:
+		return c.offerFrame(now, from, f)
 	}
 	return nil
 }

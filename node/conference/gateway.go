@@ -24,7 +24,9 @@ func (gatewaySession) Export() session.Stream             { return session.Strea
 func (gatewaySession) Snapshot() (session.Stream, bool)   { return session.Stream{}, false }
 
 // isGateway reports whether the conference speaks for p, which has no Jingle session and cannot be invited to one.
-func (p *participant) isGateway() bool { return p.encoder() != nil || p.caller() != nil }
+func (p *participant) isGateway() bool {
+	return p.occupant() != nil || p.encoder() != nil || p.caller() != nil
+}
 
 // declineIQ answers a stanza to a gateway's session, if it is another occupant's request.
 func (c *Conference) declineIQ(s Session, raw []byte) {

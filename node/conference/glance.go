@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/conference/preview"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -61,7 +62,7 @@ func (r *Rooms) Glance(ctx context.Context, q preview.Query) (preview.Answer, bo
 	found := make(chan preview.Answer, 1)
 	err := r.call(ctx, q.Room, func(c *Conference, now time.Time) error {
 		if c.IsBreakout || !c.gate.IsOpen() {
-			return errNoRoom
+			return part.ErrNoRoom
 		}
 		var a preview.Answer
 		a.Count, a.Names = c.MUC.Admission().Glance(c.access.rightsToGlance(q), c.tickets.seatOf(now, q.Seat), q.Check, preview.MaxNames)

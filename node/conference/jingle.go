@@ -77,7 +77,9 @@ func (j *jingle) handleRemoteMute(now time.Time, f wire.MuteRequest) {
 
 // muteFor mutes p for a moderator.
 func (j *jingle) muteFor(now time.Time, actor string, p *participant, kind room.Kind, desktop bool) {
-	if e := p.encoder(); e != nil {
+	if o := p.occupant(); o != nil {
+		o.mute(kind)
+	} else if e := p.encoder(); e != nil {
 		e.mute(j.Replica, kind)
 	} else if cl := p.caller(); cl == nil {
 		j.applyFocus(now, p, p.focus.Mute(kind, desktop, actor))

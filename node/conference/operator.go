@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // Intervention is an operator's request to end a meeting or to remove a participant from it.
@@ -50,7 +51,7 @@ func (r *Rooms) Intervene(ctx context.Context, i Intervention) (Verdict, error) 
 	switch {
 	case len(done) > 0:
 		return <-done, nil
-	case errors.Is(err, errNoRoom):
+	case errors.Is(err, part.ErrNoRoom):
 		return Verdict{Outcome: NoMeeting}, nil
 	}
 	return Verdict{}, err
@@ -111,7 +112,7 @@ func (r *Rooms) Shares(ctx context.Context, jids []string) (shares []Share, comp
 		switch err := r.post(jid, false, func(c *Conference, _ time.Time) { answer <- c.share() }); {
 		case err == nil:
 			answers = append(answers, answer)
-		case !errors.Is(err, errNoRoom):
+		case !errors.Is(err, part.ErrNoRoom):
 			complete = false
 		}
 	}

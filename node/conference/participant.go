@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
 	"github.com/atoll-mesh/atoll/node/media/colibri"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -67,7 +69,7 @@ type participant struct {
 	hangingChannel  *hangingChannel // nil unless its channel was at a node that has crashed
 	topologyAt      time.Time       // when its next topology update is due
 	preferences     colibri.Preferences
-	missedCaptions  []bridge.EndpointMessage
+	missedMessages  []bridge.EndpointMessage
 
 	// The fallback from the WebSocket to SCTP.
 	webSocketDeadline time.Time // when the session's first WebSocket must have opened
@@ -95,6 +97,38 @@ type participant struct {
 func isChatOnly(s Session) bool {
 	_, ok := s.(interface{ ChatOnly() })
 	return ok
+}
+
+func (p *participant) Endpoint() room.EndpointID { return p.endpoint }
+func (p *participant) JID() string               { return p.jid }
+func (p *participant) Person() string            { return p.session.Person() }
+func (p *participant) SuspendedAt() time.Time    { return p.suspendedAt }
+func (p *participant) Send(stanza []byte)        { p.session.Send(stanza) }
+
+func (p *participant) Kind() string {
+	if o := p.occupant(); o != nil {
+		return o.cfg.Kind
+	}
+	if isChatOnly(p.session) {
+		return "chat"
+	}
+	return ""
+}
+
+func (p *participant) Media() (part.Media, bool) {
+	r := p.media
+	if !r.hasConnected() {
+		return part.Media{}, false
+	}
+	connectedAt := time.UnixMilli(r.connectedAt.Load())
+	return part.Media{SFU: r.Participant, ConnectedAt: connectedAt, Baseline: r.baseline, Continued: r.continued}, true
+}
+
+func (p *participant) RemoteAddr() netip.AddrPort {
+	if t, ok := p.transport.(interface{ RemoteAddr() netip.AddrPort }); ok {
+		return t.RemoteAddr()
+	}
+	return netip.AddrPort{}
 }
 
 func (p *participant) isAway() bool { return p.place != "" }

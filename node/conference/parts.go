@@ -2,6 +2,7 @@ package conference
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -188,16 +189,20 @@ func (c *Conference) buildParts() {
 
 // listParts returns the parts that the loop calls. Clients see their order in the order of stanzas.
 func (c *Conference) listParts() []part.Part {
-	return []part.Part{
+	return slices.Concat([]part.Part{
 		c.opening, part.Timer(func() time.Time { return c.opening.presumedUntil }, c.endPresumption), c.gate, c.access, c.visitors, c.jingle, c.connectivity, c.health, c.channels, c.modules,
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
 		c.encoders, c.callers,
+	}, c.featureParts(part.Joining), []part.Part{
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
 		c.interpreters, // before all that receive audio
+	}, c.featureParts(part.Routing), []part.Part{
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
-		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.transcriber, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText, c.standby, c.stats, c.forwarding,
+		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.transcriber, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText,
+	}, c.featureParts(part.Receiving), []part.Part{
+		c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
 		c.drawings, c.observer, c.summaries, c.stored, c.recordingOwner,
-	}
+	}, c.featureParts(part.Reporting))
 }

@@ -89,7 +89,7 @@ func (r *Rooms) Report(ctx context.Context, jid string) (Report, error) {
 		return nil
 	})
 	switch {
-	case errors.Is(err, errNoRoom):
+	case errors.Is(err, part.ErrNoRoom):
 		return Report{}, nil
 	case err != nil:
 		return Report{}, err

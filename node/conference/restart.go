@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
@@ -30,7 +31,7 @@ func (r *Rooms) Restart(ctx context.Context, jid string, endpoint room.EndpointI
 	err := r.call(ctx, jid, func(c *Conference, now time.Time) error {
 		return c.jingle.restartICE(now, endpoint, at, t, onAnswer)
 	})
-	if errors.Is(err, errNoRoom) {
+	if errors.Is(err, part.ErrNoRoom) {
 		return ErrMediaEnded
 	}
 	return err

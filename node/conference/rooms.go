@@ -12,16 +12,18 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // Rooms is the set of conferences at this node.
 type Rooms struct {
-	cfg    Config
-	caps   focus.CapsCache
-	media  mediaCounters
-	panics panics
+	cfg       Config
+	factories []part.Factory
+	caps      focus.CapsCache
+	media     mediaCounters
+	panics    panics
 
 	guesses guesses
 
@@ -143,7 +145,7 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 	c := r.rooms[jid]
 	switch {
 	case open && r.closing, c == nil && !open:
-		return nil, errNoRoom
+		return nil, part.ErrNoRoom
 	case open && r.Refusal(jid) != "":
 		return nil, errWrongRegion
 	case c != nil:
@@ -163,7 +165,6 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 }
 
 var (
-	errNoRoom       = errors.New("no such room")
 	errTooManyRooms = errors.New("the stream has reached its room limit")
 	errAddressLimit = errors.New("open room: the address has reached its room limit")
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// maxMissedCaptions covers the time in which a bridge channel reconnects.
-const maxMissedCaptions = 16
+// maxMissedMessages covers the time in which a bridge channel reconnects.
+const maxMissedMessages = 16
 
 // roster indexes everybody in the room. All parts read it. Only [locals] adds and removes local participants, and
 // only [remotes] remote ones.
@@ -58,6 +58,25 @@ func newRoster(self identity.Name) *roster {
 func (r *roster) IsLocal(id room.EndpointID) bool { return r.local[id] != nil }
 
 func (r *roster) Locals() iter.Seq[room.EndpointID] { return maps.Keys(r.local) }
+
+func (r *roster) Participant(id room.EndpointID) part.Participant { return asPart(r.local[id]) }
+
+func (r *roster) ParticipantByJID(jid string) part.Participant { return asPart(r.byJID[jid]) }
+
+func asPart(p *participant) part.Participant {
+	if p == nil {
+		return nil
+	}
+	return p
+}
+
+func (r *roster) LacksMedia(id room.EndpointID) bool {
+	p := r.local[id]
+	if p == nil {
+		return false
+	}
+	return p.withoutMedia || r.lost[id] && p.transport != nil
+}
 
 func (r *roster) Remotes() iter.Seq[room.Member] {
 	return func(yield func(room.Member) bool) {
@@ -185,13 +204,31 @@ func (r *roster) broadcast(except *participant, m bridge.Message) {
 	}
 }
 
+func (r *roster) SendMessage(to room.EndpointID, m part.Message) {
+	r.send(to, bridge.EndpointMessage{From: m.From, To: m.To, Payload: m.Payload})
+}
+
+func (r *roster) BroadcastMessage(message part.Message, retain bool) {
+	m := bridge.EndpointMessage{From: message.From, Payload: message.Payload}
+	r.broadcast(nil, m)
+	if !retain {
+		return
+	}
+	for _, p := range r.local {
+		if p.channel == nil && p.transport != nil {
+			excess := max(len(p.missedMessages)+1-maxMissedMessages, 0)
+			p.missedMessages = append(p.missedMessages[excess:], m)
+		}
+	}
+}
+
 // sendCaption keeps a final caption for those whose bridge channel is opening.
 func (r *roster) sendCaption(c caption.Caption) {
 	m := bridge.EndpointMessage{From: caption.Sender, Payload: c.Payload()}
 	r.broadcast(nil, m)
 	for _, p := range r.local {
 		if p.channel == nil && p.transport != nil && !c.Interim {
-			p.missedCaptions = append(p.missedCaptions[max(len(p.missedCaptions)+1-maxMissedCaptions, 0):], m)
+			p.missedMessages = append(p.missedMessages[max(len(p.missedMessages)+1-maxMissedMessages, 0):], m)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/conference/preview"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -148,7 +149,7 @@ func (r *Router) post(s Session, st *stanza.Element, room string, handle event) 
 	}
 	switch {
 	case err == nil:
-	case errors.Is(err, errNoRoom):
+	case errors.Is(err, part.ErrNoRoom):
 		if st.Local == "iq" {
 			refuse(s, st, "cancel", "item-not-found")
 		} else if st.Local == "message" && isChatOnly(s) {

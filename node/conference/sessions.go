@@ -91,16 +91,19 @@ func (s *sessions) resumed(now time.Time, stream Session) {
 }
 
 func (s *sessions) closed(now time.Time, stream Session, byClient bool) {
-	s.lobby.closed(stream)
-	p := s.roster.byJID[stream.JID()]
-	if p == nil || p.session != stream {
-		return
-	}
 	cause := muc.Gone
 	if byClient {
 		cause = muc.ByItself
 	}
-	s.Effects.ApplyMUC(now, s.MUC.Remove(now, stream.JID(), cause))
+	s.remove(now, stream, cause)
+}
+
+// remove takes the client of a stream out of the room or its lobby.
+func (s *sessions) remove(now time.Time, stream Session, cause muc.Cause) {
+	s.lobby.closed(stream)
+	if p := s.roster.byJID[stream.JID()]; p != nil && p.session == stream {
+		s.Effects.ApplyMUC(now, s.MUC.Remove(now, stream.JID(), cause))
+	}
 }
 
 // stop removes all local occupants. Each is sent only its own unavailable presence: those of the others would take one
@@ -156,6 +159,9 @@ func (s *sessions) leaving(now time.Time, p *participant, e muc.Left) {
 	}
 	if cl := p.caller(); cl != nil {
 		cl.left(e.Cause)
+	}
+	if o := p.occupant(); o != nil {
+		o.left(e.Cause)
 	}
 	s.jingle.terminate(now, p, "gone")
 	s.tickets.spend(now, p, e.Cause)

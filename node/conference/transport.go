@@ -58,6 +58,8 @@ type receiver struct {
 	offeredAt        time.Time    // zero if the transport was handed over
 	connectedAt      atomic.Int64 // in Unix milliseconds; 0 until then
 	iceFailureLogged bool
+	baseline         sfu.Counters // see [part.Media]
+	continued        bool
 	sample           sample
 	audioSlots       int // the most that a map has listed
 }

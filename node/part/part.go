@@ -2,6 +2,11 @@
 //
 // A [Part] is one job of a room at this node, such as its recordings. The conference lists each part once, and calls it
 // from its event loop only. A part reaches the conference through a [Room], so it can live in the package of its subject.
+//
+// A feature gives the conference a [Factory], and the conference knows nothing else of it. Its parts receive what they
+// need by optional interfaces: frames ([FrameReceiver]), peers ([PeerObserver]), stanzas ([StanzaHandler]), departures
+// ([OccupantObserver]) and the others in events.go. They may speak for an [Occupant], and they reach each other by [Find].
+// The feature's goroutines reach a room through [Rooms].
 package part
 
 import "time"

@@ -9,11 +9,11 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
 )
 
@@ -63,16 +63,7 @@ type Data struct {
 
 // New returns an event. The subject is the id of what it has happened to, at most once.
 func New(t Type, subject string, at time.Time, data Data) Event {
-	return Event{ID: "msg_" + Digest(string(t), subject), Type: t, Timestamp: at.UTC().Truncate(time.Millisecond), Data: data}
-}
-
-// Digest derives an id from values. Nodes of different releases must agree on it.
-func Digest(parts ...string) string {
-	h := sha256.New()
-	for _, part := range parts {
-		h.Write(fmt.Appendf(nil, "%d:%s", len(part), part))
-	}
-	return hex.EncodeToString(h.Sum(nil)[:12])
+	return Event{ID: "msg_" + room.DeriveID(string(t), subject), Type: t, Timestamp: at.UTC().Truncate(time.Millisecond), Data: data}
 }
 
 // Body returns the event as JSON.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/webhook/event"
 )
 
@@ -57,7 +58,7 @@ func (t *Tracker) Witness(now time.Time, leases []Lease) {
 	for _, l := range leases {
 		id := subject(l.Data)
 		switch c := t.checks[id]; {
-		case len(id) != len(event.Digest()), c != nil && c.isOwn():
+		case len(id) != len(room.DeriveID()), c != nil && c.isOwn():
 		case l.Ended:
 			delete(t.checks, id)
 		case c != nil || len(t.checks) < maxLeases:

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/webhook/event"
 )
 
 var (
 	start         = time.Unix(1e9, 0)
-	first, second = event.Digest("first"), event.Digest("second")
-	ann           = event.Data{Room: "r", Meeting: first, Participant: "0000000a", Session: event.Digest("ann")}
+	first, second = room.DeriveID("first"), room.DeriveID("second")
+	ann           = event.Data{Room: "r", Meeting: first, Participant: "0000000a", Session: room.DeriveID("ann")}
 )
 
 func wantTypes(t *testing.T, events []event.Event, want ...event.Type) {

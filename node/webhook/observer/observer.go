@@ -53,7 +53,7 @@ func New(r *part.Room, waiting func() int, observe func(lifecycle.Change)) *Obse
 
 // session identifies an occupancy. Neither value changes when the occupant moves.
 func (ob *Observer) session(jid string, joined room.Time) string {
-	return hook.Digest(ob.JID, jid, strconv.FormatUint(uint64(joined), 10))
+	return room.DeriveID(ob.JID, jid, strconv.FormatUint(uint64(joined), 10))
 }
 
 // Session returns the id of an occupant's session.
@@ -152,7 +152,7 @@ func (ob *Observer) updateMeeting() (changed bool) {
 	if key == ob.key || key.id == "" {
 		return false
 	}
-	ob.key, ob.meeting = key, hook.Digest(ob.JID, key.id, key.restored, key.destroyed)
+	ob.key, ob.meeting = key, room.DeriveID(ob.JID, key.id, key.restored, key.destroyed)
 	return true
 }
 
