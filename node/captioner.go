@@ -8,14 +8,13 @@ import (
 
 // newCaptioner creates the endpoint for captioners' software.
 func newCaptioner(n *Node) *captioner.Service {
-	route := n.cluster.Route(captioner.Path)
 	s := &captioner.Service{
-		Self: n.name, Domain: n.cfg.Domain, Rooms: conference.Captioners{Rooms: n.rooms}, Cluster: route, Place: n.placement.Redirect,
+		Self: n.name, Domain: n.cfg.Domain, Rooms: conference.Captioners{Rooms: n.rooms}, Cluster: n.cluster, Place: n.placement.Redirect,
 		Holders: func(string) []identity.Name { return nil },
 	}
 	if n.mesh != nil {
 		s.Holders = n.mesh.ListedHolders
 	}
-	route.Serve(cancellable(s.Handle))
+	s.Serve(n.cluster)
 	return s
 }

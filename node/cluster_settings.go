@@ -6,7 +6,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/settings"
@@ -93,10 +92,7 @@ func (p peerStores) QueryAll(ctx context.Context) ([]member.Response, error) {
 }
 
 func (p peerStores) SyncWith(ctx context.Context, peer member.Member) error {
-	ask := func(ctx context.Context, _ identity.Name, task []byte) ([]byte, error) {
-		return p.Route(cluster.PathNotes).Ask(ctx, peer, task)
-	}
-	if err := p.n.store.SyncBy(ctx, peer.Name, ask); err != nil {
+	if err := p.n.store.SyncWith(ctx, peer); err != nil {
 		return err
 	}
 	return p.n.table.SyncWith(ctx, peer)

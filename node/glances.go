@@ -7,11 +7,10 @@ import (
 
 // newGlances returns what tells the pre-join screen who is in a meeting.
 func newGlances(n *Node) *preview.Service {
-	route := n.cluster.Route(preview.Path)
-	finder := preview.Finder{Self: n.name, Cluster: route, Local: n.rooms.Glance, Holders: func(string) []identity.Name { return nil }}
+	finder := preview.Finder{Self: n.name, Cluster: n.cluster, Local: n.rooms.Glance, Holders: func(string) []identity.Name { return nil }}
 	if n.mesh != nil {
 		finder.Holders = n.mesh.ListedHolders
 	}
-	route.Serve(cancellable(finder.Handle))
+	finder.Serve(n.cluster)
 	return preview.NewService(finder.Find)
 }

@@ -94,7 +94,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 	n.speech.Set(speechServer(&n.cfg.Speech, n.cfg.Region))
 	hook := n.cfg.Webhook
 	n.webhooks = webhook.New(webhook.Config{
-		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster.Route(cluster.PathLeases), Log: n.log,
+		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log,
 	})
 	err = errors.Join(n.openRecordings(), n.openFeatures(list))
 	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
@@ -205,7 +205,7 @@ func (n *Node) openStore() (err error) {
 			n.zone.Refresh()
 		}
 	}
-	n.store, err = store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: n.cluster.Route(cluster.PathNotes).ByName(), OnChange: onChange, Log: n.log})
+	n.store, err = store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: n.cluster, OnChange: onChange, Log: n.log})
 	return err
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
-	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
@@ -53,7 +52,7 @@ func (n *Node) openRecordings() (err error) {
 	cfg := archive.Config{
 		Settings: n.archiveSettings(&n.cfg), Spool: filepath.Join(n.cfg.Data, spoolFolder),
 		Domain: n.cfg.Domain, Origins: recordings.OpenOrigins(n.table, n.registry),
-		Self: n.name, Keyring: n.keyring, Cluster: n.cluster.Route(cluster.PathRecordings), Network: n.network, Guard: n.owners, Log: n.log,
+		Self: n.name, Keyring: n.keyring, Cluster: n.cluster, Network: n.network, Guard: n.owners, Log: n.log,
 		Audit: n.trail.Record, HolderOf: n.owners.HolderOf,
 		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
 	}

@@ -4,7 +4,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/gateway/whip"
-	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 )
 
 // newWHIP creates the endpoint for encoders.
@@ -15,12 +14,11 @@ func (n *Node) newWHIP() *rtc.Endpoint {
 
 // wireSDP creates the server behind WHIP and WHEP.
 func (n *Node) wireSDP() {
-	route := n.cluster.Route(cluster.PathSessions)
 	n.sdp = rtc.NewServer(rtc.Config{
-		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: route.ByName(), Log: n.log,
+		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: n.cluster, Log: n.log,
 		Candidates: n.media.Candidates, ICEServers: n.offers.Services, Place: n.placement.Redirect,
 	})
-	route.Serve(immediate(n.sdp.Handle))
+	n.sdp.Serve(n.cluster)
 }
 
 // newWHEP creates the endpoint for viewers.

@@ -15,9 +15,8 @@ import (
 
 // newAPI returns the HTTP API of stored rooms and of the recordings that have an owner.
 func (n *Node) newAPI() *api.Server {
-	route := n.cluster.Route(api.ClaimsPath)
-	claims := api.Claims{Cluster: route, Local: n.checkClaim}
-	route.Serve(cancellable(claims.Handle))
+	claims := api.Claims{Cluster: n.cluster, Local: n.checkClaim}
+	claims.Serve(n.cluster)
 	server := api.New(api.Config{
 		Registry: n.registry, Login: n.login, Settings: func() config.StoredRooms { return n.current().StoredRooms }, Log: n.log,
 		CheckClaim: claims.Check, Audit: n.trail.Record, DialIn: func() web.DialIn { return n.telephone.dialIn(n.current()) },

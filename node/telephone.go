@@ -34,16 +34,15 @@ func CheckPrompts(cfg config.Config) error {
 func (n *Node) wireTelephone() {
 	t := &n.telephone
 	t.pins, t.log = pin.Generator{Keys: n.keyring.Keys(pin.KeyPurpose), Stored: n.registry.Named}, n.log
-	rooms, route := conference.Switchboard{Rooms: n.rooms}, n.cluster.Route(phone.FinderPath)
-	finder := phone.Finder{Self: n.name, Cluster: route, PINs: t.pins, Names: rooms.Names}
-	route.Serve(immediate(finder.Handle))
+	rooms := conference.Switchboard{Rooms: n.rooms}
+	finder := phone.Finder{Self: n.name, Cluster: n.cluster, PINs: t.pins, Names: rooms.Names}
+	finder.Serve(n.cluster)
 	t.phone = phone.New(phone.Config{
 		Domain: n.cfg.Domain, Rooms: rooms, Finder: finder, NumberKeys: n.keyring.Keys(phone.KeyPurpose), Prompts: t.prompts,
 		Draining: n.drainer.Begun(), Log: n.log,
 	})
-	accounts := n.cluster.Route(sip.ElectionPath)
 	t.sip = sip.NewServer(sip.Options{
-		Ports: n.cfg.SIP, Handle: t.phone.Answer, Network: n.network, Cluster: accounts, Log: n.log,
+		Ports: n.cfg.SIP, Handle: t.phone.Answer, Network: n.network, Cluster: n.cluster, Log: n.log,
 		Public: func() (public []netip.Addr) {
 			for _, candidate := range n.media.CandidateAddresses() {
 				public = append(public, candidate.Addr())
@@ -54,7 +53,7 @@ func (n *Node) wireTelephone() {
 			return n.certs.STARTTLS().GetCertificate(hello)
 		},
 	})
-	accounts.Serve(immediate(t.sip.HandleElection))
+	t.sip.ServeElection(n.cluster)
 	t.apply(&n.cfg)
 }
 

@@ -36,7 +36,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/turnwatch"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
-	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -227,7 +226,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 		}
 	}
 	n.ports = &portcheck.Checker{
-		Name: n.name, Domain: n.cfg.Domain, Listeners: ports, Addresses: n.addresses, Cluster: n.cluster.Route(cluster.PathProbes), Edge: n.edge, Log: n.log,
+		Name: n.name, Domain: n.cfg.Domain, Listeners: ports, Addresses: n.addresses, Cluster: n.cluster, Edge: n.edge, Log: n.log,
 	}
 
 	watcher := discovery.WatcherConfig{
@@ -313,9 +312,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
 	}
-	route := n.cluster.Route(cluster.PathRooms)
-	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: n.rooms, Cluster: route, Log: n.log}
-	route.Serve(cancellable(rooms.Handle))
+	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: n.rooms, Cluster: n.cluster, Log: n.log}
+	rooms.Serve(n.cluster)
 	surveys := survey.New(survey.Config{
 		Cluster: n.cluster, Status: reporter.Cluster, Counts: n.rooms.Counts, Room: n.rooms.Report, Settings: n.shownSettings, Doctor: facts.Examine, Log: n.log,
 	})

@@ -102,12 +102,12 @@ func (t *Transport) sendSession() (*ICESession, error) {
 	case t.out.err != nil:
 		return nil, t.out.err
 	case t.held.Load():
-		return nil, ErrNoRoute
+		return nil, ErrNotServed
 	case t.out.pipe != nil:
 		return nil, nil
 	case s == nil || s.route.Load() == nil:
 		t.shard.stats.sendFailed.Add(1)
-		return nil, ErrNoRoute
+		return nil, ErrNotServed
 	default:
 		return s, nil
 	}

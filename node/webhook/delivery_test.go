@@ -35,7 +35,7 @@ func deliver(t *testing.T, events int, wait time.Duration, receiver http.Handler
 		var lines bytes.Buffer
 		s := New(Config{
 			URL: &url.URL{Scheme: "http", Host: "127.0.3.1", Path: "/token"}, Key: []byte("key"), Dial: network.Host("127.0.1.1").DialContext,
-			Cluster: cluster.NewView(cluster.Config{Network: member.Sockets{}, Log: slog.Default(), Standalone: func() (m member.Meta) { return m }}).Route(cluster.PathLeases),
+			Cluster: cluster.NewView(cluster.Config{Network: member.Sockets{}, Log: slog.Default(), Standalone: func() (m member.Meta) { return m }}),
 			Log:     slog.New(slog.NewTextHandler(&lines, nil)),
 		})
 		s.Start()

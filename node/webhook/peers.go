@@ -2,16 +2,13 @@ package webhook
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 )
 
@@ -26,11 +23,9 @@ const (
 	maxBatch = 500
 )
 
-var errNoWebhooks = errors.New("the peer sends no webhooks")
-
-// frame is a task or its result. A peer without webhooks answers with no message.
+// frame is the envelope of a request or its result.
 type frame struct {
-	Message *message `json:"lifecycle"`
+	Message message `json:"lifecycle"`
 }
 
 // message carries leases, or subjects. The result lists those of the subjects that the peer serves, and those
@@ -41,11 +36,18 @@ type message struct {
 	Awaited  []string          `json:"awaited,omitempty"`
 }
 
-// Handle answers a peer's task, and reports whether the task is one of this package. A service that is off knows none.
-func (s *Service) Handle(request []byte) ([]byte, bool) {
-	var f frame
-	if !s.Enabled() || json.Unmarshal(request, &f) != nil || f.Message == nil {
-		return nil, false
+func (s *Service) route() rpc.Route[frame, frame] {
+	return rpc.Route[frame, frame]{
+		Path: "/v1/webhook-leases", Timeout: askTimeout, Peers: s.cfg.Cluster, Handler: s.respond,
+	}
+}
+
+// Serve answers the requests of peers.
+func (s *Service) Serve(mux rpc.Mux) { s.route().Serve(mux) }
+
+func (s *Service) respond(_ context.Context, _ identity.Name, f frame) (frame, error) {
+	if !s.Enabled() {
+		return frame{}, rpc.ErrNotServed
 	}
 	s.mu.Lock()
 	s.tracker.Witness(time.Now(), f.Message.Leases)
@@ -58,23 +60,7 @@ func (s *Service) Handle(request []byte) ([]byte, bool) {
 		}
 	}
 	s.mu.Unlock()
-	response, err := json.Marshal(frame{&result})
-	return response, err == nil
-}
-
-func (s *Service) ask(ctx context.Context, peer member.Member, m message) (*message, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	request, _ := json.Marshal(frame{&m}) // cannot fail: only strings
-	response, err := s.cfg.Cluster.Ask(ctx, peer, request)
-	if err != nil {
-		return nil, fmt.Errorf("ask %s: %w", peer.Name, err)
-	}
-	var f frame
-	if json.Unmarshal(response, &f) != nil || f.Message == nil {
-		return nil, errNoWebhooks
-	}
-	return f.Message, nil
+	return frame{result}, nil
 }
 
 // peers returns the live peers in the order of their names, beginning after this node, so that nodes have different
@@ -134,7 +120,7 @@ func (s *Service) sendLeases(ctx context.Context) {
 	for at, batch := range batches {
 		witness := s.witnesses.list[at]
 		for chunk := range slices.Chunk(batch, maxBatch) {
-			if _, err := s.ask(ctx, witness, message{Leases: chunk}); err != nil {
+			if _, err := s.route().Ask(ctx, witness, frame{message{Leases: chunk}}); err != nil {
 				s.cfg.Log.Debug("a peer did not take the leases for webhooks", "peer", string(witness.Name), "error", err)
 				s.witnesses.avoid(time.Now(), witness.Name)
 				break
@@ -171,26 +157,18 @@ func (s *Service) runDueChecks(ctx context.Context, final bool) {
 
 func (s *Service) poll(ctx context.Context, subjects []string) lifecycle.Poll {
 	p := lifecycle.Poll{Subjects: subjects, Served: make(map[string]bool), Awaited: make(map[string]bool)}
-	var mu sync.Mutex
-	var all sync.WaitGroup
-	for _, peer := range s.peers() {
-		all.Go(func() {
-			result, err := s.ask(ctx, peer, message{Subjects: subjects})
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				p.Failed = p.Failed || !errors.Is(err, errNoWebhooks)
-				return
-			}
-			p.Answered = append(p.Answered, peer.Name)
-			for _, subject := range result.Subjects {
-				p.Served[subject] = true
-			}
-			for _, subject := range result.Awaited {
-				p.Awaited[subject] = true
-			}
-		})
+	for _, r := range s.route().AskAll(ctx, s.peers(), frame{message{Subjects: subjects}}) {
+		if r.Status != rpc.StatusOK {
+			p.Failed = p.Failed || r.Status != rpc.StatusUnsupported // such a peer sends no webhooks
+			continue
+		}
+		p.Answered = append(p.Answered, r.Node)
+		for _, subject := range r.Answer.Message.Subjects {
+			p.Served[subject] = true
+		}
+		for _, subject := range r.Answer.Message.Awaited {
+			p.Awaited[subject] = true
+		}
 	}
-	all.Wait()
 	return p
 }

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/webhook/event"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
@@ -31,9 +32,9 @@ const flushTimeout = time.Second
 
 // Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Alive() []member.Member
 	Policy() *binding.Policy
-	Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error)
 }
 
 // Config says where events go.

@@ -23,7 +23,6 @@ package reach
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -71,7 +70,7 @@ type Probe struct {
 }
 
 // Owner tells the peer how to verify that an open TCP port belongs to the requester, because a router may forward it to
-// another machine. Older nodes ignore it, and accept any connection as success.
+// another machine.
 type Owner string
 
 // The ways to verify the owner of a TCP port.
@@ -86,7 +85,7 @@ var ErrOtherHost = errors.New("another machine answers")
 
 // Request asks a peer to run probes.
 type Request struct {
-	From   identity.Name `json:"from"`
+	From   identity.Name `json:"from"` // only sent: the certificate names the caller
 	Probes []Probe       `json:"probes"`
 }
 
@@ -112,15 +111,14 @@ type Cluster interface {
 	Identify(ctx context.Context, at netip.AddrPort) (identity.Name, error)
 }
 
-// Handle runs the probes of a request that came from the given address, and returns the encoded response.
-func Handle(ctx context.Context, cluster Cluster, from netip.Addr, request []byte) []byte {
-	var t Request
-	if err := json.Unmarshal(request, &t); err != nil || len(t.Probes) > maxProbes {
-		return nil
+// Run runs the probes of a request that a node has sent from an address.
+func Run(ctx context.Context, cluster Cluster, requester identity.Name, from netip.Addr, t Request) (Response, error) {
+	if len(t.Probes) > maxProbes {
+		return Response{}, fmt.Errorf("%d probes, at most %d", len(t.Probes), maxProbes)
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	allowed := append(cluster.Addresses(t.From), from)
+	allowed := append(cluster.Addresses(requester), from)
 	response := Response{Results: make([]Result, len(t.Probes))}
 	var wg sync.WaitGroup
 	for i, p := range t.Probes {
@@ -129,14 +127,13 @@ func Handle(ctx context.Context, cluster Cluster, from netip.Addr, request []byt
 			continue
 		}
 		wg.Go(func() {
-			if err := runProbe(ctx, cluster, t.From, p); err != nil {
+			if err := runProbe(ctx, cluster, requester, p); err != nil {
 				response.Results[i].Error = err.Error()
 			}
 		})
 	}
 	wg.Wait()
-	answer, _ := json.Marshal(response) // cannot fail: only strings
-	return answer
+	return response, nil
 }
 
 func runProbe(ctx context.Context, cluster Cluster, from identity.Name, p Probe) error {

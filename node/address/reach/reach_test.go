@@ -47,12 +47,8 @@ func (a fakeCluster) Identify(context.Context, netip.AddrPort) (identity.Name, e
 
 func do(t *testing.T, c Cluster, from netip.Addr, probes ...Probe) []string {
 	t.Helper()
-	request, err := json.Marshal(Request{From: "ubiig7mfa4", Probes: probes})
+	response, err := Run(t.Context(), c, "ubiig7mfa4", from, Request{Probes: probes})
 	if err != nil {
-		t.Fatal(err)
-	}
-	var response Response
-	if err := json.Unmarshal(Handle(t.Context(), c, from, request), &response); err != nil {
 		t.Fatal(err)
 	}
 	var all []string
@@ -209,13 +205,13 @@ func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"from":"ubiig7mfa4","probes":[{"kind":"tcp","addr":"192.0.2.1:80"},{"kind":"ice","addr":"[2001:db8::1]:10000","ufrag":"a","pwd":"b"}]}`))
 	f.Add([]byte(`{"probes":[{}]}`))
 	f.Fuzz(func(t *testing.T, request []byte) {
-		answer := Handle(t.Context(), fakeCluster{}, netip.Addr{}, request)
-		if answer == nil {
+		var decoded Request
+		if json.Unmarshal(request, &decoded) != nil {
 			return
 		}
-		var response Response
-		if err := json.Unmarshal(answer, &response); err != nil || len(response.Results) > maxProbes {
-			t.Fatalf("%v: %s", err, answer)
+		response, _ := Run(t.Context(), fakeCluster{}, "ubiig7mfa4", netip.Addr{}, decoded)
+		if len(response.Results) > maxProbes {
+			t.Fatalf("%d results", len(response.Results))
 		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"net/http"
 	"slices"
 	"time"
 
@@ -42,12 +41,15 @@ func hashRoom(jid string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Serve answers the searches of peers.
-func (s *Service[Filter, Record]) Serve() {
-	s.Cluster.Handle("POST "+s.Path, rpc.JSON(func(r *http.Request, q request[Filter]) reply[Record] {
-		return s.answer(r.Context(), rpc.Peer(r), q)
-	}))
+func (s *Service[Filter, Record]) route() rpc.Route[request[Filter], reply[Record]] {
+	handler := func(ctx context.Context, from identity.Name, q request[Filter]) (reply[Record], error) {
+		return s.answer(ctx, from, q), nil
+	}
+	return rpc.Route[request[Filter], reply[Record]]{Path: s.Path, Peers: s.Cluster, Handler: handler, Log: s.Log}
 }
+
+// Serve answers the searches of peers.
+func (s *Service[Filter, Record]) Serve() { s.route().Serve(s.Cluster) }
 
 func (s *Service[Filter, Record]) answer(ctx context.Context, asker identity.Name, q request[Filter]) reply[Record] {
 	r := reply[Record]{Status: OK}

@@ -12,11 +12,8 @@ package history
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
-	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -29,19 +26,19 @@ import (
 // Timeout bounds a search.
 const Timeout = 4 * time.Second
 
-// What has become of a search at a node, besides the member states dead, left and apart.
+// The statuses of a node in a search, besides the member states dead, left and apart.
 const (
-	OK          = "ok"
+	OK          = rpc.StatusOK
 	Off         = "off"     // it keeps nothing now; what it still has is in the result
 	Partial     = "partial" // records that might have matched are damaged, or were dropped
-	Failed      = "failed"
-	Unsupported = "unsupported" // it is still starting
+	Failed      = rpc.StatusFailed
+	Unsupported = rpc.StatusUnsupported // it is still starting
 )
 
 // Cluster is this node's view of the cluster.
 type Cluster interface {
 	rpc.Doer
-	Handle(pattern string, h http.Handler)
+	rpc.Mux
 	Members() []member.Member
 	Policy() *binding.Policy
 }
@@ -88,17 +85,13 @@ func (s *Service[Filter, Record]) Search(ctx context.Context, q Query, filter Fi
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	q.Limit = min(max(cmp.Or(q.Limit, DefaultLimit), 1), MaxLimit)
-	nodes := s.Cluster.Members()
-	replies := make([]reply[Record], len(nodes))
-	var all sync.WaitGroup
-	for i, m := range nodes {
+	replies := s.route().AskEach(ctx, s.Cluster.Members(), func(m member.Member) request[Filter] {
 		r := request[Filter]{From: q.From, To: q.To, Before: q.Before.at(m.Name), Limit: q.Limit, Filter: filter}
 		for _, room := range q.Rooms {
 			r.Rooms = append(r.Rooms, hashRoom(room))
 		}
-		all.Go(func() { replies[i] = s.ask(ctx, m, r) })
-	}
-	all.Wait()
+		return r
+	})
 
 	type placed struct {
 		Cursor
@@ -106,11 +99,15 @@ func (s *Service[Filter, Record]) Search(ctx context.Context, q Query, filter Fi
 	}
 	var merged []placed
 	coverage, more := Coverage{Complete: true}, false
-	for i, r := range replies {
-		coverage.Nodes = append(coverage.Nodes, NodeAnswer{Name: string(nodes[i].Name), Status: r.Status, Oldest: r.Oldest, Withheld: r.Withheld})
+	for _, reply := range replies {
+		r := reply.Answer
+		if reply.Status != OK {
+			r.Status = reply.Status
+		}
+		coverage.Nodes = append(coverage.Nodes, NodeAnswer{Name: string(reply.Node), Status: r.Status, Oldest: r.Oldest, Withheld: r.Withheld})
 		coverage.Complete, more = coverage.Complete && r.Status == OK && !r.Withheld, more || r.More
 		for _, f := range r.Records {
-			merged = append(merged, placed{Cursor{f.Position, nodes[i].Name}, f.Record})
+			merged = append(merged, placed{Cursor{f.Position, reply.Node}, f.Record})
 		}
 	}
 	slices.SortFunc(coverage.Nodes, func(a, b NodeAnswer) int { return cmp.Compare(a.Name, b.Name) })
@@ -124,22 +121,4 @@ func (s *Service[Filter, Record]) Search(ctx context.Context, q Query, filter Fi
 		records[i] = p.record
 	}
 	return records, coverage
-}
-
-func (s *Service[Filter, Record]) ask(ctx context.Context, m member.Member, q request[Filter]) reply[Record] {
-	switch {
-	case m.Self:
-		return s.answer(ctx, s.Self, q)
-	case m.State != member.Alive:
-		return reply[Record]{Status: m.State.String()}
-	}
-	r, err := rpc.Call[reply[Record]](ctx, s.Cluster, m, s.Path, q)
-	switch {
-	case errors.Is(err, rpc.ErrNoRoute):
-		return reply[Record]{Status: Unsupported}
-	case err != nil:
-		s.Log.Debug("a node did not answer a search", "node", string(m.Name), "error", err)
-		return reply[Record]{Status: Failed}
-	}
-	return r
 }

@@ -124,7 +124,7 @@ func TestEveryGapIsNamed(t *testing.T) {
 		}
 		nodes[1].off = true
 		nodes[2].member.State, nodes[3].member.State = member.Dead, member.Left
-		nodes[4].fault = func(*http.Request) error { return rpc.ErrNoRoute }
+		nodes[4].fault = func(*http.Request) error { return rpc.ErrNotServed }
 		nodes[5].fault = func(r *http.Request) error { r.URL.Path = "/unknown"; return nil }
 		nodes[6].fault = func(*http.Request) error { return errors.New("refused") }
 		nodes[7].fault = func(r *http.Request) error { <-r.Context().Done(); return r.Context().Err() }

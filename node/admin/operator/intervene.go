@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 const (
@@ -98,21 +99,13 @@ func (s *Service) poll(ctx context.Context, i conference.Intervention) tally {
 	area := s.Cluster.Policy().Area(i.Room)
 	// This node may still hold a room that a new rule excludes it from.
 	nodes := slices.DeleteFunc(s.members(), func(m member.Member) bool { return !m.Self && !area.Has(m.Name) })
-	type answer struct {
-		reply
-		status string
-	}
-	answers := each(nodes, func(m member.Member) (a answer) {
-		a.reply, a.status = s.ask(ctx, m, task{Intervene: &i})
-		return a
-	})
 	t := tally{outcome: conference.NoMeeting}
-	for k, a := range answers {
-		if a.status != answered {
-			t.silent = append(t.silent, fmt.Sprintf("%s (%s)", nodes[k].Name, a.status))
+	for _, r := range s.route().AskAll(ctx, nodes, task{Intervene: &i}) {
+		if r.Status != rpc.StatusOK {
+			t.silent = append(t.silent, fmt.Sprintf("%s (%s)", r.Node, r.Status))
 			continue
 		}
-		v := a.Verdict
+		v := r.Answer.Verdict
 		t.removed = max(t.removed, v.Removed)
 		if slices.Index(precedence, v.Outcome) > slices.Index(precedence, t.outcome) {
 			t.outcome = v.Outcome

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 // roomsAtOnce is how many rooms a node wakes before it looks whether the page is full.
@@ -17,7 +17,7 @@ const roomsAtOnce = 128
 
 // pageRequest asks a node for its shares of the first rooms whose names follow After.
 type pageRequest struct {
-	From  identity.Name `json:"from"`
+	From  identity.Name `json:"from"` // only sent: the certificate names the caller
 	After string        `json:"after,omitempty"`
 	Limit int           `json:"limit,omitempty"` // of rooms
 }
@@ -29,10 +29,10 @@ type page struct {
 	Withheld int                `json:"withheld,omitempty"`
 }
 
-func (s *Service) page(ctx context.Context, q pageRequest) *page {
+func (s *Service) page(ctx context.Context, from identity.Name, q pageRequest) *page {
 	p, policy := new(page), s.Cluster.Policy()
 	names := slices.DeleteFunc(s.Rooms.Names(), func(name string) bool {
-		if q.From != s.Self && !policy.Area(name).Has(q.From) {
+		if from != s.Self && !policy.Area(name).Has(from) {
 			p.Withheld++
 			return true
 		}
@@ -58,15 +58,17 @@ type holding struct {
 	status string
 }
 
-func (s *Service) fetch(ctx context.Context, m member.Member, after string, limit int) holding {
-	r, status := s.ask(ctx, m, task{List: &pageRequest{From: s.Self, After: after, Limit: limit}})
-	if status != answered {
-		return holding{status: status}
+func holdingOf(r rpc.Reply[reply]) holding {
+	switch p := r.Answer.Page; {
+	case r.Status != rpc.StatusOK:
+		return holding{status: r.Status}
+	case p == nil:
+		return holding{status: rpc.StatusFailed}
+	case p.Partial:
+		return holding{*p, statusPartial}
+	default:
+		return holding{*p, rpc.StatusOK}
 	}
-	if r.Page.Partial {
-		status = partial
-	}
-	return holding{*r.Page, status}
 }
 
 func (h holding) last() string { return h.Shares[len(h.Shares)-1].Room }
@@ -75,13 +77,14 @@ func (h holding) last() string { return h.Shares[len(h.Shares)-1].Room }
 func (s *Service) List(ctx context.Context, after string, limit int) admin.ClusterRooms {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	nodes := s.members()
+	request := task{List: &pageRequest{From: s.Self, After: after, Limit: limit}}
 	list := admin.ClusterRooms{Complete: true, Rooms: []admin.ClusterRoom{}}
 	rooms, encrypted := make(map[string][]admin.Occupant), make(map[string]bool)
-	for i, h := range each(nodes, func(m member.Member) holding { return s.fetch(ctx, m, after, limit) }) {
-		node := string(nodes[i].Name)
+	for _, r := range s.route().AskAll(ctx, s.members(), request) {
+		node := string(r.Node)
+		h := holdingOf(r)
 		list.Nodes = append(list.Nodes, admin.NodeAnswer{Name: node, Status: h.status, Withheld: h.Withheld})
-		list.Complete = list.Complete && h.status == answered && h.Withheld == 0
+		list.Complete = list.Complete && h.status == rpc.StatusOK && h.Withheld == 0
 		if h.More && len(h.Shares) > 0 { // this node's share of any later room is still unknown
 			list.Next = min(cmp.Or(list.Next, h.last()), h.last())
 		}

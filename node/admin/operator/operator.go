@@ -13,15 +13,15 @@ package operator
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
@@ -31,13 +31,8 @@ const (
 	roomTimeout    = time.Second     // for the rooms' loops
 )
 
-// What has become of a task at a node, besides the member states dead and apart.
-const (
-	answered    = "ok"
-	partial     = "partial"
-	failed      = "failed"
-	unsupported = "unsupported"
-)
+// statusPartial is the status of a node that has answered for only some of its rooms.
+const statusPartial = "partial"
 
 // Rooms are the conferences of this node.
 type Rooms interface {
@@ -48,9 +43,9 @@ type Rooms interface {
 
 // Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Members() []member.Member
 	Policy() *binding.Policy
-	Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error)
 }
 
 // Service serves the operator of one node, and the peers that ask on behalf of theirs.
@@ -68,80 +63,53 @@ type task struct {
 	Intervene *conference.Intervention `json:"intervene,omitempty"`
 }
 
-// reply answers a task. A release that does not know the task sets no field.
+// reply answers a task. One field is set.
 type reply struct {
-	Page    *page               `json:"room_page,omitempty"`
-	Verdict *conference.Verdict `json:"verdict,omitempty"`
-	Failure string              `json:"failure,omitempty"`
+	Page    *page              `json:"room_page,omitempty"`
+	Verdict conference.Verdict `json:"verdict,omitzero"`
+	Failure string             `json:"failure,omitempty"`
 }
 
-// Handle answers a peer's task, and reports whether the task is one of this package.
-func (s *Service) Handle(ctx context.Context, request []byte) ([]byte, bool) {
-	var t task
-	if err := json.Unmarshal(request, &t); err != nil || t == (task{}) {
-		return nil, false
+// Err returns the failure, for [rpc.Route].
+func (r reply) Err() error {
+	if r == (reply{}) {
+		return rpc.ErrNotServed
 	}
-	response, err := json.Marshal(s.perform(ctx, t))
-	return response, err == nil
+	if r.Failure == "" {
+		return nil
+	}
+	return errors.New(r.Failure)
 }
 
-func (s *Service) perform(ctx context.Context, t task) reply {
+func (s *Service) route() rpc.Route[task, reply] {
+	return rpc.Route[task, reply]{
+		Path: "/v1/rooms", Timeout: askTimeout, Peers: s.Cluster, Handler: s.perform, Log: s.Log,
+	}
+}
+
+// Serve answers the requests of peers.
+func (s *Service) Serve(mux rpc.Mux) { s.route().Serve(mux) }
+
+func (s *Service) perform(ctx context.Context, from identity.Name, t task) (reply, error) {
+	if t == (task{}) {
+		return reply{}, rpc.ErrNotServed
+	}
 	ctx, cancel := context.WithTimeout(ctx, roomTimeout)
 	defer cancel()
 	if t.List != nil {
-		return reply{Page: s.page(ctx, *t.List)}
+		return reply{Page: s.page(ctx, from, *t.List)}, nil
 	}
 	if err := check(*t.Intervene); err != nil {
-		return reply{Failure: err.Error()}
+		return reply{Failure: err.Error()}, nil
 	}
 	verdict, err := s.Rooms.Intervene(ctx, *t.Intervene)
 	if err != nil {
-		return reply{Failure: "the room does not answer"}
+		return reply{Failure: "the room does not answer"}, nil
 	}
-	return reply{Verdict: &verdict}
-}
-
-// ask has a node perform a task. The reply counts only with the status answered.
-func (s *Service) ask(ctx context.Context, m member.Member, t task) (r reply, status string) {
-	switch {
-	case m.Self:
-		r = s.perform(ctx, t)
-	case m.State != member.Alive:
-		return r, m.State.String()
-	default:
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
-		defer cancel()
-		request, _ := json.Marshal(t) // cannot fail: only strings and numbers
-		response, err := s.Cluster.Ask(ctx, m, request)
-		if err == nil && len(response) > 0 {
-			err = json.Unmarshal(response, &r)
-		}
-		if err != nil {
-			r.Failure = err.Error()
-		}
-	}
-	switch {
-	case r.Failure != "":
-		s.Log.Debug("a node did not answer an operator's request", "node", string(m.Name), "error", r.Failure)
-		return r, failed
-	case t.List != nil && r.Page == nil, t.Intervene != nil && r.Verdict == nil:
-		return r, unsupported
-	}
-	return r, answered
+	return reply{Verdict: verdict}, nil
 }
 
 // members returns the nodes that may have rooms, including this one.
 func (s *Service) members() []member.Member {
 	return slices.DeleteFunc(s.Cluster.Members(), func(m member.Member) bool { return m.State == member.Left && !m.Self })
-}
-
-// each calls f for all nodes at once.
-func each[T any](nodes []member.Member, f func(member.Member) T) []T {
-	results := make([]T, len(nodes))
-	var all sync.WaitGroup
-	for i, m := range nodes {
-		all.Go(func() { results[i] = f(m) })
-	}
-	all.Wait()
-	return results
 }

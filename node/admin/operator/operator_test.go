@@ -17,16 +17,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 // fakeNode is one node's rooms and its view of the cluster.
 type fakeNode struct {
-	name    identity.Name
-	all     *[]*fakeNode
-	old     bool
-	hangs   bool
-	shares  map[string]conference.Share
-	verdict func(conference.Intervention) conference.Verdict
+	name     identity.Name
+	all      *[]*fakeNode
+	starting bool
+	hangs    bool
+	policy   *binding.Policy
+	shares   map[string]conference.Share
+	verdict  func(conference.Intervention) conference.Verdict
 }
 
 func newCluster(names ...identity.Name) []*fakeNode {
@@ -42,7 +44,7 @@ func (n *fakeNode) service() *Service {
 }
 
 func (n *fakeNode) Names() []string         { return slices.Sorted(maps.Keys(n.shares)) }
-func (n *fakeNode) Policy() *binding.Policy { return nil }
+func (n *fakeNode) Policy() *binding.Policy { return n.policy }
 
 func (n *fakeNode) Shares(_ context.Context, jids []string) (shares []conference.Share, complete bool) {
 	for _, jid := range jids {
@@ -65,16 +67,20 @@ func (n *fakeNode) Members() (members []member.Member) {
 	return members
 }
 
-func (n *fakeNode) Ask(ctx context.Context, m member.Member, task []byte) ([]byte, error) {
+func (n *fakeNode) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(n.respond).Do(peer, req)
+}
+
+func (n *fakeNode) respond(ctx context.Context, m member.Member, task []byte) ([]byte, error) {
 	peer := (*n.all)[slices.IndexFunc(*n.all, func(other *fakeNode) bool { return other.name == m.Name })]
 	switch {
-	case peer.old:
-		return []byte(`{"results":[]}`), nil // it takes every unknown task for the doctor's
+	case peer.starting:
+		return nil, nil
 	case peer.hangs:
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	response, _ := peer.service().Handle(ctx, task)
+	response, _ := testrpc.Post(ctx, peer.service().Serve, n.name, task)
 	return response, nil
 }
 
@@ -83,7 +89,7 @@ func TestPagesListThousandsOfRoomsOnceAndWhole(t *testing.T) {
 	nodes, want := newCluster("a", "b", "c"), map[string]int{}
 	for i := range rooms {
 		name := fmt.Sprintf("room%d@conference.example.org", i)
-		// Node b has large shares, so its pages end long before those of the others.
+		// Node b has every room, so its pages end long before those of the others.
 		for k, size := range []int{i % 2, 1 + i%40, i % 3} {
 			share := conference.Share{Room: name}
 			for range size {
@@ -119,7 +125,7 @@ func TestPagesListThousandsOfRoomsOnceAndWhole(t *testing.T) {
 func TestSilentNodesAreNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := newCluster("a", "b", "c")
-		nodes[1].old, nodes[2].hangs = true, true
+		nodes[1].starting, nodes[2].hangs = true, true
 		if list := nodes[0].service().List(t.Context(), "", 10); list.Complete || fmt.Sprint(list.Nodes) != "[{a ok 0} {b unsupported 0} {c failed 0}]" {
 			t.Errorf("%+v", list)
 		}
@@ -137,16 +143,30 @@ func TestMalformedTasksDoNothing(t *testing.T) {
 		return v
 	}
 	for _, task := range []string{``, `null`, `[]`, `{"list_rooms":1}`, `{"intervene":{"participant":"focus"}}`, `{"intervene":{"reason":"\u0000"}}`} {
-		n.service().Handle(t.Context(), []byte(task))
+		testrpc.Post(t.Context(), n.service().Serve, "b", []byte(task))
 	}
 }
 
 func TestListSaysWhichRoomsAreEncrypted(t *testing.T) {
 	nodes := newCluster("a", "b")
 	nodes[0].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000001"}, Encrypted: true}
-	nodes[1].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000002"}} // as an older node says it
+	nodes[1].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000002"}}
 	nodes[1].shares["open"] = conference.Share{Room: "open", Others: []string{"00000003"}}
 	if rooms := nodes[1].service().List(t.Context(), "", 10).Rooms; len(rooms) != 2 || rooms[0].Encrypted || !rooms[1].Encrypted {
 		t.Errorf("the rooms are %+v", rooms)
+	}
+}
+
+func TestBoundRoomsAreListedOnlyToTheirRegions(t *testing.T) {
+	n := newCluster("inside")[0]
+	n.policy = binding.NewRegistry("inside", "eu", binding.Rules{{Pattern: "board", Regions: []string{"eu"}}}).Policy()
+	n.shares["board"] = conference.Share{Room: "board"}
+	for caller, want := range map[identity.Name]string{
+		"inside": `{"room_page":{"shares":[{"room":"board"}]}}`, "outside": `{"room_page":{"withheld":1}}`,
+	} {
+		request := []byte(`{"list_rooms":{"from":"inside","limit":9}}`)
+		if got, _ := testrpc.Post(t.Context(), n.service().Serve, caller, request); string(got) != want {
+			t.Errorf("%s is told %s, want %s", caller, got, want)
+		}
 	}
 }

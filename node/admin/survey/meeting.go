@@ -34,7 +34,7 @@ func (s *Service) Meeting(ctx context.Context, jid string) (admin.Meeting, error
 			Status: http.StatusMisdirectedRequest, Text: "the room is bound to other regions; ask a node in " + strings.Join(area.Regions, " or "),
 		}
 	}
-	return merge(jid, s.room.askAll(ctx, members, jid)), nil
+	return merge(jid, s.room.AskAll(ctx, members, jid)), nil
 }
 
 func (s *Service) view(ctx context.Context, from identity.Name, jid string) (view, error) {
@@ -81,14 +81,14 @@ func merge(jid string, replies []reply[view]) admin.Meeting {
 	meeting := admin.Meeting{Name: jid, Participants: []admin.Attendee{}, Streams: []admin.Stream{}, Nodes: statuses(replies)}
 	attendees, streams := map[string]admin.Attendee{}, map[string]admin.Stream{}
 	for _, r := range replies {
-		meeting.Sequencer = cmp.Or(meeting.Sequencer, r.answer.Sequencer)
-		meeting.Encrypted = meeting.Encrypted || r.answer.Encrypted
-		for _, a := range r.answer.Participants {
+		meeting.Sequencer = cmp.Or(meeting.Sequencer, r.Answer.Value.Sequencer)
+		meeting.Encrypted = meeting.Encrypted || r.Answer.Value.Encrypted
+		for _, a := range r.Answer.Value.Participants {
 			if attendees[a.ID].State == "" { // a participant's own node knows best
 				attendees[a.ID] = a
 			}
 		}
-		for _, stream := range r.answer.Streams {
+		for _, stream := range r.Answer.Value.Streams {
 			stream.Routes = slices.Concat(streams[stream.Name].Routes, stream.Routes)
 			slices.SortFunc(stream.Routes, func(a, b admin.Route) int { return slices.Compare(a.Path, b.Path) })
 			streams[stream.Name] = stream

@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 // freshFor is how long all readers share one survey of the nodes, so that more consoles do not cost the cluster more.
@@ -32,19 +33,19 @@ func (s *Service) Nodes(ctx context.Context) (admin.ClusterNodes, error) {
 func (s *Service) surveyNodes(ctx context.Context) admin.ClusterNodes {
 	status, members := s.cfg.Status(), s.members()
 	nodes := admin.ClusterNodes{Self: status.Self, Time: time.Now(), Nodes: []admin.Node{}}
-	for i, r := range s.node.askAll(ctx, members, struct{}{}) {
-		at := slices.IndexFunc(status.Members, func(m admin.Member) bool { return m.Name == r.node })
+	for i, r := range s.node.AskAll(ctx, members, struct{}{}) {
+		at := slices.IndexFunc(status.Members, func(m admin.Member) bool { return m.Name == string(r.Node) })
 		if at < 0 { // it has joined between the two looks
 			continue
 		}
 		m := members[i]
-		node := admin.Node{Member: status.Members[at], Load: float64(m.Load) / place.FullLoad, Status: r.status}
+		node := admin.Node{Member: status.Members[at], Load: float64(m.Load) / place.FullLoad, Status: r.Status}
 		node.Member.State = m.State.String() // by heartbeats, which know of a death before gossip does
 		if m.Started != 0 {
 			node.Started = time.UnixMilli(int64(m.Started)).UTC()
 		}
-		if r.status == answered {
-			node.Report = &r.answer
+		if r.Status == rpc.StatusOK {
+			node.Report = &r.Answer.Value
 		}
 		nodes.Nodes = append(nodes.Nodes, node)
 	}

@@ -16,7 +16,6 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -34,17 +33,10 @@ const (
 	doctorTimeout = 15 * time.Second
 )
 
-// What has become of a question at a node, besides the member states.
-const (
-	answered    = "ok"
-	failed      = "failed"
-	unsupported = "unsupported"
-)
-
 // Cluster is this node's view of the cluster.
 type Cluster interface {
 	rpc.Doer
-	Handle(pattern string, h http.Handler)
+	rpc.Mux
 	Members() []member.Member
 	Policy() *binding.Policy
 }
@@ -64,10 +56,10 @@ type Config struct {
 type Service struct {
 	cfg Config
 
-	node     question[struct{}, admin.NodeReport]
-	room     question[string, view]
-	settings question[struct{}, map[string]config.Shown]
-	doctor   question[struct{}, doctor.Report]
+	node     route[struct{}, admin.NodeReport]
+	room     route[string, view]
+	settings route[struct{}, map[string]config.Shown]
+	doctor   route[struct{}, doctor.Report]
 
 	latest chan admin.ClusterNodes // holds one value; whoever has taken it renews it
 }
@@ -90,13 +82,14 @@ func (s *Service) Doctor(ctx context.Context, node string) (doctor.Report, error
 	if i < 0 {
 		return doctor.Report{}, admin.Refusal{Status: http.StatusNotFound, Text: fmt.Sprintf("node: the cluster has no node %.64q", node)}
 	}
-	switch r := s.doctor.ask(ctx, members[i], struct{}{}); r.status {
-	case answered:
-		return r.answer, nil
-	case unsupported:
-		return r.answer, admin.Refusal{Status: http.StatusNotImplemented, Text: "node " + node + " is still starting; run atoll doctor there"}
+	r := s.doctor.AskAll(ctx, members[i:i+1], struct{}{})[0]
+	switch r.Status {
+	case rpc.StatusOK:
+		return r.Answer.Value, nil
+	case rpc.StatusUnsupported:
+		return r.Answer.Value, admin.Refusal{Status: http.StatusNotImplemented, Text: "node " + node + " is still starting; run atoll doctor there"}
 	default:
-		return r.answer, admin.Refusal{Status: http.StatusServiceUnavailable, Text: "node " + node + " does not answer (" + r.status + ")"}
+		return r.Answer.Value, admin.Refusal{Status: http.StatusServiceUnavailable, Text: "node " + node + " does not answer (" + r.Status + ")"}
 	}
 }
 
@@ -107,89 +100,50 @@ func (s *Service) members() []member.Member {
 	return members
 }
 
-// answerFunc is how a node answers the question of another, or its own.
-type answerFunc[Q, A any] func(ctx context.Context, from identity.Name, q Q) (A, error)
-
 // ofNode answers a question that has no parameter, the same to everybody.
-func ofNode[A any](answer func(context.Context) A) answerFunc[struct{}, A] {
+func ofNode[A any](answer func(context.Context) A) rpc.Handler[struct{}, A] {
 	return func(ctx context.Context, _ identity.Name, _ struct{}) (A, error) { return answer(ctx), nil }
 }
 
-// question is an RPC route that every node serves.
-type question[Q, A any] struct {
-	cfg     Config
-	path    string
-	timeout time.Duration
-	answer  answerFunc[Q, A]
-}
+type (
+	route[Q, A any] = rpc.Route[Q, envelope[A]]
+	reply[A any]    = rpc.Reply[envelope[A]]
+)
 
 // envelope is the response of a route.
 type envelope[A any] struct {
-	Answer  A      `json:"answer"`
+	Value   A      `json:"answer"`
 	Failure string `json:"failure,omitempty"`
 }
 
-func serve[Q, A any](cfg Config, path string, timeout time.Duration, answer answerFunc[Q, A]) question[Q, A] {
-	cfg.Cluster.Handle("POST "+path, rpc.JSON(func(r *http.Request, q Q) envelope[A] {
-		ctx, cancel := context.WithTimeout(r.Context(), timeout)
-		defer cancel()
-		a, err := answer(ctx, rpc.Peer(r), q)
-		if err != nil {
-			return envelope[A]{Failure: err.Error()}
-		}
-		return envelope[A]{Answer: a}
-	}))
-	return question[Q, A]{cfg, path, timeout, answer}
+// Err returns the failure, for [rpc.Route].
+func (e envelope[A]) Err() error {
+	if e.Failure == "" {
+		return nil
+	}
+	return errors.New(e.Failure)
 }
 
-// reply is what has become of a question at a node. The answer counts only with the status answered.
-type reply[A any] struct {
-	node, status string
-	answer       A
-}
-
-func (q question[Q, A]) ask(ctx context.Context, m member.Member, about Q) reply[A] {
-	ctx, cancel := context.WithTimeout(ctx, q.timeout)
-	defer cancel()
-	r := reply[A]{node: string(m.Name), status: answered}
-	var err error
-	switch {
-	case m.Self:
-		r.answer, err = q.answer(ctx, m.Name, about)
-	case m.State != member.Alive:
-		r.status = m.State.String()
-	default:
-		var e envelope[A]
-		if e, err = rpc.Call[envelope[A]](ctx, q.cfg.Cluster, m, q.path, about); e.Failure != "" {
-			err = errors.New(e.Failure)
-		}
-		r.answer = e.Answer
+func serve[Q, A any](cfg Config, path string, timeout time.Duration, answer rpc.Handler[Q, A]) route[Q, A] {
+	r := route[Q, A]{Path: path, Timeout: timeout, Peers: cfg.Cluster, Log: cfg.Log}
+	r.Handler = func(ctx context.Context, from identity.Name, q Q) (envelope[A], error) {
+		return wrap(answer(ctx, from, q)), nil
 	}
-	switch {
-	case errors.Is(err, rpc.ErrNoRoute):
-		return reply[A]{node: r.node, status: unsupported}
-	case err != nil:
-		q.cfg.Log.Debug("a node did not answer a survey", "node", r.node, "path", q.path, "error", err)
-		return reply[A]{node: r.node, status: failed}
-	}
+	r.Serve(cfg.Cluster)
 	return r
 }
 
-// askAll asks the nodes at once, and returns their replies in the same order.
-func (q question[Q, A]) askAll(ctx context.Context, nodes []member.Member, about Q) []reply[A] {
-	replies := make([]reply[A], len(nodes))
-	var all sync.WaitGroup
-	for i, m := range nodes {
-		all.Go(func() { replies[i] = q.ask(ctx, m, about) })
+func wrap[A any](value A, err error) envelope[A] {
+	if err != nil {
+		return envelope[A]{Failure: err.Error()}
 	}
-	all.Wait()
-	return replies
+	return envelope[A]{Value: value}
 }
 
 func statuses[A any](replies []reply[A]) []admin.NodeAnswer {
 	all := make([]admin.NodeAnswer, len(replies))
 	for i, r := range replies {
-		all[i] = admin.NodeAnswer{Name: r.node, Status: r.status}
+		all[i] = admin.NodeAnswer{Name: string(r.Node), Status: r.Status}
 	}
 	return all
 }

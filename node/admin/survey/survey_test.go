@@ -81,8 +81,6 @@ func (n *fakeNode) Do(m member.Member, r *http.Request) (*http.Response, error) 
 	peer.asked.Add(1)
 	w := httptest.NewRecorder()
 	switch peer.name {
-	case "without RPC":
-		return nil, rpc.ErrNoRoute
 	case "without routes":
 		http.NotFound(w, r)
 	case "silent":
@@ -103,7 +101,7 @@ func equal[T any](t *testing.T, what string, got, want T) {
 
 func TestEveryNodeIsListedWhateverItAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes, err := newCluster("b", "a", "dead", "left", "silent", "without RPC", "without routes")[0].service.Nodes(t.Context())
+		nodes, err := newCluster("b", "a", "dead", "left", "silent", "without routes")[0].service.Nodes(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -117,7 +115,7 @@ func TestEveryNodeIsListedWhateverItAnswers(t *testing.T) {
 		}
 		want := []string{
 			"a: alive, ok, 0.2, peer of a", "b: alive, ok, 0.2, peer of b", "dead: dead, dead, 0.2", "silent: alive, failed, 0.2",
-			"without RPC: alive, unsupported, 0.2", "without routes: alive, unsupported, 0.2",
+			"without routes: alive, unsupported, 0.2",
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Error(diff)
@@ -129,7 +127,7 @@ func TestReadersShareASurvey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := newCluster("a", "b", "silent")
 		read := func(ctx context.Context) {
-			if got, err := nodes[0].service.Nodes(ctx); err != nil || got.Nodes[1].Status != answered {
+			if got, err := nodes[0].service.Nodes(ctx); err != nil || got.Nodes[1].Status != rpc.StatusOK {
 				t.Errorf("%+v, %v", got, err)
 			}
 		}
@@ -188,7 +186,7 @@ func TestBoundRoomStaysInItsRegion(t *testing.T) {
 	if got, err := nodes[0].service.Meeting(t.Context(), "board"); err != nil || len(got.Participants) != 1 || nodes[1].asked.Load() != 0 {
 		t.Errorf("inside: %+v, %v, after %d questions to the outside", got, err, nodes[1].asked.Load())
 	}
-	if got, _ := nodes[1].service.Meeting(t.Context(), "board"); len(got.Participants) != 0 || got.Nodes[0].Status != failed {
+	if got, _ := nodes[1].service.Meeting(t.Context(), "board"); len(got.Participants) != 0 || got.Nodes[0].Status != rpc.StatusFailed {
 		t.Errorf("outside: %+v", got)
 	}
 }

@@ -2,28 +2,23 @@ package preview
 
 import (
 	"context"
-	"encoding/json"
-	"slices"
 
-	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
-
-// Path is the RPC route of [Finder].
-const Path = "/v1/glances"
 
 const (
 	maxRequests    = 4 // of one lookup
 	requestTimeout = Timeout * 3 / 5
 )
 
-// Cluster is this node's view of the cluster, with the route [Path].
+// Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Alive() []member.Member
 	Policy() *binding.Policy
-	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // Finder gets an answer from a node that holds the room.
@@ -37,80 +32,49 @@ type Finder struct {
 }
 
 type request struct {
-	From  identity.Name `json:"from"`
+	From  identity.Name `json:"from"` // only sent: the certificate names the caller
 	Query Query         `json:"glance"`
 }
 
 type response struct {
-	Answer  *Answer         `json:"answer,omitempty"`  // of a holder
+	Preview *Answer         `json:"answer,omitempty"`  // of a holder
 	Holders []identity.Name `json:"holders,omitempty"` // of a directory server
 }
 
+func (f Finder) route() rpc.Route[request, response] {
+	return rpc.Route[request, response]{
+		Path: "/v1/glances", Timeout: requestTimeout, Peers: f.Cluster, Handler: f.respond,
+	}
+}
+
+// Serve answers the requests of peers.
+func (f Finder) Serve(mux rpc.Mux) { f.route().Serve(mux) }
+
 // Find returns the zero value unless a holder has answered.
 func (f Finder) Find(ctx context.Context, q Query) Answer {
-	area := f.Cluster.Policy().Area(q.Room)
-	if !area.Has(f.Self) {
+	if !f.Cluster.Policy().Area(q.Room).Has(f.Self) {
 		return Answer{}
 	}
-	own := f.respond(ctx, q)
-	if own.Answer != nil {
-		return *own.Answer
+	lookup := rpc.Lookup[response]{
+		Room: q.Room, Self: f.Self, Members: f.Cluster, MaxPeers: maxRequests, OneServer: true,
+		Inspect: func(r rpc.Reply[response]) ([]identity.Name, bool) {
+			return r.Answer.Holders, r.Answer.Preview != nil
+		},
 	}
-	members := make(map[identity.Name]member.Member)
-	var names []identity.Name
-	for _, m := range f.Cluster.Alive() {
-		if area.Has(m.Name) {
-			members[m.Name], names = m, append(names, m.Name)
-		}
+	r, found := f.route().AskHolder(ctx, lookup, request{f.Self, q})
+	if !found {
+		return Answer{}
 	}
-	servers := directory.Servers(q.Room, names)
-	asked := []identity.Name{f.Self}
-	next := servers
-	if slices.Contains(servers, f.Self) {
-		next = own.Holders
-	}
-	for len(next) > 0 && len(asked) <= maxRequests && ctx.Err() == nil {
-		m, isAlive := members[next[0]]
-		if next = next[1:]; !isAlive || !m.RPC || slices.Contains(asked, m.Name) { // a release without RPC has no glances
-			continue
-		}
-		asked = append(asked, m.Name)
-		switch r, ok := f.ask(ctx, m, q); {
-		case r.Answer != nil:
-			return *r.Answer
-		case ok && slices.Contains(servers, m.Name):
-			next = r.Holders
-		}
-	}
-	return Answer{}
+	return *r.Preview
 }
 
-func (f Finder) ask(ctx context.Context, m member.Member, q Query) (r response, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	encoded, _ := json.Marshal(request{f.Self, q}) // cannot fail: only strings and a flag
-	text, err := f.Cluster.Ask(ctx, m, encoded)
-	if err != nil || json.Unmarshal(text, &r) != nil {
-		return response{}, false
+func (f Finder) respond(ctx context.Context, from identity.Name, r request) (response, error) {
+	q := r.Query
+	if q.Room == "" || !f.Cluster.Policy().Area(q.Room).Has(from) {
+		return response{}, rpc.ErrNotServed
 	}
-	return r, true
-}
-
-func (f Finder) respond(ctx context.Context, q Query) response {
 	if answer, isHolder := f.Local(ctx, q); isHolder {
-		return response{Answer: &answer}
+		return response{Preview: &answer}, nil
 	}
-	return response{Holders: f.Holders(q.Room)}
-}
-
-// Handle answers a peer's request.
-func (f Finder) Handle(ctx context.Context, text []byte) ([]byte, bool) {
-	var r request
-	if json.Unmarshal(text, &r) != nil || r.Query.Room == "" || !f.Cluster.Policy().Area(r.Query.Room).Has(r.From) {
-		return nil, false
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	encoded, err := json.Marshal(f.respond(ctx, r.Query))
-	return encoded, err == nil
+	return response{Holders: f.Holders(q.Room)}, nil
 }

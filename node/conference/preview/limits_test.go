@@ -2,6 +2,7 @@ package preview
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 func TestAResultNamesAtMostThree(t *testing.T) {
@@ -97,23 +99,18 @@ func TestDeskRates(t *testing.T) {
 	}
 }
 
-// faultyCluster has a node without RPC, and may answer in place of all nodes.
+// faultyCluster may answer in place of all nodes.
 type faultyCluster struct {
 	*fakeCluster
-	old    identity.Name
 	answer func(context.Context) ([]byte, error)
 }
 
-func (c faultyCluster) Alive() []member.Member {
-	all := c.fakeCluster.Alive()
-	for i := range all {
-		all[i].RPC = all[i].Name != c.old
-	}
-	return all
+func (c faultyCluster) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
 }
 
-func (c faultyCluster) Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
-	response, err := c.fakeCluster.Ask(ctx, peer, request)
+func (c faultyCluster) respond(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
+	response, err := c.fakeCluster.respond(ctx, peer, request)
 	if c.answer != nil {
 		return c.answer(ctx)
 	}
@@ -131,7 +128,6 @@ func TestFinderSkipsWhoCannotAnswer(t *testing.T) {
 		self          identity.Name
 		listed, asked []identity.Name
 	}{
-		"an old server":      {faultyCluster{old: n[0]}, n[7], nil, n[1:2]},
 		"unreadable answers": {faultyCluster{answer: func(context.Context) ([]byte, error) { return []byte("?"), nil }}, n[7], nil, n[:3]},
 		"hanging servers":    {faultyCluster{answer: hang}, n[7], nil, n[:2]},
 		"former holders":     {faultyCluster{}, n[0], append([]identity.Name{"dead", n[0], n[3]}, n[3:]...), n[3:7]},
@@ -169,7 +165,8 @@ func TestAPeersRequestIsCheckedAndBounded(t *testing.T) {
 			`{}`: 0, `{"glance":{"room":"a","seat":1}}`: 0, `{"glance":{"room":"a"}}`: 1200 * time.Millisecond,
 		} {
 			began := time.Now()
-			if _, ok := f.Handle(t.Context(), []byte(request)); ok != (want > 0) || time.Since(began) != want {
+			_, ok := testrpc.Post(t.Context(), f.Serve, "a", []byte(request))
+			if ok != (want > 0) || time.Since(began) != want {
 				t.Errorf("%s: got %v after %v, want %v after %v", request, ok, time.Since(began), want > 0, want)
 			}
 		}

@@ -3,6 +3,7 @@ package preview
 import (
 	"context"
 	"errors"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -15,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 func network(i int) netip.Prefix {
@@ -67,24 +69,27 @@ func TestEmptyAnswersTakeOneTime(t *testing.T) {
 type fakeCluster struct {
 	names, holders, down, asked []identity.Name
 	policy                      *binding.Policy
+	caller                      identity.Name // in the certificate of every request
 }
 
 func (c *fakeCluster) Policy() *binding.Policy { return c.policy }
 
 func (c *fakeCluster) Alive() (all []member.Member) {
 	for _, name := range c.names {
-		var m member.Member
-		m.Name, m.RPC = name, true
-		all = append(all, m)
+		all = append(all, member.Member{Name: name})
 	}
 	return all
 }
 
-func (c *fakeCluster) Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
+func (c *fakeCluster) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
+}
+
+func (c *fakeCluster) respond(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
 	if c.asked = append(c.asked, peer.Name); slices.Contains(c.down, peer.Name) {
 		return nil, errors.New("down")
 	}
-	response, _ := c.finder(peer.Name).Handle(ctx, request)
+	response, _ := testrpc.Post(ctx, c.finder(peer.Name).Serve, c.caller, request)
 	return response, nil
 }
 
@@ -132,9 +137,13 @@ func TestGlanceStaysInsideTheRoomsRegions(t *testing.T) {
 	if got := c.finder("us").Find(t.Context(), q); got.Count != 0 || len(c.asked) > 0 {
 		t.Errorf("a node outside is told %d, and asks %v", got.Count, c.asked)
 	}
-	if r, _ := c.finder("us").ask(t.Context(), c.Alive()[1], q); r.Answer != nil {
-		t.Error("a holder answers a node outside")
+	c.caller = "us"
+	for _, claimed := range []identity.Name{"us", "eu1"} {
+		if r, _ := c.finder("us").route().Ask(t.Context(), c.Alive()[1], request{claimed, q}); r.Preview != nil {
+			t.Errorf("a holder answers a node outside that calls itself %s", claimed)
+		}
 	}
+	c.caller = "eu1"
 	if got := c.finder("eu1").Find(t.Context(), q); got.Count != 7 || slices.Contains(c.asked, "us") {
 		t.Errorf("a node inside is told %d, and asks %v", got.Count, c.asked)
 	}

@@ -1,10 +1,9 @@
 // Package portcheck asks peers to probe this node's ports, because a node cannot see its own firewall. It is the requesting side of
-// node/address/reach: it chooses the ports and the peers, and logs the result once after startup.
+// node/address/reach: it chooses the ports and the peers, and logs the result once after startup. [Serve] is the other side.
 package portcheck
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -19,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/reach"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 const (
@@ -31,10 +31,10 @@ const (
 
 // Cluster is this node's view of its peers.
 type Cluster interface {
+	rpc.Doer
 	Peers() []member.Member
 	GossipAddr() netip.AddrPort
 	Query(ctx context.Context, at netip.AddrPort) (member.Response, error)
-	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // Addresses are those that the node advertises.
@@ -143,20 +143,15 @@ func (c *Checker) request(ctx context.Context, peer member.Member, ports []Port)
 		}
 		task.Probes = append(task.Probes, probe)
 	}
-	encoded, err := json.Marshal(task)
-	if err != nil {
-		return Report{}, err
-	}
 	answer, err := c.Cluster.Query(ctx, peer.Addr)
 	if err != nil {
 		return Report{}, err
 	}
-	results, err := c.Cluster.Ask(ctx, answer.Member(), encoded)
+	response, err := route{Path: routePath, Peers: c.Cluster}.Ask(ctx, answer.Member(), task)
 	if err != nil {
 		return Report{}, err
 	}
-	var response reach.Response
-	if err := json.Unmarshal(results, &response); err != nil || len(response.Results) != len(ports) {
+	if len(response.Results) != len(ports) {
 		return Report{}, fmt.Errorf("ask %s: the answer has no probe results", peer.Name)
 	}
 	report := Report{Peer: answer.From, Seen: answer.ClientAddr}

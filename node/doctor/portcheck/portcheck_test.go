@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/reach"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 // fakeNode has peers that reach every port but 443, unless they are named "silent" or "terse". Nothing is really probed.
@@ -39,7 +41,11 @@ func (n *fakeNode) Query(_ context.Context, at netip.AddrPort) (member.Response,
 	return member.Response{From: n.peers[at.Port()].Name}, nil
 }
 
-func (n *fakeNode) Ask(ctx context.Context, peer member.Member, encoded []byte) ([]byte, error) {
+func (n *fakeNode) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(n.respond).Do(peer, req)
+}
+
+func (n *fakeNode) respond(ctx context.Context, peer member.Member, encoded []byte) ([]byte, error) {
 	var request reach.Request
 	if err := json.Unmarshal(encoded, &request); err != nil {
 		return nil, err

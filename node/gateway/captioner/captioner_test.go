@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 const (
@@ -33,11 +34,11 @@ var nodes = directory.Rank(roomJID, []identity.Name{"a", "b", "c", "d", "e", "f"
 
 // node is what one node knows of the room, and how it fails.
 type node struct {
-	answer          conference.CaptionerAnswer
-	holders         []identity.Name
-	hangs, lacksRPC bool
-	raw             []byte // replaces its response
-	post            string // the last
+	answer  conference.CaptionerAnswer
+	holders []identity.Name
+	hangs   bool
+	raw     []byte // replaces its response
+	post    string // the last
 }
 
 func sequencer(i int) node {
@@ -58,13 +59,17 @@ type cluster struct {
 func (c *cluster) Policy() *binding.Policy { return c.policy }
 
 func (c *cluster) Alive() (all []member.Member) {
-	for i, name := range nodes {
-		all = append(all, member.Member{Name: name, Meta: member.Meta{RPC: !c.nodes[i].lacksRPC}})
+	for _, name := range nodes {
+		all = append(all, member.Member{Name: name})
 	}
 	return all
 }
 
-func (c *cluster) Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
+func (c *cluster) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
+}
+
+func (c *cluster) respond(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
 	i := slices.Index(nodes, peer.Name)
 	c.asked += fmt.Sprint(i)
 	switch n := c.nodes[i]; {
@@ -74,7 +79,7 @@ func (c *cluster) Ask(ctx context.Context, peer member.Member, request []byte) (
 	case n.raw != nil:
 		return n.raw, nil
 	}
-	if response, ok := c.service(i).Handle(ctx, request); ok {
+	if response, ok := testrpc.Post(ctx, c.service(i).Serve, nodes[5], request); ok {
 		return response, nil
 	}
 	return nil, io.EOF
@@ -162,27 +167,27 @@ func TestCompressedAndIncompleteBodiesAreRefused(t *testing.T) {
 }
 
 func TestTheSearchFollowsHintsForSixSeconds(t *testing.T) {
-	holder, hanging, old := node{answer: conference.CaptionerAnswer{Holds: true, Sequencer: nodes[4]}}, node{hangs: true}, node{lacksRPC: true}
+	holder, hanging := node{answer: conference.CaptionerAnswer{Holds: true, Sequencer: nodes[4]}}, node{hangs: true}
 	for name, c := range map[string]struct {
 		nodes  [6]node
 		status int
 		asked  string
 		took   time.Duration
 	}{
-		"alone":                {[6]node{5: {answer: sequencer(5).answer, lacksRPC: true}}, 200, "", 0},
+		"alone":                {[6]node{5: sequencer(5)}, 200, "", 0},
 		"held here":            {[6]node{4: sequencer(4), 5: holder}, 200, "4", 0},
 		"held elsewhere":       {[6]node{0: {holders: nodes[3:4]}, 3: holder, 4: sequencer(4)}, 200, "034", 0},
 		"no meeting":           {[6]node{1: {holders: nodes[:2]}}, 403, "012", 0},
-		"older releases":       {[6]node{old, {raw: []byte{}}}, 403, "12", 0},
+		"a server is starting": {[6]node{1: {raw: []byte{}}}, 403, "012", 0},
 		"a server hangs":       {[6]node{hanging, sequencer(1)}, 200, "01", 2 * time.Second},
 		"two servers hang":     {[6]node{hanging, hanging}, 503, "0120", 6 * time.Second},
-		"an unreadable answer": {[6]node{{raw: []byte("?")}, {}, old}, 503, strings.Repeat("01", 24), 6 * time.Second},
+		"an unreadable answer": {[6]node{{raw: []byte("?")}}, 503, strings.Repeat("012", 24), 6 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			peers, began := &cluster{nodes: c.nodes}, time.Now()
 			status := send(peers.service(5), "POST", postURL).Code
-			asked := peers.asked[:min(len(peers.asked), 48)] // a 25th round ties with the timeout
-			check(t, name, []any{status, asked, time.Since(began), len(peers.asked) <= 50}, []any{c.status, c.asked, c.took, true})
+			asked := peers.asked[:min(len(peers.asked), 72)] // a 25th round ties with the timeout
+			check(t, name, []any{status, asked, time.Since(began), len(peers.asked) <= 75}, []any{c.status, c.asked, c.took, true})
 		})
 	}
 }
@@ -220,8 +225,9 @@ func TestPostsStayInsideTheRoomsRegions(t *testing.T) {
 		w := send(outside, "POST", postURL)
 		check(t, "outside", []any{w.Code, w.Header().Get("Location")}, want)
 	}
-	for _, request := range []string{"?", fmt.Sprintf(`{"from":%q,"room":%q}`, nodes[0], roomJID)} {
-		_, ok := peers.service(4).Handle(t.Context(), []byte(request))
+	claiming := func(name identity.Name) string { return fmt.Sprintf(`{"from":%q,"room":%q}`, name, roomJID) }
+	for _, request := range []string{"?", claiming(nodes[0]), claiming(nodes[5])} {
+		_, ok := testrpc.Post(t.Context(), peers.service(4).Serve, nodes[0], []byte(request))
 		check(t, request, ok, false)
 	}
 	check(t, "inside", send(peers.service(5), "POST", postURL).Code, 200)

@@ -3,22 +3,17 @@ package captioner
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
-
-// Path is the RPC route of a [Service].
-const Path = "/v1/captioner"
 
 const (
 	// deliveryTimeout outlasts the replacement of a sequencer, because some programs never repeat a post.
@@ -28,11 +23,11 @@ const (
 	maxSequencers   = 1024
 )
 
-// Cluster is this node's view of the cluster, with the route [Path].
+// Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Alive() []member.Member
 	Policy() *binding.Policy
-	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // Rooms are those that are open at this node.
@@ -56,7 +51,7 @@ type Service struct {
 }
 
 type request struct {
-	From identity.Name `json:"from"`
+	From identity.Name `json:"from"` // only sent: the certificate names the caller
 	Room string        `json:"room"`
 	Key  string        `json:"key"`
 	Post *typed.Post   `json:"post,omitempty"` // nil asks for the last seq
@@ -90,62 +85,41 @@ func (s *Service) deliver(ctx context.Context, q request) (uint64, *refusal) {
 }
 
 // search follows the nodes' hints to the sequencer. Without a decision, Holds says that the room may exist.
-func (s *Service) search(ctx context.Context, q request) (result conference.CaptionerAnswer) {
-	area, members := s.Cluster.Policy().Area(q.Room), map[identity.Name]member.Member{}
-	var names, asked []identity.Name
-	for _, m := range s.Cluster.Alive() {
-		if area.Has(m.Name) {
-			members[m.Name], names = m, append(names, m.Name)
+func (s *Service) search(ctx context.Context, q request) conference.CaptionerAnswer {
+	mayExist := false
+	lookup := rpc.Lookup[response]{Room: q.Room, Self: s.Self, Members: s.Cluster, First: s.recall(q.Room)}
+	lookup.Inspect = func(r rpc.Reply[response]) ([]identity.Name, bool) {
+		failed := r.Status == rpc.StatusFailed
+		if failed {
+			s.forget(q.Room, r.Node)
 		}
+		mayExist = mayExist || failed || r.Answer.Holds
+		return append([]identity.Name{r.Answer.Sequencer}, r.Answer.Holders...), r.Answer.Decided
 	}
-	next := slices.Concat([]identity.Name{s.recall(q.Room), s.Self}, directory.Servers(q.Room, names))
-	for len(next) > 0 && ctx.Err() == nil {
-		name := next[0]
-		if next = next[1:]; slices.Contains(asked, name) || name != s.Self && !members[name].RPC {
-			continue
-		}
-		asked = append(asked, name)
-		r := s.ask(ctx, name, members[name], q)
-		if r.Decided {
-			return r.CaptionerAnswer
-		}
-		result.Holds, next = result.Holds || r.Holds, slices.Concat([]identity.Name{r.Sequencer}, r.Holders, next)
+	if r, found := s.route().AskHolder(ctx, lookup, q); found {
+		return r.CaptionerAnswer
 	}
-	result.Holds = result.Holds || ctx.Err() != nil
-	return result
+	return conference.CaptionerAnswer{Holds: mayExist || ctx.Err() != nil}
 }
 
-func (s *Service) ask(ctx context.Context, name identity.Name, m member.Member, q request) (r response) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	if name == s.Self {
-		return s.respond(ctx, q)
+func (s *Service) route() rpc.Route[request, response] {
+	return rpc.Route[request, response]{
+		Path: "/v1/captioner", Timeout: askTimeout, Peers: s.Cluster, Handler: s.respond,
 	}
-	encoded, _ := json.Marshal(q) // cannot fail: only strings and a number
-	text, err := s.Cluster.Ask(ctx, m, encoded)
-	if err != nil || len(text) > 0 && json.Unmarshal(text, &r) != nil {
-		s.forget(q.Room, name)
-		return response{CaptionerAnswer: conference.CaptionerAnswer{Holds: true}}
-	}
-	return r
 }
 
-func (s *Service) respond(ctx context.Context, q request) response {
+// Serve answers the requests of peers.
+func (s *Service) Serve(mux rpc.Mux) { s.route().Serve(mux) }
+
+func (s *Service) respond(ctx context.Context, from identity.Name, q request) (response, error) {
+	if from != s.Self && !s.Cluster.Policy().Area(q.Room).Has(from) {
+		return response{}, rpc.ErrNotServed
+	}
 	r := response{CaptionerAnswer: s.Rooms.Post(ctx, q.Room, q.Key, q.Post)}
 	if !r.Decided {
 		r.Holders = s.Holders(q.Room)
 	}
-	return r
-}
-
-// Handle answers a peer's request.
-func (s *Service) Handle(ctx context.Context, text []byte) ([]byte, bool) {
-	var q request
-	if json.Unmarshal(text, &q) != nil || !s.Cluster.Policy().Area(q.Room).Has(q.From) {
-		return nil, false
-	}
-	encoded, err := json.Marshal(s.ask(ctx, s.Self, member.Member{}, q))
-	return encoded, err == nil
+	return r, nil
 }
 
 func (s *Service) recall(room string) identity.Name {

@@ -2,18 +2,15 @@ package phone
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
-
-// FinderPath is the RPC route of a [Finder].
-const FinderPath = "/v1/telephone-pins"
 
 const (
 	findTimeout = 3 * time.Second
@@ -21,11 +18,11 @@ const (
 	collisionTimeout = 500 * time.Millisecond
 )
 
-// Cluster is this node's view of the cluster, with the route [FinderPath].
+// Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Alive() []member.Member
 	Policy() *binding.Policy
-	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // Finder finds the room of a PIN among those that any node holds.
@@ -39,7 +36,7 @@ type Finder struct {
 
 type question struct {
 	PIN   string        `json:"pin"`
-	Asker identity.Name `json:"asker"`
+	Asker identity.Name `json:"asker"` // only sent: the certificate names the caller
 }
 
 // finding is what one node or all know of a PIN.
@@ -65,7 +62,7 @@ func (f Finder) find(ctx context.Context, digits string) finding {
 	for _, peer := range peers {
 		go func() { answers <- f.ask(ctx, peer, q) }()
 	}
-	all := f.answer(q)
+	all := f.ask(ctx, member.Member{Name: f.Self, Self: true}, q)
 	var enough <-chan time.Time
 	for range peers {
 		if enough == nil && len(all.Rooms) > 0 {
@@ -81,35 +78,30 @@ func (f Finder) find(ctx context.Context, digits string) finding {
 	return all
 }
 
-// ask counts a node of an older release as one that does not answer.
-func (f Finder) ask(ctx context.Context, peer member.Member, q question) (answer finding) {
-	request, _ := json.Marshal(q) // cannot fail: only strings
-	if text, err := f.Cluster.Ask(ctx, peer, request); err != nil || json.Unmarshal(text, &answer) != nil {
-		return finding{isIncomplete: true}
-	}
+func (f Finder) route() rpc.Route[question, finding] {
+	return rpc.Route[question, finding]{Path: "/v1/telephone-pins", Peers: f.Cluster, Handler: f.answer}
+}
+
+// Serve answers the requests of peers.
+func (f Finder) Serve(mux rpc.Mux) { f.route().Serve(mux) }
+
+func (f Finder) ask(ctx context.Context, node member.Member, q question) finding {
+	answer, err := f.route().Ask(ctx, node, q)
+	answer.isIncomplete = err != nil
 	return answer
 }
 
-func (f Finder) answer(q question) (answer finding) {
+func (f Finder) answer(_ context.Context, from identity.Name, q question) (finding, error) {
+	var answer finding
 	now := time.Now()
 	for _, name := range f.Names() {
 		switch {
 		case !f.PINs.Opens(now, q.PIN, name):
-		case f.Cluster.Policy().Area(name).Has(q.Asker):
+		case f.Cluster.Policy().Area(name).Has(from):
 			answer.Rooms = append(answer.Rooms, name)
 		default:
 			answer.Bound = true
 		}
 	}
-	return answer
-}
-
-// Handle answers a peer's request.
-func (f Finder) Handle(request []byte) ([]byte, bool) {
-	var q question
-	if json.Unmarshal(request, &q) != nil {
-		return nil, false
-	}
-	response, err := json.Marshal(f.answer(q))
-	return response, err == nil
+	return answer, nil
 }

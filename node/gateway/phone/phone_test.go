@@ -3,6 +3,7 @@ package phone
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 func TestDisplayNameHidesTheNumber(t *testing.T) {
@@ -50,7 +52,11 @@ func (p peers) Alive() (all []member.Member) {
 	return all
 }
 
-func (peers) Ask(ctx context.Context, peer member.Member, _ []byte) ([]byte, error) {
+func (p peers) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(p.respond).Do(peer, req)
+}
+
+func (peers) respond(ctx context.Context, peer member.Member, _ []byte) ([]byte, error) {
 	switch peer.Name {
 	case "silent":
 		<-ctx.Done()
@@ -58,7 +64,7 @@ func (peers) Ask(ctx context.Context, peer member.Member, _ []byte) ([]byte, err
 	case "late":
 		time.Sleep(400 * time.Millisecond)
 		return []byte("{}"), nil
-	case "older":
+	case "starting":
 		return nil, nil
 	}
 	return []byte(peer.Name), nil
@@ -78,9 +84,9 @@ func TestFinder(t *testing.T) {
 		{"a", peers{none, b}, "{[a b] false false} after 0s"},
 		{"c", peers{a, `{"bound":true}`}, "{[a] true false} after 0s"},
 		{"c", peers{none, "silent"}, "{[] false true} after 3s"},
-		{"c", peers{none, "older"}, "{[] false true} after 0s"},
+		{"c", peers{none, "starting"}, "{[] false true} after 0s"},
 		{"c", peers{"silent", "late", a}, "{[a] false false} after 500ms"},
-		{"c", peers{"older", `{"bound":true}`, "late"}, "{[] true true} after 400ms"},
+		{"c", peers{"starting", `{"bound":true}`, "late"}, "{[] true true} after 400ms"},
 		{"c", peers{"self"}, "{[] false false} after 0s"},
 		{"c", peers{"silent", a}, "{[a] false false} after 500ms"},
 	} {
@@ -98,14 +104,19 @@ func TestFinder(t *testing.T) {
 type boundCluster struct {
 	peers
 	finder *Finder
+	caller identity.Name // in the certificate of every request
 }
 
 func (boundCluster) Policy() *binding.Policy {
 	return binding.NewRegistry("inside", "eu", binding.Rules{{Pattern: "a", Regions: []string{"eu"}}}).Policy()
 }
 
-func (c boundCluster) Ask(_ context.Context, _ member.Member, request []byte) ([]byte, error) {
-	if response, ok := c.finder.Handle(request); ok {
+func (c boundCluster) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
+}
+
+func (c boundCluster) respond(ctx context.Context, _ member.Member, request []byte) ([]byte, error) {
+	if response, ok := testrpc.Post(ctx, c.finder.Serve, c.caller, request); ok {
 		return response, nil
 	}
 	return nil, nil
@@ -114,10 +125,11 @@ func (c boundCluster) Ask(_ context.Context, _ member.Member, request []byte) ([
 func TestNameOfABoundRoomStaysInItsRegions(t *testing.T) {
 	holder := Finder{Self: "inside", Cluster: boundCluster{}, PINs: pins, Names: func() []string { return []string{"a", "b"} }}
 	for asker, found := range map[identity.Name]finding{"inside": {Rooms: []string{"a"}}, "outside": {Bound: true}} {
-		f := Finder{Self: asker, Cluster: boundCluster{peers{"holder"}, &holder}, Names: func() []string { return nil }}
+		cluster := boundCluster{peers{"holder"}, &holder, asker}
+		f := Finder{Self: "inside", Cluster: cluster, Names: func() []string { return nil }}
 		want(t, string(asker), f.find(t.Context(), pins.Of(time.Now(), "a")), found)
 	}
-	_, ok := holder.Handle([]byte("{"))
+	_, ok := testrpc.Post(t.Context(), holder.Serve, "inside", []byte("{"))
 	want(t, "a malformed request is answered", ok, false)
 }
 

@@ -2,12 +2,14 @@ package rtc
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 const forwardTimeout = 5 * time.Second
@@ -48,7 +50,7 @@ func (s *Server) serveSession(w http.ResponseWriter, r *http.Request, id string)
 	default:
 		return Refuse(http.StatusMethodNotAllowed, "want PATCH or DELETE")
 	}
-	result := s.route(r.Context(), op)
+	result := s.dispatch(r.Context(), op)
 	if result.Status >= http.StatusBadRequest {
 		return &result
 	}
@@ -56,31 +58,38 @@ func (s *Server) serveSession(w http.ResponseWriter, r *http.Request, id string)
 	return nil
 }
 
-// route has the session's node perform an operation.
-func (s *Server) route(ctx context.Context, op operation) Error {
+// dispatch has the session's node perform an operation.
+func (s *Server) dispatch(ctx context.Context, op operation) Error {
 	node, _, _ := strings.Cut(op.Session, ".")
 	if identity.Name(node) == s.cfg.Name {
 		return s.perform(op)
 	}
-	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
-	defer cancel()
-	request, _ := json.Marshal(task{&op}) // cannot fail: only strings
-	response, err := s.cfg.Peers.Ask(ctx, identity.Name(node), request)
-	var result Error
-	if err != nil || json.Unmarshal(response, &result) != nil || http.StatusText(result.Status) == "" {
+	members := s.cfg.Peers.Gossiped()
+	i := slices.IndexFunc(members, func(m member.Member) bool { return string(m.Name) == node })
+	if i < 0 {
+		return noSession
+	}
+	result, err := s.route().Ask(ctx, members[i], task{&op})
+	if err != nil || http.StatusText(result.Status) == "" {
 		return noSession // it has ended with its node, or times out there
 	}
 	return result
 }
 
-// Handle answers a peer's task, and reports whether the task is one of this package.
-func (s *Server) Handle(request []byte) ([]byte, bool) {
-	var t task
-	if err := json.Unmarshal(request, &t); err != nil || t.Operation == nil {
-		return nil, false
+func (s *Server) route() rpc.Route[task, Error] {
+	return rpc.Route[task, Error]{
+		Path: "/v1/sdp-sessions", Timeout: forwardTimeout, Peers: s.cfg.Peers, Handler: s.respond,
 	}
-	response, err := json.Marshal(s.perform(*t.Operation))
-	return response, err == nil
+}
+
+// Serve answers the requests of peers.
+func (s *Server) Serve(mux rpc.Mux) { s.route().Serve(mux) }
+
+func (s *Server) respond(_ context.Context, _ identity.Name, t task) (Error, error) {
+	if t.Operation == nil {
+		return Error{}, rpc.ErrNotServed
+	}
+	return s.perform(*t.Operation), nil
 }
 
 func (s *Server) perform(op operation) Error {

@@ -18,9 +18,11 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 // offer is as minimal as ffmpeg's.
@@ -99,11 +101,17 @@ func (r *rig) newServer(name identity.Name) *Server {
 	})
 }
 
-func (r *rig) Ask(_ context.Context, node identity.Name, task []byte) ([]byte, error) {
-	if node != "a" {
+func (*rig) Gossiped() []member.Member { return []member.Member{{Name: "a"}, {Name: "b"}} }
+
+func (r *rig) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(r.respond).Do(peer, req)
+}
+
+func (r *rig) respond(ctx context.Context, peer member.Member, task []byte) ([]byte, error) {
+	if peer.Name != "a" {
 		return nil, net.ErrClosed
 	}
-	response, _ := r.server.Handle(task)
+	response, _ := testrpc.Post(ctx, r.server.Serve, "b", task)
 	return response, nil
 }
 

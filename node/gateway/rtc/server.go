@@ -1,7 +1,6 @@
 package rtc
 
 import (
-	"context"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -11,7 +10,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 )
 
@@ -28,7 +29,8 @@ const (
 
 // Peers reaches the other nodes.
 type Peers interface {
-	Ask(ctx context.Context, node identity.Name, task []byte) ([]byte, error)
+	rpc.Doer
+	Gossiped() []member.Member
 }
 
 // Config connects a [Server] to its node.

@@ -2,17 +2,15 @@ package sip
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
-
-// ElectionPath is the RPC route on which a node says whether it would register a trunk's account.
-const ElectionPath = "/v1/telephone-accounts"
 
 const (
 	// term is how long the answers of other nodes hold while the members stay the same.
@@ -20,10 +18,10 @@ const (
 	pollTimeout = 2 * time.Second
 )
 
-// Cluster is this node's view of the cluster, with the route [ElectionPath].
+// Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Alive() []member.Member
-	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // election finds the node that registers one account: the first by rank that is alive and would do it.
@@ -43,7 +41,7 @@ func (e *election) isWon(ctx context.Context) bool {
 	members := map[identity.Name]member.Member{}
 	var names []identity.Name
 	for _, m := range e.cluster.Alive() {
-		if m.Self || m.RPC && !m.Drain {
+		if m.Self || !m.Drain {
 			members[m.Name], names = m, append(names, m.Name)
 		}
 	}
@@ -58,24 +56,27 @@ func (e *election) isWon(ctx context.Context) bool {
 
 // stands reports whether a peer would register. One that does not answer changes nothing until it counts as dead.
 func (e *election) stands(ctx context.Context, peer member.Member) bool {
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
-	defer cancel()
-	request, _ := json.Marshal(e.trunk) // it is a string
-	response, err := e.cluster.Ask(ctx, peer, request)
-	return err != nil && !e.won || string(response) == "true"
+	stands, err := electionRoute(e.cluster, nil).Ask(ctx, peer, e.trunk)
+	if err != nil && !errors.Is(err, rpc.ErrNotServed) {
+		return !e.won
+	}
+	return stands
 }
 
-// HandleElection answers a peer's request. A node that cannot reach the registrar lets the next one try. One whose
-// password is refused does not, because the next has the same.
-func (s *Server) HandleElection(request []byte) ([]byte, bool) {
-	var name string
-	if json.Unmarshal(request, &name) != nil {
-		return nil, false
-	}
+// electionRoute asks a node whether it would register the account of a trunk.
+func electionRoute(peers rpc.Doer, h rpc.Handler[string, bool]) rpc.Route[string, bool] {
+	return rpc.Route[string, bool]{Path: "/v1/telephone-accounts", Timeout: pollTimeout, Peers: peers, Handler: h}
+}
+
+// ServeElection answers the requests of peers.
+func (s *Server) ServeElection(mux rpc.Mux) { electionRoute(nil, s.wouldRegister).Serve(mux) }
+
+// wouldRegister lets the next node try if this one cannot reach the registrar. It does not if the password is refused,
+// because the next has the same.
+func (s *Server) wouldRegister(_ context.Context, _ identity.Name, name string) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	response, err := json.Marshal(!s.draining && slices.ContainsFunc(s.trunks, func(t *trunk) bool {
+	return !s.draining && slices.ContainsFunc(s.trunks, func(t *trunk) bool {
 		return t.settings.Name == name && t.registration != nil && !t.registration.isCutOff
-	}))
-	return response, err == nil
+	}), nil
 }

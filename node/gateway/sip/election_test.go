@@ -2,6 +2,7 @@ package sip
 
 import (
 	"context"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 // rival is a cluster with one other node, which ranks first. Without an answer it is silent.
@@ -22,7 +24,11 @@ func (c rival) Alive() []member.Member {
 	return []member.Member{{Name: names[0], Meta: c.meta}, {Name: names[1], Self: true}}
 }
 
-func (c rival) Ask(ctx context.Context, _ member.Member, _ []byte) ([]byte, error) {
+func (c rival) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
+}
+
+func (c rival) respond(ctx context.Context, _ member.Member, _ []byte) ([]byte, error) {
 	if c.answer == "" {
 		<-ctx.Done()
 	}
@@ -31,7 +37,7 @@ func (c rival) Ask(ctx context.Context, _ member.Member, _ []byte) ([]byte, erro
 
 func TestElectionHoldsForATermAndThroughSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e, able := election{trunk: "pbx"}, member.Meta{RPC: true}
+		e, able := election{trunk: "pbx"}, member.Meta{}
 		for i, c := range []struct {
 			after time.Duration
 			rival rival
@@ -42,9 +48,9 @@ func TestElectionHoldsForATermAndThroughSilence(t *testing.T) {
 			{5*time.Second - 1, rival{able, "false"}, false, 0},
 			{1, rival{able, "false"}, true, 0},
 			{5 * time.Second, rival{able, ""}, true, 2 * time.Second},
-			{0, rival{member.Meta{}, "true"}, true, 0},
+			{0, rival{member.Meta{Drain: true}, "true"}, true, 0},
 			{0, rival{able, "true"}, false, 0},
-			{0, rival{member.Meta{RPC: true, Drain: true}, "true"}, true, 0},
+			{0, rival{member.Meta{Drain: true}, "true"}, true, 0},
 		} {
 			time.Sleep(c.after)
 			e.cluster = c.rival
@@ -60,7 +66,7 @@ func TestNodeStandsOnlyForItsAccounts(t *testing.T) {
 	run(t, func(r *rig) {
 		r.restart(nil, byAddress, r.account("192.0.2.1", "udp"))
 		for request, want := range map[string]string{`"provider"`: "true", `"pbx"`: "false", "{": ""} {
-			response, ok := r.server.HandleElection([]byte(request))
+			response, ok := testrpc.Post(r.Context(), r.server.ServeElection, "b", []byte(request))
 			equal(r, request, string(response), want)
 			equal(r, request+" is answered", ok, want != "")
 		}

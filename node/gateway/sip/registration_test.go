@@ -5,6 +5,7 @@ import (
 	"crypto/md5"
 	"crypto/tls"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -22,6 +23,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/siptest"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 const challenge = `WWW-Authenticate: Digest realm="example.net", nonce="n"`
@@ -95,19 +97,23 @@ func TestRegistersBehindNATAndStaysReachable(t *testing.T) {
 // cluster is the view of one of several servers.
 type cluster struct {
 	self    identity.Name
-	servers *sync.Map // of the live nodes, by name; nil for an older release
+	servers *sync.Map // of the live nodes, by name; nil for one that is starting
 }
 
 func (c cluster) Alive() (all []member.Member) {
 	for name := range c.servers.Range {
-		all = append(all, member.Member{Name: name.(identity.Name), Self: name == c.self, Meta: member.Meta{RPC: true}})
+		all = append(all, member.Member{Name: name.(identity.Name), Self: name == c.self})
 	}
 	return all
 }
 
-func (c cluster) Ask(_ context.Context, peer member.Member, request []byte) (response []byte, err error) {
+func (c cluster) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
+}
+
+func (c cluster) respond(ctx context.Context, peer member.Member, request []byte) (response []byte, err error) {
 	if s, _ := c.servers.Load(peer.Name); s != nil {
-		response, _ = s.(*Server).HandleElection(request)
+		response, _ = testrpc.Post(ctx, s.(*Server).ServeElection, c.self, request)
 	}
 	return response, nil
 }
@@ -132,7 +138,7 @@ func TestOneNodeRegistersAndTheNextTakesOver(t *testing.T) {
 				}
 			}
 		}()
-		// By rank: an older release, a node without the trunk, and eight with it.
+		// By rank: a node that is starting, a node without the trunk, and eight with it.
 		names := directory.Rank("trunk provider", []identity.Name{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"})
 		alive, hosts, servers := new(sync.Map), map[int]*simnet.Host{}, map[int]*Server{}
 		alive.Store(names[0], nil)

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -14,8 +13,6 @@ import (
 )
 
 const seedTimeout = 4 * time.Second
-
-var errNotMember = errors.New("the node is no longer a member")
 
 // Query repeats the bootstrap query at an address, which tells what node is there, its clock, and where it sees this one. It needs neither a name
 // nor a valid certificate, and always uses a new connection from the machine's own sockets.
@@ -46,10 +43,9 @@ func (v *View) Certificate() (*tls.Certificate, error) {
 // ClientTLS returns the configuration for a connection to a peer's HTTPS port, which accepts only that peer. It needs a mesh.
 func (v *View) ClientTLS(peer identity.Name) *tls.Config { return v.Mesh().ClientTLS(peer) }
 
-// PeerClient reaches peers by name. It is the cluster as the replicated store, the accounts mirror and package reach need it.
+// PeerClient reaches peers by name. It implements reach.Cluster.
 type PeerClient struct {
-	View  *View
-	route Route
+	View *View
 }
 
 func (c PeerClient) find(name identity.Name) (member.Member, bool) {
@@ -59,25 +55,6 @@ func (c PeerClient) find(name identity.Name) (member.Member, bool) {
 		}
 	}
 	return member.Member{}, false
-}
-
-// Others returns the live peers.
-func (c PeerClient) Others() (names []identity.Name) {
-	for _, m := range c.View.Peers() {
-		if m.State == member.Alive {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
-
-// Ask sends a task to a peer and returns the result.
-func (c PeerClient) Ask(ctx context.Context, name identity.Name, task []byte) ([]byte, error) {
-	m, ok := c.find(name)
-	if !ok {
-		return nil, errNotMember
-	}
-	return c.route.Ask(ctx, m, task)
 }
 
 // Addresses returns the gossip, media and link addresses that a peer advertises.

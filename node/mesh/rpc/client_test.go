@@ -165,10 +165,10 @@ func (c *canned) Close() error {
 }
 
 func TestCallNamesTheFailureAndClosesTheBody(t *testing.T) {
-	for status, cause := range map[int]string{200: "invalid character", 404: ErrNoRoute.Error(), 201: `status 201: "` + strings.Repeat("x", 512) + `"`} {
+	for status, cause := range map[int]string{200: "invalid character", 404: ErrNotServed.Error(), 201: `status 201: "` + strings.Repeat("x", 512) + `"`} {
 		peer := &canned{Reader: strings.NewReader(strings.Repeat("x", 600)), status: status}
 		_, err := Call[string](t.Context(), peer, member.Member{}, "/", "")
-		if !strings.Contains(fmt.Sprint(err), cause) || errors.Is(err, ErrNoRoute) != (status == 404) || !peer.closed {
+		if !strings.Contains(fmt.Sprint(err), cause) || errors.Is(err, ErrNotServed) != (status == 404) || !peer.closed {
 			t.Errorf("got %v, closed: %v; want %q", err, peer.closed, cause)
 		}
 	}

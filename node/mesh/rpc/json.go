@@ -15,8 +15,9 @@ import (
 // maxResult bounds a response that is decoded in memory. A listing of 300,000 recordings has this size.
 const maxResult = 128 << 20
 
-// ErrNoRoute means that the peer does not serve a path: the feature is off there, or the peer is still starting.
-var ErrNoRoute = errors.New("the peer does not serve the route")
+// ErrNotServed means that the peer does not serve a request: the feature is off there, the peer is still starting, or
+// it declines. On the wire that is the status 404, or the response null.
+var ErrNotServed = errors.New("the peer does not serve the route")
 
 // Doer sends requests as [Endpoint.Do] does.
 type Doer interface {
@@ -43,7 +44,7 @@ func Post(ctx context.Context, d Doer, peer member.Member, path string, request 
 	reason, _ := io.ReadAll(io.LimitReader(response.Body, 512)) // the status is the error
 	_ = response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
-		return nil, fmt.Errorf("ask node %s for %s: %w", peer.Name, path, ErrNoRoute)
+		return nil, fmt.Errorf("ask node %s for %s: %w", peer.Name, path, ErrNotServed)
 	}
 	return nil, fmt.Errorf("ask node %s for %s: status %d: %q", peer.Name, path, response.StatusCode, bytes.TrimSpace(reason))
 }
@@ -75,10 +76,14 @@ func JSON[Request, Result any](serve func(*http.Request, Request) Result) http.H
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var request Request
 		if Read(w, r, &request) {
-			w.Header().Set("Content-Type", "application/json")
-			_ = json.NewEncoder(w).Encode(serve(r, request)) // the caller fails to decode what is missing
+			writeJSON(w, serve(r, request))
 		}
 	})
+}
+
+func writeJSON(w http.ResponseWriter, value any) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(value) // the caller fails to decode what is missing
 }
 
 // decode reads to the end, which net/http needs to reuse a connection and to notice that a caller has gone.

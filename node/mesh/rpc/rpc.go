@@ -1,6 +1,11 @@
 // Package rpc carries requests between nodes: HTTP/1.1 over mutual TLS 1.3 on the gossip TCP port, with the ALPN protocol "atoll-rpc-1". Rooms,
 // media and hand-over use the QUIC links instead.
 //
+// # Routes
+//
+// A [Route] is one typed request. It asks one node, all nodes with a status for each, or the holder of a room. Only what
+// streams, such as files and the table, uses [Endpoint.Handle] and [Post] directly.
+//
 // # Authentication
 //
 // Both sides present the certificate that they use for links. The client accepts only the node that it asked for, and a handler learns the

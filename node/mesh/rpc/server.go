@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
@@ -18,7 +19,21 @@ const (
 	maxConns     = 4096
 )
 
-type peerKey struct{}
+type (
+	peerKey     struct{}
+	peerAddrKey struct{}
+)
+
+// WithPeer returns the context for the requests of an authenticated node.
+func WithPeer(ctx context.Context, name identity.Name, addr netip.Addr) context.Context {
+	return context.WithValue(context.WithValue(ctx, peerKey{}, name), peerAddrKey{}, addr)
+}
+
+// PeerAddr returns the source address of the request that a [Handler] serves.
+func PeerAddr(ctx context.Context) netip.Addr {
+	addr, _ := ctx.Value(peerAddrKey{}).(netip.Addr)
+	return addr
+}
 
 // Peer returns the verified name of the node that sent a request.
 func Peer(r *http.Request) identity.Name {
@@ -41,7 +56,8 @@ func (e *Endpoint) newServer() *http.Server {
 		IdleTimeout:       idleTimeout + readStall, // the client closes first
 		ErrorLog:          slog.NewLogLogger(e.cfg.Log.Handler(), slog.LevelError),
 		ConnContext: func(_ context.Context, c net.Conn) context.Context {
-			return context.WithValue(e.ctx, peerKey{}, peerOf(c))
+			remote, _ := netip.ParseAddrPort(c.RemoteAddr().String())
+			return WithPeer(e.ctx, peerOf(c), remote.Addr().Unmap().WithZone(""))
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
 			if state == http.StateClosed || state == http.StateHijacked {

@@ -8,8 +8,7 @@
 //	{"board": {"seen": {NAME: VERSION, ...}, "notes": {NAME: ENTRY, ...}}}
 //
 // "seen" lists the versions that the sender has, and "notes" holds the entries that the peer lacks, as far as the
-// sender knows. The exchange repeats until neither side lacks anything. A node of a release without the store responds
-// with something else, and is treated as having no entries.
+// sender knows. The exchange repeats until neither side lacks anything.
 //
 // A node that has written an entry pushes it to all peers at once ([Store.Broadcast]). In addition, every node syncs
 // with one peer every ten seconds, and more often until it has heard from a few. So a new node has all entries within
@@ -30,6 +29,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/lww"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
 const (
@@ -52,10 +53,8 @@ type Folder interface {
 
 // Cluster gives access to the peers.
 type Cluster interface {
-	// Others returns the live nodes other than this one.
-	Others() []identity.Name
-	// Ask sends a request to a peer ([Store.Handle]) and returns its response.
-	Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error)
+	rpc.Doer
+	Peers() []member.Member
 }
 
 // Config connects a store to its node.
@@ -172,17 +171,21 @@ type message struct {
 	Entries  lww.Map                `json:"notes,omitempty"`
 }
 
-// Handle responds to a peer's request. It returns false if the request is not for this package.
-func (s *Store) Handle(request []byte) ([]byte, bool) {
-	var f frame
-	if err := json.Unmarshal(request, &f); err != nil || f.Message == nil {
-		return nil, false
+func (s *Store) route() rpc.Route[frame, frame] {
+	return rpc.Route[frame, frame]{Path: "/v1/notes", Peers: s.cfg.Cluster, Handler: s.respond}
+}
+
+// Serve answers the requests of peers.
+func (s *Store) Serve(mux rpc.Mux) { s.route().Serve(mux) }
+
+func (s *Store) respond(_ context.Context, _ identity.Name, f frame) (frame, error) {
+	if f.Message == nil {
+		return frame{}, rpc.ErrNotServed
 	}
 	s.merge(f.Message.Entries)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	response, err := json.Marshal(frame{&message{Versions: s.entries.Versions(), Entries: s.entries.NewerThan(f.Message.Versions)}})
-	return response, err == nil
+	return frame{&message{Versions: s.entries.Versions(), Entries: s.entries.NewerThan(f.Message.Versions)}}, nil
 }
 
 func (s *Store) merge(entries lww.Map) {
@@ -194,46 +197,31 @@ func (s *Store) merge(entries lww.Map) {
 	}
 }
 
-var errLegacyPeer = errors.New("the peer's release has no replicated store")
-
-// SyncWith exchanges entries with a peer until both have the same.
-func (s *Store) SyncWith(ctx context.Context, node identity.Name) error {
-	return s.SyncBy(ctx, node, s.cfg.Cluster.Ask)
-}
-
-// SyncBy is SyncWith for a peer that need not be a member.
-func (s *Store) SyncBy(ctx context.Context, node identity.Name, ask func(context.Context, identity.Name, []byte) ([]byte, error)) error {
+// SyncWith exchanges entries with a peer, which need not be a member, until both have the same.
+func (s *Store) SyncWith(ctx context.Context, peer member.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for range maxRounds {
 		s.mu.Lock()
 		ours := message{Versions: s.entries.Versions()}
-		if seen, known := s.peerVersions[node]; known {
+		if seen, known := s.peerVersions[peer.Name]; known {
 			ours.Entries = s.entries.NewerThan(seen)
 		}
 		s.mu.Unlock()
-		request, err := json.Marshal(frame{&ours})
+		f, err := s.route().Ask(ctx, peer, frame{&ours})
 		if err != nil {
 			return err
 		}
-		response, err := ask(ctx, node, request)
-		if err != nil {
-			return err
-		}
-		var f frame
-		legacy := json.Unmarshal(response, &f) != nil || f.Message == nil
-		if legacy {
-			f.Message = &message{}
+		if f.Message == nil {
+			return fmt.Errorf("node %s has sent no entries", peer.Name)
 		}
 		s.merge(f.Message.Entries)
 		s.mu.Lock()
-		s.peerVersions[node], s.synced = f.Message.Versions, true
+		s.peerVersions[peer.Name] = f.Message.Versions
+		s.synced = true
 		remaining := len(s.entries.NewerThan(f.Message.Versions)) + len(f.Message.Entries)
 		s.mu.Unlock()
-		switch {
-		case legacy:
-			return errLegacyPeer
-		case remaining == 0:
+		if remaining == 0 {
 			return nil
 		}
 	}
@@ -245,13 +233,13 @@ func (s *Store) Broadcast(ctx context.Context) (missed []identity.Name) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	slots := make(chan struct{}, maxParallel)
-	for _, node := range s.cfg.Cluster.Others() {
+	for _, node := range s.livePeers() {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
 			if err := s.SyncWith(ctx, node); err != nil {
 				mu.Lock()
-				missed = append(missed, node)
+				missed = append(missed, node.Name)
 				mu.Unlock()
 			}
 		})
@@ -272,12 +260,12 @@ func (s *Store) Run(ctx context.Context) {
 		case now := <-ticker.C:
 			s.retrySave()
 			node, initial := s.nextPeer()
-			if node == "" || !initial && now.Sub(last) < syncInterval {
+			if node.Name == "" || !initial && now.Sub(last) < syncInterval {
 				continue
 			}
 			last = now
 			if err := s.SyncWith(ctx, node); err != nil {
-				s.cfg.Log.Debug("cannot sync the replicated store with a peer", "peer", string(node), "error", err)
+				s.cfg.Log.Debug("cannot sync the replicated store with a peer", "peer", string(node.Name), "error", err)
 			}
 		}
 	}
@@ -285,21 +273,28 @@ func (s *Store) Run(ctx context.Context) {
 
 // nextPeer returns the peer to sync with, and whether the sync is an initial one that must not wait. It also forgets
 // peers that are gone.
-func (s *Store) nextPeer() (identity.Name, bool) {
-	others := s.cfg.Cluster.Others()
+func (s *Store) nextPeer() (member.Member, bool) {
+	others := s.livePeers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for node := range s.peerVersions {
-		if !slices.Contains(others, node) {
+		if !slices.ContainsFunc(others, func(m member.Member) bool { return m.Name == node }) {
 			delete(s.peerVersions, node)
 		}
 	}
 	if len(others) == 0 {
-		return "", false
+		return member.Member{}, false
 	}
-	unsynced := slices.DeleteFunc(slices.Clone(others), func(node identity.Name) bool { _, known := s.peerVersions[node]; return known })
+	unsynced := slices.DeleteFunc(slices.Clone(others), func(m member.Member) bool {
+		_, known := s.peerVersions[m.Name]
+		return known
+	})
 	if len(s.peerVersions) < initialSyncPeers && len(unsynced) > 0 {
 		return unsynced[rand.IntN(len(unsynced))], true
 	}
 	return others[rand.IntN(len(others))], false
+}
+
+func (s *Store) livePeers() []member.Member {
+	return slices.DeleteFunc(s.cfg.Cluster.Peers(), func(m member.Member) bool { return m.State != member.Alive })
 }

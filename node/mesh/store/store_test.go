@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +16,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 // memory is an in-memory data folder.
@@ -38,36 +42,39 @@ func (m *memory) Write(name string, contents []byte) error {
 	return nil
 }
 
-// cluster delivers requests between stores after a delay. A nil store is a node of a release without one.
+// cluster delivers requests between stores after a delay.
 type cluster struct {
 	mu       sync.Mutex
 	nodes    map[identity.Name]*Store
 	requests atomic.Int32
 }
 
-type member struct {
+type view struct {
 	*cluster
 	self identity.Name
 }
 
-func (s member) Others() (all []identity.Name) {
+func (s view) Peers() (all []member.Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name := range s.nodes {
+	for _, name := range slices.Sorted(maps.Keys(s.nodes)) {
 		if name != s.self {
-			all = append(all, name)
+			all = append(all, member.Member{Name: name})
 		}
 	}
-	slices.Sort(all)
 	return all
 }
 
-func (s member) Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error) {
+func (s view) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(s.respond).Do(peer, req)
+}
+
+func (s view) respond(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
 	if len(request) > 15<<10 {
 		return nil, errors.New("too large")
 	}
 	s.mu.Lock()
-	other, ok := s.nodes[node]
+	other, ok := s.nodes[peer.Name]
 	s.requests.Add(1)
 	s.mu.Unlock()
 	select {
@@ -75,19 +82,16 @@ func (s member) Ask(ctx context.Context, node identity.Name, request []byte) ([]
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	switch {
-	case !ok:
+	if !ok {
 		return nil, errors.New("gone")
-	case other == nil:
-		return []byte(`{"results":[]}`), nil
 	}
-	answer, _ := other.Handle(request)
+	answer, _ := testrpc.Post(ctx, other.Serve, s.self, request)
 	return answer, nil
 }
 
 func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Store {
 	t.Helper()
-	k, err := Open(Config{Self: name, Folder: folder, Cluster: member{c, name}, OnChange: func() {}, Log: slog.New(slog.DiscardHandler)})
+	k, err := Open(Config{Self: name, Folder: folder, Cluster: view{c, name}, OnChange: func() {}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +103,7 @@ func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Store 
 
 func TestEntriesReachAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{nodes: map[identity.Name]*Store{"old": nil}}
+		c := &cluster{nodes: map[identity.Name]*Store{}}
 		ctx, cancel := context.WithCancel(t.Context())
 		folders := map[identity.Name]*memory{}
 		var running sync.WaitGroup
@@ -118,7 +122,7 @@ func TestEntriesReachAllNodes(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if missed := a.Broadcast(ctx); !slices.Equal(missed, []identity.Name{"old"}) {
+		if missed := a.Broadcast(ctx); len(missed) > 0 {
 			t.Errorf("missed %v", missed)
 		}
 		has := func(k *Store, name string) bool {
@@ -159,7 +163,7 @@ func TestBroadcastReportsUnreachablePeers(t *testing.T) {
 		c := &cluster{nodes: map[identity.Name]*Store{}}
 		a := c.open(t, "a", &memory{files: map[string][]byte{}})
 		b := c.open(t, "b", &memory{files: map[string][]byte{}})
-		a.cfg.Cluster = withDeadPeer{member{c, "a"}}
+		a.cfg.Cluster = withDeadPeer{view{c, "a"}}
 		if err := a.Write("x", 1); err != nil {
 			t.Fatal(err)
 		}
@@ -169,16 +173,18 @@ func TestBroadcastReportsUnreachablePeers(t *testing.T) {
 		if n := 0; !b.Read("x", &n) || n != 1 {
 			t.Error("the live peer lacks the entry")
 		}
-		if _, mine := a.Handle([]byte(`{"from":"b","probes":[]}`)); mine {
+		if _, mine := testrpc.Post(t.Context(), a.Serve, "b", []byte(`{"from":"b","probes":[]}`)); mine {
 			t.Error("the store handled another package's request")
 		}
 	})
 }
 
 // withDeadPeer adds a member that does not respond.
-type withDeadPeer struct{ member }
+type withDeadPeer struct{ view }
 
-func (d withDeadPeer) Others() []identity.Name { return append(d.member.Others(), "gone") }
+func (d withDeadPeer) Peers() []member.Member {
+	return append(d.view.Peers(), member.Member{Name: "gone"})
+}
 
 // fullDisk is a folder whose writes fail while it is full.
 type fullDisk struct {

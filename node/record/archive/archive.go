@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -14,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
@@ -87,9 +87,9 @@ type Guard interface {
 
 // Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Members() []member.Member
 	Policy() *binding.Policy
-	Stream(ctx context.Context, peer member.Member, request any) (io.ReadCloser, error)
 }
 
 // Archive is the recordings of the cluster as one node sees them. It is safe for concurrent use.

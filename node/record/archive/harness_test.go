@@ -181,7 +181,14 @@ func (n *node) Policy() (p *binding.Policy) {
 	return p
 }
 
-func (n *node) Stream(ctx context.Context, peer member.Member, request any) (io.ReadCloser, error) {
+func (n *node) Do(peer member.Member, r *http.Request) (*http.Response, error) {
+	var t task
+	_ = json.NewDecoder(r.Body).Decode(&t)
+	body, err := n.stream(r.Context(), peer, t)
+	return &http.Response{StatusCode: http.StatusOK, Body: body}, err
+}
+
+func (n *node) stream(ctx context.Context, peer member.Member, request task) (io.ReadCloser, error) {
 	var to *Archive
 	n.update(func() {
 		if p := n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.member.Name == peer.Name })]; p.answers {
@@ -192,13 +199,13 @@ func (n *node) Stream(ctx context.Context, peer member.Member, request any) (io.
 		sleep(ctx, 5*time.Second, nil)
 		return nil, os.ErrDeadlineExceeded
 	}
-	if request.(task).Op == opRead && n.cluster.failsReads.Load() {
+	if request.Op == opRead && n.cluster.failsReads.Load() {
 		return nil, io.ErrUnexpectedEOF
 	}
 	body, _ := json.Marshal(request)
 	w := httptest.NewRecorder()
 	sleep(ctx, 20*time.Millisecond, nil)
-	to.ServePeer(w, httptest.NewRequestWithContext(ctx, http.MethodPost, "/", bytes.NewReader(body)), n.cfg.Self)
+	to.servePeer(w, httptest.NewRequestWithContext(ctx, http.MethodPost, "/", bytes.NewReader(body)), n.cfg.Self)
 	sleep(ctx, 20*time.Millisecond, nil)
 	if w.Code != http.StatusOK {
 		return nil, errors.New(w.Body.String())

@@ -35,7 +35,7 @@ func openAlone(t *testing.T, store Location) (*Archive, <-chan Entry) {
 	a, err := Open(Config{
 		Settings: Settings{Store: store}, Spool: t.TempDir(),
 		Self: "aaaaaaaaaa", Keyring: identity.NewKeyring(identity.NewSecret()), Network: member.Sockets{}, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		Cluster:  view.NewView(view.Config{Name: "aaaaaaaaaa", Network: member.Sockets{}, Log: slog.Default(), Standalone: func() member.Meta { return member.Meta{} }}).Route(view.PathRecordings),
+		Cluster:  view.NewView(view.Config{Name: "aaaaaaaaaa", Network: member.Sockets{}, Log: slog.Default(), Standalone: func() member.Meta { return member.Meta{} }}),
 		OnStored: func(e Entry) { stored <- e },
 	})
 	if err != nil {

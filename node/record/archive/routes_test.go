@@ -187,7 +187,7 @@ func TestRegionBinding(t *testing.T) {
 			}
 		}
 		tag := strings.TrimSuffix(filepath.Base(files(t, ".webm", a.cfg.Store.Folder)[0]), ".webm")
-		if _, err := outside.Stream(t.Context(), outside.Members()[0], task{Op: opRead, ID: testID, Tag: tag, Kind: ".webm"}); err == nil {
+		if _, err := outside.stream(t.Context(), outside.Members()[0], task{Op: opRead, ID: testID, Tag: tag, Kind: ".webm"}); err == nil {
 			t.Error("a node outside reads the video")
 		}
 

@@ -107,9 +107,15 @@ func (n *solo) Members() (members []member.Member) {
 	return members
 }
 
-func (n *solo) Stream(ctx context.Context, _ member.Member, request any) (io.ReadCloser, error) {
+func (n *solo) Do(peer member.Member, r *http.Request) (*http.Response, error) {
+	var t task
+	_ = json.NewDecoder(r.Body).Decode(&t)
+	body, err := n.stream(r.Context(), peer, t)
+	return &http.Response{StatusCode: http.StatusOK, Body: body}, err
+}
+
+func (n *solo) stream(ctx context.Context, _ member.Member, t task) (io.ReadCloser, error) {
 	var r reply
-	t := request.(task)
 	n.update(func() { r, n.last, n.asked[t.Op] = n.replies[t.Op], t, append(n.asked[t.Op], time.Now()) })
 	body, _ := json.Marshal(r)
 	switch {

@@ -2,7 +2,6 @@ package archive
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"maps"
 	"net/netip"
@@ -13,16 +12,16 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 )
 
 const (
 	roundTripAllowance = time.Second
-	maxListingBytes    = 128 << 20 // from one peer, which is 300,000 recordings
 
 	// failed is the status of a live node that did not answer in full.
-	failed = "failed"
+	failed = rpc.StatusFailed
 )
 
 // Absentee is a node that may have more than the answer says.
@@ -171,23 +170,13 @@ func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {
 	return r
 }
 
-func (a *Archive) fetchReply(ctx context.Context, m member.Member, t task) (r reply, err error) {
+func (a *Archive) fetchReply(ctx context.Context, m member.Member, t task) (reply, error) {
 	allowance := roundTripAllowance
 	if t.Op == opList {
 		allowance = listTimeout / 2
 	}
-	ctx, cancel := context.WithTimeout(ctx, t.timeout()+allowance)
-	defer cancel()
-	body, err := a.cfg.Cluster.Stream(ctx, m, t)
-	if err != nil {
-		return r, err
-	}
-	defer func() { _ = body.Close() }()
-	encoded, err := io.ReadAll(io.LimitReader(body, maxListingBytes))
-	if err == nil {
-		err = json.Unmarshal(encoded, &r)
-	}
-	return r, err
+	route := rpc.Route[task, reply]{Path: routePath, Timeout: t.timeout() + allowance, Peers: a.cfg.Cluster}
+	return route.Ask(ctx, m, t)
 }
 
 func ipOrigin(scheme string, m member.Member, port uint16) string {
@@ -220,7 +209,8 @@ func (a *Archive) open(ctx context.Context, copies []reconcile.Copy, r catalog.R
 	}
 	for _, m := range a.membersNamed(holders...) {
 		if err != nil && !m.Self && m.State == member.Alive {
-			content, err = a.cfg.Cluster.Stream(ctx, m, task{Op: opRead, ID: r.ID, Tag: r.Tag, Kind: kind, Offset: offset})
+			read := task{Op: opRead, ID: r.ID, Tag: r.Tag, Kind: kind, Offset: offset}
+			content, err = rpc.Post(ctx, a.cfg.Cluster, m, routePath, read)
 		}
 	}
 	return content, err

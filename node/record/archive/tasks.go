@@ -85,8 +85,15 @@ type reply struct {
 	unanswered bool // the asker has made up Failure
 }
 
-// ServePeer answers the task of a peer.
-func (a *Archive) ServePeer(w http.ResponseWriter, r *http.Request, from identity.Name) {
+const routePath = "/v1/recordings"
+
+// Serve answers the tasks of peers. It uses no [rpc.Route], because the response to opRead is a file.
+func (a *Archive) Serve(mux rpc.Mux) {
+	serve := func(w http.ResponseWriter, r *http.Request) { a.servePeer(w, r, rpc.Peer(r)) }
+	mux.Handle("POST "+routePath, http.HandlerFunc(serve))
+}
+
+func (a *Archive) servePeer(w http.ResponseWriter, r *http.Request, from identity.Name) {
 	var t task
 	if !rpc.Read(w, r, &t) {
 		return

@@ -25,7 +25,7 @@ import (
 func (n *solo) handlePeer(ctx context.Context, request any) *httptest.ResponseRecorder {
 	body, _ := json.Marshal(request)
 	w := httptest.NewRecorder()
-	n.ServePeer(w, httptest.NewRequestWithContext(ctx, http.MethodPost, "/", bytes.NewReader(body)), peerName)
+	n.servePeer(w, httptest.NewRequestWithContext(ctx, http.MethodPost, "/", bytes.NewReader(body)), peerName)
 	return w
 }
 

@@ -2,21 +2,19 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
-// ClaimsPath is the RPC route of [Claims].
-const ClaimsPath = "/v1/name-claims"
-
-// Cluster is this node's view of the cluster, with the route [ClaimsPath].
+// Cluster is this node's view of the cluster.
 type Cluster interface {
+	rpc.Doer
 	Alive() []member.Member
 	Policy() *binding.Policy
-	Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error)
 }
 
 // Claims implements [Config].CheckClaim for every name. A node may not open a room that is bound to other regions, so it asks one there.
@@ -49,11 +47,10 @@ func (c Claims) Check(ctx context.Context, name, ticket string) (string, error) 
 			inside = append(inside, m)
 		}
 	}
-	request, _ := json.Marshal(claimRequest{name, ticket}) // cannot fail: only strings
 	for _, m := range inside {
-		var response claimResponse
-		switch text, err := c.Cluster.Ask(ctx, m, request); {
-		case err != nil || json.Unmarshal(text, &response) != nil:
+		response, err := c.route().Ask(ctx, m, claimRequest{name, ticket})
+		switch {
+		case err != nil:
 		case response.InUse:
 			return "", ErrInUse
 		case response.Granted:
@@ -63,15 +60,19 @@ func (c Claims) Check(ctx context.Context, name, ticket string) (string, error) 
 	return "", Unavailable.Errorf("no server in the regions that this name is bound to answers")
 }
 
-// Handle answers a peer's request.
-func (c Claims) Handle(ctx context.Context, text []byte) ([]byte, bool) {
-	var request claimRequest
-	if json.Unmarshal(text, &request) != nil || request.Name == "" {
-		return nil, false
+func (c Claims) route() rpc.Route[claimRequest, claimResponse] {
+	return rpc.Route[claimRequest, claimResponse]{Path: "/v1/name-claims", Peers: c.Cluster, Handler: c.respond}
+}
+
+// Serve answers the requests of peers.
+func (c Claims) Serve(mux rpc.Mux) { c.route().Serve(mux) }
+
+func (c Claims) respond(ctx context.Context, _ identity.Name, request claimRequest) (claimResponse, error) {
+	if request.Name == "" {
+		return claimResponse{}, rpc.ErrNotServed
 	}
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
 	meeting, err := c.Local(ctx, request.Name, request.Ticket)
-	response, err := json.Marshal(claimResponse{Granted: err == nil, InUse: errors.Is(err, ErrInUse), Meeting: meeting})
-	return response, err == nil
+	return claimResponse{Granted: err == nil, InUse: errors.Is(err, ErrInUse), Meeting: meeting}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
 
 // boundCluster binds the name "board" to the region of all its peers but "outside". A peer's name says how it behaves.
@@ -40,12 +42,16 @@ func (c *boundCluster) Policy() *binding.Policy {
 	return bindings.Policy()
 }
 
-func (c *boundCluster) Ask(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
+func (c *boundCluster) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+	return testrpc.Peers(c.respond).Do(peer, req)
+}
+
+func (c *boundCluster) respond(ctx context.Context, peer member.Member, request []byte) ([]byte, error) {
 	c.asked = append(c.asked, peer.Name)
 	if peer.Name == "garbled" {
 		return []byte(`{"granted":true,"meeting":1}`), nil
 	}
-	response, ok := Claims{Local: claimAt(peer.Name)}.Handle(ctx, request)
+	response, ok := testrpc.Post(ctx, Claims{Local: claimAt(peer.Name)}.Serve, "a", request)
 	if !ok || peer.Name == "reset" {
 		return response, io.ErrUnexpectedEOF
 	}
@@ -85,7 +91,7 @@ func TestBoundNameIsClaimedInItsRegion(t *testing.T) {
 
 func TestMalformedClaimIsRefused(t *testing.T) {
 	for _, request := range []string{`{}`, `{"name":"a","ticket":1}`} {
-		_, ok := Claims{Local: claimAt("self")}.Handle(t.Context(), []byte(request))
+		_, ok := testrpc.Post(t.Context(), Claims{Local: claimAt("self")}.Serve, "a", []byte(request))
 		equal(t, request, ok, false)
 	}
 }
