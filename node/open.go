@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/node/address"
@@ -178,12 +179,19 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 	if !n.cfg.Mesh.Off {
 		seeds := n.cluster.Seeds()
 		seeds.Folder = n.folder
+		if len(n.cfg.Join) > 0 { // the node would serve apart from the cluster that it was told to join
+			seeds.Oldest = wire.OldestVersion
+			seeds.Newest = wire.Version
+		}
 		cfg.QueryCluster, learned.KnowsMembers = seeds.Query, seeds.KnowsMembers()
 		if !n.cfg.Given("domain") && len(n.cfg.Join) > 0 {
 			cfg.QueryCluster = seeds.QueryWithRetry
 		}
 	}
 	result := n.addresses.Bootstrap(context.Background(), cfg)
+	if result.Refusal != nil {
+		return true, flagError("--join", result.Refusal)
+	}
 	learned.Answer = result.Answer
 	n.cfg, err = n.settings.Start(context.Background(), learned)
 	if err == nil && n.settings.Ready() == nil {

@@ -52,6 +52,9 @@
 // A node that is not yet a known member may connect. Up to 64 such connections wait for 10 s for their node to become a
 // member.
 //
+// A node that is too old ([Endpoint.SetRefused]) gets no heartbeats. If it has the lower name, its connections are
+// closed with the reason. Otherwise it is sent a Hello once a minute, which it rejects. Either way it logs why.
+//
 // Dialling starts immediately and is retried with exponential back-off and jitter, doubling from 100 ms to 2 s. The
 // dialler first tries the source address of the peer's heartbeats, then its other addresses in turn. The back-off is
 // reset when the peer comes alive. At most four peers whose heartbeats arrive are dialled at a time, plus four whose

@@ -92,9 +92,10 @@ type Endpoint struct {
 
 	mu           sync.Mutex // guards writes to peers, and the fields below
 	closed       bool
-	changed      chan struct{} // closed when a peer or a link is added
+	changed      chan struct{} // closed when a peer, a link or a refusal is added
 	unknownConns int
 	leaving      map[identity.Name]*control // links of former members
+	refused      map[Refusal]context.CancelFunc
 }
 
 // server is QUIC on one packet connection.
@@ -112,6 +113,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 	e := &Endpoint{
 		cfg: cfg, self: self, log: cfg.Log,
 		changed: make(chan struct{}), start: time.Now(), leaving: make(map[identity.Name]*control),
+		refused: make(map[Refusal]context.CancelFunc),
 	}
 	e.errorLog.log = cfg.Log
 	e.dialSlots = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
@@ -302,9 +304,13 @@ func (e *Endpoint) awaitMember(conn *quic.Conn, name identity.Name) (*peer, erro
 		e.mu.Lock()
 		changed := e.changed
 		p := e.peer(name)
+		refusal := e.refusalOf(name)
 		e.mu.Unlock()
 		if p != nil {
 			return p, nil
+		}
+		if refusal != nil {
+			return nil, refusal
 		}
 		select {
 		case <-changed:

@@ -322,3 +322,21 @@ func TestNoSessionResumption(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusedNodeLogsTheReason(t *testing.T) {
+	for which, want := range []string{"it is too old", "no common version"} { // the first node dials
+		simulate(t, 2, func(t *testing.T, r *rig) {
+			old, now := r.nodes[which], r.nodes[1-which]
+			old.stop()
+			old.oldest = 1
+			old.newest = wire.OldestVersion - 1
+			old.start()
+			old.e.SetPeers([]Peer{{Name: now.name(), Addrs: []netip.AddrPort{now.addr}, Link: true}})
+			now.e.SetRefused([]Refusal{{Name: old.name(), Addr: old.addr, Reason: "it is too old"}})
+			within(t, 2*time.Second, want, func() bool { return strings.Contains(old.logged(), want) })
+			if got := old.report(now); got.Alive || got.Control {
+				t.Errorf("%+v", got)
+			}
+		})
+	}
+}

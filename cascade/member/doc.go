@@ -103,6 +103,11 @@
 // A seed is an IP address or a host name, with or without a port. A name without a port is looked up as an SRV record
 // (_atoll._udp.<name>) and, if there is none, as an address with port 7946.
 //
+// # Refused nodes
+//
+// A node whose protocol versions do not overlap with this one's is no member. It stays in gossip, so that an upgrade is
+// noticed at once. While it runs, [List.Refused] lists it, and an error once a minute says which node to upgrade.
+//
 // # Leaving and failure detection
 //
 // A leaving node signs metadata with the leaving flag and sends it directly to every member, twice, as a user message.

@@ -114,7 +114,9 @@ func Start(cfg Config) (*List, error) {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())
 	}
 	l.table.reannounce = l.reannounce
-	server := &rpcServer{self: l.self, domain: cfg.Domain, acceptTLS: cfg.AcceptTLS}
+	server := &rpcServer{
+		self: l.self, domain: cfg.Domain, oldest: cfg.Self.Oldest, newest: cfg.Self.Newest, acceptTLS: cfg.AcceptTLS,
+	}
 	l.transport.server.Store(server)
 	l.known = loadKnownMembers(cfg.Folder, l.log)
 	l.expectsPeers = len(seeds) > 0 || len(l.known.addrs()) > 0

@@ -36,10 +36,12 @@ type Query struct {
 type Response struct {
 	Version    int           `json:"version"`
 	From       identity.Name `json:"from"`
-	Domain     string        `json:"domain"`        // of the cluster
-	ClientAddr netip.Addr    `json:"you"`           // source address of the query
-	Clock      int64         `json:"clock"`         // response time, Unix milliseconds
-	RPC        bool          `json:"rpc,omitempty"` // as in Meta
+	Domain     string        `json:"domain"`           // of the cluster
+	ClientAddr netip.Addr    `json:"you"`              // source address of the query
+	Clock      int64         `json:"clock"`            // response time, Unix milliseconds
+	RPC        bool          `json:"rpc,omitempty"`    // as in Meta
+	Oldest     uint16        `json:"oldest,omitempty"` // likewise
+	Newest     uint16        `json:"newest,omitempty"`
 
 	// Addr is the responder's address.
 	Addr netip.AddrPort `json:"-"`
@@ -152,10 +154,11 @@ func SendQuery(ctx context.Context, network Network, secret identity.Secret, add
 
 // rpcServer answers queries and passes on TLS connections.
 type rpcServer struct {
-	self      identity.Name
-	domain    string
-	acceptTLS func(net.Conn) error
-	active    atomic.Int32
+	self           identity.Name
+	domain         string
+	oldest, newest uint16
+	acceptTLS      func(net.Conn) error
+	active         atomic.Int32
 }
 
 // serve answers one query, whose label has already been read.
@@ -179,6 +182,8 @@ func (d *rpcServer) serve(ctx context.Context, conn net.Conn, e queryCipher) err
 		return fmt.Errorf("read a query: %w", err)
 	}
 	a := Response{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, ClientAddr: from.Addr().Unmap().WithZone("")}
+	a.Oldest = d.oldest
+	a.Newest = d.newest
 	a.Clock = time.Now().UnixMilli()
 	_, err = e.write(conn, nil, a, append(append([]byte{}, responseAAD...), nonce...))
 	return err

@@ -22,6 +22,8 @@ type SeedClient struct {
 	Resolver Resolver // nil: the system resolver
 	Folder   Folder   // nil: no stored members
 	Log      *slog.Logger
+	// Oldest and Newest, if set, make Query treat a response without a common protocol version as a [Refusal].
+	Oldest, Newest uint16
 }
 
 // ErrNoSeeds is returned when there are neither seeds nor stored members.
@@ -52,6 +54,9 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 		for _, addr := range addrs {
 			wg.Go(func() {
 				a, err := SendQuery(ctx, s.Network, s.Keyring.Primary(), addr, Query{From: s.Name})
+				if err == nil {
+					err = s.checkVersion(a)
+				}
 				if err == nil && a.From != s.Name {
 					select {
 					case responses <- a:
@@ -85,13 +90,32 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	return Response{}, errors.Join(errs...)
 }
 
+// impliedVersion is the protocol version of a response that has RPC but names no versions.
+const impliedVersion = 18
+
+func (s SeedClient) checkVersion(a Response) error {
+	if s.Newest == 0 {
+		return nil
+	}
+	peer := Member{Name: a.From, Addr: a.Addr, Meta: Meta{Oldest: a.Oldest, Newest: a.Newest}}
+	if a.Newest == 0 && a.RPC {
+		peer.Newest = impliedVersion
+	}
+	own := Meta{Oldest: s.Oldest, Newest: s.Newest}
+	if r, refused := own.refusal(peer); refused {
+		return r
+	}
+	return nil
+}
+
 const queryRetryInterval = 300 * time.Millisecond
 
 // QueryWithRetry repeats Query until a node responds, there are no seeds, or the context ends.
 func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
 	for {
 		a, err := s.Query(ctx)
-		if err == nil || errors.Is(err, ErrNoSeeds) {
+		_, refused := errors.AsType[Refusal](err)
+		if err == nil || refused || errors.Is(err, ErrNoSeeds) {
 			return a, err
 		}
 		timer := time.NewTimer(queryRetryInterval)

@@ -35,7 +35,7 @@ func (m *Mesh) memberConfig(cfg Config) member.Config {
 		Advertise: advertise,
 		Network:   cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
 		Key: cfg.Key, Keyring: cfg.Keyring, Self: meta, Join: cfg.Join, Resolver: cfg.Resolver, Folder: cfg.Folder,
-		Log: cfg.Log, Changed: m.onMembers, Domain: cfg.Domain, AcceptTLS: cfg.AcceptRPC,
+		Log: cfg.Log, Changed: m.onMembers, Refused: m.onRefused, Domain: cfg.Domain, AcceptTLS: cfg.AcceptRPC,
 	}
 }
 
@@ -157,7 +157,11 @@ func (m *Mesh) propagate(now time.Time) {
 	}
 	if m.reachStale {
 		m.reachStale = false
-		reach, before := m.table.Reachable(now), m.detours
+		reach := m.table.Reachable(now)
+		if len(m.refused) > 0 {
+			reach = slices.DeleteFunc(slices.Clone(reach), m.isRefused)
+		}
+		before := m.detours
 		m.detours = slices.ContainsFunc(reach, func(n identity.Name) bool { return !m.table.Up(n) })
 		if !m.detours && !before && slices.Equal(reach, m.reach) {
 			return // the same nodes are reachable, all of them directly

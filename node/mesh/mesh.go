@@ -157,7 +157,8 @@ type Mesh struct {
 	joinDeadline      time.Time
 	discoveryDeadline time.Time // see discoveryTimeout
 
-	gossiped       []member.Member             // including those that left or have a login mismatch
+	gossiped       []member.Member // including those that left or have a login mismatch
+	refused        []identity.Name
 	loginDeadlines map[identity.Name]time.Time // see loginGrace
 
 	stop chan struct{}

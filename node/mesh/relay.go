@@ -25,7 +25,7 @@ type relayPosition struct{ started, counter uint64 }
 
 // send sends a frame directly if the peer is linked and alive, and otherwise through a relay.
 func (m *Mesh) send(to identity.Name, f wire.Frame) bool {
-	if !m.permits(to, f) {
+	if !m.permits(to, f) || m.isRefused(to) {
 		return false
 	}
 	lane := wire.Lane(f)

@@ -23,9 +23,6 @@ func (m *Mesh) Members() []member.Member {
 	return all
 }
 
-// Refused returns the running nodes that have no protocol version in common with this one, sorted by name.
-func (m *Mesh) Refused() []member.Refusal { return m.list.Refused() }
-
 // DuplicateAddr returns the address of another node that uses this node's key, or the zero address.
 func (m *Mesh) DuplicateAddr() netip.AddrPort { return m.list.DuplicateAddr() }
 

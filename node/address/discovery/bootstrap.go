@@ -34,6 +34,7 @@ type BootstrapConfig struct {
 type BootstrapResult struct {
 	Answer   member.Response // zero if no peer answered
 	HasPeers bool            // the node knows of a peer, even if none answered
+	Refusal  error           // set if only nodes without a common protocol version answered
 }
 
 // Bootstrap asks the cluster for what a node cannot know by itself: the domain, and the address at which peers see it. The node starts even if no
@@ -46,6 +47,9 @@ func (a *Addresses) Bootstrap(ctx context.Context, cfg BootstrapConfig) Bootstra
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	answer, err := cfg.QueryCluster(ctx)
+	if refusal, ok := errors.AsType[member.Refusal](err); ok {
+		return BootstrapResult{HasPeers: true, Refusal: refusal}
+	}
 	switch {
 	case errors.Is(err, member.ErrNoSeeds):
 		a.adoptDomainAddress(ctx, cfg)
