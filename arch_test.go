@@ -22,20 +22,20 @@ const module = "github.com/atoll-mesh/atoll/"
 
 // layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
 var layers = [][]string{
-	{"meter", "prefetch"},                    // metrics; the processor's cache
-	{"data", "policy", "edge", "sfu"},        // the disk, the operator's rules, and packets
-	{"audit"},                                // who did what
-	{"config", "part", "pressure"},           // settings; overload; what the parts of a conference have in common
-	{"address", "calls", "cert", "media"},    // how clients find and trust a node; past calls; the stage and the mix
-	{"caption", "mesh", "turnserver", "web"}, // speech as text; the ports for nodes and clients
-	{"dns", "homing", "login", "record"},     // services of the whole cluster
-	{"registry", "webhook"},                  // stored rooms; reports of meetings and recordings
-	{"conference"},                           // meetings
-	{"gateway", "handover"},                  // other ways into a meeting
-	{"doctor"},                               // reads all of the above
-	{"feature"},                              // what a feature gets and gives
-	{"admin"},                                // shows it to the operator
-	{"."},                                    // package node wires everything
+	{"meter", "prefetch"},                              // metrics; the processor's cache
+	{"data", "policy", "edge", "sfu"},                  // the disk, the operator's rules, and packets
+	{"audit"},                                          // who did what
+	{"config", "part", "pressure"},                     // settings; overload; what the parts of a conference have in common
+	{"address", "calls", "cert", "media"},              // how clients find and trust a node; past calls; the stage and the mix
+	{"caption", "mesh", "turnserver", "web"},           // speech as text; the ports for nodes and clients
+	{"whiteboard", "dns", "homing", "login", "record"}, // services of the whole cluster
+	{"registry", "webhook"},                            // stored rooms; reports of meetings and recordings
+	{"conference"},                                     // meetings
+	{"gateway", "handover"},                            // other ways into a meeting
+	{"doctor"},                                         // reads all of the above
+	{"feature"},                                        // what a feature gets and gives
+	{"admin"},                                          // shows it to the operator
+	{"."},                                              // package node wires everything
 	{"cmd", "systest"},
 }
 
@@ -119,6 +119,9 @@ var engines = map[string]string{
 	"node/caption/segment": "where speech is cut follows from the samples alone",
 	"node/caption/queue":   "what is posted when is tested with the time as an argument",
 	"node/caption":         "a caption is a value, and its feed runs on the loop of its conference",
+
+	"node/whiteboard":        "it runs on the loop of its conference",
+	"node/media/interpreter": "it runs on the loop of its conference",
 
 	"node/calls/verdict": "a recorded summary gives the same verdict again",
 	"node/calls/summary": "hours of a call are summed up with the time as an argument",

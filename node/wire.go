@@ -86,6 +86,9 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	rooms.Observe, rooms.OnRecording = n.webhooks.Observe, n.owners.Note
 	rooms.OnSummary = n.keepCall
 	n.rooms = conference.NewRooms(rooms)
+	for _, f := range n.features.All {
+		n.rooms.AddParts(f.Parts...)
+	}
 	_ = n.applyRegions(&n.cfg) // it never fails
 	n.keyring.Watch(n.rooms.RenewTickets)
 

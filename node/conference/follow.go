@@ -198,8 +198,9 @@ func (c *Conference) inherit(now time.Time) {
 	}
 	holders := copied.Holders()
 	copied.Bequeath(now, &c.Room)
-	c.drawings.follow(now)
-	c.drawings.strokes.Merge(copied.Strokes())
+	for heir := range part.All[replication.Heir](&c.Room) {
+		heir.Inherit(now, copied)
+	}
 	c.opening.presume(now, slices.DeleteFunc(holders, func(n identity.Name) bool { return c.opening.skipped[n] || !c.Peers.IsReachable(n) }))
 	c.holdersChanged(now, c.opening.listed)
 	c.connectivity.reachableChanged(now)

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 // meshRoom is a conference as the mesh calls it. Every call becomes an event.
@@ -45,7 +46,9 @@ func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
 	nodes = c.opening.withPresumed(nodes)
 	c.Peers.Holders = nodes
 	c.history.Request(now)
-	c.drawings.strokes.CompareNow(now)
+	for o := range part.All[part.PeerObserver](&c.Room) {
+		o.HoldersChanged(now)
+	}
 	c.connectivity.holdersChanged()
 	c.lobby.Republish()
 	c.ApplyReplica(now, c.Replica.SetPeers(now, nodes))
@@ -114,10 +117,6 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		c.confirmations.HandleStored(f.Stored)
 	case wire.HistoryReply:
 		return c.history.HandleReply(now, from, f)
-	case wire.Drawing:
-		c.drawings.handleFrame(now, from, f)
-	case wire.DrawingSums:
-		c.drawings.strokes.HandleSums(now, from, f)
 	case wire.Speaking:
 		c.speakers.HandleSpeaking(now, from, f)
 	case wire.DominantSpeaker:
@@ -175,7 +174,9 @@ func (c *Conference) handleReplica(now time.Time, from identity.Name, m room.Mes
 	if d, ok := m.(room.Digest); ok && d.Yours.Incarnation != c.Replica.Version().Incarnation {
 		// One of the two nodes has reopened the room.
 		c.connectivity.announce(from)
-		c.drawings.strokes.Welcome(now, from)
+		for o := range part.All[part.PeerObserver](&c.Room) {
+			o.PeerOpened(now, from)
+		}
 		c.lobby.Republish()
 		c.remotes.sendTombstones(from, revivedTombstones(now, c.Replica)...)
 	}

@@ -75,8 +75,6 @@ type participant struct {
 	webSocketDeadline time.Time // when the session's first WebSocket must have opened
 	webSocketFailed   bool      // it has missed that deadline
 
-	drawer drawer
-
 	// Connectivity and media health.
 	lastReceived time.Time // as of the last connectivity check
 	waitingSince time.Time // since when it should have media and has none

@@ -49,7 +49,6 @@ type parts struct {
 	state         *roomState
 	history       *replication.History
 	speakingTimes *replication.SpeakingTimes
-	drawings      *drawings
 
 	// Who is here.
 	access    *access
@@ -73,7 +72,6 @@ type parts struct {
 	// Media.
 	sources      *localSources
 	forwarding   *forwarding
-	interpreters *interpreters
 	jingle       *jingle
 	topology     *topology
 	channels     *channels
@@ -128,7 +126,6 @@ func (c *Conference) buildParts() {
 	c.state = &roomState{core: k, registration: c.registration}
 	c.history = replication.NewHistory(time.Now(), &c.Room)
 	c.speakingTimes = &replication.SpeakingTimes{Room: &c.Room, Main: &c.main.Room}
-	c.drawings = &drawings{core: k, strokes: replication.NewStrokes(c.JID, c.Peers.Links)}
 
 	c.access = &access{core: k, stored: c.stored, viewers: c.viewers}
 	c.lobby = &waitingRoom{core: k, access: c.access, auditor: c.auditor}
@@ -157,7 +154,6 @@ func (c *Conference) buildParts() {
 
 	c.sources = &localSources{core: k}
 	c.forwarding = &forwarding{core: k}
-	c.interpreters = &interpreters{core: k}
 	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding, sampler: c.sampler}
 	c.topology = &topology{core: k, exchange: c.exchange}
 	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries, typists: c.typists}
@@ -195,7 +191,6 @@ func (c *Conference) listParts() []part.Part {
 		c.encoders, c.callers,
 	}, c.featureParts(part.Joining), []part.Part{
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
-		c.interpreters, // before all that receive audio
 	}, c.featureParts(part.Routing), []part.Part{
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
 		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.transcriber, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText,
@@ -203,6 +198,6 @@ func (c *Conference) listParts() []part.Part {
 		c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
-		c.drawings, c.observer, c.summaries, c.stored, c.recordingOwner,
+		c.observer, c.summaries, c.stored, c.recordingOwner,
 	}, c.featureParts(part.Reporting))
 }

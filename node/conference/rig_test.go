@@ -17,7 +17,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/media/interpreter"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/whiteboard"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -57,6 +59,7 @@ func inBubble(t *testing.T, test func(t *testing.T, r *rig)) {
 func newRig(t *testing.T, node string, way Mesh, datagrams exchange.Datagrams) *rig {
 	r := &rig{t: t}
 	r.rooms = NewRooms(Config{Domain: "example.org", Node: node, Media: r, Mesh: way, Datagrams: datagrams, Log: slog.New(slog.DiscardHandler)})
+	r.rooms.AddParts(whiteboard.Parts, interpreter.Parts)
 	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.RequestHandler{Domain: "example.org"})
 	return r
 }

@@ -129,7 +129,7 @@ func (r *Router) routeToMeeting(s Session, st *stanza.Element, room string, name
 func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
 	r.post(s, st, room, func(c *Conference, now time.Time) {
 		c.confirm(now, s.JID(), (*session.Ownership).OnStanza)
-		if !c.drawings.handleStanza(now, s, st) {
+		if !c.offerStanza(now, s, st) {
 			c.sessions.handleStanza(now, s, st)
 		}
 	})

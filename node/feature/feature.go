@@ -25,6 +25,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -35,6 +36,9 @@ type Open func(*Env) (Feature, error)
 type Feature struct {
 	Name    string
 	Version int // the cluster version that the feature waits for; 0 for none
+
+	// Parts run on the loop of each room.
+	Parts []part.Factory
 
 	Metrics prometheus.Collector
 	// Checks runs beside the doctor's other probes, and must return when ctx ends. A check's area defaults to Name.
@@ -85,4 +89,9 @@ func (r Routes) Handle(pattern string, handler http.Handler) {
 // HandleFunc is Handle for a function.
 func (r Routes) HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request)) {
 	r.Handle(pattern, http.HandlerFunc(handler))
+}
+
+// OfParts returns a feature that needs nothing of the node, and only has parts in the rooms.
+func OfParts(name string, factories ...part.Factory) Open {
+	return func(*Env) (Feature, error) { return Feature{Name: name, Parts: factories}, nil }
 }

@@ -187,6 +187,9 @@ func (c *Copy) Stop() {
 // Strokes returns the drawings, for a room that has inherited the copy.
 func (c *Copy) Strokes() []room.Stroke { return c.strokes.All() }
 
+// Heir is a part that takes its state from a [Copy].
+type Heir interface{ Inherit(now time.Time, c *Copy) }
+
 // Bequeath gives everything to a room that has no occupant at this node yet. The copy must not be used afterwards.
 func (c *Copy) Bequeath(now time.Time, r *part.Room) {
 	r.Effects.ApplyReplica(now, r.Replica.Inherit(now, c.follower))

@@ -1,4 +1,7 @@
-package conference
+// Package interpreter is the part of a conference that sets the microphones of interpreters aside in the SFU. That keeps
+// them from every receiver that does not ask for them by name, so recordings, broadcasts and gateways need not know of
+// them. It is an engine.
+package interpreter
 
 import (
 	"slices"
@@ -9,28 +12,30 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module/interpretation"
 )
 
-// interpreters sets the microphones of interpreters aside in the SFU. That keeps them from every receiver that does not ask
-// for them by name, so recordings, broadcasts and gateways need not know of them.
 type interpreters struct {
-	*core
+	*part.Room
 	part.Base
 
-	seen  interpreterInputs
+	seen  inputs
 	aside []room.EndpointID
 }
 
-type interpreterInputs struct {
-	assigned string
-	local    room.ShardVersion
-	remote   uint64
+type inputs struct {
+	assigned  string
+	occupants part.OccupantsVersion
 }
+
+// Parts is a [part.Factory].
+func Parts(r *part.Room) []part.Part { return []part.Part{&interpreters{Room: r}} }
+
+func (is *interpreters) Phase() part.Phase { return part.Routing }
 
 // StateChanged does not wait for the tick, because the interpreter is being told and may start to speak.
 func (is *interpreters) StateChanged(now time.Time, _ []string) { is.Tick(now) }
 
 // Tick also follows the occupants, because an interpreter who reloads the page gets another endpoint.
 func (is *interpreters) Tick(now time.Time) {
-	current := interpreterInputs{interpretation.Field.Get(is.Replica), is.Replica.Version(), is.RemoteVersion}
+	current := inputs{interpretation.Field.Get(is.Replica), is.OccupantsVersion()}
 	if current == is.seen || current.assigned == "" && is.seen.assigned == "" {
 		return
 	}

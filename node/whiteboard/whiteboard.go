@@ -1,7 +1,13 @@
-package conference
+// Package whiteboard is the part of a conference that serves the clients who draw and watch, on the whiteboard and on
+// shared screens. It is an engine.
+//
+// signaling/drawing has the protocol, and [replication.Strokes] keeps the nodes equal. Neither strokes nor gestures pass
+// the sequencer. A subscription ends when its participant is suspended, goes to a breakout room or leaves this node.
+package whiteboard
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -21,17 +27,18 @@ const snapshotRate = 256 << 10
 
 // drawer is a participant's share in the drawings.
 type drawer struct {
+	part.Participant
 	author         string // "" unless it has subscribed
 	needsSnapshot  bool
 	nextSnapshotAt time.Time
 	quota          drawing.Quota
 }
 
-// drawings serves the clients that draw and watch (signaling/drawing). Neither strokes nor gestures pass the sequencer.
 type drawings struct {
-	*core
+	*part.Room
 	part.Base
 	strokes *replication.Strokes
+	clients map[part.Participant]*drawer
 
 	surfaces     surfaces.Fields // with drawers, what view was made from
 	drawers      string
@@ -43,7 +50,50 @@ type drawings struct {
 	strokeQuota, gestureQuota drawing.Quota
 }
 
-func (d *drawings) address() string { return drawing.Identity + "." + d.cfg.Domain }
+// Parts is a [part.Factory].
+func Parts(r *part.Room) []part.Part {
+	return []part.Part{&drawings{
+		Room:    r,
+		strokes: replication.NewStrokes(r.JID, r.Peers.Links),
+		clients: make(map[part.Participant]*drawer),
+	}}
+}
+
+var _ interface {
+	part.FrameReceiver
+	part.PeerObserver
+	part.StanzaHandler
+	replication.Heir
+} = (*drawings)(nil)
+
+func (d *drawings) Phase() part.Phase { return part.Reporting }
+
+func (d *drawings) Frames() []part.FrameHandler {
+	return []part.FrameHandler{part.OnFrame(d.handleFrame), part.OnFrame(d.strokes.HandleSums)}
+}
+
+func (d *drawings) HoldersChanged(now time.Time) { d.strokes.CompareNow(now) }
+
+func (d *drawings) PeerOpened(now time.Time, node identity.Name) { d.strokes.Welcome(now, node) }
+
+func (d *drawings) Inherit(now time.Time, c *replication.Copy) {
+	d.follow(now)
+	d.strokes.Merge(c.Strokes())
+}
+
+func (d *drawings) drawerOf(p part.Participant) *drawer {
+	if d.clients[p] == nil {
+		d.forgetDeparted()
+		d.clients[p] = &drawer{Participant: p}
+	}
+	return d.clients[p]
+}
+
+func (d *drawings) forgetDeparted() {
+	maps.DeleteFunc(d.clients, func(p part.Participant, _ *drawer) bool { return d.Roster.Participant(p.Endpoint()) != p })
+}
+
+func (d *drawings) address() string { return drawing.Identity + "." + d.Domain }
 
 // follow applies the room state, which is also replaced when the meeting changes.
 func (d *drawings) follow(now time.Time) {
@@ -61,14 +111,14 @@ func (d *drawings) follow(now time.Time) {
 	}
 }
 
-// handleStanza reports whether st is a participant's request that this node answers by itself.
-func (d *drawings) handleStanza(now time.Time, from Session, st *stanza.Element) bool {
-	p, kind := d.roster.byJID[from.JID()], drawing.KindOf(st)
-	if p == nil || kind == "" || st.Attr("to") != d.address() {
+// HandleStanza reports whether st is a participant's request that this node answers by itself.
+func (d *drawings) HandleStanza(now time.Time, from part.Participant, st *stanza.Element) bool {
+	kind := drawing.KindOf(st)
+	if kind == "" || st.Attr("to") != d.address() {
 		return false
 	}
 	d.follow(now)
-	switch refusal := d.handleRequest(now, p, st); {
+	switch refusal := d.handleRequest(now, d.drawerOf(from), st); {
 	case kind == drawing.Gesture:
 	case refusal != nil:
 		from.Send(refusal.Reply(st).Bytes())
@@ -78,36 +128,36 @@ func (d *drawings) handleStanza(now time.Time, from Session, st *stanza.Element)
 	return true
 }
 
-func (d *drawings) handleRequest(now time.Time, p *participant, st *stanza.Element) *module.Refusal {
+func (d *drawings) handleRequest(now time.Time, p *drawer, st *stanza.Element) *module.Refusal {
 	request, err := drawing.ParseRequest(st)
 	if errors.Is(err, drawing.ErrTooLarge) {
 		return surfaces.OverLimit("size", "a stroke has at most %d bytes, and a request erases at most %d", drawing.MaxStrokeBytes, drawing.MaxErased)
 	} else if err != nil {
 		return module.NotAcceptable(err.Error())
 	}
-	author, refusal := d.MUC.Drawings().MayDraw(p.jid, request)
+	author, refusal := d.MUC.Drawings().MayDraw(p.JID(), request)
 	if refusal != nil {
 		return refusal
 	}
 	if request.Kind == drawing.Subscribe {
-		p.drawer.author, p.drawer.needsSnapshot, d.snapshotAt = author, true, now
+		p.author, p.needsSnapshot, d.snapshotAt = author, true, now
 		return nil
 	}
 	shared := &d.strokeQuota
 	if request.Kind == drawing.Gesture {
 		shared = &d.gestureQuota
 	}
-	if !p.drawer.quota.Spend(now, drawing.ClientRate, request) || !shared.Spend(now, drawing.RoomRate, request) {
+	if !p.quota.Spend(now, drawing.ClientRate, request) || !shared.Spend(now, drawing.RoomRate, request) {
 		return surfaces.OverLimit("rate", "too much is being drawn at once")
 	}
 	return d.apply(now, p, author, request)
 }
 
-func (d *drawings) apply(now time.Time, p *participant, author string, request drawing.Request) *module.Refusal {
+func (d *drawings) apply(now time.Time, p *drawer, author string, request drawing.Request) *module.Refusal {
 	var changes []room.Stroke
 	switch request.Kind {
 	case drawing.Gesture:
-		g := room.Gesture{Surface: request.Surface, From: p.endpoint, Data: request.Data}
+		g := room.Gesture{Surface: request.Surface, From: p.Endpoint(), Data: request.Data}
 		d.changes.AddGestures(g)
 		d.Peers.Broadcast(wire.Drawing{Room: d.JID, Gestures: []room.Gesture{g}})
 	case drawing.Erase:
@@ -127,7 +177,8 @@ func (d *drawings) apply(now time.Time, p *participant, author string, request d
 // handleFrame waits for the restrictions that the sender knows, so that nobody whom they exclude sees more. The
 // checksums bring the strokes again.
 func (d *drawings) handleFrame(now time.Time, from identity.Name, f wire.Drawing) {
-	if d.follow(now); d.Replica.InSync(from) {
+	d.follow(now)
+	if d.Replica.InSync(from) {
 		d.changes.Strokes = append(d.changes.Strokes, d.strokes.Merge(f.Strokes)...)
 		d.changes.AddGestures(f.Gestures...)
 	}
@@ -154,12 +205,13 @@ func (d *drawings) Tick(now time.Time) {
 }
 
 // subscribers ends the subscriptions of those who cannot be told now: updates would fill the queue of a lost socket.
-func (d *drawings) subscribers(yield func(*participant) bool) {
-	for _, p := range d.roster.local {
-		if p.isAway() || p.isSuspended() {
-			p.drawer.author = ""
+func (d *drawings) subscribers(yield func(*drawer) bool) {
+	d.forgetDeparted()
+	for _, p := range d.clients {
+		if d.Roster.IsAway(p.Endpoint()) || !p.SuspendedAt().IsZero() {
+			p.author = ""
 		}
-		if p.drawer.author != "" && !yield(p) {
+		if p.author != "" && !yield(p) {
 			return
 		}
 	}
@@ -168,20 +220,20 @@ func (d *drawings) subscribers(yield func(*participant) bool) {
 func (d *drawings) sendChanges() {
 	messages := d.changes.Take(d.view)
 	for p := range d.subscribers {
-		if !p.drawer.needsSnapshot {
+		if !p.needsSnapshot {
 			d.send(p, messages...)
 		}
 	}
 }
 
 func (d *drawings) sendSnapshots(now time.Time) {
-	var due []*participant
+	var due []*drawer
 	d.snapshotAt = time.Time{}
 	for p := range d.subscribers {
 		switch {
-		case !p.drawer.needsSnapshot:
-		case now.Before(p.drawer.nextSnapshotAt):
-			d.snapshotAt = part.Earliest(d.snapshotAt, p.drawer.nextSnapshotAt)
+		case !p.needsSnapshot:
+		case now.Before(p.nextSnapshotAt):
+			d.snapshotAt = part.Earliest(d.snapshotAt, p.nextSnapshotAt)
 		default:
 			due = append(due, p)
 		}
@@ -196,16 +248,16 @@ func (d *drawings) sendSnapshots(now time.Time) {
 	}
 	messages := all.Take(view)
 	for _, p := range due {
-		size := d.send(p, slices.Concat([][]byte{drawing.Reset(p.drawer.author, view)}, messages)...)
-		p.drawer.needsSnapshot, p.drawer.nextSnapshotAt = false, now.Add(time.Duration(size)*time.Second/snapshotRate)
+		size := d.send(p, slices.Concat([][]byte{drawing.Reset(p.author, view)}, messages)...)
+		p.needsSnapshot, p.nextSnapshotAt = false, now.Add(time.Duration(size)*time.Second/snapshotRate)
 	}
 }
 
 // send returns the size of the messages.
-func (d *drawings) send(p *participant, messages ...[]byte) (size int) {
+func (d *drawings) send(p *drawer, messages ...[]byte) (size int) {
 	for _, inner := range messages {
 		size += len(inner)
-		p.session.Send(stanza.Envelope{Name: "message", From: d.address(), To: p.jid}.Append(nil, inner))
+		p.Send(stanza.Envelope{Name: "message", From: d.address(), To: p.JID()}.Append(nil, inner))
 	}
 	return size
 }
