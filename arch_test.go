@@ -79,7 +79,7 @@ var engines = map[string]string{
 	"node/gateway/sip/sdp":         "an answer follows from the offers",
 	"node/mesh/exchange/replay":    "what a backup path replays follows from the send times alone",
 	"node/sfu/shed":                "what a congested link sheds follows from budget and demand alone",
-	"node/conference/caller":       "how a caller stands is a value",
+	"node/gateway/phone/caller":    "how a caller stands is a value",
 	"node/conference/ticket":       "a ticket is bytes, a key and a time",
 	"node/mesh/replication":        "its parts run on the loop of their conference",
 	"node/part":                    "parts run on the loop of their conference",

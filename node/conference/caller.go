@@ -7,7 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )

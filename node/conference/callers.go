@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"

@@ -17,7 +17,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/transcode"

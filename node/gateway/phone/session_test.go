@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/transcode"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/tools/siptest"

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 )

@@ -17,7 +17,7 @@ package menu
 import (
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
 )
 

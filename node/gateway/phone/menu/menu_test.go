@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference/caller"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 )
 
 // call runs a menu whose prompts last a second, and whose attempts end at one place.

@@ -1,6 +1,6 @@
 package menu
 
-import "github.com/atoll-mesh/atoll/node/conference/caller"
+import "github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 
 // Prompt names something that a caller is told. It is also the name of the prompt's file.
 type Prompt string
