@@ -2,14 +2,13 @@ package node
 
 import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/captioner"
 )
 
 // newCaptioner creates the endpoint for captioners' software.
 func newCaptioner(n *Node) *captioner.Service {
 	s := &captioner.Service{
-		Self: n.name, Domain: n.cfg.Domain, Rooms: conference.Captioners{Rooms: n.rooms}, Cluster: n.cluster, Place: n.placement.Redirect,
+		Self: n.name, Domain: n.cfg.Domain, Rooms: captioner.LocalRooms{Rooms: n.rooms}, Cluster: n.cluster, Place: n.placement.Redirect,
 		Holders: func(string) []identity.Name { return nil },
 	}
 	if n.mesh != nil {

@@ -59,6 +59,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/login/logout"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
@@ -142,6 +143,7 @@ type Node struct {
 	channels    *bridge.Server
 	chat        *c2s.Server // nil without --xmpp
 	rooms       *conference.Rooms
+	viewers     broadcast.Service
 	media       transports.Transports
 	offers      *turnserver.Offers
 	sdp         *rtc.Server

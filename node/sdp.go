@@ -23,7 +23,7 @@ func (n *Node) wireSDP() {
 
 // newWHEP creates the endpoint for viewers.
 func (n *Node) newWHEP() *rtc.Endpoint {
-	service := whep.Service{Rooms: n.rooms, Login: n.login, Drained: n.drainer.Done()}
+	service := whep.Service{Rooms: &n.viewers, Login: n.login, Drained: n.drainer.Done()}
 	return n.sdp.NewEndpoint(rtc.EndpointConfig{
 		Direction: rtc.Egress, MaxSessions: func() int { return n.current().MaxViewers }, WantsData: whep.WantsChannel, Accept: service.Accept,
 	})

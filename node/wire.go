@@ -19,6 +19,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin/status"
 	"github.com/atoll-mesh/atoll/node/admin/survey"
 	"github.com/atoll-mesh/atoll/node/calls/verdict"
+	"github.com/atoll-mesh/atoll/node/caption"
+	"github.com/atoll-mesh/atoll/node/caption/subtitle"
+	"github.com/atoll-mesh/atoll/node/caption/transcriber"
+	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/conference/transports"
@@ -36,6 +40,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/turnwatch"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -66,8 +71,6 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		ReadTag:  n.login.ReadTag,
 		Registry: n.registry,
 		Policy:   n.cluster.Policy,
-		Recorder: n.wireRecorder(),
-		Speech:   n.speech,
 		Serving:  n.cluster.ServingSince,
 		Standby:  remoteSessions{n}.pusher,
 		Judge:    verdict.Of,
@@ -83,9 +86,13 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
-	rooms.Observe, rooms.OnRecording = n.webhooks.Observe, n.owners.Note
+	rooms.Observe = n.webhooks.Observe
 	rooms.OnSummary = n.keepCall
 	n.rooms = conference.NewRooms(rooms)
+	n.viewers.Rooms = n.rooms
+	n.rooms.AddParts(caption.Parts, transcriber.Parts(n.speech), typed.Parts, subtitle.Parts)
+	n.rooms.AddParts(capture.Parts(n.wireRecorder()), capture.Owners{Login: n.login, Note: n.owners.Note}.Parts)
+	n.rooms.AddParts(n.viewers.Parts)
 	for _, f := range n.features.All {
 		n.rooms.AddParts(f.Parts...)
 	}
@@ -196,7 +203,7 @@ func (n *Node) wireFeatures() {
 	if n.mesh != nil {
 		n.mesh.SetMover(n.mover)
 		n.mesh.SetSessions(n.resume)
-		n.mesh.SetRecorder(n.rooms)
+		n.mesh.SetRecorder(capture.Requests{Service: &n.recorder, Rooms: n.rooms, Links: n.mesh})
 	}
 }
 
@@ -286,7 +293,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Shards: n.edge.Shards(), Load: n.load.Status,
 		Streams: n.streams.Stats, Channels: n.channels.Stats,
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
-		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(), Settings: n.settings.Status, StoredRooms: n.registry.Len,
+		Viewers: viewers.Len, Audiences: &n.viewers.Counters, Settings: n.settings.Status, StoredRooms: n.registry.Len,
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,

@@ -13,6 +13,7 @@ const maxFinals = 512
 
 // Feed is the part of a conference that distributes its captions.
 type Feed struct {
+	part.Base
 	room        *part.Room
 	deliver     func(Caption)
 	subscribers []func(time.Time, Caption)
@@ -23,6 +24,21 @@ type Feed struct {
 
 // NewFeed returns the feed of a room. deliver sends a caption to the participants of this node.
 func NewFeed(r *part.Room, deliver func(Caption)) *Feed { return &Feed{room: r, deliver: deliver} }
+
+// Subscriber is a part of another feature that gets each caption of any node, once.
+type Subscriber interface {
+	Caption(now time.Time, c Caption)
+}
+
+// Parts is the [part.Factory] of the feed. It must precede those that publish captions.
+func Parts(r *part.Room) []part.Part {
+	return []part.Part{NewFeed(r, func(c Caption) {
+		r.Roster.BroadcastMessage(part.Message{From: Sender, Payload: c.Payload()}, !c.Interim)
+	})}
+}
+
+// Frames implements [part.FrameReceiver].
+func (f *Feed) Frames() []part.FrameHandler { return []part.FrameHandler{part.OnFrame(f.HandleFrame)} }
 
 // Subscribe has a function called on the room's loop with each caption of any node, once.
 func (f *Feed) Subscribe(subscriber func(now time.Time, c Caption)) {
@@ -61,6 +77,9 @@ func (f *Feed) accept(now time.Time, c Caption) bool {
 	f.deliver(c)
 	for _, subscriber := range f.subscribers {
 		subscriber(now, c)
+	}
+	for subscriber := range part.All[Subscriber](f.room) {
+		subscriber.Caption(now, c)
 	}
 	return true
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/backchannel"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module/questions"
 	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -81,7 +82,7 @@ func (v *textViewer) mine() (m struct {
 
 func (r *rig) textViewer(number int, secret string) *textViewer {
 	r.t.Helper()
-	a, err := r.rooms.Watch(r.t.Context(), testRoom, broadcast.Viewer{Secret: secret})
+	a, err := r.viewers.Watch(r.t.Context(), testRoom, broadcast.Viewer{Secret: secret})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func (c *client) wantViewersNotice(t *testing.T, part string) {
 func (r *rig) viewerBatches() int64 {
 	r.rooms.mu.Lock()
 	defer r.rooms.mu.Unlock()
-	return r.rooms.rooms[testRoom].viewerText.Batches()
+	return part.Find[*backchannel.Relay](&r.rooms.rooms[testRoom].Room).Batches()
 }
 
 func TestThousandVotesCostOneMessagePerNode(t *testing.T) {

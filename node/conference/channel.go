@@ -7,8 +7,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/caption"
-	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -91,7 +89,6 @@ type channels struct {
 	jingle     *jingle
 	topology   *topology
 	summaries  *summaries
-	typists    *typed.Typists
 }
 
 func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel) {
@@ -172,12 +169,6 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 		c.roster.broadcast(p, m)
 		c.relay(p, "", m)
 	case bridge.EndpointMessage:
-		if m.To == caption.Sender {
-			if refusal := c.typists.Handle(now, p.endpoint, m.Payload); refusal != nil {
-				c.roster.send(p.endpoint, bridge.EndpointMessage{From: caption.Sender, Payload: refusal})
-			}
-			return
-		}
 		m.From = string(p.endpoint)
 		c.lowerHands(m)
 		if c.offerMessage(now, m) {

@@ -87,7 +87,6 @@ func (c *Conference) newMUC() *muc.Room {
 		Domain:     c.cfg.Domain,
 		Modules:    c.cfg.Modules,
 		Settings:   c.cfg.Settings,
-		Recorder:   c.cfg.Recorder.Offer(),
 		Stamp:      c.Replica.Stamp,
 		Incomplete: c.Replica.IsIncomplete,
 		MayAssign:  c.state.mayAssign,

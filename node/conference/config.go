@@ -10,12 +10,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
-	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
-	"github.com/atoll-mesh/atoll/node/policy/rights"
-	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -94,9 +91,6 @@ type Config struct {
 	Login Login
 	// Registry has the stored rooms. Nil means that there are none; otherwise Login must be set.
 	Registry Registry
-	// OnRecording is told whom a file belongs to: a stored room, else a user. It is called on the room's loop, possibly
-	// more than once and at several nodes. It must not block, and may be nil.
-	OnRecording func(id, roomID string, host *rights.Person)
 	// Policy returns the current bindings of rooms to regions. Nil means that there are none.
 	Policy func() *binding.Policy
 	// Modules are the features of every room, and Settings what the operator set for them. Nil: [builtin.Modules].
@@ -124,10 +118,6 @@ type Config struct {
 	// local part of its JID.
 	Trail   Trail
 	ReadTag func(tag, room string) audit.Party
-	// Recorder runs this node's recordings. Nil means that it has neither a store nor streams.
-	Recorder *record.Service
-	// Speech has the node's speech server. It may be nil.
-	Speech *speech.Service
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 }
@@ -147,9 +137,6 @@ func (cfg Config) withDefaults() Config {
 	}
 	if cfg.Checkpoints == nil {
 		cfg.Checkpoints = new(checkpoint.Store)
-	}
-	if cfg.Recorder == nil {
-		cfg.Recorder = new(record.Service)
 	}
 	if cfg.Policy == nil {
 		cfg.Policy = func() *binding.Policy { return nil }

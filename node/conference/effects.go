@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/media/colibri"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -63,8 +64,6 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			if !writeFailed {
 				c.auditor.record(e, c.lobby.Lobby)
 			}
-		case muc.LinksRevoked:
-			c.cfg.Recorder.RevokeLinks(e.Holder)
 		case muc.FocusIQ:
 			c.jingle.handleIQ(now, e)
 		case muc.Groupchat:
@@ -84,6 +83,10 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 		case muc.Empty:
 			c.roster.isEmpty = true
 			emptied = true
+		default:
+			for extension := range part.All[part.MUCExtension](&c.Room) {
+				extension.HandleEffect(e)
+			}
 		}
 	}
 	for _, d := range left {

@@ -30,13 +30,12 @@ type encoderSource struct {
 type encoders struct {
 	*core
 	part.Base
-	sessions   *sessions
-	jingle     *jingle
-	sources    *localSources
-	opening    *opening
-	meeting    *meeting
-	recordings *capture.Recordings
-	stored     *storedRoom
+	sessions *sessions
+	jingle   *jingle
+	sources  *localSources
+	opening  *opening
+	meeting  *meeting
+	stored   *storedRoom
 
 	all       []*participant
 	version   uint64           // of the room state at the last update
@@ -78,7 +77,7 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 	p.transport, p.media = e.cfg.Transport, r
 	es.Effects.ApplySFU(now, es.SFU.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: true}))
 	es.Effects.ApplySFU(now, es.SFU.SetConstraints(now, p.endpoint, sfu.Constraints{}))
-	e.Receiver, e.Recorded = r, es.recordings.IsActive()
+	e.Receiver, e.Recorded = r, part.Find[*capture.Recordings](&es.Room).IsActive()
 	es.all = append(es.all, p)
 	return nil
 }

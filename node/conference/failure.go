@@ -4,7 +4,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/part"
 )
 
@@ -37,7 +36,6 @@ type mediaCounters struct {
 	failed            [numFailures]atomic.Uint64
 	unreachableStreak atomic.Int64 // Unreachable failures since a session last connected
 	packets           packetCounters
-	audiences         audience.Counters
 }
 
 func (m *mediaCounters) addFailure(f Failure) {

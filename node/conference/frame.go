@@ -80,9 +80,6 @@ func (c *Conference) linkDown(now time.Time, node identity.Name) {
 
 // handleFrame dispatches a frame from another node. An error means that the node broke the protocol.
 func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame) error {
-	if speaksForOccupants(f) && c.Replica.IsRival(from) {
-		return nil
-	}
 	switch f := f.(type) {
 	case wire.Replica:
 		return c.handleReplica(now, from, f.Message)
@@ -91,24 +88,18 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		c.ApplyReplica(now, effects)
 		return err
 	case wire.Summary: // for the room's former shadow
-	case wire.Command:
-		return c.commands.handleCommand(now, from, f)
 	case wire.CommandDone:
 		c.commands.handleDone(from, f)
 	case wire.CommandRefused:
 		c.commands.handleRefused(now, from, f)
 	case wire.Deliver:
 		return c.commands.handleReply(now, from, f)
-	case wire.DirectedStanza:
-		return c.commands.handleDirected(now, from, f)
 	case wire.Departed:
 		c.remotes.handleTombstone(now, f)
 	case wire.HistoryRequest:
 		c.history.HandleRequest(now, from, f)
 	case wire.Attendance:
 		return c.history.HandleAttendance(now, from, f)
-	case wire.SpeakingTimes:
-		c.speakingTimes.HandleReport(from, f)
 	case wire.Lobby:
 		if c.Replica.InSync(from) { // the list is repeated
 			c.lobby.handleFrame(now, from, f)
@@ -117,6 +108,33 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		c.confirmations.HandleStored(f.Stored)
 	case wire.HistoryReply:
 		return c.history.HandleReply(now, from, f)
+	case wire.ReplayRequest:
+		c.catchUp.handleRecall(from, f)
+	case wire.ReplayReply:
+		return c.catchUp.handleRecalled(now, from, f)
+	case wire.ConnectionLost:
+		c.connectivity.handleReport(from, f.Endpoints)
+	case wire.Subscribe, wire.Update, wire.Backup, wire.Routed, wire.Unsubscribe, wire.Subscribed:
+		return c.exchange.HandleFrame(now, from, f)
+	default:
+		return c.handleMeetingFrame(now, from, f)
+	}
+	return nil
+}
+
+// handleMeetingFrame dispatches the frames that count only from a node that holds the same meeting, unless a feature
+// asks for those of rivals.
+func (c *Conference) handleMeetingFrame(now time.Time, from identity.Name, f wire.Frame) error {
+	if c.Replica.IsRival(from) {
+		return c.offerFrame(now, from, f)
+	}
+	switch f := f.(type) {
+	case wire.Command:
+		return c.commands.handleCommand(now, from, f)
+	case wire.DirectedStanza:
+		return c.commands.handleDirected(now, from, f)
+	case wire.SpeakingTimes:
+		c.speakingTimes.HandleReport(from, f)
 	case wire.Speaking:
 		c.speakers.HandleSpeaking(now, from, f)
 	case wire.DominantSpeaker:
@@ -131,38 +149,10 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		if actor, ok := c.MUC.Occupant(string(f.Actor)); ok && actor.Moderator() {
 			c.jingle.handleRemoteMute(now, f)
 		}
-	case wire.ReplayRequest:
-		c.catchUp.handleRecall(from, f)
-	case wire.ReplayReply:
-		return c.catchUp.handleRecalled(now, from, f)
-	case wire.RecordReply:
-		c.recordings.HandleReply(now, from, f)
-	case wire.Audience:
-		c.viewers.HandleReport(now, from, f)
-	case wire.ViewerInput:
-		c.viewerText.HandleInput(now, from, f)
-	case wire.Caption:
-		c.captions.HandleFrame(now, from, f)
-	case wire.SpeechServer:
-		c.transcriber.HandleServer(now, from, f)
-	case wire.ConnectionLost:
-		c.connectivity.handleReport(from, f.Endpoints)
-	case wire.Subscribe, wire.Update, wire.Backup, wire.Routed, wire.Unsubscribe, wire.Subscribed:
-		return c.exchange.HandleFrame(now, from, f)
 	default:
 		return c.offerFrame(now, from, f)
 	}
 	return nil
-}
-
-// speaksForOccupants reports whether a frame counts only from a node that holds the same meeting.
-func speaksForOccupants(f wire.Frame) bool {
-	switch f.(type) {
-	case wire.SpeakingTimes, wire.Command, wire.DirectedStanza, wire.MuteRequest, wire.EndpointMessage, wire.Speaking, wire.DominantSpeaker,
-		wire.Audience, wire.ViewerInput, wire.DrawingSums, wire.Caption, wire.SpeechServer:
-		return true
-	}
-	return false
 }
 
 func (c *Conference) handleReplica(now time.Time, from identity.Name, m room.Message) error {

@@ -1,13 +1,9 @@
 package conference
 
 import (
-	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/signaling/module/captions"
-	"github.com/atoll-mesh/atoll/signaling/module/recording"
-	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
 
 // loneSessionTimeout is how long the media session of a participant who is left alone continues.
@@ -15,7 +11,7 @@ const loneSessionTimeout = 20 * time.Second
 
 // headcount starts and ends media sessions according to the number of participants: nobody needs media alone.
 type headcount struct {
-	hasAudience bool // the room is recorded, broadcast or captioned, which counts as one participant
+	hasAudience bool // a [part.Audience] counts as one participant
 	aloneSince  time.Time
 	loneEnded   bool // media has ended because nobody was left to talk to
 }
@@ -32,9 +28,10 @@ func (j *jingle) count() int {
 }
 
 func (j *jingle) StateChanged(now time.Time, _ []string) {
-	isRecorded := func(mode recording.Mode) bool { return recording.Current(j.Replica, mode).IsActive() }
-	has := webcast.Current(j.Replica).On || !j.IsBreakout && slices.ContainsFunc(recording.Modes[:], isRecorded)
-	has = has || captions.Current(j.Replica).On
+	has := false
+	for audience := range part.All[part.Audience](&j.Room) {
+		has = has || audience.HasAudience()
+	}
 	if has != j.hasAudience {
 		j.hasAudience = has
 		j.recount(now)

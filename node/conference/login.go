@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
@@ -48,8 +47,7 @@ func (cfg *Config) rightsOf(person, jid string) muc.Rights {
 type access struct {
 	*core
 	part.Base
-	stored  *storedRoom
-	viewers *broadcast.Viewers
+	stored *storedRoom
 }
 
 // rights returns what a client may do in the room, and whether anything but the order of joining decides that.
@@ -119,7 +117,7 @@ func (a *access) refreshAll(now time.Time) {
 func (a *access) followStoredRoom(now time.Time) {
 	if a.stored.update(now) {
 		a.refreshAll(now)
-		a.viewers.RefreshRights()
+		a.notifyRightsChanged()
 	}
 }
 
@@ -146,8 +144,17 @@ func (r *Rooms) RefreshStoredRooms() {
 func (r *Rooms) RefreshRights() {
 	r.postToAll(func(c *Conference, now time.Time) {
 		c.access.refreshAll(now)
-		c.viewers.RefreshRights()
+		c.notifyRightsChanged()
 	})
+}
+
+// CheckLogin reports whether the login's rules let a user into a running meeting, and records a denial. It looks no room up.
+func (r *Rooms) CheckLogin(person, jid string) bool {
+	if muc.Decide(r.cfg.rightsOf(person, jid), muc.Meeting{Open: true}) == nil {
+		return true
+	}
+	r.cfg.Login.Denied(person, localPart(jid))
+	return false
 }
 
 // Occupied finds out whether the meeting of a room has a participant at any node. It calls answer once, from any goroutine.

@@ -152,7 +152,7 @@ func (m *meeting) changed(now time.Time, e room.MeetingChanged) {
 	isOtherRoom := m.access.stored.update(now)
 	m.Effects.ApplyMUC(now, m.MUC.SetMeeting(now, m.Replica.Values(), e.Founded))
 	if isOtherRoom {
-		m.access.viewers.RefreshRights()
+		m.notifyRightsChanged()
 	}
 	for _, o := range m.MUC.Occupants() {
 		m.admit(now, room.EndpointID(o.Nick))

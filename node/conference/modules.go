@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // modules does for the room modules (signaling/module) what the MUC cannot: it applies their vetoes to media.
@@ -52,11 +53,14 @@ func (m *modules) applyVetoes(now time.Time) {
 	}
 }
 
-// Reconfigure gives all rooms, including the open ones, new module settings and the recorder's current offer.
+// Reconfigure gives all rooms, including the open ones, new module settings and what the features now offer.
 func (r *Rooms) Reconfigure(settings module.Settings) {
 	r.mu.Lock() // rooms are created under it
 	r.cfg.Settings = settings
 	r.mu.Unlock()
-	offer := r.cfg.Recorder.Offer()
-	r.postToAll(func(c *Conference, now time.Time) { c.ApplyMUC(now, c.MUC.Reconfigure(now, settings, offer)) })
+	r.postToAll(func(c *Conference, now time.Time) {
+		var config muc.Config
+		c.extendMUC(&config)
+		c.ApplyMUC(now, c.MUC.Reconfigure(now, settings, config.Recorder))
+	})
 }

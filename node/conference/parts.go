@@ -1,23 +1,15 @@
 package conference
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/caption"
-	"github.com/atoll-mesh/atoll/node/caption/transcriber"
-	"github.com/atoll-mesh/atoll/node/caption/typed"
-	"github.com/atoll-mesh/atoll/node/media/backchannel"
-	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/node/record/capture"
-	"github.com/atoll-mesh/atoll/node/record/omission"
 	"github.com/atoll-mesh/atoll/node/webhook/observer"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -27,22 +19,11 @@ import (
 // TestPartsHaveNoCycle checks.
 type parts struct {
 	// What outlasts the meeting.
-	stored         *storedRoom
-	recordingOwner *recordingOwner
-	auditor        *auditor
+	stored  *storedRoom
+	auditor *auditor
 
-	// Features in the packages of their subjects.
-	exchange    *exchange.Exchange
-	recordings  *capture.Recordings
-	omissions   *omission.Omissions
-	captions    *caption.Feed
-	transcriber *transcriber.Transcriber
-	typists     *typed.Typists
-	captioner   *typed.Captioner
-	viewerText  *backchannel.Relay
-	viewers     *broadcast.Viewers
-
-	// The room state at other nodes.
+	// The media and the room state at other nodes.
+	exchange      *exchange.Exchange
 	commands      *commands
 	confirmations *replication.Confirmations
 	registration  *registration
@@ -98,26 +79,8 @@ func (c *Conference) buildParts() {
 		observe, authority = nil, nil
 	}
 	c.stored = &storedRoom{core: k}
-	c.recordingOwner = &recordingOwner{core: k, stored: c.stored}
 	c.auditor = &auditor{core: k}
 	c.exchange = exchange.New(&c.Room, cfg.Mesh, cfg.Datagrams)
-	c.recordings = capture.New(&c.Room, cfg.Recorder)
-	c.omissions = omission.New(&c.Room, cfg.Recorder.CanConvert)
-	c.captions = caption.NewFeed(&c.Room, c.roster.sendCaption)
-	c.transcriber = transcriber.New(&c.Room, transcriber.Config{
-		Domain: cfg.Domain, Feed: c.captions, Speech: cfg.Speech, SuspendedAt: c.roster.suspendedAt,
-		IsBound: func() bool { return cfg.Policy().Area(c.main.JID).Bound() },
-	})
-	c.typists, c.captioner = typed.NewTypists(&c.Room, c.captions), typed.NewCaptioner(&c.Room, c.captions)
-	c.viewerText = backchannel.NewRelay(&c.Room)
-	c.captions.Subscribe(c.recordings.Caption)
-	c.captions.Subscribe(captionViewers(c.viewerText))
-	c.viewers = broadcast.New(&c.Room, broadcast.Config{
-		Counters: &c.rooms.media.audiences,
-		Relay:    c.viewerText,
-		Rights:   func(person string) muc.Rights { return c.stored.restrict(cfg.rightsOf(person, c.JID), person, "") },
-		Throttle: func(now time.Time, from netip.Prefix) muc.Throttle { return c.rooms.guesses.at(now, c.JID, from) },
-	})
 
 	c.commands = &commands{core: k, applyFor: c.applyMUCFor, pending: make(map[uint64]*command)}
 	c.confirmations = &replication.Confirmations{Room: &c.Room}
@@ -127,7 +90,7 @@ func (c *Conference) buildParts() {
 	c.history = replication.NewHistory(time.Now(), &c.Room)
 	c.speakingTimes = &replication.SpeakingTimes{Room: &c.Room, Main: &c.main.Room}
 
-	c.access = &access{core: k, stored: c.stored, viewers: c.viewers}
+	c.access = &access{core: k, stored: c.stored}
 	c.lobby = &waitingRoom{core: k, access: c.access, auditor: c.auditor}
 	c.lobby.Lobby = lobby.New(lobby.Config{
 		JID: c.names().Lobby(c.JID), Room: c.JID, Venue: c.names().Public(c.JID), Meeting: c.lobby, LoggedIn: c.lobby.isLoggedIn, Stamp: c.Replica.Stamp,
@@ -156,7 +119,7 @@ func (c *Conference) buildParts() {
 	c.forwarding = &forwarding{core: k}
 	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding, sampler: c.sampler}
 	c.topology = &topology{core: k, exchange: c.exchange}
-	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries, typists: c.typists}
+	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries}
 	c.connectivity = &connectivity{core: k, jingle: c.jingle, reported: make(map[identity.Name][]room.EndpointID)}
 	c.health = &mediaHealth{core: k, jingle: c.jingle}
 	c.modules = &modules{core: k, sources: c.sources, jingle: c.jingle}
@@ -177,7 +140,7 @@ func (c *Conference) buildParts() {
 		meeting: c.meeting, lobby: c.lobby, visitors: c.visitors, summaries: c.summaries,
 	}
 	c.encoders = &encoders{
-		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, recordings: c.recordings, stored: c.stored,
+		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, stored: c.stored,
 	}
 	c.callers = &callers{core: k, access: c.access, sessions: c.sessions, jingle: c.jingle, sources: c.sources, lobby: c.lobby}
 	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, arrivals: c.arrivals, jingle: c.jingle, wakeRooms: c.loop.wakeBreakouts}
@@ -193,11 +156,11 @@ func (c *Conference) listParts() []part.Part {
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
 	}, c.featureParts(part.Routing), []part.Part{
 		c.exchange, c.departures, c.expected, c.commands, c.confirmations, c.lobby, c.breakouts, c.speakers, c.tickets,
-		c.catchUp, c.absentees, c.closing, c.meeting, c.topology, c.transcriber, c.captioner, c.recordings, c.omissions, c.viewers, c.viewerText,
+		c.catchUp, c.absentees, c.closing, c.meeting, c.topology,
 	}, c.featureParts(part.Receiving), []part.Part{
 		c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
-		c.observer, c.summaries, c.stored, c.recordingOwner,
+		c.observer, c.summaries, c.stored,
 	}, c.featureParts(part.Reporting))
 }

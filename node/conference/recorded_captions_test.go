@@ -10,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/atoll-mesh/atoll/node/caption"
+	"github.com/atoll-mesh/atoll/node/caption/typed"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/signaling/module/captions"
 )
@@ -42,7 +44,7 @@ func TestLateCaptionsAreRecordedAtTheirSpeech(t *testing.T) {
 		// say publishes a caption of the speech from some seconds ago until some seconds ago.
 		say := func(id, text string, from, to time.Duration, interim bool) {
 			onLoop(func(c *Conference, now time.Time) {
-				c.captions.Publish(now, caption.Caption{
+				part.Find[*caption.Feed](&c.Room).Publish(now, caption.Caption{
 					ID: id, Speaker: host.id, Text: text, Start: now.Add(-from * time.Second), End: now.Add(-to * time.Second), Interim: interim,
 				})
 			})
@@ -87,12 +89,12 @@ func TestTypistOfAnEncryptedMeeting(t *testing.T) {
 			`<captions xmlns="` + captions.Namespace + `" action="appoint" id="` + string(typist.id) + `"/></iq>`)
 		captions := make(chan caption.Caption, 1)
 		c.nodes[0].rooms.postToRoom(testRoom, func(c *Conference, _ time.Time) {
-			c.captions.Subscribe(func(_ time.Time, c caption.Caption) { captions <- c })
+			part.Find[*caption.Feed](&c.Room).Subscribe(func(_ time.Time, c caption.Caption) { captions <- c })
 		})
 		wait(time.Second)
 		sealed := strings.Repeat("a-_9", 1024)
 		c.nodes[1].rooms.postToRoom(testRoom, func(c *Conference, now time.Time) {
-			if refusal := c.typists.Handle(now, typist.id, json.RawMessage(`{"type":"typed-caption","id":"1","sealed":true,"text":"`+sealed+`"}`)); refusal != nil {
+			if refusal := part.Find[*typed.Typists](&c.Room).Handle(now, typist.id, json.RawMessage(`{"type":"typed-caption","id":"1","sealed":true,"text":"`+sealed+`"}`)); refusal != nil {
 				t.Errorf("refused: %s", refusal)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -103,9 +104,9 @@ func (c *cluster) giveStores(nodes ...int) []*memoryStore {
 	var stores []*memoryStore
 	for i, n := range c.nodes {
 		stores = append(stores, new(memoryStore))
-		n.mesh.SetRecorder(n.rooms)
+		n.mesh.SetRecorder(capture.Requests{Service: &n.recorder, Rooms: n.rooms, Links: n.mesh})
 		if slices.Contains(nodes, i) {
-			n.rooms.cfg.Recorder = &record.Service{Store: stores[i]}
+			n.recorder.Store = stores[i]
 		}
 	}
 	return stores

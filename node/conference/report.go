@@ -100,7 +100,7 @@ func (r *Rooms) Report(ctx context.Context, jid string) (Report, error) {
 func (c *Conference) report(now time.Time) Report {
 	rep := Report{
 		Room: c.JID, Nodes: []string{string(c.Self)}, Sequencer: string(c.Replica.Sequencer()), Encrypted: c.MUC.IsEncrypted(),
-		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.IsRelaying(), Recording: c.recordings.IsCapturing(),
+		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.IsRelaying(), Recording: c.isCapturing(),
 	}
 	for _, n := range c.Peers.Holders {
 		rep.Nodes = append(rep.Nodes, string(n))
@@ -186,4 +186,13 @@ func (r *Rooms) AwaitHandOff(ctx context.Context) {
 			return
 		}
 	}
+}
+
+func (c *Conference) isCapturing() bool {
+	for p := range part.All[part.Capturer](&c.Room) {
+		if p.IsCapturing() {
+			return true
+		}
+	}
+	return false
 }

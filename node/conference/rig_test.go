@@ -17,8 +17,15 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/caption"
+	"github.com/atoll-mesh/atoll/node/caption/subtitle"
+	"github.com/atoll-mesh/atoll/node/caption/transcriber"
+	"github.com/atoll-mesh/atoll/node/caption/typed"
+	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/media/interpreter"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/record"
+	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/node/whiteboard"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -40,6 +47,9 @@ type rig struct {
 	rooms  *Rooms
 	router *Router
 
+	recorder record.Service
+	viewers  broadcast.Service
+
 	mu         sync.Mutex
 	transports []*fakeTransport
 	fail       error // of the next Open
@@ -60,6 +70,9 @@ func newRig(t *testing.T, node string, way Mesh, datagrams exchange.Datagrams) *
 	r := &rig{t: t}
 	r.rooms = NewRooms(Config{Domain: "example.org", Node: node, Media: r, Mesh: way, Datagrams: datagrams, Log: slog.New(slog.DiscardHandler)})
 	r.rooms.AddParts(whiteboard.Parts, interpreter.Parts)
+	r.viewers.Rooms = r.rooms
+	r.rooms.AddParts(caption.Parts, transcriber.Parts(nil), typed.Parts, subtitle.Parts)
+	r.rooms.AddParts(capture.Parts(&r.recorder), r.viewers.Parts)
 	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.RequestHandler{Domain: "example.org"})
 	return r
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -220,25 +219,6 @@ func (r *roster) BroadcastMessage(message part.Message, retain bool) {
 			p.missedMessages = append(p.missedMessages[excess:], m)
 		}
 	}
-}
-
-// sendCaption keeps a final caption for those whose bridge channel is opening.
-func (r *roster) sendCaption(c caption.Caption) {
-	m := bridge.EndpointMessage{From: caption.Sender, Payload: c.Payload()}
-	r.broadcast(nil, m)
-	for _, p := range r.local {
-		if p.channel == nil && p.transport != nil && !c.Interim {
-			p.missedMessages = append(p.missedMessages[max(len(p.missedMessages)+1-maxMissedMessages, 0):], m)
-		}
-	}
-}
-
-// suspendedAt returns the zero time unless the socket of a local participant is lost.
-func (r *roster) suspendedAt(id room.EndpointID) time.Time {
-	if p := r.local[id]; p != nil {
-		return p.suspendedAt
-	}
-	return time.Time{}
 }
 
 // earliestOf returns the earliest of a deadline that each local participant has.

@@ -113,7 +113,7 @@ func TestQuietEncoderComesOnStageAtItsKeyframe(t *testing.T) {
 		host.commandBroadcast("start")
 		viewer, vp8Only := c.nodes[1].spectate(""), new(spectator)
 		var err error
-		if vp8Only.Admission, err = c.nodes[1].rooms.Watch(t.Context(), testRoom, broadcast.Viewer{}); err != nil {
+		if vp8Only.Admission, err = c.nodes[1].viewers.Watch(t.Context(), testRoom, broadcast.Viewer{}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := vp8Only.Audience().Add(vp8Only, audience.Formats{Video: audience.Stream{SSRC: 2, RTX: 3, Formats: sfu.DefaultFormats[1:2]}}); err != nil {
@@ -194,7 +194,7 @@ func TestHostIsToldOfVideoThatNeedsFFmpeg(t *testing.T) {
 	}{{sfu.H264, false, true}, {sfu.H264, true, false}, {sfu.AV1, false, false}} {
 		inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 			c.giveStores(0)
-			c.nodes[0].rooms.cfg.Recorder.CanConvert = test.hasFFmpeg
+			c.nodes[0].recorder.CanConvert = test.hasFFmpeg
 			host := c.nodes[0].client()
 			host.join()
 			host.commandBroadcast("create-keys")

@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/bitstream"
+	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/rtmp"
 )
@@ -68,8 +69,9 @@ func (s *fakeStream) Close() error {
 func (c *cluster) startStream(always wire.StreamState) (host *client, streamers []*fakeStreamer) {
 	for _, n := range c.nodes {
 		s := &fakeStreamer{always: always}
-		n.mesh.SetRecorder(n.rooms)
-		n.rooms.cfg.Recorder, streamers = &record.Service{Streamer: s}, append(streamers, s)
+		n.mesh.SetRecorder(capture.Requests{Service: &n.recorder, Rooms: n.rooms, Links: n.mesh})
+		n.recorder.Streamer = s
+		streamers = append(streamers, s)
 	}
 	host = c.at(0)
 	host.send(`<iq to="` + testRoom + `/focus" type="set" id="start" xmlns="jabber:client">` +
@@ -178,8 +180,8 @@ func (s *flakyStore) Write(webm, timeline []byte) error {
 func TestLoneNodeRecordsAgainAfterAFailedWrite(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
 		n, store := c.nodes[0], new(flakyStore)
-		n.mesh.SetRecorder(n.rooms)
-		n.rooms.cfg.Recorder = &record.Service{Store: store}
+		n.mesh.SetRecorder(capture.Requests{Service: &n.recorder, Rooms: n.rooms, Links: n.mesh})
+		n.recorder.Store = store
 		host := c.at(0)
 		host.askJibri("start")
 		wait(5 * time.Second)

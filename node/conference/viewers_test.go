@@ -50,7 +50,7 @@ func (s *spectator) isRevoked() bool { return s.Revoked().Err() != nil }
 
 func (r *rig) spectate(person string) *spectator {
 	r.t.Helper()
-	a, err := r.rooms.Watch(r.t.Context(), testRoom, broadcast.Viewer{Person: person})
+	a, err := r.viewers.Watch(r.t.Context(), testRoom, broadcast.Viewer{Person: person})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func (r *rig) spectate(person string) *spectator {
 
 func (r *rig) wantNoViewer(want error) {
 	r.t.Helper()
-	if _, err := r.rooms.Watch(r.t.Context(), testRoom, broadcast.Viewer{}); !errors.Is(err, want) {
+	if _, err := r.viewers.Watch(r.t.Context(), testRoom, broadcast.Viewer{}); !errors.Is(err, want) {
 		r.t.Errorf("a viewer got %v, want %v", err, want)
 	}
 }

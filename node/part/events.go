@@ -84,3 +84,6 @@ type MUCExtension interface {
 	// HandleEffect takes the effects that the conference does not know.
 	HandleEffect(muc.Effect)
 }
+
+// Capturer is a part that writes the room's media out. A drain waits a little for that to move to another node.
+type Capturer interface{ IsCapturing() bool }

@@ -105,6 +105,30 @@ func New(r *part.Room, cfg Config) *Transcriber {
 	return t
 }
 
+// Parts returns the factory of a room's transcriber. service may be nil.
+func Parts(service *speech.Service) part.Factory {
+	return func(r *part.Room) []part.Part {
+		suspendedAt := func(id room.EndpointID) time.Time {
+			if p := r.Roster.Participant(id); p != nil {
+				return p.SuspendedAt()
+			}
+			return time.Time{}
+		}
+		return []part.Part{New(r, Config{
+			Domain: r.Domain, Feed: part.Find[*caption.Feed](r), Speech: service,
+			IsBound: r.Meeting.IsBound, SuspendedAt: suspendedAt,
+		})}
+	}
+}
+
+// Frames implements [part.FrameReceiver].
+func (t *Transcriber) Frames() []part.FrameHandler {
+	return []part.FrameHandler{part.OnFrame(t.HandleServer)}
+}
+
+// HasAudience implements [part.Audience].
+func (t *Transcriber) HasAudience() bool { return captions.Current(t.Replica).On }
+
 // HandleServer takes another node's announcement.
 func (t *Transcriber) HandleServer(now time.Time, from identity.Name, f wire.SpeechServer) {
 	t.servers.handle(now, from, f)

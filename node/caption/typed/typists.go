@@ -52,6 +52,7 @@ func (a *allowance) take(now time.Time, burst int, interval time.Duration) bool 
 
 // Typists takes the lines of a room's appointed participants.
 type Typists struct {
+	part.Base
 	room  *part.Room
 	feed  *caption.Feed
 	known map[room.EndpointID]*typist
@@ -61,6 +62,12 @@ type typist struct {
 	allowance
 	line  string // the ID of its last caption
 	start time.Time
+}
+
+// Parts is the [part.Factory] of a room's typists and its captioner.
+func Parts(r *part.Room) []part.Part {
+	feed := part.Find[*caption.Feed](r)
+	return []part.Part{NewTypists(r, feed), NewCaptioner(r, feed)}
 }
 
 // NewTypists returns the typists of a room.
@@ -90,6 +97,18 @@ type message struct {
 	Type, ID, Text, Language string
 	Interim                  bool `json:"is_interim"`
 	Sealed                   bool
+}
+
+// HandleMessage implements [part.MessageHandler].
+func (ts *Typists) HandleMessage(now time.Time, m part.Message) bool {
+	from := room.EndpointID(m.From)
+	if m.To != caption.Sender || !ts.room.Roster.IsLocal(from) {
+		return false
+	}
+	if refusal := ts.Handle(now, from, m.Payload); refusal != nil {
+		ts.room.Roster.SendMessage(from, part.Message{From: caption.Sender, Payload: refusal})
+	}
+	return true
 }
 
 // Handle takes the payload of a local participant's message to [caption.Sender]. It returns that of a refusal, or nil.

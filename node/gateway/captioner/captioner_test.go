@@ -19,7 +19,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
@@ -34,7 +33,7 @@ var nodes = directory.Rank(roomJID, []identity.Name{"a", "b", "c", "d", "e", "f"
 
 // node is what one node knows of the room, and how it fails.
 type node struct {
-	answer  conference.CaptionerAnswer
+	answer  Result
 	holders []identity.Name
 	hangs   bool
 	raw     []byte // replaces its response
@@ -42,10 +41,10 @@ type node struct {
 }
 
 func sequencer(i int) node {
-	return node{answer: conference.CaptionerAnswer{Holds: true, Decided: true, Sequencer: nodes[i], Seq: 7}}
+	return node{answer: Result{Holds: true, Decided: true, Sequencer: nodes[i], Seq: 7}}
 }
 
-func (n *node) Post(_ context.Context, room, key string, p *typed.Post) conference.CaptionerAnswer {
+func (n *node) Post(_ context.Context, room, key string, p *typed.Post) Result {
 	n.post = fmt.Sprintf("%s %.3s %v", room, key, p)
 	return n.answer
 }
@@ -167,7 +166,7 @@ func TestCompressedAndIncompleteBodiesAreRefused(t *testing.T) {
 }
 
 func TestTheSearchFollowsHintsForSixSeconds(t *testing.T) {
-	holder, hanging := node{answer: conference.CaptionerAnswer{Holds: true, Sequencer: nodes[4]}}, node{hangs: true}
+	holder, hanging := node{answer: Result{Holds: true, Sequencer: nodes[4]}}, node{hangs: true}
 	for name, c := range map[string]struct {
 		nodes  [6]node
 		status int

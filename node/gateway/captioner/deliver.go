@@ -10,7 +10,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
@@ -32,7 +31,7 @@ type Cluster interface {
 
 // Rooms are those that are open at this node.
 type Rooms interface {
-	Post(ctx context.Context, room, key string, p *typed.Post) conference.CaptionerAnswer
+	Post(ctx context.Context, room, key string, p *typed.Post) Result
 }
 
 // Service serves the captioners who reach one node, and the peers that pass posts on.
@@ -58,7 +57,7 @@ type request struct {
 }
 
 type response struct {
-	conference.CaptionerAnswer
+	Result
 	Holders []identity.Name `json:"holders,omitempty"`
 }
 
@@ -85,7 +84,7 @@ func (s *Service) deliver(ctx context.Context, q request) (uint64, *refusal) {
 }
 
 // search follows the nodes' hints to the sequencer. Without a decision, Holds says that the room may exist.
-func (s *Service) search(ctx context.Context, q request) conference.CaptionerAnswer {
+func (s *Service) search(ctx context.Context, q request) Result {
 	mayExist := false
 	lookup := rpc.Lookup[response]{Room: q.Room, Self: s.Self, Members: s.Cluster, First: s.recall(q.Room)}
 	lookup.Inspect = func(r rpc.Reply[response]) ([]identity.Name, bool) {
@@ -97,9 +96,9 @@ func (s *Service) search(ctx context.Context, q request) conference.CaptionerAns
 		return append([]identity.Name{r.Answer.Sequencer}, r.Answer.Holders...), r.Answer.Decided
 	}
 	if r, found := s.route().AskHolder(ctx, lookup, q); found {
-		return r.CaptionerAnswer
+		return r.Result
 	}
-	return conference.CaptionerAnswer{Holds: mayExist || ctx.Err() != nil}
+	return Result{Holds: mayExist || ctx.Err() != nil}
 }
 
 func (s *Service) route() rpc.Route[request, response] {
@@ -115,7 +114,7 @@ func (s *Service) respond(ctx context.Context, from identity.Name, q request) (r
 	if from != s.Self && !s.Cluster.Policy().Area(q.Room).Has(from) {
 		return response{}, rpc.ErrNotServed
 	}
-	r := response{CaptionerAnswer: s.Rooms.Post(ctx, q.Room, q.Key, q.Post)}
+	r := response{Result: s.Rooms.Post(ctx, q.Room, q.Key, q.Post)}
 	if !r.Decided {
 		r.Holders = s.Holders(q.Room)
 	}

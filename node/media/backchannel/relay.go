@@ -202,6 +202,9 @@ func (r *Relay) settleQuestions(now time.Time, state room.Values) {
 	}
 }
 
+// Frames implements [part.FrameReceiver].
+func (r *Relay) Frames() []part.FrameHandler { return []part.FrameHandler{part.OnFrame(r.HandleInput)} }
+
 // HandleInput takes a frame of another node.
 func (r *Relay) HandleInput(now time.Time, from identity.Name, f wire.ViewerInput) {
 	if f.Sum != 0 {

@@ -41,6 +41,11 @@ func (v *count) setRunning(now time.Time, on bool) {
 	}
 }
 
+// Frames implements [part.FrameReceiver].
+func (vs *Viewers) Frames() []part.FrameHandler {
+	return []part.FrameHandler{part.OnFrame(vs.HandleReport)}
+}
+
 // HandleReport takes the number of viewers at another node.
 func (vs *Viewers) HandleReport(now time.Time, from identity.Name, f wire.Audience) {
 	if !vs.count.due.IsZero() {

@@ -123,6 +123,9 @@ func New(r *part.Room, cfg Config) *Viewers {
 
 func (vs *Viewers) IsHolding() bool { return len(vs.admitted) > 0 }
 
+// HasAudience implements [part.Audience].
+func (vs *Viewers) HasAudience() bool { return webcast.Current(vs.Replica).On }
+
 func (vs *Viewers) StateChanged(now time.Time, _ []string) {
 	vs.isOn = webcast.Current(vs.Replica).On
 	vs.count.setRunning(now, vs.isOn)
