@@ -79,7 +79,7 @@ var engines = map[string]string{
 	"node/gateway/sip/sdp":         "an answer follows from the offers",
 	"node/mesh/exchange/replay":    "what a backup path replays follows from the send times alone",
 	"node/sfu/shed":                "what a congested link sheds follows from budget and demand alone",
-	"node/gateway/phone/caller":    "how a caller stands is a value",
+	"node/gateway/phone/caller":    "it runs on the loop of its conference",
 	"node/conference/ticket":       "a ticket is bytes, a key and a time",
 	"node/mesh/replication":        "its parts run on the loop of their conference",
 	"node/part":                    "parts run on the loop of their conference",
@@ -187,10 +187,10 @@ var engineNever = map[string]string{
 	"sync":     "one loop owns an engine; see engineMay",
 }
 
-// engineMay are exceptions from engineNever: the keyring, the locks and shared hints of receivers, the one cache of client features that all sessions of a
+// engineMay are exceptions from engineNever: the keyring, a caller's status, the locks and shared hints of receivers, the one cache of client features that all sessions of a
 // node share, and the token buckets that all connections of a user or a network share.
 var engineMay = map[string][]string{
-	"sync": {"cascade/identity", "geo/ratelimit", "node/prefetch", "node/sfu/...", "signaling/focus", "turn/quota"},
+	"sync": {"cascade/identity", "geo/ratelimit", "node/gateway/phone/caller", "node/prefetch", "node/sfu/...", "signaling/focus", "turn/quota"},
 }
 
 // clocks are the functions of package time that read the clock or wait for it.

@@ -4,11 +4,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/gateway/whip"
+	"github.com/atoll-mesh/atoll/node/gateway/whip/encoder"
 )
 
 // newWHIP creates the endpoint for encoders.
 func (n *Node) newWHIP() *rtc.Endpoint {
-	service := whip.Service{Rooms: n.rooms, Draining: n.drainer.Begun()}
+	service := whip.Service{Encoders: n.encoders(), Draining: n.drainer.Begun()}
 	return n.sdp.NewEndpoint(rtc.EndpointConfig{Direction: rtc.Ingest, MaxSessions: func() int { return whip.MaxEncoders }, Accept: service.Accept})
 }
 
@@ -27,4 +28,8 @@ func (n *Node) newWHEP() *rtc.Endpoint {
 	return n.sdp.NewEndpoint(rtc.EndpointConfig{
 		Direction: rtc.Egress, MaxSessions: func() int { return n.current().MaxViewers }, WantsData: whep.WantsChannel, Accept: service.Accept,
 	})
+}
+
+func (n *Node) encoders() encoder.Service {
+	return encoder.Service{Domain: n.cfg.Domain, Rooms: n.rooms, Stored: n.registry.Named}
 }

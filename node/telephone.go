@@ -6,9 +6,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
@@ -34,7 +34,7 @@ func CheckPrompts(cfg config.Config) error {
 func (n *Node) wireTelephone() {
 	t := &n.telephone
 	t.pins, t.log = pin.Generator{Keys: n.keyring.Keys(pin.KeyPurpose), Stored: n.registry.Named}, n.log
-	rooms := conference.Switchboard{Rooms: n.rooms}
+	rooms := caller.Gateway{Domain: n.cfg.Domain, Rooms: n.rooms, Log: n.log}
 	finder := phone.Finder{Self: n.name, Cluster: n.cluster, PINs: t.pins, Names: rooms.Names}
 	finder.Serve(n.cluster)
 	t.phone = phone.New(phone.Config{

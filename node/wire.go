@@ -32,6 +32,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
@@ -92,7 +93,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	n.viewers.Rooms = n.rooms
 	n.rooms.AddParts(caption.Parts, transcriber.Parts(n.speech), typed.Parts, subtitle.Parts)
 	n.rooms.AddParts(capture.Parts(n.wireRecorder()), capture.Owners{Login: n.login, Note: n.owners.Note}.Parts)
-	n.rooms.AddParts(n.viewers.Parts)
+	n.rooms.AddParts(n.viewers.Parts, n.encoders().Parts, caller.Parts)
 	for _, f := range n.features.All {
 		n.rooms.AddParts(f.Parts...)
 	}

@@ -170,7 +170,6 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 		c.relay(p, "", m)
 	case bridge.EndpointMessage:
 		m.From = string(p.endpoint)
-		c.lowerHands(m)
 		if c.offerMessage(now, m) {
 			return
 		}
@@ -212,7 +211,6 @@ func (c *channels) handleRemoteMessage(now time.Time, from identity.Name, f wire
 		c.roster.broadcast(nil, m)
 	case bridge.EndpointMessage:
 		m.From, m.To = string(f.From), string(f.To)
-		c.lowerHands(m)
 		if c.offerMessage(now, m) {
 			return nil
 		}

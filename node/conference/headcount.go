@@ -71,7 +71,7 @@ func (j *jingle) endLoneSession(now time.Time) {
 	j.aloneSince, j.loneEnded = time.Time{}, true
 	alone := j.count() < 2
 	for id, p := range j.roster.local {
-		if !p.isGateway() && (alone || !j.roster.lost[id]) {
+		if p.occupant() == nil && (alone || !j.roster.lost[id]) {
 			j.terminate(now, p, "expired")
 		}
 	}

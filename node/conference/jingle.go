@@ -57,7 +57,7 @@ func (j *jingle) Tick(now time.Time) {
 
 // discoverFeatures learns p's features from the entity capabilities in its presence, or asks the client for them.
 func (j *jingle) discoverFeatures(now time.Time, p *participant, presence *stanza.Element) {
-	if !p.isAway() && !isChatOnly(p.session) && !p.isGateway() {
+	if !p.isAway() && !isChatOnly(p.session) && p.occupant() == nil {
 		j.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
 	}
 }
@@ -79,18 +79,14 @@ func (j *jingle) handleRemoteMute(now time.Time, f wire.MuteRequest) {
 func (j *jingle) muteFor(now time.Time, actor string, p *participant, kind room.Kind, desktop bool) {
 	if o := p.occupant(); o != nil {
 		o.mute(kind)
-	} else if e := p.encoder(); e != nil {
-		e.mute(j.Replica, kind)
-	} else if cl := p.caller(); cl == nil {
-		j.applyFocus(now, p, p.focus.Mute(kind, desktop, actor))
-	} else if kind == room.Audio {
-		cl.mute()
+		return
 	}
+	j.applyFocus(now, p, p.focus.Mute(kind, desktop, actor))
 }
 
 // mute tells p's client that it may not send a source any more.
 func (j *jingle) mute(now time.Time, p *participant, s room.Source) {
-	if !p.isGateway() {
+	if p.occupant() == nil {
 		j.applyFocus(now, p, p.focus.Mute(s.Name.Kind(), s.VideoType == room.Desktop, ""))
 	}
 }

@@ -67,8 +67,6 @@ type parts struct {
 	departures *departures
 	arrivals   *arrivals
 	sessions   *sessions
-	encoders   *encoders
-	callers    *callers
 	breakouts  *breakouts
 }
 
@@ -139,10 +137,6 @@ func (c *Conference) buildParts() {
 		core: k, access: c.access, locals: c.locals, jingle: c.jingle, departures: c.departures, standby: c.standby, tickets: c.tickets,
 		meeting: c.meeting, lobby: c.lobby, visitors: c.visitors, summaries: c.summaries,
 	}
-	c.encoders = &encoders{
-		core: k, sessions: c.sessions, jingle: c.jingle, sources: c.sources, opening: c.opening, meeting: c.meeting, stored: c.stored,
-	}
-	c.callers = &callers{core: k, access: c.access, sessions: c.sessions, jingle: c.jingle, sources: c.sources, lobby: c.lobby}
 	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, arrivals: c.arrivals, jingle: c.jingle, wakeRooms: c.loop.wakeBreakouts}
 }
 
@@ -151,7 +145,6 @@ func (c *Conference) listParts() []part.Part {
 	return slices.Concat([]part.Part{
 		c.opening, part.Timer(func() time.Time { return c.opening.presumedUntil }, c.endPresumption), c.gate, c.access, c.visitors, c.jingle, c.connectivity, c.health, c.channels, c.modules,
 		part.Timer(c.MUC.Next, func(now time.Time) { c.ApplyMUC(now, c.MUC.Tick(now)) }),
-		c.encoders, c.callers,
 	}, c.featureParts(part.Joining), []part.Part{
 		part.Timer(c.Replica.Next, func(now time.Time) { c.ApplyReplica(now, c.Replica.Tick(now)) }),
 	}, c.featureParts(part.Routing), []part.Part{

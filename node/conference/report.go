@@ -156,7 +156,7 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var local []ParticipantStatus
 			for _, p := range c.roster.local {
-				if isChatOnly(p.session) || p.isGateway() {
+				if isChatOnly(p.session) || p.occupant() != nil {
 					local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Immovable: true})
 					continue
 				}

@@ -21,11 +21,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/caption/subtitle"
 	"github.com/atoll-mesh/atoll/node/caption/transcriber"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
+	"github.com/atoll-mesh/atoll/node/gateway/whip/encoder"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/media/interpreter"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/capture"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/whiteboard"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -48,6 +50,7 @@ type rig struct {
 	router *Router
 
 	recorder record.Service
+	encoders encoder.Service
 	viewers  broadcast.Service
 
 	mu         sync.Mutex
@@ -71,6 +74,9 @@ func newRig(t *testing.T, node string, way Mesh, datagrams exchange.Datagrams) *
 	r.rooms = NewRooms(Config{Domain: "example.org", Node: node, Media: r, Mesh: way, Datagrams: datagrams, Log: slog.New(slog.DiscardHandler)})
 	r.rooms.AddParts(whiteboard.Parts, interpreter.Parts)
 	r.viewers.Rooms = r.rooms
+	noStoredRoom := func(time.Time, string) (stored.Room, bool) { return stored.Room{}, false }
+	r.encoders = encoder.Service{Domain: "example.org", Rooms: r.rooms, Stored: noStoredRoom}
+	r.rooms.AddParts(r.encoders.Parts)
 	r.rooms.AddParts(caption.Parts, transcriber.Parts(nil), typed.Parts, subtitle.Parts)
 	r.rooms.AddParts(capture.Parts(&r.recorder), r.viewers.Parts)
 	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.RequestHandler{Domain: "example.org"})

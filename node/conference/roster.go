@@ -121,7 +121,7 @@ func (r *roster) isChatOnly(id room.EndpointID) bool {
 
 // isCaller reports whether a participant is a telephone caller.
 func (r *roster) isCaller(domain string, id room.EndpointID) bool {
-	return r.local[id] != nil && r.local[id].caller() != nil || r.remote[id] != nil && muc.IsCaller(domain, r.remote[id].occupant.JID)
+	return r.local[id] != nil && muc.IsCaller(domain, r.local[id].jid) || r.remote[id] != nil && muc.IsCaller(domain, r.remote[id].occupant.JID)
 }
 
 // present returns the number of participants that are not away and can have media.

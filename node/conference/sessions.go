@@ -157,9 +157,6 @@ func (s *sessions) leaving(now time.Time, p *participant, e muc.Left) {
 	if e.Cause == muc.Moved && p.transport != nil {
 		p.transport.Abandon()
 	}
-	if cl := p.caller(); cl != nil {
-		cl.left(e.Cause)
-	}
 	if o := p.occupant(); o != nil {
 		o.left(e.Cause)
 	}

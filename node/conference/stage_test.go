@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/gateway/whip/encoder"
 	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/sfu"
@@ -21,25 +22,27 @@ import (
 
 // studio is an encoder with a silent audio track, which ignores keyframe requests.
 type studio struct {
-	*Encoder
-	codec sfu.Codec
-	seq   uint16
+	*encoder.Encoder
+	endpoint room.EndpointID
+	codec    sfu.Codec
+	seq      uint16
 }
 
 func (r *rig) studio(host *client, name string, codec sfu.Codec) *studio {
 	r.t.Helper()
 	transport := new(fakeTransport)
-	e, err := r.rooms.JoinEncoder(r.t.Context(), EncoderConfig{
+	e, err := r.encoders.Join(r.t.Context(), encoder.Config{
 		Room: testRoom, StreamKey: host.broadcastView().StreamKey, Name: name, Transport: transport,
 		Audio: []room.Encoding{{SSRC: 1}}, Video: []room.Encoding{{SSRC: 2}}, VideoType: room.Camera,
 	})
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	transport.to = e.Receiver
-	e.Receiver.Connected()
+	input := e.Input.(*receiver)
+	transport.to = input
+	e.Input.Connected()
 	wait(time.Second)
-	return &studio{Encoder: e, codec: codec}
+	return &studio{Encoder: e, endpoint: input.p.endpoint, codec: codec}
 }
 
 // film sends 10 frames a second beside the clients, beginning with a keyframe if key is set.
@@ -50,8 +53,8 @@ func (s *studio) film(d time.Duration, key bool, clients ...*client) {
 		s.seq++
 		b := binary.BigEndian.AppendUint16([]byte{0x80, 0x80 | format.PayloadType}, s.seq)
 		b = binary.BigEndian.AppendUint64(b, uint64(s.seq)*9000<<32|2)
-		s.Receiver.RTP(fmt.Append(b, heads[map[bool]int{true: 1}[key]], strings.Repeat(" ", 500), string(s.endpoint), "/0"), time.Now())
-		s.Receiver.Tick(time.Now())
+		s.Input.RTP(fmt.Append(b, heads[map[bool]int{true: 1}[key]], strings.Repeat(" ", 500), string(s.endpoint), "/0"), time.Now())
+		s.Input.Tick(time.Now())
 		key = false
 		film(100*time.Millisecond, clients...)
 	}

@@ -2,7 +2,6 @@ package conference
 
 import (
 	"cmp"
-	"crypto/subtle"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -138,15 +137,6 @@ func (s *storedRoom) restrict(granted muc.Rights, person, jid string) muc.Rights
 		return granted
 	}
 	return left
-}
-
-// awaitsEncoder reports whether a key is the stored room's, but no meeting has it yet.
-func (s *storedRoom) awaitsEncoder(now time.Time, key string) bool {
-	if s.cfg.Registry == nil || s.MUC.HasMedia() && webcast.StreamKey(s.Replica) != "" {
-		return false
-	}
-	r, ok := s.cfg.Registry.Named(now, localPart(s.JID))
-	return ok && subtle.ConstantTimeCompare([]byte(r.Key(stored.StreamKey)), []byte(key)) == 1
 }
 
 // Tick reports the room's use and its replaced keys.

@@ -123,14 +123,7 @@ func (s *summaries) finish(now time.Time, p *participant, reason string) *summar
 	sum := p.meter.Summary(now)
 	p.meter.ID = "" // it has had its summary
 	sum.Room, sum.Meeting, sum.Participant, sum.Reason = s.JID, s.observer.Meeting(), string(p.endpoint), reason
-	switch {
-	case p.encoder() != nil:
-		sum.Kind = "encoder"
-	case p.caller() != nil:
-		sum.Kind = "caller"
-	case isChatOnly(p.session):
-		sum.Kind = "chat"
-	}
+	sum.Kind = p.Kind()
 	return s.cfg.conclude(s.Log, sum, p.session.Person())
 }
 

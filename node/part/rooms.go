@@ -11,6 +11,8 @@ var ErrNoRoom = errors.New("no such room")
 
 // Rooms lets a feature's goroutines run functions on the loop of a room, which is given by its bare JID.
 type Rooms interface {
+	// Names returns the main rooms that this node holds.
+	Names() []string
 	// Call runs f in a room that this node holds, and returns its result. f never runs after Call has returned.
 	Call(ctx context.Context, jid string, f func(time.Time, *Room) error) error
 	// Await is Call for an entrance: it opens a missing room, and waits for the cluster's answer.

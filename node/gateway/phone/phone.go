@@ -5,7 +5,7 @@
 //	prompt     the spoken prompts
 //	transcode  the audio between call and room
 //
-// Each call has one goroutine. It joins the room at this node ([conference.Switchboard]), and ends with this node.
+// Each call has one goroutine. It joins the room at this node ([caller.Gateway]), and ends with this node.
 //
 // # Finding the room
 //
@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
@@ -45,7 +45,7 @@ const (
 // Config connects a [Service] to its node.
 type Config struct {
 	Domain     string
-	Rooms      conference.Switchboard
+	Rooms      caller.Gateway
 	Finder     Finder
 	NumberKeys identity.Keys
 	Prompts    *prompt.Library
@@ -76,7 +76,7 @@ type Call struct {
 // Service serves the calls of a node. It is safe for concurrent use.
 type Service struct {
 	cfg     Config
-	join    func(conference.CallerConfig) participant
+	join    func(caller.Config) participant
 	closing chan struct{}
 
 	mu       sync.Mutex
@@ -90,7 +90,7 @@ type Service struct {
 
 // New returns a service without calls.
 func New(cfg Config) *Service {
-	join := func(c conference.CallerConfig) participant { return cfg.Rooms.Connect(c) }
+	join := func(c caller.Config) participant { return cfg.Rooms.Connect(c) }
 	return &Service{cfg: cfg, join: join, closing: make(chan struct{}), waiting: make(map[origin][]*session), pins: make(map[string]PINCounts)}
 }
 

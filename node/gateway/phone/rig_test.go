@@ -16,7 +16,6 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
@@ -39,7 +38,7 @@ type rig struct {
 
 	mu     sync.Mutex // the test holds it, except while time passes
 	events []string   // the prompts, and what the room is asked
-	joined conference.CallerConfig
+	joined caller.Config
 	status caller.Status
 	spoken []rtp.Header
 	tickAt time.Time
@@ -63,7 +62,7 @@ func run(t *testing.T, test func(*rig)) {
 			NumberKeys: identity.FixedKeys([]byte("new"), []byte("old")), Prompts: prompts, Draining: r.draining,
 			Log: slog.New(slog.NewTextHandler(&r.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		})
-		r.service.join = func(cfg conference.CallerConfig) participant {
+		r.service.join = func(cfg caller.Config) participant {
 			r.locked(func() { r.joined = cfg })
 			r.note("join " + cfg.Room)
 			return r

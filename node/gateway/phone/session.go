@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
@@ -44,7 +43,7 @@ type session struct {
 	lastInside caller.Status
 }
 
-// participant is a call as a room has it: a [conference.Caller].
+// participant is a call as a room has it: a [caller.Caller].
 type participant interface {
 	Status() caller.Status
 	Speak(now time.Time, packet []byte)
@@ -241,7 +240,7 @@ func (s *session) found(now time.Time, f finding) {
 func (s *session) connect(name string) {
 	cfg, ssrc := &s.service.cfg, 1+rand.Uint32N(1<<31)
 	a := &attempt{encoder: transcode.NewEncoder(s.SampleRate, ssrc), mixdown: transcode.NewMixdown(s.SampleRate), start: s.frameAt}
-	a.participant = s.service.join(conference.CallerConfig{
+	a.participant = s.service.join(caller.Config{
 		Room: name, Endpoint: s.endpoint, User: userOf(cfg.NumberKeys()[0], name, s.Number), Name: displayName(s.Name, s.Number),
 		SSRC: ssrc, Muted: s.lastInside.Muted, Hear: a.inbox.put,
 	})

@@ -1,7 +1,6 @@
 package whip
 
 import (
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -10,10 +9,8 @@ import (
 	"github.com/pion/rtcp"
 	"github.com/pion/webrtc/v4"
 
-	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/node/part"
 )
 
 const (
@@ -26,13 +23,11 @@ const (
 	maxEarlyPackets = 1024
 )
 
-var errSendOnly = errors.New("an encoder receives no media and cannot move")
-
-// transport is an encoder's [conference.Transport] and [rtc.Tap].
+// transport is an encoder's [part.SenderTransport] and [rtc.Tap].
 type transport struct {
 	session    *rtc.Session
 	translator *translator
-	receiver   conference.TransportReceiver
+	receiver   part.Input
 	pc         atomic.Pointer[webrtc.PeerConnection]
 
 	connected    atomic.Bool
@@ -100,7 +95,7 @@ func (t *transport) run(draining <-chan struct{}) {
 // contain makes a panic end the room and not the process, as the edge does.
 func (t *transport) contain() {
 	if value := recover(); value != nil {
-		t.receiver.(edge.Supervisor).Panicked(value)
+		t.receiver.Panicked(value)
 	}
 }
 
@@ -161,16 +156,4 @@ func (t *transport) Connected() bool { return t.connected.Load() }
 func (t *transport) LastReceived() time.Time {
 	return t.opened.Add(time.Duration(t.lastReceived.Load()))
 }
-func (t *transport) Close()   { t.session.Close() }
-func (t *transport) Abandon() { t.session.Close() }
-
-func (*transport) Buffer() []byte                                           { return nil }
-func (*transport) SendRTP(...[]byte) error                                  { return errSendOnly }
-func (*transport) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return errSendOnly }
-func (*transport) Resend([]byte) error                                      { return errSendOnly }
-func (*transport) WakeAt(time.Time)                                         {}
-func (*transport) SetRemote(_, _, _ string) error                           { return errSendOnly }
-func (*transport) Hold()                                                    {}
-func (*transport) Export() (session.Media, error)                           { return session.Media{}, errSendOnly }
-
-func (*transport) Snapshot() (session.Media, error) { return session.Media{}, errSendOnly }
+func (t *transport) Close() { t.session.Close() }

@@ -1,5 +1,5 @@
 // Package whip admits encoders (RFC 9725) and passes their media to a conference. HTTP, SDP and the PeerConnection are
-// those of node/gateway/rtc; the room's rules are applied by node/conference.
+// those of node/gateway/rtc; the room's rules are applied by package encoder.
 //
 // The bearer token is the meeting's stream key. The URL may have the parameters name, for the encoder's display name,
 // and video: camera, or screen to stay on stage. Video without audio is a screen by default, because it could not
@@ -32,8 +32,8 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
+	"github.com/atoll-mesh/atoll/node/gateway/whip/encoder"
 )
 
 const (
@@ -47,7 +47,7 @@ const (
 
 // Service admits encoders to the rooms of a node.
 type Service struct {
-	Rooms *conference.Rooms
+	Encoders encoder.Service
 	// Draining disconnects the encoders when it is closed. They cannot be moved, but many reconnect.
 	Draining <-chan struct{}
 }
@@ -61,38 +61,38 @@ func (sv Service) Accept(ctx context.Context, s *rtc.Session) error {
 	t := newTransport(s)
 	cfg.Transport, cfg.Audio, cfg.Video = t, t.translator.encodings(room.Audio), t.translator.encodings(room.Video)
 	cfg.MaxSilence = t.maxSilence
-	encoder, err := sv.Rooms.JoinEncoder(ctx, cfg)
+	e, err := sv.Encoders.Join(ctx, cfg)
 	if err != nil {
 		return refusal(err)
 	}
 	audio := s.Offer.Audio.Select(s.Offer.Audio.Codecs[:min(1, len(s.Offer.Audio.Codecs))], sdp.AudioLevelURI, sdp.TransportCCURI, sdp.SDESMidURI)
-	video := s.Offer.Video.Select(chooseVideo(s.Offer.Video.Codecs, encoder.Recorded),
+	video := s.Offer.Video.Select(chooseVideo(s.Offer.Video.Codecs, e.Recorded),
 		sdp.TransportCCURI, sdp.SDESMidURI, sdp.SDESRTPStreamIDURI, sdp.SDESRepairRTPStreamIDURI)
 	limitFeedback(audio, webrtc.TypeRTCPFBTransportCC)
 	limitFeedback(video, webrtc.TypeRTCPFBTransportCC, webrtc.TypeRTCPFBNACK)
 	t.translator.negotiate(audio, video)
-	t.receiver = encoder.Receiver
+	t.receiver = e.Input
 	if cfg.RareKeyframes {
-		t.isPublished = encoder.IsPublished
+		t.isPublished = e.IsPublished
 	}
 	s.SetTap(t)
 	pc, err := s.NewPeerConnection(audio, video, nil)
 	if err != nil {
-		encoder.Leave()
+		e.Leave()
 		return err
 	}
 	t.pc.Store(pc)
 	go func() {
-		defer encoder.Leave()
+		defer e.Leave()
 		t.run(sv.Draining)
 	}()
 	return nil
 }
 
 // describe returns what the request says of the encoder.
-func describe(s *rtc.Session) (conference.EncoderConfig, error) {
+func describe(s *rtc.Session) (encoder.Config, error) {
 	name := cmp.Or(strings.TrimSpace(s.Query.Get("name")), defaultName)
-	cfg := conference.EncoderConfig{Room: s.Room, StreamKey: s.Token, Name: name, Network: s.Network(), VideoType: room.Camera}
+	cfg := encoder.Config{Room: s.Room, StreamKey: s.Token, Name: name, Network: s.Network(), VideoType: room.Camera}
 	cfg.RareKeyframes = !isBrowser(s.Offer.Video)
 	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > maxNameLength || strings.ContainsFunc(name, isUnprintable) {
 		return cfg, rtc.Refuse(http.StatusBadRequest, "name: want at most 50 printable characters")
@@ -120,13 +120,13 @@ func isUnprintable(r rune) bool { return !unicode.IsGraphic(r) && !unicode.Is(un
 
 func refusal(err error) error {
 	switch {
-	case errors.Is(err, conference.ErrStreamKey):
+	case errors.Is(err, encoder.ErrStreamKey):
 		return rtc.Refuse(http.StatusUnauthorized, "want the stream key of a running meeting as the bearer token")
-	case errors.Is(err, conference.ErrBanned):
+	case errors.Is(err, encoder.ErrBanned):
 		return rtc.Refuse(http.StatusForbidden, err.Error())
-	case errors.Is(err, conference.ErrNotOpen):
+	case errors.Is(err, encoder.ErrNotOpen):
 		return rtc.Refuse(http.StatusConflict, err.Error())
-	case errors.Is(err, conference.ErrRoomFull):
+	case errors.Is(err, encoder.ErrRoomFull):
 		return rtc.Refuse(http.StatusServiceUnavailable, err.Error())
 	}
 	return err

@@ -1,4 +1,10 @@
-// Package caller says how a telephone caller stands in a room. It is an engine: node/conference writes a [Status], and the voice menu follows it.
+// Package caller is the part of a conference that speaks for telephone callers. It is an engine: the part writes a
+// [Status], and the voice menu follows it.
+//
+// A caller is a [part.Occupant] that speaks and listens, and enters as a guest does. Where a guest would need the lobby, a
+// password or a login, the caller waits in the lobby, even if that is off, until a moderator admits this one call. It
+// leaves as soon as the meeting is encrypted or has no participant, so it keeps none open. A moderator can mute it and ask
+// it to speak, but only the caller unmutes. It stays in the main room.
 package caller
 
 // Place is where a caller is.

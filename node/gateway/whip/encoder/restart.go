@@ -1,4 +1,4 @@
-package conference
+package encoder
 
 import (
 	"slices"
@@ -16,31 +16,30 @@ import (
 const lastPacketsDelay = 100 * time.Millisecond
 
 // formerSessions returns the encoders at this node that e replaces as it joins.
-func (es *encoders) formerSessions(now time.Time, e *Encoder) (former []*participant) {
-	for _, p := range es.all {
-		if p.transport != nil && p.encoder().cfg.Name == e.cfg.Name && p.isSilentEncoder(now) {
-			former = append(former, p)
+func (es *encoders) formerSessions(now time.Time, e *Encoder) (former []*Encoder) {
+	for _, old := range es.all {
+		if old.occupant.IsJoined() && old.cfg.Name == e.cfg.Name && old.isSilent(now) {
+			former = append(former, old)
 		}
 	}
 	return former
 }
 
-func (p *participant) isSilentEncoder(now time.Time) bool {
-	return now.Sub(p.transport.LastReceived()) >= p.encoder().cfg.MaxSilence()
+func (e *Encoder) isSilent(now time.Time) bool {
+	return now.Sub(e.cfg.Transport.LastReceived()) >= e.cfg.MaxSilence()
 }
 
 // isReplaced reports whether an encoder has not been heard since one with its name joined, nor for longer than usual.
-func (p *participant) isReplaced(now time.Time) bool {
-	e := p.encoder()
-	if !p.isConnected() || p.transport.LastReceived().Sub(e.namesakeAt) > lastPacketsDelay {
+func (e *Encoder) isReplaced(now time.Time) bool {
+	if !e.isConnected() || e.cfg.Transport.LastReceived().Sub(e.namesakeAt) > lastPacketsDelay {
 		e.namesakeAt = time.Time{}
 	}
-	return !e.namesakeAt.IsZero() && p.isSilentEncoder(now)
+	return !e.namesakeAt.IsZero() && e.isSilent(now)
 }
 
 // findNamesakes notes for each local encoder when another has joined with its key and name.
 func (es *encoders) findNamesakes(now time.Time) {
-	seen := occupantsVersion{es.Replica.Version(), es.RemoteVersion}
+	seen := es.OccupantsVersion()
 	if len(es.all) == 0 || seen == es.occupants {
 		return
 	}
@@ -49,12 +48,12 @@ func (es *encoders) findNamesakes(now time.Time) {
 	for _, m := range es.Replica.Occupants() {
 		occupants = append(occupants, m.Occupant)
 	}
-	for _, p := range es.all {
-		at := slices.IndexFunc(occupants, func(o room.Occupant) bool { return o.Endpoint == p.endpoint })
+	for _, e := range es.all {
+		at := slices.IndexFunc(occupants, func(o room.Occupant) bool { return o.Endpoint == e.endpoint })
 		if at < 0 {
 			continue
 		}
-		e, own := p.encoder(), occupants[at]
+		own := occupants[at]
 		keyJID := strings.TrimSuffix(e.jid, string(e.endpoint))
 		checked := e.checked
 		e.checked = nil
@@ -68,11 +67,6 @@ func (es *encoders) findNamesakes(now time.Time) {
 			}
 		}
 	}
-}
-
-type occupantsVersion struct {
-	local  room.ShardVersion
-	remote uint64
 }
 
 // nameIn returns the display name in the children of a presence.
