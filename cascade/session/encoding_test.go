@@ -16,6 +16,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
+// The tags of the fields that tests write by hand.
+const (
+	tagEndpoint      = 2
+	tagEpoch         = 3
+	tagJingle        = 6
+	tagMedia         = 7
+	tagJingleFeature = 4
+	tagJingleSource  = 5
+	tagMediaProfile  = 1
+	tagMediaSent     = 12
+	tagMediaReceived = 13
+	tagCounterSSRC   = 1
+)
+
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var want Participant
@@ -79,14 +93,14 @@ func fill(t *rapid.T, v reflect.Value, path string) {
 
 func TestUnknownFieldsAreSkipped(t *testing.T) {
 	b := Encode(&Participant{Room: "demo@conference.localhost", Media: Media{Profile: 7}})
-	newer := writer{buf: b}
-	newer.text(99, "from the future")
-	newer.record(tagMedia, func(w *writer) {
-		w.text(77, "more of it")
-		w.counter(tagMediaSent, 1, 2, nil)
-		w.record(tagMediaReceived, func(w *writer) { w.number(tagCounterSSRC, 5); w.text(1000, "x") })
+	w := coder{buf: b}
+	writeField(&w, 99, "from the future")
+	w.record(tagMedia, func() {
+		writeField(&w, 77, "more of it")
+		w.record(tagMediaSent, func() { w.sentRTP(&SentRTP{SSRC: 1, Index: 2}) })
+		w.record(tagMediaReceived, func() { w.writeNumber(tagCounterSSRC, 5); writeField(&w, 1000, "x") })
 	})
-	got, err := Decode(newer.buf)
+	got, err := Decode(w.buf)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,21 +112,36 @@ func TestUnknownFieldsAreSkipped(t *testing.T) {
 	}
 }
 
+func TestFieldsAreReadInAnyOrder(t *testing.T) {
+	w := coder{buf: []byte{version}}
+	w.record(tagJingle, func() { writeField(&w, tagJingleFeature, "a") })
+	w.writeNumber(tagEpoch, 1)
+	writeField(&w, 0, "")
+	w.writeNumber(tagEpoch, 2)
+	w.record(tagJingle, func() { writeField(&w, tagJingleFeature, "b") })
+	writeField(&w, tagEndpoint, "478dfae7")
+	got, err := Decode(w.buf)
+	want := &Participant{Endpoint: "478dfae7", Epoch: 2, Jingle: Jingle{Features: []string{"a", "b"}}}
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Error(err, diff)
+	}
+}
+
 func TestBadInputIsRefused(t *testing.T) {
 	field := func(tag uint64, v string) []byte {
-		w := writer{buf: []byte{version}}
-		w.item(tag, []byte(v))
+		w := coder{buf: []byte{version}}
+		writeField(&w, tag, []byte(v))
 		return w.buf
 	}
-	many := writer{buf: []byte{version}}
-	many.record(tagJingle, func(w *writer) {
+	many := coder{buf: []byte{version}}
+	many.record(tagJingle, func() {
 		for range maxFeatures + 1 {
-			w.item(tagJingleFeature, nil)
+			writeField(&many, tagJingleFeature, "")
 		}
 	})
 	media := func(tag uint64, v []byte) []byte {
-		w := writer{buf: []byte{version}}
-		w.record(tagMedia, func(w *writer) { w.item(tag, v) })
+		w := coder{buf: []byte{version}}
+		w.record(tagMedia, func() { writeField(&w, tag, v) })
 		return w.buf
 	}
 	for name, b := range map[string][]byte{
@@ -128,8 +157,8 @@ func TestBadInputIsRefused(t *testing.T) {
 		"too many":        many.buf,
 		"number too big":  media(tagMediaProfile, binary.AppendUvarint(nil, 1<<16)),
 		"source no name": func() []byte {
-			w := writer{buf: []byte{version}}
-			w.record(tagJingle, func(w *writer) { w.record(tagJingleSource, func(*writer) {}) })
+			w := coder{buf: []byte{version}}
+			w.record(tagJingle, func() { w.record(tagJingleSource, func() {}) })
 			return w.buf
 		}(),
 		"too large": make([]byte, MaxSize+1),
@@ -184,7 +213,6 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// Nodes before breakout rooms accept version 1 only.
 func TestOnlyBreakoutRoomsRaiseTheVersion(t *testing.T) {
 	for want, p := range map[byte]*Participant{1: {}, 2: {Main: &Membership{Epoch: 1}}} {
 		if whole, prefix := Encode(p)[0], EncodeOthers(p)[0]; whole != want || prefix != want {

@@ -14,7 +14,7 @@
 // length are unsigned varints (encoding/binary). A nested structure is a field whose bytes are themselves fields, and a
 // list is a field repeated in order. Numbers are unsigned varints. A time is a big-endian 64-bit count of nanoseconds
 // since 1970 UTC, and a packet window is a sequence of big-endian words. A field with the zero value is omitted. The
-// tags are defined in encode.go and are never reused. The five parts of a participant may each be split over several
+// tags are defined in layout.go and are never reused. The five parts of a participant may each be split over several
 // fields, which a reader merges; [EncodeOthers] relies on that.
 //
 // A reader skips unknown tags, so a node can read what a newer node wrote. The version byte changes only when that is
@@ -44,7 +44,7 @@ type Participant struct {
 	Media      Media
 	Forwarding Forwarding
 
-	// Meter is what has been measured of the session (node/calls/summary), or empty from an older release.
+	// Meter is what has been measured of the session (node/calls/summary), and may be empty.
 	Meter []byte
 
 	// Main is nil unless Room is a breakout room.
@@ -94,14 +94,14 @@ type Occupancy struct {
 	Joined            time.Time
 	JoinedCounter     uint16          // the logical part of the room.Time of joining
 	Moderator         room.EndpointID // the room's first connected owner or its stand-in, "" when it has none
-	Meeting           string          // the id of the meeting, "" from an older release
+	Meeting           string          // the id of the meeting, "" if unknown
 	Passed            []room.Dot      // the writes of restrictions that the participant has passed, or was present for
 	Node              string          // the node that exported the state
 	// Others are the occupants that the client has seen, possibly including itself. Seen are the shard versions that the client was last
 	// updated to. The next node sends it the changes since then.
 	Others []room.EndpointID
 	Seen   []Part
-	// ModeratorSum is a checksum of the occupants that the client has seen as moderators, 0 from an older release.
+	// ModeratorSum is a checksum of the occupants that the client has seen as moderators, 0 if unknown.
 	ModeratorSum uint32
 	// RemoteOthers is the number of leading entries of Others that were not at Node.
 	RemoteOthers uint32
