@@ -60,7 +60,9 @@ func (m *Mark) Covers(f *Forwarding) bool {
 // covers allows no retransmission, because the record may not know yet that the RTX stream has begun.
 func (m slotMark) covers(s Slot) bool {
 	r := &s.Rewrite
-	return m.source == s.Source && m.ssrc == s.SSRC && m.started == r.Started && m.rtxSeq == s.RTXSeq &&
-		r.LastSeq-m.seq < driftRTP && (r.LastPicture-m.picture)&0x7fff < driftPicture &&
+	sameStream := m.source == s.Source && m.ssrc == s.SSRC && m.started == r.Started
+	packetsCovered := m.rtxSeq == s.RTXSeq && r.LastSeq-m.seq < driftRTP
+	framesCovered := (r.LastPicture-m.picture)&0x7fff < driftPicture &&
 		r.LastFrame-m.frame < driftFrame && r.LastTL0-m.tl0 < driftTL0
+	return sameStream && packetsCovered && framesCovered
 }

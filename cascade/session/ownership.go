@@ -120,8 +120,9 @@ func (t Transfer) InMainRoom(m *Membership) Transfer {
 
 // Check refuses a stale copy.
 func (t Transfer) Check(h Holder) error {
+	recordedElsewhere := t.AfterCrash && t.Recorder != "" && t.Recorder != h.Node
 	// The jump would let a record from before a move evict the live session.
-	movedSinceRecord := t.AfterCrash && t.Recorder != "" && t.Recorder != h.Node && h.IsServing && t.Epoch < h.Epoch+JumpEpoch
+	movedSinceRecord := recordedElsewhere && h.IsServing && t.Epoch < h.Epoch+JumpEpoch
 	switch {
 	case t.TakenBack || h.Node == "":
 	case t.From != "" && (h.Node != t.From || t.Epoch != h.Epoch+handOverStep):

@@ -23,7 +23,12 @@ const (
 const minTokenLength, maxTokenLength = 50, 120
 
 func outsideTokenAlphabet(r rune) bool {
-	return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '_' && r != '-'
+	switch {
+	case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9':
+		return false
+	default:
+		return r != '_' && r != '-'
+	}
 }
 
 // ParseToken splits a token issued by any node, and reports whether it is well-formed.

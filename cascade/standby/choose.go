@@ -68,7 +68,10 @@ func (p Placement) Better(address string, current identity.Name, allowed func(id
 	if !ok {
 		return ""
 	}
-	eligible := func(m Member) bool { return m.Alive && m.Since >= settleTime && m.Load <= lightLoad && allowed(m.Name) }
+	eligible := func(m Member) bool {
+		settled := m.Alive && m.Since >= settleTime
+		return settled && m.Load <= lightLoad && allowed(m.Name)
+	}
 	muchNearer := func(m Member) bool { return standby.RTT > 2*(p.rtt(m)+rttMargin) && eligible(m) }
 	if standby.Load < fullLoad && !slices.ContainsFunc(p.candidates, muchNearer) {
 		return ""

@@ -34,7 +34,9 @@ func appendDeltaWithin(dst, prev, next []byte, budget int) (delta []byte, rest i
 	for len(prev) > 0 || len(next) > 0 {
 		copied := commonPrefix(prev, next)
 		prev, next = prev[copied:], next[copied:]
-		if deleted, inserted = len(prev), len(next); deleted > 0 && inserted > 0 {
+		deleted = len(prev)
+		inserted = len(next)
+		if deleted > 0 && inserted > 0 {
 			deleted, inserted, budget = findMatch(prev, next, budget)
 		}
 		dst = appendStep(dst, copied, deleted, next[:inserted])

@@ -205,7 +205,8 @@ func (s *Search) HandleReply(from identity.Name, code wire.SessionCode, at ident
 			return
 		}
 		s.selfKnows = s.selfKnows || from == s.self
-		if s.location = at; at == from && s.locates {
+		s.location = at
+		if at == from && s.locates {
 			s.state = Located
 		}
 	case wire.SessionFailed: // the session is alive, so its record must not be used

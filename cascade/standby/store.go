@@ -155,9 +155,8 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 // the delta's base or has been lent.
 func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
 	ack := wire.StandbyAck{Token: f.Token}
-	t, ok := session.ParseToken(f.Token)
-	r := k.records[t.Address]
-	if !ok || r == nil || r.holder != from || !r.token.Equal(t) || r.value == nil || r.sum != f.Base {
+	r := k.heldBy(from, f.Token)
+	if r == nil || r.value == nil || r.sum != f.Base {
 		return ack, nil
 	}
 	if r.isLent { // the holder would take the borrower's SRTP indices back
@@ -193,7 +192,8 @@ func (k *Store) exceedsLimit(holder identity.Name, more int) bool {
 func (k *Store) account(holder identity.Name, records, bytes int) {
 	u := k.perHolder[holder]
 	u.records, u.bytes = u.records+records, u.bytes+bytes
-	if k.perHolder[holder] = u; u == (usage{}) {
+	k.perHolder[holder] = u
+	if u == (usage{}) {
 		delete(k.perHolder, holder)
 	}
 	k.total.records, k.total.bytes = k.total.records+records, k.total.bytes+bytes
@@ -205,10 +205,31 @@ func (k *Store) drop(r *record) {
 	delete(k.records, r.token.Address)
 }
 
+// authenticate returns a session's record if the token's secret matches, and otherwise nil.
+func (k *Store) authenticate(t session.Token) *record {
+	r := k.records[t.Address]
+	if r == nil || !r.token.Equal(t) {
+		return nil
+	}
+	return r
+}
+
+// heldBy returns a session's record if both the holder and the token match, and otherwise nil.
+func (k *Store) heldBy(holder identity.Name, token string) *record {
+	t, ok := session.ParseToken(token)
+	if !ok {
+		return nil
+	}
+	r := k.authenticate(t)
+	if r == nil || r.holder != holder {
+		return nil
+	}
+	return r
+}
+
 // Delete deletes a record if the sender is its holder and the token matches.
 func (k *Store) Delete(from identity.Name, f wire.StandbyDelete) {
-	t, ok := session.ParseToken(f.Token)
-	if r := k.records[t.Address]; ok && r != nil && r.holder == from && r.token.Equal(t) {
+	if r := k.heldBy(from, f.Token); r != nil {
 		k.drop(r)
 	}
 }
@@ -224,7 +245,7 @@ func (k *Store) Find(t session.Token) (holder identity.Name, known, authentic bo
 
 // Peek returns a record's value if the token matches, and otherwise nil. The store still owns the bytes.
 func (k *Store) Peek(t session.Token) []byte {
-	if r := k.records[t.Address]; r != nil && r.token.Equal(t) {
+	if r := k.authenticate(t); r != nil {
 		return r.value
 	}
 	return nil
@@ -233,8 +254,8 @@ func (k *Store) Peek(t session.Token) []byte {
 // Lend returns a copy of a record's value if the token matches, and otherwise nil, and how often it has been lent before. The caller must
 // wipe the value. The record stays until [Store.Settle].
 func (k *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLoans int) {
-	r := k.records[t.Address]
-	if r == nil || r.value == nil || !r.token.Equal(t) {
+	r := k.authenticate(t)
+	if r == nil || r.value == nil {
 		return nil, 0
 	}
 	r.borrower = to
@@ -251,8 +272,8 @@ func (k *Store) IsOutdated(now time.Time, t session.Token) bool {
 
 // IsLentTo reports whether a node is the last that a record was lent to.
 func (k *Store) IsLentTo(t session.Token, node identity.Name) bool {
-	r := k.records[t.Address]
-	return r != nil && r.token.Equal(t) && r.loans > 0 && r.borrower == node
+	r := k.authenticate(t)
+	return r != nil && r.loans > 0 && r.borrower == node
 }
 
 // Settle deletes a record that is lent to a node. It leaves a record that the session's new holder has pushed since.

@@ -28,7 +28,8 @@ func Translated(mine, told []netip.Addr) (all []netip.Addr) {
 	for _, v4 := range lacking(mine) {
 		var fit []netip.Addr
 		for _, ip := range told {
-			if ip = ip.Unmap(); ip.Is4() == v4 && Public(ip) && !slices.Contains(fit, ip) {
+			ip = ip.Unmap()
+			if ip.Is4() == v4 && Public(ip) && !slices.Contains(fit, ip) {
 				fit = append(fit, ip)
 			}
 		}

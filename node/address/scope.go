@@ -18,7 +18,8 @@ var (
 
 // Public reports whether the Internet routes to an address.
 func Public(ip netip.Addr) bool {
-	if ip = ip.Unmap(); ip.Is6() {
+	ip = ip.Unmap()
+	if ip.Is6() {
 		return globalIPv6.Contains(ip)
 	}
 	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !slices.ContainsFunc(unrouted, func(p netip.Prefix) bool { return p.Contains(ip) })

@@ -46,7 +46,8 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 			fromPeer++
 		}
 	}
-	busy := m.closed || m.arrivals[key] != nil || len(m.arrivals) >= maxPrepared || fromPeer >= maxPreparedPerPeer
+	full := len(m.arrivals) >= maxPrepared || fromPeer >= maxPreparedPerPeer
+	busy := m.closed || m.arrivals[key] != nil || full
 	m.mu.Unlock()
 	if busy || m.refusing.Load() {
 		m.cfg.Mesh.SendDirect(from, refuse)
@@ -164,7 +165,9 @@ func (a *arrival) adopt(f wire.Transfer) error {
 		return err
 	}
 	defer v.Wipe()
-	if f.Endpoint != a.endpoint || v.Endpoint != a.endpoint || v.Room != a.jid || v.Epoch != f.Epoch {
+	isPrepared := v.Endpoint == a.endpoint && v.Room == a.jid
+	matchesFrame := v.Endpoint == f.Endpoint && v.Epoch == f.Epoch
+	if !isPrepared || !matchesFrame {
 		return errUnexpectedTransfer
 	}
 	a.session.Redirect(nil) // buffer the client's packets

@@ -324,7 +324,11 @@ func (m *Mover) forget(key arrivalKey) {
 // linkClass returns the link priority of a protected packet, which its unencrypted header reveals.
 func linkClass(protected []byte) link.Class {
 	const opus = 111
-	if len(protected) < 2 || protected[0] < 128 || protected[1] >= 192 && protected[1] < 224 || protected[1]&0x7f == opus {
+	if len(protected) < 2 || protected[0] < 128 { // neither RTP nor RTCP
+		return link.Audio
+	}
+	isRTCP := protected[1] >= 192 && protected[1] < 224
+	if isRTCP || protected[1]&0x7f == opus {
 		return link.Audio
 	}
 	return link.Video

@@ -159,6 +159,10 @@ func (r *restart) nominate() {
 	r.session.SetMode(ice.Mode{Answer: true, Check: true, Nominate: true, Send: true, SendEarly: true})
 }
 
+func (r *restart) mediaFlows() bool {
+	return r.transport.ICESession() != nil && time.Since(r.transport.LastReceived()) < plan.AnswerTimeout
+}
+
 // complete waits for the client, and gives the new session to the transport. It returns the previous one, if any.
 func (r *restart) complete(ctx context.Context, pending *pendingOffer) (*edge.ICESession, error) {
 	answer, err := conference.Answer{}, context.DeadlineExceeded
@@ -166,7 +170,7 @@ func (r *restart) complete(ctx context.Context, pending *pendingOffer) (*edge.IC
 		answer, err = await(ctx, r.answers, plan.AnswerTimeout)
 	}
 	// A busy client whose media flows may take its time, unless an urgent offer waits.
-	if err != nil && (r.path != nil || r.transport.ICESession() != nil && time.Since(r.transport.LastReceived()) < plan.AnswerTimeout) {
+	if err != nil && (r.path != nil || r.mediaFlows()) {
 		answer, err = await(pending.contended, r.answers, operationTimeout)
 	}
 	if err != nil {

@@ -52,7 +52,8 @@ func (m *Mover) adoptResumed(from identity.Name, f wire.Transfer) error {
 		return err
 	}
 	defer v.Wipe()
-	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.AcceptTransfer == nil || !m.cfg.AcceptTransfer(v.Stream.ResumeToken) {
+	matchesFrame := v.Endpoint == f.Endpoint && v.Room == f.Room && v.Epoch == f.Epoch
+	if !matchesFrame || m.cfg.AcceptTransfer == nil || !m.cfg.AcceptTransfer(v.Stream.ResumeToken) {
 		return errUnexpectedTransfer
 	}
 	p := &resumedParticipant{m: m, from: from, move: f.Move, roomJID: f.Room, endpoint: f.Endpoint}

@@ -73,7 +73,12 @@ type Job struct {
 }
 
 func (s *Service) offers(mode recording.Mode) bool {
-	return (mode == recording.File && s.Store != nil || mode == recording.Stream && s.Streamer != nil) && (s.Enabled == nil || s.Enabled(mode))
+	canStore := mode == recording.File && s.Store != nil
+	canStream := mode == recording.Stream && s.Streamer != nil
+	if !canStore && !canStream {
+		return false
+	}
+	return s.Enabled == nil || s.Enabled(mode)
 }
 
 // Offer returns what the node's clients may ask for.

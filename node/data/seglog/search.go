@@ -92,7 +92,8 @@ func (l *Log) Search(ctx context.Context, q Query) (Page, error) {
 			s.Damaged = true
 		}
 	}
-	if s.More = len(s.Records) > q.Limit; s.More {
+	s.More = len(s.Records) > q.Limit
+	if s.More {
 		s.Records = s.Records[:q.Limit]
 	}
 	return s.Page, unread
@@ -115,7 +116,8 @@ func (l *Log) searchSegment(s *search, seg *segment) (intact bool) {
 	}
 	intact, indexed := true, true
 	if x.entries == nil {
-		if x, indexed = readIndex(indexPath(seg.path)); !indexed {
+		x, indexed = readIndex(indexPath(seg.path))
+		if !indexed {
 			contents, err := os.ReadFile(seg.path)
 			x = buildIndex(contents)
 			intact = err == nil && x.Damaged == 0
@@ -127,7 +129,10 @@ func (l *Log) searchSegment(s *search, seg *segment) (intact bool) {
 			matches = append(matches, e)
 		}
 	}
-	if intact = s.read(seg.path, matches) && intact; !intact || !indexed {
+	if !s.read(seg.path, matches) {
+		intact = false
+	}
+	if !intact || !indexed {
 		l.mu.Lock()
 		seg.suspect = true
 		l.mu.Unlock()

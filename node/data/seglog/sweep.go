@@ -17,7 +17,8 @@ const maxOverdue = time.Hour
 // sweep applies the limits to what is on disk.
 func (w *writer) sweep(exactly bool) error {
 	if w.loadErr != nil {
-		if w.loadErr = w.load(); w.loadErr != nil {
+		w.loadErr = w.load()
+		if w.loadErr != nil {
 			return w.loadErr
 		}
 	}

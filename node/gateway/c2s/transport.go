@@ -56,7 +56,8 @@ func newTransport(life context.Context, conn net.Conn, domain string, limits str
 func (t *transport) ReadByte() (byte, error) {
 	for t.err == nil {
 		var b byte
-		switch b, t.err = t.next(); {
+		b, t.err = t.next()
+		switch {
 		case t.err != nil:
 		case len(t.element) == 0 && (b == ' ' || b == '\t' || b == '\r' || b == '\n'):
 			if t.keepalive != nil && t.reader.Buffered() == 0 {

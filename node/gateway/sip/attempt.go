@@ -66,7 +66,8 @@ func (d *dialog) nextHop() transport.Flow {
 
 func (a *attempt) run(ctx context.Context) {
 	defer close(a.done)
-	if a.flow, a.err = a.flow.Connect(ctx); a.err == nil {
+	a.flow, a.err = a.flow.Connect(ctx)
+	if a.err == nil {
 		a.err = errPanic // unless Do returns
 		a.response, a.err = a.flow.Do(ctx, a.request)
 	}

@@ -147,7 +147,8 @@ func (s *Server) replace(next []config.Trunk) {
 	s.mu.Lock()
 	for _, t := range s.trunks {
 		i := slices.IndexFunc(next, func(c config.Trunk) bool { return c.Name == t.settings.Name })
-		if t.removed = i < 0; t.registration != nil && (t.removed || next[i].Account != t.settings.Account) {
+		t.removed = i < 0
+		if t.registration != nil && (t.removed || next[i].Account != t.settings.Account) {
 			t.registration.stop()
 			leaving, t.registration = append(leaving, t.registration.stopped), nil
 		}

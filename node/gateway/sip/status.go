@@ -83,7 +83,8 @@ func (s *Server) Status() *Status {
 		one := t.counts
 		one.Name, one.RecentWithoutAudio = t.settings.Name, bits.OnesCount16(t.silence&(1<<recentCalls-1))
 		if r := t.registration; r != nil {
-			if one.Registration = r.state; r.failure != nil {
+			one.Registration = r.state
+			if r.failure != nil {
 				one.RegistrationError, one.IsRefused = r.failure.Error(), !r.isCutOff
 			}
 		}

@@ -46,7 +46,7 @@ func (d *Drainer) relieveOnce(ctx context.Context, targets []identity.Name) {
 	defer cancel()
 	var movable []plan.Participant[participantID]
 	for _, p := range d.cfg.Rooms.Participants(round) {
-		if p.Media && !p.Suspended && !p.Immovable && len(d.cfg.Cluster.Policy().Area(p.Room).Filter(targets)) > 0 {
+		if hasActiveMedia(p) && !p.Immovable && len(d.cfg.Cluster.Policy().Area(p.Room).Filter(targets)) > 0 {
 			movable = append(movable, plan.Participant[participantID]{ID: participantID{p.Room, p.Endpoint}, Room: p.Room})
 		}
 	}
@@ -58,9 +58,11 @@ func (d *Drainer) relieveOnce(ctx context.Context, targets []identity.Name) {
 	for len(chosen) > 0 && round.Err() == nil { // room by room, because a move costs CPU time too
 		room := chosen[0].room
 		e.moveAll(ctx, round, func() []identity.Name { return targets }, func(p conference.ParticipantStatus) bool {
-			return p.Room == room && p.Media && !p.Suspended && slices.Contains(chosen, participantID{p.Room, p.Endpoint})
+			return p.Room == room && hasActiveMedia(p) && slices.Contains(chosen, participantID{p.Room, p.Endpoint})
 		})
 		chosen = slices.DeleteFunc(chosen, func(id participantID) bool { return id.room == room })
 	}
 	d.cfg.Log.Info("moved participants to a neighbour because the overload lasts", "moved", e.result.Moved)
 }
+
+func hasActiveMedia(p conference.ParticipantStatus) bool { return p.Media && !p.Suspended }

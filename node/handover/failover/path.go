@@ -55,7 +55,11 @@ func (s *Service) handlePath(from identity.Name, f wire.WarmPath) {
 		p.frame = f
 		p.session.SetRemote(ice.Credentials{Ufrag: f.RemoteUfrag, Pwd: f.RemotePwd})
 	case known:
-	case f.Ufrag == "" || f.Pwd == "" || f.RemoteUfrag != "" || !s.cfg.Records.HasRecord(f.Token, from) || !s.openPath(from, f):
+	default:
+		asksToOpen := f.Ufrag != "" && f.Pwd != "" && f.RemoteUfrag == ""
+		if asksToOpen && s.cfg.Records.HasRecord(f.Token, from) && s.openPath(from, f) {
+			return
+		}
 		s.cfg.Mesh.SendDirect(from, wire.WarmPathState{Token: f.Token, Ufrag: f.Ufrag, State: wire.PathLost})
 	}
 }
@@ -94,15 +98,23 @@ func (s *Service) openPath(from identity.Name, f wire.WarmPath) bool {
 	return true
 }
 
+// isClaimDue applies the shortest of the lease's delays that the client qualifies for.
+func (p *path) isClaimDue(now time.Time, v plan.Verdict) bool {
+	watched := v.ClaimWatched && p.watcher != nil
+	suspected := v.ClaimSuspected && now.Before(p.suspectedUntil)
+	return v.Claim || watched || suspected
+}
+
 // checkPath claims the client of a silent holder, and yields it to one that is back.
 func (s *Service) checkPath(now time.Time, p *path, holder liveness.Contact, v plan.Verdict) {
 	restarted := holder.Started != p.started
+	fenced := !restarted && p.watcher == nil && p.unwatchedAt.After(holder.Heard)
 	switch {
 	case p.taken || !p.frame.Armed:
-	case p.claimedAt.IsZero() && v.Claim && p.unwatchedAt.After(holder.Heard) && p.watcher == nil && !restarted:
+	case p.claimedAt.IsZero() && v.Claim && fenced:
 		s.closePath(p) // the holder has told the client to leave this node, so it lives
 	case p.claimedAt.IsZero():
-		if restarted || v.Claim || v.ClaimWatched && p.watcher != nil || v.ClaimSuspected && now.Before(p.suspectedUntil) {
+		if restarted || p.isClaimDue(now, v) {
 			s.claim(now, p)
 		}
 	case !restarted && holder.Heard.After(p.claimedAt) || now.Sub(p.claimedAt) >= claimTimeout:
@@ -168,7 +180,8 @@ func (s *Service) Take(v *session.Participant, dead bool) *edge.ICESession {
 	if claimed {
 		m.Nomination = max(m.Nomination, edge.ClaimNumber(f.Nomination))
 	}
-	if !dead && !claimed || len(m.LocalKey) == 0 || !p.session.Ready() {
+	takesOver := dead || claimed
+	if !takesOver || len(m.LocalKey) == 0 || !p.session.Ready() {
 		p.session.Close()
 		return nil
 	}

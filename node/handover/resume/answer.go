@@ -27,8 +27,10 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	chosen := s.cfg.WarmPaths != nil && s.cfg.WarmPaths.IsChosen(t.String())
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	to := s.redirects.Lookup(t.Address)
 	// A borrower that asks again has not received the record, or could not adopt it in time.
-	if to := s.redirects.Lookup(t.Address); to != "" && !slices.Contains(ask.Exclude, to) && (to != asker || !s.store.IsLentTo(t, asker)) {
+	asksAgain := to == asker && s.store.IsLentTo(t, asker)
+	if to != "" && !slices.Contains(ask.Exclude, to) && !asksAgain {
 		return wire.SessionRedirect, to, nil
 	}
 	holder, known, proven := s.store.Find(t)
@@ -51,7 +53,8 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	doubtful := !chosen && standby.MayHaveUnseenSuccessor(holder, members)
 	value, earlierLoans := s.store.Lend(t, asker)
 	if earlierLoans > 0 || outdated || doubtful {
-		if value = withoutKeys(value, earlierLoans); value == nil {
+		value = withoutKeys(value, earlierLoans)
+		if value == nil {
 			return wire.SessionFailed, "", nil
 		}
 	}

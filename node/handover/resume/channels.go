@@ -125,10 +125,12 @@ func (s *Service) Open(ctx context.Context, a bridge.Address, client bridge.End)
 	unasked := nearestFirst(s.members(), s.cfg.Self)
 	for len(unasked) > 0 && ctx.Err() == nil {
 		k := max(slices.Index(unasked, likely), 0)
-		var p *pipe
-		if p, likely = s.openAt(ctx, unasked[k], wire.ChannelOpen{Conference: a.Conference, Endpoint: endpoint, Password: a.Password}, client); p != nil {
+		open := wire.ChannelOpen{Conference: a.Conference, Endpoint: endpoint, Password: a.Password}
+		p, next := s.openAt(ctx, unasked[k], open, client)
+		if p != nil {
 			return p, true
 		}
+		likely = next
 		unasked = slices.Delete(unasked, k, k+1)
 	}
 	return nil, false

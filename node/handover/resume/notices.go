@@ -66,7 +66,8 @@ func (s *Service) handleAdopted(from identity.Name, f wire.SessionAdopted) {
 func (s *Service) sendNotices(now time.Time, members []standby.Member) {
 	s.mu.Lock()
 	for to, queue := range s.notices {
-		if s.notices[to] = slices.DeleteFunc(queue, func(n notice) bool { return now.After(n.expires) }); len(s.notices[to]) == 0 {
+		s.notices[to] = slices.DeleteFunc(queue, func(n notice) bool { return now.After(n.expires) })
+		if len(s.notices[to]) == 0 {
 			delete(s.notices, to)
 		}
 	}

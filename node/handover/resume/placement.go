@@ -56,7 +56,8 @@ func (s *Service) chooseStandby(jid, address string, areas areas, placement stan
 		current, better = p.standby, p.better
 	}
 	s.mu.Unlock()
-	if better != "" && placement.Standby(address, better, areas.have) == better && s.cfg.Mesh.RequestLink(better) && !s.isCongested(better) {
+	canImprove := better != "" && placement.Standby(address, better, areas.have) == better
+	if canImprove && s.cfg.Mesh.RequestLink(better) && !s.isCongested(better) {
 		return better, true
 	}
 	to = placement.Standby(address, current, areas.have)

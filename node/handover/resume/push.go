@@ -65,8 +65,9 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 		if p.standby != "" && p.standby == p.media.standby {
 			s.protected = append(s.protected, p.media)
 		}
+		changesStandby := alone || p.standby != "" && s.needsNewStandby(r, p)
 		switch {
-		case alone || p.standby != "" && s.needsNewStandby(r, p) || p.session.Owes():
+		case changesStandby || p.session.Owes():
 			stale = append(stale, p)
 		case p.standby == "" || p.postponed:
 			retries++

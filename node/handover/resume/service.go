@@ -225,7 +225,8 @@ func (s *Service) reportUnclaimed(records []standby.Unclaimed) {
 		if err != nil {
 			continue
 		}
-		if p.Wipe(); s.cfg.OnUnclaimed != nil {
+		p.Wipe()
+		if s.cfg.OnUnclaimed != nil {
 			s.cfg.OnUnclaimed(p, r.UpdatedAt)
 		}
 	}

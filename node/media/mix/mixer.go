@@ -80,7 +80,8 @@ func (m *Mixer) mix() bool {
 		return false
 	}
 	for i, x := range m.sum {
-		if m.envelope *= release; abs(x) > m.envelope {
+		m.envelope *= release
+		if abs(x) > m.envelope {
 			m.envelope = abs(x)
 		}
 		if m.envelope > ceiling {

@@ -114,7 +114,8 @@ func (v *Voice) play(position int64, frame []float32) {
 		for i, x := range c.pcm[:n] {
 			out[i] += x
 		}
-		if c.pcm = c.pcm[n:]; n == len(out) {
+		c.pcm = c.pcm[n:]
+		if n == len(out) {
 			return
 		}
 	}
@@ -143,7 +144,8 @@ func (v *Voice) decode(position, end int64) bool {
 			v.packets.Pop()
 			v.peak = max(v.peak, int(p.Info))
 			n, err := c.decoder.Decode(p.Payload, c.buf[:opus.MaxSamples])
-			if c.lost = err != nil; c.lost {
+			c.lost = err != nil
+			if c.lost {
 				v.fail(position, err)
 				continue
 			}

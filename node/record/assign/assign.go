@@ -98,7 +98,8 @@ func (as *Assigner) Tick(now time.Time, members []identity.Name, candidates func
 	var d Decision
 	awaited := as.count(func(k *contact) bool { return k.status == 0 && k.memberSince.IsZero() }) > 0
 	replaced := as.count(func(k *contact) bool {
-		return k.status == wire.RecorderReady && (as.cfg.Overlap == 0 || !k.memberSince.IsZero() && now.Sub(k.memberSince) >= as.cfg.Overlap)
+		hasOverlapped := !k.memberSince.IsZero() && now.Sub(k.memberSince) >= as.cfg.Overlap
+		return k.status == wire.RecorderReady && (as.cfg.Overlap == 0 || hasOverlapped)
 	}) > 0
 	for _, node := range slices.Sorted(maps.Keys(as.contacts)) {
 		k := as.contacts[node]
@@ -106,7 +107,8 @@ func (as *Assigner) Tick(now time.Time, members []identity.Name, candidates func
 			as.dismiss(now, node, wire.RecorderLeaving)
 			continue
 		}
-		if !k.memberSince.IsZero() || k.status == wire.RecorderReady && (len(members) > 0 || !awaited) {
+		joins := k.status == wire.RecorderReady && (len(members) > 0 || !awaited)
+		if !k.memberSince.IsZero() || joins {
 			d.Members = append(d.Members, node)
 		}
 		if now.Sub(k.askedAt) >= askInterval {
@@ -178,7 +180,8 @@ func (as *Assigner) recruit(now time.Time, candidates func() []identity.Name) {
 	if missing < 0 { // a member has recovered while its successor was asked
 		maps.DeleteFunc(as.contacts, func(_ identity.Name, k *contact) bool { return k.memberSince.IsZero() })
 	}
-	if missing <= 0 || as.failures >= maxFailures || len(as.contacts) > 0 && now.Before(as.nextSearch) {
+	backsOff := len(as.contacts) > 0 && now.Before(as.nextSearch)
+	if missing <= 0 || as.failures >= maxFailures || backsOff {
 		return
 	}
 	for _, node := range candidates() {

@@ -37,7 +37,10 @@ func (r *Restarts) IsPending() bool { return !r.failedAt.IsZero() }
 // Tick ends the wait when it is due and the node is ready to record. It reports whether the node gives up instead.
 func (r *Restarts) Tick(now time.Time, ready bool) (givesUp bool) {
 	waited := now.Sub(r.failedAt)
-	if !r.IsPending() || waited < firstRestartDelay<<(r.count-1) || !ready && waited < readyTimeout {
+	if !r.IsPending() || waited < firstRestartDelay<<(r.count-1) {
+		return false
+	}
+	if !ready && waited < readyTimeout {
 		return false
 	}
 	r.failedAt = time.Time{}

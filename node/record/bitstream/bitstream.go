@@ -112,7 +112,8 @@ func describeH264(frame []byte) (Size, []byte) {
 
 func nalUnits(frame []byte) (units [][]byte) {
 	for unit := range bytes.SplitSeq(frame, []byte{0, 0, 1}) {
-		if unit = bytes.TrimRight(unit, "\x00"); len(unit) > 0 {
+		unit = bytes.TrimRight(unit, "\x00")
+		if len(unit) > 0 {
 			units = append(units, unit)
 		}
 	}
@@ -156,7 +157,8 @@ func describeAV1(frame []byte) (Size, []byte) {
 		c := h.ColorConfig
 		level, flags, position = h.SeqLevelIdx[0], 0, byte(c.ChromaSamplePosition)
 		for _, set := range []bool{h.SeqTier[0], c.HighBitDepth, c.TwelveBit, c.MonoChrome, c.SubsamplingX, c.SubsamplingY} {
-			if flags <<= 1; set {
+			flags <<= 1
+			if set {
 				flags |= 1
 			}
 		}

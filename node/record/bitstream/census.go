@@ -38,7 +38,10 @@ func (c *Census) Shown(size Size, d time.Duration) {
 	if c.sizes == nil {
 		c.sizes = make(map[Size]time.Duration)
 	}
-	if _, known := c.sizes[size]; size.Width > 0 && size.Height > 0 && (known || len(c.sizes) < maxSizes) {
+	if size.Width <= 0 || size.Height <= 0 {
+		return
+	}
+	if _, known := c.sizes[size]; known || len(c.sizes) < maxSizes {
 		c.sizes[size] += d
 	}
 }
@@ -74,7 +77,8 @@ func (c *Census) Size() Size {
 			total += c.sizes[s]
 		}
 		for _, s := range alike {
-			if larger += c.sizes[s]; total > longest && larger*minShare >= total {
+			larger += c.sizes[s]
+			if total > longest && larger*minShare >= total {
 				best, longest = s, total
 			}
 		}
@@ -89,7 +93,8 @@ func (c *Census) Rate() int {
 		total += n
 	}
 	for i, n := range slices.Backward(c.samples[:]) {
-		if faster += n; faster > 0 && faster*minShare >= total {
+		faster += n
+		if faster > 0 && faster*minShare >= total {
 			return rates[i].rate
 		}
 	}

@@ -35,7 +35,10 @@ func (c *Composer) Say(e timeline.Event, isFinal bool) {
 	waiting := slices.DeleteFunc(c.captions.interim, func(old timeline.Event) bool { return old.Speech.ID == s.ID })
 	if isFinal {
 		c.writeCaption(e)
-	} else if waiting = append(waiting, e); len(waiting) > maxInterim {
+	} else {
+		waiting = append(waiting, e)
+	}
+	if len(waiting) > maxInterim {
 		c.writeCaption(waiting[0])
 		waiting = slices.Delete(waiting, 0, 1)
 	}

@@ -218,7 +218,11 @@ func (c *Composer) RTP(now time.Time, b []byte) {
 	if packet.Parse(b, packet.Extensions{AudioLevel: extensionAudioLevel}, h) != nil {
 		return
 	}
-	if s := c.slots[h.SSRC]; s != nil && s.stream != nil && (s.name.Kind() == room.Video || h.PayloadType == payloadTypeOpus) {
+	s := c.slots[h.SSRC]
+	if s == nil || s.stream == nil {
+		return
+	}
+	if s.name.Kind() == room.Video || h.PayloadType == payloadTypeOpus {
 		s.stream.Push(now.Sub(c.start), h, b)
 	}
 }
@@ -244,7 +248,8 @@ func (c *Composer) RTCP(now time.Time, compound []byte) {
 
 // Note adds an event to the timeline.
 func (c *Composer) Note(now time.Time, e timeline.Event) {
-	if e.At = now.Sub(c.start); len(c.events) < maxEvents {
+	e.At = now.Sub(c.start)
+	if len(c.events) < maxEvents {
 		c.events = append(c.events, e)
 	}
 }

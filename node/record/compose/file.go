@@ -53,7 +53,8 @@ func (w *file) video(p *videoSource, f bitstream.Frame, onStage bool) {
 		w.lastTrack++
 		p.track, p.codec = w.lastTrack, f.Codec
 	}
-	if p.lastFrame = f.At; p.track == 0 || p.codec != f.Codec {
+	p.lastFrame = f.At
+	if p.track == 0 || p.codec != f.Codec {
 		return
 	}
 	switch {
@@ -108,7 +109,8 @@ func (w *file) repeatAt(at time.Duration) {
 	if w.repeat == nil && w.last != nil {
 		w.repeat = vp8.Repeat(w.last, w.size.Width, w.size.Height)
 	}
-	if w.lastAt = at; w.repeat != nil {
+	w.lastAt = at
+	if w.repeat != nil {
 		w.webm.Video(at, w.repeat, false)
 	}
 }
@@ -121,17 +123,22 @@ func (w *file) arrange(now time.Duration, s scene) {
 		l.Grid = append(l.Grid, l.Stage)
 	}
 	for _, p := range s.videos {
-		if p.Screen || p.track == 0 || p.Done() || now-p.lastFrame >= gridTimeout && p != s.shown {
+		isRecordedCamera := !p.Screen && p.track != 0 && !p.Done()
+		timedOut := now-p.lastFrame >= gridTimeout && p != s.shown
+		if !isRecordedCamera || timedOut {
 			continue
 		}
 		if len(l.Grid) < tracks.MaxGrid {
 			l.Grid = append(l.Grid, p.track)
 		}
-		if who := p.Name.Endpoint(); shares && (who == s.shown.Name.Endpoint() || who == s.speaker && l.Presenter == 0) {
+		who := p.Name.Endpoint()
+		isFallback := who == s.speaker && l.Presenter == 0
+		if shares && (who == s.shown.Name.Endpoint() || isFallback) {
 			l.Presenter = p.track
 		}
 	}
-	if w.grid = l.Grid; !l.Equal(w.layout) {
+	w.grid = l.Grid
+	if !l.Equal(w.layout) {
 		w.tracks.Layout(now, l)
 		w.layout, w.grid = l, w.layout.Grid
 	}

@@ -100,7 +100,9 @@ func (c *Composer) writeVideo(t time.Duration) {
 			if at < -maxTransit {
 				continue
 			}
-			if f.Codec != bitstream.VP8 && p.Codec() == bitstream.VP8 && (p != s.shown || f.Codec != s.codec) {
+			precedesVP8 := f.Codec != bitstream.VP8 && p.Codec() == bitstream.VP8
+			continuesStage := p == s.shown && f.Codec == s.codec
+			if precedesVP8 && !continuesStage {
 				continue // or every recording of a browser would have to be converted for its first second
 			}
 			if p != s.shown && f.Keyframe && s.admits(p, f) {

@@ -60,9 +60,11 @@ func (l *Listener) RTP(now time.Time, packet []byte) {
 		l.notedAt = now
 		l.note(now, e)
 	}
-	if l.open[e] = now.Add(audioHold); e.Participant == "" {
-		l.open[e] = now.Add(videoHold)
+	hold := audioHold
+	if e.Participant == "" {
+		hold = videoHold
 	}
+	l.open[e] = now.Add(hold)
 }
 
 // Tick should be called about every 100 ms, after the packets that have arrived until now.

@@ -132,7 +132,8 @@ func newNotes(sources map[string]Set, grain int64) *Notes {
 	}
 	maps.DeleteFunc(sources, func(_ string, heard Set) bool { return len(heard) == 0 })
 	var closed int64
-	if slices.Sort(gaps); len(gaps) > maxSpans {
+	slices.Sort(gaps)
+	if len(gaps) > maxSpans {
 		closed = gaps[len(gaps)-maxSpans]
 	}
 	n := &Notes{Sources: make(map[string][]byte), Grain: max(grain, closed)}
@@ -166,7 +167,9 @@ func decode(b []byte) Set {
 		if n <= 0 || step > maxUnits || at > maxUnits {
 			return Union(s)
 		}
-		if b, at = b[n:], at+int64(step); starts {
+		b = b[n:]
+		at += int64(step)
+		if starts {
 			s = append(s, Span{at * unit, at * unit})
 		} else {
 			s[len(s)-1].To = at * unit

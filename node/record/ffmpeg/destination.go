@@ -39,7 +39,8 @@ func (t *Tool) Destination(streamID string) (url string, err error) {
 	}
 	scheme, rest, _ := strings.Cut(id, "://")
 	authority, path, _ := strings.Cut(rest, "/")
-	if !consistsOf(scheme, "") || !consistsOf(authority, "-._:[]") || !consistsOf(path, pathSigns) || path == "" {
+	validCharacters := consistsOf(scheme, "") && consistsOf(authority, "-._:[]") && consistsOf(path, pathSigns)
+	if !validCharacters || path == "" {
 		return "", errStreamID
 	}
 	scheme = strings.ToLower(scheme)
@@ -82,7 +83,6 @@ func splitAuthority(authority string) (host, port string, ok bool) {
 
 // consistsOf reports whether text has only ASCII letters, digits and the given signs.
 func consistsOf(text, signs string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune(signs, r)
-	})
+	const alphanumerics = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+	return strings.TrimLeft(text, alphanumerics+signs) == ""
 }

@@ -60,7 +60,8 @@ func (t *Tool) Stream(ctx context.Context, url string, opts rtmp.Options) (io.Wr
 	s := &liveStream{process: encoder, abort: cancel, published: make(chan struct{})}
 	go func() {
 		defer close(s.published)
-		if s.publishErr = publisher.Run(ctx); s.publishErr != nil {
+		s.publishErr = publisher.Run(ctx)
+		if s.publishErr != nil {
 			cancel(s.publishErr)
 		}
 	}()

@@ -92,8 +92,10 @@ func CopyAV1(ctx context.Context, src Source, dst string) error {
 
 func (r *recording) fitsMP4() bool {
 	v := &r.encoder
-	return v.format.Codec == bitstream.H264 && v.format.Width > 0 && !v.varies && v.first <= maxLeadIn && max(v.longestGap, r.duration()-v.last) <= maxGap &&
-		!slices.ContainsFunc(r.layouts, func(l layout) bool { return l.InWebM() != 0 || l.Presenter != 0 })
+	isSteadyH264 := v.format.Codec == bitstream.H264 && v.format.Width > 0 && !v.varies
+	isGapless := v.first <= maxLeadIn && max(v.longestGap, r.duration()-v.last) <= maxGap
+	showsOtherVideo := func(l layout) bool { return l.InWebM() != 0 || l.Presenter != 0 }
+	return isSteadyH264 && isGapless && !slices.ContainsFunc(r.layouts, showsOtherVideo)
 }
 
 // pipe passes what produce writes to an encoder.
@@ -135,8 +137,12 @@ func (r *recording) mux(ctx context.Context, m *webm.Muxer, video iter.Seq2[bits
 		if err == nil && audio.Codec != bitstream.Opus {
 			continue
 		}
-		for ; more && err == nil && videoErr == nil && m.Place(frame.At) < audio.At+webm.AudioFrame; frame, videoErr, more = next() {
+		for more && err == nil && videoErr == nil {
+			if m.Place(frame.At) >= audio.At+webm.AudioFrame {
+				break
+			}
 			err = m.Write(frame)
+			frame, videoErr, more = next()
 		}
 		if err = cmp.Or(err, videoErr, ctx.Err()); err == nil {
 			err = m.Write(audio)
@@ -156,20 +162,23 @@ func (r *recording) copied(interval time.Duration) iter.Seq2[bitstream.Frame, er
 		for _, s := range r.encoderShots() {
 			for f, err := range r.frames(s) {
 				for at, still := time.Duration(0), f; keyframe.Data == nil && at+halfFrame < f.At; at += interval {
-					if still.At = at; !yield(still, nil) {
+					still.At = at
+					if !yield(still, nil) {
 						return
 					}
 				}
 				if f.Keyframe {
 					keyframe = bitstream.Frame{Codec: f.Codec, Keyframe: true, Data: append(keyframe.Data[:0], f.Data...)}
 				}
-				if last = f.At; !yield(f, err) || err != nil {
+				last = f.At
+				if !yield(f, err) || err != nil {
 					return
 				}
 			}
 		}
 		// GStreamer's videorate fills only half of the time before a last frame.
-		if keyframe.At = r.duration() - 4*webm.AudioFrame; keyframe.Data != nil && keyframe.At-last > time.Second/4 && yield(keyframe, nil) {
+		keyframe.At = r.duration() - 4*webm.AudioFrame
+		if keyframe.Data != nil && keyframe.At-last > time.Second/4 && yield(keyframe, nil) {
 			keyframe.At = r.duration() - webm.AudioFrame
 			yield(keyframe, nil)
 		}

@@ -125,7 +125,8 @@ func (l *live) play(lead time.Duration) error {
 func (l *live) draw(at time.Duration) ([]byte, error) {
 	for len(l.cuts) > 1 && l.cuts[1].at <= at {
 		l.cuts[0].decoder.close()
-		if l.cuts = slices.Delete(l.cuts, 0, 1); l.cuts[0].decoder == nil {
+		l.cuts = slices.Delete(l.cuts, 0, 1)
+		if l.cuts[0].decoder == nil {
 			l.canvas.fill(dark)
 		}
 	}
@@ -157,22 +158,35 @@ func newLiveDecoder(decoder videoDecoder, id bitstream.Codec) *liveDecoder {
 }
 
 func (d *liveDecoder) push(f bitstream.Frame) {
-	if d.skipping = d.skipping && !f.Keyframe || len(d.queue) == cap(d.queue); !d.skipping {
-		d.queue <- f
-		d.pending = append(d.pending[max(0, len(d.pending)-2*maxQueuedFrames):], f.At.Truncate(time.Millisecond))
+	if f.Keyframe {
+		d.skipping = false
 	}
+	if len(d.queue) == cap(d.queue) { // the decoder is behind
+		d.skipping = true
+	}
+	if d.skipping {
+		return
+	}
+	d.queue <- f
+	d.pending = append(d.pending[max(0, len(d.pending)-2*maxQueuedFrames):], f.At.Truncate(time.Millisecond))
+}
+
+func (d *liveDecoder) hasFrameDue(at time.Duration) bool {
+	return len(d.pending) > 0 && d.pending[0] <= at
 }
 
 // advance reads the pictures up to a time into the canvas.
 func (d *liveDecoder) advance(to time.Duration, canvas picture) {
-	for d.wait = min(d.wait+waitPerFrame, maxWait); d.wait > 0 && !d.failed && len(d.pending) > 0 && d.pending[0] <= to; {
+	d.wait = min(d.wait+waitPerFrame, maxWait)
+	for d.wait > 0 && !d.failed && d.hasFrameDue(to) {
 		began := time.Now()
 		at, err := d.NextTime(d.wait)
-		if d.wait -= time.Since(began); errors.Is(err, ffmpeg.ErrNotYet) || err == nil && at > to {
+		d.wait -= time.Since(began)
+		if errors.Is(err, ffmpeg.ErrNotYet) || err == nil && at > to {
 			return
 		}
 		d.failed = err != nil || d.ReadRaw(canvas.pixels) != nil
-		for len(d.pending) > 0 && d.pending[0] <= at {
+		for d.hasFrameDue(at) {
 			d.pending = d.pending[1:]
 		}
 	}

@@ -28,10 +28,12 @@ func (r *recording) feed(d videoDecoder, s *shot) *fedDecoder {
 		defer close(f.done)
 		defer d.End()
 		for frame, err := range r.frames(s) {
-			if f.readErr = err; err != nil {
+			if err != nil {
+				f.readErr = err
 				return
 			}
-			if f.fed = true; d.Write(frame) != nil { // whoever reads the decoder learns why
+			f.fed = true
+			if d.Write(frame) != nil { // whoever reads the decoder learns why
 				return
 			}
 		}

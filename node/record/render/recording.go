@@ -208,7 +208,13 @@ func (r *recording) frames(s *shot) iter.Seq2[bitstream.Frame, error] {
 			if err == nil && record.At >= s.to {
 				break
 			}
-			if !passStretchesBefore(record.At) || (err != nil || record.Track == s.track) && !pass(record.Frame, err) {
+			if !passStretchesBefore(record.At) {
+				return
+			}
+			if err == nil && record.Track != s.track {
+				continue
+			}
+			if !pass(record.Frame, err) {
 				return
 			}
 		}

@@ -49,7 +49,8 @@ func (b *backlog) push(t tag) error {
 	if len(b.groups) == 0 {
 		return nil
 	}
-	if b.lastBytes += tagHeaderSize + len(t.body); b.lastBytes > maxGroupBytes {
+	b.lastBytes += tagHeaderSize + len(t.body)
+	if b.lastBytes > maxGroupBytes {
 		return errNoKeyframe
 	}
 	last := &b.groups[len(b.groups)-1]

@@ -53,7 +53,8 @@ func (d *demuxer) write(flv []byte, emit func(tag) error) error {
 	for d.pending.Len() >= tagHeaderSize {
 		b := d.pending.Bytes()
 		kind, size := b[0], int(binary.BigEndian.Uint32(b)&0xffffff)
-		if kind != typeAudio && kind != typeVideo && kind != typeMetadata || size < 2 {
+		isKnown := kind == typeAudio || kind == typeVideo || kind == typeMetadata
+		if !isKnown || size < 2 {
 			return errNotFLV
 		}
 		if len(b) < tagHeaderSize+size+tagTrailerSize {

@@ -71,7 +71,9 @@ func joinCaptions(parts [][]Event, spans []webm.Span) []Event {
 				}
 				i := slices.IndexFunc(spans, func(s webm.Span) bool {
 					offset := e.Speech.Start.Sub(s.Start)
-					return (!onlyOwn || s.Part == part && offset >= 0) && offset+e.Speech.Length >= 0 && offset < s.To-s.From
+					isOwn := s.Part == part && offset >= 0
+					overlaps := offset+e.Speech.Length >= 0 && offset < s.To-s.From
+					return overlaps && (isOwn || !onlyOwn)
 				})
 				if i >= 0 {
 					e.At = spans[i].At + max(e.Speech.Start.Sub(spans[i].Start), 0)
@@ -105,7 +107,8 @@ func Cues(events []Event, length time.Duration) (cues []Cue) {
 		if i+1 < len(set.events) {
 			until = min(until, max(set.events[i+1].At, c.From+afterglow))
 		}
-		if c.To = min(max(c.To, until), length); c.Text == "" || c.To-c.From < time.Millisecond {
+		c.To = min(max(c.To, until), length)
+		if c.Text == "" || c.To-c.From < time.Millisecond {
 			continue
 		}
 		c.NewSpeaker, speaker = c.Name != "" && e.Participant+c.Name != speaker, e.Participant+c.Name

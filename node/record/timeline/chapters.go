@@ -32,7 +32,8 @@ func Chapters(events []Event, length time.Duration) []byte {
 		case e.Kind == Left && e.Participant == speaker:
 			endTurn(e.At, "")
 		}
-		if e.Kind == Joined || e.Kind == Renamed || e.Name != "" && e.Kind != Said {
+		carriesName := e.Name != "" && e.Kind != Said
+		if e.Kind == Joined || e.Kind == Renamed || carriesName {
 			names[e.Participant] = e.Name
 		}
 	}

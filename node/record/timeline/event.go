@@ -111,7 +111,9 @@ func (l line) event() (Event, bool) {
 	if l.Kind == Said {
 		e.Speech = Speech{ID: l.ID, Text: l.Text, Language: l.Language, Typed: l.Typed, Start: time.UnixMilli(l.Time), Length: duration(l.Seconds)}
 	}
-	return e, l.Kind != "" && min(l.At, l.Seconds) >= 0 && max(l.At, l.Seconds) < maxSeconds && (l.Kind != Said || l.Text != "")
+	inRange := min(l.At, l.Seconds) >= 0 && max(l.At, l.Seconds) < maxSeconds
+	lacksText := l.Kind == Said && l.Text == ""
+	return e, l.Kind != "" && inRange && !lacksText
 }
 
 // Parse reads a timeline. It skips damaged lines, such as a crash leaves at the end, and fails only if r does.

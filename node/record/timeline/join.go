@@ -51,7 +51,8 @@ func Join(parts [][]Event, spans []webm.Span) []Event {
 	var joined []Event
 	current := newScene()
 	add := func(at time.Duration, e Event) {
-		if e.At = at; current.apply(e) {
+		e.At = at
+		if current.apply(e) {
 			joined = append(joined, e)
 		}
 	}

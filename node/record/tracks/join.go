@@ -90,7 +90,9 @@ func (c *cursor) keep(r Record) {
 		c.prerolls[r.Track] = new(preroll)
 	}
 	if p := c.prerolls[r.Track]; p != nil {
-		if p.frames, p.bytes = append(p.frames, r.Frame), p.bytes+len(r.Data); p.bytes > maxPrerollBytes {
+		p.frames = append(p.frames, r.Frame)
+		p.bytes += len(r.Data)
+		if p.bytes > maxPrerollBytes {
 			delete(c.prerolls, r.Track)
 		}
 	}
@@ -119,7 +121,8 @@ func (j *joiner) copySpan(c *cursor, span webm.Span) error {
 		}
 	}
 	write := func(r Record) error {
-		if r.At += span.At - span.From; r.Track != 0 {
+		r.At += span.At - span.From
+		if r.Track != 0 {
 			j.Frame(j.renumber(r.Track), r.Frame)
 		} else {
 			l := Layout{Stage: j.renumber(r.Layout.Stage), StageCodec: r.Layout.StageCodec, Presenter: j.renumber(r.Layout.Presenter)}

@@ -62,7 +62,8 @@ type Layout struct {
 
 // Equal reports whether two layouts are the same.
 func (l Layout) Equal(other Layout) bool {
-	return l.Stage == other.Stage && l.StageCodec == other.StageCodec && l.Presenter == other.Presenter && slices.Equal(l.Grid, other.Grid)
+	sameStage := l.Stage == other.Stage && l.StageCodec == other.StageCodec
+	return sameStage && l.Presenter == other.Presenter && slices.Equal(l.Grid, other.Grid)
 }
 
 // InWebM returns the track whose frames are those of the WebM file, or 0.
@@ -151,7 +152,9 @@ func Read(file *io.SectionReader, offset int64) iter.Seq2[Record, error] {
 				return
 			}
 			if r, known := parse(b); known && r.At >= previous {
-				if r.Offset, previous = offset, r.At; !yield(r, nil) {
+				r.Offset = offset
+				previous = r.At
+				if !yield(r, nil) {
 					return
 				}
 			}

@@ -58,7 +58,8 @@ func prevailingLanguage(cues []timeline.Cue) (packed uint16) {
 	code, sizes := "und", map[string]int{}
 	for _, c := range cues {
 		if base, confidence := language.Make(c.Language).Base(); confidence == language.Exact {
-			if sizes[base.ISO3()] += len(c.Text); sizes[base.ISO3()] > sizes[code] {
+			sizes[base.ISO3()] += len(c.Text)
+			if sizes[base.ISO3()] > sizes[code] {
 				code = base.ISO3()
 			}
 		}

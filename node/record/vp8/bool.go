@@ -31,7 +31,8 @@ func (d *boolDecoder) flag() bool {
 	}
 	for d.span < 128 {
 		d.value, d.span = d.value<<1, d.span<<1
-		if d.shifts++; d.shifts%8 == 0 {
+		d.shifts++
+		if d.shifts%8 == 0 {
 			d.value |= d.next()
 		}
 	}
@@ -40,7 +41,8 @@ func (d *boolDecoder) flag() bool {
 
 func (d *boolDecoder) literal(n int) (v int) {
 	for range n {
-		if v <<= 1; d.flag() {
+		v <<= 1
+		if d.flag() {
 			v |= 1
 		}
 	}
@@ -76,7 +78,8 @@ func (e *boolEncoder) bit(zeros uint8, bit int) {
 	if carry := uint32(1) << (8 + e.shifts); e.low >= carry {
 		e.low -= carry
 		for i := len(e.out) - 1; ; i-- {
-			if e.out[i]++; e.out[i] != 0 {
+			e.out[i]++
+			if e.out[i] != 0 {
 				break
 			}
 		}

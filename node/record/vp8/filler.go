@@ -110,7 +110,8 @@ func Repeat(previous []byte, width, height int) []byte {
 		for x := range macroblocks(width) {
 			h.bit(rarely, 1) // has no coefficients
 			h.bit(rarely, 1) // is inter-predicted
-			if h.bit(likely[notLast], notLast); from != last {
+			h.bit(likely[notLast], notLast)
+			if from != last {
 				h.bit(likely[notGolden], notGolden)
 			}
 			h.bit([3]uint8{7, 135, 234}[min(x, 1)+min(y, 1)], 0) // without motion, like its neighbors (RFC 6386 16.3)

@@ -89,12 +89,16 @@ func checkHeader(frame []byte) (area int, err error) {
 	tag := uint24(frame)
 	key, version, first := tag&1 == 0, tag>>1&7, tag>>5
 	frame = frame[3:]
-	if version > 3 || key && (len(frame) < 7 || string(frame[:3]) != startCode) {
+	if version > 3 {
 		return 0, errHeader
 	}
 	if key {
+		if len(frame) < 7 || string(frame[:3]) != startCode {
+			return 0, errHeader
+		}
 		w, h := int(binary.LittleEndian.Uint16(frame[3:])&0x3fff), int(binary.LittleEndian.Uint16(frame[5:])&0x3fff)
-		if area = w * h; area == 0 || area > maxArea || max(w, h) > maxSide {
+		area = w * h
+		if area == 0 || area > maxArea || max(w, h) > maxSide {
 			return 0, errSize
 		}
 		frame = frame[7:]
@@ -104,12 +108,14 @@ func checkHeader(frame []byte) (area int, err error) {
 	}
 	// libvpx reads on beyond the first partition, so the count is the one that it finds.
 	table := 3 * (tokenPartitions(newBoolDecoder(frame), key) - 1)
-	if frame = frame[first:]; table > len(frame) {
+	frame = frame[first:]
+	if table > len(frame) {
 		return 0, errPartition
 	}
 	for left, i := len(frame)-table, 0; i < table; i += 3 {
 		size := uint24(frame[i:])
-		if left -= size; size == 0 || left <= 0 {
+		left -= size
+		if size == 0 || left <= 0 {
 			return 0, errPartition
 		}
 	}

@@ -88,8 +88,9 @@ func scanClusters(r io.ReaderAt, clusters []cluster, offset, size int64) ([]clus
 			return nil, err
 		}
 		n, ms := int64(binary.BigEndian.Uint32(b[4:])^size4)+8, binary.BigEndian.Uint64(b[10:])
-		if binary.BigEndian.Uint32(b) != idCluster || n < int64(len(b)+checksumSize) || n > min(maxClusterSize, size-offset) ||
-			ms < uint64(previous.Milliseconds()) || ms > uint64((previous+maxClusterStep).Milliseconds()) {
+		validSize := n >= int64(len(b)+checksumSize) && n <= min(maxClusterSize, size-offset)
+		validTime := ms >= uint64(previous.Milliseconds()) && ms <= uint64((previous+maxClusterStep).Milliseconds())
+		if binary.BigEndian.Uint32(b) != idCluster || !validSize || !validTime {
 			break
 		}
 		previous = time.Duration(ms) * time.Millisecond
@@ -155,7 +156,9 @@ func (r *clusterReader) read(c cluster) ([]block, error) {
 		}
 		n := int64(binary.BigEndian.Uint32(b[1:])^size4) + 5
 		at := c.at + time.Duration(int16(binary.BigEndian.Uint16(b[6:])))*time.Millisecond
-		if b[0] != idSimpleBlock || n < blockHeaderSize || n > int64(len(b)) || at < 0 || at > c.at+clusterDuration {
+		validSize := n >= blockHeaderSize && n <= int64(len(b))
+		validTime := at >= 0 && at <= c.at+clusterDuration
+		if b[0] != idSimpleBlock || !validSize || !validTime {
 			return nil, nil
 		}
 		r.blocks = append(r.blocks, block{track: b[5] &^ 0x80, at: at, keyframe: b[8] == keyframeFlag, data: b[blockHeaderSize:n]})

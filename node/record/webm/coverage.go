@@ -70,7 +70,8 @@ func (x *index) runs() (runs []run) {
 		return []run{{start: x.Start, length: x.Duration}}
 	}
 	for _, r := range x.tagged {
-		if r.length = min(r.length, x.Duration-r.at); r.length > 0 {
+		r.length = min(r.length, x.Duration-r.at)
+		if r.length > 0 {
 			runs = append(runs, r)
 		}
 	}
@@ -151,7 +152,8 @@ func Audible(file *io.SectionReader, from time.Duration) (audible []Interval, _ 
 			return nil, err
 		}
 		for _, k := range blocks {
-			if k.track != audioTrack || k.at < from || string(k.data) == Silence || len(runs) == 0 {
+			isAudible := k.track == audioTrack && string(k.data) != Silence
+			if !isAudible || k.at < from || len(runs) == 0 {
 				continue
 			}
 			for len(runs) > 1 && runs[1].at <= k.at {

@@ -44,7 +44,8 @@ func Join(dst File, parts []*io.SectionReader, avoid ...[]Interval) (Info, []Spa
 			pieces = append(pieces, piece{run: r, part: i, index: x})
 		}
 	}
-	if pieces = choose(avoiding(pieces, avoid)); len(pieces) == 0 {
+	pieces = choose(avoiding(pieces, avoid))
+	if len(pieces) == 0 {
 		return Info{}, nil, ErrEmpty
 	}
 	if err := dst.Truncate(0); err != nil {
@@ -117,7 +118,9 @@ func (p *piece) startAtKeyframe(limit time.Time) {
 		skip = limit.Sub(p.start).Truncate(AudioFrame)
 	}
 	for _, c := range p.index.clusters {
-		if d := c.at.Truncate(AudioFrame) - p.at; c.keyframe && d >= 0 && d < p.length && d <= limit.Sub(p.start) {
+		d := c.at.Truncate(AudioFrame) - p.at
+		inPiece := d >= 0 && d < p.length
+		if c.keyframe && inPiece && d <= limit.Sub(p.start) {
 			skip = d
 		}
 	}
@@ -145,14 +148,16 @@ func (j *joiner) copySpan(part io.ReaderAt, x *index, span Span) error {
 		}
 		decodable = decodable && len(blocks) > 0
 		// The card with which a part of the format's first version begins would flash between two frames.
-		flashes := i == 0 && span.At > 0 && x.opening == 0 && isLoneKeyframe(blocks, clusters[1:])
+		mayBeCard := i == 0 && x.opening == 0
+		flashes := mayBeCard && span.At > 0 && isLoneKeyframe(blocks, clusters[1:])
 		for _, k := range blocks {
+			startsVideo := k.keyframe && !flashes
 			switch {
 			case k.at < span.From || k.at >= span.To:
 			case k.track == audioTrack && k.at+shift >= j.Duration():
 				j.silenceUntil(k.at + shift)
 				j.Audio(k.data)
-			case k.track == videoTrack && (decodable || k.keyframe && !flashes):
+			case k.track == videoTrack && (decodable || startsVideo):
 				j.Video(k.at+shift, k.data, k.keyframe)
 				decodable = true
 			}
@@ -167,8 +172,11 @@ func (j *joiner) copySpan(part io.ReaderAt, x *index, span Span) error {
 
 // isLoneKeyframe reports whether a part's first cluster has one frame, and was cut short by the next keyframe.
 func isLoneKeyframe(blocks []block, later []cluster) bool {
-	return len(blocks) > 0 && len(later) > 0 && later[0].keyframe && later[0].at < clusterDuration &&
-		!slices.ContainsFunc(blocks[1:], func(k block) bool { return k.track == videoTrack })
+	if len(blocks) == 0 || len(later) == 0 {
+		return false
+	}
+	cutShort := later[0].keyframe && later[0].at < clusterDuration
+	return cutShort && !slices.ContainsFunc(blocks[1:], func(k block) bool { return k.track == videoTrack })
 }
 
 func (j *joiner) store() error {

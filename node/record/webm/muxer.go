@@ -44,7 +44,8 @@ func (m *Muxer) Write(f bitstream.Frame) error {
 		f.Data = bitstream.LengthPrefixed(f.Data)
 	default:
 	}
-	if f.At = w.Place(f.At); f.Keyframe && f.Codec != bitstream.Raw {
+	f.At = w.Place(f.At)
+	if f.Keyframe && f.Codec != bitstream.Raw {
 		w.silenceUntil(f.At - AudioFrame)
 		w.Flush()
 		m.index.clusters = append(m.index.clusters, cluster{offset: m.index.Size + int64(len(w.ready)), at: f.At, keyframe: true})
@@ -75,10 +76,12 @@ func (m *Muxer) Flush() error {
 func (m *Muxer) Finish(file io.WriterAt) error {
 	err := m.Flush()
 	cues := m.index.Size
-	if m.writer.ready = m.index.cues(); err == nil {
+	m.writer.ready = m.index.cues()
+	if err == nil {
 		err = m.store()
 	}
-	if m.index.Duration = m.writer.Duration(); err == nil {
+	m.index.Duration = m.writer.Duration()
+	if err == nil {
 		_, err = file.WriteAt(head(m.index.Info, m.format, cues), 0)
 	}
 	if err != nil {

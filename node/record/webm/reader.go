@@ -62,7 +62,9 @@ func (r *Reader) Frames(from, to time.Duration) iter.Seq2[bitstream.Frame, error
 					continue
 				}
 				if k.track == videoTrack {
-					if f.Codec, decodable = bitstream.VP8, decodable || k.keyframe; !decodable {
+					f.Codec = bitstream.VP8
+					decodable = decodable || k.keyframe
+					if !decodable {
 						continue
 					}
 				}

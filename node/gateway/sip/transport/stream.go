@@ -162,7 +162,8 @@ func readMessage(reader *bufio.Reader) (message []byte, err error) {
 		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 			return nil, err
 		}
-		if read += len(line); read > maxSkipped {
+		read += len(line)
+		if read > maxSkipped {
 			return nil, errFraming
 		}
 		message = append(message, line[:min(len(line), MaxMessage+1-len(message))]...)
@@ -170,7 +171,9 @@ func readMessage(reader *bufio.Reader) (message []byte, err error) {
 			break
 		}
 		name, value, _ := bytes.Cut(line, []byte(":"))
-		if name = bytes.TrimRight(name, " \t"); atStart && (bytes.EqualFold(name, []byte("content-length")) || bytes.EqualFold(name, []byte("l"))) {
+		name = bytes.TrimRight(name, " \t")
+		isLength := bytes.EqualFold(name, []byte("content-length")) || bytes.EqualFold(name, []byte("l"))
+		if atStart && isLength {
 			length, err := strconv.ParseUint(string(bytes.TrimSpace(value)), 10, 32)
 			if err != nil || length > maxSkipped {
 				return nil, errFraming

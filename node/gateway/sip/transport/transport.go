@@ -196,7 +196,8 @@ func (e *Endpoint) receive(data []byte, from Flow) {
 		e.cfg.Dropped.Malformed.Add(1)
 		return
 	}
-	if data = bytes.TrimLeft(data, "\r\n\x00"); len(data) == 0 { // a keepalive
+	data = bytes.TrimLeft(data, "\r\n\x00")
+	if len(data) == 0 { // a keepalive
 		return
 	}
 	defer func() {

@@ -51,7 +51,11 @@ func parseFragment(id bitstream.Codec, hasSets bool, h *packet.Header, b []byte)
 			payload, f.start = payload[descriptorSize(payload):], d.Start
 		}
 	}
-	if f.keyframe = d.Keyframe && (!d.BareIDR || hasSets && beginsPicture(payload)); d.LongPictureID {
+	f.keyframe = d.Keyframe
+	if d.Keyframe && d.BareIDR {
+		f.keyframe = hasSets && beginsPicture(payload)
+	}
+	if d.LongPictureID {
 		f.picture = int(d.PictureID)
 	}
 	return payload, f, err
@@ -102,14 +106,17 @@ func (f *partial) begun() bool { return f.Codec != bitstream.None }
 // endsBefore reports whether the frame is whole although it had no marker, on which receivers must not rely (RFC 6184 5.1). Before a keyframe it
 // may have been cut short by a switch of layers.
 func (f *partial) endsBefore(p jitter.Packet[fragment]) bool {
-	return (f.hasSlice || f.Codec == bitstream.AV1 && len(f.obu) == 0) && f.Codec == p.Info.codec && f.Timestamp != p.Timestamp && !p.Info.keyframe
+	mayBeWhole := f.hasSlice || f.Codec == bitstream.AV1 && len(f.obu) == 0
+	isNextFrame := f.Codec == p.Info.codec && f.Timestamp != p.Timestamp
+	return mayBeWhole && isNextFrame && !p.Info.keyframe
 }
 
 // add appends the next packet. ok is false if the frame is lost.
 func (f *partial) add(p jitter.Packet[fragment]) (whole, ok bool) {
 	isVP8 := p.Info.codec == bitstream.VP8
 	// Parameter sets may come as a frame of their own.
-	continues := f.Codec == p.Info.codec && (p.Timestamp == f.Timestamp || f.Codec == bitstream.H264 && !f.hasSlice)
+	awaitsSlice := f.Codec == bitstream.H264 && !f.hasSlice
+	continues := f.Codec == p.Info.codec && (p.Timestamp == f.Timestamp || awaitsSlice)
 	switch {
 	case continues && !p.Info.start:
 		f.Timestamp, f.Keyframe = p.Timestamp, f.Keyframe || p.Info.keyframe
@@ -159,7 +166,8 @@ func (f *partial) appendOBUs(payload []byte) error {
 	for rest, i := payload[1:], 1; len(rest) > 0; i++ {
 		size, n := uint64(len(rest)), 0
 		if i != count {
-			if size, n = binary.Uvarint(rest); n <= 0 || size > uint64(len(rest)-n) {
+			size, n = binary.Uvarint(rest)
+			if n <= 0 || size > uint64(len(rest)-n) {
 				return errOBU
 			}
 		}
@@ -177,7 +185,8 @@ func (f *partial) appendOBUs(payload []byte) error {
 func (f *partial) endOBU() error {
 	const hasExtension, hasSize, temporalDelimiter, tileList = 0x04, 0x02, 2, 8
 	obu, headerSize := f.obu, 1
-	if f.obu = f.obu[:0]; obu[0]&hasExtension != 0 {
+	f.obu = f.obu[:0]
+	if obu[0]&hasExtension != 0 {
 		headerSize++
 	}
 	if len(obu) < headerSize {

@@ -80,7 +80,8 @@ func NewStream() *Stream {
 func (s *Stream) Push(now time.Duration, h *packet.Header, b []byte) {
 	p := jitter.Packet[fragment]{Stamp: jitter.Stamp{Timestamp: h.TS, Arrival: now}}
 	if !h.PaddingOnly() {
-		if s.receiving = codecOf(h.PayloadType); s.receiving == bitstream.None {
+		s.receiving = codecOf(h.PayloadType)
+		if s.receiving == bitstream.None {
 			s.lose(now)
 			return
 		}
@@ -97,7 +98,8 @@ func (s *Stream) Push(now time.Duration, h *packet.Header, b []byte) {
 	if !s.packets.Push(h.Seq, p) {
 		return
 	}
-	if s.lastPacket = now; p.Info.keyframe {
+	s.lastPacket = now
+	if p.Info.keyframe {
 		s.lastKeyframe = now
 	}
 	if blocked && !s.packets.GapBefore(0) {
@@ -172,7 +174,8 @@ func (s *Stream) assemble(now time.Duration) {
 
 func (s *Stream) onlyPaddingMissing() bool {
 	next := s.packets.Packets()[0].Info
-	return !s.partial.begun() && next.start && s.lastPicture >= 0 && next.picture == (s.lastPicture+1)&0x7fff
+	isNextPicture := s.lastPicture >= 0 && next.picture == (s.lastPicture+1)&0x7fff
+	return !s.partial.begun() && next.start && isNextPicture
 }
 
 // add appends a packet to the frame that is being assembled. It reports false if a frame is lost.
@@ -188,16 +191,28 @@ func (s *Stream) add(now time.Duration, p jitter.Packet[fragment]) bool {
 	return s.finish(now)
 }
 
+// extendsLastFrame reports whether f is another H.264 slice of the last frame, and fits into it.
+func (s *Stream) extendsLastFrame(f *Frame) bool {
+	if f.Codec != bitstream.H264 || len(s.frames) == 0 {
+		return false
+	}
+	last := &s.frames[len(s.frames)-1]
+	return last.Timestamp == f.Timestamp && len(last.Data)+len(f.Data) <= webm.MaxFrameSize
+}
+
 // finish takes the frame that has been assembled. It reports false if that is lost.
 func (s *Stream) finish(now time.Duration) bool {
 	f := s.partial.Frame
 	s.partial = partial{}
-	follows, last := s.playing && f.Codec == s.playingCodec, len(s.frames)-1
-	if !f.Keyframe && !follows || len(s.frames) >= maxFrames || s.bytes+len(f.Data) > maxBytes || !s.admits(now, &f) {
+	follows := s.playing && f.Codec == s.playingCodec
+	decodable := f.Keyframe || follows
+	full := len(s.frames) >= maxFrames || s.bytes+len(f.Data) > maxBytes
+	if !decodable || full || !s.admits(now, &f) {
 		return false
 	}
-	if follows && f.Codec == bitstream.H264 && last >= 0 && s.frames[last].Timestamp == f.Timestamp && len(s.frames[last].Data)+len(f.Data) <= webm.MaxFrameSize {
-		s.frames[last].Data = append(s.frames[last].Data, f.Data...) // every slice has a marker
+	if follows && s.extendsLastFrame(&f) {
+		last := &s.frames[len(s.frames)-1]
+		last.Data = append(last.Data, f.Data...) // every slice has a marker
 	} else {
 		s.frames = append(s.frames, f)
 	}
@@ -231,7 +246,8 @@ func (s *Stream) Pop(until time.Duration) (f Frame, at time.Duration, ok bool) {
 	if len(s.frames) == 0 {
 		return Frame{}, 0, false
 	}
-	if at = jitter.CaptureTime(&s.clock, s.frames); at > until {
+	at = jitter.CaptureTime(&s.clock, s.frames)
+	if at > until {
 		return Frame{}, 0, false
 	}
 	f, s.frames[0] = s.frames[0], Frame{}
@@ -254,7 +270,8 @@ func (s *Stream) Stalled(screen bool) (since time.Duration, ok bool) {
 // WantsKeyframe reports whether the sender should be asked for a keyframe: none has arrived after since, or what follows
 // the last is not going to decode. A camera that is idle resumes with a keyframe anyway.
 func (s *Stream) WantsKeyframe(now, since time.Duration, screen bool) bool {
-	if s.receiving == bitstream.None || s.closed || !screen && now-s.lastPacket > idleTimeout {
+	isIdleCamera := !screen && now-s.lastPacket > idleTimeout
+	if s.receiving == bitstream.None || s.closed || isIdleCamera {
 		return false
 	}
 	if !s.synced || s.lastKeyframe < since {
@@ -264,7 +281,8 @@ func (s *Stream) WantsKeyframe(now, since time.Duration, screen bool) bool {
 	waiting := s.packets.Packets()
 	oldest, missedSince := now, now
 	for i := len(waiting) - 1; i >= 0 && !waiting[i].Info.keyframe; i-- {
-		if oldest = min(oldest, waiting[i].Arrival); s.packets.GapBefore(i) {
+		oldest = min(oldest, waiting[i].Arrival)
+		if s.packets.GapBefore(i) {
 			missedSince = oldest
 		}
 	}
