@@ -3,6 +3,7 @@ package session
 import (
 	"crypto/subtle"
 	"strings"
+	"unicode"
 )
 
 // Token is a parsed resume token: <node>-<16 characters><32 characters> of [A-Za-z0-9_-].
@@ -23,12 +24,8 @@ const (
 const minTokenLength, maxTokenLength = 50, 120
 
 func outsideTokenAlphabet(r rune) bool {
-	switch {
-	case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9':
-		return false
-	default:
-		return r != '_' && r != '-'
-	}
+	isAlphanumeric := r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
+	return !isAlphanumeric && r != '_' && r != '-'
 }
 
 // ParseToken splits a token issued by any node, and reports whether it is well-formed.

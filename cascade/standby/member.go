@@ -18,7 +18,7 @@ type Member struct {
 	Draining bool
 	RTT      time.Duration // the recent minimum; 0 if unknown
 	Alive    bool
-	Since    time.Duration // how long Alive has been what it is
+	Since    time.Duration // the time since Alive last changed
 	Started  uint64        // identifies the process at the other end of the link; 0 without a link
 }
 

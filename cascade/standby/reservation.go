@@ -105,7 +105,7 @@ func (rs *Reservations) Expire(now time.Time, departed []identity.Name) bool {
 	return slices.ContainsFunc(rs.list, func(r reservation) bool { return r.isExpired() })
 }
 
-// Client is what a holder has last heard of a client.
+// Client is a client's latest activity at its holder.
 type Client struct {
 	MediaAt, SignallingAt time.Time
 	ResumedAt             time.Time

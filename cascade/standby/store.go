@@ -90,35 +90,35 @@ func NewStore(l Limits) *Store {
 }
 
 // Put stores one part of a record and takes ownership of its bytes. The acknowledgement is due after the last part or a refusal.
-func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ack wire.StandbyAck, due bool, err error) {
+func (s *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ack wire.StandbyAck, due bool, err error) {
 	ack.Token = f.Token
 	t, ok := session.ParseToken(f.Token)
 	if !ok {
 		clear(f.Value)
 		return ack, true, fmt.Errorf("store record: malformed token")
 	}
-	r := k.records[t.Address]
+	r := s.records[t.Address]
 	if r != nil && (r.holder != from || !r.token.Equal(t)) {
 		// The session has moved, and its new holder replaces the previous holder's record.
 		if !r.token.Equal(t) {
 			clear(f.Value)
 			return ack, true, fmt.Errorf("store record: the token's address belongs to another session")
 		}
-		k.drop(r)
+		s.drop(r)
 		r = nil
 	}
 	if r == nil {
-		u := k.perHolder[from]
-		if u.records >= k.limits.RecordsPerHolder || k.total.records >= k.limits.Records {
+		u := s.perHolder[from]
+		if u.records >= s.limits.RecordsPerHolder || s.total.records >= s.limits.Records {
 			clear(f.Value)
 			return ack, true, ErrFull
 		}
 		r = &record{holder: from, token: t, updatedAt: now}
-		k.records[t.Address] = r
-		k.account(from, 1, 0)
+		s.records[t.Address] = r
+		s.account(from, 1, 0)
 	}
 	if f.Part == 0 {
-		k.account(from, 0, -(r.size() - len(r.value)))
+		s.account(from, 0, -(r.size() - len(r.value)))
 		r.wipePending()
 		r.parts = f.Parts
 	}
@@ -126,13 +126,13 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 		clear(f.Value)
 		return ack, false, nil
 	}
-	if k.exceedsLimit(from, len(f.Value)) {
+	if s.exceedsLimit(from, len(f.Value)) {
 		clear(f.Value)
-		k.drop(r)
+		s.drop(r)
 		return ack, true, ErrFull
 	}
 	r.pending = append(r.pending, f.Value)
-	k.account(from, 0, len(f.Value))
+	s.account(from, 0, len(f.Value))
 	if len(r.pending) < int(r.parts) {
 		return ack, false, nil
 	}
@@ -143,7 +143,7 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 		r.wipePending()
 	}
 	r.pending, r.parts = nil, 0
-	k.account(from, 0, -len(r.value)) // the parts are already accounted for
+	s.account(from, 0, -len(r.value)) // the parts are already accounted for
 	r.replace(0, value)
 	r.isLent = false
 	r.updatedAt = now
@@ -153,61 +153,61 @@ func (k *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 
 // ApplyDelta updates a record, and deletes one that becomes empty. The acknowledgement has the new checksum, or 0 if the stored value is not
 // the delta's base or has been lent.
-func (k *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
+func (s *Store) ApplyDelta(now time.Time, from identity.Name, f wire.StandbyDelta) (wire.StandbyAck, error) {
 	ack := wire.StandbyAck{Token: f.Token}
-	r := k.heldBy(from, f.Token)
+	r := s.heldBy(from, f.Token)
 	if r == nil || r.value == nil || r.sum != f.Base {
 		return ack, nil
 	}
 	if r.isLent { // the holder would take the borrower's SRTP indices back
 		return ack, nil
 	}
-	kept, tail, err := applyDelta(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts, k.scratch[:])
+	kept, tail, err := applyDelta(r.value, f.Delta, wire.MaxPartSize*wire.MaxValueParts, s.scratch[:])
 	growth := kept + len(tail) - len(r.value)
 	switch {
 	case err != nil:
-	case k.exceedsLimit(from, growth):
+	case s.exceedsLimit(from, growth):
 		clear(tail)
 		err = ErrFull
 	}
 	if err != nil {
-		clear(k.scratch[:])
-		k.drop(r)
+		clear(s.scratch[:])
+		s.drop(r)
 		return ack, err
 	}
-	k.account(from, 0, growth)
+	s.account(from, 0, growth)
 	r.replace(kept, tail)
 	r.updatedAt = now
 	ack.Sum = r.sum
 	if len(r.value) == 0 {
-		k.drop(r)
+		s.drop(r)
 	}
 	return ack, nil
 }
 
-func (k *Store) exceedsLimit(holder identity.Name, more int) bool {
-	return k.perHolder[holder].bytes+more > k.limits.BytesPerHolder || k.total.bytes+more > k.limits.Bytes
+func (s *Store) exceedsLimit(holder identity.Name, more int) bool {
+	return s.perHolder[holder].bytes+more > s.limits.BytesPerHolder || s.total.bytes+more > s.limits.Bytes
 }
 
-func (k *Store) account(holder identity.Name, records, bytes int) {
-	u := k.perHolder[holder]
+func (s *Store) account(holder identity.Name, records, bytes int) {
+	u := s.perHolder[holder]
 	u.records, u.bytes = u.records+records, u.bytes+bytes
-	k.perHolder[holder] = u
+	s.perHolder[holder] = u
 	if u == (usage{}) {
-		delete(k.perHolder, holder)
+		delete(s.perHolder, holder)
 	}
-	k.total.records, k.total.bytes = k.total.records+records, k.total.bytes+bytes
+	s.total.records, s.total.bytes = s.total.records+records, s.total.bytes+bytes
 }
 
-func (k *Store) drop(r *record) {
-	k.account(r.holder, -1, -r.size())
+func (s *Store) drop(r *record) {
+	s.account(r.holder, -1, -r.size())
 	r.wipe()
-	delete(k.records, r.token.Address)
+	delete(s.records, r.token.Address)
 }
 
 // authenticate returns a session's record if the token's secret matches, and otherwise nil.
-func (k *Store) authenticate(t session.Token) *record {
-	r := k.records[t.Address]
+func (s *Store) authenticate(t session.Token) *record {
+	r := s.records[t.Address]
 	if r == nil || !r.token.Equal(t) {
 		return nil
 	}
@@ -215,12 +215,12 @@ func (k *Store) authenticate(t session.Token) *record {
 }
 
 // heldBy returns a session's record if both the holder and the token match, and otherwise nil.
-func (k *Store) heldBy(holder identity.Name, token string) *record {
+func (s *Store) heldBy(holder identity.Name, token string) *record {
 	t, ok := session.ParseToken(token)
 	if !ok {
 		return nil
 	}
-	r := k.authenticate(t)
+	r := s.authenticate(t)
 	if r == nil || r.holder != holder {
 		return nil
 	}
@@ -228,15 +228,15 @@ func (k *Store) heldBy(holder identity.Name, token string) *record {
 }
 
 // Delete deletes a record if the sender is its holder and the token matches.
-func (k *Store) Delete(from identity.Name, f wire.StandbyDelete) {
-	if r := k.heldBy(from, f.Token); r != nil {
-		k.drop(r)
+func (s *Store) Delete(from identity.Name, f wire.StandbyDelete) {
+	if r := s.heldBy(from, f.Token); r != nil {
+		s.drop(r)
 	}
 }
 
 // Find returns the holder of a session's record, whether the record exists, and whether the token matches.
-func (k *Store) Find(t session.Token) (holder identity.Name, known, authentic bool) {
-	r := k.records[t.Address]
+func (s *Store) Find(t session.Token) (holder identity.Name, known, authentic bool) {
+	r := s.records[t.Address]
 	if r == nil || r.value == nil {
 		return "", false, false
 	}
@@ -244,8 +244,8 @@ func (k *Store) Find(t session.Token) (holder identity.Name, known, authentic bo
 }
 
 // Peek returns a record's value if the token matches, and otherwise nil. The store still owns the bytes.
-func (k *Store) Peek(t session.Token) []byte {
-	if r := k.authenticate(t); r != nil {
+func (s *Store) Peek(t session.Token) []byte {
+	if r := s.authenticate(t); r != nil {
 		return r.value
 	}
 	return nil
@@ -253,8 +253,8 @@ func (k *Store) Peek(t session.Token) []byte {
 
 // Lend returns a copy of a record's value if the token matches, and otherwise nil, and how often it has been lent before. The caller must
 // wipe the value. The record stays until [Store.Settle].
-func (k *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLoans int) {
-	r := k.authenticate(t)
+func (s *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLoans int) {
+	r := s.authenticate(t)
 	if r == nil || r.value == nil {
 		return nil, 0
 	}
@@ -265,21 +265,21 @@ func (k *Store) Lend(t session.Token, to identity.Name) (value []byte, earlierLo
 }
 
 // IsOutdated reports whether a record is so old that its holder, if it is only cut off, may have taken its SRTP indices back.
-func (k *Store) IsOutdated(now time.Time, t session.Token) bool {
-	r := k.records[t.Address]
+func (s *Store) IsOutdated(now time.Time, t session.Token) bool {
+	r := s.records[t.Address]
 	return r != nil && now.Sub(r.updatedAt) >= maxRecordAge
 }
 
 // IsLentTo reports whether a node is the last that a record was lent to.
-func (k *Store) IsLentTo(t session.Token, node identity.Name) bool {
-	r := k.authenticate(t)
+func (s *Store) IsLentTo(t session.Token, node identity.Name) bool {
+	r := s.authenticate(t)
 	return r != nil && r.loans > 0 && r.borrower == node
 }
 
 // Settle deletes a record that is lent to a node. It leaves a record that the session's new holder has pushed since.
-func (k *Store) Settle(t session.Token, borrower identity.Name) {
-	if k.IsLentTo(t, borrower) {
-		k.drop(k.records[t.Address])
+func (s *Store) Settle(t session.Token, borrower identity.Name) {
+	if s.IsLentTo(t, borrower) {
+		s.drop(s.records[t.Address])
 	}
 }
 
@@ -291,24 +291,24 @@ type Unclaimed struct {
 
 // Tick deletes the records that were not refreshed. That of a live holder expires sooner, because its counters may have advanced by more
 // than a jump. Tick returns those that no node has asked for.
-func (k *Store) Tick(now time.Time, alive func(holder identity.Name) bool) (unclaimed []Unclaimed) {
-	for _, r := range k.records {
+func (s *Store) Tick(now time.Time, alive func(holder identity.Name) bool) (unclaimed []Unclaimed) {
+	for _, r := range s.records {
 		if age := now.Sub(r.updatedAt); age >= RecordTTL || age >= maxRecordAge && alive(r.holder) {
 			if r.loans == 0 && r.value != nil {
 				unclaimed = append(unclaimed, Unclaimed{slices.Clone(r.value), r.updatedAt})
 			}
-			k.drop(r)
+			s.drop(r)
 		}
 	}
 	return unclaimed
 }
 
 // Close wipes all records.
-func (k *Store) Close() {
-	for _, r := range k.records {
-		k.drop(r)
+func (s *Store) Close() {
+	for _, r := range s.records {
+		s.drop(r)
 	}
 }
 
 // Len returns the number of records and their total size.
-func (k *Store) Len() (records, bytes int) { return k.total.records, k.total.bytes }
+func (s *Store) Len() (records, bytes int) { return s.total.records, s.total.bytes }

@@ -93,7 +93,7 @@ func TestLoneNodeWaitsTenMinutesForItsStreamsServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
 		host, streamers := c.startStream(0)
 		stream := streamers[0].last()
-		if stream.Proven || stream.Patience != 15*time.Second {
+		if stream.Proven || stream.StartTimeout != 15*time.Second {
 			t.Errorf("a new stream has %+v", stream.Options)
 		}
 		stream.Report(wire.StreamInterrupted)
@@ -151,7 +151,7 @@ func TestHostLearnsWhyAStreamFailed(t *testing.T) {
 		inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 			host, streamers := c.startStream(state)
 			host.wantStream(t, 7*time.Second, "off", "", cause)
-			if len(streamers[0].all()) != 1 || len(streamers[1].all()) != 1 || streamers[1].last().Patience >= streamers[0].last().Patience {
+			if len(streamers[0].all()) != 1 || len(streamers[1].all()) != 1 || streamers[1].last().StartTimeout >= streamers[0].last().StartTimeout {
 				t.Error("each node must try once, and the second for the rest of the time")
 			}
 		})

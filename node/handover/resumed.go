@@ -14,8 +14,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 )
 
-// resumedParticipant is a participant that followed its client to this node and has no ICE session here yet, or only a warm path: the
-// session is at the previous node, or died with it. ICE is restarted as soon as the client's WebSocket is here.
+// resumedParticipant is a participant that followed its client to this node and has no ICE session here yet, or
+// only a warm path: the session is at the previous node, or died with it. ICE is restarted as soon as the client's
+// WebSocket is here.
 type resumedParticipant struct {
 	m         *Mover
 	from      identity.Name // the node with the ICE session; empty if there is none
@@ -35,7 +36,7 @@ type resumedParticipant struct {
 // maxResumed bounds the participants that wait for an ICE restart. A standby may take over all its records at once.
 const maxResumed = 16384
 
-// handleResumedTransfer adopts a participant whose client has reconnected to this node, and answers with TransferReply.
+// handleResumedTransfer adopts a participant whose client has reconnected here, and answers with TransferReply.
 func (m *Mover) handleResumedTransfer(from identity.Name, f wire.Transfer) {
 	defer clear(f.Value)
 	code := wire.CodeOK
@@ -71,7 +72,9 @@ func (m *Mover) Restore(ctx context.Context, v *session.Participant, dead bool) 
 }
 
 // adopt makes the participant local.
-func (p *resumedParticipant) adopt(ctx context.Context, v *session.Participant, dead bool, pulls []wire.Subscription) error {
+func (p *resumedParticipant) adopt(
+	ctx context.Context, v *session.Participant, dead bool, pulls []wire.Subscription,
+) error {
 	stream, err := p.m.cfg.Import(v.Stream, dead)
 	if err != nil {
 		p.close(false)
@@ -117,7 +120,7 @@ func (p *resumedParticipant) opened() *edge.Transport {
 	return p.transport
 }
 
-// addResumed tracks a resumed participant until it has an ICE session here. It reports false if the limit is reached.
+// addResumed tracks a participant until it has an ICE session here. It reports false if the limit is reached.
 func (m *Mover) addResumed(p *resumedParticipant) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -128,7 +131,9 @@ func (m *Mover) addResumed(p *resumedParticipant) bool {
 	return true
 }
 
-func (p *resumedParticipant) openTransport(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
+func (p *resumedParticipant) openTransport(
+	media session.Media, r conference.TransportReceiver,
+) (conference.Transport, error) {
 	transport, err := p.m.cfg.Edge.Import(media, r)
 	if err != nil {
 		return nil, fmt.Errorf("open the transport of a resumed participant: %w", err)
@@ -185,8 +190,8 @@ func (p *resumedParticipant) startDelivery() {
 	}
 }
 
-// close forgets the resumed participant and closes the tunnel. With sendDrop it tells the other node that its ICE session is no
-// longer needed.
+// close forgets the participant and closes the tunnel. With sendDrop it tells the other node that its ICE session is
+// no longer needed.
 func (p *resumedParticipant) close(sendDrop bool) {
 	p.mu.Lock()
 	closed := p.closed
@@ -209,8 +214,8 @@ func (p *resumedParticipant) close(sendDrop bool) {
 	p.m.cfg.Tunnels.CloseTunnel(p.from, p.move, true)
 }
 
-// ClientResumed notes that a client has resumed its stream here. It reports whether the client is a resumed participant, whose ICE is
-// then restarted.
+// ClientResumed notes that a client has resumed its stream here. It reports whether the client is a
+// resumedParticipant, whose ICE is then restarted.
 func (m *Mover) ClientResumed(fullJID string) bool {
 	m.mu.Lock()
 	p := m.resumed[fullJID]

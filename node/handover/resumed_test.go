@@ -89,8 +89,8 @@ func (emptyRooms) Restart(context.Context, string, room.EndpointID, identity.Nam
 	return conference.ErrMediaEnded
 }
 
-// A resumed participant that has left its room but keeps its stream no longer needs the ICE session at its former node, whose drain
-// would wait for it.
+// A resumed participant that has left its room but keeps its stream no longer needs the ICE session at its former
+// node, whose drain would wait for it.
 func TestResumedParticipantLeavesBeforeICERestart(t *testing.T) {
 	e := listen(t)
 	transport, err := e.NewTransport(nopReceiver{})

@@ -22,7 +22,7 @@ type entry struct {
 	call   func(c *compose.Composer, at time.Time)
 }
 
-// queue is the SFU's way to a recorder, and implements sfu.Egress. It never blocks.
+// queue buffers the SFU's packets for a recorder, and implements sfu.Egress. It never blocks.
 type queue struct {
 	mu      sync.Mutex
 	entries []entry

@@ -81,7 +81,7 @@ func (r *Recorder) Err() error {
 	return nil
 }
 
-// StreamState returns how a live stream does, or 0. If the stream has given up, it says so before [Recorder.Err] does.
+// StreamState returns the state of a live stream, or 0. It shows a failure before [Recorder.Err] does.
 func (r *Recorder) StreamState() wire.StreamState { return wire.StreamState(r.streamState.Load()) }
 
 func (r *Recorder) run(out *output) {

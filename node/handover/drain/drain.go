@@ -54,7 +54,7 @@ type Config struct {
 	PinSessions bool
 }
 
-// Result says what became of the participants. It is the response of /api/v1/drain.
+// Result counts a drain's participants by outcome. It is the response of /api/v1/drain.
 type Result struct {
 	Moved   int     `json:"moved"`   // participants whose media session was handed over
 	Invited int     `json:"invited"` // participants who started a new media session at another node

@@ -44,7 +44,7 @@ type path struct {
 	taken          bool // the session belongs to the adopted participant
 }
 
-// handlePath makes a path what its holder says.
+// handlePath opens, updates or closes a warm path at its holder's request.
 func (s *Service) handlePath(from identity.Name, f wire.WarmPath) {
 	p := s.paths[f.Token]
 	known := p != nil && p.holder == from && p.frame.Ufrag == f.Ufrag

@@ -80,7 +80,7 @@ func withoutKeys(record []byte, earlierLoans int) []byte {
 
 // handleQuery answers a node that a client has reconnected to.
 func (s *Service) handleQuery(from identity.Name, f wire.SessionQuery) {
-	if f.Locate && s.claim(from, f) {
+	if f.Locate && s.answerLocate(from, f) {
 		return
 	}
 	proven, known := s.cfg.Streams.Prove(f.Token)
@@ -91,7 +91,7 @@ func (s *Service) handleQuery(from identity.Name, f wire.SessionQuery) {
 	case proven != nil && f.Locate: // it has just arrived
 		s.handleQuery(from, f)
 		return
-	case proven != nil && (s.cfg.PinSessions || !s.areasOf(proven.JID()).have(from)):
+	case proven != nil && (s.cfg.PinSessions || !s.areasOf(proven.JID()).allow(from)):
 		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionFailed, Parts: 1})
 		return
 	case proven != nil || inProgress != nil:

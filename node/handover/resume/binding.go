@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// areas are where the rooms of a client may be.
+// areas are the region bindings of a client's rooms.
 type areas []binding.Area
 
 func (s *Service) areasOf(jid string) (all areas) {
@@ -21,8 +21,8 @@ func (s *Service) areasOf(jid string) (all areas) {
 	return all
 }
 
-// have reports whether a node may carry all the rooms.
-func (all areas) have(node identity.Name) bool {
+// allow reports whether a node may carry all the rooms.
+func (all areas) allow(node identity.Name) bool {
 	return !slices.ContainsFunc(all, func(a binding.Area) bool { return !a.Has(node) })
 }
 

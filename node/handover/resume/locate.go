@@ -18,9 +18,9 @@ func (s *Service) Reachable(node identity.Name) bool {
 	return isPresent(s.members(), node)
 }
 
-// claim answers a node that locates a session of this one, and reports whether it did. A session that is being
+// answerLocate answers a node that locates a local session, and reports whether it did. A session that is being
 // transferred is still claimed; the request that follows finds it gone, and its sender asks again.
-func (s *Service) claim(from identity.Name, f wire.SessionQuery) bool {
+func (s *Service) answerLocate(from identity.Name, f wire.SessionQuery) bool {
 	jid, here := s.cfg.Streams.HoldsBOSH(f.Token)
 	answer := wire.SessionReply{ID: f.ID, Code: wire.SessionRedirect, At: s.cfg.Self, Parts: 1}
 	if !here {
@@ -28,7 +28,7 @@ func (s *Service) claim(from identity.Name, f wire.SessionQuery) bool {
 			return false
 		}
 	}
-	if !here || !s.areasOf(jid).have(from) {
+	if !here || !s.areasOf(jid).allow(from) {
 		answer.Code, answer.At = wire.SessionFailed, ""
 	}
 	s.cfg.Mesh.SendDirect(from, answer)

@@ -44,7 +44,8 @@ func nearestFirst(members []standby.Member, self identity.Name) (names []identit
 	return names
 }
 
-// overlookPauses is for a search that only locates a session: its client has not left the holder, so a pause must not move it.
+// overlookPauses marks paused members as alive. The client of a session that is only located has not left its holder,
+// so a pause must not move it.
 func overlookPauses(members []standby.Member) {
 	for i, m := range members {
 		members[i].Alive = m.Present()

@@ -40,7 +40,7 @@ func (s *Service) announceAdoption(t session.Token, lender identity.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range members {
-		if m.Name != s.cfg.Self && m.Name != lender && areas.have(m.Name) {
+		if m.Name != s.cfg.Self && m.Name != lender && areas.allow(m.Name) {
 			s.queueNotice(now, m.Name, token, true)
 		}
 	}
@@ -106,7 +106,7 @@ func (s *Service) sendNotice(to identity.Name, n notice) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p := s.recordsByToken[n.token]; p != nil && p.standby == to { // a push may have overtaken the notice
-		p.copy.Wipe()
+		p.replicator.Wipe()
 		p.postponed = true
 	}
 }

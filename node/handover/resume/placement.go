@@ -13,8 +13,8 @@ const (
 	improvementInterval     = 30 * time.Second // per session
 )
 
-// review is one round's check of the standbys against the cluster.
-type review struct {
+// placementRound is one round's check of the standbys against the cluster.
+type placementRound struct {
 	now          time.Time
 	placement    standby.Placement
 	improvements int
@@ -22,8 +22,8 @@ type review struct {
 }
 
 // needsNewStandby reports whether a record that has a standby is to be pushed elsewhere, or whole. The caller holds s.mu.
-func (s *Service) needsNewStandby(r *review, p *standbyRecord) bool {
-	if r.placement.Standby(p.address, p.standby, p.areas.have) != p.standby {
+func (s *Service) needsNewStandby(r *placementRound, p *standbyRecord) bool {
+	if r.placement.Standby(p.address, p.standby, p.areas.allow) != p.standby {
 		return true
 	}
 	m, _ := r.placement.Candidate(p.standby)
@@ -32,14 +32,14 @@ func (s *Service) needsNewStandby(r *review, p *standbyRecord) bool {
 		s.dropStandby(r.now, p)
 		return true
 	case !m.Alive:
-		if successor := r.placement.Standby(p.address, "", p.areas.have); successor != "" {
+		if successor := r.placement.Standby(p.address, "", p.areas.allow); successor != "" {
 			r.wanted[successor] = true
 		}
 		return false
 	}
 	p.started, p.better = m.Started, ""
 	if r.improvements < maxImprovementsPerRound && r.now.Sub(p.improvedAt) >= improvementInterval {
-		p.better = r.placement.Better(p.address, p.standby, p.areas.have)
+		p.better = r.placement.Better(p.address, p.standby, p.areas.allow)
 	}
 	if p.better == "" {
 		return false
@@ -56,11 +56,11 @@ func (s *Service) chooseStandby(jid, address string, areas areas, placement stan
 		current, better = p.standby, p.better
 	}
 	s.mu.Unlock()
-	canImprove := better != "" && placement.Standby(address, better, areas.have) == better
+	canImprove := better != "" && placement.Standby(address, better, areas.allow) == better
 	if canImprove && s.cfg.Mesh.RequestLink(better) && !s.isCongested(better) {
 		return better, true
 	}
-	to = placement.Standby(address, current, areas.have)
+	to = placement.Standby(address, current, areas.allow)
 	// The link to a standby that pauses keeps its frames.
 	return to, to != "" && (s.cfg.Mesh.RequestLink(to) || to == current)
 }
@@ -83,7 +83,7 @@ func (s *Service) dropStandby(now time.Time, p *standbyRecord) {
 	if p.standby != "" {
 		s.queueNotice(now, p.standby, p.token, false)
 	}
-	p.copy.Wipe()
+	p.replicator.Wipe()
 	p.standby, p.better = "", ""
 }
 
@@ -101,5 +101,5 @@ func (s *Service) StandbyOf(jid string) identity.Name {
 	}
 	s.mu.Unlock()
 	members, _ := s.cfg.Mesh.StandbyMembers()
-	return standby.NewPlacement(s.cfg.Self, members).Standby(sess.TokenAddress(), current, s.areasOf(jid).have)
+	return standby.NewPlacement(s.cfg.Self, members).Standby(sess.TokenAddress(), current, s.areasOf(jid).allow)
 }

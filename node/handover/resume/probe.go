@@ -44,15 +44,16 @@ func (p *prober) send(now time.Time, due []identity.Name) {
 
 // handleProbe tells a node whether to query this one.
 func (s *Service) handleProbe(from identity.Name, f wire.SessionProbe) {
-	reply := wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, At: s.whereabouts(f.Address), Parts: 1}
+	reply := wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, At: s.knownLocation(f.Address), Parts: 1}
 	if reply.At != "" {
 		reply.Code = wire.SessionRedirect
 	}
 	s.cfg.Mesh.SendDirect(from, reply)
 }
 
-// whereabouts looks at the record, the session and the redirect in the order in which one becomes the next, so that it misses none.
-func (s *Service) whereabouts(address string) identity.Name {
+// knownLocation returns the node to query for a session, or "". It checks the record, the session and the redirect in
+// the order in which one becomes the next, so that it misses none.
+func (s *Service) knownLocation(address string) identity.Name {
 	s.mu.Lock()
 	_, here, _ := s.store.Find(session.Token{Address: address})
 	s.mu.Unlock()

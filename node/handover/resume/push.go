@@ -19,7 +19,7 @@ const (
 	maxRetriesPerRound = 500
 )
 
-// standbyRecord tracks what the standby has of a local session.
+// standbyRecord tracks the standby's copy of a local session.
 type standbyRecord struct {
 	jid, token string
 	address    string // of the token
@@ -29,7 +29,7 @@ type standbyRecord struct {
 	started    uint64        // the standby's process; 0 until known
 	better     identity.Name // the node to change to
 	improvedAt time.Time     // of the last such change
-	copy       *standby.Replicator
+	replicator *standby.Replicator
 	received   uint32 // stanzas received, according to the copy
 	postponed  bool   // the copy is outdated, and must not be refreshed
 	media      media
@@ -37,7 +37,7 @@ type standbyRecord struct {
 	ceilings   session.Ceilings  // of the copy
 }
 
-// media says whose media a standby can continue.
+// media identifies a participant for its warm path.
 type media struct {
 	token, roomJID string
 	endpoint       room.EndpointID
@@ -54,7 +54,7 @@ func (s *Service) protect(m media) {
 // refreshed before they would expire.
 func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 	alone := placement.Empty()
-	r := &review{now: now, placement: placement, wanted: make(map[identity.Name]bool)}
+	r := &placementRound{now: now, placement: placement, wanted: make(map[identity.Name]bool)}
 	stored := false // another node has a record of ours
 	var stale, unchanged []*standbyRecord
 	retries := 0
@@ -74,7 +74,7 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 			if retries <= maxRetriesPerRound {
 				stale = append(stale, p)
 			}
-		case p.copy.Due(now):
+		case p.replicator.Due(now):
 			unchanged = append(unchanged, p)
 		}
 	}
@@ -132,7 +132,7 @@ func (s *Service) pusher(placement standby.Placement) session.RecordFunc {
 	}
 }
 
-// pushRound is what the pushes of one round share. It is guarded by the service's lock.
+// pushRound is the state that the pushes of one round share. It is guarded by the service's lock.
 type pushRound struct {
 	placement standby.Placement
 	buffer    []byte
@@ -185,12 +185,12 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 	s.mu.Lock()
 	p := s.records[value.Stream.JID]
 	if p != nil && p.token != token {
-		p.copy.Wipe()
+		p.replicator.Wipe()
 		delete(s.recordsByToken, p.token)
 		p = nil
 	}
 	if p == nil {
-		p = &standbyRecord{jid: value.Stream.JID, token: token, address: t.Address, session: sess, copy: standby.NewReplicator(token)}
+		p = &standbyRecord{jid: value.Stream.JID, token: token, address: t.Address, session: sess, replicator: standby.NewReplicator(token)}
 		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
 	before := p.standby
@@ -213,10 +213,10 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 	full := false
 	if linked && !congested {
 		round.buffer = session.AppendRest(round.buffer[:0], value)
-		previous := p.copy.LastUpdate().Sum
-		frames = p.copy.Push(now, round.prefix(value), round.buffer)
+		previous := p.replicator.LastUpdate().Sum
+		frames = p.replicator.Push(now, round.prefix(value), round.buffer)
 		clear(round.buffer)
-		if p.copy.LastUpdate().Sum != previous { // the copy does not take a value that is too large
+		if p.replicator.LastUpdate().Sum != previous { // the copy does not take a value that is too large
 			p.protector = protector
 			p.ceilings = value.Ceilings()
 		}
@@ -256,7 +256,7 @@ func (s *Service) refresh(now time.Time, p *standbyRecord, renewed map[identity.
 	}
 	var frames []wire.Frame
 	if !congested { // an unconfirmed record is sent whole
-		frames = s.reserve(now, p, p.copy.Refresh(now))
+		frames = s.reserve(now, p, p.replicator.Refresh(now))
 	}
 	s.mu.Unlock()
 	s.deliver(now, p, to, true, frames)
@@ -271,7 +271,7 @@ func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, lin
 	}
 	wipeFrames(frames)
 	s.mu.Lock()
-	overdue := p.copy.Overdue(now)
+	overdue := p.replicator.Overdue(now)
 	if !sent {
 		s.dropStandby(now, p)
 	}
@@ -305,7 +305,7 @@ func (s *Service) handleAck(from identity.Name, f wire.StandbyAck) {
 	s.shared.handleAck(time.Now(), sess, from, f.Sum)
 	s.mu.Lock()
 	p := s.recordsByToken[f.Token]
-	if p == nil || p.standby != from || !p.copy.HandleAck(f.Sum) {
+	if p == nil || p.standby != from || !p.replicator.HandleAck(f.Sum) {
 		s.mu.Unlock()
 		return
 	}
@@ -321,7 +321,7 @@ func (s *Service) SessionEnded(jid string) {
 	var at identity.Name
 	if p != nil {
 		at = p.standby
-		p.copy.Wipe()
+		p.replicator.Wipe()
 		delete(s.records, jid)
 		delete(s.recordsByToken, p.token)
 	}

@@ -254,11 +254,11 @@ func TestEndedSessionIsWiped(t *testing.T) {
 		p := holder.service.records[jid]
 		holder.service.mu.Unlock()
 		later := time.Now().Add(time.Minute)
-		if p == nil || !p.copy.Overdue(later) {
+		if p == nil || !p.replicator.Overdue(later) {
 			t.Fatal("no copy is awaiting confirmation")
 		}
 		holder.service.SessionEnded(jid)
-		if p.copy.Overdue(later) {
+		if p.replicator.Overdue(later) {
 			t.Error("the copy was not wiped")
 		}
 	})

@@ -17,7 +17,7 @@ func (s *Service) reserve(now time.Time, p *standbyRecord, frames []wire.Frame) 
 		return frames
 	}
 	wipeFrames(frames)
-	p.copy.Wipe()
+	p.replicator.Wipe()
 	p.postponed = true
 	return nil
 }
@@ -25,7 +25,7 @@ func (s *Service) reserve(now time.Time, p *standbyRecord, frames []wire.Frame) 
 // erase returns the frames that take a record back from its standby. The caller holds s.mu.
 func (s *Service) erase(now time.Time, p *standbyRecord) []wire.Frame {
 	p.ceilings = session.Ceilings{}
-	return append(s.reserve(now, p, p.copy.Erase()), wire.StandbyDelete{Token: p.token})
+	return append(s.reserve(now, p, p.replicator.Erase()), wire.StandbyDelete{Token: p.token})
 }
 
 // KeysArePinned reports whether a participant's keys must not move to another node, because SRTP indices are reserved for a standby that is

@@ -247,7 +247,8 @@ func (s *Service) find(ctx context.Context, sr *search) error {
 
 // isSought reports whether this node is searching for a session, or adopting it. The caller holds s.mu.
 func (s *Service) isSought(t session.Token) bool {
-	return s.searches[searchKey{token: t.String()}] != nil || s.searches[searchKey{token: t.String(), locates: true}] != nil
+	token := t.String()
+	return s.searches[searchKey{token: token}] != nil || s.searches[searchKey{token: token, locates: true}] != nil
 }
 
 func (s *Service) isLocal(t session.Token) bool {

@@ -151,11 +151,20 @@ type Stats struct {
 // New returns a service that runs until Close.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, store: standby.NewStore(cfg.Limits), redirects: standby.NewRedirects(), moved: standby.NewRedirects(),
-		searches: make(map[searchKey]*search), requests: make(map[uint64]*search), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
-		transferring: make(map[string]chan struct{}), aliveAt: make(map[identity.Name]time.Time), notices: make(map[identity.Name][]notice),
-		outbound: make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
-		shared: newSharedTransports(),
+		cfg:            cfg,
+		store:          standby.NewStore(cfg.Limits),
+		redirects:      standby.NewRedirects(),
+		moved:          standby.NewRedirects(),
+		searches:       make(map[searchKey]*search),
+		requests:       make(map[uint64]*search),
+		records:        make(map[string]*standbyRecord),
+		recordsByToken: make(map[string]*standbyRecord),
+		transferring:   make(map[string]chan struct{}),
+		aliveAt:        make(map[identity.Name]time.Time),
+		notices:        make(map[identity.Name][]notice),
+		outbound:       make(map[uint64]*outboundChannel),
+		inbound:        make(map[inboundKey]*inboundChannel),
+		shared:         newSharedTransports(),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -173,7 +182,7 @@ func (s *Service) Close() {
 	s.mu.Lock()
 	s.store.Close()
 	for _, p := range s.records {
-		p.copy.Wipe()
+		p.replicator.Wipe()
 	}
 	s.mu.Unlock()
 	s.closeChannels(func(identity.Name) bool { return true })
@@ -256,7 +265,8 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		s.mu.Lock()
 		answer, due, err := s.store.Put(time.Now(), from, f)
 		if t, ok := session.ParseToken(f.Token); ok && err == nil {
-			s.redirects.Clear(t.Address) // the record's holder takes precedence over a node that fetched the session earlier
+			// The record's holder takes precedence over a node that fetched the session earlier.
+			s.redirects.Clear(t.Address)
 		}
 		s.mu.Unlock()
 		if due {

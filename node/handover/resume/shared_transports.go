@@ -43,9 +43,9 @@ func (ts *sharedTransports) reserve(now time.Time, p *standbyRecord) bool {
 		switch {
 		case t.session != p.session:
 		case t.protector == p.protector:
-			t.reservations.Add(now, p.standby, p.copy.LastUpdate(), p.ceilings)
+			t.reservations.Add(now, p.standby, p.replicator.LastUpdate(), p.ceilings)
 		default: // the record replaces one with the keys of t
-			t.reservations.Add(now, p.standby, p.copy.LastUpdate(), session.Ceilings{})
+			t.reservations.Add(now, p.standby, p.replicator.LastUpdate(), session.Ceilings{})
 		}
 	}
 	return true
@@ -78,7 +78,7 @@ func (ts *sharedTransports) handleAck(now time.Time, sess *stream.Session, from 
 	}
 }
 
-// tick forgets the transports that have ended, and raises the ceilings of clients that have outstayed a record.
+// tick forgets the transports that have ended, and releases expired reservations whose client is still here.
 func (ts *sharedTransports) tick(now time.Time, departed []identity.Name) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()

@@ -41,7 +41,7 @@ type Config struct {
 	Overlap time.Duration
 }
 
-// Assigner is what a sequencer knows of the nodes of one recording.
+// Assigner chooses the nodes of one recording, at the room's sequencer.
 type Assigner struct {
 	cfg        Config
 	contacts   map[identity.Name]*contact // members, and candidates that were asked

@@ -120,7 +120,7 @@ func nalUnits(frame []byte) (units [][]byte) {
 	return units
 }
 
-// ParameterSets returns those of an H.264 frame, as in Annex B, or nil if it has no sequence parameter set.
+// ParameterSets returns the SPS and PPS of an H.264 frame, as in Annex B, or nil if it has no SPS.
 func ParameterSets(frame []byte) (sets []byte) {
 	hasSequence := false
 	for _, unit := range nalUnits(frame) {
@@ -166,7 +166,7 @@ func describeAV1(frame []byte) (Size, []byte) {
 	return Size{width, height}, append([]byte{0x81, content[0]&0xe0 | level, flags<<2 | position, 0}, obu...)
 }
 
-// findSequenceHeader returns that OBU of a frame, whole and without its header and size (AV1 5.3).
+// findSequenceHeader returns a frame's sequence header OBU, whole and without its header and size (AV1 5.3).
 func findSequenceHeader(frame []byte) (obu, content []byte) {
 	for len(frame) > 2 {
 		headerSize := 1 + int(frame[0]>>2&1)

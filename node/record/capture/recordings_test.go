@@ -182,14 +182,14 @@ func TestStreamIsRestartedUnlessItHasGivenUp(t *testing.T) {
 	run(t, nodeB, func(r *rig) {
 		r.err = record.ErrStalled
 		r.assign(recording.Stream, "1", self)
-		r.equal("patience", r.options.Patience, 15*time.Second)
+		r.equal("patience", r.options.StartTimeout, 15*time.Second)
 		r.noticeFailure()
 		r.wantReply("1", wire.RecorderLeaving, wire.StreamInterrupted)
 		next := r.current(recording.Stream)
 		next.Proven, next.Interrupted = true, r.now.UnixMilli()
 		r.put(recording.Stream, next)
 		r.tick(time.Second)
-		r.equal("proven, and patience", []any{r.options.Proven, r.options.Patience}, []any{true, 14 * time.Second})
+		r.equal("proven, and patience", []any{r.options.Proven, r.options.StartTimeout}, []any{true, 14 * time.Second})
 		r.tick(0)
 		r.request(recording.Stream, "1", wire.RecorderReady, wire.StreamInterrupted)
 		r.options.Report(wire.StreamRefused)

@@ -40,7 +40,7 @@ func (d *delivery) isStuck(now time.Time) bool {
 }
 
 func (rs *Recordings) streamOptions(now time.Time, r *modeState) rtmp.Options {
-	return rtmp.Options{Proven: r.Proven, Patience: startPatience - interruption(now, r.Session), Log: rs.Log.With("recording", r.ID)}
+	return rtmp.Options{Proven: r.Proven, StartTimeout: startPatience - interruption(now, r.Session), Log: rs.Log.With("recording", r.ID)}
 }
 
 func interruption(now time.Time, r recording.Session) time.Duration {

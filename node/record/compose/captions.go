@@ -16,7 +16,7 @@ const (
 	maxCaptionBytes = 16 << 20
 )
 
-// captions is what a file knows of them.
+// captions is the caption state of one file.
 type captions struct {
 	interim []timeline.Event
 	bytes   int

@@ -65,7 +65,7 @@ type Source struct {
 	Screen bool
 }
 
-// Output is what there is to write and to send. The caller owns it.
+// Output is the data to write, and the keyframe requests to send. The caller owns it.
 type Output struct {
 	// WebM starts with the head of the file. After that it holds whole clusters.
 	WebM []byte
@@ -124,7 +124,7 @@ type sink interface {
 	take() Output
 }
 
-// scene is what there is to show.
+// scene is the video sources and the speaker at one instant.
 type scene struct {
 	shown   *videoSource // or nil
 	videos  []*videoSource

@@ -16,8 +16,8 @@ const (
 	gridTimeout = 2 * time.Second
 )
 
-// inFile is what a file knows of a source.
-type inFile struct {
+// trackState is a video source's track in a file.
+type trackState struct {
 	track     tracks.Track // 0 until a keyframe is written, and after a frame is left out
 	codec     bitstream.Codec
 	lastFrame time.Duration

@@ -40,7 +40,7 @@ type videoSource struct {
 	ssrc        uint32
 	nextRequest time.Duration
 	neededUntil time.Duration
-	inFile
+	trackState
 }
 
 type stageChange struct {

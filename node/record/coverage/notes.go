@@ -36,13 +36,13 @@ const (
 	maxUnits = 1 << 40
 )
 
-// Notes are what a copy has heard, as its record keeps them.
+// Notes are the time spans in which a copy received each source, in their stored form.
 type Notes struct {
 	Sources map[string][]byte `json:"sources,omitempty"`
 	Grain   int64             `json:"grain,omitempty"`
 }
 
-// Copy is what is known of the contents of a copy.
+// Copy is the recorded time of one copy of a recording, in total and by source.
 type Copy struct {
 	recorded Set
 	sources  map[string]Set

@@ -20,7 +20,7 @@ const (
 
 	maxStreamIDBytes = 1024
 
-	// A path has no spaces and backslashes, with which librtmp takes options from a URL at a node of an older release.
+	// A path has no spaces and backslashes, which RTMP libraries read as the start of options and as escapes.
 	pathSigns = "-._~/?=&%+:,!*"
 	keySigns  = "-._~?=&%+"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 )
 
-// converter is what an export needs of [ffmpeg.Tool].
+// converter is the subset of [ffmpeg.Tool] that an export uses.
 type converter interface {
 	Decode(ctx context.Context, from bitstream.Codec, size bitstream.Size) (videoDecoder, error)
 	ToVP8(ctx context.Context, from bitstream.Codec, size bitstream.Size, rate int) (videoDecoder, error)

@@ -207,7 +207,7 @@ func (r *recording) asVP8(ctx context.Context, tool converter, format bitstream.
 	}
 }
 
-// transcode reports whether to go on.
+// transcode yields a shot as VP8, and reports whether to go on.
 func (r *recording) transcode(ctx context.Context, tool converter, s *shot, format bitstream.Format, yield func(bitstream.Frame, error) bool) bool {
 	started, err := tool.ToVP8(ctx, s.codec, format.Size, format.Rate)
 	if err == nil {
@@ -219,7 +219,7 @@ func (r *recording) transcode(ctx context.Context, tool converter, s *shot, form
 				return false
 			}
 		}
-		err = r.excuse(ctx, s, d.end(err))
+		err = r.ignoreUndecodable(ctx, s, d.end(err))
 	}
 	if err != nil {
 		yield(bitstream.Frame{}, fmt.Errorf("convert %v to VP8: %w", s.codec, err))

@@ -95,7 +95,7 @@ func (l *live) decode(f bitstream.Frame) error {
 	case !f.Keyframe:
 		return nil
 	case d != nil && f.At < l.startAt:
-		d.skipping = true
+		d.awaitsKeyframe = true
 		return nil
 	default:
 		decoder, err := l.start(f.Codec)
@@ -139,16 +139,18 @@ func (l *live) draw(at time.Duration) ([]byte, error) {
 // liveDecoder is a decoder that never holds up its caller for long.
 type liveDecoder struct {
 	videoDecoder
-	codec    bitstream.Codec
-	queue    chan bitstream.Frame
-	pending  []time.Duration // the times of the frames that have not come out
-	wait     time.Duration   // that is saved up
-	skipping bool            // until the next keyframe
-	failed   bool
+	codec          bitstream.Codec
+	queue          chan bitstream.Frame
+	pending        []time.Duration // the times of the frames that have not come out
+	waitBudget     time.Duration   // how long advance may block
+	awaitsKeyframe bool
+	failed         bool
 }
 
 func newLiveDecoder(decoder videoDecoder, id bitstream.Codec) *liveDecoder {
-	d := &liveDecoder{videoDecoder: decoder, codec: id, queue: make(chan bitstream.Frame, maxQueuedFrames), wait: maxWait}
+	d := &liveDecoder{
+		videoDecoder: decoder, codec: id, queue: make(chan bitstream.Frame, maxQueuedFrames), waitBudget: maxWait,
+	}
 	go func() {
 		for f := range d.queue {
 			_ = decoder.Write(f) // advance learns of a failure
@@ -159,12 +161,12 @@ func newLiveDecoder(decoder videoDecoder, id bitstream.Codec) *liveDecoder {
 
 func (d *liveDecoder) push(f bitstream.Frame) {
 	if f.Keyframe {
-		d.skipping = false
+		d.awaitsKeyframe = false
 	}
 	if len(d.queue) == cap(d.queue) { // the decoder is behind
-		d.skipping = true
+		d.awaitsKeyframe = true
 	}
-	if d.skipping {
+	if d.awaitsKeyframe {
 		return
 	}
 	d.queue <- f
@@ -177,11 +179,11 @@ func (d *liveDecoder) hasFrameDue(at time.Duration) bool {
 
 // advance reads the pictures up to a time into the canvas.
 func (d *liveDecoder) advance(to time.Duration, canvas picture) {
-	d.wait = min(d.wait+waitPerFrame, maxWait)
-	for d.wait > 0 && !d.failed && d.hasFrameDue(to) {
+	d.waitBudget = min(d.waitBudget+waitPerFrame, maxWait)
+	for d.waitBudget > 0 && !d.failed && d.hasFrameDue(to) {
 		began := time.Now()
-		at, err := d.NextTime(d.wait)
-		d.wait -= time.Since(began)
+		at, err := d.NextTime(d.waitBudget)
+		d.waitBudget -= time.Since(began)
 		if errors.Is(err, ffmpeg.ErrNotYet) || err == nil && at > to {
 			return
 		}

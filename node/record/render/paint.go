@@ -54,8 +54,9 @@ func (f *fedDecoder) end(err error) error {
 // decodeError is the failure of a decoder that has got its frames.
 type decodeError struct{ error }
 
-// excuse returns nil for a sender's track that does not decode. The frames of the WebM file have been checked, so its failure is ffmpeg's.
-func (r *recording) excuse(ctx context.Context, s *shot, err error) error {
+// ignoreUndecodable returns nil for a sender's track that does not decode. The frames of the WebM file have
+// been checked, so its failure is ffmpeg's.
+func (r *recording) ignoreUndecodable(ctx context.Context, s *shot, err error) error {
 	if s.track == 0 || ctx.Err() != nil || !errors.As(err, new(decodeError)) {
 		return err
 	}
@@ -144,7 +145,7 @@ func (p *painter) draw(ctx context.Context, at time.Duration) ([]byte, error) {
 	tiles := p.scenes[0].tiles
 	for _, t := range tiles {
 		moved, err := p.advance(ctx, t, until)
-		if err = p.recording.excuse(ctx, t.shot, err); err != nil {
+		if err = p.recording.ignoreUndecodable(ctx, t.shot, err); err != nil {
 			return nil, fmt.Errorf("decode the video at %v: %w", at, err)
 		}
 		changed = changed || moved

@@ -37,7 +37,7 @@ type layout struct {
 	starts map[tracks.Track]position
 }
 
-// foreign reports whether the stage is in the tracks.
+// foreign reports whether the stage's video is in the tracks file, and not in the WebM file.
 func (l layout) foreign() bool { return l.Stage != 0 && l.InWebM() == 0 }
 
 // recording is the index of a [Source].
@@ -49,7 +49,7 @@ type recording struct {
 	inWebM  map[tracks.Track][]interval
 	encoder encoderVideo
 
-	undecodable error // the last one that was excused
+	undecodable error // the last one that was ignored
 }
 
 // encoderVideo describes the video on stage that is not VP8.

@@ -17,13 +17,13 @@ var (
 	errNoKeyframe = errors.New("the encoder sends no keyframes")
 )
 
-// backlog holds what a connection has yet to send, and what a new one must begin with.
+// backlog holds the unsent FLV tags, and those that a new connection must begin with.
 type backlog struct {
 	changed chan struct{} // has a value after a change
 	ended   chan struct{} // closed by end
 
 	mu        sync.Mutex
-	heads     []tag   // the latest of each type
+	configs   []tag   // the latest of each type
 	groups    [][]tag // each from a keyframe to the next
 	sent      int     // tags of the first group
 	lastBytes int     // of the last group
@@ -37,8 +37,8 @@ func newBacklog() *backlog {
 func (b *backlog) push(t tag) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if t.isHead() {
-		b.heads = append(slices.DeleteFunc(b.heads, func(old tag) bool { return old.kind == t.kind }), t)
+	if t.isConfig() {
+		b.configs = append(slices.DeleteFunc(b.configs, func(old tag) bool { return old.kind == t.kind }), t)
 	}
 	if t.isKeyframe() {
 		if len(b.groups) == maxGroups {
@@ -90,7 +90,7 @@ func (b *backlog) isReady() (bool, error) {
 func (b *backlog) head() []tag {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.Clone(b.heads)
+	return slices.Clone(b.configs)
 }
 
 // skipToLatest makes the latest keyframe the next tag, even if it was sent before. The backlog must be ready.

@@ -247,7 +247,7 @@ func (c *conn) await(matches func(command) bool) (command, error) {
 	}
 }
 
-// publish has the dialogue that encoders have had since Adobe's, whose name some servers look for.
+// publish sends the RTMP commands that start a stream. It imitates Adobe's encoder, whose name some servers look for.
 func (c *conn) publish(to target) error {
 	if err := c.write(control(typeChunkSize, binary.BigEndian.AppendUint32(nil, chunkSize))); err != nil {
 		return err

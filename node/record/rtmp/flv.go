@@ -28,8 +28,8 @@ type tag struct {
 	body []byte
 }
 
-// isHead reports whether the tag is the metadata, or the configuration of H.264 or AAC.
-func (t tag) isHead() bool { return t.kind == typeMetadata || t.body[1] == 0 }
+// isConfig reports whether the tag is the metadata, or the configuration of H.264 or AAC.
+func (t tag) isConfig() bool { return t.kind == typeMetadata || t.body[1] == 0 }
 
 func (t tag) isKeyframe() bool { return t.kind == typeVideo && t.body[0]>>4 == 1 && t.body[1] == 1 }
 

@@ -122,7 +122,7 @@ type live struct {
 func goLive(t *testing.T, url string, proven bool) *live {
 	ctx, cancel := context.WithCancel(t.Context())
 	l := &live{T: t, stop: cancel, result: make(chan error, 1)}
-	p := New(url, Options{Proven: proven, Patience: 2 * time.Second, Report: func(state wire.StreamState) { l.state.Store(uint32(state)) }})
+	p := New(url, Options{Proven: proven, StartTimeout: 2 * time.Second, Report: func(state wire.StreamState) { l.state.Store(uint32(state)) }})
 	encoder := exec.CommandContext(ctx, need(t, "ffmpeg"), strings.Fields("-v error -re -f lavfi -i testsrc=size=64x64:rate=30 -re -f lavfi -i sine -pix_fmt yuv420p -c:v libx264 "+
 		"-preset ultrafast -tune zerolatency -g 60 -b:v 3M -maxrate 3M -bufsize 3M -x264-params nal-hrd=cbr -c:a aac -f flv -flvflags no_duration_filesize -")...)
 	encoder.Stdout = p

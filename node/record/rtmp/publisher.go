@@ -13,7 +13,7 @@
 // The next attempt follows after 1, 2, 4 and then every 8 s. RTMP has no dependable answer to a wrong key: servers send
 // an error, close the connection, or accept the stream and close it then, and they do the same to a second publisher
 // while they still hold a dead one. So the key counts as right once a connection has carried the stream for 5 s, and from
-// then on the attempts never end. Until then they end after [Options].Patience, unless the server had accepted the
+// then on the attempts never end. Until then they end after [Options].StartTimeout, unless the server had accepted the
 // stream and is now away.
 //
 // The URL's path holds the key. No error or log line has it, or any free text of the server, which might quote it.
@@ -34,11 +34,11 @@ import (
 type Options struct {
 	// Proven says that the server has taken this stream before, perhaps from another node.
 	Proven bool
-	// Patience is how long a stream that is not proven is tried.
-	Patience time.Duration
+	// StartTimeout bounds the attempts until the server first accepts the stream.
+	StartTimeout time.Duration
 	// Allowed, if set, is asked before each attempt. Its error ends the stream.
 	Allowed func() error
-	// Report, if set, is told how the stream does. It must not block.
+	// Report, if set, receives the stream's state. It must not block.
 	Report func(wire.StreamState)
 	Log    *slog.Logger
 }
@@ -85,7 +85,7 @@ func (p *Publisher) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
-	r := newRetries(time.Now(), p.opts.Proven, p.opts.Patience)
+	r := newRetries(time.Now(), p.opts.Proven, p.opts.StartTimeout)
 	for {
 		if p.opts.Allowed != nil {
 			if err := p.opts.Allowed(); err != nil {
@@ -138,7 +138,7 @@ func (p *Publisher) attempt(ctx context.Context) (progress, error) {
 	return progressAfter(err, dropped), err
 }
 
-// progressAfter does not take a server's silence for its answer.
+// progressAfter classifies a failed attempt. A server's silence is no refusal.
 func progressAfter(err error, answer progress) progress {
 	if errors.Is(err, errSilent) {
 		return unreached

@@ -23,7 +23,7 @@ import (
 const (
 	key           = "hidden"
 	frameInterval = 100 * time.Millisecond
-	patience      = 15 * time.Second
+	startTimeout  = 15 * time.Second
 	fileHeader    = "FLV\x01\x05\x00\x00\x00\x09\x00\x00\x00\x00"
 )
 
@@ -50,7 +50,7 @@ func inRig(t *testing.T, b behaviour, proven bool, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{server: &server{T: t, began: time.Now(), behaviour: b}, result: make(chan error, 1)}
 		r.publisher = New("rtmp://live.example/app/"+key, Options{
-			Proven: proven, Patience: patience, Log: slog.New(slog.NewTextHandler(&r.log, nil)),
+			Proven: proven, StartTimeout: startTimeout, Log: slog.New(slog.NewTextHandler(&r.log, nil)),
 			Report: func(state wire.StreamState) { r.state.Store(uint32(state)) },
 			Allowed: func() error {
 				return map[bool]error{true: errors.New("not allowed")}[r.forbidden.Load()]
@@ -100,7 +100,7 @@ func (r *rig) after(d time.Duration, want wire.StreamState) {
 func (r *rig) received() (frames []int) {
 	r.Helper()
 	tags := r.last().tags
-	if !bytes.Contains(tags[0].body, []byte("@setDataFrame")) || !tags[1].isHead() || !tags[2].isHead() || !tags[3].isKeyframe() {
+	if !bytes.Contains(tags[0].body, []byte("@setDataFrame")) || !tags[1].isConfig() || !tags[2].isConfig() || !tags[3].isKeyframe() {
 		r.Fatalf("the connection begins with %v", tags[:4])
 	}
 	for _, t := range tags[3:] {
@@ -190,7 +190,7 @@ func TestStreamThatNeverWorksEnds(t *testing.T) {
 				want = wire.StreamUnreachable
 			}
 			inRig(t, fault, false, func(r *rig) {
-				r.after(patience-time.Second, wire.StreamInterrupted)
+				r.after(startTimeout-time.Second, wire.StreamInterrupted)
 				r.after(8*time.Second, want)
 				if err := <-r.result; err == nil || strings.Contains(err.Error(), key) || fault == answersError && !strings.Contains(err.Error(), "BadName") {
 					t.Errorf("got %v", err)

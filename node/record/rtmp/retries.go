@@ -30,8 +30,8 @@ type retries struct {
 	delay            time.Duration
 }
 
-func newRetries(now time.Time, proven bool, patience time.Duration) *retries {
-	return &retries{giveUpAt: now.Add(patience), proven: proven}
+func newRetries(now time.Time, proven bool, startTimeout time.Duration) *retries {
+	return &retries{giveUpAt: now.Add(startTimeout), proven: proven}
 }
 
 // failed returns the time until the next attempt with [wire.StreamInterrupted], or else why there is none.

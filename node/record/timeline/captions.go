@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// afterglow is how long a caption outlasts its speech.
-	afterglow = 300 * time.Millisecond
+	// lingerTime is how long a caption outlasts its speech.
+	lingerTime = 300 * time.Millisecond
 	// Typed text has no length of speech, and stays for the time that it takes to read.
 	minReadingTime, readingTimePerRune = 2 * time.Second, 60 * time.Millisecond
 	// maxTypingTime ends the cue of a line that its typist has left open.
@@ -22,7 +22,7 @@ const (
 	maxCueRunes = 200
 )
 
-// Speech is what an event of the kind [Said] adds.
+// Speech is the caption in an event of the kind [Said].
 type Speech struct {
 	ID             string // the same in every part
 	Text, Language string
@@ -97,7 +97,7 @@ func Cues(events []Event, length time.Duration) (cues []Cue) {
 	speaker := ""
 	for i, e := range set.events {
 		c := Cue{From: e.At, To: e.At + e.Speech.Length, Text: oneLine(e.Speech.Text), Language: e.Speech.Language}
-		until := c.To + afterglow
+		until := c.To + lingerTime
 		if e.Speech.Typed { // and the name is the typist's, who has not said it
 			c.To = min(c.To, c.From+maxTypingTime)
 			until = c.To + max(minReadingTime, time.Duration(utf8.RuneCountInString(c.Text))*readingTimePerRune)
@@ -105,7 +105,7 @@ func Cues(events []Event, length time.Duration) (cues []Cue) {
 			c.Name = oneLine(e.Name)
 		}
 		if i+1 < len(set.events) {
-			until = min(until, max(set.events[i+1].At, c.From+afterglow))
+			until = min(until, max(set.events[i+1].At, c.From+lingerTime))
 		}
 		c.To = min(max(c.To, until), length)
 		if c.Text == "" || c.To-c.From < time.Millisecond {

@@ -77,7 +77,7 @@ func TestLongCaptionIsDivided(t *testing.T) {
 		}
 		pieces, at = append(pieces, c.Text), c.To
 	}
-	if strings.Join(pieces, " ") != text || at != 31*second+afterglow {
+	if strings.Join(pieces, " ") != text || at != 31*second+lingerTime {
 		t.Errorf("%q until %v", pieces, at)
 	}
 }

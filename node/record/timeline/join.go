@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/webm"
 )
 
-// rollCall is the time at the start of a part in which it lists those who were there already.
-const rollCall = time.Second
+// initialRosterTime is the time at the start of a part in which it lists those who were there already.
+const initialRosterTime = time.Second
 
 // scene is the state that events lead to.
 type scene struct {
@@ -21,7 +21,7 @@ func newScene() scene {
 	return scene{names: map[string]string{}, speaker: Event{Kind: Spoke}, shown: Event{Kind: Shown}}
 }
 
-// apply reports whether e is news.
+// apply updates the scene, and reports false for a redundant event.
 func (s *scene) apply(e Event) bool {
 	name, present := s.names[e.Participant]
 	bare := Event{Kind: e.Kind, Participant: e.Participant, Screen: e.Screen}
@@ -62,7 +62,7 @@ func Join(parts [][]Event, spans []webm.Span) []Event {
 		}
 		opening := newScene()
 		for _, e := range parts[span.Part] {
-			if e.At < span.From || e.Kind == Joined && e.At < rollCall {
+			if e.At < span.From || e.Kind == Joined && e.At < initialRosterTime {
 				opening.apply(e)
 			}
 		}

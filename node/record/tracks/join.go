@@ -56,7 +56,7 @@ type cursor struct {
 	prerolls map[Track]*preroll
 }
 
-// advance passes the records up to, but without, the first that is beyond to visit.
+// advance calls visit for each record, and stops before the first for which beyond is true.
 func (c *cursor) advance(beyond func(Record) bool, visit func(Record) error) error {
 	for {
 		if c.waiting == nil {

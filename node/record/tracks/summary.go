@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/bitstream"
 )
 
-// Summary says what can be made of a recording. It is part of the recording's stored description.
+// Summary says which exports a recording allows. It is part of the recording's stored description.
 type Summary struct {
 	// Stage names the codecs that were on stage, in order of their names.
 	Stage []string `json:"stage,omitempty"`

@@ -53,7 +53,7 @@ func flatten(cues []timeline.Cue, length time.Duration) (samples []sample) {
 	return samples
 }
 
-// prevailingLanguage returns that of the most text, as the three letters of ISO 639-2 in five bits each.
+// prevailingLanguage returns the language of most text, as the three letters of ISO 639-2 in five bits each.
 func prevailingLanguage(cues []timeline.Cue) (packed uint16) {
 	code, sizes := "und", map[string]int{}
 	for _, c := range cues {

@@ -31,7 +31,7 @@ const (
 	maxClusterSize = fullCluster + MaxFrameSize + blockHeaderSize + checksumSize
 )
 
-// cluster is what the first bytes of a cluster say.
+// cluster is the index entry of a WebM cluster, read from its first bytes.
 type cluster struct {
 	offset   int64
 	at       time.Duration
@@ -40,7 +40,7 @@ type cluster struct {
 	video    sample // if it begins with a sender's keyframe
 }
 
-// sample is what a cluster adds to a [codec.Census].
+// sample is what a cluster adds to a [bitstream.Census].
 type sample struct{ width, height, frames, spanMillis uint16 }
 
 func (c cluster) end() int64 { return c.offset + int64(c.size) }

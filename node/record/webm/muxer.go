@@ -66,7 +66,7 @@ func (m *Muxer) store() error {
 	return err
 }
 
-// Flush writes what waits.
+// Flush writes the buffered frames.
 func (m *Muxer) Flush() error {
 	m.writer.Flush()
 	return m.store()

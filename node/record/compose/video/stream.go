@@ -110,7 +110,7 @@ func (s *Stream) Push(now time.Duration, h *packet.Header, b []byte) {
 	}
 }
 
-// Codec returns that of the last packet.
+// Codec returns the codec of the last packet.
 func (s *Stream) Codec() bitstream.Codec { return s.receiving }
 
 // Report adds a sender report.
@@ -125,7 +125,7 @@ func (s *Stream) Close(now time.Duration) {
 	}
 }
 
-// Discard drops what waits.
+// Discard drops the buffered media.
 func (s *Stream) Discard() { s.frames, s.bytes = nil, 0 }
 
 // Done reports whether the stream is closed and has played out.
