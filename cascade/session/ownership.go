@@ -108,13 +108,9 @@ type Holder struct {
 	IsServing bool // it is reachable and still has the session
 }
 
-// InMainRoom returns t as the main room of a breakout room's visitor sees it. Older releases count a separate epoch there.
-func (t Transfer) InMainRoom(m *Membership) Transfer {
-	step := room.Epoch(handOverStep)
-	if t.AfterCrash {
-		step = JumpEpoch
-	}
-	t.Epoch, t.From = max(t.Epoch, m.Epoch+step), ""
+// InMainRoom returns t as the main room of a breakout room's visitor sees it.
+func (t Transfer) InMainRoom() Transfer {
+	t.From = ""
 	return t
 }
 

@@ -88,7 +88,6 @@ func TestEpochFollowsTheClient(t *testing.T) {
 }
 
 func TestEpochsOfTheProtocol(t *testing.T) {
-	visitor := &Membership{Epoch: 20} // from a release that counts a second epoch
 	for name, c := range map[string]struct {
 		transfer Transfer
 		want     [3]room.Epoch // on adoption, after the resumption, and after a stanza
@@ -98,8 +97,6 @@ func TestEpochsOfTheProtocol(t *testing.T) {
 		"revived, then moved": {Transfer{Epoch: 11, Contested: true, Revived: true}, [3]room.Epoch{11, 11, 267}},
 		"taken back":          {Transfer{Epoch: 11, TakenBack: true}, [3]room.Epoch{10, 12, 12}},
 		"outdated record":     {Transfer{Epoch: 264, AfterCrash: true}, [3]room.Epoch{11, 11, 267}},
-		"visitor":             {Transfer{Epoch: 11}.InMainRoom(visitor), [3]room.Epoch{21, 21, 21}},
-		"record of a visitor": {Transfer{Epoch: 266, AfterCrash: true}.InMainRoom(visitor), [3]room.Epoch{21, 21, 277}},
 	} {
 		var got [3]room.Epoch
 		o := c.transfer.Adopt(10)

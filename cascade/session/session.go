@@ -53,7 +53,7 @@ type Participant struct {
 
 // Membership is the place that a participant of a breakout room keeps in the main room.
 type Membership struct {
-	Epoch     room.Epoch
+	Epoch     room.Epoch // in which the exporting node served the session
 	Occupancy Occupancy
 }
 

@@ -46,7 +46,7 @@ func (c *Conference) claim(a Arrival) (*session.Ownership, error) {
 	known, err := c.checkTransfer(state.Endpoint, t)
 	if err == nil && c.IsBreakout {
 		var inMain room.Epoch
-		t = t.InMainRoom(state.Main)
+		t = t.InMainRoom()
 		inMain, err = c.main.checkTransfer(state.Endpoint, t)
 		known = max(known, inMain)
 	}
