@@ -24,8 +24,9 @@ const module = "github.com/atoll-mesh/atoll/"
 var layers = [][]string{
 	{"meter", "prefetch"},                              // metrics; the processor's cache
 	{"data", "policy", "edge", "sfu"},                  // the disk, the operator's rules, and packets
-	{"audit"},                                          // who did what
-	{"config", "part", "pressure"},                     // settings; overload; what the parts of a conference have in common
+	{"part"},                                           // what the parts of a conference have in common
+	{"audit", "pressure"},                              // who did what; overload
+	{"config"},                                         // settings
 	{"address", "calls", "cert", "media"},              // how clients find and trust a node; past calls; the stage and the mix
 	{"caption", "mesh", "turnserver", "web"},           // speech as text; the ports for nodes and clients
 	{"whiteboard", "dns", "homing", "login", "record"}, // services of the whole cluster
@@ -121,6 +122,7 @@ var engines = map[string]string{
 	"node/caption":         "a caption is a value, and its feed runs on the loop of its conference",
 
 	"node/whiteboard":        "it runs on the loop of its conference",
+	"node/audit/auditor":     "it runs on the loop of its conference",
 	"node/media/interpreter": "it runs on the loop of its conference",
 
 	"node/calls/verdict": "a recorded summary gives the same verdict again",

@@ -31,6 +31,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/metrics"
 	"github.com/atoll-mesh/atoll/node/audit/trail"
+	"github.com/atoll-mesh/atoll/node/calls/metering"
 	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
@@ -143,6 +144,7 @@ type Node struct {
 	channels    *bridge.Server
 	chat        *c2s.Server // nil without --xmpp
 	rooms       *conference.Rooms
+	metering    metering.Service
 	viewers     broadcast.Service
 	media       transports.Transports
 	offers      *turnserver.Offers

@@ -18,7 +18,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin/operator"
 	"github.com/atoll-mesh/atoll/node/admin/status"
 	"github.com/atoll-mesh/atoll/node/admin/survey"
-	"github.com/atoll-mesh/atoll/node/calls/verdict"
+	"github.com/atoll-mesh/atoll/node/audit/auditor"
+	"github.com/atoll-mesh/atoll/node/calls/metering"
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/caption/subtitle"
 	"github.com/atoll-mesh/atoll/node/caption/transcriber"
@@ -48,6 +49,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
+	"github.com/atoll-mesh/atoll/node/webhook/observer"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -68,16 +70,11 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Media:    n.media,
 		Governor: n.load,
 		Login:    n.login,
-		Trail:    n.trail,
-		ReadTag:  n.login.ReadTag,
 		Registry: n.registry,
 		Policy:   n.cluster.Policy,
 		Serving:  n.cluster.ServingSince,
 		Standby:  remoteSessions{n}.pusher,
-		Judge:    verdict.Of,
 		Busy:     func() bool { return n.streams.Busy() },
-		Draining: func() bool { return n.drainer.Started() },
-		IsRelay:  func(from netip.AddrPort) bool { return n.relay.IsRelay(from) || n.offers.IsPeer(from.Addr()) },
 
 		DataChannels: transports.DataChannels{Server: func() *bridge.Server { return n.channels }},
 		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },
@@ -87,9 +84,14 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
-	rooms.Observe = n.webhooks.Observe
-	rooms.OnSummary = n.keepCall
 	n.rooms = conference.NewRooms(rooms)
+	n.metering = metering.Service{
+		Domain: n.cfg.Domain, Logger: n.rooms.Logger, OnSummary: n.keepCall, User: n.login.User, Serving: n.cluster.ServingSince,
+		Draining: func() bool { return n.drainer.Started() },
+		IsRelay:  func(from netip.AddrPort) bool { return n.relay.IsRelay(from) || n.offers.IsPeer(from.Addr()) },
+	}
+	n.rooms.AddParts(n.metering.Parts, observer.Parts(n.webhooks.Observe))
+	n.rooms.AddParts(auditor.Config{Trail: n.trail, ReadTag: n.login.ReadTag}.Parts)
 	n.viewers.Rooms = n.rooms
 	n.rooms.AddParts(caption.Parts, transcriber.Parts(n.speech), typed.Parts, subtitle.Parts)
 	n.rooms.AddParts(capture.Parts(n.wireRecorder()), capture.Owners{Login: n.login, Note: n.owners.Note}.Parts)
@@ -180,7 +182,7 @@ func (n *Node) wireHandover() {
 	n.resume = resume.New(resume.Config{
 		Self: n.name, Standby: n.cfg.Handover == config.HandoverStandby, PinSessions: pinSessions,
 		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, WarmPaths: n.failover, Log: n.log,
-		OnUnclaimed: n.rooms.SummarizeLost,
+		OnUnclaimed: n.metering.SummarizeLost,
 	})
 	if n.cfg.Handover == config.HandoverStandby {
 		n.offers.Standby = n.resume.StandbyOf
@@ -323,7 +325,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
 	}
-	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: n.rooms, Cluster: n.cluster, Log: n.log}
+	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: operator.LocalRooms{Rooms: n.rooms}, Cluster: n.cluster, Log: n.log}
 	rooms.Serve(n.cluster)
 	surveys := survey.New(survey.Config{
 		Cluster: n.cluster, Status: reporter.Cluster, Counts: n.rooms.Counts, Room: n.rooms.Report, Settings: n.shownSettings, Doctor: facts.Examine, Log: n.log,

@@ -10,8 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/calls/summary"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -36,7 +36,8 @@ type Arrival struct {
 	Open func(TransportReceiver) (Transport, error)
 
 	owner *session.Ownership
-	meter *summary.Meter
+	// isVisitor means that a breakout room has just adopted it, and that the main room follows.
+	isVisitor bool
 }
 
 // Adopt takes participants into a room as if they had always been here. Nobody is notified. Once it has returned,
@@ -73,7 +74,6 @@ func (c *Conference) adopt(now time.Time, all []Arrival) error {
 			errs = append(errs, fmt.Errorf("adopt %s: %w", a.Participant.Endpoint, err))
 			continue
 		}
-		a.meter = c.summaries.resume(now, a)
 		claimed = append(claimed, a)
 	}
 	if c.IsBreakout {
@@ -96,7 +96,6 @@ type arrivals struct {
 	lobby      *waitingRoom
 	exchange   *exchange.Exchange
 	access     *access
-	summaries  *summaries
 }
 
 func (as *arrivals) adopt(now time.Time, all []Arrival) error {
@@ -182,10 +181,8 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	p := as.locals.newParticipant(now, a.Session, o)
 	p.admitted = room.AdmittedUnder(now, state.Occupancy.Passed)
 	p.focus.Import(state.Jingle)
-	p.owner, p.meter = a.owner, a.meter
-	if !as.IsBreakout {
-		as.summaries.identify(p, o)
-	}
+	p.owner = a.owner
+	as.notifyImport(now, a, o)
 	p.featuresKnown = len(state.Jingle.Features) > 0
 	p.setSuspended(now)
 	p.preferences.Restore(&state.Forwarding)
@@ -209,6 +206,16 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	return nil
 }
 
+func (as *arrivals) notifyImport(now time.Time, a Arrival, o muc.Occupant) {
+	arrival := part.Arrival{Occupant: o, AfterCrash: a.AfterCrash, Planned: a.Planned}
+	if !a.isVisitor {
+		arrival.Value = a.Participant
+	}
+	for carrier := range part.All[part.SessionCarrier](&as.Room) {
+		carrier.Import(now, arrival)
+	}
+}
+
 // importMedia continues p's forwarding state and opens its transport.
 func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error {
 	state := a.Participant
@@ -217,13 +224,10 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	var egress deferredEgress
 	r := as.jingle.newReceiver(p)
 	r.Participant = as.SFU.Import(now, p.endpoint, &egress, !p.focus.Rewriting(), &state.Forwarding)
-	r.sample.advance(r.Counters()) // they hold what another node has relayed, or an earlier stay
 	r.baseline = r.Counters()
+	r.counted = packetsOf(r.baseline)
 	r.continued = len(state.Media.LocalKey) > 0
 	r.connectedAt.Store(now.UnixMilli())
-	if len(state.Media.LocalKey) > 0 { // its former node has counted the connection
-		r.sample.at = now
-	}
 	if a.AfterCrash {
 		r.MarkJumped()
 	}

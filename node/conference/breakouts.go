@@ -59,7 +59,7 @@ func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place st
 	if p.place != place {
 		b.endVisit(now, p, muc.Left{Cause: muc.ByItself})
 	}
-	v := &visit{session: s, owner: p.owner, meter: p.meter}
+	v := &visit{session: s, owner: p.owner}
 	if p.place == module.InTransit {
 		v.timeout = p.placeDeadline
 	}
@@ -86,7 +86,7 @@ func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place st
 // adopt takes visitors from another node into a breakout room, and then into the meeting.
 func (b *breakouts) adopt(now time.Time, in *Conference, all []Arrival) error {
 	for _, a := range all {
-		in.visitors.add(&visit{session: a.Session, owner: a.owner, meter: a.meter, room: in, occupancy: a.Participant.Main.Occupancy})
+		in.visitors.add(&visit{session: a.Session, owner: a.owner, room: in, occupancy: a.Participant.Main.Occupancy})
 	}
 	err := in.arrivals.adopt(now, all)
 	for _, a := range all {
@@ -104,7 +104,7 @@ func (b *breakouts) arrived(now time.Time, v *visit) {
 	jid := v.session.JID()
 	if b.roster.byJID[jid] == nil {
 		state := &session.Participant{Room: b.JID, Endpoint: room.EndpointID(v.occupancy.Nick), Occupancy: v.occupancy}
-		if err := b.arrivals.adopt(now, []Arrival{{Participant: state, Session: v.session, owner: v.owner, meter: v.meter}}); err != nil {
+		if err := b.arrivals.adopt(now, []Arrival{{Participant: state, Session: v.session, owner: v.owner, isVisitor: true}}); err != nil {
 			b.Log.Info("cannot keep a participant of a breakout room in the meeting", "error", err)
 		}
 	}
@@ -113,7 +113,7 @@ func (b *breakouts) arrived(now time.Time, v *visit) {
 		v.room.visitors.dismiss(now, v, muc.Left{Cause: muc.Kicked}, "")
 		return
 	}
-	p.session, p.visit, p.owner, p.meter = v.session, v, v.owner, v.meter // this node may have kept a stale copy
+	p.session, p.visit, p.owner = v.session, v, v.owner // this node may have kept a stale copy
 	b.publish(now, p)
 	guest, _ := v.room.MUC.OccupantByJID(jid)
 	b.Effects.ApplyMUC(now, b.MUC.Relocate(now, jid, v.room.breakout, guest.Presence))

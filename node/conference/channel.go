@@ -88,7 +88,6 @@ type channels struct {
 	sources    *localSources
 	jingle     *jingle
 	topology   *topology
-	summaries  *summaries
 }
 
 func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel) {
@@ -162,9 +161,9 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 	case bridge.TopologyRequest:
 		c.topology.subscribe(now, p, m.Active)
 	case bridge.Report:
-		c.summaries.handleReport(now, p, m)
+		c.offerStatistics(now, p, m)
 	case bridge.EndpointStats:
-		c.summaries.handleStats(now, p, m)
+		c.offerStatistics(now, p, m)
 		m.From = string(p.endpoint)
 		c.roster.broadcast(p, m)
 		c.relay(p, "", m)
@@ -180,6 +179,19 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 			c.roster.send(to, m)
 		}
 		c.relay(p, to, m)
+	}
+}
+
+// statisticsHandler is a part that takes what clients report of their media. It returns the answer, or nil.
+type statisticsHandler interface {
+	HandleStatistics(now time.Time, from part.Participant, m bridge.Message) bridge.Message
+}
+
+func (c *channels) offerStatistics(now time.Time, p *participant, m bridge.Message) {
+	for h := range part.All[statisticsHandler](&c.Room) {
+		if answer := h.HandleStatistics(now, p, m); answer != nil {
+			c.roster.send(p.endpoint, answer)
+		}
 	}
 }
 

@@ -90,7 +90,6 @@ func (c *Conference) newMUC() *muc.Room {
 		Stamp:      c.Replica.Stamp,
 		Incomplete: c.Replica.IsIncomplete,
 		MayAssign:  c.state.mayAssign,
-		Audited:    c.auditor.hasTrail,
 		Lost:       func(nick string) bool { return c.roster.lost[room.EndpointID(nick)] },
 	}
 	config.Throttle = func(now time.Time, jid string) muc.Throttle {

@@ -8,13 +8,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/audit"
-	"github.com/atoll-mesh/atoll/node/calls/summary"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/sfu"
-	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -105,19 +102,6 @@ type Config struct {
 	// Serving reports whether another node serves clients and has not restarted since a time on its own clock. Nil
 	// means that none does.
 	Serving func(node identity.Name, since time.Time) bool
-	// Observe is told who comes and goes, on the room's loop. It must not block, and may be nil.
-	Observe func(lifecycle.Change)
-	// Judge gives a session its verdict, and OnSummary gets the summary of every session that ends here. Both are called
-	// from several goroutines, must not block, and may be nil.
-	Judge     func(*summary.Summary) summary.Verdict
-	OnSummary func(summary.Summary)
-	// IsRelay reports whether an address is a TURN server's, and Draining whether the node is being drained. Nil means no.
-	IsRelay  func(netip.AddrPort) bool
-	Draining func() bool
-	// Trail records who did what. It may be nil. ReadTag returns the user of a [muc.Rights].Tag in a room, which is given by the
-	// local part of its JID.
-	Trail   Trail
-	ReadTag func(tag, room string) audit.Party
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 }

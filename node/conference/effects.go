@@ -38,7 +38,9 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				c.commands.reply(requester, e.Stanza)
 			}
 		case muc.Joined:
-			c.observer.Joined(now, e.Occupant)
+			for o := range part.All[part.OccupantObserver](&c.Room) {
+				o.Joined(now, e.Occupant)
+			}
 			c.sessions.joined(now, e)
 		case muc.Updated:
 			c.sessions.presenceUpdated(now, e)
@@ -51,7 +53,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				c.confirmations.Hold(now, e)
 			}
 		case muc.Left:
-			c.observer.Left(e, c.summaries.left(now, e))
+			c.notifyLeft(now, e)
 			c.closing.departed(room.EndpointID(e.Occupant.Nick), room.Cause(e.Cause))
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.
@@ -62,7 +64,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			}
 		case muc.Act:
 			if !writeFailed {
-				c.auditor.record(e, c.lobby.Lobby)
+				c.offerEffect(e)
 			}
 		case muc.FocusIQ:
 			c.jingle.handleIQ(now, e)
@@ -84,9 +86,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			c.roster.isEmpty = true
 			emptied = true
 		default:
-			for extension := range part.All[part.MUCExtension](&c.Room) {
-				extension.HandleEffect(e)
-			}
+			c.offerEffect(e)
 		}
 	}
 	for _, d := range left {
@@ -141,7 +141,9 @@ func (c *Conference) ApplyReplica(now time.Time, effects []room.Effect) {
 			c.remotes.update(now, room.Member(e))
 		case room.Vanished:
 			c.RemoteVersion++
-			c.observer.Vanished(e.Removal)
+			for o := range part.All[part.RemoteObserver](&c.Room) {
+				o.Vanished(e.Removal)
+			}
 			c.closing.departed(e.Endpoint, e.Cause)
 			c.remotes.remove(now, e.Removal)
 		case room.Groupchat:

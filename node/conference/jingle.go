@@ -26,7 +26,6 @@ type jingle struct {
 	part.Base
 	sources    *localSources
 	forwarding *forwarding
-	sampler    *sampler
 
 	headcount
 }
@@ -189,7 +188,7 @@ func (j *jingle) closeMedia(now time.Time, p *participant) {
 	if p.transport == nil {
 		return
 	}
-	j.sampler.flush(now, p)
+	j.flushStats(now, p)
 	j.channelAccess.revoke(p.endpoint)
 	if p.channel != nil {
 		p.channel.Close(bridge.StatusGoingAway, "the session ended")
@@ -219,7 +218,9 @@ func (j *jingle) transportClosed(now time.Time, r *receiver, reason error) {
 // fail counts a failed session. The participant counts as waiting for media until it has some or leaves.
 func (j *jingle) fail(p *participant, f Failure) {
 	j.rooms.media.addFailure(f)
-	p.meter.AddFailure()
+	for o := range part.All[part.MediaObserver](&j.Room) {
+		o.MediaFailed(p)
+	}
 	p.failed = true
 }
 

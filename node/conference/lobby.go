@@ -17,8 +17,7 @@ type waitingRoom struct {
 	*core
 	part.Base
 	*lobby.Lobby
-	access  *access
-	auditor *auditor
+	access *access
 
 	guests map[string]Session // by full JID
 	users  map[string]string  // their [muc.Rights].User
@@ -120,7 +119,9 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 			delete(w.users, e.JID)
 			w.streams.remove(e.JID)
 		case lobby.Denied:
-			w.auditor.denied(e)
+			for o := range part.All[part.LobbyObserver](&w.Room) {
+				o.Denied(e)
+			}
 		case lobby.Publish:
 			w.publish(e)
 		}

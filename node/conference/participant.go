@@ -8,7 +8,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/calls/summary"
 	"github.com/atoll-mesh/atoll/node/media/colibri"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -34,7 +33,6 @@ type participant struct {
 	suspendedAt time.Time          // zero while the socket is connected
 	offline     atomic.Bool        // suspendedAt is set; the edge reads it
 	owner       *session.Ownership // shared by its participants in the main room and a breakout room
-	meter       *summary.Meter     // likewise
 
 	// Where it is in the meeting, if it is not in this room.
 	place         string    // see [muc.Occupant].Place
@@ -86,8 +84,6 @@ type participant struct {
 	recallDeadlines map[identity.Name]time.Time // until when each node may resend the messages that it missed
 	hasStaleSSRCs   bool                        // see [arrivals.importSignalledSources]
 	recorded        *recordMark                 // of its last standby record; nil if the next round must make one
-	encodedMeter    []byte                      // for its standby records
-	meterEncodedAt  time.Time
 	ticket          issuedTicket
 }
 

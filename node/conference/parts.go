@@ -10,7 +10,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/node/webhook/observer"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -19,8 +18,7 @@ import (
 // TestPartsHaveNoCycle checks.
 type parts struct {
 	// What outlasts the meeting.
-	stored  *storedRoom
-	auditor *auditor
+	stored *storedRoom
 
 	// The media and the room state at other nodes.
 	exchange      *exchange.Exchange
@@ -39,9 +37,6 @@ type parts struct {
 	absentees *absentees
 	expected  *expectations
 	catchUp   *catchUp
-	observer  *observer.Observer
-	sampler   *sampler
-	summaries *summaries
 	standby   *standby
 
 	// Which meeting the room holds.
@@ -72,12 +67,11 @@ type parts struct {
 
 func (c *Conference) buildParts() {
 	k, cfg := &c.core, c.cfg
-	observe, authority := cfg.Observe, c.rooms.tickets
+	authority := c.rooms.tickets
 	if c.IsBreakout { // its visitors remain occupants of the main room, and hold that room's tickets
-		observe, authority = nil, nil
+		authority = nil
 	}
 	c.stored = &storedRoom{core: k}
-	c.auditor = &auditor{core: k}
 	c.exchange = exchange.New(&c.Room, cfg.Mesh, cfg.Datagrams)
 
 	c.commands = &commands{core: k, applyFor: c.applyMUCFor, pending: make(map[uint64]*command)}
@@ -89,7 +83,7 @@ func (c *Conference) buildParts() {
 	c.speakingTimes = &replication.SpeakingTimes{Room: &c.Room, Main: &c.main.Room}
 
 	c.access = &access{core: k, stored: c.stored}
-	c.lobby = &waitingRoom{core: k, access: c.access, auditor: c.auditor}
+	c.lobby = &waitingRoom{core: k, access: c.access}
 	c.lobby.Lobby = lobby.New(lobby.Config{
 		JID: c.names().Lobby(c.JID), Room: c.JID, Venue: c.names().Public(c.JID), Meeting: c.lobby, LoggedIn: c.lobby.isLoggedIn, Stamp: c.Replica.Stamp,
 		IsCaller: func(jid string) bool { return muc.IsCaller(cfg.Domain, jid) },
@@ -99,11 +93,7 @@ func (c *Conference) buildParts() {
 	c.absentees = &absentees{core: k}
 	c.expected = &expectations{core: k, deadlines: make(map[room.EndpointID]time.Time)}
 	c.catchUp = &catchUp{core: k, lobby: c.lobby, absentees: c.absentees}
-	c.observer = observer.New(&c.Room, c.lobby.Waiting, observe)
-	c.sampler = &sampler{core: k, exchange: c.exchange}
-	c.summaries = &summaries{core: k, sampler: c.sampler, observer: c.loop.main.observer}
-	c.standby = &standby{core: k, catchUp: c.catchUp, visitors: c.visitors, summaries: c.summaries}
-	c.observer.Identify, c.auditor.session = c.auditor.identify, c.observer.Session
+	c.standby = &standby{core: k, catchUp: c.catchUp, visitors: c.visitors}
 
 	c.closing = &closing{core: k, lobby: c.lobby, absentees: c.absentees}
 	c.meeting = &meeting{core: k, access: c.access, closing: c.closing, history: c.history, standby: c.standby, registration: c.registration}
@@ -115,27 +105,26 @@ func (c *Conference) buildParts() {
 
 	c.sources = &localSources{core: k}
 	c.forwarding = &forwarding{core: k}
-	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding, sampler: c.sampler}
+	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding}
 	c.topology = &topology{core: k, exchange: c.exchange}
-	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology, summaries: c.summaries}
+	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology}
 	c.connectivity = &connectivity{core: k, jingle: c.jingle, reported: make(map[identity.Name][]room.EndpointID)}
 	c.health = &mediaHealth{core: k, jingle: c.jingle}
 	c.modules = &modules{core: k, sources: c.sources, jingle: c.jingle}
 	c.speakers = &replication.Speakers{Room: &c.Room}
 	c.remotes = &remotes{core: k, jingle: c.jingle, standby: c.standby, exchange: c.exchange}
-	c.stats = &stats{core: k, sampler: c.sampler, remotes: c.remotes, exchange: c.exchange}
+	c.stats = &stats{core: k, remotes: c.remotes, exchange: c.exchange}
 
 	c.departures = &departures{
 		core: k, locals: c.locals, jingle: c.jingle, catchUp: c.catchUp, visitors: c.visitors, remotes: c.remotes, exchange: c.exchange,
-		summaries: c.summaries,
 	}
 	c.arrivals = &arrivals{
 		core: k, locals: c.locals, jingle: c.jingle, forwarding: c.forwarding, expected: c.expected, meeting: c.meeting, catchUp: c.catchUp,
-		standby: c.standby, remotes: c.remotes, lobby: c.lobby, exchange: c.exchange, access: c.access, summaries: c.summaries,
+		standby: c.standby, remotes: c.remotes, lobby: c.lobby, exchange: c.exchange, access: c.access,
 	}
 	c.sessions = &sessions{
 		core: k, access: c.access, locals: c.locals, jingle: c.jingle, departures: c.departures, standby: c.standby, tickets: c.tickets,
-		meeting: c.meeting, lobby: c.lobby, visitors: c.visitors, summaries: c.summaries,
+		meeting: c.meeting, lobby: c.lobby, visitors: c.visitors,
 	}
 	c.breakouts = &breakouts{core: k, lobby: c.lobby, departures: c.departures, arrivals: c.arrivals, jingle: c.jingle, wakeRooms: c.loop.wakeBreakouts}
 }
@@ -154,6 +143,6 @@ func (c *Conference) listParts() []part.Part {
 		c.standby, c.stats, c.forwarding,
 		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
-		c.observer, c.summaries, c.stored,
+		c.stored,
 	}, c.featureParts(part.Reporting))
 }

@@ -115,13 +115,12 @@ func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID)
 type departures struct {
 	*core
 	part.Base
-	locals    *locals
-	jingle    *jingle
-	catchUp   *catchUp
-	visitors  *visitors
-	remotes   *remotes
-	exchange  *exchange.Exchange
-	summaries *summaries
+	locals   *locals
+	jingle   *jingle
+	catchUp  *catchUp
+	visitors *visitors
+	remotes  *remotes
+	exchange *exchange.Exchange
 
 	requests  []*releaseRequest // waiting until all their streams are suspended
 	holdUntil time.Time         // see inProgress
@@ -204,7 +203,7 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 		d.jingle.replaceStaleSSRCs(now, p)
 		if p.transport != nil {
 			p.transport.Hold()
-			d.summaries.sampler.flush(now, p)
+			d.flushStats(now, p)
 		}
 	}
 	var released []Released
@@ -235,7 +234,10 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 }
 
 func (d *departures) export(p *participant) Released {
-	state := &session.Participant{Room: d.JID, Endpoint: p.endpoint, Jingle: p.focus.Export(), Meter: d.summaries.export(p)}
+	state := &session.Participant{Room: d.JID, Endpoint: p.endpoint, Jingle: p.focus.Export()}
+	for carrier := range part.All[part.SessionCarrier](&d.Room) {
+		carrier.Export(p, state)
+	}
 	state.Epoch, state.Contested = p.owner.Release()
 	state.Revived = p.owner.IsRevived()
 	state.Occupancy, _ = d.catchUp.exportOccupancy(p, d.catchUp.currentView())

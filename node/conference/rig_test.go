@@ -17,6 +17,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/calls/metering"
 	"github.com/atoll-mesh/atoll/node/caption"
 	"github.com/atoll-mesh/atoll/node/caption/subtitle"
 	"github.com/atoll-mesh/atoll/node/caption/transcriber"
@@ -52,6 +53,7 @@ type rig struct {
 	recorder record.Service
 	encoders encoder.Service
 	viewers  broadcast.Service
+	metering metering.Service
 
 	mu         sync.Mutex
 	transports []*fakeTransport
@@ -78,7 +80,7 @@ func newRig(t *testing.T, node string, way Mesh, datagrams exchange.Datagrams) *
 	r.encoders = encoder.Service{Domain: "example.org", Rooms: r.rooms, Stored: noStoredRoom}
 	r.rooms.AddParts(r.encoders.Parts)
 	r.rooms.AddParts(caption.Parts, transcriber.Parts(nil), typed.Parts, subtitle.Parts)
-	r.rooms.AddParts(capture.Parts(&r.recorder), r.viewers.Parts)
+	r.rooms.AddParts(capture.Parts(&r.recorder), r.viewers.Parts, r.metering.Parts)
 	r.router = NewRouter(r.rooms, domain.New(domain.Config{}), focus.RequestHandler{Domain: "example.org"})
 	return r
 }

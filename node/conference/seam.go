@@ -3,6 +3,7 @@ package conference
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"time"
@@ -36,6 +37,9 @@ func (r *Rooms) Await(ctx context.Context, jid string, f func(time.Time, *part.R
 func (r *Rooms) Post(jid string, open bool, f func(time.Time, *part.Room)) error {
 	return r.post(jid, open, func(c *Conference, now time.Time) { f(now, &c.Room) })
 }
+
+// Logger returns the log of a room, which names it by its ID.
+func (r *Rooms) Logger(jid string) *slog.Logger { return r.cfg.Log.With("conference", r.id(jid)) }
 
 func (c *Conference) buildFeatureParts() {
 	for _, factory := range c.rooms.factories {
@@ -89,9 +93,28 @@ func (c *core) offerMessage(now time.Time, m bridge.EndpointMessage) bool {
 	return false
 }
 
+// notifyLeft tells the features of a departure, after the last statistics of its media.
+func (c *core) notifyLeft(now time.Time, e muc.Left) {
+	if p := c.roster.byJID[e.Occupant.JID]; p != nil && e.Cause != muc.Moved {
+		c.flushStats(now, p)
+		if guest := p.guest(); guest != nil {
+			p.visit.room.flushStats(now, guest)
+		}
+	}
+	for o := range part.All[part.OccupantObserver](&c.Room) {
+		o.Left(now, e)
+	}
+}
+
 func (c *core) notifyRightsChanged() {
 	for o := range part.All[part.RightsObserver](&c.Room) {
 		o.RefreshRights()
+	}
+}
+
+func (c *core) offerEffect(e muc.Effect) {
+	for extension := range part.All[part.MUCExtension](&c.Room) {
+		extension.HandleEffect(e)
 	}
 }
 
@@ -120,6 +143,8 @@ func (m meetingStatus) IsOver(now time.Time) bool { return m.c.meeting.isOver(no
 func (m meetingStatus) IsProvisional() bool       { return m.c.opening.isProvisional() }
 func (m meetingStatus) IsBound() bool             { return m.c.cfg.Policy().Area(m.c.main.JID).Bound() }
 func (m meetingStatus) Waiting() int              { return m.c.lobby.Waiting() }
+
+func (m meetingStatus) FindWaiting(jid string) (room.Guest, bool) { return m.c.lobby.Find(jid) }
 
 func (m meetingStatus) StoredRoom() (string, bool) {
 	return m.c.stored.room.ID, !m.c.stored.seen.vacant

@@ -23,7 +23,6 @@ type sessions struct {
 	meeting    *meeting
 	lobby      *waitingRoom
 	visitors   *visitors
-	summaries  *summaries
 }
 
 // handleStanza applies a stanza that a client sent to the room or to an occupant.
@@ -127,9 +126,7 @@ func (s *sessions) joined(now time.Time, e muc.Joined) {
 	s.jingle.participantJoined()
 	p := s.locals.newParticipant(now, stream, e.Occupant)
 	if v := s.visitors.byJID[p.jid]; v != nil { // its epoch outranks what a stalled node has of an earlier visit
-		p.owner, p.meter = v.owner, v.meter
-	} else {
-		s.summaries.begin(now, p, e.Occupant)
+		p.owner = v.owner
 	}
 	s.locals.add(p)
 	s.publish(now, p)

@@ -77,9 +77,8 @@ const (
 type standby struct {
 	*core
 	part.Base
-	catchUp   *catchUp
-	visitors  *visitors
-	summaries *summaries
+	catchUp  *catchUp
+	visitors *visitors
 
 	debtUntil time.Time // when the records pushed so far are paid off
 }
@@ -183,7 +182,10 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	}
 	record := &session.Participant{
 		Room: s.JID, Endpoint: p.endpoint, Epoch: p.owner.Epoch(), Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
-		Main: s.visitors.membership(p), Meter: s.summaries.exportForStandby(now, p),
+		Main: s.visitors.membership(p),
+	}
+	for carrier := range part.All[part.SessionCarrier](&s.Room) {
+		carrier.Snapshot(now, p, record)
 	}
 	if p.transport != nil && p.focus.Active() {
 		// The slots are read after the transport, so that no slot is behind the last index that its stream has used.

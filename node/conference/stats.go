@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
 // statsInterval is how often round-trip times and packet counters are read.
@@ -25,18 +26,41 @@ func (r *Rooms) Packets() Packets {
 	return Packets{Sent: p.sent.Load(), SentLost: p.sentLost.Load(), Received: p.received.Load(), ReceivedLost: p.receivedLost.Load()}
 }
 
-func (p *packetCounters) add(more Packets) {
-	p.sent.Add(more.Sent)
-	p.sentLost.Add(more.SentLost)
-	p.received.Add(more.Received)
-	p.receivedLost.Add(more.ReceivedLost)
+func packetsOf(c sfu.Counters) Packets {
+	return Packets{Sent: c.ForwardedPackets, SentLost: c.ReportedLost, Received: c.Packets, ReceivedLost: c.Lost}
 }
 
-// stats feeds the clients' round-trip times to the metrics and the links' to the SFU, and runs the sampler.
+// count adds what a media session has counted since the last call. r may be nil.
+func (p *packetCounters) count(r *receiver) {
+	if !r.hasConnected() {
+		return
+	}
+	total := packetsOf(r.Counters())
+	p.sent.Add(growth(&r.counted.Sent, total.Sent))
+	p.sentLost.Add(growth(&r.counted.SentLost, total.SentLost))
+	p.received.Add(growth(&r.counted.Received, total.Received))
+	p.receivedLost.Add(growth(&r.counted.ReceivedLost, total.ReceivedLost))
+}
+
+// growth raises a count to a total, and returns by how much. A total of lost packets falls when one arrives late.
+func growth(count *uint64, total uint64) uint64 {
+	before := *count
+	*count = max(before, total)
+	return *count - before
+}
+
+// flushStats is called before p's media session ends or moves.
+func (c *core) flushStats(now time.Time, p *participant) {
+	c.rooms.media.packets.count(p.media)
+	for o := range part.All[part.MediaObserver](&c.Room) {
+		o.MediaEnding(now, p)
+	}
+}
+
+// stats feeds the clients' packets and round-trip times to the metrics, and the links' round-trip times to the SFU.
 type stats struct {
 	*core
 	part.Base
-	sampler  *sampler
 	remotes  *remotes
 	exchange *exchange.Exchange
 
@@ -47,9 +71,9 @@ func (s *stats) Tick(now time.Time) {
 	if now.Sub(s.collectedAt) < statsInterval {
 		return
 	}
-	s.sampler.collect(now, min(now.Sub(s.collectedAt), 2*statsInterval)) // a room without media sleeps
 	s.collectedAt = now
 	for _, p := range s.roster.local {
+		s.rooms.media.packets.count(p.media)
 		if !p.isConnected() {
 			continue
 		}

@@ -40,7 +40,7 @@ func TestBreakoutRoomBelongsToItsSession(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		var log summaryLog
 		for _, n := range c.nodes {
-			n.rooms.cfg.OnSummary = log.add
+			n.metering.OnSummary = log.add
 		}
 		began := time.Now()
 		visitor, other := c.at(0), c.at(1)
@@ -73,7 +73,7 @@ func TestSessionWithoutAMeterIsPartial(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		var log summaryLog
 		from, to := c.nodes[0], c.nodes[1]
-		to.rooms.cfg.OnSummary = log.add
+		to.metering.OnSummary = log.add
 		ann, _ := c.at(0), c.at(1)
 		wait(10 * time.Second)
 		out, err := from.rooms.HandOver(t.Context(), testRoom, ann.id, to.mesh.Name())
@@ -108,8 +108,10 @@ func TestSummaryTellsOverloadFromAThinLink(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		var log summaryLog
 		var level setLevel
-		cfg := &c.nodes[1].rooms.cfg
-		cfg.OnSummary, cfg.Governor, cfg.IsRelay = log.add, &level, func(netip.AddrPort) bool { return true }
+		n := c.nodes[1]
+		n.rooms.cfg.Governor = &level
+		n.metering.OnSummary = log.add
+		n.metering.IsRelay = func(netip.AddrPort) bool { return true }
 		c.connect(0, 0)
 		cameras, viewer := c.browsers(testRoom, 1)
 		stream(2*time.Second, cameras, viewer)
@@ -136,7 +138,7 @@ func TestSummaryTellsOverloadFromAThinLink(t *testing.T) {
 func TestPanicEndsSessionsWithASummary(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		var log summaryLog
-		r.rooms.cfg.OnSummary = log.add
+		r.metering.OnSummary = log.add
 		ann := r.client()
 		ann.join()
 		_ = r.rooms.post(testRoom, false, func(*Conference, time.Time) { inject() })

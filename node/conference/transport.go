@@ -60,8 +60,8 @@ type receiver struct {
 	iceFailureLogged bool
 	baseline         sfu.Counters // see [part.Media]
 	continued        bool
-	sample           sample
-	audioSlots       int // the most that a map has listed
+	counted          Packets // in the metrics
+	audioSlots       int     // the most that a map has listed
 }
 
 // hasConnected reports whether the transport has ever connected. r may be nil.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/calls/summary"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -14,7 +13,6 @@ import (
 type visit struct {
 	session Session
 	owner   *session.Ownership
-	meter   *summary.Meter
 	room    *Conference
 
 	occupancy session.Occupancy // in the main room

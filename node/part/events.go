@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -45,6 +46,9 @@ type OccupantObserver interface {
 
 // RemoteObserver is a part that follows the departures of other nodes' occupants, while the roster still has them.
 type RemoteObserver interface{ Vanished(room.Removal) }
+
+// LobbyObserver is a part that is told when a moderator turns a guest away.
+type LobbyObserver interface{ Denied(lobby.Denied) }
 
 // MediaObserver is a part that follows the media sessions of local participants.
 type MediaObserver interface {

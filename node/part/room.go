@@ -118,6 +118,8 @@ type Meeting interface {
 	IsBound() bool
 	// Waiting returns the number of guests in the lobby at this node.
 	Waiting() int
+	// FindWaiting returns a guest in the lobby at any node.
+	FindWaiting(jid string) (room.Guest, bool)
 	// StoredRoom returns the ID of its stored room, or "". That is settled only while the meeting is in progress.
 	StoredRoom() (id string, isSettled bool)
 	// Rights returns what a user who is no occupant may do. A guest is "".

@@ -16,7 +16,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 )
 
@@ -26,7 +25,7 @@ const (
 	retryDelay = 250 * time.Millisecond
 )
 
-func check(i conference.Intervention) error {
+func check(i Intervention) error {
 	if _, err := room.ParseEndpointID(string(i.Participant)); err != nil && i.Participant != "" {
 		return errors.New("participant: want an id of 8 hexadecimal digits")
 	}
@@ -42,7 +41,7 @@ func isUnprintable(r rune) bool { return unicode.IsControl(r) || r == 0xfffe || 
 // Intervene removes a participant from a room, or ends the meeting if participant is empty. The error is an
 // [admin.Refusal].
 func (s *Service) Intervene(ctx context.Context, name, participant, reason string) (admin.Removal, error) {
-	i := conference.Intervention{Participant: room.EndpointID(strings.ToLower(participant)), Reason: reason, By: audit.ActorOf(ctx)}
+	i := Intervention{Participant: room.EndpointID(strings.ToLower(participant)), Reason: reason, By: audit.ActorOf(ctx)}
 	jids, err := roomname.Resolve(s.Domain, name)
 	if err == nil {
 		err = check(i)
@@ -55,20 +54,20 @@ func (s *Service) Intervene(ctx context.Context, name, participant, reason strin
 	var t tally
 	for _, i.Room = range jids {
 		t = s.poll(ctx, i)
-		for t.outcome == conference.NotSequencer && pause(ctx) {
+		for t.outcome == NotSequencer && pause(ctx) {
 			t = s.poll(ctx, i)
 		}
-		if t.outcome != conference.NoMeeting {
+		if t.outcome != NoMeeting {
 			break
 		}
 	}
 	silent := strings.Join(t.silent, ", ")
 	switch {
-	case t.outcome == conference.Applied:
+	case t.outcome == Applied:
 		return admin.Removal{Room: i.Room, Removed: t.removed}, nil
-	case t.outcome == conference.NoParticipant:
+	case t.outcome == NoParticipant:
 		err = refusal(http.StatusNotFound, "%s has no participant %s", i.Room, i.Participant)
-	case t.outcome == conference.NotSequencer:
+	case t.outcome == NotSequencer:
 		err = refusal(http.StatusServiceUnavailable, "the sequencer of %s does not answer; try again", i.Room)
 	case silent != "":
 		err = refusal(http.StatusServiceUnavailable, "%s was not found, but these nodes gave no answer: %s", i.Room, silent)
@@ -92,14 +91,14 @@ func pause(ctx context.Context) bool {
 }
 
 // precedence orders the outcomes: the last one that any node reports is the cluster's.
-var precedence = []conference.Outcome{conference.NoMeeting, conference.NotSequencer, conference.NoParticipant, conference.Applied}
+var precedence = []Outcome{NoMeeting, NotSequencer, NoParticipant, Applied}
 
 // poll sends an intervention to every node that may carry the room. Only a sequencer applies it.
-func (s *Service) poll(ctx context.Context, i conference.Intervention) tally {
+func (s *Service) poll(ctx context.Context, i Intervention) tally {
 	area := s.Cluster.Policy().Area(i.Room)
 	// This node may still hold a room that a new rule excludes it from.
 	nodes := slices.DeleteFunc(s.members(), func(m member.Member) bool { return !m.Self && !area.Has(m.Name) })
-	t := tally{outcome: conference.NoMeeting}
+	t := tally{outcome: NoMeeting}
 	for _, r := range s.route().AskAll(ctx, nodes, task{Intervene: &i}) {
 		if r.Status != rpc.StatusOK {
 			t.silent = append(t.silent, fmt.Sprintf("%s (%s)", r.Node, r.Status))
@@ -116,7 +115,7 @@ func (s *Service) poll(ctx context.Context, i conference.Intervention) tally {
 
 // tally sums up the nodes' answers to an intervention.
 type tally struct {
-	outcome conference.Outcome
+	outcome Outcome
 	removed int
 	silent  []string // nodes without an answer, each with the reason
 }

@@ -38,7 +38,7 @@ const statusPartial = "partial"
 type Rooms interface {
 	Names() []string
 	Shares(ctx context.Context, jids []string) (shares []conference.Share, complete bool)
-	Intervene(context.Context, conference.Intervention) (conference.Verdict, error)
+	Intervene(context.Context, Intervention) (Verdict, error)
 }
 
 // Cluster is this node's view of the cluster.
@@ -59,15 +59,15 @@ type Service struct {
 
 // task is a request to a node. One field is set.
 type task struct {
-	List      *pageRequest             `json:"list_rooms,omitempty"`
-	Intervene *conference.Intervention `json:"intervene,omitempty"`
+	List      *pageRequest  `json:"list_rooms,omitempty"`
+	Intervene *Intervention `json:"intervene,omitempty"`
 }
 
 // reply answers a task. One field is set.
 type reply struct {
-	Page    *page              `json:"room_page,omitempty"`
-	Verdict conference.Verdict `json:"verdict,omitzero"`
-	Failure string             `json:"failure,omitempty"`
+	Page    *page   `json:"room_page,omitempty"`
+	Verdict Verdict `json:"verdict,omitzero"`
+	Failure string  `json:"failure,omitempty"`
 }
 
 // Err returns the failure, for [rpc.Route].

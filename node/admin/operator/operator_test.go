@@ -28,7 +28,7 @@ type fakeNode struct {
 	hangs    bool
 	policy   *binding.Policy
 	shares   map[string]conference.Share
-	verdict  func(conference.Intervention) conference.Verdict
+	verdict  func(Intervention) Verdict
 }
 
 func newCluster(names ...identity.Name) []*fakeNode {
@@ -53,9 +53,9 @@ func (n *fakeNode) Shares(_ context.Context, jids []string) (shares []conference
 	return shares, true
 }
 
-func (n *fakeNode) Intervene(_ context.Context, i conference.Intervention) (conference.Verdict, error) {
+func (n *fakeNode) Intervene(_ context.Context, i Intervention) (Verdict, error) {
 	if n.verdict == nil {
-		return conference.Verdict{Outcome: conference.NoMeeting}, nil
+		return Verdict{Outcome: NoMeeting}, nil
 	}
 	return n.verdict(i), nil
 }
@@ -138,7 +138,7 @@ func TestSilentNodesAreNamed(t *testing.T) {
 
 func TestMalformedTasksDoNothing(t *testing.T) {
 	n := newCluster("a")[0]
-	n.verdict = func(i conference.Intervention) (v conference.Verdict) {
+	n.verdict = func(i Intervention) (v Verdict) {
 		t.Errorf("applied %+v", i)
 		return v
 	}

@@ -4,27 +4,18 @@ package observer
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/audit/auditor"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
 	"github.com/atoll-mesh/atoll/node/part"
 	hook "github.com/atoll-mesh/atoll/node/webhook/event"
 	"github.com/atoll-mesh/atoll/node/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
-
-// leaveReasons are the reasons of the webhook participant.left.
-var leaveReasons = map[muc.Cause]string{
-	muc.ByItself: "left", muc.Kicked: "removed", muc.Banned: "removed", muc.Destroyed: "ended",
-	muc.Gone: lifecycle.ReasonLost, muc.Failed: lifecycle.ReasonLost,
-}
-
-// Reason returns the reason of the webhook participant.left.
-func Reason(cause muc.Cause) string { return leaveReasons[cause] }
 
 // meetingKey tells the meetings of a room apart. The id in the room state is not enough: it outlives an owner's
 // destroy, and a ticket brings it back after the room has closed.
@@ -34,10 +25,7 @@ type meetingKey struct{ id, restored, destroyed string }
 type Observer struct {
 	*part.Room
 	part.Base
-	// Identify returns who an occupant is, or the zero value while events name nobody. It may be nil.
-	Identify func(muc.Occupant) audit.Party
 
-	waiting func() int
 	observe func(lifecycle.Change)
 
 	key      meetingKey
@@ -46,33 +34,41 @@ type Observer struct {
 	sessions map[room.EndpointID]string // of the local participants that were reported
 }
 
-// New returns an observer that calls observe, or does nothing if that is nil. waiting returns the number of guests in the lobby.
-func New(r *part.Room, waiting func() int, observe func(lifecycle.Change)) *Observer {
-	return &Observer{Room: r, waiting: waiting, observe: observe, sessions: make(map[room.EndpointID]string)}
+// Parts returns the factory of an observer. observe is called on the room's loop, and must not block.
+func Parts(observe func(lifecycle.Change)) part.Factory {
+	return func(r *part.Room) []part.Part {
+		if r.IsBreakout { // its visitors remain occupants of the main room
+			return nil
+		}
+		return []part.Part{&Observer{Room: r, observe: observe, sessions: make(map[room.EndpointID]string)}}
+	}
 }
 
-// session identifies an occupancy. Neither value changes when the occupant moves.
-func (ob *Observer) session(jid string, joined room.Time) string {
-	return room.DeriveID(ob.JID, jid, strconv.FormatUint(uint64(joined), 10))
+var _ interface {
+	part.OccupantObserver
+	part.RemoteObserver
+} = (*Observer)(nil)
+
+// summarizer is a part that has the summary of a session that has just ended.
+type summarizer interface {
+	SummaryOf(jid string) *summary.Summary
 }
 
-// Session returns the id of an occupant's session.
-func (ob *Observer) Session(o muc.Occupant) string { return ob.session(o.JID, o.Joined) }
+// Phase lets a session be summed up before its departure is reported.
+func (ob *Observer) Phase() part.Phase { return part.Reporting }
 
-// Meeting returns the id under which the meeting was last reported, or "".
-func (ob *Observer) Meeting() string { return ob.meeting }
+// MeetingID returns the id under which the meeting was last reported, or "".
+func (ob *Observer) MeetingID() string { return ob.meeting }
 
 // Joined reports a local occupant's join.
 func (ob *Observer) Joined(now time.Time, o muc.Occupant) {
-	if ob.observe != nil {
-		ob.add(now, lifecycle.Joined, o)
-	}
+	ob.add(now, lifecycle.Joined, o)
 }
 
 func (ob *Observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
 	id := room.EndpointID(o.Nick)
 	ob.updateMeeting()
-	ob.sessions[id] = ob.Session(o)
+	ob.sessions[id] = ob.SessionID(o.JID, o.Joined)
 	c := ob.change(kind, id, ob.sessions[id], "")
 	c.User = ob.user(o)
 	c.Young = ob.Replica.IsRestorable(now)
@@ -80,33 +76,32 @@ func (ob *Observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
 }
 
 // Left reports a local occupant's departure, with the summary of its session.
-func (ob *Observer) Left(e muc.Left, s *summary.Summary) {
-	if ob.observe == nil || e.Cause == muc.Moved {
+func (ob *Observer) Left(_ time.Time, e muc.Left) {
+	if e.Cause == muc.Moved {
 		return
 	}
 	id := room.EndpointID(e.Occupant.Nick)
 	delete(ob.sessions, id)
-	c := ob.change(lifecycle.Left, id, ob.Session(e.Occupant), Reason(e.Cause))
-	c.Summary = s
+	c := ob.change(lifecycle.Left, id, ob.SessionID(e.Occupant.JID, e.Occupant.Joined), part.LeaveReason(e.Cause))
+	for s := range part.All[summarizer](ob.Room) {
+		c.Summary = s.SummaryOf(e.Occupant.JID)
+	}
 	c.User, c.By = ob.user(e.Occupant), ob.remover(e.Actor)
 	ob.observe(c)
 }
 
 // Vanished reports a remote occupant whose own node may not be able to. It must be called while the roster has it.
 func (ob *Observer) Vanished(removal room.Removal) {
-	if ob.observe == nil || removal.Cause != room.Gone {
+	if removal.Cause != room.Gone {
 		return
 	}
 	if m, ok := ob.Roster.RemoteMember(removal.Endpoint); ok {
-		ob.observe(ob.change(lifecycle.Vanished, removal.Endpoint, ob.session(m.JID, m.Joined), lifecycle.ReasonLost))
+		ob.observe(ob.change(lifecycle.Vanished, removal.Endpoint, ob.SessionID(m.JID, m.Joined), lifecycle.ReasonLost))
 	}
 }
 
 // Tick reports the hand-overs, which have no effects of the MUC, a new id of the meeting, and waiting guests.
 func (ob *Observer) Tick(now time.Time) {
-	if ob.observe == nil {
-		return
-	}
 	for id := range ob.Roster.Locals() {
 		if ob.sessions[id] != "" {
 			continue
@@ -124,7 +119,7 @@ func (ob *Observer) Tick(now time.Time) {
 	if ob.updateMeeting() {
 		ob.observe(ob.change(lifecycle.Renamed, "", "", ""))
 	}
-	ob.setAwaited(ob.waiting() > 0)
+	ob.setAwaited(ob.Meeting.Waiting() > 0)
 }
 
 func (ob *Observer) setAwaited(awaited bool) {
@@ -181,16 +176,21 @@ func (ob *Observer) company() (nodes []identity.Name) {
 	return nodes
 }
 
-func (ob *Observer) user(o muc.Occupant) string {
-	if ob.Identify == nil {
-		return ""
+// identify returns who an occupant is, or the zero value while events name nobody.
+func (ob *Observer) identify(o muc.Occupant) audit.Party {
+	if a := part.Find[*auditor.Auditor](ob.Room); a != nil {
+		return a.Identify(o)
 	}
-	return ob.Identify(o).ID // a guest has none
+	return audit.Party{}
+}
+
+func (ob *Observer) user(o muc.Occupant) string {
+	return ob.identify(o).ID // a guest has none
 }
 
 func (ob *Observer) remover(nick string) string {
-	if o, present := ob.MUC.Occupant(nick); present && ob.Identify != nil {
-		return ob.Identify(o).Label()
+	if o, present := ob.MUC.Occupant(nick); present {
+		return ob.identify(o).Label()
 	}
 	return ""
 }

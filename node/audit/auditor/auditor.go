@@ -1,10 +1,13 @@
-package conference
+// Package auditor is the part of a conference that turns the decisions of the main room and its lobby into entries of the
+// audit trail. Of a breakout room it takes only the switching of captions, which sends audio elsewhere. It is an engine.
+package auditor
 
 import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -24,22 +27,44 @@ var auditActions = map[muc.Deed]audit.Action{
 	muc.StartCaptions: audit.StartCaptions, muc.StopCaptions: audit.StopCaptions,
 }
 
-// auditor turns the decisions of the main room and its lobby into entries of the audit trail. Of a breakout room it takes
-// only the switching of captions, which sends audio elsewhere.
-type auditor struct {
-	*core
-	// operator is whose intervention is being applied.
-	operator audit.Party
-	session  func(muc.Occupant) string
+// Config is shared by the rooms of a node.
+type Config struct {
+	Trail Trail
+	// ReadTag returns the user of a [muc.Rights].Tag in a room, which is given by the local part of its JID.
+	ReadTag func(tag, room string) audit.Party
 }
 
-func (a *auditor) hasTrail() bool { return a.cfg.Trail != nil && a.cfg.Trail.IsOn() }
+// Parts is a [part.Factory].
+func (cfg Config) Parts(r *part.Room) []part.Part { return []part.Part{&Auditor{Room: r, cfg: cfg}} }
 
-func (a *auditor) isOn() bool { return !a.IsBreakout && a.hasTrail() }
+// Auditor follows one room.
+type Auditor struct {
+	*part.Room
+	part.Base
+	cfg      Config
+	operator audit.Party // whose intervention is being applied
+}
 
-// record takes the lobby for those whom an act names by their JIDs.
-func (a *auditor) record(act muc.Act, waiting *lobby.Lobby) {
-	e := audit.Entry{Actor: audit.BySystem, Action: auditActions[act.Deed], Room: a.main.JID, Detail: act.Detail}
+var _ interface {
+	part.LobbyObserver
+	part.MUCExtension
+} = (*Auditor)(nil)
+
+func (a *Auditor) ConfigureMUC(config *muc.Config) { config.Audited = a.cfg.Trail.IsOn }
+
+func (a *Auditor) HandleEffect(e muc.Effect) {
+	if act, ok := e.(muc.Act); ok {
+		a.record(act)
+	}
+}
+
+// SetOperator attributes the following kicks and ends to an operator. The zero value ends that.
+func (a *Auditor) SetOperator(operator audit.Party) { a.operator = operator }
+
+func (a *Auditor) isOn() bool { return !a.IsBreakout && a.cfg.Trail.IsOn() }
+
+func (a *Auditor) record(act muc.Act) {
+	e := audit.Entry{Actor: audit.BySystem, Action: auditActions[act.Deed], Room: a.Main.JID, Detail: act.Detail}
 	if a.IsBreakout {
 		if act.By.Nick == "" || act.Deed != muc.StartCaptions && act.Deed != muc.StopCaptions {
 			return
@@ -64,7 +89,7 @@ func (a *auditor) record(act muc.Act, waiting *lobby.Lobby) {
 		e.Target = a.partyOf(act.Target)
 	case act.Target.JID != "":
 		e.Target = audit.Party{Kind: audit.JID, ID: act.Target.JID}
-		if g, waits := waiting.Find(act.Target.JID); waits {
+		if g, waits := a.Meeting.FindWaiting(act.Target.JID); waits {
 			e.Target = a.partyOfGuest(g)
 		}
 	}
@@ -74,32 +99,33 @@ func (a *auditor) record(act muc.Act, waiting *lobby.Lobby) {
 	a.cfg.Trail.Post(e)
 }
 
-func (a *auditor) denied(e lobby.Denied) {
+func (a *Auditor) Denied(e lobby.Denied) {
 	if by, ok := a.MUC.OccupantByJID(e.By); ok && a.isOn() {
 		a.cfg.Trail.Post(audit.Entry{Actor: a.partyOf(by), Action: audit.Deny, Target: a.partyOfGuest(e.Guest), Room: a.JID})
 	}
 }
 
-func (a *auditor) partyOf(o muc.Occupant) audit.Party {
+func (a *Auditor) partyOf(o muc.Occupant) audit.Party {
 	p := audit.Party{Kind: audit.Guest}
 	if o.LoggedIn {
 		p = audit.Party{Kind: audit.User}
 	}
-	if o.Tag != "" && a.cfg.ReadTag != nil {
-		p = a.cfg.ReadTag(o.Tag, localPart(a.main.JID))
+	if o.Tag != "" {
+		name, _, _ := strings.Cut(a.Main.JID, "@")
+		p = a.cfg.ReadTag(o.Tag, name)
 	}
-	p.Session, p.DisplayName = a.session(o), o.Name()
+	p.Session, p.DisplayName = a.SessionID(o.JID, o.Joined), o.Name()
 	return p
 }
 
 // partyOfGuest has no session to name, because that begins with the join.
-func (a *auditor) partyOfGuest(g room.Guest) audit.Party {
+func (a *Auditor) partyOfGuest(g room.Guest) audit.Party {
 	bare, _, _ := strings.Cut(g.JID, "/")
 	return audit.Party{Kind: audit.JID, ID: bare, DisplayName: g.Name}
 }
 
-// identify returns the zero value while the trail is off.
-func (a *auditor) identify(o muc.Occupant) audit.Party {
+// Identify returns who an occupant is, or the zero value while the trail is off.
+func (a *Auditor) Identify(o muc.Occupant) audit.Party {
 	if !a.isOn() {
 		return audit.Party{}
 	}
