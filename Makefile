@@ -3,9 +3,8 @@
 GO      ?= go
 PAGE    := node/web/client
 BIN     := bin/atoll
-# The commits of the releases that current nodes must share a cluster with: the latest and older ones. Tests in tools/lab and tools/load name them too.
-RELEASE := e9af3c33
-OLDER   := 7d28bdc 522d914
+# The last release, with which current nodes share a cluster. tools/release and the browser tests name it too.
+RELEASE := 8234c7bc
 # Pinned tools, which are built from source when a target needs them.
 TOOLS       := .bin
 LINTER      := $(TOOLS)/golangci-lint-v2.15.0
@@ -106,8 +105,8 @@ clean: ## remove the build output
 $(BIN): page
 	$(GO) build -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$(VERSION)' -o $@ ./node/cmd/atoll
 
-# Older releases are built with the current web client, because the tests cover only the protocol between nodes.
-$(addprefix bin/atoll-,$(RELEASE) $(OLDER)): bin/atoll-%: $(PAGE)/dist.sha256
+# A release is built with the current web client, because the tests cover only the protocol between nodes.
+bin/atoll-$(RELEASE): bin/atoll-%: $(PAGE)/dist.sha256
 	rm -rf bin/source-$* && mkdir -p bin/source-$*
 	git archive $* | tar -x -C bin/source-$*
 	cp -r $(PAGE)/dist/. bin/source-$*/$(PAGE)/dist/

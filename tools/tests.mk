@@ -4,7 +4,7 @@
 export RAPID_SEED ?= 1
 
 .PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-short e2e-long fuzz
-.PHONY: $(LONG_PARTS) bin/load causes-test
+.PHONY: $(LONG_PARTS) bin/load causes-test upgrade-test
 .PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour captions-test kubernetes-test lab lab-short lab-test lab-clean
 
 lint: $(LINTER) $(ACTIONLINT) page-modules ## run the linters, and check the formatting and the workflows
@@ -35,7 +35,7 @@ LONG_COMMAND ?= long
 $(LONG_PARTS): long-%:
 	@trap '$(CLEAN_UP)' EXIT; $(SUITE) -ledger '$(LEDGER)' -commit '$(VERSION)' -time $(MINUTES)m $(LONG_COMMAND) $*
 
-long-browser long-lab long-jitsi long-load: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
+long-browser long-lab long-jitsi long-load: $(BIN) bin/atoll-$(RELEASE)
 # The job that the end of a part interrupts leaves its network namespaces behind.
 long-lab long-jitsi: CLEAN_UP = $(GO) run ./tools/lab/cmd/lab down
 long-browser: page-modules bin/load
@@ -98,7 +98,7 @@ e2e-long: $(BIN) bin/atoll-$(RELEASE) page-modules bin/load
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e -- --mode long
 
 # Measures the resource usage of the real binary.
-load-test: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
+load-test: $(BIN) bin/atoll-$(RELEASE)
 	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal|WarmPathCost)' -v ./tools/load ./tools/load/bench
 
 # Checks that a node releases the resources of vanished clients, and measures the cost of idle rooms. It waits for five minutes and uses
@@ -140,11 +140,14 @@ RUN = ^($(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(LABS) | sort -u 
 # CI leaves these to make long.
 LAB_SLOW := ^Test(Drain|ThreeNodes)$$
 
-lab-short: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
+lab-short: $(BIN) bin/atoll-$(RELEASE)
 	@$(GO) test -tags lab -vet=off -count=1 -p 1 -timeout 20m -v -run '$(RUN)' -skip '$(LAB_SLOW)' $(LAB_PACKAGES)
 
-lab-test: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
+lab-test: $(BIN) bin/atoll-$(RELEASE)
 	@$(GO) test -tags lab,long -vet=off -count=1 -p 1 -timeout 180m -v -run '$(RUN)' $(LAB_PACKAGES)
+
+upgrade-test: $(BIN) bin/atoll-$(RELEASE) ## run real nodes beside those of the last release, in both directions; needs root
+	$(GO) test -tags lab,long -vet=off -count=1 -p 1 -v -run 'AcrossReleases$$|^TestLockedThrough|^TestRollback' ./tools/lab/locked ./tools/lab/clusterrules
 
 # It takes longer than a part of make long.
 causes-test:

@@ -27,7 +27,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-          fetch-depth: 0 # the tests build earlier releases
+          fetch-depth: 0 # the tests build the last release
       - uses: actions/setup-go@v7
         with:
           go-version: 1.26.x

@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-          fetch-depth: 0 # the tests build earlier releases
+          fetch-depth: 0 # the tests build the last release
       - run: make long ${STEPS:+"PARTS=$STEPS"}
         env:
           STEPS: ${{ inputs.parts }}

@@ -22,11 +22,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/tools/release"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 const (
-	lastRelease = "e9af3c33"
+	lastRelease = release.Last
 	oldImage    = "registry.example.org/atoll:0.9"
 	newImage    = "registry.example.org/atoll:1.0" // as in the manual
 )
@@ -104,7 +105,7 @@ func createNamespace(t *testing.T) (rest string) {
 func installLastRelease(t *testing.T) {
 	writeValues(t)
 	createNamespace(t)
-	sh(t, "helm install atoll old/deploy/helm -n atoll -f values.yaml --set image="+oldImage)
+	sh(t, "helm install atoll old/deploy/helm -n atoll -f values.yaml --set storageSize=64Mi,image="+oldImage)
 	awaitRollout(t, "atoll")
 	awaitMesh(t, 2)
 	checkServesUnprivileged(t)
@@ -237,7 +238,7 @@ func monitor(t *testing.T) {
 	}
 }
 
-// turnOnRecordings enlarges the last release's claims, and records a meeting that began before that.
+// turnOnRecordings enlarges the small claims, and records a meeting that began before that.
 func turnOnRecordings(t *testing.T) {
 	m := meet(t, "recorded")
 	before := containers(t)

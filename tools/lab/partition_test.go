@@ -229,3 +229,19 @@ func (m *mesh) hearEachOther(people []*listener) {
 		}
 	}
 }
+
+// lock gives a room a password.
+func lock(t *testing.T, moderator *participant.Participant, password string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	answer, err := moderator.Stream().Request(ctx, moderator.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">`+
+		`<field var="FORM_TYPE"><value>http://jabber.org/protocol/muc#roomconfig</value></field>`+
+		`<field var="muc#roomconfig_roomsecret"><value>`+password+`</value></field></x></query>`)
+	if err == nil && answer.Attr("type") != "result" {
+		err = errors.New(string(answer.Raw))
+	}
+	if err != nil {
+		t.Fatalf("lock the room: %v", err)
+	}
+}

@@ -10,25 +10,15 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/tier"
+	"github.com/atoll-mesh/atoll/tools/release"
 )
 
-// TestReleases has a node of a release and one of today share a room, as while a cluster is upgraded. Then the old one is drained,
+// TestReleases has a node of the last release and one of today share a room, as while a cluster is upgraded. Then the old one is drained,
 // and its participant goes on at the new one.
 func TestReleases(t *testing.T) {
-	releases := []string{"e9af3c33"}
-	if tier.Long() {
-		releases = append(releases, "7d28bdc", "522d914")
-	}
-	for _, release := range releases {
-		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
-	}
-}
-
-func upgradeFrom(t *testing.T, release string) {
-	released := "../../bin/atoll-" + release
+	const released = "../../" + release.Program
 	if _, err := os.Stat(released); err != nil {
-		t.Fatalf("%v: make bin/atoll-%s builds it", err, release)
+		t.Fatalf("%v: make %s builds it", err, release.Program)
 	}
 	const room = "releases"
 	m := newMesh(t, lab.Mesh())

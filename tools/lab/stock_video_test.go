@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/release"
 )
 
 // stockPlacement says where the sender is. Receivers are in eu.
 type stockPlacement struct {
 	name   string
 	region string // of the sender
-	older  string // the region, if any, whose node runs release 7d28bdc
+	older  string // the region, if any, whose node runs the last release
 }
 
 var (
@@ -43,7 +44,7 @@ func newStockRoom(t *testing.T, where stockPlacement, codec string) *stockRoom {
 	for _, region := range slices.Compact([]string{"eu", where.region}) {
 		r.cluster.Program = program(t)
 		if region == where.older {
-			r.cluster.Program = "../../bin/atoll-7d28bdc"
+			r.cluster.Program = "../../" + release.Program
 		}
 		if _, err := r.cluster.Start(region, "--origins", strings.Join(append(r.origins, stockOrigin), ",")); err != nil {
 			t.Fatal(err)
@@ -170,14 +171,13 @@ func TestStockClientChangesCodec(t *testing.T) {
 	}
 }
 
-// TestStockClientSendsSVCAcrossReleases puts the sender or the receivers at a node that overlooks its spatial layers. Receivers at that node all
-// get the largest, but intact.
+// TestStockClientSendsSVCAcrossReleases puts the sender or the receivers at a node of the last release.
 func TestStockClientSendsSVCAcrossReleases(t *testing.T) {
 	for _, codec := range []string{"VP9", "AV1"} {
-		for older, heights := range map[string][]int{"us": {720, 180}, "eu": {720, 720}} {
+		for _, older := range []string{"us", "eu"} {
 			t.Run(codec+"/"+older, func(t *testing.T) {
 				r := newStockRoom(t, stockPlacement{region: "us", older: older}, codec)
-				r.expectHeights([]*visitor{r.watch(2, 720), r.watch(3, 180)}, heights...)
+				r.expectHeights([]*visitor{r.watch(2, 720), r.watch(3, 180)}, 720, 180)
 			})
 		}
 	}

@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load"
+	"github.com/atoll-mesh/atoll/tools/release"
 )
+
+const released = "../../" + release.Program
 
 // accountsNode is a node whose binary can be exchanged.
 type accountsNode struct {
@@ -116,36 +119,27 @@ func (c *accountsCluster) converge() {
 }
 
 func TestAccountsInAMixedCluster(t *testing.T) {
-	for _, commit := range []string{"e9af3c33", "7d28bdc"} {
-		t.Run(commit, func(t *testing.T) {
-			t.Parallel()
-			c, n := startAccountsCluster(t, "../../bin/atoll-"+commit)
-			c.user(n[0], "add ann", "add bob", "add cid", "add dan")
-			c.stop(n[1], n[2])
-			c.start(binary(t), n[1], n[2])
-			c.user(n[1], "add ann", "remove bob", "add eve")
-			c.user(n[0], "add dan", "remove cid", "add fay")
-			c.user(n[2], "add bob", "remove fay")
-		})
-	}
+	c, n := startAccountsCluster(t, released)
+	c.user(n[0], "add ann", "add bob", "add cid", "add dan")
+	c.stop(n[1], n[2])
+	c.start(binary(t), n[1], n[2])
+	c.user(n[1], "add ann", "remove bob", "add eve")
+	c.user(n[0], "add dan", "remove cid", "add fay")
+	c.user(n[2], "add bob", "remove fay")
 }
 
 // The third node misses every change, and returns with its old lines.
 func TestAccountsSurviveUpgradeAndRollback(t *testing.T) {
-	const release = "../../bin/atoll-e9af3c33"
-	c, n := startAccountsCluster(t, release)
+	c, n := startAccountsCluster(t, released)
 	a, b, stale := n[0], n[1], n[2]
 	c.user(a, "add ann", "add bob", "add cid", "add dan", "add eve")
 	for _, step := range []struct{ remove, program, staleProgram string }{
-		{"bob", binary(t), release},
-		{"cid", release, release},
+		{"bob", binary(t), released},
+		{"cid", released, released},
 		{"dan", binary(t), binary(t)},
 	} {
 		c.stop(stale)
 		c.user(a, "add ann", "remove "+step.remove, "add after-"+step.remove)
-		if step.program == release {
-			time.Sleep(12 * time.Second) // until the nodes have forgotten the removed name
-		}
 		c.stop(a, b)
 		c.check(os.Remove(b.file))
 		c.start(step.program, b) // alone, with only its data folder

@@ -16,14 +16,11 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// A node of an earlier release continues from today's standby records, and today's node from its records. The client
+// A node of the last release continues from today's standby records, and today's node from its records. The client
 // learns once of a departure and of a join that happened after the crash.
 func TestCrashAcrossReleases(t *testing.T) {
-	for _, commit := range []string{"e9af3c33", "7d28bdc"} {
-		release := "../../bin/atoll-" + commit
-		t.Run(commit+" takes over", func(t *testing.T) { crashAndResume(t, binary(t), release) })
-		t.Run(commit+" crashes", func(t *testing.T) { crashAndResume(t, release, binary(t)) })
-	}
+	t.Run("the release takes over", func(t *testing.T) { crashAndResume(t, binary(t), released) })
+	t.Run("the release crashes", func(t *testing.T) { crashAndResume(t, released, binary(t)) })
 }
 
 func crashAndResume(t *testing.T, holderBinary, standbyBinary string) {

@@ -3,12 +3,9 @@
 package load_test
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -16,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/testfile"
@@ -160,58 +156,4 @@ func TestManyStoredRooms(t *testing.T) {
 	}
 	t.Logf("a new node has all rooms after %v", time.Since(start).Round(100*time.Millisecond))
 	wantMemory("the new node", fresh)
-}
-
-func TestStoredRoomBesideTheLastRelease(t *testing.T) {
-	c := startRoomsCluster(t)
-	current := c.Nodes[0]
-	var room struct {
-		ID   string
-		Keys struct{ Host string }
-	}
-	if _, text := c.request(current, http.MethodPost, storedRoomsPath, "", `{"name":"class","access":"open"}`); json.Unmarshal([]byte(text), &room) != nil || room.ID == "" {
-		t.Fatal(text)
-	}
-	old, err := c.Add(t.Context(), "../../bin/atoll-e9af3c33")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	if status, text := c.request(current, http.MethodPost, storedRoomsPath, "", ""); status != http.StatusConflict || !strings.Contains(text, "outdated_nodes") {
-		t.Errorf("a new room gets %d %s", status, text)
-	}
-	if _, text := c.request(current, http.MethodGet, storedRoomsPath+"/"+room.ID, room.Keys.Host, ""); !strings.Contains(text, `"warning"`) {
-		t.Errorf("the owner is not warned: %s", text)
-	}
-	report, err := exec.CommandContext(t.Context(), binary(t), "doctor", "--admin", strings.TrimPrefix(current.Admin, "http://")).CombinedOutput()
-	if err == nil || !strings.Contains(string(report), "stored room") {
-		t.Errorf("the doctor says: %v\n%s", err, report)
-	}
-
-	// The old node lets a guest open the room. That ends when the meeting reaches a node that knows the room.
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	removed := make(chan struct{}, 8)
-	enter := func(node *load.Node, onStanza func([]byte, *stanza.Element)) {
-		if p, err := participant.Join(ctx, participant.Config{
-			URL: node.URL, Domain: node.Domain, Room: "class", SignallingOnly: true, IgnoreStaleAcks: true, OnStanza: onStanza,
-		}); err == nil {
-			t.Cleanup(p.Abort)
-		}
-	}
-	noteRemoval := func(raw []byte, st *stanza.Element) {
-		if strings.Contains(string(raw), "too old for a stored room") && strings.Contains(string(raw), `"110"`) && st.Attr("type") == "unavailable" {
-			removed <- struct{}{}
-		}
-	}
-	enter(old, noteRemoval)
-	enter(current, nil)
-	for _, who := range []string{"the guest who opened the room", "a later guest"} {
-		select {
-		case <-removed:
-		case <-ctx.Done():
-			t.Fatalf("%s stays at the old node", who)
-		}
-		enter(old, noteRemoval)
-	}
 }

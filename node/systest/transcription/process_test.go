@@ -23,12 +23,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/load"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/release"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const (
-	current = "../../../bin/atoll"
-	release = "../../../bin/atoll-e9af3c33"
+	current  = "../../../bin/atoll"
+	released = "../../../" + release.Program
 )
 
 func startNode(t *testing.T, binary string, flags ...string) *load.Node {
@@ -41,12 +42,12 @@ func startNode(t *testing.T, binary string, flags ...string) *load.Node {
 	return n
 }
 
-// startPair returns a node of the last release and a current one with some flags.
+// startPair returns a node of the last release and a current one, both with some flags.
 func startPair(t *testing.T, flags ...string) []*load.Node {
-	if _, err := os.Stat(release); err != nil {
+	if _, err := os.Stat(released); err != nil {
 		t.Skipf("make captions-test builds it: %v", err)
 	}
-	c, err := load.StartCluster(t.Context(), release, 1)
+	c, err := load.StartCluster(t.Context(), released, 1, flags...)
 	check(t, err)
 	t.Cleanup(func() { check(t, c.Stop()) })
 	_, err = c.Add(t.Context(), current, flags...)
@@ -114,7 +115,7 @@ func TestCost(t *testing.T) {
 	tier.AtMost("CPU for each speaker (% of a core)", 100*(with-without).Seconds()/window.Seconds()/speakers, 1.5, 1.5).Report(t)
 }
 
-// TestLastRelease has a node of that release open the meeting, and pocketsphinx caption real speech at this one.
+// TestLastRelease has a node of that release open the meeting, and pocketsphinx caption real speech at both.
 func TestLastRelease(t *testing.T) {
 	sentence := corpus(t)[1]
 	sounds := sentence.sounds(t)
@@ -127,17 +128,15 @@ func TestLastRelease(t *testing.T) {
 		t.Fatal(refusal)
 	}
 	eventually(t, "the start", func() bool { return ann.try("start") == "" })
-	eventually(t, "the notice", func() bool { return ann.told().omitted() == "old-node Olga" })
+	time.Sleep(3 * time.Second) // until both nodes have told their participants
 	olga.utter(sounds)
 	time.Sleep(time.Until(ann.utter(sounds)))
-	var all []result
-	eventually(t, "a caption", func() bool { all = append(all, ann.take()...); return len(all) > 0 })
-	time.Sleep(3 * time.Second)
-	all = append(all, ann.take()...)
-	if got := transcript(all, "Ann"); wordErrors(sentence.text, got) > 50 || transcript(all, "Olga") != "" {
-		t.Errorf("Ann has said %q, and reads %+v", sentence.text, all)
-	}
-	for _, p := range []*person{olga, ann} {
+	for p, speaker := range map[*person]string{olga: "Ann", ann: "Olga"} {
+		var all []result
+		eventually(t, "the captions of "+speaker, func() bool {
+			all = append(all, p.take()...)
+			return wordErrors(sentence.text, transcript(all, speaker)) <= 50
+		})
 		p.seen(func() {
 			if p.packets < len(sounds)/2 || !p.InRoom() || p.Err() != nil {
 				t.Errorf("%s has heard %d of %d packets: %v", p.name, p.packets, len(sounds), p.Err())

@@ -58,7 +58,7 @@ func (n *node) join(person, room string) (*participant.Participant, outcome) {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(n.t.Context(), timeout)
 	defer cancel()
-	cfg := participant.Config{URL: "ws://" + n.http + "/xmpp-websocket", Domain: domain, Room: room, Name: person, SignallingOnly: true, IgnoreStaleAcks: true}
+	cfg := participant.Config{URL: "ws://" + n.http + "/xmpp-websocket", Domain: domain, Room: room, Name: person, SignallingOnly: true}
 	switch person {
 	case guest:
 	case tom:
@@ -128,19 +128,12 @@ func (n *node) rights(host *node, prefixes ...string) rights {
 	all := rights{}
 	for _, prefix := range prefixes {
 		room := newRoom(prefix)
-		present := []*participant.Participant{host.open(room)}
-		if n.program != current { // the release can take a room for empty if it has only just dropped it
-			if p, _ := n.join(ann, room); p != nil {
-				present = append(present, p)
-			}
-		}
+		opener := host.open(room)
 		for _, person := range []string{guest, bob, tom, ann} {
 			all[person+" opens "+prefix] = n.try(person, newRoom(prefix))
 			all[person+" joins "+prefix] = n.try(person, room)
 		}
-		for _, p := range present {
-			p.Leave()
-		}
+		opener.Leave()
 	}
 	return all
 }

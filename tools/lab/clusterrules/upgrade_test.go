@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,12 +17,11 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/atoll-mesh/atoll/tools/release"
 )
 
-// released is the Makefile's RELEASE.
-const released = "../../../bin/atoll-e9af3c33"
-
-func (o outcome) rank() int { return slices.Index([]outcome{waits, enters, moderates}, o) }
+const released = "../../../" + release.Program
 
 // replace drains a node, and starts another program on its files.
 func (n *node) replace(program string) {
@@ -46,7 +44,7 @@ func matrix(nodes []*node) rights {
 	return all
 }
 
-func TestUpgradeNeverWidensARight(t *testing.T) {
+func TestUpgradeKeepsEveryRight(t *testing.T) {
 	for name, differ := range map[string]func(*node){
 		"equal files": nil,
 		"other rules": func(n *node) {
@@ -70,13 +68,12 @@ func TestUpgradeNeverWidensARight(t *testing.T) {
 				awaitCluster(nodes...)
 				before := matrix(nodes)
 				for round, program := range []string{current, released, current} {
-					for step, i := range order {
+					for _, i := range order {
 						nodes[i].replace(program)
 						awaitCluster(nodes...)
 						must(t, nodes[0].checkOpening(ann, "europe", moderates))
 						must(t, nodes[1].checkOpening(ann, "europe", elsewhere))
-						same := differ == nil || program == released && step == 1
-						compare(t, fmt.Sprintf("round %d, %s runs %s", round, nodes[i].region, filepath.Base(program)), before, matrix(nodes), same)
+						compare(t, fmt.Sprintf("round %d, %s runs %s", round, nodes[i].region, filepath.Base(program)), before, matrix(nodes))
 					}
 				}
 				o.requireServices(nodes[0])
@@ -85,11 +82,11 @@ func TestUpgradeNeverWidensARight(t *testing.T) {
 	}
 }
 
-// compare ends the test if a right was gained, or if one was lost that must be the same.
-func compare(t *testing.T, when string, before, after rights, same bool) {
+// compare ends the test if a right was gained or lost.
+func compare(t *testing.T, when string, before, after rights) {
 	t.Helper()
 	for _, attempt := range slices.Sorted(maps.Keys(before)) {
-		if was, is := before[attempt], after[attempt]; is.rank() > was.rank() || same && is != was {
+		if was, is := before[attempt], after[attempt]; is != was {
 			t.Errorf("%s: %s: %s, was %s", when, attempt, is, was)
 		}
 	}
@@ -136,11 +133,7 @@ func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 
 	for _, program := range []string{released, current} {
 		for _, n := range []*node{second, first} {
-			if program == released {
-				file := n.atoll("settings", "show", "--paths")
-				n.signal(syscall.SIGTERM)
-				n.write("atoll.yaml", file)
-			} else if n == first {
+			if program == current && n == first {
 				n.write("atoll.yaml", n.read("atoll.yaml")+"max-room-size: 17\n")
 			}
 			n.replace(program)
@@ -155,32 +148,6 @@ func TestRollbackKeepsInheritedAndChangedRules(t *testing.T) {
 		}
 		return nil
 	})
-}
-
-// A node of the release with only the secret and --join is an open server, whose defaults must not become the cluster's.
-func TestUpgradeClosesAnOpenNode(t *testing.T) {
-	for name, order := range map[string][]int{"configured first": {0, 1}, "open first": {1, 0}} {
-		t.Run(name, func(t *testing.T) {
-			o, configured, open := newPair(t)
-			nodes := []*node{configured, open}
-			for _, n := range nodes {
-				n.replace(released)
-			}
-			must(t, open.checkOpening(guest, "staff", moderates))
-			for _, i := range order {
-				nodes[i].signal(syscall.SIGTERM)
-				nodes[i].program = current
-				nodes[i].spawn()
-				if i == 1 && configured.program == released {
-					open.await("/about/health", http.StatusServiceUnavailable)
-				}
-				o.requireRules(configured)
-			}
-			o.requireAll(open)
-			awaitCluster(nodes...)
-			o.requireRights(open, configured)
-		})
-	}
 }
 
 func TestReleasesAnswerEachOther(t *testing.T) {

@@ -17,7 +17,7 @@ func TestFailoverAcrossReleases(t *testing.T) {
 	}
 	c.require("at the start", (*meeting).checkRunning)
 	for _, victim := range c.Members[:2] {
-		time.Sleep(3 * time.Second) // for the records, and the warm paths between new nodes
+		time.Sleep(3 * time.Second) // for the records and the warm paths
 		victim.Kill()
 		c.require("after the death of "+victim.Region, func(m *meeting) error {
 			return m.resume(victim, m.occupants[len(m.occupants)-1].node)

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/release"
 )
 
-// released is the Makefile's RELEASE.
-const released = "../../../bin/atoll-e9af3c33"
+const released = "../../../" + release.Program
 
 var locks = []lock{password, lobby, lobbyRule}
 

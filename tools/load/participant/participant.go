@@ -56,7 +56,7 @@ type Config struct {
 	// ReceiverReports sends one every second. They carry the highest sequence numbers, and admit no loss.
 	ReceiverReports bool
 	// IgnoreStaleAcks tolerates a decreasing XEP-0198 counter, as the web client does. That happens after a resumption
-	// across a partition, and after a join at release e9af3c33.
+	// across a partition.
 	IgnoreStaleAcks bool
 	// NoWebSocket never opens the bridge channel's WebSocket, as behind a proxy that blocks it, and accepts an offer of SCTP. Without
 	// it, the participant declines SCTP.

@@ -3,27 +3,27 @@
 package recorded_test
 
 import (
-	"io"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load"
+	"github.com/atoll-mesh/atoll/tools/release"
 )
 
-const release = "../../../bin/atoll-e9af3c33"
+const released = "../../../" + release.Program
 
 // TestRecordingOfTheLastRelease upgrades a node that has stored a recording, and one that was killed while it wrote one.
 func TestRecordingOfTheLastRelease(t *testing.T) {
-	if _, err := os.Stat(release); err != nil {
+	if _, err := os.Stat(released); err != nil {
 		t.Skipf("make recording-test builds it: %v", err)
 	}
 	for _, state := range []string{"stored", "spooled"} {
 		t.Run(state, func(t *testing.T) {
 			clips(t)
 			disk := t.TempDir()
-			started, err := load.StartNode(t.Context(), release, flagsFor(disk)...)
+			started, err := load.StartNode(t.Context(), released, flagsFor(disk)...)
 			check(t, err)
 			old := node{started, disk}
 			t.Cleanup(func() { _ = old.Stop() }) // it has ended before
@@ -47,9 +47,7 @@ func TestRecordingOfTheLastRelease(t *testing.T) {
 			}
 			m.seek(m.judge(m.download(n, "video.webm")))
 			m.seek(m.judgeTranscoded(m.download(n, "video.mp4")))
-			if err := m.link(n).Fetch(t.Context(), grid, io.Discard); err == nil || !strings.Contains(err.Error(), "404") {
-				t.Errorf("the grid: %v, want 404", err)
-			}
+			m.download(n, grid)
 		})
 	}
 }

@@ -6,6 +6,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+/** The last release, as in the Makefile. */
+export const RELEASE = '8234c7bc';
+
 export interface Node {
   origin: string;
   /** @param binary replaces the node's, and the flags with which it was started */

@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { inspect, PHONE } from '../access';
 import { startCluster } from '../cluster';
@@ -338,37 +337,30 @@ test('a site starts, hides and stops captions, and gets their text', async () =>
   await bob.lacks('captions-mark');
 });
 
-test('the page names those at a node of the last release, and at one without a speech server', async () => {
+test('the page names those at a node without a speech server', async () => {
   const speech = await startSpeechServer('eu');
   const binary = process.env['ATOLL_BIN']!;
   const secret = execFileSync(binary, ['secret'], { encoding: 'utf8' }).trim();
   const mesh = `127.0.0.1:${await freePort()}`;
-  const start = async (program: string, ...flags: string[]): Promise<Node> => {
-    const node = await startBinary(program, ['--secret', secret, '--region', 'eu', '--node-url', '{origin}', ...flags]);
+  const start = async (...flags: string[]): Promise<Node> => {
+    const node = await startBinary(binary, ['--secret', secret, '--region', 'eu', '--node-url', '{origin}', ...flags]);
     onTestFinished(node.stop);
     return node;
   };
   const joining = ['--mesh', '127.0.0.1:0', '--join', mesh];
-  const first = await start(binary, '--mesh', mesh, ...speech.flags);
-  const [old, deaf] = [
-    await start(resolve('../../../bin/atoll-e9af3c33'), ...joining),
-    await start(binary, ...joining, '--region', 'us'),
-  ];
-  for (const { origin } of [old, deaf]) {
-    await expect.poll(async () => (await fetch(`${origin}/config.js`)).text(), SOON).toContain(first.origin);
-  }
+  const first = await start('--mesh', mesh, ...speech.flags);
+  const deaf = await start(...joining, '--region', 'us');
+  await expect.poll(async () => (await fetch(`${deaf.origin}/config.js`)).text(), SOON).toContain(first.origin);
   const room = newRoom();
   const ann = await enter(first, 'Ann', muted(room, 0));
-  const bob = await enter(old, 'Bob', muted(room, 1));
   const cid = await enter(deaf, 'Cid', muted(room, 2));
   await startCaptions(ann);
-  for (const guest of [ann, bob, cid]) await guest.click('mute');
+  for (const guest of [ann, cid]) await guest.click('mute');
   for (const guest of [ann, cid]) {
-    await guest.shows('caption-problems', 'No captions for Bob: their server is too old.');
     await guest.shows('caption-problems', 'No captions for Cid: their server has no speech recognition.');
     await guest.shows('caption-line', /^Ann440 \d+$/);
   }
   await ann.picture('captions-omissions.png');
-  await Promise.all([bob.hears('Ann', LOOKS[0]!.tone), ann.hears('Bob', LOOKS[1]!.tone)]);
+  await Promise.all([cid.hears('Ann', LOOKS[0]!.tone), ann.hears('Cid', LOOKS[2]!.tone)]);
   expect(speech.answers.filter(({ text }) => !text.startsWith('440 '))).toEqual([]);
 });

@@ -1,10 +1,8 @@
-import { execFileSync } from 'node:child_process';
-import { resolve } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { inspect, PHONE } from '../access';
 import { startCluster } from '../cluster';
 import { type Guest, newKey, newRoom, SILENT, SOON, useBrowser } from '../guest';
-import { freePort, startBinary, type Node } from '../node';
+import type { Node } from '../node';
 import { arrive, join, kill, panel, setRule, STORY } from '../story';
 
 useBrowser();
@@ -140,37 +138,3 @@ test(
     await hears(lea, { floor: 'full' });
   },
 );
-
-test('a node of the last release gets the floor without the interpreters', STORY, async () => {
-  const current = process.env['ATOLL_BIN']!;
-  const secret = execFileSync(current, ['secret'], { encoding: 'utf8' }).trim();
-  const start = async (binary: string, ...flags: string[]): Promise<Node> => {
-    const node = await startBinary(binary, ['--secret', secret, '--node-url', '{origin}', ...flags]);
-    onTestFinished(node.stop);
-    return node;
-  };
-  const mesh = `127.0.0.1:${await freePort()}`;
-  const old = await start(resolve('../../../bin/atoll-e9af3c33'), '--mesh', mesh);
-  const node = await start(current, '--mesh', '127.0.0.1:0', '--join', mesh);
-  await expect.poll(async () => (await fetch(`${node.origin}/config.js`)).text(), SOON).toContain(old.origin);
-
-  const enter = entrance();
-  const olga = await enter(old, 'Olga', 'floor');
-  const host = await enter(node, 'Host');
-  await olga.act('Host', 'grant');
-  const sara = await enter(node, 'Sara', 'spanish');
-  for (const speaker of [olga, sara]) await speaker.click('mute');
-  await hears(olga, { spanish: 'full' });
-  await host.more('interpretation');
-  await assign(host, 'Sara', 'Spanish');
-  await host.page.getByTestId('interpreter-person').selectOption({ label: 'Olga' });
-  await host.click('assign');
-  await host.page.getByText('until their server has been upgraded').waitFor();
-  await inspect(host, 'interpreter-refused');
-  await host.click('listen-es');
-  await hears(host, { floor: 'lowered', spanish: 'full' });
-  await hears(olga, {});
-  await olga.write('still here');
-  await host.click('interpretation-done');
-  await host.reads('still here');
-});

@@ -6,13 +6,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { enter, open } from '../access';
 import { NODE_GONE } from '../cluster';
 import { Guest, LOOKS, newRoom, useBrowser } from '../guest';
-import { startBinary } from '../node';
+import { RELEASE, startBinary } from '../node';
 import { draw, seesStrokes } from '../sketch';
 import { closePoll, hasChat, hasVotes, panel, pin, seesAndHears, startPoll, STORY, vote } from '../story';
 
 useBrowser();
-
-const RELEASE = 'e9af3c33';
 
 test("the last release's page stays open through an upgrade, and meets today's", STORY, async () => {
   // The Makefile builds that release with today's page, so its own comes from the repository.
@@ -30,13 +28,11 @@ test("the last release's page stays open through an upgrade, and meets today's",
   const ann = await Guest.in(room, 'Ann', visit(0));
   const bob = await Guest.in(room, 'Bob', visit(1));
   ann.expected = bob.expected = NODE_GONE;
-  expect(await bob.page.getAttribute('html', 'dir')).toBeNull();
   const before = await bob.page.locator(bob.tile('Ann')).getAttribute('data-endpoint');
 
   await node.restart(process.env['ATOLL_BIN']);
   await bob.page.waitForSelector(`${bob.tile('Ann')}:not([data-endpoint="${before}"])`);
   const cid = await Guest.in(room, 'Cid', visit(2));
-  expect(await cid.page.getAttribute('html', 'dir')).toBe('ltr');
   await bob.sees('Cid', LOOKS[2]!.hue);
   await cid.hears('Bob', LOOKS[1]!.tone);
   await bob.write('from the old page');
@@ -68,7 +64,7 @@ test("the last release's page stays open through an upgrade, and meets today's",
     await guest.shows('poll', 'Lunch?');
     await hasChat(guest, ['from the old page', 'from the new page', 'all done']);
     await panel(guest, 'polls');
-    expect(await guest.page.getByTestId('poll').filter({ hasText: 'Lunch?' }).innerText()).not.toMatch(/Soup|Fish/);
+    await guest.shows('poll-is-anonymous');
     await seesAndHears(guest, 'Cid', LOOKS[2]!);
     expect(await guest.tiles()).toBe(3);
   }
