@@ -4,7 +4,7 @@
 export RAPID_SEED ?= 1
 
 .PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-short e2e-long fuzz
-.PHONY: $(LONG_PARTS) bin/load causes-test upgrade-test
+.PHONY: $(LONG_PARTS) bin/load causes-test upgrade-test fixture
 .PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour captions-test kubernetes-test lab lab-short lab-test lab-clean
 
 lint: $(LINTER) $(ACTIONLINT) page-modules ## run the linters, and check the formatting and the workflows
@@ -148,6 +148,11 @@ lab-test: $(BIN) bin/atoll-$(RELEASE)
 
 upgrade-test: $(BIN) bin/atoll-$(RELEASE) ## run real nodes beside those of the last release, in both directions; needs root
 	$(GO) test -tags lab,long -vet=off -count=1 -p 1 -v -run 'AcrossReleases$$|^TestLockedThrough|^TestRollback' ./tools/lab/locked ./tools/lab/clusterrules
+
+# Has the last release write its data for the tests of node/systest/releases. It needs root, and replaces no fixture.
+fixture: bin/atoll-$(RELEASE)
+	$(GO) test -tags lab,long -count=1 -run '^TestWriteFixture$$' ./tools/lab/clusterrules \
+		-fixture.program $(CURDIR)/$< -fixture.folder $(CURDIR)/node/systest/releases/testdata/$(RELEASE)
 
 # It takes longer than a part of make long.
 causes-test:

@@ -36,15 +36,18 @@ const (
 
 var current = cmp.Or(os.Getenv("ATOLL_LAB_BINARY"), "../../../bin/atoll")
 
-// TestMain moves to new network and mount namespaces, so that the nodes' lookups of their domain reach nobody.
+// TestMain moves to new namespaces, so that the nodes' lookups of their domain reach nobody, and their certificates do
+// not name this machine.
 func TestMain(m *testing.M) {
 	if os.Getenv("TEST_ISOLATED") != "" {
 		os.Exit(m.Run())
 	}
 	runtime.LockOSThread() // for Pdeathsig
-	c := exec.CommandContext(context.Background(), "sh", append([]string{"-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
+	const prepare = `ip link set lo up && hostname localhost && exec "$@"`
+	c := exec.CommandContext(context.Background(), "sh", append([]string{"-c", prepare, "sh"}, os.Args...)...)
 	c.Env, c.Stdout, c.Stderr = append(os.Environ(), "TEST_ISOLATED=1"), os.Stdout, os.Stderr
-	c.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	const namespaces = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWUTS
+	c.SysProcAttr = &syscall.SysProcAttr{Unshareflags: namespaces, Pdeathsig: syscall.SIGKILL}
 	if err := c.Run(); err != nil {
 		_, _ = fmt.Fprintln(os.Stderr, "run the tests in a namespace:", err)
 		os.Exit(1)
@@ -77,7 +80,12 @@ var machines atomic.Uint32
 
 func newNode(t *testing.T, region string) *node {
 	t.Helper()
-	n := &node{t: t, region: region, folder: t.TempDir(), program: current, ip: netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + machines.Add(1)%250)})}
+	return newNodeAt(t, region, netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + machines.Add(1)%250)}))
+}
+
+func newNodeAt(t *testing.T, region string, ip netip.Addr) *node {
+	t.Helper()
+	n := &node{t: t, region: region, folder: t.TempDir(), program: current, ip: ip}
 	for _, addr := range []*string{&n.http, &n.https, &n.media, &n.admin, &n.dns} {
 		*addr = freeport.At(t, n.ip)
 	}
@@ -210,9 +218,16 @@ type response struct {
 }
 
 func (n *node) get(target string) (response, error) {
-	request, err := http.NewRequestWithContext(n.t.Context(), http.MethodGet, "http://"+target, nil)
+	return n.request(http.MethodGet, target, "", "")
+}
+
+func (n *node) request(method, target, bearer, payload string) (response, error) {
+	request, err := http.NewRequestWithContext(n.t.Context(), method, "http://"+target, strings.NewReader(payload))
 	if err != nil {
 		return response{}, err
+	}
+	if bearer != "" {
+		request.Header.Set("Authorization", "Bearer "+bearer)
 	}
 	r, err := (&http.Transport{DisableKeepAlives: true, ResponseHeaderTimeout: timeout}).RoundTrip(request)
 	if err != nil {

@@ -1,0 +1,1 @@
+domain: meet.example.org

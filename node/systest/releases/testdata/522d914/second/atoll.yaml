@@ -1,0 +1,2 @@
+domain: meet.example.org
+secret-file: first/data/secret

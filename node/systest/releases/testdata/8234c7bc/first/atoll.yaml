@@ -1,0 +1,5 @@
+domain: meet.example.org
+login: {accounts: first/data/accounts, rooms: [{enter: users}]}
+client: {title: Example Meetings}
+recordings: recordings
+record: minutes
