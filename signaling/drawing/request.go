@@ -59,7 +59,9 @@ func ParseRequest(st *stanza.Element) (Request, error) {
 	case Erase:
 		return r, r.readErased(e)
 	case Draw:
-		if r.ID, limit = strings.Clone(e.Attr("id")), MaxStrokeBytes; !isID(r.ID) {
+		r.ID = strings.Clone(e.Attr("id"))
+		limit = MaxStrokeBytes
+		if !isID(r.ID) {
 			return r, ErrMalformed
 		}
 	}

@@ -58,7 +58,8 @@ func replaces(s, old room.Stroke) bool {
 func (st *Store) SetSurfaces(ids []string) {
 	kept := make(map[string]*surface, len(ids))
 	for _, id := range ids {
-		if kept[id] = st.surfaces[id]; kept[id] == nil {
+		kept[id] = st.surfaces[id]
+		if kept[id] == nil {
 			kept[id] = &surface{strokes: make(map[strokeKey]room.Stroke)}
 		}
 	}
@@ -176,7 +177,8 @@ func Batches(strokes []room.Stroke) (batches [][]room.Stroke) {
 	const maxBytes, overhead = 48 << 10, 100
 	start, size := 0, 0
 	for i, s := range strokes {
-		if size += len(s.Data) + overhead; size >= maxBytes || i == len(strokes)-1 {
+		size += len(s.Data) + overhead
+		if size >= maxBytes || i == len(strokes)-1 {
 			batches, start, size = append(batches, strokes[start:i+1]), i+1, 0
 		}
 	}

@@ -14,7 +14,8 @@ func (a sourceSet) add(added []room.Source, l Limits) (sourceSet, *stanzaError) 
 	ssrcs := map[uint32]bool{}
 	count := map[room.Kind]int{}
 	for i, s := range all {
-		if count[s.Name.Kind()]++; count[s.Name.Kind()] > l.Sources {
+		count[s.Name.Kind()]++
+		if count[s.Name.Kind()] > l.Sources {
 			return nil, tooMany(s.Name.Kind().String()+" sources", l.Sources)
 		}
 		if slices.ContainsFunc(all[:i], func(o room.Source) bool { return o.Name == s.Name }) {

@@ -69,7 +69,8 @@ func (m Mapper) tenant(host string) (tenant string, ok bool) {
 		if below == m.Domain {
 			return "", true
 		}
-		if tenant, found = strings.CutSuffix(below, "."+m.Domain); found && tenant != "" && !strings.ContainsAny(tenant, ".[]") {
+		tenant, found = strings.CutSuffix(below, "."+m.Domain)
+		if found && tenant != "" && !strings.ContainsAny(tenant, ".[]") {
 			return tenant, true
 		}
 	}

@@ -30,8 +30,11 @@ func newModeration(mediaType string) Moderation {
 	}
 }
 
+// The moderation of each media type.
 var (
-	AudioModeration, VideoModeration, ScreenModeration = newModeration("audio"), newModeration("video"), newModeration("desktop")
+	AudioModeration  = newModeration("audio")
+	VideoModeration  = newModeration("video")
+	ScreenModeration = newModeration("desktop")
 
 	moderations = []Moderation{AudioModeration, VideoModeration, ScreenModeration}
 )
@@ -123,6 +126,7 @@ func (m Moderation) approvedIn(state room.Values) map[string]bool {
 	return nicks
 }
 
+// IsOn reports whether the media type is moderated.
 func (m Moderation) IsOn(state room.Values) bool    { return m.Field.Get(state) }
 func (m Moderation) wasUsed(state room.Values) bool { return m.Actor.Get(state) != "" }
 
@@ -130,6 +134,7 @@ func (m Moderation) isApproved(state room.Values, nick string) bool {
 	return m.Approval.Of(nick).Get(state) != ""
 }
 
+// Allows reports whether an occupant may send the media type.
 func (m Moderation) Allows(state room.Values, o Occupant) bool {
 	return !m.IsOn(state) || o.Moderator || m.isApproved(state, o.Nick)
 }
@@ -192,14 +197,16 @@ func (m Moderation) changed(r Room, before room.Values, keys []string) (notices 
 			NewNotice(func(o Occupant) bool { return rejected[o.Nick] && !o.Moderator }, m.message(Object{"removed": true})))
 	}
 	if len(approved) > 0 {
-		notices = append(notices, NewNotice(func(o Occupant) bool { return approved[o.Nick] }, m.message(Object{"approved": true})))
+		to := func(o Occupant) bool { return approved[o.Nick] }
+		notices = append(notices, NewNotice(to, m.message(Object{"approved": true})))
 	}
 	return notices
 }
 
 func (m Moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*stanza.Element) {
 	on := m.IsOn(r.State)
-	if on && occasion == Entered || m.wasUsed(r.State) && occasion == Resumed {
+	mayHaveMissed := m.wasUsed(r.State) && occasion == Resumed
+	if on && occasion == Entered || mayHaveMissed {
 		messages = append(messages, m.stateMessage(r))
 	}
 	switch {

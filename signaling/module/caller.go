@@ -10,7 +10,8 @@ const featureOnlyCallers = "urn:atoll:lobby:callers"
 
 // YieldsToAdmission reports whether a join was refused for the lobby, the password or a login, none of which a caller can pass by itself.
 func YieldsToAdmission(r *Refusal) bool {
-	return r.Condition == "registration-required" || r.Condition == "not-authorized" || r.Detail != nil && r.Detail.Local == "authentication-required"
+	wantsLogin := r.Detail != nil && r.Detail.Local == "authentication-required"
+	return r.Condition == "registration-required" || r.Condition == "not-authorized" || wantsLogin
 }
 
 // NeedsKey reports whether the meeting is encrypted end to end, in the way of the web client or of Jitsi's clients.

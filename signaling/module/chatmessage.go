@@ -11,13 +11,13 @@ const NSChat = "urn:atoll:chat"
 
 // Mark is what a node vouches for about somebody, whatever name they have chosen.
 type Mark struct {
-	// Person is [Occupant].ID. It is "" for the sender of a message that an older node has stored.
+	// Person is [Occupant].ID.
 	Person    string `json:"person,omitempty"`
 	Moderator bool   `json:"moderator,omitempty"`
 	LoggedIn  bool   `json:"loggedIn,omitempty"`
 }
 
-// Element returns the mark as the child of a message. Nodes of every release remove an element of its name from the
+// Element returns the mark as the child of a message. Nodes remove an element of its name from the
 // stanzas of clients.
 func (m Mark) Element() *stanza.Element {
 	return stanza.New(NSChat, "identity", "person", m.Person, "moderator", strconv.FormatBool(m.Moderator), "logged-in", strconv.FormatBool(m.LoggedIn))

@@ -22,7 +22,7 @@ type Encryption struct {
 	Since int64  `json:"since"` // Unix milliseconds
 }
 
-// FieldEncryption is not set in a meeting that runs in clear. When a node of an older release merges two meetings, an
+// FieldEncryption is not set in a meeting that runs in clear. When two room states merge, an
 // encrypted one therefore wins over one in clear. Of two encrypted ones the older wins.
 var FieldEncryption = room.Field[Encryption]{
 	Key: "e2ee", Codec: JSONCodec[Encryption](), Restricts: true,
@@ -164,7 +164,7 @@ func checkRefusal(want, got string, decided bool) *Refusal {
 }
 
 // strangers returns those who got in although they differ from the meeting: at the same moment as its first occupant,
-// before a restart was noticed, or at an older node.
+// or before a restart was noticed.
 func strangers(r Room) (all []Expulsion) {
 	want, decided := r.meetingCheck(0)
 	if !decided {

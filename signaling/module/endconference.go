@@ -29,6 +29,7 @@ var EndConference = Module{
 	},
 }
 
+// EndedSince reports whether the meeting was ended for all at or after a time.
 func EndedSince(state room.Reader, t time.Time) bool {
 	at := room.FieldDestroyed.Get(state).At
 	return at != 0 && !at.Clock().Before(t)

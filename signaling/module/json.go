@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
+// NSJitmeet is the namespace of Jitsi's own elements.
 const NSJitmeet = "http://jitsi.org/jitmeet"
 
 // Object is a JSON object.
@@ -23,11 +24,12 @@ func JSONMessage(identity string, content Object) *stanza.Element {
 // nonCharacters are valid in JSON and in Go, but not in XML.
 var nonCharacters = strings.NewReplacer("\ufffe", `\ufffe`, "\uffff", `\uffff`)
 
+// EncodeJSON returns JSON that is valid as the text of an XML element. The value must marshal.
 func EncodeJSON(value any) string {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // the values of this package always marshal
+	_ = encoder.Encode(value)
 	return nonCharacters.Replace(strings.TrimSuffix(b.String(), "\n"))
 }
 

@@ -19,6 +19,7 @@ type Key struct {
 	StandIn string `json:"standIn,omitempty"`
 }
 
+// CurrentKey returns a key's secret. One from before the meeting was ended for all does not count.
 func CurrentKey(state room.Reader, field room.Field[Key]) string {
 	k := field.Get(state)
 	if EndedSince(state, time.UnixMilli(k.Since)) {

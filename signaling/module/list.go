@@ -60,6 +60,7 @@ func (m *Module) IsConfirmed() bool {
 	return slices.ContainsFunc(m.Fields, func(f room.Rule) bool { return f.Confirmed })
 }
 
+// Declares reports whether a key of the room state belongs to one of the fields.
 func Declares(fields []room.Rule, key string) bool {
 	return slices.ContainsFunc(fields, func(f room.Rule) bool {
 		return key == f.Key || strings.HasSuffix(f.Key, "/") && strings.HasPrefix(key, f.Key)

@@ -82,7 +82,8 @@ func Lobby(ask func(Room, Applicant) *Refusal) Module {
 func HasLobby(r Room) bool { return FieldMembersOnly.Get(r.State) || isRuleDue(r) }
 
 func isRuleDue(r Room) bool {
-	return !fieldRuleApplied.Get(r.State) && (r.IsListed(settingLobby) || r.Stored != nil && r.Stored.Lobby)
+	isStoredWithLobby := r.Stored != nil && r.Stored.Lobby
+	return !fieldRuleApplied.Get(r.State) && (r.IsListed(settingLobby) || isStoredWithLobby)
 }
 
 // closeLobby makes the occupants members, so that they can rejoin, and then the room members-only. A stored room's
@@ -90,13 +91,15 @@ func isRuleDue(r Room) bool {
 func closeLobby(r Room) []room.Write {
 	var writes []room.Write
 	for _, o := range r.Occupants() {
-		if o.Affiliation == "none" && (!o.Host || r.Stored == nil) && len(writes) < MaxEnrolled {
+		hostsStoredRoom := o.Host && r.Stored != nil
+		if o.Affiliation == "none" && !hostsStoredRoom && len(writes) < MaxEnrolled {
 			writes = append(writes, room.FieldAffiliation.Of(o.Person).Set("member"))
 		}
 	}
 	return append(writes, FieldMembersOnly.Set(true))
 }
 
+// LobbyFeatures returns what service discovery says of a room with or without a lobby.
 func LobbyFeatures(on bool) []string {
 	if on {
 		return []string{"muc_membersonly"}
@@ -104,6 +107,7 @@ func LobbyFeatures(on bool) []string {
 	return []string{"muc_open"}
 }
 
+// LobbyInfo returns the form field that names the lobby, if it is on.
 func LobbyInfo(r Room, on bool) []FormField {
 	if !on {
 		return nil

@@ -128,7 +128,10 @@ func currentMetadata(r Room, ext MetadataExtension) Object {
 	}
 	if AudioModeration.wasUsed(state) || VideoModeration.wasUsed(state) {
 		chosen := ReadMetadata[struct{ Audio, Video bool }](state, "startMuted")
-		all["startMuted"] = Object{"audio": chosen.Audio || AudioModeration.IsOn(state), "video": chosen.Video || VideoModeration.IsOn(state)}
+		all["startMuted"] = Object{
+			"audio": chosen.Audio || AudioModeration.IsOn(state),
+			"video": chosen.Video || VideoModeration.IsOn(state),
+		}
 	}
 	ext.Show(r, all)
 	return all
@@ -159,7 +162,9 @@ func inheritMembers(r Room, before string, change room.Write) []room.Write {
 	}
 	for name, value := range current {
 		// Some clients repeat every flag in each request, and a missing one is false.
-		if was := string(old[name]); was != string(value) && (was != "" || string(value) != "false" || own[name] == nil) {
+		was := string(old[name])
+		repeatsDefault := was == "" && string(value) == "false" && own[name] != nil
+		if was != string(value) && !repeatsDefault {
 			own[name] = value
 		}
 	}

@@ -12,6 +12,7 @@ type Restrictions struct {
 	Polls       bool `json:"pollCreationRestricted"`
 }
 
+// Restricted returns what is left to moderators.
 func Restricted(state room.Values) Restrictions {
 	return ReadMetadata[Restrictions](state, "permissions")
 }

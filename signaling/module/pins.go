@@ -82,7 +82,8 @@ func addPin(r Room, from, id, digest string) ([]room.Write, *Refusal) {
 		return nil, OverLimit("at most %d messages are pinned", maxPins)
 	}
 	p := pin{ChatMessage: message, Digest: digest}
-	if p.Text = p.shorten(p.Text); !p.fits(p.Text) {
+	p.Text = p.shorten(p.Text)
+	if !p.fits(p.Text) {
 		return nil, BadRequest("the message's id is too long")
 	}
 	return []room.Write{field.Set(p), fieldHadPins.Set(true)}, nil

@@ -12,18 +12,22 @@ func NotAcceptable(text string) *Refusal {
 	return &Refusal{Type: "modify", Condition: "not-acceptable", Text: text}
 }
 
+// BadRequest refuses a malformed request.
 func BadRequest(text string) *Refusal {
 	return &Refusal{Type: "modify", Condition: "bad-request", Text: text}
 }
 
+// NotFound refuses a request for something that does not exist.
 func NotFound(text string) *Refusal {
 	return &Refusal{Type: "cancel", Condition: "item-not-found", Text: text}
 }
 
+// NotAllowed refuses a request that the room's state or rules exclude.
 func NotAllowed(text string) *Refusal {
 	return &Refusal{Type: "cancel", Condition: "not-allowed", Text: text}
 }
 
+// ModeratorsOnly refuses a request that needs the moderator's role.
 func ModeratorsOnly() *Refusal {
 	return &Refusal{Type: "auth", Condition: "forbidden", Text: "only moderators may do that"}
 }
@@ -35,9 +39,11 @@ func OverLimit(format string, args ...any) *Refusal {
 
 // NoHost is the refusal for somebody who must wait until another has opened the meeting.
 func NoHost() *Refusal {
-	return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(NSJitmeet, "room-does-not-exist"), errcode.NoHost}
+	detail := stanza.New(NSJitmeet, "room-does-not-exist")
+	return &Refusal{"cancel", "not-allowed", "the host is not here yet", detail, errcode.NoHost}
 }
 
+// Because sets the refusal's code.
 func (r *Refusal) Because(code errcode.Code) *Refusal {
 	r.Code = code
 	return r
@@ -49,7 +55,7 @@ func (r *Refusal) Reply(st *stanza.Element) *stanza.Element {
 }
 
 // RemovalCode returns the code of a reason for which a module removes occupants or ends the meeting. Such a reason travels
-// between nodes as its sentence, which nodes of every release pass on.
+// between nodes as its sentence.
 func RemovalCode(reason string) errcode.Code {
 	if reason == endedReason {
 		return errcode.MeetingEnded

@@ -111,7 +111,8 @@ func (a *acts) rankChanged(o *occupant, before privileges) {
 
 func rankChange(before, after privileges) (act Act, changed bool) {
 	from, to := before.rank(), after.rank()
-	if act.Detail = to + ", was " + from; slices.Index(ranks, to) < slices.Index(ranks, from) {
+	act.Detail = to + ", was " + from
+	if slices.Index(ranks, to) < slices.Index(ranks, from) {
 		act.Deed = Demote
 	}
 	return act, from != to
@@ -143,9 +144,11 @@ func (a *acts) applying(c adminItem) {
 		act.Deed = Admit
 	default:
 		change, changed := rankChange(privileges{affiliation: before}, privileges{affiliation: c.affiliation})
-		if act.Deed, act.Detail = change.Deed, change.Detail; !changed {
+		if !changed {
 			return
 		}
+		act.Deed = change.Deed
+		act.Detail = change.Detail
 	}
 	a.emit(act, a.requester, c.target)
 }

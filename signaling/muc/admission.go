@@ -102,7 +102,8 @@ func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
 	if a.cfg.Throttle != nil && !hasTicket && childText(x, nsMUC, "password") != "" {
 		applicant.Throttle = a.cfg.Throttle(join.now, o.jid)
 	}
-	if o.invited = questions.IsGranted(join.now, a.state.values, questions.GrantOf(x), o.user); o.invited {
+	o.invited = questions.IsGranted(join.now, a.state.values, questions.GrantOf(x), o.user)
+	if o.invited {
 		o.setPassword(module.FieldPassword.Get(a.state.values))
 		applicant.Affiliation, applicant.Throttle = affMember, nil
 	}

@@ -45,7 +45,8 @@ func (a *attendance) enter(now time.Time, o *occupant) {
 	p := a.people[o.id()]
 	switch {
 	case p == nil:
-		if p = a.add(room.Attendee{ID: room.EndpointID(o.id()), Joined: o.joined}); p == nil {
+		p = a.add(room.Attendee{ID: room.EndpointID(o.id()), Joined: o.joined})
+		if p == nil {
 			return
 		}
 		p.since = earlier(o.joined.Clock(), now)

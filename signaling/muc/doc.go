@@ -80,8 +80,8 @@
 //
 // Rooms are non-anonymous: items carry the real full JID. Owners are affiliations in the room state, by bare JID, and
 // survive a rejoin. A grant of the moderator role alone is a field by nick; it ends when the occupant leaves or is
-// removed, but not when its connection is lost. An admin is stored as a member with such a grant for its bare JID, so
-// older nodes see a member who moderates. A visitor is an occupant whose seat or nick has lost its voice.
+// removed, but not when its connection is lost. An admin is stored as a member with such a grant for its bare JID.
+// A visitor is an occupant whose seat or nick has lost its voice.
 //
 // # Ownership
 //

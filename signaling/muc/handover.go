@@ -54,7 +54,7 @@ func (h *handover) adopt(now time.Time, jid string, c session.Occupancy) bool {
 	o.bare, o.check = o.person(), checkOf(o.presence)
 	o.applyRights(h.logins.rights(o.jid))
 	known := h.roster.nicks[o.nick]
-	if known != nil && known.joined.Clock().Equal(o.joined.Clock()) { // older nodes export no counter
+	if known != nil && known.joined.Clock().Equal(o.joined.Clock()) { // the same occupancy
 		o.joined = known.joined
 		if o.announced != known.announced { // the occupant and the local clients saw different roles
 			o.announced = privileges{}

@@ -19,7 +19,7 @@ const (
 	maxHistoryBytes    = 512 << 10
 	maxReactions       = 44
 	maxReactionBytes   = 1 << 10
-	// A joiner gets its recent part (XEP-0045 7.2.14), which is as long as Prosody's history and that of older nodes.
+	// A joiner gets its recent part (XEP-0045 7.2.14), which is as long as Prosody's history.
 	maxRecentMessages = 20
 	maxRecentBytes    = 128 << 10
 	// duplicateWindow is how far apart two nodes' timestamps of the same message may be.
@@ -95,7 +95,8 @@ func (h *history) trim() {
 	reactions := 0
 	for i := len(h.entries) - 1; i >= 0; i-- {
 		if e := &h.entries[i]; e.kind == entryReaction {
-			if reactions++; reactions > maxReactions || len(e.Say.Inner) > maxReactionBytes {
+			reactions++
+			if reactions > maxReactions || len(e.Say.Inner) > maxReactionBytes {
 				h.entries = slices.Delete(h.entries, i, i+1)
 			}
 		}
@@ -108,7 +109,8 @@ func (h *history) first(messages, size int) int {
 	first := len(h.entries)
 	for i := first - 1; i >= 0 && messages > 0; i-- {
 		if e := &h.entries[i]; e.kind != entryReaction {
-			if size -= e.size(); size < 0 {
+			size -= e.size()
+			if size < 0 {
 				break
 			}
 			messages, first = messages-1, i

@@ -112,7 +112,7 @@ func (c *chat) checkRestrictions(from, to *occupant, children []*stanza.Element)
 	return c.modules.room().MaySay(c.modules.occupant(from), recipient)
 }
 
-// handleRemoteGroupchat checks the message again, because an older node does not.
+// handleRemoteGroupchat checks the message again, because the sender's node may not know of a restriction yet.
 func (c *chat) handleRemoteGroupchat(now time.Time, o *occupant, u room.Utterance) {
 	kept := parseRemoteMessage(c.cfg, u.Inner)
 	if amendments := parseAmendments(kept); len(kept) > 0 && c.checkGroupchat(o, kept, amendments) == nil {

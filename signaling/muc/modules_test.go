@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -148,4 +149,20 @@ func TestPollIsAnsweredAndAnnouncedOnlyAfterConfirmation(t *testing.T) {
 	}
 	f.want(bob, "iq  result #p", "message  json-message")
 	f.want(carol, "message  json-message")
+}
+
+func TestAddedModuleRunsBesideTheBuiltinOnes(t *testing.T) {
+	list := builtin.Modules.With(quiet)
+	if list.Schema.Rule(fieldQuiet.Key).Key == "" || list.Breakout.Owner(fieldQuiet.Key) == nil {
+		t.Error("the schema or the breakout rooms lack the module")
+	}
+	if builtin.Modules.Owner(fieldQuiet.Key) != nil || list.Owner(module.FieldPassword.Key) == nil {
+		t.Error("the built-in modules are changed or lost")
+	}
+	f := newFixture(t, withQuiet, func(c *Config) { c.Modules = list })
+	f.join(alice, bob)
+	f.send(alice, askForQuiet)
+	if got := f.room.AllowedSources(nickOf(bob), sourcesOf(bob)[:1]); len(got) > 0 {
+		t.Errorf("the module lets %v through", got)
+	}
 }

@@ -23,7 +23,7 @@ const (
 )
 
 // awayPresence reduces a presence to the name and a raised hand, and adds the place. The element is in the namespace of the focus, which
-// nodes of every release remove from what clients send.
+// nodes remove from what clients send.
 func awayPresence(place string, presence []byte) []byte {
 	b := stanza.New(nsFocus, "away", "place", place).Bytes()
 	if name := nickname(presence); name != nil {

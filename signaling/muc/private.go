@@ -53,7 +53,7 @@ func (c *chat) checkPrivate(from, to *occupant, children []*stanza.Element) *mod
 	return c.checkRestrictions(from, to, children)
 }
 
-// handleRemotePrivate checks the message again, because the sender's node may be older or know less.
+// handleRemotePrivate checks the message again, because the sender's node may know less.
 func (c *chat) handleRemotePrivate(from *occupant, nick string, v stanza.Envelope, inner []byte) {
 	kept, to := parseRemoteMessage(c.cfg, inner), c.roster.visible(nick)
 	if v.Type == "groupchat" || v.Type == "error" || len(kept) == 0 {

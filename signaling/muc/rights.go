@@ -147,7 +147,7 @@ func (o *occupant) applyRights(rights Rights) bool {
 }
 
 // parseCredentials returns the login credentials that another node added to a presence. It returns none when login is
-// disabled, because an older node would let clients forge them.
+// disabled.
 func parseCredentials(cfg *Config, st *stanza.Element) (b credentials) {
 	if cfg.Rights == nil {
 		return b

@@ -132,7 +132,8 @@ func (r *roles) assign(now time.Time) {
 	r.presumed = nil
 	r.presumed = r.presumeFounder()
 	r.unannounced = r.unannounced || r.presumed != before
-	if r.unwritten = !r.mayAssign(); !r.unwritten {
+	r.unwritten = !r.mayAssign()
+	if !r.unwritten {
 		r.writeFounder()
 	}
 	owner := r.roster.first(func(o *occupant) bool { return r.isOwner(o) && r.isConnected(o) })

@@ -115,7 +115,7 @@ func validSeat(bare string) bool {
 	return err == nil && len(appendSeat(nil, bare)) <= maxSeatBytes
 }
 
-// appendSeat appends the element that names a seat. Nodes of every release remove it from what clients send.
+// appendSeat appends the element that names a seat. Nodes remove it from what clients send.
 func appendSeat(b []byte, seat string) []byte {
 	if seat == "" {
 		return b

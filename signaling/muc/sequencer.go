@@ -45,7 +45,8 @@ type notedKeys struct {
 
 // commit applies the writes of modules and tells this node's occupants what changed.
 func (s *sequencer) commit(now time.Time, writes []room.Write) {
-	if writes = s.state.changes(writes); len(writes) == 0 {
+	writes = s.state.changes(writes)
+	if len(writes) == 0 {
 		return
 	}
 	before := s.state.clone()
@@ -162,7 +163,8 @@ func (s *sequencer) replaceStreamKey(now time.Time) {
 
 // noteKeyHolders writes down who has been sent the keys of the broadcast.
 func (s *sequencer) noteKeyHolders() {
-	if current := (notedKeys{outputs.KeysVersion(s.state.values), s.roster.version}); s.state.isSequencer && current.key != "" && current != s.noted {
+	current := notedKeys{outputs.KeysVersion(s.state.values), s.roster.version}
+	if s.state.isSequencer && current.key != "" && current != s.noted {
 		s.noted = current
 		for _, w := range outputs.NoteKeyHolders(s.modules.room()) {
 			s.state.put(w)
@@ -221,7 +223,8 @@ func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorde
 			s.commit(now, m.SettingsChanged(s.modules.room(), before))
 		}
 	}
-	if slices.ContainsFunc(recording.Modes[:], func(mode recording.Mode) bool { return offered.Offers(mode) != recorder.Offers(mode) }) {
+	differs := func(mode recording.Mode) bool { return offered.Offers(mode) != recorder.Offers(mode) }
+	if slices.ContainsFunc(recording.Modes[:], differs) {
 		for _, o := range s.roster.local {
 			if !o.isAway() {
 				s.announcer.sendOwn(o, "")

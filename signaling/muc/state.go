@@ -211,7 +211,7 @@ func (s *state) putKick(o *occupant, kick room.Kick, limit int) {
 	}
 }
 
-// putGrant writes an owner's affiliation or a grant of the moderator role, which nodes of every release read. An interim
+// putGrant writes an owner's affiliation or a grant of the moderator role. An interim
 // one is marked with the value that it replaces.
 func (s *state) putGrant(w room.Write, interim bool) {
 	before := s.values[w.Key]

@@ -170,7 +170,8 @@ func (p *parser) startTag() (*Element, error) {
 	if depth >= p.limits.Depth {
 		return nil, p.fail(policyViolation, "deeper than %d elements", p.limits.Depth)
 	}
-	if p.elements++; p.elements > p.limits.Elements {
+	p.elements++
+	if p.elements > p.limits.Elements {
 		return nil, p.fail(policyViolation, "more than %d elements", p.limits.Elements)
 	}
 	f := frame{start: p.pos, scope: len(p.scope), prefixes: depth, defaults: depth}
@@ -234,7 +235,8 @@ func (p *parser) close(inner int) (*Element, error) {
 	e := f.element
 	e.received = true
 	e.count = len(e.Children)
-	if e.Text = f.text; f.texts != nil {
+	e.Text = f.text
+	if f.texts != nil {
 		e.Text = string(f.texts)
 	}
 	if e.count > 0 && blank(e.Text) {

@@ -111,7 +111,8 @@ func (p *parser) attribute() (a qualified, err error) {
 
 // declare takes a namespace declaration; the element's own begin at p.scope[own].
 func (p *parser) declare(a qualified, depth, own int) error {
-	if p.declared++; p.declared > p.limits.Namespaces {
+	p.declared++
+	if p.declared > p.limits.Namespaces {
 		return p.fail(policyViolation, "more than %d namespace declarations", p.limits.Namespaces)
 	}
 	prefix := ""

@@ -117,7 +117,8 @@ func (l *ledger) drop() {
 
 // ackFrame answers a request for our counter.
 func (l *ledger) ackFrame() []byte {
-	if l.owed = l.behind(); !l.owed {
+	l.owed = l.behind()
+	if !l.owed {
 		l.told = l.received
 	} else if int32(l.kept-l.told) > 0 {
 		l.told = l.kept

@@ -109,7 +109,8 @@ func (e *engine) judge(now time.Time, v Verdict) step {
 
 // refused ends an attempt to log in, and with the last one the stream.
 func (e *engine) refused(condition, text string, attrs ...string) step {
-	if e.attempts++; e.attempts >= maxLogins {
+	e.attempts++
+	if e.attempts >= maxLogins {
 		return e.fail("policy-violation", "too many attempts to log in", nil)
 	}
 	return step{write: [][]byte{saslFailure(condition, text, attrs...)}}

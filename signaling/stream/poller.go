@@ -220,7 +220,8 @@ func (p *poller) serve(ctx context.Context, r request) (elements [][]byte, termi
 			return nil, p.terminal, nil
 		}
 		if admitted == nil {
-			if admitted = p.admit(r); admitted == nil {
+			admitted = p.admit(r)
+			if admitted == nil {
 				return nil, bosh.Terminal(bosh.ItemNotFound, nil), nil
 			}
 		}

@@ -43,7 +43,8 @@ func (w *weight) add(n int) {
 		w.reserve.give(w.borrows - need)
 		w.borrows = need
 	}
-	if w.over = need > w.borrows && (w.bytes > w.most || !w.reserve.take(need-w.borrows)); !w.over {
+	w.over = need > w.borrows && (w.bytes > w.most || !w.reserve.take(need-w.borrows))
+	if !w.over {
 		w.borrows = need
 	}
 }

@@ -110,7 +110,8 @@ func closeRooms(now time.Time, r module.Room) []room.Write {
 	all, chosen := readAssignments(r.State), make(map[string]string)
 	for _, o := range r.Occupants() {
 		a := all[assignee(o)]
-		if !o.Moderator && o.Place != a.place && (o.Place == "" || HasRoom(r.State, o.Place)) && now.Sub(time.UnixMilli(a.at)) >= settlingTime {
+		isElsewhere := o.Place != a.place && (o.Place == "" || HasRoom(r.State, o.Place))
+		if !o.Moderator && isElsewhere && now.Sub(time.UnixMilli(a.at)) >= settlingTime {
 			chosen[assignee(o)] = o.Place
 		}
 	}
@@ -119,7 +120,8 @@ func closeRooms(now time.Time, r module.Room) []room.Write {
 
 // misplaced returns the move that takes an occupant to its own room, if the rooms are closed and place is another one.
 func misplaced(r module.Room, o module.Occupant, place string) *stanza.Element {
-	if o.Moderator || o.ChatOnly || place == module.InTransit || !fieldClosed.Get(r.State) {
+	isExempt := o.Moderator || o.ChatOnly
+	if isExempt || place == module.InTransit || !fieldClosed.Get(r.State) {
 		return nil
 	}
 	if own := readAssignments(r.State)[assignee(o)].place; own != place {
@@ -134,5 +136,6 @@ func RefuseVisit(r module.Room, o module.Occupant, place string) (*module.Refusa
 	if move == nil || o.Place == place {
 		return nil, nil, module.Notice{}
 	}
-	return module.NotAllowed("a moderator assigns the rooms"), &Module, module.NewNotice(func(to module.Occupant) bool { return to.Nick == o.Nick }, move)
+	redirect := module.NewNotice(func(to module.Occupant) bool { return to.Nick == o.Nick }, move)
+	return module.NotAllowed("a moderator assigns the rooms"), &Module, redirect
 }

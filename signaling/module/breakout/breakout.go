@@ -61,7 +61,8 @@ func HadRooms(state room.Values) bool { return fieldRoomCount.Get(state) > 0 }
 var Module = module.Module{
 	Meeting: true,
 	Fields: []room.Rule{
-		fieldRoom.Rule(), fieldRoomCount.Rule(), fieldRecallAt.Rule(), fieldBroadcast.Rule(), fieldMove.Rule(), fieldMovesExpire.Rule(),
+		fieldRoom.Rule(), fieldRoomCount.Rule(), fieldRecallAt.Rule(), fieldBroadcast.Rule(),
+		fieldMove.Rule(), fieldMovesExpire.Rule(),
 		fieldAssignments.Rule(), fieldRecalled.Rule(), fieldClosed.Rule(), fieldGroupsTalk.Rule(),
 	},
 	Address: "breakout", Identity: identity,
@@ -130,7 +131,7 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 		return handleSwitch(request, func(on bool) ([]room.Write, *module.Refusal) { return askForHelp(r, req.From, on) })
 	case !req.From.Moderator:
 		return nil, module.ModeratorsOnly()
-	case jibri != nil && jibri.Attr("action") != "start": // about the main room; an older node forwards it without Check
+	case jibri != nil && jibri.Attr("action") != "start": // about the main room
 		return recording.HandleJibri(r, req)
 	case request == nil:
 		return nil, module.BadRequest("want " + identity)
@@ -150,7 +151,8 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 		case action == "remove":
 			return []room.Write{field.Set(group{})}, nil
 		}
-		return []room.Write{field.Set(group{field.Get(r.State).Number, request.Attr("subject")})}, checkName(request.Attr("subject"))
+		renamed := group{field.Get(r.State).Number, request.Attr("subject")}
+		return []room.Write{field.Set(renamed)}, checkName(request.Attr("subject"))
 	case "move-to-room":
 		return moveOne(req.Now, r, request.Attr("participantJid"), request.Attr("roomJid"))
 	case "assign":
@@ -165,7 +167,9 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 			return []room.Write{fieldClosed.Set(false)}, nil
 		})
 	case "talk":
-		return handleSwitch(request, func(on bool) ([]room.Write, *module.Refusal) { return []room.Write{fieldGroupsTalk.Set(on)}, nil })
+		return handleSwitch(request, func(on bool) ([]room.Write, *module.Refusal) {
+			return []room.Write{fieldGroupsTalk.Set(on)}, nil
+		})
 	case "timer":
 		return setTimer(req.Now, request.Attr("seconds"))
 	case "broadcast":
@@ -250,7 +254,8 @@ func roomIDs(state room.Values) []string {
 func changed(r module.Room, before room.Values, keys []string) (notices []module.Notice) {
 	for _, key := range keys {
 		if id, ok := fieldRoom.Subject(key); ok && r.State[key] == "" {
-			notices = append(notices, module.NewNotice(func(o module.Occupant) bool { return o.Place == id }, moveMessage(r, "")))
+			isInside := func(o module.Occupant) bool { return o.Place == id }
+			notices = append(notices, module.NewNotice(isInside, moveMessage(r, "")))
 		}
 	}
 	for _, m := range readMoves(r.State, keys) {
@@ -262,7 +267,8 @@ func changed(r module.Room, before room.Values, keys []string) (notices []module
 			stanza.New("http://jitsi.org/protocol/display-name", "display-name", "source", "guest").WithText(b.Name),
 			module.Mark{Moderator: true}.Element(),
 		}
-		notices = append(notices, module.NewNotice(nil, eventMessage("broadcast", module.Object{"text": b.Text, "senderName": b.Name})), module.Notice{Children: chat, As: b.Nick})
+		event := eventMessage("broadcast", module.Object{"text": b.Text, "senderName": b.Name})
+		notices = append(notices, module.NewNotice(nil, event), module.Notice{Children: chat, As: b.Nick})
 	}
 	return notices
 }

@@ -14,7 +14,8 @@ import (
 
 // listedFields are the fields of other modules that [RoomList] shows.
 var listedFields = []room.Rule{
-	fieldHelp.Rule(), recording.Field.Rule(), recording.FieldPause.Rule(), webcast.Field.Rule(), module.AudioModeration.Field.Rule(), module.FieldMetadata.Of("startMuted").Rule(),
+	fieldHelp.Rule(), recording.Field.Rule(), recording.FieldPause.Rule(), webcast.Field.Rule(),
+	module.AudioModeration.Field.Rule(), module.FieldMetadata.Of("startMuted").Rule(),
 }
 
 // ChangesRoomList reports whether [RoomList] depends on a key of the room state.

@@ -97,7 +97,8 @@ func moveOne(now time.Time, r module.Room, jid, address string) ([]room.Write, *
 			if o.Caller {
 				return nil, module.NotAllowed("a caller stays in the main room")
 			}
-			return append(writeMoves(now, r.State, map[string][]string{place: {o.Nick}}), writeAssignments(now, r, map[string]string{assignee(o): place})...), nil
+			moves := writeMoves(now, r.State, map[string][]string{place: {o.Nick}})
+			return append(moves, writeAssignments(now, r, map[string]string{assignee(o): place})...), nil
 		}
 	}
 	return nil, module.NotFound("no such participant")
@@ -145,7 +146,8 @@ func repeatMove(r module.Room, to module.Occupant, g module.Greeting) []*stanza.
 		if !m.names(to) {
 			continue
 		}
-		if m.place != to.Place && m.at.After(g.Since) && (m.place == "" || HasRoom(r.State, m.place)) {
+		exists := m.place == "" || HasRoom(r.State, m.place)
+		if m.place != to.Place && m.at.After(g.Since) && exists {
 			return []*stanza.Element{moveMessage(r, m.place)}
 		}
 		break

@@ -108,17 +108,19 @@ var Module = module.Module{
 		return nil
 	},
 
-	// A node of an older release may merge the meeting with an encrypted one.
+	// A merge of room states may leave them on in an encrypted meeting.
 	Next: func(r module.Room) time.Time { return module.DueIf(Current(r.State).On && r.IsEncrypted()) },
 	Tick: func(_ time.Time, r module.Room) ([]room.Write, []module.Expulsion) { return Stop(r.State, ""), nil },
 }
 
 // refuseUnavailable leaves the more telling refusals to the sequencer.
 func refuseUnavailable(r module.Room, by module.Occupant) *module.Refusal {
-	if inputCoverage.Get(r).Available || !by.Moderator || Current(r.State).On || module.RefuseEncrypted(r) != nil {
+	isLeftToSequencer := !by.Moderator || Current(r.State).On || module.RefuseEncrypted(r) != nil
+	if inputCoverage.Get(r).Available || isLeftToSequencer {
 		return nil
 	}
-	return module.NotAllowed("the operator has named no speech server for this meeting").Because(errcode.CaptionsNotOffered)
+	refusal := module.NotAllowed("the operator has named no speech server for this meeting")
+	return refusal.Because(errcode.CaptionsNotOffered)
 }
 
 func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) {

@@ -42,7 +42,7 @@ func IsKey(state room.Reader, token string) bool {
 	return module.MatchesSecret(Key(state), token) && module.StoredCheck(state) == ""
 }
 
-// IsTypist reports whether the occupant with an [module.Occupant].ID may type captions.
+// IsTypist reports whether the occupant with a [module.Occupant].ID may type captions.
 func IsTypist(state room.Reader, id string) bool {
 	return slices.ContainsFunc(readTypists(state), func(t typist) bool { return t.ID == id })
 }
@@ -116,7 +116,7 @@ func appointTypist(r module.Room, nick string, appointed bool) ([]room.Write, *m
 	return []room.Write{writeTypists(all)}, nil
 }
 
-// DismissTypist returns the writes that end the appointment of an [module.Occupant].ID, if it has one.
+// DismissTypist returns the writes that end the appointment of a [module.Occupant].ID, if it has one.
 func DismissTypist(state room.Reader, id string) []room.Write {
 	if !IsTypist(state, id) {
 		return nil
@@ -142,6 +142,7 @@ func writeKey(r module.Room, req *module.Request, action string) ([]room.Write, 
 	return []room.Write{FieldKey.Set(NewKey(req.Now, r, req.From.StandingIn()))}, nil
 }
 
+// NewKey returns a key for the captioner's URL. standIn is who asks, if that is a stand-in.
 func NewKey(now time.Time, r module.Room, standIn string) module.Key {
 	return module.Key{Secret: r.NewSecret(), Since: module.AfterLastEnd(now, r.State), StandIn: standIn}
 }

@@ -76,7 +76,7 @@ func Current(state room.Reader) Assignments {
 	return all
 }
 
-// IsInterpreting reports whether the person with an [module.Occupant].ID speaks on a language's channel, and not on the floor.
+// IsInterpreting reports whether the person with an ID speaks on a language's channel, and not on the floor.
 func (all Assignments) IsInterpreting(id string) bool {
 	at := all.index(id)
 	return at >= 0 && !all[at].OnFloor
@@ -94,7 +94,8 @@ func (all Assignments) index(id string) int {
 func (all Assignments) writes() []room.Write {
 	entries := make([]string, len(all))
 	for at, i := range all {
-		if entries[at] = i.ID + ":" + i.Language; i.OnFloor {
+		entries[at] = i.ID + ":" + i.Language
+		if i.OnFloor {
 			entries[at] += floorSuffix
 		}
 	}
@@ -122,7 +123,9 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 
 func assign(r module.Room, assigned Interpreter) ([]room.Write, *module.Refusal) {
 	all := Current(r.State)
-	isPresent := slices.ContainsFunc(r.Occupants(), func(o module.Occupant) bool { return o.ID == assigned.ID && !o.ChatOnly })
+	isPresent := slices.ContainsFunc(r.Occupants(), func(o module.Occupant) bool {
+		return o.ID == assigned.ID && !o.ChatOnly
+	})
 	switch at := all.index(assigned.ID); {
 	case !channelLanguage.MatchString(assigned.Language):
 		return nil, module.NotAcceptable("want a language tag, such as es or pt-BR")
@@ -138,6 +141,7 @@ func assign(r module.Room, assigned Interpreter) ([]room.Write, *module.Refusal)
 	return all.writes(), nil
 }
 
+// Unassign returns the writes that end a person's assignment, if there is one.
 func Unassign(state room.Reader, id string) []room.Write {
 	all := Current(state)
 	if at := all.index(id); at >= 0 {

@@ -24,9 +24,18 @@ const (
 )
 
 var (
-	Alice = module.Occupant{Nick: "alice", ID: "a", Name: "Alice", Person: "a@meet.test", JID: "a@meet.test/1", Affiliation: "owner", Moderator: true}
-	Bob   = module.Occupant{Nick: "bob", ID: "b", Name: "Bob", Person: "b@meet.test", JID: "b@meet.test/2", Affiliation: "none"}
-	Carol = module.Occupant{Nick: "carol", ID: "c", Name: "Carol", Person: "c@meet.test", JID: "c@meet.test/3", Affiliation: "none"}
+	Alice = module.Occupant{
+		Nick: "alice", ID: "a", Name: "Alice", Person: "a@meet.test", JID: "a@meet.test/1",
+		Affiliation: "owner", Moderator: true,
+	}
+	Bob = module.Occupant{
+		Nick: "bob", ID: "b", Name: "Bob", Person: "b@meet.test", JID: "b@meet.test/2",
+		Affiliation: "none",
+	}
+	Carol = module.Occupant{
+		Nick: "carol", ID: "c", Name: "Carol", Person: "c@meet.test", JID: "c@meet.test/3",
+		Affiliation: "none",
+	}
 )
 
 // Builtin are the modules of every room. [Main] sets it, because a module's own tests cannot import a list that has it.
@@ -48,9 +57,13 @@ type Fixture struct {
 	Inbox     map[string][]string // the notices of the last change, by nick
 }
 
+// NewFixture returns a room with Alice, who moderates, Bob and Carol.
 func NewFixture(t *testing.T, m module.Module) *Fixture {
 	f := &Fixture{T: t, Module: m, Now: time.Unix(1_800_000_000, 0), Occupants: []module.Occupant{Alice, Bob, Carol}}
-	f.Room = module.Room{JID: RoomJID, Names: mapper.Mapper{Domain: "meet.test"}, State: room.Values{}, Occupants: func() []module.Occupant { return f.Occupants }}
+	f.Room = module.Room{
+		JID: RoomJID, Names: mapper.Mapper{Domain: "meet.test"}, State: room.Values{},
+		Occupants: func() []module.Occupant { return f.Occupants },
+	}
 	f.Room.Inputs = module.Inputs{}
 	f.Room.KeyHolders = func(func(module.KeyHolder) bool) {}
 	f.Room.Roles = func(yield func(module.Role) bool) {
@@ -84,10 +97,12 @@ func (f *Fixture) Request(from module.Occupant, child *stanza.Element, want stri
 	f.Commit(writes...)
 }
 
+// IQ returns a request of an occupant.
 func (f *Fixture) IQ(from module.Occupant, kind string, child *stanza.Element) *module.Request {
 	return &module.Request{Now: f.Now, From: from, Stanza: stanza.New(stanza.Client, "iq", "type", kind).With(child)}
 }
 
+// Describe returns a refusal as "condition: text", or [Accepted].
 func Describe(r *module.Refusal) string {
 	if r == nil {
 		return Accepted
@@ -95,6 +110,7 @@ func Describe(r *module.Refusal) string {
 	return strings.TrimSuffix(r.Condition+": "+r.Text, ": ")
 }
 
+// Commit applies writes, and puts the module's notices into Inbox.
 func (f *Fixture) Commit(writes ...room.Write) {
 	f.Helper()
 	before := maps.Clone(f.Room.State)
@@ -106,7 +122,8 @@ func (f *Fixture) Commit(writes ...room.Write) {
 		if w.Value != before[w.Key] {
 			keys = append(keys, w.Key)
 		}
-		if f.Room.State[w.Key] = w.Value; w.Value == "" {
+		f.Room.State[w.Key] = w.Value
+		if w.Value == "" {
 			delete(f.Room.State, w.Key)
 		}
 	}
@@ -137,6 +154,7 @@ func (f *Fixture) text(n module.Notice, to module.Occupant) string {
 	return f.Content(n.Children[0])
 }
 
+// Content returns the JSON of a message of the module.
 func (f *Fixture) Content(message *stanza.Element) string {
 	f.Helper()
 	parsed, err := stanza.Parse(message.Bytes(), stanza.Limits{Bytes: 1 << 20})
@@ -144,7 +162,8 @@ func (f *Fixture) Content(message *stanza.Element) string {
 		f.Fatalf("%s: %v", message.Bytes(), err)
 	}
 	var content module.Object
-	if err := json.Unmarshal([]byte(parsed.Text), &content); err != nil || !parsed.Is(module.NSJitmeet, "json-message") || content["type"] != f.Module.Identity {
+	err = json.Unmarshal([]byte(parsed.Text), &content)
+	if err != nil || !parsed.Is(module.NSJitmeet, "json-message") || content["type"] != f.Module.Identity {
 		f.Fatalf("%s is no message of %s: %v", message.Bytes(), f.Module.Identity, err)
 	}
 	delete(content, "type")
@@ -165,6 +184,7 @@ func (f *Fixture) Tick() {
 	f.Commit(writes...)
 }
 
+// WantNotices checks what an occupant was told of the last change.
 func (f *Fixture) WantNotices(to module.Occupant, want ...string) {
 	f.Helper()
 	if got := f.Inbox[to.Nick]; !slices.Equal(got, want) {
@@ -176,7 +196,8 @@ func (f *Fixture) WantNotices(to module.Occupant, want ...string) {
 func (f *Fixture) WantGreeting(to module.Occupant, occasion module.Occasion, want ...string) {
 	f.Helper()
 	var got []string
-	for _, message := range f.Module.Greet(f.Room, to, module.Greeting{Occasion: occasion, Now: f.Now, Since: f.Now.Add(-10 * time.Second)}) {
+	greeting := module.Greeting{Occasion: occasion, Now: f.Now, Since: f.Now.Add(-10 * time.Second)}
+	for _, message := range f.Module.Greet(f.Room, to, greeting) {
 		got = append(got, f.Content(message))
 	}
 	if !slices.Equal(got, want) {

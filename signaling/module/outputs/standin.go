@@ -18,7 +18,8 @@ var StandIns = module.Module{
 	Meeting: true,
 
 	Next: func(r module.Room) time.Time {
-		return module.DueIf((len(standInKeys(r.State)) > 0 || recording.Current(r.State, recording.File).StandIn != "") && hasOwnModerator(r))
+		hasLeftAny := len(standInKeys(r.State)) > 0 || recording.Current(r.State, recording.File).StandIn != ""
+		return module.DueIf(hasLeftAny && hasOwnModerator(r))
 	},
 
 	Tick: func(now time.Time, r module.Room) (writes []room.Write, _ []module.Expulsion) {

@@ -50,12 +50,14 @@ func Inheritance(l *module.List, now time.Time, r module.Room, hasEncoder bool) 
 func Sum(state room.Reader) uint64 {
 	file, stream := recording.Current(state, recording.File), recording.Current(state, recording.Stream)
 	isCaptioned := captions.Current(state).On
-	if !isCaptioned && file.ID == "" && stream.ID == "" && webcast.StreamKey(state) == "" && webcast.ViewerKey(state) == "" && captions.Key(state) == "" {
+	wasRecorded := file.ID != "" || stream.ID != ""
+	hasAnyKey := hasKeys(state) || webcast.ViewerKey(state) != ""
+	if !isCaptioned && !wasRecorded && !hasAnyKey {
 		return 0
 	}
 	text := fmt.Appendln(nil, room.FieldMeeting.Get(state), file.ID, file.IsActive(), stream.ID, stream.IsActive(),
 		webcast.Current(state).On, webcast.StreamKey(state), webcast.ViewerKey(state))
-	if recording.IsPaused(state) { // otherwise the sum is that of earlier releases
+	if recording.IsPaused(state) { // sums are stored, so that of an unpaused file must not change
 		text = append(text, "paused"...)
 	}
 	if isCaptioned {

@@ -48,7 +48,11 @@ var Supervision = module.Module{
 
 // needsSupervision leaves a recording to its starter, whom a login may allow that without the role.
 func needsSupervision(r module.Room, mode recording.Mode, rec recording.Session) bool {
-	if !rec.IsActive() || mode == recording.File && (r.MustRecord() || rec.By == "" && r.IsListed(recording.Setting)) {
+	if !rec.IsActive() {
+		return false
+	}
+	isByRule := r.MustRecord() || rec.By == "" && r.IsListed(recording.Setting)
+	if mode == recording.File && isByRule {
 		return false
 	}
 	for o := range r.Roles {
@@ -65,6 +69,6 @@ func isUnsupervised(r module.Room) bool {
 			return false
 		}
 	}
-	return webcast.Current(r.State).On ||
-		slices.ContainsFunc(recording.Modes[:], func(mode recording.Mode) bool { return needsSupervision(r, mode, recording.Current(r.State, mode)) })
+	needsIt := func(mode recording.Mode) bool { return needsSupervision(r, mode, recording.Current(r.State, mode)) }
+	return webcast.Current(r.State).On || slices.ContainsFunc(recording.Modes[:], needsIt)
 }

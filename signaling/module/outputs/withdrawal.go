@@ -31,7 +31,11 @@ var fieldKeyHolders = room.Field[string]{
 }
 
 // Removals has the state that makes a kick or a ban hold. signaling/muc calls [Withdraw] and [NoteKeyHolders].
-var Removals = module.Module{Meeting: true, UpdatesTickets: true, Fields: []room.Rule{module.FieldRemoval.Rule(), fieldKeyHolders.Rule()}}
+var Removals = module.Module{
+	Meeting:        true,
+	UpdatesTickets: true,
+	Fields:         []room.Rule{module.FieldRemoval.Rule(), fieldKeyHolders.Rule()},
+}
 
 // Withdraw returns the writes that go with the removal of o: new keys if o has been sent them, the revocation of its
 // links, the end of its assignment as an interpreter, and a mark on its user. outcast is the banned JID, or "" for a kick.
@@ -62,7 +66,8 @@ func hasKeys(state room.Reader) bool {
 
 // markRemoval also revokes the links that were given to the name.
 func markRemoval(now time.Time, r module.Room, name, outcast string) room.Write {
-	next := module.Removal{At: max(module.AfterLastEnd(now, r.State), module.LastRemoval(r.State, name).At+1), Outcast: outcast}
+	stamp := max(module.AfterLastEnd(now, r.State), module.LastRemoval(r.State, name).At+1)
+	next := module.Removal{At: stamp, Outcast: outcast}
 	if recording.Current(r.State, recording.File).ID != "" {
 		next.Holder = recording.LinkHolder(r, name)
 	}
@@ -107,19 +112,22 @@ func NoteKeyHolders(r module.Room) []room.Write {
 
 func joinKeyHolders(all []string) string {
 	slices.Sort(all)
-	if all = slices.Compact(all); len(all) > maxKeyHolders || slices.Contains(all, anyHolder) {
+	all = slices.Compact(all)
+	if len(all) > maxKeyHolders || slices.Contains(all, anyHolder) {
 		return anyHolder
 	}
 	return strings.Join(all, " ")
 }
 
 func knowsKeys(state room.Reader, o module.Occupant) bool {
-	return o.Moderator && module.KeyFor(state, webcast.FieldStreamKey, o)+module.KeyFor(state, webcast.FieldViewerKey, o)+module.KeyFor(state, captions.FieldKey, o) != ""
+	knows := func(field room.Field[module.Key]) bool { return module.KeyFor(state, field, o) != "" }
+	return o.Moderator && slices.ContainsFunc(keyFields[:], knows)
 }
 
 func holdsKeys(state room.Reader, o module.Occupant) bool {
 	holders := fieldKeyHolders.Get(state)
-	return knowsKeys(state, o) || holders == anyHolder || slices.ContainsFunc(digests(o), func(d string) bool { return strings.Contains(holders, d) })
+	isListed := func(d string) bool { return strings.Contains(holders, d) }
+	return knowsKeys(state, o) || holders == anyHolder || slices.ContainsFunc(digests(o), isListed)
 }
 
 // digests are short, because every ticket carries them. A collision costs a needless replacement of the keys.

@@ -15,7 +15,9 @@ func devicesOf(r module.Room, o module.Occupant) []module.Occupant {
 	if o.User == "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Occupants()), func(other module.Occupant) bool { return other.User != o.User || other.Person == o.Person })
+	return slices.DeleteFunc(slices.Clone(r.Occupants()), func(other module.Occupant) bool {
+		return other.User != o.User || other.Person == o.Person
+	})
 }
 
 // electorate reads the ballots of open polls so that an account has one vote in each.
@@ -41,7 +43,9 @@ func (e electorate) counted(id string) ballot {
 	b := readBallot(e.state, id)
 	for _, sibling := range e.siblings(id) {
 		for key, other := range readBallot(e.state, sibling).votes {
-			if own := b.votes[key]; other.choices != 0 && (other.at > own.at || other.at == own.at && sibling > id) {
+			own := b.votes[key]
+			isLater := other.at > own.at || other.at == own.at && sibling > id
+			if other.choices != 0 && isLater {
 				delete(b.votes, key)
 			}
 		}

@@ -62,7 +62,8 @@ func ballotsChanged(state, before room.Values, changed []string) []module.Notice
 		for _, p := range changedPolls(state, was.counted(id), after) {
 			key := pollKey(p.ID)
 			answers := chosenAnswers(after.votes[key].choices, len(p.Answers))
-			votes = append(votes, pollCommand("answer-poll", module.Object{"pollId": p.ID, "senderId": id, "senderName": after.name, "answers": answers}))
+			content := module.Object{"pollId": p.ID, "senderId": id, "senderName": after.name, "answers": answers}
+			votes = append(votes, pollCommand("answer-poll", content))
 			if account != "" {
 				isDevice := func(o module.Occupant) bool { return o.User != "" && digest(o.User) == account }
 				own = append(own, module.NewNotice(isDevice, ownVote(p.ID, is.choicesOf(account, key), len(p.Answers))))
@@ -117,7 +118,7 @@ func greet(r module.Room, to module.Occupant, g module.Greeting) []*stanza.Eleme
 // wholePoll returns the message for a poll and, if it is an open one, its votes.
 func wholePoll(state room.Values, p poll, voters []voter) *stanza.Element {
 	if p.Private != nil {
-		voters = nil // an older sequencer may have taken some for the substitute answer
+		voters = nil // a restored state may have some for the substitute answer
 	}
 	content := p.describe(voters)
 	if FieldClosed.Of(pollKey(p.ID)).Get(state) {
@@ -153,7 +154,9 @@ func (p poll) describe(voters []voter) module.Object {
 			}
 		}
 	}
-	content := module.Object{"pollId": p.ID, "senderId": p.Author, "senderName": p.AuthorName, "question": p.Question, "answers": answers}
+	content := module.Object{
+		"pollId": p.ID, "senderId": p.Author, "senderName": p.AuthorName, "question": p.Question, "answers": answers,
+	}
 	if p.Single {
 		content["singleAnswer"] = true
 	}

@@ -54,7 +54,7 @@ func pollKey(id string) string { return strconv.FormatUint(uint64(crc32.Checksum
 
 func readPoll(state room.Values, key string) (poll, bool) {
 	p, ok := module.JSONCodec[poll]().Decode(fieldPoll.Of(key).Get(state))
-	return p, ok && len(p.Answers) <= maxAnswers && (p.Private == nil || len(p.Private.Answers) <= maxAnswers)
+	return p, ok && len(p.Answers) <= maxAnswers && len(p.choices()) <= maxAnswers
 }
 
 // readPolls returns all polls, the oldest first.
@@ -72,7 +72,8 @@ func readPolls(state room.Values) []poll {
 // Module is Jitsi's polls component, with the additional commands close-poll and remove-poll, and with private polls.
 var Module = module.Module{
 	Fields: []room.Rule{
-		fieldPoll.Rule(), FieldClosed.Rule(), fieldHadPolls.Rule(), fieldBallot.Rule(), fieldVoterAccount.Rule(), fieldPrivateVote.Rule(),
+		fieldPoll.Rule(), FieldClosed.Rule(), fieldHadPolls.Rule(),
+		fieldBallot.Rule(), fieldVoterAccount.Rule(), fieldPrivateVote.Rule(),
 	},
 	Address: "polls", Identity: identity,
 	Handle: handle, Changed: pollsChanged, Greet: greet,
@@ -92,7 +93,8 @@ type pollRequest struct {
 func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) {
 	var request pollRequest
 	e := req.Stanza.Child("*", "json-message")
-	if e == nil || json.Unmarshal([]byte(e.Text), &request) != nil || request.PollID == "" || len(request.PollID) > maxPollID {
+	isJSON := e != nil && json.Unmarshal([]byte(e.Text), &request) == nil
+	if !isJSON || request.PollID == "" || len(request.PollID) > maxPollID {
 		return nil, module.BadRequest("want a JSON object with a command and a short pollId")
 	}
 	if request.Command == "new-poll" || request.Command == "new-private-poll" {
@@ -119,6 +121,13 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 	return nil, module.BadRequest("unknown command")
 }
 
+func (p poll) repeats(other poll) bool {
+	if p.ID != other.ID || p.Author != other.Author {
+		return false
+	}
+	return p.Question == other.Question && reflect.DeepEqual(p.Private, other.Private)
+}
+
 func createPoll(now time.Time, state room.Values, from module.Occupant, request pollRequest) ([]room.Write, *module.Refusal) {
 	var answers []struct{ Name string }
 	if json.Unmarshal(request.Answers, &answers) != nil || len(answers) == 0 || strings.TrimSpace(request.Question) == "" {
@@ -139,7 +148,7 @@ func createPoll(now time.Time, state room.Values, from module.Occupant, request 
 	write := fieldPoll.Of(key).Set(module.EncodeJSON(p))
 	existing, exists := readPoll(state, key)
 	switch {
-	case exists && existing.ID == p.ID && existing.Author == p.Author && existing.Question == p.Question && reflect.DeepEqual(existing.Private, p.Private):
+	case exists && p.repeats(existing):
 		return nil, nil // the request was repeated after a failover
 	case exists:
 		return nil, &module.Refusal{Type: "cancel", Condition: "conflict", Text: "the poll exists already"}
@@ -212,14 +221,17 @@ func castVote(r module.Room, req *module.Request, p poll, request pollRequest) (
 }
 
 func removePoll(state room.Values, key string) []room.Write {
-	writes := []room.Write{fieldPoll.Of(key).Set(""), FieldClosed.Of(key).Set(false), FieldViewerTally.Of(key).Set(viewerTally{})}
+	writes := []room.Write{
+		fieldPoll.Of(key).Set(""), FieldClosed.Of(key).Set(false), FieldViewerTally.Of(key).Set(viewerTally{}),
+	}
 	for _, id := range fieldBallot.Subjects(state) {
 		b := readBallot(state, id)
 		if _, voted := b.votes[key]; !voted {
 			continue
 		}
 		delete(b.votes, key)
-		if writes = append(writes, fieldBallot.Of(id).Set(b.encode())); len(b.votes) == 0 {
+		writes = append(writes, fieldBallot.Of(id).Set(b.encode()))
+		if len(b.votes) == 0 {
 			writes = append(writes, fieldVoterAccount.Of(id).Set(""))
 		}
 	}

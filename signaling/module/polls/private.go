@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// substituteAnswer is the only answer of a private poll for clients and nodes that do not know such polls.
+// substituteAnswer is the only answer of a private poll for clients that do not know such polls.
 const substituteAnswer = "This app cannot vote in this poll. Reload the page, or open the meeting in a browser."
 
 // privacy makes a poll private: anonymous, or with hidden results, or both.
@@ -133,7 +133,10 @@ func (box ballotBox) newSubject(o module.Occupant) (string, *module.Refusal) {
 	seat := digest(o.Person)
 	for i := range box.votes {
 		if o.User == "" && box.wasCastAt(i, seat) {
-			return "", &module.Refusal{Type: "auth", Condition: "registration-required", Text: "an account has voted in this browser: log in to vote"}
+			return "", &module.Refusal{
+				Type: "auth", Condition: "registration-required",
+				Text: "an account has voted in this browser: log in to vote",
+			}
 		}
 	}
 	if slices.Contains(box.subjects, seat) {
@@ -174,8 +177,11 @@ func castPrivateVote(r module.Room, req *module.Request, p poll, request pollReq
 		if box.votes[i].seat != cast.seat {
 			before.at = 0 // the clocks of two devices cannot be compared
 		}
-	} else if subject, refusal = box.newSubject(from); refusal != nil {
-		return nil, refusal
+	} else {
+		subject, refusal = box.newSubject(from)
+		if refusal != nil {
+			return nil, refusal
+		}
 	}
 	if isRepeated, refusal := request.check(r.State, p, before, choices); isRepeated || refusal != nil {
 		return nil, refusal

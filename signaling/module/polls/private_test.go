@@ -152,7 +152,7 @@ func TestVoteIsRefusedByAPollOfAnotherKind(t *testing.T) {
 	f.Request(Alice, privatePoll(false, true), "conflict: the poll exists already")
 	f.Request(Carol, answerPrivately(true, 1, true, false), Accepted)
 
-	f.Commit(fieldPoll.Of(pollKey("p")).Set("")) // an older sequencer leaves the votes behind
+	f.Commit(fieldPoll.Of(pollKey("p")).Set("")) // a restored state may have left the votes behind
 	f.Request(Alice, privatePoll(false, true), Accepted)
 	if left := fieldPrivateVote.Subjects(f.Room.State); len(left) > 0 {
 		t.Errorf("the votes %q remain", left)

@@ -28,6 +28,7 @@ type viewerTally struct {
 	Shown bool // always true: the zero value is a poll without viewers
 }
 
+// FieldViewerTally holds the viewers' result in each poll. Package questions declares and announces it.
 var FieldViewerTally = room.Field[viewerTally]{
 	Key: "viewer-tally/", Codec: room.Codec[viewerTally]{Encode: viewerTally.encode, Decode: decodeViewerTally},
 	Expendable: 1,
@@ -130,6 +131,7 @@ func SetViewerTally(key string, t Tally) room.Write {
 	return FieldViewerTally.Of(key).Set(viewerTally{t, true})
 }
 
+// OpenToViewers returns the writes that let viewers vote in a poll.
 func OpenToViewers(state room.Values, id string) ([]room.Write, *module.Refusal) {
 	key := pollKey(id)
 	p, ok := readPoll(state, key)
@@ -161,6 +163,7 @@ func ChangedTallies(state room.Values, keys []string) []module.Object {
 	return DescribeTallies(state, changed)
 }
 
+// DescribeTallies returns what occupants may know of the viewers' results in the polls with the keys.
 func DescribeTallies(state room.Values, keys []string) []module.Object {
 	all := []module.Object{}
 	for _, key := range keys {

@@ -108,7 +108,8 @@ func inviteAsker(now time.Time, r module.Room, q Question) ([]room.Write, *modul
 	}
 	return []room.Write{setInvitations(append(all, Invitation{
 		Question: q.ID(), Viewer: q.Viewer, User: q.User, State: Invited, Grant: r.NewSecret(),
-		At: module.AfterLastEnd(now, r.State), Key: webcast.FieldViewerKey.Get(r.State).Since, Broadcast: webcast.Current(r.State).Since,
+		At:  module.AfterLastEnd(now, r.State),
+		Key: webcast.FieldViewerKey.Get(r.State).Since, Broadcast: webcast.Current(r.State).Since,
 	}))}, nil
 }
 
@@ -136,21 +137,23 @@ func GrantOf(x *stanza.Element) string {
 	return ""
 }
 
-// IsGranted reports whether a grant lets an [module.Occupant].User in. A viewer who was logged in must be so as the same user.
+// IsGranted reports whether a grant lets a user in. A viewer who was logged in must be so as the same user.
 func IsGranted(now time.Time, state room.Reader, grant, user string) bool {
 	return grant != "" && indexOfGrant(Invitations(now, state), state, grant, user) >= 0
 }
 
 func indexOfGrant(all []Invitation, state room.Reader, grant, user string) int {
 	return slices.IndexFunc(all, func(i Invitation) bool {
-		return module.MatchesSecret(i.Grant, grant) && (i.User == "" || i.User == user) && module.LastRemoval(state, user).At < i.At
+		isForUser := i.User == "" || i.User == user
+		return module.MatchesSecret(i.Grant, grant) && isForUser && module.LastRemoval(state, user).At < i.At
 	})
 }
 
 // Redemption returns the request that a node makes for an occupant who has joined by a grant, and its module.
 func Redemption(domain, grant string) (*module.Module, *stanza.Element) {
 	request := stanza.New("jabber:client", "message", "to", Module.JID(domain))
-	request.Children = append(request.Children, module.JSONMessage(identity, module.Object{"command": commandRedeem, "grant": grant}))
+	command := module.JSONMessage(identity, module.Object{"command": commandRedeem, "grant": grant})
+	request.Children = append(request.Children, command)
 	return &Module, request
 }
 

@@ -19,7 +19,8 @@ func changed(r module.Room, before room.Values, keys []string) (notices []module
 			content["polls"] = tallies
 		}
 		if len(content) > 0 {
-			notices = append(notices, module.NewNotice(func(o module.Occupant) bool { return o.Moderator == moderator }, module.JSONMessage(identity, content)))
+			to := func(o module.Occupant) bool { return o.Moderator == moderator }
+			notices = append(notices, module.NewNotice(to, module.JSONMessage(identity, content)))
 		}
 	}
 	return notices
@@ -59,7 +60,8 @@ func greet(r module.Room, to module.Occupant, _ module.Greeting) []*stanza.Eleme
 			shown = append(shown, q.Describe())
 		}
 	}
-	content := module.Object{"all": true, "questions": shown, "polls": polls.DescribeTallies(r.State, polls.FieldViewerTally.Subjects(r.State))}
+	tallies := polls.DescribeTallies(r.State, polls.FieldViewerTally.Subjects(r.State))
+	content := module.Object{"all": true, "questions": shown, "polls": tallies}
 	if to.Moderator {
 		describeModeration(content, r.State)
 	}
@@ -67,7 +69,8 @@ func greet(r module.Room, to module.Occupant, _ module.Greeting) []*stanza.Eleme
 }
 
 func (q Question) isShown(moderator bool) bool {
-	return q.Public || moderator && (q.State == Pending || q.State == Answered)
+	isListed := q.State == Pending || q.State == Answered
+	return q.Public || moderator && isListed
 }
 
 // Describe returns what others may know of a question.

@@ -75,7 +75,10 @@ var (
 
 // Module is the meeting's side of what the viewers of its broadcast send: questions, and votes in polls.
 var Module = module.Module{
-	Fields:  []room.Rule{fieldQuestion.Rule(), fieldQuestionsOff.Rule(), fieldHadViewers.Rule(), fieldInvitations.Rule(), polls.FieldViewerTally.Rule()},
+	Fields: []room.Rule{
+		fieldQuestion.Rule(), fieldQuestionsOff.Rule(), fieldHadViewers.Rule(), fieldInvitations.Rule(),
+		polls.FieldViewerTally.Rule(),
+	},
 	Reads:   []room.Rule{polls.FieldClosed.Rule()},
 	Address: "viewers", Identity: identity,
 	Handle: handle, Changed: changed, Greet: greet,
@@ -208,7 +211,8 @@ func oneLine(text string) string {
 func Add(now time.Time, state room.Values, asked []Question) ([]room.Write, []Refusal) {
 	list, refusals := newQuestionList(now, state), make([]Refusal, len(asked))
 	for i, q := range asked {
-		if q, refusals[i] = q.Tidy(); refusals[i] == "" {
+		q, refusals[i] = q.Tidy()
+		if refusals[i] == "" {
 			q.At, q.State, q.Public = module.AfterLastEnd(now, state)+int64(i), Pending, false
 			refusals[i] = list.add(q)
 		}

@@ -35,16 +35,22 @@ type jibriRequest struct {
 	streamID      string
 }
 
+func (q jibriRequest) isStop() bool { return !q.start && !q.pause && !q.resume }
+
 func parseJibri(st *stanza.Element) (jibriRequest, *module.Refusal) {
 	e := st.Child(NSJibri, "*")
-	q := jibriRequest{start: e.Attr("action") == "start", mode: Mode(e.Attr("recording_mode")), streamID: e.Attr("streamid")}
-	q.pause, q.resume = e.Attr("action") == "pause", e.Attr("action") == "resume"
+	action := e.Attr("action")
+	q := jibriRequest{
+		start: action == "start", pause: action == "pause", resume: action == "resume",
+		mode: Mode(e.Attr("recording_mode")), streamID: e.Attr("streamid"),
+	}
+	needsMode := q.start || q.mode != ""
 	switch {
-	case e.Local != "jibri" || !q.start && !q.pause && !q.resume && e.Attr("action") != "stop":
+	case e.Local != "jibri" || q.isStop() && action != "stop":
 		return q, module.BadRequest("want the action start, pause, resume or stop")
 	case (q.pause || q.resume) && q.mode != File:
 		return q, module.BadRequest("only the recording_mode file can be paused")
-	case q.mode != File && q.mode != Stream && (q.start || q.mode != ""):
+	case q.mode != File && q.mode != Stream && needsMode:
 		return q, module.BadRequest("want the recording_mode file or stream")
 	case q.start && (q.mode == Stream) != (q.streamID != ""):
 		return q, module.BadRequest("a stream needs a streamid, and a file has none")
@@ -60,12 +66,15 @@ func CheckJibri(r module.Room, req *module.Request) *module.Refusal {
 	switch {
 	case refusal != nil:
 		return refusal
-	case (q.start || q.pause || q.resume) && !MayStart(r, req.From, q.mode), !q.start && !mayStop(r, req.From, q.mode):
+	case !q.isStop() && !MayStart(r, req.From, q.mode), !q.start && !mayStop(r, req.From, q.mode):
 		return module.NotAllowed("you may not record this meeting").Because(errcode.RecordingNotAllowed)
 	case !q.start:
 		return nil
 	case !InputRecorder.Get(r).Offers(q.mode):
-		return &module.Refusal{Type: "cancel", Condition: "service-unavailable", Text: "the server is not set up for that", Code: errcode.RecordingNotOffered}
+		return &module.Refusal{
+			Type: "cancel", Condition: "service-unavailable",
+			Text: "the server is not set up for that", Code: errcode.RecordingNotOffered,
+		}
 	case q.mode == Stream:
 		if err := InputRecorder.Get(r).CheckStream(q.streamID); err != nil {
 			return module.NotAllowed(err.Error()).Because(errcode.Of(err))
@@ -84,6 +93,7 @@ func mayStop(r module.Room, from module.Occupant, only Mode) bool {
 	return slices.ContainsFunc(Modes[:], may) && !slices.ContainsFunc(Modes[:], forbidden)
 }
 
+// HandleJibri applies a request that has passed [CheckJibri].
 func HandleJibri(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) {
 	q, refusal := parseJibri(req.Stanza)
 	switch {
@@ -94,7 +104,10 @@ func HandleJibri(r module.Room, req *module.Request) ([]room.Write, *module.Refu
 	case !q.start:
 		return handleStop(req.Now, r, req.From, q.mode)
 	case Current(r.State, q.mode).IsActive():
-		return nil, &module.Refusal{Type: "cancel", Condition: "unexpected-request", Text: "it is running already", Code: errcode.RecordingRunning}
+		return nil, &module.Refusal{
+			Type: "cancel", Condition: "unexpected-request",
+			Text: "it is running already", Code: errcode.RecordingRunning,
+		}
 	}
 	if refusal := module.RefuseEncrypted(r); refusal != nil {
 		return nil, refusal
@@ -112,7 +125,8 @@ func handleStop(now time.Time, r module.Room, from module.Occupant, mode Mode) (
 		mode = Stream
 	}
 	writes, refusal := stopRecordings(now, r, from, mode)
-	if refusal != nil && mode != File && from.Moderator && webcast.Current(r.State).On { // the live stream that it was shown
+	meansBroadcast := mode != File && webcast.Current(r.State).On // the live stream that it was shown
+	if refusal != nil && meansBroadcast && from.Moderator {
 		return webcast.Stop(r.State, from.Nick), nil
 	}
 	return writes, refusal
@@ -192,7 +206,8 @@ func jibriPresences(r module.Room, nick string, mode Mode, rec Session) []module
 		status.Set("initiator", r.OccupantJID(rec.By))
 	}
 	focus := module.Presence{Children: []*stanza.Element{status}}
-	hidden := module.Presence{Nick: nick, JID: "recorder@" + HiddenDomain(r.Names.Domain) + "/" + nick, Children: []*stanza.Element{
+	jid := "recorder@" + HiddenDomain(r.Names.Domain) + "/" + nick
+	hidden := module.Presence{Nick: nick, JID: jid, Children: []*stanza.Element{
 		stanza.New(nsClient, "session_id").WithText(rec.ID),
 		stanza.New(nsClient, "mode").WithText(string(mode)),
 		stanza.New(nsClient, "jitsi_participant_codecList").WithText("vp8"),
@@ -223,6 +238,7 @@ func linkMessage(now time.Time, r module.Room, id string, to module.Occupant) *s
 // LinkHolder names the links that somebody gets in this meeting until their next removal.
 func LinkHolder(r module.Room, name string) string {
 	meeting, ended := room.FieldMeeting.Get(r.State), room.FieldDestroyed.Get(r.State).At
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d %s %d", r.JID, meeting, ended, name, module.LastRemoval(r.State, name).At))
+	removed := module.LastRemoval(r.State, name).At
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d %s %d", r.JID, meeting, ended, name, removed))
 	return hex.EncodeToString(sum[:8])
 }

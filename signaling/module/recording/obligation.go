@@ -18,7 +18,10 @@ var Obligation = module.Module{
 	Settings: []module.Setting{module.SettingRecordRequired},
 
 	MaySend: func(r module.Room, o module.Occupant, _ room.Source) bool {
-		return !r.MustRecord() || Current(r.State, File).Status == On && !IsPaused(r.State) && !o.Encrypts
+		if !r.MustRecord() {
+			return true
+		}
+		return Current(r.State, File).Status == On && !IsPaused(r.State) && !o.Encrypts
 	},
 
 	SettingsChanged: func(r module.Room, before module.Settings) []room.Write {

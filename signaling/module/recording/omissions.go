@@ -58,7 +58,8 @@ var Omissions = module.Module{
 	},
 
 	Greet: func(r module.Room, to module.Occupant, g module.Greeting) (messages []*stanza.Element) {
-		mayBeOutdated := g.Occasion == module.Resumed && (InputRecorder.Get(r).Offers(File) || InputRecorder.Get(r).Offers(Stream) || IsActive(r.State))
+		isOffered := InputRecorder.Get(r).Offers(File) || InputRecorder.Get(r).Offers(Stream)
+		mayBeOutdated := g.Occasion == module.Resumed && (isOffered || IsActive(r.State))
 		if !learnsOmissions(r, to) || len(inputOmissions.Get(r)) == 0 && !mayBeOutdated {
 			return nil
 		}
@@ -72,7 +73,10 @@ var Omissions = module.Module{
 }
 
 func learnsOmissions(r module.Room, o module.Occupant) bool {
-	return !o.ChatOnly && (o.Moderator || MayStart(r, o, File) || MayStart(r, o, Stream))
+	if o.ChatOnly {
+		return false
+	}
+	return o.Moderator || MayStart(r, o, File) || MayStart(r, o, Stream)
 }
 
 // inputOmissions is what recordings leave out, as this node has last found.
@@ -95,7 +99,8 @@ func SetOmissions(all []module.Omission) module.Update {
 }
 
 func omissionList(r module.Room) *stanza.Element {
-	return module.JSONMessage("recording_omissions", module.Object{"omissions": append([]module.Omission{}, inputOmissions.Get(r)...)})
+	all := append([]module.Omission{}, inputOmissions.Get(r)...)
+	return module.JSONMessage("recording_omissions", module.Object{"omissions": all})
 }
 
 // omissionChat returns the message about those omissions that affect what runs, in the form that Jitsi Meet shows in its chat.
@@ -109,7 +114,8 @@ func omissionChat(r module.Room, all []module.Omission) []module.Notice {
 	if len(texts) == 0 {
 		return nil
 	}
-	return []module.Notice{omissionNotice(r, module.JSONMessage("system_chat_message", module.Object{"displayName": "Recording", "message": strings.Join(texts, " ")}))}
+	content := module.Object{"displayName": "Recording", "message": strings.Join(texts, " ")}
+	return []module.Notice{omissionNotice(r, module.JSONMessage("system_chat_message", content))}
 }
 
 func omissionNotice(r module.Room, message *stanza.Element) module.Notice {

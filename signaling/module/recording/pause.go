@@ -51,13 +51,15 @@ func elapsed(now time.Time, state room.Reader, file Session) time.Duration {
 	return time.Duration(max(ms, 0)) * time.Millisecond
 }
 
-// A pause wins over a concurrent resumption: those who were told of it must not be recorded unawares.
+// FieldPause holds the last pause. A pause wins over a concurrent resumption: those who were told of it
+// must not be recorded unawares.
 var FieldPause = room.Field[pause]{
 	Key: "recordingpause", Codec: module.JSONCodec[pause](),
 	Rank: func(p pause) int { return slices.Index([]bool{false, true}, p.Paused) },
 }
 
-// Pausing keeps a file open while nothing is written to it. Its requests are Jibri's (jibri.go), with the actions pause and resume.
+// Pausing keeps a file open while nothing is written to it. Its requests are Jibri's (jibri.go),
+// with the actions pause and resume.
 var Pausing = module.Module{
 	Meeting:        true,
 	Fields:         []room.Rule{FieldPause.Rule()},
@@ -71,7 +73,8 @@ var Pausing = module.Module{
 		for _, p := range statusPresences(r, File, file) {
 			notices = append(notices, module.Notice{Presence: &p})
 		}
-		return append(notices, module.Notice{To: func(o module.Occupant) bool { return o.Place == "" }, Children: []*stanza.Element{pauseMessage(r)}})
+		inMainRoom := func(o module.Occupant) bool { return o.Place == "" }
+		return append(notices, module.NewNotice(inMainRoom, pauseMessage(r)))
 	},
 	Greet: func(r module.Room, to module.Occupant, g module.Greeting) []*stanza.Element {
 		if IsPaused(r.State) && g.Occasion == module.Entered && to.Place == "" {
@@ -114,9 +117,13 @@ func handlePause(now time.Time, r module.Room, from module.Occupant, paused bool
 	case r.MustRecord():
 		return nil, module.NotAllowed("this meeting must be recorded").Because(errcode.MustBeRecorded)
 	case file.Status != On:
-		return nil, &module.Refusal{Type: "wait", Condition: "unexpected-request", Text: "the recording has not begun", Code: errcode.RecordingNotRunning}
+		return nil, &module.Refusal{
+			Type: "wait", Condition: "unexpected-request",
+			Text: "the recording has not begun", Code: errcode.RecordingNotRunning,
+		}
 	case last.Count >= maxPauses:
-		return nil, module.OverLimit("a recording has at most %d pauses", maxPauses).Because(errcode.TooManyPauses.With(maxPauses))
+		refusal := module.OverLimit("a recording has at most %d pauses", maxPauses)
+		return nil, refusal.Because(errcode.TooManyPauses.With(maxPauses))
 	default:
 		last.Count++
 	}

@@ -64,11 +64,15 @@ type Session struct {
 }
 
 // IsActive reports whether the recording is pending or on.
+
+// IsActive reports whether a recording or a live stream is pending or on.
 func (r Session) IsActive() bool { return r.Status == Pending || r.Status == On }
 
 // Ended returns the recording after its end.
 func (r Session) Ended(now time.Time, by, failure string) Session {
-	return Session{ID: r.ID, Status: Off, By: by, Since: now.UnixMilli(), Failure: failure, Began: r.Began, StandIn: r.StandIn}
+	return Session{
+		ID: r.ID, Status: Off, By: by, Since: now.UnixMilli(), Failure: failure, Began: r.Began, StandIn: r.StandIn,
+	}
 }
 
 // Field holds the recording of each mode.
@@ -123,7 +127,13 @@ type Recorder struct {
 
 // Offers reports whether the node is set up for a mode.
 func (r Recorder) Offers(mode Mode) bool {
-	return mode == File && r.Link != nil || mode == Stream && r.CheckStream != nil
+	switch mode {
+	case File:
+		return r.Link != nil
+	case Stream:
+		return r.CheckStream != nil
+	}
+	return false
 }
 
 // Link gives access to one file until it expires.
@@ -153,7 +163,9 @@ var Module = module.Module{
 	Presences: recordingPresences,
 	Changed:   recordingChanged,
 	Greet: func(r module.Room, to module.Occupant, g module.Greeting) []*stanza.Element {
-		if file := Current(r.State, File); file.Began && InputRecorder.Get(r).Link != nil && getsLink(r, to, file) && to.Place == "" {
+		file := Current(r.State, File)
+		hasLink := file.Began && InputRecorder.Get(r).Link != nil
+		if hasLink && getsLink(r, to, file) && to.Place == "" {
 			return []*stanza.Element{linkMessage(g.Now, r, file.ID, to)}
 		}
 		return nil
@@ -188,6 +200,7 @@ var Module = module.Module{
 	},
 }
 
+// IsActive reports whether a recording or a live stream is pending or on.
 func IsActive(state room.Reader) bool {
 	return Current(state, File).IsActive() || Current(state, Stream).IsActive()
 }
@@ -206,7 +219,8 @@ func Begin(now time.Time, r module.Room, mode Mode, by module.Occupant, streamID
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s %s %d", r.JID, room.FieldMeeting.Get(r.State), mode, field.Get(r.State).ID, now.UnixNano()))
 	id := fmt.Sprintf("%s-%x", now.UTC().Format("20060102T150405Z"), sum[:6])
 	return field.Set(Session{
-		ID: id, Status: Pending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID, ByRight: by.Nick != "" && !by.Moderator, StandIn: by.StandingIn(),
+		ID: id, Status: Pending, By: by.Nick, Since: now.UnixMilli(), StreamID: streamID,
+		ByRight: by.Nick != "" && !by.Moderator, StandIn: by.StandingIn(),
 	})
 }
 
@@ -255,7 +269,9 @@ func AskConsent(r module.Room, a module.Applicant) *module.Refusal {
 	if broadcast {
 		detail.Set("broadcast", "true")
 	}
-	return &module.Refusal{Type: "cancel", Condition: "not-acceptable", Text: "the meeting is being recorded", Detail: detail}
+	return &module.Refusal{
+		Type: "cancel", Condition: "not-acceptable", Text: "the meeting is being recorded", Detail: detail,
+	}
 }
 
 // Permissions returns the names for [module.Room.Permissions] that say what an occupant may start.

@@ -38,13 +38,16 @@ var Module = module.Module{
 
 func hasStoredSettings(r module.Room) bool {
 	applied := fieldStoredApplied.Get(r.State)
-	return module.FieldStoredRoom.Get(r.State) == r.Stored.ID && applied != 0 && !module.EndedSince(r.State, time.UnixMilli(applied))
+	isCurrent := applied != 0 && !module.EndedSince(r.State, time.UnixMilli(applied))
+	return module.FieldStoredRoom.Get(r.State) == r.Stored.ID && isCurrent
 }
 
 func storedSettings(now time.Time, r module.Room) []room.Write {
 	announcement, _ := json.Marshal(module.Object{"id": r.Stored.ID}) // cannot fail: only a string
 	writes := []room.Write{
-		module.FieldStoredRoom.Set(r.Stored.ID), fieldStoredApplied.Set(module.AfterLastEnd(now, r.State)), module.FieldMetadata.Of("storedRoom").Set(string(announcement)),
+		module.FieldStoredRoom.Set(r.Stored.ID),
+		fieldStoredApplied.Set(module.AfterLastEnd(now, r.State)),
+		module.FieldMetadata.Of("storedRoom").Set(string(announcement)),
 	}
 	if r.Stored.Title != "" && room.FieldSubject.Get(r.State).Text == "" {
 		writes = append(writes, room.FieldSubject.Set(room.Subject{At: room.At(now), Text: r.Stored.Title}))

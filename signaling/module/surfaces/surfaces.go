@@ -31,7 +31,9 @@ var (
 	// fieldBoard is the whiteboard in the same form. It is apart because each side of a partition ends the other's shares.
 	fieldBoard = room.Field[string]{Key: "whiteboard", Codec: room.String}
 	// FieldDrawers is set once a moderator has chosen who may draw. Of concurrent choices the stricter wins.
-	FieldDrawers = room.Field[string]{Key: "drawers", Codec: room.String, Rank: room.Prefer(drawersEveryone, drawersModerators)}
+	FieldDrawers = room.Field[string]{
+		Key: "drawers", Codec: room.String, Rank: room.Prefer(drawersEveryone, drawersModerators),
+	}
 )
 
 // Module keeps the surfaces and who may draw on them. The strokes are in signaling/drawing.

@@ -61,6 +61,7 @@ func isRoomsKey(r module.Room, field room.Field[module.Key]) bool {
 	return r.Stored != nil && field.Get(r.State).Room == r.Stored.ID
 }
 
+// LacksLastingKeys reports whether a key is missing, or is not the stored room's.
 func LacksLastingKeys(r module.Room) bool {
 	return needsKey(r, FieldStreamKey) || needsKey(r, FieldViewerKey)
 }

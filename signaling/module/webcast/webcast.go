@@ -57,7 +57,11 @@ func VetoViewer(l *module.List, r module.Room, secret string, throttle func(righ
 	if module.MatchesSecret(ViewerKey(r.State), secret) {
 		return nil
 	}
-	a := module.Applicant{Occupant: module.Occupant{Affiliation: "none", Follower: true}, Ahead: 1, Knows: func(password string) bool { return module.MatchesSecret(password, secret) }}
+	a := module.Applicant{
+		Occupant: module.Occupant{Affiliation: "none", Follower: true},
+		Ahead:    1,
+		Knows:    func(password string) bool { return module.MatchesSecret(password, secret) },
+	}
 	if secret != "" {
 		a.Throttle = throttle
 	}
@@ -95,7 +99,7 @@ var component = module.Module{
 		return nil
 	},
 
-	// A node of an older release may merge it with an encrypted meeting.
+	// A merge of room states may leave it on in an encrypted meeting.
 	Next: func(r module.Room) time.Time { return module.DueIf(Current(r.State).On && r.IsEncrypted()) },
 	Tick: func(_ time.Time, r module.Room) ([]room.Write, []module.Expulsion) { return Stop(r.State, ""), nil },
 }
@@ -155,6 +159,7 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 	return nil, module.BadRequest("want the action start, stop, create-keys, replace-stream-key or replace-viewer-key")
 }
 
+// Stop returns the writes that end the broadcast. by is "" for the node.
 func Stop(state room.Reader, by string) []room.Write {
 	b := Current(state)
 	if !b.On {
@@ -180,17 +185,21 @@ func (s LiveStream) changed(r module.Room, before room.Values, keys []string) (n
 	if old.On && old.Since != current.Since { // a partition has healed
 		presences = s.Presences(r, Broadcast{Since: old.Since})
 	}
-	if current.On && old != current || old.On && !current.On && old.Since == current.Since {
+	hasBegun := current.On && old != current
+	hasEnded := old.On && !current.On && old.Since == current.Since
+	if hasBegun || hasEnded {
 		presences = append(presences, s.Presences(r, current)...)
 	}
 	for i := range presences {
 		notices = append(notices, module.Notice{Presence: &presences[i]})
 	}
 	if slices.Contains(keys, Field.Key) {
-		notices = append(notices, module.NewNotice(func(o module.Occupant) bool { return !o.Moderator }, broadcastStatus(r, module.Occupant{})))
+		others := func(o module.Occupant) bool { return !o.Moderator }
+		notices = append(notices, module.NewNotice(others, broadcastStatus(r, module.Occupant{})))
 	}
 	return append(notices, module.Notice{
-		To: func(o module.Occupant) bool { return o.Moderator }, Personal: func(o module.Occupant) *stanza.Element { return broadcastStatus(r, o) },
+		To:       func(o module.Occupant) bool { return o.Moderator },
+		Personal: func(o module.Occupant) *stanza.Element { return broadcastStatus(r, o) },
 	})
 }
 

@@ -104,7 +104,8 @@ func Split(b []byte) (elements [][]byte, err error) {
 	for closed := isEmptyTag(tag); !closed; {
 		rest = bytes.TrimLeft(rest, blanks)
 		n := elementLength(rest)
-		if closed = bytes.HasPrefix(rest, []byte("</")); closed {
+		closed = bytes.HasPrefix(rest, []byte("</"))
+		if closed {
 			n = tagLength(rest)
 			if n == 0 || !bytes.Equal(bytes.TrimRight(rest[2:n-1], blanks), tag[1:bytes.IndexAny(tag, blanks+">")]) {
 				return nil, errMalformed
@@ -168,10 +169,14 @@ func elementLength(b []byte) int {
 			if end := bytes.Index(rest, []byte("]]>")); end >= 0 {
 				n = end + len("]]>")
 			}
-		} else if n = tagLength(rest); n > 0 {
-			if rest[1] == '/' {
+		} else {
+			n = tagLength(rest)
+			switch {
+			case n == 0:
+				return 0
+			case rest[1] == '/':
 				depth--
-			} else if !isEmptyTag(rest[:n]) {
+			case !isEmptyTag(rest[:n]):
 				depth++
 			}
 		}

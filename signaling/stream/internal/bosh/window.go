@@ -196,7 +196,8 @@ func (w *Window) answerEmpty(rid uint64) {
 func fit(elements [][]byte) (n uint32) {
 	size := 0
 	for _, xml := range elements {
-		if size += len(xml); size > maxResponse && n > 0 {
+		size += len(xml)
+		if size > maxResponse && n > 0 {
 			break
 		}
 		n++
