@@ -227,9 +227,9 @@ func TestBreakoutRoomNamesItsMainRoomAndLobby(t *testing.T) {
 	}
 	r.JID, r.Lobby = r.Names.Breakout(RoomJID, "0000000a"), true
 	want := []module.FormField{
-		{"muc#roominfo_lobbyroom", "text-single", "demo@lobby.meet.test"},
-		{"muc#roominfo_isbreakout", "boolean", "1"},
-		{"muc#roominfo_breakout_main_room", "text-single", RoomJID},
+		{Name: "muc#roominfo_lobbyroom", Type: "text-single", Value: "demo@lobby.meet.test"},
+		{Name: "muc#roominfo_isbreakout", Type: "boolean", Value: "1"},
+		{Name: "muc#roominfo_breakout_main_room", Type: "text-single", Value: RoomJID},
 	}
 	if features, info := Info.Features(r), Info.Info(r); !slices.Equal(features, []string{"muc_membersonly"}) || !slices.Equal(info, want) {
 		t.Errorf("features %v, form %v", features, info)
