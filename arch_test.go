@@ -112,6 +112,7 @@ var engines = map[string]string{
 
 	"node/registry/recordings/ownership.go": "which link opens a recording follows from its record and its room",
 	"node/registry/stored":                  "rooms that nodes merge in any order become equal",
+	"node/registry/hosting":                 "it runs on the loop of its conference",
 
 	"node/record/assign":   "who is replaced when is tested with the time as an argument",
 	"node/record/omission": "what a recording leaves out follows from the occupants",

@@ -43,6 +43,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/record/capture"
+	"github.com/atoll-mesh/atoll/node/registry/hosting"
 	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -67,14 +68,14 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		IDKeys: n.keyring.Keys("conference id"), TicketKeys: n.keyring.Keys("room ticket"), Checkpoints: n.checkpoints,
 		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
 
-		Media:    n.media,
-		Governor: n.load,
-		Login:    n.login,
-		Registry: n.registry,
-		Policy:   n.cluster.Policy,
-		Serving:  n.cluster.ServingSince,
-		Standby:  remoteSessions{n}.pusher,
-		Busy:     func() bool { return n.streams.Busy() },
+		Media:      n.media,
+		Governor:   n.load,
+		Login:      n.login,
+		StoredRoom: hosting.Config{Registry: n.registry, User: n.login.User}.NewPart,
+		Policy:     n.cluster.Policy,
+		Serving:    n.cluster.ServingSince,
+		Standby:    remoteSessions{n}.pusher,
+		Busy:       func() bool { return n.streams.Busy() },
 
 		DataChannels: transports.DataChannels{Server: func() *bridge.Server { return n.channels }},
 		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },

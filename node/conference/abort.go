@@ -58,7 +58,7 @@ var (
 	enginePackages = []string{
 		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/standby.", "cascade/wire.", "geo/ratelimit.",
-		"node/address.", "node/caption.", "node/audit.", "node/policy/binding.", "node/policy/rights.", "node/registry/stored.", "node/media/jitter.", "node/media/mix.", "node/media/opus.", "node/media/resample.",
+		"node/address.", "node/caption.", "node/audit.", "node/policy/binding.", "node/policy/rights.", "node/registry/hosting.", "node/registry/stored.", "node/media/jitter.", "node/media/mix.", "node/media/opus.", "node/media/resample.",
 		"node/record/compose.", "node/record/assign.", "node/record/coverage.", "node/record/timeline.", "node/record/tx3g.", "node/caption/typed.", "node/caption/queue.", "node/caption/segment.",
 		"node/record/compose/video.", "node/record/vp8.", "node/record/bitstream.", "node/record/tracks.", "node/record/webm.",
 		"node/mesh/exchange/replay.", "node/part.", "node/prefetch.", "node/media/colibri.", "node/mesh/replication.", "node/webhook/observer.", "node/sfu/shed.", "node/media/stage.", "node/record/omission.", "node/conference/ticket.", "node/gateway/phone/caller.",

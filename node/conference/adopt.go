@@ -155,7 +155,7 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 		return err
 	}
 	if key := state.Occupancy.HostKey; key != "" {
-		as.roster.hostKeys[a.Session.JID()] = hostKey{text: key, wasValid: true}
+		as.roster.hostKeys[a.Session.JID()] = part.HostKey{Text: key, WasValid: true}
 	}
 	var presence *stanza.Element
 	var admission []muc.Effect

@@ -218,7 +218,7 @@ func (b *breakouts) followGuests(now time.Time, in *Conference, effects []muc.Ef
 
 func (b *breakouts) occupancy(p *participant) session.Occupancy {
 	o, _ := b.MUC.Export(p.jid)
-	o.Passed, o.Lobby, o.HostKey = b.Replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid), b.roster.hostKeys[p.jid].export()
+	o.Passed, o.Lobby, o.HostKey = b.Replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid), b.roster.hostKeys[p.jid].Export()
 	return o
 }
 

@@ -88,7 +88,7 @@ func (c *catchUp) hasOwnView(p *participant) bool {
 func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupancy, bool) {
 	o, present := c.MUC.Export(p.jid)
 	o.Node, o.Absent, o.Passed = string(c.Self), c.absentees.listedBy(p), c.Replica.PassedRestrictions(p.endpoint)
-	o.Lobby, o.HostKey = c.lobby.Export(p.jid), c.roster.hostKeys[p.jid].export()
+	o.Lobby, o.HostKey = c.lobby.Export(p.jid), c.roster.hostKeys[p.jid].Export()
 	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
 		others, seen := c.MUC.VisibleNicks(), c.Replica.ShardVersions()
 		for _, a := range o.Absent {

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -86,8 +87,8 @@ type Config struct {
 	Standby func() (push session.RecordFunc)
 	// Login decides what users may do. Nil disables login.
 	Login Login
-	// Registry has the stored rooms. Nil means that there are none; otherwise Login must be set.
-	Registry Registry
+	// StoredRoom returns the part that applies stored rooms. Nil means that there are none; otherwise Login must be set.
+	StoredRoom func(*part.Room) part.StoredRoom
 	// Policy returns the current bindings of rooms to regions. Nil means that there are none.
 	Policy func() *binding.Policy
 	// Modules are the features of every room, and Settings what the operator set for them. Nil: [builtin.Modules].

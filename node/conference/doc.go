@@ -96,15 +96,8 @@
 //
 // # Stored rooms
 //
-// A meeting that begins under the name of a stored room (node/registry) is a use of that room, and stays one if the room
-// is renamed, expires or loses its name. One that was running before has nothing to do with the room, unless its moderator
-// stored it ([Rooms.CheckClaim]); it then keeps its roles too. Changes of hosts, access and keys apply at once.
-//
-// A client shows its host key with <host xmlns="urn:atoll:room">key</host> in the MUC element of its join, or of a repeated
-// join. The key moves with its session. An occupant who hosts by a key is removed when that is revoked.
-//
-// While the node may lack stored rooms, nobody opens a room that it does not know as one. Nobody enters or
-// hosts a meeting at a node that lacks its room.
+// A stored room restricts what the login allows. Its part ([Config].StoredRoom) decides that, and the conference keeps the
+// host keys that clients present.
 //
 // # Breakout rooms
 //

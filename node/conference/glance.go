@@ -77,13 +77,11 @@ func (r *Rooms) Glance(ctx context.Context, q preview.Query) (preview.Answer, bo
 
 func (a *access) rightsToGlance(q preview.Query) muc.Rights {
 	granted, s := a.cfg.rightsOf(q.Person, a.JID), a.stored
-	if s.isMissing {
+	if s.IsMissing() {
 		return muc.Rights{}
 	}
 	if s.exists() {
-		if left := s.room.Restrict(granted, a.cfg.Login.User(q.Person), q.HostKey); !s.isKept || !left.Enter || left.Host {
-			granted = left
-		}
+		granted = s.Restrict(granted, q.Person, &part.HostKey{Text: q.HostKey})
 	}
 	granted.Host = granted.Host && q.MayHost
 	return granted

@@ -54,11 +54,11 @@ type access struct {
 func (a *access) rights(jid string) (muc.Rights, bool) {
 	granted, isActive := a.loginRights(jid)
 	if s := a.roster.session(jid); s != nil {
-		mayStay := granted.Enter && a.stored.isMissing && a.roster.byJID[jid] != nil
+		mayStay := granted.Enter && a.stored.IsMissing() && a.roster.byJID[jid] != nil
 		granted = a.stored.restrict(granted, s.Person(), jid)
 		granted.Enter = granted.Enter || mayStay
 	}
-	return granted, isActive || a.stored.exists() || a.stored.isMissing
+	return granted, isActive || a.stored.exists() || a.stored.IsMissing()
 }
 
 // loginRights returns what the login's rules let a client do in the room, and whether login is enabled.

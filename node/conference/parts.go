@@ -71,7 +71,7 @@ func (c *Conference) buildParts() {
 	if c.IsBreakout { // its visitors remain occupants of the main room, and hold that room's tickets
 		authority = nil
 	}
-	c.stored = &storedRoom{core: k}
+	c.stored = newStoredRoom(k)
 	c.exchange = exchange.New(&c.Room, cfg.Mesh, cfg.Datagrams)
 
 	c.commands = &commands{core: k, applyFor: c.applyMUCFor, pending: make(map[uint64]*command)}

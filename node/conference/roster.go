@@ -32,7 +32,7 @@ type roster struct {
 	away    map[string]*participant // those of byJID who are in a breakout room or on their way
 	isEmpty bool                    // the MUC has no local occupant
 	// hostKeys are those that the participants and the askers have presented, by full JID.
-	hostKeys map[string]hostKey
+	hostKeys map[string]part.HostKey
 
 	// [connectivity] maintains the rest.
 	lost             map[room.EndpointID]bool // as last sent to the local clients
@@ -50,7 +50,7 @@ func newRoster(self identity.Name) *roster {
 		byJID:            make(map[string]*participant),
 		remote:           make(map[room.EndpointID]*remote),
 		askers:           make(map[string]Session),
-		hostKeys:         make(map[string]hostKey),
+		hostKeys:         make(map[string]part.HostKey),
 	}
 }
 

@@ -147,11 +147,11 @@ func (m meetingStatus) Waiting() int              { return m.c.lobby.Waiting() }
 func (m meetingStatus) FindWaiting(jid string) (room.Guest, bool) { return m.c.lobby.Find(jid) }
 
 func (m meetingStatus) StoredRoom() (string, bool) {
-	return m.c.stored.room.ID, !m.c.stored.seen.vacant
+	return m.c.stored.ID(), !m.c.stored.seen.Vacant
 }
 
 func (m meetingStatus) Rights(person string) muc.Rights {
-	return m.c.stored.restrict(m.c.cfg.rightsOf(person, m.c.JID), person, "")
+	return m.c.stored.Restrict(m.c.cfg.rightsOf(person, m.c.JID), person, new(part.HostKey))
 }
 
 func (m meetingStatus) Throttle(now time.Time, from netip.Prefix) muc.Throttle {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/registry/hosting"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -32,8 +33,10 @@ func TestNodeThatLacksTheStoredRoomAdmitsNobody(t *testing.T) {
 		lagging := &oneRoom{room: room}
 		lagging.lacks.Store(true)
 		lagging.isFilling.Store(true)
-		for i, registry := range []Registry{&oneRoom{room: room}, lagging} {
-			c.nodes[i].rooms.cfg.Login, c.nodes[i].rooms.cfg.Registry = &rules{}, registry
+		for i, registry := range []hosting.Registry{&oneRoom{room: room}, lagging} {
+			cfg := &c.nodes[i].rooms.cfg
+			cfg.Login = &rules{}
+			cfg.StoredRoom = hosting.Config{Registry: registry, User: cfg.Login.User}.NewPart
 		}
 		join := func(at int, user string) *client {
 			cl := c.nodes[at].client()

@@ -98,7 +98,7 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 		return false
 	}
 	values := t.Header.Read(ts.cfg.Modules.Schema)
-	if stored := ts.access.stored; stored.exists() && stored.room.ID != module.FieldStoredRoom.Get(values) {
+	if stored := ts.access.stored; stored.exists() && stored.ID() != module.FieldStoredRoom.Get(values) {
 		return false // the name was stored since
 	}
 	isClosed := last.Phase == wire.Closed

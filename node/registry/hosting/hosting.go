@@ -1,11 +1,24 @@
-package conference
+// Package hosting is the part of a conference that applies a stored room to its meeting. It is an engine.
+//
+// A meeting that begins under the name of a stored room (node/registry) is a use of that room, and stays one if the room
+// is renamed, expires or loses its name. One that was running before has nothing to do with the room, unless its moderator
+// stored it (conference.Rooms.CheckClaim); it then keeps its roles too. Changes of hosts, access and keys apply at once.
+//
+// A client shows its host key with <host xmlns="urn:atoll:room">key</host> in the MUC element of its join, or of a repeated
+// join. The key moves with its session. An occupant who hosts by a key is removed when that is revoked.
+//
+// While the node may lack stored rooms, nobody opens a room that it does not know as one. Nobody enters or
+// hosts a meeting at a node that lacks its room.
+package hosting
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -26,54 +39,54 @@ type Registry interface {
 	NoteUse(id string, keys stored.Generations)
 }
 
+// Config is shared by the rooms of a node.
+type Config struct {
+	Registry Registry
+	// User returns the current data of a logged-in user, or nil.
+	User func(person string) *rights.Person
+}
+
+// NewPart returns the part of a main room.
+func (cfg Config) NewPart(r *part.Room) part.StoredRoom { return &storedRoom{Room: r, cfg: cfg} }
+
 // storedRoom knows which stored room the meeting is a use of, and tells the registry what the meeting does to it.
 type storedRoom struct {
-	*core
+	*part.Room
 	part.Base
+	cfg Config
 
-	room       stored.Room // the zero value if there is none
-	isKept     bool        // the meeting was running when its moderator stored the room
-	incomplete bool        // there may be a room that this node lacks
-	isMissing  bool        // the meeting names a room that this node lacks
-	seen       meetingView // as of the last update
+	room       stored.Room      // the zero value if there is none
+	isKept     bool             // the meeting was running when its moderator stored the room
+	incomplete bool             // there may be a room that this node lacks
+	isMissing  bool             // the meeting names a room that this node lacks
+	seen       part.MeetingView // as of the last update
 
-	// isReturn is set while somebody is admitted who has been in this meeting, which is therefore not vacant.
-	isReturn bool
 	// begun is the room that had the name while the meeting had no participant, until the sequencer has written it.
 	begun struct{ meeting, id string }
 
-	reported meetingView
-}
-
-// meetingView changes whenever another stored room may apply.
-type meetingView struct {
-	version uint64 // of the room state, plus one
-	vacant  bool   // it has neither participants nor encoders
+	reported part.MeetingView
 }
 
 func (s *storedRoom) exists() bool { return s.room.ID != "" }
 
-func (s *storedRoom) view() meetingView {
-	return meetingView{s.ticketVersion + 1, !s.isReturn && !s.MUC.HasMedia()}
-}
+func (s *storedRoom) ID() string                 { return s.room.ID }
+func (s *storedRoom) IsMissing() bool            { return s.isMissing }
+func (s *storedRoom) IsHostKey(text string) bool { return s.room.IsHostKey(text) }
 
-func (s *storedRoom) isOutdated() bool { return s.seen != s.view() }
-
-// update looks the room up, and reports whether anybody's rights may have changed.
-func (s *storedRoom) update(now time.Time) bool {
-	if s.seen = s.view(); s.cfg.Registry == nil || s.IsBreakout {
-		return false
-	}
+func (s *storedRoom) Update(now time.Time, view part.MeetingView) bool {
+	s.seen = view
 	before, wasKept, wasMissing := s.room, s.isKept, s.isMissing
 	s.room = s.find(now)
-	s.isKept = s.room.Kept != "" && !s.seen.vacant && s.room.Kept == room.FieldMeeting.Get(s.Replica)
+	s.isKept = s.room.Kept != "" && !s.seen.Vacant && s.room.Kept == room.FieldMeeting.Get(s.Replica)
 	s.incomplete = !s.exists() && !s.cfg.Registry.IsComplete()
 	named := module.FieldStoredRoom.Get(s.Replica)
-	s.isMissing = named != "" && !s.exists() && !s.seen.vacant && !s.cfg.Registry.Knows(named)
-	if s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations && s.isKept == wasKept {
+	isNamed := named != "" && !s.seen.Vacant
+	s.isMissing = isNamed && !s.exists() && !s.cfg.Registry.Knows(named)
+	isSame := s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations
+	if isSame && s.isKept == wasKept {
 		return wasMissing && !s.isMissing // a room that was stored a moment ago must not cost the occupants their roles
 	}
-	s.reported = meetingView{}
+	s.reported = part.MeetingView{}
 	s.MUC.SetStored(s.forModules())
 	return true
 }
@@ -83,16 +96,19 @@ func (s *storedRoom) find(now time.Time) stored.Room {
 	if s.begun.meeting != meeting {
 		s.begun.meeting, s.begun.id = meeting, ""
 	}
-	if id := cmp.Or(module.FieldStoredRoom.Get(s.Replica), s.begun.id); id != "" && !s.seen.vacant {
+	if id := cmp.Or(module.FieldStoredRoom.Get(s.Replica), s.begun.id); id != "" && !s.seen.Vacant {
 		if r, ok := s.cfg.Registry.Get(id); ok || !s.cfg.Registry.Knows(id) {
 			return r
 		}
 	}
-	r, _ := s.cfg.Registry.Named(now, localPart(s.JID))
-	switch began := room.FieldBegan.Get(s.Replica); {
-	case s.seen.vacant && s.gate.IsOpen():
+	name, _, _ := strings.Cut(s.JID, "@")
+	r, _ := s.cfg.Registry.Named(now, name)
+	began := room.FieldBegan.Get(s.Replica)
+	predatesClaim := began != 0 && began.Clock().UnixMilli() < r.Claimed
+	switch {
+	case s.seen.Vacant && s.Gate.IsOpen():
 		s.begun.id = r.ID
-	case !s.seen.vacant && r.Kept != meeting && began != 0 && began.Clock().UnixMilli() < r.Claimed:
+	case !s.seen.Vacant && r.Kept != meeting && predatesClaim:
 		return stored.Room{} // or a claim behind a partition would take over the meeting
 	}
 	return r
@@ -112,9 +128,7 @@ func (s *storedRoom) forModules() *module.StoredRoom {
 	}
 }
 
-// restrict returns what the stored room leaves of the rights that the login's rules give a user. jid is "" for a
-// viewer.
-func (s *storedRoom) restrict(granted muc.Rights, person, jid string) muc.Rights {
+func (s *storedRoom) Restrict(granted muc.Rights, person string, key *part.HostKey) muc.Rights {
 	if s.isMissing {
 		return muc.Rights{
 			Follower: true, ChatOnly: granted.ChatOnly, Identity: granted.Identity, User: granted.User,
@@ -125,12 +139,11 @@ func (s *storedRoom) restrict(granted muc.Rights, person, jid string) muc.Rights
 		granted.Open = granted.Open && !s.incomplete
 		return granted
 	}
-	key := s.roster.hostKeys[jid]
-	left := s.room.Restrict(granted, s.cfg.Login.User(person), key.text)
+	left := s.room.Restrict(granted, s.cfg.User(person), key.Text)
 	switch {
-	case s.room.IsHostKey(key.text):
-		s.roster.hostKeys[jid] = hostKey{text: key.text, wasValid: true}
-	case key.isOf(s.room.ID) && !left.Host:
+	case s.room.IsHostKey(key.Text):
+		key.WasValid = true
+	case stored.HostKeyRoom(key.Export()) == s.room.ID && !left.Host:
 		return muc.Rights{Follower: true, Why: "the host link was replaced", Code: errcode.HostLinkReplaced}
 	}
 	if s.isKept && left.Enter && !left.Host {
@@ -141,7 +154,7 @@ func (s *storedRoom) restrict(granted muc.Rights, person, jid string) muc.Rights
 
 // Tick reports the room's use and its replaced keys.
 func (s *storedRoom) Tick(now time.Time) {
-	if !s.exists() || s.seen.vacant || s.reported == s.seen {
+	if !s.exists() || s.seen.Vacant || s.reported == s.seen {
 		return
 	}
 	s.reported = s.seen
