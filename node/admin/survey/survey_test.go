@@ -209,8 +209,8 @@ func TestOnlyDifferencesAreListed(t *testing.T) {
 
 func TestDoctorOfAnyNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newCluster("a", "b", "dead", "silent", "without RPC")[0].service
-		for node, want := range map[string]int{"a": 0, "b": 0, "": 404, "dead": 503, "silent": 503, "without RPC": 501} {
+		s := newCluster("a", "b", "dead", "silent", "without routes")[0].service
+		for node, want := range map[string]int{"a": 0, "b": 0, "": 404, "dead": 503, "silent": 503, "without routes": 501} {
 			report, err := s.Doctor(t.Context(), node)
 			if refusal, _ := errors.AsType[admin.Refusal](err); refusal.Status != want || want == 0 && report.Checks[0].Text != node {
 				t.Errorf("node %q: %+v, %v", node, report, err)
