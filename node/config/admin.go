@@ -27,7 +27,8 @@ func ParseAdmin(text, home string) (Addr, error) {
 	if path, err = parsePath(path, home); err != nil {
 		return Addr{}, err
 	}
-	switch path = filepath.Clean(path); {
+	path = filepath.Clean(path)
+	switch {
 	case path[0] == '@':
 		return Addr{}, invalid(quote(text)+" is an abstract socket, which every user of this machine can reach", "the path of a file")
 	case len(path) > maxSocketPath:

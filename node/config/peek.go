@@ -52,7 +52,8 @@ func peek(name, file, fallback string, environ []string) (a assignment, given bo
 	}
 	keys, problems := readYAML(filepath.Base(path), contents)
 	keys.selectMachine(nil, readEnviron(environ))
-	if a, given = keys[name]; !given && problems != nil {
+	a, given = keys[name]
+	if !given && problems != nil {
 		return a, false, problems
 	}
 	return a, given, nil

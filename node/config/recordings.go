@@ -90,7 +90,7 @@ func parseStore(text, home string) (Store, error) {
 		return Store{Folder: folder}, err
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || !isHTTPURL(u) {
 		return Store{}, invalid("it is not an HTTP URL", want)
 	}
 	bucket, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
@@ -260,7 +260,8 @@ func (c *Config) s3Secret(name, what, text, file string, report report) HMACKey 
 	case c.where(name) == "--"+name:
 		c.Warnings = append(c.Warnings, "--"+name+": every user of this machine can see it in the process list; use --"+inFile)
 	}
-	if text = textfile.Value(text); text == "" || strings.ContainsAny(text, "\r\n") {
+	text = textfile.Value(text)
+	if text == "" || strings.ContainsAny(text, "\r\n") {
 		report(name, "it is not "+what, "it alone on one line")
 	}
 	return HMACKey(text)

@@ -18,7 +18,8 @@ func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c 
 	values, added := combine(cluster, own)
 	c, problems := parseValues(values, path)
 	extra, more := parseValues(added, path)
-	if problems = append(problems, more...); problems != nil {
+	problems = append(problems, more...)
+	if problems != nil {
 		return Config{}, nil, problems
 	}
 	if _, hasRules := added[portable.LoginRooms]; hasRules && c.Login.On {

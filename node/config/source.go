@@ -163,7 +163,8 @@ func (e *extractor) add(values portable.Values, s setting, texts []string) (errs
 		c := Default()
 		c.home = e.home
 		unset := s.get(&c)
-		if errs = s.set(&c, texts); !slices.Equal(s.get(&c), unset) {
+		errs = s.set(&c, texts)
+		if !slices.Equal(s.get(&c), unset) {
 			v.Text = strings.Join(s.get(&c), ",")
 		}
 	}
@@ -263,7 +264,8 @@ func essence(contents []byte) string {
 
 // mapFiles replaces the paths or references of files in the decoded value of a section's key.
 func mapFiles(key string, field any, replace func(string) string) any {
-	if text, isText := field.(string); isText && (key == "client.logo" || key == "client.backgrounds" || key == "login.accounts") {
+	isPath := key == "client.logo" || key == "client.backgrounds" || key == "login.accounts"
+	if text, isText := field.(string); isText && isPath {
 		return replace(text)
 	}
 	if list, isList := field.([]any); isList && key == "client.backgrounds" {

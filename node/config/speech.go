@@ -62,7 +62,7 @@ func parseSpeechServer(text string) (s SpeechServer, err error) {
 	}
 	const example = "http://127.0.0.1:8178/v1/audio/transcriptions"
 	switch s.URL, err = url.Parse(text); {
-	case err != nil || s.URL.Hostname() == "" || s.URL.Scheme != "https" && s.URL.Scheme != "http":
+	case err != nil || !isHTTPURL(s.URL):
 		return SpeechServer{}, invalid("it is not an HTTP URL", "one such as "+example+", with REGION= before it for one region, or off")
 	case s.URL.User != nil:
 		return SpeechServer{}, invalid("the URL has a user name or password", "a URL without them, and --speech-key-file FILE")
@@ -110,7 +110,8 @@ func (c *Config) checkSpeech(report report) {
 	case c.where(name) == "--speech-key":
 		c.Warnings = append(c.Warnings, "--speech-key: every user of this machine can see it in the process list; use --speech-key-file")
 	}
-	if text = textfile.Value(text); text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	text = textfile.Value(text)
+	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		report(name, "it is not an API key", "the key alone on one line")
 		return
 	}

@@ -109,7 +109,8 @@ func (c *Config) checkAPIKeys(report report) {
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
 		for _, key := range strings.FieldsFunc(line, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
-			if key = textfile.Value(key); !apiKey.MatchString(key) || len(keys) == maxAPIKeys {
+			key = textfile.Value(key)
+			if !apiKey.MatchString(key) || len(keys) == maxAPIKeys {
 				want := fmt.Sprintf("at most %d keys of 32 to 256 random letters and digits, as from openssl rand -hex 32", maxAPIKeys)
 				report(name, fmt.Sprintf("key %d cannot be used", len(keys)+1), want)
 				return

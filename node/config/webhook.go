@@ -31,7 +31,7 @@ func parseWebhookURL(text string) (*url.URL, error) {
 	}
 	u, err := url.Parse(text)
 	switch {
-	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
+	case err != nil || !isHTTPURL(u):
 		return nil, invalid("it is not an HTTP URL", "one such as https://example.org/hooks/atoll, or off")
 	case u.User != nil:
 		return nil, invalid("the URL has a user name or password", "a URL without them; the signature authenticates the node")
@@ -63,7 +63,8 @@ func (c *Config) checkWebhook(bad map[string]bool, report report) {
 	case c.where(name) == "--webhook-secret":
 		c.Warnings = append(c.Warnings, "--webhook-secret: every user of this machine can see it in the process list; use --webhook-secret-file")
 	}
-	if w.Key = parseWebhookSecret(text); w.Key == nil {
+	w.Key = parseWebhookSecret(text)
+	if w.Key == nil {
 		want := fmt.Sprintf("%s and %d to %d random bytes in base64, alone on one line", webhookSecretPrefix, minWebhookKeyBytes, maxWebhookKeyBytes)
 		report(name, "it is not a webhook secret", want)
 	}
@@ -80,8 +81,13 @@ func (c *Config) checkWebhook(bad map[string]bool, report report) {
 func parseWebhookSecret(text string) HMACKey {
 	encoded, ok := strings.CutPrefix(textfile.Value(text), webhookSecretPrefix)
 	key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
-	if !ok || err != nil || len(key) < minWebhookKeyBytes || len(key) > maxWebhookKeyBytes {
+	hasValidSize := len(key) >= minWebhookKeyBytes && len(key) <= maxWebhookKeyBytes
+	if !ok || err != nil || !hasValidSize {
 		return nil
 	}
 	return key
+}
+
+func isHTTPURL(u *url.URL) bool {
+	return u.Hostname() != "" && (u.Scheme == "https" || u.Scheme == "http")
 }

@@ -45,20 +45,28 @@ func (s *Service) recordLogin(p *rights.Person, address, once string) {
 	s.trail.Record(audit.Entry{Actor: actor, Action: audit.Login, Once: once})
 }
 
-// recordToken records the use of an issuer's JWT, which comes with every request. A session token stands for a login that is recorded already.
-func (s *Service) recordToken(p *rights.Person, text, address string) {
-	network := address // as a stream knows it, so that a page's requests and its stream are one login
-	if ip, err := netip.ParseAddr(address); err == nil {
-		if network = addressOf(ratelimit.Subscriber(ip)); ip.IsLoopback() {
-			network = ""
-		}
-	}
+// recordToken records a login by an issuer's JWT, once per token and network, because the token comes with every
+// request. It skips a session token, whose login is recorded already.
+func (s *Service) recordToken(p *rights.Person, token, address string) {
 	if !hasSession(p) {
-		s.recordLogin(p, address, text+" "+network)
+		s.recordLogin(p, address, token+" "+subscriberNetwork(address))
 	}
 }
 
-// attempt is who has tried to log in, as far as that is known.
+// subscriberNetwork returns a client's network in the form that XMPP streams use, so that the HTTP requests of a page
+// and its stream count as one login.
+func subscriberNetwork(address string) string {
+	ip, err := netip.ParseAddr(address)
+	if err != nil {
+		return address
+	}
+	if ip.IsLoopback() {
+		return ""
+	}
+	return addressOf(ratelimit.Subscriber(ip))
+}
+
+// attempt holds the client address and the user name of a login attempt. Either may be empty.
 type attempt struct{ address, name string }
 
 func attemptOf(ctx context.Context) attempt { return attempt{address: audit.ActorOf(ctx).Address} }
@@ -73,9 +81,9 @@ func (s *Service) refuse(by attempt, method string, reason rights.Reason, detail
 	s.trail.Record(e)
 }
 
-// A tag is a user's key, encrypted for the nodes. It travels in the user's presence while the trail is on, so that a room's sequencer can name
-// the occupants of all nodes. Other occupants see it, so it differs between rooms and is padded. It is deterministic, because rights are
-// compared: the nonce is a MAC of the text.
+// An audit tag is a user's identity, encrypted with AES-GCM under a cluster key. It travels in the user's presence
+// while the trail is on, so that a room's sequencer can name the occupants of all nodes. Other occupants see it, so it
+// differs between rooms and is padded. The nonce is synthetic, a MAC of the plaintext: equal rights need equal tags.
 const (
 	nonceBytes  = 12
 	tagBlock    = 64
@@ -108,11 +116,11 @@ func (s *Service) tagOf(p *rights.Person, room string) string {
 
 // ReadTag returns the user of a [muc.Rights].Tag in a room, without an ID if it cannot be read.
 func (s *Service) ReadTag(tag, room string) audit.Party {
-	sealed, _ := base64.RawURLEncoding.DecodeString(tag) // what is left of a malformed one does not open
+	sealed, _ := base64.RawURLEncoding.DecodeString(tag) // a malformed tag fails authentication
+	if len(sealed) < nonceBytes {
+		return audit.Party{Kind: audit.User}
+	}
 	for _, key := range s.tagKeys() {
-		if len(sealed) < nonceBytes {
-			break
-		}
 		if text, err := tagCipher(key).Open(nil, sealed[:nonceBytes], sealed[nonceBytes:], []byte(room)); err == nil {
 			method, id, _ := strings.Cut(strings.TrimRight(string(text), "\x00"), " ")
 			return audit.Party{Kind: audit.User, ID: id, Method: method}

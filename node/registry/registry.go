@@ -133,7 +133,8 @@ func (g *Registry) Knows(id string) bool {
 // Named returns the room that holds a name, which is the local part of a JID.
 func (g *Registry) Named(now time.Time, name string) (holder stored.Room, ok bool) {
 	for id, r := range g.index.Find(termName+name, "") {
-		if r.ID = id; !r.IsExpired(now) && (!ok || r.Precedes(holder)) {
+		r.ID = id
+		if !r.IsExpired(now) && (!ok || r.Precedes(holder)) {
 			holder, ok = r, true
 		}
 	}
@@ -162,7 +163,8 @@ func (g *Registry) find(after string, limit int, terms ...string) (all []stored.
 		end := len(all) + limit
 		for id, r := range g.index.Find(term, after) {
 			r.ID = id
-			if all = append(all, r); len(all) >= end {
+			all = append(all, r)
+			if len(all) >= end {
 				break
 			}
 		}

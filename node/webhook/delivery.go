@@ -62,7 +62,8 @@ func (s *Service) attempt(ctx context.Context, item *outbox.Item) {
 	retryAfter, err := s.post(ctx, item.Event)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.lastFailure = err; err != nil {
+	s.lastFailure = err
+	if err != nil {
 		s.stats.Failures++
 	}
 	switch {

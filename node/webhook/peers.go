@@ -144,7 +144,8 @@ func (s *Service) runDueChecks(ctx context.Context, final bool) {
 			return
 		}
 		p := s.poll(ctx, subjects)
-		if p.Final = final; !final && ctx.Err() != nil {
+		p.Final = final
+		if !final && ctx.Err() != nil {
 			return
 		}
 		s.mu.Lock()

@@ -241,7 +241,10 @@ func binding(ctx context.Context, to netip.AddrPort, key stun.MessageIntegrity, 
 			return simplifyError(err)
 		}
 		reply := &stun.Message{Raw: b[:n]}
-		if reply.Decode() == nil && reply.TransactionID == request.TransactionID && reply.Type == stun.BindingSuccess && (key == nil || key.Check(reply) == nil) {
+		if reply.Decode() != nil || reply.TransactionID != request.TransactionID {
+			continue
+		}
+		if reply.Type == stun.BindingSuccess && (key == nil || key.Check(reply) == nil) {
 			return nil
 		}
 	}

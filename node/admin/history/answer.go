@@ -54,11 +54,12 @@ func (s *Service[Filter, Record]) Serve() { s.route().Serve(s.Cluster) }
 func (s *Service[Filter, Record]) answer(ctx context.Context, asker identity.Name, q request[Filter]) reply[Record] {
 	r := reply[Record]{Status: OK}
 	policy, match, wanted := s.Cluster.Policy(), s.Match(q.Filter), make(map[string]bool)
+	mayDisclose := func(room string) bool { return room == "" || asker == s.Self || policy.Area(room).Has(asker) }
 	wantsRoom := func(room string) bool {
 		want, known := wanted[room]
 		if !known {
 			want = len(q.Rooms) == 0 || slices.Contains(q.Rooms, hashRoom(room))
-			if want && room != "" && asker != s.Self && !policy.Area(room).Has(asker) {
+			if want && !mayDisclose(room) {
 				want, r.Withheld = false, true
 			}
 			if len(wanted) == maxRememberedRooms {

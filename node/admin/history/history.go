@@ -105,7 +105,8 @@ func (s *Service[Filter, Record]) Search(ctx context.Context, q Query, filter Fi
 			r.Status = reply.Status
 		}
 		coverage.Nodes = append(coverage.Nodes, NodeAnswer{Name: string(reply.Node), Status: r.Status, Oldest: r.Oldest, Withheld: r.Withheld})
-		coverage.Complete, more = coverage.Complete && r.Status == OK && !r.Withheld, more || r.More
+		coverage.Complete = coverage.Complete && r.Status == OK && !r.Withheld
+		more = more || r.More
 		for _, f := range r.Records {
 			merged = append(merged, placed{Cursor{f.Position, reply.Node}, f.Record})
 		}

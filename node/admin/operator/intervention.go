@@ -19,7 +19,7 @@ type Intervention struct {
 	Room        string          `json:"room"`
 	Participant room.EndpointID `json:"participant,omitempty"` // empty to end the meeting
 	Reason      string          `json:"reason,omitempty"`
-	By          audit.Party     `json:"by,omitzero"` // a release without an audit trail sends none
+	By          audit.Party     `json:"by,omitzero"`
 }
 
 // Outcome is what one node has made of an [Intervention]. The values travel between nodes.

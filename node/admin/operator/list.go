@@ -52,7 +52,7 @@ func (s *Service) page(ctx context.Context, from identity.Name, q pageRequest) *
 	return p
 }
 
-// holding is what one node has said of its rooms.
+// holding is one node's page of rooms, with the node's status.
 type holding struct {
 	page
 	status string

@@ -177,7 +177,8 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
-			if s.cfg.Options, _ = s.latestOptions(); s.cfg.Directory == "" {
+			s.cfg.Options, _ = s.latestOptions()
+			if s.cfg.Directory == "" {
 				continue
 			}
 			switch state := s.State(); {

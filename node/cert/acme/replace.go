@@ -47,10 +47,12 @@ func (s *Service) widenLabels(now time.Time) {
 	}
 	c, a := s.storedKeys()
 	custody := s.custody()
-	if c.Label = custody.Widen(c.Key, c.Label); c.Label != nil {
+	c.Label = custody.Widen(c.Key, c.Label)
+	if c.Label != nil {
 		s.write(certificateEntry, c)
 	}
-	if a.Label = custody.Widen(a.Key, a.Label); a.Label != nil {
+	a.Label = custody.Widen(a.Key, a.Label)
+	if a.Label != nil {
 		s.write(accountEntry, a)
 	}
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
-	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
 const (
@@ -17,8 +15,7 @@ const (
 // Cluster is this node's view of the cluster.
 type Cluster interface {
 	rpc.Doer
-	Alive() []member.Member
-	Policy() *binding.Policy
+	rpc.Members
 }
 
 // Finder gets an answer from a node that holds the room.

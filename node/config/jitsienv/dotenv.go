@@ -163,7 +163,8 @@ func switchNote(value string) string {
 // items splits a comma-separated list.
 func items(value string) (all []string) {
 	for item := range strings.SplitSeq(value, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			all = append(all, item)
 		}
 	}

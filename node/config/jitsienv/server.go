@@ -203,7 +203,8 @@ func (c *converter) convertAdvertise() {
 		}
 		endpoints = append(endpoints, item)
 	}
-	if note = strings.TrimSuffix(note, "; "); len(endpoints) > 0 {
+	note = strings.TrimSuffix(note, "; ")
+	if len(endpoints) > 0 {
 		c.set(name, "advertise", strings.Join(endpoints, ","), note)
 	}
 	c.unsupported(name, note)

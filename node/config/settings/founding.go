@@ -50,7 +50,8 @@ func (s *Service) await(ctx context.Context) bool {
 // takeCensus also fetches what the peers store, and returns their domain.
 func (s *Service) takeCensus(ctx context.Context) (c census, domain string) {
 	var answers []member.Response
-	if c.SeedErr = errors.New("no peer has sent its settings whole"); len(s.cfg.Edits.Keys()) == 0 || len(s.livePeers()) == 0 {
+	c.SeedErr = errors.New("no peer has sent its settings whole")
+	if len(s.cfg.Edits.Keys()) == 0 || len(s.livePeers()) == 0 {
 		limited, cancel := context.WithTimeout(ctx, censusTimeout)
 		defer cancel()
 		answers, c.SeedErr = s.cfg.Cluster.QueryAll(limited)

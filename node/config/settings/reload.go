@@ -115,7 +115,8 @@ func (st *state) reread(source portable.Source, how reading) (override.State, po
 	if !how.complete {
 		earlier, why := st.Own.Read, ""
 		earlier.Values = st.Own.Known()
-		if why, source.Text = config.Truncation(earlier, source, st.Own.Overrides(st.Version.Values).Values.Keys()); why != "" {
+		why, source.Text = config.Truncation(earlier, source, st.Own.Overrides(st.Version.Values).Values.Keys())
+		if why != "" {
 			return override.State{}, nil, errors.New("the file may be truncated: " + why)
 		}
 	}
@@ -130,7 +131,8 @@ func (st *state) reread(source portable.Source, how reading) (override.State, po
 }
 
 func (s *Service) refuse(err error) {
-	if s.refusal = err; err != nil {
+	s.refusal = err
+	if err != nil {
 		s.cfg.Log.Warn("the changed settings are invalid; the node keeps its current settings", "file", s.own.File, "error", err)
 	}
 }

@@ -64,11 +64,13 @@ func (s *Service) resolve() (config.Config, bool) {
 	s.state.Accounts = cmp.Or(s.own.Login.Accounts, s.state.Accounts)
 	wanted := resolution{s.state.Version.Values, s.state.Own.Overrides(s.state.Version.Values)}
 	next, unmet, err := s.parse(wanted, s.state.Own.Read)
-	if s.failure = cmp.Or(err, unmet); err != nil {
+	s.failure = cmp.Or(err, unmet)
+	if err != nil {
 		wanted = s.inForce.withEssentialsOf(wanted)
 		next, _, err = s.parse(wanted, s.state.Own.Read)
 	}
-	if s.unusable = err != nil; s.unusable {
+	s.unusable = err != nil
+	if err != nil {
 		return config.Config{}, false
 	}
 	s.inForce = wanted
@@ -89,7 +91,8 @@ func (s *Service) resolve() (config.Config, bool) {
 // placeRecordings replaces a folder that only the cluster names, and that this machine does not offer.
 func (s *Service) placeRecordings(store *config.Store) {
 	own := s.state.Own.Read.Values.With(s.state.Own.Read.Local)["recordings"].Text
-	if store.Folder != "" && store.Folder != own && (os.MkdirAll(store.Folder, 0o700) != nil || unix.Access(store.Folder, unix.W_OK) != nil) {
+	isInherited := store.Folder != "" && store.Folder != own
+	if isInherited && (os.MkdirAll(store.Folder, 0o700) != nil || unix.Access(store.Folder, unix.W_OK) != nil) {
 		s.cfg.Log.Warn("this node cannot write to the cluster's folder of recordings, and stores them in its data folder", "folder", store.Folder)
 		store.Folder = filepath.Join(s.cfg.Folder.Path(), recordingsFolder)
 	}

@@ -266,7 +266,8 @@ func (s *Service) fillGaps() {
 			gaps[key] = s.state.Own.Read.Values[key]
 		}
 	}
-	if gaps = gaps.Differing(nil); len(gaps) > 0 && v.Exists() {
+	gaps = gaps.Differing(nil)
+	if len(gaps) > 0 && v.Exists() {
 		_, _ = s.publish(s.log.Edit(v, s.author("start"), gaps)) // logged, and tried again
 	}
 }

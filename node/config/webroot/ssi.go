@@ -46,7 +46,8 @@ func (r Request) variable(name string) string {
 // IsDocument reports whether a file may have server-side includes. The bundles in libs have none.
 func IsDocument(name string) bool {
 	_, isAlias := aliases[name]
-	return path.Ext(name) == ".html" || path.Ext(name) == ".js" && !strings.Contains(name, "/") && !isAlias
+	isTopLevelScript := path.Ext(name) == ".js" && !strings.Contains(name, "/")
+	return path.Ext(name) == ".html" || isTopLevelScript && !isAlias
 }
 
 var (
@@ -109,7 +110,8 @@ func (e *expansion) include(from, target string) ([]byte, error) {
 	if !absolute {
 		name = path.Join(path.Dir(from), target)
 	}
-	if e.includes++; e.includes > maxIncludes {
+	e.includes++
+	if e.includes > maxIncludes {
 		return nil, fmt.Errorf("there are more than %d includes", maxIncludes)
 	}
 	if name == configJS {

@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
-	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
 const (
@@ -25,8 +23,7 @@ const (
 // Cluster is this node's view of the cluster.
 type Cluster interface {
 	rpc.Doer
-	Alive() []member.Member
-	Policy() *binding.Policy
+	rpc.Members
 }
 
 // Rooms are those that are open at this node.

@@ -109,7 +109,8 @@ func (s *Session) patch(op operation) Error {
 	matches := false
 	for tag := range strings.SplitSeq(op.IfMatch, ",") {
 		tag = strings.TrimSpace(tag)
-		matches = matches || tag == s.etag || tag == "*" || tag == `"*"` // the RFC's example quotes it
+		isWildcard := tag == "*" || tag == `"*"` // the RFC's example quotes it
+		matches = matches || isWildcard || tag == s.etag
 	}
 	switch {
 	case op.IfMatch == "":

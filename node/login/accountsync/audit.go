@@ -45,7 +45,8 @@ func auditEntries(path string, before, after map[string]string) (entries []audit
 		is, _ := account.ParseLine(after[name]) // the ledger holds only valid lines
 		was, err := account.ParseLine(before[name])
 		if err != nil {
-			if added++; added <= maxAuditedAdditions {
+			added++
+			if added <= maxAuditedAdditions {
 				add(audit.AddAccount, name, "groups "+groups(is))
 			}
 			continue

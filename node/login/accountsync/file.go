@@ -46,7 +46,8 @@ func (m *Mirror) reload() {
 	path, starting := m.cfg.Path(), m.accounts == nil
 	// A file at another path is no edit of the previous one. The exception is a deployment tool that gives each version
 	// of a read-only file a new path and restarts the node.
-	if path != "" && m.state.Path != "" && path != m.state.Path && (!starting || data.Replaceable(path)) {
+	hasMoved := path != "" && m.state.Path != "" && path != m.state.Path
+	if hasMoved && (!starting || data.Replaceable(path)) {
 		m.state.File, m.file = version{}, localFile{}
 	}
 	m.file.path, m.file.err, m.state.Path = path, nil, cmp.Or(path, m.state.Path)

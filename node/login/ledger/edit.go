@@ -171,7 +171,8 @@ func (l Ledger) diff(e Edit) *difference {
 }
 
 func (d *difference) backup() bool {
-	return d.outdated && (d.Older || !d.Managed && len(d.unmarked) > 0)
+	lacksAccounts := !d.Managed && len(d.unmarked) > 0
+	return d.outdated && (d.Older || lacksAccounts)
 }
 
 // accidents returns the missing accounts that are not treated as removed.

@@ -105,7 +105,8 @@ func (l Ledger) ByName() map[string]Ledger {
 func (l Ledger) Renamed(rename func(string) string) Ledger {
 	renamed := make(Ledger, len(l))
 	for key, r := range l {
-		if r.Name = rename(r.Name); r.Name != "" {
+		r.Name = rename(r.Name)
+		if r.Name != "" {
 			renamed[key] = r
 		}
 	}

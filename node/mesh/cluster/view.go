@@ -127,7 +127,9 @@ func (v *View) HandoverTargets() []identity.Name {
 func (v *View) ServingSince(name identity.Name, since time.Time) bool {
 	m := v.Mesh()
 	return m != nil && m.Linked(name) && slices.ContainsFunc(m.Members(), func(m member.Member) bool {
-		return m.Name == name && m.State == member.Alive && !m.Drain && !time.UnixMilli(int64(m.Started)).After(since)
+		hasRestarted := time.UnixMilli(int64(m.Started)).After(since)
+		serves := m.State == member.Alive && !m.Drain
+		return m.Name == name && serves && !hasRestarted
 	})
 }
 

@@ -114,7 +114,8 @@ func (e *Endpoint) dialTLS(ctx context.Context, addr netip.AddrPort) (c *conn, r
 // usable reports whether an idle connection is alive and has current certificates.
 func (c *clientConn) usable(ctx context.Context) bool {
 	own, err := c.conn.cfg.Keyring.Certificate(c.conn.cfg.Key, time.Now())
-	if err != nil || !own.Leaf.Equal(c.conn.own) || !c.conn.isTrusted() || c.Err() != nil {
+	hasCurrentCertificates := err == nil && own.Leaf.Equal(c.conn.own) && c.conn.isTrusted()
+	if !hasCurrentCertificates || c.Err() != nil {
 		return false
 	}
 	if time.Since(c.idleSince) < pingAfter {
@@ -161,7 +162,8 @@ func (e *Endpoint) putIdle(to target, c *clientConn) {
 // removeIdle is called with the lock held.
 func (e *Endpoint) removeIdle(to target, c *clientConn) {
 	c.expiry.Stop()
-	if e.idle[to] = slices.DeleteFunc(e.idle[to], func(other *clientConn) bool { return other == c }); len(e.idle[to]) == 0 {
+	e.idle[to] = slices.DeleteFunc(e.idle[to], func(other *clientConn) bool { return other == c })
+	if len(e.idle[to]) == 0 {
 		delete(e.idle, to)
 	}
 }

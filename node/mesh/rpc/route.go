@@ -29,7 +29,7 @@ type Route[Q, A any] struct {
 	Timeout time.Duration // of one request, at both ends; 0 leaves it to the caller's context
 	Peers   Doer
 	Handler Handler[Q, A] // for the requests of peers, and of this node itself
-	Log     *slog.Logger  // gets the failures of AskAll and AskEach; may be nil
+	Log     *slog.Logger  // gets the failures behind [StatusFailed]; may be nil
 }
 
 // Serve answers the requests of peers.

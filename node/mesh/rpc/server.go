@@ -103,7 +103,8 @@ func (e *Endpoint) admit(peer identity.Name) error {
 func (e *Endpoint) release(peer identity.Name) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.accepted[peer]--; e.accepted[peer] == 0 {
+	e.accepted[peer]--
+	if e.accepted[peer] == 0 {
 		delete(e.accepted, peer)
 	}
 	e.total--

@@ -53,6 +53,12 @@ type peer struct {
 
 func (p *peer) alive() bool { return p.State == member.Alive || p.State == member.LoginMismatch }
 
+func (p *peer) isUpToDate() bool { return !p.pushing && p.backoff == 0 && len(p.unsent.ids) == 0 }
+
+func (p *peer) canSync(now time.Time) bool {
+	return p.alive() && p.syncSince.IsZero() && !now.Before(p.retryAt)
+}
+
 func (p *peer) syncNow() { p.syncDue, p.retryAt = true, time.Time{} }
 
 type peers map[identity.Name]*peer
@@ -95,7 +101,7 @@ func (ps peers) assignRelays() {
 		if !p.overdue {
 			continue
 		}
-		for _, via := range ps.sample(relays, func(o *peer) bool { return o != p && !o.pushing && o.backoff == 0 && len(o.unsent.ids) == 0 }) {
+		for _, via := range ps.sample(relays, func(o *peer) bool { return o != p && o.isUpToDate() }) {
 			if via.relayTo == nil {
 				via.relayTo = make(map[identity.Name]bool)
 			}
@@ -146,7 +152,8 @@ func (t *Table) Run(ctx context.Context) {
 		case <-ctx.Done():
 		case <-t.wake:
 		case <-ticker.C:
-			if ticks++; ticks%maintainTicks == 0 {
+			ticks++
+			if ticks%maintainTicks == 0 {
 				t.maintain(ticks%scrubTicks == 0)
 			}
 			if ticks%repairTicks == 0 {
@@ -181,7 +188,7 @@ func (t *Table) dispatch(ctx context.Context, requests *sync.WaitGroup, members 
 			p.relayTo, p.relaying = nil, true
 			requests.Go(func() { t.runRelay(ctx, p, m, names) })
 		}
-		if p.syncDue && p.alive() && p.syncSince.IsZero() && !now.Before(p.retryAt) && !hold {
+		if p.syncDue && p.canSync(now) && !hold {
 			m := p.Member
 			p.syncDue, p.syncSince, hold = false, now, !t.synced
 			requests.Go(func() { t.runSync(ctx, p, m) })

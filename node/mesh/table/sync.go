@@ -146,7 +146,9 @@ func (t *Table) receive(stream io.Reader) (int, error) {
 		if err != nil {
 			return n, errors.Join(fmt.Errorf("read a record: %w", err), t.merge(batch))
 		}
-		if batch, size = append(batch, record), size+len(payload); size >= batchSize {
+		batch = append(batch, record)
+		size += len(payload)
+		if size >= batchSize {
 			if err := t.merge(batch); err != nil {
 				return n, err
 			}

@@ -249,7 +249,8 @@ func (t *Table) save() error {
 	if err != nil && !t.failing {
 		t.cfg.Log.Warn("cannot save the table; its changes are lost if all nodes restart at once", "file", File, "error", err)
 	}
-	if t.failing = err != nil; t.failing {
+	t.failing = err != nil
+	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNotDurable, err)
 	}
 	t.unsaved = queue{}

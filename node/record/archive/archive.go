@@ -167,7 +167,7 @@ func (a *Archive) Run(ctx context.Context) {
 		a.wake(c.ID)
 	}
 	loops.Go(func() { every(ctx, probeInterval, a.spool.Probe) })
-	loops.Go(func() { every(ctx, probeInterval, a.ownership.remember) })
+	loops.Go(func() { every(ctx, probeInterval, a.ownership.saveOrigins) })
 	loops.Go(func() { every(ctx, sweepInterval, func() { a.sweep(ctx) }) })
 	loops.Go(func() { every(ctx, time.Minute, a.exports.trim) })
 	for ctx.Err() == nil {

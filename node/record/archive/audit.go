@@ -23,7 +23,8 @@ func (a *Archive) access(r *http.Request, q request, jid string) audit.Entry {
 		e.Actor.Address = address
 	}
 	isPart, isVideo := r.Header.Get("Range") != "", q.name == fileWebM || q.name == fileMP4
-	if q.token != "" && !r.URL.Query().Has("download") && (isPart || !isVideo) {
+	isDownload := r.URL.Query().Has("download") || isVideo && !isPart
+	if q.token != "" && !isDownload {
 		e.Action, e.Detail = audit.PlayRecording, ""
 	}
 	if isPart || e.Action == audit.PlayRecording {

@@ -52,7 +52,8 @@ func (a *Archive) Examine(ctx context.Context) (Findings, error) {
 		err := a.store().Examine(ctx, &c)
 		return c, err
 	})
-	if f.Unexamined = examineErr; examineErr != nil {
+	f.Unexamined = examineErr
+	if examineErr != nil {
 		return f, err
 	}
 	s := a.list(ctx, a.cfg.Cluster.Members())

@@ -72,12 +72,14 @@ func (ds *deletions) beginWith(ctx context.Context, id string, s survey, own boo
 	if !begun {
 		return Deletion{}, fmt.Errorf("the deletions of %d other recordings are not finished", maxDeletions)
 	}
-	if (found || own || len(s.absent) > 0) && !s.deleted[id] {
+	mayExist := found || own || len(s.absent) > 0
+	if mayExist && !s.deleted[id] {
 		ds.archive.recordDeletion(ctx, id, s)
 	}
 	// Once begun, it is not left half done because the operator has hung up.
 	result, err := ds.attempt(context.WithoutCancel(ctx), id)
-	if err == nil && !own && !result.Found && len(result.Absent) == 0 {
+	isUnknown := !own && !result.Found && len(result.Absent) == 0
+	if err == nil && isUnknown {
 		return result, ErrNotFound
 	}
 	return result, err

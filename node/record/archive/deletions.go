@@ -103,7 +103,8 @@ func (ds *deletions) copies(id string) (all []reconcile.Copy) {
 	ds.mu.Lock()
 	defer ds.mu.Unlock()
 	for key, d := range ds.open {
-		if (id == "" || id == key) && (d.Asked || !d.gone) {
+		mayHaveFiles := d.Asked || !d.gone
+		if mayHaveFiles && (id == "" || id == key) {
 			all = append(all, d.Copies...)
 		}
 	}
@@ -156,7 +157,8 @@ func (ds *deletions) change(id string, change func(*deletion)) bool {
 	noted := d.noted
 	ds.mu.Lock()
 	fits := ds.open[id] != nil || len(ds.open) < maxDeletions
-	if d.noted = nil; fits && (d.Here || d.Asked) {
+	d.noted = nil
+	if fits && (d.Here || d.Asked) {
 		d.noted, _ = json.Marshal(d) // cannot fail: its times were parsed or are this clock's
 		ds.open[id] = &d
 	} else {
@@ -199,7 +201,8 @@ func (ds *deletions) retry(ctx context.Context) {
 		}
 		ds.change(id, func(d *deletion) {
 			pause := backoff(d.attempts, maxPause)
-			if d.attempts++; d.attempts > quickAttempts {
+			d.attempts++
+			if d.attempts > quickAttempts {
 				pause = maxDeletionPause
 			}
 			d.due = time.Now().Add(pause)

@@ -58,7 +58,10 @@ func (x *exports) path(e *export) string {
 
 // converts reports whether this node makes the WebM file of a copy, because the stored one lacks an encoder's video.
 func (x *exports) converts(r catalog.Record) bool {
-	return r.Tracks.Foreign() && x.archive.canExport() || r.Tracks.Only(bitstream.AV1) && x.archive.store() != nil
+	if r.Tracks.Foreign() && x.archive.canExport() {
+		return true
+	}
+	return r.Tracks.Only(bitstream.AV1) && x.archive.store() != nil
 }
 
 // hasFailed reports whether the WebM file of a copy could not be made a moment ago. The stored one then has at least the audio.
@@ -221,7 +224,10 @@ func (x *exports) trim() {
 	for i, key := range keys {
 		e := x.files[key]
 		total += e.size
-		if e.done && (!now.Before(e.expires) || i >= maxExports || i > 0 && e.err == nil && (total > maxExportBytes || crowded)) {
+		isStale := !now.Before(e.expires) || i >= maxExports
+		needsSpace := total > maxExportBytes || crowded
+		isEvicted := needsSpace && i > 0 && e.err == nil
+		if e.done && (isStale || isEvicted) {
 			delete(x.files, key)
 			removed = append(removed, e)
 		}

@@ -239,5 +239,8 @@ func (a *Archive) early(j *job, s survey) bool {
 		j.due = now
 	}
 	ended := slices.ContainsFunc(s.copies, func(c reconcile.Copy) bool { return c.Ended || c.Generation > 0 })
-	return now.Sub(j.silentSince) < peerTimeout || !ended && now.Sub(j.due) < grace || j.closed.IsZero() && now.Sub(a.opened) < grace
+	awaitsPeer := now.Sub(j.silentSince) < peerTimeout
+	awaitsTakeover := !ended && now.Sub(j.due) < grace
+	awaitsMembers := j.closed.IsZero() && now.Sub(a.opened) < grace
+	return awaitsPeer || awaitsTakeover || awaitsMembers
 }

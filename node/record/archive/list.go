@@ -96,7 +96,8 @@ func (a *Archive) List(ctx context.Context) (Listing, error) {
 	listing := Listing{Absent: s.absent, Unreadable: len(s.unreadable)}
 	for id, copies := range s.byID() {
 		e := a.describe(copies)
-		if e.Foreign = s.foreign[id]; s.deleted[id] && e.Foreign == "" {
+		e.Foreign = s.foreign[id]
+		if s.deleted[id] && e.Foreign == "" {
 			e.State = Deleting
 		}
 		if e.JID == "" {

@@ -57,7 +57,8 @@ func (ds *deletions) purge(ctx context.Context, id string, own bool) (reply, err
 	var r reply
 	ds.change(id, func(d *deletion) {
 		d.Found = d.Found || p.removed
-		if d.Here = repeat != nil; d.Here {
+		d.Here = repeat != nil
+		if d.Here {
 			d.failure = repeat.Error()
 		}
 		d.gone, d.slow = err == nil, errors.Is(err, context.DeadlineExceeded)
@@ -94,7 +95,8 @@ func (ds *deletions) purgeStore(ctx context.Context, id string, own bool) (p pur
 	}
 	var s survey
 	for _, r := range records {
-		if s.removed = true; a.cfg.Cluster.Policy().Area(r.Room).Has(a.cfg.Self) {
+		s.removed = true
+		if a.cfg.Cluster.Policy().Area(r.Room).Has(a.cfg.Self) {
 			s.copies = append(s.copies, reconcile.Copy{Record: r, Holder: a.self, State: reconcile.Stored})
 		}
 	}

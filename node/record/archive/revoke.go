@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// maxRevocations bounds those that wait for a node. The oldest makes way.
+	// maxRevocations bounds the pending revocations. The oldest is dropped.
 	maxRevocations  = 4096
 	revocationRetry = 5 * time.Second
 )
 
-// revocation is one that not all nodes have confirmed.
+// revocation is a revocation of a holder's links that not all nodes have confirmed.
 type revocation struct {
 	holder  string
 	missing []identity.Name // nil before the first attempt; only spreadRevocations uses it
@@ -46,7 +46,7 @@ func (a *Archive) isRevoking(holder string) bool {
 	return slices.ContainsFunc(a.revocations, func(r *revocation) bool { return r.holder == holder })
 }
 
-// spreadRevocations runs while there are any. It makes a last attempt when the archive is closed.
+// spreadRevocations repeats the pending revocations until none is left. It makes a last attempt in Close.
 func (a *Archive) spreadRevocations() {
 	for more := true; more; {
 		sleep(a.running, revocationRetry, a.revocationDue)
@@ -90,5 +90,8 @@ func (a *Archive) markRevoked(ctx context.Context, holder string) error {
 func (a *Archive) knowsRevoked(holder string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return holder != "" && (a.isRevoking(holder) || a.store() != nil && a.spool.Revoked(holder))
+	if holder == "" {
+		return false
+	}
+	return a.isRevoking(holder) || a.store() != nil && a.spool.Revoked(holder)
 }

@@ -113,7 +113,8 @@ func (a *Archive) dismiss(id string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.downloads[""]--
-	if a.downloads[id]--; a.downloads[id] == 0 {
+	a.downloads[id]--
+	if a.downloads[id] == 0 {
 		delete(a.downloads, id)
 	}
 }

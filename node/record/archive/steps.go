@@ -27,7 +27,8 @@ func (a *Archive) take(step reconcile.Step, copies []reconcile.Copy) error {
 		}
 		return nil
 	case step.Action == reconcile.Store:
-		if c.Generation = step.Generation; step.Shield {
+		c.Generation = step.Generation
+		if step.Shield {
 			c.Version = catalog.Shielded
 		}
 		switch err := a.deletions.unlessDeleted(a.alive, c.ID, a.uploads, func(ctx context.Context) error { return a.upload(ctx, c.Record) }); {
@@ -54,7 +55,7 @@ func (a *Archive) take(step reconcile.Step, copies []reconcile.Copy) error {
 }
 
 func (a *Archive) upload(ctx context.Context, r catalog.Record) error {
-	a.ownership.remember()
+	a.ownership.saveOrigins()
 	r.Cluster = a.cfg.Keyring.Primary().Fingerprint().String()
 	video, err := a.spool.Open(r, catalog.Video)
 	if err != nil {

@@ -72,7 +72,9 @@ func (a *Archive) find(ctx context.Context, id string) (survey, error) {
 
 func (a *Archive) findFor(ctx context.Context, q query) (survey, error) {
 	s, err := a.survey(ctx, task{Op: opFind, ID: q.id, Holder: q.holder}, nil)
-	if err == nil && len(s.copies)+len(s.withheld)+len(s.deleted) == 0 && (s.ownError != "" || len(s.silent(a.cfg.Self)) > 0) {
+	isEmpty := len(s.copies)+len(s.withheld)+len(s.deleted) == 0
+	isIncomplete := s.ownError != "" || len(s.silent(a.cfg.Self)) > 0
+	if err == nil && isEmpty && isIncomplete {
 		return a.askAll(ctx, a.cfg.Cluster.Members(), task{Op: opFind, ID: q.id, Holder: q.holder, Patient: true}, nil), ctx.Err()
 	}
 	return s, err

@@ -38,7 +38,8 @@ func (a *Archive) sweep(ctx context.Context) {
 		}
 		// A listing lacks the notes by which two copies are compared.
 		several := slices.ContainsFunc(copies, func(c reconcile.Copy) bool { return c.Tag != copies[0].Tag })
-		if s.deleted[id] || several && !reconcile.Busy(copies) || len(reconcile.Plan(copies)) > 0 {
+		needsComparison := several && !reconcile.Busy(copies)
+		if s.deleted[id] || needsComparison || len(reconcile.Plan(copies)) > 0 {
 			complete = a.wake(id) && complete
 		}
 	}

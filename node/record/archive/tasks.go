@@ -120,7 +120,8 @@ func (a *Archive) content(ctx context.Context, t task) (io.ReadCloser, error) {
 		response, err := json.Marshal(a.perform(ctx, t))
 		return io.NopCloser(bytes.NewReader(response)), err
 	}
-	if t.Kind != catalog.Video && t.Kind != catalog.Tracks && t.Kind != catalog.Timeline || t.Offset < 0 {
+	isReadable := t.Kind == catalog.Video || t.Kind == catalog.Tracks || t.Kind == catalog.Timeline
+	if !isReadable || t.Offset < 0 {
 		return nil, errors.New("invalid read")
 	}
 	isWanted := func(c reconcile.Copy) bool {
@@ -164,7 +165,8 @@ func (a *Archive) perform(ctx context.Context, t task) (r reply) {
 	case t.Op == opSettle:
 		a.wake(t.ID)
 	case t.Op == opDelete:
-		if r, err = a.deletions.purge(ctx, t.ID, t.Own); t.Recall && len(r.Copies) == 0 {
+		r, err = a.deletions.purge(ctx, t.ID, t.Own)
+		if t.Recall && len(r.Copies) == 0 {
 			r = a.deletions.recall(t.ID)
 		}
 	default:
@@ -215,7 +217,8 @@ func (a *Archive) stored(ctx context.Context, t task) (r reply, err error) {
 	if err != nil {
 		return r, err
 	}
-	if r.Digest = index.Digest(); r.Digest == t.Digest {
+	r.Digest = index.Digest()
+	if r.Digest == t.Digest {
 		return r, nil
 	}
 	records, unreadable, err := store.Records(ctx, index)
@@ -248,7 +251,10 @@ func (a *Archive) disclose(to identity.Name, r reply) reply {
 	r.Copies = slices.DeleteFunc(r.Copies, func(c reconcile.Copy) bool {
 		r.Writing = r.Writing || c.State == reconcile.Writing
 		area := policy.Area(c.Room)
-		allowed := area.Has(to) && area.Has(a.cfg.Self) || c.Node == a.self && (area.Has(to) || to == a.cfg.Self)
+		allowed := area.Has(to) && area.Has(a.cfg.Self)
+		if c.Node == a.self {
+			allowed = area.Has(to) || to == a.cfg.Self
+		}
 		if !allowed {
 			if r.Withheld == nil {
 				r.Inside = a.namesIn(area)

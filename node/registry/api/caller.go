@@ -55,7 +55,8 @@ var errBadCredential = Unauthorized.Errorf("the bearer token is not valid, or no
 func (s *Server) Identify(r *http.Request) (Caller, error) {
 	c := Caller{Site: web.SiteOf(r), login: s.cfg.Login}
 	token, err := Bearer(r)
-	if c.Operator = s.cfg.Settings().Keys.Has(token); c.Operator {
+	c.Operator = s.cfg.Settings().Keys.Has(token)
+	if c.Operator {
 		return c, nil
 	}
 	if refusal := s.limits.requests.take(time.Now(), r); refusal != nil {
@@ -82,7 +83,8 @@ func (s *Server) Identify(r *http.Request) (Caller, error) {
 	if !s.cfg.Login.Active() && strings.Count(token, ".") == 2 {
 		return c, nil // meetings ignore a link's JWT too. Anything else may be a mistyped API key
 	}
-	if c.User = s.cfg.Login.User(c.person); c.User == nil {
+	c.User = s.cfg.Login.User(c.person)
+	if c.User == nil {
 		return Caller{}, errBadCredential
 	}
 	return c, nil

@@ -47,8 +47,10 @@ func (e Edit) apply(before stored.Settings, c Caller, hasLogin bool) (stored.Set
 		if !known {
 			return s, Invalid.Errorf("controls: unknown field %.40q; want %s", name, strings.Join(slices.Sorted(maps.Keys(controls)), ", "))
 		}
-		if s.Controls &^= control; on {
+		if on {
 			s.Controls |= control
+		} else {
+			s.Controls &^= control
 		}
 	}
 	if err := e.applyExpiry(&s, c.Now); err != nil {

@@ -48,7 +48,8 @@ type claim struct {
 // parseClaim reads name or tenant/name. A name without a tenant gets the given one, and an empty name is generated.
 func parseClaim(typed, tenant string) (c claim, err error) {
 	typed = strings.TrimSpace(typed)
-	if c.isGenerated = typed == "" || strings.HasSuffix(typed, "/"); c.isGenerated {
+	c.isGenerated = typed == "" || strings.HasSuffix(typed, "/")
+	if c.isGenerated {
 		typed += generateName()
 	}
 	if c.name, err = localPart(typed, tenant); err != nil {

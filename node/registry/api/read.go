@@ -50,7 +50,9 @@ func (s *Server) find(c Caller, rawQuery string, page Page) (found []stored.Room
 		return nil, Invalid.Errorf("want the parameters after and limit, and a value for at most one of name and owner")
 	case name != "":
 		local, err := localPart(name, c.Site.Tenant)
-		if room, isHeld := g.Named(c.Now, local); err == nil && isHeld && (page.After == "" || room.ID < page.After) {
+		room, isHeld := g.Named(c.Now, local)
+		isOnPage := page.After == "" || room.ID < page.After
+		if err == nil && isHeld && isOnPage {
 			found = append(found, room)
 		}
 		return found, err

@@ -116,7 +116,8 @@ var escapeMarks = strings.NewReplacer("!", "%21", "(", "%28", ")", "%29", "*", "
 
 func links(site, local string, keys Keys) Links {
 	tenant, name := mapper.Split(escapeMarks.Replace(local))
-	if site += "/"; tenant != "" {
+	site += "/"
+	if tenant != "" {
 		site += tenant + "/"
 	}
 	l := Links{Guest: site + name, Viewer: site + "static/watch.html?room=" + name + "#viewer=" + keys.Viewer, WHIP: site + "whip/" + name}
@@ -150,7 +151,8 @@ func checkIfMatch(r *http.Request, room stored.Room) error {
 	}
 	current := etag(room)
 	for tag := range strings.SplitSeq(strings.Join(values, ","), ",") {
-		if tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/"); tag == "*" || tag == current {
+		tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/")
+		if tag == "*" || tag == current {
 			return nil
 		}
 	}

@@ -59,7 +59,8 @@ func (o *Owners) HolderOf(g sharelink.Grant) (audit.Party, bool) {
 		}
 	}
 	for _, p := range candidates {
-		if p.Method = viaPass; holderOf(g.ID, p) == g.Holder {
+		p.Method = viaPass
+		if holderOf(g.ID, p) == g.Holder {
 			return p, true
 		}
 	}

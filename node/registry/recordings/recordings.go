@@ -94,8 +94,11 @@ func (o *Owners) Note(id, roomID string, host *rights.Person) {
 	r := ownership{Room: roomID}
 	if room := o.roomOf(r); room != nil {
 		r.Heir = heirOf(*room)
-	} else if r.User = host.Key(); r.User == "" && roomID == "" {
-		return
+	} else {
+		r.User = host.Key()
+		if r.User == "" && roomID == "" {
+			return
+		}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -205,7 +208,8 @@ func (o *Owners) find(after string, limit int, terms ...string) (all []ownership
 			if i >= limit {
 				break
 			}
-			if r.ID = id; !isListed {
+			r.ID = id
+			if !isListed {
 				all = slices.Insert(all[:min(len(all), limit-1)], i, r)
 			}
 		}

@@ -79,7 +79,8 @@ func (s Routes) views(ctx context.Context, c api.Caller, records ...ownership) (
 	}
 	entries := s.Archive.Describe(ctx, ids...)
 	for i, id := range ids {
-		if all[i].entry = entries[id]; entries[id].State == archive.Deleted {
+		all[i].entry = entries[id]
+		if entries[id].State == archive.Deleted {
 			s.Owners.Forget(id)
 		}
 	}

@@ -76,7 +76,8 @@ func (r Room) Created() time.Time {
 
 // Edit returns the room with new settings.
 func (r Room) Edit(now time.Time, s Settings) Room {
-	if s.Claimed = r.Claimed; s.Name != r.Name || r.IsExpired(now) {
+	s.Claimed = r.Claimed
+	if s.Name != r.Name || r.IsExpired(now) {
 		s.Claimed = now.UnixMilli()
 	}
 	r.Settings, r.Edited = s, max(now.UnixMilli(), r.Edited+1)

@@ -108,7 +108,8 @@ func (s Settings) Path() string {
 // CoHostsOf returns typed names as [Settings].CoHosts, without blank and repeated ones.
 func CoHostsOf(typed []string) (all []string) {
 	for _, name := range typed {
-		if name = strings.ToLower(strings.TrimSpace(name)); name != "" && len(all) <= MaxCoHosts && !slices.Contains(all, name) {
+		name = strings.ToLower(strings.TrimSpace(name))
+		if name != "" && len(all) <= MaxCoHosts && !slices.Contains(all, name) {
 			all = append(all, name)
 		}
 	}

@@ -102,7 +102,10 @@ func Parse(b []byte) (*Record, error) {
 		return nil, errMalformed
 	}
 	r := &Record{encoded: b, ID: ID(b), Version: binary.BigEndian.Uint64(b[hashSize:]), hash: hashOf(b)}
-	if r.keyEnd() > len(b) || r.Version >= 1<<63 || r.Live() && (len(r.Value()) == 0 || r.ID != IDOf(r.Kind(), string(r.Key()))) {
+	if r.keyEnd() > len(b) || r.Version >= 1<<63 {
+		return nil, errMalformed
+	}
+	if r.Live() && (len(r.Value()) == 0 || r.ID != IDOf(r.Kind(), string(r.Key()))) {
 		return nil, errMalformed
 	}
 	return r, nil

@@ -82,7 +82,8 @@ func (r *Replica) Write(now time.Time, kind, key string, value []byte) (Change, 
 		version = max(version, old.Version+1)
 	}
 	if merge := r.merges[kind]; merge != nil && old.Live() && len(value) > 0 {
-		if value = merge(old.Value(), value); bytes.Equal(value, old.Value()) {
+		value = merge(old.Value(), value)
+		if bytes.Equal(value, old.Value()) {
 			return Change{}, nil
 		}
 	}
@@ -99,7 +100,8 @@ func (r *Replica) Merge(remote *Record) (Change, error) {
 	if old != nil && !remote.supersedes(old) {
 		winner, loser = old, remote
 	}
-	if merge := r.merges[winner.Kind()]; merge != nil && winner.Live() && loser.Live() && winner.hash != loser.hash {
+	conflicts := winner.Live() && loser.Live() && winner.hash != loser.hash
+	if merge := r.merges[winner.Kind()]; merge != nil && conflicts {
 		if value := merge(loser.Value(), winner.Value()); !bytes.Equal(value, winner.Value()) && len(value) <= MaxValue {
 			winner = newRecord(winner.Kind(), string(winner.Key()), winner.Version+1, value)
 		}
@@ -112,7 +114,9 @@ func (r *Replica) Merge(remote *Record) (Change, error) {
 
 func (r *Replica) replace(old, next *Record, limitFactor int) (Change, error) {
 	growth := next.Size() - old.Size()
-	if old == nil && r.Len() >= limitFactor*MaxRecords || growth > 0 && r.size+growth > limitFactor*MaxBytes {
+	tooMany := old == nil && r.Len() >= limitFactor*MaxRecords
+	tooLarge := growth > 0 && r.size+growth > limitFactor*MaxBytes
+	if tooMany || tooLarge {
 		return Change{}, ErrFull
 	}
 	r.size += growth

@@ -87,7 +87,9 @@ type Record struct {
 
 // Valid reports whether this release understands the record. Only then may its ID and tag become parts of a path.
 func (r Record) Valid() bool {
-	return (r.Version == Version || r.Version == Shielded && r.Heard != nil) && ValidID(r.ID) && ValidTag(r.Tag) && len(r.Parts) > 0 && min(r.Bytes, r.TracksBytes, r.TimelineBytes) >= 0
+	isKnownVersion := r.Version == Version || r.Version == Shielded && r.Heard != nil
+	hasValidNames := ValidID(r.ID) && ValidTag(r.Tag) && len(r.Parts) > 0
+	return isKnownVersion && hasValidNames && min(r.Bytes, r.TracksBytes, r.TimelineBytes) >= 0
 }
 
 // IsPart reports whether the copy was recorded, and not joined.

@@ -35,7 +35,8 @@ func (o Ownership) Foreign(stored []Record) map[string]string {
 	contested := make(map[string]bool) // domains
 	isOwn := func(r Record) bool {
 		origin := r.Origin()
-		return slices.Contains(o.Nodes, r.Node) || slices.Contains(o.Adopted, origin) || slices.Contains(o.Origins, origin) && !contested[origin]
+		hasOwnOrigin := slices.Contains(o.Origins, origin) && !contested[origin]
+		return hasOwnOrigin || slices.Contains(o.Nodes, r.Node) || slices.Contains(o.Adopted, origin)
 	}
 	for _, r := range stored {
 		if r.Cluster != "" && !isOwn(r) {

@@ -183,7 +183,8 @@ func Best(copies []Copy) (best Copy, whole, ok bool) {
 	}
 	slices.SortStableFunc(all, func(a, b Copy) int { return cmp.Or(order(b, a), first(a.State == Stored, b.State == Stored)) })
 	// A listing has no notes of stored copies, so only their order can tell.
-	if all[0].final() && all[0].Heard == nil && !slices.ContainsFunc(all, func(c Copy) bool { return !spans(all[0].Record, c.Record) || c.Heard != nil }) {
+	mayAddSomething := func(c Copy) bool { return !spans(all[0].Record, c.Record) || c.Heard != nil }
+	if all[0].final() && all[0].Heard == nil && !slices.ContainsFunc(all, mayAddSomething) {
 		return all[0], true, true
 	}
 	for _, fits := range []func(Copy, []Copy) bool{coversAll, isMain} {
@@ -257,7 +258,11 @@ func coversAll(c Copy, all []Copy) bool {
 
 // covers reports whether b would add nothing to a.
 func covers(a, b catalog.Record) bool {
-	return a.Tag == b.Tag || spans(a, b) && (a.Tracks.Foreign() || !b.Tracks.Foreign()) && !a.Contents().Lacks(b.Contents())
+	if a.Tag == b.Tag {
+		return true
+	}
+	lacksEncoderVideo := b.Tracks.Foreign() && !a.Tracks.Foreign()
+	return spans(a, b) && !lacksEncoderVideo && !a.Contents().Lacks(b.Contents())
 }
 
 // includes reports whether a was made of all parts of b.

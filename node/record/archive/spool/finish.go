@@ -179,7 +179,8 @@ func (s *Spool) join(r *catalog.Record, inputs []Input) (err error) {
 	r.Heard = joinNotes(inputs, spans)
 	parts := make([]*io.SectionReader, len(inputs))
 	for i, in := range inputs {
-		if parts[i] = in.TracksFile; in.TracksFile != nil {
+		parts[i] = in.TracksFile
+		if in.TracksFile != nil {
 			continue
 		}
 		reader, err := webm.NewReader(in.Video)

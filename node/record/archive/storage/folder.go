@@ -113,7 +113,8 @@ func (f folder) has(_ context.Context, key string) (bool, error) {
 
 func (f folder) erase(ctx context.Context, s selection) (found bool, err error) {
 	keys, _, err := f.keys(ctx, s.folder)
-	if keys = s.of(keys); err != nil || len(keys) == 0 {
+	keys = s.of(keys)
+	if err != nil || len(keys) == 0 {
 		return false, err
 	}
 	defer func() { _ = syscall.Rmdir(f.path(s.folder)) }() // only if it is empty

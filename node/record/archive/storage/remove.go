@@ -26,7 +26,8 @@ type selection struct {
 func copies(id, tag string) selection {
 	s := selection{folder: id, matches: func(key string) bool {
 		keyID, keyTag, _, ok := parseKey(key)
-		return ok && keyID == id && (tag == "" || keyTag == tag)
+		matchesTag := tag == "" || keyTag == tag
+		return ok && keyID == id && matchesTag
 	}}
 	if tag != "" {
 		s.tags, s.mayKeep = []string{tag}, true

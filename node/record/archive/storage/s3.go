@@ -206,11 +206,14 @@ func explain(err error) error {
 func passing(err error) bool {
 	if response, ok := errors.AsType[minio.ErrorResponse](err); ok {
 		status := response.StatusCode
-		return status >= http.StatusInternalServerError && status != http.StatusNotImplemented || status == http.StatusTooManyRequests ||
-			status == http.StatusRequestTimeout || response.Code == "RequestTimeout" || response.Code == "ExpiredToken"
+		isServerError := status >= http.StatusInternalServerError && status != http.StatusNotImplemented
+		hasExpired := response.Code == "RequestTimeout" || response.Code == "ExpiredToken"
+		asksForRetry := status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
+		return isServerError || hasExpired || asksForRetry
 	}
 	if errors.As(err, new(*fs.PathError)) { // an Errno would pass for a net.Error
 		return errors.Is(err, errNoCredentials)
 	}
-	return errors.As(err, new(net.Error)) || errors.Is(err, context.Canceled) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, errNoCredentials)
+	isInterrupted := errors.Is(err, context.Canceled) || errors.Is(err, io.ErrUnexpectedEOF)
+	return isInterrupted || errors.As(err, new(net.Error)) || errors.Is(err, errNoCredentials)
 }

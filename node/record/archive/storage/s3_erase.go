@@ -125,7 +125,12 @@ func (b *bucket) hide(ctx context.Context, key string, refusal error) error {
 		return err
 	}
 	kept := false
-	if err := b.list(ctx, key, true, func(v minio.ObjectInfo) { kept = kept || v.Key == key && !v.IsDeleteMarker }); err != nil || !kept {
+	err := b.list(ctx, key, true, func(v minio.ObjectInfo) {
+		if v.Key == key && !v.IsDeleteMarker {
+			kept = true
+		}
+	})
+	if err != nil || !kept {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errKept, refusal)
@@ -179,7 +184,8 @@ func (b *bucket) uploads(ctx context.Context, prefixes ...string) (all []minio.O
 	for _, page := range pages {
 		for _, upload := range page.Uploads {
 			var inside bool
-			if upload.Key, inside = strings.CutPrefix(upload.Key, b.prefix); inside {
+			upload.Key, inside = strings.CutPrefix(upload.Key, b.prefix)
+			if inside {
 				all = append(all, upload)
 			}
 		}
