@@ -204,7 +204,8 @@ func (f *fixture) noteHistory() {
 	calls := release.Answer{About: "calls", Admin: true, Local: true, Path: "/api/v1/calls"}
 	f.await(calls, "minutes")
 	f.noteFields(calls, "calls")
-	f.noteFields(release.Answer{About: "audit trail", Admin: true, Local: true, Path: "/api/v1/audit?room=minutes"}, "entries")
+	trail := "/api/v1/audit?room=minutes&to=" + time.Now().UTC().Format(time.RFC3339Nano) // readers add entries
+	f.noteFields(release.Answer{About: "audit trail", Admin: true, Local: true, Path: trail}, "entries")
 	f.noteFields(release.Answer{About: "settings", Admin: true, Path: "/api/v1/settings"}, "version", "settings")
 	f.noteFields(release.Answer{About: "history of settings", Admin: true, Path: "/api/v1/settings/history"}, "versions")
 }
