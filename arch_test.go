@@ -32,10 +32,10 @@ var layers = [][]string{
 	{"whiteboard", "dns", "homing", "login", "record"}, // services of the whole cluster
 	{"registry", "webhook"},                            // stored rooms; reports of meetings and recordings
 	{"conference"},                                     // meetings
-	{"gateway", "handover"},                            // other ways into a meeting
-	{"doctor"},                                         // reads all of the above
+	{"doctor", "handover"},                             // what is wrong with all of the above; participants that move
 	{"feature"},                                        // what a feature gets and gives
-	{"admin"},                                          // shows it to the operator
+	{"admin", "gateway"},                               // the operator's API; other ways into a meeting
+	{"*feature"},                                       // in any folder: adds the folder's subject to a node
 	{"."},                                              // package node wires everything
 	{"cmd", "systest"},
 }
@@ -238,11 +238,16 @@ var libraries = map[string]struct {
 	"github.com/pion/turn/v5":                 {[]string{"turn/..."}, "TURN has one driver"},
 	"github.com/pion/webrtc/v4":               {[]string{"node/gateway/rtc", "node/gateway/whip/...", "node/gateway/whep/..."}, "only WHIP and WHEP speak SDP"},
 	"github.com/pires/go-proxyproto":          {[]string{"node/web/forwarded"}, "whoever takes connections of clients takes what proxies say of them"},
-	"github.com/prometheus":                   {[]string{"node/admin/metrics", "node/admin", "node/feature", "node/meter"}, "metrics are read from the parts; no part knows how they are shown"},
+	"github.com/prometheus":                   {metricOwners, "metrics are read from the parts; no part knows how they are shown"},
 	"github.com/quic-go/quic-go":              {[]string{"cascade/link"}, "QUIC has one driver"},
 	"github.com/stretchr/testify":             {nil, "tests use the standard library and go-cmp"},
 	"google.golang.org/protobuf":              {nil, "frames between nodes are our own (cascade/wire)"},
 	"github.com/oschwald/maxminddb-golang/v2": {[]string{"geo/country"}, "the table of countries has one reader"},
+}
+
+// metricOwners define metrics that package meter cannot, or collect them.
+var metricOwners = []string{
+	"node/admin/...", "node/caption/captionfeature", "node/feature", "node/gateway/phone", "node/meter",
 }
 
 // domains know nothing of each other's drivers; what one needs of another is an interface that node satisfies.
@@ -652,10 +657,13 @@ func domain(dir string) string {
 	return ""
 }
 
-// subject returns the folder of node that holds a package, "." for node itself, or "".
+// subject returns the folder of node that holds a package, "." for node itself, "*feature", or "".
 func subject(dir string) string {
 	if !under(dir, "node/...") {
 		return ""
+	}
+	if isWiring, _ := path.Match("node/*/*feature", dir); isWiring {
+		return "*feature"
 	}
 	return strings.Split(dir+"/.", "/")[1]
 }

@@ -21,15 +21,9 @@ func (n *Node) liveSettings() []feature.Setting {
 	return slices.Concat([]feature.Setting{
 		{Name: "login", Values: func(c *config.Config) any { return c.Login }, Apply: n.applyLogin},
 		{Name: "regions", Values: func(c *config.Config) any { return c.Regions }, Apply: n.applyRegions},
-		{Name: "page", Values: func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL, c.Telephone} }, Apply: n.applyPage},
-		{Name: "webhooks", Values: func(c *config.Config) any { return c.Webhook }, Apply: n.applyWebhooks},
-		{Name: "recordings", Values: func(c *config.Config) any { return []any{c.Recordings, c.PublicURL} }, Apply: n.applyRecordings},
-		{Name: "speech", Values: func(c *config.Config) any { return c.Speech }, Apply: n.applySpeech},
-		{Name: "calls", Values: func(c *config.Config) any { return c.Calls }, Apply: n.applyCalls},
-		{Name: "stream-hosts", Values: func(c *config.Config) any { return c.StreamHosts }, Apply: n.applyStreamHosts},
+		{Name: "page", Values: func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL} }, Apply: n.applyPage},
 	}, n.features.Settings(), []feature.Setting{
 		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }, Apply: n.applyRooms}, // a rule to record needs the store first
-		{Name: "telephone", Values: func(c *config.Config) any { return c.Telephone.Trunks }, Apply: func(c *config.Config) error { n.telephone.apply(c); return nil }},
 		{Name: "acme", Values: func(c *config.Config) any { return acmeOptions(c) }, Apply: n.applyACME},
 	})
 }
@@ -105,29 +99,8 @@ func (n *Node) applyRegions(next *config.Config) error {
 func (n *Node) applyPage(next *config.Config) error {
 	n.public.update(func(cfg *web.Config) {
 		cfg.Origins, cfg.Embed, cfg.Client, cfg.PublicURL = next.Origins, next.Embed, next.Client, next.PublicURL
-		cfg.DialIn = n.telephone.dialIn(next)
 	})
 	return nil
-}
-
-func (n *Node) applyWebhooks(next *config.Config) error {
-	n.webhooks.SetReceiver(next.Webhook.URL, next.Webhook.Key)
-	return nil
-}
-
-func (n *Node) applyRecordings(next *config.Config) error {
-	if err := n.recordings.Set(n.archiveSettings(next)); err != nil {
-		return err
-	}
-	return n.applyRooms(next)
-}
-
-func (n *Node) applyStreamHosts(next *config.Config) error {
-	if n.ffmpeg == nil {
-		return nil
-	}
-	n.ffmpeg.SetHosts(next.StreamHosts)
-	return n.applyRooms(next)
 }
 
 func (n *Node) applyRooms(*config.Config) error {
@@ -138,7 +111,7 @@ func (n *Node) applyRooms(*config.Config) error {
 // refresh tells the rooms and the page the rules for rooms, and what the features offer.
 func (n *Node) refresh() {
 	n.rooms.Reconfigure(n.current().Modules)
-	n.public.update(func(cfg *web.Config) { cfg.Recorder = n.recorder.Offer() })
+	n.public.update(func(*web.Config) {})
 }
 
 func (n *Node) applyACME(next *config.Config) error {

@@ -22,7 +22,7 @@ type liveCluster struct {
 }
 
 // inLiveCluster runs a test with a node in each of the regions.
-func inLiveCluster(t *testing.T, regions string, test func(*testing.T, *liveCluster)) {
+func inLiveCluster(t *testing.T, regions string, test func(*testing.T, *liveCluster), flags ...string) {
 	t.Parallel()
 	testcluster.Run(t, 20*time.Millisecond, StartOn, func(t *testing.T, machines *testcluster.Cluster[*Node]) {
 		c := &liveCluster{Cluster: machines}
@@ -33,7 +33,8 @@ func inLiveCluster(t *testing.T, regions string, test func(*testing.T, *liveClus
 		}()
 		var join []string
 		for _, region := range strings.Fields(regions) {
-			c.nodes = append(c.nodes, c.Add("--admin", "off", "--region", region).Start(join...).Node)
+			m := c.Add(append([]string{"--admin", "off", "--region", region}, flags...)...)
+			c.nodes = append(c.nodes, m.Start(join...).Node)
 			join = []string{"--join", c.Machines[0].Addr()}
 		}
 		time.Sleep(5 * time.Second)

@@ -3,6 +3,7 @@ package node
 import (
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -15,8 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
-	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/webhook/event"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
@@ -68,18 +67,16 @@ func TestApplyGoesOnAfterAFailure(t *testing.T) {
 
 func TestApplyStreamHosts(t *testing.T) {
 	inLiveCluster(t, "eu", func(t *testing.T, c *liveCluster) {
-		n := c.nodes[0]
-		n.ffmpeg = ffmpeg.New(ffmpeg.Config{})
-		n.recorder.Streamer = render.Streamer{Tool: n.ffmpeg}
 		c.set("--stream-hosts old.example")
 		c.shows("/config.js", `"liveStreaming": { "enabled": true`, true)
 		c.set("--stream-hosts new.example")
-		if check := n.recorder.Offer().CheckStream; check("rtmp://old.example/live/key") == nil || check("rtmp://new.example/live/key") != nil {
+		check := c.nodes[0].recordings().Recorder.Offer().CheckStream
+		if check("rtmp://old.example/live/key") == nil || check("rtmp://new.example/live/key") != nil {
 			t.Error("the hosts have not changed")
 		}
 		c.set("")
 		c.shows("/config.js", `"liveStreaming": { "enabled": true`, false)
-	})
+	}, "--ffmpeg", "/usr/bin/true")
 }
 
 func TestApplyWebhooks(t *testing.T) {
@@ -163,7 +160,8 @@ func TestApplyRecordings(t *testing.T) {
 
 		broken := c.load("")
 		broken.Recordings.Store.Folder = filepath.Join(os.DevNull, "store")
-		if n := c.nodes[0]; n.apply(broken) == nil || n.recordingFacts(t.Context()).StoreErr == "" {
+		err := c.nodes[0].apply(broken)
+		if err == nil || !strings.Contains(fmt.Sprint(c.nodes[0].features.Checks(t.Context())), "could not open it") {
 			t.Error("a store that cannot be opened is not reported")
 		}
 		c.shows("/config.js", offered, true)
@@ -186,7 +184,7 @@ func TestApplyRecordings(t *testing.T) {
 		c.set("--recordings-max-age 1min --recordings-link-lifetime 1h --recordings " + second)
 		time.Sleep(time.Second)
 		wantFiles(second, 0)
-		if left := time.Until(c.nodes[0].recordings.Link(time.Now(), "20000101T000000Z-00000000000a").Expires); left.Round(time.Minute) != time.Hour {
+		if left := time.Until(c.nodes[0].recordings().Archive.Link(time.Now(), "20000101T000000Z-00000000000a").Expires); left.Round(time.Minute) != time.Hour {
 			t.Errorf("a link lasts %v", left)
 		}
 	})

@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/admin"
-	"github.com/atoll-mesh/atoll/node/admin/history"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/audit/trail"
 	"github.com/atoll-mesh/atoll/node/config"
@@ -31,14 +29,4 @@ func (n *Node) setTrail(next *config.Config) bool {
 	return n.trail.Set(trail.Settings{
 		On: bool(a.On), Retention: time.Duration(a.Retention), MaxSize: int64(a.MaxSize), Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Rooms(),
 	})
-}
-
-// newAuditSearch also answers the searches of peers.
-func (n *Node) newAuditSearch() admin.Audit {
-	search := &history.Service[audit.Filter, audit.Entry]{
-		Path: "/v1/audit", Self: n.name, Cluster: n.cluster, Store: n.trail, Log: n.log,
-		Keeps: n.trail.IsOn, Match: audit.Filter.Matcher,
-	}
-	search.Serve()
-	return admin.Audit{Domain: n.cfg.Domain, Search: search.Search, Record: n.trail.Record}
 }

@@ -99,16 +99,16 @@ func TestSearchIn100000Calls(t *testing.T) {
 	fill := func(from, to int) {
 		for i := from; i < to; i++ {
 			if i%1000 != 999 {
-				n.keepCall(call(i))
-			} else if err := n.calls.Commit(t.Context(), calls.Record(call(i))); err != nil {
+				n.calls().Keep(call(i))
+			} else if err := n.calls().Commit(t.Context(), calls.Record(call(i))); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	fill(0, kept)
 	size := callFolder(t, data)
-	if t.Logf("%d calls take %.0f MiB, %d bytes each", kept, float64(size)/(1<<20), size/kept); n.calls.Stats().Records != kept {
-		t.Fatalf("the default size does not hold them: %+v", n.calls.Stats())
+	if t.Logf("%d calls take %.0f MiB, %d bytes each", kept, float64(size)/(1<<20), size/kept); n.calls().Stats().Records != kept {
+		t.Fatalf("the default size does not hold them: %+v", n.calls().Stats())
 	}
 
 	search := func(when, what, query string, want int) {
@@ -147,7 +147,7 @@ func TestSearchIn100000Calls(t *testing.T) {
 		fill(from, from+1000)
 		largest = max(largest, callFolder(t, data))
 	}
-	stats := n.calls.Stats()
+	stats := n.calls().Stats()
 	if t.Logf("the full store has %d calls in at most %.1f of %d MiB", stats.Records, float64(largest)/(1<<20), limit>>20); largest > limit || stats.Evicted == 0 || stats.Dropped > 0 {
 		t.Errorf("%d bytes: %+v", largest, stats)
 	}

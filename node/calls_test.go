@@ -143,7 +143,7 @@ func TestCallsOfBoundRoomsStayInTheirRegion(t *testing.T) {
 		defer excluded.Abort()
 		eu.answers("POST 9090/api/v1/settings/apply", "regions: {rooms: {name: board, region: eu}}", "200 OK")
 		time.Sleep(5 * time.Second)
-		eu.keepCall(summary.Summary{ID: "abcd", Room: "board@conference.localhost", Start: time.Now(), End: time.Now()})
+		eu.calls().Keep(summary.Summary{ID: "abcd", Room: "board@conference.localhost", Start: time.Now(), End: time.Now()})
 		leave(eu.attend(f, "open"))
 
 		us.answers("GET 9090/metrics", "", `atoll_history_records{log="calls"} 0`, "atoll_participants 0")

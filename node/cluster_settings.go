@@ -51,7 +51,6 @@ func (n *Node) watchSettings(ctx context.Context) {
 
 // followReadiness is called when the node has got its cluster's settings, or can no longer use them.
 func (n *Node) followReadiness() {
-	_ = n.applyCalls(n.current()) // it never fails
 	n.features.OnReadiness()
 	n.announceReadiness()
 }

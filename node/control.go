@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 )
 
@@ -35,3 +36,6 @@ func (n *Node) Reload() {
 	n.settingsFile.Reload()
 	n.files.Reload()
 }
+
+// Features returns the node's features.
+func (n *Node) Features() feature.Set { return n.features }

@@ -12,7 +12,11 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/calls/callsfeature"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/feature"
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
+	"github.com/atoll-mesh/atoll/node/record/recordfeature"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
 )
@@ -75,6 +79,14 @@ func awaitLinked(ctx context.Context, t *testing.T, nodes ...*Node) {
 }
 
 func (n *Node) url() string { return "ws://" + n.cfg.HTTP.String() + "/xmpp-websocket" }
+
+func (n *Node) recordings() *recordfeature.Service {
+	return feature.Lookup[*recordfeature.Service](n.env)
+}
+
+func (n *Node) telephone() *phone.Gateway { return feature.Lookup[*phone.Gateway](n.env) }
+
+func (n *Node) calls() callsfeature.Store { return feature.Lookup[callsfeature.Store](n.env) }
 
 func parseAll(text string) (all []netip.Addr) {
 	for _, one := range strings.Fields(text) {

@@ -31,8 +31,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/metrics"
 	"github.com/atoll-mesh/atoll/node/audit/trail"
-	"github.com/atoll-mesh/atoll/node/calls/metering"
-	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -42,14 +40,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/config/watch"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/dns/dnszone"
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/feature"
-	"github.com/atoll-mesh/atoll/node/gateway/c2s"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
@@ -60,22 +56,17 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/login/logout"
-	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/pressure"
-	"github.com/atoll-mesh/atoll/node/record"
-	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
-	"github.com/atoll-mesh/atoll/node/webhook"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -102,7 +93,6 @@ type Node struct {
 	// Resources, which close releases.
 	folder      *data.Folder
 	checkpoints *checkpoint.Store // open while the folder is
-	calls       *seglog.Log
 	listeners   *listeners.Set
 	edge        *edge.Edge
 	relay       *turnserver.Server // nil when TURN is off
@@ -123,6 +113,7 @@ type Node struct {
 	table    *table.Table
 	accounts *accountsync.Records
 	registry *registry.Registry
+	owners   *recordings.Owners // opened with the table, which must know how they merge before it meets a peer
 	store    *store.Store
 	acme     *acme.Service
 	certs    *tlscert.Service
@@ -142,14 +133,10 @@ type Node struct {
 	streamProxy *streamproxy.Proxy
 	boshProxy   *streamproxy.BOSH
 	channels    *bridge.Server
-	chat        *c2s.Server // nil without --xmpp
 	rooms       *conference.Rooms
-	metering    metering.Service
-	viewers     broadcast.Service
 	media       transports.Transports
 	offers      *turnserver.Offers
 	sdp         *rtc.Server
-	telephone   telephony
 	mover       *handover.Mover   // nil when the mesh is off
 	failover    *failover.Service // nil when the mesh is off
 	resume      *resume.Service   // nil when the mesh is off
@@ -157,20 +144,12 @@ type Node struct {
 	features feature.Set
 	env      *feature.Env
 
-	// Recordings.
-	recordings *archive.Archive // those of the cluster, also if this node has no store
-	owners     *recordings.Owners
-	ffmpeg     *ffmpeg.Tool // nil without --ffmpeg
-	recorder   record.Service
-
 	// Operation.
-	drainer  *drain.Drainer
-	load     *pressure.Monitor
-	machine  *machine.Monitor
-	admin    admin.Config
-	webhooks *webhook.Service
-	speech   *speech.Service
-	trail    *trail.Trail
+	drainer *drain.Drainer
+	load    *pressure.Monitor
+	machine *machine.Monitor
+	admin   admin.Config
+	trail   *trail.Trail
 
 	tasks    sync.WaitGroup
 	cancel   context.CancelFunc // ends the tasks
@@ -218,7 +197,6 @@ func start(
 	n.wireHandover()
 	n.wireDiscovery(hasPeers)
 	n.wireSDP()
-	n.wireTelephone()
 	n.wireFeatures()
 	n.wireHTTP(latencies)
 	n.run(ctx)
@@ -232,18 +210,14 @@ func start(
 // run starts the background tasks, which end with ctx, and then the HTTP servers.
 func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
-	n.webhooks.Start()
 	tasks := []func(context.Context){
-		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run, n.owners.Run,
+		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.owners.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
 		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshStoredRooms) },
 		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
 		n.settings.Run, n.watchSettings, n.load.Run, n.trail.Run, n.features.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
-	}
-	if n.chat != nil {
-		tasks = append(tasks, n.chat.Run)
 	}
 	if n.dns != nil {
 		tasks = append(tasks, n.zone.Run)
@@ -285,8 +259,6 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.cancel()
 		n.settings.Stop()
 		n.streams.EndBOSH()
-		n.telephone.sip.Drain(true)
-		n.telephone.phone.Dismiss()
 		n.features.Stop()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()
@@ -300,11 +272,6 @@ func (n *Node) Stop(ctx context.Context) error {
 		var sockets sync.WaitGroup // each waits a few seconds for clients that do not respond
 		sockets.Go(n.channels.Close)
 		sockets.Go(n.streams.Close)
-		n.speech.Close()
-		n.closeRecordings(ctx)
-		n.webhooks.Close(ctx)
-		n.telephone.phone.Wait(ctx)
-		err = errors.Join(err, n.telephone.sip.Close())
 		err = errors.Join(err, n.features.Flush(ctx))
 		sockets.Wait()
 		n.tasks.Wait()
@@ -333,9 +300,6 @@ func (n *Node) close() error {
 	n.features.Close()
 	if n.trail != nil {
 		n.trail.Close()
-	}
-	if n.calls != nil {
-		n.calls.Close()
 	}
 	if n.table != nil {
 		n.table.Close()

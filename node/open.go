@@ -17,7 +17,6 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/discovery"
-	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
@@ -30,7 +29,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/feature"
-	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/access"
@@ -47,7 +45,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/turnserver"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
-	"github.com/atoll-mesh/atoll/node/webhook"
 )
 
 // open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
@@ -75,9 +72,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 		hasPeers, err = n.bootstrap()
 		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
-	var promptsErr error
-	n.telephone.prompts, promptsErr = prompt.Load(n.cfg.SIP.Prompts)
-	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS(), flagError("--sip-prompts", promptsErr))
+	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS())
 	if err != nil {
 		return false, err
 	}
@@ -90,14 +85,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 		Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
 		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.settings.Ready() == nil },
 	}
-	n.openCalls()
-	n.speech = speech.New(speech.Config{Version: Version, Dial: n.network.DialContext, Log: n.log})
-	n.speech.Set(speechServer(&n.cfg.Speech, n.cfg.Region))
-	hook := n.cfg.Webhook
-	n.webhooks = webhook.New(webhook.Config{
-		URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log,
-	})
-	err = errors.Join(n.openRecordings(), n.openFeatures(list))
+	err = n.openFeatures(list)
 	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
 		n.servePeers()
 		err = flagError("--mesh", n.joinMesh(key))
@@ -115,13 +103,21 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 func (n *Node) openFeatures(list []feature.Open) error {
 	n.env = &feature.Env{
 		Self: n.name, Domain: n.cfg.Domain, Build: Version, Network: n.network, Keyring: n.keyring, Log: n.log,
-		Config: n.current, Settings: n.settings,
+		Folder: n.folder, Config: n.current, Settings: n.settings,
 		Cluster: n.cluster, Table: n.table, Registry: n.registry, Login: n.login, Trail: n.trail,
 		Placement: n.placement, Listeners: n.listeners, Certificates: n.certs, Sites: n.sites,
-		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin,
+		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin, Holders: n.holders,
 	}
+	feature.Provide(n.env, n.owners)
 	n.features.Require = func(name string, version int) error { return n.mesh.RequireVersion(name, version) }
 	return n.features.Open(n.env, list)
+}
+
+func (n *Node) holders(room string) []identity.Name {
+	if n.mesh == nil {
+		return nil
+	}
+	return n.mesh.ListedHolders(room)
 }
 
 // seededNetwork is a simulation that decides the names of its nodes.

@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
@@ -96,7 +97,7 @@ func (p *patterns) HandleFunc(pattern string, _ func(http.ResponseWriter, *http.
 
 // routesOf returns a node's routes in the form of [description.operations].
 func routesOf(n *Node) (all []string) {
-	public := n.public.services.API.(*api.Server).Patterns()
+	public := feature.Lookup[*api.Server](n.env).Patterns()
 	for _, pattern := range slices.Concat(public, []string{"GET /api/v1/session", "POST /api/v1/session", "DELETE /api/v1/session", "GET /about/health"}) {
 		all = append(all, publicPort+": "+pattern)
 		if strings.Contains(pattern, api.RoomsPath) {

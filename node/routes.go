@@ -8,7 +8,5 @@ import (
 // servePeers adds the routes of the parts that exist before the mesh starts.
 func (n *Node) servePeers() {
 	n.store.Serve(n.cluster)
-	n.webhooks.Serve(n.cluster)
-	n.recordings.Serve(n.cluster)
 	portcheck.Serve(n.cluster, cluster.PeerClient{View: n.cluster})
 }

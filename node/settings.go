@@ -1,6 +1,7 @@
 package node
 
 import (
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/web/listeners"
 )
 
 // CheckData returns the reason why a node would refuse to start with its data folder, or nil.
@@ -101,4 +103,29 @@ func codecNames() []string {
 func acmeOptions(cfg *config.Config) acme.Options {
 	o := cfg.ACMEOptions
 	return acme.Options{Directory: cfg.ACME, Email: o.Email, Profile: o.Profile, Binding: acme.Binding{KeyID: o.EABID, Key: o.EABKey}, Roots: o.Roots}
+}
+
+func (n *Node) linkOrigin(cfg *config.Config) string {
+	return linkOrigin(cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port())
+}
+
+// linkOrigin returns how links begin that no browser has asked for. It names the cluster if it can, because a link outlives nodes.
+func linkOrigin(cfg *config.Config, httpPort, httpsPort uint16) string {
+	origin := func(scheme, host string, port, defaultPort uint16) string {
+		if port == 0 || port == defaultPort {
+			return scheme + "://" + host
+		}
+		return scheme + "://" + net.JoinHostPort(host, strconv.Itoa(int(port)))
+	}
+	httpsPort = publicHTTPSPort(cfg, httpsPort)
+	switch local := cfg.Domain == "localhost"; {
+	case cfg.PublicURL != "":
+		return cfg.PublicURL
+	case local && cfg.NodeURL != nil:
+		return nodeURL(cfg)
+	case local && httpsPort == 0:
+		return origin("http", cfg.Domain, httpPort, 80)
+	default: // without a port, a reverse proxy terminates TLS
+		return origin("https", cfg.Domain, httpsPort, 443)
+	}
 }

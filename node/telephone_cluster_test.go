@@ -169,7 +169,7 @@ func TestCallerWhoGuessesHasToWait(t *testing.T) {
 		w.enter(func(l *line) { l.Number = "+4940555" })
 		time.Sleep(time.Minute)
 		guesser.expect(menu.Unreachable, menu.Joined)
-		if got := w.Machines[1].Node.telephone.phone.PINs("pbx"); got.Right != 2 || got.Wrong != 10 || got.Postponed == 0 {
+		if got := w.Machines[1].Node.telephone().Calls.PINs("pbx"); got.Right != 2 || got.Wrong != 10 || got.Postponed == 0 {
 			w.T.Errorf("PINs: %+v", got)
 		}
 	})

@@ -102,7 +102,7 @@ func (w *dialWorld) logged() string {
 }
 
 func (w *dialWorld) pin() string {
-	return w.Machines[0].Node.telephone.pins.Of(time.Now(), w.room) + "#"
+	return w.Machines[0].Node.telephone().PINs.Of(time.Now(), w.room) + "#"
 }
 
 // every calls f at an interval, with the number of the call, until it returns false or the test ends.
@@ -204,7 +204,7 @@ func (w *dialWorld) call(options ...func(*line)) *telephone {
 	context.AfterFunc(w.ctx, p.hangUp)
 	w.running.Go(func() {
 		defer p.hangUp()
-		w.Machines[1].Node.telephone.phone.Serve(l.Call)
+		w.Machines[1].Node.telephone().Calls.Serve(l.Call)
 	})
 	w.every(l.frameTime, func(n int) bool {
 		p.notePulse(n)

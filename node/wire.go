@@ -18,12 +18,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin/operator"
 	"github.com/atoll-mesh/atoll/node/admin/status"
 	"github.com/atoll-mesh/atoll/node/admin/survey"
-	"github.com/atoll-mesh/atoll/node/audit/auditor"
-	"github.com/atoll-mesh/atoll/node/calls/metering"
-	"github.com/atoll-mesh/atoll/node/caption"
-	"github.com/atoll-mesh/atoll/node/caption/subtitle"
-	"github.com/atoll-mesh/atoll/node/caption/transcriber"
-	"github.com/atoll-mesh/atoll/node/caption/typed"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/conference/transports"
@@ -32,9 +26,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
-	"github.com/atoll-mesh/atoll/node/gateway/c2s"
-	"github.com/atoll-mesh/atoll/node/gateway/phone/caller"
-	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
@@ -42,7 +33,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/turnwatch"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
-	"github.com/atoll-mesh/atoll/node/record/capture"
 	"github.com/atoll-mesh/atoll/node/registry/hosting"
 	"github.com/atoll-mesh/atoll/node/sfu/overload"
 	"github.com/atoll-mesh/atoll/node/turnserver"
@@ -50,7 +40,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
-	"github.com/atoll-mesh/atoll/node/webhook/observer"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -86,17 +75,6 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
 	n.rooms = conference.NewRooms(rooms)
-	n.metering = metering.Service{
-		Domain: n.cfg.Domain, Logger: n.rooms.Logger, OnSummary: n.keepCall, User: n.login.User, Serving: n.cluster.ServingSince,
-		Draining: func() bool { return n.drainer.Started() },
-		IsRelay:  func(from netip.AddrPort) bool { return n.relay.IsRelay(from) || n.offers.IsPeer(from.Addr()) },
-	}
-	n.rooms.AddParts(n.metering.Parts, observer.Parts(n.webhooks.Observe))
-	n.rooms.AddParts(auditor.Config{Trail: n.trail, ReadTag: n.login.ReadTag}.Parts)
-	n.viewers.Rooms = n.rooms
-	n.rooms.AddParts(caption.Parts, transcriber.Parts(n.speech), typed.Parts, subtitle.Parts)
-	n.rooms.AddParts(capture.Parts(n.wireRecorder()), capture.Owners{Login: n.login, Note: n.owners.Note}.Parts)
-	n.rooms.AddParts(n.viewers.Parts, n.encoders().Parts, caller.Parts)
 	for _, f := range n.features.All {
 		n.rooms.AddParts(f.Parts...)
 	}
@@ -140,11 +118,6 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Exhausted: func() bool { return n.load.State() == overload.Exhausted },
 		Login:     n.login,
 	})
-	if l := n.listeners.XMPP(); l != nil {
-		n.chat = c2s.NewServer(n.settings.GateListener(l), c2s.Config{
-			Domain: n.cfg.Domain, TLS: n.certs.STARTTLS(), Login: n.login, Router: router, Limits: n.streams.Limits(), Admit: n.streams.Admit, Log: n.log,
-		})
-	}
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
 }
 
@@ -183,7 +156,7 @@ func (n *Node) wireHandover() {
 	n.resume = resume.New(resume.Config{
 		Self: n.name, Standby: n.cfg.Handover == config.HandoverStandby, PinSessions: pinSessions,
 		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, WarmPaths: n.failover, Log: n.log,
-		OnUnclaimed: n.metering.SummarizeLost,
+		OnUnclaimed: n.features.OnSessionLost,
 	})
 	if n.cfg.Handover == config.HandoverStandby {
 		n.offers.Standby = n.resume.StandbyOf
@@ -197,6 +170,8 @@ func (n *Node) wireHandover() {
 // wireFeatures completes the features, and only then lets peers bring participants and meetings to this node.
 func (n *Node) wireFeatures() {
 	n.env.Rooms = n.rooms
+	n.env.Mesh = n.mesh
+	n.env.IsRelay = func(from netip.AddrPort) bool { return n.relay.IsRelay(from) || n.offers.IsPeer(from.Addr()) }
 	n.env.Streams = n.streams
 	n.env.Drainer = n.drainer
 	n.env.Refresh = n.refresh
@@ -207,7 +182,6 @@ func (n *Node) wireFeatures() {
 	if n.mesh != nil {
 		n.mesh.SetMover(n.mover)
 		n.mesh.SetSessions(n.resume)
-		n.mesh.SetRecorder(capture.Requests{Service: &n.recorder, Rooms: n.rooms, Links: n.mesh})
 	}
 }
 
@@ -215,10 +189,6 @@ func (n *Node) wireFeatures() {
 func (n *Node) refuseStreams() {
 	n.streams.Refuse()
 	n.features.Drain()
-	n.telephone.sip.Drain(true)
-	if n.chat != nil {
-		n.chat.Drain()
-	}
 }
 
 // wireDiscovery creates the parts that check the node's ports and follow its addresses.
@@ -262,13 +232,10 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	proxyDiagnostics := new(forwarded.Diagnostics)
 	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
-	viewers, roomsAPI := n.newWHEP(), n.newAPI()
 	n.public = newPublicHandler(n.features, web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
-		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
-		Transcription: len(n.cfg.Speech.Servers) > 0,
-		DialIn:        n.telephone.dialIn(&n.cfg),
+		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
 		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),
@@ -278,12 +245,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Bindings:   n.placement,
 		Login:      n.login,
 		Session:    access.SessionHandler{Login: n.login, Visitor: n.streams.Visitor},
-		WHIP:       n.newWHIP(),
-		Captioner:  newCaptioner(n),
 		Challenge:  n.acme,
-		Recordings: n.recordings,
-		API:        roomsAPI,
-		WHEP:       whep.WithScopes(viewers),
 		Routes:     n.features.Public(),
 		Health:     n.publicHealth,
 
@@ -296,15 +258,15 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Node: string(n.name), Region: n.cfg.Region, Version: Version,
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Shards: n.edge.Shards(), Load: n.load.Status,
 		Streams: n.streams.Stats, Channels: n.channels.Stats,
-		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
-		Viewers: viewers.Len, Audiences: &n.viewers.Counters, Settings: n.settings.Status, StoredRooms: n.registry.Len,
+		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current,
+		Settings: n.settings.Status,
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,
 		HTTPSPort: httpsPort, TURN: n.relay.Ports(), ClusterSettings: n.settings, Admin: n.cfg.Admin, Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State, Secrets: n.secretFacts,
-		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,
+		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked,
 		Features: n.features.Checks,
 	}
 	if n.mesh != nil {
@@ -313,15 +275,6 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	if n.relay != nil {
 		sources.Relay = n.relay
-	}
-	sources.Histories, facts.Histories = n.histories(), n.histories()
-	sources.Speech, facts.Speech = n.speech, n.speechFacts
-	sources.SIP, sources.PINs, facts.SIP = n.telephone.sip.Status, n.telephone.phone.PINs, n.telephone.sip
-	sources.Webhooks = n.webhooks.Stats
-	sources.HasWebhooks, sources.HasRecordings = n.webhooks.Enabled, n.recordings.Enabled
-	sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }
-	if n.ffmpeg != nil {
-		sources.LiveStreams = n.ffmpeg.Streams
 	}
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
@@ -344,15 +297,11 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Doctor:  facts.Examine,
 		Log:     n.log,
 
-		Calls:    n.newCallSearch(),
 		Settings: n.settings,
 		Operator: rooms,
 		Survey:   surveys,
 		Routes:   n.features.Admin(),
-		Archive:  operator.Recordings{Domain: n.cfg.Domain, Archive: n.recordings, Audit: n.trail.Record},
-		Audit:    n.newAuditSearch(),
-
-		StoredRooms: roomsAPI.Admin(func() string { return n.linkOrigin(n.current()) }),
+		Audit:    n.trail.Record,
 	}
 }
 

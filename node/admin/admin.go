@@ -30,7 +30,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
-	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
@@ -44,15 +43,10 @@ type Config struct {
 	Ready   http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
-	Calls   CallSearch
 	// Operator serves the routes below /api/v1/cluster/rooms.
 	Operator Operator
 	// Survey serves the other routes below /api/v1/cluster.
 	Survey Survey
-	// Archive serves the routes below /api/v1/recordings.
-	Archive Archive
-	// StoredRooms serves /api/v1/stored-rooms and the routes below it.
-	StoredRooms http.Handler
 	// Settings serves the routes below /api/v1/settings.
 	Settings Settings
 	// Routes are those of the features, by pattern.
@@ -60,7 +54,7 @@ type Config struct {
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
 	Drain  func(ctx context.Context) drain.Result
 	Doctor func(context.Context) doctor.Report
-	Audit  Audit
+	Audit  audit.Func
 	Log    *slog.Logger
 }
 
@@ -155,21 +149,15 @@ func (cfg Config) AddRoutes(mux Mux) {
 		return c
 	}))
 	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms())} }))
-	mux.Handle("GET /api/v1/calls", cfg.Calls)
-	mux.Handle("GET /api/v1/calls/{id}", cfg.Calls)
 	mux.HandleFunc("GET /api/v1/cluster/rooms", cfg.serveClusterRooms)
 	mux.Handle("POST /api/v1/cluster/rooms/end", cfg.intervention(false))
 	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
 	cfg.handleSurvey(mux)
-	cfg.handleRecordings(mux)
 	cfg.handleSettings(mux)
 	for pattern, handler := range cfg.Routes {
 		mux.Handle(pattern, handler)
 	}
-	mux.Handle(api.RoomsPath, cmp.Or(cfg.StoredRooms, http.NotFoundHandler()))
-	mux.Handle(api.RoomsPath+"/", cmp.Or(cfg.StoredRooms, http.NotFoundHandler()))
 	mux.Handle("GET /api/v1/backup", cmp.Or(cfg.Backup, http.NotFoundHandler()))
-	mux.HandleFunc("GET /api/v1/audit", cfg.Audit.serveSearch)
 	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
 		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)
@@ -252,7 +240,7 @@ func (cfg Config) serveDrain(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), deadline)
 	defer cancel()
-	cfg.Audit.Record.Record(audit.Entry{Actor: audit.ActorOf(ctx), Action: audit.Drain})
+	cfg.Audit.Record(audit.Entry{Actor: audit.ActorOf(ctx), Action: audit.Drain})
 	result := cfg.Drain(ctx)
 	jsonHandler(func() any { return result }).ServeHTTP(w, r)
 }

@@ -13,13 +13,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 )
 
-// Audit is the audit trail.
-type Audit struct {
+// AuditSearch serves /api/v1/audit.
+type AuditSearch struct {
 	Domain string
 	// Search asks all nodes.
 	Search func(context.Context, history.Query, audit.Filter) ([]audit.Entry, history.Coverage)
-	// Record waits for the disk.
-	Record audit.Func
 }
 
 // AuditEntries is the response of /api/v1/audit.
@@ -28,7 +26,7 @@ type AuditEntries struct {
 	history.Coverage
 }
 
-func (a Audit) serveSearch(w http.ResponseWriter, r *http.Request) {
+func (a AuditSearch) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	values := r.URL.Query()
 	get := func(name string) string { return strings.TrimSpace(values.Get(name)) }
 	filter := audit.Filter{Actor: get("actor"), Target: get("target"), Action: get("action"), Outcome: audit.Outcome(get("outcome"))}

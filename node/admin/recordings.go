@@ -71,14 +71,15 @@ func CheckRecordingID(id string) error {
 	return nil
 }
 
-func (cfg Config) handleRecordings(mux Mux) {
+// AddRecordings adds the routes below /api/v1/recordings.
+func AddRecordings(mux Mux, archive Archive) {
 	mux.HandleFunc("GET /api/v1/recordings", func(w http.ResponseWriter, r *http.Request) {
 		// An empty variable in a script that deletes what it lists must not select every room.
 		if query := r.URL.Query(); query.Has("room") && query.Get("room") == "" {
 			http.Error(w, "room: want a name, or no such parameter", http.StatusBadRequest)
 			return
 		}
-		list, err := cfg.Archive.List(r.Context(), r.URL.Query().Get("room"))
+		list, err := archive.List(r.Context(), r.URL.Query().Get("room"))
 		list.Recordings, list.Unreachable = nonNil(list.Recordings), nonNil(list.Unreachable)
 		respond(w, r, list, err)
 	})
@@ -92,14 +93,14 @@ func (cfg Config) handleRecordings(mux Mux) {
 		})
 	}
 	withID("GET /api/v1/recordings/{id}/{file}", func(w http.ResponseWriter, r *http.Request, id string) {
-		cfg.Archive.ServeFile(w, r, id, r.PathValue("file"))
+		archive.ServeFile(w, r, id, r.PathValue("file"))
 	})
 	withID("POST /api/v1/recordings/{id}/link", func(w http.ResponseWriter, r *http.Request, id string) {
-		link, err := cfg.Archive.Link(r.Context(), id)
+		link, err := archive.Link(r.Context(), id)
 		respond(w, r, link, err)
 	})
 	withID("DELETE /api/v1/recordings/{id}", func(w http.ResponseWriter, r *http.Request, id string) {
-		deletion, err := cfg.Archive.Delete(r.Context(), id)
+		deletion, err := archive.Delete(r.Context(), id)
 		deletion.Unreachable = nonNil(deletion.Unreachable)
 		respond(w, r, deletion, err)
 	})

@@ -17,10 +17,7 @@
 //	proxy        whether a reverse proxy passes pages and WebSockets and sets the forwarding headers
 //	             (node/doctor/httpprobe); silent if there is none
 //	login        whether directories, providers and key servers work, and what is doubtful in settings and accounts
-//	recordings   whether the store, the spool and ffmpeg work, and what is unreadable, foreign or not deleted; silent if they are off
-//	captions     whether the speech server answers a sample; silent if none is named
-//	telephone    whether accounts are registered and calls have audio; silent without a trunk
-//	history      whether kept calls and the audit trail lose records; silent if they are empty
+//	...          the areas of the node's features, which examine themselves (node/feature)
 //	dns          whether the domain resolves to the cluster, through the nodes' DNS servers or external records
 package doctor
 
@@ -91,10 +88,6 @@ type Facts struct {
 	Regions     Regions
 	Secrets     Secrets
 	Settings    Settings
-	Recordings  Recordings
-	Speech      Speech
-	Telephone   Telephone
-	Histories   []History
 
 	Features []Check // what the features have found, each with its area
 }
@@ -151,11 +144,7 @@ func Examine(now time.Time, f Facts) Report {
 		{"machine", checkMachine},
 		{"proxy", checkProxy},
 		{"login", checkLogin},
-		{"recordings", checkRecordings},
-		{"captions", checkSpeech},
-		{"telephone", checkTelephone},
-		{"history", checkHistories},
-		{"", func(time.Time, Facts) []Check { return f.Features }},
+		{"", sortFeatures},
 		{"dns", checkDNS},
 	} {
 		for _, c := range area.check(now, f) {
@@ -167,6 +156,15 @@ func Examine(now time.Time, f Facts) Report {
 		}
 	}
 	return r
+}
+
+// featureAreas have a fixed order in the report. Other areas of features precede them.
+var featureAreas = []string{"recordings", "captions", "telephone", "history"}
+
+func sortFeatures(_ time.Time, f Facts) []Check {
+	return slices.SortedStableFunc(slices.Values(f.Features), func(a, b Check) int {
+		return slices.Index(featureAreas, a.Area) - slices.Index(featureAreas, b.Area)
+	})
 }
 
 func checkPage(_ time.Time, f Facts) []Check {

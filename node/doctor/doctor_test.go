@@ -185,3 +185,12 @@ func TestExposedAdmin(t *testing.T) {
 		}
 	}
 }
+
+func TestOrderOfFeatures(t *testing.T) {
+	audit := Check{Area: "history", Text: "audit"}
+	calls := Check{Area: "history", Text: "calls"}
+	got := sortFeatures(time.Time{}, Facts{Features: []Check{audit, calls, {Area: "recordings"}, {Area: "quiz"}}})
+	if want := []Check{{Area: "quiz"}, {Area: "recordings"}, audit, calls}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -14,9 +14,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/settings"
+	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -29,6 +31,7 @@ type Env struct {
 	Self    identity.Name
 	Domain  string
 	Build   string // the version of the program
+	Folder  *data.Folder
 	Network member.Network
 	Keyring *identity.Keyring
 	Log     *slog.Logger
@@ -43,6 +46,8 @@ type Env struct {
 	Login     *login.Service
 	Trail     *trail.Trail
 	Placement *placement.Service
+	// Holders returns the nodes that the directory lists for a room.
+	Holders func(room string) []identity.Name
 
 	Listeners    *listeners.Set
 	Certificates *tlscert.Service
@@ -57,6 +62,9 @@ type Env struct {
 	Router  *conference.Router
 	Streams *stream.Server
 	Drainer Drainer
+	Mesh    *mesh.Mesh // stays nil when the mesh is off
+	// IsRelay reports whether an address is that of one of the cluster's TURN servers.
+	IsRelay func(netip.AddrPort) bool
 	// Refresh tells the rooms and the page that a [Setting] has changed what the node offers.
 	Refresh func()
 
@@ -73,7 +81,7 @@ type Drainer interface {
 // Provide offers a service to the node's other features, by its type. A feature calls it in its [Open].
 func Provide[T any](env *Env, service T) { env.services.Store(reflect.TypeFor[T](), service) }
 
-// Lookup returns a service of another feature, once all are open. It panics if the node lists none that provides it.
+// Lookup returns a service of the node or of another feature. It panics if nothing has provided it yet.
 func Lookup[T any](env *Env) T {
 	provided, _ := env.services.Load(reflect.TypeFor[T]())
 	service, ok := provided.(T)

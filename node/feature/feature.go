@@ -20,9 +20,11 @@ package feature
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/part"
@@ -57,6 +59,8 @@ type Feature struct {
 	Settings []Setting
 	// OnReadiness is called when the result of Env.Settings.Ready has changed.
 	OnReadiness func()
+	// OnSessionLost gets a standby record, without its keys, that has expired here unclaimed.
+	OnSessionLost func(p *session.Participant, updatedAt time.Time)
 
 	// The steps of the node's life: see the package comment.
 	Wire  func()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/web"
 )
@@ -152,6 +153,15 @@ func (s Set) run(ctx context.Context, f Feature) {
 		}
 	}
 	f.Run(ctx)
+}
+
+// OnSessionLost calls Feature.OnSessionLost of each feature.
+func (s Set) OnSessionLost(p *session.Participant, updatedAt time.Time) {
+	for _, f := range s.All {
+		if f.OnSessionLost != nil {
+			f.OnSessionLost(p, updatedAt)
+		}
+	}
 }
 
 // Flush calls Feature.Flush of each feature.

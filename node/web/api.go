@@ -9,13 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// apiPaths are served by [Services].API.
-var apiPaths = []string{
-	"/api/v1/stored-rooms", "/api/v1/stored-rooms/", "/api/v1/invitation",
-	"/api/v1/owned-recordings", "/api/v1/owned-recordings/", "/api/v1/recordings/{token}/session",
-}
-
-// Site says where a request to [Services].API was made.
+// Site says where a request to [Services].Routes was made.
 type Site struct {
 	URL    string // the start of links for other people, without a tenant or a trailing slash
 	Tenant string // the label of the request's tenant, or ""
@@ -24,27 +18,18 @@ type Site struct {
 
 type siteKey struct{}
 
-// SiteOf returns the site of a request to [Services].API.
+// SiteOf returns the site of a request to [Services].Routes.
 func SiteOf(r *http.Request) Site {
 	site, _ := r.Context().Value(siteKey{}).(Site)
 	return site
 }
 
-// apiRoutes applies CORS to the routes of [Services].API, and tells them their [Site].
+// apiRoutes applies CORS to [Services].Routes, and tells them their [Site].
 type apiRoutes struct {
 	cfg    Config
 	cors   corsPolicy
 	homing Homing
 	next   http.Handler
-}
-
-func (a apiRoutes) mount(mux *http.ServeMux) {
-	if a.next == nil {
-		return
-	}
-	for _, path := range apiPaths {
-		mux.Handle(path, a)
-	}
 }
 
 func (a apiRoutes) ServeHTTP(w http.ResponseWriter, r *http.Request) {

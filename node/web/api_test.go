@@ -9,7 +9,7 @@ import (
 
 func TestRoomPathsOpenThePage(t *testing.T) {
 	all, other := services, http.NotFoundHandler()
-	all.BOSH, all.API, all.Login, all.Recordings, all.WHIP, all.WHEP = other, other, other, other, other, other
+	all.BOSH, all.Login, all.Recordings, all.WHIP, all.WHEP = other, other, other, other, other
 	h := Public(Config{Domain: "localhost", Log: discardLog}, all)
 	page := request(h, "GET", "/room", nil).Body.String()
 	names := append(strings.Fields("a v1 whip whep health xmpp-websocket colibri-ws conference-request config.js watch.html"), append(reservedFiles, reservedFolders...)...)
@@ -29,7 +29,7 @@ func TestRoomPathsOpenThePage(t *testing.T) {
 
 func TestAPIFollowsTheOriginPolicy(t *testing.T) {
 	all := services
-	all.API = echo("api")
+	all.Routes = map[string]http.Handler{"/api/v1/stored-rooms": echo("api"), "/api/v1/stored-rooms/": echo("api")}
 	h := newPublicHandler(Config{Domain: "localhost", Origins: parseOrigins(t, "https://lms.example"), Log: discardLog}, all, newPage(testFiles))
 	if w := request(h, "POST", "/api/v1/stored-rooms", nil, "Origin: https://other.example"); w.Code != http.StatusForbidden {
 		t.Errorf("another origin gets %d", w.Code)

@@ -119,7 +119,6 @@ type Services struct {
 	Session    http.Handler // /api/v1/session; may be nil
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
 	Recordings http.Handler // /api/v1/recordings/; may be nil
-	API        http.Handler // stored rooms, invitations and owned recordings; may be nil
 	WHIP       http.Handler // /whip/<room>: an endpoint of node/gateway/rtc; may be nil
 	WHEP       http.Handler // /whep/<room>, likewise
 	Captioner  http.Handler // /closedcaption, with a signature; may be nil
@@ -168,7 +167,6 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		mux.Handle("/api/v1/connection-test", cors.enforce("POST", limitConnectionTests(services.ConnectionTest)))
 	}
 	mountDialIn(mux, cfg, cors)
-	apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: services.API}.mount(mux)
 	for pattern, handler := range services.Routes {
 		mux.Handle(pattern, apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: handler})
 	}

@@ -1,7 +1,7 @@
-// Package metrics defines all Prometheus metrics of a node. The parts of the node keep their own counters and know nothing of Prometheus; each
+// Package metrics defines the Prometheus metrics of a node's core. Its parts keep their own counters and know nothing of Prometheus; each
 // scrape reads them through [Sources], so nothing is counted twice.
 //
-// deploy/docs/reference/metrics.md is generated from these definitions:
+// deploy/docs/reference/metrics.md is generated from these definitions and those of the features:
 //
 //	go test ./node/admin/metrics -run TestReference -update
 package metrics
@@ -14,22 +14,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/atoll-mesh/atoll/geo/dns"
-	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config/settings"
-	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/edge"
-	"github.com/atoll-mesh/atoll/node/gateway/phone"
-	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/media/audience"
 	"github.com/atoll-mesh/atoll/node/meter"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/pressure"
-	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
-	"github.com/atoll-mesh/atoll/node/webhook"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 	"github.com/atoll-mesh/atoll/turn"
@@ -73,10 +66,6 @@ type Sources struct {
 	Shards        int
 	Load          func() pressure.Status
 	Settings      func() *settings.Status
-	Viewers       func() int
-	StoredRooms   func() int
-	Audiences     *audience.Counters
-	Histories     map[string]func() seglog.Stats
 	// Certificate returns the certificate of the HTTPS listener, or nil without one.
 	Certificate func() *tls.Certificate
 
@@ -86,18 +75,6 @@ type Sources struct {
 	Failover func() failover.Stats // set with Resume
 	Relay    Relay
 	DNS      func() dns.Stats
-	Webhooks func() webhook.Stats
-	Speech   *speech.Service
-	SIP      func() *sip.Status
-	PINs     func(trunk string) phone.PINCounts // set with SIP
-
-	Recordings  func() archive.Stats
-	CanRecord   func() bool // set with Recordings
-	LiveStreams func() int
-	// HasWebhooks and HasRecordings, if set, say at each scrape whether the feature is on.
-	HasWebhooks, HasRecordings func() bool
-	// TCPSessions counts the clients of --xmpp.
-	TCPSessions func() int
 }
 
 // group is a set of related metrics, and a section of the reference.
@@ -111,10 +88,8 @@ var groups = []group{
 	{"Node", "", registerNode},
 	{"Settings", "See [Cluster settings](../configure/cluster-settings.md).", registerSettings},
 	{"Rooms and participants", "", registerRooms},
-	{"Stored rooms", "", registerStoredRooms},
 	{"Media", "`direction` is seen from the node.", registerMedia},
 	{"Load", "See [Cores and overload](../operate/overload.md).", registerLoad},
-	{"Broadcasts", "", registerBroadcasts},
 	{"Signalling", "", registerSignalling},
 	{"Login", "The counters stay at 0 without a `login` section. [Login](../configure/login.md) explains the reasons.", registerLogin},
 	{"Certificate", "Only with an HTTPS listener.", registerCertificate},
@@ -123,11 +98,6 @@ var groups = []group{
 	{"Failover", "Not with `--mesh off`.", registerFailover},
 	{"TURN", "Not with `--turn off`.", registerTURN},
 	{"DNS", "Only with `--dns`.", registerDNS},
-	{"Kept calls and audit trail", "`log` says which of the two. The values stay at 0 while it is off.", registerHistories},
-	{"Captions", "Only while `--speech-url` names a server for the node.", registerCaptions},
-	{"Telephone", "Only while the node has a [trunk](../configure/telephone.md). `trunk` is its name.", registerTelephone},
-	{"Webhooks", "Only with `--webhook-url`.", registerWebhooks},
-	{"Recordings", "Only with `--recordings`, and `atoll_live_streams` only with `--ffmpeg`. A part is what one node records without a break.", registerRecordings},
 }
 
 // NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.

@@ -101,7 +101,6 @@ func registerSignalling(r meter.Group, s Sources) {
 	r.Gauge("atoll_sockets", "Open XMPP WebSockets.", func() int { return s.Streams().Sockets })
 	r.Gauge("atoll_sockets_idle", "Idle WebSockets of web clients whose standby is this node.", func() int { return s.Streams().Idle })
 	r.Gauge("atoll_streams", "XMPP sessions, including suspended ones.", func() int { return s.Streams().Sessions })
-	r.Gauge("atoll_xmpp_tcp_sessions", "Clients that are logged in at the port of --xmpp.", s.TCPSessions)
 	r.Gauge("atoll_streams_suspended", "XMPP sessions that have lost their WebSocket and can be resumed.", func() int { return s.Streams().Suspended })
 	r.Counter("atoll_stream_messages_received_total", "WebSocket messages received from XMPP clients.", func() uint64 { return s.Streams().MessagesIn })
 	r.Counter("atoll_stream_messages_sent_total", "WebSocket messages sent to XMPP clients.", func() uint64 { return s.Streams().MessagesOut })

@@ -1,13 +1,10 @@
-package metrics
+package metrics_test
 
 import (
-	"crypto/tls"
-	"crypto/x509"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -17,31 +14,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/link"
-	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/geo/dns"
-	"github.com/atoll-mesh/atoll/node/caption/speech"
-	"github.com/atoll-mesh/atoll/node/conference"
-	"github.com/atoll-mesh/atoll/node/config/settings"
-	"github.com/atoll-mesh/atoll/node/data/seglog"
-	"github.com/atoll-mesh/atoll/node/edge"
-	"github.com/atoll-mesh/atoll/node/gateway/phone"
-	"github.com/atoll-mesh/atoll/node/gateway/sip"
-	"github.com/atoll-mesh/atoll/node/handover/failover"
-	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/media/audience"
+	"github.com/atoll-mesh/atoll/node"
+	"github.com/atoll-mesh/atoll/node/admin/metrics"
 	"github.com/atoll-mesh/atoll/node/meter"
-	"github.com/atoll-mesh/atoll/node/policy/rights"
-	"github.com/atoll-mesh/atoll/node/pressure"
-	"github.com/atoll-mesh/atoll/node/record/archive"
-	"github.com/atoll-mesh/atoll/node/sfu/shed"
-	"github.com/atoll-mesh/atoll/node/web/listeners"
-	"github.com/atoll-mesh/atoll/node/webhook"
-	"github.com/atoll-mesh/atoll/signaling/bridge"
-	"github.com/atoll-mesh/atoll/signaling/stream"
+	"github.com/atoll-mesh/atoll/tools/testcluster"
 	"github.com/atoll-mesh/atoll/tools/testfile"
-	"github.com/atoll-mesh/atoll/turn"
 )
 
 var update = flag.Bool("update", false, "rewrite deploy/docs/reference/metrics.md")
@@ -49,8 +26,6 @@ var update = flag.Bool("update", false, "rewrite deploy/docs/reference/metrics.m
 const (
 	referencePath = "../../../deploy/docs/reference/metrics.md"
 	regenerate    = "go test ./node/admin/metrics -run TestReference -update"
-	// anyValue stands for label values that depend on the deployment. The reference does not list them.
-	anyValue = "*"
 
 	referenceHeader = "<!-- Generated from node/admin/metrics. Do not edit; run: " + regenerate + ` -->
 
@@ -61,79 +36,63 @@ Counters start at 0 when the node starts. [Monitoring](../operate/monitoring.md)
 `
 )
 
-// idleNode is a node with every listener and one peer, at which nothing has happened.
-type idleNode struct{}
-
-func (idleNode) Counts() (c conference.Counts)             { return c }
-func (idleNode) WithoutMedia() int                         { return 0 }
-func (idleNode) Packets() (p conference.Packets)           { return p }
-func (idleNode) Failures() (f conference.Failures)         { return f }
-func (idleNode) Refused() uint64                           { return 0 }
-func (idleNode) Panics() uint64                            { return 0 }
-func (idleNode) Rejected() uint64                          { return 0 }
-func (idleNode) ConnsWithoutRequest(listeners.Name) uint64 { return 0 }
-func (idleNode) Stats() (s turn.Stats)                     { return s }
-func (idleNode) FailedHandshakes() uint64                  { return 0 }
-func (idleNode) Links() []link.Report                      { return []link.Report{{Name: anyValue}} }
-func (idleNode) Shed(identity.Name) (r shed.Report)        { return r }
-func (idleNode) PortStats() (s link.PortStats)             { return s }
-func (idleNode) Subscriptions() (subscribed, served int)   { return 0, 0 }
-
-func (idleNode) Names() []listeners.Name {
-	return []listeners.Name{listeners.HTTP, listeners.HTTPS, listeners.Admin, listeners.Metrics}
+// order is that of the sections. Any others follow them.
+var order = []string{
+	"Node", "Settings", "Rooms and participants", "Stored rooms", "Media", "Load", "Broadcasts", "Signalling", "Login",
+	"Certificate", "Cluster", "Links", "Failover", "TURN", "DNS", "Kept calls and audit trail", "Captions", "Telephone",
+	"Webhooks", "Recordings",
 }
 
-func (idleNode) Members() []member.Member {
-	return []member.Member{{Name: anyValue, Meta: member.Meta{Region: anyValue}}}
-}
-
-func zero[T any]() (value T) { return value }
-
-// allSources returns sources that enable every metric.
-func allSources(t *testing.T) Sources {
+// withFeatures runs a test with the collectors of a node whose features are all on.
+func withFeatures(t *testing.T, test func(*testing.T, []prometheus.Collector)) {
 	t.Helper()
-	s := Sources{
-		Node: anyValue, Region: anyValue, Version: anyValue,
-		Rooms: idleNode{}, Listeners: idleNode{}, Mesh: idleNode{}, Relay: idleNode{}, Latencies: NewLatencies(),
-		Edge: zero[edge.Stats], Streams: zero[stream.Stats], Channels: zero[bridge.Stats], Resume: zero[resume.Stats], DNS: zero[dns.Stats], Draining: zero[bool],
-		Failover: zero[failover.Stats],
-		Shards:   1, Load: zero[pressure.Status],
-		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int], TCPSessions: zero[int],
-		Speech: namedSpeechServer(),
-		PINs:   func(string) phone.PINCounts { return phone.PINCounts{} },
-		SIP: func() *sip.Status {
-			return &sip.Status{Trunks: []sip.TrunkStatus{{Name: anyValue, Registration: sip.Standby}}}
-		},
-		HasWebhooks: func() bool { return true }, HasRecordings: func() bool { return true },
-		Viewers: zero[int], StoredRooms: zero[int], Audiences: new(audience.Counters),
-		Settings:      func() *settings.Status { return &settings.Status{Report: settings.Report{Access: []string{anyValue}}} },
-		Histories:     map[string]func() seglog.Stats{"calls": zero[seglog.Stats], "audit": zero[seglog.Stats]},
-		LoginRefusals: func(rights.Reason) uint64 { return 0 },
-		Certificate:   func() *tls.Certificate { return &tls.Certificate{Leaf: &x509.Certificate{}} },
+	telephone := fmt.Sprintf(`{"trunks": [{"name": %q, "account": "1@127.0.9.1", "password-file": %q}]}`,
+		metrics.AnyValue, testfile.Temp(t, "password", "password"))
+	testcluster.Run(t, 0, node.StartOn, func(t *testing.T, c *testcluster.Cluster[*node.Node]) {
+		m := c.Add(
+			"--recordings", t.TempDir(), "--ffmpeg", "/usr/bin/true",
+			"--speech-url", "http://127.0.9.1/speech",
+			"--webhook-url", "http://127.0.9.1/events", "--webhook-secret", "whsec_"+strings.Repeat("k", 44),
+			"--telephone", telephone,
+		)
+		m.Start("--sip", m.Addr()+":5060")
+		if m.Running() {
+			test(t, m.Node.Features().Metrics())
+		}
+	})
+}
+
+func TestReferenceIsCurrent(t *testing.T) { withFeatures(t, checkReference) }
+
+func checkReference(t *testing.T, features []prometheus.Collector) {
+	groups := metrics.Groups(metrics.AllSources(t))
+	for _, collector := range features {
+		g, ok := collector.(meter.Group)
+		if !ok {
+			t.Fatalf("%T has no title for the reference; want a meter.Group", collector)
+		}
+		groups = append(groups, g)
 	}
-	fields := reflect.ValueOf(s)
-	for i := range fields.NumField() {
-		if fields.Field(i).IsZero() {
-			t.Fatalf("Sources.%s is not set, so its metrics would be missing from the reference", fields.Type().Field(i).Name)
+	titles := slices.Clone(order)
+	sections := map[string]prometheus.Gatherers{}
+	notes := map[string]string{}
+	for _, g := range groups {
+		if !slices.Contains(titles, g.Title) {
+			titles = append(titles, g.Title)
+		}
+		sections[g.Title] = append(sections[g.Title], g)
+		if g.Note != "" {
+			notes[g.Title] = g.Note + "\n\n"
 		}
 	}
-	return s
-}
-
-func TestReferenceIsCurrent(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(referenceHeader)
-	for _, g := range groups {
-		r := meter.Group{Registry: prometheus.NewRegistry()}
-		g.register(r, allSources(t))
-		families, err := r.Gather()
+	for _, title := range titles {
+		families, err := sections[title].Gather()
 		if err != nil || len(families) == 0 {
-			t.Fatalf("%s: %d metrics, %v", g.title, len(families), err)
+			t.Fatalf("%s: %d metrics, %v", title, len(families), err)
 		}
-		fmt.Fprintf(&page, "\n## %s\n\n", g.title)
-		if g.note != "" {
-			fmt.Fprintf(&page, "%s\n\n", g.note)
-		}
+		fmt.Fprintf(&page, "\n## %s\n\n%s", title, notes[title])
 		page.WriteString("| metric | type | labels | meaning |\n|---|---|---|---|\n")
 		for _, f := range families {
 			fmt.Fprintf(&page, "| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), describeLabels(f), f.GetHelp())
@@ -161,7 +120,7 @@ func describeLabels(f *dto.MetricFamily) string {
 	var labels []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		label := "`" + name + "`"
-		if fixed := slices.Compact(slices.Sorted(slices.Values(values[name]))); fixed[0] != anyValue {
+		if fixed := slices.Compact(slices.Sorted(slices.Values(values[name]))); fixed[0] != metrics.AnyValue {
 			label += " (" + strings.Join(fixed, ", ") + ")"
 		}
 		labels = append(labels, label)
@@ -169,18 +128,14 @@ func describeLabels(f *dto.MetricFamily) string {
 	return strings.Join(labels, ", ")
 }
 
-func TestAllMetricsFollowPrometheusConventions(t *testing.T) {
-	families, err := NewRegistry(allSources(t)).Gather()
+func TestAllMetricsFollowPrometheusConventions(t *testing.T) { withFeatures(t, lint) }
+
+func lint(t *testing.T, features []prometheus.Collector) {
+	families, err := metrics.NewRegistry(metrics.AllSources(t), features...).Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if problems, err := promlint.NewWithMetricFamilies(families).Lint(); err != nil || len(problems) > 0 {
 		t.Errorf("promlint: %v, %v", problems, err)
 	}
-}
-
-func namedSpeechServer() *speech.Service {
-	s := speech.New(speech.Config{})
-	s.Set(speech.Server{URL: "http://127.0.0.1/"})
-	return s
 }

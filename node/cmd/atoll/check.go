@@ -17,7 +17,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/dns/dnszone"
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/record/recordfeature"
 )
 
 // printFlag makes check print the effective settings. All its other flags are those of run.
@@ -65,10 +67,10 @@ func (c checkCommand) Run(s streams) error {
 	if err := node.CheckData(cfg); err != nil {
 		return fmt.Errorf("--data: %w", err)
 	}
-	if err := node.CheckFFmpeg(context.Background(), cfg, slog.New(slog.DiscardHandler)); err != nil {
+	if err := recordfeature.CheckFFmpeg(context.Background(), cfg, slog.New(slog.DiscardHandler)); err != nil {
 		return err
 	}
-	if err := node.CheckPrompts(cfg); err != nil {
+	if _, err := phone.LoadPrompts(&cfg); err != nil {
 		return err
 	}
 	if cfg.GeoIP != "" {

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/record/recordfeature"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 )
 
@@ -114,7 +114,7 @@ func TestSlowFFmpegDoesNotPreventTheStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	if err := node.CheckFFmpeg(t.Context(), config.Config{FFmpeg: slow}, slog.New(slog.DiscardHandler)); err != nil || time.Since(began) > 20*time.Second {
+	if err := recordfeature.CheckFFmpeg(t.Context(), config.Config{FFmpeg: slow}, slog.New(slog.DiscardHandler)); err != nil || time.Since(began) > 20*time.Second {
 		t.Errorf("%v after %v", err, time.Since(began))
 	}
 }

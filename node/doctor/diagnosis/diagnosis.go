@@ -1,6 +1,5 @@
 // Package diagnosis collects the facts about a running node that node/doctor evaluates. It reads the state of the node's parts, and runs the
-// probes that need the network in parallel: ports, clocks, DNS, login servers, the store of recordings, the speech server and
-// reverse proxies.
+// probes that need the network in parallel: ports, clocks, DNS, login servers, reverse proxies and the features' checks.
 package diagnosis
 
 import (
@@ -20,11 +19,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
-	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
@@ -104,14 +101,10 @@ type Collector struct {
 	Proxy        *forwarded.Diagnostics
 
 	ClusterSettings ClusterSettings
-	SIP             *sip.Server // may be nil
 
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
 	Login          func(context.Context) []login.Probe
-	Recordings     func(context.Context) doctor.Recordings
-	Speech         func(context.Context) doctor.Speech
-	Histories      map[string]func() seglog.Stats
 	Features       func(context.Context) []doctor.Check
 	Secrets        func() doctor.Secrets
 	Machine        func() machine.State
@@ -144,8 +137,6 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 			f.Login = append(f.Login, doctor.LoginProbe(p))
 		}
 	})
-	probes.Go(func() { f.Recordings = c.Recordings(ctx) })
-	probes.Go(func() { f.Speech = c.Speech(ctx) })
 	probes.Go(func() { f.Features = c.Features(ctx) })
 	probes.Go(func() { f.Proxy.Probes = c.probeSites(ctx) })
 	f.Proxy.RedirectLoop = incident(c.Proxy.RedirectLoop())
@@ -154,7 +145,6 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.RefusedFrame = incident(c.Proxy.RejectedFrame())
 	f.Proxy.LastTLS = c.Proxy.LastTLS()
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
-	f.Histories, f.Telephone = c.histories(), c.telephone()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
 	f.Refusals = c.refusals()
 	f.Secrets = c.Secrets()

@@ -88,7 +88,8 @@ func atSiteWith(t *testing.T, hasLogin bool, file string, test func(*site)) {
 			Settings: func() config.StoredRooms { return s.settings },
 			Audit:    func(entries ...audit.Entry) { s.trail = append(s.trail, entries...) },
 		})
-		s.handler = web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{API: s.server})
+		routes := map[string]http.Handler{"/api/v1/": s.server}
+		s.handler = web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{Routes: routes})
 		test(s)
 	})
 }

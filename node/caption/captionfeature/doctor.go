@@ -1,16 +1,22 @@
-package doctor
+package captionfeature
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/caption/speech"
+	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/feature"
 )
 
 // slowSpeech is the time for one request above which captions fall behind two speakers.
 const slowSpeech = 2 * time.Second
 
-// Speech is how the node's speech server has answered a sample.
-type Speech struct {
+// probe is how the node's speech server has answered a sample.
+type probe struct {
 	IsOn   bool // a server is named for any region
 	Region string
 	Host   string // "" if this node has no server
@@ -26,37 +32,57 @@ type Speech struct {
 	Err    string
 }
 
-func checkSpeech(_ time.Time, f Facts) []Check {
-	s := f.Speech
+// probeServer sends a sample to the node's speech server.
+func probeServer(ctx context.Context, env *feature.Env, client *speech.Client) probe {
+	cfg := env.Config()
+	settings := &cfg.Speech
+	f := probe{IsOn: len(settings.Servers) > 0, Region: cfg.Region, Model: settings.Model, HasKey: len(settings.Key) > 0}
+	server, isNamed := settings.ServerOf(cfg.Region)
+	if !isNamed || client == nil {
+		return f
+	}
+	f.Host, f.IsInRegion = server.URL.Host, server.IsInRegion()
+	f.HasBoundRooms = len(env.Cluster.Policy().Rules()) > 0
+	var err error
+	f.Took, err = client.Check(ctx)
+	if response, ok := errors.AsType[*speech.ResponseError](err); ok {
+		f.Status, f.Err = response.Status, response.Message
+	} else if err != nil {
+		f.TimedOut, f.Err = errors.Is(err, context.DeadlineExceeded), err.Error()
+	}
+	return f
+}
+
+func (s probe) checks() []doctor.Check {
 	switch {
 	case !s.IsOn:
 		return nil
 	case s.Host == "":
-		return []Check{{
-			Status: Warn, Text: "no speech server is named for this node's region, so its participants are not captioned",
+		return []doctor.Check{{
+			Status: doctor.Warn, Text: "no speech server is named for this node's region, so its participants are not captioned",
 			Remedy: fmt.Sprintf("add %s=URL to --speech-url", cmp.Or(s.Region, "REGION")),
 		}}
 	}
-	all := []Check{s.answer()}
+	all := []doctor.Check{s.answer()}
 	if s.HasBoundRooms && !s.IsInRegion {
-		all = append(all, Check{
-			Status: Warn, Text: "rooms that are bound to regions do not use " + s.Host + ", which may be anywhere",
+		all = append(all, doctor.Check{
+			Status: doctor.Warn, Text: "rooms that are bound to regions do not use " + s.Host + ", which may be anywhere",
 			Remedy: fmt.Sprintf("if it is in this node's region, name it as %s=URL in --speech-url", cmp.Or(s.Region, "REGION")),
 		})
 	}
 	return all
 }
 
-func (s Speech) answer() Check {
+func (s probe) answer() doctor.Check {
 	server, took := "the speech server at "+s.Host, s.Took.Round(10*time.Millisecond)
-	fail := func(what, remedy string) Check {
+	fail := func(what, remedy string) doctor.Check {
 		if s.Status != 0 {
 			what += fmt.Sprintf(" (status %d)", s.Status)
 		}
 		if s.Err != "" && !s.TimedOut {
 			what += ": " + s.Err
 		}
-		return Check{Status: Fail, Text: server + " " + what, Remedy: remedy}
+		return doctor.Check{Status: doctor.Fail, Text: server + " " + what, Remedy: remedy}
 	}
 	const faster = "give it a smaller model, more cores or a GPU"
 	switch {
@@ -65,9 +91,9 @@ func (s Speech) answer() Check {
 	case s.Status == 0 && s.Err != "":
 		return fail("cannot be reached", "start it, or check the scheme, host and port of --speech-url")
 	case s.Status == 0 && s.Took > slowSpeech:
-		return Check{Status: Warn, Text: fmt.Sprintf("%s takes %v for a sample, so captions will lag", server, took), Remedy: faster}
+		return doctor.Check{Status: doctor.Warn, Text: fmt.Sprintf("%s takes %v for a sample, so captions will lag", server, took), Remedy: faster}
 	case s.Status == 0:
-		return Check{Status: OK, Text: fmt.Sprintf("%s answers a sample in %v", server, took)}
+		return doctor.Check{Status: doctor.OK, Text: fmt.Sprintf("%s answers a sample in %v", server, took)}
 	case s.Status/100 == 3:
 		return fail("redirects, and a node follows no redirect", "set --speech-url to the final URL")
 	case (s.Status == 401 || s.Status == 403) && s.HasKey:

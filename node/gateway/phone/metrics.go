@@ -1,29 +1,26 @@
-package metrics
+package phone
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/meter"
 )
 
-func registerTelephone(r meter.Group, s Sources) {
-	if s.SIP != nil {
-		r.MustRegister(telephone{s.SIP, s.PINs})
-	}
+func (g *Gateway) metrics() meter.Group {
+	r := meter.NewGroup("Telephone",
+		"Only while the node has a [trunk](../configure/telephone.md). `trunk` is its name.")
+	r.MustRegister(trunkCollector{g})
+	return r
 }
 
-// telephone collects series that come and go with the trunks, so it describes none beforehand.
-type telephone struct {
-	status func() *sip.Status
-	pins   func(trunk string) phone.PINCounts
-}
+// trunkCollector collects series that come and go with the trunks, so it describes none beforehand.
+type trunkCollector struct{ gateway *Gateway }
 
-func (telephone) Describe(chan<- *prometheus.Desc) {}
+func (trunkCollector) Describe(chan<- *prometheus.Desc) {}
 
-func (read telephone) Collect(metrics chan<- prometheus.Metric) {
-	status := read.status()
+func (c trunkCollector) Collect(metrics chan<- prometheus.Metric) {
+	status := c.gateway.sip.Status()
 	if status == nil {
 		return
 	}
@@ -47,7 +44,7 @@ func (read telephone) Collect(metrics chan<- prometheus.Metric) {
 		for kind, n := range map[string]uint64{"received": t.PacketsReceived, "lost": t.PacketsLost, "sent": t.PacketsSent} {
 			counter("atoll_sip_rtp_packets_total", "RTP packets of ended calls.", n, prometheus.Labels{"trunk": t.Name, "kind": kind})
 		}
-		pins := read.pins(t.Name)
+		pins := c.gateway.Calls.PINs(t.Name)
 		for outcome, n := range map[string]uint64{"right": pins.Right, "wrong": pins.Wrong, "postponed": pins.Postponed} {
 			counter("atoll_sip_pins_total", "PINs that callers have entered, and lookups that the limit on guesses has postponed.", n,
 				prometheus.Labels{"trunk": t.Name, "outcome": outcome})
