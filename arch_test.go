@@ -267,6 +267,7 @@ var fatalPanics = map[string]string{
 	"cascade/link":            "all rooms share the links",
 	"cascade/member":          "all rooms share the members",
 	"node/conference/preview": "all rooms share the previews",
+	"node/mesh/rpc":           "all rooms share the connections to peers",
 	"node/record":             "all rooms share the recording service",
 	"node/record/ffmpeg":      "the recording service runs it",
 	"node/record/render":      "the recording service runs it",

@@ -1111,7 +1111,7 @@ components:
         last_used: {type: string, format: date, nullable: true}
         state: {type: string, enum: [active, displaced, expired], description: A displaced room has lost its name to another in a partition.}
         role: {$ref: "#/components/schemas/Role"}
-        warning: {type: string, description: Present while nodes of an older release do not enforce the room.}
+        warning: {type: string, description: Reserved.}
         links:
           type: object
           description: Empty while another room holds the name.

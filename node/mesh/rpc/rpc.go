@@ -3,8 +3,8 @@
 //
 // # Routes
 //
-// A [Route] is one typed request. It asks one node, all nodes with a status for each, or the holder of a room. Only what
-// streams, such as files and the table, uses [Endpoint.Handle] and [Post] directly.
+// A [Route] is one typed request. It asks one node, all nodes with a status for each, or the holder of a room. Only
+// what streams, such as files and the table, uses [Endpoint.Handle] and [Post] directly.
 //
 // # Authentication
 //
