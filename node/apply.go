@@ -16,14 +16,16 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// liveSettings returns the settings that can change, in the order of their update, access rules first.
+// liveSettings returns the settings that can change, in the order of their update, access rules first. The rooms
+// follow the features, because a rule to record needs the store.
 func (n *Node) liveSettings() []feature.Setting {
+	page := func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL} }
 	return slices.Concat([]feature.Setting{
 		{Name: "login", Values: func(c *config.Config) any { return c.Login }, Apply: n.applyLogin},
 		{Name: "regions", Values: func(c *config.Config) any { return c.Regions }, Apply: n.applyRegions},
-		{Name: "page", Values: func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL} }, Apply: n.applyPage},
+		{Name: "page", Values: page, Apply: n.applyPage},
 	}, n.features.Settings(), []feature.Setting{
-		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }, Apply: n.applyRooms}, // a rule to record needs the store first
+		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }, Apply: n.applyRooms},
 		{Name: "acme", Values: func(c *config.Config) any { return acmeOptions(c) }, Apply: n.applyACME},
 	})
 }

@@ -2,7 +2,8 @@
 //
 // [Start] either brings everything up, or reports every problem at once and leaves nothing open. It has three steps:
 //
-//	open  (open.go)  acquires the data folder and all ports, fetches the cluster's settings, and joins the mesh
+//	open  (open.go)  acquires the data folder and all ports, fetches the cluster's settings, opens the features
+//	                 that features.go lists, and joins the mesh
 //	wire  (wire.go)  creates the parts that serve clients and connects them
 //	run   (node.go)  starts the background tasks and the HTTP servers
 //

@@ -20,12 +20,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin/survey"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/conference/preview"
 	"github.com/atoll-mesh/atoll/node/conference/transports"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor/diagnosis"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/doctor/portcheck"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/feature"
+	"github.com/atoll-mesh/atoll/node/gateway/rtc"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/drain"
 	"github.com/atoll-mesh/atoll/node/handover/failover"
@@ -96,7 +99,9 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Items: []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.offers.Services,
 	})
 	router := conference.NewRouter(n.rooms, server, focus.RequestHandler{Domain: n.cfg.Domain})
-	router.SetGlances(newGlances(n))
+	previews := preview.Finder{Self: n.name, Cluster: n.cluster, Local: n.rooms.Glance, Holders: n.holders}
+	previews.Serve(n.cluster)
+	router.SetGlances(preview.NewService(previews.Find))
 	n.env.Router = router
 	n.streamProxy = &streamproxy.Proxy{
 		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,
@@ -167,6 +172,16 @@ func (n *Node) wireHandover() {
 	})
 }
 
+// wireSDP creates the server behind the connection test, WHIP and WHEP.
+func (n *Node) wireSDP() {
+	n.sdp = rtc.NewServer(rtc.Config{
+		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: n.cluster, Log: n.log,
+		Candidates: n.media.Candidates, ICEServers: n.offers.Services, Place: n.placement.Redirect,
+	})
+	n.sdp.Serve(n.cluster)
+	feature.Provide(n.env, n.sdp)
+}
+
 // wireFeatures completes the features, and only then lets peers bring participants and meetings to this node.
 func (n *Node) wireFeatures() {
 	n.env.Rooms = n.rooms
@@ -185,7 +200,7 @@ func (n *Node) wireFeatures() {
 	}
 }
 
-// refuseStreams turns new XMPP clients and calls away, and ends the streams that cannot move to another node.
+// refuseStreams turns new clients away, and ends the streams that cannot move to another node.
 func (n *Node) refuseStreams() {
 	n.streams.Refuse()
 	n.features.Drain()
