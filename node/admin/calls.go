@@ -46,7 +46,8 @@ func (c CallSearch) parse(r *http.Request) (query history.Query, filter calls.Fi
 	if query, err = history.ParseQuery(c.Domain, values, "id", "user"); err != nil {
 		return query, filter, err
 	}
-	if filter.User = values.Get("user"); values.Has("id") {
+	filter.User = values.Get("user")
+	if values.Has("id") {
 		if filter.ID, err = calls.ParseID(values.Get("id")); err != nil {
 			err = fmt.Errorf("id: %w", err)
 		}

@@ -139,7 +139,8 @@ func configuredSecrets(settingsFile string, service bool) (secrets []identity.Se
 		return cfg.Secrets(), "the setting secret", err
 	}
 	cfg, err := config.Peek("secret-file", settingsFile, unitSettingsFile, os.Environ())
-	if source = cfg.SecretFile(); source == "" && service && exists(unitSecretFile) {
+	source = cfg.SecretFile()
+	if source == "" && service && exists(unitSecretFile) {
 		source = unitSecretFile
 	}
 	if source == "" {

@@ -38,7 +38,8 @@ func tuneGC(ctx context.Context, bursts <-chan struct{}, inBurst func() bool) {
 			return
 		}
 		want := gcPercent
-		if recheck = nil; inBurst() {
+		recheck = nil
+		if inBurst() {
 			want, recheck = joinBurstPercent(readHeapStats().live), time.After(gcTuneInterval)
 		}
 		if want != set {

@@ -48,7 +48,8 @@ func (f periodFlags) period(now time.Time) (from, to time.Time, err error) {
 		return from, to, err
 	}
 	if end.undated && !start.IsZero() { // --from "monday 23:00" --to 01:00
-		if end.Time = onDay(start.In(now.Location()), end.Time); end.Before(start.Time) {
+		end.Time = onDay(start.In(now.Location()), end.Time)
+		if end.Before(start.Time) {
 			end.Time = end.AddDate(0, 0, 1)
 		}
 	}
@@ -106,7 +107,8 @@ func parseMoment(flag, text string, now time.Time) (moment, error) {
 	if !dayOK || !clockOK {
 		return moment{}, invalid
 	}
-	if m.Time = onDay(day, clock); m.undated && flag != "--to" && m.After(now.Add(history.Margin)) {
+	m.Time = onDay(day, clock)
+	if m.undated && flag != "--to" && m.After(now.Add(history.Margin)) {
 		m.Time = onDay(day.AddDate(0, 0, -1), clock)
 	}
 	m.undated = m.undated && parts[3] == ""
@@ -117,7 +119,8 @@ func parseAgo(text string) (time.Duration, bool) {
 	if text == "now" {
 		return 0, true
 	}
-	if text = strings.TrimSuffix(text, " ago"); minutes.MatchString(text) {
+	text = strings.TrimSuffix(text, " ago")
+	if minutes.MatchString(text) {
 		text += "in"
 	}
 	period, err := config.ParsePeriod(text)

@@ -107,7 +107,8 @@ func (c roomsList) Run(s streams) error {
 			return err
 		}
 		for _, r := range page.Rooms {
-			if warning = r.Warning; c.Flags.JSON {
+			warning = r.Warning
+			if c.Flags.JSON {
 				rooms = append(rooms, r)
 			} else {
 				printRow(table, r.ID, truncateName(r.Name), or(truncateName(r.Owner), "-"), string(r.Access), r.State, lastUsed(r), r.Title)
@@ -199,7 +200,8 @@ func (f roomSettings) edit() api.Edit {
 		}
 	}
 	if f.Expires != nil {
-		if e.Expires, _ = json.Marshal(*f.Expires); *f.Expires == "never" { // a string always marshals
+		e.Expires, _ = json.Marshal(*f.Expires) // a string always marshals
+		if *f.Expires == "never" {
 			e.Expires = json.RawMessage("null")
 		}
 	}

@@ -134,7 +134,8 @@ func (e settingsEdit) body() ([]byte, error) {
 	}
 	home := os.Getenv("HOME")
 	read := func() ([]byte, error) { return config.ReadNamedFile(e.File, home) }
-	if request.Name = filepath.Base(e.File); e.File == "-" {
+	request.Name = filepath.Base(e.File)
+	if e.File == "-" {
 		request.Name, read = "standard input", func() ([]byte, error) { return config.ReadLimited(os.Stdin) }
 	}
 	contents, err := read()
