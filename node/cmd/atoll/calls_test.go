@@ -71,7 +71,7 @@ func TestCallsCommand(t *testing.T) {
 		{"--user|eve|--json", 0, `"user": "eve\u001b[2J\n\t\u202e\u009b\u2028"`},
 		{"--limit|1", 0, "VERDICT 1a2b|add --before 1.2.n1"},
 		{"--at|2026-03-04 09:00", 0, "no call found from 2026-03-04 08:55:00|the oldest of the kept calls is from 2026-03-04 10:02:00|" +
-			"no answer from n2 (dead)|too old|calls-retention is off, at n4, n5|withheld; ask at n1"},
+			"no answer from n2 (dead)|still starting|calls-retention is off, at n4, n5|withheld; ask at n1"},
 		{"--at|teatime", exitUsage, `--at: "teatime" is not a time`},
 		{"--id|xyz", exitUsage, "--id: want the ID that the page shows"},
 		{"--limit|0", exitUsage, "--limit: want"},

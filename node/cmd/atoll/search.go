@@ -80,7 +80,7 @@ func warnOfGaps(w io.Writer, c history.Coverage, query url.Values, what, setting
 		case history.Partial:
 			note(fmt.Sprintf("some %s are damaged or could not be written (see atoll doctor) at", what), n.Name)
 		case history.Unsupported:
-			note(fmt.Sprintf("the release is too old to keep %s, or the node is still starting, at", what), n.Name)
+			note(what+" may be missing, because the node is still starting, at", n.Name)
 		default:
 			note(what+" may be missing, because there is no answer from", n.Name+" ("+n.Status+")")
 		}
