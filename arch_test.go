@@ -262,7 +262,16 @@ var nameless = []string{"util", "utils", "common", "helper", "helpers", "types",
 // top are the folders of the top level; each has a README.md.
 var top = []string{"cascade", "deploy", "geo", "node", "signaling", "tools", "turn"}
 
-// fatalPanics are the drivers below node/conference in which a panic ends the process, and not only a room.
+// conferenceImports are all that node/conference may import of the module. A feature reaches it through node/part.
+var conferenceImports = []string{
+	"cascade/...", "node/conference/...", "node/mesh/...", "node/policy/...", "node/sfu/...",
+	"node/login/throttle", "node/media/colibri", "node/part", "node/prefetch",
+	"signaling/bridge", "signaling/errcode", "signaling/focus", "signaling/lobby", "signaling/mapper", "signaling/muc", "signaling/stanza",
+	"signaling/module", "signaling/module/builtin",
+	"signaling/module/outputs", // which room state a ticket must not bring back
+}
+
+// fatalPanics are the drivers below node/conference and its parts in which a panic ends the process, and not only a room.
 var fatalPanics = map[string]string{
 	"cascade/link":            "all rooms share the links",
 	"cascade/member":          "all rooms share the members",
@@ -310,8 +319,13 @@ func TestPanicListsCoverTheImports(t *testing.T) {
 	listed := slices.Concat(c.literals(conference, "roomPackages"), c.literals(conference, "enginePackages"))
 	covers := func(prefix, dir string) bool { return strings.HasPrefix(dir+".", prefix) }
 	imported := c.dependencies(conference)
-	for _, dir := range imported {
-		contained := slices.ContainsFunc(listed, func(prefix string) bool { return covers(prefix, dir) })
+	for dir := range c.packages {
+		if below := c.dependencies(dir); c.hasParts(dir) && !slices.Contains(below, conference) {
+			imported = append(imported, below...)
+		}
+	}
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(imported))) {
+		contained := c.hasParts(dir) || slices.ContainsFunc(listed, func(prefix string) bool { return covers(prefix, dir) })
 		if contained == (fatalPanics[dir] != "") {
 			t.Errorf("%s must be either in a list of %s/abort.go or in fatalPanics", dir, conference)
 		}
@@ -354,6 +368,8 @@ func TestRulesBite(t *testing.T) {
 		"the house":            {"turn/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/edge"`, "imports node/edge, a driver of node"},
 		"an engine above":      {"signaling/muc/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/edge/ice"`, "imports node/edge/ice, which stands above it"},
 		"the node":             {"node/conference/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node"`, "imports node, which is in no lower layer"},
+		"a feature":            {"node/conference/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/caption"`, "not of the core"},
+		"a feature's module":   {"node/conference/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/signaling/module/polls"`, "not of the core"},
 		"an arrow back":        {"node/mesh/store/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/login/token"`, "in no lower layer"},
 		"an arrow sideways":    {"node/mesh/x.go", doc + `package p; import _ "github.com/atoll-mesh/atoll/node/web"`, "in no lower layer"},
 		"a folder in no layer": {"node/internal/x.go", doc + `package p`, "in no layer"},
@@ -510,6 +526,8 @@ func imports(dir string, s source) []string {
 		switch {
 		case subject(own) != "" && subject(dir) != "" && subject(own) != subject(dir) && layer(own) >= layer(dir):
 			all = append(all, fmt.Sprintf("%s: imports %s, which is in no lower layer", s.path, own))
+		case dir == "node/conference" && !slices.ContainsFunc(conferenceImports, func(core string) bool { return under(own, core) }):
+			all = append(all, fmt.Sprintf("%s: imports %s, which is not of the core: give the feature a part", s.path, own))
 		case under(own, "tools/..."):
 			all = append(all, fmt.Sprintf("%s: imports %s: tools are for tests and tools", s.path, own))
 		case domain(dir) != "" && domain(own) != domain(dir) && is(own, engines) == "" && shared[own] == "":
@@ -613,6 +631,15 @@ func (c code) dependencies(dir string) []string {
 		}
 	}
 	return all
+}
+
+// hasParts reports whether a package declares a factory of parts.
+func (c code) hasParts(dir string) bool {
+	isFactory := func(d ast.Decl) bool {
+		f, ok := d.(*ast.FuncDecl)
+		return ok && f.Name.Name == "Parts"
+	}
+	return slices.ContainsFunc(c.packages[dir], func(s source) bool { return slices.ContainsFunc(s.tree.Decls, isFactory) })
 }
 
 // literals returns the strings in the declaration of a package's variable.

@@ -69,6 +69,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/node/web/streamproxy"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
@@ -135,6 +136,7 @@ type Node struct {
 	boshProxy   *streamproxy.BOSH
 	channels    *bridge.Server
 	rooms       *conference.Rooms
+	modules     *module.List
 	media       transports.Transports
 	offers      *turnserver.Offers
 	sdp         *rtc.Server

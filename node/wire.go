@@ -47,6 +47,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
@@ -55,11 +56,13 @@ var codecs = []focus.Codec{focus.VP8, focus.VP9, focus.H264, focus.AV1}
 
 // wireConferences creates the rooms, and the XMPP and bridge channel servers that lead to them.
 func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies, rand func() uint32) {
+	n.modules = builtin.Modules.With(n.features.Modules()...)
 	rooms := conference.Config{
 		Domain: n.cfg.Domain, Node: string(n.name), Region: n.cfg.Region, Codecs: codecs, Settings: n.cfg.Modules, Rand: rand, Log: n.log,
 		IDKeys: n.keyring.Keys("conference id"), TicketKeys: n.keyring.Keys("room ticket"), Checkpoints: n.checkpoints,
 		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
 
+		Modules:    n.modules,
 		Media:      n.media,
 		Governor:   n.load,
 		Login:      n.login,
@@ -95,8 +98,9 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		},
 	}
 	server := domain.New(domain.Config{
-		Name:  n.cfg.Domain,
-		Items: []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.offers.Services,
+		Modules: n.modules,
+		Name:    n.cfg.Domain,
+		Items:   []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.offers.Services,
 	})
 	router := conference.NewRouter(n.rooms, server, focus.RequestHandler{Domain: n.cfg.Domain})
 	previews := preview.Finder{Self: n.name, Cluster: n.cluster, Local: n.rooms.Glance, Holders: n.holders}
@@ -249,6 +253,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
 	n.public = newPublicHandler(n.features, web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
+		Modules: n.modules,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{

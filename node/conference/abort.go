@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
@@ -29,6 +30,8 @@ const abortCondition = "internal-server-error"
 type panics struct {
 	count atomic.Uint64
 	first atomic.Pointer[error]
+
+	partPackages sync.Map // as a set of import paths
 }
 
 func (p *panics) add(log *slog.Logger, value any, ends string) {
@@ -51,28 +54,48 @@ func (r *Rooms) Panics() uint64 { return r.panics.count.Load() }
 
 // Packages are listed by their path prefix within the module. Room packages hold nothing that other rooms need, or
 // release their locks by defer. Engines have no locks, and their state belongs to their caller.
+// The package of a feature's part counts as a room package without being listed.
 // TestPanicListsCoverTheImports keeps the lists complete.
 var (
-	modulePath     = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
-	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/caption/speech.", "node/caption/transcriber.", "node/media/audience.", "node/media/backchannel.", "node/media/broadcast.", "node/mesh/exchange.", "node/record/capture.", "node/sfu.", "node/sfu/"}
+	modulePath   = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
+	roomPackages = []string{
+		"node/caption/speech.", "node/conference.", "node/conference/internal/", "node/media/audience.",
+		"node/media/backchannel.", "node/mesh/exchange.", "node/sfu.", "node/sfu/",
+	}
 	enginePackages = []string{
 		"cascade/directory.", "cascade/identity.", "cascade/link/internal/", "cascade/link/liveness.",
-		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/standby.", "cascade/wire.", "geo/ratelimit.",
-		"node/address.", "node/caption.", "node/audit.", "node/policy/binding.", "node/policy/rights.", "node/registry/hosting.", "node/registry/stored.", "node/media/jitter.", "node/media/mix.", "node/media/opus.", "node/media/resample.",
-		"node/record/compose.", "node/record/assign.", "node/record/coverage.", "node/record/timeline.", "node/record/tx3g.", "node/caption/typed.", "node/caption/queue.", "node/caption/segment.",
-		"node/record/compose/video.", "node/record/vp8.", "node/record/bitstream.", "node/record/tracks.", "node/record/webm.",
-		"node/mesh/exchange/replay.", "node/part.", "node/prefetch.", "node/media/colibri.", "node/mesh/replication.", "node/webhook/observer.", "node/sfu/shed.", "node/media/stage.", "node/record/omission.", "node/conference/ticket.", "node/gateway/phone/caller.",
-		"node/calls/summary.", "node/calls/verdict.", "node/webhook/event.", "node/webhook/lifecycle.", "node/login/throttle.",
-		"signaling/bridge.", "signaling/domain.", "signaling/drawing.", "signaling/errcode.", "signaling/focus.", "signaling/lobby.",
+		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/standby.", "cascade/wire.",
+		"geo/ratelimit.", "node/address.", "node/audit.", "node/calls/summary.", "node/calls/verdict.",
+		"node/caption/queue.", "node/caption/segment.", "node/conference/ticket.", "node/login/throttle.",
+		"node/media/colibri.", "node/media/jitter.", "node/media/mix.", "node/media/opus.", "node/media/resample.",
+		"node/media/stage.", "node/mesh/exchange/replay.", "node/mesh/replication.", "node/part.",
+		"node/policy/binding.", "node/policy/rights.", "node/prefetch.", "node/record/assign.",
+		"node/record/bitstream.", "node/record/compose.", "node/record/compose/video.", "node/record/coverage.",
+		"node/record/omission.", "node/record/timeline.", "node/record/tracks.", "node/record/tx3g.",
+		"node/record/vp8.", "node/record/webm.", "node/registry/hosting.", "node/registry/stored.",
+		"node/sfu/shed.", "node/webhook/event.", "node/webhook/lifecycle.", "signaling/bridge.",
+		"signaling/domain.", "signaling/drawing.", "signaling/errcode.", "signaling/focus.", "signaling/lobby.",
 		"signaling/mapper.", "signaling/module.", "signaling/module/", "signaling/muc.", "signaling/stanza.",
 		"node/systest/", // injects panics through callbacks
 	}
 )
 
+// notePart makes the package of a feature's part a room package.
+func (p *panics) notePart(of part.Part) {
+	p.partPackages.LoadOrStore(reflect.Indirect(reflect.ValueOf(of)).Type().PkgPath(), true)
+}
+
+// isInPart takes the name of a function within the module.
+func (p *panics) isInPart(function string) bool {
+	dir, _, _ := strings.Cut(function, ".")
+	_, ok := p.partPackages.Load(modulePath + dir)
+	return ok
+}
+
 // repanicIfShared continues a panic that started in code shared by all rooms, such as the edge, the mesh or the stream
 // server. That code may be locked or inconsistent, and a node that hangs is worse than one that restarts. It must be
 // called from a deferred function.
-func repanicIfShared(value any) {
+func (p *panics) repanicIfShared(value any) {
 	pcs := make([]uintptr, 256)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(0, pcs)])
 	var searching, contained bool
@@ -85,7 +108,8 @@ func repanicIfShared(value any) {
 		case name == "runtime.gopanic": // the last one on the stack is the original
 			searching, contained = true, false
 		case searching && ours && !slices.ContainsFunc(enginePackages, inPackage):
-			searching, contained = false, slices.ContainsFunc(roomPackages, inPackage)
+			searching = false
+			contained = slices.ContainsFunc(roomPackages, inPackage) || p.isInPart(name)
 		}
 	}
 	if !contained {
@@ -114,7 +138,7 @@ func (s *supervisor) contain() {
 
 // abort makes the loop give up its rooms. Any goroutine may call it, from the deferred function that recovered.
 func (s *supervisor) abort(value any) {
-	repanicIfShared(value)
+	s.panics.repanicIfShared(value)
 	s.once.Do(func() {
 		s.panics.add(s.log, value, "room")
 		close(s.aborted)
@@ -124,7 +148,7 @@ func (s *supervisor) abort(value any) {
 // contain is deferred while a stanza of s is routed, before any room has seen it.
 func (r *Router) contain(s Session) {
 	if value := recover(); value != nil {
-		repanicIfShared(value)
+		r.rooms.panics.repanicIfShared(value)
 		r.rooms.panics.add(r.rooms.cfg.Log, value, "stream")
 		s.Close(abortCondition)
 	}

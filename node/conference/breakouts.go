@@ -8,7 +8,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/colibri"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module"
-	"github.com/atoll-mesh/atoll/signaling/module/breakout"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -42,7 +41,7 @@ type versions struct{ state, lobby, roles uint64 }
 func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place string) {
 	p, refusal := b.roster.byJID[s.JID()], b.MUC.Admission().RefuseStranger(st)
 	switch {
-	case p == nil || !breakout.HasRoom(b.Replica, place):
+	case p == nil || !b.MUC.Admission().HasPlace(place):
 		s.Send(stanza.ErrorReply(st, "cancel", "not-allowed", "a breakout room is entered from its meeting").Bytes())
 		return
 	case refusal != nil:
@@ -256,7 +255,7 @@ func (b *breakouts) Tick(now time.Time) {
 
 func (b *breakouts) watchClosing(now time.Time, p *participant) {
 	switch {
-	case breakout.HasRoom(b.Replica, p.place):
+	case b.MUC.Admission().HasPlace(p.place):
 		p.placeDeadline = time.Time{}
 	case p.placeDeadline.IsZero():
 		p.placeDeadline = now.Add(closingTimeout)

@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/module/outputs"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // closing keeps the meeting's checkpoint up to date. It tells all nodes when the meeting is over, which they cannot tell
@@ -36,7 +37,7 @@ func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
 
 // departed must be called while the roster has the occupant.
 func (c *closing) departed(id room.EndpointID, cause room.Cause) {
-	if c.roster.has(id) && !c.roster.isChatOnly(id) && !c.roster.isCaller(c.cfg.Domain, id) {
+	if c.roster.has(id) && !c.roster.isChatOnly(id) && !muc.IsCompanion(c.Domain, c.roster.jidOf(id)) {
 		lost := cause == room.Gone || cause == room.Failed
 		c.left = cause != room.Moved && !c.stopping && (!lost || c.roster.local[id] != nil)
 	}

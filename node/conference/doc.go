@@ -21,8 +21,14 @@
 // Effects are applied depth first: whatever an effect causes is applied before the next effect of its batch.
 //
 // Its state belongs to parts (node/part), which parts.go builds and lists. A part depends on the shared core and on
-// earlier parts, and reaches later ones only through effects. Parts that need nothing but [part.Room] live with their
-// subjects: node/mesh/exchange, node/mesh/replication, node/record/capture, node/media/broadcast and node/webhook/observer.
+// earlier parts, and reaches later ones only through effects. Those for replication and for media between nodes live in
+// node/mesh/replication and node/mesh/exchange.
+//
+// # Features
+//
+// The conference imports no feature. Each adds its parts ([Rooms.AddParts]), which seam.go builds and offers frames,
+// stanzas and departures. An occupant that a feature speaks for (occupant.go) is a participant without a stream or a
+// Jingle session, and passes the same admission as a client.
 //
 // # Other nodes
 //
@@ -110,33 +116,6 @@
 //
 // A participant may be between two rooms for 15 s before it leaves the meeting, and may stay for 10 s in a breakout room
 // that was removed.
-//
-// # Encoders
-//
-// An encoder ([Rooms.JoinEncoder]) is a participant with a transport but without a stream or a Jingle session. The
-// conference writes its presence, applies a moderator's mute to its sources, and removes it when its stream key is
-// replaced. It receives nothing, has no standby and cannot be handed over. It is removed if it stays silent after
-// another encoder with its name has joined at any node, because that is its restart.
-//
-// # Callers
-//
-// A telephone caller ([Switchboard]) is like an encoder that also listens, but it enters as a guest does. Where a guest would need
-// the lobby, a password or a login, the caller waits in the lobby, even if that is off, until a moderator admits this one call.
-// It leaves as soon as the meeting is encrypted or has no participant, so it keeps none open. A moderator can mute it and ask
-// it to speak, but only the caller unmutes. It stays in the main room.
-//
-// # Operators
-//
-// The sequencer ends a meeting or removes a participant for the operator ([Rooms.Intervene]), and every node reports
-// who comes and goes ([Config].Observe). The decisions of
-// moderators and operators go to the audit trail (audit.go). All three concern main rooms only.
-//
-// # Summaries
-//
-// Each session has one meter (node/calls/summary), which its participants in the main room and in a breakout room share.
-// The sampler feeds it every two seconds, and when a media session ends or moves. It travels in the session's state. The
-// main room in which the session ends logs its summary and passes it on ([Config].OnSummary, [Config].Observe). If its node
-// dies and the client does not resume, the standby does that when the record expires ([Rooms.SummarizeLost]).
 //
 // # Panics
 //

@@ -10,7 +10,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/route"
-	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
@@ -119,7 +118,7 @@ func (c *Conference) report(now time.Time) Report {
 		upstreams[u.Source] = u
 	}
 	for _, s := range c.SFU.Report(now) {
-		s.Relays = slices.DeleteFunc(s.Relays, func(node string) bool { return node == broadcast.RelayName })
+		s.Relays = slices.DeleteFunc(s.Relays, func(node string) bool { return strings.HasPrefix(node, part.LocalRelay) })
 		entry := SourceReport{SourceReport: s}
 		if node, ok := c.exchange.Origin(s.Name); ok {
 			entry.Node = string(node)

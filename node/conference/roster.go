@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // maxMissedMessages covers the time in which a bridge channel reconnects.
@@ -119,9 +118,17 @@ func (r *roster) isChatOnly(id room.EndpointID) bool {
 	return r.local[id] != nil && isChatOnly(r.local[id].session) || r.remote[id] != nil && r.remote[id].chatOnly
 }
 
-// isCaller reports whether a participant is a telephone caller.
-func (r *roster) isCaller(domain string, id room.EndpointID) bool {
-	return r.local[id] != nil && muc.IsCaller(domain, r.local[id].jid) || r.remote[id] != nil && muc.IsCaller(domain, r.remote[id].occupant.JID)
+func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }
+
+// jidOf returns the full JID of a local or remote participant, or "".
+func (r *roster) jidOf(id room.EndpointID) string {
+	if p := r.local[id]; p != nil {
+		return p.jid
+	}
+	if p := r.remote[id]; p != nil {
+		return p.occupant.JID
+	}
+	return ""
 }
 
 // present returns the number of participants that are not away and can have media.
@@ -157,8 +164,6 @@ func (r *roster) hasLocalMedia() bool {
 	}
 	return false
 }
-
-func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }
 
 // session returns the stream of a local participant or an asker, or nil.
 func (r *roster) session(jid string) Session {

@@ -45,6 +45,9 @@ func (c *Conference) buildFeatureParts() {
 	for _, factory := range c.rooms.factories {
 		c.Parts = append(c.Parts, factory(&c.Room)...)
 	}
+	for _, p := range c.Parts {
+		c.rooms.panics.notePart(p)
+	}
 	slices.SortStableFunc(c.Parts, func(a, b part.Part) int { return cmp.Compare(part.PhaseOf(a), part.PhaseOf(b)) })
 	for receiver := range part.All[part.FrameReceiver](&c.Room) {
 		c.frameHandlers = append(c.frameHandlers, receiver.Frames()...)

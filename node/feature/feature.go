@@ -14,7 +14,8 @@
 // # Cluster version
 //
 // A feature has no fallback for peers that lack it. While the cluster's version is below Feature.Version, its routes
-// answer 503 with the reason, the doctor shows that reason in place of its checks, and Run does not begin.
+// answer 503 with the reason, its modules refuse requests with it, the doctor shows that reason in place of its
+// checks, and Run does not begin.
 package feature
 
 import (
@@ -29,6 +30,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Open creates a feature for one node. An error keeps the node from starting.
@@ -39,6 +41,8 @@ type Feature struct {
 	Name    string
 	Version int // the cluster version that the feature waits for; 0 for none
 
+	// Modules add fields to the room state, and take the requests of clients.
+	Modules []module.Module
 	// Parts run on the loop of each room.
 	Parts []part.Factory
 

@@ -13,7 +13,7 @@ import (
 type OccupantConfig struct {
 	Kind     string // in call summaries
 	Endpoint room.EndpointID
-	JID      string // full; its host decides what the MUC allows
+	JID      string // a [muc.ServiceJID], unless the MUC has rules of its own for the kind
 	// Network counts as its address for limits. It may be invalid.
 	Network netip.Prefix
 
@@ -27,7 +27,7 @@ type OccupantConfig struct {
 // Occupant is an occupant that the server speaks for. It has no XMPP stream, Jingle session or standby, and cannot be
 // handed over. The conference declines the IQs that others send it. A presence is given by its children.
 //
-// Only Post may be used outside the loop.
+// Its part must remove it when the meeting has no participant, or it keeps the room open. Only Post may be used outside the loop.
 type Occupant interface {
 	// Join enters the room by its rules, and leaves the lobby. After a refusal it returns the <error> element, if there is one.
 	Join(now time.Time, presence ...*stanza.Element) (refusal *stanza.Element, ok bool)

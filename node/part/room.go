@@ -127,3 +127,6 @@ type Meeting interface {
 	// Throttle limits the wrong passwords from one address.
 	Throttle(now time.Time, from netip.Prefix) muc.Throttle
 }
+
+// LocalRelay begins the name of an SFU relay that a part feeds within the process. No node has such a name.
+const LocalRelay = "local:"

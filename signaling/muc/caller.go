@@ -22,9 +22,6 @@ func IsCaller(domain, jid string) bool { return isAt(jid, callerHost, domain) }
 
 func (c *Config) isCaller(jid string) bool { return IsCaller(c.Domain, jid) }
 
-// isGateway reports whether a node speaks for the occupant, which can therefore neither moderate nor read.
-func (c *Config) isGateway(jid string) bool { return c.isEncoder(jid) || c.isCaller(jid) }
-
 func callerUser(jid string) string {
 	local, _, _ := strings.Cut(jid, "@")
 	_, user, _ := strings.Cut(local, "-")

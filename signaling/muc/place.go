@@ -90,6 +90,9 @@ func (r *Room) Relocate(now time.Time, jid, place string, presence []byte) []Eff
 	return r.out.take()
 }
 
+// HasPlace reports whether the meeting has a breakout room.
+func (a *Admission) HasPlace(place string) bool { return breakout.HasRoom(a.state.values, place) }
+
 // RefuseVisit returns the answer to a local occupant's join of a breakout room that it may not enter, or nil.
 func (a *Admission) RefuseVisit(jid string, join *stanza.Element, place string) []Effect {
 	o := a.roster.jids[jid]

@@ -83,6 +83,9 @@ func (l *logins) rights(jid string) Rights {
 	if l.cfg.isCaller(jid) {
 		return l.callerRights(jid, rights)
 	}
+	if l.cfg.isService(jid) {
+		return Rights{Enter: rights.Enter, Follower: true, Why: rights.Why, Code: rights.Code}
+	}
 	rights.User = l.userOf(rights)
 	return rights
 }

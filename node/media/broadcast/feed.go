@@ -17,8 +17,7 @@ import (
 // No participant and no node can have these names.
 const (
 	feedEndpoint room.EndpointID = "audience-mix"
-	// RelayName is the audience among the subscribers of the SFU's reports.
-	RelayName = "audience"
+	relayName                    = part.LocalRelay + "audience"
 )
 
 // feedHeights select every layer of the usual simulcast ladders, which halve the height or, as OBS does, lower it
@@ -46,7 +45,7 @@ func startFeed(now time.Time, r *part.Room, counters *audience.Counters) *feed {
 			relay.Feedback(source, encoding, packet.AppendPLI(nil, 0, 0), time.Now())
 		},
 	})}
-	relay = r.SFU.JoinRelay(now, RelayName, f.audience)
+	relay = r.SFU.JoinRelay(now, relayName, f.audience)
 	relay.SetSharpScreens(true)
 	f.listener = stage.Listen(now, r, f.audience.Microphones(), feedEndpoint, f.mapped)
 	f.tick(now)
@@ -56,7 +55,7 @@ func startFeed(now time.Time, r *part.Room, counters *audience.Counters) *feed {
 
 func (f *feed) stop(now time.Time) {
 	f.audience.Close()
-	f.Effects.ApplySFU(now, f.SFU.LeaveRelay(now, RelayName))
+	f.Effects.ApplySFU(now, f.SFU.LeaveRelay(now, relayName))
 	f.listener.Leave(now)
 }
 
@@ -103,12 +102,12 @@ func (f *feed) subscribe(now time.Time, received []room.SourceName) {
 	f.received = received
 	for _, name := range former {
 		if !slices.Contains(received, name) {
-			f.Effects.ApplySFU(now, f.SFU.Subscribe(now, RelayName, name, nil))
+			f.Effects.ApplySFU(now, f.SFU.Subscribe(now, relayName, name, nil))
 		}
 	}
 	for _, name := range received {
 		if !slices.Contains(former, name) {
-			f.Effects.ApplySFU(now, f.SFU.Subscribe(now, RelayName, name, feedHeights))
+			f.Effects.ApplySFU(now, f.SFU.Subscribe(now, relayName, name, feedHeights))
 		}
 	}
 }
