@@ -100,8 +100,7 @@
 // depend on one: its Subscribe is repeated every 2 s, and it expires 10 s after the last.
 //
 // For video, the subscriber lists every height that a receiver behind it wants. Each encoding that one of those heights
-// needs crosses the link once. A subscriber with a wire version below 4 sends only the greatest height, and receives
-// one encoding at a time.
+// needs crosses the link once.
 //
 // A source has one upstream, and route changes are make-before-break. The subscriber first subscribes at the new
 // upstream. The old one keeps sending until 500 ms after the first packet from the new one, or for 2 s if none arrives

@@ -21,7 +21,6 @@ type Demand struct {
 	Node    identity.Name
 	Source  room.SourceName
 	Heights []int  // descending; empty: nothing
-	Single  bool   // the peer takes one encoding at a time
 	Sub     uint32 // subscription ID of the packets; valid only with Heights
 }
 
@@ -42,18 +41,17 @@ type served struct {
 	sub     uint32
 	source  room.SourceName
 	heights []int // empty on standby
-	single  bool
 	route   Route
 	detour  identity.Name // this node's detour, as last announced to a leaf
 	expires time.Time     // of a transit subscription
 }
 
-// requestedHeights returns the heights in a request, and whether the peer takes one encoding at a time.
-func requestedHeights(height int, heights []int) (all []int, single bool) {
+// requestedHeights returns the heights in a request.
+func requestedHeights(height int, heights []int) []int {
 	if len(heights) > 0 || height == 0 {
-		return heights, false
+		return heights
 	}
-	return []int{height}, true
+	return []int{height}
 }
 
 // NewServing returns the serving side of a room, without subscribers.
@@ -95,7 +93,7 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 		d.expires = now.Add(transitLease)
 	}
 	if !f.Standby {
-		d.heights, d.single = requestedHeights(f.Height, f.Heights)
+		d.heights = requestedHeights(f.Height, f.Heights)
 	}
 	reply.Code = wire.CodeOK
 	return reply, s.change(from, f.Source, func() {
@@ -130,7 +128,7 @@ func (s *Serving) Update(from identity.Name, f wire.Update) []Demand {
 	if d == nil || f.Height < 0 {
 		return nil
 	}
-	return s.change(from, d.source, func() { d.heights, d.single = requestedHeights(f.Height, f.Heights) })
+	return s.change(from, d.source, func() { d.heights = requestedHeights(f.Height, f.Heights) })
 }
 
 // Unsubscribe ends a subscription.
@@ -267,7 +265,8 @@ func (s *Serving) demand(node identity.Name, source room.SourceName) Demand {
 	if peer := s.peers[node]; peer != nil {
 		for _, d := range peer.sources[source] {
 			if len(d.heights) > 0 {
-				p.Heights, p.Single, p.Sub = union(p.Heights, d.heights), d.single, d.sub
+				p.Heights = union(p.Heights, d.heights)
+				p.Sub = d.sub
 			}
 		}
 	}
@@ -279,7 +278,7 @@ func (s *Serving) change(node identity.Name, source room.SourceName, mutate func
 	before := s.demand(node, source)
 	mutate()
 	after := s.demand(node, source)
-	if after.Sub != before.Sub || after.Single != before.Single || !slices.Equal(after.Heights, before.Heights) {
+	if after.Sub != before.Sub || !slices.Equal(after.Heights, before.Heights) {
 		return []Demand{after}
 	}
 	return nil

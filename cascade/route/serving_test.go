@@ -25,16 +25,16 @@ func origins(s room.SourceName) (identity.Name, bool) {
 // direct admits the origins to which node 0 has a link: 1 and 2.
 func direct(_ time.Time, f wire.Subscribe) bool { return f.Path[0] == node(1) || f.Path[0] == node(2) }
 
-// singleRequest is a Subscribe from a node that takes one encoding at a time.
+// singleRequest is a Subscribe for one height.
 func singleRequest(sub uint32, of, height int, nodes ...int) wire.Subscribe {
 	f := subscribe(sub, of, h(height), nodes...).Frame.(wire.Subscribe)
 	f.Heights = nil
 	return f
 }
 
-// singleDemand is the demand of such a node.
+// singleDemand is the demand that results from such requests.
 func singleDemand(n, of, height int, sub uint32, lower ...int) Demand {
-	return Demand{Node: node(n), Source: source(of), Heights: append(h(height), lower...), Single: true, Sub: sub}
+	return Demand{Node: node(n), Source: source(of), Heights: append(h(height), lower...), Sub: sub}
 }
 
 // A node serves its own sources, and relays those that it receives directly from their origin.
@@ -77,7 +77,7 @@ func TestServingRefuses(t *testing.T) {
 		}
 		var want []Demand
 		if c.code == wire.CodeOK && c.f.Height > 0 && !c.f.Standby {
-			want = []Demand{{node(c.from), c.f.Source, h(c.f.Height), true, c.f.Sub}}
+			want = []Demand{{node(c.from), c.f.Source, h(c.f.Height), c.f.Sub}}
 		}
 		if diff := cmp.Diff(want, demands); diff != "" {
 			t.Errorf("%s: %s", name, diff)

@@ -36,8 +36,8 @@ func (r *Room) IsAside(id room.EndpointID) bool { return slices.Contains(r.aside
 
 func (s *source) isAside() bool { return s.kind == room.Audio && s.owner.aside.Load() }
 
-// isWithheld reports whether a node has subscribed to a microphone that is aside without asking for it by name. A node of an
-// older release does that, and would play it to everybody.
+// isWithheld reports whether a node has subscribed to a microphone that is aside without asking for it by name. A node that
+// does not know of the list yet would play it to everybody.
 func (sub *subscription) isWithheld() bool {
 	return sub.source != nil && sub.source.isAside() && !slices.Contains(sub.heights, explicitAudioHeight)
 }

@@ -1,7 +1,6 @@
 package sfu
 
 import (
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -118,20 +117,18 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 	in.level = level
 	measured := hasLevel && level != unmeasuredLevel || h.PaddingOnly()
 	flowed := g.flowing(now)
+	var admitted bool
 	if in.late {
-		in.gated = !g.admitLate(h.Seq, now)
+		admitted = g.admitLate(h.Seq, now)
 	} else {
-		in.gated = !g.admit(h.Seq, level, measured, now)
+		admitted = g.admit(h.Seq, level, measured, now)
+	}
+	if !admitted {
+		return false
 	}
 	in.table = src.table.Load()
-	if in.gated {
-		if !slices.ContainsFunc(in.table.subscriptions, (*subscription).needsSilence) {
-			return false
-		}
-	} else {
-		in.layers = layerMask(0).with(0)
-		src.countAudio(len(b), !flowed && !in.late, now)
-	}
+	in.layers = layerMask(0).with(0)
+	src.countAudio(len(b), !flowed && !in.late, now)
 	prerolling := g.prerolling(now)
 	if in.table.empty() && !prerolling {
 		return false
@@ -143,9 +140,6 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 		}
 	}
 	in.complete(enc, b, now)
-	if in.gated {
-		return true
-	}
 	in.relayExt = g.mark(in.relayExt, h.Seq)
 	if in.hasRelayExt {
 		packet.SetRelayExtension(b, in.relayExt)
@@ -192,13 +186,6 @@ func (u *uplink) skipUpstreamSilence(enc *encodingState, m packet.RelayExtension
 	enc.source.gate.pause(seq - offset)
 	u.recordLevel(enc.source, voiceActivityLevel-1, now) // speaker detection needs a noise floor below the speech
 }
-
-// needsSilence reports whether the subscriber would pass omitted audio on to its clients as loss.
-func (sub *subscription) needsSilence() bool { return sub.relay.forwardsSilence.Load() }
-
-// SetForwardsSilence sets whether the other node gets the audio that is otherwise omitted. This is for nodes that do
-// not know talkspurts.
-func (rl *Relay) SetForwardsSilence(on bool) { rl.forwardsSilence.Store(on) }
 
 // skipSilence closes the gap in the outgoing sequence numbers before a talkspurt.
 func (s *slot) skipSilence(in *inbound) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 // Audio levels, from 0 (silent) to 127 (loud).
@@ -177,33 +176,6 @@ func TestLossAroundSilence(t *testing.T) {
 			link.late = 0
 		})
 	})
-}
-
-// A node that does not know talkspurts is sent everything, and what such a node sends is gated where it arrives.
-func TestSilenceOfOlderNodes(t *testing.T) {
-	r := oneLink.rig(t)
-	link := r.upstream.links[0]
-	link.relay.SetForwardsSilence(true)
-	c, a := r.join(1, 1), r.joinSenders(1)[0]
-	near := r.upstream.nodes[0].join(9, 1)
-	older := func(n int, level uint8) {
-		for range n {
-			link.cut = true
-			a.sendAudio(level)
-			b := link.last[a.mic()]
-			packet.SetRelayExtension(b, packet.ReadRelayExtension(b)&^(0xff<<16))
-			r.upstream.nodes[1].remotes[a.n].RTP("upstream", a.mic(), 0, b, r.now)
-			r.wait(audioPacketInterval)
-		}
-	}
-	older(5, speechLevel)
-	older(200, mutedLevel)
-	older(5, speechLevel)
-	for _, got := range [][]receivedPacket{c.heard(), near.egress.takeRTP(t)} {
-		if len(got) != 10+hangoverPackets || missing(t, got) != 0 || link.sent != 210 {
-			t.Errorf("%d packets on the link, %d at a client, %d missing", link.sent, len(got), missing(t, got))
-		}
-	}
 }
 
 // A receiver that moves during a silence hears speech that starts during its hand-over whole.

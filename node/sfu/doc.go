@@ -159,8 +159,7 @@
 // talkspurts, while timestamps advance in real time. Their jitter buffers treat this like discontinuous transmission,
 // and only packets that were really lost leave a gap. Sender reports to a receiver pause with the audio. Between nodes
 // the numbers stay the sender's, and the relay header extension of the first 63 packets says where their talkspurt
-// started. Nodes with a wire version below 5 cannot close the gap and are sent everything
-// ([Relay.SetForwardsSilence]).
+// started.
 //
 // # Codecs
 //
@@ -249,13 +248,7 @@
 // one received is still accepted. A packet without the extension is judged by its own header and payload.
 //
 // Of an SVC stream, a link carries the layers that are needed behind it. Sequence numbers are unchanged; the extension
-// says how many packets directly before each one were omitted. Nodes with a wire version below 7 recognize SVC only in a
-// source with one encoding. Of other sources they get all spatial layers ([Relay.SetWholeSVC]).
-//
-// Nodes with a wire version below 4 (cascade/wire) handle one encoding at a time, which the origin chooses for all
-// receivers. They get the encoding for the greatest height that they request, and an encoding that they switch to is
-// numbered above all the others ([Room.SubscribeSingleEncoding]). What they send goes to every receiver here, because
-// their extensions do not indicate that other encodings may arrive in parallel.
+// says how many packets directly before each one were omitted.
 //
 // Repair is hop by hop. A Remote sends its upstream node ([Upstream]) NACKs for gaps, as it would a sender, and one PLI
 // on behalf of all receivers until a keyframe could have arrived, which is a round trip plus 200 ms. Nodes exchange no
@@ -273,8 +266,8 @@
 // arrive.
 //
 // A receiver gets the 50 most recently active microphones, and a node subscribes to no others. In a larger room each
-// node therefore announces its active microphones, at once and then every second ([Speaking]). The microphones of an
-// older node are subscribed to instead ([Room.Monitor]). A microphone counts as active from the moment that it is
+// node therefore announces its active microphones, at once and then every second ([Speaking]). A microphone counts as
+// active from the moment that it is
 // unmuted. If it gets its slots and subscriptions within the first 600 ms of a talkspurt, they are sent that talkspurt
 // from its start.
 //

@@ -78,7 +78,7 @@ func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bo
 		p.down.forgetPath()
 	})
 	for _, s := range p.sources {
-		s.singleEncoding, s.signaledHeight, s.signaledThumbnail, s.notice = false, none, false, receivedNotice{}
+		s.signaledHeight, s.signaledThumbnail, s.notice = none, false, receivedNotice{}
 		for _, enc := range s.encodings {
 			if enc.stats.Started() {
 				enc.extendedSeq = enc.stats.Extended()

@@ -11,10 +11,9 @@ const fallbackTimeout = 1500 * time.Millisecond
 
 // fallback is the subscription to the lower layers of a remote source. It belongs to the control side.
 type fallback struct {
-	needed   bool
-	since    instant
-	layers   *layerSet // the layer set that the heights were derived from
-	wholeSVC *layerSet // the same for a subscriber that gets SVC streams whole; nil if there is none
+	needed bool
+	since  instant
+	layers *layerSet // the layer set that the heights were derived from
 }
 
 // wantLowerLayers subscribes to all layers below a height, so that a congested downlink or link has the same choice as
@@ -37,8 +36,8 @@ func (s *source) tickFallback(now time.Time) (stale bool) {
 		f.since = instantOf(now)
 	}
 	l := s.layerSet.Load()
-	s.lowerOnRequest.Store(s.owner.isRemote() && !l.desktop && (l.singleEncoding || f.since.age(now) < fallbackTimeout))
-	return f.needed && f.layers != l || f.wholeSVC != nil && f.wholeSVC != l
+	s.lowerOnRequest.Store(s.owner.isRemote() && !l.desktop && f.since.age(now) < fallbackTimeout)
+	return f.needed && f.layers != l
 }
 
 // availableLayers returns the layer set of s with every obtainable layer marked active, whether or not it is subscribed
@@ -70,13 +69,8 @@ func (l *layerSet) height(layer int) int {
 
 // subscribe records the heights that the slot needs from its source, given the height that its receiver wants.
 func (s *slot) subscribe(height int) {
-	l, maxLayer := s.source.layerSet.Load(), int(s.maxLayer.Load())
-	switch {
-	case maxLayer == maxEncodings:
-	case !l.singleEncoding:
+	if s.maxLayer.Load() != maxEncodings {
 		s.source.wantLowerLayers(height)
-	case maxLayer < l.maxLayerFor(height): // the upstream node sends only the greatest height
-		height = min(height, l.height(max(maxLayer, 0)))
 	}
 	s.source.wantHeight(height)
 }

@@ -107,7 +107,7 @@ func (s *slot) skipTemporalLayer(from origin, in *inbound) {
 // forwardMask returns the layers whose packets must reach a receiver's slot: the current layer, the target layer, and
 // better layers that are inactive. Those can start at any time, and their first packet starts a keyframe.
 func (l *layerSet) forwardMask(height, targetLayer, current int) layerMask {
-	if l.singleEncoding || l.scalable || l.count == 1 {
+	if l.scalable || l.count == 1 {
 		return ^layerMask(0)
 	}
 	maxLayer := l.maxLayerFor(height)

@@ -2,8 +2,6 @@ package sfu
 
 import (
 	"time"
-
-	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
 // The layout of a video source is either simulcast, with one layer per encoding, or SVC, with spatial layers on the
@@ -109,30 +107,8 @@ func (s *source) forwardAllToSlots() {
 	}
 }
 
-// getsWholeSVC reports whether the subscriber must get all spatial layers of s ([Relay.SetWholeSVC]).
-func (sub *subscription) getsWholeSVC(s *source) bool {
-	return len(s.encodings) > 1 && sub.relay.wholeSVC.Load()
-}
-
-// visibleLayers returns l as the subscriber sees it. To one that gets an SVC stream whole, that is the first encoding.
+// visibleLayers returns l as the subscriber sees it.
 func (sub *subscription) visibleLayers(l layerSet) layerSet {
 	l.thumbnail = l.thumbnail && !sub.relay.sharpScreens.Load()
-	if !l.scalable || !sub.getsWholeSVC(sub.source) {
-		return l
-	}
-	whole := allocate.Encoding{Height: l.height(l.count - 1), Active: l.selectLayer(1) != none}
-	l.encodings, l.count, l.scalable = [maxEncodings]allocate.Encoding{whole}, len(sub.source.encodings), false
 	return l
-}
-
-// wantWholeSVC subscribes to every spatial layer of a remote source.
-func (s *source) wantWholeSVC() {
-	if !s.owner.isRemote() {
-		return
-	}
-	l := s.layerSet.Load()
-	s.fallback.wholeSVC = l
-	for i := 0; l.scalable && i < l.count; i++ {
-		s.wantHeight(l.height(i))
-	}
 }

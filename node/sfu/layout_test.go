@@ -1,7 +1,6 @@
 package sfu
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -249,26 +248,6 @@ func TestShedSVCOnSimulcastSSRCs(t *testing.T) {
 			if step.budget > 0 && 8*link.octets > step.budget || link.nacks > 0 {
 				t.Errorf("codec %d, %+v: %d bit/s, %d NACKs", codec, step, 8*link.octets, link.nacks)
 			}
-		}
-	}
-}
-
-// An older node takes the stream for one simulcast encoding and cannot close gaps in it. It gets every packet, also
-// from a relay that must subscribe to all layers for it.
-func TestOlderNodeGetsWholeSVCStream(t *testing.T) {
-	for _, codec := range []Codec{VP9, AV1} {
-		for last := range threeLinks.links {
-			t.Run(fmt.Sprintf("codec%d/link%d", codec, last), func(t *testing.T) {
-				r := newLayoutRoom(threeLinks.rig(t), svcConfig(codec, allHeights...), 180)
-				link := r.upstream.links[last]
-				link.relay.SetWholeSVC(true)
-				r.settle(3 * time.Second)
-				link.encodings = [3]int{}
-				r.expect(180)
-				if want := [3]int{25 * 6}; link.encodings != want {
-					t.Errorf("%v packets crossed the link, want %v", link.encodings, want)
-				}
-			})
 		}
 	}
 }

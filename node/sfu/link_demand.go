@@ -53,7 +53,7 @@ func (rl *Relay) shedBit(step shed.Step) int {
 
 // sheddableSubscription returns the node's subscription to s, or nil if it has none that can be shed.
 func (rl *Relay) sheddableSubscription(s *source) *subscription {
-	if sub := rl.subscriptions[s.name]; sub != nil && sub.source == s && sub.single == nil {
+	if sub := rl.subscriptions[s.name]; sub != nil && sub.source == s {
 		return sub
 	}
 	return nil
@@ -84,9 +84,6 @@ func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {
 
 // bitrate returns the subscription's bitrate when no layer above maxLayer is sent.
 func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total bwe.Bitrate) {
-	if actual := sub.source.layerSet.Load(); actual.scalable && !l.scalable {
-		return sub.source.wholeSVCBitrate(actual)
-	}
 	if l.scalable && sub.source.encodings[0].structure.Load() == nil { // a VP9 layer includes the layers below it
 		return sub.source.bitrate(maxLayer)
 	}
@@ -96,17 +93,6 @@ func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total bwe.Bitrate) 
 			counted = counted.with(layer)
 			total += sub.source.bitrate(layer)
 		}
-	}
-	return total
-}
-
-// wholeSVCBitrate returns the bitrate of all spatial layers together. It counts twice what AV1 layers have in common.
-func (s *source) wholeSVCBitrate(l *layerSet) (total bwe.Bitrate) {
-	if s.encodings[0].structure.Load() == nil {
-		return s.bitrate(l.count - 1)
-	}
-	for layer := range l.count {
-		total += s.measuredBitrate(layer)
 	}
 	return total
 }

@@ -20,8 +20,6 @@ type localIngest struct {
 
 func newLocalIngest(u *uplink) *localIngest { return &localIngest{up: u, recorder: twcc.New(u.p.ssrc)} }
 
-func (o *localIngest) observeRelayExtension(*encodingState, packet.RelayExtension, time.Time) {}
-
 func (o *localIngest) deliversAllLayers() bool { return true }
 
 func (o *localIngest) pliIntervals() (time.Duration, time.Duration) {

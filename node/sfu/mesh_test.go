@@ -49,7 +49,6 @@ type simLink struct {
 	loss, duplication float64
 	late              float64 // share of packets that the carrier retransmits a round trip later
 	cut               bool
-	single            bool // one of the two nodes handles only one encoding at a time
 
 	sent, dropped int
 	octets        int
@@ -118,9 +117,6 @@ func (c *simLink) sendFeedback(source room.SourceName, encoding int, b []byte) {
 func (c *simLink) Send(source room.SourceName, encoding int, class Class, b []byte) {
 	b = slices.Clone(b)
 	report := packet.TypeSR <= b[1] && b[1] <= packet.TypePayload
-	if m := packet.ReadRelayExtension(b); c.single && m.PerEncoding() {
-		packet.SetRelayExtension(b, m&^packet.RelayExtension(0).WithPerEncoding())
-	}
 	c.sent++
 	c.octets += len(b)
 	c.classes[class]++
@@ -258,13 +254,7 @@ func (s *simNode) subscribe(name room.SourceName, heights []int) {
 func (c *simLink) subscribe(name room.SourceName, heights []int) {
 	c.subscribed[name] = len(heights) > 0
 	c.m.after(c.delay, func() {
-		if !c.single {
-			c.from.apply(c.from.room.Subscribe(c.m.now, c.to.name, name, heights))
-		} else if len(heights) == 0 {
-			c.from.apply(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, 0))
-		} else {
-			c.from.apply(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, heights[0]))
-		}
+		c.from.apply(c.from.room.Subscribe(c.m.now, c.to.name, name, heights))
 	})
 }
 
@@ -289,15 +279,9 @@ func (c *simLink) stopUsing() {
 
 // twoNodes sets up a sender with the given number of encodings at one node, and receivers at another.
 func twoNodes(t testing.TB, encodings, receivers int) (m *mesh, a *client, c *simLink, bs []*client) {
-	return twoNodesWithMode(t, encodings, receivers, false)
-}
-
-// twoNodesWithMode is twoNodes with a link that optionally carries one encoding at a time.
-func twoNodesWithMode(t testing.TB, encodings, receivers int, single bool) (m *mesh, a *client, c *simLink, bs []*client) {
 	m = newMesh(t, "origin", "leaf")
 	a = m.nodes[0].join(1, encodings)
 	c = m.link(m.nodes[0], m.nodes[1], 40*time.Millisecond)
-	c.single = single
 	m.nodes[1].addRemote(a, encodings)
 	c.use()
 	for i := range receivers {

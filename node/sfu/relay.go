@@ -45,8 +45,6 @@ type Relay struct {
 	out                RelayEgress
 	rtt                atomic.Int64
 	carrierRetransmits atomic.Bool
-	forwardsSilence    atomic.Bool
-	wholeSVC           atomic.Bool
 	sharpScreens       atomic.Bool
 
 	mu            sync.Mutex
@@ -74,8 +72,6 @@ type subscription struct {
 	heights     []int     // wanted heights, greatest first; control side only
 	switchStart time.Time // when the overlap of a layer switch began; control side only
 	forwardMask atomic.Uint32
-	// single is set for a node that receives one encoding at a time.
-	single *singleEncoding
 
 	shed    layerMask   // layers that the link has no bandwidth for; the control side writes it under mu
 	blocked layerMask   // shed layers and those that need a grant first; written like shed
@@ -105,13 +101,9 @@ func (sub *subscription) forward(in *inbound) {
 	switch {
 	case in.from == sub.relay.node: // after a hand-over, two nodes briefly subscribe to each other
 	case enc.source.kind == room.Audio:
-		ok = !in.gated || sub.needsSilence()
-	case sub.single != nil:
-		m, ok = sub.single.filter(enc, m)
+		ok = true
 	case sub.layerMask() == 0:
 		ok = false
-	case in.layers&svcPacket != 0 && sub.getsWholeSVC(enc.source):
-		ok = true
 	case in.layers&svcPacket != 0:
 		m, ok = sub.streams[enc.index].filterSVC(in, sub.layerMask())
 	default:
@@ -190,10 +182,6 @@ func (rl *Relay) SetRTT(d time.Duration) { rl.rtt.Store(int64(d)) }
 
 // SetCarrierRetransmits sets whether the carrier to the other node retransmits lost packets itself.
 func (rl *Relay) SetCarrierRetransmits(on bool) { rl.carrierRetransmits.Store(on) }
-
-// SetWholeSVC sets whether the other node overlooks spatial layers in a source that has several encodings. It could not
-// close the gaps that omitted layers leave, so it gets them all.
-func (rl *Relay) SetWholeSVC(on bool) { rl.wholeSVC.Store(on) }
 
 // Counters returns the current statistics.
 func (rl *Relay) Counters() RelayCounters {
@@ -298,14 +286,14 @@ func (sub *subscription) loadCached(enc *encodingState, seq uint16) (packet.Rela
 	}
 	if meta&relayExtInPacket != 0 {
 		sub.buffer = append(sub.buffer[:0], stored...)
-		m = sub.single.offsetCycle(enc, m).WithSkipped(0)
+		m = m.WithSkipped(0)
 		packet.SetRelayExtension(sub.buffer, m)
 		return m, true
 	}
 	if !m.Present() {
 		return 0, false // cached before the first subscription
 	}
-	m = sub.single.offsetCycle(enc, m.WithCycle(cycleOf(enc.cachedSeq, seq)))
+	m = m.WithCycle(cycleOf(enc.cachedSeq, seq))
 	sub.buffer = packet.AppendWithRelayExtension(sub.buffer[:0], stored, m)
 	return m, true
 }

@@ -257,3 +257,12 @@ func TestSenderReportsAreRelayed(t *testing.T) {
 		t.Errorf("round trip %v, want 100 ms", d)
 	}
 }
+
+// A peer may forward only one encoding of video that lacks the bit.
+func TestRelayedVideoIsPerEncoding(t *testing.T) {
+	_, a, _, out := newSubscribedSender(t, 1)
+	a.sendFrames(true, 0)
+	if _, all := out.relayExtensions(); len(all) == 0 || all[0] != all[0].WithPerEncoding() {
+		t.Errorf("%x", all)
+	}
+}

@@ -55,30 +55,6 @@ func TestRelayRetransmitsOncePerRTT(t *testing.T) {
 	}
 }
 
-// A single-encoding node NACKs a packet that overtook the start of the keyframe at which it switched. The
-// retransmission carries the numbering in effect after the switch.
-func TestRetransmitUsesCycleAfterSwitch(t *testing.T) {
-	r, a, y, out := newSubscribedSender(t, 2)
-	r.apply(r.room.Subscribe(r.now, "far", a.camera(), nil))
-	r.apply(r.room.SubscribeSingleEncoding(r.now, "far", a.camera(), 720))
-	a.sendFrames(true, 0)
-	a.sendFrames(false, 1)
-	r.wait(20 * time.Millisecond)
-	out.clear()
-	f := a.frame(1, true)
-	a.send(f[1], f[0], f[2])
-	if diff := cmp.Diff([]int{1, 1}, out.encodings); diff != "" {
-		t.Fatal(diff)
-	}
-	numbers, _ := out.relayExtensions()
-	out.clear()
-	y.Feedback(a.camera(), 1, compound(t, nackOf(a.seq[1]-2)), r.now)
-	retransmitted, _ := out.relayExtensions()
-	if diff := cmp.Diff([]uint64{numbers[0] + 1}, retransmitted); diff != "" {
-		t.Error(diff)
-	}
-}
-
 // The retransmission rate and burst of one source are limited.
 func TestRelayRTXBudget(t *testing.T) {
 	r, a, y, _ := newSubscribedSender(t, 1)

@@ -18,20 +18,12 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 	allowed := visible.without(sub.blocked)
 	l := &allowed
 	var set layerMask
-	current, targetLayer := none, none
-	if f := sub.single; f != nil {
-		targetLayer = l.encodingIndex(l.selectLayer(sub.heights[0]))
-		withLock(&sub.mu, func() {
-			f.target = targetLayer
-			current = f.current
-		})
-	}
 	for _, h := range sub.heights {
 		switch targetLayer := l.selectLayer(h); {
 		case full.thumbnail && l.isStaticScreen(): // adding the other layer at each pause would cost a keyframe each time
 			set |= cmp.Or(sub.layerMask(), layerMask(0).with(sharpLayer)).with(l.maxLayerFor(h))
 		case !l.scalable:
-			set |= l.forwardMask(h, targetLayer, current)
+			set |= l.forwardMask(h, targetLayer, none)
 		case targetLayer == none && sub.layerMask()&^sub.blocked != 0: // no layer is active at the moment
 			set |= sub.layerMask()
 		case targetLayer == none:
@@ -43,8 +35,7 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 	set &= allLayers &^ sub.blocked
 	old := sub.layerMask() &^ sub.blocked // a congested link has no bandwidth for an overlap
 	sub.forwardMask.Store(uint32(old))
-	steady = set == old && current == targetLayer
-	if steady {
+	if set == old {
 		sub.switchStart = time.Time{}
 		return true
 	}
@@ -57,9 +48,6 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 		sub.forwardMask.Store(uint32(set))
 	}
 	sub.requestKeyframes(l, set&^old, now)
-	if current != targetLayer && targetLayer != none {
-		sub.requestKeyframes(l, layerMask(0).with(targetLayer), now)
-	}
 	return false
 }
 

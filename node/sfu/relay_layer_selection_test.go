@@ -9,60 +9,47 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// A link carries each encoding that a receiver behind it wants. A node that handles one encoding at a time gets the
-// highest of them, regardless of what is wanted at the origin.
+// A link carries each encoding that a receiver behind it wants.
 func TestLayerSelectionAcrossLink(t *testing.T) {
-	for name, single := range map[string]bool{"parallel encodings": false, "single encoding": true} {
-		t.Run(name, func(t *testing.T) {
-			m, a, c, bs := twoNodesWithMode(t, 3, 2, single)
-			at := m.nodes[0].join(2, 1)
-			last := func(p *client) int {
-				if ssrc, _ := p.ssrc(a.camera()); ssrc != 0 {
-					if got := withSSRC(p.egress.takeRTP(t), ssrc); len(got) > 0 {
-						got = checkReceived(t, got, ssrc, 0)
-						return int(got[len(got)-1].layer)
-					}
-				}
-				return none
+	m, a, c, bs := twoNodes(t, 3, 2)
+	at := m.nodes[0].join(2, 1)
+	last := func(p *client) int {
+		if ssrc, _ := p.ssrc(a.camera()); ssrc != 0 {
+			if got := withSSRC(p.egress.takeRTP(t), ssrc); len(got) > 0 {
+				got = checkReceived(t, got, ssrc, 0)
+				return int(got[len(got)-1].layer)
 			}
-			for i, step := range []struct {
-				local, one, other int
-				want              [3]int
-				together          int // layer of both receivers behind the link if it carries only one
-			}{
-				{180, 720, 180, [3]int{0, 2, 0}, 2},
-				{720, 180, 180, [3]int{2, 0, 0}, 0},
-				{360, 180, 360, [3]int{1, 0, 1}, 1},
-				{180, 360, 0, [3]int{0, 1, none}, 1},
-				{0, 90, 720, [3]int{none, 0, 2}, 2},
-			} {
-				at.setConstraints(-1, step.local)
-				bs[0].setConstraints(-1, step.one)
-				bs[1].setConstraints(-1, step.other)
-				m.play(a, 4*time.Second, 0, 1, 2)
-				for _, p := range []*client{at, bs[0], bs[1]} {
-					p.egress.takeRTP(t)
-				}
-				before := c.encodings
-				m.play(a, time.Second, 0, 1, 2)
-				got, want := [3]int{last(at), last(bs[0]), last(bs[1])}, step.want
-				if single {
-					for i := 1; i < 3; i++ {
-						if want[i] != none {
-							want[i] = step.together
-						}
-					}
-				}
-				if got != want {
-					t.Errorf("step %d: encodings %v, want %v", i, got, want)
-				}
-				for e := range before {
-					if wanted := want[1] == e || want[2] == e; wanted != (c.encodings[e] > before[e]) {
-						t.Errorf("step %d: %d packets of encoding %d over the link, wanted: %v", i, c.encodings[e]-before[e], e, wanted)
-					}
-				}
+		}
+		return none
+	}
+	for i, step := range []struct {
+		local, one, other int
+		want              [3]int
+	}{
+		{180, 720, 180, [3]int{0, 2, 0}},
+		{720, 180, 180, [3]int{2, 0, 0}},
+		{360, 180, 360, [3]int{1, 0, 1}},
+		{180, 360, 0, [3]int{0, 1, none}},
+		{0, 90, 720, [3]int{none, 0, 2}},
+	} {
+		at.setConstraints(-1, step.local)
+		bs[0].setConstraints(-1, step.one)
+		bs[1].setConstraints(-1, step.other)
+		m.play(a, 4*time.Second, 0, 1, 2)
+		for _, p := range []*client{at, bs[0], bs[1]} {
+			p.egress.takeRTP(t)
+		}
+		before := c.encodings
+		m.play(a, time.Second, 0, 1, 2)
+		got, want := [3]int{last(at), last(bs[0]), last(bs[1])}, step.want
+		if got != want {
+			t.Errorf("step %d: encodings %v, want %v", i, got, want)
+		}
+		for e := range before {
+			if wanted := want[1] == e || want[2] == e; wanted != (c.encodings[e] > before[e]) {
+				t.Errorf("step %d: %d packets of encoding %d over the link, wanted: %v", i, c.encodings[e]-before[e], e, wanted)
 			}
-		})
+		}
 	}
 }
 
@@ -102,7 +89,7 @@ func TestLostKeyframeStartDuringSwitch(t *testing.T) {
 func TestReorderedKeyframeStarts(t *testing.T) {
 	tier.Sim(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
+		m, a, c, bs := twoNodes(t, 3, 1)
 		c.jitter = time.Duration(rapid.IntRange(0, 38).Draw(rt, "jitter")) * time.Millisecond
 		height := 720
 		for range rapid.IntRange(1, 6).Draw(rt, "switches") {
@@ -136,7 +123,7 @@ func TestReorderedKeyframeStarts(t *testing.T) {
 func TestStreamIsContinuousAcrossLink(t *testing.T) {
 	tier.Sim(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
+		m, a, c, bs := twoNodes(t, 3, 1)
 		sending := []int{0, 1, 2}
 		for range rapid.IntRange(5, 40).Draw(rt, "steps") {
 			switch rapid.IntRange(0, 8).Draw(rt, "event") {

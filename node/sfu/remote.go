@@ -27,10 +27,6 @@ type remoteIngest struct {
 	woken    bool // a tick is requested
 }
 
-func (o *remoteIngest) observeRelayExtension(enc *encodingState, m packet.RelayExtension, now time.Time) {
-	enc.source.trackChosenEncoding(enc, m, now)
-}
-
 // deliversAllLayers is false because the upstream node may omit layers that are not subscribed to.
 func (o *remoteIngest) deliversAllLayers() bool { return false }
 

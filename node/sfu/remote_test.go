@@ -180,11 +180,6 @@ func TestStaleKeyframeDoesNotSwitch(t *testing.T) {
 	if len(got) != 6 || got[0].layer != 2 || f.up.keyframes != 0 {
 		t.Errorf("%d packets, the first of encoding %d, %d keyframe requests", len(got), got[0].layer, f.up.keyframes)
 	}
-	f.deliver(0, 1<<24-1, true, f.a.frame(0, true)...)
-	f.deliver(0, 10, true, f.a.frame(0, true)...)
-	if got := f.takeVideo(t); len(got) != 3 || got[0].layer != 0 {
-		t.Errorf("%d packets of an encoding that the origin went back to", len(got))
-	}
 }
 
 // Only the signaled streams of a remote participant are accepted.

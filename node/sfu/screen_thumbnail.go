@@ -20,7 +20,7 @@ const (
 var screenLayerTimeouts = [...]time.Duration{thumbnailLayer: 2 * time.Second, sharpLayer: 5 * time.Second}
 
 func (s *source) hasThumbnail() bool {
-	return s.desktop && len(s.encodings) == len(screenLayerTimeouts) && s.spatialLayers == 0 && !s.singleEncoding
+	return s.desktop && len(s.encodings) == len(screenLayerTimeouts) && s.spatialLayers == 0
 }
 
 // wantsThumbnail reports whether any receiver wants the thumbnail layer.

@@ -7,7 +7,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 // The sequencer's choice of dominant speaker takes precedence until it is withdrawn. This node's own detection is only
@@ -66,9 +65,7 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 
 // The detector uses the audio level in the relay header extension, or the client's own if that extension is absent.
 func TestRemoteAudioLevelsAreDetected(t *testing.T) {
-	for name, tc := range map[string]struct{ hasExt, silence bool }{
-		"with relay extension": {true, true}, "without relay extension": {false, true}, "after omitted silence": {true, false},
-	} {
+	for name, hasExt := range map[string]bool{"with relay extension": true, "without relay extension": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.join(2, 1)
@@ -81,18 +78,19 @@ func TestRemoteAudioLevelsAreDetected(t *testing.T) {
 			out := &relayRecorder{}
 			o := newRig(t)
 			there := o.join(1, 1)
-			o.room.JoinRelay(o.now, "far", out).SetForwardsSilence(tc.silence)
+			o.room.JoinRelay(o.now, "far", out)
 			o.apply(o.room.Subscribe(o.now, "far", a.mic(), []int{1}))
 			for i := range 150 {
 				level := uint8(20)
 				if i >= 50 {
 					level = 110
 				}
-				there.sendAudio(level)
+				if hasExt {
+					there.sendAudio(level)
+				} else {
+					out.rtp = append(out.rtp, there.audioPacket(level))
+				}
 				for _, b := range out.rtp {
-					if !tc.hasExt {
-						packet.DropRelayExtension(b)
-					}
 					m.RTP("upstream", a.mic(), 0, b, r.now)
 				}
 				out.rtp = nil

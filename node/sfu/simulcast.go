@@ -35,15 +35,14 @@ type layerActivity struct {
 
 // layerSet is an immutable snapshot of the layers of a video source. The source replaces it on every change.
 type layerSet struct {
-	encodings      [maxEncodings]allocate.Encoding // lowest first
-	count          int
-	shed           layerMask // shed by an upstream link, and so inactive
-	maxTemporal    uint8     // highest temporal layer
-	layoutChanges  uint8     // makes each new layout a new layer set, so that the forward masks are updated
-	scalable       bool      // SVC: the layers are spatial layers of the first encoding
-	desktop        bool      // screen share: the sender chooses the encoding itself
-	thumbnail      bool      // the screen's lower layer is for thumbnails
-	singleEncoding bool      // the upstream node chooses one encoding and sends no other
+	encodings     [maxEncodings]allocate.Encoding // lowest first
+	count         int
+	shed          layerMask // shed by an upstream link, and so inactive
+	maxTemporal   uint8     // highest temporal layer
+	layoutChanges uint8     // makes each new layout a new layer set, so that the forward masks are updated
+	scalable      bool      // SVC: the layers are spatial layers of the first encoding
+	desktop       bool      // screen share: the sender chooses the encoding itself
+	thumbnail     bool      // the screen's lower layer is for thumbnails
 }
 
 // layerMask is a set of layers, with bit i for layer i.
@@ -133,7 +132,7 @@ func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now t
 func (s *source) updateLayerSet(now time.Time) {
 	next := layerSet{
 		count: len(s.encodings), shed: s.notice.shed(now), maxTemporal: s.maxTemporal, layoutChanges: s.layoutChanges,
-		desktop: s.desktop, thumbnail: s.hasThumbnail(), singleEncoding: s.singleEncoding,
+		desktop: s.desktop, thumbnail: s.hasThumbnail(),
 	}
 	if s.spatialLayers > 0 {
 		next.count, next.scalable = s.spatialLayers, true
@@ -163,9 +162,6 @@ func (s *source) layerActive(i int, now time.Time) bool {
 	}
 	if last.IsZero() || now.Sub(last) >= inactiveTimeout {
 		return false
-	}
-	if s.singleEncoding && s.spatialLayers == 0 {
-		return i == s.chosenEncoding
 	}
 	if now.Sub(last) <= upperLayerTimeout {
 		return true

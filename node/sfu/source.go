@@ -65,11 +65,8 @@ type source struct {
 	layoutChanges uint8
 	maxTemporal   uint8 // highest temporal layer seen
 	prefetchers   int   // arriving participants that receive this source
-	// singleEncoding is set if the upstream node sends one encoding at a time, namely chosenEncoding.
-	singleEncoding bool
-	chosenEncoding int
-	notice         receivedNotice
-	takenPLI       instant // the last PLI that the sender cannot have ignored
+	notice        receivedNotice
+	takenPLI      instant // the last PLI that the sender cannot have ignored
 
 	// The remaining fields belong to the control side.
 	desc              room.Source
@@ -82,7 +79,6 @@ type source struct {
 	upstreamHeights   []int // last heights sent in an UpstreamSubscription
 	lastVoice         time.Time
 	announcedAt       instant // last listed in a Speaking
-	monitored         bool
 	explicit          bool    // a receiver has asked for this microphone by name
 	ranked            bool    // scratch space of rankSpeakers
 	ordered           bool    // the order of the encodings needs no further check
@@ -147,7 +143,7 @@ type origin struct {
 func newSource(owner *Participant, desc room.Source, now time.Time) *source {
 	s := &source{
 		name: desc.Name, kind: desc.Name.Kind(), owner: owner, desc: desc, muted: desc.Muted, createdAt: now,
-		chosenEncoding: none, signaledHeight: none, desktop: desc.VideoType == room.Desktop,
+		signaledHeight: none, desktop: desc.VideoType == room.Desktop,
 	}
 	s.rareKeyframes = desc.RareKeyframes && s.kind == room.Video
 	for i, e := range desc.Encodings {

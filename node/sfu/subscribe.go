@@ -41,18 +41,6 @@ func (r *Room) LeaveRelay(now time.Time, node string) []Effect {
 // that one of the heights needs. For audio the height is 1, or 2 if a receiver has asked for it by name. A source that
 // does not exist yet is sent once it appears.
 func (r *Room) Subscribe(now time.Time, node string, name room.SourceName, heights []int) []Effect {
-	return r.subscribe(now, node, name, heights, nil)
-}
-
-// SubscribeSingleEncoding is Subscribe for a node that receives one encoding at a time.
-func (r *Room) SubscribeSingleEncoding(now time.Time, node string, name room.SourceName, height int) []Effect {
-	if height <= 0 {
-		return r.subscribe(now, node, name, nil, nil)
-	}
-	return r.subscribe(now, node, name, []int{height}, &singleEncoding{target: none, current: none})
-}
-
-func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heights []int, single *singleEncoding) []Effect {
 	rl := r.relays[node]
 	if rl == nil {
 		return r.flushEffects(now, nil)
@@ -66,7 +54,7 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 		r.detach(sub)
 		rl.removeSubscription(name)
 	case sub == nil:
-		if _, err := room.ParseSourceName(string(name)); err != nil || !rl.addSubscription(name, single) {
+		if _, err := room.ParseSourceName(string(name)); err != nil || !rl.addSubscription(name) {
 			return r.flushEffects(now, nil)
 		}
 		sub = rl.subscriptions[name]
@@ -93,14 +81,14 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 }
 
 // addSubscription creates a subscription. It returns false if the relay has too many.
-func (rl *Relay) addSubscription(name room.SourceName, single *singleEncoding) bool {
+func (rl *Relay) addSubscription(name room.SourceName) bool {
 	rl.mu.Lock()
 	defer rl.mu.Unlock()
 	if len(rl.subscriptions) == maxSubscriptions {
 		rl.counters.SubscriptionsRefused++
 		return false
 	}
-	rl.subscriptions[name] = &subscription{relay: rl, name: name, keyframeTokens: maxKeyframeRequestBurst, single: single}
+	rl.subscriptions[name] = &subscription{relay: rl, name: name, keyframeTokens: maxKeyframeRequestBurst}
 	return true
 }
 
@@ -115,7 +103,7 @@ func (r *Room) attach(sub *subscription, s *source) {
 	withLock(&sub.mu, func() {
 		sub.source, sub.streams = s, make([]relayStream, len(s.encodings))
 		sub.mayReplay = s.replaysKeyframes()
-		if sub.relay.congested && sub.single == nil && s.kind == room.Video {
+		if sub.relay.congested && s.kind == room.Video {
 			sub.blocked = allLayers // until the next Grant
 		}
 	})

@@ -51,8 +51,6 @@ type uplink struct {
 // ingest is where a participant's packets come from: its client or an upstream node. Its methods are called under the
 // uplink's lock.
 type ingest interface {
-	// observeRelayExtension is given the relay header extension of each video packet.
-	observeRelayExtension(enc *encodingState, m packet.RelayExtension, now time.Time)
 	// deliversAllLayers reports whether every SVC layer that the sender produces arrives here.
 	deliversAllLayers() bool
 	// pliIntervals returns the minimum time between two keyframe requests, and the time after which one is repeated
@@ -78,7 +76,6 @@ type inbound struct {
 	hasRelayExt bool      // bytes may contain the relay header extension, which clients must not get
 	keyframe    bool      // the packet starts a keyframe
 	late        bool      // later packets arrived before it
-	gated       bool      // audio that goes only to the nodes that need silence
 	level       uint8     // of audio
 	layers      layerMask // layers that need it
 	origin      origin
@@ -132,7 +129,6 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		if !enc.acceptFrame(c, h, key, verdict == reception.Late, now) {
 			return false
 		}
-		u.ingest.observeRelayExtension(enc, in.relayExt, now)
 		if key {
 			enc.observeKeyframe(&in.video, dependency.Structure, now)
 		}

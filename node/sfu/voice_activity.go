@@ -48,11 +48,3 @@ func (r *Room) LastVoice() (last time.Time) {
 	}
 	return last
 }
-
-// Monitor sets whether a remote microphone stays subscribed to for its audio level even when it has no slot. This is
-// for nodes that do not send [Speaking]. It takes effect at the next Tick.
-func (r *Room) Monitor(name room.SourceName, on bool) {
-	if s := r.sources[name]; s != nil && s.monitored != on {
-		s.monitored, r.assignmentDeferred = on, true
-	}
-}

@@ -9,11 +9,9 @@ import (
 // updates the forward masks.
 func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 	for _, s := range r.videoSources {
-		s.heights, s.fallback.needed, s.fallback.wholeSVC = s.heights[:0], false, nil
+		s.heights = s.heights[:0]
+		s.fallback.needed = false
 		for _, p := range s.subscriptions {
-			if p.getsWholeSVC(s) {
-				s.wantWholeSVC()
-			}
 			for _, h := range p.heights {
 				s.wantHeight(p.effectiveHeight(s, h))
 				if p.shed != 0 {
@@ -66,7 +64,7 @@ func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 		switch {
 		case s.explicit:
 			fx = s.subscribeUpstream(fx, explicitAudioHeights)
-		case s.listeners+len(s.subscriptions) > 0 || s.monitored && len(r.audioSources) > maxSlots:
+		case s.listeners+len(s.subscriptions) > 0:
 			fx = s.subscribeUpstream(fx, audioHeights)
 		default:
 			fx = s.subscribeUpstream(fx, nil)

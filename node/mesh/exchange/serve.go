@@ -114,11 +114,7 @@ func (x *Exchange) applyServing(now time.Time, changes []route.Demand) {
 		} else {
 			r.bySource.Delete(p.Source)
 		}
-		if p.Single {
-			x.room.Effects.ApplySFU(now, x.room.SFU.SubscribeSingleEncoding(now, string(p.Node), p.Source, p.Heights[0]))
-		} else {
-			x.room.Effects.ApplySFU(now, x.room.SFU.Subscribe(now, string(p.Node), p.Source, p.Heights))
-		}
+		x.room.Effects.ApplySFU(now, x.room.SFU.Subscribe(now, string(p.Node), p.Source, p.Heights))
 	}
 }
 

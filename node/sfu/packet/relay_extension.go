@@ -46,11 +46,8 @@ func (m RelayExtension) WithCycle(c uint32) RelayExtension {
 	return m&^(0xffffff<<24) | RelayExtension(c&0xffffff)<<24
 }
 
-// PerEncoding reports whether several encodings of a video source may arrive at once, each with its own sequence
-// numbers. Otherwise the origin sends one encoding, and after a switch numbers the new one above all others.
-func (m RelayExtension) PerEncoding() bool { return m&perEncodingBit != 0 }
-
-// WithPerEncoding returns m with the PerEncoding bit set.
+// WithPerEncoding sets the bit that says that several encodings of a video source may arrive at once, each with its
+// own sequence numbers. Peers expect it in all video packets.
 func (m RelayExtension) WithPerEncoding() RelayExtension { return m | perEncodingBit }
 
 // MaxSkipped is the largest number of skipped packets that the extension can express.
