@@ -58,7 +58,7 @@ var engines = map[string]string{
 	"node/audit":                   "an entry is a value",
 	"node/doctor":                  "what is wrong follows from what is known",
 	"node/edge/ice":                "when to check, answer and nominate is tested in virtual time",
-	"node/edge/codel":              "whether a queue stands is tested with the time as an argument",
+	"node/edge/codel.go":           "whether a queue stands is tested with the time as an argument",
 	"node/edge/counter":            "a counter that repeats gives keys away; every case is tested without sockets",
 	"cascade/session":              "what is handed over is a value",
 	"node/handover/plan":           "who waits for what how long is tested in virtual time",
@@ -106,7 +106,7 @@ var engines = map[string]string{
 	"node/config/settings/revision":  "edits that nodes merge in any order give one version",
 	"node/config/settings/override":  "what is an edit follows from what was read before",
 
-	"node/web/streamproxy/spread": "who takes a dead node's clients follows from the order in which they come",
+	"node/web/streamproxy/spread.go": "who takes a dead node's clients follows from the order in which they come",
 
 	"node/login/logout/revocation": "logouts that nodes merge in any order end the same sessions",
 

@@ -3,7 +3,7 @@
 //
 // It is a driver: it owns the sockets, its goroutines and the clock. Decisions are made by the engines below it:
 // node/edge/ice (the ICE agent, which selects the candidate pair), node/edge/counter (packet indices, rollover counters
-// and replay windows) and node/edge/codel (whether a queue stands). DTLS handshakes use pion/dtls. SRTP with AES-GCM is
+// and replay windows) and codel.go (whether a queue stands). DTLS handshakes use pion/dtls. SRTP with AES-GCM is
 // implemented in srtp_gcm.go; the other profile uses pion/srtp. The sockets are node/edge/socket.
 //
 // # ICE sessions and transports

@@ -3,8 +3,6 @@ package edge
 import (
 	"sync/atomic"
 	"time"
-
-	"github.com/atoll-mesh/atoll/node/edge/codel"
 )
 
 // maxVideoDelay is how long video may wait in an overloaded queue. Dropping a packet costs a fraction of forwarding it, so this also
@@ -44,7 +42,7 @@ func (e *Edge) Shards() int { return len(e.shards) }
 
 // queueLoad measures a queue for its consumer, and publishes the result. Its times are instants.
 type queueLoad struct {
-	meter       codel.Meter
+	meter       codelMeter
 	overloaded  atomic.Bool
 	delay, busy atomic.Int64
 	late        atomic.Uint64

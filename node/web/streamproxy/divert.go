@@ -13,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/web/streamproxy/spread"
 )
 
 // Peers says which other nodes take more clients.
@@ -34,7 +33,7 @@ type Diverter struct {
 	Holder func(session.Token) identity.Name
 
 	mu    sync.Mutex
-	burst spread.Burst
+	burst burst
 }
 
 // Divert forwards a request that opens a stream, until the stream ends. If it returns false, it has not touched the request, and this node

@@ -6,7 +6,7 @@
 // When it stops, the client resumes wherever the domain points then.
 //
 // A [Diverter] forwards in the same way the new streams that reach a full node, and spreads the clients of a dead node that all come
-// here (package spread). Only their signalling passes through this node.
+// here (spread.go). Only their signalling passes through this node.
 //
 // The holder of a BOSH session is remembered until a request to it fails. Connections to it are kept for a minute, and a request ends as soon as
 // the holder is found dead.

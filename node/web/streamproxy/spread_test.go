@@ -1,4 +1,4 @@
-package spread
+package streamproxy
 
 import (
 	"maps"
@@ -14,7 +14,7 @@ var (
 	three = []identity.Name{"self", "b", "c"}
 )
 
-func assign(b *Burst, now time.Time, from, to int, candidates []identity.Name) map[identity.Name]int {
+func assign(b *burst, now time.Time, from, to int, candidates []identity.Name) map[identity.Name]int {
 	counts := make(map[identity.Name]int)
 	for i := from; i < to; i++ {
 		counts[b.Assign(now, strconv.Itoa(i), "self", candidates)]++
@@ -23,7 +23,7 @@ func assign(b *Burst, now time.Time, from, to int, candidates []identity.Name) m
 }
 
 func TestBurst(t *testing.T) {
-	var b Burst
+	var b burst
 	expect := func(what string, got, want map[identity.Name]int) {
 		t.Helper()
 		if !maps.Equal(got, want) {

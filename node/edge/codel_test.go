@@ -1,4 +1,4 @@
-package codel
+package edge
 
 import (
 	"testing"
@@ -7,8 +7,8 @@ import (
 
 const ms = time.Millisecond
 
-// serve simulates a consumer that takes one item at a time. It returns when the queue first was overloaded, or 0.
-func serve(m *Meter, every, length time.Duration, work func(start time.Duration) time.Duration) (overloadedAt time.Duration) {
+// serveQueue simulates a consumer that takes one item at a time. It returns when the queue first was overloaded, or 0.
+func serveQueue(m *codelMeter, every, length time.Duration, work func(start time.Duration) time.Duration) (overloadedAt time.Duration) {
 	now := time.Duration(0)
 	for arrived := every; arrived < length; arrived += every {
 		now = max(now, arrived)
@@ -23,8 +23,8 @@ func serve(m *Meter, every, length time.Duration, work func(start time.Duration)
 }
 
 func TestStandingQueue(t *testing.T) {
-	var m Meter
-	if at := serve(&m, ms, time.Second, func(time.Duration) time.Duration { return 2 * ms }); at < 100*ms || at > 120*ms {
+	var m codelMeter
+	if at := serveQueue(&m, ms, time.Second, func(time.Duration) time.Duration { return 2 * ms }); at < 100*ms || at > 120*ms {
 		t.Errorf("twice the capacity is an overload after %v", at)
 	}
 	if m.Delay() < 500*ms || m.Busy() < 1990*ms {
@@ -36,8 +36,8 @@ func TestStandingQueue(t *testing.T) {
 }
 
 func TestPauseIsNoOverload(t *testing.T) {
-	var m Meter
-	at := serve(&m, ms, 3*time.Second, func(start time.Duration) time.Duration {
+	var m codelMeter
+	at := serveQueue(&m, ms, 3*time.Second, func(start time.Duration) time.Duration {
 		if start == time.Second {
 			return 500 * ms
 		}
@@ -49,7 +49,7 @@ func TestPauseIsNoOverload(t *testing.T) {
 }
 
 func TestTwoPausesAreNoOverload(t *testing.T) {
-	var m Meter
+	var m codelMeter
 	for now := time.Second; now < 4*time.Second; now += time.Second {
 		m.Begin(now-time.Second, now)
 		m.End(now + time.Second)
@@ -61,7 +61,7 @@ func TestTwoPausesAreNoOverload(t *testing.T) {
 
 // A consumer that is woken late, but then empties the queue, keeps up.
 func TestLateWakeUpsAreNoOverload(t *testing.T) {
-	var m Meter
+	var m codelMeter
 	for arrived := 20 * ms; arrived <= time.Second; arrived += 20 * ms {
 		m.Begin(arrived, arrived+9*ms)
 		m.End(arrived + 10*ms)
