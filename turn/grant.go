@@ -93,7 +93,8 @@ func (s *Server) releaseGrant(from net.Addr) {
 	defer s.mu.Unlock()
 	if g := s.granted[allocationIDOf(from)]; g != nil {
 		delete(s.granted, allocationIDOf(from))
-		if g.allocations--; g.allocations == 0 {
+		g.allocations--
+		if g.allocations == 0 {
 			delete(s.grants, g.username)
 		}
 	}

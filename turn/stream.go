@@ -116,7 +116,8 @@ func (s *Server) setAllocated(from net.Addr, has bool) {
 // removePending removes a stream from the pending count. The caller holds mu.
 func (s *Server) removePending(c *conn) {
 	at := quota.AddressKey(c.client.Addr())
-	if s.pending[at]--; s.pending[at] <= 0 {
+	s.pending[at]--
+	if s.pending[at] <= 0 {
 		delete(s.pending, at)
 	}
 }

@@ -65,7 +65,8 @@ func (c *Client) Update(now time.Time, room string, state []byte, urgent bool) (
 	if t == nil || !t.setState(state) {
 		return nil
 	}
-	if t.stateDueAt = t.stateSentAt.Add(minStateInterval); urgent || !t.stateDueAt.After(now) {
+	t.stateDueAt = t.stateSentAt.Add(minStateInterval)
+	if urgent || !t.stateDueAt.After(now) {
 		out = t.sendState(now)
 	}
 	t.schedule()
@@ -119,7 +120,8 @@ func (t *registration) register() (out []Effect) {
 		if !s.current || slices.Contains(current, n) {
 			continue
 		}
-		if s.current = false; s.expiry.IsZero() {
+		s.current = false
+		if s.expiry.IsZero() {
 			delete(t.servers, n)
 		}
 		if t.client.alive(n) {
@@ -197,7 +199,9 @@ func (t *registration) onTimer(now time.Time) (out []Effect) {
 		if s.expiry.IsZero() || s.expiry.After(now) {
 			continue
 		}
-		if s.holders, s.expiry = nil, (time.Time{}); !s.current {
+		s.holders = nil
+		s.expiry = time.Time{}
+		if !s.current {
 			delete(t.servers, n)
 		}
 	}

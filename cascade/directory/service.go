@@ -192,7 +192,8 @@ func (s *Service) forgetIfUnused(e *entry) {
 func (s *Service) removeLease(e *entry, holder identity.Name) []Effect {
 	s.timers.remove(&e.leases[holder].expiry)
 	delete(e.leases, holder)
-	if s.leases[holder]--; s.leases[holder] == 0 {
+	s.leases[holder]--
+	if s.leases[holder] == 0 {
 		delete(s.leases, holder)
 	}
 	s.forgetIfUnused(e)

@@ -154,7 +154,8 @@ func (l *control) wait() {
 				l.media.renew()
 			}
 			if wanted := l.wanted(); wanted == waiting {
-				if waiting = !wanted; waiting {
+				waiting = !wanted
+				if waiting {
 					timer.Reset(lingerTimeout)
 				} else {
 					timer.Stop()
@@ -285,7 +286,8 @@ func (l *control) write(number uint8) {
 			}
 			sending, n.queued = n.queued, spare
 			n.mu.Unlock()
-			if empty = len(sending) == 0; empty {
+			empty = len(sending) == 0
+			if empty {
 				select {
 				case <-n.wake:
 				case <-l.ctx.Done():

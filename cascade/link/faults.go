@@ -26,7 +26,8 @@ func (f *faults) add(now time.Time) bool {
 	if now.Sub(f.windowStart) >= faultWindow {
 		f.windowStart, f.count = now, 0
 	}
-	if f.count++; f.count <= maxFaults {
+	f.count++
+	if f.count <= maxFaults {
 		return false
 	}
 	f.windowStart, f.count, f.bannedUntil = now, 0, now.Add(banDuration)

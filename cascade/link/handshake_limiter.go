@@ -48,7 +48,8 @@ func (g *handshakeLimiter) acquire(ctx context.Context, info *quic.ClientInfo) (
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.total--
-		if g.perAddr[addr]--; g.perAddr[addr] == 0 {
+		g.perAddr[addr]--
+		if g.perAddr[addr] == 0 {
 			delete(g.perAddr, addr)
 		}
 	})

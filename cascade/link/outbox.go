@@ -69,7 +69,8 @@ func (q *queue) first() *item { return &q.items[q.head] }
 func (q *queue) pop() item {
 	i := q.items[q.head]
 	q.items[q.head] = item{}
-	if q.head++; 2*q.head >= len(q.items) {
+	q.head++
+	if 2*q.head >= len(q.items) {
 		rest := copy(q.items, q.items[q.head:])
 		clear(q.items[rest:])
 		q.items, q.head = q.items[:rest], 0

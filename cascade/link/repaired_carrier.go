@@ -213,8 +213,7 @@ func (c *repairedCarrier) sendNext() (sent bool, delay time.Duration) {
 
 // warmingUp reports whether padding should open a connection's window, so that a meeting or a failover does not wait for slow start.
 func (c *repairedCarrier) warmingUp(conn *repairedConn) bool {
-	t := conn.tracer
-	if conn.warm || !t.trained.Load() || t.degraded.Load() || !c.l.p.carriesMedia() {
+	if conn.warm || !conn.inSlowStart() || !c.l.p.carriesMedia() {
 		return false
 	}
 	stats := conn.conn.ConnectionStats()

@@ -58,6 +58,11 @@ func (c *repairedConn) release() {
 	}
 }
 
+// inSlowStart reports whether the connection is trained and has not backed off since.
+func (c *repairedConn) inSlowStart() bool {
+	return c.tracer.trained.Load() && !c.tracer.degraded.Load()
+}
+
 // roundTrip returns how long an acknowledgement may take.
 func (c *repairedConn) roundTrip() time.Duration {
 	stats := c.conn.ConnectionStats()

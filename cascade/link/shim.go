@@ -104,7 +104,7 @@ func (s *shim) deliverAcks(bundle []byte) {
 // window returns the congestion window while it can be opened: the link sends at its limit, and a trained connection is in slow start.
 func (s *shim) window() repair.Window {
 	conn, budget := s.current.Load(), s.out.budget.Load()
-	if conn == nil || s.demand() <= budget || !conn.tracer.trained.Load() || conn.tracer.degraded.Load() {
+	if conn == nil || s.demand() <= budget || !conn.inSlowStart() {
 		return repair.Window{}
 	}
 	return repair.Window{Size: int(conn.tracer.windowSize.Load()), InFlight: int(conn.tracer.inFlight.Load()), Bitrate: int(budget)}

@@ -66,7 +66,8 @@ func loadKnownMembers(folder Folder, log *slog.Logger) *knownMembers {
 func parseKnownMembers(contents []byte) ([]knownMember, error) {
 	var all []knownMember
 	for line := range strings.Lines(string(contents)) {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
 		if len(all) == maxKnownMembers {

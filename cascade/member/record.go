@@ -201,11 +201,13 @@ func parseRecord(b []byte) (record, error) {
 	r.meta.Lat, r.meta.Lon = int16(d.uint16()), int16(d.uint16())
 	r.meta.Oldest, r.meta.Newest = d.uint16(), d.uint16()
 	r.meta.Region, r.meta.Build = d.text(), d.text()
-	if r.meta.Link = d.addrs(maxLinks); d.excessCount > 0 {
+	r.meta.Link = d.addrs(maxLinks)
+	if d.excessCount > 0 {
 		return record{}, fmt.Errorf("metadata has %d link addresses, the limit is %d", d.excessCount, maxLinks)
 	}
 	if len(d.b) > 0 { // a node that is too old may end here, and must be read to be refused
-		if r.meta.Media = d.addrs(maxMedia); d.excessCount > 0 {
+		r.meta.Media = d.addrs(maxMedia)
+		if d.excessCount > 0 {
 			return record{}, fmt.Errorf("metadata has %d media addresses, the limit is %d", d.excessCount, maxMedia)
 		}
 		r.meta.TURN, r.meta.TURNS = d.uint16(), d.uint16()

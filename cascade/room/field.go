@@ -54,7 +54,8 @@ func (v Values) Value(key string) string { return v[key] }
 // With applies writes to v, and returns v.
 func (v Values) With(writes ...Write) Values {
 	for _, w := range writes {
-		if v[w.Key] = w.Value; w.Value == "" {
+		v[w.Key] = w.Value
+		if w.Value == "" {
 			delete(v, w.Key)
 		}
 	}

@@ -147,7 +147,8 @@ func (f *Follower) Next() time.Time {
 // Tick sends the requests that are due, and reports whether it was the periodic renewal.
 func (f *Follower) Tick(now time.Time) (effects []Effect, renewed bool) {
 	r := f.r
-	if renewed = !now.Before(f.renewAt); renewed {
+	renewed = !now.Before(f.renewAt)
+	if renewed {
 		f.renewAt = now.Add(followInterval)
 		r.view.expireMoves(now)
 		r.view.sweepTombstones(now)

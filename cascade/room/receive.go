@@ -254,7 +254,8 @@ func (r *Replica) handleState(now time.Time, p *peer, m State) error {
 	}
 	m.Registers = s.registers
 	p.state, p.context = stateParts{}, m.Context
-	if p.rival = nil; r.IsForeign(m.Context) && now.Before(r.openingUntil) {
+	p.rival = nil
+	if r.IsForeign(m.Context) && now.Before(r.openingUntil) {
 		p.rival = &m
 	} else {
 		r.mergeFrom(now, p, m)

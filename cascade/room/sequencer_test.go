@@ -86,7 +86,7 @@ func TestSequencerTimeout(t *testing.T) {
 	}
 }
 
-// Periodic digests keep their size however often the sequencer has changed. A release without checksums gets the full
+// Periodic digests keep their size however often the sequencer has changed. A peer whose checksum differs gets the full
 // context.
 func TestDigestsDoNotGrow(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
@@ -119,7 +119,7 @@ func TestDigestsDoNotGrow(t *testing.T) {
 	}
 	for _, e := range r.Tick(b.now.Add(digestInterval)) {
 		if s, ok := e.(Send); ok && len(s.Message.(Digest).Context) != 60 {
-			t.Errorf("an older node receives %+v", s.Message)
+			t.Errorf("the peer receives %+v", s.Message)
 		}
 	}
 }

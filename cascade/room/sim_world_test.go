@@ -50,7 +50,7 @@ type node struct {
 	alive          bool
 	generation     int
 	released       bool // it left the room cleanly
-	legacy         bool // its release has no context checksums
+	omitsSums      bool // its digests carry no context checksums
 	incarnation    uint64
 	room           *Replica
 	clients        map[EndpointID]*client
@@ -247,7 +247,7 @@ func (w *world) send(from *node, to identity.Name, m Message) {
 	if n == nil {
 		return
 	}
-	if d, ok := m.(Digest); ok && (from.legacy || n.legacy) {
+	if d, ok := m.(Digest); ok && (from.omitsSums || n.omitsSums) {
 		d.Sum = 0
 		m = d
 	}
@@ -287,7 +287,7 @@ func (n *node) clock() time.Time { return epoch.Add(n.world.now + n.skew) }
 func (n *node) start() {
 	n.alive, n.clients, n.leases, n.reach = true, map[EndpointID]*client{}, map[identity.Name]time.Duration{}, nil
 	n.generation++
-	n.legacy = n.world.rand.IntN(4) == 0
+	n.omitsSums = n.world.rand.IntN(4) == 0
 	n.room = nil
 	if !n.world.syncedClocks {
 		n.incarnation = 0

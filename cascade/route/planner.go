@@ -39,8 +39,10 @@ func (n Network) sameRegion(a, b identity.Name) bool {
 // forwards reports whether via can carry datagrams between this node and a peer.
 func (n Network) forwards(via, peer identity.Name) bool {
 	far := n.Table.link(via, peer)
-	return far.Up && far.Media && n.usable(via) &&
-		!n.lacksMedia(peer, via) && !n.lacksMedia(via, n.Table.self)
+	if !far.Up || !far.Media || !n.usable(via) {
+		return false
+	}
+	return !n.lacksMedia(peer, via) && !n.lacksMedia(via, n.Table.self)
 }
 
 // lacksMedia reports whether a node is known to have no media connection to another. Rows from behind a cut link are stale.

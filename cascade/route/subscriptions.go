@@ -347,7 +347,8 @@ const maxHeights = 16
 // addHeights subscribes to newly wanted heights.
 func (p *Subscriptions) addHeights(u *remoteSource) []Send {
 	if len(u.wanted) > 0 {
-		if u.heights = union(u.heights, u.wanted); len(u.heights) > maxHeights {
+		u.heights = union(u.heights, u.wanted)
+		if len(u.heights) > maxHeights {
 			u.heights = u.wanted
 		}
 	}

@@ -72,7 +72,8 @@ func (c *coder) height(v *int) {
 		return
 	}
 	x := uint64(*v)
-	if number(c, &x, 0, maxHeight); c.reading {
+	number(c, &x, 0, maxHeight)
+	if c.reading {
 		*v = int(x)
 	}
 }
@@ -81,7 +82,11 @@ func (c *coder) height(v *int) {
 func (c *coder) heights(greatest int, v *[]int) {
 	array(c, v, maxHeights, (*coder).height)
 	for i, h := range *v {
-		if c.err == nil && (i == 0 && h != greatest || i > 0 && h >= (*v)[i-1]) {
+		inOrder := h == greatest
+		if i > 0 {
+			inOrder = h < (*v)[i-1]
+		}
+		if !inOrder {
 			c.fail("heights %d do not descend from %d", *v, greatest)
 		}
 	}
@@ -93,7 +98,8 @@ func duration(c *coder, v *time.Duration, unit, lo, hi time.Duration) {
 		return
 	}
 	x := uint64(*v / unit)
-	if number(c, &x, uint64(lo/unit), uint64(hi/unit)); c.reading && c.err == nil {
+	number(c, &x, uint64(lo/unit), uint64(hi/unit))
+	if c.reading && c.err == nil {
 		*v = time.Duration(x) * unit
 	}
 }
@@ -123,7 +129,8 @@ func (c *coder) read(n uint64) []byte {
 
 func (c *coder) bytes(v *[]byte, limit int) {
 	n := uint64(len(*v))
-	if number(c, &n, 0, uint64(limit)); c.err != nil {
+	number(c, &n, 0, uint64(limit))
+	if c.err != nil {
 		return
 	}
 	if c.reading {
@@ -147,7 +154,8 @@ func (c *coder) fixed(v *[]byte, size int) {
 
 func text[T ~string](c *coder, v *T, limit int) {
 	n := uint64(len(*v))
-	if number(c, &n, 0, uint64(limit)); c.err != nil {
+	number(c, &n, 0, uint64(limit))
+	if c.err != nil {
 		return
 	}
 	if c.reading {
@@ -168,19 +176,22 @@ func (c *coder) room(v *string) {
 }
 
 func name(c *coder, v *identity.Name) {
-	if text(c, v, maxLabel); c.err == nil {
+	text(c, v, maxLabel)
+	if c.err == nil {
 		_, c.err = identity.ParseName(string(*v))
 	}
 }
 
 func endpoint(c *coder, v *room.EndpointID) {
-	if text(c, v, maxLabel); c.err == nil {
+	text(c, v, maxLabel)
+	if c.err == nil {
 		_, c.err = room.ParseEndpointID(string(*v))
 	}
 }
 
 func source(c *coder, v *room.SourceName) {
-	if text(c, v, maxLabel); c.err == nil {
+	text(c, v, maxLabel)
+	if c.err == nil {
 		_, c.err = room.ParseSourceName(string(*v))
 	}
 }
@@ -235,7 +246,8 @@ func list[T any](c *coder, v *[]T, limit int, fields func(*coder, *T)) {
 // nothing.
 func array[T any](c *coder, v *[]T, limit int, item func(*coder, *T)) {
 	n := uint64(len(*v))
-	if number(c, &n, 0, uint64(limit)); c.err != nil {
+	number(c, &n, 0, uint64(limit))
+	if c.err != nil {
 		return
 	}
 	if !c.reading {
@@ -252,7 +264,8 @@ func array[T any](c *coder, v *[]T, limit int, item func(*coder, *T)) {
 	for i := range n {
 		var zero T
 		*v = append(*v, zero)
-		if item(c, &(*v)[i]); c.err != nil {
+		item(c, &(*v)[i])
+		if c.err != nil {
 			return
 		}
 	}

@@ -171,7 +171,8 @@ func occupant(c *coder, o *room.Occupant) {
 }
 
 func (c *coder) key(v *string) {
-	if text(c, v, maxKey); *v == "" {
+	text(c, v, maxKey)
+	if *v == "" {
 		c.fail("field has no name")
 	}
 }

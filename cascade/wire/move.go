@@ -197,7 +197,8 @@ func (c *coder) move(v *uint32) { number(c, v, 1, FirstTunnel-1) }
 // addr codes an address and port in netip's canonical text form.
 func (c *coder) addr(v *netip.AddrPort) {
 	s := v.String()
-	if text(c, &s, maxLabel); c.err != nil {
+	text(c, &s, maxLabel)
+	if c.err != nil {
 		return
 	}
 	a, err := netip.ParseAddrPort(s)

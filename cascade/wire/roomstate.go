@@ -26,7 +26,8 @@ func ParseRoomState(b []byte) ([]room.State, error) {
 	}
 	var parts []room.State
 	c := coder{buf: b, reading: true}
-	if c.roomState(&parts); c.err != nil {
+	c.roomState(&parts)
+	if c.err != nil {
 		return nil, fmt.Errorf("parse room state: %w", c.err)
 	}
 	return parts, nil

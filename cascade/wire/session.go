@@ -106,10 +106,11 @@ func (f *SessionReply) fields(c *coder) {
 	optional(c, &f.At, name)
 	c.valuePart(&f.Part, &f.Parts)
 	c.bytes(&f.Value, MaxPartSize)
+	carriesValue := f.Code == SessionRecord || f.Code == SessionReleased
 	switch {
 	case (f.Code == SessionRedirect) != (f.At != ""):
 		c.fail("node name is inconsistent with code %d", f.Code)
-	case f.Code != SessionRecord && f.Code != SessionReleased && (f.Parts != 1 || len(f.Value) > 0):
+	case !carriesValue && (f.Parts != 1 || len(f.Value) > 0):
 		c.fail("unexpected value with code %d", f.Code)
 	}
 }
@@ -136,7 +137,8 @@ func (f *StandbyDelete) fields(c *coder) { token(c, &f.Token) }
 func (f *SessionAdopted) fields(c *coder) { token(c, &f.Token) }
 
 func token(c *coder, v *string) {
-	if text(c, v, maxToken); *v == "" {
+	text(c, v, maxToken)
+	if *v == "" {
 		c.fail("missing token")
 	}
 }

@@ -29,7 +29,8 @@ func fromMMDB(b []byte) (*Table, error) {
 	}
 	networks := 0
 	for network := range file.Networks() {
-		if networks++; networks > maxNetworks {
+		networks++
+		if networks > maxNetworks {
 			return nil, fmt.Errorf("mmdb file has more than %d networks", maxNetworks)
 		}
 		if err := builder.add(network); err != nil {

@@ -49,7 +49,8 @@ func decodePlace(network maxminddb.Result) (Place, error) {
 		return Place{}, err
 	}
 	p := Place{Country: countryCode(countries.Country.Code, countries.Registered.Code)}
-	if p.Location, p.Located = location(nested.Location.Latitude, nested.Location.Longitude); p.Located && p.Country != "" {
+	p.Location, p.Located = location(nested.Location.Latitude, nested.Location.Longitude)
+	if p.Located && p.Country != "" {
 		return p, nil
 	}
 	var flat flatRecord
@@ -79,7 +80,8 @@ func decode(network maxminddb.Result, into any) error {
 func countryCode(values ...any) string {
 	for _, value := range values {
 		code, _ := value.(string)
-		if code = strings.ToUpper(code); len(code) == 2 && 'A' <= code[0] && code[0] <= 'Z' && 'A' <= code[1] && code[1] <= 'Z' {
+		code = strings.ToUpper(code)
+		if len(code) == 2 && isUpper(code[0]) && isUpper(code[1]) {
 			return strings.Clone(code)
 		}
 	}
@@ -113,3 +115,5 @@ func degrees(value any) float64 {
 	}
 	return math.NaN()
 }
+
+func isUpper(c byte) bool { return 'A' <= c && c <= 'Z' }

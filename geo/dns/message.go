@@ -104,7 +104,8 @@ func (s *Server) headerOnly(raw []byte, code int, truncated bool) []byte {
 	for end < len(raw) && raw[end] != 0 && raw[end] < 64 {
 		end += 1 + int(raw[end])
 	}
-	if end += 5; end <= len(raw) && end-headerSize <= 255+4 && raw[end-5] == 0 {
+	end += 5 // the root label, the type and the class
+	if end <= len(raw) && end-headerSize <= 255+4 && raw[end-5] == 0 {
 		out[5] = 1
 		out = append(out, raw[headerSize:end]...)
 		if opt := raw[end:]; raw[10]|raw[11] != 0 && raw[6]|raw[7]|raw[8]|raw[9] == 0 && len(opt) >= optSize && opt[0] == 0 && opt[1] == 0 && uint16(opt[2]) == dns.TypeOPT {

@@ -73,7 +73,8 @@ func record(domain string, rr dns.RR) (zone.Record, error) {
 		return r, err
 	}
 	const fixed = 10 // type, class, TTL and length
-	if r.Data = string(packed[min(start+fixed, end):end]); r.Data == "" {
+	r.Data = string(packed[min(start+fixed, end):end])
+	if r.Data == "" {
 		return r, errors.New("the record has no value")
 	}
 	return r, nil

@@ -180,7 +180,8 @@ func (f *zoneFile) target(name string) string {
 }
 
 func (f *zoneFile) remark(text string) {
-	if f.changed = true; !slices.Contains(f.remarks, text) {
+	f.changed = true
+	if !slices.Contains(f.remarks, text) {
 		f.remarks = append(f.remarks, text)
 	}
 }
@@ -200,7 +201,8 @@ func parseZone(domain, text string) ([]dns.RR, error) {
 	parser.SetDefaultTTL(defaultTTL)
 	var all []dns.RR
 	for rr, more := parser.Next(); more; rr, more = parser.Next() {
-		if all = append(all, rr); len(all) > maxRecords {
+		all = append(all, rr)
+		if len(all) > maxRecords {
 			return nil, fmt.Errorf("more than %d records", maxRecords)
 		}
 	}

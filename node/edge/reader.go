@@ -120,7 +120,8 @@ func (r *reader) measure(n int, now time.Time) {
 	arrived := now
 	if n > 0 {
 		_, _, _, at, _ := r.shard.sock.Media().Datagram(0)
-		if arrived = arrivalTime(now, at); arrived.Before(r.awakeAt) {
+		arrived = arrivalTime(now, at)
+		if arrived.Before(r.awakeAt) {
 			arrived = r.awakeAt
 		}
 	}
@@ -132,7 +133,8 @@ func (r *reader) processBatch(n int, now time.Time) {
 	sock := r.shard.sock
 	r.handleDatagrams(sock.Media(), n, now)
 	for until := now.Add(maxFrameWait); r.frames.pending() && !r.urgent; {
-		if now = time.Now(); !now.Before(until) {
+		now = time.Now()
+		if !now.Before(until) {
 			break
 		}
 		r.load.end(r.edge.instant(now))

@@ -147,7 +147,8 @@ func (s *shard) remove(t *Transport) {
 func (s *shard) countRoom(room string, change int) {
 	n := s.rooms[room]
 	s.weight += roomWeight(n+change) - roomWeight(n)
-	if s.rooms[room] = n + change; n+change == 0 {
+	s.rooms[room] = n + change
+	if n+change == 0 {
 		delete(s.rooms, room)
 	}
 }

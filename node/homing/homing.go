@@ -62,7 +62,8 @@ func (r *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
 	client.RTTs = r.rtts.Lookup(time.Now(), addr)
 	r.mu.Unlock()
 	client.Location, client.Located = where.Location, where.Located
-	if bits = enclosing.Bits(); client.RTTs != nil {
+	bits = enclosing.Bits()
+	if client.RTTs != nil {
 		bits = place.ClientNetwork(addr).Bits()
 	}
 	if addr.Is4() {

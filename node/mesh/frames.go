@@ -67,7 +67,7 @@ func (h handler) Liveness(peer identity.Name, s link.State) {
 
 func (h handler) Frame(peer identity.Name, f wire.Frame) {
 	if err := h.m.handleFrame(peer, f, false); err != nil {
-		if relayed := (*relayedError)(nil); errors.As(err, &relayed) {
+		if relayed, ok := errors.AsType[*relayedError](err); ok {
 			peer = relayed.origin // the relay does not read what it forwards
 		}
 		h.m.links.Misbehaved(peer, err)
@@ -98,7 +98,8 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 			return m.handleDirectoryFrame(now, from, f, m.service.Handle)
 		case wire.ClaimAnswer, wire.Holders:
 			return m.handleDirectoryFrame(now, from, f, m.client.Handle)
-		case wire.Prepare, wire.Prepared, wire.ClientCredentials, wire.PathState, wire.Transfer, wire.TransferReply, wire.CancelMove:
+		case wire.Prepare, wire.Prepared, wire.ClientCredentials, wire.PathState,
+			wire.Transfer, wire.TransferReply, wire.CancelMove:
 			return m.handleMoveFrame(from, f, relayed)
 		}
 		m.deliver(from, name, f)
@@ -108,7 +109,8 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 		return errors.New("link state must not be relayed")
 	}
 	switch f := f.(type) {
-	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.SessionAdopted,
+	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.SessionAdopted,
+		wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete,
 		wire.WarmPath, wire.WarmPathState, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.handleSessionFrame(from, f, relayed)
 	case wire.Checkpoints:
@@ -148,10 +150,12 @@ func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 	}
 }
 
-func (m *Mesh) handleDirectoryFrame(now time.Time, from identity.Name, f wire.Frame, engine func(time.Time, identity.Name, wire.Frame) ([]directory.Effect, error)) error {
+type directoryHandler func(now time.Time, from identity.Name, f wire.Frame) ([]directory.Effect, error)
+
+func (m *Mesh) handleDirectoryFrame(now time.Time, from identity.Name, f wire.Frame, handle directoryHandler) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	effects, err := engine(now, from, f)
+	effects, err := handle(now, from, f)
 	m.applyEffects(effects)
 	if errors.Is(err, directory.ErrFull) { // not the sender's fault
 		m.log.Warn("the room directory is full", "peer", string(from))

@@ -109,7 +109,8 @@ func (d *Datagrams) RemoveFeedbackSink(peer identity.Name, sub uint32) {
 func (m *Mesh) countFlows(peer identity.Name, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.mediaFlows[peer] += n; m.mediaFlows[peer] <= 0 {
+	m.mediaFlows[peer] += n
+	if m.mediaFlows[peer] <= 0 {
 		delete(m.mediaFlows, peer)
 	}
 }

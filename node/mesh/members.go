@@ -21,9 +21,10 @@ import (
 
 func (m *Mesh) memberConfig(cfg Config) member.Config {
 	meta := member.Meta{
-		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located, URL: cfg.URL, DNS: cfg.DNS,
+		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located,
+		URL: cfg.URL, DNS: cfg.DNS, Authority: cfg.Authority, Login: cfg.Login,
 		Oldest: wire.OldestVersion, Newest: wire.Version, Build: cfg.Build, Started: m.started,
-		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login,
+		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP,
 		Bindings: m.bindings.registry.Digest(), Drain: cfg.Draining, RPC: cfg.AcceptRPC != nil,
 	}
 	m.setAddresses(&meta, Addresses{cfg.Advertise, cfg.Media, cfg.DNSAt})
@@ -54,11 +55,15 @@ func (m *Mesh) SetAddresses(p Addresses) error {
 	defer m.mu.Unlock()
 	meta := m.meta
 	m.setAddresses(&meta, p)
-	if m.closed || len(p.Advertise) == 0 || slices.Equal(meta.Link, m.meta.Link) && slices.Equal(meta.Media, m.meta.Media) && slices.Equal(meta.DNSAt, m.meta.DNSAt) {
+	if m.closed || len(p.Advertise) == 0 || sameAddresses(meta, m.meta) {
 		return nil
 	}
 	m.meta = meta
 	return m.list.Move(p.Advertise[0], meta)
+}
+
+func sameAddresses(a, b member.Meta) bool {
+	return slices.Equal(a.Link, b.Link) && slices.Equal(a.Media, b.Media) && slices.Equal(a.DNSAt, b.DNSAt)
 }
 
 // maxAddresses is the number of link addresses, and of media addresses, that gossip carries.
@@ -107,13 +112,20 @@ func (m *Mesh) selectMembers(now time.Time) {
 // firstHeartbeatTimeout is how long a new member counts as alive without heartbeats.
 const firstHeartbeatTimeout = 3 * time.Second
 
+// isAlive goes by a member's heartbeats, and until the first of them by its state in gossip.
+func (m *Mesh) isAlive(now time.Time, name identity.Name, gossiped member.State) bool {
+	if dead, heard := m.dead[name]; heard {
+		return !dead
+	}
+	return gossiped == member.Alive && now.Sub(m.memberSince[name]) <= firstHeartbeatTimeout
+}
+
 // updateLiveness passes the live members to the directory.
 func (m *Mesh) updateLiveness(now time.Time) {
 	names := []identity.Name{m.self}
 	var silent []identity.Name
 	for name, node := range m.members {
-		dead, heard := m.dead[name]
-		if dead || !heard && (node.State != member.Alive || now.Sub(m.memberSince[name]) > firstHeartbeatTimeout) {
+		if !m.isAlive(now, name, node.State) {
 			silent = append(silent, name)
 			continue
 		}
@@ -161,9 +173,9 @@ func (m *Mesh) propagate(now time.Time) {
 		if len(m.refused) > 0 {
 			reach = slices.DeleteFunc(slices.Clone(reach), m.isRefused)
 		}
-		before := m.detours
+		hadDetours := m.detours
 		m.detours = slices.ContainsFunc(reach, func(n identity.Name) bool { return !m.table.Up(n) })
-		if !m.detours && !before && slices.Equal(reach, m.reach) {
+		if !m.detours && !hadDetours && slices.Equal(reach, m.reach) {
 			return // the same nodes are reachable, all of them directly
 		}
 		m.reach = reach
@@ -202,7 +214,9 @@ func (m *Mesh) peers() []link.Peer {
 	}
 	all := make([]link.Peer, 0, len(m.members))
 	for name, node := range m.members {
-		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: fullMesh || wanted[name] || m.bindings.registry.Stale(name), Media: m.mediaFlows[name] > 0 || !m.suspects[name].IsZero()})
+		needsLink := fullMesh || wanted[name] || m.bindings.registry.Stale(name)
+		fastHeartbeats := m.mediaFlows[name] > 0 || !m.suspects[name].IsZero()
+		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: needsLink, Media: fastHeartbeats})
 	}
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all

@@ -14,8 +14,10 @@ const loadStep = 8
 func (m *Mesh) SetLoad(load uint8) error {
 	m.mu.Lock()
 	defer m.mu.Unlock() // held during Update, which would otherwise undo a concurrent change of the metadata
-	step, crossesFull := int(load)-int(m.meta.Load), (load == math.MaxUint8) != (m.meta.Load == math.MaxUint8)
-	if step > -loadStep && step < loadStep && !crossesFull || m.closed {
+	step := max(load, m.meta.Load) - min(load, m.meta.Load)
+	crossesFull := (load == math.MaxUint8) != (m.meta.Load == math.MaxUint8)
+	significant := step >= loadStep || crossesFull
+	if m.closed || !significant {
 		return nil
 	}
 	m.meta.Load = load

@@ -19,8 +19,8 @@ func (m *Mesh) SetSessions(to Sessions) { m.sessions.Store(&to) }
 // handleSessionFrame passes a frame to Sessions. Frames with a token or keys must not be relayed.
 func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f.(type) {
-	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.SessionAdopted,
-		wire.WarmPath, wire.WarmPathState:
+	case wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
+	default:
 		if relayed {
 			return fmt.Errorf("%T must not be relayed", f)
 		}

@@ -35,7 +35,7 @@ func (l *memberStates) set(now time.Time, alive, dead []identity.Name) {
 	}
 }
 
-// StandbyMembers returns what the choice of standbys and the search for sessions need to know of this node and all members. The channel is
+// StandbyMembers returns this node and all members, for choosing standbys and searching for sessions. The channel is
 // closed when a member next dies or comes alive.
 func (m *Mesh) StandbyMembers() (all []standby.Member, changed <-chan struct{}) {
 	now := time.Now()

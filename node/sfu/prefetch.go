@@ -33,7 +33,8 @@ func (l *lookahead) push(t *target) (loaded *target) {
 func (t *target) updateHints() {
 	d := t.down
 	prefetch.Set(d.hints[:], d.estimator.NextPacketHint())
-	if t.hintAge++; t.hintAge != 1 {
+	t.hintAge++
+	if t.hintAge != 1 {
 		return
 	}
 	var transport [4]prefetch.Hint

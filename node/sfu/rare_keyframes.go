@@ -88,7 +88,8 @@ func (d *downlink) noteRepair(now time.Time) {
 	if c.countedSince.age(now) >= bulkInterval {
 		c.countedSince, c.repairs = instantOf(now), 0
 	}
-	if c.repairs++; c.repairs == bulkRepairs {
+	c.repairs++
+	if c.repairs == bulkRepairs {
 		d.startCatchUp(now)
 	}
 }

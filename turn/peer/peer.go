@@ -45,7 +45,8 @@ func New(members []netip.AddrPort, ranges []netip.Prefix) *Policy {
 		if r.Addr().Is4In6() && r.Bits() >= 96 {
 			r = netip.PrefixFrom(r.Addr().Unmap(), r.Bits()-96)
 		}
-		if r = r.Masked(); r.IsValid() {
+		r = r.Masked()
+		if r.IsValid() {
 			p.ranges = append(p.ranges, r)
 		}
 	}

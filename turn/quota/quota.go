@@ -81,7 +81,8 @@ func NewTable(l Limits) *Table {
 
 // AddressKey returns the address under which a client is counted: its IPv4 address or its IPv6 /64.
 func AddressKey(ip netip.Addr) netip.Addr {
-	if ip = ip.Unmap().WithZone(""); ip.Is6() {
+	ip = ip.Unmap().WithZone("")
+	if ip.Is6() {
 		p, _ := ip.Prefix(64) // never fails for an IPv6 address
 		return p.Addr()
 	}
@@ -134,13 +135,16 @@ func (t *Table) Acquire(name string, client netip.Addr) (*Allocation, error) {
 // Release returns an allocation to the table. It must be called only once.
 func (t *Table) Release(s *Allocation) {
 	t.total--
-	if s.userUsage.byAddress[s.client]--; s.userUsage.byAddress[s.client] == 0 {
+	s.userUsage.byAddress[s.client]--
+	if s.userUsage.byAddress[s.client] == 0 {
 		delete(s.userUsage.byAddress, s.client)
 	}
-	if s.userUsage.allocations--; s.userUsage.allocations == 0 {
+	s.userUsage.allocations--
+	if s.userUsage.allocations == 0 {
 		delete(t.users, s.user)
 	}
-	if s.addressUsage.allocations--; s.addressUsage.allocations == 0 {
+	s.addressUsage.allocations--
+	if s.addressUsage.allocations == 0 {
 		delete(t.addresses, s.client)
 	}
 }

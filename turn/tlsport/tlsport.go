@@ -206,7 +206,8 @@ func (p *Port) release(at netip.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.total--
-	if p.byAddress[at]--; p.byAddress[at] == 0 {
+	p.byAddress[at]--
+	if p.byAddress[at] == 0 {
 		delete(p.byAddress, at)
 	}
 }

@@ -263,7 +263,8 @@ func (w *Detector) Send(now time.Time) Heartbeat {
 		if w.lingerLeft == 0 {
 			w.lingerLeft = lingerHeartbeats
 		}
-		if w.lingerLeft--; w.lingerLeft > 0 {
+		w.lingerLeft--
+		if w.lingerLeft > 0 {
 			interval = fastInterval
 		}
 	default:

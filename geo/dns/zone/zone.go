@@ -174,7 +174,8 @@ func New(domain string, serial uint32, nodes []Node, added ...Record) *Zone {
 		r.Name = ""
 		z.custom[below] = append(z.custom[below], r)
 		for below != "" {
-			if _, below, _ = strings.Cut(below, "."); z.custom[below] == nil {
+			_, below, _ = strings.Cut(below, ".")
+			if z.custom[below] == nil {
 				z.custom[below] = nil // an empty non-terminal
 			}
 		}

@@ -111,7 +111,8 @@ func (a *Agent) scheduleConsentCheck(now time.Time, p *pair) {
 	const step = consentInterval / 5
 	p.attempts = 0
 	steps := time.Duration(4 + a.random()%3)
-	if p.slow = a.mode.Slow; p.slow {
+	p.slow = a.mode.Slow
+	if p.slow {
 		steps *= slowFactor
 	}
 	p.nextCheck = now.Add(step*steps - time.Duration(now.UnixNano())%step)

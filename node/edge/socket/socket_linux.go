@@ -220,7 +220,8 @@ func (s *batchSocket) receiveCall(uintptr) bool {
 		s.err = s.media.receive()
 	}
 	if s.err == unix.EAGAIN && left > 0 {
-		if s.err = s.prepareWait(left); s.err == unix.EAGAIN {
+		s.err = s.prepareWait(left)
+		if s.err == unix.EAGAIN {
 			s.waited = true
 			return false
 		}

@@ -1,4 +1,4 @@
-// Package checkpoint remembers how the cluster's recent meetings stand ([wire.Checkpoint]), so that no room ticket undoes
+// Package checkpoint stores the state of the cluster's recent meetings ([wire.Checkpoint]), so that no room ticket undoes
 // an end, a stop or the replacement of a key. A node keeps the latest 65,536 checkpoints for 11 minutes.
 //
 // Those of meetings that were ended for all, or had a recording or a key, must outlast a restart. They are saved in the

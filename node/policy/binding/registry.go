@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Peer is what gossip says of another node.
+// Peer is the gossiped metadata of another node.
 type Peer struct {
 	Region string
 	Digest uint32
@@ -39,10 +39,10 @@ func NewRegistry(self identity.Name, region string, own Rules) *Registry {
 	return r
 }
 
-// Announcement returns what peers are told.
+// Announcement returns the frame that carries this node's rules to its peers.
 func (r *Registry) Announcement() wire.Bindings { return r.announcement }
 
-// Digest returns what this node gossips.
+// Digest returns the checksum of the rules that this node gossips.
 func (r *Registry) Digest() uint32 { return r.lists[r.self].announced }
 
 // Configure replaces the cluster's rules and this node's own.
@@ -77,7 +77,7 @@ func (r *Registry) Stale(peer identity.Name) bool {
 	return digest != l.announced && (known || digest != r.Digest())
 }
 
-// Policy returns what is in force now, nil when no node has rules.
+// Policy returns the bindings in force, nil when no node has rules.
 func (r *Registry) Policy() *Policy {
 	lists := make(map[uint32]Rules)
 	for _, l := range slices.AppendSeq([]list{r.cluster}, maps.Values(r.lists)) {

@@ -46,7 +46,8 @@ func flatten(cluster, own Rules) Rules {
 				all = append(all, wire.Binding{Pattern: c.Pattern, Regions: within(c)})
 			}
 		}
-		if all = append(all, o); len(all)+len(cluster) > wire.MaxBindings {
+		all = append(all, o)
+		if len(all)+len(cluster) > wire.MaxBindings {
 			return own
 		}
 	}

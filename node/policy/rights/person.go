@@ -150,7 +150,8 @@ func (p *Person) Handles() (all []string) {
 		return nil
 	}
 	all = append(all, strings.ToLower(p.ID))
-	if p.Email != "" && (p.Method != "openid" || p.EmailVerified) && !strings.EqualFold(p.Email, p.ID) {
+	emailTrusted := p.Method != "openid" || p.EmailVerified
+	if p.Email != "" && emailTrusted && !strings.EqualFold(p.Email, p.ID) {
 		all = append(all, strings.ToLower(p.Email))
 	}
 	return all
@@ -158,12 +159,19 @@ func (p *Person) Handles() (all []string) {
 
 // IsAppointed reports whether the person's token makes them a moderator of the rooms that it names, as opposed to all rooms.
 func (p *Person) IsAppointed() bool {
-	return p != nil && p.Moderates != nil && *p.Moderates && p.Scope != nil && !slices.Contains([]string{"", "*", ".*"}, p.Scope.Room)
+	if p == nil || p.Moderates == nil || p.Scope == nil {
+		return false
+	}
+	allRooms := slices.Contains([]string{"", "*", ".*"}, p.Scope.Room)
+	return *p.Moderates && !allRooms
 }
 
 func (p *Person) isMailAddress(text string) bool {
+	if strings.EqualFold(text, p.Email) {
+		return true
+	}
 	local, domain, _ := strings.Cut(text, "@")
-	return strings.EqualFold(text, p.Email) || local != "" && strings.Contains(domain, ".") && !strings.ContainsFunc(text, unicode.IsSpace)
+	return local != "" && strings.Contains(domain, ".") && !strings.ContainsFunc(text, unicode.IsSpace)
 }
 
 // Group normalizes a group name so that a rule can refer to it. Commas, which separate names in rules, become spaces,

@@ -16,37 +16,54 @@ func (p Policy) All() Rules {
 	return slices.Concat(p.Cluster, *p.Own)
 }
 
-// Of is [Rules.Of] for both lists.
+// Of returns the rights in a room that both lists grant.
 func (p Policy) Of(person *Person, room string) Rights {
-	a := p.Cluster.Of(person, room)
-	if p.Own == nil || !a.Enter {
-		return a
+	cluster := p.Cluster.Of(person, room)
+	if p.Own == nil || !cluster.Enter {
+		return cluster
 	}
-	b := p.Own.Of(person, room)
-	if !b.Enter {
-		return b
-	}
-	// A nil verdict grants the right to moderators only, and a host is one.
-	lesser := func(x, y *bool) *bool {
-		verdict := both(x, y)
-		if verdict != nil && *verdict && (x == nil && !a.Host || y == nil && !b.Host) {
-			return nil
-		}
-		return verdict
+	own := p.Own.Of(person, room)
+	if !own.Enter {
+		return own
 	}
 	return Rights{
-		Open: a.Open && b.Open, Enter: true, Host: a.Host && b.Host, Follower: a.Follower || b.Follower,
-		Record: lesser(a.Record, b.Record), Stream: lesser(a.Stream, b.Stream),
+		Enter:    true,
+		Open:     cluster.Open && own.Open,
+		Host:     cluster.Host && own.Host,
+		Follower: cluster.Follower || own.Follower,
+		Record:   stricter(permission{cluster.Record, cluster.Host}, permission{own.Record, own.Host}),
+		Stream:   stricter(permission{cluster.Stream, cluster.Host}, permission{own.Stream, own.Host}),
 	}
+}
+
+// permission is one list's verdict on recording or streaming.
+type permission struct {
+	verdict *bool // nil: for moderators only
+	host    bool  // the list makes the person a moderator
+}
+
+func (p permission) needsPromotion() bool { return p.verdict == nil && !p.host }
+
+// stricter returns the verdict that grants less.
+func stricter(a, b permission) *bool {
+	verdict := both(a.verdict, b.verdict)
+	granted := verdict != nil && *verdict
+	if granted && (a.needsPromotion() || b.needsPromotion()) {
+		return nil
+	}
+	return verdict
 }
 
 // Explain is [Rules.Explain] for the list that denies more.
 func (p Policy) Explain(person *Person, room string) (Reason, string) {
 	reason, text := p.Cluster.Explain(person, room)
-	if p.Own != nil && (reason == "" || reason == RoomOpen) {
-		if own, ownText := p.Own.Explain(person, room); own != "" && own != reason {
-			return own, "this node's own " + ownText
-		}
+	mayEnter := reason == "" || reason == RoomOpen
+	if p.Own == nil || !mayEnter {
+		return reason, text
 	}
-	return reason, text
+	ownReason, ownText := p.Own.Explain(person, room)
+	if ownReason == "" || ownReason == reason {
+		return reason, text
+	}
+	return ownReason, "this node's own " + ownText
 }

@@ -180,7 +180,8 @@ func (r Rules) applied(tenant, name string) iter.Seq2[int, Rule] {
 	named := slices.ContainsFunc(r, func(rule Rule) bool { return !rule.Incomplete && slices.Contains(rule.Rooms, path) })
 	return func(yield func(int, Rule) bool) {
 		for i, rule := range r {
-			matches := len(rule.Rooms) == 0 || mapper.MatchesAny(rule.Rooms, path) || !named && mapper.MatchesAny(rule.Aliases, path)
+			byAlias := !named && mapper.MatchesAny(rule.Aliases, path)
+			matches := len(rule.Rooms) == 0 || mapper.MatchesAny(rule.Rooms, path) || byAlias
 			if matches && (!yield(i, rule.withDefaults()) || !rule.Incomplete) {
 				return
 			}

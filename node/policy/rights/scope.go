@@ -41,13 +41,20 @@ func (s *Scope) denial(tenant, name string) string {
 		if strings.ContainsAny(prefix+suffix, patternSpecials) {
 			return "the token's room pattern has more than one .* or a forbidden character"
 		}
-		if !wildcard && name != room || len(name) < len(prefix)+len(suffix) || !strings.HasPrefix(name, prefix) || !strings.HasSuffix(name, suffix) {
+		if !wildcard && name != room {
 			return other
 		}
-	case room != "" && room != "*" && name != room && !slices.Contains(mapper.Spellings(s.Room), mapper.Name(name)):
+		rest, hasPrefix := strings.CutPrefix(name, prefix)
+		if !hasPrefix || !strings.HasSuffix(rest, suffix) {
+			return other
+		}
+	case room == "", room == "*":
+	case name != room && !slices.Contains(mapper.Spellings(s.Room), mapper.Name(name)):
 		return other
 	}
-	if tenant != "" && room != "" && (room != "*" || namesTenant(sub)) && sub != "*" && sub != tenant {
+	limitsTenant := room != "" && (room != "*" || namesTenant(sub))
+	otherTenant := tenant != "" && sub != "*" && sub != tenant
+	if limitsTenant && otherTenant {
 		return "the token is for a room of another tenant (sub)"
 	}
 	return ""

@@ -34,7 +34,8 @@ func (b *burst) Assign(now time.Time, client string, self identity.Name, candida
 	b.lastAt = now
 	candidates = slices.Clone(candidates)
 	for _, n := range slices.Sorted(maps.Keys(b.reachable)) {
-		if candidates = slices.DeleteFunc(candidates, func(other identity.Name) bool { return other == n }); b.reachable[n] {
+		candidates = slices.DeleteFunc(candidates, func(other identity.Name) bool { return other == n })
+		if b.reachable[n] {
 			candidates = append(candidates, n)
 		}
 	}

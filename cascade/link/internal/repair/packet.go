@@ -24,7 +24,7 @@ const (
 	tagSize       = 10
 	udpHeaderSize = 28 // with IPv4
 
-	// A data packet that ends in padding has the kind kindPadded plus the number of those bytes.
+	// kindPadded plus the length of the padding is the first byte of a padded data packet.
 	kindPadded Kind = 0x30
 
 	maxPadding = 15
@@ -52,10 +52,20 @@ func LinkID(datagram []byte) (uint32, bool) {
 	if body < 0 || body > MaxBody {
 		return 0, false
 	}
-	if kind := Kind(datagram[0]); (kind < KindData || kind > KindSkip) && (kind <= kindPadded || int(kind-kindPadded) > min(maxPadding, body)) {
+	kind, padding := parseKind(datagram[0])
+	if kind < KindData || kind > KindSkip || padding > body {
 		return 0, false
 	}
 	return binary.BigEndian.Uint32(datagram[1:]), true
+}
+
+// parseKind splits a packet's first byte into its kind and the length of its padding.
+func parseKind(first byte) (kind Kind, padding int) {
+	padding = int(first) - int(kindPadded)
+	if padding < 1 || padding > maxPadding {
+		return Kind(first), 0
+	}
+	return KindData, padding
 }
 
 // Codec encodes and authenticates the packets that one node of a link sends to the other.
@@ -85,25 +95,26 @@ func (c *Codec) appendPadded(dst []byte, p Packet, padding int) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, c.id)
 	dst = binary.BigEndian.AppendUint32(dst, p.Seq)
 	dst = binary.BigEndian.AppendUint32(dst, p.Timestamp)
-	dst = append(append(dst, p.Body...), zeros[:padding]...)
+	dst = append(dst, p.Body...)
+	dst = append(dst, zeros[:padding]...)
 	return append(dst, c.mac.tag(dst[start:])...)
 }
 
 // Parse returns the packet in a datagram, and false unless the datagram is authentic.
 func (c *Codec) Parse(datagram []byte) (Packet, bool) {
-	end := len(datagram) - tagSize
-	if _, ok := LinkID(datagram); !ok || !hmac.Equal(datagram[end:], c.mac.tag(datagram[:end])) {
+	if _, ok := LinkID(datagram); !ok {
 		return Packet{}, false
 	}
-	kind := Kind(datagram[0])
-	if kind > kindPadded {
-		kind, end = KindData, end-int(kind-kindPadded)
+	tagStart := len(datagram) - tagSize
+	if !hmac.Equal(datagram[tagStart:], c.mac.tag(datagram[:tagStart])) {
+		return Packet{}, false
 	}
+	kind, padding := parseKind(datagram[0])
 	return Packet{
 		Kind:      kind,
 		Seq:       binary.BigEndian.Uint32(datagram[5:]),
 		Timestamp: binary.BigEndian.Uint32(datagram[9:]),
-		Body:      datagram[headerSize:end],
+		Body:      datagram[headerSize : tagStart-padding],
 	}, true
 }
 
