@@ -13,7 +13,7 @@ import (
 
 // However the input is chunked, the reader must return the same frames as wire.Split.
 func FuzzReader(f *testing.F) {
-	two := wire.AppendFramed(wire.AppendFramed(nil, wire.Claim{Room: "r"}, wire.Version), wire.Claim{Room: "s", ID: 9}, wire.Version)
+	two := wire.AppendFramed(wire.AppendFramed(nil, wire.Claim{Room: "r"}, 2), wire.Claim{Room: "s", ID: 9}, 2)
 	f.Add(two, true)
 	f.Add(append(two, 0, 0, 0, 0), false)
 	f.Add([]byte{0, 15, 0, 0}, false)

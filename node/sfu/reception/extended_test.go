@@ -70,3 +70,6 @@ func TestExtendedSequenceJump(t *testing.T) {
 		t.Errorf("verdict %d, cycle %d", got, s.Cycle())
 	}
 }
+
+// Cycle returns the 24-bit cycle of the highest sequence number, for a stream whose extended numbers are known.
+func (s *Stream) Cycle() uint32 { return uint32(s.highest>>16) & 0xffffff }

@@ -160,9 +160,6 @@ func (s *Stream) Started() bool { return s.started }
 // Highest returns the highest sequence number received.
 func (s *Stream) Highest() uint16 { return uint16(s.highest) }
 
-// Cycle returns the 24-bit cycle of the highest sequence number, for a stream whose extended numbers are known.
-func (s *Stream) Cycle() uint32 { return uint32(s.highest>>16) & 0xffffff }
-
 func (s *Stream) onJump(seq uint16, ts uint32, at time.Time, recovered bool) Verdict {
 	if recovered {
 		return Probation
