@@ -78,7 +78,7 @@ var engines = map[string]string{
 	"node/gateway/sip/lifetime":    "when a call is over is tested with the time as an argument",
 	"node/gateway/sip/receiver":    "how long a packet is waited for is tested with the time as an argument",
 	"node/gateway/sip/sdp":         "an answer follows from the offers",
-	"node/mesh/exchange/replay":    "what a backup path replays follows from the send times alone",
+	"node/mesh/exchange/replay.go": "what a backup path replays follows from the send times alone",
 	"node/sfu/shed":                "what a congested link sheds follows from budget and demand alone",
 	"node/gateway/phone/caller":    "it runs on the loop of its conference",
 	"node/conference/ticket":       "a ticket is bytes, a key and a time",

@@ -68,7 +68,7 @@ var (
 		"geo/ratelimit.", "node/address.", "node/audit.", "node/calls/summary.", "node/calls/verdict.",
 		"node/caption/queue.", "node/caption/segment.", "node/conference/ticket.", "node/login/throttle.",
 		"node/media/colibri.", "node/media/jitter.", "node/media/mix.", "node/media/opus.", "node/media/resample.",
-		"node/media/stage.", "node/mesh/exchange/replay.", "node/mesh/replication.", "node/part.",
+		"node/media/stage.", "node/mesh/replication.", "node/part.",
 		"node/policy/binding.", "node/policy/rights.", "node/prefetch.", "node/record/assign.",
 		"node/record/bitstream.", "node/record/compose.", "node/record/compose/video.", "node/record/coverage.",
 		"node/record/omission.", "node/record/timeline.", "node/record/tracks.", "node/record/tx3g.",

@@ -11,7 +11,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh"
-	"github.com/atoll-mesh/atoll/node/mesh/exchange/replay"
 )
 
 // replayMargin plus one RTT covers the packets sent between a link failure and its detection, even if only one
@@ -33,7 +32,7 @@ type hop struct {
 	linkDown  bool // the direct link has failed
 	barred    bool // a node on the hop may no longer carry the room
 	redundant bool // media is sent on both the link and the backup
-	sent      replay.Buffer
+	sent      replayBuffer
 }
 
 // Through implements mesh.TransitSink.
@@ -132,7 +131,7 @@ func (h *hop) sendMedia(encoding int, class link.Class, packet []byte) {
 	case h.redundant:
 		h.datagrams.SendVia(h.backup, h.peer, flow, class, packet)
 	default:
-		h.sent.Add(replay.Packet{Sent: time.Now(), Encoding: encoding, Class: uint8(class), Data: packet})
+		h.sent.Add(sentPacket{Sent: time.Now(), Encoding: encoding, Class: uint8(class), Data: packet})
 	}
 }
 
