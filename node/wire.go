@@ -103,9 +103,9 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Items:   []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.offers.Services,
 	})
 	router := conference.NewRouter(n.rooms, server, focus.RequestHandler{Domain: n.cfg.Domain})
-	previews := preview.Finder{Self: n.name, Cluster: n.cluster, Local: n.rooms.Glance, Holders: n.holders}
+	previews := preview.Finder{Self: n.name, Cluster: n.cluster, Local: n.rooms.Preview, Holders: n.holders}
 	previews.Serve(n.cluster)
-	router.SetGlances(preview.NewService(previews.Find))
+	router.SetPreviews(preview.NewService(previews.Find))
 	n.env.Router = router
 	n.streamProxy = &streamproxy.Proxy{
 		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,

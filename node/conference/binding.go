@@ -42,13 +42,13 @@ func (r *Rooms) refuseJoin(s Session, st *stanza.Element, jid string) bool {
 
 // refuseRequest answers a conference request for a room that this node may not hold, and reports whether it did.
 func (r *Router) refuseRequest(s Session, st *stanza.Element) bool {
-	request, ok := r.desk.ParseRequest(st)
+	request, ok := r.requests.ParseRequest(st)
 	if !ok || request.Room == "" {
 		return false
 	}
 	reason := r.rooms.Refusal(request.Room)
 	if reason != "" {
-		s.Send(r.desk.Misdirected(st, reason).Bytes())
+		s.Send(r.requests.Misdirected(st, reason).Bytes())
 	}
 	return reason != ""
 }

@@ -47,7 +47,7 @@ type catchUp struct {
 	absentees *absentees
 }
 
-// roomView is what a client has seen of the room. The exported values share its lists, so they must not change.
+// roomView is the state of the room that a client has seen. The exported values share its lists, so they must not change.
 type roomView struct {
 	others       []room.EndpointID // those at other nodes first
 	remoteOthers uint32

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// core is what all parts of a conference share. It calls none of them, except by applying effects.
+// core is the shared state of a conference's parts. It calls none of them, except by applying effects.
 type core struct {
 	part.Room
 	id string // stands for the room in bridge channel URLs

@@ -197,11 +197,11 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	if !login.Active() {
 		return false
 	}
-	if r.desk.IsLogout(st) {
+	if r.requests.IsLogout(st) {
 		r.logOut(s, st)
 		return true
 	}
-	request, ok := r.desk.ParseRequest(st)
+	request, ok := r.requests.ParseRequest(st)
 	if !ok || request.Room == "" {
 		return false
 	}
@@ -213,7 +213,7 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 			return true
 		}
 		if !ok {
-			s.Send(r.desk.InvalidSession(st).Bytes())
+			s.Send(r.requests.InvalidSession(st).Bytes())
 			return true
 		}
 		if person != s.Person() {
@@ -225,10 +225,10 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 		name, token := login.SessionToken(person)
 		// A user who has just given a password gets a session token in any case, and an error reply cannot carry one.
 		if denial != "" && (token == "" || request.Session != "") {
-			s.Send(r.desk.NotAuthorized(st, denial, code).Bytes())
+			s.Send(r.requests.NotAuthorized(st, denial, code).Bytes())
 			return
 		}
-		s.Send(r.desk.Ready(st, request.Room, &focus.Login{Identity: name, Session: token, MustWait: denial != ""}).Bytes())
+		s.Send(r.requests.Ready(st, request.Room, &focus.Login{Identity: name, Session: token, MustWait: denial != ""}).Bytes())
 	})
 	return true
 }
@@ -238,7 +238,7 @@ func (r *Router) logOut(s Session, st *stanza.Element) {
 	person := s.Person()
 	s.SetPerson("")
 	r.refreshRights(s)
-	if err := r.rooms.cfg.Login.LogOut(person, r.desk.LogoutSession(st)); err != nil {
+	if err := r.rooms.cfg.Login.LogOut(person, r.requests.LogoutSession(st)); err != nil {
 		refuse(s, st, "wait", "internal-server-error")
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// modules does for the room modules (signaling/module) what the MUC cannot: it applies their vetoes to media.
+// modules applies the vetoes of the room modules (signaling/module) to media.
 type modules struct {
 	*core
 	part.Base

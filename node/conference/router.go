@@ -24,16 +24,16 @@ type Answerer interface {
 
 // Router routes the stanzas of all client streams to the domain, the conference focus, a room, its lobby or a room module.
 type Router struct {
-	rooms  *Rooms
-	domain Answerer
-	desk   focus.RequestHandler
+	rooms    *Rooms
+	domain   Answerer
+	requests focus.RequestHandler
 
-	glances *preview.Service // nil if the node answers none
+	previews *preview.Service // nil if the node answers none
 }
 
 // NewRouter returns a router into rooms.
-func NewRouter(rooms *Rooms, domain Answerer, desk focus.RequestHandler) *Router {
-	return &Router{rooms: rooms, domain: domain, desk: desk}
+func NewRouter(rooms *Rooms, domain Answerer, requests focus.RequestHandler) *Router {
+	return &Router{rooms: rooms, domain: domain, requests: requests}
 }
 
 // Stanza routes one stanza of s. Its from attribute is the session's JID already.
@@ -52,11 +52,11 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 	case isLobby:
 		r.post(s, st, main, func(c *Conference, now time.Time) { c.lobby.handleStanza(now, s, st) })
 	case to == "focus."+domain || strings.HasPrefix(to, "focus."+domain+"/"):
-		if r.refuseRequest(s, st) || r.handleGlance(s, st) {
+		if r.refuseRequest(s, st) || r.handlePreview(s, st) {
 			return
 		}
 		if r.rooms.cfg.Login == nil || !r.handleLogin(s, st) {
-			r.answer(s, st, r.desk.HandleIQ)
+			r.answer(s, st, r.requests.HandleIQ)
 		}
 	case r.rooms.cfg.Modules.At(to, domain) != nil:
 		r.routeToModule(s, st, names)

@@ -11,7 +11,7 @@ import (
 // maxRecordAge is how long a record is kept while nothing but media counters change.
 const maxRecordAge = 5 * time.Second
 
-// recordMark is what a participant's last record was made from. Most participants of a large room receive a little
+// recordMark holds the inputs of a participant's last standby record. Most participants of a large room receive a little
 // media and do nothing else, so their records need not be renewed every second.
 type recordMark struct {
 	at         time.Time

@@ -119,7 +119,7 @@ func (vs *visitors) dismiss(now time.Time, v *visit, why muc.Left, venue string)
 	})
 }
 
-// withGuest is how the main room calls this one: f runs after the joins of the visitor that are still waiting, and only
+// withGuest runs f for the main room: after the joins of the visitor that are still waiting, and only
 // if the visit has a guest then.
 func (vs *visitors) withGuest(now time.Time, v *visit, f func(time.Time, *participant)) {
 	vs.mailbox.Wake()

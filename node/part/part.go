@@ -23,7 +23,7 @@ func NextTick(now time.Time) time.Time {
 	return now.Add(TickInterval - time.Duration(now.UnixNano())%(TickInterval/tickPhases))
 }
 
-// Part is what a conference calls.
+// Part is one job of a room, which the conference's loop runs.
 type Part interface {
 	// Next returns when Tick has work to do, or the zero time if it needs no wake-up.
 	Next(now time.Time) time.Time

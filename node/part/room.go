@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// Room is what a conference offers to its parts. Only Post and Contain may be used outside its loop.
+// Room is the interface of a conference for its parts. Only Post and Contain may be used outside its loop.
 type Room struct {
 	JID        string // bare
 	IsBreakout bool

@@ -26,7 +26,7 @@ type MeetingView struct {
 	Vacant  bool   // no occupant has media
 }
 
-// HostKey is what a client has presented as the key of the stored room. One that is not valid is kept too, because
+// HostKey is the key to the stored room that a client has presented. One that is not valid is kept too, because
 // this node may not have heard of it yet.
 type HostKey struct {
 	Text     string

@@ -46,7 +46,7 @@ const (
 	lookupsPerSecond, lookupsBurst, maxLookups  = 30, 60, 8
 )
 
-// Query is who asks about which room.
+// Query is a request for a room's preview, with the client's credentials.
 type Query struct {
 	Room   string `json:"room"` // bare JID of a main room
 	Person string `json:"person,omitempty"`
@@ -57,7 +57,7 @@ type Query struct {
 	Check   string `json:"check,omitempty"` // of the link's key
 }
 
-// Answer is who is in a meeting. The zero value tells nothing.
+// Answer lists the participants of a meeting. The zero value tells nothing.
 type Answer struct {
 	Count int      `json:"count,omitempty"`
 	Names []string `json:"names,omitempty"`

@@ -9,7 +9,7 @@ import (
 
 const maxSeatTokenLength = 1 << 10
 
-// Seat is what a seat token says.
+// Seat is the content of a seat token.
 type Seat struct {
 	JID    string
 	Joined room.Time

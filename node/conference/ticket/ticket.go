@@ -90,7 +90,7 @@ var (
 	ErrExpired = errors.New("verify ticket: expired")
 )
 
-// Ticket is what a participant holds of its room.
+// Ticket is a participant's copy of its seat and the room state.
 type Ticket struct {
 	Issuer identity.Name
 	Issued time.Time

@@ -18,7 +18,7 @@ const (
 	maxRecentBytes = 128 << 10
 )
 
-// Copy is what a standby has of a room that it does not hold: a [room.Follower], and the history as a holder reports it.
+// Copy is a standby's replica of a room that it does not hold: a [room.Follower], and the history as a holder reports it.
 // What a message does to the history depends on roles and restrictions, so the messages since the last report are kept
 // as they are, for the MUC that inherits them.
 type Copy struct {

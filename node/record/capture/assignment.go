@@ -103,7 +103,7 @@ func (rs *Recordings) HandleRequest(now time.Time, from identity.Name, f wire.Re
 		status = wire.RecorderOff
 	case r.ID == f.ID && r.hasFailed(now):
 		status = wire.RecorderFailed
-	case r.ID == f.ID && (r.restarts.IsPending() || r.delivery.isStuck(now)):
+	case r.ID == f.ID && (r.restarts.IsPending() || r.stream.isStuck(now)):
 		status = wire.RecorderLeaving
 	case r.ID == f.ID && (r.capture != nil || r.hold != nil):
 		if status != wire.RecorderLeaving { // the limits are for new recordings
@@ -115,7 +115,7 @@ func (rs *Recordings) HandleRequest(now time.Time, from identity.Name, f wire.Re
 	}
 	var stream wire.StreamState
 	if r.ID == f.ID {
-		stream = r.delivery.state
+		stream = r.stream.state
 	}
 	rs.answer(now, from, f.ID, status, stream)
 }

@@ -68,7 +68,7 @@ type modeState struct {
 	hold     *hold            // nil unless it would record but for the pause
 	reported wire.StreamState // to the assigner, by a member
 	restarts assign.Restarts
-	delivery delivery
+	stream   streamStatus
 	failedAt time.Time // when this node gave up
 }
 
@@ -96,7 +96,7 @@ func (rs *Recordings) StateChanged(time.Time, []string) {
 	for i, mode := range recording.Modes {
 		r, current := &rs.modes[i], recording.Current(rs.Replica, mode)
 		if current.ID != r.ID {
-			r.assigner, r.restarts, r.delivery, r.failedAt = nil, assign.Restarts{}, delivery{}, time.Time{}
+			r.assigner, r.restarts, r.stream, r.failedAt = nil, assign.Restarts{}, streamStatus{}, time.Time{}
 		}
 		if paused := mode == recording.File && recording.IsPaused(rs.Replica); paused != r.paused {
 			r.paused, r.assigner = paused, nil // which may have asked a node that cannot pause
@@ -137,28 +137,28 @@ func (rs *Recordings) checkCapture(now time.Time, r *modeState) {
 		return
 	}
 	err := r.capture.recorder.Err()
-	r.delivery.note(now, r.capture.recorder.StreamState())
+	r.stream.note(now, r.capture.recorder.StreamState())
 	if err == nil {
 		return
 	}
 	r.stopCapture(now, false)
 	// A disk that has stalled has used up the time in which participants must be told.
-	isFinal := r.delivery.hasGivenUp() || r.mode == recording.File && errors.Is(err, record.ErrStalled)
+	isFinal := r.stream.hasGivenUp() || r.mode == recording.File && errors.Is(err, record.ErrStalled)
 	status := wire.RecorderLeaving
 	if isFinal || !r.restarts.Failed(now) {
 		r.failedAt, status = now, wire.RecorderFailed
 	} else if r.mode == recording.Stream {
-		r.delivery.note(now, wire.StreamInterrupted)
+		r.stream.note(now, wire.StreamInterrupted)
 	}
 	rs.Log.Warn("the recording has failed at this node", "recording", r.ID, "mode", r.mode, "error", err, "retry", r.restarts.IsPending())
-	rs.answer(now, rs.Replica.Sequencer(), r.ID, status, r.delivery.state)
+	rs.answer(now, rs.Replica.Sequencer(), r.ID, status, r.stream.state)
 }
 
 // checkRestart lets followAssignment start a capture again, or gives up.
 func (rs *Recordings) checkRestart(now time.Time, r *modeState) {
 	if r.restarts.IsPending() && r.restarts.Tick(now, rs.service.Status(r.mode) < wire.RecorderOff) {
 		r.failedAt = now
-		rs.answer(now, rs.Replica.Sequencer(), r.ID, wire.RecorderFailed, r.delivery.state)
+		rs.answer(now, rs.Replica.Sequencer(), r.ID, wire.RecorderFailed, r.stream.state)
 	}
 }
 
@@ -172,7 +172,7 @@ func (rs *Recordings) followAssignment(now time.Time, r *modeState) {
 		rs.endCapture(now, r, r.capture.id != r.ID || !r.IsActive() || !rs.MUC.HasMedia())
 	}
 	if !slices.Contains(r.members, rs.Self) {
-		r.delivery = delivery{}
+		r.stream = streamStatus{}
 	}
 	if wanted && r.capture == nil && !r.restarts.IsPending() {
 		r.restarts.Started(now)

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// startPatience is how long a stream is tried that its server has never taken. Further nodes get what is left of it.
-	startPatience = 15 * time.Second
+	// connectTimeout bounds the attempts until the RTMP server first accepts the stream.
+	// Further nodes get what is left of it.
+	connectTimeout = 15 * time.Second
 	// replaceAfter is how long a node reconnects before another may try, whose way to the server may work. It falls
 	// between two attempts, when the former would have proved itself.
 	replaceAfter = 22 * time.Second
@@ -21,26 +22,26 @@ const (
 // failureCauses tell the host what to check.
 var failureCauses = map[wire.StreamState]string{wire.StreamRefused: recording.CauseRefused, wire.StreamUnreachable: recording.CauseUnreachable}
 
-// delivery is how this node's stream does.
-type delivery struct {
+// streamStatus is the state of this node's RTMP connection, and when it last changed.
+type streamStatus struct {
 	state wire.StreamState
 	since time.Time
 }
 
-func (d *delivery) note(now time.Time, state wire.StreamState) {
-	if state != 0 && state != d.state {
-		d.state, d.since = state, now
+func (s *streamStatus) note(now time.Time, state wire.StreamState) {
+	if state != 0 && state != s.state {
+		s.state, s.since = state, now
 	}
 }
 
-func (d *delivery) hasGivenUp() bool { return d.state >= wire.StreamRefused }
+func (s *streamStatus) hasGivenUp() bool { return s.state >= wire.StreamRefused }
 
-func (d *delivery) isStuck(now time.Time) bool {
-	return d.state == wire.StreamInterrupted && now.Sub(d.since) >= replaceAfter
+func (s *streamStatus) isStuck(now time.Time) bool {
+	return s.state == wire.StreamInterrupted && now.Sub(s.since) >= replaceAfter
 }
 
 func (rs *Recordings) streamOptions(now time.Time, r *modeState) rtmp.Options {
-	return rtmp.Options{Proven: r.Proven, StartTimeout: startPatience - interruption(now, r.Session), Log: rs.Log.With("recording", r.ID)}
+	return rtmp.Options{Proven: r.Proven, StartTimeout: connectTimeout - interruption(now, r.Session), Log: rs.Log.With("recording", r.ID)}
 }
 
 func interruption(now time.Time, r recording.Session) time.Duration {

@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// callers does for the local telephone callers what other participants' clients do themselves.
+// callers is the part that keeps the presence, source and status of the local callers up to date.
 type callers struct {
 	*part.Room
 	part.Base

@@ -28,7 +28,7 @@ type source struct {
 	approval string // as of the mute; the next one unmutes
 }
 
-// encoders does for the local encoders what other participants' clients do themselves.
+// encoders is the part that keeps the presence and sources of the local encoders up to date.
 type encoders struct {
 	*part.Room
 	part.Base

@@ -10,8 +10,8 @@ import (
 )
 
 func (r *rig) serveGlances() {
-	r.router.SetGlances(preview.NewService(func(ctx context.Context, q preview.Query) preview.Answer {
-		a, _ := r.rooms.Glance(ctx, q)
+	r.router.SetPreviews(preview.NewService(func(ctx context.Context, q preview.Query) preview.Answer {
+		a, _ := r.rooms.Preview(ctx, q)
 		return a
 	}))
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// maxGlanceCredential bounds the host key, the seat token and the check value of a glance.
-const maxGlanceCredential = 1024
+// maxPreviewCredential bounds the host key, the seat token and the check value of a query.
+const maxPreviewCredential = 1024
 
-// SetGlances makes the router answer who is in a meeting. It must be called before the first stanza.
-func (r *Router) SetGlances(desk *preview.Service) { r.glances = desk }
+// SetPreviews makes the router answer who is in a meeting. It must be called before the first stanza.
+func (r *Router) SetPreviews(service *preview.Service) { r.previews = service }
 
-// handleGlance reports whether st asks who is in a meeting. Whom this node's own rules keep out causes no lookup.
-func (r *Router) handleGlance(s Session, st *stanza.Element) bool {
+// handlePreview reports whether st asks who is in a meeting. Whom this node's own rules keep out causes no lookup.
+func (r *Router) handlePreview(s Session, st *stanza.Element) bool {
 	e := st.Child(preview.Namespace, "glance")
-	if e == nil || r.glances == nil || st.Local != "iq" || st.Attr("type") != "get" {
+	if e == nil || r.previews == nil || st.Local != "iq" || st.Attr("type") != "get" {
 		return false
 	}
-	jid, err := r.desk.ResolveRoom(e.Attr("room"))
+	jid, err := r.requests.ResolveRoom(e.Attr("room"))
 	q := preview.Query{Room: jid, Person: r.personOf(s, e.Attr("session-id")), HostKey: e.Attr("host-key"), Seat: e.Attr("seat"), Check: e.Attr("check")}
-	if _, place := (mapper.Mapper{Domain: r.desk.Domain}).Main(jid); err != nil || place != "" || max(len(q.HostKey), len(q.Seat), len(q.Check)) > maxGlanceCredential {
+	if _, place := (mapper.Mapper{Domain: r.requests.Domain}).Main(jid); err != nil || place != "" || max(len(q.HostKey), len(q.Seat), len(q.Check)) > maxPreviewCredential {
 		refuse(s, st, "modify", "bad-request")
 		return true
 	}
@@ -36,7 +36,7 @@ func (r *Router) handleGlance(s Session, st *stanza.Element) bool {
 	switch {
 	case !rights.Enter:
 		reply(preview.Answer{})
-	case !r.glances.Ask(s.Network(), q, reply):
+	case !r.previews.Ask(s.Network(), q, reply):
 		refuse(s, st, "wait", "resource-constraint")
 	}
 	return true
@@ -57,15 +57,15 @@ func (r *Router) personOf(s Session, token string) string {
 	return ""
 }
 
-// Glance is [preview.Finder].Local. It opens no room.
-func (r *Rooms) Glance(ctx context.Context, q preview.Query) (preview.Answer, bool) {
+// Preview is [preview.Finder].Local. It opens no room.
+func (r *Rooms) Preview(ctx context.Context, q preview.Query) (preview.Answer, bool) {
 	found := make(chan preview.Answer, 1)
 	err := r.call(ctx, q.Room, func(c *Conference, now time.Time) error {
 		if c.IsBreakout || !c.gate.IsOpen() {
 			return part.ErrNoRoom
 		}
 		var a preview.Answer
-		a.Count, a.Names = c.MUC.Admission().Glance(c.access.rightsToGlance(q), c.tickets.seatOf(now, q.Seat), q.Check, preview.MaxNames)
+		a.Count, a.Names = c.MUC.Admission().Glance(c.access.rightsToPreview(q), c.tickets.seatOf(now, q.Seat), q.Check, preview.MaxNames)
 		found <- a
 		return nil
 	})
@@ -75,7 +75,7 @@ func (r *Rooms) Glance(ctx context.Context, q preview.Query) (preview.Answer, bo
 	return <-found, true
 }
 
-func (a *access) rightsToGlance(q preview.Query) muc.Rights {
+func (a *access) rightsToPreview(q preview.Query) muc.Rights {
 	granted, s := a.cfg.rightsOf(q.Person, a.JID), a.stored
 	if s.IsMissing() {
 		return muc.Rights{}
