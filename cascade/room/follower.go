@@ -124,7 +124,8 @@ func (f *Follower) HandleSummary(now time.Time, from identity.Name, s Summary) (
 		f.r.resetShard(now, p, ShardVersion{})
 		p.ended, p.endVersion = false, ShardVersion{}
 	}
-	if delete(f.others, from); len(s.Followers) > 1 {
+	delete(f.others, from)
+	if len(s.Followers) > 1 {
 		f.others[from] = s.Followers
 	}
 	// A state that was sent and refused is another meeting's, and is not asked for again.

@@ -67,7 +67,8 @@ func (f Filter) Decode(text []byte, s *summary.Summary) error {
 // that look like 0 and 1.
 func ParseID(text string) (string, error) {
 	id := strings.Map(func(r rune) rune {
-		switch r = unicode.ToLower(r); {
+		r = unicode.ToLower(r)
+		switch {
 		case unicode.In(r, unicode.White_Space, unicode.Punct, unicode.Dash, unicode.Cf):
 			return -1
 		case r == 'o':

@@ -48,7 +48,8 @@ func (f *Feed) Subscribe(subscriber func(now time.Time, c Caption)) {
 // Publish sends a caption to the participants and subscribers at all nodes of the room. It makes the texts [Plain], and
 // drops a caption whose ID has had a final one.
 func (f *Feed) Publish(now time.Time, c Caption) {
-	if c = c.cleaned(); !f.accept(now, c) {
+	c = c.cleaned()
+	if !f.accept(now, c) {
 		return
 	}
 	age := func(t time.Time) time.Duration { return min(max(now.Sub(t), 0), wire.MaxCaptionAge) }

@@ -207,7 +207,8 @@ func (r *Rooms) discard(l *loop) ([]*Conference, map[string]Session) {
 		maps.Copy(streams, c.joinedStreams)
 	}
 	for jid, joined := range r.streams {
-		if maps.DeleteFunc(joined, func(c *Conference, _ int) bool { return c.loop == l }); len(joined) == 0 {
+		maps.DeleteFunc(joined, func(c *Conference, _ int) bool { return c.loop == l })
+		if len(joined) == 0 {
 			delete(r.streams, jid)
 		}
 	}

@@ -240,10 +240,12 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	if (a.AfterCrash || state.Revived) && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
 		p.channelDeadline, p.hangingChannel = now.Add(channelReconnectTimeout), &hangingChannel{until: now.Add(maxChannelDelay)}
 	}
-	if len(state.Media.LocalKey) > 0 && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
+	if r.continued && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
 		as.awaitWebSocket(p, now.Add(channelReconnectTimeout))
 	}
-	if routed, ok := transport.(interface{ HasRoute() bool }); len(state.Media.LocalKey) > 0 && !a.AfterCrash || ok && routed.HasRoute() {
+	routed, ok := transport.(interface{ HasRoute() bool })
+	isHandedOver := r.continued && !a.AfterCrash
+	if isHandedOver || ok && routed.HasRoute() {
 		r.Participant.Connected(now)
 		// Chromium sends on the candidate pair on which it last received. This report switches it to the new one.
 		_, ssrc := r.ReportSSRCs()

@@ -207,7 +207,9 @@ func (b *breakouts) followGuests(now time.Time, in *Conference, effects []muc.Ef
 		case muc.Updated:
 			o = e.Occupant
 		}
-		if v := in.visitors.byJID[o.JID]; v != nil && (v.name != o.Name() || v.hand != o.RaisedHand()) && b.visitor(v) != nil {
+		v := in.visitors.byJID[o.JID]
+		hasChanged := v != nil && (v.name != o.Name() || v.hand != o.RaisedHand())
+		if hasChanged && b.visitor(v) != nil {
 			v.name, v.hand = o.Name(), o.RaisedHand()
 			b.Effects.ApplyMUC(now, b.MUC.Relocate(now, o.JID, in.breakout, o.Presence))
 			b.mailbox.Wake()

@@ -40,7 +40,11 @@ func (c *core) canOfferSCTP(p *participant) bool {
 
 // wantsSCTP reports whether p's next session has its bridge channel on SCTP.
 func (c *core) wantsSCTP(p *participant) bool {
-	return c.canOfferSCTP(p) && (c.cfg.PreferSCTP != nil && c.cfg.PreferSCTP() || p.webSocketFailed || p.focus.UsesSCTP())
+	if !c.canOfferSCTP(p) {
+		return false
+	}
+	isPreferred := c.cfg.PreferSCTP != nil && c.cfg.PreferSCTP()
+	return isPreferred || p.webSocketFailed || p.focus.UsesSCTP()
 }
 
 // expectChannel lets p open the bridge channel that its session was offered.
@@ -54,7 +58,8 @@ func (j *jingle) expectChannel(p *participant) {
 
 // awaitWebSocket starts the time in which p must open its WebSocket, if it has an alternative.
 func (c *core) awaitWebSocket(p *participant, deadline time.Time) {
-	if p.channel == nil && p.channelDeadline.IsZero() && !p.focus.UsesSCTP() && c.canOfferSCTP(p) {
+	neverOpened := p.channel == nil && p.channelDeadline.IsZero()
+	if neverOpened && !p.focus.UsesSCTP() && c.canOfferSCTP(p) {
 		p.webSocketDeadline = deadline
 	}
 }

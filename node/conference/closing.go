@@ -39,8 +39,13 @@ func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
 func (c *closing) departed(id room.EndpointID, cause room.Cause) {
 	if c.roster.has(id) && !c.roster.isChatOnly(id) && !muc.IsCompanion(c.Domain, c.roster.jidOf(id)) {
 		lost := cause == room.Gone || cause == room.Failed
-		c.left = cause != room.Moved && !c.stopping && (!lost || c.roster.local[id] != nil)
+		isCertain := !lost || c.roster.local[id] != nil
+		c.left = cause != room.Moved && !c.stopping && isCertain
 	}
+}
+
+func (c *closing) expectsAnybody(now time.Time) bool {
+	return c.lobby.HasGuests() || c.absentees.count() > 0 || now.Before(c.sessionsUntil)
 }
 
 func (c *closing) awaitSessions(until time.Time) { c.sessionsUntil = until }
@@ -62,12 +67,13 @@ func (c *closing) Tick(now time.Time) {
 	switch destroyed := room.FieldDestroyed.Get(c.Replica).At; {
 	case c.MUC.HasMedia():
 		isAttended := last.Phase != wire.Running && c.roster.hasLocalMedia()
-		if !isAttended && (last.Phase != wire.Running || last.Sum == c.sum || !c.Replica.MayWrite()) {
+		hasNewOutputs := last.Phase == wire.Running && last.Sum != c.sum && c.Replica.MayWrite()
+		if !isAttended && !hasNewOutputs {
 			return
 		}
 	case destroyed != c.destroyed:
 		c.destroyed, next.Phase = destroyed, wire.Ended
-	case c.left && !c.lobby.HasGuests() && c.absentees.count() == 0 && !now.Before(c.sessionsUntil):
+	case c.left && !c.expectsAnybody(now):
 		next.Phase = max(last.Phase, wire.Closed)
 	default:
 		return

@@ -44,8 +44,10 @@ func (cmd *command) pendingAt() identity.Name {
 // isAnsweredBy reports whether st has the form of the room's reply to the command.
 func (cmd *command) isAnsweredBy(st *stanza.Element) bool {
 	kind, request := st.Attr("type"), cmd.stanza
-	return st.Local == request.Local && st.Attr("id") == request.Attr("id") && (kind == "error" || kind == "result" && st.Local == "iq") &&
-		st.Attr("from") == request.Attr("to") && st.Attr("to") == cmd.jid
+	hasID := st.Local == request.Local && st.Attr("id") == request.Attr("id")
+	isReply := kind == "error" || kind == "result" && st.Local == "iq"
+	hasAddresses := st.Attr("from") == request.Attr("to") && st.Attr("to") == cmd.jid
+	return hasID && isReply && hasAddresses
 }
 
 // commands forwards the stanzas that change room state to the sequencer. At the sequencer it executes those of other nodes.

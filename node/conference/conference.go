@@ -133,7 +133,8 @@ func (c *Conference) sleepTime(now time.Time) time.Duration {
 	if deadline := c.opening.Next(now); !deadline.IsZero() {
 		return max(part.Earliest(deadline, c.Replica.Next()).Sub(now), time.Millisecond)
 	}
-	if len(c.roster.local) == 0 && !c.isHolding() && !c.exchange.IsReceiving() && !c.departures.inProgress(now) {
+	isEmpty := len(c.roster.local) == 0 && !c.isHolding()
+	if isEmpty && !c.exchange.IsReceiving() && !c.departures.inProgress(now) {
 		return time.Hour
 	}
 	next := now.Add(idleInterval)

@@ -169,7 +169,10 @@ func (c *Conference) ApplyReplica(now time.Time, effects []room.Effect) {
 			c.ApplySFU(now, c.SFU.SetDominant(now, "", nil))
 		}
 	}
-	if stateChanged && (c.registration.held || len(c.roster.local) > 0 || c.isHolding()) {
+	if !stateChanged {
+		return
+	}
+	if c.registration.held || len(c.roster.local) > 0 || c.isHolding() {
 		c.Register()
 	}
 }

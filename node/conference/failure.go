@@ -86,7 +86,9 @@ func (h *mediaHealth) Tick(now time.Time) {
 		if connected {
 			p.failed = false
 		}
-		if connected || !company || p.isSuspended() || p.transport == nil && !p.failed {
+		wasInvited := p.transport != nil || p.failed
+		expectsMedia := company && !p.isSuspended() && wasInvited
+		if connected || !expectsMedia {
 			p.waitingSince, p.withoutMedia = time.Time{}, false
 			continue
 		}

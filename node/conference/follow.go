@@ -36,7 +36,8 @@ func (r *Rooms) standBy(jid string, s standbySession, on bool) {
 	if on {
 		sessions = append(sessions, s)
 	}
-	if r.standbySessions[jid] = sessions; len(sessions) == 0 {
+	r.standbySessions[jid] = sessions
+	if len(sessions) == 0 {
 		delete(r.standbySessions, jid)
 	}
 	r.updateShadow(jid)
@@ -44,7 +45,8 @@ func (r *Rooms) standBy(jid string, s standbySession, on bool) {
 
 // updateShadow starts or ends the shadow of a room, as needed. The caller holds r.mu.
 func (r *Rooms) updateShadow(jid string) {
-	needed := len(r.standbySessions[jid]) > 0 && r.rooms[jid] == nil && !r.closing && r.Refusal(jid) == ""
+	lacksRoom := len(r.standbySessions[jid]) > 0 && r.rooms[jid] == nil
+	needed := lacksRoom && !r.closing && r.Refusal(jid) == ""
 	switch s := r.shadows[jid]; {
 	case s != nil && !needed:
 		delete(r.shadows, jid)
@@ -156,7 +158,8 @@ func (s *shadow) take() *replication.Copy {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	taken := s.copy
-	if s.copy = nil; taken == nil || !taken.IsUsable() {
+	s.copy = nil
+	if taken == nil || !taken.IsUsable() {
 		return nil
 	}
 	return taken
@@ -189,7 +192,8 @@ func (s *shadow) Frame(from identity.Name, f wire.Frame) {
 // to ask the cluster, which may know better.
 func (c *Conference) inherit(now time.Time) {
 	s := c.opening.shadow
-	if c.opening.shadow = nil; s == nil {
+	c.opening.shadow = nil
+	if s == nil {
 		return
 	}
 	copied := s.take()

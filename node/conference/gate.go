@@ -24,7 +24,8 @@ type gate struct {
 
 func newGate(c *core) *gate {
 	return &gate{roster: c.roster, joins: joinqueue.New(func() bool {
-		return c.cfg.Busy != nil && !c.stopping && len(c.roster.local) >= minPacedRoomSize && c.cfg.Busy()
+		isPaced := c.cfg.Busy != nil && !c.stopping && len(c.roster.local) >= minPacedRoomSize
+		return isPaced && c.cfg.Busy()
 	})}
 }
 

@@ -110,7 +110,8 @@ func (j *jingle) replaceStaleSSRCs(now time.Time, p *participant) {
 // invite offers p a media session if it is ready for one and has none.
 func (j *jingle) invite(now time.Time, p *participant) {
 	p.inviteAt = time.Time{}
-	if !p.featuresKnown || p.ended || p.transport != nil || p.isSuspended() || p.isAway() {
+	needsSession := p.featuresKnown && !p.ended && p.transport == nil
+	if !needsSession || p.isSuspended() || p.isAway() {
 		return
 	}
 	if now.Before(p.leaveDeadline) {

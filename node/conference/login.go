@@ -85,7 +85,8 @@ func (a *access) mayEnter(jid string) bool {
 
 // reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.
 func (a *access) reportDenied(s Session, st *stanza.Element) {
-	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
+	isAvailable := st.Local == "presence" && st.Attr("type") == ""
+	if a.cfg.Login == nil || !isAvailable || a.roster.byJID[s.JID()] != nil {
 		return
 	}
 	if rights, active := a.loginRights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.MUC.Admission().IsOpen()}) != nil {

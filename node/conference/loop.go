@@ -65,7 +65,8 @@ func (l *loop) run() {
 				c.mailbox.MarkChanged()
 			}
 			if hasWork := isDue || c.hasEvents; hasWork {
-				if c.hasEvents = false; c.tick(now) {
+				c.hasEvents = false
+				if c.tick(now) {
 					return true
 				}
 			}
@@ -81,7 +82,8 @@ func (l *loop) run() {
 
 func (l *loop) deliver(c *Conference, e event) {
 	now := time.Now()
-	if c.hasEvents = true; c.wakeAt.IsZero() {
+	c.hasEvents = true
+	if c.wakeAt.IsZero() {
 		c.wakeAt, l.running = now, append(l.running, c)
 	}
 	if e != nil {

@@ -96,7 +96,11 @@ func (o *opening) Tick(now time.Time) {
 	if o.IsBreakout && !o.main.gate.open { // its visitors are admitted by the main room
 		return
 	}
-	if o.gate.open || now.Before(o.deadline) && (o.answer == directory.Unknown || slices.ContainsFunc(o.Peers.Holders, o.awaits)) {
+	if o.gate.open {
+		return
+	}
+	awaitsCluster := o.answer == directory.Unknown || slices.ContainsFunc(o.Peers.Holders, o.awaits)
+	if now.Before(o.deadline) && awaitsCluster {
 		return
 	}
 	if len(o.Replica.Context()) == 0 {

@@ -55,7 +55,9 @@ func (c *Conference) claim(a Arrival) (*session.Ownership, error) {
 
 // checkTransfer returns the epoch in which the room has the session.
 func (c *core) checkTransfer(id room.EndpointID, t session.Transfer) (room.Epoch, error) {
-	if m, present := c.Replica.Occupant(id); t.TakenBack && (present && m.Node != c.Self || c.Replica.Departed(id)) {
+	m, present := c.Replica.Occupant(id)
+	isElsewhere := present && m.Node != c.Self
+	if t.TakenBack && (isElsewhere || c.Replica.Departed(id)) {
 		return 0, errors.New("the session has continued at another node")
 	}
 	var h session.Holder

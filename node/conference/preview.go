@@ -20,7 +20,8 @@ func (r *Router) SetPreviews(service *preview.Service) { r.previews = service }
 // handlePreview reports whether st asks who is in a meeting. Whom this node's own rules keep out causes no lookup.
 func (r *Router) handlePreview(s Session, st *stanza.Element) bool {
 	e := st.Child(preview.Namespace, "glance")
-	if e == nil || r.previews == nil || st.Local != "iq" || st.Attr("type") != "get" {
+	isGet := st.Local == "iq" && st.Attr("type") == "get"
+	if e == nil || r.previews == nil || !isGet {
 		return false
 	}
 	jid, err := r.requests.ResolveRoom(e.Attr("room"))

@@ -104,18 +104,25 @@ func (r *roster) Remote(id room.EndpointID) (identity.Name, *sfu.Remote) {
 func (r *roster) size() int { return len(r.local) + len(r.remote) }
 
 func (r *roster) IsAway(id room.EndpointID) bool {
-	return r.local[id] != nil && r.local[id].isAway() || r.remote[id] != nil && r.remote[id].away
+	if p := r.local[id]; p != nil && p.isAway() {
+		return true
+	}
+	return r.remote[id] != nil && r.remote[id].away
 }
 
 func (r *roster) noteAway(p *participant) {
-	if delete(r.away, p.jid); p.isAway() {
+	delete(r.away, p.jid)
+	if p.isAway() {
 		r.away[p.jid] = p
 	}
 }
 
 // isChatOnly reports whether a participant has no media.
 func (r *roster) isChatOnly(id room.EndpointID) bool {
-	return r.local[id] != nil && isChatOnly(r.local[id].session) || r.remote[id] != nil && r.remote[id].chatOnly
+	if p := r.local[id]; p != nil && isChatOnly(p.session) {
+		return true
+	}
+	return r.remote[id] != nil && r.remote[id].chatOnly
 }
 
 func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }

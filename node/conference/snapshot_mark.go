@@ -37,5 +37,6 @@ func markSignalling(p *participant, s *session.Stream) signallingMark {
 
 // covers reports whether the marked record is still good enough, apart from its forwarding state. m may be nil.
 func (m *recordMark) covers(now time.Time, signalling signallingMark, seen []session.Part) bool {
-	return m != nil && now.Sub(m.at) < maxRecordAge && m.signalling == signalling && slices.Equal(m.seen, seen)
+	isRecent := m != nil && now.Sub(m.at) < maxRecordAge
+	return isRecent && m.signalling == signalling && slices.Equal(m.seen, seen)
 }

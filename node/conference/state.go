@@ -26,7 +26,8 @@ func (s *roomState) updatesTickets(key string) bool {
 
 // mayAssign implements [muc.Config].MayAssign.
 func (s *roomState) mayAssign() bool {
-	return s.gate.IsOpen() && !s.stopping && !s.refused && s.Replica.MayWrite()
+	isRunning := s.gate.IsOpen() && !s.stopping
+	return isRunning && !s.refused && s.Replica.MayWrite()
 }
 
 // syncMUC copies the replica's room state to the MUC.

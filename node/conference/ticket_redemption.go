@@ -40,8 +40,10 @@ func (ts *tickets) redeem(now time.Time, jid string, join *stanza.Element) (muc.
 		ts.meeting.resume(now, room.FieldMeeting.Get(saved))
 	}
 	// The first to return from a restart may leave again while the others still reconnect.
-	mayRestore := last.Phase == wire.Running || last.Phase == wire.Closed && (t.Final || last.At.Clock().After(ts.authority.started))
-	isCurrent := mayRestore && ts.restore(now, t, last) || ts.isSameMeeting(saved) && !ts.meeting.isOver(now)
+	closedByRestart := last.Phase == wire.Closed && (t.Final || last.At.Clock().After(ts.authority.started))
+	mayRestore := last.Phase == wire.Running || closedByRestart
+	isRestored := mayRestore && ts.restore(now, t, last)
+	isCurrent := isRestored || ts.isSameMeeting(saved) && !ts.meeting.isOver(now)
 	switch {
 	case isCurrent && t.Joined > room.FieldDestroyed.Get(ts.Replica).At, !isCurrent && ts.reopen(now, jid, t, last):
 		return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: module.FieldPassword.Get(saved)}, true
@@ -94,7 +96,10 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket, last wire.Checkpoint)
 // hand. Unless that meeting has only just closed, they begin a history of their own, which yields to any meeting that a
 // partition hides. Recordings, the broadcast and the keys return only to a moderator, and only as the checkpoint has them.
 func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.Checkpoint) bool {
-	if _, owns := ts.MUC.Admission().MayOpen(jid); !owns || last.Phase == wire.Ended || ts.expected.IsHolding() || !ts.meeting.isFree(now) {
+	if _, owns := ts.MUC.Admission().MayOpen(jid); !owns || last.Phase == wire.Ended {
+		return false
+	}
+	if ts.expected.IsHolding() || !ts.meeting.isFree(now) {
 		return false
 	}
 	values := t.Header.Read(ts.cfg.Modules.Schema)
@@ -103,7 +108,8 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 	}
 	isClosed := last.Phase == wire.Closed
 	corrections := func(state room.Reader) (writes []room.Write) {
-		if t.Joined > t.Seniority || outputs.Sum(state) != last.Sum || !isClosed && ts.opening.isProvisional() {
+		mayBeHidden := !isClosed && ts.opening.isProvisional()
+		if t.Joined > t.Seniority || outputs.Sum(state) != last.Sum || mayBeHidden {
 			writes = outputs.Forget(now, state)
 		}
 		if ts.roster.size() > 0 && room.FieldMeeting.Get(state) == room.FieldMeeting.Get(ts.Replica) { // the room has not closed

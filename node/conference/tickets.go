@@ -79,7 +79,7 @@ func (ts *tickets) Tick(now time.Time) {
 		}
 		t := &ticket.Ticket{
 			Issuer: ts.Self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Header: state,
-			Provisional: (ts.authority.recentlyStarted(now) || ts.opening.isProvisional()) && ts.Replica.IsRestorable(now) && ts.Replica.Value(room.FieldRestored.Key) == "",
+			Provisional: ts.isProvisional(now),
 		}
 		if o, _ := ts.MUC.Occupant(claim.Nick); o.Moderator() {
 			t.Seniority = claim.Joined
@@ -121,7 +121,8 @@ func (ts *tickets) send(p *participant, t ticket.Ticket) int {
 
 // spend invalidates p's tickets if it has left for a reason after which no restart should bring it back.
 func (ts *tickets) spend(now time.Time, p *participant, cause muc.Cause) {
-	if p.ticket.sent == nil || cause == muc.Gone || cause == muc.Failed || cause == muc.Moved {
+	mayReturn := cause == muc.Gone || cause == muc.Failed || cause == muc.Moved
+	if p.ticket.sent == nil || mayReturn {
 		return
 	}
 	if p.ticket.sent.Seat != bare(p.jid) || ts.authority.recentlyStarted(now) { // otherwise none of its tickets would restore the room here
@@ -139,4 +140,10 @@ func (r *Rooms) RenewTickets() {
 		}
 		c.tickets.Tick(now)
 	})
+}
+
+// isProvisional reports whether the ticket of an earlier meeting may still replace this one.
+func (ts *tickets) isProvisional(now time.Time) bool {
+	mayLackState := ts.authority.recentlyStarted(now) || ts.opening.isProvisional()
+	return mayLackState && ts.Replica.IsRestorable(now) && ts.Replica.Value(room.FieldRestored.Key) == ""
 }

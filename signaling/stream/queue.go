@@ -31,7 +31,8 @@ func (q *queue) put(xml []byte) bool {
 	if q.items+1 > q.maxItems {
 		return false
 	}
-	if q.weight.add(len(xml)); q.weight.over {
+	q.weight.add(len(xml))
+	if q.weight.over {
 		q.weight.add(-len(xml))
 		return false
 	}

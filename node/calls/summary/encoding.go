@@ -151,7 +151,8 @@ func (c *codec) flags(all ...*bool) {
 func (c *codec) texts(all ...*string) {
 	for _, s := range all {
 		size := int64(min(len(*s), maxText))
-		if c.number(&size, maxText); c.reading {
+		c.number(&size, maxText)
+		if c.reading {
 			*s = string(c.take(int(size)))
 		} else {
 			c.b = append(c.b, (*s)[:size]...)
@@ -170,7 +171,8 @@ func codeSmall[T uint8 | uint16 | uint32](c *codec, all ...*T) {
 // codeList codes the length of a list.
 func codeList[T any](c *codec, list *[]T, limit int64) {
 	size := int64(len(*list))
-	if c.number(&size, limit); c.reading && size > 0 {
+	c.number(&size, limit)
+	if c.reading && size > 0 {
 		*list = make([]T, size)
 	}
 }

@@ -97,7 +97,8 @@ func (m *Meter) node() string { return m.stays[len(m.stays)-1].node }
 
 // Arrive notes a hand-over. One that returns to the same node has failed, and does not count.
 func (m *Meter) Arrive(now time.Time, node string, cause Arrival) {
-	if m.Draining = false; node == m.node() {
+	m.Draining = false
+	if node == m.node() {
 		return
 	}
 	if len(m.stays) == MaxStays {

@@ -148,7 +148,8 @@ func (q *Queue) final(r Request, text string) []caption.Caption {
 }
 
 func (q *Queue) drop(r Request) []caption.Caption {
-	if q.Dropped += r.End.Sub(r.Start); q.isInGap {
+	q.Dropped += r.End.Sub(r.Start)
+	if q.isInGap {
 		return q.final(r, "")
 	}
 	c := newCaption(r, caption.GapText)

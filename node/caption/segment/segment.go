@@ -178,7 +178,8 @@ func span(frames []*frame) (first, end int) {
 func countSpeech(frames []*frame) (n int) {
 	run := 0
 	for _, f := range frames {
-		switch run++; {
+		run++
+		switch {
 		case !f.isSpeech:
 			run = 0
 		case run == minRun:

@@ -146,7 +146,8 @@ func (c *Client) Reserve(now time.Time, caller any) bool {
 	if i < 0 {
 		i, c.waiters = len(c.waiters), append(c.waiters, waiter{caller: caller})
 	}
-	if c.waiters[i].askedAt = now; c.reserved+i >= c.server.Requests {
+	c.waiters[i].askedAt = now
+	if c.reserved+i >= c.server.Requests {
 		return false
 	}
 	c.waiters = slices.Delete(c.waiters, i, i+1)
@@ -211,7 +212,8 @@ func (c *Client) note(err error, isProbe bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wasFailing := c.failures >= maxFailures
-	switch c.isSuspect = IsRejection(err) && !isProbe; {
+	c.isSuspect = IsRejection(err) && !isProbe
+	switch {
 	case c.isSuspect:
 	case err == nil:
 		c.failures = 0

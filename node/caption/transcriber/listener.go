@@ -140,7 +140,8 @@ func (l *listener) publish(now time.Time, m *microphone, c caption.Caption) {
 		return
 	}
 	c.ID, c.Speaker, c.Name = string(m.source)+"-"+c.ID, m.source.Endpoint(), m.name
-	if m.interim = nil; c.Interim {
+	m.interim = nil
+	if c.Interim {
 		m.interim = &c
 	}
 	l.feed.Publish(now, c)
@@ -152,7 +153,8 @@ func (l *listener) discard(now time.Time, isChosen func(*microphone) bool) {
 		if !isChosen(m) {
 			return false
 		}
-		if m.cancel(); m.interim != nil {
+		m.cancel()
+		if m.interim != nil {
 			m.interim.Interim, m.interim.Text = false, ""
 			l.feed.Publish(now, *m.interim)
 		}

@@ -42,7 +42,8 @@ func (s *servers) tick(now time.Time, own wire.SpeechServer, isOfInterest bool) 
 		return !s.peers.IsHolder(node) && now.Sub(a.at) > announceInterval
 	})
 	hasChanged := own != s.own
-	if s.own = own; hasChanged || !now.Before(s.due) {
+	s.own = own
+	if hasChanged || !now.Before(s.due) {
 		clear(s.told)
 		s.due = time.Time{}
 	}

@@ -87,9 +87,9 @@ type Transcriber struct {
 
 // inputs are what a survey depends on, as far as changes of them are events.
 type inputs struct {
-	local         room.ShardVersion
-	remote, state uint64
-	servers       int
+	occupants part.OccupantsVersion
+	state     uint64
+	servers   int
 }
 
 // New returns the part for a room.
@@ -180,7 +180,7 @@ func (t *Transcriber) Tick(now time.Time) {
 		t.Effects.ApplyMUC(now, t.MUC.Update(captions.SetCoverage(captions.Coverage{Available: t.servers.hasAny()})))
 		return
 	}
-	current := inputs{t.Replica.Version(), t.RemoteVersion, t.StateVersion, t.servers.version}
+	current := inputs{t.OccupantsVersion(), t.StateVersion, t.servers.version}
 	t.inputs, t.isOutdated = current, t.isOutdated || current != t.inputs
 	if part.IsDue(t.Next(now), now) {
 		t.surveyedAt, t.isOutdated = now, false
@@ -229,7 +229,8 @@ func (t *Transcriber) survey(now time.Time) {
 			if s.Name.Kind() != room.Audio {
 				continue
 			}
-			if speaks = !t.Roster.IsAway(m.Endpoint) && !t.SFU.IsAside(m.Endpoint); speaks && isHeard {
+			speaks = !t.Roster.IsAway(m.Endpoint) && !t.SFU.IsAside(m.Endpoint)
+			if speaks && isHeard {
 				voices[s.Name] = voice{nameOf(m), queue.Context{Language: t.languageOf(m), Section: t.section}}
 			} else {
 				others = append(others, s.Name)

@@ -151,7 +151,8 @@ func (c *Captioner) continueLine(now time.Time, language, text string) (changes 
 		if i > 0 {
 			end()
 		}
-		if piece = caption.Plain(piece); piece == "" {
+		piece = caption.Plain(piece)
+		if piece == "" {
 			continue
 		}
 		if line.Language != language || utf8.RuneCountInString(joined(line.Text, piece)) > lineRunes {

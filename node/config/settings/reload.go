@@ -36,7 +36,8 @@ func (s *Service) Reload() {
 	if err == nil {
 		err = s.takeRunning(next)
 	}
-	if s.refuse(err); err != nil {
+	s.refuse(err)
+	if err != nil {
 		s.awaited = named
 		// A mistake in the settings file does not hold up a new key.
 		if next, err := s.own.ReloadNamedFiles(); err == nil {
@@ -96,7 +97,8 @@ func (s *Service) take(next config.Config, how reading) error {
 		s.state.Published = e.ID
 		s.record(by, audit.ReloadSettings, changes, "")
 	}
-	if maps.DeleteFunc(local, func(key string, _ portable.Value) bool { _, published := changes[key]; return published }); len(local) > 0 {
+	maps.DeleteFunc(local, func(key string, _ portable.Value) bool { _, published := changes[key]; return published })
+	if len(local) > 0 {
 		s.record(by, audit.ReloadSettings, local, "; at this node only")
 	}
 	if len(dropped) > 0 {

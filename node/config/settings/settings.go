@@ -159,7 +159,8 @@ func (s *Service) Stop() {
 
 func (s *Service) update() {
 	defer s.lock()()
-	if s.follow(); s.state.Version.Name() != s.Status().Version {
+	s.follow()
+	if s.state.Version.Name() != s.Status().Version {
 		s.reconcile()
 	}
 }

@@ -104,7 +104,8 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request) (no *refusal) {
 		return nil
 	}
 	if r.Method == http.MethodPost {
-		if q.Post, no = readPost(w, r, query); no != nil {
+		q.Post, no = readPost(w, r, query)
+		if no != nil {
 			return no
 		}
 	}

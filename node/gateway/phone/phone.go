@@ -109,7 +109,8 @@ func (s *Service) Serve(c Call) {
 func (s *Service) count(change int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.calls += change; s.calls == 0 && s.idle != nil {
+	s.calls += change
+	if s.calls == 0 && s.idle != nil {
 		close(s.idle)
 		s.idle = nil
 	}

@@ -153,7 +153,8 @@ func (s *session) speak(now time.Time, frame *sip.Frame) {
 		afterLoss, s.lost = lost > s.lost, lost
 	}
 	s.next = frame.Index + 1
-	if s.follow(now); !s.menu.IsHeard() {
+	s.follow(now)
+	if !s.menu.IsHeard() {
 		return
 	}
 	if packet := s.attempt.encoder.Encode(frame.Index, frame.Samples[:], afterLoss); packet != nil {

@@ -25,7 +25,8 @@ func (s *Service) endWaiting(x *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	from := origin{x.Trunk, x.Number}
-	if s.waiting[from] = slices.DeleteFunc(s.waiting[from], func(other *session) bool { return other == x }); len(s.waiting[from]) == 0 {
+	s.waiting[from] = slices.DeleteFunc(s.waiting[from], func(other *session) bool { return other == x })
+	if len(s.waiting[from]) == 0 {
 		delete(s.waiting, from)
 	}
 }

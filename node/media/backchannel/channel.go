@@ -123,12 +123,14 @@ func (c *channel) handle(now time.Time, r request) {
 	switch r.Type {
 	case "ask":
 		q, why := questions.Question{Viewer: c.viewer, User: c.user, Ref: r.Ref, Name: r.Name, Text: r.Text}.Tidy()
-		if code = string(why); code == "" {
+		code = string(why)
+		if code == "" {
 			code = c.hub.ask(question{q, now, func(code string) { c.reply(refusal(r, code)) }})
 		}
 	case "vote":
 		var counted ballot
-		if counted, code = c.hub.vote(now, ballotKey{c.hub.view.Load().pollKeys[r.Poll], c.viewer}, ballot{r.Choices, r.At}); code == "" {
+		counted, code = c.hub.vote(now, ballotKey{c.hub.view.Load().pollKeys[r.Poll], c.viewer}, ballot{r.Choices, r.At})
+		if code == "" {
 			c.reply(voted(r.Poll, counted))
 		}
 	case "decline":

@@ -83,7 +83,8 @@ func (h *Hub) vote(now time.Time, key ballotKey, b ballot) (ballot, string) {
 	case !box.put(key.viewer, b):
 		return box.ballots[key.viewer], ""
 	}
-	if h.inbox.touch(now); h.inbox.ballots == nil {
+	h.inbox.touch(now)
+	if h.inbox.ballots == nil {
 		h.inbox.ballots = make(map[ballotKey]ballot)
 	}
 	h.inbox.ballots[key] = b

@@ -66,7 +66,8 @@ func (r *Relay) SetStage(now time.Time, isWatched bool, stage Stage) {
 }
 
 func (r *Relay) outdate(now time.Time) {
-	if r.viewDue = r.viewedAt.Add(Interval); r.viewDue.Before(now) {
+	r.viewDue = r.viewedAt.Add(Interval)
+	if r.viewDue.Before(now) {
 		r.viewDue = now
 	}
 }

@@ -54,7 +54,8 @@ func (r *ranking) remember(videos []Video, speaker room.EndpointID) {
 		if v.VideoType != room.Desktop {
 			continue
 		}
-		if shared = append(shared, v.Name); !slices.Contains(r.screens, v.Name) {
+		shared = append(shared, v.Name)
+		if !slices.Contains(r.screens, v.Name) {
 			r.screens = slices.Insert(r.screens, 0, v.Name)
 		}
 	}

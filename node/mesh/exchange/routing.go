@@ -217,7 +217,8 @@ func (x *Exchange) Confine(area binding.Area) {
 	confine := func(hops map[uint32]*hop) {
 		for _, h := range hops {
 			h.mu.Lock()
-			h.barred = !area.Has(x.self) || !area.Has(h.peer) || h.transit != "" && !area.Has(h.transit)
+			transitIsOutside := h.transit != "" && !area.Has(h.transit)
+			h.barred = !area.Has(x.self) || !area.Has(h.peer) || transitIsOutside
 			if h.barred || !area.Has(h.backup) {
 				h.backup = ""
 			}

@@ -135,7 +135,8 @@ func (c *Copy) apply(now time.Time, effects []room.Effect) {
 			c.remember(now, e)
 		}
 	}
-	if c.strokes.Follow(now, c.follower); !c.stopped && part.IsDue(c.strokes.Next(), now) {
+	c.strokes.Follow(now, c.follower)
+	if !c.stopped && part.IsDue(c.strokes.Next(), now) {
 		c.strokes.Tick(now, c.follower.Holders())
 	}
 	if c.asked == "" {
@@ -147,7 +148,8 @@ func (c *Copy) remember(now time.Time, m room.Groupchat) {
 	c.recent, c.fetchAt = append(c.recent, recentMessage{m, now}), part.Earliest(c.fetchAt, now.Add(historyDelay))
 	size := 0
 	for i, m := range slices.Backward(c.recent) {
-		if size += len(m.Inner); size > maxRecentBytes || len(c.recent)-i > maxRecent {
+		size += len(m.Inner)
+		if size > maxRecentBytes || len(c.recent)-i > maxRecent {
 			c.recent = slices.Delete(c.recent, 0, i+1)
 			break
 		}

@@ -56,7 +56,8 @@ func (s *SpeakingTimes) collect() (totals []room.SpeakingTime) {
 	speech, muted := s.SFU.CollectSpeech(), make(map[room.EndpointID]bool)
 	for _, id := range slices.Sorted(maps.Keys(speech)) {
 		o, _ := s.MUC.Occupant(string(id))
-		if muted[id] = isMutedIn(o.Presence, room.SourceName(id+"-a0")); muted[id] && s.wasMuted[id] {
+		muted[id] = isMutedIn(o.Presence, room.SourceName(id+"-a0"))
+		if muted[id] && s.wasMuted[id] {
 			continue
 		}
 		if total, ok := s.Main.MUC.Speech().Add(string(id), speech[id]); ok {

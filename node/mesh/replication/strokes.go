@@ -49,7 +49,8 @@ func (s *Strokes) Follow(now time.Time, state room.Reader) {
 
 // CompareNow makes the next Tick ask the holders.
 func (s *Strokes) CompareNow(now time.Time) {
-	if s.compareAt = (time.Time{}); s.HasSurfaces() {
+	s.compareAt = time.Time{}
+	if s.HasSurfaces() {
 		s.compareAt = now
 	}
 }
@@ -79,7 +80,8 @@ func (s *Strokes) HandleSums(now time.Time, from identity.Name, f wire.DrawingSu
 // Welcome sends all strokes to a node that is opening the room. It may take over this node's last participant before
 // its checksums have been answered.
 func (s *Strokes) Welcome(now time.Time, to identity.Name) {
-	if s.expire(now); s.HasSurfaces() && s.welcomed[to].IsZero() {
+	s.expire(now)
+	if s.HasSurfaces() && s.welcomed[to].IsZero() {
 		s.welcomed[to] = now.Add(compareInterval)
 		s.sendStrokes(to, s.All())
 	}

@@ -25,7 +25,7 @@ var failureReasons = map[wire.RecorderStatus]string{
 
 // assignNodes finds and replaces the nodes of a recording, if this node is the sequencer.
 func (rs *Recordings) assignNodes(now time.Time, r *modeState) {
-	if !r.IsActive() || !rs.Replica.MayWrite() || !rs.Gate.IsOpen() || rs.stopping || !rs.MUC.HasMedia() {
+	if !r.IsActive() || !rs.mayAssign() || !rs.MUC.HasMedia() {
 		r.assigner = nil
 		return
 	}
@@ -146,4 +146,8 @@ func (rs *Recordings) HandleReply(now time.Time, from identity.Name, f wire.Reco
 			}
 		}
 	}
+}
+
+func (rs *Recordings) mayAssign() bool {
+	return rs.Replica.MayWrite() && rs.Gate.IsOpen() && !rs.stopping
 }

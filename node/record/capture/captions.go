@@ -43,7 +43,8 @@ func (rs *Recordings) Caption(_ time.Time, c caption.Caption) {
 // endCapture is stopCapture, except that a file that is paused or stopped waits for the speech servers.
 func (rs *Recordings) endCapture(now time.Time, r *modeState, ended bool) {
 	c := r.capture
-	if r.mode != recording.File || !ended && !r.paused || !now.Before(rs.captionsUntil) || !rs.mayWait() {
+	endsFile := r.mode == recording.File && (ended || r.paused)
+	if !endsFile || !now.Before(rs.captionsUntil) || !rs.mayWait() {
 		r.stopCapture(now, ended)
 		return
 	}

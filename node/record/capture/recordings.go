@@ -86,7 +86,8 @@ func (rs *Recordings) IsCapturing() bool {
 // keep a meeting open.
 func (rs *Recordings) IsHolding() bool {
 	assigned := slices.ContainsFunc(rs.modes[:], func(r modeState) bool { return slices.Contains(r.members, rs.Self) })
-	return !rs.stopping && (!rs.candidateUntil.IsZero() || (assigned || len(rs.waiting) > 0) && rs.MUC.HasMedia())
+	hasWork := (assigned || len(rs.waiting) > 0) && rs.MUC.HasMedia()
+	return !rs.stopping && (!rs.candidateUntil.IsZero() || hasWork)
 }
 
 func (rs *Recordings) StateChanged(time.Time, []string) {
@@ -164,8 +165,8 @@ func (rs *Recordings) checkRestart(now time.Time, r *modeState) {
 
 func (rs *Recordings) followAssignment(now time.Time, r *modeState) {
 	hasMedia := rs.reachesParticipants(now) || r.mode == recording.Stream && rs.MUC.HasMedia() // a stream waits for their return
-	wanted := r.Status == recording.On && (slices.Contains(r.members, rs.Self) || rs.staysOn(r)) && !r.hasFailed(now) &&
-		rs.Gate.IsOpen() && !rs.stopping && hasMedia && !rs.IsForbidden()
+	isAssigned := r.Status == recording.On && (slices.Contains(r.members, rs.Self) || rs.staysOn(r))
+	wanted := isAssigned && hasMedia && rs.canRecord(now, r)
 	rs.followPause(now, r, wanted)
 	wanted = wanted && !r.paused
 	if r.capture != nil && (!wanted || r.capture.id != r.ID) {
@@ -185,10 +186,16 @@ func (rs *Recordings) followAssignment(now time.Time, r *modeState) {
 	}
 }
 
+func (rs *Recordings) canRecord(now time.Time, r *modeState) bool {
+	isRunning := rs.Gate.IsOpen() && !rs.stopping
+	return isRunning && !r.hasFailed(now) && !rs.IsForbidden()
+}
+
 // staysOn reports whether a node goes on with a file from which the sequencer has dismissed it. The sequencer may be unable to
 // hear this node, and then no other records the senders here.
 func (rs *Recordings) staysOn(r *modeState) bool {
-	isRunning := r.capture != nil && r.capture.id == r.ID || r.hold != nil && r.hold.id == r.ID
+	isHeld := r.hold != nil && r.hold.id == r.ID
+	isRunning := r.capture != nil && r.capture.id == r.ID || isHeld
 	if !isRunning || r.mode != recording.File || rs.service.Status(r.mode) == wire.RecorderLeaving {
 		return false
 	}

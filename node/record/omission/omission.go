@@ -37,8 +37,8 @@ type Omissions struct {
 }
 
 type inputs struct {
-	local         room.ShardVersion
-	remote, state uint64
+	occupants     part.OccupantsVersion
+	state         uint64
 	mayBeRecorded bool
 }
 
@@ -55,8 +55,10 @@ func (om *Omissions) Next(time.Time) time.Time {
 }
 
 func (om *Omissions) Tick(now time.Time) {
-	current := inputs{om.Replica.Version(), om.RemoteVersion, om.StateVersion, !om.IsBreakout && om.MUC.MayBeRecorded()}
-	om.isOutdated = om.isOutdated || current != om.inputs && (current.mayBeRecorded || om.inputs.mayBeRecorded)
+	current := inputs{om.OccupantsVersion(), om.StateVersion, !om.IsBreakout && om.MUC.MayBeRecorded()}
+	if current != om.inputs && (current.mayBeRecorded || om.inputs.mayBeRecorded) {
+		om.isOutdated = true
+	}
 	om.inputs = current
 	if !om.isOutdated || now.Before(om.nextSurvey) {
 		return

@@ -87,7 +87,8 @@ func (l *playlist) Play() (p Prompt, frame int) {
 		return "", 0
 	}
 	frame = l.played
-	if l.played++; l.played >= l.frames(p) {
+	l.played++
+	if l.played >= l.frames(p) {
 		l.playing, l.pause = "", gap
 		if output == 0 {
 			l.queue = l.queue[1:]

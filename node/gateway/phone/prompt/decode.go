@@ -64,15 +64,18 @@ func decodeOpus(data []byte) (pcm []float32, err error) {
 			if len(data) < int(size) {
 				return nil, errors.New("it is cut off")
 			}
-			if packet, data = append(packet, data[:size]...), data[size:]; size == 255 {
+			packet, data = append(packet, data[:size]...), data[size:]
+			if size == 255 {
 				continue
 			}
-			if packets++; packets > 2 && len(packet) > 0 { // the first two are headers
+			packets++
+			if packets > 2 && len(packet) > 0 { // the first two are headers
 				n, err := decoder.Decode(packet, buffer[:])
 				if err != nil {
 					return nil, unsupported("Opus that is damaged, or has more than two channels or very long packets")
 				}
-				if pcm = append(pcm, buffer[:n]...); len(pcm) > maxSeconds*opus.Rate {
+				pcm = append(pcm, buffer[:n]...)
+				if len(pcm) > maxSeconds*opus.Rate {
 					return nil, errTooLong
 				}
 			}
