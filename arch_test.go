@@ -406,6 +406,22 @@ func TestRulesBite(t *testing.T) {
 	}
 }
 
+func TestNameRuleBites(t *testing.T) {
+	file := func(name string) *fstest.MapFile {
+		return &fstest.MapFile{Data: []byte("// A comment.\npackage " + name)}
+	}
+	got := read(t, fstest.MapFS{
+		"geo/plan/x.go":        file("plan"),
+		"geo/plan/x_test.go":   file("plan_test"),
+		"tools/plan/x_test.go": file("plan_test"),
+		"tools/one/x.go":       file("main"),
+		"tools/two/x.go":       file("main"),
+	}).violations()
+	if want := []string{"tools/plan: the package name plan is taken by geo/plan"}; !slices.Equal(got, want) {
+		t.Errorf("violations %q, want %q", got, want)
+	}
+}
+
 // code is the source of the module.
 type code struct {
 	packages map[string][]source // by folder
@@ -481,7 +497,7 @@ func (c code) has(name string) bool {
 }
 
 func (c code) violations() []string {
-	all := slices.Clone(c.broken)
+	all := slices.Concat(c.broken, c.nameClashes())
 	for _, dir := range c.folders {
 		if slices.Contains(nameless, path.Base(dir)) {
 			all = append(all, dir+": the name says nothing of what is inside")
@@ -508,6 +524,29 @@ func (c code) violations() []string {
 	}
 	slices.Sort(all)
 	return all
+}
+
+// nameClashes lists the packages whose name an earlier one has. Commands are all named main.
+func (c code) nameClashes() (all []string) {
+	owners := map[string]string{}
+	for _, dir := range slices.Sorted(maps.Keys(c.packages)) {
+		name := c.packageName(dir)
+		if owner, taken := owners[name]; taken && name != "main" {
+			all = append(all, fmt.Sprintf("%s: the package name %s is taken by %s", dir, name, owner))
+		}
+		owners[name] = dir
+	}
+	return all
+}
+
+// packageName returns the name of a folder's package. It overlooks a generator in package main beside it.
+func (c code) packageName(dir string) string {
+	for _, s := range c.packages[dir] {
+		if name := strings.TrimSuffix(s.tree.Name.Name, "_test"); name != "main" {
+			return name
+		}
+	}
+	return "main"
 }
 
 // imports checks what a file of the product imports.
