@@ -381,6 +381,12 @@ func TestRulesBite(t *testing.T) {
 		"a long file":          {"node/edge/x.go", doc + "package p\n" + strings.Repeat("\n", longest), "lines"},
 		"a long page file":     {"node/web/client/src/x.tsx", strings.Repeat("\n", longest+1), "lines"},
 		"a file not parsed":    {"node/edge/x.go", `pack p`, "expected 'package'"},
+		"= in an if":           {"turn/x.go", doc + `package p; func f() { if a.b = g(); a.b {} }`, "in a header"},
+		"++ in an if":          {"turn/x.go", doc + `package p; func f() { if n++; n > 1 {} }`, "in a header"},
+		"+= in a switch":       {"turn/x.go", doc + `package p; func f() { switch n += 2; n {} }`, "in a header"},
+		"= in a type switch":   {"turn/x.go", doc + `package p; func f() { switch v = g(); v.(type) {} }`, "in a header"},
+		"fine: := in an if":    {"turn/x.go", doc + `package p; func f() { if n := g(); n > 1 {} }`, ""},
+		"fine: err and ok":     {"turn/x.go", doc + `package p; func f() { if err = g(); a {} else if v, ok = m[0]; ok {} }`, ""},
 		"fine: values":         {"signaling/muc/x.go", doc + `package p; import ("net/netip"; "time"; _ "github.com/atoll-mesh/atoll/cascade/room"); var _ netip.Addr; var _ = time.Second`, ""},
 		"fine: sfu locks":      {"node/sfu/cache/x.go", doc + `package p; import _ "sync"`, ""},
 		"fine: the next file":  {"node/edge/x.go", doc + `package p; import _ "net"; func f() { go f() }`, ""},
@@ -516,6 +522,7 @@ func (c code) violations() []string {
 		for _, s := range sources {
 			if !s.test && !under(dir, "tools/...") {
 				all = append(all, imports(dir, s)...)
+				all = append(all, hiddenAssignments(s)...)
 			}
 			if !s.test && whyEngine(s.path) != "" {
 				all = append(all, purity(s)...)
@@ -627,6 +634,40 @@ func engineMustNot(file, imported string) string {
 		}
 	}
 	return ""
+}
+
+// hiddenAssignments lists the headers of if and switch statements that change a variable.
+func hiddenAssignments(s source) (all []string) {
+	for n := range ast.Preorder(s.tree) {
+		var header ast.Stmt
+		switch n := n.(type) {
+		case *ast.IfStmt:
+			header = n.Init
+		case *ast.SwitchStmt:
+			header = n.Init
+		case *ast.TypeSwitchStmt:
+			header = n.Init
+		}
+		if isPlainAssignment(header) {
+			all = append(all, s.set.Position(header.Pos()).String()+": assignment in a header: give it its own line")
+		}
+	}
+	return all
+}
+
+// isPlainAssignment reports whether a statement assigns without declaring, and sets neither err nor ok.
+func isPlainAssignment(statement ast.Stmt) bool {
+	isOutcome := func(e ast.Expr) bool {
+		name, ok := e.(*ast.Ident)
+		return ok && (name.Name == "err" || name.Name == "ok")
+	}
+	switch statement := statement.(type) {
+	case *ast.IncDecStmt:
+		return true
+	case *ast.AssignStmt:
+		return statement.Tok != token.DEFINE && !slices.ContainsFunc(statement.Lhs, isOutcome)
+	}
+	return false
 }
 
 // purity checks that an engine reads no clock and starts nothing.
