@@ -125,7 +125,7 @@ func TestContestedClientGetsNothingWhileOffline(t *testing.T) {
 	r.offline.Store(true)
 	eventually(t, "an uncontested client is served", func() bool { tr.tick(time.Now()); return tr.SendRTCP(report(1)) == nil })
 	tr.Contest()
-	eventually(t, "the downlink is held", func() bool { return errors.Is(tr.SendRTCP(report(1)), ErrNotServed) })
+	eventually(t, "the downlink is held", func() bool { return errors.Is(tr.SendRTCP(report(1)), ErrNoRoute) })
 	r.offline.Store(false)
 	eventually(t, "the downlink continues", func() bool { return tr.SendRTCP(report(1)) == nil })
 }

@@ -157,7 +157,7 @@ func TestAStandbyTakesOver(t *testing.T) {
 		t.Fatalf("the client uses port %d, want the owner's", port)
 	}
 	eventually(t, "the standby is ready", standby.Ready)
-	if err := standby.Send([]byte{0x80}); !errors.Is(err, ErrNotServed) {
+	if err := standby.Send([]byte{0x80}); !errors.Is(err, ErrNoRoute) {
 		t.Errorf("a standby sends: %v", err)
 	}
 	sendDown(t, transport, 2, 65535)

@@ -15,8 +15,8 @@ import (
 // maxBufferedPackets bounds the packets that an ICE session buffers for a transport that is not ready.
 const maxBufferedPackets = 128
 
-// ErrNotServed means that there is no valid candidate pair to the client yet.
-var ErrNotServed = errors.New("no route to the client")
+// ErrNoRoute means that there is no valid candidate pair to the client yet.
+var ErrNoRoute = errors.New("no route to the client")
 
 // ICESession drives one [ice.Agent] and carries protected packets to and from its client. It is safe for concurrent
 // use.
@@ -160,11 +160,11 @@ func (s *ICESession) setSink(to sink) {
 	s.deliverBuffered()
 }
 
-// Send sends a copy of a protected packet to the client. ErrNotServed is not counted as a failure here, because callers
+// Send sends a copy of a protected packet to the client. ErrNoRoute is not counted as a failure here, because callers
 // may send before the session is ready.
 func (s *ICESession) Send(protected []byte) error {
 	if s.route.Load() == nil {
-		return ErrNotServed
+		return ErrNoRoute
 	}
 	s.shard.egress.queue(&s.queue, s, outgoing{packet: append(newBuffer(), protected...)})
 	return nil

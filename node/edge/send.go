@@ -102,12 +102,12 @@ func (t *Transport) sendSession() (*ICESession, error) {
 	case t.out.err != nil:
 		return nil, t.out.err
 	case t.held.Load():
-		return nil, ErrNotServed
+		return nil, ErrNoRoute
 	case t.out.pipe != nil:
 		return nil, nil
 	case s == nil || s.route.Load() == nil:
 		t.shard.stats.sendFailed.Add(1)
-		return nil, ErrNotServed
+		return nil, ErrNoRoute
 	default:
 		return s, nil
 	}

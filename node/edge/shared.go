@@ -162,7 +162,7 @@ func (c *SharedConn) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	defer c.mu.RUnlock()
 	p := c.peers[netip.AddrPortFrom(to.Addr().Unmap(), to.Port())]
 	if p == nil {
-		return 0, ErrNotServed
+		return 0, ErrNoRoute
 	}
 	return len(b), p.egress.Send(b)
 }

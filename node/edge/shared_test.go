@@ -35,7 +35,7 @@ func TestSharedConnAdmitsOnlyCheckedAddresses(t *testing.T) {
 	want("a check for another session", false, check("other", "password"), from(1))
 	want("a check with another password", false, check("ours", "guess"), from(1))
 	want("media before a check", false, media, from(1))
-	if _, err := c.WriteToAddrPort(media, from(1).Remote); !errors.Is(err, ErrNotServed) {
+	if _, err := c.WriteToAddrPort(media, from(1).Remote); !errors.Is(err, ErrNoRoute) {
 		t.Errorf("sending to a stranger: %v", err)
 	}
 	if s := e.Stats(); s.STUNUnknown != 2 || s.MediaRefused != 1 {
